@@ -14,7 +14,7 @@
 static struct lease_file *file_leased(struct lease *l, long fd, long set, uint32_t use)
 {
     for (uint32_t i = 0; i < l->files; i++)
-        if (l->file[i].fd == (int32_t)fd && l->file[i].set == (int32_t)set && l->file[i].use & use)
+        if (l->file[i].fd == (int32_t)fd && l->file[i].set == (int32_t)set && (l->file[i].use & use) == use)
             return &l->file[i];
     return NULL;
 }
@@ -43,11 +43,12 @@ static bool keep(const struct lease *l, size_t behind, const void *given, size_t
     return size <= LEASE_TEXT - l->filled - behind && !shim_copy((uint8_t *)l->text + l->filled + behind, given, size);
 }
 
-static bool reads(struct lease *l, const struct call *call, bool waits_not, long *result)
+static bool reads(struct lease *l, const struct call *call, uint32_t use, long *result)
 {
-    struct lease_file *f = file_leased(l, call->arg[0], -1, LEASE_READ);
+    struct lease_file *f = file_leased(l, call->arg[0], -1, use);
+    const bool waits_not = use & LEASE_SOCKET && call->arg[3] & MSG_DONTWAIT;
     const size_t wanted = (size_t)call->arg[2];
-    if (!f || !wanted || (f->use & LEASE_WHOLE && wanted < f->size))
+    if (!f || !wanted || (f->use & LEASE_WHOLE && wanted < sizeof(uint64_t)))
         return false;
     if (wanted > f->size && !(f->use & LEASE_ALL))
         return false;
@@ -77,9 +78,9 @@ static bool written(struct lease *l, struct lease_file *f, const struct call *ca
     return note(l, call, *result, (void *)call->arg[1], size);
 }
 
-static bool writes(struct lease *l, const struct call *call, long *result)
+static bool writes(struct lease *l, const struct call *call, uint32_t use, long *result)
 {
-    struct lease_file *f = file_leased(l, call->arg[0], -1, LEASE_WRITE);
+    struct lease_file *f = file_leased(l, call->arg[0], -1, use);
     const size_t size = (size_t)call->arg[2];
     return f && keep(l, 0, (void *)call->arg[1], size) && written(l, f, call, size, result);
 }
@@ -125,23 +126,28 @@ static bool watches(struct lease *l, const struct call *call, long *result)
            note(l, call, 0, (void *)call->arg[3], sizeof(struct epoll_event));
 }
 
+/* A recvfrom(2) or sendto(2) without an address, and without a flag that changes which bytes it moves. */
+static bool is_plain(const struct call *call)
+{
+    return !call->arg[4] && !(call->arg[3] & ~(MSG_DONTWAIT | MSG_NOSIGNAL));
+}
+
 bool lease_answers(const struct call *call, long *result)
 {
     const long *a = call->arg;
     struct lease *l = simulated_lease();
-    const bool waits_not = call->nr == SYS_recvfrom && a[3] & MSG_DONTWAIT;
     if (!l || !l->left || l->calls == LEASE_CALLS || stream.events >= l->event ||
         simulated->now + MAILBOX_CALL_COST >= l->until)
         return false;
     switch (call->nr) {
-    case SYS_read: return reads(l, call, false, result);
-    case SYS_recvfrom: return !a[4] && !(a[3] & ~(MSG_DONTWAIT | MSG_NOSIGNAL)) && reads(l, call, waits_not, result);
+    case SYS_read: return reads(l, call, LEASE_READ, result);
+    case SYS_recvfrom: return is_plain(call) && reads(l, call, LEASE_READ | LEASE_SOCKET, result);
     case SYS_accept:
     case SYS_accept4:
         *result = -EAGAIN;
         return file_leased(l, a[0], -1, LEASE_ACCEPT) && note(l, call, -EAGAIN, NULL, 0);
-    case SYS_write: return writes(l, call, result);
-    case SYS_sendto: return !a[4] && !(a[3] & ~(MSG_DONTWAIT | MSG_NOSIGNAL)) && writes(l, call, result);
+    case SYS_write: return writes(l, call, LEASE_WRITE, result);
+    case SYS_sendto: return is_plain(call) && writes(l, call, LEASE_WRITE | LEASE_SOCKET, result);
     case SYS_writev: return writes_parts(l, call, result);
     case SYS_getrandom: return draws(l, call, result);
     case SYS_epoll_ctl: return watches(l, call, result);

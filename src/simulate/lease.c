@@ -51,6 +51,16 @@ static void want_again(struct task *t)
 
 /* ---- what is known of it ---- */
 
+/* Bytes and room are there once, by however many descriptors they can be reached: the first gets them, the others ask.
+ */
+static uint32_t use_left(const struct task *t, const struct lease *l, const struct file *f, uint32_t wanted)
+{
+    for (uint32_t i = 0; i < l->files && f->references > 1; i++)
+        if (file_of(t, l->file[i].fd) == f)
+            wanted &= ~l->file[i].use;
+    return wanted;
+}
+
 static void file_lease(struct machine *m, const struct task *t, const struct lease_want *w, struct lease *l)
 {
     struct file *f = file_of(t, w->fd);
@@ -61,11 +71,11 @@ static void file_lease(struct machine *m, const struct task *t, const struct lea
     if (w->use & LEASE_WATCH)
         to->use = set_has(file_of(t, w->set), f, w->fd) ? LEASE_WATCH : 0;
     else if (f->kind == &file_socket)
-        socket_lease(m, f, w->use, to, l->text + l->filled, LEASE_TEXT / 2 - l->filled);
+        socket_lease(m, f, use_left(t, l, f, w->use), to, l->text + l->filled, LEASE_TEXT / 2 - l->filled);
     else if (f->kind == &file_regular)
         tree_lease(m, t, f, w->use, to);
     else
-        pipe_lease(f, w->use, to, l->text + l->filled, LEASE_TEXT / 2 - l->filled);
+        pipe_lease(f, use_left(t, l, f, w->use), to, l->text + l->filled, LEASE_TEXT / 2 - l->filled);
     l->filled += to->size;
     l->files += to->use != 0;
 }
@@ -76,7 +86,9 @@ static uint64_t plan_wants(const struct machine *m, const struct mail *mail)
     const size_t at = COUNT_BEFORE(i, m->steps,
                                    m->step[i]->process < mail->stream ||
                                        (m->step[i]->process == mail->stream && m->step[i]->event <= mail->event));
-    return m->afters ? 0 : at < m->steps && m->step[at]->process == mail->stream ? m->step[at]->event : UINT64_MAX;
+    if (m->afters) /* any event may be the one that another waits for */
+        return 0;
+    return at < m->steps && m->step[at]->process == mail->stream ? m->step[at]->event : UINT64_MAX;
 }
 
 /* Its next question may let a signal through that waits. A child of vfork(2) speaks for its parent's thread, and

@@ -40,6 +40,7 @@ void socket_lease(struct machine *m, const struct file *f, uint32_t wanted, stru
         to->use = LEASE_ACCEPT;
     if (s->state != SOCKET_CONNECTED || s->type != SOCK_STREAM)
         return;
+    to->use = LEASE_SOCKET;
     if (wanted & LEASE_READ)
         bytes_lease(m, s, to, text, space);
     if (wanted & LEASE_WRITE)

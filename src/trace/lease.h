@@ -15,14 +15,15 @@
 #define LEASE_TEXT 8192
 
 enum lease_use {
-    LEASE_READ = 1,    /* what can be read is known: `size` bytes at `where` in `text`, and */
-    LEASE_ALL = 2,     /* nothing behind them, or else there may be more */
-    LEASE_WHOLE = 4,   /* they are read at once or not at all, as an eventfd's */
-    LEASE_AGAIN = 8,   /* where nothing is left, the call does not wait: EAGAIN */
-    LEASE_ACCEPT = 16, /* nobody waits to be accepted: EAGAIN */
-    LEASE_WATCH = 32,  /* the epoll set `set` has it: EPOLL_CTL_MOD succeeds */
-    LEASE_WRITE = 64,  /* `room` bytes are taken at once, and */
-    LEASE_SEND = 128,  /* they go to another process: it may answer when they have come, after `soonest` */
+    LEASE_READ = 1,     /* what can be read is known: `size` bytes at `where` in `text`, and */
+    LEASE_ALL = 2,      /* nothing behind them, or else there may be more */
+    LEASE_WHOLE = 4,    /* an eventfd: a read takes all 8 bytes, and needs room for them even if there are none */
+    LEASE_AGAIN = 8,    /* where nothing is left, the call does not wait: EAGAIN */
+    LEASE_ACCEPT = 16,  /* nobody waits to be accepted: EAGAIN */
+    LEASE_WATCH = 32,   /* the epoll set `set` has it: EPOLL_CTL_MOD succeeds */
+    LEASE_WRITE = 64,   /* `room` bytes are taken at once, and */
+    LEASE_SEND = 128,   /* they go to another process: it may answer when they have come, after `soonest` */
+    LEASE_SOCKET = 256, /* recv(2) and send(2) do what read(2) and write(2) do */
 };
 
 struct lease_file {
