@@ -174,7 +174,7 @@ long simulated_open_for_linker(const struct call *call)
 
 struct lease *simulated_lease(void)
 {
-    return stream.is_linking || process_vfork_child ? NULL : &mail_here()->lease;
+    return stream.is_linking || process_vfork_child ? NULL : &simulated->lease[self.mail];
 }
 
 long simulated_call(const struct call *call)

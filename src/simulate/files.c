@@ -195,7 +195,9 @@ static long move_out(struct machine *m, struct task *t, const struct transfer *v
 
 static long transfer_one(struct machine *m, struct task *t, bool in, int64_t at)
 {
-    struct transfer v = {.parts = 1, .size = (uint64_t)t->arg[2] > TRANSFER_MOST ? TRANSFER_MOST : (size_t)t->arg[2]};
+    struct transfer v; /* no initializer: that would clear 16 KiB of parts in each read and write */
+    v.parts = 1;
+    v.size = (uint64_t)t->arg[2] > TRANSFER_MOST ? TRANSFER_MOST : (size_t)t->arg[2];
     v.part[0] = (struct iovec){(void *)(uintptr_t)t->arg[1], v.size};
     return in ? move_in(m, t, &v, at) : move_out(m, t, &v, at);
 }

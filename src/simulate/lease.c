@@ -101,7 +101,7 @@ static bool has_lease(const struct task *t, const struct mail *mail)
 void lease_grant(struct machine *m, struct task *t)
 {
     struct mail *mail = task_mail(m, t);
-    struct lease *l = &mail->lease;
+    struct lease *l = &m->box->lease[t->mail];
     want_again(t);
     l->calls = l->files = l->filled = 0;
     l->left = has_lease(t, mail) && m->burst < BURST_MOST ? (uint32_t)(BURST_MOST - m->burst) : 0;
@@ -119,7 +119,7 @@ void lease_grant(struct machine *m, struct task *t)
 bool lease_get(struct machine *m, void *to, int64_t address, size_t size)
 {
     const struct lease_call *c = m->settled;
-    const struct lease *l = &task_mail(m, m->asking)->lease;
+    const struct lease *l = &m->box->lease[m->asking->mail];
     const uint64_t at = (uint64_t)address - c->address;
     if (at > c->size || size > c->size - at || c->where > LEASE_TEXT || c->size > LEASE_TEXT - c->where)
         return false;
@@ -151,7 +151,7 @@ static void settle(struct machine *m, struct task *t, const struct lease_call *c
 
 void lease_settle(struct machine *m, struct task *t)
 {
-    struct lease *l = &task_mail(m, t)->lease;
+    struct lease *l = &m->box->lease[t->mail];
     const uint64_t now = m->box->now;
     if (!l->calls)
         return;

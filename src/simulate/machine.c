@@ -132,7 +132,7 @@ static uint32_t mail_claim(struct machine *m)
         if (m->box->mail[at].state == MAIL_FREE) {
             m->next_mail = at + 1;
             memset(&m->box->mail[at], 0, offsetof(struct mail, info));
-            m->box->mail[at].lease.calls = m->box->mail[at].lease.left = 0;
+            m->box->lease[at].calls = m->box->lease[at].left = 0;
             m->box->mail[at].state = MAIL_EXPECTED;
             m->box->latest = at;
             if (at >= m->box->mails)

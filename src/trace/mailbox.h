@@ -7,13 +7,14 @@
 #ifndef DRD_TRACE_MAILBOX_H
 #define DRD_TRACE_MAILBOX_H
 
+#include <stddef.h>
 #include <stdint.h>
 
 #include "trace/lease.h"
 #include "trace/sizes.h"
 
 #define MAILBOX_MAGIC 0x444c524f57445244ull /* "DRDWORLD" little endian */
-#define MAILBOX_ABI 6u
+#define MAILBOX_ABI 5u
 #define MAILBOX_CALL_COST 1500 /* ns of the world that a call takes */
 #define MAILBOX_CLOCKS 16
 #define MAILBOX_THREADS 4096
@@ -85,7 +86,6 @@ struct mail {
     uint32_t child;   /* real process id of the child of a vfork, which asks here meanwhile; 0 none */
     uint8_t info[128];
     char text[MAILBOX_PATH];
-    struct lease lease;
 };
 
 struct mail_link {
@@ -125,6 +125,13 @@ struct mailbox {
     struct mail_clock clock[MAILBOX_CLOCKS];
     struct mail_process process[MAILBOX_THREADS]; /* by the mail of its first thread */
     struct mail mail[MAILBOX_THREADS];
+    struct lease lease[MAILBOX_THREADS]; /* by the mail; a loader that knows none leaves it unused */
 };
+
+/* `drd whatif` goes on from a recording with the loader that the run carries, which may be of an earlier DRD. So nothing here
+ * moves or grows: what is new goes to the end of struct mailbox, and the simulator does without it. */
+_Static_assert(offsetof(struct mailbox, mail) == 131520 + 8 * MAILBOX_REGISTERS, "carried loaders look for their mail there");
+_Static_assert(sizeof(struct mail) == 4728, "carried loaders know mails of this size");
+_Static_assert(sizeof(struct lease) == 11440, "carried loaders know leases of this size");
 
 #endif
