@@ -355,13 +355,17 @@ static void choose_item(struct account *a, const struct conclusion *c)
     a->item = first && (first->test[0] || !c->item) ? first : c->item;
 }
 
-/* NULL: it is too large to be read once more, or its bytes are gone. */
-static struct observed *observe(const struct conclusion_run *run, const struct failure_item *item)
+bool account_reads_again(const struct conclusion_run *run)
 {
     uint64_t events = 0;
     for (size_t i = 0; i < run->processes; i++)
         events += run->process[i].events;
-    if (redact_is(run->store) || events > EVENTS_MOST)
+    return events <= EVENTS_MOST && !redact_is(run->store);
+}
+
+static struct observed *observe(const struct conclusion_run *run, const struct failure_item *item)
+{
+    if (!account_reads_again(run))
         return NULL;
     return observed_read(run->store, run->process, run->processes, item->process, item->event);
 }

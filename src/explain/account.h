@@ -60,6 +60,8 @@ struct account {
     size_t lines;
 };
 
+/* False: the run is too large to be read once more, or its bytes are gone. Its account tells of no answers. */
+bool account_reads_again(const struct conclusion_run *run);
 /* `wanted`: enum conclusion_part. With CONCLUSION_SOURCE the process is re-driven to the event where its stack tells
  * more than its words. */
 struct account *account_make(const struct conclusion *c, const struct conclusion_run *run, unsigned wanted);

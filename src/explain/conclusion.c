@@ -43,7 +43,8 @@ static uint64_t end_of(const struct conclusion *c, const struct conclusion_run *
 static bool read_model(struct conclusion *c, const struct conclusion_run *run, unsigned wanted, struct drd_error *e)
 {
     struct protocol_unread unread = {0};
-    struct watch watch = {&c->progress, wanted & CONCLUSION_ACCOUNT ? &c->roles : NULL, run};
+    const bool needs_roles = wanted & CONCLUSION_ACCOUNT && account_reads_again(run); /* they grow with each commit */
+    struct watch watch = {&c->progress, needs_roles ? &c->roles : NULL, run};
     c->model = explain_model_watch(run->store, run->process, run->processes, see, &watch, &unread, e);
     if (c->model) {
         store_fact(run->store, "state", c->state, sizeof c->state);
