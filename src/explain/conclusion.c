@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "explain/ends.h"
 #include "util/alloc.h"
 
 struct watch {
@@ -39,16 +40,26 @@ static uint64_t end_of(const struct conclusion *c, const struct conclusion_run *
     return end;
 }
 
+/* Roles grow with each commit, and only the account of a failure reads them. Who is a member of the cluster is not
+ * known yet: everybody may be. */
+static bool needs_roles(const struct conclusion *c, const struct conclusion_run *run, unsigned wanted)
+{
+    if (!(wanted & CONCLUSION_ACCOUNT) || !account_reads_again(run))
+        return false;
+    bool *member = memset(xmalloc(run->processes + 1), true, run->processes);
+    const long crashed = ends_crash(&c->failure.endings, run->process, run->processes, member, conclusion_is_red(c));
+    free(member);
+    return c->failure.failed || crashed >= 0;
+}
+
 /* The model, and the verdict that follows from it. */
 static bool read_model(struct conclusion *c, const struct conclusion_run *run, unsigned wanted, struct drd_error *e)
 {
     struct protocol_unread unread = {0};
-    const bool needs_roles = wanted & CONCLUSION_ACCOUNT && account_reads_again(run); /* they grow with each commit */
-    struct watch watch = {&c->progress, needs_roles ? &c->roles : NULL, run};
+    struct watch watch = {&c->progress, needs_roles(c, run, wanted) ? &c->roles : NULL, run};
     c->model = explain_model_watch(run->store, run->process, run->processes, see, &watch, &unread, e);
     if (c->model) {
         store_fact(run->store, "state", c->state, sizeof c->state);
-        c->exit_status = exit_status(run->store);
         c->end = end_of(c, run);
         verdict_init(&c->verdict, c->model, run->process, run->processes, c->state);
         verdict_unread(&c->verdict, &unread);
@@ -60,8 +71,11 @@ static bool read_model(struct conclusion *c, const struct conclusion_run *run, u
 static bool read_all(struct conclusion *c, const struct conclusion_run *run, unsigned wanted, struct drd_error *e)
 {
     struct verdict *v = &c->verdict;
-    if (!read_model(c, run, wanted, e) || !missing_read(run->store, &v->missing, e) ||
-        !verdict_order(v, run->store, e) || !failure_read(&c->failure, run->store, run->process, run->processes, e))
+    c->exit_status = exit_status(run->store);
+    if (c->exit_status) /* one pass is enough for most runs that passed */
+        store_reads_again(run->store);
+    if (!failure_read(&c->failure, run->store, run->process, run->processes, e) || !read_model(c, run, wanted, e) ||
+        !missing_read(run->store, &v->missing, e) || !verdict_order(v, run->store, e))
         return false;
     conclusion_judge(c, run);
     return !(wanted & CONCLUSION_INPUTS) || inputs_add(&v->cause, run->store, run->process, run->processes, e);
@@ -79,7 +93,6 @@ bool conclusion_read(struct conclusion *c, const struct conclusion_run *run, uns
 {
     struct store *s = run->store;
     *c = (struct conclusion){0};
-    store_reads_again(s);
     bool is_held = store_hold(s);
     bool good = read_all(c, run, wanted, e);
     if (is_held && !store_commit(s, good ? e : NULL))

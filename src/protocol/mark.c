@@ -72,7 +72,7 @@ static void mark_client(struct walk *w, const struct flow_at *at, int64_t kind, 
         m.entry = &entry;
         m.entries = 1;
     }
-    snprintf(told.self, sizeof told.self, "%s", self);
+    text_copy(self, told.self, sizeof told.self);
     walk_fact(w, &adapter_mark, at, &told);
 }
 
@@ -85,7 +85,7 @@ static void mark_state(struct walk *w, const struct flow_at *at, int64_t kind, c
         struct raft_fact fact = {.kind = kinds[i].fact, .text = *text ? text : NULL};
         mark_fill(&fact, value[0], value[1], value[2]);
         entry_text(fact.entry.text, sizeof fact.entry.text, text, length);
-        snprintf(fact.self, sizeof fact.self, "%s", self);
+        text_copy(self, fact.self, sizeof fact.self);
         walk_fact(w, &adapter_mark, at, &fact);
         return;
     }

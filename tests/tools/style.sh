@@ -30,7 +30,8 @@ lint)
     # clang does not know every flag of gcc.
     commands=$(mktemp -d)
     trap 'rm -rf "$commands"' EXIT
-    sed 's/ -fno-tree-loop-distribute-patterns//g; s/ -Wno-maybe-uninitialized//g' "$build/compile_commands.json" >"$commands/compile_commands.json"
+    sed 's/ -fno-tree-loop-distribute-patterns//g; s/ -Wno-maybe-uninitialized//g; s/ -mstringop-strategy=libcall//g' \
+        "$build/compile_commands.json" >"$commands/compile_commands.json"
     judged '*.c' | while read -r file; do
         if grep -qF "/$file\"" "$commands/compile_commands.json"; then echo "$file"; fi
     done | xargs -r -P"$(nproc)" -n8 clang-tidy-19 --quiet -p "$commands"

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 #include "util/alloc.h"
+#include "util/text.h"
 
 static void *create(void)
 {
@@ -245,9 +246,9 @@ static bool message(void *state, struct walk *w, struct way *way, const uint8_t 
     struct raft_message m = {.type = types[type].type, .term = le64(bytes + RAFTKV_HEADER_TERM)};
     m.pre_vote = bytes[RAFTKV_HEADER_FLAGS] & RAFTKV_PRE_VOTE;
     m.may_disregard = m.type == RAFT_REQUEST_VOTE && !(bytes[RAFTKV_HEADER_FLAGS] & (RAFTKV_PRE_VOTE | RAFTKV_TRANSFER));
-    snprintf(m.from, sizeof m.from, "%" PRIu64, le64(bytes + RAFTKV_HEADER_FROM));
-    snprintf(m.name, sizeof m.name, "%s", types[type].name);
-    snprintf(name, 32, "%s", types[type].name);
+    text_number(le64(bytes + RAFTKV_HEADER_FROM), m.from, sizeof m.from);
+    text_copy(types[type].name, m.name, sizeof m.name);
+    text_copy(types[type].name, name, 32);
     bool good = length - RAFTKV_HEADER >= types[type].least &&
                 types[type].decode(w, bytes + RAFTKV_HEADER, length - RAFTKV_HEADER, &m);
     if (good)

@@ -9,6 +9,7 @@
 #include <xxhash.h>
 
 #include "util/alloc.h"
+#include "util/text.h"
 
 #define REQUESTS_MAX 65536 /* not answered; then all are forgotten */
 #define WORD 48
@@ -69,7 +70,7 @@ static struct line line_split(const uint8_t *p, size_t length)
         for (n = 0; i + n < length && p[i + n] > ' ';)
             n++;
         if (n)
-            snprintf(line.word[line.words++], WORD, "%.*s", (int)(n < WORD ? n : WORD), (const char *)p + i);
+            memcpy(line.word[line.words++], p + i, n < WORD ? n : WORD - 1);
         else
             n = 1;
     }
@@ -146,7 +147,7 @@ static void request(struct raftkv *s, struct walk *w, struct way *way, const str
         memcpy(r.key, l->word[2], sizeof r.key);
     memcpy(m.key, r.key, sizeof m.key);
     memcpy(m.once, r.once, sizeof m.once);
-    snprintf(m.name, sizeof m.name, "%.31s", l->word[1]);
+    text_copy(l->word[1], m.name, sizeof m.name);
     snprintf(m.request, sizeof m.request, "r%" PRIu64, r.number);
     if (*command) {
         entry_content(&entry, 'c', command, strlen(command));
@@ -168,7 +169,7 @@ static void result(struct raftkv *s, struct walk *w, struct way *way, const stru
     m.read = r->read;
     memcpy(m.key, r->key, sizeof m.key);
     memcpy(m.once, r->once, sizeof m.once);
-    snprintf(m.name, sizeof m.name, "%.31s", l->word[1]);
+    text_copy(l->word[1], m.name, sizeof m.name);
     snprintf(m.request, sizeof m.request, "r%" PRIu64, r->number);
     bool ok = !strcmp(l->word[1], "OK");
     if (ok && l->words > 2)
@@ -243,7 +244,7 @@ bool raftkv_client_message(struct raftkv *s, struct walk *w, struct way *way, co
         return false; /* another program with such lines */
     if (l.words < 2)
         return true;
-    snprintf(name, 32, "%.31s", l.word[1]);
+    text_copy(l.word[1], name, 32);
     if (!server)
         return true; /* the server's end says it all */
     if (way->direction == FLOW_RECEIVED)
