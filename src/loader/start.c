@@ -423,24 +423,35 @@ bool loader_has_linker(void)
 }
 
 /* Linkers keep one copy of a name that is the end of another: "rand" is in "srand". */
-static bool ends_with(const char *word, const char *end)
+static bool names_function(const char *word, size_t length)
 {
-    const size_t all = strlen(word), length = strlen(end);
-    return all >= length && text_equal(word + all - length, end);
+    static const struct {
+        const char *name;
+        size_t length;
+    } asked[] = {
+#define NAME(name) {name, sizeof(name) - 1}
+        NAME("drd_shim_mark"), NAME("rand"), NAME("random"), NAME("lrand48"), NAME("mrand48"), NAME("dlsym"),
+#undef NAME
+    };
+    for (size_t i = 0; i < sizeof asked / sizeof *asked; i++) {
+        const char *end = length >= asked[i].length ? word + length - asked[i].length : "";
+        if (*end == *asked[i].name && text_equal(end, asked[i].name))
+            return true;
+    }
+    return false;
 }
 
-/* A sanitizer must stand before all other libraries. And small programs, of which a run may have thousands, start
- * sooner without. */
-bool loader_wants_functions(void)
+static bool starts_with_any(const char *word, const char *const *prefix)
 {
-    static const char *const never[] = {"__asan_",   "__tsan_",  "__msan_",  "__lsan_",
-                                        "__hwasan_", "libasan.", "libtsan.", "liblsan."};
-    static const char *const plain[] = {"libc.",     "libm.",     "libpthread.", "libdl.",  "librt.",
-                                        "libgcc_s.", "libtinfo.", "libselinux.", "ld-linux"};
-    static const char *const asked[] = {"drd_shim_mark", "rand", "random", "lrand48", "mrand48", "dlsym"};
+    while (*prefix && !text_starts(word, *prefix))
+        prefix++;
+    return *prefix;
+}
+
+/* The names of the program's libraries and symbols, one behind the other. NULL: it has none. */
+static const char *dynamic_names(size_t *size)
+{
     const char *text = NULL;
-    size_t size = 0;
-    bool wants = false;
     const Elf64_Phdr *ph = (const void *)program.headers;
     for (int i = 0; i < program.header_count; i++)
         for (const Elf64_Dyn *d = (const void *)(program.base + ph[i].p_vaddr); ph[i].p_type == PT_DYNAMIC && d->d_tag;
@@ -448,18 +459,31 @@ bool loader_wants_functions(void)
             if (d->d_tag == DT_STRTAB) /* ld.so may have made it an address */
                 text = (const char *)(d->d_un.d_ptr >= program.low ? d->d_un.d_ptr : program.base + d->d_un.d_ptr);
             if (d->d_tag == DT_STRSZ)
-                size = d->d_un.d_val;
+                *size = d->d_un.d_val;
         }
-    for (const char *word = text; text && word < text + size; word += strlen(word) + 1) {
-        bool is_library = text_starts(word, "lib") && word[strlen(word) - 1] != ')';
-        for (size_t i = 0; i < sizeof never / sizeof *never; i++)
-            if (text_starts(word, never[i]))
-                return false;
-        for (size_t i = 0; i < sizeof asked / sizeof *asked; i++)
-            wants |= ends_with(word, asked[i]);
-        for (size_t i = 0; i < sizeof plain / sizeof *plain; i++)
-            is_library &= !text_starts(word, plain[i]);
-        wants |= is_library;
+    return text;
+}
+
+/* A sanitizer must stand before all other libraries. And small programs, of which a run may have thousands, start
+ * sooner without. */
+bool loader_wants_functions(void)
+{
+    static const char *const never[] = {"__asan_",  "__tsan_",  "__msan_",  "__lsan_", "__hwasan_",
+                                        "libasan.", "libtsan.", "liblsan.", NULL};
+    static const char *const plain[] = {"libc.",     "libm.",       "libpthread.", "libdl.",  "librt.",   "libgcc_s.",
+                                        "libtinfo.", "libselinux.", "libpcre2-8.", "libacl.", "libattr.", NULL};
+    static bool is_known, wants; /* ld.so asks twice */
+    size_t size = 0, length;
+    const char *text = is_known ? NULL : dynamic_names(&size);
+    is_known = true;
+    for (const char *word = text; text && word < text + size; word += length + 1) {
+        length = strlen(word);
+        const bool is_library = *word == 'l' && text_starts(word, "lib") && word[length - 1] != ')';
+        const bool is_reserved = word[0] == '_' && word[1] == '_';
+        if ((is_library || is_reserved) && starts_with_any(word, never))
+            return wants = false;
+        if (!wants)
+            wants = names_function(word, length) || (is_library && !starts_with_any(word, plain));
     }
     return wants;
 }

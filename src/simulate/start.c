@@ -35,20 +35,6 @@ static void words_free(char **word)
     free(word);
 }
 
-/* An array of texts in the asking process. */
-static char **words_get(struct machine *m, const struct task *t, int64_t address)
-{
-    char **word = xcalloc(WORDS_MOST + 1, sizeof *word);
-    int64_t at;
-    for (size_t n = 0; address && n < WORDS_MOST && user_get(m, t, &at, address + (int64_t)n * 8, 8) && at; n++) {
-        char *text = user_copy(m, t, at);
-        if (!text)
-            break;
-        word[n] = text;
-    }
-    return word;
-}
-
 static bool can_be_had_twice(const struct file *f)
 {
     return f && (f->kind == &file_regular || f->kind == &file_console);
@@ -78,10 +64,10 @@ void start_note(struct machine *m, const struct task *t, const char *program, co
     struct process *p = t->process;
     struct start *s = xcalloc(1, sizeof *s);
     s->program = xstrdup(program);
-    s->argv = words_get(m, t, t->arg[3]);
+    s->argv = user_words(m, t, t->arg[3], WORDS_MOST);
     if (*script->interpreter)
         s->argv = words_of_script(s->argv, script);
-    s->environment = words_get(m, t, t->arg[4]);
+    s->environment = user_words(m, t, t->arg[4], WORDS_MOST);
     s->directory = p->directory;
     for (int fd = 0; fd < 3; fd++)
         if (can_be_had_twice(p->descriptors->at[fd].file)) {

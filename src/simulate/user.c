@@ -139,8 +139,59 @@ const char *user_text(struct machine *m, const struct task *t, int64_t address, 
     return text_get(m, t, address, text[slot], PATH_MAX) ? text[slot] : NULL;
 }
 
-char *user_copy(struct machine *m, const struct task *t, int64_t address)
+/* ---- arguments and environment ---- */
+
+/* The page that was read last. Words lie side by side, and so do the pointers to them. */
+struct user_page {
+    uint64_t at;
+    bool is_read;
+    char bytes[4096];
+};
+
+/* What stands from `address` to the end of its page, *size bytes. NULL: it cannot be read so. */
+static const char *page_rest(struct machine *m, const struct task *t, struct user_page *page, int64_t address, size_t *size)
+{
+    const uint64_t offset = (uint64_t)address % sizeof page->bytes, at = (uint64_t)address - offset;
+    if (!page->is_read || page->at != at)
+        page->is_read = !m->follow && memory_get(m, t, page->bytes, (int64_t)at, sizeof page->bytes);
+    page->at = at;
+    *size = sizeof page->bytes - offset;
+    return page->is_read ? page->bytes + offset : NULL;
+}
+
+static int64_t pointer_get(struct machine *m, const struct task *t, struct user_page *page, int64_t address)
+{
+    int64_t pointer;
+    size_t size;
+    const char *rest = page_rest(m, t, page, address, &size);
+    if (!rest || size < sizeof pointer)
+        return user_get(m, t, &pointer, address, sizeof pointer) ? pointer : 0;
+    memcpy(&pointer, rest, sizeof pointer);
+    return pointer;
+}
+
+static char *word_copy(struct machine *m, const struct task *t, struct user_page *page, int64_t address)
 {
     static char text[128 << 10]; /* MAX_ARG_STRLEN, execve(2) */
+    size_t size;
+    const char *rest = page_rest(m, t, page, address, &size);
+    if (rest && memchr(rest, 0, size))
+        return xstrdup(rest);
     return text_get(m, t, address, text, sizeof text) ? xstrdup(text) : NULL;
+}
+
+char **user_words(struct machine *m, const struct task *t, int64_t address, size_t most)
+{
+    struct user_page pointers = {0}, texts = {0};
+    char **word = NULL;
+    size_t count = 0;
+    while (address && count < most) {
+        const int64_t at = pointer_get(m, t, &pointers, address + (int64_t)(count * sizeof at));
+        char *text = at ? word_copy(m, t, &texts, at) : NULL;
+        if (!text)
+            break;
+        *ARRAY_ADD(word, count) = text;
+    }
+    *ARRAY_ADD(word, count) = NULL;
+    return word;
 }

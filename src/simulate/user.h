@@ -13,8 +13,7 @@ bool user_get(struct machine *m, const struct task *t, void *to, int64_t address
 bool user_put(struct machine *m, const struct task *t, int64_t address, const void *from, size_t size);
 /* A string; NULL if it is not readable or longer than PATH_MAX. Static storage of `slot` (0..1). */
 const char *user_text(struct machine *m, const struct task *t, int64_t address, int slot);
-
-char *user_copy(struct machine *m, const struct task *t,
-                int64_t address); /* to be freed; as long as execve(2) takes it */
+/* An array of strings as execve(2) takes it, `most` of them and NULL. It and each of them is to be freed. */
+char **user_words(struct machine *m, const struct task *t, int64_t address, size_t most);
 
 #endif

@@ -393,6 +393,9 @@ void sites_restore(void)
 
 /* ---- ld.so ---- */
 
+#define LINKER_PAGES 256
+#define TRAPS_PAGE 4
+
 static uintptr_t linker_from, linker_to;
 
 void sites_linker(const struct image *interpreter)
@@ -408,18 +411,19 @@ static bool is_plain_call(const uint8_t *p)
     return *p == 0xb8 && p[5] == 0x0f && p[6] == 0x05 && number < CALL_MAX && !may_be_an_end(p);
 }
 
-/* ld.so makes nearly all of its calls from one page, each a few times: they are rewritten together, once the first of
- * them has trapped. There the number stands right before the call, which needs no further proof. */
+/* ld.so makes nearly all of its calls from one page, each a few times: they are rewritten together, once a few of
+ * them have trapped: a copy of a page costs more than the one or two traps of its other pages. There the number stands
+ * right before the call, which needs no further proof. */
 static void page_rewrite(uintptr_t at)
 {
-    static uintptr_t seen[4];
+    static uint8_t traps[LINKER_PAGES];
     const uintptr_t page = down(at, PAGE);
-    size_t i = 0;
-    while (i < 4 && seen[i] && seen[i] != page)
-        i++;
-    if (i == 4 || seen[i] || page < linker_from + PAGE || page + PAGE > linker_to || baton_threads > 1)
+    const size_t i = (page - linker_from) / PAGE;
+    const bool is_inner = i > 0 && i < LINKER_PAGES && page + PAGE <= linker_to;
+    if (!is_inner || baton_threads > 1 || traps[i] == TRAPS_PAGE)
         return;
-    seen[i] = page;
+    if (++traps[i] < TRAPS_PAGE)
+        return;
     if (RAW(SYS_mprotect, page, PAGE, PROT_READ | PROT_WRITE | PROT_EXEC))
         return;
     for (uint8_t *p = (uint8_t *)page, *end = p + PAGE - 7; p < end; p++) {

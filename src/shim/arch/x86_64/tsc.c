@@ -23,12 +23,36 @@ static bool name_is_exempt(const char *path)
     return false;
 }
 
+/* Whether 0f 31 or 0f 01 may begin in the eight bytes at `p`. All text of a program is searched at each of its starts.
+ */
+static bool may_hold_tsc(const uint8_t *p)
+{
+    const uint64_t each = 0x0101010101010101;
+    uint64_t first, second;
+    __builtin_memcpy(&first, p, sizeof first);
+    __builtin_memcpy(&second, p + 1, sizeof second);
+    const uint64_t differs = (first ^ 0x0f * each) | ((second & ~(0x30 * each)) ^ each);
+    return (differs - each) & ~differs & 0x80 * each; /* one of its bytes is 0 */
+}
+
+/* The next bytes that read as rdtsc or rdtscp, and have 32 behind them. NULL: none. */
+static uint8_t *tsc_next(uint8_t *p, const uint8_t *end)
+{
+    for (; p + 32 < end; p += 8) {
+        if (!may_hold_tsc(p))
+            continue;
+        for (uint8_t *at = p; at < p + 8 && at + 32 < end; at++)
+            if (tsc_instruction(at))
+                return at;
+    }
+    return NULL;
+}
+
 /* rdtscp, or rdtsc followed by ret, or with what makes it certain. Two bytes alone occur by chance. */
 static bool code_reads_tsc(uint8_t *p, const uint8_t *end)
 {
-    for (p += 3; p + 32 < end; p++) {
-        int length = *p == 0x0f ? tsc_instruction(p) : 0;
-        if (length == 3 || (length && (p[2] == 0xc3 || tsc_is_certain(p))))
+    for (p = tsc_next(p + 3, end); p; p = tsc_next(p + 1, end)) {
+        if (tsc_instruction(p) == 3 || p[2] == 0xc3 || tsc_is_certain(p))
             return true;
     }
     return false;
@@ -38,8 +62,8 @@ static bool code_reads_tsc(uint8_t *p, const uint8_t *end)
 static bool code_replace_tsc(uint8_t *p, const uint8_t *end)
 {
     bool found = false;
-    for (p += 3; p + 32 < end; p++) {
-        if (*p != 0x0f || !tsc_instruction(p) || !tsc_is_certain(p))
+    for (p = tsc_next(p + 3, end); p; p = tsc_next(p + 1, end)) {
+        if (!tsc_is_certain(p))
             continue;
         uintptr_t page = (uintptr_t)p & ~4095ul;
         size_t bytes = (uintptr_t)p + 3 - page;
