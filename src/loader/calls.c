@@ -1,7 +1,6 @@
 /* How a call comes into the gate, and the few whose answer would show the loader in the place of the program. */
 #include "loader/loader.h"
 
-#include <fcntl.h>
 #include <sys/mman.h>
 
 #include "shim/door.h"
@@ -63,44 +62,7 @@ bool loader_has(uintptr_t pc)
     return is_gate || (pc >= (uintptr_t)__executable_start && pc < (uintptr_t)_end) || site_is_trampoline(pc);
 }
 
-/* ---- /proc/self/exe ---- */
-
-const char *loader_program_path(void)
-{
-    return loader_program;
-}
-
-static bool means_program(const char *path)
-{
-    char head[8] = "", own[40], *end = own + sizeof own;
-    if (shim_copy(head, path, 6) || !text_equal(head, "/proc/") || shim_string(path, 4096) < 0)
-        return false;
-    text_append(text_append_int(text_append(own, end, "/proc/"), end, (int64_t)self.tid), end, "/exe");
-    return text_equal(path, "/proc/self/exe") || text_equal(path, "/proc/thread-self/exe") || text_equal(path, own);
-}
-
-const char *loader_meant(const char *path)
-{
-    return means_program(path) ? loader_program : path;
-}
-
-static long link_read(const char *text, char *to, long size)
-{
-    long length = (long)strlen(text);
-    if (size <= 0)
-        return -EINVAL;
-    if (length > size)
-        length = size;
-    return shim_copy(to, text, (size_t)length) ? -EFAULT : length;
-}
-
-/* drd asks, to find its recorder: record/inside.c. */
-static bool means_spool(const char *path)
-{
-    char head[sizeof SPOOL_LINK];
-    return environment_kept(SPOOL_ENV_DIR) && !shim_copy(head, path, sizeof head) &&
-           !memcmp(head, SPOOL_LINK, sizeof head);
-}
+/* ---- calls that the loader answers ---- */
 
 bool loader_has_go;
 
@@ -119,42 +81,35 @@ static long processors_read(uint8_t *to, size_t size)
     return shim_copy(to, mask, (size_t)n) ? -EFAULT : n;
 }
 
+static bool refuses_writer(const struct call *call, long *result)
+{
+    *result = -ETXTBSY;
+    return text_is_busy(call);
+}
+
 bool loader_answers(const struct call *call, long *result)
 {
     const long *a = call->arg;
-    int path;
     if (loader_has_go && call->nr == SYS_sched_getaffinity && (!a[0] || a[0] == (long)self.tid)) {
         *result = processors_read((uint8_t *)a[2], (size_t)a[1]);
         return true;
     }
     switch (call->nr) {
     case SYS_open:
+    case SYS_openat: return refuses_writer(call, result) || exe_link_answers(call, call->nr == SYS_openat, result);
+    case SYS_openat2:
+    case SYS_creat:
+    case SYS_truncate: return refuses_writer(call, result);
     case SYS_stat:
     case SYS_access:
-    case SYS_readlink: path = 0; break;
-    case SYS_openat:
+    case SYS_readlink: return exe_link_answers(call, 0, result);
     case SYS_newfstatat:
     case SYS_statx:
     case SYS_faccessat:
     case SYS_faccessat2:
-    case SYS_readlinkat: path = 1; break;
+    case SYS_readlinkat: return exe_link_answers(call, 1, result);
     default: return false;
     }
-    const char *asked = (const char *)a[path];
-    const bool reads = call->nr == SYS_readlink || call->nr == SYS_readlinkat;
-    const bool is_spool = reads && asked && means_spool(asked);
-    if (!asked || (!is_spool && !means_program(asked)))
-        return false;
-    if (reads) {
-        *result =
-            link_read(is_spool ? environment_kept(SPOOL_ENV_DIR) : loader_program, (char *)a[path + 1], a[path + 2]);
-        return true;
-    }
-    long b[6];
-    memcpy(b, a, sizeof b);
-    b[path] = (long)(uintptr_t)loader_program;
-    *result = PROGRAM(call->nr, b[0], b[1], b[2], b[3], b[4], b[5]);
-    return true;
 }
 
 /* ---- processes of which nothing is kept ---- */

@@ -137,7 +137,7 @@ static const struct {
 
 static struct library {
     Elf64_Ehdr file;
-    Elf64_Phdr part[2];
+    Elf64_Phdr part[3];
     Elf64_Dyn dynamic[7];
     Elf64_Sym symbol[1 + FUNCTIONS];
     uint32_t hash[4 + 2 + 1 + FUNCTIONS]; /* see function_in: one word of filter, one bucket */
@@ -157,7 +157,7 @@ static void library_make(void)
                  .e_phoff = offsetof(struct library, part),
                  .e_ehsize = sizeof(Elf64_Ehdr),
                  .e_phentsize = sizeof(Elf64_Phdr),
-                 .e_phnum = 2},
+                 .e_phnum = 3},
         .part =
             {{.p_type = PT_LOAD, .p_flags = PF_R | PF_W, .p_filesz = sizeof *l, .p_memsz = sizeof *l, .p_align = PAGE},
              {.p_type = PT_DYNAMIC,
@@ -166,7 +166,9 @@ static void library_make(void)
               .p_vaddr = offsetof(struct library, dynamic),
               .p_filesz = sizeof l->dynamic,
               .p_memsz = sizeof l->dynamic,
-              .p_align = 8}},
+              .p_align = 8},
+             /* without this one ld.so makes all stacks executable */
+             {.p_type = PT_GNU_STACK, .p_flags = PF_R | PF_W}},
         .dynamic = {{DT_GNU_HASH, {offsetof(struct library, hash)}},
                     {DT_SYMTAB, {offsetof(struct library, symbol)}},
                     {DT_SYMENT, {sizeof(Elf64_Sym)}},

@@ -6,8 +6,6 @@
 #include <link.h>
 #include <sys/mman.h>
 
-#define HEADERS_MOST 64
-
 static int protection(uint32_t flags)
 {
     return (flags & PF_R ? PROT_READ : 0) | (flags & PF_W ? PROT_WRITE : 0) | (flags & PF_X ? PROT_EXEC : 0);
@@ -21,6 +19,8 @@ static uintptr_t headers_read(long fd, const Elf64_Ehdr *e, const Elf64_Phdr *ph
     for (int i = 0; i < e->e_phnum; i++) {
         if (ph[i].p_type == PT_INTERP && ph[i].p_filesz < sizeof image->interpreter)
             RAW(SYS_pread64, fd, image->interpreter, ph[i].p_filesz, ph[i].p_offset);
+        if (ph[i].p_type == PT_GNU_STACK) /* nested functions of GNU C, Fortran and Ada are called through code there */
+            image->executes_stack = ph[i].p_flags & PF_X;
         if (ph[i].p_type != PT_LOAD)
             continue;
         if (ph[i].p_vaddr < image->low)
@@ -48,7 +48,7 @@ static const char *segment_map(long fd, const Elf64_Phdr *ph, uintptr_t base)
         if (has_failed(at))
             return "cannot be mapped";
         mapped = up(data_end, PAGE);
-        if (prot & PROT_EXEC)
+        if (prot == (PROT_READ | PROT_EXEC)) /* as a page is left where a call was rewritten */
             sites_mapped(from, data_end);
         if (end > data_end &&
             prot & PROT_WRITE) /* the last page goes on with what stands there in the file; ld.so uses all of it */
@@ -63,11 +63,11 @@ static const char *segment_map(long fd, const Elf64_Phdr *ph, uintptr_t base)
 const char *image_map(long fd, uintptr_t place, struct image *image)
 {
     Elf64_Ehdr e;
-    Elf64_Phdr ph[HEADERS_MOST];
+    Elf64_Phdr ph[PROGRAM_HEADERS];
     const char *why = NULL;
     *image = (struct image){0};
     bool is_program = RAW(SYS_pread64, fd, &e, sizeof e, 0) == sizeof e && !memcmp(e.e_ident, ELFMAG, SELFMAG) &&
-                      e.e_machine == MACHINE_ELF && e.e_phnum <= HEADERS_MOST;
+                      e.e_machine == MACHINE_ELF && e.e_phnum <= PROGRAM_HEADERS;
     if (!is_program || RAW(SYS_pread64, fd, ph, e.e_phnum * sizeof *ph, e.e_phoff) != (long)(e.e_phnum * sizeof *ph))
         return "not a program for x86-64";
 

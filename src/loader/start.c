@@ -211,7 +211,8 @@ static void stack_map(struct stack *s, size_t words, size_t bytes)
     uintptr_t low = down((uintptr_t)s->words, PAGE) - STACK_BEGUN;
     int flags = MAP_PRIVATE | MAP_ANONYMOUS | MAP_GROWSDOWN | MAP_STACK |
                 MAP_FIXED_NOREPLACE; /* it grows as the kernel's own does */
-    if (has_failed(RAW(SYS_mmap, low, STACK_END - low, PROT_READ | PROT_WRITE, flags, -1, 0)))
+    const int protection = PROT_READ | PROT_WRITE | (program.executes_stack ? PROT_EXEC : 0);
+    if (has_failed(RAW(SYS_mmap, low, STACK_END - low, protection, flags, -1, 0)))
         die(loader_program, "no memory for its stack");
     RAW(SYS_madvise, STACK_END - STACK_USED, STACK_USED, MADV_POPULATE_WRITE);
 }
@@ -275,7 +276,7 @@ static void kernel_tell(const struct stack *s, const char *name)
         .start_data = program.low,
         .end_data = program.high,
         .start_brk = BREAK_BEGIN,
-        .brk = BREAK_BEGIN,
+        .brk = BREAK_BEGIN + 1, /* the loader moves the break itself; what lies there is called [heap] */
         .start_stack = (uint64_t)(uintptr_t)s->words,
         .arg_start = s->arguments,
         .arg_end = s->environment,
@@ -368,6 +369,7 @@ static void program_load(struct words *w)
     if (why)
         die(loader_program, why);
     program_file = w->descriptor;
+    text_busy_begin(program_file);
     sites_begin(&program);
     image_show(&program, "");
     own_image_show();

@@ -68,10 +68,14 @@ bool functions_answer(const struct call *call, long *result); /* to ld.so, which
 
 /* The program's file, which the kernel takes the loader for. */
 const char *loader_program_path(void);
-bool loader_ignored(uint64_t *set);         /* false: the kernel has to be asked which signals are ignored */
-int loader_program_file(void);              /* open while start_program runs */
-const char *loader_spool(void);             /* directory of the spool; "": the environment tells it, or nobody */
-const char *loader_meant(const char *path); /* that file, where the program calls itself /proc/self/exe; else `path` */
+bool loader_ignored(uint64_t *set); /* false: the kernel has to be asked which signals are ignored */
+int loader_program_file(void);      /* open while start_program runs */
+const char *loader_spool(void);     /* directory of the spool; "": the environment tells it, or nobody */
+extern uint64_t loader_program_inode;
+/* Where `path` is /proc/PID/exe of a process that a loader has started: its program, which may stand in `file`. Else
+ * `path`. */
+#define EXE_PATH 4096
+const char *loader_meant(long directory, const char *path, char file[EXE_PATH]);
 bool loader_answers(const struct call *call, long *result);
 extern bool loader_has_go; /* the program, or a library of it, is written in Go */
 

@@ -103,3 +103,25 @@ uint32_t expected_take(enum spool_state state)
     }
     return 0;
 }
+
+#define STARTS_WITHIN 500000000u /* ns; a program that the loader does not start never reports */
+#define STARTING_MOST 64         /* of the latest processes */
+
+/* When execve(2) is over, its caller's parent counts on the new name and arguments in /proc. The loader sets them a
+ * moment later, before it reports. */
+void expected_await(uint32_t pid)
+{
+    const struct timespec pause = {0, 100000};
+    const struct spool_run *run = stream.run;
+    if (!pid || pid == (uint32_t)RAW(SYS_getpid))
+        return;
+    const uint32_t last = run->next_process < SPOOL_PROCESSES ? run->next_process : SPOOL_PROCESSES;
+    for (uint32_t i = last; i-- > 1 && last - i <= STARTING_MOST;) {
+        const struct spool_process *slot = &run->process[i];
+        if (slot->pid != pid || slot->reason)
+            continue;
+        while (__atomic_load_n(&slot->state, __ATOMIC_ACQUIRE) == SPOOL_EXPECTED &&
+               start_real_now() - slot->reported < STARTS_WITHIN)
+            RAW(SYS_nanosleep, &pause, 0);
+    }
+}

@@ -37,12 +37,11 @@ static struct map_line line_read(const char *line)
     return m;
 }
 
-void maps_each(void (*take)(const struct map_line *, void *), void *context)
+void maps_read(long fd, char text[MAPS_TEXT], void (*take)(const struct map_line *, void *), void *context)
 {
-    static char text[8192] LARGE; /* a line can have a path of 4096 bytes */
-    long fd = reach_open("/proc/thread-self/maps", O_RDONLY | O_CLOEXEC, 0), n;
+    long n;
     size_t have = 0;
-    while (fd >= 0 && (n = RAW(SYS_read, fd, text + have, sizeof text - 1 - have)) > 0) {
+    while (fd >= 0 && (n = RAW(SYS_read, fd, text + have, MAPS_TEXT - 1 - have)) > 0) {
         char *line = text;
         text[have += (size_t)n] = 0;
         for (char *p = text; *p; p++) {
@@ -57,4 +56,10 @@ void maps_each(void (*take)(const struct map_line *, void *), void *context)
         memmove(text, line, have);
     }
     RAW(SYS_close, fd);
+}
+
+void maps_each(void (*take)(const struct map_line *, void *), void *context)
+{
+    static char text[MAPS_TEXT] LARGE;
+    maps_read(reach_open("/proc/thread-self/maps", O_RDONLY | O_CLOEXEC, 0), text, take, context);
 }

@@ -36,7 +36,6 @@ static long descriptor_again(long fd)
 
 static long file_open(long directory, const char *path, long flags)
 {
-    path = loader_meant(path);
     if (!may_run(directory, path, flags))
         return -EACCES;
     if (!*path && flags & AT_EMPTY_PATH)
@@ -90,12 +89,14 @@ static char **loader_words(long program, const char *name, char *const *argv, si
 
 long program_execute(bool by_loader, long directory, const char *path, long flags, char *const *argv, char *const *env)
 {
+    static char file[EXE_PATH] LARGE;
     size_t bytes;
-    long program = by_loader ? file_open(directory, path, flags) : -1;
+    const char *meant = loader_meant(directory, path, file);
+    long program = by_loader ? file_open(directory, meant, flags) : -1;
     if (program < 0 && !flags && directory == AT_FDCWD)
-        return PROGRAM(SYS_execve, path, argv, env);
+        return PROGRAM(SYS_execve, meant, argv, env);
     if (program < 0)
-        return PROGRAM(SYS_execveat, directory, path, argv, env, flags);
+        return PROGRAM(SYS_execveat, directory, meant, argv, env, flags);
     char **word = loader_words(program, name_of(directory, path), argv, &bytes);
     long error = !word                ? -ENOMEM
                  : reach_loader() > 0 ? PROGRAM(SYS_execveat, reach_loader(), "", word, env, AT_EMPTY_PATH)

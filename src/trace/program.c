@@ -98,6 +98,27 @@ enum spool_reason program_refuses(kernel_call *call, long directory, const char 
     return SPOOL_REASON_NONE;
 }
 
+static bool has_interpreter(const struct image *i, const Elf64_Phdr *ph)
+{
+    char path[PROGRAM_INTERPRETER] = "";
+    return ph->p_filesz < sizeof path && read_at(i, path, ph->p_filesz, ph->p_offset) &&
+           !i->call(SYS_faccessat, AT_FDCWD, (long)path, 1 /* X_OK */, 0);
+}
+
+/* Not so an object file, one that is cut short, and a program for a libc that is not installed. */
+static bool can_be_mapped(const struct image *i)
+{
+    Elf64_Phdr ph[PROGRAM_HEADERS];
+    const size_t count = i->head.e_phnum;
+    const bool is_linked = i->head.e_type == ET_EXEC || i->head.e_type == ET_DYN;
+    if (!is_linked || !count || count > PROGRAM_HEADERS || !read_at(i, ph, count * sizeof *ph, i->head.e_phoff))
+        return false;
+    for (size_t k = 0; k < count; k++)
+        if (ph[k].p_type == PT_INTERP)
+            return has_interpreter(i, &ph[k]);
+    return true;
+}
+
 bool program_starts(kernel_call *call, long directory, const char *path)
 {
     char interpreter[FIRST_LINE + 1];
@@ -109,9 +130,10 @@ bool program_starts(kernel_call *call, long directory, const char *path)
             return false;
         bool is_program = read_at(&i, &i.head, sizeof i.head, 0) && !memcmp(i.head.e_ident, ELFMAG, SELFMAG);
         bool goes_on = !is_program && is_script(&i, interpreter);
+        bool starts = is_program && can_be_mapped(&i);
         call(SYS_close, i.fd, 0, 0, 0);
         if (!goes_on)
-            return is_program;
+            return starts;
         path = interpreter;
     }
     return false;

@@ -125,7 +125,7 @@ struct spool_process {
     uint32_t sandbox;    /* enum spool_sandbox: what the programs that it starts or becomes have, too */
     uint64_t output[2];  /* shim/outputs.c: the files that are the command's standard output and standard error */
     uint64_t taken;      /* segments before this one are gone: see `stored` */
-    uint64_t pad2;
+    uint64_t program_inode; /* loader/text_busy.c */
     /* written by the recorder */
     uint64_t drained;    /* bytes copied into the run file */
     uint64_t stored;     /* segments whose content is safe there, release-stored. Whoever raises `taken` to the next of them may
