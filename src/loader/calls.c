@@ -58,8 +58,7 @@ void loader_trap_end(ucontext_t *frame, const struct call *call, bool on_purpose
 /* The gate has a place of its own behind all other sections (CMakeLists.txt). */
 bool loader_has(uintptr_t pc)
 {
-    bool is_gate = pc >= (uintptr_t)shim_gate_begin && pc < (uintptr_t)shim_gate_end;
-    return is_gate || (pc >= (uintptr_t)__executable_start && pc < (uintptr_t)_end) || site_is_trampoline(pc);
+    return (pc >= (uintptr_t)__executable_start && pc < (uintptr_t)_end) || site_is_trampoline(pc);
 }
 
 /* ---- calls that the loader answers ---- */

@@ -203,8 +203,9 @@ static long file_make(const void *content, size_t size)
 /* The machine's own list stays. */
 static long preload_make(void)
 {
-    static char list[4096] = LIBRARY "\n";
+    char list[4096];
     const size_t own = sizeof LIBRARY;
+    text_copy(list, sizeof list, LIBRARY "\n");
     long fd = program_call(SYS_openat, AT_FDCWD, (long)PRELOAD, O_RDONLY, 0), n = 0;
     if (fd >= 0) {
         n = program_call(SYS_read, fd, (long)(list + own), (long)(sizeof list - own), 0);

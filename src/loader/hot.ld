@@ -3,6 +3,8 @@
  * of tests/bench/simulate.sh and record.sh. A name that is gone does no harm. */
 SECTIONS
 {
+    /* The gate comes first, and so at one address in each build: a seccomp filter that lets it through outlives exec. */
+    .drdsys : { *(.drdsys) }
     .text.often : {
         /* in the simulated world */
         *(.text.baton_is_free .text.baton_is_free.*)
@@ -86,3 +88,5 @@ SECTIONS
     }
 }
 INSERT BEFORE .text;
+
+ASSERT(_end <= 0x7e8000380000, "the loader reaches into TRAMPOLINES_PLACE of loader.h")

@@ -35,18 +35,24 @@ static uintptr_t headers_read(long fd, const Elf64_Ehdr *e, const Elf64_Phdr *ph
     return align;
 }
 
-static const char *segment_map(long fd, const Elf64_Phdr *ph, uintptr_t base)
+static const char *failure_of(long result, const char *other)
+{
+    return result == -EEXIST ? "its place in memory is taken" : has_failed(result) ? other : NULL;
+}
+
+/* Segments before this one reach up to `taken`: it may have a page in common with them, and none with anything else. */
+static const char *segment_map(long fd, const Elf64_Phdr *ph, uintptr_t base, uintptr_t taken)
 {
     uintptr_t from = base + ph->p_vaddr, data_end = from + ph->p_filesz, end = from + ph->p_memsz,
               page = down(from, PAGE);
     int prot = protection(ph->p_flags);
+    const int flags = MAP_PRIVATE | (page < taken ? MAP_FIXED : MAP_FIXED_NOREPLACE);
     uintptr_t mapped = page;
     if (ph->p_filesz) {
         const int populate = prot & PROT_WRITE && data_end - page <= DATA_AT_ONCE ? MAP_POPULATE : 0;
-        long at = RAW(SYS_mmap, page, data_end - page, prot, MAP_PRIVATE | MAP_FIXED | populate, fd,
-                      down(ph->p_offset, PAGE));
+        long at = RAW(SYS_mmap, page, data_end - page, prot, flags | populate, fd, down(ph->p_offset, PAGE));
         if (has_failed(at))
-            return "cannot be mapped";
+            return failure_of(at, "cannot be mapped");
         mapped = up(data_end, PAGE);
         if (prot == (PROT_READ | PROT_EXEC)) /* as a page is left where a call was rewritten */
             sites_mapped(from, data_end);
@@ -54,10 +60,9 @@ static const char *segment_map(long fd, const Elf64_Phdr *ph, uintptr_t base)
             prot & PROT_WRITE) /* the last page goes on with what stands there in the file; ld.so uses all of it */
             memset((void *)data_end, 0, mapped - data_end);
     }
-    if (end > mapped &&
-        has_failed(RAW(SYS_mmap, mapped, end - mapped, prot, MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED, -1, 0)))
-        return "no memory for it";
-    return NULL;
+    if (end <= mapped)
+        return NULL;
+    return failure_of(RAW(SYS_mmap, mapped, end - mapped, prot, flags | MAP_ANONYMOUS, -1, 0), "no memory for it");
 }
 
 const char *image_map(long fd, uintptr_t place, struct image *image)
@@ -78,12 +83,14 @@ const char *image_map(long fd, uintptr_t place, struct image *image)
         image->base = up(place, align) - down(image->low, align);
     image->low = down(image->base + image->low, PAGE);
     image->high += image->base;
-    if (has_failed(RAW(SYS_mmap, image->low, image->high - image->low, PROT_NONE,
-                       MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE | MAP_FIXED_NOREPLACE, -1, 0)))
-        return "its place in memory is taken";
-    for (int i = 0; i < e.e_phnum && !why; i++)
-        if (ph[i].p_type == PT_LOAD && ph[i].p_memsz)
-            why = segment_map(fd, &ph[i], image->base);
+    uintptr_t taken = 0;
+    for (int i = 0; i < e.e_phnum && !why; i++) {
+        if (ph[i].p_type != PT_LOAD || !ph[i].p_memsz)
+            continue;
+        why = segment_map(fd, &ph[i], image->base, taken);
+        const uintptr_t end = image->base + ph[i].p_vaddr + ph[i].p_memsz;
+        taken = end > taken ? end : taken;
+    }
     image->headers += image->base;
     image->entry = image->base + e.e_entry;
     image->header_count = e.e_phnum;

@@ -1,8 +1,8 @@
-/* drd_loader PROGRAM[:SPOOL[#KEPT][%IGNORED]] NAME [ARGUMENT...]: maps a program, its interpreter and a stack, and has
- * the gate armed before the program's first instruction. PROGRAM is an open descriptor of the file, a program or a
+/* drd_loader PROGRAM[:SPOOL[#KEPT][%IGNORED,PIDS]] NAME [ARGUMENT...]: maps a program, its interpreter and a stack, and
+ * has the gate armed before the program's first instruction. PROGRAM is an open descriptor of the file, a program or a
  * script; SPOOL is the directory of the recording, which no variable tells, KEPT what shim/reach.c keeps, IGNORED the
- * signals that are ignored; NAME is what execve was given; the arguments begin with the program's word for itself. In a
- * replay REPLAY_FD is open as well (trace/spool.h). execve(2), getauxval(3). */
+ * signals that are ignored, PIDS the namespace of its number; NAME is what execve was given; the arguments begin with
+ * the program's word for itself. In a replay REPLAY_FD is open as well (trace/spool.h). execve(2), getauxval(3). */
 #include "loader/loader.h"
 
 #include <elf.h>
@@ -327,8 +327,10 @@ static void spool_take(char *word)
     while (*more && *more != '%')
         more++;
     has_ignored = *more;
-    while (*more && *++more)
+    while (*more && *++more && *more != ',')
         ignored = ignored << 4 | (uint64_t)(*more <= '9' ? *more - '0' : *more - 'a' + 10);
+    if (*more == ',')
+        start_pid_namespace_inherited((uint64_t)number(more + 1));
     *word = 0;
 }
 
@@ -395,10 +397,13 @@ static Elf64_auxv_t *entry_find(Elf64_auxv_t *v)
  * memory which it never wrote sends that. Returns where the program begins in truth. */
 #define LINKER_DEPTH 32768
 
-/* Pages that it did not use are not made for that. */
+/* Pages that it did not use are not made for that. Those that are there in any case are cheaper to clear than to get
+ * anew. */
 static void stack_forget(uintptr_t stack)
 {
     uintptr_t from = stack - LINKER_DEPTH, whole = down(stack, PAGE);
+    if (whole > STACK_END - STACK_USED)
+        whole = STACK_END - STACK_USED;
     if (!RAW(SYS_madvise, down(from, PAGE), whole - down(from, PAGE), MADV_DONTNEED))
         from = whole;
     memset((void *)from, 0, stack - from);

@@ -28,7 +28,8 @@ static enum spool_reason spool_refuses(void)
         return SPOOL_REASON_NAMESPACE;
     uid_t user = (uid_t)RAW(SYS_geteuid);
     bool is_owner = !error && (user == 0 || user == run.st_uid);
-    bool is_admitted = !error && !RAW(SYS_faccessat2, at, name, 6 /* R_OK, W_OK */, AT_EACCESS); /* users.c */
+    bool is_admitted =
+        !error && !is_owner && !RAW(SYS_faccessat2, at, name, 6 /* R_OK, W_OK */, AT_EACCESS); /* users.c */
     return is_owner || is_admitted ? SPOOL_REASON_NONE : SPOOL_REASON_USER;
 }
 

@@ -58,10 +58,18 @@ static const char *name_of(long directory, const char *path)
     return name;
 }
 
-/* The words for the loader lie where nothing else is, as the child of a vfork leaves them to its parent. */
-static char **loader_words(long program, const char *name, char *const *argv, size_t *bytes)
+#define WORDS_FEW 64
+
+/* Many words for the loader lie where nothing else is, as the child of a vfork leaves them to its parent. */
+static char **words_map(size_t bytes)
 {
-    static char file[640];
+    long at = RAW(SYS_mmap, EXEC_BASE, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED, -1, 0);
+    return at == (long)EXEC_BASE ? EXEC_BASE : NULL;
+}
+
+static char **loader_words(long program, const char *name, char *const *argv, char *few[WORDS_FEW], size_t *bytes)
+{
+    static char file[680];
     const char *spool = environment_kept(SPOOL_ENV_DIR);
     char *end = file + sizeof file;
     size_t count = 0;
@@ -69,22 +77,32 @@ static char **loader_words(long program, const char *name, char *const *argv, si
     while (argv && !shim_copy(&next, argv + count, sizeof next) && next)
         count++;
     *bytes = (count + 4) * sizeof *argv;
-    char **word = EXEC_BASE;
-    if (RAW(SYS_mmap, word, *bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED, -1, 0) !=
-        (long)word)
+    char **word = count + 4 <= WORDS_FEW ? few : words_map(*bytes);
+    if (!word)
         return NULL;
     char *at = text_append_int(file, end, program);
     if (spool)
         at = text_append(text_append(at, end, ":"), end, spool);
     if (spool && reach_kept())
         at = text_append_int(text_append(at, end, "#"), end, reach_kept());
-    if (spool)
-        text_append_hex(text_append(at, end, "%"), end, signals_ignored(), 16);
+    if (spool) {
+        at = text_append_hex(text_append(at, end, "%"), end, signals_ignored(), 16);
+        text_append_int(text_append(at, end, ","), end, (int64_t)start_pid_namespace());
+    }
     word[0] = (char *)(uintptr_t)"drd_loader";
     word[1] = file;
     word[2] = (char *)(uintptr_t)name;
     memcpy(word + 3, argv, count * sizeof *argv);
+    word[3 + count] = NULL;
     return word;
+}
+
+static long loader_execute(char *const *word, char *const *env)
+{
+    if (reach_loader() > 0)
+        return PROGRAM(SYS_execveat, reach_loader(), "", word, env, AT_EMPTY_PATH);
+    const long error = PROGRAM(SYS_execve, "/proc/self/exe", word, env);
+    return error == -ENOENT || error == -EACCES ? PROGRAM(SYS_execve, program_loader(), word, env) : error;
 }
 
 long program_execute(bool by_loader, long directory, const char *path, long flags, char *const *argv, char *const *env)
@@ -97,11 +115,9 @@ long program_execute(bool by_loader, long directory, const char *path, long flag
         return PROGRAM(SYS_execve, meant, argv, env);
     if (program < 0)
         return PROGRAM(SYS_execveat, directory, meant, argv, env, flags);
-    char **word = loader_words(program, name_of(directory, path), argv, &bytes);
-    long error = !word                ? -ENOMEM
-                 : reach_loader() > 0 ? PROGRAM(SYS_execveat, reach_loader(), "", word, env, AT_EMPTY_PATH)
-                                      : PROGRAM(SYS_execve, program_loader(), word, env);
-    if (word)
+    char *few[WORDS_FEW], **word = loader_words(program, name_of(directory, path), argv, few, &bytes);
+    const long error = word ? loader_execute(word, env) : -ENOMEM;
+    if (word == EXEC_BASE)
         RAW(SYS_munmap, word, bytes);
     RAW(SYS_close, program);
     return error;

@@ -2,7 +2,7 @@
  * slot: struct slot. */
 #include "shim/arch/aarch64/unwind.inc"
 
-#define SLOTS_PLACE 0x7e8010000000
+#define SLOTS_PLACE 0x7e80003c0000
 #define SLOT_TOP 24
 #define SLOT_POINTER 32
 #define SLOT_IS_USED 40

@@ -98,7 +98,7 @@ bool site_is_trampoline(uintptr_t pc)
     for (size_t i = 0; i < sizeof areas / sizeof *areas; i++)
         if (pc >= (uintptr_t)areas[i].begin && pc < (uintptr_t)areas[i].next)
             return true;
-    return pc >= VDSO_PLACE && pc < down(INTERPRETER_PLACE, AREA_BYTES) - AREA_BYTES;
+    return pc >= VDSO_PLACE && pc < SLOTS_PLACE;
 }
 
 /* ---- writing code ---- */

@@ -20,9 +20,10 @@
 #include <linux/membarrier.h>
 #include <sys/mman.h>
 
-#define TRAPS_BEFORE 8          /* a site that is used less often is not worth the work */
-#define TRAPS_BEHIND 64         /* here all of the text is searched first, some of it at each further trap: */
-#define TRAPS_SIMULATED 1024    /* there a search costs as much as so many traps, and runs are short */
+#define TRAPS_UNCOUNTED 32   /* the first of a process: memory for their counts costs more than short programs gain */
+#define TRAPS_BEFORE 8       /* a site that is used less often is not worth the work */
+#define TRAPS_BEHIND 64      /* here all of the text is searched first, some of it at each further trap: */
+#define TRAPS_SIMULATED 1024 /* there a search costs as much as so many traps, and runs are short */
 #define SEARCHED_AT_ONCE 262144 /* bytes, some 50 us. A program may have hundreds of megabytes, and not in memory */
 #define TRAMPOLINE 64           /* bytes of one */
 #define TRAMPOLINE_JUMP 48      /* where in it the address stands of the jump that leads there */
@@ -96,7 +97,7 @@ static bool is_in(const struct area *area, uintptr_t pc)
 
 bool site_is_trampoline(uintptr_t pc)
 {
-    return is_in(&for_images, pc) || is_in(&for_program, pc) || (pc >= VDSO_PLACE && pc < INTERPRETER_PLACE);
+    return is_in(&for_images, pc) || is_in(&for_program, pc) || (pc >= VDSO_PLACE && pc < SLOTS_PLACE);
 }
 
 /* ---- writing code ---- */
@@ -393,9 +394,6 @@ void sites_restore(void)
 
 /* ---- ld.so ---- */
 
-#define LINKER_PAGES 256
-#define TRAPS_PAGE 4
-
 static uintptr_t linker_from, linker_to;
 
 void sites_linker(const struct image *interpreter)
@@ -411,19 +409,17 @@ static bool is_plain_call(const uint8_t *p)
     return *p == 0xb8 && p[5] == 0x0f && p[6] == 0x05 && number < CALL_MAX && !may_be_an_end(p);
 }
 
-/* ld.so makes nearly all of its calls from one page, each a few times: they are rewritten together, once a few of
- * them have trapped: a copy of a page costs more than the one or two traps of its other pages. There the number stands
- * right before the call, which needs no further proof. */
+/* ld.so makes nearly all of its calls from one page, that of its mmap, each a few times: they are rewritten together. A
+ * copy of a page costs more than the one or two traps of its other pages. There the number stands right before the
+ * call, which needs no further proof. */
 static void page_rewrite(uintptr_t at)
 {
-    static uint8_t traps[LINKER_PAGES];
+    static bool is_done;
     const uintptr_t page = down(at, PAGE);
-    const size_t i = (page - linker_from) / PAGE;
-    const bool is_inner = i > 0 && i < LINKER_PAGES && page + PAGE <= linker_to;
-    if (!is_inner || baton_threads > 1 || traps[i] == TRAPS_PAGE)
+    const bool is_inner = page > linker_from && page + PAGE <= linker_to;
+    if (!is_inner || baton_threads > 1 || is_done)
         return;
-    if (++traps[i] < TRAPS_PAGE)
-        return;
+    is_done = true;
     if (RAW(SYS_mprotect, page, PAGE, PROT_READ | PROT_WRITE | PROT_EXEC))
         return;
     for (uint8_t *p = (uint8_t *)page, *end = p + PAGE - 7; p < end; p++) {
@@ -450,9 +446,14 @@ void site_trapped(const ucontext_t *frame, long nr)
 {
     uintptr_t at = frame_pc(frame) - 2;
     uint8_t *site = (uint8_t *)at, *before;
-    struct site *s = site_find(at);
-    if (at >= linker_from && at < linker_to)
+    static unsigned uncounted;
+    if (nr == SYS_mmap)
         page_rewrite(at);
+    if (uncounted < TRAPS_UNCOUNTED) {
+        uncounted++;
+        return;
+    }
+    struct site *s = site_find(at);
     if (++s->traps < TRAPS_BEFORE)
         return;
     for (size_t i = 0; i < text_count; i++) {
