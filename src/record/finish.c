@@ -84,6 +84,8 @@ static void judge_missed(struct lanes *l)
     uint32_t claimed = l->spool->run->next_process;
     if (claimed > SPOOL_PROCESSES)
         missing_add(&l->missing, "the rest", "", SPOOL_REASON_NUMBERS);
+    if (l->spool->run->lacks_slots)
+        missing_add(&l->missing, "at least one process", "", SPOOL_REASON_NO_SPACE);
 }
 
 /* A program of the recorder's may have told of itself as well. */

@@ -486,6 +486,8 @@ static uint32_t on_pass(void *context)
     bool is_recorder_there = r->actives && r->active[0] == 0;
     __atomic_store_n(&r->others, r->actives - is_recorder_there, __ATOMIC_RELAXED);
     uint32_t passes = __atomic_add_fetch(&r->passes, 1, __ATOMIC_RELEASE);
+    if (passes == __atomic_load_n(&r->passes_needed, __ATOMIC_RELAXED))
+        uv_async_send(&r->news); /* a stage waits for this */
     r->interval = busy ? TICK_BUSY : r->interval * 2 > TICK_IDLE ? TICK_IDLE : r->interval * 2;
     return passes < __atomic_load_n(&r->passes_needed, __ATOMIC_RELAXED) ? 0 : r->interval;
 }

@@ -75,10 +75,18 @@ static bool map_run(struct spool *s, int flags, struct drd_error *e)
     return true;
 }
 
-/* Write a page, so that a full file system shows here and not as SIGBUS in the recorder or a node. */
+static bool reserve(const struct spool *s, const void *from, const void *to)
+{
+    return !posix_fallocate(s->lock, (const char *)from - (const char *)s->run, (const char *)to - (const char *)from);
+}
+
+/* So a full file system shows here, and not as SIGBUS in the recorder or a node. The two large tables get their memory as
+ * they fill: shim/room.c. */
 static bool reserve_run(struct spool *s, struct drd_error *e)
 {
-    if (posix_fallocate(s->lock, 0, offsetof(struct spool_run, process) + 64 * sizeof(struct spool_process)) == 0)
+    const struct spool_run *run = s->run;
+    if (reserve(s, run, &run->process[64]) && reserve(s, run->process + SPOOL_PROCESSES, run->common_page) &&
+        reserve(s, run->common_page + SPOOL_PAGES, run + 1))
         return true;
     return error_set(e, DRD_EXIT_CANNOT, "%s: no space left for the spool", s->dir);
 }
@@ -224,13 +232,27 @@ static uint32_t claim_node(struct spool *s, const char *name)
     return node;
 }
 
+/* As room.c of the shim does. 0: there is none. */
+static uint32_t claim_process(struct spool *s)
+{
+    struct spool_run *run = s->run;
+    uint32_t number = __atomic_load_n(&run->next_process, __ATOMIC_ACQUIRE);
+    do {
+        if (number < SPOOL_PROCESSES && !reserve(s, run->process + number, run->process + number + 1)) {
+            run->lacks_slots = 1;
+            return 0;
+        }
+    } while (!__atomic_compare_exchange_n(&run->next_process, &number, number + 1, false, __ATOMIC_SEQ_CST, __ATOMIC_ACQUIRE));
+    return number < SPOOL_PROCESSES ? number : 0;
+}
+
 void spool_miss(struct spool *s, pid_t pid, const char *program, const char *node, enum spool_reason reason)
 {
     struct stat own;
     struct timespec now;
     const char *slash = strrchr(program, '/');
-    uint32_t number = __atomic_fetch_add(&s->run->next_process, 1, __ATOMIC_SEQ_CST);
-    if (number >= SPOOL_PROCESSES)
+    uint32_t number = claim_process(s);
+    if (!number)
         return;
     struct spool_process *slot = spool_slot(s, number);
     clock_gettime(CLOCK_MONOTONIC, &now);

@@ -48,6 +48,14 @@ static bool is_stale(uint64_t key)
     return (key ^ key_of(common, 0)) >> 36;
 }
 
+/* All of a group is read once one of it has changed: pages_tell. */
+static bool group_has_memory(uint32_t group)
+{
+    const struct spool_run *run = stream.run;
+    return run->common_group[group] ||
+           room_take(&run->common_page[group * SPOOL_GROUP], SPOOL_GROUP * sizeof *run->common_page);
+}
+
 /* Its place; NULL: it has none. A new one is taken with `makes`. */
 static struct spool_page *page_find(uint64_t key, bool makes)
 {
@@ -55,6 +63,8 @@ static struct spool_page *page_find(uint64_t key, bool makes)
     uint32_t first = (uint32_t)(key * 0x9e3779b97f4a7c15u >> 40);
     for (uint32_t i = 0; i < PROBES; i++) {
         struct spool_page *p = &all[(first + i) % SPOOL_PAGES];
+        if (!group_has_memory((uint32_t)(p - all) / SPOOL_GROUP))
+            break;
         if (p->key == key)
             return p;
         if (!room && (!p->key || is_stale(p->key)))

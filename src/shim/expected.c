@@ -53,7 +53,7 @@ uint32_t expected_announce(const char *path, char *const *argv, char *const *env
     uint32_t parent = stream.process;
     if (!start_is_wanted(text_base_name(path), node) || is_ldd(text_base_name(path), argv, env))
         return 0;
-    uint32_t number = spare ? spare : start_claim_process();
+    uint32_t number = spare ? spare : room_claim_process();
     spare = 0;
     if (!number)
         return 0;
@@ -68,7 +68,7 @@ uint32_t expected_announce(const char *path, char *const *argv, char *const *env
 
 void expected_report(const char *program, uint32_t node, enum spool_reason reason)
 {
-    uint32_t number = start_claim_process();
+    uint32_t number = room_claim_process();
     if (!number)
         return;
     struct spool_process *slot = &stream.run->process[number];

@@ -126,11 +126,22 @@ static bool stream_write(struct follow *f, const struct lane *l)
     return true;
 }
 
+/* Else a full spool would bring SIGBUS: shim/room.c. */
+static bool slots_reserve(const struct follow *f, int run)
+{
+    uint32_t last = 0;
+    for (size_t i = 0; i < f->count; i++)
+        if (f->row[i].number > last && f->row[i].number < SPOOL_PROCESSES)
+            last = f->row[i].number;
+    errno = posix_fallocate(run, offsetof(struct spool_run, process), (off_t)((last + 1) * sizeof(struct spool_process)));
+    return !errno;
+}
+
 static bool spool_open(struct birth *b)
 {
     struct follow *f = b->follow;
     int fd = openat(f->m->directory, "run", O_RDWR | O_CLOEXEC);
-    void *map = fd < 0 ? MAP_FAILED : mmap(NULL, sizeof *b->run, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+    void *map = fd < 0 || !slots_reserve(f, fd) ? MAP_FAILED : mmap(NULL, sizeof *b->run, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
     if (fd >= 0)
         close(fd);
     if (map == MAP_FAILED)

@@ -4,6 +4,7 @@
 #include "simulate/machine.h"
 #include "simulate/pipe.h"
 #include "simulate/process.h"
+#include "simulate/shared_file.h"
 #include "simulate/signals.h"
 #include "simulate/socket.h"
 #include "simulate/spin.h"
@@ -466,11 +467,10 @@ bool machine_run(struct machine *m, struct drd_error *e)
 
 static bool box_create(struct machine *m, int directory, struct drd_error *e)
 {
-    int fd = openat(directory, "world", O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    const int fd = m->box_file = shared_file_create(directory, "world");
     if (fd < 0 || ftruncate(fd, sizeof *m->box) < 0)
         return error_set_errno(e, DRD_EXIT_CANNOT, "the simulated world's memory");
     m->box = mmap(NULL, sizeof *m->box, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
-    close(fd);
     if (m->box == MAP_FAILED)
         return m->box = NULL, error_set_errno(e, DRD_EXIT_CANNOT, "the simulated world's memory");
     m->box->abi = MAILBOX_ABI;
@@ -487,6 +487,7 @@ struct machine *machine_create(const struct machine_options *options, int spool_
     struct machine *m = xcalloc(1, sizeof *m);
     m->options = *options;
     m->directory = spool_directory;
+    m->box_file = -1;
     m->next_pid = 100;
     m->next_port = 32768;
     m->wanted[0] = m->wanted[1] = -1;
@@ -544,6 +545,8 @@ void machine_destroy(struct machine *m)
     tree_destroy(m);
     if (m->box)
         munmap(m->box, sizeof *m->box);
+    if (m->box_file >= 0)
+        close(m->box_file);
     for (size_t i = 0; i < m->drawns; i++)
         free(m->drawn[i]);
     free(m->drawn);

@@ -140,6 +140,7 @@ struct machine {
     struct machine_options options;
     struct sysv *sysv;
     struct mailbox *box;
+    int box_file;
     uint64_t seed;        /* that chance follows from now */
     uint64_t beginning;   /* moments of plans, models and messages count from here */
     struct follow *follow; /* a recording is gone through: nothing runs, what is done is done at once */

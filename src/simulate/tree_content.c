@@ -1,6 +1,7 @@
 /* What files hold. The host's content is read where it is until the first change; what is mapped shared lives in a file beside the mailbox,
  * which processes and the machine both map. */
 #include "simulate/disk.h"
+#include "simulate/shared_file.h"
 #include "simulate/steps.h"
 #include "simulate/tree_internal.h"
 
@@ -200,7 +201,7 @@ long content_share(struct machine *m, struct inode *i, char *path, size_t size)
     if (i->shared)
         return 0;
     content_load(i);
-    int fd = openat(m->directory, name, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    int fd = shared_file_create(m->directory, name);
     if (fd < 0)
         return -ENODEV;
     uint8_t *before = i->data;
