@@ -73,6 +73,8 @@ done
 for schema in "$docs"/*.schema.json; do
     name=$(basename "$schema" .schema.json)
     grep -q "\"schema\": {\"const\": \"drd\.$name/[0-9]*\"}" "$schema" || wrong "$schema is not that of drd.$name"
+    grep -qE "(prints|lines) $name " "$here/json.sh" || grep -qF "/$name.schema.json" "$here"/*.sh ||
+        wrong "no test compares an output with $name.schema.json"
     case "$commands " in *" $name "*) continue ;; esac
     grep -q "^| \`drd\.$name/[0-9]*\`, \[$name\.schema\.json\]($name\.schema\.json) |" "$docs/scripts.md" ||
         wrong "docs/scripts.md does not know $name.schema.json"
