@@ -37,7 +37,7 @@ END
     libraries=$(for package in $PACKAGES_BUILD; do case $package in lib*) echo "$package" ;; esac; done)
     export APT_CONFIG="$apt/conf"
     apt-get update -qq
-    apt-get install -qq -y --download-only $libraries busybox-static bash coreutils diffutils strace procps >/dev/null
+    apt-get install -qq -y --download-only $libraries busybox-static bash dash coreutils diffutils strace procps >/dev/null
     kernel=$(apt-cache depends linux-image-arm64 | awk '/Depends:/ { print $2; exit }')
     (cd "$apt/cache/archives" && apt-get download -qq "$kernel")
     unset APT_CONFIG
