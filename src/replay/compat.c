@@ -42,11 +42,11 @@ static bool headers_read(int fd, struct headers *h)
 }
 
 /* Bytes that ld.so reserves for a library whose first address is 0, as those of all libraries are. 0: unknown. */
-static uint64_t room_of(const struct manifest *m, const char *path)
+static uint64_t room_of(const char *root, const char *path)
 {
     char file[2 * PATH_MAX];
     struct headers h;
-    snprintf(file, sizeof file, "%s%s", m->root ? m->root : "", path);
+    snprintf(file, sizeof file, "%s%s", root ? root : "", path);
     int fd = open(file, O_RDONLY | O_CLOEXEC);
     bool is_read = fd >= 0 && headers_read(fd, &h);
     if (fd >= 0)
@@ -70,8 +70,8 @@ static int64_t linker_cache_bytes(const struct manifest *m)
     int64_t top = m->object[shim_index(m)].base, gap = LINKER_CACHE_MOST + 1;
     for (size_t i = 1; i < m->objects; i++) {
         int64_t base = m->object[i].base;
-        if (base < top && top - base - (int64_t)room_of(m, m->object[i].path) < gap)
-            gap = top - base - (int64_t)room_of(m, m->object[i].path);
+        if (base < top && top - base - (int64_t)room_of(m->root, m->object[i].path) < gap)
+            gap = top - base - (int64_t)room_of(m->root, m->object[i].path);
     }
     return gap > 0 && gap <= LINKER_CACHE_MOST ? gap : 0;
 }
@@ -92,6 +92,12 @@ bool compat_find(struct manifest *m, struct drd_error *e)
         linker_cache_make(path, m->linker_cache);
     }
     return true;
+}
+
+void compat_place(const struct manifest *m, uint64_t *from, uint64_t *to)
+{
+    *from = (uint64_t)m->object[shim_index(m)].base;
+    *to = *from + room_of(NULL, m->shim);
 }
 
 static bool copy_longer(const char *from, const char *to, uint64_t more)
@@ -122,7 +128,7 @@ bool compat_fit(const struct manifest *m, uint64_t at, const char *directory, ch
         return error_set(e, DRD_EXIT_CANNOT,
                          "libraries lie elsewhere on this machine: %#llx was recorded, the highest here is %#llx",
                          (unsigned long long)recorded, (unsigned long long)at);
-    snprintf(path, PATH_MAX, "%.4000s/compat.%llx", directory, (unsigned long long)more);
+    snprintf(path, PATH_MAX, "%.4000s/" LIBRARY ".%llx", directory, (unsigned long long)more);
     if (!access(path, R_OK))
         return true;
     char made[PATH_MAX + 16];

@@ -37,7 +37,11 @@ static void on_event(void *context, const struct replay_file *file)
         snprintf(s->note, sizeof s->note, "the memory of the replayed process cannot be read: %s", strerror(errno));
         return;
     }
+    struct drd_error ignored = { 0 };
+    if (s->replay)
+        session_manifest(s->replay, s->replay->plan.group[0].member[0], &s->started, &ignored);
     stack_unwind(s, &p);
+    manifest_fini(&s->started);
     close(p.memory);
     if (!s->frames)
         snprintf(s->note, sizeof s->note, "nothing of the program is on the stack there");

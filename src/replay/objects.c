@@ -7,16 +7,29 @@
 #include "replay/plan.h"
 #include "replay/stack.h"
 #include "util/alloc.h"
+#include "util/text.h"
 
 #define OBJECTS_MOST 4096
+
+/* A replay brings some files itself, whatever lies at their paths: what recorded the run, and a program that the run has kept. */
+static const char *stand_in(const struct manifest *m, const char *path, uint64_t base)
+{
+    if (!strcmp(text_base_name(path), "drd_loader"))
+        return m->loader;
+    if (!strcmp(text_base_name(path), "libdrd_shim.so"))
+        return m->shim;
+    return m->is_kept && base == (uint64_t)m->object[0].base ? m->program : NULL;
+}
 
 static void object_add(void *context, const char *path, uint64_t base, const struct build_id *id)
 {
     struct stack *s = context;
     struct drd_error ignored = { 0 };
-    if (path[0] != '/' || s->objects >= OBJECTS_MOST || !manifest_check_image(s->root, path, id, &ignored))
+    const char *other = stand_in(&s->started, path, base);
+    if (path[0] != '/' || s->objects >= OBJECTS_MOST || (!other && !manifest_check_image(s->root, path, id, &ignored)))
         return;
-    *ARRAY_ADD(s->object, s->objects) = (struct stack_object){ .path = xstrdup(path), .base = base, .id = *id };
+    char *file = other ? xstrdup(other) : xasprintf("%s%s", s->root ? s->root : "", path);
+    *ARRAY_ADD(s->object, s->objects) = (struct stack_object){ .path = xstrdup(path), .file = file, .base = base, .id = *id };
 }
 
 static void head_add(void *context, const char *path, uint64_t base, const struct build_id *id)
@@ -87,8 +100,10 @@ bool stack_objects_live(struct stack *s, uint32_t pid)
 
 void stack_objects_fini(struct stack *s)
 {
-    for (size_t i = 0; i < s->objects; i++)
+    for (size_t i = 0; i < s->objects; i++) {
         free(s->object[i].path);
+        free(s->object[i].file);
+    }
     free(s->object);
     s->object = NULL;
     s->objects = 0;

@@ -15,6 +15,7 @@
 
 #include "replay/manifest.h"
 #include "replay/mapped.h"
+#include "replay/recorded_by.h"
 #include "store/carried.h"
 #include "store/file_cache.h"
 #include "store/pack.h"
@@ -76,7 +77,7 @@ static bool want_all(struct packing *p, struct drd_error *e)
     size_t count = 0;
     bool ok = store_processes(p->run, &process, &count, e);
     for (size_t i = 0; i < count; i++) {
-        if (ok && process[i].number && process[i].events)
+        if (ok && process[i].number && process[i].events && !recorded_by_lost_command(p->run, &process[i]))
             ok = want_process(p, process[i].number, e);
     }
     store_processes_free(process, count);

@@ -9,7 +9,9 @@
 
 #include "replay/compat.h"
 #include "replay/recorded_by.h"
+#include "replay/recorded_file.h"
 #include "store/carried.h"
+#include "store/pack.h"
 #include "util/alloc.h"
 #include "util/installed.h"
 #include "util/text.h"
@@ -24,6 +26,40 @@ void recorded_by_anything(struct manifest *m)
     for (size_t i = 0; i < m->objects; i++)
         if (is_own(&m->object[i]))
             m->object[i].id.length = 0;
+}
+
+static bool is_packed(struct store *s, const char *path)
+{
+    struct pack_file *list = NULL;
+    struct drd_error ignored = {0};
+    size_t count = 0;
+    bool is_found = false;
+    if (!pack_files(s, &list, &count, &ignored))
+        return false;
+    for (size_t i = 0; i < count; i++)
+        is_found |= !strcmp(list[i].path, path);
+    pack_files_free(list, count);
+    return is_found;
+}
+
+bool recorded_by_lost_command(struct store *s, const struct store_process *p)
+{
+    struct trace_event start;
+    struct manifest m;
+    struct drd_error ignored = {0};
+    if (p->forked || p->number <= 1 || !p->exe || strcmp(text_base_name(p->exe), "drd"))
+        return false;
+    struct stream *st = stream_open(s, p->number, &ignored);
+    bool is_lost = false;
+    if (st && stream_next(st, &start, &ignored) > 0 && manifest_parse(&m, start.raw.data, start.raw.length, &ignored)) {
+        const int fd = m.objects ? recorded_file_open(s, m.program, &m.object[0].id) : -1;
+        is_lost = fd < 0 && !is_packed(s, m.program);
+        if (fd >= 0)
+            close(fd);
+        manifest_fini(&m);
+    }
+    stream_close(st);
+    return is_lost;
 }
 
 /* Laid out once for all processes. False: the run carries none. */

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "replay/launch.h"
+#include "replay/recorded_by.h"
 #include "replay/session.h"
 #include "store/machine.h"
 #include "store/redact.h"
@@ -70,6 +71,25 @@ static bool *choose(struct replay *r)
     return wanted;
 }
 
+/* Of a replay of all. Who asks for such a process by its name hears what is missing. */
+static void leave_out_lost_commands(struct replay *r, bool *wanted)
+{
+    char line[120];
+    size_t lost = 0;
+    for (size_t i = 0; r->options.wanted && i < r->count; i++)
+        if (!r->options.wanted[i])
+            return;
+    for (size_t i = 0; i < r->count; i++)
+        if (wanted[i] && recorded_by_lost_command(r->store, &r->process[i])) {
+            wanted[i] = false;
+            lost++;
+        }
+    if (!lost)
+        return;
+    snprintf(line, sizeof line, "%zu %s left out: that build of drd is not here", lost, lost == 1 ? "call of drd itself is" : "calls of drd itself are");
+    session_notice(r, line);
+}
+
 static uint64_t events_of(const struct replay *r, const struct replay_plan_group *group)
 {
     uint64_t sum = 0;
@@ -101,6 +121,7 @@ struct replay *replay_create(struct store *s, const struct store_process *proces
     *r = (struct replay){ .store = s, .process = processes, .count = count, .options = *options };
     make_tables(r);
     bool *wanted = choose(r);
+    leave_out_lost_commands(r, wanted);
     bool ok = replay_plan_make(&r->plan, processes, count, wanted, e);
     free(wanted);
     if (ok) {

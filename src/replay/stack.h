@@ -11,7 +11,8 @@
 
 /* A program or library that the process had mapped, of the recorded build. */
 struct stack_object {
-    char *path;
+    char *path; /* as it was recorded */
+    char *file; /* what the replay has mapped for it */
     uint64_t base;
     struct build_id id;
 };
@@ -37,6 +38,7 @@ struct stack {
     uint32_t number;                     /* the process whose stack it is */
     uint64_t sequence;
     struct replay *replay;               /* that is under way, or NULL */
+    struct manifest started;             /* what that replay has started; empty without one */
     struct stack_object *object;
     size_t objects;
     struct stack_frame frame[FRAMES_MAX];

@@ -47,8 +47,36 @@ static bool row_put_whole(struct store *s, const char *name, const void *data, s
     return ok;
 }
 
+/* Debuggers find the way out of the loader's frames by the section .eh_frame. So the headers of the sections that are
+ * loaded, and their names, move up to `end`. Returns where the file ends then; it stays whole if it is laid out
+ * otherwise than linkers do it. */
+static size_t sections_keep(uint8_t *data, size_t size, size_t end)
+{
+    Elf64_Ehdr *head = (Elf64_Ehdr *)data;
+    if (head->e_shentsize != sizeof(Elf64_Shdr) || head->e_shoff > size || head->e_shoff % 8 || !head->e_shstrndx ||
+        (size - head->e_shoff) / sizeof(Elf64_Shdr) < head->e_shnum || head->e_shstrndx >= head->e_shnum)
+        return size;
+    const Elf64_Shdr *all = (const Elf64_Shdr *)(data + head->e_shoff);
+    Elf64_Shdr names = all[head->e_shstrndx];
+    if (names.sh_offset < end || names.sh_offset > head->e_shoff || names.sh_size > head->e_shoff - names.sh_offset)
+        return size;
+
+    memmove(data + end, data + names.sh_offset, names.sh_size);
+    names.sh_offset = end;
+    head->e_shoff = (end + names.sh_size + 7) / 8 * 8;
+    Elf64_Shdr *kept = (Elf64_Shdr *)(data + head->e_shoff);
+    uint16_t count = 0;
+    for (uint16_t i = 0; i < head->e_shnum; i++)
+        if (i != head->e_shstrndx && (!i || all[i].sh_flags & SHF_ALLOC))
+            memmove(&kept[count++], &all[i], sizeof *kept);
+    kept[count] = names;
+    head->e_shstrndx = count;
+    head->e_shnum = count + 1;
+    return head->e_shoff + head->e_shnum * sizeof *kept;
+}
+
 /* Up to where the file is loaded into a process: behind that stand names and lines, which are four fifths of it and
- * which no replay needs. elf(5). The section headers, which stand at its end, are forgotten with them. */
+ * which no replay needs. elf(5). */
 static size_t loaded_part(uint8_t *data, size_t size)
 {
     Elf64_Ehdr *head = (Elf64_Ehdr *)data;
@@ -61,9 +89,7 @@ static size_t loaded_part(uint8_t *data, size_t size)
             end = ph->p_offset + ph->p_filesz;
     if (!end || end > size)
         return size;
-    head->e_shoff = 0;
-    head->e_shnum = head->e_shstrndx = 0;
-    return end;
+    return sections_keep(data, size, end);
 }
 
 bool carried_keep(struct store *s, const char *path, struct drd_error *e)

@@ -15,11 +15,14 @@ int main(void)
     return printf("%d\n", getpid() > 1) < 0;
 }
 END
-cc -o dynamic program.c
+cc -g -o dynamic program.c
 cc -static -o static program.c
 
 expect 0 "$old" record --strict -o dynamic.drd -- ./dynamic
 expect 0 "$old" record --strict -o static.drd -- sh -c './static; ./dynamic'
+expect 0 "$old" simulate -o faults.drd -- sh -c "DRD_NODE=a ./dynamic; '$old' fault heal"
+cc -g -O1 -o deleted program.c
+expect 0 "$drd" record --strict -o deleted.drd -- sh -c './deleted; rm deleted'
 export DRD_STORE="$PWD/store"
 expect 0 "$old" record --strict -- sh -c './static; ./dynamic'
 expect 0 "$old" record --strict -- ./dynamic
@@ -40,4 +43,20 @@ for run in dynamic.drd static.drd @ @~1; do expect 0 "$drd" replay "$run"; done
 expect 0 "$drd" pack -o packed.drd @~1
 unset DRD_STORE
 expect 0 "$drd" replay packed.drd
+
+# Stacks are read through the files that the replay has brought.
+for run in dynamic deleted packed; do
+    event=$("$drd" log $run.drd | awk '/^(dynamic|deleted)#.* getpid/ { print $1; exit }')
+    stack_has $run.drd "$event" 'main.*program.c:5'
+done
+
+# The simulated test has called the drd of then.
+cp /bin/true "$old"
+expect 0 "$drd" pack -o faults.pack.drd faults.drd
+for run in faults.drd faults.pack.drd; do
+    expect 0 "$drd" replay $run
+    grep -q '1 call of drd itself is left out' err || wrong "$run: no word of what is left out"
+    grep -q '^1 node .*identical to the end' out || wrong "$run: the node is not replayed"
+done
+expect 125 "$drd" replay --node drd#1 faults.drd
 leave

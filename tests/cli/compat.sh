@@ -53,4 +53,10 @@ for name in cluster simulated redacted; do
     grep -q "^SAME BUG .*:6a0ae8-T04$" out || wrong "$name: another fingerprint"
     grep -q "^SOURCE .* marked.c:205" out || wrong "$name: another source line"
 done
+
+# That line was kept in the runs. Of other events it is read in a replay, in which another library has the shim's place.
+for run in cluster.drd simulated.pack.drd; do
+    event=$("$drd" log $run | awk '/^n1@.* (write|sendto)/ { print $1; exit }')
+    stack_has $run "$event" 'put_message.*marked.c:66'
+done
 leave

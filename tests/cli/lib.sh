@@ -60,6 +60,15 @@ wait_for() {
     done
 }
 
+# stack_has RUN EVENT PATTERN: a frame there, by drd show and by gdb.
+stack_has() {
+    expect 0 "$drd" show --frames "$1@$2"
+    grep -q "$3" out || wrong "$1@$2: no frame $3"
+    command -v gdb >/dev/null || return 0
+    expect 0 "$drd" replay "$1" --until "$2" --gdb --gdb-args '-batch -ex bt'
+    grep -q "^#.*$3" out || wrong "$1@$2: gdb finds no frame $3"
+}
+
 being_recorded() {
     "$drd" fsck "$1" 2>&1 | grep -q "being recorded"
 }
