@@ -26,6 +26,14 @@ struct slot *slot_of(uint32_t tid)
     return NULL;
 }
 
+bool loader_anybody_locks(const uint32_t *mutex)
+{
+    for (uint32_t i = 0; i < slot_count; i++)
+        if (slot_at(i)->is_used && __atomic_load_n(&slot_at(i)->state.locks, __ATOMIC_ACQUIRE) == mutex)
+            return true;
+    return false;
+}
+
 static struct slot *slot_map(void)
 {
     struct slot *s = slot_at(slot_count);

@@ -4,6 +4,10 @@
 
 #include <linux/futex.h>
 
+#include "shim/door.h"
+
+#define ARRIVES_WITHIN 1000000000u /* ns */
+
 /* The word that a call may have changed; NULL: none. */
 static const uint32_t *word_written(const struct call *call)
 {
@@ -19,13 +23,17 @@ static const uint32_t *word_written(const struct call *call)
     }
 }
 
+const uint32_t *futex_locked(const struct call *call)
+{
+    const int operation = call->arg[1] & FUTEX_CMD_MASK;
+    return operation == FUTEX_LOCK_PI || operation == FUTEX_LOCK_PI2 ? (const uint32_t *)call->arg[0] : NULL;
+}
+
 /* Of a call that locks a mutex: who has it; -1: it is another call. */
 static int64_t owner_of(const struct call *call)
 {
-    int operation = call->arg[1] & FUTEX_CMD_MASK;
     uint32_t value;
-    if ((operation != FUTEX_LOCK_PI && operation != FUTEX_LOCK_PI2) ||
-        shim_copy(&value, (void *)call->arg[0], sizeof value))
+    if (!futex_locked(call) || shim_copy(&value, (void *)call->arg[0], sizeof value))
         return -1;
     return value & FUTEX_TID_MASK;
 }
@@ -48,11 +56,31 @@ void futex_begin(const struct call *call)
         __atomic_fetch_or((uint32_t *)call->arg[0], FUTEX_WAITERS, __ATOMIC_SEQ_CST);
 }
 
+/* A thread that has given up the baton to wait for this mutex may not be in the kernel yet. It would take a free one,
+ * or say that it waits, while the program runs and no record sees it. So the word gets here what it is about to get. */
+static void word_settle(const uint32_t *word)
+{
+    const struct timespec pause = {0, 20000};
+    const uint64_t begin = monotonic_now();
+    uint32_t value;
+    while (loader_anybody_locks(word) && !shim_copy(&value, word, sizeof value) &&
+           monotonic_now() - begin < ARRIVES_WITHIN) {
+        if (value & FUTEX_TID_MASK) {
+            __atomic_fetch_or((uint32_t *)(uintptr_t)word, FUTEX_WAITERS, __ATOMIC_SEQ_CST);
+            return;
+        }
+        RAW(SYS_nanosleep, &pause, 0);
+    }
+}
+
 void futex_note(const struct call *call)
 {
     uint32_t value;
     const uint32_t *word = call->nr == SYS_futex ? word_written(call) : NULL;
-    if (!word || simulated || shim_copy(&value, word, sizeof value))
+    if (!word || simulated)
+        return;
+    word_settle(word);
+    if (shim_copy(&value, word, sizeof value))
         return;
     uint8_t *p = stream_event(TRACE_MAPPED, 2, sizeof value);
     if (p)
