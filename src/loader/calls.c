@@ -55,7 +55,6 @@ void loader_trap_end(ucontext_t *frame, const struct call *call, bool on_purpose
         site_trapped(frame, call->nr);
 }
 
-/* The gate has a place of its own behind all other sections (CMakeLists.txt). */
 bool loader_has(uintptr_t pc)
 {
     return (pc >= (uintptr_t)__executable_start && pc < (uintptr_t)_end) || site_is_trampoline(pc);
