@@ -340,6 +340,13 @@ bool lane_drain(struct lanes *l, uint32_t process, bool last, struct drd_error *
     return true;
 }
 
+bool lane_drain_chunk(struct lanes *l, uint32_t process, struct drd_error *e)
+{
+    struct lane *lane = &l->lane[process];
+    uint64_t head = spool_head(l->spool, process);
+    return lane->phase != LANE_ACTIVE || head < lane->offset + LANE_CHUNK || drain_chunk(l, lane, head - lane->offset, e);
+}
+
 static const char *reason_text(const struct spool_process *slot, char *out, size_t size)
 {
     static const char *const text[] = {

@@ -76,6 +76,8 @@ bool lanes_extend(struct lanes *l, struct drd_error *e);
 bool lane_adopt(struct lanes *l, uint32_t process, struct drd_error *e);
 /* Store all whole chunks; with `last` what is left as well. */
 bool lane_drain(struct lanes *l, uint32_t process, bool last, struct drd_error *e);
+/* Store the first whole chunk, if there is one. */
+bool lane_drain_chunk(struct lanes *l, uint32_t process, struct drd_error *e);
 /* The process is over, or goes on unrecorded: store the rest and close its row. `reason` says why it is cut off; NULL: it
  * has ended, and what a kill left half-written is stored as a call begun. */
 bool lane_finish(struct lanes *l, uint32_t process, const char *reason, struct drd_error *e);

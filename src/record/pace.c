@@ -14,6 +14,8 @@
  * used. */
 #define FLOOD 32000000ull
 #define FLOOD_LASTS 1000000000u
+#define FLOOD_AT_FIRST 250000000u /* ns: less than a first election takes, behind which the load of a test begins */
+#define BURST 262144              /* bytes between two looks that are no flood, however short the time */
 
 static uint64_t least(uint64_t a, uint64_t b)
 {
@@ -27,7 +29,7 @@ void pace_begin(struct pace *p, const char *directory)
     const uint64_t memory = uv_get_constrained_memory();
     *p = (struct pace){
         .room = least(ROOM_MOST, uv_get_free_memory() / 16), .asked = monotonic_ns(), .credit = CREDIT_MOST};
-    p->flood = p->asked + FLOOD_LASTS; /* so programs begin, and short ones do nothing else */
+    p->flood = p->asked + FLOOD_AT_FIRST; /* so programs begin, and short ones do nothing else */
     if (!statvfs(directory, &v))
         p->room = least(p->room, (uint64_t)v.f_bavail * v.f_frsize / 8);
     if (memory)
@@ -41,10 +43,10 @@ static uint64_t processor_used(void)
     return (uint64_t)t.tv_sec * 1000000000u + (uint64_t)t.tv_nsec;
 }
 
-bool pace_rests_at(struct pace *p, uint64_t backlog, uint64_t now, uint64_t used)
+enum pace_portion pace_portion_at(struct pace *p, uint64_t backlog, uint64_t now, uint64_t used)
 {
     const uint64_t passed = now - p->asked;
-    if (backlog > p->backlog + FLOOD * passed / 1000000000u)
+    if (backlog > p->backlog + BURST + FLOOD * passed / 1000000000u)
         p->flood = now + FLOOD_LASTS;
     p->credit += (int64_t)(passed / SHARE) - (int64_t)(used - p->used);
     if (p->credit > CREDIT_MOST)
@@ -52,10 +54,12 @@ bool pace_rests_at(struct pace *p, uint64_t backlog, uint64_t now, uint64_t used
     p->asked = now;
     p->used = used;
     p->backlog = backlog;
-    return p->credit < 0 && backlog < p->room && now >= p->flood;
+    if (backlog >= p->room || now < p->flood)
+        return PACE_ALL;
+    return p->credit < 0 ? PACE_NOTHING : PACE_CHUNK;
 }
 
-bool pace_rests(struct pace *p, uint64_t backlog)
+enum pace_portion pace_portion(struct pace *p, uint64_t backlog)
 {
-    return pace_rests_at(p, backlog, monotonic_ns(), processor_used());
+    return pace_portion_at(p, backlog, monotonic_ns(), processor_used());
 }

@@ -18,10 +18,14 @@ struct pace {
 /* `directory` is the spool's. */
 void pace_begin(struct pace *p, const char *directory);
 
-/* For the thread that takes the records: is it to leave them where they are for now? `backlog`: bytes that wait. */
-bool pace_rests(struct pace *p, uint64_t backlog);
+/* What a pass takes of each stream. On credit that is one chunk: all that has piled up under load would be tens of
+ * milliseconds in the middle of the test, and with nothing a recorder that is killed would leave an empty file. */
+enum pace_portion { PACE_ALL, PACE_CHUNK, PACE_NOTHING };
+
+/* For the thread that takes the records. `backlog`: bytes that wait. */
+enum pace_portion pace_portion(struct pace *p, uint64_t backlog);
 
 /* The same at the time `now`, when the thread has used so much of the processor. */
-bool pace_rests_at(struct pace *p, uint64_t backlog, uint64_t now, uint64_t used);
+enum pace_portion pace_portion_at(struct pace *p, uint64_t backlog, uint64_t now, uint64_t used);
 
 #endif

@@ -80,7 +80,7 @@ struct recorder {
     uv_mutex_t lanes_lock;    /* held by whoever touches the lanes and the store */
     pid_t worker_tid;         /* 0 before its first pass */
     struct pace pace;
-    bool rests;               /* records stay where they are in this pass */
+    enum pace_portion portion; /* of this pass */
     bool urgent;
     uint32_t failed;          /* release-stored by the worker, behind work_error */
     uint64_t stored;          /* lanes.drained of the last commit */
@@ -210,7 +210,9 @@ static bool visit(struct recorder *r, uint32_t process, short revents, struct dr
     enum spool_state state = spool_state(&r->spool, process);
     if (gone || (process && state != SPOOL_RUNNING && (state != SPOOL_EXECED || became_another(r, process))))
         return lane_finish(&r->lanes, process, NULL, e);
-    return r->rests || lane_drain(&r->lanes, process, r->starves, e);
+    if (r->portion == PACE_CHUNK)
+        return lane_drain_chunk(&r->lanes, process, e);
+    return r->portion == PACE_NOTHING || lane_drain(&r->lanes, process, r->starves, e);
 }
 
 static bool drain(struct recorder *r, struct drd_error *e)
@@ -272,7 +274,8 @@ static void mind_backlog(struct recorder *r)
     r->urgent = backlog > (r->urgent ? BACKLOG_MAX / 4 : BACKLOG_MAX) || r->stage != STAGE_RUNNING || r->starves;
     be_idle(r, !r->urgent);
     const bool can_wait = !r->urgent && !r->options->world && !r->options->max_size;
-    r->rests = pace_rests(&r->pace, backlog) && can_wait;
+    const enum pace_portion portion = pace_portion(&r->pace, backlog);
+    r->portion = can_wait ? portion : PACE_ALL;
 }
 
 static void may_be_idle(struct recorder *r)
@@ -809,7 +812,7 @@ static void end_run(struct recorder *r, struct recorder_result *result)
     result->exit_code = exit_code(r);
     executed_look(&r->lanes.executed);
     /* A last look: the worker may not have had its turn since the command ended. */
-    r->rests = false;
+    r->portion = PACE_ALL;
     if (!r->broken && (!drain(r, &e) || !close_run(r, result, &e)))
         give_up(r, &e);
     if (r->broken)
