@@ -7,31 +7,6 @@
 
 extern const char __executable_start[], _end[];
 
-/* What site_enter does next; it knows the numbers. */
-enum site_end { SITE_GOES_ON, SITE_DELIVERS, SITE_TRAPS };
-
-struct site_answer {
-    long result, end;
-};
-struct site_answer site_call(long nr, const long a[6]);
-
-struct site_answer site_call(long nr, const long a[6])
-{
-    struct call call = {.nr = nr, .arg = {a[0], a[1], a[2], a[3], a[4], a[5]}};
-    const struct call_info *info = call_info(nr);
-    bool needs_frame = (info && info->disposition == CALL_EMULATE) || sandbox_traps;
-    if (needs_frame || !self.armed)
-        return (struct site_answer){0, SITE_TRAPS};
-    slot_here()->is_jumped = true;
-    self.depth++;
-    long result = gate_call(&call);
-    bool delivers =
-        shim_world == WORLD_LIVE ? self.pending & PENDING_SIGNAL || interrupt_steps_due() : gate_signal_waits();
-    interrupt_leave();
-    slot_here()->is_jumped = false;
-    return (struct site_answer){result, delivers ? SITE_DELIVERS : SITE_GOES_ON};
-}
-
 bool loader_trap_begin(ucontext_t *frame, bool *on_purpose)
 {
     site_settle(frame);

@@ -4,8 +4,39 @@
 SECTIONS
 {
     /* The gate comes first, and so at one address in each build: a seccomp filter that lets it through outlives exec. */
-    .drdsys : { *(.drdsys) }
+    .drdsys : { *(.drdsys) *(.drdsys.here) *(.drdsys.end) }
     .text.often : {
+        /* the short way, in the order in which an event loop needs it */
+        *(.text.site_enter .text.site_enter.*)
+        *(.text.shim_copy .text.shim_copy.*)
+        *(.text.site_call .text.site_call.*)
+        *(.text.quick_wide .text.quick_wide.*)
+        *(.text.mapped_may_be .text.mapped_may_be.*)
+        *(.text.common_may_be .text.common_may_be.*)
+        *(.text.stream_stamp .text.stream_stamp.*)
+        *(.text.monotonic_now .text.monotonic_now.*)
+        *(.text.vdso_clock .text.vdso_clock.*)
+        *(.text.vdso_call .text.vdso_call.*)
+        *(.text.live_clock .text.live_clock.*)
+        *(.text.stream_publish .text.stream_publish.*)
+        *(.text.baton_release .text.baton_release.*)
+        *(.text.baton_acquire .text.baton_acquire.*)
+        *(.text.holder_set .text.holder_set.*)
+        *(.text.mark_make .text.mark_make.*)
+        *(.text.event_mark_write .text.event_mark_write.*)
+        *(.text.mark_pack .text.mark_pack.*)
+        *(.text.quick_call .text.quick_call.*)
+        *(.text.quick_submit .text.quick_submit.*)
+        *(.text.quick_getevents .text.quick_getevents.*)
+        *(.text.put_aio_head .text.put_aio_head.*)
+        *(.text.repeated_room .text.repeated_room.*)
+        *(.text.repeated_put .text.repeated_put.*)
+        *(.text.repeated_end .text.repeated_end.*)
+        *(.text.put_bytes .text.put_bytes.*)
+        *(.text.memcpy .text.memcpy.*)
+        *(.text.try_any_transfer .text.try_any_transfer.*)
+        *(.text.try_any_poll .text.try_any_poll.*)
+        *(.text.quick_other .text.quick_other.*)
         /* in the simulated world */
         *(.text.baton_is_free .text.baton_is_free.*)
         *(.text.descriptor_blocks .text.descriptor_blocks.*)
@@ -27,7 +58,6 @@ SECTIONS
         *(.text.call_opens .text.call_opens.*)
         *(.text.call_shape .text.call_shape.*)
         *(.text.call_waits .text.call_waits.*)
-        *(.text.common_may_be .text.common_may_be.*)
         *(.text.descriptors_note .text.descriptors_note.*)
         *(.text.event_call .text.event_call.*)
         *(.text.event_timer .text.event_timer.*)
@@ -39,13 +69,9 @@ SECTIONS
         *(.text.input_next .text.input_next.*)
         *(.text.inputs_size .text.inputs_size.*)
         *(.text.inputs_write .text.inputs_write.*)
-        *(.text.interrupt_leave .text.interrupt_leave.*)
         *(.text.live_call .text.live_call.*)
-        *(.text.live_clock .text.live_clock.*)
         *(.text.live_raw .text.live_raw.*)
         *(.text.live_wait .text.live_wait.*)
-        *(.text.memcpy .text.memcpy.*)
-        *(.text.monotonic_now .text.monotonic_now.*)
         *(.text.output_next .text.output_next.*)
         *(.text.outputs_size .text.outputs_size.*)
         *(.text.outputs_write .text.outputs_write.*)
@@ -54,39 +80,28 @@ SECTIONS
         *(.text.record_result .text.record_result.*)
         *(.text.sandbox_entered .text.sandbox_entered.*)
         *(.text.sandbox_makes_wait .text.sandbox_makes_wait.*)
-        *(.text.shim_copy .text.shim_copy.*)
-        *(.text.site_call .text.site_call.*)
         *(.text.stream_event .text.stream_event.*)
-        *(.text.stream_publish .text.stream_publish.*)
         *(.text.stream_put .text.stream_put.*)
-        *(.text.stream_stamp .text.stream_stamp.*)
         *(.text.strlen .text.strlen.*)
         *(.text.text_append .text.text_append.*)
-        *(.text.vdso_call .text.vdso_call.*)
         /* where the kernel answers */
-        *(.text.baton_acquire .text.baton_acquire.*)
         *(.text.common_written .text.common_written.*)
-        *(.text.descriptor_never_waits .text.descriptor_never_waits.*)
-        *(.text.descriptor_unmapped .text.descriptor_unmapped.*)
-        *(.text.event_mark_write .text.event_mark_write.*)
-        *(.text.function_mark .text.function_mark.*)
         *(.text.loader_answers .text.loader_answers.*)
         *(.text.mapped_changed .text.mapped_changed.*)
-        *(.text.mark_pack .text.mark_pack.*)
         *(.text.object_of .text.object_of.*)
-        *(.text.quick_call .text.quick_call.*)
-        *(.text.quick_can_wait .text.quick_can_wait.*)
-        *(.text.quick_gather .text.quick_gather.*)
-        *(.text.quick_is_plain .text.quick_is_plain.*)
-        *(.text.quick_send .text.quick_send.*)
-        *(.text.quick_wait .text.quick_wait.*)
-        *(.text.shim_string .text.shim_string.*)
         *(.text.signals_answer .text.signals_answer.*)
         *(.text.text_equal .text.text_equal.*)
         *(.text.text_starts .text.text_starts.*)
-        *(.text.vdso_clock .text.vdso_clock.*)
     }
 }
 INSERT BEFORE .text;
 
+/* So does what they look at: the few words of .data, all that is OFTEN, and the first descriptors. */
+SECTIONS
+{
+    .bss.often : { *(.bss.a) *(.bss.descriptors) }
+}
+INSERT BEFORE .bss;
+
 ASSERT(_end <= 0x7e8000380000, "the loader reaches into TRAMPOLINES_PLACE of loader.h")
+ASSERT(shim_gate_end - shim_gate_begin == 4096, "the gate is one page in each build")

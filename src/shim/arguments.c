@@ -173,6 +173,15 @@ static bool mmsg_in_next(struct pieces *it, struct piece *piece)
     return false;
 }
 
+uint8_t *put_aio_head(uint8_t *p, const struct iocb *cb, uint32_t length)
+{
+    uint32_t durable = cb->aio_rw_flags & (RWF_DSYNC | RWF_SYNC) ? AIO_DURABLE : 0;
+    uint32_t head[AIO_HEAD / 4] = {cb->aio_fildes, cb->aio_lio_opcode | durable, 0, 0, length};
+    memcpy(head + 2, &cb->aio_offset, 8);
+    memcpy(p, head, sizeof head);
+    return p + sizeof head;
+}
+
 /* For each block handed to the disk: u32 fd, u32 opcode, u64 offset, u32 length, data. */
 static bool aio_submit_next(struct pieces *it, struct piece *piece)
 {
@@ -187,12 +196,9 @@ static bool aio_submit_next(struct pieces *it, struct piece *piece)
             uint32_t total = writes && !vector ? (uint32_t)cb.aio_nbytes : 0;
             for (size_t i = 0; vector && i < cb.aio_nbytes && i < VECTORS_MOST && fetch(&v, (struct iovec *)cb.aio_buf + i, sizeof v); i++)
                 total += (uint32_t)v.iov_len;
-            uint32_t durable = cb.aio_rw_flags & (RWF_DSYNC | RWF_SYNC) ? AIO_DURABLE : 0;
-            uint32_t head[5] = {cb.aio_fildes, cb.aio_lio_opcode | durable, 0, 0, total};
-            memcpy(head + 2, &cb.aio_offset, 8);
-            memcpy(it->scratch, head, sizeof head);
+            put_aio_head(it->scratch, &cb, total);
             it->step = 1;
-            return piece_set(piece, it->scratch, sizeof head);
+            return piece_set(piece, it->scratch, AIO_HEAD);
         }
         if (vector && iov_next(it, (long)cb.aio_buf, cb.aio_nbytes, piece))
             return true;

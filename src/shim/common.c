@@ -9,6 +9,8 @@
 #include <linux/futex.h>
 #include <sys/stat.h>
 
+#include "shim/descriptors.h"
+
 #define TURN 50000000         /* ns: on a busy machine the others do not run sooner than that */
 #define TURN_SHORTEST 5000000 /* ns, where a process makes calls and waits for nothing */
 

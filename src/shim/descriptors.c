@@ -1,6 +1,6 @@
 /* What the shim knows about descriptors: whether a call on one may wait, and who is at the other end of a connection, for
  * `drd fault cut`. Live world only: a replay needs neither. */
-#include "shim/shim.h"
+#include "shim/descriptors.h"
 
 #include <fcntl.h>
 #include <netinet/in.h>
@@ -8,19 +8,8 @@
 #include <sys/socket.h>
 #include <sys/stat.h>
 
-#define DESCRIPTORS 65536
-
-enum waits { WAITS_UNKNOWN, WAITS_NEVER, WAITS_PERHAPS };
-
-static struct descriptor {
-    uint8_t waits;      /* enum waits, found out at first use */
-    uint16_t own;       /* == `sharings`: this process alone has the open file, and by this number alone */
-    uint32_t modes;     /* of the run, when `waits` was found out */
-    uint8_t connected;
-    uint16_t peer_port; /* of a TCP connection, host byte order */
-    uint32_t unmapped;  /* mapped.c */
-    uint32_t apart;     /* common.c */
-} table[DESCRIPTORS] LARGE;
+/* Its first rows share their page with all else that each call looks at: loader/hot.ld. */
+struct descriptor descriptors[DESCRIPTORS] __attribute__((section(".bss.descriptors")));
 static int highest; /* descriptor that ever was connected */
 
 static uint16_t sharings = 1; /* forks, and descriptors sent to others */
@@ -31,7 +20,7 @@ bool descriptor_blocks(int fd)
 {
     if (fd < 0 || fd >= DESCRIPTORS)
         return true;
-    struct descriptor *d = &table[fd];
+    struct descriptor *d = &descriptors[fd];
     if (simulated)
         return true; /* whether it waits is the simulator's to say */
     const uint32_t modes = __atomic_load_n(&stream.run->modes, __ATOMIC_RELAXED);
@@ -45,38 +34,17 @@ bool descriptor_blocks(int fd)
     return d->waits == WAITS_PERHAPS;
 }
 
-bool descriptor_is_known(long fd)
-{
-    return fd >= 0 && fd < DESCRIPTORS && table[fd].waits != WAITS_UNKNOWN &&
-           table[fd].modes == __atomic_load_n(&stream.run->modes, __ATOMIC_RELAXED);
-}
-
-bool descriptor_never_waits(long fd)
-{
-    return descriptor_is_known(fd) && table[fd].waits == WAITS_NEVER;
-}
-
-uint32_t *descriptor_unmapped(int fd)
-{
-    return fd >= 0 && fd < DESCRIPTORS ? &table[fd].unmapped : NULL;
-}
-
-uint32_t *descriptor_apart(int fd)
-{
-    return fd >= 0 && fd < DESCRIPTORS ? &table[fd].apart : NULL;
-}
-
 static void forget(long fd)
 {
     if (fd >= 0 && fd < DESCRIPTORS)
-        table[fd] = (struct descriptor){0};
+        descriptors[fd] = (struct descriptor){0};
 }
 
 void descriptors_made(long fd)
 {
     forget(fd);
     if (fd >= 0 && fd < DESCRIPTORS)
-        table[fd].own = sharings;
+        descriptors[fd].own = sharings;
 }
 
 /* O_NONBLOCK belongs to the open file, which others may have as well, here and in other processes: fcntl(2). */
@@ -84,8 +52,8 @@ static void mode_changed(long fd)
 {
     if (fd < 0 || fd >= DESCRIPTORS)
         return;
-    table[fd].waits = WAITS_UNKNOWN;
-    if (table[fd].own != sharings)
+    descriptors[fd].waits = WAITS_UNKNOWN;
+    if (descriptors[fd].own != sharings)
         __atomic_fetch_add(&stream.run->modes, 1, __ATOMIC_SEQ_CST);
 }
 
@@ -136,8 +104,8 @@ static void fault_note(const char *what, int fd, uint16_t port)
 static void cut(int fd)
 {
     RAW(SYS_shutdown, fd, SHUT_RDWR);
-    fault_note("cut", fd, table[fd].peer_port);
-    table[fd].connected = 0;
+    fault_note("cut", fd, descriptors[fd].peer_port);
+    descriptors[fd].connected = 0;
 }
 
 void faults_apply(void)
@@ -145,7 +113,7 @@ void faults_apply(void)
     __atomic_fetch_and(&self.pending, ~PENDING_KICK, __ATOMIC_SEQ_CST);
     faults_seen = __atomic_load_n(&stream.run->cut_generation, __ATOMIC_SEQ_CST);
     for (int fd = 0; fd <= highest; fd++)
-        if (table[fd].connected && is_cut(table[fd].peer_port))
+        if (descriptors[fd].connected && is_cut(descriptors[fd].peer_port))
             cut(fd);
     __atomic_store_n(&stream.slot->cut_seen, faults_seen, __ATOMIC_RELEASE);
 }
@@ -186,8 +154,8 @@ static void connected_note(int fd, uint16_t port)
 {
     if (fd >= DESCRIPTORS || !port)
         return;
-    table[fd].connected = 1;
-    table[fd].peer_port = port;
+    descriptors[fd].connected = 1;
+    descriptors[fd].peer_port = port;
     if (fd > highest)
         highest = fd;
     if (is_cut_for_good(port))
@@ -232,10 +200,10 @@ static void copied_note(long from, long to)
 {
     forget(to);
     if (from >= 0 && from < DESCRIPTORS && to >= 0 && to < DESCRIPTORS) {
-        table[from].own = 0;
-        table[to] = table[from];
-        table[to].waits = WAITS_UNKNOWN;
-        if (table[to].connected && to > highest)
+        descriptors[from].own = 0;
+        descriptors[to] = descriptors[from];
+        descriptors[to].waits = WAITS_UNKNOWN;
+        if (descriptors[to].connected && to > highest)
             highest = (int)to;
     }
 }

@@ -88,14 +88,6 @@ void interrupt_late(void)
     ring_after((long)patience(self.late_signals, SIGNAL_LEAST));
 }
 
-/* The thread leaves the gate. A signal that came after the gate had looked has started no clock: it does so here. */
-void interrupt_leave(void)
-{
-    self.depth--;
-    if (self.pending & PENDING_SIGNAL && !self.depth && !simulated)
-        interrupt_late();
-}
-
 /* By what a replay knows that the thread stands as it stood. One that waits changes none of its registers; what it
  * waited for may have come true since, and on a busy machine it is looked at before it has gone on: a count of rounds
  * may be in any of them. */

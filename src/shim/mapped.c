@@ -11,6 +11,8 @@
 #include <sys/stat.h>
 #include <sys/uio.h>
 
+#include "shim/descriptors.h"
+
 #define MAPPED_MOST 1024 /* mappings; of more, the oldest are taken to be gone */
 #define BLOCK 65536ul
 #define APART_MIN (1l << 20)  /* bytes: a sparse file of this length is written down piece by piece */
@@ -18,7 +20,7 @@
 #define SEGMENTS UINT64_MAX   /* device: System V segments, by their number */
 
 struct mapping mapping_table[MAPPED_MOST] LARGE;
-unsigned mapping_count;
+unsigned mapping_count OFTEN;
 static unsigned mapping_next;
 static uint32_t objects_named;
 static uint32_t generation = 1; /* raised with each new object: descriptors are looked at anew */
@@ -395,6 +397,12 @@ static void written(const struct call *call, long length)
     struct taking t = {p, (size_t)length};
     inputs_each(call, take, &t);
     stream_publish(t.to);
+}
+
+bool mapped_may_be(int fd)
+{
+    const uint32_t *unmapped = descriptor_unmapped(fd);
+    return RARELY(!unmapped) || RARELY(mapping_count && *unmapped != generation) || common_may_be(fd);
 }
 
 /* `length` bytes came into the file from another, at *place or where its position was. */

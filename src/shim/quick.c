@@ -10,16 +10,22 @@
 
 #include "shim/door.h"
 
-#define DATA_MOST 16384 /* bytes; more than that is no longer plain: see inputs_are_large */
 #define PLACED_MOST 512 /* bytes of a pwrite: of larger ones see repeated.c */
 
-/* Nothing is to be done before a call, and nothing that a call does has to be looked at. */
-bool quick_is_plain(void)
+/* The kernel answers, nothing is to be done before a call, and nothing that a call does has to be looked at. */
+IN_LINE bool is_plain(void)
 {
     const struct thread *me = &self;
-    bool is_special = stream.is_linking || sandbox_is_there || common_any || process_vfork_child;
-    bool is_asked = baton_asked || me->pending || me->step_calls || me->is_strict;
-    return !is_special && !is_asked && stream.run->cut_generation == faults_seen;
+    if (RARELY((shim_world != WORLD_LIVE) | (uintptr_t)simulated))
+        return false;
+    const uint64_t is_special = stream.is_linking | sandbox_is_there | common_any | process_vfork_child;
+    const uint64_t is_asked = baton_asked | me->pending | me->step_calls | me->is_strict;
+    return USUALLY(!(is_special | is_asked | (stream.run->cut_generation ^ faults_seen)));
+}
+
+OUT_OF_LINE uint8_t *quick_wide(uint8_t *p, int64_t value)
+{
+    return pack_int(p, value);
 }
 
 /* Of recvfrom without an address. */
@@ -29,50 +35,25 @@ static uint8_t *put_no_address(uint8_t *p)
     return p + 2;
 }
 
-bool quick_can_wait(void)
-{
-    return !companions && !tracee_asks && !tracee_is_wanted && !stream.run->tracing;
-}
-
-/* The program has asked for the time just before, as a rule. */
-long quick_wait(struct call *call, uint64_t interval, bool *is_over)
+IN_LINE long quick_read(struct call *call, long nr, bool waits)
 {
     const long *a = call->arg;
-    const bool is_alone = baton_threads <= 1;
-    call->began = stream.time > stream.clock ? stream.time : stream.clock;
-    if (!is_alone)
-        baton_release();
-    long result = shim_syscall_interruptible(call->nr, a[0], a[1], a[2], a[3], a[4], a[5], &self.pending);
-    if (!is_alone)
-        baton_acquire();
-    *is_over = result == -EINTR && self.pending;
-    if (*is_over)
-        return live_call(call);
-    if (interval != QUICK_NO_STAMP)
-        stream_stamp(interval);
-    return result;
-}
-
-static long quick_read(struct call *call, bool waits)
-{
-    const long *a = call->arg;
-    const bool receives = call->nr == SYS_recvfrom, is_placed = call->nr == SYS_pread64;
+    const bool receives = nr == SYS_recvfrom, is_placed = nr == SYS_pread64;
     bool is_over = false;
-    long result =
-        waits ? quick_wait(call, STAMP_INTERVAL, &is_over) : PROGRAM(call->nr, a[0], a[1], a[2], a[3], a[4], a[5]);
-    if (is_over)
+    long result = waits ? quick_wait(call, STAMP_INTERVAL, &is_over) : program_call_here(nr, a);
+    if (RARELY(is_over))
         return result;
     if (!quick_has_room(result > 0 ? (size_t)result : 0)) {
         live_note(call, result);
         return result;
     }
-    uint8_t *p = quick_begin(call);
+    uint8_t *p = quick_begin(nr, call->arg);
     if (receives || is_placed)
-        p = pack_int(p, is_placed ? a[3] : (int32_t)a[3]);
-    p = pack_int(p, result);
+        p = quick_int(p, is_placed ? a[3] : (int32_t)a[3]);
+    p = quick_int(p, result);
     if (result >= 0) {
         p = pack_bin_header(p, (uint32_t)result);
-        if (shim_copy(p, (void *)a[1], (size_t)result)) {
+        if (RARELY(shim_copy(p, (void *)a[1], (size_t)result))) {
             live_note(call, result);
             return result;
         }
@@ -80,66 +61,26 @@ static long quick_read(struct call *call, bool waits)
     }
     const unsigned elements = result < 0 ? 3 : receives ? 6 : 4;
     stream.at[0] = (uint8_t)(0x90 | (elements + (receives || is_placed)));
-    stream_publish(p);
+    quick_publish(p);
     return result;
 }
 
-long quick_send(struct call *call, bool waits, uint8_t *p, unsigned elements)
-{
-    uint8_t *start = stream.at;
-    start[0] = (uint8_t)(0x90 | elements);
-    stream.slot->draft = (uint64_t)(p - start);
-    const long *a = call->arg;
-    long result = waits ? shim_syscall_interruptible(call->nr, a[0], a[1], a[2], a[3], a[4], a[5], &self.pending)
-                        : PROGRAM(call->nr, a[0], a[1], a[2], a[3], a[4], a[5]);
-    if (waits && result == -EINTR && self.pending)
-        return live_call(call);
-    if (stream.at != start) {
-        live_note(call, result);
-        return result;
-    }
-    start[0] = (uint8_t)(0x90 | (elements + 1));
-    stream_publish(pack_int(p, result));
-    if (waits)
-        stream_stamp(STAMP_INTERVAL);
-    return result;
-}
-
-uint8_t *quick_gather(uint8_t *p, const struct iovec *v, size_t count)
-{
-    size_t total = 0;
-    for (size_t i = 0; i < count; i++) {
-        if (v[i].iov_len > DATA_MOST)
-            return NULL;
-        total += v[i].iov_len;
-    }
-    if (total > DATA_MOST || !quick_has_room(total))
-        return NULL;
-    p = pack_bin_header(p, (uint32_t)total);
-    for (size_t i = 0; i < count; i++) {
-        if (shim_copy(p, v[i].iov_base, v[i].iov_len))
-            return NULL;
-        p += v[i].iov_len;
-    }
-    return p;
-}
-
-static bool quick_write(struct call *call, bool waits, long *result)
+IN_LINE bool quick_write(struct call *call, long nr, bool waits, long *result)
 {
     const struct iovec v = {(void *)call->arg[1], (size_t)call->arg[2]};
     stream_stamp(STAMP_INTERVAL);
-    uint8_t *p = quick_has_room(0) ? quick_gather(quick_begin(call), &v, 1) : NULL;
-    if (!p)
+    uint8_t *p = quick_has_room(0) ? quick_gather(quick_begin(nr, call->arg), &v, 1) : NULL;
+    if (RARELY(!p))
         return false;
-    if (call->nr == SYS_write) {
+    if (nr == SYS_write) {
         *result = quick_send(call, waits, p, 3);
         return true;
     }
-    if (call->nr == SYS_pwrite64) {
-        *result = quick_send(call, false, pack_int(p, call->arg[3]), 4);
+    if (nr == SYS_pwrite64) {
+        *result = quick_send(call, false, quick_int(p, call->arg[3]), 4);
         return true;
     }
-    p = pack_int(p, (int32_t)call->arg[3]);
+    p = quick_int(p, (int32_t)call->arg[3]);
     *p = 0xc0; /* sendto without an address */
     *result = quick_send(call, waits, p + 1, 5);
     return true;
@@ -153,21 +94,21 @@ static bool quick_write_begun(struct call *call, long *result)
     stream_stamp(STAMP_INTERVAL);
     if (!quick_has_room(0))
         return false;
-    uint8_t *p = pack_int(pack_int(pack_int(stream.at + 1, TRACE_ENTER), call->nr), (int32_t)call->arg[0]);
+    uint8_t *p = quick_int(quick_int(quick_int(stream.at + 1, TRACE_ENTER), call->nr), (int32_t)call->arg[0]);
     p = quick_gather(p, &v, 1);
-    if (!p)
+    if (RARELY(!p))
         return false;
     stream.at[0] = 0x90 | 4;
-    stream_publish(p);
+    quick_publish(p);
     call->entered = true;
     *result = quick_wait(call, QUICK_NO_STAMP, &is_over);
-    if (is_over)
+    if (RARELY(is_over))
         return true;
     if (quick_has_room(0)) {
-        p = quick_begin(call);
+        p = quick_begin(call->nr, call->arg);
         *p = 0xc0; /* the data stands there */
         stream.at[0] = 0x90 | 4;
-        stream_publish(pack_int(p + 1, *result));
+        quick_publish(quick_int(p + 1, *result));
     } else {
         live_note(call, *result);
     }
@@ -175,51 +116,43 @@ static bool quick_write_begun(struct call *call, long *result)
     return true;
 }
 
-static bool quick_writev(struct call *call, bool waits, long *result)
+IN_LINE bool quick_writev(struct call *call, bool waits, long *result)
 {
     struct iovec v[VECTORS_MOST];
     size_t count = (size_t)call->arg[2];
-    if (count > VECTORS_MOST || shim_copy(v, (void *)call->arg[1], count * sizeof *v))
+    if (RARELY(count > VECTORS_MOST || shim_copy(v, (void *)call->arg[1], count * sizeof *v)))
         return false;
     stream_stamp(STAMP_INTERVAL);
-    uint8_t *p = quick_has_room(0) ? quick_gather(quick_begin(call), v, count) : NULL;
+    uint8_t *p = quick_has_room(0) ? quick_gather(quick_begin(SYS_writev, call->arg), v, count) : NULL;
     if (p)
-        *result = quick_send(call, waits, pack_int(p, (int32_t)call->arg[2]), 4);
+        *result = quick_send(call, waits, quick_int(p, (int32_t)call->arg[2]), 4);
     return p;
 }
 
 /* Servers spend their time in these. */
-static bool is_poll(const struct call *call, bool *only_looks)
-{
-    const long *a = call->arg;
-    *only_looks = !a[call->nr == SYS_poll ? 2 : 3];
-    return call->nr == SYS_epoll_wait || call->nr == SYS_poll || (call->nr == SYS_epoll_pwait && !a[4]);
-}
-
-static long quick_poll(struct call *call, bool only_looks)
+IN_LINE long quick_poll(struct call *call, long nr, bool only_looks)
 {
     const long *a = call->arg;
     bool is_over = false;
-    long result =
-        only_looks ? PROGRAM(call->nr, a[0], a[1], a[2], a[3], a[4], a[5]) : quick_wait(call, STAMP_INTERVAL, &is_over);
-    if (is_over)
+    long result = RARELY(only_looks) ? program_call_here(nr, a) : quick_wait(call, STAMP_INTERVAL, &is_over);
+    if (RARELY(is_over))
         return result;
-    const bool polls = call->nr == SYS_poll;
+    const bool polls = nr == SYS_poll;
     const size_t each = polls ? sizeof(struct pollfd) : EPOLL_EVENT_BYTES;
     const size_t bytes = result > 0 ? (polls ? (uint32_t)a[1] : (size_t)result) * each : 0;
-    if (result < 0 || bytes > DATA_MOST || !quick_has_room(bytes)) {
+    if (RARELY(result < 0 || bytes > DATA_MOST || !quick_has_room(bytes))) {
         live_note(call, result);
         return result;
     }
-    uint8_t *p = polls ? pack_int(stream.at + 1, SYS_poll) : quick_begin(call);
-    p = pack_int(pack_int(pack_int(p, (int32_t)a[polls ? 1 : 2]), (int32_t)a[polls ? 2 : 3]), result);
+    uint8_t *p = polls ? quick_int(stream.at + 1, SYS_poll) : quick_begin(nr, call->arg);
+    p = quick_int(quick_int(quick_int(p, (int32_t)a[polls ? 1 : 2]), (int32_t)a[polls ? 2 : 3]), result);
     p = pack_bin_header(p, (uint32_t)bytes);
-    if (shim_copy(p, (void *)a[!polls], bytes)) {
+    if (RARELY(shim_copy(p, (void *)a[!polls], bytes))) {
         live_note(call, result);
         return result;
     }
     stream.at[0] = polls ? 0x90 | 5 : 0x90 | 6;
-    stream_publish(p + bytes);
+    quick_publish(p + bytes);
     return result;
 }
 
@@ -240,16 +173,19 @@ static bool is_quick_unkept(long nr)
     }
 }
 
-static long quick_unkept(struct call *call)
+IN_LINE bool try_unkept(struct call *call, long *result)
 {
     const long *a = call->arg;
-    long result = shim_syscall_interruptible(call->nr, a[0], a[1], a[2], a[3], a[4], a[5], &self.pending);
-    if (result != -EINTR || !self.pending)
-        return result;
-    result = live_call(call); /* knows whether the signal's handler lets it go on */
-    if (result == -EINTR)
+    if (baton_threads > 1 || !is_quick_unkept(call->nr))
+        return false;
+    call->info = &call_table[call->nr];
+    *result = shim_syscall_interruptible(call->nr, a[0], a[1], a[2], a[3], a[4], a[5], &self.pending);
+    if (USUALLY(*result != -EINTR) || !self.pending)
+        return true;
+    *result = live_call(call); /* knows whether the signal's handler lets it go on */
+    if (*result == -EINTR)
         wait_ended(call);
-    return result;
+    return true;
 }
 
 static bool has_no_address(const struct call *call)
@@ -258,57 +194,131 @@ static bool has_no_address(const struct call *call)
            !(call->arg[3] & MSG_TRUNC); /* which makes results longer than what is there */
 }
 
-bool quick_call(struct call *call, long *result)
+IN_LINE bool try_poll(struct call *call, long nr, long *result)
 {
-    const long nr = call->nr;
-    const bool transfers = (nr == SYS_recvfrom || nr == SYS_sendto) && has_no_address(call);
-    const bool is_placed = nr == SYS_pread64 || (nr == SYS_pwrite64 && (size_t)call->arg[2] <= PLACED_MOST);
-    const bool reads = nr == SYS_read || nr == SYS_pread64 || (transfers && nr == SYS_recvfrom);
-    const bool writes = nr == SYS_write || (is_placed && nr == SYS_pwrite64) || (transfers && nr == SYS_sendto);
-    if (stream.unkept) {
-        if (baton_threads > 1 || !is_quick_unkept(nr) || !quick_is_plain())
+    const bool only_looks = !call->arg[nr == SYS_poll ? 2 : 3];
+    if (RARELY(!call->arg[1] || (nr == SYS_epoll_pwait && call->arg[4]) || !quick_can_wait()))
+        return false;
+    if (RARELY(only_looks) && baton_threads > 1) { /* others should run first: they may have what it looks for */
+        baton_turn_point();
+        if (!is_plain())
             return false;
-        call->info = &call_table[nr];
-        *result = quick_unkept(call);
-        return true;
     }
-    if (nr == SYS_clock_gettime)
-        return quick_is_plain() && vdso_call(call, result);
-    bool only_looks;
-    if (is_poll(call, &only_looks)) {
-        if (!call->arg[1] || !quick_is_plain() || !quick_can_wait())
-            return false;
-        if (only_looks && baton_threads > 1) { /* others should run first: they may have what it looks for */
-            baton_turn_point();
-            if (!quick_is_plain())
-                return false;
-        }
-        call->info = &call_table[nr];
-        self.looks = 0;
-        *result = quick_poll(call, only_looks);
-        return true;
-    }
-    if (!reads && !writes && nr != SYS_writev)
-        return quick_other(call, result);
-    if (!call->arg[1] || !quick_is_plain())
-        return false;
-    const bool waits = !is_placed && !descriptor_never_waits(call->arg[0]);
-    if (waits && (!descriptor_is_known(call->arg[0]) || !quick_can_wait()))
-        return false;
-    const bool begins = waits && !reads && baton_threads > 1;
-    if (begins && nr != SYS_write)
-        return false;
-    call->info = &call_table[nr];
-    self.looks = 0;
-    if (reads) {
-        *result = quick_read(call, waits);
-        return true;
-    }
-    const bool is_done = begins   ? quick_write_begun(call, result)
-                         : writes ? quick_write(call, waits, result)
-                                  : quick_writev(call, waits, result);
-    if (!is_done)
-        return false;
-    mapped_changed(call, *result);
+    quick_enter(call, nr);
+    *result = quick_poll(call, nr, only_looks);
     return true;
+}
+
+IN_LINE bool try_transfer(struct call *call, long nr, enum waits how, long *result)
+{
+    const bool reads = nr == SYS_read || nr == SYS_pread64 || nr == SYS_recvfrom;
+    const bool waits = how != WAITS_NEVER, begins = waits && !reads && baton_threads > 1;
+    if (RARELY(!call->arg[1]) || how == WAITS_UNKNOWN || (waits && !quick_can_wait()) || (begins && nr != SYS_write))
+        return false;
+    quick_enter(call, nr);
+    if (reads) {
+        *result = quick_read(call, nr, waits);
+        return true;
+    }
+    const bool is_done = begins             ? quick_write_begun(call, result)
+                         : nr == SYS_writev ? quick_writev(call, waits, result)
+                                            : quick_write(call, nr, waits, result);
+    if (USUALLY(is_done) && RARELY(mapped_may_be((int)call->arg[0])))
+        mapped_changed(call, *result);
+    return USUALLY(is_done);
+}
+
+static OUT_OF_LINE bool try_any_transfer(struct call *call, enum waits how, long *result)
+{
+    return try_transfer(call, call->nr, how, result);
+}
+
+static OUT_OF_LINE bool try_any_poll(struct call *call, long *result)
+{
+    return try_poll(call, call->nr, result);
+}
+
+OUT_OF_LINE bool quick_call(struct call *call, long *result)
+{
+    const long *a = call->arg;
+    if (!is_plain())
+        return false;
+    if (stream.unkept)
+        return try_unkept(call, result);
+    switch (call->nr) {
+    case SYS_clock_gettime: return vdso_call(call, result);
+    case SYS_poll:
+    case SYS_epoll_wait:
+    case SYS_epoll_pwait: return try_any_poll(call, result);
+    case SYS_read:
+    case SYS_write:
+    case SYS_writev: return try_any_transfer(call, descriptor_waits(a[0]), result);
+    case SYS_recvfrom:
+    case SYS_sendto: return has_no_address(call) && try_any_transfer(call, descriptor_waits(a[0]), result);
+    case SYS_pread64: return try_any_transfer(call, WAITS_NEVER, result);
+    case SYS_pwrite64: return (size_t)a[2] <= PLACED_MOST && try_any_transfer(call, WAITS_NEVER, result);
+    case SYS_io_submit: return quick_submit(call, result);
+    case SYS_io_getevents: return quick_getevents(call, result);
+    default: return quick_other(call, result);
+    }
+}
+
+/* ---- calls that come by a jump: loader/arch/ ---- */
+
+/* The calls of an event loop. None of them needs a frame, which saves a look into the table. */
+IN_LINE bool is_frequent(long nr)
+{
+    return nr == SYS_read || nr == SYS_write || nr == SYS_writev || nr == SYS_epoll_wait || nr == SYS_epoll_pwait ||
+           nr == SYS_clock_gettime;
+}
+
+/* As quick_call, with a copy of the way for each of those, of which the compiler leaves what that call needs. They are
+ * part of site_call, since behind a system call the return from each function is mispredicted. */
+IN_LINE bool quick_frequent(struct call *call, long nr, long *result)
+{
+    if (!is_plain())
+        return false;
+    if (RARELY(stream.unkept))
+        return try_unkept(call, result);
+    if (USUALLY(nr == SYS_read) && USUALLY(descriptor_waits(call->arg[0]) == WAITS_NEVER))
+        return try_transfer(call, SYS_read, WAITS_NEVER, result);
+    if (nr == SYS_write && USUALLY(descriptor_waits(call->arg[0]) == WAITS_NEVER))
+        return try_transfer(call, SYS_write, WAITS_NEVER, result);
+    if (nr == SYS_writev && USUALLY(descriptor_waits(call->arg[0]) == WAITS_NEVER))
+        return try_transfer(call, SYS_writev, WAITS_NEVER, result);
+    if (nr == SYS_epoll_wait || nr == SYS_epoll_pwait)
+        return try_poll(call, nr, result);
+    return nr == SYS_clock_gettime ? vdso_call(call, result) : quick_call(call, result);
+}
+
+/* What site_enter does next; it knows the numbers. */
+enum site_end { SITE_GOES_ON, SITE_DELIVERS, SITE_TRAPS };
+
+struct site_answer {
+    long result, end;
+};
+struct site_answer site_call(long nr, const long a[6]);
+
+static bool needs_frame(long nr)
+{
+    const struct call_info *info = call_info(nr);
+    return info && info->disposition == CALL_EMULATE;
+}
+
+struct site_answer site_call(long nr, const long a[6])
+{
+    struct call call = {.nr = nr, .arg = {a[0], a[1], a[2], a[3], a[4], a[5]}};
+    if (RARELY(sandbox_traps | !self.armed) || (RARELY(!is_frequent(nr)) && needs_frame(nr)))
+        return (struct site_answer){0, SITE_TRAPS};
+    self.is_jumped = true;
+    self.depth++;
+    __atomic_signal_fence(__ATOMIC_SEQ_CST); /* handlers go by the depth */
+    long result;
+    if (RARELY(!quick_frequent(&call, nr, &result)))
+        result = gate_call(&call);
+    bool delivers = USUALLY(shim_world == WORLD_LIVE) ? (self.pending & PENDING_SIGNAL) | interrupt_steps_due()
+                                                      : gate_signal_waits();
+    interrupt_leave();
+    self.is_jumped = false;
+    return (struct site_answer){result, delivers ? SITE_DELIVERS : SITE_GOES_ON};
 }

@@ -1,7 +1,6 @@
 /* What servers call often beside read, write and poll: see quick.c. */
 #include "shim/quick.h"
 
-#include <linux/aio_abi.h>
 #include <linux/futex.h>
 #include <sys/socket.h>
 #include <sys/uio.h>
@@ -12,7 +11,7 @@
 static long finish(uint8_t *p, unsigned elements, long result)
 {
     stream.at[0] = (uint8_t)(0x90 | (elements + 1));
-    stream_publish(pack_int(p, result));
+    stream_publish(quick_int(p, result));
     return result;
 }
 
@@ -21,8 +20,8 @@ static long quick_numbers(const struct call *call)
     const long *a = call->arg;
     long result = PROGRAM(call->nr, a[0], a[1], a[2], a[3], a[4], a[5]);
     if (call->nr == SYS_lseek)
-        return finish(pack_int(pack_int(quick_begin(call), a[1]), (int32_t)a[2]), 4, result);
-    return finish(pack_int(pack_int(pack_int(stream.at + 1, call->nr), (int32_t)a[1]), (int32_t)a[2]), 3, result);
+        return finish(quick_int(quick_int(quick_begin(call->nr, call->arg), a[1]), (int32_t)a[2]), 4, result);
+    return finish(quick_int(quick_int(quick_int(stream.at + 1, call->nr), (int32_t)a[1]), (int32_t)a[2]), 3, result);
 }
 
 /* People ask how long each of these took. */
@@ -34,7 +33,7 @@ static long quick_sync(struct call *call)
     if (is_over)
         return result;
     if (quick_has_room(0))
-        return finish(quick_begin(call), 2, result);
+        return finish(quick_begin(call->nr, call->arg), 2, result);
     live_note(call, result);
     return result;
 }
@@ -52,14 +51,16 @@ static long quick_accept(struct call *call)
         return result;
     }
     const bool has_flags = call->nr == SYS_accept4;
-    return finish(has_flags ? pack_int(quick_begin(call), (int32_t)a[3]) : quick_begin(call), 2 + has_flags, result);
+    return finish(has_flags ? quick_int(quick_begin(call->nr, call->arg), (int32_t)a[3])
+                            : quick_begin(call->nr, call->arg),
+                  2 + has_flags, result);
 }
 
 static bool quick_epoll_ctl(struct call *call, long *result)
 {
     const long *a = call->arg;
     const struct iovec event = {(void *)a[3], EPOLL_EVENT_BYTES};
-    uint8_t *p = pack_int(pack_int(quick_begin(call), (int32_t)a[1]), (int32_t)a[2]);
+    uint8_t *p = quick_int(quick_int(quick_begin(call->nr, call->arg), (int32_t)a[1]), (int32_t)a[2]);
     if (a[3])
         p = quick_gather(p, &event, 1);
     else
@@ -83,9 +84,9 @@ static bool quick_sendmsg(struct call *call, bool waits, long *result)
     if (!is_plain_message(call, &m, v))
         return false;
     stream_stamp(STAMP_INTERVAL);
-    uint8_t *p = quick_has_room(0) ? quick_gather(quick_begin(call), v, m.msg_iovlen) : NULL;
+    uint8_t *p = quick_has_room(0) ? quick_gather(quick_begin(call->nr, call->arg), v, m.msg_iovlen) : NULL;
     if (p)
-        *result = quick_send(call, waits, pack_int(p, (int32_t)call->arg[2]), 4);
+        *result = quick_send(call, waits, quick_int(p, (int32_t)call->arg[2]), 4);
     return p;
 }
 
@@ -122,7 +123,7 @@ static bool quick_recvmsg(struct call *call, bool waits, long *result)
         return true;
     uint8_t *p = NULL;
     if (quick_has_room(*result > 0 ? (size_t)*result : 0))
-        p = pack_int(pack_int(quick_begin(call), (int32_t)a[2]), *result);
+        p = quick_int(quick_int(quick_begin(call->nr, call->arg), (int32_t)a[2]), *result);
     if (p && *result >= 0)
         p = put_message(p, call, v, m.msg_iovlen, (size_t)*result);
     if (p) {
@@ -132,49 +133,6 @@ static bool quick_recvmsg(struct call *call, bool waits, long *result)
         live_note(call, *result);
     }
     return true;
-}
-
-/* What blocks have brought stands behind the events. Those that were written bring nothing. */
-static bool has_read(const struct io_event *events, long count)
-{
-    struct io_event event;
-    struct iocb cb;
-    for (long i = 0; i < count; i++)
-        if (!shim_copy(&event, events + i, sizeof event) && event.res > 0 &&
-            !shim_copy(&cb, (void *)event.obj, sizeof cb) &&
-            (cb.aio_lio_opcode == IOCB_CMD_PREAD || cb.aio_lio_opcode == IOCB_CMD_PREADV))
-            return true;
-    return false;
-}
-
-static void events_note(const struct call *call, long result)
-{
-    const long *a = call->arg;
-    const size_t bytes = result > 0 ? (size_t)result * sizeof(struct io_event) : 0;
-    if (result < 0 || !a[3] || !quick_has_room(bytes) || has_read((const struct io_event *)a[3], result)) {
-        live_note(call, result);
-        return;
-    }
-    uint8_t *p = pack_int(pack_int(pack_int(pack_int(stream.at + 1, call->nr), a[0]), a[1]), a[2]);
-    p = pack_bin_header(pack_int(p, result), (uint32_t)bytes);
-    if (shim_copy(p, (void *)a[3], bytes)) {
-        live_note(call, result);
-        return;
-    }
-    stream.at[0] = 0x90 | 6;
-    stream_publish(p + bytes);
-}
-
-static long quick_getevents(struct call *call)
-{
-    const long *a = call->arg;
-    bool is_over = false;
-    long result =
-        a[1] > 0 ? quick_wait(call, STAMP_INTERVAL, &is_over) : PROGRAM(call->nr, a[0], a[1], a[2], a[3], a[4]);
-    if (!is_over)
-        events_note(call, result);
-    mapped_changed(call, result);
-    return result;
 }
 
 /* May it go the short way? */
@@ -187,8 +145,6 @@ static bool is_quick_other(const struct call *call, bool *waits)
     case SYS_epoll_ctl:
     case SYS_fsync:
     case SYS_fdatasync:
-    case SYS_io_submit:
-    case SYS_io_getevents:
     case SYS_getrusage: break;
     case SYS_futex:
         if ((a[1] & FUTEX_CMD_MASK) != FUTEX_WAKE)
@@ -196,18 +152,19 @@ static bool is_quick_other(const struct call *call, bool *waits)
         break;
     case SYS_accept:
     case SYS_accept4:
-        if (!descriptor_never_waits(a[0]))
+        if (descriptor_waits(a[0]) != WAITS_NEVER)
             return false;
         break;
     case SYS_sendmsg:
     case SYS_recvmsg:
-        *waits = !descriptor_never_waits(a[0]);
-        if (!a[1] || (*waits && (!descriptor_is_known(a[0]) || (call->nr == SYS_sendmsg && baton_threads > 1))))
+        *waits = descriptor_waits(a[0]) != WAITS_NEVER;
+        if (!a[1] ||
+            (*waits && (descriptor_waits(a[0]) == WAITS_UNKNOWN || (call->nr == SYS_sendmsg && baton_threads > 1))))
             return false;
         break;
     default: return false;
     }
-    return quick_is_plain() && quick_can_wait() && quick_has_room(0);
+    return quick_can_wait() && quick_has_room(0);
 }
 
 bool quick_other(struct call *call, long *result)
@@ -215,8 +172,7 @@ bool quick_other(struct call *call, long *result)
     bool waits;
     if (!is_quick_other(call, &waits))
         return false;
-    call->info = &call_table[call->nr];
-    self.looks = 0;
+    quick_enter(call, call->nr);
     switch (call->nr) {
     case SYS_fsync:
     case SYS_fdatasync: *result = quick_sync(call); return true;
@@ -225,7 +181,6 @@ bool quick_other(struct call *call, long *result)
     case SYS_epoll_ctl: return quick_epoll_ctl(call, result);
     case SYS_sendmsg: return quick_sendmsg(call, waits, result);
     case SYS_recvmsg: return quick_recvmsg(call, waits, result);
-    case SYS_io_getevents: *result = quick_getevents(call); return true;
     case SYS_lseek:
     case SYS_futex: *result = quick_numbers(call); return true;
     }

@@ -1,9 +1,7 @@
 /* Logs whose last block is written again with each entry, as those of libraft and dqlite: of such a record only what
  * differs from the last one is written down. The memory of the spool is cold, so that writing 4 KiB there takes longer
  * than comparing them. The recorder makes the record whole again: record/repeated.c. */
-#include "shim/shim.h"
-
-#define LEAST 1024u /* bytes: for less it is no gain */
+#include "shim/quick.h"
 
 typedef uint64_t word __attribute__((may_alias, aligned(1)));
 
@@ -13,9 +11,9 @@ struct inputs {
 };
 
 static struct inputs inputs[2] LARGE;
-static unsigned latest; /* of them */
-static uint64_t place;  /* in the stream, of the record that they are of */
-static bool is_known;
+static unsigned latest OFTEN; /* of them */
+static uint64_t place OFTEN;  /* in the stream, of the record that they are of */
+static bool is_known OFTEN;
 
 void repeated_forget(void)
 {
@@ -24,8 +22,8 @@ void repeated_forget(void)
 
 bool repeated_may_be(const struct call *call, size_t size)
 {
-    return size >= LEAST && size <= SPOOL_REPEATED_MOST && !call->entered && !call_shape(call->info)->outputs &&
-           !simulated && !stream.unkept && !stream.is_linking;
+    return size >= REPEATED_LEAST && size <= SPOOL_REPEATED_MOST && !call->entered &&
+           !call_shape(call->info)->outputs && !simulated && !stream.unkept && !stream.is_linking;
 }
 
 /* Four words at once: one branch for all. */
@@ -71,32 +69,39 @@ static uint8_t *put_difference(uint8_t *p, uint64_t back, const struct inputs *f
     const uint32_t differs = to->length - head - tail;
     if (differs > to->length / 4)
         return NULL;
-    p = pack_int(pack_int(pack_int(p, SPOOL_REPEATED), (int64_t)back), count);
-    p = pack_int(pack_int(pack_int(p, head), from->length - tail), tail);
+    p = quick_wide(quick_wide(quick_wide(p, SPOOL_REPEATED), (int64_t)back), count);
+    p = quick_wide(quick_wide(quick_wide(p, head), from->length - tail), tail);
     return put_bytes(p, to->bytes + head, differs);
 }
 
-uint8_t *repeated_inputs(const struct call *call, size_t size, unsigned *elements)
+uint8_t *repeated_room(void)
+{
+    return inputs[!latest].bytes;
+}
+
+uint8_t *repeated_put(const uint8_t *end, unsigned count)
 {
     struct inputs *now = &inputs[!latest];
     const uint64_t at = (uint64_t)(stream.at - STREAM_BASE);
     uint8_t *p = NULL;
-    if (!stream_reserve(size + 16 * PACK_MAX))
+    now->length = (uint32_t)(end - now->bytes);
+    if (!stream_reserve(now->length + 16 * PACK_MAX))
         return NULL;
-    now->length = (uint32_t)(inputs_write(call, pack_int(now->bytes, call->nr), SIZE_MAX, true) - now->bytes);
-    const unsigned count = 1u + call_shape(call->info)->inputs;
     if (is_known && place / SPOOL_SEGMENT == at / SPOOL_SEGMENT)
         p = put_difference(stream.at + 1, at - place, &inputs[latest], now, count);
-    *elements = p ? SPOOL_REPEATED_ELEMENTS : count;
-    if (!p)
-        p = (uint8_t *)memcpy(stream.at + 1, now->bytes, now->length) + now->length;
+    stream.at[0] = (uint8_t)(0x90 | (p ? SPOOL_REPEATED_ELEMENTS : count));
     is_known = false; /* until its record is whole */
-    stream.at[0] = (uint8_t)(0x90 | *elements);
-    return p;
+    return p ? p : (uint8_t *)memcpy(stream.at + 1, now->bytes, now->length) + now->length;
 }
 
-void repeated_published(const uint8_t *record)
+void repeated_end(const struct call *call, uint8_t *record, uint8_t *end, long result)
 {
+    if (RARELY(!end || stream.at != record)) { /* signals were recorded where the draft stood */
+        live_note(call, result);
+        return;
+    }
+    record[0]++; /* elements */
+    quick_publish(quick_int(end, result));
     latest = !latest;
     place = (uint64_t)(record - STREAM_BASE);
     is_known = true;

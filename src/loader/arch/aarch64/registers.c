@@ -8,7 +8,7 @@ _Static_assert(SLOT_BYTES == GATE_STACK, "thread_self finds the slot by the stac
 bool registers_read(const struct slot *s, struct user_regs_struct *to)
 {
     *to = (struct user_regs_struct){0};
-    if (s && s->is_jumped) {
+    if (s && s->state.is_jumped) {
         const struct site_saved *saved = site_saved(s);
         memcpy(to->regs, saved->x, sizeof to->regs);
         to->sp = saved->sp;

@@ -108,7 +108,7 @@ void loader_call_undo(struct call *call)
     if (call->connecting)
         descriptors_connecting(call, -1);
     self.depth = 0;
-    slot_here()->is_jumped = false;
+    self.is_jumped = false;
     slot_here()->frame = NULL;
     if (!call->frame)
         site_again();

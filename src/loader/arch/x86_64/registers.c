@@ -44,7 +44,7 @@ uintptr_t site_left(void)
 bool registers_read(const struct slot *s, struct user_regs_struct *to)
 {
     *to = (struct user_regs_struct){0};
-    if (s && s->is_jumped) {
+    if (s && s->state.is_jumped) {
         const struct site_saved *r = (const struct site_saved *)s->top - 1;
         *to = (struct user_regs_struct){
             .r15 = r->r15,

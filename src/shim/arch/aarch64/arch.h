@@ -40,6 +40,11 @@ extern char shim_copy_begin[], shim_copy_end[], shim_copy_fault[], shim_string_a
 long shim_syscall(long nr, long a, long b, long c, long d, long e, long f);
 long shim_syscall_interruptible(long nr, long a, long b, long c, long d, long e, long f, volatile uint64_t *pending);
 
+static inline long program_call_here(long nr, const long a[6])
+{
+    return shim_syscall(nr, a[0], a[1], a[2], a[3], a[4], a[5]);
+}
+
 /* See gate.S. */
 long native_call(long native, long a, long b, long c, long d, long e, long f);
 long native_call_interruptible(long native, long a, long b, long c, long d, long e, long f, volatile uint64_t *pending);
