@@ -32,25 +32,41 @@ static uint64_t computed(pid_t pid)
     return pid && !clock_getcpuclockid(pid, &clock) ? clock_ns(clock) : 0;
 }
 
-/* The thread that runs: the others of the process wait for their turn. */
-static pid_t running_thread(pid_t pid)
+/* How many threads of the process want a processor. *last: one of them, or else the first thread. */
+static unsigned runnable_threads(pid_t pid, pid_t *last)
 {
     char path[64], line[512];
-    pid_t found = pid;
+    unsigned count = 0;
+    *last = pid;
     snprintf(path, sizeof path, "/proc/%d/task", (int)pid);
     DIR *all = opendir(path);
     for (struct dirent *one; all && (one = readdir(all));) {
         char stat[400];
+        if (one->d_name[0] == '.') /* ".." has a stat, too */
+            continue;
         snprintf(stat, sizeof stat, "/proc/%d/task/%s/stat", (int)pid, one->d_name);
         FILE *in = fopen(stat, "re");
         const char *end = in && fgets(line, sizeof line, in) ? strrchr(line, ')') : NULL;
-        if (end && end[1] && end[2] == 'R')
-            found = (pid_t)atoi(one->d_name);
+        if (end && end[1] && end[2] == 'R') {
+            *last = (pid_t)atoi(one->d_name);
+            count++;
+        }
         if (in)
             fclose(in);
     }
     if (all)
         closedir(all);
+    return count;
+}
+
+/* The thread that has the turn. The others wake once a second, to see whether the simulator lives: just when a patience of whole
+ * seconds ends. */
+static pid_t running_thread(pid_t pid)
+{
+    const uint64_t end = clock_ns(CLOCK_MONOTONIC) + ANSWER_TIME * SECOND;
+    pid_t found;
+    while (runnable_threads(pid, &found) > 1 && clock_ns(CLOCK_MONOTONIC) < end)
+        nanosleep(&(struct timespec){0, 1000 * 1000}, NULL);
     return found;
 }
 
@@ -61,11 +77,11 @@ static void where(struct machine *m, pid_t pid, char *text, size_t size)
     struct replay_frame frame[8];
     char note[256];
     size_t found = 0;
-    uint64_t end = clock_ns(CLOCK_MONOTONIC) + ANSWER_TIME * SECOND;
     *text = 0;
     m->box->registers_are_there = 0;
     if (!pid || tgkill(pid, running_thread(pid), SIGSYS))
         return;
+    uint64_t end = clock_ns(CLOCK_MONOTONIC) + ANSWER_TIME * SECOND;
     while (!__atomic_load_n(&m->box->registers_are_there, __ATOMIC_ACQUIRE) && clock_ns(CLOCK_MONOTONIC) < end)
         nanosleep(&(struct timespec){0, 1000 * 1000}, NULL);
     if (!m->box->registers_are_there)

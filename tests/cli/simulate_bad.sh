@@ -66,6 +66,28 @@ END
 $cc -g -o thread thread.c -lpthread
 ends 125 'drd: thread (process 100) has computed for 1 s without a system call*: in main (thread.c:1[23])' $simulate --patience 1 -- ./thread
 
+# many threads wait meanwhile, and wake now and then: none of them is taken for the one that spins
+cat >many.c <<'END'
+#include <pthread.h>
+#include <unistd.h>
+static void *waits(void *nothing)
+{
+    pause();
+    return nothing;
+}
+int main(void)
+{
+    pthread_t t;
+    for (int i = 0; i < 100; i++) {
+        pthread_create(&t, NULL, waits, NULL);
+        for (volatile int k = 0; k < 3000000; k++) {}
+    }
+    for (;;) {}
+}
+END
+$cc -g -o many many.c -lpthread
+ends 125 'drd: many (process 100) has computed for 1 s without a system call*: in main (many.c:15)' $simulate --patience 1 -- ./many
+
 # ---- for another machine: as the command, by exec, by a script that interprets itself so
 printf '#include <unistd.h>\nint main(void)\n{\n    return write(1, "it ran\\n", 7) != 7;\n}\n' >fixed.c
 $cc -o fixed fixed.c
@@ -114,7 +136,7 @@ ends 125 'drd: every process waits for ever at 0.0* s of the world*' $simulate -
 ends 124 'drd: the limit of 5.000 s of the world* is over' $simulate --limit 5 -- sleep 1000
 
 # ---- nobody outlives the world
-for file in spins thread fixed ring; do
+for file in spins thread many fixed ring; do
     ! pgrep -f "^(sh -c )?\./$file" | while read -r pid; do
         [ "$(readlink "/proc/$pid/cwd")" != "$PWD" ] || echo "$pid"
     done | grep . || wrong "$file is left behind"
