@@ -19,7 +19,7 @@ struct pace {
 void pace_begin(struct pace *p, const char *directory);
 
 /* What a pass takes of each stream. On credit that is one chunk: all that has piled up under load would be tens of
- * milliseconds in the middle of the test, and with nothing a recorder that is killed would leave an empty file. */
+ * milliseconds in the middle of the test, and with nothing a recorder that is killed would leave none of it. */
 enum pace_portion { PACE_ALL, PACE_CHUNK, PACE_NOTHING };
 
 /* For the thread that takes the records. `backlog`: bytes that wait. */

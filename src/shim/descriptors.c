@@ -8,7 +8,7 @@
 #include <sys/socket.h>
 #include <sys/stat.h>
 
-/* Its first rows share their page with all else that each call looks at: loader/hot.ld. */
+/* Its first rows lie right behind all that is OFTEN: loader/hot.ld. */
 struct descriptor descriptors[DESCRIPTORS] __attribute__((section(".bss.descriptors")));
 static int highest; /* descriptor that ever was connected */
 
