@@ -2,7 +2,8 @@
 # Build and test, from a clean checkout: what finds most faults, in minutes.
 #   sh tests/run.sh [CTEST OPTION]...      for example -L unit, -R figure8
 #   sh tests/run.sh --all [CTEST OPTION]...    everything: also what is labelled `long`, formatter and linter, and then the unit
-#                    tests, fuzz corpora and simulated programs again with AddressSanitizer and UBSan. CI runs this
+#                    tests, fuzz corpora and simulated programs again with AddressSanitizer and UBSan. CI runs this.
+#                    A skipped test fails here unless tests/skips.txt lists it
 # BUILD=DIRECTORY puts the build elsewhere than build/.
 set -eu
 cd "$(dirname "$0")/.."
@@ -11,7 +12,7 @@ cd "$(dirname "$0")/.."
 all=
 case ${1-} in
 --all) all=yes; shift ;;
---help | -h) sed -n '2,6s/^# //p' "$0"; exit ;;
+--help | -h) sed -n '2,7s/^# //p' "$0"; exit ;;
 esac
 build=${BUILD:-build}
 jobs=$(nproc)
@@ -37,14 +38,16 @@ configure() {
     cmake -S . -B "$directory" "$@"
 }
 
-# tests BUILD OPTION...: most tests wait most of the time, so there are twice as many as processors. Clusters have time-outs of
-# their own, which a full machine can exceed: what failed is run once more, with the machine to itself, and only then it failed.
+# tests BUILD OPTION...: runs each test once, and leaves ctest's output in BUILD/tests.log. A failed test is never run again,
+# because that would hide a flaky test. Most tests wait most of the time, so twice as many run as there are processors.
 tests() {
     directory=$1
     shift
-    ctest --test-dir "$directory" --output-on-failure -j$((2 * jobs)) "$@" && return
-    echo "Once more, one at a time:"
-    ctest --test-dir "$directory" --output-on-failure --rerun-failed
+    rm -f "$directory/tests.passed"
+    { ctest --test-dir "$directory" --output-on-failure -j$((2 * jobs)) "$@" && : >"$directory/tests.passed"; } |
+        tee "$directory/tests.log"
+    [ -z "$all" ] || sh tests/tools/skips.sh tests/skips.txt "$directory/tests.log" || return 1
+    [ -e "$directory/tests.passed" ]
 }
 
 # The ten slowest, from what ctest prints.
@@ -61,11 +64,7 @@ if [ -z "$all" ] && [ $# -eq 0 ]; then
 fi
 step "Configure $build" configure "$build"
 step "Build in $build" cmake --build "$build" -j"$jobs" --target $targets
-{ tests "$build" "$@" || echo failed >"$build/tests.failed"; } | tee "$build/tests.log"
-if [ -e "$build/tests.failed" ]; then
-    rm "$build/tests.failed"
-    failed="$failed tests"
-fi
+tests "$build" "$@" || failed="$failed tests"
 slowest "$build/tests.log"
 
 if [ -n "$all" ]; then

@@ -4,7 +4,7 @@
 #   container.sh BUILD SCRATCH
 . "$(dirname "$0")/lib.sh"
 inside=$1/tests/tools/container
-[ -x "$inside" ] || { echo "skipped: no $inside"; exit 77; }
+[ -x "$inside" ] || { echo "$inside is not built"; exit 1; }
 "$inside" setarch -R true 2>/dev/null && wrong "the test needs a profile that refuses fixed addresses"
 
 cat >program.c <<'END'

@@ -6,7 +6,7 @@
 here=$(cd "$(dirname "$0")" && pwd)
 build=$(cd "$1" && pwd)
 . "$here/lib.sh"
-[ -x "$build/tests/nodes/raftkv" ] || { echo "no raftkv"; exit 77; }
+[ -x "$build/tests/nodes/raftkv" ] || { echo "raftkv is not built"; exit 1; }
 traces=$here/../../traces scenes=$here/../cluster/raftkv docs=$here/../../docs
 
 refuse 125 'drd: *T07.drd: gone on from s0@5598, it cannot go on from this recording: *' "$drd" explain --prove --no-source "$traces/T07.drd"

@@ -5,7 +5,7 @@
 here=$(cd "$(dirname "$0")" && pwd)
 build=$(cd "$1" && pwd)
 . "$here/lib.sh"
-[ -x "$build/tests/nodes/raftkv" ] || { echo "no raftkv"; exit 77; }
+[ -x "$build/tests/nodes/raftkv" ] || { echo "raftkv is not built"; exit 1; }
 scenes=$here/../cluster/raftkv trace=$here/../../traces/T24.drd
 
 refuse 129 'drd: --read *: * is no value for that' "$drd" whatif "$trace" --read "n2@251=\\q"

@@ -5,7 +5,7 @@
 here=$(cd "$(dirname "$0")" && pwd)
 build=$(cd "$1" && pwd)
 . "$here/lib.sh"
-[ -x "$build/tests/nodes/raftkv" ] || { echo "no raftkv"; exit 77; }
+[ -x "$build/tests/nodes/raftkv" ] || { echo "raftkv is not built"; exit 1; }
 scene=$here/../cluster/raftkv/T07a.sh
 
 # A scene that a busy machine did not let be set up is set up again; what is wrong with one recording is told if it is with all.

@@ -5,7 +5,7 @@
 here=$(cd "$(dirname "$0")" && pwd)
 build=$(cd "$1" && pwd)
 . "$here/lib.sh"
-[ -x "$build/tests/nodes/raftkv" ] || { echo "no raftkv"; exit 77; }
+[ -x "$build/tests/nodes/raftkv" ] || { echo "raftkv is not built"; exit 1; }
 export DRD_STORE="$scratch/store"
 workload=$here/../cluster/workload/raftkv.sh traces=$here/../../traces
 
@@ -16,7 +16,6 @@ says() {
 refuse 125 'drd: *T07.drd: not a simulated run*' "$drd" shrink "$traces/T07.drd"
 refuse 128 'drd: no such run: nowhere.drd*' "$drd" shrink nowhere.drd
 refuse 129 'drd: --jobs *' "$drd" shrink --jobs -1 "$traces/T07.drd"
-"$drd" simulate --help | grep -q -- '--plan' || { echo "drd simulate takes no plan"; exit 77; }
 
 # A voter that forgets whom it voted for, and ten faults, of which some matter. What the workload reads of the environment stands in
 # the run: nothing of it is there when it is made smaller.

@@ -4,7 +4,7 @@ set -eu
 build=$1 scratch=$2
 workload=$(cd "$(dirname "$0")/../cluster/workload" && pwd)/raftkv.sh
 drd=$build/drd
-[ -x "$build/tests/nodes/raftkv" ] || { echo "skipped: no raftkv"; exit 77; }
+[ -x "$build/tests/nodes/raftkv" ] || { echo "raftkv is not built"; exit 1; }
 rm -rf "$scratch"
 mkdir -p "$scratch/empty"
 cd "$scratch/empty"

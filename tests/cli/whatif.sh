@@ -5,7 +5,7 @@
 here=$(cd "$(dirname "$0")" && pwd)
 build=$(cd "$1" && pwd)
 . "$here/lib.sh"
-[ -x "$build/tests/nodes/raftkv" ] || { echo "no raftkv"; exit 77; }
+[ -x "$build/tests/nodes/raftkv" ] || { echo "raftkv is not built"; exit 1; }
 traces=$here/../../traces scene=$here/../cluster/raftkv/T07a.sh
 
 refuse 125 'drd: cannot go on from this recording: the command that started its nodes was not recorded*' "$drd" whatif --drop s0@402 "$traces/T07.drd"

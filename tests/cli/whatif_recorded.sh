@@ -6,7 +6,7 @@
 here=$(cd "$(dirname "$0")" && pwd)
 build=$(cd "$1" && pwd)
 . "$here/lib.sh"
-[ -x "$build/tests/nodes/raftkv" ] || { echo "no raftkv"; exit 77; }
+[ -x "$build/tests/nodes/raftkv" ] || { echo "raftkv is not built"; exit 1; }
 scene=$here/../cluster/raftkv/T07a.sh
 # a world that waits for ever must not take this machine's time with it
 bounded=$build/drd

@@ -5,7 +5,7 @@
 set -eu
 export DRD_BUILD="${1:-}"
 . "$(dirname "$0")/lib.sh"
-[ -x "$nodes/raftkv_T07a" ] || skip "no raftkv in $nodes"
+[ -x "$nodes/raftkv_T07a" ] || fail "no raftkv in $nodes"
 begin
 
 # with STATUS RUN BUILD: what it says is in $dir/said.

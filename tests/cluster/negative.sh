@@ -4,7 +4,7 @@
 set -eu
 export DRD_BUILD=${1:-}
 . "$(dirname "$0")/lib.sh"
-[ -x "$drd" ] || skip "no drd at $drd"
+[ -x "$drd" ] || fail "no drd at $drd"
 [ -x "$nodes/libraft_kv" ] || skip "no libraft server in $nodes"
 tools=$build/tests/tools
 begin

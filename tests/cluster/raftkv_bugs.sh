@@ -6,7 +6,7 @@
 set -eu
 export DRD_BUILD="${1:-}"
 . "$(dirname "$0")/lib.sh"
-[ -x "$nodes/raftkv" ] || skip "no raftkv in $nodes"
+[ -x "$nodes/raftkv" ] || fail "no raftkv in $nodes"
 table=$cluster/../nodes/raftkv/bugs.def
 if [ -n "${ALL:-}" ]; then IDS=$(sed -n 's/^BUG(\([^,]*\),.*/\1/p' "$table"); fi
 IDS=${IDS:-T01a T05a T07a T09b T10a T14b T15b T24a}

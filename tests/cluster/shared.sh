@@ -5,7 +5,7 @@
 set -eu
 export DRD_BUILD=${1:-}
 . "$(dirname "$0")/lib.sh"
-[ -x "$nodes/shared" ] || skip "no shared in $nodes"
+[ -x "$nodes/shared" ] || fail "no shared in $nodes"
 begin
 
 # simulated HOW COMMAND...

@@ -6,7 +6,7 @@
 set -eu
 export DRD_BUILD="${1:-}"
 . "$(dirname "$0")/lib.sh"
-[ -x "$nodes/raftkv" ] || skip "no raftkv in $nodes"
+[ -x "$nodes/raftkv" ] || fail "no raftkv in $nodes"
 command -v jq >/dev/null || skip "no jq: see tests/lib/packages.sh"
 begin
 unset DRD_STORE CI_COMMIT_SHA GITHUB_SHA GIT_COMMIT

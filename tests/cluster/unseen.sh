@@ -5,8 +5,8 @@
 set -eu
 export DRD_BUILD=${1:-}
 . "$(dirname "$0")/lib.sh"
-[ -x "$drd" ] || skip "no drd at $drd"
-[ -x "$nodes/raftkv" ] || skip "no raftkv in $nodes"
+[ -x "$drd" ] || fail "no drd at $drd"
+[ -x "$nodes/raftkv" ] || fail "no raftkv in $nodes"
 tools=$build/tests/tools
 begin
 

@@ -32,9 +32,10 @@ lint)
     trap 'rm -rf "$commands"' EXIT
     sed 's/ -fno-tree-loop-distribute-patterns//g; s/ -Wno-maybe-uninitialized//g; s/ -mstringop-strategy=libcall//g' \
         "$build/compile_commands.json" >"$commands/compile_commands.json"
+    headers=$(judged '*.h' | paste -sd'|') # checked wherever a checked file includes them
     judged '*.c' | while read -r file; do
         if grep -qF "/$file\"" "$commands/compile_commands.json"; then echo "$file"; fi
-    done | xargs -r -P"$(nproc)" -n8 clang-tidy-19 --quiet -p "$commands"
+    done | xargs -r -P"$(nproc)" -n8 clang-tidy-19 --quiet --header-filter="/($headers)\$" -p "$commands"
     ;;
 *)
     sed -n '2,5s/^# //p' "$0"

@@ -17,7 +17,7 @@
 set -eu
 . "$(dirname "$0")/../lib.sh"
 server=$nodes/raftkv client=$nodes/kv_client
-[ -x "$server" ] || skip "no raftkv in $nodes"
+[ -x "$server" ] || fail "no raftkv in $nodes"
 
 BUG=${BUG:-$(basename "$0" .sh)} MARKS=${MARKS:-yes} TURN=${TURN:-0}
 buggy=all     # or the numbers of the nodes that make the mistake, where others would make it too and that is not the story

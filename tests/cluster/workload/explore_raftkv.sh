@@ -4,7 +4,7 @@
 #   RAFTKV_BUG=ID   with a mistake     SECONDS_LONG (32, of the world: its faults end after 30)
 set -eu
 . "$(dirname "$0")/../lib.sh"
-[ -x "$nodes/raftkv" ] || skip "no raftkv in $nodes"
+[ -x "$nodes/raftkv" ] || fail "no raftkv in $nodes"
 
 # pick WORD...: sets $picked, by the next random byte.
 pick() {

@@ -7,7 +7,7 @@
 set -eu
 . "$(dirname "$0")/../lib.sh"
 COMMANDS=${COMMANDS:-2000} RATE=${RATE:-1000} WINDOW=${WINDOW:-16} KILL=${KILL:-yes}
-[ -x "$nodes/raftkv" ] || skip "no raftkv in $nodes"
+[ -x "$nodes/raftkv" ] || fail "no raftkv in $nodes"
 
 members=127.0.0.1:$((PORT + 1)),127.0.0.1:$((PORT + 2)),127.0.0.1:$((PORT + 3))
 clients=$((PORT + 5)),$((PORT + 6)),$((PORT + 7))

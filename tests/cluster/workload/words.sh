@@ -2,7 +2,7 @@
 # Three raftkv servers and a client that puts words of its own: words.sh BUILD VALUE. What of them a run holds is for others to look.
 set -eu
 . "$(dirname "$0")/../lib.sh"
-[ -x "$nodes/raftkv" ] || skip "no raftkv in $nodes"
+[ -x "$nodes/raftkv" ] || fail "no raftkv in $nodes"
 members=127.0.0.1:$((PORT + 1)),127.0.0.1:$((PORT + 2)),127.0.0.1:$((PORT + 3))
 begin
 for i in 1 2 3; do
