@@ -96,6 +96,8 @@ PROTOCOL_ADAPTERS(PROTOCOL_ADAPTER_DECLARED)
 
 /* --- what adapters call --- */
 
+/* The state that the adapter's create() returned for this walk. */
+void *walk_state(struct walk *w, const struct protocol_adapter *a);
 /* Tell a fact now; process, sequence, time and protocol are filled in from `at` and `a`. */
 void walk_fact(struct walk *w, const struct protocol_adapter *a, const struct flow_at *at, struct raft_fact *fact);
 /* Tell a message: SENT or RECEIVED by the way it went. Fills in `length` and, where `m` says nothing, from and to. */
@@ -108,6 +110,9 @@ bool walk_call(struct walk *w, struct way *way, struct http2_call *call, const u
 void walk_file_fact(struct walk *w, const struct raft_fact *fact);
 /* The node behind a process states its own id. */
 void walk_node(struct walk *w, const struct protocol_adapter *a, const struct flow_at *at, const char *id);
+/* Like walk_node, with the id of the node's own cluster ("" if unknown). */
+void walk_member(struct walk *w, const struct protocol_adapter *a, const struct flow_at *at, const char *id,
+                 const char *cluster);
 /* The node with this id is reached at this address ("127.0.0.1:9001"). */
 void walk_address(struct walk *w, const char *address, const char *id);
 

@@ -51,10 +51,11 @@ static void redact_message(struct redactor *r, struct raft_message *m)
     redact_entries(r, m);
 }
 
-/* Words that are DRD's own, or ids of nodes. */
+/* Words that are DRD's own, or ids of nodes and clusters. */
 static bool text_stays(enum raft_fact_kind kind)
 {
-    return kind == RAFT_FACT_CONFIGURATION || kind == RAFT_FACT_START || kind == RAFT_FACT_FAULT || kind == RAFT_FACT_WRITE_FAILED;
+    return kind == RAFT_FACT_CONFIGURATION || kind == RAFT_FACT_NODE || kind == RAFT_FACT_START ||
+           kind == RAFT_FACT_FAULT || kind == RAFT_FACT_WRITE_FAILED;
 }
 
 static void redact_fact(void *context, const struct raft_fact *told)

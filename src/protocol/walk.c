@@ -58,6 +58,7 @@ struct walk {
     struct flow *flow;
     void *state[ADAPTERS];
     struct map nodes;     /* process number to struct name */
+    struct map clusters;  /* process number to struct name */
     struct map addresses; /* key of the address to struct name */
     struct map programs;  /* process number to struct name */
     const struct flow_write *content; /* during file_write and file_read */
@@ -72,6 +73,11 @@ static void *adapter_state(void *context, const struct protocol_adapter *a)
         if (protocol_adapters[i] == a)
             return w->state[i];
     return NULL;
+}
+
+void *walk_state(struct walk *w, const struct protocol_adapter *a)
+{
+    return adapter_state(w, a);
 }
 
 /* --- facts --- */
@@ -103,15 +109,24 @@ static const char *name_get(const struct map *m, uint64_t key)
     return n ? n->text : "";
 }
 
-void walk_node(struct walk *w, const struct protocol_adapter *a, const struct flow_at *at, const char *id)
+void walk_member(struct walk *w, const struct protocol_adapter *a, const struct flow_at *at, const char *id,
+                 const char *cluster)
 {
-    if (!strcmp(name_get(&w->nodes, at->process), id))
+    bool is_new_cluster = *cluster && strcmp(name_get(&w->clusters, at->process), cluster) != 0;
+    if (!is_new_cluster && !strcmp(name_get(&w->nodes, at->process), id))
         return;
+
     name_put(&w->nodes, at->process, id);
-    struct raft_fact fact = {.kind = RAFT_FACT_NODE};
+    name_put(&w->clusters, at->process, cluster);
+    struct raft_fact fact = {.kind = RAFT_FACT_NODE, .text = *cluster ? name_get(&w->clusters, at->process) : NULL};
     snprintf(fact.peer, sizeof fact.peer, "%s", id);
     memcpy(fact.self, fact.peer, sizeof fact.self);
     walk_fact(w, a, at, &fact);
+}
+
+void walk_node(struct walk *w, const struct protocol_adapter *a, const struct flow_at *at, const char *id)
+{
+    walk_member(w, a, at, id, "");
 }
 
 void walk_address(struct walk *w, const char *address, const char *id)
@@ -700,6 +715,7 @@ void walk_destroy(struct walk *w)
         if (protocol_adapters[i]->destroy)
             protocol_adapters[i]->destroy(w->state[i]);
     names_fini(&w->nodes);
+    names_fini(&w->clusters);
     names_fini(&w->addresses);
     names_fini(&w->programs);
     free(w);

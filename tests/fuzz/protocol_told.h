@@ -13,6 +13,7 @@ struct told {
     unsigned kinds[RAFT_FACT_TEXT + 1], types[RAFT_CLIENT_RESULT + 1];
     unsigned durable, loaded;
     char node[RAFT_NODE_NAME], from[RAFT_NODE_NAME], to[RAFT_NODE_NAME], configuration[512], members[512];
+    char cluster[RAFT_NODE_NAME];
     uint64_t digest[ENTRIES], last, match, commit, term, votes_granted, votes_refused;
     struct raft_fact snapshot, applied;
     struct raft_entry first;
@@ -63,6 +64,8 @@ static inline void told_fact(void *context, const struct raft_fact *f)
     }
     if (f->kind == RAFT_FACT_NODE)
         snprintf(t->node, sizeof t->node, "%s", f->peer);
+    if (f->kind == RAFT_FACT_NODE && f->text)
+        snprintf(t->cluster, sizeof t->cluster, "%s", f->text);
     if (f->kind == RAFT_FACT_APPLY)
         t->applied = *f;
     if (f->kind == RAFT_FACT_SNAPSHOT)

@@ -369,14 +369,15 @@ static void peer_addresses(struct walk *w, char *urls, const char *id)
 /* Who asks says who it is, and where it listens. */
 static void introduce(struct walk *w, const struct way *way, const struct flow_at *at, const uint8_t *head, size_t length)
 {
-    char urls[512], id[RAFT_NODE_NAME];
+    char urls[512], id[RAFT_NODE_NAME], cluster[RAFT_NODE_NAME];
     head_value(head, length, "X-Server-From: ", id, sizeof id);
+    head_value(head, length, LINE_CLUSTER, cluster, sizeof cluster);
     head_value(head, length, "X-Peerurls: ", urls, sizeof urls);
     if (!*id)
         return;
     peer_addresses(w, urls, id);
     if (way->direction == FLOW_SENT)
-        walk_node(w, &adapter_etcd, at, id);
+        walk_member(w, &adapter_etcd, at, id, cluster);
 }
 
 /* The Message before the database that is sent with it: {u64 length, Message}, in chunks. */

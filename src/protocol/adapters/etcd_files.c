@@ -259,15 +259,16 @@ static void end_found(const struct found *in)
 static void record_told(const struct found *in, uint64_t type, const uint8_t *data, size_t length)
 {
     uint64_t n[NUMBERS] = {0};
-    char id[RAFT_NODE_NAME];
+    char id[RAFT_NODE_NAME], cluster[RAFT_NODE_NAME];
     const uint8_t *members;
     size_t size = 0;
     switch (type) {
     case METADATA: /* {1: node, 2: cluster} */
         numbers(data, length, n);
         etcd_id(id, n[1]);
+        etcd_id(cluster, n[2]);
         if (n[1])
-            walk_node(in->walk, &adapter_etcd, &in->write->done, id);
+            walk_member(in->walk, &adapter_etcd, &in->write->done, id, cluster);
         break;
     case ENTRY: entry_told(in, data, length); break;
     case STATE: state_found(in, data, length); break;

@@ -310,8 +310,10 @@ static void raft_notification(struct walk *w, struct way *way, const json_t *obj
     decode_args(w, args, &m);
     if (*m.from)
         snprintf(way->sender, sizeof way->sender, "%s", m.from);
+    char cluster[RAFT_NODE_NAME];
+    copy_name(cluster, get_text(args, "cluster"));
     if (*m.from && way->direction == FLOW_SENT)
-        walk_node(w, &adapter_ovsdb, at, m.from);
+        walk_member(w, &adapter_ovsdb, at, m.from, cluster);
     walk_message(w, way, at, &m, whole);
     message_entries_free(&m);
 }
@@ -520,7 +522,9 @@ static void configuration_fact(struct walk *w, uint64_t index, const json_t *ser
 
 static void header_facts(struct walk *w, const json_t *record)
 {
-    struct raft_fact node = {.kind = RAFT_FACT_NODE};
+    char cluster[RAFT_NODE_NAME]; /* A server that has not joined yet may not know it. */
+    copy_name(cluster, get_text(record, "cluster_id"));
+    struct raft_fact node = {.kind = RAFT_FACT_NODE, .text = *cluster ? cluster : NULL};
     copy_name(node.peer, get_text(record, "server_id"));
     walk_file_fact(w, &node);
     if (!json_object_get(record, "prev_index"))

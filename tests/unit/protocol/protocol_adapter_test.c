@@ -305,6 +305,20 @@ static void etcd_database(void **state)
     assert_true(t.applied.index >= 10 && t.applied.entry.digest);
 }
 
+/* A node reports its own cluster id from its log and from what it sends, never from what it receives. */
+static void cluster_ids(void **state)
+{
+    (void)state;
+    const char *etcd = "bda967fc58064bbc", *ovsdb = "7713fedc-93b8-4988-a03c-78ffc6857059";
+    assert_string_equal(run("etcd/wal", 0).cluster, etcd);
+    assert_string_equal(run("etcd/wal_read", 0).cluster, etcd);
+    assert_string_equal(run("etcd/posts_sent", 0).cluster, etcd);
+    assert_string_equal(run("etcd/appends_received", 0).cluster, "");
+    assert_string_equal(run("ovsdb/log", 0).cluster, ovsdb);
+    assert_string_equal(run("ovsdb/leader_sent", 0).cluster, ovsdb);
+    assert_string_equal(run("ovsdb/leader_received", 0).cluster, "");
+}
+
 static void etcd_pieces(void **state)
 {
     (void)state;
@@ -354,6 +368,7 @@ int main(void)
         cmocka_unit_test(ovsdb_pieces), cmocka_unit_test(libraft_wire), cmocka_unit_test(libraft_snapshot),
         cmocka_unit_test(libraft_segment), cmocka_unit_test(libraft_metadata),
         cmocka_unit_test(libraft_loaded), cmocka_unit_test(libraft_truncated_at_once), cmocka_unit_test(libraft_loaded_in_part), cmocka_unit_test(ovsdb_loaded), cmocka_unit_test(libraft_pieces),
+        cmocka_unit_test(cluster_ids),
         cmocka_unit_test(etcd_wire), cmocka_unit_test(etcd_snapshot), cmocka_unit_test(etcd_installed), cmocka_unit_test(etcd_log), cmocka_unit_test(etcd_database), cmocka_unit_test(etcd_pieces),
         cmocka_unit_test(foreign), cmocka_unit_test(entry_texts),
     };
