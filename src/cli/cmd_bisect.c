@@ -33,7 +33,7 @@ struct bisect {
     const char *run;
     char **check;
     uint64_t checks;
-    size_t nodes; /* known at the place that was judged last */
+    struct raft_until whole; /* the state at the end of the run */
 };
 
 /* The state as a file without a name: what the check reads as its stdin. -1: failed. */
@@ -98,18 +98,13 @@ static void name_place(const struct bisect *b, const struct raft_until *u, struc
         event_name(process, u->sequence, p->name, sizeof p->name);
 }
 
-/* Judge the state after so many events; *p says where that is. */
-static enum answer judge(struct bisect *b, uint64_t events, struct place *p)
+/* Runs the check on one state. *p receives its place. */
+static enum answer judge_state(struct bisect *b, const struct raft_until *u, struct place *p)
 {
     struct drd_error *e = &b->c->error;
-    struct raft_until u;
     int status = 0;
-    if (!raft_until_run(&u, b->view.store, b->view.process, b->view.count, events, e))
-        return BROKEN;
-    name_place(b, &u, p);
-    b->nodes = u.model->nodes;
-    int state = state_file(b, &u, p, e);
-    raft_until_fini(&u);
+    name_place(b, u, p);
+    int state = state_file(b, u, p, e);
     if (state < 0)
         return BROKEN;
     pid_t child = check_start(b, state, p, e);
@@ -118,6 +113,16 @@ static enum answer judge(struct bisect *b, uint64_t events, struct place *p)
     while (child > 0 && waitpid(child, &status, 0) < 0 && errno == EINTR) {
     }
     return child > 0 ? answer_of(status, b, e) : BROKEN;
+}
+
+static enum answer judge(struct bisect *b, uint64_t events, struct place *p)
+{
+    struct raft_until u;
+    if (!raft_until_run(&u, b->view.store, b->view.process, b->view.count, &b->whole, events, &b->c->error))
+        return BROKEN;
+    enum answer answer = judge_state(b, &u, p);
+    raft_until_fini(&u);
+    return answer;
 }
 
 /* Between a good and a bad place: the middle, or where that cannot be judged what follows it. SKIP: nothing there can be. */
@@ -151,10 +156,12 @@ static enum answer search(struct bisect *b, struct place *good, struct place *ba
 static bool limits(struct bisect *b, struct place *good, struct place *bad)
 {
     struct drd_error *e = &b->c->error;
-    enum answer at_end = judge(b, UINT64_MAX, bad);
+    if (!raft_until_run(&b->whole, b->view.store, b->view.process, b->view.count, NULL, 0, e))
+        return false;
+    enum answer at_end = judge_state(b, &b->whole, bad);
     if (at_end == BROKEN)
         return false;
-    if (!b->nodes)
+    if (!b->whole.model->nodes)
         return error_set(e, DRD_EXIT_NOTHING, "no Raft in this run: no message, file or mark that DRD knows as such");
     if (at_end != BAD)
         return error_set(e, DRD_EXIT_NOTHING, "the check does not fail at the end of the run%s",
@@ -221,6 +228,7 @@ static int run_bisect(struct cmd_context *c)
     enum answer answer = limits(&b, &good, &bad) ? search(&b, &good, &bad) : BROKEN;
     if (answer != BROKEN)
         say(&b, answer, &good, &bad);
+    raft_until_fini(&b.whole);
     run_view_close(&b.view);
     return answer == BROKEN ? cmd_failed(c) : answer == SKIP ? DRD_EXIT_UNKNOWN : DRD_EXIT_OK;
 }

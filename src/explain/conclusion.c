@@ -6,20 +6,17 @@
 #include "explain/ends.h"
 #include "util/alloc.h"
 
-struct watch {
-    struct progress_watch *progress;
-    struct roles *roles; /* NULL: nobody asks for them */
-    const struct conclusion_run *run;
-};
+#define OBSERVERS_MOST 8
 
-static void see(void *context, const struct raft_model *model, const struct raft_fact *fact)
+static void progress_reset(void *context, struct raft_model *model)
 {
-    struct watch *w = context;
-    progress_feed(w->progress, fact);
-    if (w->roles)
-        roles_see(w->roles, model, fact);
-    if (w->run->watch)
-        w->run->watch(w->run->context, fact);
+    (void)model;
+    *(struct progress_watch *)context = (struct progress_watch){0};
+}
+
+static void progress_see(void *context, const struct raft_observation *seen)
+{
+    progress_feed(context, seen->fact);
 }
 
 static int exit_status(struct store *s)
@@ -56,8 +53,15 @@ static bool needs_roles(const struct conclusion *c, const struct conclusion_run 
 static bool read_model(struct conclusion *c, const struct conclusion_run *run, unsigned wanted, struct drd_error *e)
 {
     struct protocol_unread unread = {0};
-    struct watch watch = {&c->progress, needs_roles(c, run, wanted) ? &c->roles : NULL, run};
-    c->model = explain_model_watch(run->store, run->process, run->processes, see, &watch, &unread, e);
+    struct raft_observer observer[OBSERVERS_MOST];
+    struct raft_reading reading = {run->store, run->process, run->processes, observer, .unread = &unread};
+    observer[reading.observers++] = (struct raft_observer){&c->progress, progress_reset, progress_see};
+    if (needs_roles(c, run, wanted))
+        observer[reading.observers++] = roles_observer(&c->roles);
+    if (run->observer)
+        observer[reading.observers++] = *run->observer;
+
+    c->model = explain_model_read(&reading, e);
     if (c->model) {
         store_fact(run->store, "state", c->state, sizeof c->state);
         c->end = end_of(c, run);

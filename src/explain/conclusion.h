@@ -24,8 +24,7 @@ struct conclusion_run {
     struct store *store;
     const struct store_process *process;
     size_t processes;
-    raft_fact_fn watch; /* sees every fact after the model has taken it in; NULL: nobody */
-    void *context;
+    const struct raft_observer *observer; /* optional */
 };
 
 /* What a run is, the worst first: the first that fits. */

@@ -8,52 +8,6 @@
 
 #define SHARED_TOLD 5 /* nodes of one process that are told by name */
 
-struct feed {
-    struct raft_model *model;
-    explain_watch_fn watch;
-    void *context;
-    struct protocol_unread *unread;
-    struct raft_shared shared; /* who speaks in which process; the model takes it over */
-    struct raft_groups groups; /* who speaks with whom; the same */
-    bool is_first;             /* of the walks: the only one that is watched, and in which it is seen who shares a process */
-};
-
-static void feed(void *context, const struct raft_fact *fact)
-{
-    struct feed *f = context;
-    raft_model_step(f->model, fact);
-    if (!f->is_first)
-        return;
-    raft_shared_see(&f->shared, fact);
-    raft_groups_see(&f->groups, fact);
-    if (f->watch)
-        f->watch(f->context, f->model, fact);
-}
-
-/* One walk of the run. NULL: damaged run. */
-static struct raft_model *walk(struct store *s, const struct store_process *process, size_t processes, struct feed *f,
-                               const struct raft_keep *keep, size_t keeps, struct drd_error *e)
-{
-    struct raft_model *m = f->model = raft_model_create();
-    if (keeps)
-        memcpy(m->keep, keep, keeps * sizeof *keep);
-    m->keeps = keeps;
-    if (!f->is_first) {
-        m->shared = f->shared;
-        m->groups = f->groups;
-        f->shared = (struct raft_shared){0};
-        f->groups = (struct raft_groups){0};
-    }
-    raft_model_processes(m, process, processes);
-    bool read = f->unread && f->is_first ? protocol_walk_unread(s, feed, f, f->unread, e) : protocol_walk(s, feed, f, e);
-    if (read && raft_model_is_whole(m, e)) {
-        raft_model_finish(m);
-        return m;
-    }
-    raft_model_destroy(m);
-    return NULL;
-}
-
 static bool has_marks(const struct raft_shared *shared, uint32_t process)
 {
     for (size_t i = 0; i < shared->members; i++) {
@@ -139,40 +93,17 @@ static bool is_told(const struct raft_model *m)
     return any && !shared_doubt(m, &process);
 }
 
-struct raft_model *explain_model_watch(struct store *s, const struct store_process *process, size_t processes,
-                                       explain_watch_fn watch, void *context, struct protocol_unread *unread,
-                                       struct drd_error *e)
+struct raft_model *explain_model_read(const struct raft_reading *reading, struct drd_error *e)
 {
-    struct feed f = {.watch = watch, .context = context, .unread = unread, .is_first = true};
-    struct raft_keep keep[RAFT_KEEPS];
-    struct raft_model *m = walk(s, process, processes, &f, NULL, 0, e);
-    f.is_first = false;
-    bool is_apart = m && raft_groups_apart(&f.groups, &f.shared, m);
-    if (!is_apart)
-        raft_groups_fini(&f.groups);
-    if (m && (f.shared.processes || is_apart)) { /* what was taken for one node, or one cluster, is read again as several */
-        raft_model_destroy(m);
-        m = walk(s, process, processes, &f, NULL, 0, e);
-    }
-    size_t keeps = m ? raft_model_revisit(m, keep) : 0;
-    if (keeps) { /* Something was found at an old index, of which only the outline was kept. */
-        raft_shared_fini(&f.shared);
-        f.shared = m->shared;
-        f.shared.nobodys = 0;
-        m->shared = (struct raft_shared){0};
-        f.groups = m->groups;
-        m->groups = (struct raft_groups){0};
-        raft_model_destroy(m);
-        m = walk(s, process, processes, &f, keep, keeps, e);
-    }
-    raft_groups_fini(&f.groups);
-    raft_shared_fini(&f.shared);
-    if (m && !is_told(m))
+    struct raft_model *m = raft_read(reading, e);
+    if (!m)
+        return NULL;
+
+    if (!is_told(m))
         raft_model_pardon(m);
-    if (m && unread)
-        unread_pardon(m, unread);
-    if (m)
-        cause_drop_harmless(m);
+    if (reading->unread)
+        unread_pardon(m, reading->unread);
+    cause_drop_harmless(m);
     return m;
 }
 

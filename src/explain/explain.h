@@ -11,6 +11,7 @@
 #include "explain/proof.h"
 #include "protocol/unread.h"
 #include "raft/properties.h"
+#include "raft/read.h"
 #include "replay/frames.h"
 #include "store/store.h"
 #include "util/json.h"
@@ -56,13 +57,8 @@ struct verdict {
     bool is_unread; /* nothing is known because the nodes' messages could not be read */
 };
 
-typedef void (*explain_watch_fn)(void *context, const struct raft_model *model, const struct raft_fact *fact);
-
-/* Walk the run and fill a model with it. `watch` sees every fact too, after the model has taken it in, and *unread says what was not
- * read. Both may be NULL. NULL: damaged run. */
-struct raft_model *explain_model_watch(struct store *s, const struct store_process *process, size_t processes,
-                                       explain_watch_fn watch, void *context, struct protocol_unread *unread,
-                                       struct drd_error *e);
+/* Calls raft_read, and drops the findings that the evidence does not support. Returns NULL if the run is damaged. */
+struct raft_model *explain_model_read(const struct raft_reading *reading, struct drd_error *e);
 
 /* Judge a finished model. `state` is the run's ("complete", ...), "" if it is not known. */
 void verdict_init(struct verdict *v, const struct raft_model *m, const struct store_process *process, size_t processes,

@@ -3,7 +3,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "raft/model.h"
 #include "util/alloc.h"
 
 const char *const role_names[4] = {"follower", "candidate", "leader", "learner"};
@@ -21,10 +20,12 @@ static struct role role_of(const struct roles *r, const struct raft_model *m, si
     return (struct role){r->time, n->term, n->commit, (uint32_t)i, (uint8_t)(leads ? 2 : stated)};
 }
 
-void roles_see(struct roles *r, const struct raft_model *m, const struct raft_fact *fact)
+static void roles_see(void *context, const struct raft_observation *seen)
 {
-    if (fact->time > r->time)
-        r->time = fact->time;
+    struct roles *r = context;
+    const struct raft_model *m = seen->model;
+    if (seen->fact->time > r->time)
+        r->time = seen->fact->time;
     while (r->nodes < m->nodes) {
         const char *name = m->node[r->nodes].name;
         struct role_node *n = ARRAY_ADD(r->node, r->nodes);
@@ -41,6 +42,17 @@ void roles_see(struct roles *r, const struct raft_model *m, const struct raft_fa
         *ARRAY_ADD(r->item, r->count) = now;
         r->node[i].last = r->count;
     }
+}
+
+static void roles_reset(void *context, struct raft_model *model)
+{
+    (void)model;
+    roles_fini(context);
+}
+
+struct raft_observer roles_observer(struct roles *r)
+{
+    return (struct raft_observer){r, roles_reset, roles_see};
 }
 
 const struct role *roles_find(const struct roles *r, const char *node, uint64_t time)

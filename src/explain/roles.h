@@ -2,11 +2,7 @@
 #ifndef DRD_EXPLAIN_ROLES_H
 #define DRD_EXPLAIN_ROLES_H
 
-#include <stddef.h>
-#include <stdint.h>
-
-struct raft_fact;
-struct raft_model;
+#include "raft/read.h"
 
 /* From a moment on, until the next one of the same node. */
 struct role {
@@ -26,8 +22,7 @@ struct roles {
 
 extern const char *const role_names[4];
 
-/* After the model has taken the fact in. */
-void roles_see(struct roles *r, const struct raft_model *m, const struct raft_fact *fact);
+struct raft_observer roles_observer(struct roles *r);
 /* What the node of that name was when all up to `time` had happened. NULL: it had not spoken. */
 const struct role *roles_find(const struct roles *r, const char *node, uint64_t time);
 void roles_fini(struct roles *r);

@@ -55,8 +55,9 @@ void coverage_destroy(struct coverage *c)
 void coverage_begin(void *context, const struct store_process *process, size_t count)
 {
     struct coverage *c = context;
-    c->process = process;
-    c->processes = count;
+    free(c->when);
+    *c = (struct coverage){.out = c->out, .count = c->count, .process = process, .processes = count};
+    *c->count = 0;
     c->begun = store_processes_begin(process, count);
 }
 

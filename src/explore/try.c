@@ -154,6 +154,8 @@ static void look_begin(void *context, const struct store_process *process, size_
 {
     struct look *l = context;
     l->begin = store_processes_begin(process, count);
+    l->term = 0;
+    l->messages = l->out->terms = 0;
     coverage_begin(l->coverage, process, count);
 }
 

@@ -18,10 +18,9 @@ struct blame_seat {
     bool committed, applied;
 };
 
-void blame_init(struct blame *b, uint64_t index)
+void blame_init(struct blame *b, struct raft_model *model, uint64_t index)
 {
-    *b = (struct blame){.model = raft_model_create(), .index = index};
-    b->model->keep[b->model->keeps++] = (struct raft_keep){index, index};
+    *b = (struct blame){.model = model, .index = index};
 }
 
 void blame_fini(struct blame *b)
@@ -272,35 +271,19 @@ static void look_message(struct blame *b, struct step *s)
         look_received(b, s, seat->held);
 }
 
-static struct raft_node *node_of_fact(const struct raft_model *m, const struct raft_fact *fact)
+void blame_see(void *context, const struct raft_observation *seen)
 {
-    for (size_t i = m->processes; i-- > 0;) {
-        const struct raft_process *p = &m->process[i];
-        if (p->number != fact->process)
-            continue;
-        return p->node >= 0 && m->node[p->node].incarnation == p->incarnation ? &m->node[p->node] : NULL;
-    }
-    return NULL;
-}
-
-void blame_step(struct blame *b, const struct raft_fact *fact)
-{
+    struct blame *b = context;
+    const struct raft_fact *fact = seen->fact;
     b->order++;
-    raft_model_step(b->model, fact);
     seats_make(b);
-    struct raft_node *n = node_of_fact(b->model, fact);
-    if (!n)
+    if (seen->node < 0)
         return;
+    struct raft_node *n = &b->model->node[seen->node];
     struct step s = {.model = b->model, .node = n, .cluster = &b->model->cluster[n->cluster], .fact = fact};
     look_message(b, &s); /* what was held before the answer came is what it is about */
     look_seat(b, &s);
     look_message(b, &s); /* or it is known only by the answer */
-}
-
-void blame_finish(struct blame *b)
-{
-    raft_model_finish(b->model);
-    b->order = 0;
 }
 
 /* --- clients: a second pass, when it is known what the entries are --- */
@@ -394,13 +377,10 @@ void blame_step_client(struct blame *b, const struct raft_fact *fact)
     bool asked = m && fact->kind == RAFT_FACT_RECEIVED && m->type == RAFT_CLIENT_REQUEST;
     bool answered = m && fact->kind == RAFT_FACT_SENT && m->type == RAFT_CLIENT_RESULT;
     b->order++;
-    struct raft_node *n = NULL;
-    for (size_t i = 0; (asked || answered) && i < b->model->processes; i++) {
-        if (b->model->process[i].number == fact->process && b->model->process[i].node >= 0)
-            n = &b->model->node[b->model->process[i].node];
-    }
-    if (!n)
+    int node = asked || answered ? raft_model_node(b->model, fact) : -1;
+    if (node < 0)
         return;
+    struct raft_node *n = &b->model->node[node];
     struct step s = {.model = b->model, .node = n, .cluster = &b->model->cluster[n->cluster], .fact = fact};
     if (answered)
         client_answered(b, &s);
@@ -410,9 +390,13 @@ void blame_step_client(struct blame *b, const struct raft_fact *fact)
 
 /* --- the whole run --- */
 
-static void feed(void *context, const struct raft_fact *fact)
+static void blame_reset(void *context, struct raft_model *model)
 {
-    blame_step(context, fact);
+    struct blame *b = context;
+    uint64_t index = b->index;
+    b->model = NULL; /* raft_read has destroyed the model of the previous pass. */
+    blame_fini(b);
+    blame_init(b, model, index);
 }
 
 static void feed_client(void *context, const struct raft_fact *fact)
@@ -423,12 +407,12 @@ static void feed_client(void *context, const struct raft_fact *fact)
 bool blame_run(struct blame *b, struct store *s, const struct store_process *process, size_t processes, uint64_t index,
                struct drd_error *e)
 {
-    blame_init(b, index);
-    raft_model_processes(b->model, process, processes);
-    bool good = protocol_walk(s, feed, b, e);
-    if (good)
-        blame_finish(b);
-    good = good && (!b->events || protocol_walk(s, feed_client, b, e)) && raft_model_is_whole(b->model, e);
+    const struct raft_observer observer = {b, blame_reset, blame_see};
+    const struct raft_reading reading = {s, process, processes, &observer, 1, .keep = {index, index}};
+    blame_init(b, NULL, index);
+    b->model = raft_read(&reading, e);
+    b->order = 0;
+    bool good = b->model && (!b->events || protocol_walk(s, feed_client, b, e));
     if (!good)
         blame_fini(b);
     return good;

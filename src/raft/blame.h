@@ -5,7 +5,7 @@
 #ifndef DRD_RAFT_BLAME_H
 #define DRD_RAFT_BLAME_H
 
-#include "raft/model.h"
+#include "raft/read.h"
 
 enum blame_kind {
     BLAME_HELD,         /* the node's log holds the entry */
@@ -76,9 +76,8 @@ const struct raft_variant *blame_holds(const struct blame *b, size_t node);
 const char *blame_name(const struct blame *b, size_t cluster, const char *id);
 
 /* For tests: one fact after the other, as blame_run does it. */
-void blame_init(struct blame *b, uint64_t index);
-void blame_step(struct blame *b, const struct raft_fact *fact);
-void blame_finish(struct blame *b);
-void blame_step_client(struct blame *b, const struct raft_fact *fact); /* the second pass, after blame_finish */
+void blame_init(struct blame *b, struct raft_model *model, uint64_t index); /* takes over the model */
+void blame_see(void *blame, const struct raft_observation *seen);
+void blame_step_client(struct blame *b, const struct raft_fact *fact); /* the second pass; `order` starts again at 0 */
 
 #endif

@@ -204,6 +204,17 @@ bool raft_groups_apart(struct raft_groups *g, const struct raft_shared *shared, 
     return false;
 }
 
+void raft_groups_copy(struct raft_groups *to, const struct raft_groups *from)
+{
+    *to = (struct raft_groups){0};
+    for (size_t i = 0; i < from->speakers; i++) {
+        struct raft_speaker *s = ARRAY_ADD(to->speaker, to->speakers);
+        *s = from->speaker[i];
+        s->name = NULL;
+        s->members = NULL;
+    }
+}
+
 void raft_groups_fini(struct raft_groups *g)
 {
     for (size_t i = 0; i < g->speakers; i++)

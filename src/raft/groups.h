@@ -37,6 +37,7 @@ void raft_groups_see(struct raft_groups *g, const struct raft_fact *fact);
 /* When all was seen: whether this model, made without groups, took several for one cluster. */
 bool raft_groups_apart(struct raft_groups *g, const struct raft_shared *shared, const struct raft_model *m);
 uint32_t raft_groups_of(const struct raft_groups *g, uint32_t process, const char *self); /* 0: it belongs to nobody */
+void raft_groups_copy(struct raft_groups *to, const struct raft_groups *from);            /* for another pass */
 void raft_groups_fini(struct raft_groups *g);
 
 #endif

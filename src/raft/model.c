@@ -571,12 +571,12 @@ static void step_again(struct step *s)
         slot_synced(s, slot);
 }
 
-void raft_model_step(struct raft_model *m, const struct raft_fact *fact)
+int raft_model_step(struct raft_model *m, const struct raft_fact *fact)
 {
     bool message = fact->kind == RAFT_FACT_SENT || fact->kind == RAFT_FACT_RECEIVED;
     if (m->is_full || (size_t)fact->kind >= sizeof fact_handlers / sizeof *fact_handlers ||
         (message && !fact->message))
-        return;
+        return -1;
     m->facts++;
     m->messages += message && fact->message->type < RAFT_CLIENT_REQUEST;
     struct raft_node *n = node_of(m, fact);
@@ -584,7 +584,7 @@ void raft_model_step(struct raft_model *m, const struct raft_fact *fact)
         incident_add(m, fact, &(struct raft_witness){.process = fact->process, .sequence = fact->sequence, .order = m->facts,
                                                      .node = UINT16_MAX, .how = RAFT_HOW_STATED, .exact = true});
     if (!n)
-        return;
+        return -1;
     struct step s = {.model = m, .node = n, .cluster = &m->cluster[n->cluster], .fact = fact};
     rules_before(&s);
     if (fact->again)
@@ -595,6 +595,7 @@ void raft_model_step(struct raft_model *m, const struct raft_fact *fact)
         book_step(&s);
     rules_after(&s);
     entries_settle(m, n->cluster);
+    return (int)(n - m->node);
 }
 
 void raft_model_pardon(struct raft_model *m)

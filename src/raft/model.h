@@ -213,8 +213,8 @@ void raft_model_processes(struct raft_model *m, const struct store_process *proc
 /* False, and why: not all facts were taken in. */
 bool raft_model_is_whole(const struct raft_model *m, struct drd_error *e);
 
-/* One fact. */
-void raft_model_step(struct raft_model *m, const struct raft_fact *fact);
+/* Takes in one fact. Returns the index of its node, or -1 if it belongs to none. */
+int raft_model_step(struct raft_model *m, const struct raft_fact *fact);
 /* After the last one: what can only be judged when all ids are known. */
 void raft_model_finish(struct raft_model *m);
 /* Forget what broke: what was seen does not bear it. */

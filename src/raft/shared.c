@@ -109,6 +109,15 @@ const char *raft_shared_doubt(const struct raft_shared *s, uint32_t *process)
     return NULL;
 }
 
+void raft_shared_copy(struct raft_shared *to, const struct raft_shared *from)
+{
+    *to = (struct raft_shared){0};
+    for (size_t i = 0; i < from->members; i++)
+        *ARRAY_ADD(to->member, to->members) = from->member[i];
+    for (size_t i = 0; i < from->processes; i++)
+        *ARRAY_ADD(to->process, to->processes) = from->process[i];
+}
+
 void raft_shared_fini(struct raft_shared *s)
 {
     free(s->member);

@@ -30,6 +30,7 @@ bool raft_shared_is(const struct raft_shared *s, uint32_t process);
 bool raft_shared_mixed(const struct raft_shared *s, uint32_t process);
 /* What leaves open whose facts they are, in processes that hold several nodes. NULL: nothing. */
 const char *raft_shared_doubt(const struct raft_shared *s, uint32_t *process);
+void raft_shared_copy(struct raft_shared *to, const struct raft_shared *from); /* for another pass */
 void raft_shared_fini(struct raft_shared *s);
 
 #endif

@@ -1,37 +1,54 @@
 #include "raft/until.h"
 
-struct passing {
+#include "raft/read.h"
+
+struct limit {
     struct raft_until *until;
     uint64_t events; /* asked for */
-    bool beyond;
+    bool is_reached;
 };
 
-static void pass(void *context, const struct raft_fact *fact)
+static void limit_reset(void *context, struct raft_model *model)
 {
-    struct passing *p = context;
-    struct raft_until *u = p->until;
-    bool same = u->events && fact->process == u->process && fact->sequence == u->sequence;
-    if (!same)
-        p->beyond |= u->events == p->events;
-    if (p->beyond)
-        return;
-    u->events += !same;
-    u->process = fact->process;
-    u->sequence = fact->sequence;
-    u->time = fact->time;
-    raft_model_step(u->model, fact);
+    struct limit *limit = context;
+    *limit->until = (struct raft_until){.model = model};
+}
+
+static bool is_new_event(const struct raft_until *u, const struct raft_fact *fact)
+{
+    return !u->events || fact->process != u->process || fact->sequence != u->sequence;
+}
+
+static bool limit_accepts(void *context, const struct raft_fact *fact)
+{
+    struct limit *limit = context;
+    if (is_new_event(limit->until, fact) && limit->until->events == limit->events)
+        limit->is_reached = true;
+    return !limit->is_reached;
+}
+
+static void limit_see(void *context, const struct raft_observation *seen)
+{
+    struct raft_until *u = ((struct limit *)context)->until;
+    u->events += is_new_event(u, seen->fact);
+    u->process = seen->fact->process;
+    u->sequence = seen->fact->sequence;
+    u->time = seen->fact->time;
 }
 
 bool raft_until_run(struct raft_until *u, struct store *s, const struct store_process *process, size_t processes,
-                    uint64_t events, struct drd_error *e)
+                    const struct raft_until *whole, uint64_t events, struct drd_error *e)
 {
-    *u = (struct raft_until){.model = raft_model_create()};
-    raft_model_processes(u->model, process, processes);
-    struct passing passing = {.until = u, .events = events};
-    bool good = protocol_walk(s, pass, &passing, e) && raft_model_is_whole(u->model, e);
-    if (!good)
-        raft_until_fini(u);
-    return good;
+    struct limit limit = {.until = u, .events = events};
+    const struct raft_observer observer = {&limit, limit_reset, limit_see};
+    struct raft_reading reading = {s, process, processes, &observer, .observers = 1};
+    if (whole) {
+        reading.like = whole->model;
+        reading.accepts = limit_accepts;
+        reading.accepts_context = &limit;
+    }
+    u->model = raft_read(&reading, e);
+    return u->model != NULL;
 }
 
 void raft_until_fini(struct raft_until *u)

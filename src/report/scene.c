@@ -362,11 +362,17 @@ static void event_begin(struct scene_walk *w, const struct raft_fact *f, uint8_t
         w->scene->lane[lane].tick = clocks_tick(&w->clocks, lane)[lane];
 }
 
-static void step(void *context, const struct raft_fact *f)
+static void walk_begin(void *context, struct raft_model *model)
+{
+    struct scene_walk *w = context;
+    w->model = model;
+}
+
+static void step(void *context, const struct raft_observation *seen)
 {
     struct scene_walk *w = context;
     struct scene *s = w->scene;
-    raft_model_step(w->model, f);
+    const struct raft_fact *f = seen->fact;
     w->order = w->model->facts;
     uint8_t lane = lane_find(w, f);
     if (lane == NO_LANE)
@@ -395,10 +401,8 @@ static void cone_find(struct scene_walk *w)
 
 static void walk_init(struct scene_walk *w, struct scene *s)
 {
-    *w = (struct scene_walk){.scene = s, .model = raft_model_create(), .current = SCENE_NONE,
+    *w = (struct scene_walk){.scene = s, .current = SCENE_NONE,
                              .has_past = s->verdict->finding || s->verdict->cause.rule_break};
-    w->model->unjudged = true; /* explain has judged */
-    raft_model_processes(w->model, s->process, s->processes);
     clocks_init(&w->clocks, SCENE_LANES, SCENE_LANES);
     scene_log_init(s);
 }
@@ -562,7 +566,10 @@ bool scene_init(struct scene *s, const struct verdict *v, struct store *store, c
     s->near = near_find(s, v->model->facts);
     lanes_init(s);
     walk_init(&w, s);
-    bool good = protocol_walk(store, step, &w, e);
+    const struct raft_observer observer = {&w, walk_begin, step};
+    const struct raft_reading reading = {store, process, processes, &observer, 1, .skip_rules = true, .like = v->model};
+    w.model = raft_read(&reading, e);
+    bool good = w.model != NULL;
     if (good) {
         scene_messages_finish(&w);
         scene_log_finish(s);

@@ -331,11 +331,19 @@ static void judge(struct judged *j, const struct conclusion_run *run, bool where
         locate(j);
 }
 
-static void see(void *context, const struct raft_fact *fact)
+static void watcher_reset(void *context, struct raft_model *model)
 {
     struct judged *j = context;
-    if (j->watcher && j->watcher->fact)
-        j->watcher->fact(j->watcher->context, fact);
+    (void)model;
+    if (j->watcher->begin)
+        j->watcher->begin(j->watcher->context, j->process, j->count);
+}
+
+static void watcher_see(void *context, const struct raft_observation *seen)
+{
+    struct judged *j = context;
+    if (j->watcher->fact)
+        j->watcher->fact(j->watcher->context, seen->fact);
 }
 
 static void see_end(struct judged *j)
@@ -354,14 +362,13 @@ static void judge_store(const char *path, struct store *store, bool where, const
     struct stat st;
     struct conclusion conclusion;
     struct judged j = { .store = store, .conclusion = &conclusion, .out = out, .watcher = watcher };
-    struct conclusion_run run = { .store = store, .watch = see, .context = &j };
+    const struct raft_observer observer = { &j, watcher_reset, watcher_see };
+    struct conclusion_run run = { .store = store, .observer = watcher ? &observer : NULL };
     bool good = false;
     memset(out, 0, sizeof *out);
     out->bytes = stat(path, &st) == 0 ? (uint64_t)st.st_size : 0;
     if (store_processes(store, &j.process, &j.count, &e)) {
         read_facts(&j);
-        if (watcher && watcher->begin)
-            watcher->begin(watcher->context, j.process, j.count);
         run.process = j.process;
         run.processes = j.count;
         good = conclusion_read(&conclusion, &run, 0, &e);

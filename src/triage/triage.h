@@ -114,7 +114,7 @@ struct raft_fact;
 struct raft_model;
 struct triage_watch { /* functions that are NULL are not called */
     void *context;
-    void (*begin)(void *context, const struct store_process *process, size_t count);
+    void (*begin)(void *context, const struct store_process *process, size_t count); /* before every pass */
     void (*fact)(void *context, const struct raft_fact *fact);
     void (*end)(void *context, const struct raft_model *model, uint64_t end);
     uint64_t *length; /* NULL: not wanted; how long the run was, ns */

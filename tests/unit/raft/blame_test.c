@@ -11,7 +11,7 @@ static struct blame blame;
 static void tell(void *context, const struct raft_fact *fact)
 {
     (void)context;
-    blame_step(&blame, fact);
+    raft_read_fact(blame.model, &(struct raft_observer){&blame, NULL, blame_see}, 1, fact);
 }
 
 /* Three nodes that have index 1; index 2 is looked at. */
@@ -20,9 +20,7 @@ static int setup(void **state)
     if (breaks_setup(state, 3))
         return -1;
     struct facts *f = *state;
-    blame_init(&blame, 2);
-    raft_model_destroy(blame.model);
-    blame.model = f->model;
+    blame_init(&blame, f->model, 2);
     f->tell = tell;
     return 0;
 }
@@ -75,7 +73,7 @@ static void an_entry_is_proposed_acknowledged_and_committed(void **state)
     uint64_t proposed = f->sequence[0];
     uint64_t told = moves_replicate(f, 0, 1, 2, 1, 1, ENTRIES(E(2, "a")), 1);
     moves_heartbeat(f, 0, 2, 2, 2, 2, 2);
-    blame_finish(&blame);
+    raft_model_finish(blame.model);
 
     struct blame_origin o = blame_origin(&blame, entry(2), 0);
     assert_non_null(o.event);
@@ -126,7 +124,7 @@ static void two_entries_at_one_index_are_told_apart(void **state)
     moves_state(f, 0, RAFT_FACT_COMMIT, false, 2, 0);
     elect(f, 1, 5, 2, 3, "2");
     moves_replicate(f, 1, 2, 5, 1, 1, ENTRIES(E(3, "b")), 1);
-    blame_finish(&blame);
+    raft_model_finish(blame.model);
 
     assert_int_equal(count(BLAME_COMMITTED, 2, &e), 1);
     assert_int_equal(e->term, 4);
@@ -249,7 +247,8 @@ static void the_request_is_the_last_with_that_command(void **state)
     client(f, false, "r4", "a", 0); /* too late */
     client(f, true, "r2", "", 2);
     uint64_t answered = f->sequence[0];
-    blame_finish(&blame);
+    raft_model_finish(blame.model);
+    blame.order = 0;
     for (size_t i = 0; i < kept_count; i++)
         blame_step_client(&blame, &kept[i]);
     const struct blame_request *r = blame_request(&blame, entry(2));

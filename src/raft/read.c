@@ -1,0 +1,118 @@
+#include "raft/read.h"
+
+#include <string.h>
+
+/* What a pass must know before its first fact. */
+struct layout {
+    struct raft_shared shared;
+    struct raft_groups groups;
+    struct raft_keep keep[RAFT_KEEPS];
+    size_t keeps;
+};
+
+struct pass {
+    const struct raft_reading *reading;
+    struct raft_model *model;
+    struct layout *learned; /* NULL if the layout is known already */
+};
+
+void raft_read_fact(struct raft_model *model, const struct raft_observer *observer, size_t observers,
+                    const struct raft_fact *fact)
+{
+    struct raft_observation seen = {.fact = fact, .model = model, .node = raft_model_step(model, fact)};
+    if (seen.node >= 0)
+        seen.cluster = model->node[seen.node].cluster;
+
+    for (size_t i = 0; i < observers; i++)
+        observer[i].see(observer[i].context, &seen);
+}
+
+static void pass_fact(void *context, const struct raft_fact *fact)
+{
+    struct pass *pass = context;
+    const struct raft_reading *r = pass->reading;
+    if (r->accepts && !r->accepts(r->accepts_context, fact))
+        return;
+
+    raft_read_fact(pass->model, r->observer, r->observers, fact);
+    if (pass->learned) {
+        raft_shared_see(&pass->learned->shared, fact);
+        raft_groups_see(&pass->learned->groups, fact);
+    }
+}
+
+static struct raft_model *model_begin(const struct raft_reading *r, const struct layout *known)
+{
+    struct raft_model *m = raft_model_create();
+    m->unjudged = r->skip_rules;
+    raft_model_processes(m, r->process, r->processes);
+    if (known) {
+        raft_shared_copy(&m->shared, &known->shared);
+        raft_groups_copy(&m->groups, &known->groups);
+        memcpy(m->keep, known->keep, sizeof m->keep);
+        m->keeps = known->keeps;
+    }
+    if (r->keep.last) {
+        m->keeps -= m->keeps == RAFT_KEEPS;
+        m->keep[m->keeps++] = r->keep;
+    }
+
+    for (size_t i = 0; i < r->observers; i++) {
+        if (r->observer[i].reset)
+            r->observer[i].reset(r->observer[i].context, m);
+    }
+    return m;
+}
+
+/* Reads the run once, either with the layout `known` or to fill `learned`. */
+static struct raft_model *pass_run(const struct raft_reading *r, const struct layout *known, struct layout *learned,
+                                   struct drd_error *e)
+{
+    struct pass pass = {.reading = r, .model = model_begin(r, known), .learned = learned};
+    bool is_read = r->unread && learned ? protocol_walk_unread(r->store, pass_fact, &pass, r->unread, e)
+                                        : protocol_walk(r->store, pass_fact, &pass, e);
+    if (!is_read || !raft_model_is_whole(pass.model, e)) {
+        raft_model_destroy(pass.model);
+        return NULL;
+    }
+    raft_model_finish(pass.model);
+    return pass.model;
+}
+
+static struct raft_model *pass_again(const struct raft_reading *r, struct raft_model *previous,
+                                     const struct layout *known, struct drd_error *e)
+{
+    raft_model_destroy(previous);
+    return pass_run(r, known, NULL, e);
+}
+
+static struct raft_model *read_with_layout(const struct raft_reading *r, struct layout *layout, struct drd_error *e)
+{
+    struct raft_model *m = pass_run(r, NULL, layout, e);
+    if (!m)
+        return NULL;
+
+    bool is_apart = raft_groups_apart(&layout->groups, &layout->shared, m);
+    if (!is_apart)
+        raft_groups_fini(&layout->groups);
+    if (is_apart || layout->shared.processes)
+        m = pass_again(r, m, layout, e);
+
+    /* The model keeps only a digest of old entries. A finding at such an index needs the details. */
+    layout->keeps = m ? raft_model_revisit(m, layout->keep) : 0;
+    return layout->keeps ? pass_again(r, m, layout, e) : m;
+}
+
+struct raft_model *raft_read(const struct raft_reading *r, struct drd_error *e)
+{
+    if (r->like) {
+        const struct layout borrowed = {.shared = r->like->shared, .groups = r->like->groups};
+        return pass_run(r, &borrowed, NULL, e);
+    }
+
+    struct layout layout = {0};
+    struct raft_model *m = read_with_layout(r, &layout, e);
+    raft_groups_fini(&layout.groups);
+    raft_shared_fini(&layout.shared);
+    return m;
+}
