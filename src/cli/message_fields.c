@@ -81,8 +81,8 @@ void message_fields(const struct raft_message *m, FILE *out)
     case RAFT_CLIENT_RESULT: put_result(m, out); break;
     default: break;
     }
-    put_text("request", m->request, out);
-    put_text("key", m->key, out);
+    put_text("request", m->client.request, out);
+    put_text("key", m->client.key, out);
     for (size_t i = 0; i < m->entries; i++) {
         const struct raft_entry *entry = &m->entry[i];
         fprintf(out, "  %-16s %" PRIu64 " of term %" PRIu64 ": ", i ? "" : "entries", entry->index, entry->term);

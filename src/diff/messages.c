@@ -172,17 +172,17 @@ static void client(const struct gather *at)
     const struct raft_message *m = at->fact->message;
     bool result = m->type == RAFT_CLIENT_RESULT;
     char words[128];
-    int length = snprintf(words, sizeof words, "%s%s%s", m->name, *m->key ? " " : "",
-                          m->entries && *m->entry->text ? m->entry->text : m->key);
-    if (result && m->success && *m->key && !m->read)
+    int length = snprintf(words, sizeof words, "%s%s%s", m->name, *m->client.key ? " " : "",
+                          m->entries && *m->entry->text ? m->entry->text : m->client.key);
+    if (result && m->success && *m->client.key && !m->client.read)
         gather_commit(at, m->match); /* a client may rely on it */
     struct diff_event *event = gather_emit(at, result ? DIFF_RESULT : DIFF_REQUEST);
     event->text = run_text(at->run, words, length < 0 ? 0 : (size_t)length < sizeof words
                            ? (size_t)length : sizeof words - 1);
     event->index = result ? m->match : 0;
-    event->content = m->value ? m->value : m->entries ? gather_content(at->fact, m->entry) : 0;
+    event->content = m->client.value ? m->client.value : m->entries ? gather_content(at->fact, m->entry) : 0;
     event->type = (uint8_t)m->type;
-    event->flags = (uint8_t)((m->success ? DIFF_SUCCESS : 0) | (m->read ? DIFF_READ : 0) | (result ? DIFF_SENT : 0));
+    event->flags = (uint8_t)((m->success ? DIFF_SUCCESS : 0) | (m->client.read ? DIFF_READ : 0) | (result ? DIFF_SENT : 0));
     if (!result && at->fact->kind == RAFT_FACT_RECEIVED)
         triggered(at, DIFF_NO_PEER);
 }

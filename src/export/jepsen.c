@@ -249,10 +249,10 @@ static void on_fact(void *context, const struct raft_fact *fact)
     raft_view_fact(&x->view, fact);
     if (!m)
         return;
-    x->pending = (struct content){.type = m->type, .value = m->value, .read = m->read, .success = m->success};
+    x->pending = (struct content){.type = m->type, .value = m->client.value, .read = m->client.read, .success = m->success};
     memcpy(x->pending.name, m->name, sizeof x->pending.name);
-    memcpy(x->pending.request, m->request, sizeof x->pending.request);
-    memcpy(x->pending.key, m->key, sizeof x->pending.key);
+    memcpy(x->pending.request, m->client.request, sizeof x->pending.request);
+    memcpy(x->pending.key, m->client.key, sizeof x->pending.key);
     if (m->entries && m->entry) {
         memcpy(x->pending.text, m->entry[0].text, sizeof x->pending.text);
         x->pending.digest = m->entry[0].digest;

@@ -144,12 +144,12 @@ static void say_client(const struct raft_message *m, enum fact_length length, st
         joint = ": ";
     if (m->name[0] && !is_full)
         sentence_say(out, " {}", say_text(m->name));
-    if (has_command || m->key[0])
+    if (has_command || m->client.key[0])
         sentence_say(out, joint);
     if (has_command)
         say_content(m->entry, length, out);
-    else if (m->key[0])
-        say_quoted(m->key, out);
+    else if (m->client.key[0])
+        say_quoted(m->client.key, out);
     if (!asks && m->match && length != FACT_LABEL && (m->success || !is_full))
         sentence_say(out, is_full ? ", done at index {}" : ", index {}", say_index(m->match));
 }

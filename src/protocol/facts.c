@@ -17,7 +17,7 @@
 
 /* What gets a member there must be written and read here; then raise FACTS_VERSION. */
 /* `self` and `inside` are not kept: of nodes that share a process, such a run does not tell which did what. */
-_Static_assert(sizeof(struct raft_entry) == 88 && sizeof(struct raft_message) == 488 && sizeof(struct raft_fact) == 312,
+_Static_assert(sizeof(struct raft_entry) == 88 && sizeof(struct raft_message) == 536 && sizeof(struct raft_fact) == 328,
                "facts.c has to know all members of a fact");
 
 struct facts_writer {
@@ -104,19 +104,29 @@ static void put_entry(struct facts_writer *w, const struct raft_entry *entry)
     put_text(w, entry->members);
 }
 
+/* What version 3 added to the messages of clients. */
+static void put_client(struct facts_writer *w, const struct client_operation *op)
+{
+    const uint64_t number[] = {op->kind, op->outcome, (uint64_t)op->may_expire | (uint64_t)op->may_be_deleted << 1,
+                               op->expected, op->expected_revision, op->revision, op->modified, op->range};
+    for (size_t i = 0; i < sizeof number / sizeof *number; i++)
+        put(w, number[i]);
+}
+
 static void put_message(struct facts_writer *w, const struct raft_message *m)
 {
     const uint64_t number[] = {
-        m->type, m->id, m->term, m->prev_index, m->prev_term, m->commit, m->match, m->asked, m->round, m->length, m->value,
-        (uint64_t)m->success | (uint64_t)m->pre_vote << 1 | (uint64_t)m->may_disregard << 2 | (uint64_t)m->read << 3 |
+        m->type, m->id, m->term, m->prev_index, m->prev_term, m->commit, m->match, m->asked, m->round, m->length, m->client.value,
+        (uint64_t)m->success | (uint64_t)m->pre_vote << 1 | (uint64_t)m->may_disregard << 2 | (uint64_t)m->client.read << 3 |
             (uint64_t)m->commit_only << 4 | (uint64_t)m->queued << 5 |
-            (uint64_t)m->via_leader << 6, m->entries,
+            (uint64_t)m->client.via_leader << 6, m->entries,
     };
-    const char *const text[] = { m->name, m->from, m->to, m->vote, m->request, m->once, m->key };
+    const char *const text[] = { m->name, m->from, m->to, m->vote, m->client.request, m->client.once, m->client.key };
     for (size_t i = 0; i < sizeof number / sizeof *number; i++)
         put(w, number[i]);
     for (size_t i = 0; i < sizeof text / sizeof *text; i++)
         put_text(w, text[i]);
+    put_client(w, &m->client);
     for (size_t i = 0; i < m->entries; i++)
         put_entry(w, &m->entry[i]);
 }
@@ -126,7 +136,7 @@ bool facts_writer_add(struct facts_writer *w, const struct raft_fact *f)
     const uint64_t number[] = {
         f->kind, f->process, f->sequence, f->thread, f->time,
         (uint64_t)f->written | (uint64_t)f->durable << 1 | (uint64_t)f->again << 2 | (uint64_t)f->loaded << 3 |
-            (uint64_t)f->cast << 4, f->term, f->index,
+            (uint64_t)f->cast << 4 | (uint64_t)f->from_database << 5, f->term, f->index,
         (uint64_t)(int64_t)f->role, f->message != NULL,
     };
     for (size_t i = 0; i < sizeof number / sizeof *number; i++)
@@ -154,6 +164,7 @@ bool facts_writer_end(struct facts_writer *w, struct drd_error *e)
 struct cursor {
     const char *data;
     size_t length, at;
+    int version;
     bool is_damaged;        /* what was there is no fact */
     struct raft_entry *entry;
     size_t entries;         /* room */
@@ -228,6 +239,35 @@ static bool take_entries(struct cursor *c, struct raft_message *m)
     return !c->is_damaged;
 }
 
+static void take_client(struct cursor *c, struct client_operation *op)
+{
+    uint64_t kind = take(c);
+    uint64_t outcome = take(c);
+    uint64_t flags = take(c);
+    op->kind = kind < CLIENT_KINDS ? (enum client_kind)kind : CLIENT_OTHER;
+    op->outcome = outcome < CLIENT_OUTCOMES ? (enum client_outcome)outcome : CLIENT_DONE;
+    op->may_expire = flags & 1;
+    op->may_be_deleted = flags >> 1 & 1;
+
+    uint64_t *const number[] = {&op->expected, &op->expected_revision, &op->revision, &op->modified, &op->range};
+    for (size_t i = 0; i < sizeof number / sizeof *number; i++)
+        *number[i] = take(c);
+}
+
+/* Version 2 knew reads and writes only, and stored 0 for a key that a read did not find. */
+static void upgrade_from_2(struct raft_fact *f, struct raft_message *m)
+{
+    f->from_database = f->kind == RAFT_FACT_APPLY && !strcmp(f->protocol, "etcd");
+    if (!f->message || !strcmp(f->protocol, "ovsdb")) /* Its keys are tables, and its reads are queries. */
+        return;
+
+    struct client_operation *op = &m->client;
+    if (m->type == RAFT_CLIENT_REQUEST && op->key[0])
+        op->kind = op->read ? CLIENT_GET : CLIENT_PUT;
+    if (m->type == RAFT_CLIENT_RESULT && op->read && m->success && !op->value)
+        op->value = CLIENT_VALUE_ABSENT;
+}
+
 static bool take_message(struct cursor *c, struct raft_message *m)
 {
     uint64_t type = take(c), flags;
@@ -236,23 +276,25 @@ static bool take_message(struct cursor *c, struct raft_message *m)
     for (size_t i = 0; i < sizeof number / sizeof *number; i++)
         *number[i] = take(c);
     m->length = (size_t)take(c);
-    m->value = take(c);
+    m->client.value = take(c);
     flags = take(c);
     m->success = flags & 1;
     m->pre_vote = flags >> 1 & 1;
     m->may_disregard = flags >> 2 & 1;
-    m->read = flags >> 3 & 1;
+    m->client.read = flags >> 3 & 1;
     m->commit_only = flags >> 4 & 1;
     m->queued = flags >> 5 & 1;
-    m->via_leader = flags >> 6 & 1;
+    m->client.via_leader = flags >> 6 & 1;
     m->entries = (size_t)take(c);
     take_into(c, m->name, sizeof m->name);
     take_into(c, m->from, sizeof m->from);
     take_into(c, m->to, sizeof m->to);
     take_into(c, m->vote, sizeof m->vote);
-    take_into(c, m->request, sizeof m->request);
-    take_into(c, m->once, sizeof m->once);
-    take_into(c, m->key, sizeof m->key);
+    take_into(c, m->client.request, sizeof m->client.request);
+    take_into(c, m->client.once, sizeof m->client.once);
+    take_into(c, m->client.key, sizeof m->client.key);
+    if (c->version >= 3)
+        take_client(c, &m->client);
     return take_entries(c, m);
 }
 
@@ -270,6 +312,7 @@ static bool take_fact(struct cursor *c, struct raft_fact *f, struct raft_message
     f->again = flags >> 2 & 1;
     f->loaded = flags >> 3 & 1;
     f->cast = flags >> 4 & 1;
+    f->from_database = flags >> 5 & 1;
     f->term = take(c);
     f->index = take(c);
     f->role = (int)(int64_t)take(c);
@@ -284,14 +327,16 @@ static bool take_fact(struct cursor *c, struct raft_fact *f, struct raft_message
     if (message && !take_message(c, m))
         return false;
     f->message = message ? m : NULL;
+    if (c->version == 2)
+        upgrade_from_2(f, m);
     /* a message where there is to be one, and nowhere else: those who use facts rely on it */
     bool wanted = f->kind == RAFT_FACT_SENT || f->kind == RAFT_FACT_RECEIVED;
     return !c->is_damaged && wanted == message;
 }
 
-static bool walk_block(const char *data, size_t length, raft_fact_fn fn, void *context)
+static bool walk_block(const char *data, size_t length, int version, raft_fact_fn fn, void *context)
 {
-    struct cursor c = {.data = data, .length = length};
+    struct cursor c = {.data = data, .length = length, .version = version};
     struct raft_fact fact;
     struct raft_message message;
     bool ok = true;
@@ -301,7 +346,7 @@ static bool walk_block(const char *data, size_t length, raft_fact_fn fn, void *c
     return ok;
 }
 
-static bool expand_block(sqlite3_stmt *st, raft_fact_fn fn, void *context)
+static bool expand_block(sqlite3_stmt *st, int version, raft_fact_fn fn, void *context)
 {
     sqlite3_int64 length = sqlite3_column_int64(st, 0);
     const void *packed = sqlite3_column_blob(st, 1);
@@ -309,18 +354,18 @@ static bool expand_block(sqlite3_stmt *st, raft_fact_fn fn, void *context)
         return false;
     char *data = xmalloc((size_t)length);
     size_t n = ZSTD_decompress(data, (size_t)length, packed, (size_t)sqlite3_column_bytes(st, 1));
-    bool ok = n == (size_t)length && walk_block(data, n, fn, context);
+    bool ok = n == (size_t)length && walk_block(data, n, version, fn, context);
     free(data);
     return ok;
 }
 
-static bool walk_blocks(struct store *s, raft_fact_fn fn, void *context, struct drd_error *e)
+static bool walk_blocks(struct store *s, int version, raft_fact_fn fn, void *context, struct drd_error *e)
 {
     sqlite3_stmt *st = NULL;
     int rc = sqlite3_prepare_v2(store_database(s), "SELECT length, data FROM fact_block ORDER BY id", -1, &st, NULL);
     bool ok = rc == SQLITE_OK;
     while (ok && (rc = sqlite3_step(st)) == SQLITE_ROW)
-        ok = expand_block(st, fn, context);
+        ok = expand_block(st, version, fn, context);
     sqlite3_finalize(st);
     return (ok && rc == SQLITE_DONE) || error_set(e, DRD_EXIT_FATAL, "%s: damaged: its facts cannot be read", store_path(s));
 }
@@ -352,11 +397,14 @@ bool facts_walk(struct store *s, raft_fact_fn fn, void *context, struct drd_erro
 {
     char version[16] = "";
     store_fact(s, "redacted", version, sizeof version);
-    if (strcmp(version, FACTS_VERSION))
+    if (strcmp(version, FACTS_VERSION) && strcmp(version, "2"))
         return error_set(e, DRD_EXIT_FATAL, "%s: redacted by another version of drd (facts of version %s, this one reads %s)",
                          store_path(s), version, FACTS_VERSION);
     if (!has_table(s))
         return error_set(e, DRD_EXIT_FATAL, "%s: damaged: it was redacted, and has no facts", store_path(s));
     struct by_clock by_clock = {fn, context};
-    return store_fact(s, FACTS_ORDER, NULL, 0) ? walk_blocks(s, fn, context, e) : walk_blocks(s, pass_unordered, &by_clock, e);
+    int number = version[0] - '0';
+    if (store_fact(s, FACTS_ORDER, NULL, 0))
+        return walk_blocks(s, number, fn, context, e);
+    return walk_blocks(s, number, pass_unordered, &by_clock, e);
 }

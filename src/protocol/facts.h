@@ -7,7 +7,7 @@
 
 #include "protocol/protocol.h"
 
-#define FACTS_VERSION "2" /* fact "redacted" of a run: the form of its blocks */
+#define FACTS_VERSION "3" /* fact "redacted" of a run: the form of its blocks. Version 2 is still read. */
 #define FACTS_ORDER "facts_order" /* "bytes": the blocks have the order that bytes between processes tell. Without it: of the clocks */
 
 struct facts_writer;

@@ -140,6 +140,7 @@ static struct stream *stream_of(struct direction *d, uint32_t number)
     if (d->streams.count >= STREAMS_MAX) /* whose ends were not seen */
         streams_drop(d);
     s = xcalloc(1, sizeof *s);
+    s->call.stream = number;
     map_put(&d->streams, number, s);
     return s;
 }

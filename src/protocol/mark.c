@@ -61,12 +61,12 @@ static void mark_client(struct walk *w, const struct flow_at *at, int64_t kind, 
     struct raft_entry entry = {.digest = value[2], .type = '?'};
     struct raft_fact told = {.kind = result ? RAFT_FACT_SENT : RAFT_FACT_RECEIVED, .message = &m};
     snprintf(m.name, sizeof m.name, "%s", result ? "result" : kind == DRD_MARK_READ ? "read" : "write");
-    snprintf(m.request, sizeof m.request, "%" PRIu32 ".%" PRIu64, at->process, value[0]);
-    entry_text(m.key, sizeof m.key, key, strlen(key));
-    m.read = kind == DRD_MARK_READ;
+    snprintf(m.client.request, sizeof m.client.request, "%" PRIu32 ".%" PRIu64, at->process, value[0]);
+    entry_text(m.client.key, sizeof m.client.key, key, strlen(key));
+    m.client.read = kind == DRD_MARK_READ;
     if (result) {
         m.match = value[1];
-        m.value = value[2];
+        m.client.value = value[2];
     } else if (entry.digest) {
         entry_text(entry.text, sizeof entry.text, key, strlen(key));
         m.entry = &entry;

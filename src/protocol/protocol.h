@@ -62,6 +62,48 @@ enum raft_fact_kind {
     RAFT_FACT_TEXT,         /* `text`: free words of a mark; no rule depends on it */
 };
 
+/* Values are digests. Two digests are reserved. */
+#define CLIENT_VALUE_UNKNOWN UINT64_C(0)
+#define CLIENT_VALUE_ABSENT UINT64_C(0xab5e27ab5e27ab5e) /* the key does not exist */
+
+/* Stored facts hold the numbers of these two enums. */
+enum client_kind {
+    CLIENT_OTHER, /* not an operation on the value of one key: it stays out of the history */
+    CLIENT_GET,
+    CLIENT_PUT,
+    CLIENT_DELETE,
+    CLIENT_DELETE_RANGE, /* results of other operations refer to it by `range` */
+    CLIENT_KINDS
+};
+
+/* What a result with `success` says about its operation. Without `success`, only CLIENT_REJECTED says anything. */
+enum client_outcome {
+    CLIENT_DONE,
+    CLIENT_UNCHANGED, /* the condition was false, or the key to delete did not exist */
+    CLIENT_REJECTED,  /* it had no effect, will have none, and observed nothing */
+    CLIENT_OUTCOMES
+};
+
+/* The request of a client, or its result. A compare-and-swap is a put or delete with a condition. */
+struct client_operation {
+    char request[48]; /* the same in a request and its result, and in no other */
+    char once[48];    /* the same in a request and its repetitions, whose command is to be applied once; "" unknown */
+    char key[48];     /* what is read or written; "" unknown */
+    enum client_kind kind;       /* requests */
+    enum client_outcome outcome; /* results */
+    bool read;        /* asks for the state and is promised one that no acknowledged write is missing in (linearizable);
+                         reads without that promise are RAFT_OTHER */
+    bool via_leader;  /* whoever answers a read has asked the leader, in ways that are not told */
+    bool may_expire;  /* put: the key has a lease, and may disappear without a request */
+    bool may_be_deleted; /* results: a range delete other than `range` may have removed the key */
+    uint64_t value;   /* what a put writes or a get returns */
+    uint64_t expected;          /* requests: the condition is that the key has this value; unknown: no such condition */
+    uint64_t expected_revision; /* requests: the condition is that this revision last changed the key; 0 none */
+    uint64_t revision; /* results: the revision of the store after the operation, if the server counts changes; 0 unknown */
+    uint64_t modified; /* result of a get: the revision that last changed the key; 0 unknown */
+    uint64_t range;    /* the number of a range delete: its own, or in a result the latest that covers the key; 0 none */
+};
+
 struct raft_message {
     enum raft_type type;
     uint64_t id;          /* the same at both ends of a connection, and nowhere else in the run; 0: unknown */
@@ -81,7 +123,6 @@ struct raft_message {
                              receiver has acknowledged. RAFT_OTHER: it names `commit`, and verifies nothing of the log */
     bool queued;          /* AppendEntries: it may have been made some time before it was sent, so that what its sender heard
                              meanwhile is not in it */
-    bool via_leader;      /* of a client: whoever answers a read has asked the leader, in ways that are not told */
     char vote[RAFT_NODE_NAME]; /* RequestVoteResult: whom the sender voted for, where it says */
     uint64_t asked;       /* results: term of the request that they answer, where that is known; 0 unknown */
     uint64_t round;       /* a result has that of the AppendEntries or InstallSnapshot it answers, where it says; 0 unknown */
@@ -90,13 +131,10 @@ struct raft_message {
     size_t length;        /* bytes on the wire */
     /* RAFT_CLIENT_REQUEST and _RESULT only. entry[0] is the command of a request that asks for one (digest as in the log);
      * `match` the index that a result names, `success` that the client may rely on it. */
-    char request[48];     /* the same in a request and its result, and in no other */
-    char once[48];        /* the same in a request and its repetitions, whose command is to be applied once; "" unknown */
-    char key[48];         /* what is read or written; "" unknown */
-    bool read;            /* asks for the state and is promised one that no acknowledged write is missing in (linearizable);
-                             reads without that promise are RAFT_OTHER */
-    uint64_t value;       /* digest of what a read was told or a write puts: equal for equal values; 0 nothing or unknown */
+    struct client_operation client;
 };
+
+struct database_view;
 
 struct raft_fact {
     enum raft_fact_kind kind;
@@ -119,6 +157,9 @@ struct raft_fact {
     struct raft_entry entry;
     const struct raft_message *message; /* SENT, RECEIVED; valid during the callback */
     const char *text;
+    /* APPLY: `index` is the number that the state machine's database holds. It says nothing about the commit index. */
+    bool from_database;
+    const struct database_view *database; /* with `from_database`: its content, or NULL; valid during the callback */
 };
 
 typedef void (*raft_fact_fn)(void *context, const struct raft_fact *fact);

@@ -42,12 +42,18 @@ static void redact_entries(struct redactor *r, struct raft_message *m)
     m->entry = r->entry;
 }
 
+static uint64_t redact_value(const struct redactor *r, uint64_t value)
+{
+    return value == CLIENT_VALUE_ABSENT ? value : redact_number(r->key, value);
+}
+
 static void redact_message(struct redactor *r, struct raft_message *m)
 {
-    text_into(r, m->request, sizeof m->request);
-    text_into(r, m->once, sizeof m->once);
-    text_into(r, m->key, sizeof m->key);
-    m->value = redact_number(r->key, m->value);
+    text_into(r, m->client.request, sizeof m->client.request);
+    text_into(r, m->client.once, sizeof m->client.once);
+    text_into(r, m->client.key, sizeof m->client.key);
+    m->client.value = redact_value(r, m->client.value);
+    m->client.expected = redact_value(r, m->client.expected);
     redact_entries(r, m);
 }
 

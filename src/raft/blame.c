@@ -329,7 +329,7 @@ const struct blame_request *blame_request(const struct blame *b, const struct ra
 static int request_fits(const struct raft_variant *v, const struct raft_fact *f)
 {
     const struct raft_message *m = f->message;
-    if (m->read || (v->type && v->type != 'c' && v->type != '?'))
+    if (m->client.read || (v->type && v->type != 'c' && v->type != '?'))
         return 0;
     if (!m->entries || !m->entry[0].digest)
         return 1;
@@ -350,8 +350,8 @@ static void client_asked(struct blame *b, struct step *s, const struct raft_vari
     *r = (struct blame_request){.variant = v, .same = fits == 2};
     r->received = step_witness(s, RAFT_HOW_STATED, true);
     r->time = s->fact->time;
-    memcpy(r->id, m->request, sizeof r->id);
-    memcpy(r->key, m->key, sizeof r->key);
+    memcpy(r->id, m->client.request, sizeof r->id);
+    memcpy(r->key, m->client.key, sizeof r->key);
 }
 
 static void client_answered(struct blame *b, struct step *s)
@@ -359,7 +359,7 @@ static void client_answered(struct blame *b, struct step *s)
     const struct raft_message *m = s->fact->message;
     for (size_t i = 0; i < b->requests; i++) {
         struct blame_request *r = &b->request[i];
-        if (!m->success || strcmp(r->id, m->request) != 0 || r->answered.how != RAFT_HOW_NONE)
+        if (!m->success || strcmp(r->id, m->client.request) != 0 || r->answered.how != RAFT_HOW_NONE)
             continue;
         if (m->match && m->match != b->index) { /* the same command, at another index */
             r->received.how = RAFT_HOW_NONE;

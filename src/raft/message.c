@@ -239,7 +239,7 @@ static void received_snapshot(struct step *s, const struct raft_message *m)
 static void sent_client_result(struct step *s, const struct raft_message *m)
 {
     const struct raft_node *n = s->node;
-    if (m->success && !m->read && m->match && node_leads(n))
+    if (m->success && !m->client.read && m->match && node_leads(n))
         log_commit(s, m->match, RAFT_HOW_ANSWERED, n->leading);
 }
 

@@ -62,7 +62,7 @@ static void told(void *context, const struct raft_fact *fact)
 {
     if (strlen(fact->peer) >= sizeof fact->peer || strlen(fact->entry.text) >= sizeof fact->entry.text)
         abort();
-    if (fact->message && (strlen(fact->message->key) >= sizeof fact->message->key || !fact->message->request[0]))
+    if (fact->message && (strlen(fact->message->client.key) >= sizeof fact->message->client.key || !fact->message->client.request[0]))
         abort();
     raft_model_step(context, fact);
 }

@@ -115,7 +115,7 @@ static inline void protocol_input_feed(struct walk *w, const uint8_t *data, size
     if (size < 2)
         return;
     uint8_t kind = data[0], piece = data[1];
-    struct flow_file file = {.path = (char *)protocol_input_path(kind), .references = 1};
+    struct flow_file file = {.path = (char *)protocol_input_path(kind), .references = 1, .named = true};
     uint32_t sent = 0;
     if (kind == 'b' && size >= 6)
         memcpy(&sent, data + 2, sizeof sent);

@@ -17,13 +17,17 @@ struct told {
     uint64_t digest[ENTRIES], last, match, commit, term, votes_granted, votes_refused;
     struct raft_fact snapshot, applied;
     struct raft_entry first;
-    uint64_t fingerprint;        /* of everything told, in order */
-    struct raft_message install; /* its entry is gone */
+    uint64_t fingerprint;               /* of everything told, in order */
+    struct raft_message install;        /* its entry is gone */
+    struct client_operation client[16]; /* the first requests and results */
+    unsigned clients;
 };
 
 static inline void told_message(struct told *t, const struct raft_message *m)
 {
     t->types[m->type]++;
+    if (m->type >= RAFT_CLIENT_REQUEST && t->clients < 16)
+        t->client[t->clients++] = m->client;
     snprintf(t->from, sizeof t->from, "%s", m->from);
     if (*m->to)
         snprintf(t->to, sizeof t->to, "%s", m->to);

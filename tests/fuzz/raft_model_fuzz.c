@@ -78,11 +78,11 @@ static struct raft_entry entry(struct source *s, uint64_t index)
 
 static void client_fill(struct raft_message *m, struct source *s)
 {
-    snprintf(m->request, sizeof m->request, "%s", PICK(s, "r1", "r2", "r3", "r4", ""));
-    snprintf(m->once, sizeof m->once, "%s", PICK(s, "", "o1", "o2"));
-    snprintf(m->key, sizeof m->key, "%s", PICK(s, "k", "l", "", "x"));
-    m->value = byte(s) % 5;
-    m->read = byte(s) & 1;
+    snprintf(m->client.request, sizeof m->client.request, "%s", PICK(s, "r1", "r2", "r3", "r4", ""));
+    snprintf(m->client.once, sizeof m->client.once, "%s", PICK(s, "", "o1", "o2"));
+    snprintf(m->client.key, sizeof m->client.key, "%s", PICK(s, "k", "l", "", "x"));
+    m->client.value = byte(s) % 5;
+    m->client.read = byte(s) & 1;
 }
 
 static void message_fill(struct packet *p, struct source *s)

@@ -75,10 +75,10 @@ static void print_message(const struct raft_message *m)
     print_number("success", m->success);
     print_number("pre_vote", m->pre_vote);
     print_text("vote", m->vote);
-    print_text("request", m->request);
-    print_text("key", m->key);
-    print_number("read", m->read);
-    print_number("value", m->value);
+    print_text("request", m->client.request);
+    print_text("key", m->client.key);
+    print_number("read", m->client.read);
+    print_number("value", m->client.value);
     print_number("entries", m->entries);
     for (size_t i = 0; i < m->entries; i++)
         print_entry(&m->entry[i]);

@@ -92,9 +92,9 @@ struct service {
 static void tell(const struct service *s, struct raft_message *m, unsigned part)
 {
     const char *slash = strrchr(s->call->path, '/');
-    request_name(s->way, s->call, part, m->request);
+    request_name(s->way, s->call, part, m->client.request);
     snprintf(m->name, sizeof m->name, "%s%s", slash + 1, s->call->answer ? "Response" : "");
-    m->via_leader = true;
+    m->client.via_leader = true;
     walk_message(s->walk, s->way, s->at, m, s->length);
 }
 
@@ -104,8 +104,8 @@ static void write_told(const struct service *s, struct bytes key, struct bytes v
     struct raft_message m = {.type = RAFT_CLIENT_REQUEST};
     if (s->asked->writes == KEYS_MAX)
         return;
-    key_text(key, m.key);
-    m.value = certain && value.data ? map_key(value.data, value.length) : 0;
+    key_text(key, m.client.key);
+    m.client.value = certain && value.data ? map_key(value.data, value.length) : 0;
     tell(s, &m, s->asked->writes++);
 }
 
@@ -159,11 +159,11 @@ static void range(const struct service *s, const uint8_t *data, size_t length)
         else
             plain &= b.field == LIMIT || !(b.text ? b.length : b.value);
     }
-    struct raft_message m = {.type = RAFT_CLIENT_REQUEST, .read = true};
+    struct raft_message m = {.type = RAFT_CLIENT_REQUEST, .client.read = true};
     if (!key.data || !plain || was_deleted(s->ranges, key))
         return;
-    key_text(key, m.key);
-    memcpy(s->asked->key, m.key, sizeof m.key);
+    key_text(key, m.client.key);
+    memcpy(s->asked->key, m.client.key, sizeof m.client.key);
     s->asked->read = true;
     tell(s, &m, 0);
 }
@@ -193,10 +193,10 @@ static void answered(const struct service *s, const uint8_t *data, size_t length
     struct raft_message m = {.type = RAFT_CLIENT_RESULT, .success = true};
     size_t size = 0;
     if (s->asked->read) {
-        m.read = true;
-        memcpy(m.key, s->asked->key, sizeof m.key);
+        m.client.read = true;
+        memcpy(m.client.key, s->asked->key, sizeof m.client.key);
         const uint8_t *pair = pb_find(data, length, 2, &size), *value = pair ? pb_find(pair, size, 5, &size) : NULL;
-        m.value = pair ? map_key(value ? value : (const uint8_t *)"", value ? size : 0) : 0;
+        m.client.value = pair ? map_key(value ? value : (const uint8_t *)"", value ? size : 0) : 0;
         tell(s, &m, 0);
     }
     for (unsigned i = 0; i < s->asked->writes; i++) {

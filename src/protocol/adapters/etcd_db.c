@@ -14,7 +14,7 @@
 
 struct database {
     struct bolt *bolt;
-    uint64_t key;     /* of its path */
+    uint64_t key;     /* of its file */
     unsigned files;   /* that are open: one for what is written, one for each that reads */
     uint32_t process; /* that opened it */
     uint64_t index;   /* that was told last */
@@ -23,7 +23,7 @@ struct database {
 };
 
 struct state {
-    struct map databases; /* by path */
+    struct map databases; /* by file: a snapshot or a defragmentation puts another file at the same path */
 };
 
 static void *create(void)
@@ -64,19 +64,28 @@ static struct database *database_make(struct state *s, uint64_t key)
 
 struct opened {
     struct state *state;
-    struct database *database; /* NULL: there are too many */
+    struct database *database; /* NULL: nothing was read or written yet, or there are too many */
 };
 
 static void *file_create(void *state, const char *path)
 {
-    struct state *s = state;
+    (void)path;
     struct opened *o = xcalloc(1, sizeof *o);
-    uint64_t key = map_key(path, strlen(path));
-    struct database *d = map_get(&s->databases, key);
-    *o = (struct opened){s, d ? d : database_make(s, key)};
+    o->state = state;
+    return o;
+}
+
+static struct database *database_of(struct opened *o, const struct flow_file *file)
+{
+    if (o->database)
+        return o->database;
+
+    uint64_t key = (uintptr_t)file;
+    struct database *d = map_get(&o->state->databases, key);
+    o->database = d ? d : database_make(o->state, key);
     if (o->database)
         o->database->files++;
-    return o;
+    return o->database;
 }
 
 static void file_destroy(void *file)
@@ -110,14 +119,15 @@ static bool is_compacted(const struct database *d)
 
 static void file_write(void *state, struct walk *w, void *file, const struct flow_write *write)
 {
-    struct database *d = ((struct opened *)file)->database;
+    struct database *d = database_of(file, write->file);
     (void)state;
-    if (!d || !bolt_write(d->bolt, write->offset, write->data, write->length))
+    /* A database that was replaced is closed in the background, and may still commit older changes. */
+    if (!d || !write->file->named || !bolt_write(d->bolt, write->offset, write->data, write->length))
         return;
     bolt_changes(d->bolt, "key", change_add, d);
     d->process = write->done.process;
     d->incomplete |= is_compacted(d);
-    struct raft_fact fact = {.kind = RAFT_FACT_APPLY, .index = index_of(d)};
+    struct raft_fact fact = {.kind = RAFT_FACT_APPLY, .index = index_of(d), .from_database = true};
     if (fact.index <= d->index)
         return;
     d->index = fact.entry.index = fact.index;
@@ -128,7 +138,7 @@ static void file_write(void *state, struct walk *w, void *file, const struct flo
 /* What is there when it is opened. Later reads are of a file that grew. */
 static void file_read(void *state, struct walk *w, void *file, const struct flow_write *content)
 {
-    struct database *d = ((struct opened *)file)->database;
+    struct database *d = database_of(file, content->file);
     (void)state, (void)w;
     if (!d || content->read_only || d->process == content->done.process ||
         !bolt_read(d->bolt, content->offset, content->data, content->length))

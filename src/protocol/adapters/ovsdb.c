@@ -425,10 +425,10 @@ static void client_request(struct state *s, struct walk *w, struct way *way, con
     if (!database || *database == '_')
         return; /* "_Server": each server's own */
     operations_look(params, &r);
-    request_name(way, object, m.request);
-    request_put(s, request_key(way, m.request), &r);
-    m.read = r.read;
-    memcpy(m.key, r.key, sizeof m.key);
+    request_name(way, object, m.client.request);
+    request_put(s, request_key(way, m.client.request), &r);
+    m.client.read = r.read;
+    memcpy(m.client.key, r.key, sizeof m.client.key);
     walk_message(w, way, at, &m, whole);
 }
 
@@ -446,15 +446,15 @@ static void client_result(struct state *s, struct walk *w, struct way *way, cons
                           size_t whole)
 {
     struct raft_message m = {.type = RAFT_CLIENT_RESULT, .name = "transact_reply"};
-    request_name(way, object, m.request);
-    struct request *r = map_remove(&s->requests, request_key(way, m.request));
+    request_name(way, object, m.client.request);
+    struct request *r = map_remove(&s->requests, request_key(way, m.client.request));
     if (!r)
         return; /* of something else than a transaction */
     char *text = r->read ? canonical(json_object_get(object, "result")) : NULL;
     m.success = result_good(object);
-    m.read = r->read;
-    m.value = text ? map_key(text, strlen(text)) : 0;
-    memcpy(m.key, r->key, sizeof m.key);
+    m.client.read = r->read;
+    m.client.value = text ? map_key(text, strlen(text)) : 0;
+    memcpy(m.client.key, r->key, sizeof m.client.key);
     free(text);
     free(r);
     walk_message(w, way, at, &m, whole);

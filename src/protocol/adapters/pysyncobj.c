@@ -433,7 +433,7 @@ static bool request_name(struct decoding *d, bool asks_here)
     uint64_t number;
     if (!get_number(d, "request_id", &number))
         return false;
-    snprintf(d->message->request, sizeof d->message->request, "%" PRIu32 ".%" PRIu64, process, number);
+    snprintf(d->message->client.request, sizeof d->message->client.request, "%" PRIu32 ".%" PRIu64, process, number);
     return true;
 }
 

@@ -135,27 +135,27 @@ static void request(struct raftkv *s, struct walk *w, struct way *way, const str
 {
     static const char *const told[] = {"PUT", "INCR", "GET", "ADD", "LEARN", "REMOVE", NULL};
     char command[4 * WORD];
-    struct raft_message m = {.type = RAFT_CLIENT_REQUEST, .read = !strcmp(l->word[1], "GET")};
+    struct raft_message m = {.type = RAFT_CLIENT_REQUEST, .client.read = !strcmp(l->word[1], "GET")};
     struct raft_entry entry = {.index = 0};
-    struct request r = {.number = ++s->numbered, .read = m.read};
+    struct request r = {.number = ++s->numbered, .read = m.client.read};
     if (!strcmp(l->word[1], "INCR") && l->words == 5)
         snprintf(r.once, sizeof r.once, "%.20s#%.20s", l->word[3], l->word[4]);
     if (!is_one_of(l->word[1], told))
         return;
     command_text(l, command, sizeof command);
-    if (*command || m.read)
+    if (*command || m.client.read)
         memcpy(r.key, l->word[2], sizeof r.key);
-    memcpy(m.key, r.key, sizeof m.key);
-    memcpy(m.once, r.once, sizeof m.once);
+    memcpy(m.client.key, r.key, sizeof m.client.key);
+    memcpy(m.client.once, r.once, sizeof m.client.once);
     text_copy(l->word[1], m.name, sizeof m.name);
-    snprintf(m.request, sizeof m.request, "r%" PRIu64, r.number);
+    snprintf(m.client.request, sizeof m.client.request, "r%" PRIu64, r.number);
     if (*command) {
         entry_content(&entry, 'c', command, strlen(command));
         m.entry = &entry;
         m.entries = 1;
     }
     if (!strcmp(l->word[1], "PUT"))
-        m.value = value_digest(l->word[3]);
+        m.client.value = value_digest(l->word[3]);
     request_keep(s, way, l->word[0], &r);
     walk_message(w, way, at, &m, length);
 }
@@ -166,18 +166,18 @@ static void result(struct raftkv *s, struct walk *w, struct way *way, const stru
     struct raft_message m = {.type = RAFT_CLIENT_RESULT, .success = strcmp(l->word[1], "ERR") != 0};
     if (!r)
         return; /* of a verb that asks for nothing */
-    m.read = r->read;
-    memcpy(m.key, r->key, sizeof m.key);
-    memcpy(m.once, r->once, sizeof m.once);
+    m.client.read = r->read;
+    memcpy(m.client.key, r->key, sizeof m.client.key);
+    memcpy(m.client.once, r->once, sizeof m.client.once);
     text_copy(l->word[1], m.name, sizeof m.name);
-    snprintf(m.request, sizeof m.request, "r%" PRIu64, r->number);
+    snprintf(m.client.request, sizeof m.client.request, "r%" PRIu64, r->number);
     bool ok = !strcmp(l->word[1], "OK");
     if (ok && l->words > 2)
         m.match = strtoull(l->word[2], NULL, 10);
     if (ok && l->words > 3)
-        m.value = value_digest(l->word[3]);
+        m.client.value = value_digest(l->word[3]);
     if (!strcmp(l->word[1], "VALUE"))
-        m.value = value_digest(l->words > 2 ? l->word[2] : "");
+        m.client.value = value_digest(l->words > 2 ? l->word[2] : "");
     free(r);
     walk_message(w, way, at, &m, length);
 }

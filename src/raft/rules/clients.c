@@ -130,7 +130,7 @@ static void command_keep(struct clients *c, uint64_t digest)
 
 static void once_open(struct step *s, struct clients *c, const struct raft_message *m)
 {
-    struct once *o = m->once[0] ? once_make(c, hash(m->once)) : NULL;
+    struct once *o = m->client.once[0] ? once_make(c, hash(m->client.once)) : NULL;
     if (!o || !m->entries || !m->entry[0].digest)
         return;
     if (o->value)
@@ -204,14 +204,14 @@ static void answered_otherwise(struct step *s, const struct once *o, const struc
 
 static void once_close(struct step *s, struct clients *c, const struct raft_message *m)
 {
-    struct once *o = m->once[0] && m->success && m->value ? once_make(c, hash(m->once)) : NULL;
+    struct once *o = m->client.once[0] && m->success && m->client.value ? once_make(c, hash(m->client.once)) : NULL;
     if (!o)
         return;
-    if (o->value && o->value != m->value)
+    if (o->value && o->value != m->client.value)
         answered_otherwise(s, o, m);
     if (o->value)
         return;
-    o->value = m->value;
+    o->value = m->client.value;
     o->index = m->match;
     o->at = step_witness(s, RAFT_HOW_ANSWERED, true);
 }
@@ -271,10 +271,10 @@ static void read_open(struct step *s, struct clients *c, const struct raft_messa
     if (c->reads == READS_OPEN)
         memmove(c->read, c->read + 1, --c->reads * sizeof *c->read);
     struct read *r = &c->read[c->reads++];
-    *r = (struct read){.node = (uint16_t)(s->node - s->model->node), .via_leader = m->via_leader, .asked = s->node->book.trigger};
+    *r = (struct read){.node = (uint16_t)(s->node - s->model->node), .via_leader = m->client.via_leader, .asked = s->node->book.trigger};
     r->asked.at = step_witness(s, RAFT_HOW_HEARD, true);
-    r->request = hash(m->request);
-    memcpy(r->key, m->key, sizeof r->key);
+    r->request = hash(m->client.request);
+    memcpy(r->key, m->client.key, sizeof r->key);
 }
 
 /* Of a write whose value is not known, the key: it may have left any. */
@@ -323,21 +323,21 @@ static void writes_drop(struct clients *c)
 /* A repetition of a command that is done once leaves what the first left. */
 static void write_open(struct step *s, struct clients *c, const struct raft_message *m)
 {
-    const struct once *o = m->once[0] ? once_find(c, hash(m->once)) : NULL;
+    const struct once *o = m->client.once[0] ? once_find(c, hash(m->client.once)) : NULL;
     if (!c->write)
         c->write = xmalloc(WRITES_KEPT * sizeof *c->write);
     if (c->writes == WRITES_KEPT)
         writes_drop(c);
     if (c->writes == WRITES_KEPT)
         return;
-    uint64_t value = o && o->value ? o->value : m->value, once = m->once[0] ? hash(m->once) : 0;
-    c->write[c->writes++] = (struct write){.request = hash(m->request), .key = hash(m->key), .once = once, .value = value,
+    uint64_t value = o && o->value ? o->value : m->client.value, once = m->client.once[0] ? hash(m->client.once) : 0;
+    c->write[c->writes++] = (struct write){.request = hash(m->client.request), .key = hash(m->client.key), .once = once, .value = value,
                                            .asked = s->model->facts};
 }
 
 static struct write *write_find(struct clients *c, const struct raft_message *m)
 {
-    uint64_t request = hash(m->request);
+    uint64_t request = hash(m->client.request);
     for (size_t i = c->writes; i-- > 0;) {
         if (c->write[i].request == request)
             return &c->write[i];
@@ -353,7 +353,7 @@ static void write_close(struct step *s, struct clients *c, const struct raft_mes
         return;
     w->answered = m->success ? s->model->facts : 0;
     w->index = m->match;
-    w->value = w->value ? w->value : m->value; /* what a count came to, only the answer tells */
+    w->value = w->value ? w->value : m->client.value; /* what a count came to, only the answer tells */
     w->at = step_witness(s, RAFT_HOW_ANSWERED, true);
     struct write kept = *w;
     size_t count = 0;
@@ -400,12 +400,12 @@ static const struct write *read_is_stale(const struct clients *c, const struct r
         const struct write *w = &c->write[i];
         if (w->key != key)
             continue;
-        if (!w->value || w->value == m->value) /* it may have left any value */
+        if (!w->value || w->value == m->client.value) /* it may have left any value */
             return NULL;
         if (w->answered && w->answered < r->asked.at.order)
             due = w;
     }
-    return was_forgotten(c, key, 0) || was_forgotten(c, key, m->value) ? NULL : due;
+    return was_forgotten(c, key, 0) || was_forgotten(c, key, m->client.value) ? NULL : due;
 }
 
 static void stale_finding(struct step *s, const struct read *r, const struct write *due)
@@ -501,7 +501,7 @@ static bool check_read(struct step *s, const struct read *r, bool stale)
 /* The place of the read that this is the answer to; c->reads: none. */
 static size_t read_find(const struct step *s, const struct clients *c, const struct raft_message *m)
 {
-    uint64_t request = hash(m->request);
+    uint64_t request = hash(m->client.request);
     size_t i = 0;
     while (i < c->reads && (c->read[i].node != (uint16_t)(s->node - s->model->node) || c->read[i].request != request))
         i++;
@@ -543,10 +543,10 @@ static void client(struct step *s, struct clients *c)
     const struct raft_message *m = s->fact->message;
     bool asks = m->type == RAFT_CLIENT_REQUEST;
     bool at_server = s->fact->kind == (asks ? RAFT_FACT_RECEIVED : RAFT_FACT_SENT);
-    if (!at_server || !m->request[0])
+    if (!at_server || !m->client.request[0])
         return;
     /* a mark of a result does not say what was asked */
-    if (m->read || (!asks && read_find(s, c, m) < c->reads)) {
+    if (m->client.read || (!asks && read_find(s, c, m) < c->reads)) {
         asks ? read_open(s, c, m) : read_close(s, c, m);
         return;
     }

@@ -14,7 +14,7 @@ static uint64_t commit_shown(const struct raft_fact *f)
     switch (f->kind) {
     case RAFT_FACT_SENT:
         if (f->message->type == RAFT_CLIENT_RESULT)
-            return f->message->success && !f->message->read ? f->message->match : 0;
+            return f->message->success && !f->message->client.read ? f->message->match : 0;
         return f->message->type == RAFT_APPEND_ENTRIES ? f->message->commit : 0;
     case RAFT_FACT_COMMIT:
         return f->loaded ? 0 : f->index;

@@ -48,7 +48,8 @@ static void votes_and_clients(void **state)
     m = (struct raft_message){.type = RAFT_REQUEST_VOTE, .term = 3, .prev_index = 7, .prev_term = 2, .pre_vote = true};
     assert_string_equal(in_words(&f, "n1", FACT_FULL),
                         "receives RequestVote (pre-vote) from n1 of term 3: its log ends at index 7 of term 2");
-    m = (struct raft_message){.type = RAFT_CLIENT_RESULT, .name = "put", .key = "a \"b\"", .success = true, .match = 9};
+    m = (struct raft_message){
+        .type = RAFT_CLIENT_RESULT, .name = "put", .client.key = "a \"b\"", .success = true, .match = 9};
     assert_string_equal(in_words(&f, "", FACT_LINE), "the client is told put of \"a \\\"b\\\"\", index 9");
 }
 

@@ -36,7 +36,10 @@ static const struct raft_entry entries[2] = {
 static const struct raft_message message = {
     .type = RAFT_APPEND_ENTRIES, .id = 7, .name = "append_request", .from = "a", .to = "b", .term = 3, .prev_index = 4,
     .prev_term = 5, .commit = 6, .match = 8, .success = true, .may_disregard = true, .commit_only = true, .vote = "c", .asked = 9, .round = 10,
-    .entries = 2, .entry = entries, .length = 1234, .request = "r", .once = "o", .key = "k", .read = true, .value = 11,
+    .entries = 2, .entry = entries, .length = 1234,
+    .client = {.request = "r", .once = "o", .key = "k", .kind = CLIENT_DELETE, .outcome = CLIENT_UNCHANGED, .read = true,
+               .may_expire = true, .may_be_deleted = true, .value = 11, .expected = CLIENT_VALUE_ABSENT,
+               .expected_revision = 12, .revision = 13, .modified = 14, .range = 15},
 };
 
 static struct raft_fact fact_at(uint64_t i)
@@ -59,19 +62,28 @@ static void entry_equal(const struct raft_entry *a, const struct raft_entry *b)
         assert_string_equal(a->members, b->members);
 }
 
+static void client_equal(const struct client_operation *a, const struct client_operation *b)
+{
+    assert_string_equal(a->request, b->request);
+    assert_string_equal(a->once, b->once);
+    assert_string_equal(a->key, b->key);
+    assert_true(a->kind == b->kind && a->outcome == b->outcome && a->read == b->read && a->may_expire == b->may_expire &&
+                a->may_be_deleted == b->may_be_deleted && a->value == b->value && a->expected == b->expected &&
+                a->expected_revision == b->expected_revision && a->revision == b->revision && a->modified == b->modified &&
+                a->range == b->range);
+}
+
 static void message_equal(const struct raft_message *a, const struct raft_message *b)
 {
     assert_true(a->type == b->type && a->id == b->id && a->term == b->term && a->prev_index == b->prev_index &&
                 a->prev_term == b->prev_term && a->commit == b->commit && a->match == b->match && a->success == b->success &&
                 a->pre_vote == b->pre_vote && a->may_disregard == b->may_disregard && a->commit_only == b->commit_only &&
-                a->asked == b->asked && a->round == b->round && a->length == b->length && a->read == b->read && a->value == b->value && a->entries == b->entries);
+                a->asked == b->asked && a->round == b->round && a->length == b->length && a->entries == b->entries);
     assert_string_equal(a->name, b->name);
     assert_string_equal(a->from, b->from);
     assert_string_equal(a->to, b->to);
     assert_string_equal(a->vote, b->vote);
-    assert_string_equal(a->request, b->request);
-    assert_string_equal(a->once, b->once);
-    assert_string_equal(a->key, b->key);
+    client_equal(&a->client, &b->client);
     for (size_t i = 0; i < a->entries; i++)
         entry_equal(&a->entry[i], &b->entry[i]);
 }

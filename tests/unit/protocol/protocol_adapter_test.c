@@ -305,6 +305,30 @@ static void etcd_database(void **state)
     assert_true(t.applied.index >= 10 && t.applied.entry.digest);
 }
 
+/* Installing a snapshot puts another database at the same path while the old one is still open. */
+static void etcd_database_replaced(void **state)
+{
+    (void)state;
+    struct told once = run("etcd/db", 0);
+    struct told t = {.term = 0};
+    struct walk *w = walk_create(&(struct walk_listener){.context = &t, .fact = told_fact});
+    size_t size;
+    uint8_t *data = corpus("etcd/db", &size);
+    struct flow_file old = {.path = (char *)protocol_input_path(data[0]), .references = 1, .named = true};
+    struct flow_file new = old;
+
+    protocol_input_writes(w, &old, false, data + 2, size - 2);
+    old.named = false;
+    protocol_input_writes(w, &new, false, data + 2, size - 2);
+    assert_int_equal(t.kinds[RAFT_FACT_APPLY], 2 * once.kinds[RAFT_FACT_APPLY]);
+    assert_true(t.applied.entry.digest == once.applied.entry.digest);
+
+    walk_test_file_free(w, &old);
+    walk_test_file_free(w, &new);
+    walk_destroy(w);
+    free(data);
+}
+
 /* A node reports its own cluster id from its log and from what it sends, never from what it receives. */
 static void cluster_ids(void **state)
 {
@@ -369,7 +393,7 @@ int main(void)
         cmocka_unit_test(libraft_segment), cmocka_unit_test(libraft_metadata),
         cmocka_unit_test(libraft_loaded), cmocka_unit_test(libraft_truncated_at_once), cmocka_unit_test(libraft_loaded_in_part), cmocka_unit_test(ovsdb_loaded), cmocka_unit_test(libraft_pieces),
         cmocka_unit_test(cluster_ids),
-        cmocka_unit_test(etcd_wire), cmocka_unit_test(etcd_snapshot), cmocka_unit_test(etcd_installed), cmocka_unit_test(etcd_log), cmocka_unit_test(etcd_database), cmocka_unit_test(etcd_pieces),
+        cmocka_unit_test(etcd_wire), cmocka_unit_test(etcd_snapshot), cmocka_unit_test(etcd_installed), cmocka_unit_test(etcd_log), cmocka_unit_test(etcd_database), cmocka_unit_test(etcd_database_replaced), cmocka_unit_test(etcd_pieces),
         cmocka_unit_test(foreign), cmocka_unit_test(entry_texts),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

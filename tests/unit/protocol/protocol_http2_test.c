@@ -178,6 +178,10 @@ static void etcd_clients(void **state)
     struct told t = told_of(&asks, &answers, 0);
     assert_int_equal(t.types[RAFT_CLIENT_REQUEST], 4); /* the transaction writes two keys */
     assert_int_equal(t.types[RAFT_CLIENT_RESULT], 4);
+    /* The calls share a connection, and each result belongs to the request of its own stream. */
+    for (int request = 0; request < 4; request++)
+        for (int result = 0; result < 4; result++)
+            assert_int_equal(!strcmp(t.client[request].request, t.client[4 + result].request), request == result);
 }
 
 static void hostile(void **state)

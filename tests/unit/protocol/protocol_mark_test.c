@@ -148,27 +148,27 @@ static void long_entries(void **state)
 
 static void clients(void **state)
 {
-    char request[sizeof message.request];
+    char request[sizeof message.client.request];
     (void)state;
     drd_write(17, "x", 1234);
     is(RAFT_FACT_RECEIVED);
     assert_int_equal(message.type, RAFT_CLIENT_REQUEST);
-    assert_string_equal(message.key, "x");
-    assert_true(!message.read && message.entries == 1 && entry.digest == 1234);
-    memcpy(request, message.request, sizeof request);
+    assert_string_equal(message.client.key, "x");
+    assert_true(!message.client.read && message.entries == 1 && entry.digest == 1234);
+    memcpy(request, message.client.request, sizeof request);
     drd_result(17, 41, 0);
     is(RAFT_FACT_SENT);
     assert_int_equal(message.type, RAFT_CLIENT_RESULT);
-    assert_string_equal(message.request, request);
+    assert_string_equal(message.client.request, request);
     assert_true(message.success && message.match == 41);
     drd_read(18, "x");
     is(RAFT_FACT_RECEIVED);
-    assert_true(message.read && !message.entries);
-    assert_string_not_equal(message.request, request);
-    memcpy(request, message.request, sizeof request);
+    assert_true(message.client.read && !message.entries);
+    assert_string_not_equal(message.client.request, request);
+    memcpy(request, message.client.request, sizeof request);
     drd_result(18, 41, 0xd16e57);
-    assert_string_equal(message.request, request);
-    assert_true(message.value == 0xd16e57);
+    assert_string_equal(message.client.request, request);
+    assert_true(message.client.value == 0xd16e57);
 }
 
 static void words(void **state)

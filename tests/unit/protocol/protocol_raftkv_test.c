@@ -112,14 +112,14 @@ static void message_seen(const struct raft_message *m)
     told.types[m->type]++;
     told.granted += m->type == RAFT_REQUEST_VOTE_RESULT && m->success && !m->pre_vote;
     told.refused += m->type == RAFT_CLIENT_RESULT && !m->success;
-    told.reads += m->type == RAFT_CLIENT_REQUEST && m->read;
+    told.reads += m->type == RAFT_CLIENT_REQUEST && m->client.read;
     if (m->type == RAFT_APPEND_ENTRIES && m->entries)
         told.append = *m;
     if (m->type == RAFT_INSTALL_SNAPSHOT)
         told.installed = *m;
     if (m->type == RAFT_CLIENT_REQUEST && m->entries)
         told.request = *m;
-    if (m->type == RAFT_CLIENT_RESULT && !m->read && !strcmp(m->request, told.request.request))
+    if (m->type == RAFT_CLIENT_RESULT && !m->client.read && !strcmp(m->client.request, told.request.client.request))
         told.result = *m;
     for (size_t i = 0; m->type == RAFT_APPEND_ENTRIES && i < m->entries; i++)
         entry_seen(&m->entry[i], false);
@@ -132,7 +132,7 @@ static void fact_seen(void *context, const struct raft_fact *f)
     told.loaded += f->loaded;
     told.fingerprint = told.fingerprint * 31 + f->kind + 7 * f->term + 11 * f->index + f->entry.digest;
     if (f->message) {
-        told.fingerprint = told.fingerprint * 31 + f->message->length + f->message->match + f->message->value;
+        told.fingerprint = told.fingerprint * 31 + f->message->length + f->message->match + f->message->client.value;
         message_seen(f->message);
     }
     if (f->kind == RAFT_FACT_APPEND)
@@ -191,7 +191,7 @@ static void leader(void **state)
     assert_int_equal(told.request.entry ? 1 : 0, 1);
     assert_string_equal(told.result.name, "OK");
     assert_true(told.result.success && told.result.match > 1 && told.result.match < 256);
-    assert_string_equal(told.result.key, told.request.key);
+    assert_string_equal(told.result.client.key, told.request.client.key);
 }
 
 static void followers(void **state)

@@ -196,23 +196,23 @@ static void clients(void **state)
     connection(r, 1, 5, 0, &none, &path, sizeof path);
     SENT(r, 1, 5, write);
     assert_int_equal(r->message.type, RAFT_CLIENT_REQUEST);
-    assert_false(r->message.read);
-    assert_string_equal(r->message.key, "kv");
-    memcpy(request, r->message.request, sizeof request);
+    assert_false(r->message.client.read);
+    assert_string_equal(r->message.client.key, "kv");
+    memcpy(request, r->message.client.request, sizeof request);
     connection(r, 2, 8, 1, &path, &none, sizeof path);
     RECEIVED(r, 2, 8, write);
-    assert_string_equal(r->message.request, request);
+    assert_string_equal(r->message.client.request, request);
     SENT(r, 1, 5, select);
-    assert_true(r->message.read);
-    assert_string_not_equal(r->message.request, request);
+    assert_true(r->message.client.read);
+    assert_string_not_equal(r->message.client.request, request);
     RECEIVED(r, 2, 8, select);
     SENT(r, 2, 8, refused);
     assert_int_equal(r->message.type, RAFT_CLIENT_RESULT);
-    assert_string_equal(r->message.request, request);
+    assert_string_equal(r->message.client.request, request);
     assert_false(r->message.success);
-    assert_true(r->message.value == 0);
+    assert_true(r->message.client.value == 0);
     SENT(r, 2, 8, rows);
-    assert_true(r->message.success && r->message.read && r->message.value);
+    assert_true(r->message.success && r->message.client.read && r->message.client.value);
     assert_int_equal(r->told, 6);
     SENT(r, 2, 8, rows); /* answered already */
     SENT(r, 2, 8, "{\"id\":\"echo\",\"result\":[],\"error\":null}");
@@ -221,7 +221,7 @@ static void clients(void **state)
     assert_int_equal(r->told, 6);
     RECEIVED(r, 1, 5, refused);
     assert_int_equal(r->told, 7);
-    assert_string_equal(r->message.request, request);
+    assert_string_equal(r->message.client.request, request);
 }
 
 static void ovsdb_messages(void **state)

@@ -264,8 +264,8 @@ static void forwarded(void **state)
     for (size_t i = 0; i < told->count; i++)
         if (&told->fact[i].message == request)
             assert_true(told->fact[i].first.digest == told->entry[10].digest);
-    assert_string_equal(request->request, "2.1");
-    assert_string_equal(result->request, "2.1");
+    assert_string_equal(request->client.request, "2.1");
+    assert_string_equal(result->client.request, "2.1");
     assert_int_equal(result->match, 10);
     assert_false(result->success);
 }

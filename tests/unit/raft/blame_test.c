@@ -205,7 +205,7 @@ static void client(struct facts *f, bool result, const char *id, const char *tex
 {
     struct raft_entry e = {.type = '?', .digest = drd_digest(text, strlen(text))};
     struct raft_message m = {.type = result ? RAFT_CLIENT_RESULT : RAFT_CLIENT_REQUEST, .success = result, .match = match};
-    snprintf(m.request, sizeof m.request, "%s", id);
+    snprintf(m.client.request, sizeof m.client.request, "%s", id);
     m.entry = result ? NULL : &e;
     m.entries = !result;
     facts_tell(f, 0, &(struct raft_fact){.kind = result ? RAFT_FACT_SENT : RAFT_FACT_RECEIVED, .message = &m});

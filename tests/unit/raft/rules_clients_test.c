@@ -12,10 +12,10 @@ static int setup(void **state)
 
 static struct raft_message client(enum raft_type type, const char *request, const char *once, uint64_t value, uint64_t match)
 {
-    struct raft_message m = {.type = type, .success = true, .value = value, .match = match};
-    snprintf(m.request, sizeof m.request, "%s", request);
-    snprintf(m.once, sizeof m.once, "%s", once);
-    snprintf(m.key, sizeof m.key, "k");
+    struct raft_message m = {.type = type, .success = true, .client.value = value, .match = match};
+    snprintf(m.client.request, sizeof m.client.request, "%s", request);
+    snprintf(m.client.once, sizeof m.client.once, "%s", once);
+    snprintf(m.client.key, sizeof m.client.key, "k");
     return m;
 }
 
@@ -188,7 +188,7 @@ static uint64_t read_key(struct facts *f, unsigned node, bool confirmed, uint64_
 {
     struct raft_message asked = client(RAFT_CLIENT_REQUEST, "read", "", 0, 0);
     struct raft_message told = client(RAFT_CLIENT_RESULT, "read", "", value, 0);
-    asked.read = told.read = true;
+    asked.client.read = told.client.read = true;
     client_tell(f, node, &asked);
     if (confirmed) {
         facts_sent(f, node, 1, 2, 3, 2, HEARTBEAT, 3);
@@ -227,7 +227,7 @@ static void a_read_confirmed_too_early(void **state)
     struct raft_message asked = client(RAFT_CLIENT_REQUEST, "read", "", 0, 0);
     struct raft_message told = client(RAFT_CLIENT_RESULT, "read", "", 7, 0);
     struct raft_message ack = facts_message(RAFT_APPEND_ENTRIES_RESULT, 1, 0, 2);
-    asked.read = told.read = ack.success = true;
+    asked.client.read = told.client.read = ack.success = true;
     ack.match = 3;
     ack.id = 4711;
     facts_tell(f, 1, &(struct raft_fact){.kind = RAFT_FACT_SENT, .message = &ack});
@@ -244,7 +244,7 @@ static void a_result_that_does_not_say_of_what(void **state)
     moves_lead(f);
     struct raft_message asked = client(RAFT_CLIENT_REQUEST, "read", "", 0, 0);
     struct raft_message told = client(RAFT_CLIENT_RESULT, "read", "", 7, 0);
-    asked.read = true;
+    asked.client.read = true;
     client_tell(f, 0, &asked);
     client_tell(f, 0, &told);
     assert_non_null(break_find(f, RAFT_T21));
@@ -257,7 +257,7 @@ static void a_read_before_its_own_term_is_committed(void **state)
     moves_heartbeat(f, 0, 1, 2, 1, 1, 1);
     struct raft_message asked = client(RAFT_CLIENT_REQUEST, "read", "", 0, 0);
     struct raft_message told = client(RAFT_CLIENT_RESULT, "read", "", 7, 0);
-    asked.read = told.read = true;
+    asked.client.read = told.client.read = true;
     client_tell(f, 0, &asked);
     facts_sent(f, 0, 1, 2, 1, 1, HEARTBEAT, 1);
     facts_received(f, 0, 1, 2, 1, 1, HEARTBEAT, 1);
@@ -305,7 +305,7 @@ static const struct raft_break *read_via_leader(struct facts *f)
 {
     struct raft_message asked = client(RAFT_CLIENT_REQUEST, "read", "", 0, 0);
     struct raft_message told = client(RAFT_CLIENT_RESULT, "read", "", 5, 0);
-    asked.read = told.read = asked.via_leader = true;
+    asked.client.read = told.client.read = asked.client.via_leader = true;
     client_tell(f, 2, &asked);
     client_tell(f, 2, &told);
     assert_non_null(facts_finding(f, RAFT_LINEARIZABLE_READS));
@@ -397,7 +397,7 @@ static void writes_unanswered(struct facts *f, unsigned count, const char *key)
         char request[24];
         snprintf(request, sizeof request, "%s%u", key, i);
         struct raft_message asked = client(RAFT_CLIENT_REQUEST, request, "", 100 + i, 0);
-        snprintf(asked.key, sizeof asked.key, "%s", key);
+        snprintf(asked.client.key, sizeof asked.client.key, "%s", key);
         client_tell(f, 0, &asked);
     }
 }

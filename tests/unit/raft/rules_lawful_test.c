@@ -37,13 +37,13 @@ static void sent(struct facts *f, unsigned node, const struct raft_message *m)
 
 static void read_asked(struct facts *f, unsigned node)
 {
-    struct raft_message m = {.type = RAFT_CLIENT_REQUEST, .request = "r", .key = "x", .read = true};
+    struct raft_message m = {.type = RAFT_CLIENT_REQUEST, .client = {.request = "r", .key = "x", .read = true}};
     received(f, node, &m);
 }
 
 static void read_told(struct facts *f, unsigned node)
 {
-    struct raft_message m = {.type = RAFT_CLIENT_RESULT, .request = "r", .key = "x", .read = true, .success = true, .value = 1};
+    struct raft_message m = {.type = RAFT_CLIENT_RESULT, .success = true, .client = {.request = "r", .key = "x", .read = true, .value = 1}};
     sent(f, node, &m);
 }
 
