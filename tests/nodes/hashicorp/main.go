@@ -4,7 +4,7 @@
 //	hashicorp_kv ask PORTS COMMAND [WORD...]                PORTS: PORT,PORT,...; clients are answered 8 above a node's port
 //
 // Commands: "put KEY VALUE", "add KEY NUMBER" and "get KEY" are for the leader, whom the client looks for; "dump", "role", "stand",
-// "snapshot" and "transfer" for the first of PORTS. Options: see options().
+// "snapshot", "demote NAME" and "transfer" for the first of PORTS. Options: see options().
 package main
 
 import (

@@ -156,6 +156,8 @@ func (s *server) do(line string) (string, error) {
 		return s.node.State().String(), nil
 	case "snapshot":
 		return "ok", s.node.Snapshot().Error()
+	case "demote":
+		return "ok", s.node.DemoteVoter(raft.ServerID(word[1]), 0, 2*time.Second).Error()
 	case "transfer":
 		return "ok", s.node.LeadershipTransfer().Error()
 	}
