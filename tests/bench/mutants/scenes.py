@@ -1,0 +1,316 @@
+"""scenes.py LIBRARY SCENE PROGRAMS: plays a scene under `drd simulate`, and exits with status 1 if clients saw harm.
+
+A scene returns the nodes in the order of their roles. a is the first leader; the scene says what b and c do. A correct library
+survives every scene. The scenes for PySyncObj avoid its own bugs: they restart no node, and no new leader inherits an
+uncommitted entry.
+"""
+import sys
+from time import sleep
+
+from cluster import CLUSTERS, PEER_PORT, SceneError, fault
+
+
+def fail_over(cluster, *nodes):
+    """Lets these nodes reach each other, elect a leader and commit. Returns them, the leader first."""
+    fault("heal", *nodes)
+    nodes = cluster.elect(*nodes)
+    sleep(0.2)
+    cluster.put(nodes[0], 3)
+    sleep(0.3)
+    return nodes
+
+
+def strand_tail(cluster, leader, length):
+    fault("cut", leader)
+    cluster.offer(leader, length)
+
+
+def write_to_leaders(cluster, *nodes):
+    sleep(0.4)
+    for node in nodes:
+        if cluster.leads(node):
+            cluster.offer(node, 2)
+    sleep(0.5)
+
+
+def tail(cluster):
+    """a is partitioned and appends entries. b succeeds it."""
+    a, b, c = cluster.begin()
+    strand_tail(cluster, a, 2)
+    b, c = fail_over(cluster, b, c)
+    return a, b, c
+
+
+def leader_returns(cluster):
+    """As tail. Then a returns, and clients write to every node that claims to lead."""
+    a, b, c = tail(cluster)
+    fault("heal")
+    write_to_leaders(cluster, a, b)
+    return a, b, c
+
+
+def long_tail(cluster):
+    """As tail, but a's log is the longest. Then b is partitioned, and a meets c."""
+    a, b, c = cluster.begin()
+    strand_tail(cluster, a, 14)
+    b, c = fail_over(cluster, b, c)
+    fault("cut", b)
+    fail_over(cluster, a, c)
+    return a, b, c
+
+
+def tail_in_snapshot(cluster):
+    """As tail. a takes a snapshot while it is partitioned, and restarts after it has caught up."""
+    a, b, c = cluster.begin()
+    strand_tail(cluster, a, 3)
+    sleep(0.1)
+    cluster.ask(a, "snapshot")
+    b, c = fail_over(cluster, b, c)
+    fault("heal")
+    sleep(1.5)
+    cluster.restart(a)
+    return a, b, c
+
+
+def tail_behind_snapshot(cluster):
+    """As tail. b compacts its log, and sends a a snapshot that ends within a's tail."""
+    a, b, c = cluster.begin(options=["--snapshot-count=12"])
+    strand_tail(cluster, a, 30)
+    b, c = fail_over(cluster, b, c)
+    cluster.put(b, 16)
+    return a, b, c
+
+
+def tail_restart(cluster):
+    """As long_tail, but b first repairs a's log and commits an entry with a alone. Then a restarts."""
+    a, b, c = cluster.begin()
+    strand_tail(cluster, a, 14)
+    b, c = fail_over(cluster, b, c)
+    cluster.stop(a)
+    fault("heal")
+    cluster.start(a, "-election=3s")
+    sleep(1.5)
+    fault("cut", c)
+    cluster.put(b)
+    fault("cut", b)
+    cluster.restart(a)
+    fail_over(cluster, a, c)
+    return a, b, c
+
+
+def lagging(cluster, restart=False):
+    """c misses one committed entry. Then a is partitioned, and b meets c."""
+    a, b, c = cluster.begin()
+    fault("cut", c)
+    cluster.put(a)
+    sleep(1)
+    if restart:
+        cluster.restart(c)
+    fault("cut", a)
+    fail_over(cluster, b, c)
+    return a, b, c
+
+
+def lagging_restart(cluster):
+    """As lagging, and c restarts after its failed elections."""
+    return lagging(cluster, restart=True)
+
+
+def sudden_loss(cluster):
+    """a is partitioned before the followers learn of its last commit. b succeeds it."""
+    a, b, c = cluster.begin()
+    cluster.put(a)
+    fault("cut", a)
+    b, c = fail_over(cluster, b, c)
+    return a, b, c
+
+
+def unheard(cluster):
+    """a sends entries that never arrive. b succeeds it."""
+    a, b, c = cluster.begin()
+    fault("cut-one-way", a, b)
+    fault("cut-one-way", a, c)
+    cluster.offer(a, 2)
+    sleep(0.15)
+    fault("cut", a)
+    b, c = fail_over(cluster, b, c)
+    return a, b, c
+
+
+def delayed(cluster):
+    """a's entries reach c after c has committed entries of a's successor b. Then b is partitioned."""
+    a, b, c = cluster.begin()
+    fault("cut-one-way", a, b)
+    fault("cut-one-way", a, c)
+    cluster.offer(a, 2)
+    b, c = cluster.elect(b, c)
+    cluster.put(b, 2)
+    fault("cut", b)
+    fail_over(cluster, a, c)
+    return a, b, c
+
+
+def failing_disk(cluster):
+    """The disk of b, the only follower that a reaches, fails. Then a is partitioned and b restarts."""
+    a, b, c = cluster.begin()
+    fault("cut", c)
+    fault("disk", b, "fail", "EIO")
+    cluster.put(a)
+    sleep(0.1)
+    fault("cut", a)
+    fault("disk", b, "well")
+    cluster.restart(b)
+    fail_over(cluster, b, c)
+    return a, b, c
+
+
+def follower_power(cluster):
+    """b, the only follower that a reaches, has a power failure right after a commit. Then a is partitioned."""
+    a, b, c = cluster.begin()
+    fault("cut", c)
+    fault("disk", b, "slow", "150")
+    cluster.put(a)
+    cluster.stop(b, "crash")
+    fault("cut", a)
+    fault("disk", b, "well")
+    cluster.start(b)
+    fail_over(cluster, b, c)
+    return a, b, c
+
+
+def leader_power(cluster):
+    """a has a power failure after it sent an entry to b and before its own sync. a and c continue without b."""
+    a, b, c = cluster.begin()
+    fault("cut", c)
+    fault("disk", a, "slow", "400")
+    cluster.offer(a)
+    sleep(0.2)
+    cluster.stop(a, "crash")
+    fault("cut", b)
+    fault("disk", a, "well")
+    cluster.start(a)
+    fail_over(cluster, a, c)
+    return a, b, c
+
+
+def follower_restart(cluster):
+    """b restarts."""
+    a, b, c = cluster.begin()
+    cluster.restart(b)
+    sleep(0.5)
+    return a, b, c
+
+
+def second_vote(cluster):
+    """a votes for b and restarts before it hears from b again. Then c asks for its vote in the same term."""
+    a, b, c = cluster.begin()
+    successor = cluster.member_id(b)
+    fault("pause", c)
+    fault("cut", c)
+    fault("disk", a, "slow", "150")
+    transfer = cluster.post(a, "maintenance/transfer-leadership", targetID=successor)
+    sleep(0.08)
+    fault("cut-one-way", b, a)
+    cluster.elect(b)
+    cluster.offer(b)
+    transfer.close()
+    fault("cut", b)
+    fault("disk", a, "well")
+    cluster.restart(a, "--election-timeout=1500")
+    fault("heal", a, c)
+    fault("resume", c)
+    fail_over(cluster, a, c)
+    return a, b, c
+
+
+def split_vote(cluster):
+    """b and c become candidates of one term at the same moment."""
+    a, b, c = cluster.begin()
+    fault("pause", b, c)
+    fault("cut", a)
+    fault("delay", "60ms", "61ms")
+    fault("resume", b, c)
+    sleep(0.15)
+    fault("pause", b, c)
+    sleep(1.1)
+    fault("resume", b, c)
+    sleep(0.15)
+    fault("cut", b, c)
+    fault("delay", "100us", "1ms")
+    fault("heal", a, b)
+    fault("heal", a, c)
+    write_to_leaders(cluster, b, c)
+    return a, b, c
+
+
+def slow_reader(cluster):
+    """Clients write to a and read from c, whose disk is slow."""
+    a, b, c = cluster.begin()
+    fault("disk", c, "slow", "60")
+    for _ in range(6):
+        key = cluster.put(a, 2)
+        read = cluster.send_get(c, key)
+        cluster.put(a, 2)
+        cluster.check_get(read, key)
+    fault("disk", c, "well")
+    return a, b, c
+
+
+def paused_leader(cluster):
+    """a is paused while b succeeds it, and then reaches only a client that reads."""
+    a, b, c = cluster.begin()
+    fault("pause", a)
+    fault("cut", a)
+    b, c = fail_over(cluster, b, c)
+    key = cluster.put(b)
+    read = cluster.send_get(a, key)
+    fault("resume", a)
+    cluster.check_get(read, key)
+    return a, b, c
+
+
+def keep_with_leader(cluster, nonvoters, a, b, c):
+    for node in [a, *nonvoters]:
+        fault("cut", node, b)
+        fault("cut", node, c)
+    cluster.put(a)
+    b, c = fail_over(cluster, b, c)
+    return a, b, c
+
+
+def nonvoters(cluster):
+    """a demotes two of five servers, and then reaches only those two. b succeeds it."""
+    a, b, c, *others = cluster.begin(size=5)
+    for node in others:
+        cluster.ask(a, f"demote n{node}")
+    sleep(0.2)
+    return keep_with_leader(cluster, others, a, b, c)
+
+
+def learner(cluster):
+    """a adds a learner, and then reaches only the learner. b succeeds it."""
+    a, b, c = cluster.begin()
+    cluster.ask(a, "cluster/member/add", peerURLs=[f"http://127.0.0.1:{PEER_PORT + 4}"], isLearner=True)
+    sleep(0.1)
+    cluster.start(4, "--initial-cluster-state=existing")
+    sleep(0.8)
+    return keep_with_leader(cluster, [4], a, b, c)
+
+
+def main(library, scene, programs):
+    cluster = CLUSTERS[library](programs)
+    try:
+        print("roles", *(f"n{node}" for node in globals()[scene](cluster)), flush=True)
+        harms = cluster.check()
+    except SceneError as error:
+        print("incomplete", error)
+        return 2
+
+    if harms:
+        print("harm", "; ".join(harms))
+    print("complete")
+    return 1 if harms else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main(*sys.argv[1:]))

@@ -1,0 +1,136 @@
+"""The mutants: each bug, the scene that triggers it, and the right answer.
+
+The answers follow from the Raft paper. They were written before `drd explain` saw a mutant, and must not be adjusted to
+its output.
+
+  scene       a function of scenes.py
+  culprits    the roles (see scenes.py) of the nodes whose bug does the harm. A run counts only if the injected code
+              itself reports that it took effect in such a node.
+  properties  the verdicts that are right
+  classes     the causes that are right
+  edits       changes to a copy of the library. bug(NAME) is true if MUTANT=NAME and reports that the bug took effect, so it
+              comes last in a condition. either(NAME, RIGHT, WRONG) chooses a value. selected(NAME) reports nothing.
+  invisible   the bug shows only in applied entries or client replies, which DRD cannot read for this library
+"""
+from collections import namedtuple
+
+Mutant = namedtuple("Mutant", "name scene culprits properties classes edits invisible", defaults=[False])
+# Replaces the first `old` after `anchor` in `file`. In `new`, @ stands for `old` and NAME for the name of the mutant.
+Edit = namedtuple("Edit", "file anchor old new")
+
+LOST = ("State Machine Safety", "Leader Completeness")
+LOGS = LOST + ("Log Matching",)
+TWO_LEADERS = LOGS + ("Election Safety",)
+STATE = ("State Machine Safety", "State machine determinism", "Applied in order")
+READ = ("Linearizable reads",)
+
+HASHICORP = [
+    # A candidate counts every reply as a vote.
+    Mutant("h-refusal-counted", "lagging", "c", TWO_LEADERS, "T02", [
+        Edit("raft.go", ") runCandidate(", "if vote.Granted", "@ || vote.ProtocolVersion > 0 && bug(NAME)")]),
+    # A voter compares logs by length alone.
+    Mutant("h-vote-by-length", "long_tail", "c", LOST, "T04", [
+        Edit("raft.go", ") requestVote(", "lastTerm > req.LastLogTerm", "@ && !(lastIdx <= req.LastLogIndex && bug(NAME))"),
+        Edit("raft.go", ") requestVote(", "lastTerm == req.LastLogTerm", "(@ || selected(NAME))")]),
+    # A follower accepts AppendEntries from the leader of an earlier term.
+    Mutant("h-old-leader-obeyed", "delayed", "c", LOGS + ("Current term",), "T06", [
+        Edit("raft.go", ") appendEntries(", "a.Term < r.getCurrentTerm()", "@ && !bug(NAME)")]),
+    # A follower acknowledges entries that it failed to store.
+    Mutant("h-write-error-ignored", "failing_disk", "b", LOST, "T05", [
+        Edit("raft.go", ") appendEntries(", "StoreLogs(newEntries); err != nil", "@ && !bug(NAME)")]),
+    # After a restart, the current term is taken for the term of the last entry.
+    Mutant("h-last-term-is-current", "lagging_restart", "c", LOST, "T03 T14", [
+        Edit("api.go", "func NewRaft(", "lastLog.Index, lastLog.Term", "lastLog.Index, either(NAME, lastLog.Term, currentTerm)")]),
+    # A follower adopts leaderCommit although the consistency check failed.
+    Mutant("h-commit-despite-mismatch", "long_tail", "a", STATE, "T08", [
+        Edit("raft.go", ") appendEntries(", "if a.PrevLogTerm != prevLogTerm {",
+             "@ if c := min(a.LeaderCommitIndex, lastIdx); c > r.getCommitIndex() && bug(NAME) "
+             "{ r.setCommitIndex(c); r.processLogs(c, nil) }")], invisible=True),
+    # A leader advances matchIndex when it sends entries.
+    Mutant("h-match-on-send", "unheard", "a", LOST, "T09 T12 T13", [
+        Edit("replication.go", ") pipelineSend(", "atomic.StoreUint64(nextIdx, last.Index+1)",
+             "@; if bug(NAME) { s.commitment.match(s.peer.ID, last.Index) }")]),
+    # Servers without a vote count towards the majority that commits.
+    Mutant("h-nonvoters-counted", "nonvoters", "a", LOST, "T09 T19", [
+        Edit("commitment.go", ") setConfiguration(", "server.Suffrage == Voter", "@ || bug(NAME)")]),
+    # A snapshot is labelled with the last entry of the log instead of the last applied entry.
+    Mutant("h-snapshot-at-log-end", "tail_in_snapshot", "a", STATE + ("Log Matching",), "T16 T17 T23", [
+        Edit("snapshot.go", ") takeSnapshot(", "version := getSnapshotVersion",
+             "if i, t := r.getLastEntry(); i > snapReq.index && bug(NAME) { snapReq.index, snapReq.term = i, t }; @")]),
+    # A conflict deletes one entry. The entries after it stay on disk and return at a restart.
+    Mutant("h-tail-stays-on-disk", "tail_restart", "a", LOGS, "T10 T11 T14", [
+        Edit("raft.go", ") appendEntries(", "DeleteRange(entry.Index, lastLogIdx)",
+             "DeleteRange(entry.Index, either(NAME, lastLogIdx, entry.Index))")]),
+    # A new leader deletes the entries that it does not know to be committed.
+    Mutant("h-leader-drops-tail", "sudden_loss", "b", LOST + ("Leader Append-Only",), "T20 T10", [
+        Edit("raft.go", ") runLeader(", "r.setupLeaderState()",
+             "if c := r.getCommitIndex(); c > 0 && c < r.getLastIndex() && bug(NAME) { var l Log; r.logs.GetLog(c, &l); "
+             "r.logs.DeleteRange(c+1, r.getLastIndex()); r.setLastLog(c, l.Term) }; @")]),
+]
+
+ETCD = [
+    # votedFor is not restored at a restart.
+    Mutant("e-vote-not-restored", "second_vote", "a", TWO_LEADERS, "T15 T01", [
+        Edit("raft/raft.go", ") loadState(", "r.Vote = state.Vote", "r.Vote = either(NAME, state.Vote, None)")]),
+    # A follower replies before it writes its log, as only a leader may.
+    Mutant("e-reply-before-write", "follower_power", "b", LOST, "T05", [
+        Edit("etcdserver/raft.go", "case r.applyc <- ap:", "if islead {",
+             "if !islead && len(rd.Entries) > 0 && bug(NAME) "
+             "{ r.transport.Send(r.processMessages(rd.Messages)); rd.Messages = nil }; @")]),
+    # A restart drops the entries after the stored commit index.
+    Mutant("e-restart-drops-tail", "follower_power", "b", LOST, "T14", [
+        Edit("etcdserver/raft.go", "func restartNode(", "s.Append(ents)",
+             "for len(ents) > 0 && ents[len(ents)-1].Index > st.Commit && bug(NAME) { ents = ents[:len(ents)-1] }; @")]),
+    # A read does not wait until the read index is applied.
+    Mutant("e-read-before-apply", "slow_reader", "c", READ, "T21", [
+        Edit("etcdserver/v3_server.go", ") linearizableReadLoop(", "appliedIndex < confirmedIndex", "@ && !bug(NAME)")]),
+    # A leader serves reads without a round of heartbeats.
+    Mutant("e-read-without-quorum", "paused_leader", "a", READ, "T21", [
+        Edit("raft/raft.go", "case pb.MsgReadIndex:", "r.prs.IsSingleton()", "@ || bug(NAME)")]),
+    # A leader takes a rejection for an acknowledgement.
+    Mutant("e-rejection-counted", "long_tail", "c", LOGS, "T12 T13 T09", [
+        Edit("raft/raft.go", "case pb.MsgAppResp:", "if m.Reject", "@ && !bug(NAME)")]),
+    # A follower keeps its log instead of a snapshot if the log is long enough, whatever its terms.
+    Mutant("e-snapshot-term-ignored", "tail_behind_snapshot", "a", STATE + ("Log Matching",), "T16", [
+        Edit("raft/raft.go", ") restore(", "r.raftLog.matchTerm(s.Metadata.Index, s.Metadata.Term)",
+             "@ || s.Metadata.Index <= r.raftLog.lastIndex() && bug(NAME)")]),
+    # The copy on a learner counts like the copy on a voter.
+    Mutant("e-learner-counted", "learner", "a", LOST, "T09 T19", [
+        Edit("raft/tracker/tracker.go", ") Committed(", "return uint64(p.Voters.CommittedIndex(matchAckIndexer(p.Progress)))",
+             "var all []uint64; for _, pr := range p.Progress { all = append(all, pr.Match) }; insertionSort(all); "
+             "right := func() uint64 { @ }(); if len(p.Learners) == 0 { return right }; "
+             "return either(NAME, right, all[len(all)-len(p.Voters[0])/2-1])")]),
+    # A restart applies entries again that the database already holds.
+    Mutant("e-applied-again", "follower_restart", "b", STATE + ("Exactly once",), "T23", [
+        Edit("etcdserver/server.go", ") applyEntryNormal(", "if !shouldApplyV3", "@ && !bug(NAME)")]),
+    # A follower commits every entry that it receives.
+    Mutant("e-commit-on-receipt", "leader_power", "b", LOST, "T08", [
+        Edit("raft/log.go", ") maybeAppend(", "min(committed, lastnewi)", "either(NAME, @, lastnewi)")]),
+]
+
+PYSYNCOBJ = [
+    # votedFor is not checked.
+    Mutant("p-votes-twice", "split_vote", "bc", TWO_LEADERS, "T01", [
+        Edit("syncobj.py", "def __onMessageReceived(", "self.__votedForNodeId is not None", "@ and not bug(NAME)")]),
+    # A candidate may be one entry behind the voter.
+    Mutant("p-vote-off-by-one", "lagging", "b", LOST, "T04", [
+        Edit("syncobj.py", "def __onMessageReceived(", "lastLogIdx < self.__getCurrentLogIndex()",
+             "@ and not (lastLogIdx + 1 == self.__getCurrentLogIndex() and bug(NAME))")]),
+    # A majority of the connected nodes commits.
+    Mutant("p-majority-of-connected", "tail", "a", LOST + ("Commit index",), "T09", [
+        Edit("syncobj.py", "nextCommitIndex = ", "count > (len(self.__otherNodes) + 1) / 2",
+             "@ or count > (len(self.__connectedNodes) + 1) / 2 and bug(NAME)")]),
+    # A leader adopts a later term from AppendEntries and stays leader.
+    Mutant("p-leader-stays", "leader_returns", "a", TWO_LEADERS + ("Leader Append-Only",), "T06 T02", [
+        Edit("syncobj.py", "== 'append_entries' and", "self.__setState(_RAFT_STATE.FOLLOWER)",
+             "if not (self._isLeader() and bug(NAME)): @")]),
+    # A follower accepts entries although it lacks the entry at prevLogIndex.
+    Mutant("p-gap-accepted", "lagging", "c", STATE + ("Log Matching",), "T11 T12 T17", [
+        Edit("syncobj.py", "prevLogTerm = message", "self.__getEntries(prevLogIdx)",
+             "@ or ([(None, prevLogIdx, prevLogTerm)] if bug(NAME) else [])")]),
+]
+
+MUTANTS = {"hashicorp": HASHICORP, "etcd": ETCD, "pysyncobj": PYSYNCOBJ}
+
+# Constants that have no option. These edits are no bugs, and the healthy controls have them too.
+SETTINGS = {"etcd": [Edit("etcdserver/server.go", "DefaultSnapshotCatchUpEntries uint64", "5000", "4")]}
