@@ -1,0 +1,126 @@
+/* What happened to the processes of a run, read from their system calls alone: no protocol needs to be known.
+ *
+ * One pass collects typed records, with repeats folded. Memory is bounded: each kind keeps its latest INCIDENTS_KEPT
+ * records. The records are data; explain/incident_words.h makes sentences of them.
+ *
+ * A *server* is a process with a node name (DRD_NODE), or an unnamed process that listens on a socket. */
+#ifndef DRD_INCIDENT_INCIDENT_H
+#define DRD_INCIDENT_INCIDENT_H
+
+#include "protocol/flow.h"
+#include "store/fault.h"
+#include "store/store.h"
+
+#define INCIDENTS_KEPT 1024
+#define INCIDENT_TEXT 400
+#define INCIDENT_NEVER UINT64_MAX
+
+/* Each kind lists the fields that it sets, beside `process`, `at`, `last` and `count`. */
+enum incident_kind {
+    /* A server started. It is a restart if process->incarnation is above 1. */
+    INCIDENT_START,
+    /* A server ended. `status`; `signal` and `other` if another process sent the signal (then `at` is the sender's
+     * event); `until` is the node's next start. `drd fault kill` and `crash` give an INCIDENT_FAULT instead. */
+    INCIDENT_END,
+    /* `other` sent SIGSTOP. `until` is the SIGCONT. */
+    INCIDENT_PAUSE,
+    /* An injected fault: `fault`, `disk`, `text` (node names, for fault_next_name), `detail` (the command's words).
+     * `until` is its repair. `process` is NULL. */
+    INCIDENT_FAULT,
+    /* `text` is the address. `until` is when the socket was closed or the process ended. */
+    INCIDENT_LISTEN,
+    /* `call` failed with `error`. `text` is the address or path.
+     * bind: `other` holds the address. connect: `other` listened there last, and `until` is the next success. */
+    INCIDENT_CALL_FAILED,
+    /* Syncs of the file `text` took 100 ms or more. The longest took `duration` and ended at `longest`. */
+    INCIDENT_SLOW_SYNC,
+    /* `process` made connections that `other` accepted at the address `text`. They carried `bytes`. */
+    INCIDENT_CONNECTED,
+    /* `process` lost a connection to the server `other`. `error` is 0 if the peer died or a fault cut it. */
+    INCIDENT_CONNECTION_LOST,
+    /* `process` answered an HTTP request of `other` with `status` 400 or above. `text` is the body or the reason,
+     * `detail` the request: "GET /raft/stream". */
+    INCIDENT_HTTP_ERROR,
+    /* A line of output or of a log file reports a problem: `severity`, `text` (the first such message). Lines that
+     * differ only in numbers and ids are folded. */
+    INCIDENT_LOG_LINE,
+    /* `other` changed `count` files of the server `process`. `text` is the file, or the files' common directory. */
+    INCIDENT_FILE_REMOVED,
+    INCIDENT_FILE_REPLACED,
+    INCIDENT_FILE_TRUNCATED, /* `bytes` is the new size */
+    INCIDENT_FILE_OVERWRITTEN,
+    /* At a power failure, `count` files had `bytes` that were written and not synced. `text` is the file or the common
+     * directory, `detail` the file with the latest such write, `last` that write. `syncs` counts the process's syncs.
+     */
+    INCIDENT_FILE_UNSYNCED,
+    INCIDENT_KINDS,
+};
+
+enum incident_severity {
+    INCIDENT_SUSPECT, /* no level says so, but the words sound like a problem */
+    INCIDENT_WARNING,
+    INCIDENT_ERROR,
+    INCIDENT_FATAL,
+};
+
+struct incident {
+    enum incident_kind kind;
+    const struct store_process *process; /* the subject; of repeats by short-lived clients, the first */
+    const struct store_process *other;   /* NULL: none, or not recorded */
+    struct flow_at at, last;             /* the first and the last occurrence */
+    uint64_t count;                      /* a repeat after a long silence begins a new record */
+    uint64_t until;                      /* ns; INCIDENT_NEVER: it was not over when the reading stopped */
+    uint64_t shape;                      /* equal for the same thing on another node or in another run */
+
+    int status; /* INCIDENT_END: as waitpid(2) gives it, -1 if unknown */
+    int signal;
+    int call, error;
+    enum fault_kind fault;
+    enum fault_disk disk;
+    enum incident_severity severity;
+    uint64_t duration, bytes, syncs;
+    struct flow_at longest;
+    char text[INCIDENT_TEXT]; /* from the recorded program: escape it before printing */
+    char detail[INCIDENT_TEXT / 2];
+};
+
+/* A file that a server read. */
+struct incident_file {
+    char *path;
+    const struct store_process *reader; /* the last */
+    struct flow_at read;                /* its last read */
+    uint64_t size;                      /* as far as the calls show it */
+    bool is_changed;                    /* a recorded process wrote, truncated or replaced it */
+};
+
+struct incidents {
+    struct incident *item; /* by at.time */
+    size_t count;
+    struct incident_file *file;
+    size_t files;
+    uint64_t end;         /* ns: the limit that was given, or the start of the teardown, or the last event */
+    bool has_teardown;    /* the test stopped all servers at `end`; what followed is left out */
+    struct incident sync; /* the longest sync of a server, however short; `count` 0: there was none */
+};
+
+/* Reads the run up to the time `until` (INCIDENT_NEVER: all of it). `process` is the list of store_processes, and must
+ * outlive the result. A run without streams has no incidents. NULL: the run is damaged. */
+struct incidents *incidents_read(struct store *s, const struct store_process *process, size_t processes, uint64_t until,
+                                 struct drd_error *e);
+void incidents_free(struct incidents *all); /* accepts NULL */
+
+/* Whether the node is the subject of the incident, or one of the nodes that a fault names. */
+bool incident_is_of(const struct incident *i, const char *node);
+/* Whether the test or an injected fault did this to a server. */
+bool incident_is_external(const struct incident *i);
+/* Whether the incident takes its nodes down: an end, `drd fault kill` or `drd fault crash`. */
+bool incident_is_down(const struct incident *i);
+/* The next record of this kind and node (NULL: any node) after `previous` (NULL: the first). NULL: there is none. */
+const struct incident *incidents_next(const struct incidents *all, const struct incident *previous,
+                                      enum incident_kind kind, const char *node);
+/* The latest end, pause or fault that was in force for the node at that time. NULL: there is none. */
+const struct incident *incidents_trouble(const struct incidents *all, const char *node, uint64_t time);
+
+extern const char *const incident_kind_names[INCIDENT_KINDS]; /* for JSON: "call failed" */
+
+#endif
