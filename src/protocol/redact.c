@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "protocol/facts.h"
+#include "protocol/storage.h"
 #include "protocol/index.h"
 #include "util/alloc.h"
 
@@ -137,5 +138,5 @@ static bool redact_rows(struct store *out, const struct redact_key *key, struct 
 bool protocol_redact(struct store *run, struct store *out, const struct redact_key *key, struct drd_error *e)
 {
     return redact_facts(run, out, key, e) && redact_rows(out, key, e) && store_fact_set(out, "redacted", FACTS_VERSION, e) &&
-           store_fact_set(out, FACTS_ORDER, "bytes", e);
+           store_fact_set(out, FACTS_ORDER, "bytes", e) && storage_links_copy(run, out, e);
 }

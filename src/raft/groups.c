@@ -11,13 +11,19 @@
 #define SPEAKERS_MOST 4096
 #define SPEAKERS_INSIDE 128 /* of one process: bytes may name as many as they like */
 
+/* A `self` of NULL matches any speaker of the process. */
 static struct raft_speaker *speaker_find(const struct raft_groups *g, uint32_t process, const char *self)
 {
-    for (size_t i = 0; i < g->speakers; i++) {
-        if (g->speaker[i].process == process && text_is(g->speaker[i].self, self))
+    for (size_t i = g->speakers; i-- > 0;) {
+        if (g->speaker[i].process == process && (!self || text_is(g->speaker[i].self, self)))
             return &g->speaker[i];
     }
     return NULL;
+}
+
+bool raft_groups_has(const struct raft_groups *g, uint32_t process)
+{
+    return speaker_find(g, process, NULL) != NULL;
 }
 
 static size_t speakers_inside(const struct raft_groups *g, uint32_t process)
@@ -33,9 +39,14 @@ static struct raft_speaker *speaker_make(struct raft_groups *g, uint32_t process
     struct raft_speaker *s = speaker_find(g, process, self);
     if (s || g->speakers == SPEAKERS_MOST || speakers_inside(g, process) == SPEAKERS_INSIDE)
         return s;
+
+    struct raft_speaker made = {.process = process, .group = (uint32_t)g->speakers + 1, .cluster = SIZE_MAX};
+    const struct raft_speaker *sibling = speaker_find(g, process, NULL);
+    text_copy(self, made.self, sizeof made.self);
+    if (sibling) /* A message may be addressed to an id that the process does not have. */
+        memcpy(made.cluster_id, sibling->cluster_id, sizeof made.cluster_id);
     s = ARRAY_ADD(g->speaker, g->speakers);
-    *s = (struct raft_speaker){.process = process, .group = (uint32_t)g->speakers, .cluster = SIZE_MAX};
-    snprintf(s->self, sizeof s->self, "%s", self);
+    *s = made;
     return s;
 }
 
@@ -57,6 +68,33 @@ static void groups_unite(struct raft_groups *g, uint32_t one, uint32_t other)
     }
 }
 
+static bool cluster_ids_differ(const struct raft_speaker *a, const struct raft_speaker *b)
+{
+    return *a->cluster_id && *b->cluster_id && strcmp(a->cluster_id, b->cluster_id) != 0;
+}
+
+bool raft_groups_is_foreign(const struct raft_groups *g, const struct raft_fact *fact)
+{
+    for (size_t i = 0; fact->kind == RAFT_FACT_RECEIVED && i < g->strangers; i++) {
+        if (g->stranger[i].receiver == fact->process && !strcmp(g->stranger[i].id, fact->message->from))
+            return true;
+    }
+    return false;
+}
+
+static void delivery_see(struct raft_groups *g, struct raft_speaker *from, struct raft_speaker *to,
+                         const struct raft_fact *received)
+{
+    if (!cluster_ids_differ(from, to)) {
+        from->has_peer = to->has_peer = true;
+        groups_unite(g, from->group, to->group);
+    } else if (g->strangers < SPEAKERS_MOST && !raft_groups_is_foreign(g, received)) {
+        struct raft_stranger *stranger = ARRAY_ADD(g->stranger, g->strangers);
+        stranger->receiver = received->process;
+        memcpy(stranger->id, received->message->from, sizeof stranger->id);
+    }
+}
+
 /* The same id stands at both ends of a connection, and the sender's is seen first. */
 static void message_see(struct raft_groups *g, const struct raft_fact *fact)
 {
@@ -66,13 +104,13 @@ static void message_see(struct raft_groups *g, const struct raft_fact *fact)
     if (!g->sender)
         g->sender = xcalloc(RAFT_UNDERWAY, sizeof *g->sender);
     struct raft_sender *sender = &g->sender[m->id % RAFT_UNDERWAY];
-    const struct raft_speaker *s = speaker_make(g, fact->process, fact->self);
+    struct raft_speaker *s = speaker_make(g, fact->process, fact->self);
     if (!s)
         return;
     if (fact->kind == RAFT_FACT_SENT)
         *sender = (struct raft_sender){m->id, (size_t)(s - g->speaker)};
     else if (sender->message == m->id)
-        groups_unite(g, g->speaker[sender->speaker].group, s->group);
+        delivery_see(g, &g->speaker[sender->speaker], s, fact);
 }
 
 static void members_see(struct raft_speaker *s, const char *text)
@@ -83,18 +121,69 @@ static void members_see(struct raft_speaker *s, const char *text)
     s->members = xstrdup(text);
 }
 
+static void identity_see(struct raft_groups *g, const struct raft_fact *fact)
+{
+    struct raft_speaker *s = speaker_make(g, fact->process, fact->self);
+    if (!s)
+        return;
+    if (fact->kind == RAFT_FACT_CONFIGURATION) {
+        members_see(s, fact->text);
+        return;
+    }
+    text_copy(fact->peer, s->id, sizeof s->id);
+    if (fact->text && *fact->text)
+        text_copy(fact->text, s->cluster_id, sizeof s->cluster_id);
+}
+
+static bool is_of_a_node(const struct raft_fact *fact)
+{
+    switch (fact->kind) {
+    case RAFT_FACT_START:
+    case RAFT_FACT_FAULT:
+    case RAFT_FACT_WRITE_FAILED: return false;
+    case RAFT_FACT_SENT: return fact->message && fact->message->type != RAFT_CLIENT_REQUEST;
+    case RAFT_FACT_RECEIVED: return fact->message && fact->message->type != RAFT_CLIENT_RESULT;
+    default: return true;
+    }
+}
+
 void raft_groups_see(struct raft_groups *g, const struct raft_fact *fact)
 {
-    bool is_message = fact->kind == RAFT_FACT_SENT || fact->kind == RAFT_FACT_RECEIVED;
-    if (is_message && fact->message)
-        message_see(g, fact);
-    if (fact->kind != RAFT_FACT_NODE && fact->kind != RAFT_FACT_CONFIGURATION)
+    if (!is_of_a_node(fact))
         return;
-    struct raft_speaker *s = speaker_make(g, fact->process, fact->self);
-    if (s && fact->kind == RAFT_FACT_NODE)
-        snprintf(s->id, sizeof s->id, "%s", fact->peer);
-    else if (s)
-        members_see(s, fact->text);
+    if (fact->message)
+        message_see(g, fact);
+    else if (fact->kind == RAFT_FACT_NODE || fact->kind == RAFT_FACT_CONFIGURATION)
+        identity_see(g, fact);
+
+    struct raft_speaker *s = speaker_find(g, fact->process, NULL);
+    if (!s)
+        s = speaker_make(g, fact->process, fact->self);
+    if (!s)
+        return;
+    s->has_files |= fact->written || fact->durable || fact->loaded;
+    if (!s->first_term)
+        s->first_term = fact->message ? fact->message->term : fact->term;
+}
+
+/* Two processes of one name that talked to peers at the same time are not two lives of one node. */
+static bool are_rivals(const struct raft_speaker *a, const struct raft_speaker *b)
+{
+    bool overlap = a->process != b->process && a->start < b->end && b->start < a->end;
+    bool are_known = a->name && b->name && a->end != UINT64_MAX && b->end != UINT64_MAX;
+    return overlap && are_known && a->has_peer && b->has_peer && !strcmp(a->name, b->name);
+}
+
+/* Whether two groups are certainly different clusters. */
+static bool groups_clash(const struct raft_groups *g, uint32_t one, uint32_t other)
+{
+    for (const struct raft_speaker *b = g->speaker; b < g->speaker + g->speakers; b++) {
+        for (const struct raft_speaker *a = g->speaker; b->group == other && a < g->speaker + g->speakers; a++) {
+            if (a->group == one && (cluster_ids_differ(a, b) || are_rivals(a, b)))
+                return true;
+        }
+    }
+    return false;
 }
 
 static bool group_has(const struct raft_groups *g, uint32_t group, const char *id)
@@ -125,7 +214,8 @@ static uint32_t group_named(const struct raft_groups *g, const struct raft_speak
     for (const char *at = by->members; members_next(&at, id, &votes);) {
         for (size_t i = 0; i < g->speakers; i++) {
             const struct raft_speaker *s = &g->speaker[i];
-            if (s->group != by->group && !strcmp(s->id, id) && !ids_overlap(g, by->group, s->group))
+            bool is_named = s->group != by->group && !strcmp(s->id, id);
+            if (is_named && !ids_overlap(g, by->group, s->group) && !groups_clash(g, by->group, s->group))
                 return s->group;
         }
     }
@@ -156,18 +246,45 @@ static void speakers_place(struct raft_groups *g, const struct raft_model *m)
         while (p < end && p->number != s->process)
             p++;
         s->name = p < end ? p->name : NULL;
+        s->start = p < end ? p->start : 0;
+        s->end = p < end && p->end ? p->end : UINT64_MAX;
         s->cluster = p < end && p->node >= 0 ? m->node[p->node].cluster : SIZE_MAX;
+    }
+}
+
+static void processes_join(struct raft_groups *g, const struct raft_shared *shared)
+{
+    for (size_t i = 0; i < g->speakers; i++) {
+        const struct raft_speaker *s = &g->speaker[i];
+        const struct raft_speaker *last = speaker_find(g, s->process, NULL);
+        if (!raft_shared_is(shared, s->process))
+            groups_unite(g, s->group, last->group);
     }
 }
 
 static void lives_join(struct raft_groups *g, const struct raft_shared *shared)
 {
     for (size_t i = 0; i < g->speakers; i++) {
-        for (size_t before = 0; before < i; before++) {
-            if (is_same(shared, &g->speaker[before], &g->speaker[i]))
-                groups_unite(g, g->speaker[before].group, g->speaker[i].group);
+        const struct raft_speaker *s = &g->speaker[i];
+        for (size_t before = i; before-- > 0;) {
+            const struct raft_speaker *earlier = &g->speaker[before];
+            bool has_same_id = *s->cluster_id && !strcmp(s->cluster_id, earlier->cluster_id);
+            bool belongs = is_same(shared, earlier, s) || (has_same_id && !(s->has_peer && earlier->has_peer));
+            if (belongs && earlier->group != s->group && !groups_clash(g, earlier->group, s->group))
+                groups_unite(g, earlier->group, s->group);
         }
     }
+}
+
+/* A node without peers is a cluster by itself if it has a cluster id, or is the only voter of its configuration. */
+static bool is_founded(const struct raft_groups *g, uint32_t group)
+{
+    for (const struct raft_speaker *s = g->speaker; s < g->speaker + g->speakers; s++) {
+        bool is_sole_voter = s->members && members_voters(s->members) == 1;
+        if (s->group == group && (*s->cluster_id || is_sole_voter))
+            return true;
+    }
+    return false;
 }
 
 /* Halves of a cluster that never reached each other know each other from their configuration. */
@@ -189,11 +306,12 @@ static bool is_mixed(const struct raft_speaker *a, const struct raft_speaker *b)
 bool raft_groups_apart(struct raft_groups *g, const struct raft_shared *shared, const struct raft_model *m)
 {
     speakers_place(g, m);
+    processes_join(g, shared);
     lives_join(g, shared);
     members_join(g);
     for (size_t i = 0; i < g->speakers; i++) {
-        if (is_alone(g, shared, &g->speaker[i]))
-            g->speaker[i].group = 0;
+        if (is_alone(g, shared, &g->speaker[i]) && !is_founded(g, g->speaker[i].group))
+            groups_unite(g, 0, g->speaker[i].group);
     }
     for (size_t i = 0; i < g->speakers; i++) {
         for (size_t before = 0; before < i; before++) {
@@ -213,6 +331,8 @@ void raft_groups_copy(struct raft_groups *to, const struct raft_groups *from)
         s->name = NULL;
         s->members = NULL;
     }
+    for (size_t i = 0; i < from->strangers; i++)
+        *ARRAY_ADD(to->stranger, to->strangers) = from->stranger[i];
 }
 
 void raft_groups_fini(struct raft_groups *g)
@@ -221,5 +341,6 @@ void raft_groups_fini(struct raft_groups *g)
         free(g->speaker[i].members);
     free(g->speaker);
     free(g->sender);
+    free(g->stranger);
     *g = (struct raft_groups){0};
 }

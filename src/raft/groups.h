@@ -1,8 +1,9 @@
-/* Which nodes speak Raft with each other: two clusters that live at the same time and speak one protocol, as
- * Consul's and Nomad's do, are not one. Nor are two that one process holds, as a library's tests have them.
+/* Which processes form a cluster. Two clusters may run at the same time with one protocol, as those of Consul and Nomad
+ * do, or in one process, as in a library's tests. Processes are one group if they exchange messages, are lives of one
+ * node, or name each other as members. Different cluster ids always keep them apart. raft/outage.h then separates
+ * clusters that run one after the other.
  *
- * That is known when the run has been read. Where there is more than one group, the run is read once more, and each
- * node goes to the cluster of its group. */
+ * The groups are known when the run has been read. If there are several, raft_read reads the run again. */
 #ifndef DRD_RAFT_GROUPS_H
 #define DRD_RAFT_GROUPS_H
 
@@ -15,10 +16,15 @@ struct raft_speaker {
     uint32_t process;
     char self[RAFT_NODE_NAME]; /* as raft_fact has it: counts where nodes share the process */
     uint32_t group; /* a number that it shares with those that it speaks with, and they with others; 0: it is alone */
-    char id[RAFT_NODE_NAME]; /* in the protocol; "" unknown */
-    const char *name;        /* that a model gives its process; NULL: none */
-    size_t cluster;          /* that a model took it for a member of; SIZE_MAX: none */
-    char *members;           /* the latest configuration that it showed; NULL: none */
+    char id[RAFT_NODE_NAME];         /* in the protocol; "" unknown */
+    const char *name;                /* that a model gives its process; NULL: none */
+    size_t cluster;                  /* that a model took it for a member of; SIZE_MAX: none */
+    char *members;                   /* the latest configuration that it showed; NULL: none */
+    char cluster_id[RAFT_NODE_NAME]; /* in the protocol; "" unknown */
+    uint64_t start, end;             /* ns, of its process; `end` is UINT64_MAX if unknown */
+    uint64_t first_term;             /* the first term that it showed; 0 if none */
+    bool has_peer;                   /* it exchanged a message with another recorded speaker */
+    bool has_files;                  /* an adapter read facts from its files */
 };
 
 struct raft_groups {
@@ -28,6 +34,11 @@ struct raft_groups {
         uint64_t message;
         size_t speaker;
     } *sender; /* by the end of the message's id */
+    struct raft_stranger {
+        uint32_t receiver;
+        char id[RAFT_NODE_NAME];
+    } *stranger; /* nodes that sent messages to a process with another cluster id */
+    size_t strangers;
 };
 
 struct raft_model;
@@ -36,8 +47,12 @@ struct raft_shared;
 void raft_groups_see(struct raft_groups *g, const struct raft_fact *fact);
 /* When all was seen: whether this model, made without groups, took several for one cluster. */
 bool raft_groups_apart(struct raft_groups *g, const struct raft_shared *shared, const struct raft_model *m);
-uint32_t raft_groups_of(const struct raft_groups *g, uint32_t process, const char *self); /* 0: it belongs to nobody */
-void raft_groups_copy(struct raft_groups *to, const struct raft_groups *from);            /* for another pass */
+/* Returns 0 for a process that belongs to no group. */
+uint32_t raft_groups_of(const struct raft_groups *g, uint32_t process, const char *self);
+bool raft_groups_has(const struct raft_groups *g, uint32_t process); /* whether it showed anything of Raft */
+/* Whether the fact is the arrival of a message from another cluster, which the receiver's transport rejects. */
+bool raft_groups_is_foreign(const struct raft_groups *g, const struct raft_fact *fact);
+void raft_groups_copy(struct raft_groups *to, const struct raft_groups *from); /* for another pass */
 void raft_groups_fini(struct raft_groups *g);
 
 #endif

@@ -201,17 +201,6 @@ static const char *protocol_of(const struct raft_fact *fact)
     return is_any ? NULL : fact->protocol;
 }
 
-/* The group of a node: that of any of its processes, as the first may have ended before it spoke. */
-static uint32_t group_of(const struct raft_model *m, const struct raft_process *p)
-{
-    uint32_t group = 0;
-    for (size_t i = 0; m->groups.speakers && !group && i < m->processes; i++) {
-        if (!strcmp(m->process[i].name, p->name))
-            group = raft_groups_of(&m->groups, m->process[i].number, p->self);
-    }
-    return group;
-}
-
 /* The cluster that a new node belongs to: one that lives, and speaks its protocol. The count of clusters: none does. */
 static size_t cluster_find(struct raft_model *m, const struct raft_process *p, const char *protocol, uint32_t group)
 {
@@ -226,7 +215,7 @@ static size_t cluster_find(struct raft_model *m, const struct raft_process *p, c
 
 static bool node_init(struct raft_model *m, struct raft_node *n, const struct raft_process *p, const char *protocol)
 {
-    uint32_t group = group_of(m, p);
+    uint32_t group = raft_groups_of(&m->groups, p->number, p->self);
     n->cluster = cluster_find(m, p, protocol, group);
     if (n->cluster == m->clusters) {
         struct raft_cluster *c = element_add(m, (void **)&m->cluster, &m->clusters, sizeof *c);
@@ -279,10 +268,14 @@ static void node_restart(struct raft_node *n)
     book_restart(&n->book);
 }
 
-static int node_named(const struct raft_model *m, const char *name)
+/* Clusters may reuse a name. A process that shows nothing of Raft belongs to the latest node of its name. */
+static int node_named(const struct raft_model *m, const struct raft_process *p)
 {
+    bool has_group = raft_groups_has(&m->groups, p->number);
+    uint32_t group = raft_groups_of(&m->groups, p->number, p->self);
     for (size_t i = m->nodes; i-- > 0;) {
-        if (strcmp(m->node[i].name, name) == 0)
+        const struct raft_node *n = &m->node[i];
+        if (strcmp(n->name, p->name) == 0 && (!has_group || m->cluster[n->cluster].group == group))
             return (int)i;
     }
     return -1;
@@ -290,7 +283,7 @@ static int node_named(const struct raft_model *m, const char *name)
 
 static int node_find(struct raft_model *m, const struct raft_process *p, const char *protocol)
 {
-    int node = node_named(m, p->name);
+    int node = node_named(m, p);
     if (node >= 0)
         return node;
     struct raft_node *n = element_add(m, (void **)&m->node, &m->nodes, sizeof *n);
@@ -337,7 +330,7 @@ static struct raft_node *node_of(struct raft_model *m, const struct raft_fact *f
         return NULL;
     bool first = p->node < 0;
     if (first)
-        p->node = is_incident(fact) || is_clients(fact) ? node_named(m, p->name) : node_find(m, p, protocol_of(fact));
+        p->node = is_incident(fact) || is_clients(fact) ? node_named(m, p) : node_find(m, p, protocol_of(fact));
     if (p->node < 0)
         return NULL;
     struct raft_node *n = &m->node[p->node];
@@ -519,6 +512,8 @@ static void fact_snapshot(struct step *s)
 static void fact_node(struct step *s)
 {
     peer_self(s, s->fact->peer);
+    if (s->fact->text && !*s->cluster->id)
+        snprintf(s->cluster->id, sizeof s->cluster->id, "%s", s->fact->text);
 }
 
 static void incident_add(struct raft_model *m, const struct raft_fact *fact, const struct raft_witness *at)
@@ -579,6 +574,8 @@ int raft_model_step(struct raft_model *m, const struct raft_fact *fact)
         return -1;
     m->facts++;
     m->messages += message && fact->message->type < RAFT_CLIENT_REQUEST;
+    if (m->groups.strangers && raft_groups_is_foreign(&m->groups, fact))
+        return -1;
     struct raft_node *n = node_of(m, fact);
     if (!n && fact->kind == RAFT_FACT_FAULT) /* what `drd fault` was asked to do; the recorder is no node */
         incident_add(m, fact, &(struct raft_witness){.process = fact->process, .sequence = fact->sequence, .order = m->facts,

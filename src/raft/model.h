@@ -136,6 +136,7 @@ struct raft_cluster {
     struct raft_peer *peer;
     size_t peers;
     const char *protocol;      /* of its nodes; NULL: only marks were seen */
+    char id[RAFT_NODE_NAME];   /* the cluster id of the protocol; "" unknown */
     uint32_t group;            /* as raft_groups_of has it */
     char doubt[256];           /* why it may be more than one group; "" if there is no doubt */
 };

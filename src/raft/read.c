@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "raft/outage.h"
+
 /* What a pass must know before its first fact. */
 struct layout {
     struct raft_shared shared;
@@ -86,16 +88,31 @@ static struct raft_model *pass_again(const struct raft_reading *r, struct raft_m
     return pass_run(r, known, NULL, e);
 }
 
+/* Completes the groups after the first pass. They stay empty if the model had the clusters right. */
+static bool groups_decide(const struct raft_reading *r, struct layout *layout, const struct raft_model *m,
+                          struct drd_error *e)
+{
+    bool is_apart = raft_groups_apart(&layout->groups, &layout->shared, m);
+    if (raft_outage_any(&layout->groups)) {
+        struct storage_links links;
+        if (!storage_links_read(&links, r->store, e))
+            return false;
+        is_apart |= raft_outage_split(&layout->groups, m, &links);
+        storage_links_fini(&links);
+    }
+    if (!is_apart)
+        raft_groups_fini(&layout->groups);
+    return true;
+}
+
 static struct raft_model *read_with_layout(const struct raft_reading *r, struct layout *layout, struct drd_error *e)
 {
     struct raft_model *m = pass_run(r, NULL, layout, e);
-    if (!m)
+    if (!m || !groups_decide(r, layout, m, e)) {
+        raft_model_destroy(m);
         return NULL;
-
-    bool is_apart = raft_groups_apart(&layout->groups, &layout->shared, m);
-    if (!is_apart)
-        raft_groups_fini(&layout->groups);
-    if (is_apart || layout->shared.processes)
+    }
+    if (layout->groups.speakers || layout->shared.processes)
         m = pass_again(r, m, layout, e);
 
     /* The model keeps only a digest of old entries. A finding at such an index needs the details. */

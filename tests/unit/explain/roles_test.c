@@ -12,7 +12,7 @@ static const struct raft_model model = {.node = node, .nodes = 2};
 static void at(struct roles *r, uint64_t time)
 {
     const struct raft_fact fact = {.time = time};
-    roles_see(r, &model, &fact);
+    roles_observer(r).see(r, &(struct raft_observation){.fact = &fact, .model = &model});
 }
 
 static void check_role(const struct roles *r, const char *name, uint64_t time, const char *role, uint64_t commit)

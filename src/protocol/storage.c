@@ -1,0 +1,222 @@
+#include "protocol/storage.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "protocol/flow.h"
+#include "protocol/map.h"
+#include "store/redact.h"
+#include "util/alloc.h"
+
+#define STORED_LINKS "storage_links" /* run fact: "WRITER>READER" pairs, separated by blanks */
+#define WRITERS_KEPT 4               /* A tool may edit a file between two lives of its node. */
+
+struct stored_file {
+    char *path;
+    uint32_t writer[WRITERS_KEPT]; /* the latest first; 0 if unused */
+};
+
+struct storage_pass {
+    struct storage_links *links;
+    struct store_process *process;
+    size_t processes;
+    struct map files; /* by path */
+};
+
+static uint64_t path_key(const char *path)
+{
+    return map_key(path, strlen(path));
+}
+
+static void file_free(struct stored_file *file)
+{
+    if (file)
+        free(file->path);
+    free(file);
+}
+
+static void file_own(struct storage_pass *pass, const char *path, uint32_t process)
+{
+    struct stored_file *file = map_get(&pass->files, path_key(path));
+    if (!file) {
+        file = xcalloc(1, sizeof *file);
+        file->path = xstrdup(path);
+        map_put(&pass->files, path_key(path), file);
+    }
+    if (file->writer[0] == process)
+        return;
+    memmove(&file->writer[1], &file->writer[0], (WRITERS_KEPT - 1) * sizeof *file->writer);
+    file->writer[0] = process;
+}
+
+static void link_add(struct storage_pass *pass, uint32_t writer, uint32_t reader)
+{
+    struct storage_links *links = pass->links;
+    const struct store_process *from = store_process_find(pass->process, pass->processes, writer);
+    const struct store_process *to = store_process_find(pass->process, pass->processes, reader);
+    bool are_named = from && to && from->node && to->node;
+    if (!are_named || strcmp(from->node, to->node) != 0)
+        return;
+
+    for (size_t i = links->count; i-- > 0;) {
+        if (links->link[i].writer == writer && links->link[i].reader == reader)
+            return;
+    }
+    *ARRAY_ADD(links->link, links->count) = (struct storage_link){writer, reader};
+}
+
+static void on_written(void *context, const struct flow_write *write)
+{
+    if (write->file->named)
+        file_own(context, write->file->path, write->done.process);
+}
+
+static void on_read(void *context, const struct flow_read *read)
+{
+    struct storage_pass *pass = context;
+    if (!read->file->named)
+        return;
+
+    const struct stored_file *file = map_get(&pass->files, path_key(read->file->path));
+    for (size_t i = 0; file && i < WRITERS_KEPT && file->writer[i]; i++) {
+        if (file->writer[i] != read->at.process)
+            link_add(pass, file->writer[i], read->at.process);
+    }
+    if (!read->read_only) /* Writes through a shared mapping show in no system call. */
+        file_own(pass, read->file->path, read->at.process);
+}
+
+static void on_removed(void *context, const char *path, const struct flow_at *at)
+{
+    struct storage_pass *pass = context;
+    (void)at;
+    file_free(map_remove(&pass->files, path_key(path)));
+}
+
+static void on_resized(void *context, struct flow_file *file, uint64_t size, const struct flow_at *at)
+{
+    if (!size && file->named)
+        on_removed(context, file->path, at);
+}
+
+static void file_move(struct storage_pass *pass, struct stored_file *file, size_t old_prefix, const char *new_prefix)
+{
+    size_t size = strlen(new_prefix) + strlen(file->path + old_prefix) + 1;
+    char *path = xmalloc(size);
+    snprintf(path, size, "%s%s", new_prefix, file->path + old_prefix);
+
+    map_remove(&pass->files, path_key(file->path));
+    file_free(map_remove(&pass->files, path_key(path)));
+    free(file->path);
+    file->path = path;
+    map_put(&pass->files, path_key(path), file);
+}
+
+static void on_renamed(void *context, const char *from, const char *to, const struct flow_at *at)
+{
+    struct storage_pass *pass = context;
+    size_t length = strlen(from);
+    on_removed(pass, to, at);
+    struct stored_file *file = map_get(&pass->files, path_key(from));
+    if (file) {
+        file_move(pass, file, length, to);
+        return;
+    }
+
+    /* `from` may be a directory. Moving a file changes the map, so collect the paths first. */
+    uint64_t *inside = NULL;
+    size_t count = 0;
+    for (size_t i = 0; i < pass->files.capacity; i++) {
+        file = pass->files.slot[i].value;
+        if (file && !strncmp(file->path, from, length) && file->path[length] == '/')
+            *ARRAY_ADD(inside, count) = pass->files.slot[i].key;
+    }
+    for (size_t i = 0; i < count; i++) {
+        file = map_get(&pass->files, inside[i]);
+        if (file)
+            file_move(pass, file, length, to);
+    }
+    free(inside);
+}
+
+static bool streams_read(struct storage_pass *pass, struct store *run, struct drd_error *e)
+{
+    const struct flow_handler handler = {.context = pass,
+                                         .written = on_written,
+                                         .read = on_read,
+                                         .resized = on_resized,
+                                         .renamed = on_renamed,
+                                         .removed = on_removed};
+    struct flow *flow = flow_create(&handler);
+    struct timeline *timeline = timeline_open(run, e);
+    struct trace_event event;
+    int more = timeline ? 1 : -1;
+    while (more > 0 && (more = timeline_next(timeline, &event, e)) > 0) {
+        if (flow_wants(event.code))
+            flow_event(flow, &event);
+    }
+    timeline_close(timeline);
+    flow_destroy(flow);
+    return more == 0;
+}
+
+static void stored_read(struct storage_links *links, struct store *run)
+{
+    char *text = store_fact_text(run, STORED_LINKS);
+    links->is_known = text != NULL;
+    for (char *at = text; at && *at;) {
+        struct storage_link link = {.writer = (uint32_t)strtoul(at, &at, 10)};
+        if (*at != '>')
+            break;
+        link.reader = (uint32_t)strtoul(at + 1, &at, 10);
+        *ARRAY_ADD(links->link, links->count) = link;
+    }
+    free(text);
+}
+
+bool storage_links_read(struct storage_links *links, struct store *run, struct drd_error *e)
+{
+    *links = (struct storage_links){0};
+    if (redact_is(run)) {
+        stored_read(links, run);
+        return true;
+    }
+
+    struct storage_pass pass = {.links = links};
+    if (!store_processes(run, &pass.process, &pass.processes, e))
+        return false;
+    links->is_known = streams_read(&pass, run, e);
+
+    for (size_t i = 0; i < pass.files.capacity; i++)
+        file_free(pass.files.slot[i].value);
+    map_fini(&pass.files);
+    store_processes_free(pass.process, pass.processes);
+    if (!links->is_known)
+        storage_links_fini(links);
+    return links->is_known;
+}
+
+bool storage_links_copy(struct store *run, struct store *redacted, struct drd_error *e)
+{
+    struct storage_links links;
+    if (!storage_links_read(&links, run, e))
+        return false;
+
+    const size_t size = links.count * sizeof "4294967295>4294967295" + 1;
+    char *text = xcalloc(1, size);
+    for (size_t i = 0, used = 0; i < links.count; i++)
+        used += (size_t)snprintf(text + used, size - used, "%" PRIu32 ">%" PRIu32 " ", links.link[i].writer,
+                                 links.link[i].reader);
+    bool is_stored = store_fact_set(redacted, STORED_LINKS, text, e);
+    free(text);
+    storage_links_fini(&links);
+    return is_stored;
+}
+
+void storage_links_fini(struct storage_links *links)
+{
+    free(links->link);
+    *links = (struct storage_links){0};
+}

@@ -1,0 +1,24 @@
+/* Which process of a node read the files that an earlier process of the same node left behind. This tells a restart
+ * from a new node that only has the same name. It works for any file format. */
+#ifndef DRD_PROTOCOL_STORAGE_H
+#define DRD_PROTOCOL_STORAGE_H
+
+#include "store/store.h"
+
+struct storage_link {
+    uint32_t writer, reader; /* process numbers */
+};
+
+struct storage_links {
+    struct storage_link *link;
+    size_t count;
+    bool is_known; /* false for a redacted run that does not store its links */
+};
+
+/* Takes one pass over the run. Returns false if the run is damaged. */
+bool storage_links_read(struct storage_links *links, struct store *run, struct drd_error *e);
+/* Stores the links of `run` in its redacted copy, whose paths cannot be compared. */
+bool storage_links_copy(struct store *run, struct store *redacted, struct drd_error *e);
+void storage_links_fini(struct storage_links *links);
+
+#endif
