@@ -79,7 +79,8 @@ static void call_details(const struct trace_event *e, FILE *out)
 static const char *field_name(int32_t code, unsigned field, char spare[16])
 {
     static const char *const name[][8] = {
-        [-TRACE_SWITCH] = { "thread" }, [-TRACE_TIME] = { "ns since last" }, [-TRACE_SIGNAL] = { "signal", "before call", "siginfo" },
+        [-TRACE_SWITCH] = { "thread", "where the previous stopped" },
+        [-TRACE_TIME] = { "ns since last" }, [-TRACE_SIGNAL] = { "signal", "before call", "siginfo" },
         [-TRACE_THREAD_START] = { "thread", "tid" }, [-TRACE_THREAD_EXIT] = { "status" },
         [-TRACE_CONNECTION] = { "fd", "role", "local", "peer" }, [-TRACE_FAULT] = { "what", "fd", "node" },
         [-TRACE_MARK] = { "kind", "a", "b", "c", "text" }, [-TRACE_DRAW] = { "source", "value" },

@@ -117,7 +117,7 @@ static long content_read_memory(uint32_t object, uint64_t offset, size_t length)
 
 static long content_read(uint32_t object, int fd, uint64_t offset, size_t length)
 {
-    long n = program_call(SYS_pread64, fd, (long)block, (long)length, (long)offset);
+    long n = program_read(fd, block, length, offset);
     return n == -EBADF ? content_read_memory(object, offset, length) : n;
 }
 

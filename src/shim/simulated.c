@@ -48,13 +48,17 @@ static void mail_wait(struct mail *m)
             simulator_lives();
 }
 
-/* A thread that other threads waited for runs now: that is an event. */
+static enum gate_place paused_at; /* of the thread that ran last */
+
+/* The simulator may switch threads at any question, also at one that the shim asks for itself after the record of a call.
+ * Then the record says so: a replay must stop that thread in the same place, before the program goes on. */
 void simulated_turn(void)
 {
     if (!simulated || stream.thread == self.number || shim_world != WORLD_LIVE)
         return;
     stream.thread = self.number;
-    stream_put(TRACE_SWITCH, 1, (int64_t)self.number);
+    stream_put(TRACE_SWITCH, paused_at ? 2 : 1, (int64_t)self.number, (int64_t)paused_at - 1);
+    paused_at = PLACE_BEFORE_CALL;
 }
 
 static void signal_take(struct mail *m, ucontext_t *frame)
@@ -149,9 +153,16 @@ static long mail_ask(struct mail *m, int64_t nr, const long arg[6], ucontext_t *
     m->stream = stream.is_linking ? 0 : stream.process;
     if (process_vfork_child)
         m->child = (uint32_t)RAW(SYS_getpid);
+    const bool has_run = nr != MAIL_BORN; /* else the stream may still be that of its parent */
+    if (has_run)
+        paused_at = self.place;
     __atomic_store_n(&m->state, MAIL_ASKS, __ATOMIC_RELEASE);
     RAW(SYS_futex, &m->state, FUTEX_WAKE, 1, 0, 0, 0);
     mail_wait(m);
+    if (has_run) {
+        simulated_turn();
+        paused_at = PLACE_BEFORE_CALL;
+    }
     if (nr >= 0)
         answer_apply(m);
     signal_take(m, frame);
@@ -183,9 +194,7 @@ long simulated_call(const struct call *call)
     if ((stream.is_linking && linker_file_answer(call, &known)) || lease_answers(call, &known))
         return known;
     call_give(mail_here(), call);
-    long result = mail_ask(mail_here(), call->nr, call->arg, call->frame);
-    simulated_turn();
-    return result;
+    return mail_ask(mail_here(), call->nr, call->arg, call->frame);
 }
 
 long simulated_ask(int64_t nr, long a, long b, long c)
@@ -215,6 +224,18 @@ long program_call(long nr, long a, long b, long c, long d)
 {
     const long arg[6] = {a, b, c, d};
     return simulated ? mail_ask_plain(nr, arg) : RAW(nr, a, b, c, d, 0, 0);
+}
+
+/* The simulator fills the buffer first, and may then let another thread run that fills it too. */
+long program_read(int fd, void *buffer, size_t size, uint64_t offset)
+{
+    static unsigned reads;
+    for (;;) {
+        const unsigned own = ++reads;
+        const long result = program_call(SYS_pread64, fd, (long)buffer, (long)size, (long)offset);
+        if (reads == own)
+            return result;
+    }
 }
 
 uint32_t simulated_number(void)

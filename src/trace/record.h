@@ -31,7 +31,8 @@
 
 /* Named events. Fields follow the code in the array. [*] = present in replay matching, others are information only. */
 enum trace_code {
-    TRACE_SWITCH = -1,       /* thread: from here on this thread runs */
+    TRACE_SWITCH = -1,       /* thread: from here on this thread runs. Then perhaps where (as of TRACE_SIGNAL) the thread before it
+                                stopped; if not, it went on to its next call */
     TRACE_TIME = -2,         /* delta: ns of CLOCK_MONOTONIC since the previous stamp of this stream (first: since its start) */
     TRACE_SIGNAL = -3,       /* signo, where (0 after a call, 1 before one, 2 after another handler, 3 before the last one's handler
                                 begins), siginfo: bin 128 */
