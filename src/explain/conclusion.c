@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "explain/ends.h"
+#include "incident/incident.h"
 #include "util/alloc.h"
 
 #define OBSERVERS_MOST 8
@@ -120,7 +121,32 @@ void conclusion_fini(struct conclusion *c)
     failure_fini(&c->failure);
     raft_model_destroy(c->model);
     roles_fini(&c->roles);
+    incidents_free(c->incidents);
     *c = (struct conclusion){0};
+}
+
+/* When the test reported its failure. A node's own error does not end the test, and neither does a line that is merely
+ * the last one of some program. */
+static uint64_t failure_time(const struct conclusion *c, const struct conclusion_run *run)
+{
+    const struct failure_item *item = c->failure.items ? &c->failure.item[0] : NULL;
+    const struct store_process *p = item ? store_process_find(run->process, run->processes, item->process) : NULL;
+    const bool is_check = p && (item->test[0] || item->kind == FAILURE_ASSERTION || item->kind == FAILURE_RUNNER);
+    uint64_t time;
+    if (is_check && store_process_is_helper(p) && stream_time(run->store, item->process, item->event, &time, NULL))
+        return time;
+    return INCIDENT_NEVER;
+}
+
+const struct incidents *conclusion_incidents(struct conclusion *c, const struct conclusion_run *run)
+{
+    if (!c->incidents)
+        c->incidents = incidents_read(run->store, run->process, run->processes, failure_time(c, run), NULL);
+    if (!c->incidents) {
+        c->incidents = xcalloc(1, sizeof *c->incidents);
+        c->incidents->end = c->end;
+    }
+    return c->incidents;
 }
 
 bool conclusion_is_red(const struct conclusion *c)

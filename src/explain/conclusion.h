@@ -10,6 +10,8 @@
 #include "explain/roles.h"
 #include "failure/failure.h"
 
+struct incidents;
+
 /* Parts that cost time and are made for those who show them. */
 enum conclusion_part {
     CONCLUSION_INPUTS = 1 << 0,  /* the draws, clocks and files behind the steps of the cause */
@@ -54,12 +56,17 @@ struct conclusion {
     const char *stalled;                 /* CONCLUSION_HANG: what kept the cluster from getting on */
     uint64_t stalled_ns;
     struct progress_watch progress;
-    struct roles roles; /* for the account */
+    struct roles roles;          /* for the account */
+    struct incidents *incidents; /* NULL until conclusion_incidents has read them */
 };
 
 /* False: the run is damaged. Then nothing needs to be closed. */
 bool conclusion_read(struct conclusion *c, const struct conclusion_run *run, unsigned wanted, struct drd_error *e);
 void conclusion_fini(struct conclusion *c);
+
+/* What happened to processes, connections and files, up to the failure or the test's teardown. The first call reads
+ * the run once more. Never NULL: a run that cannot be read has no incidents. */
+const struct incidents *conclusion_incidents(struct conclusion *c, const struct conclusion_run *run);
 
 /* Whether the recorded command failed. */
 bool conclusion_is_red(const struct conclusion *c);

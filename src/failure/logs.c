@@ -32,6 +32,11 @@ static enum log_level level_of(const char *word, size_t length)
     return LOG_NONE;
 }
 
+static bool is_warning(const char *word, size_t length)
+{
+    return length && (*word == 'w' || *word == 'W' || (length == 2 && *word == '4'));
+}
+
 /* ---- key and value: JSON and logfmt ---- */
 
 /* The value of "key": in JSON, or of key= in logfmt, without quotes and with its escapes resolved as far as people need
@@ -89,6 +94,7 @@ static bool read_fields(const char *line, struct log_line *out)
     char word[256], why[256] = "";
     if (!first_value(line, level, json, word, sizeof word) || !(out->level = level_of(word, strlen(word))))
         return false;
+    out->is_warning = is_warning(word, strlen(word));
     first_value(line, message, json, out->message, sizeof out->message);
     bool has_error = first_value(line, error, json, why, sizeof why);
     if (has_error && *why == '{') /* an object: its message */
@@ -143,7 +149,7 @@ static bool is_edge(char c)
 }
 
 /* A level as a word of its own: upper case, in brackets, or with ':' or '=' behind it. Returns what follows it. */
-static const char *find_level(const char *text, enum log_level *level)
+static const char *find_level(const char *text, struct log_line *out)
 {
     for (const char *p = text; *p && p - text < LEVEL_WITHIN; p++) {
         size_t length = 0;
@@ -154,8 +160,10 @@ static const char *find_level(const char *text, enum log_level *level)
         bool is_marked =
             isupper((unsigned char)p[length - 1]) || (p > text && strchr("[<(|", p[-1])) || p[length] == ':';
         bool is_first = p == text;
-        if (is_edge(p[length]) && (is_marked || is_first) && (*level = level_of(p, length)))
+        if (is_edge(p[length]) && (is_marked || is_first) && (out->level = level_of(p, length))) {
+            out->is_warning = is_warning(p, length);
             return p + length;
+        }
         p += length - 1;
     }
     return NULL;
@@ -176,8 +184,8 @@ static const char *skip_names(const char *p)
 static void take_text(const char *text, struct log_line *out)
 {
     struct match m;
-    if (out->level == LOG_HARMLESS)
-        return;                                         /* nobody asks what it says */
+    if (out->level == LOG_HARMLESS && !out->reads_all)
+        return;
     if (match_line("%N --- [%A] %W ~: {%A}", text, &m)) /* Spring Boot: process, thread, class */
         text = m.message.at;
     if (match_line("%W] {%A}", text, &m) || match_line("%W - {%A}", text, &m)) /* a module, a class */
@@ -198,6 +206,7 @@ static bool read_glog(const char *line, struct log_line *out)
     if (!strchr("IWEF", *line) || !skip_number(line + 1, 4) || !match_line("%W %W %N %F:%L] {%A}", line, &m))
         return false;
     out->level = *line == 'F' ? LOG_FATAL : *line == 'E' ? LOG_ERROR : LOG_HARMLESS;
+    out->is_warning = *line == 'W';
     snprintf(out->file, sizeof out->file, "%.*s", (int)m.file.length, m.file.at);
     out->line = m.line;
     snprintf(out->message, sizeof out->message, "%s", m.message.at);
@@ -233,12 +242,13 @@ static bool read_bare(const char *line, struct log_line *out)
     if (!text)
         return false;
     out->level = level;
+    out->is_warning = is_warning(word, length);
     take_text(text, out);
     return true;
 }
 
 /* "2026-12-23 10:11:12.013000 E | rafthttp: text": etcd before 3.4 */
-static const char *capnslog_level(const char *letter, enum log_level *level)
+static const char *capnslog_level(const char *letter, struct log_line *out)
 {
     static const char letters[] = "TDINWEC";
     static const enum log_level of[] = {LOG_HARMLESS, LOG_HARMLESS, LOG_HARMLESS, LOG_HARMLESS,
@@ -246,7 +256,8 @@ static const char *capnslog_level(const char *letter, enum log_level *level)
     const char *at = strchr(letters, *letter);
     if (!at || !*at)
         return NULL;
-    *level = of[at - letters];
+    out->level = of[at - letters];
+    out->is_warning = *letter == 'W';
     return letter + 4;
 }
 
@@ -260,12 +271,12 @@ const char *log_behind_time(const char *line)
     return rest + (*rest == ' ');
 }
 
-enum log_level log_read(const char *line, struct log_line *out)
+static enum log_level read_line(const char *line, bool reads_all, struct log_line *out)
 {
     const char *inner = log_behind_time(line); /* CI puts a time in front of a log's own */
-    if (inner && log_read(inner, out) != LOG_NONE && out->level != LOG_UNKNOWN)
+    if (inner && read_line(inner, reads_all, out) != LOG_NONE && out->level != LOG_UNKNOWN)
         return out->level;
-    *out = (struct log_line){.level = LOG_NONE};
+    *out = (struct log_line){.level = LOG_NONE, .reads_all = reads_all};
     bool has_fields = *line == '{' || strstr(line, "level=") || strstr(line, "lvl=");
     if ((has_fields && read_fields(line, out)) || read_glog(line, out) || read_bare(line, out))
         return out->level;
@@ -274,9 +285,9 @@ enum log_level log_read(const char *line, struct log_line *out)
     const char *rest = skip_time(start); /* "[n1] 2026/12/23 ...": Go's log.New has a prefix */
     if (!rest)
         return LOG_NONE;
-    const char *text = rest[0] == ' ' && !strncmp(rest + 2, " | ", 3) ? capnslog_level(rest + 1, &out->level) : NULL;
+    const char *text = rest[0] == ' ' && !strncmp(rest + 2, " | ", 3) ? capnslog_level(rest + 1, out) : NULL;
     if (!text)
-        text = find_level(rest, &out->level);
+        text = find_level(rest, out);
     bool is_go_panic = text && !strncmp(text, ": ", 2) && text - rest > 5 && !strncmp(text - 5, "panic", 5);
     if (!text || is_go_panic) { /* the runtime's own line, and no level */
         text = NULL;
@@ -284,4 +295,14 @@ enum log_level log_read(const char *line, struct log_line *out)
     }
     take_text(skip_names(text ? text : rest), out);
     return out->level;
+}
+
+enum log_level log_read(const char *line, struct log_line *out)
+{
+    return read_line(line, false, out);
+}
+
+enum log_level log_read_all(const char *line, struct log_line *out)
+{
+    return read_line(line, true, out);
 }

@@ -15,6 +15,8 @@ enum log_level {
 
 struct log_line {
     enum log_level level;
+    bool is_warning; /* among the harmless levels */
+    bool reads_all;  /* the message is read even if the level is harmless */
     char message[512];
     char file[256];
     unsigned line;
@@ -23,6 +25,8 @@ struct log_line {
 /* Reads what zap, zerolog, logrus, slog, hclog, glog, klog, log4j, Logback, log4c, spdlog, syslog, env_logger, tracing
  * and Python's logging write, and others that put a time and a level in front. */
 enum log_level log_read(const char *line, struct log_line *out);
+/* The same, but also with the message of a harmless line. */
+enum log_level log_read_all(const char *line, struct log_line *out);
 /* Behind a time and one blank, with the blanks that follow; NULL: the line begins with no time. */
 const char *log_behind_time(const char *line);
 

@@ -17,7 +17,7 @@
 
 /* Each kind lists the fields that it sets, beside `process`, `at`, `last` and `count`. */
 enum incident_kind {
-    /* A server started. It is a restart if process->incarnation is above 1. */
+    /* A server started. It is a restart if process->incarnation is above 1. `data` */
     INCIDENT_START,
     /* A server ended. `status`; `signal` and `other` if another process sent the signal (then `at` is the sender's
      * event); `until` is the node's next start. `drd fault kill` and `crash` give an INCIDENT_FAULT instead. */
@@ -25,12 +25,13 @@ enum incident_kind {
     /* `other` sent SIGSTOP. `until` is the SIGCONT. */
     INCIDENT_PAUSE,
     /* An injected fault: `fault`, `disk`, `text` (node names, for fault_next_name), `detail` (the command's words).
-     * `until` is its repair. `process` is NULL. */
+     * `until` is its repair. A slow disk has `duration`, a failing disk `error`. `process` is NULL. */
     INCIDENT_FAULT,
     /* `text` is the address. `until` is when the socket was closed or the process ended. */
     INCIDENT_LISTEN,
     /* `call` failed with `error`. `text` is the address or path.
-     * bind: `other` holds the address. connect: `other` listened there last, and `until` is the next success. */
+     * bind: `other` holds the address. connect: `other` listened there last (or else next), and `until` is the next
+     * success. */
     INCIDENT_CALL_FAILED,
     /* Syncs of the file `text` took 100 ms or more. The longest took `duration` and ended at `longest`. */
     INCIDENT_SLOW_SYNC,
@@ -63,6 +64,13 @@ enum incident_severity {
     INCIDENT_FATAL,
 };
 
+/* What a restarted server found of the files that it had written before. */
+enum incident_data {
+    INCIDENT_DATA_KEPT,    /* or it had written none */
+    INCIDENT_DATA_REMOVED, /* another process had removed all of them */
+    INCIDENT_DATA_UNREAD,  /* it read none of them, and synced new files instead */
+};
+
 struct incident {
     enum incident_kind kind;
     const struct store_process *process; /* the subject; of repeats by short-lived clients, the first */
@@ -72,6 +80,9 @@ struct incident {
     uint64_t until;                      /* ns; INCIDENT_NEVER: it was not over when the reading stopped */
     uint64_t shape;                      /* equal for the same thing on another node or in another run */
 
+    bool is_server, other_is_server;
+
+    enum incident_data data;
     int status; /* INCIDENT_END: as waitpid(2) gives it, -1 if unknown */
     int signal;
     int call, error;
@@ -113,13 +124,20 @@ void incidents_free(struct incidents *all); /* accepts NULL */
 bool incident_is_of(const struct incident *i, const char *node);
 /* Whether the test or an injected fault did this to a server. */
 bool incident_is_external(const struct incident *i);
+/* Whether another process removed, replaced, truncated or overwrote a server's files. */
+bool incident_is_file_change(const struct incident *i);
 /* Whether the incident takes its nodes down: an end, `drd fault kill` or `drd fault crash`. */
 bool incident_is_down(const struct incident *i);
 /* The next record of this kind and node (NULL: any node) after `previous` (NULL: the first). NULL: there is none. */
 const struct incident *incidents_next(const struct incidents *all, const struct incident *previous,
                                       enum incident_kind kind, const char *node);
-/* The latest end, pause or fault that was in force for the node at that time. NULL: there is none. */
+/* Why the node was down at that time, else the latest pause or fault that was in force for it. NULL: there is none. */
 const struct incident *incidents_trouble(const struct incidents *all, const char *node, uint64_t time);
+
+/* The partition that separated the two nodes at that time, in either direction. NULL: there was none. Sets *until, if
+ * it is given, to the heal that reconnected these two. */
+const struct incident *incidents_cut(const struct incidents *all, const char *a, const char *b, uint64_t time,
+                                     uint64_t *until);
 
 extern const char *const incident_kind_names[INCIDENT_KINDS]; /* for JSON: "call failed" */
 

@@ -1,0 +1,106 @@
+/* The pass over a run. */
+#include <stdlib.h>
+
+#include "incident/collector.h"
+#include "store/redact.h"
+#include "util/alloc.h"
+
+static void see_event(struct collector *c, const struct trace_event *event)
+{
+    const struct store_process *p = collector_process(c, event->process);
+    c->event = event;
+    if (event->code == TRACE_FAULT && event->field[1] < 0) {
+        faults_see(c, event);
+        return;
+    }
+    if (!p)
+        return;
+
+    lives_see(c, p, event);
+    disk_see(c, p, event);
+    output_see(c, p, event);
+    network_see(c, p, event);
+    files_see(c, p, event);
+    flow_event(c->flow, event);
+    if (event->sequence + 1 >= p->events)
+        output_end(c, p);
+}
+
+/* Sets *end to the time at which the reading stopped. */
+static bool read_events(struct collector *c, struct store *s, uint64_t until, uint64_t *end, struct drd_error *e)
+{
+    struct trace_event event;
+    struct timeline *t = timeline_open(s, e);
+    int more = t ? 0 : -1;
+    while (t && (more = timeline_next(t, &event, e)) == 1 && event.time <= until) {
+        if (event.time > *end)
+            *end = event.time;
+        see_event(c, &event);
+    }
+    timeline_close(t);
+    c->event = NULL;
+    if (until != INCIDENT_NEVER)
+        *end = until;
+    return more >= 0;
+}
+
+static void finish(struct collector *c, struct incidents *all)
+{
+    for (size_t i = 0; i < c->processes; i++)
+        output_end(c, &c->process[i]);
+    flow_destroy(c->flow);
+
+    all->has_teardown = teardown_is_confirmed(c, all->end);
+    if (all->has_teardown)
+        all->end = c->teardown.begin;
+    all->sync = c->longest_sync;
+    lives_finish(c);
+    network_finish(c);
+    files_finish(c, all);
+    records_finish(c, all);
+
+    for (size_t i = 0; i < c->processes; i++)
+        free(c->state[i].thread);
+    free(c->state);
+    free(c->life);
+    free(c->unaddressed);
+    map_fini(&c->by_pid);
+}
+
+struct incidents *incidents_read(struct store *s, const struct store_process *process, size_t processes, uint64_t until,
+                                 struct drd_error *e)
+{
+    struct incidents *all = xcalloc(1, sizeof *all);
+    if (redact_is(s)) {
+        all->end = until;
+        return all;
+    }
+
+    struct collector *c = xcalloc(1, sizeof *c);
+    struct flow_handler handler = {.context = c, .failed = disk_see_failure};
+    network_attach(&handler);
+    files_attach(&handler);
+    c->process = process;
+    c->processes = processes;
+    c->flow = flow_create(&handler);
+    lives_init(c);
+
+    const bool good = read_events(c, s, until, &all->end, e);
+    finish(c, all);
+    free(c);
+    if (good)
+        return all;
+    incidents_free(all);
+    return NULL;
+}
+
+void incidents_free(struct incidents *all)
+{
+    if (!all)
+        return;
+    for (size_t i = 0; i < all->files; i++)
+        free(all->file[i].path);
+    free(all->file);
+    free(all->item);
+    free(all);
+}

@@ -1,0 +1,147 @@
+/* File system calls that failed, and slow syncs. */
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "incident/collector.h"
+#include "trace/numbers.h"
+#include "util/alloc.h"
+
+#define SLOW_SYNC MILLISECONDS(100)
+#define THREADS_MOST 65536
+
+static void add_failure(struct collector *c, int call, int error, const char *path, const struct flow_at *at)
+{
+    const struct store_process *p = collector_process(c, at->process);
+    const bool is_virtual = !strncmp(path, "/proc/", 6) || !strncmp(path, "/sys/", 5) || !strcmp(path, "/dev/tty");
+    if (!p || is_virtual)
+        return;
+
+    const uint64_t shape = shape_mix((uint64_t)call, (uint64_t)error);
+    struct incident *i = records_fold(c, INCIDENT_CALL_FAILED, p, records_key(c, INCIDENT_CALL_FAILED, p, shape), at);
+    if (i->count > 1)
+        return;
+    i->call = call;
+    i->error = error;
+    i->shape = shape;
+    snprintf(i->text, sizeof i->text, "%s", path);
+}
+
+static bool is_disk_error(int error)
+{
+    return error == ENOSPC || error == EIO || error == EDQUOT || error == EROFS || error == EFBIG;
+}
+
+void disk_see_failure(void *collector, const struct flow_failure *failure)
+{
+    const int error = failure->result < 0 ? (int)-failure->result : 0;
+    const char *path = failure->file ? files_path(failure->file) : failure->path;
+    if (is_disk_error(error))
+        add_failure(collector, failure->call, error, path ? path : "", &failure->at);
+}
+
+/* Programs look for files that need not exist, so ENOENT counts only when a file was to be created. */
+static void see_path_failure(struct collector *c, const struct trace_event *event, bool has_directory, bool creates)
+{
+    const int error = (int)-event->result;
+    const bool is_denied = error == EACCES || error == EPERM || error == EMFILE || error == ENFILE;
+    if (!is_denied && !is_disk_error(error) && !(creates && (error == ENOENT || error == ENOTDIR)))
+        return;
+
+    const struct flow_at at = flow_at(event);
+    const int64_t directory = has_directory ? (int32_t)event->argument[0] : AT_FDCWD;
+    char *path = flow_lookup_path(c->flow, event->process, directory, event->input[has_directory]);
+    if (path)
+        add_failure(c, event->call, error, path, &at);
+    free(path);
+}
+
+static void see_descriptor_failure(struct collector *c, const struct trace_event *event, int call)
+{
+    const struct flow_at at = flow_at(event);
+    const struct flow_file *file = flow_lookup(c->flow, event->process, event->argument[0]).file;
+    add_failure(c, call, (int)-event->result, file ? files_path(file) : "", &at);
+}
+
+static void see_failure(struct collector *c, const struct trace_event *event)
+{
+    const int error = (int)-event->result;
+    const bool is_lock = event->argument[1] == F_SETLK || event->argument[1] == F_OFD_SETLK;
+    switch (event->call) {
+    case SYS_open: see_path_failure(c, event, false, event->argument[1] & O_CREAT); break;
+    case SYS_openat: see_path_failure(c, event, true, event->argument[2] & O_CREAT); break;
+    case SYS_mkdir: see_path_failure(c, event, false, false); break;
+    case SYS_mkdirat: see_path_failure(c, event, true, false); break;
+    case SYS_fallocate:
+        if (is_disk_error(error))
+            see_descriptor_failure(c, event, event->call);
+        break;
+    case SYS_fcntl:
+    case SYS_flock:
+        if (error == EAGAIN && (event->call == SYS_flock || is_lock))
+            see_descriptor_failure(c, event, SYS_flock);
+        break;
+    case SYS_accept:
+    case SYS_accept4:
+    case SYS_socket:
+        if (error == EMFILE || error == ENFILE)
+            add_failure(c, event->call, error, "", &(struct flow_at){event->process, event->sequence, event->time, 0});
+        break;
+    default: break;
+    }
+}
+
+void disk_see_sync(struct collector *c, const struct store_process *p, const char *path, uint64_t duration,
+                   const struct flow_at *at)
+{
+    collector_state(c, p)->life->syncs++;
+    if (!collector_is_server(c, p))
+        return;
+
+    struct incident *longest = &c->longest_sync;
+    if (!longest->count || duration > longest->duration) {
+        *longest = (struct incident){.kind = INCIDENT_SLOW_SYNC, .process = p, .count = 1, .duration = duration};
+        longest->at = longest->last = longest->longest = *at;
+        snprintf(longest->text, sizeof longest->text, "%s", path);
+    }
+    if (duration < SLOW_SYNC)
+        return;
+
+    const uint64_t key = records_key(c, INCIDENT_SLOW_SYNC, p, map_key(path, strlen(path)));
+    struct incident *i = records_fold(c, INCIDENT_SLOW_SYNC, p, key, at);
+    if (duration <= i->duration)
+        return;
+    i->duration = duration;
+    i->longest = *at;
+    snprintf(i->text, sizeof i->text, "%s", path);
+}
+
+/* A sync's record is written when it returns, directly after a time stamp. It began at the thread's event before that.
+ */
+static void see_sync(struct collector *c, const struct store_process *p, const struct thread_clock *clock,
+                     const struct trace_event *event)
+{
+    const struct flow_at at = flow_at(event);
+    const uint64_t begin = clock->is_stamp ? clock->before : clock->latest;
+    const bool has_descriptor = event->call != SYS_msync && event->call != SYS_sync;
+    const struct flow_file *file = has_descriptor ? flow_lookup(c->flow, p->number, event->argument[0]).file : NULL;
+    disk_see_sync(c, p, file ? files_path(file) : "", begin && at.time > begin ? at.time - begin : 0, &at);
+}
+
+void disk_see(struct collector *c, const struct store_process *p, const struct trace_event *event)
+{
+    struct process_state *state = collector_state(c, p);
+    if (event->code == TRACE_SWITCH || event->thread >= THREADS_MOST)
+        return;
+    while (state->threads <= event->thread)
+        *ARRAY_ADD(state->thread, state->threads) = (struct thread_clock){.latest = 0};
+
+    struct thread_clock *clock = &state->thread[event->thread];
+    if (event->code >= 0 && event->complete && event->result < 0)
+        see_failure(c, event);
+    else if (event->code >= 0 && event->complete && call_syncs(event->call))
+        see_sync(c, p, clock, event);
+    *clock = (struct thread_clock){event->time, clock->latest, event->code == TRACE_TIME};
+}

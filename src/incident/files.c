@@ -1,0 +1,425 @@
+/* The files of servers: who else changed them, and what was not synced at a power failure. */
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "incident/collector.h"
+#include "trace/numbers.h"
+#include "util/alloc.h"
+
+#define FILES_MOST 65536
+
+/* A change to a file by a process that does not own it. */
+struct change {
+    enum incident_kind kind;
+    const struct store_process *by; /* NULL: none */
+    struct flow_at at;
+    uint64_t size;
+};
+
+struct tracked_file {
+    char *path;
+    unsigned references;                /* the table, and each flow_file */
+    const struct store_process *owner;  /* the last server that used it, else the last process */
+    const struct store_process *reader; /* the last owner that read it */
+    const struct store_process *writer;
+    struct flow_at read, written;
+    uint64_t size, unsynced, last_write;
+    const struct store_process *author; /* the last owner that wrote it */
+    bool is_log, is_changed, is_removed, is_synced;
+    struct change early; /* made before a server used the file; reported when a server reads it */
+    uint64_t counted;    /* the key of the last record that counted this file */
+};
+
+static uint64_t path_key(const char *path)
+{
+    return map_key(path, strlen(path));
+}
+
+static bool is_below(const char *path, const char *directory)
+{
+    const size_t length = strlen(directory);
+    return !strncmp(path, directory, length) && path[length] == '/';
+}
+
+static bool is_system_file(const char *path)
+{
+    static const char *const directories[] = {"/proc", "/sys", "/dev", "/usr/lib", "/usr/share", "/lib", "/etc"};
+    for (size_t i = 0; i < sizeof directories / sizeof *directories; i++) {
+        if (is_below(path, directories[i]))
+            return !is_below(path, "/dev/shm");
+    }
+    return false;
+}
+
+static void release(struct tracked_file *f)
+{
+    if (!f || --f->references)
+        return;
+    free(f->path);
+    free(f);
+}
+
+/* NULL: the file is not tracked. */
+static struct tracked_file *track_path(struct collector *c, const char *path)
+{
+    struct tracked_file *f = map_get(&c->files, path_key(path));
+    if (f || c->files.count >= FILES_MOST || is_system_file(path))
+        return f;
+
+    f = xmalloc(sizeof *f);
+    *f = (struct tracked_file){.path = xstrdup(path), .references = 1};
+    map_put(&c->files, path_key(path), f);
+    return f;
+}
+
+static struct tracked_file *track(struct collector *c, struct flow_file *file)
+{
+    if (file->user || !file->named)
+        return file->user;
+
+    struct tracked_file *f = track_path(c, file->path);
+    if (f)
+        f->references++;
+    file->user = f;
+    return f;
+}
+
+const char *files_path(const struct flow_file *file)
+{
+    const struct tracked_file *f = file->user;
+    return f ? f->path : file->path;
+}
+
+void files_mark_log(struct collector *c, struct flow_file *file)
+{
+    struct tracked_file *f = track(c, file);
+    if (f)
+        f->is_log = true;
+}
+
+/* Shortens `common` to the directory that also holds `path`. */
+static void widen(char *common, const char *path)
+{
+    while (strcmp(common, path) != 0 && !is_below(path, common) && strrchr(common, '/'))
+        *strrchr(common, '/') = '\0';
+}
+
+/* ---- changes by other processes ---- */
+
+/* Servers that have no name differ in each incarnation, so the same program counts as the same owner. */
+static bool is_foreign(const struct collector *c, const struct tracked_file *f, const struct store_process *p)
+{
+    if (!p || !collector_is_server(c, f->owner) || !store_process_is_helper(p) || f->owner == p)
+        return false;
+    const bool is_same_program = p->exe && f->owner->exe && !strcmp(p->exe, f->owner->exe);
+    return !(is_same_program && store_process_is_helper(f->owner));
+}
+
+static void report(struct collector *c, struct tracked_file *f, const struct change *change)
+{
+    const uint64_t key = records_key(c, change->kind, f->owner, change->by->number);
+    const uint64_t once = shape_mix(key, change->at.time / MILLISECONDS(1000));
+    if (f->is_log || (f->counted == once && change->kind != INCIDENT_FILE_TRUNCATED))
+        return;
+    f->counted = once;
+
+    struct incident *i = records_fold(c, change->kind, f->owner, key, &change->at);
+    i->other = change->by;
+    i->bytes = change->size;
+    if (i->count == 1)
+        snprintf(i->text, sizeof i->text, "%s", f->path);
+    widen(i->text, f->path);
+}
+
+/* Returns whether the process is, or has become, the owner. */
+static bool see_change(struct collector *c, struct tracked_file *f, enum incident_kind kind, const struct flow_at *at)
+{
+    const struct store_process *p = collector_process(c, at->process);
+    f->is_changed = true;
+    if (!is_foreign(c, f, p)) {
+        f->owner = p;
+        return true;
+    }
+    report(c, f, &(struct change){kind, p, *at, f->size});
+    return false;
+}
+
+static void note_early(struct collector *c, struct tracked_file *f, enum incident_kind kind, const struct flow_at *at)
+{
+    if (!f->writer && !collector_is_server(c, f->owner))
+        f->early = (struct change){kind, f->owner, *at, f->size};
+}
+
+static void see_truncate(struct collector *c, struct tracked_file *f, uint64_t size, const struct flow_at *at)
+{
+    f->size = size;
+    if (see_change(c, f, INCIDENT_FILE_TRUNCATED, at))
+        note_early(c, f, INCIDENT_FILE_TRUNCATED, at);
+}
+
+static void on_resized(void *context, struct flow_file *file, uint64_t size, const struct flow_at *at)
+{
+    struct collector *c = context;
+    struct tracked_file *f = track(c, file);
+    if (!f)
+        return;
+    if (!size)
+        f->unsynced = 0;
+    if (c->event->call == SYS_ftruncate) {
+        see_truncate(c, f, size, at);
+        return;
+    }
+    f->size = 0;
+    f->is_removed = false;
+    f->writer = collector_process(c, at->process);
+    see_change(c, f, INCIDENT_FILE_REPLACED, at);
+}
+
+static void on_written(void *context, const struct flow_write *w)
+{
+    struct collector *c = context;
+    const struct store_process *p = collector_process(c, w->done.process);
+    struct tracked_file *f = p && !w->read_only ? track(c, w->file) : NULL;
+    if (!f)
+        return;
+
+    if (w->durable) {
+        const uint64_t duration = w->done.time > w->begun.time ? w->done.time - w->begun.time : 0;
+        disk_see_sync(c, p, f->path, duration, &w->done);
+    }
+    f->size = w->file->size;
+    if (f->early.by == p && f->early.kind == INCIDENT_FILE_TRUNCATED) /* it creates the file */
+        f->early.by = NULL;
+    if (f->writer != p &&
+        see_change(c, f, f->is_removed ? INCIDENT_FILE_REPLACED : INCIDENT_FILE_OVERWRITTEN, &w->done) && w->offset)
+        note_early(c, f, INCIDENT_FILE_OVERWRITTEN, &w->done);
+    f->is_removed = false;
+    f->writer = p;
+    if (f->owner != p)
+        return;
+    if (f->author && f->author->incarnation < p->incarnation)
+        collector_state(c, p)->life->reads_old_files = true;
+    f->author = p;
+    f->is_synced |= w->durable;
+    if (w->durable)
+        return;
+    f->unsynced += w->length;
+    f->last_write = w->number;
+    f->written = w->done;
+}
+
+static void on_read(void *context, const struct flow_read *r)
+{
+    struct collector *c = context;
+    const struct store_process *p = collector_process(c, r->at.process);
+    struct tracked_file *f = p ? track(c, r->file) : NULL;
+    if (!f || is_foreign(c, f, p))
+        return;
+
+    if (f->author && f->author->incarnation < p->incarnation)
+        collector_state(c, p)->life->reads_old_files = true;
+    f->owner = f->reader = p;
+    f->read = r->at;
+    f->size = r->file->size > r->offset + r->length ? r->file->size : r->offset + r->length;
+    if (f->early.by && f->early.by != p && collector_is_server(c, p)) {
+        report(c, f, &f->early);
+        f->early.by = NULL;
+    }
+}
+
+/* A file that another process removed stays in the table: a new file at its path replaces it. */
+static void on_removed(void *context, const char *path, const struct flow_at *at)
+{
+    struct collector *c = context;
+    struct tracked_file *f = map_get(&c->files, path_key(path));
+    if (!f || f->is_removed)
+        return;
+
+    f->unsynced = 0;
+    f->is_removed = true;
+    f->writer = NULL;
+    if (see_change(c, f, INCIDENT_FILE_REMOVED, at))
+        release(map_remove(&c->files, path_key(path)));
+}
+
+static void move(struct collector *c, struct tracked_file *f, const char *to, const struct flow_at *at)
+{
+    const struct store_process *p = collector_process(c, at->process);
+    if (is_foreign(c, f, p)) {
+        on_removed(c, f->path, at);
+        f = NULL;
+    }
+    struct tracked_file *old = map_get(&c->files, path_key(to));
+    if (old && is_foreign(c, old, p)) {
+        old->is_removed = false;
+        see_change(c, old, INCIDENT_FILE_REPLACED, at);
+        return;
+    }
+    if (!f)
+        return;
+
+    release(map_remove(&c->files, path_key(to)));
+    map_remove(&c->files, path_key(f->path));
+    free(f->path);
+    f->path = xstrdup(to);
+    map_put(&c->files, path_key(to), f);
+}
+
+static void move_directory(struct collector *c, const char *from, const char *to, const struct flow_at *at)
+{
+    const struct store_process *p = collector_process(c, at->process);
+    char **inside = NULL;
+    size_t count = 0;
+    for (size_t i = 0; i < c->files.capacity; i++) {
+        struct tracked_file *f = c->files.slot[i].value;
+        if (f && is_below(f->path, from))
+            *ARRAY_ADD(inside, count) = xstrdup(f->path);
+        else if (f && (is_below(f->path, to) || !strcmp(f->path, to)) && is_foreign(c, f, p))
+            see_change(c, f, INCIDENT_FILE_REPLACED, at);
+    }
+    for (size_t i = 0; i < count; i++) {
+        char *path = xasprintf("%s%s", to, inside[i] + strlen(from));
+        struct tracked_file *f = map_get(&c->files, path_key(inside[i]));
+        if (f)
+            move(c, f, path, at);
+        free(path);
+        free(inside[i]);
+    }
+    free(inside);
+}
+
+static void on_renamed(void *context, const char *from, const char *to, const struct flow_at *at)
+{
+    struct collector *c = context;
+    struct tracked_file *f = map_get(&c->files, path_key(from));
+    if (f)
+        move(c, f, to, at);
+    else
+        move_directory(c, from, to, at);
+}
+
+/* ---- syncs ---- */
+
+static bool has_lying_disk(const struct collector *c, const struct store_process *p)
+{
+    const struct incident *i;
+    for (size_t n = 0; c->has_lying_disk && p && (i = records_at(c, INCIDENT_FAULT, n)); n++) {
+        const bool is_lie = i->fault == FAULT_DISK && i->disk == FAULT_DISK_LIE;
+        if (is_lie && i->until == INCIDENT_NEVER && incident_is_of(i, p->node))
+            return true;
+    }
+    return false;
+}
+
+static void on_synced(void *context, struct flow_file *file, uint64_t number, const struct flow_at *at)
+{
+    struct collector *c = context;
+    struct tracked_file *f = file->user;
+    const struct store_process *p = collector_process(c, at->process);
+    if (!f || !p || !f->author)
+        return;
+
+    f->is_synced = true;
+    collector_state(c, p)->life->syncs_new_files = true;
+    if (number >= f->last_write && !has_lying_disk(c, p))
+        f->unsynced = 0;
+}
+
+bool files_see_restart(struct collector *c, struct life *life)
+{
+    size_t kept = 0, removed = 0;
+    for (size_t i = 0; i < c->files.capacity; i++) {
+        struct tracked_file *f = c->files.slot[i].value;
+        if (!f || !f->author || f->is_log || strcmp(f->author->node, life->first->node) != 0)
+            continue;
+        life->has_old_files |= f->is_synced && !f->is_removed;
+        kept += !f->is_removed;
+        removed += f->is_removed;
+        if (f->is_removed)
+            f->author = NULL;
+    }
+    return removed && !kept;
+}
+
+void files_lose_power(struct collector *c, const char *node, const struct flow_at *at)
+{
+    struct incident *i = NULL;
+    for (size_t n = 0; n < c->files.capacity; n++) {
+        struct tracked_file *f = c->files.slot[n].value;
+        if (!f || !f->unsynced || f->is_log || !f->owner || strcmp(f->owner->node, node) != 0)
+            continue;
+
+        if (!i) {
+            i = records_add(c, INCIDENT_FILE_UNSYNCED, f->owner, at);
+            i->count = 0;
+            i->syncs = collector_state(c, f->owner)->life->syncs;
+            snprintf(i->text, sizeof i->text, "%s", f->path);
+        }
+        const bool is_later = f->written.time > i->last.time ||
+                              (f->written.time == i->last.time && f->written.sequence > i->last.sequence);
+        if (!i->count++ || is_later) {
+            const size_t length = strlen(f->path);
+            i->last = f->written;
+            snprintf(i->detail, sizeof i->detail, "%s",
+                     f->path + (length < sizeof i->detail ? 0 : length + 1 - sizeof i->detail));
+        }
+        widen(i->text, f->path);
+        i->bytes += f->unsynced;
+        f->unsynced = 0;
+    }
+}
+
+/* Calls that change files and that the flow does not report. */
+void files_see(struct collector *c, const struct store_process *p, const struct trace_event *event)
+{
+    const struct flow_at at = flow_at(event);
+    if (event->code == SYS_truncate && event->result == 0) {
+        char *path = flow_lookup_path(c->flow, p->number, AT_FDCWD, event->input[0]);
+        struct tracked_file *f = path ? track_path(c, path) : NULL;
+        if (f)
+            see_truncate(c, f, (uint64_t)event->argument[1], &at);
+        free(path);
+    } else if (event->code == SYS_copy_file_range && event->result > 0) {
+        struct flow_file *file = flow_lookup(c->flow, p->number, event->argument[2]).file;
+        struct tracked_file *f = file ? track(c, file) : NULL;
+        if (f)
+            see_change(c, f, INCIDENT_FILE_REPLACED, &at);
+    } else if ((event->code == SYS_sync || event->code == SYS_syncfs) && !has_lying_disk(c, p)) {
+        for (size_t i = 0; i < c->files.capacity; i++) {
+            struct tracked_file *f = c->files.slot[i].value;
+            if (f)
+                f->unsynced = 0;
+        }
+    }
+}
+
+static void on_file_freed(void *context, struct flow_file *file)
+{
+    (void)context;
+    release(file->user);
+}
+
+void files_attach(struct flow_handler *handler)
+{
+    handler->written = on_written;
+    handler->synced = on_synced;
+    handler->read = on_read;
+    handler->resized = on_resized;
+    handler->renamed = on_renamed;
+    handler->removed = on_removed;
+    handler->file_freed = on_file_freed;
+}
+
+void files_finish(struct collector *c, struct incidents *all)
+{
+    for (size_t i = 0; i < c->files.capacity; i++) {
+        struct tracked_file *f = c->files.slot[i].value;
+        if (f && f->reader && !f->is_log && collector_is_server(c, f->reader))
+            *ARRAY_ADD(all->file, all->files) =
+                (struct incident_file){xstrdup(f->path), f->reader, f->read, f->size, f->is_changed};
+        release(f);
+    }
+    map_fini(&c->files);
+}

@@ -1,0 +1,457 @@
+/* Listening sockets, failed binds and connects, connections, and HTTP error responses. */
+#include <ctype.h>
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+
+#include "failure/lines.h"
+#include "incident/collector.h"
+#include "trace/numbers.h"
+#include "util/alloc.h"
+
+#define ROLE_LISTENING 2 /* of TRACE_CONNECTION */
+#define HTTP_LOOKED_AT 2048
+
+struct connection {
+    uint64_t key; /* of its INCIDENT_CONNECTED; 0: not counted yet */
+    uint64_t early_bytes;
+    bool is_lost;
+    char request[96]; /* the latest HTTP request: "GET /health" */
+};
+
+static struct connection *connection_of(struct flow_connection *connection)
+{
+    if (!connection->user)
+        connection->user = xcalloc(1, sizeof(struct connection));
+    return connection->user;
+}
+
+static const struct store_process *owner_of(const struct collector *c, const struct flow_end *end)
+{
+    return end ? collector_process(c, end->opened.process) : NULL;
+}
+
+static uint64_t text_key(const char *text)
+{
+    return map_key(text, strlen(text));
+}
+
+/* ---- addresses ---- */
+
+static void address_text(struct trace_bytes bytes, char out[FLOW_ADDRESS_MAX])
+{
+    struct flow_address address = {.length = 0};
+    if (bytes.data && bytes.length <= FLOW_ADDRESS_MAX) {
+        address.length = (uint8_t)bytes.length;
+        memcpy(address.bytes, bytes.data, bytes.length);
+    }
+    flow_address_text(&address, out, FLOW_ADDRESS_MAX);
+}
+
+/* ":2380". NULL: a unix socket. */
+static const char *port_of(const char *address)
+{
+    return isdigit((unsigned char)*address) || *address == '[' ? strrchr(address, ':') : NULL;
+}
+
+static bool is_wildcard(const char *address)
+{
+    return !strncmp(address, "0.0.0.0:", 8) || !strncmp(address, "[::]:", 5);
+}
+
+static bool overlap(const char *a, const char *b)
+{
+    const char *port_a = port_of(a), *port_b = port_of(b);
+    if (port_a && port_b && (is_wildcard(a) || is_wildcard(b)))
+        return !strcmp(port_a, port_b);
+    return !strcmp(a, b);
+}
+
+/* ---- sockets ---- */
+
+/* The sockets, newest first. NULL: there are no more. */
+static struct bound_socket *socket_at(struct collector *c, uint64_t age)
+{
+    return age < c->sockets && age < COLLECTOR_SOCKETS ? &c->socket[(c->sockets - 1 - age) % COLLECTOR_SOCKETS] : NULL;
+}
+
+static struct bound_socket *add_socket(struct collector *c, const struct store_process *p, int64_t descriptor,
+                                       const char *address)
+{
+    struct bound_socket *s = &c->socket[c->sockets++ % COLLECTOR_SOCKETS];
+    *s = (struct bound_socket){.process = p, .descriptor = descriptor};
+    snprintf(s->address, sizeof s->address, "%s", address);
+    return s;
+}
+
+static const struct store_process *find_holder(struct collector *c, const char *address, uint64_t time)
+{
+    const struct bound_socket *s;
+    for (uint64_t age = 0; (s = socket_at(c, age)); age++) {
+        if (!s->is_closed && overlap(s->address, address) && !collector_is_gone(c, s->process, time))
+            return s->process;
+    }
+    return NULL;
+}
+
+static void see_listen(struct collector *c, const struct store_process *p, const struct trace_event *event)
+{
+    char address[FLOW_ADDRESS_MAX];
+    const struct flow_at at = flow_at(event);
+    address_text(event->field_bytes[2], address);
+    collector_state(c, p)->life->listens = true;
+
+    struct bound_socket *s = add_socket(c, p, event->field[0], address);
+    s->key = records_key(c, INCIDENT_LISTEN, p, text_key(address));
+    records_close(c, s->key, at.time);
+    struct incident *i = records_fold(c, INCIDENT_LISTEN, p, s->key, &at);
+    snprintf(i->text, sizeof i->text, "%s", address);
+}
+
+/* A program may close the descriptor and keep a copy of it. Its next accept then opens the record again. */
+static void see_close(struct collector *c, const struct store_process *p, const struct trace_event *event)
+{
+    struct bound_socket *s;
+    for (uint64_t age = 0; (s = socket_at(c, age)); age++) {
+        if (s->process != p || s->descriptor != event->argument[0] || s->is_closed)
+            continue;
+        s->is_closed = true;
+        struct incident *i = records_find(c, s->key);
+        if (i)
+            i->until = event->time;
+    }
+}
+
+static void see_accepting(struct collector *c, const struct store_process *p, const char *address)
+{
+    struct bound_socket *s;
+    for (uint64_t age = 0; (s = socket_at(c, age)); age++) {
+        if (s->process != p || !s->key || !overlap(s->address, address))
+            continue;
+        struct incident *i = records_find(c, s->key);
+        if (i)
+            i->until = INCIDENT_NEVER;
+        s->is_closed = false;
+        return;
+    }
+}
+
+/* ---- calls that failed ---- */
+
+static uint64_t failure_key(const struct collector *c, const struct store_process *p, int call, const char *address)
+{
+    return records_key(c, INCIDENT_CALL_FAILED, p, shape_mix((uint64_t)call, text_key(address)));
+}
+
+static struct incident *add_failure(struct collector *c, const struct store_process *p, int call, int error,
+                                    const char *address)
+{
+    const struct flow_at at = flow_at(c->event);
+    const uint64_t key = failure_key(c, p, call, address);
+    const struct incident *open = records_find(c, key);
+    if (open && open->error != error)
+        records_close(c, key, at.time);
+
+    struct incident *i = records_fold(c, INCIDENT_CALL_FAILED, p, key, &at);
+    i->call = call;
+    i->error = error;
+    i->shape = shape_mix((uint64_t)call, (uint64_t)error);
+    snprintf(i->text, sizeof i->text, "%s", address);
+    return i;
+}
+
+static void see_bind(struct collector *c, const struct store_process *p, const struct trace_event *event)
+{
+    char address[FLOW_ADDRESS_MAX];
+    address_text(event->input[1], address);
+    const char *port = port_of(address);
+    if (!*address || (port && !strcmp(port, ":0"))) /* runtimes probe for IPv6 this way */
+        return;
+
+    if (event->result == 0) {
+        add_socket(c, p, event->argument[0], address);
+        records_close(c, failure_key(c, p, SYS_bind, address), event->time);
+        return;
+    }
+    struct incident *i = add_failure(c, p, SYS_bind, (int)-event->result, address);
+    if (i->error == EADDRINUSE && !i->other)
+        i->other = find_holder(c, address, event->time);
+}
+
+static void see_refusal(struct collector *c, const struct store_process *p, int error, const char *address)
+{
+    if (!collector_is_server(c, p) && p->start > c->teardown.begin)
+        teardown_cancel(c);
+    if (*address)
+        add_failure(c, p, SYS_connect, error, address);
+}
+
+static void see_connect(struct collector *c, const struct store_process *p, const struct trace_event *event)
+{
+    char address[FLOW_ADDRESS_MAX];
+    const int error = event->result < 0 ? (int)-event->result : 0;
+    const bool is_pending = error == EINPROGRESS || error == EALREADY || error == EINTR || error == EAGAIN;
+    if (!error || is_pending || error == EISCONN || flow_lookup(c->flow, p->number, event->argument[0]).is_datagram)
+        return;
+
+    address_text(event->input[1], address);
+    see_refusal(c, p, error, address);
+}
+
+/* ---- connections ---- */
+
+static void see_lost(struct collector *c, const struct store_process *p, struct flow_end *end, int error)
+{
+    const struct store_process *peer = owner_of(c, end->connection->end[!end->side]);
+    struct connection *connection = connection_of(end->connection);
+    if (connection->is_lost || !collector_is_server(c, peer) || peer == p)
+        return;
+    connection->is_lost = true;
+
+    const struct flow_at at = flow_at(c->event);
+    const uint64_t key = records_key(c, INCIDENT_CONNECTION_LOST, p, collector_state(c, peer)->life->first->number);
+    struct incident *i = records_fold(c, INCIDENT_CONNECTION_LOST, p, key, &at);
+    if (i->count == 1) {
+        i->other = peer;
+        i->error = error;
+    }
+}
+
+/* A connect that does not block reports its error later: through SO_ERROR, or in the first read or write. */
+static void see_socket_error(struct collector *c, const struct store_process *p, int64_t descriptor, int error)
+{
+    char address[FLOW_ADDRESS_MAX];
+    struct flow_end *end = flow_lookup(c->flow, p->number, descriptor).end;
+    if (!end || !end->connection || end->connection->nameless)
+        return;
+
+    const bool is_unused = !end->connection->paired && end->side == FLOW_CONNECTED && !end->offset[FLOW_RECEIVED];
+    const bool is_refusal = error != ECONNRESET && error != EPIPE;
+    if (!is_unused || !is_refusal) {
+        see_lost(c, p, end, error);
+    } else if (!connection_of(end->connection)->is_lost) {
+        connection_of(end->connection)->is_lost = true;
+        flow_address_text(&end->peer, address, sizeof address);
+        see_refusal(c, p, error, address);
+    }
+}
+
+static bool is_socket_error(int64_t error)
+{
+    return error == ECONNREFUSED || error == ECONNRESET || error == EPIPE || error == ETIMEDOUT ||
+           error == EHOSTUNREACH || error == ENETUNREACH;
+}
+
+static void see_option(struct collector *c, const struct store_process *p, const struct trace_event *event)
+{
+    int32_t error;
+    if (event->argument[1] != SOL_SOCKET || event->argument[2] != SO_ERROR || event->output[3].length != sizeof error)
+        return;
+    memcpy(&error, event->output[3].data, sizeof error);
+    if (is_socket_error(error))
+        see_socket_error(c, p, event->argument[0], error);
+}
+
+/* The end of a stream is normal, unless the peer has died. */
+static void see_end_of_stream(struct collector *c, const struct store_process *p, const struct trace_event *event)
+{
+    struct flow_end *end = flow_lookup(c->flow, p->number, event->argument[0]).end;
+    if (!end || !end->connection || end->connection->nameless)
+        return;
+    const struct store_process *peer = owner_of(c, end->connection->end[!end->side]);
+    if (peer && collector_is_gone(c, peer, event->time))
+        see_lost(c, p, end, 0);
+}
+
+static void see_cut(struct collector *c, const struct store_process *p, int64_t descriptor)
+{
+    struct flow_end *end = flow_lookup(c->flow, p->number, descriptor).end;
+    if (end && end->connection)
+        see_lost(c, p, end, 0);
+}
+
+static void see_call(struct collector *c, const struct store_process *p, const struct trace_event *event)
+{
+    const bool gets = call_gets_from(event->call, event->argument) == 0;
+    if (event->call == SYS_bind)
+        see_bind(c, p, event);
+    else if (event->call == SYS_connect)
+        see_connect(c, p, event);
+    else if (event->call == SYS_getsockopt)
+        see_option(c, p, event);
+    else if (event->call == SYS_close && collector_is_server(c, p))
+        see_close(c, p, event);
+    else if (event->result < 0 && is_socket_error(-event->result) && (gets || call_puts_to(event->call) == 0))
+        see_socket_error(c, p, event->argument[0], (int)-event->result);
+    else if (gets && event->result == 0)
+        see_end_of_stream(c, p, event);
+}
+
+void network_see(struct collector *c, const struct store_process *p, const struct trace_event *event)
+{
+    if (event->code == TRACE_CONNECTION && event->field[1] == ROLE_LISTENING)
+        see_listen(c, p, event);
+    else if (event->code == TRACE_FAULT)
+        see_cut(c, p, event->field[1]);
+    else if (event->code >= 0 && event->complete)
+        see_call(c, p, event);
+}
+
+static void on_opened(void *context, struct flow_connection *pair, struct flow_end *end)
+{
+    struct collector *c = context;
+    char address[FLOW_ADDRESS_MAX];
+    const struct store_process *client = owner_of(c, pair->end[FLOW_CONNECTED]);
+    const struct store_process *server = owner_of(c, pair->end[FLOW_ACCEPTED]);
+    if (!client || !server)
+        return;
+
+    flow_address_text(&pair->end[FLOW_CONNECTED]->peer, address, sizeof address);
+    collector_state(c, server)->life->accepts = true;
+    see_accepting(c, server, address);
+    records_close(c, failure_key(c, client, SYS_connect, address), end->opened.time);
+
+    struct connection *connection = connection_of(pair);
+    connection->key = records_key(c, INCIDENT_CONNECTED, client, shape_mix(server->number, text_key(address)));
+    struct incident *i =
+        records_fold(c, INCIDENT_CONNECTED, client, connection->key, &pair->end[FLOW_CONNECTED]->opened);
+    i->other = server;
+    i->bytes += connection->early_bytes;
+    snprintf(i->text, sizeof i->text, "%s", address);
+}
+
+/* ---- HTTP ---- */
+
+static void see_request(struct connection *connection, const uint8_t *data, size_t length)
+{
+    size_t method = 0;
+    while (method < length && method < 8 && isupper(data[method]))
+        method++;
+    if (method < 3 || method + 2 > length || memcmp(data + method, " /", 2) != 0)
+        return;
+
+    size_t end = method + 1;
+    while (end < length && end + 1 < sizeof connection->request && isgraph(data[end]) && data[end] != '?')
+        end++;
+    snprintf(connection->request, sizeof connection->request, "%.*s", (int)end, (const char *)data);
+}
+
+/* The first line of the body if it is short text, else the reason phrase. */
+static void response_text(const char *response, char *out, size_t size)
+{
+    const char *body = strstr(response, "\r\n\r\n");
+    const char *text = body ? body + 4 : "";
+    const size_t chunk_size = strspn(text, "0123456789abcdefABCDEF");
+    if (chunk_size && !strncmp(text + chunk_size, "\r\n", 2))
+        text += chunk_size + 2;
+    if (!isgraph((unsigned char)*text) || *text == '<')
+        text = response + strlen("HTTP/1.1 400 ");
+    snprintf(out, size, "%.*s", (int)strcspn(text, "\r\n"), text);
+    lines_clean(out);
+}
+
+static void see_response(struct collector *c, struct flow_end *end, const uint8_t *data, size_t length,
+                         const struct flow_at *at)
+{
+    char response[HTTP_LOOKED_AT];
+    if (length < 14 || memcmp(data, "HTTP/1.", 7) != 0 || (data[9] != '4' && data[9] != '5'))
+        return;
+    snprintf(response, sizeof response, "%.*s", (int)(length < sizeof response ? length : sizeof response - 1),
+             (const char *)data);
+    if (strlen(response) < 14)
+        return;
+
+    const int status = (int)strtol(response + 9, NULL, 10);
+    const struct store_process *server = owner_of(c, end);
+    const struct store_process *client = owner_of(c, end->connection->end[FLOW_CONNECTED]);
+    const uint64_t key = records_key(c, INCIDENT_HTTP_ERROR, server, records_key(c, 0, client, (uint64_t)status));
+    struct incident *i = records_fold(c, INCIDENT_HTTP_ERROR, server, key, at);
+    if (i->count > 1)
+        return;
+    i->other = client;
+    i->status = status;
+    i->shape = (uint64_t)status;
+    response_text(response, i->text, sizeof i->text);
+    snprintf(i->detail, sizeof i->detail, "%s", connection_of(end->connection)->request);
+}
+
+static void on_bytes(void *context, struct flow_end *end, enum flow_way way, const uint8_t *data, size_t length,
+                     const struct flow_at *at)
+{
+    struct collector *c = context;
+    struct connection *connection = connection_of(end->connection);
+    if (data && end->side == FLOW_ACCEPTED && way == FLOW_RECEIVED)
+        see_request(connection, data, length);
+    if (way != FLOW_SENT)
+        return;
+
+    struct incident *i = connection->key ? records_find(c, connection->key) : NULL;
+    *(i ? &i->bytes : &connection->early_bytes) += length;
+
+    const struct store_process *p = owner_of(c, end);
+    if (p && data && end->side == FLOW_ACCEPTED)
+        see_response(c, end, data, length, at);
+    else if (p && store_process_is_helper(p) && !collector_state(c, p)->life->accepts)
+        teardown_cancel(c);
+}
+
+static void on_freed(void *context, struct flow_connection *connection)
+{
+    (void)context;
+    free(connection->user);
+}
+
+void network_attach(struct flow_handler *handler)
+{
+    handler->opened = on_opened;
+    handler->bytes = on_bytes;
+    handler->freed = on_freed;
+}
+
+/* ---- the end of the pass ---- */
+
+/* The last server that listened at the address before that time, else the first that did later. A test that only
+ * probed for a free port does not count. */
+static const struct store_process *find_listener(const struct collector *c, const char *address, uint64_t time)
+{
+    const struct incident *i, *found = NULL;
+    for (size_t n = 0; (i = records_at(c, INCIDENT_LISTEN, n)); n++) {
+        const bool is_probe = store_process_is_helper(i->process) && i->until - i->at.time < CLOCK_SLACK;
+        if (!is_probe && overlap(i->text, address) && (!found || i->at.time <= time))
+            found = i;
+    }
+    return found ? found->process : NULL;
+}
+
+static uint64_t end_of_life(const struct collector *c, const struct incident *listen)
+{
+    const struct life *life = collector_state(c, listen->process)->life;
+    const struct incident *i;
+    for (size_t n = 0; (i = records_at(c, INCIDENT_END, n)); n++) {
+        if (i->process == life->main)
+            return i->last.time;
+    }
+    for (size_t n = 0; life->is_faulted && (i = records_at(c, INCIDENT_FAULT, n)); n++) {
+        if (incident_is_down(i) && i->at.time >= listen->at.time && incident_is_of(i, life->first->node))
+            return i->at.time;
+    }
+    return INCIDENT_NEVER;
+}
+
+void network_finish(struct collector *c)
+{
+    struct incident *i;
+    for (size_t n = 0; (i = records_at(c, INCIDENT_CALL_FAILED, n)); n++) {
+        if (i->call != SYS_connect)
+            continue;
+        i->other = find_listener(c, i->text, i->at.time);
+        if (!i->other && !port_of(i->text)) /* libc looks for nscd and syslog in every process */
+            i->count = 0;
+    }
+    for (size_t n = 0; (i = records_at(c, INCIDENT_LISTEN, n)); n++) {
+        if (i->until == INCIDENT_NEVER)
+            i->until = end_of_life(c, i);
+    }
+}

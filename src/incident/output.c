@@ -1,0 +1,128 @@
+/* Lines that report a problem, in standard output, standard error and log files. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "failure/lines.h"
+#include "failure/problem.h"
+#include "incident/collector.h"
+#include "trace/numbers.h"
+#include "util/alloc.h"
+
+#define SHORT_LIVED MILLISECONDS(1000)
+#define TEXT_PROBE 256 /* bytes of a write that show whether it is text */
+
+/* The unfinished lines of a process: [0] of the file that it wrote last, [1] and [2] of these descriptors. */
+struct output {
+    struct lines lines[3];
+    int64_t descriptor; /* of lines[0] */
+};
+
+struct line_source {
+    struct collector *collector;
+    const struct store_process *process;
+    struct flow_file *file; /* NULL: standard output or error */
+};
+
+static const enum incident_severity severities[] = {
+    [PROBLEM_SUSPECT] = INCIDENT_SUSPECT,
+    [PROBLEM_WARNING] = INCIDENT_WARNING,
+    [PROBLEM_ERROR] = INCIDENT_ERROR,
+    [PROBLEM_FATAL] = INCIDENT_FATAL,
+};
+
+/* Tests often print the logs of their servers again. */
+static bool is_echo(struct collector *c, const struct store_process *p, uint64_t shape)
+{
+    uint64_t *word = &c->server_shapes[shape % COLLECTOR_SHAPES / 64];
+    const uint64_t bit = UINT64_C(1) << shape % 64;
+    if (!collector_is_server(c, p))
+        return *word & bit;
+    *word |= bit;
+    return false;
+}
+
+static void see_line(void *context, const struct lines *lines, const char *line)
+{
+    const struct line_source *from = context;
+    struct collector *c = from->collector;
+    struct problem problem;
+    problem_read(line, &problem);
+    if (from->file && !problem.is_log) /* data, unless the line has the form of a log line */
+        return;
+    if (from->file)
+        files_mark_log(c, from->file);
+    if (problem.level == PROBLEM_NONE)
+        return;
+
+    const uint64_t shape = shape_of_words(problem.message);
+    if (is_echo(c, from->process, shape))
+        return;
+    const struct flow_at at = {.process = from->process->number, .sequence = lines->event, .time = lines->time};
+    const uint64_t key = records_key(c, INCIDENT_LOG_LINE, from->process, shape);
+    struct incident *i = records_fold(c, INCIDENT_LOG_LINE, from->process, key, &at);
+    if (severities[problem.level] > i->severity)
+        i->severity = severities[problem.level];
+    if (i->count > 1)
+        return;
+    i->shape = shape;
+    snprintf(i->text, sizeof i->text, "%.*s", (int)sizeof i->text - 1, problem.message);
+    lines_clean(i->text); /* the cut may have split a character */
+}
+
+static bool is_text(struct trace_bytes data)
+{
+    for (size_t i = 0; i < data.length && i < TEXT_PROBE; i++) {
+        if (data.data[i] < '\t')
+            return false;
+    }
+    return true;
+}
+
+/* The output of grep or curl in a script is data, unless the program fails or the user sees it. */
+static bool is_data(const struct collector *c, const struct store_process *p, const struct flow_target *target)
+{
+    if (collector_is_server(c, p) || !target->is_known)
+        return false;
+    if (target->file && !strcmp(target->file->path, "/dev/null"))
+        return true;
+    return p->status <= 0 && p->end && p->end - p->start < SHORT_LIVED;
+}
+
+void output_see(struct collector *c, const struct store_process *p, const struct trace_event *event)
+{
+    struct trace_bytes data = event->input[1];
+    if ((event->call != SYS_write && event->call != SYS_writev) || !data.data || (event->complete && event->result < 0))
+        return;
+    if (event->complete && (uint64_t)event->result < data.length)
+        data.length = (size_t)event->result;
+
+    const int64_t descriptor = event->argument[0];
+    const bool is_standard = descriptor == 1 || descriptor == 2;
+    const struct flow_target target = flow_lookup(c->flow, p->number, descriptor);
+    if ((!is_standard && !target.file) || !is_text(data) || is_data(c, p, &target))
+        return;
+    if (is_standard && target.file && (collector_is_server(c, p) || descriptor == 2))
+        files_mark_log(c, target.file);
+
+    struct process_state *state = collector_state(c, p);
+    if (!state->output)
+        state->output = xcalloc(1, sizeof *state->output);
+    if (!is_standard && state->output->descriptor != descriptor) {
+        state->output->descriptor = descriptor;
+        state->output->lines[0].length = 0;
+    }
+    struct line_source from = {c, p, is_standard ? NULL : target.file};
+    lines_feed(&state->output->lines[is_standard ? descriptor : 0], data.data, data.length, event->sequence,
+               event->time, see_line, &from);
+}
+
+void output_end(struct collector *c, const struct store_process *p)
+{
+    struct process_state *state = collector_state(c, p);
+    struct line_source from = {c, p, NULL};
+    for (int descriptor = 1; state->output && descriptor <= 2; descriptor++)
+        lines_end(&state->output->lines[descriptor], see_line, &from);
+    free(state->output);
+    state->output = NULL;
+}
