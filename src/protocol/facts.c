@@ -136,7 +136,7 @@ bool facts_writer_add(struct facts_writer *w, const struct raft_fact *f)
     const uint64_t number[] = {
         f->kind, f->process, f->sequence, f->thread, f->time,
         (uint64_t)f->written | (uint64_t)f->durable << 1 | (uint64_t)f->again << 2 | (uint64_t)f->loaded << 3 |
-            (uint64_t)f->cast << 4 | (uint64_t)f->from_database << 5, f->term, f->index,
+            (uint64_t)f->cast << 4 | (uint64_t)f->from_database << 5 | (uint64_t)f->deferred << 6, f->term, f->index,
         (uint64_t)(int64_t)f->role, f->message != NULL,
     };
     for (size_t i = 0; i < sizeof number / sizeof *number; i++)
@@ -313,6 +313,7 @@ static bool take_fact(struct cursor *c, struct raft_fact *f, struct raft_message
     f->loaded = flags >> 3 & 1;
     f->cast = flags >> 4 & 1;
     f->from_database = flags >> 5 & 1;
+    f->deferred = flags >> 6 & 1;
     f->term = take(c);
     f->index = take(c);
     f->role = (int)(int64_t)take(c);

@@ -146,6 +146,7 @@ struct raft_fact {
      * `again` if they came before): sequence and time are then those of the fsync. `loaded`: the node read it back. */
     bool written, durable, again, loaded;
     bool cast;            /* VOTE: the file keeps the vote's own term, so that the vote cannot be the one of an earlier term */
+    bool deferred;        /* CONFIGURATION: it is committed, and the node uses it from when it has applied it, which is not seen */
     const char *protocol; /* adapter name */
     char self[RAFT_NODE_NAME]; /* the id of the node that shows it, where several may share the process; "" unknown */
     bool inside;          /* SENT, RECEIVED: the node at the other end is in the same process */

@@ -83,7 +83,7 @@ static bool configuration_insert(struct step *s, uint64_t index, const char *tex
     if (b->configurations == CONFIGURATIONS_MAX || (at && b->members[at - 1].index == index))
         return true;
     memmove(b->members + at + 1, b->members + at, (b->configurations++ - at) * sizeof *b->members);
-    b->members[at] = (struct raft_members){index, step_witness(s, RAFT_HOW_SENT, true), xstrdup(text), false};
+    b->members[at] = (struct raft_members){.index = index, .at = step_witness(s, RAFT_HOW_SENT, true), .text = xstrdup(text)};
     return true;
 }
 
@@ -98,7 +98,8 @@ static void configuration_put(struct step *s, uint64_t index, const char *text, 
         configurations_drop_oldest(b);
     if (!b->members)
         b->members = xmalloc(CONFIGURATIONS_MAX * sizeof *b->members);
-    b->members[b->configurations++] = (struct raft_members){index, step_witness(s, how, true), xstrdup(text), false};
+    b->members[b->configurations++] =
+        (struct raft_members){.index = index, .at = step_witness(s, how, true), .text = xstrdup(text), .deferred = s->fact->deferred};
 }
 
 static void configurations_of_message(struct step *s, const struct raft_message *m, enum raft_how how)

@@ -51,6 +51,7 @@ struct raft_members {
     struct raft_witness at;
     char *text;              /* as RAFT_FACT_CONFIGURATION */
     bool installed;          /* it came with a snapshot that the node was sent */
+    bool deferred;           /* as raft_fact.deferred */
 };
 
 /* Steps in which a node learnt how far it may commit. */
@@ -80,6 +81,7 @@ struct raft_book {
     uint64_t sent_commit;        /* the highest leaderCommit that it sent, even after it had heard of a later term */
 };
 
+struct raft_node;
 struct step;
 
 /* The exchange of the node with a peer; NULL: none yet (find), too many (make). */
@@ -109,6 +111,9 @@ unsigned members_voters(const char *text); /* of the new side */
 bool members_has(const char *text, const char *id); /* as a voter */
 /* Whether a majority of the one and a majority of the other may have no node in common. */
 bool members_may_part(const char *old, const char *now);
+/* The configuration that the leader may still count by, because it may not have applied `m` yet. NULL: none. A node applies all
+ * committed changes before it stands for election. */
+const struct raft_members *members_unapplied(const struct raft_node *n, const struct raft_members *m);
 /* Whether a server that was a cluster by itself, by the configuration `m`, commits this index by its own copy: up to the entry that makes it
  * one of several. hashicorp/raft commits this one, too, before it counts by it: nobody can be elected without it yet. */
 bool members_alone(const struct raft_book *b, const struct raft_members *m, uint64_t index);

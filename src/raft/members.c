@@ -1,7 +1,9 @@
 /* Configurations: texts of ids, as RAFT_FACT_CONFIGURATION gives them. */
+#include <stdlib.h>
 #include <string.h>
 
-#include "raft/book.h"
+#include "raft/model.h"
+#include "util/alloc.h"
 
 const struct raft_members *members_at(const struct raft_book *b, uint64_t index)
 {
@@ -104,11 +106,31 @@ static unsigned voters_less(const char *a, const char *b)
     return count;
 }
 
-bool members_may_part(const char *old, const char *now)
+static bool sides_may_part(const char *old, const char *now)
 {
     unsigned before = voters_less(old, ""), after = voters_less(now, "");
     unsigned all = before + voters_less(now, old);
     return before / 2 + 1 + after / 2 + 1 <= all;
+}
+
+/* A majority of a joint configuration contains a majority of each side. */
+bool members_may_part(const char *old, const char *now)
+{
+    const char *bar = strchr(old, '|');
+    if (!bar)
+        return sides_may_part(old, now);
+
+    char *outgoing = xstrdup(old);
+    outgoing[bar - old] = 0;
+    bool may_part = sides_may_part(outgoing, now) && sides_may_part(bar + 1, now);
+    free(outgoing);
+    return may_part;
+}
+
+const struct raft_members *members_unapplied(const struct raft_node *n, const struct raft_members *m)
+{
+    bool may_lag = m->deferred && m > n->book.members && m->at.order > n->leading_since && m->index > n->compacted;
+    return may_lag ? m - 1 : NULL;
 }
 
 bool members_alone(const struct raft_book *b, const struct raft_members *m, uint64_t index)

@@ -269,9 +269,14 @@ static void tell(struct walk *w, struct way *way, const struct flow_at *at, stru
         snprintf(name, 32, "link heartbeat");
         return;
     }
+    bool shows_commit = way->direction == FLOW_SENT && m->type == RAFT_APPEND_ENTRIES && m->commit;
     if (way->direction == FLOW_SENT)
         walk_node(w, &adapter_etcd, at, m->from);
+    if (shows_commit) /* A change counts for the entries after it, not for its own entry. */
+        etcd_commit_sent(walk_state(w, &adapter_etcd), w, at, m->commit - 1);
     walk_message(w, way, at, m, whole);
+    if (shows_commit)
+        etcd_commit_sent(walk_state(w, &adapter_etcd), w, at, m->commit);
 }
 
 static bool tell_message(struct walk *w, struct way *way, const struct flow_at *at, const uint8_t *data, size_t length, size_t whole,
@@ -281,6 +286,8 @@ static bool tell_message(struct walk *w, struct way *way, const struct flow_at *
     bool good = etcd_message(&m, data, length);
     if (good)
         tell(w, way, at, &m, whole, name);
+    if (good && m.type == RAFT_INSTALL_SNAPSHOT)
+        etcd_snapshot_sent(walk_state(w, &adapter_etcd), data, length);
     if (good && way->kept[STREAM] == STREAM_APPEND) { /* what follows may say only how it goes on */
         snprintf(way->sender, sizeof way->sender, "%s", m.from);
         way->kept[TO] = strtoull(m.to, NULL, 16);
@@ -381,15 +388,13 @@ static void introduce(struct walk *w, const struct way *way, const struct flow_a
 }
 
 /* The Message before the database that is sent with it: {u64 length, Message}, in chunks. */
-static bool snapshot_posted(void *state, struct walk *w, struct way *way, const struct flow_at *at, const uint8_t *bytes,
+static bool snapshot_posted(struct walk *w, struct way *way, const struct flow_at *at, const uint8_t *bytes,
                             size_t length, size_t whole, char name[32])
 {
     struct cursor c = {.bytes = bytes, .length = length};
     uint64_t size;
     uint8_t *body = body_number(&c, &size) && size <= length ? xmalloc((size_t)size + 1) : NULL;
     bool good = body && body_take(&c, body, size) && tell_message(w, way, at, body, (size_t)size, whole, name);
-    if (good)
-        etcd_snapshot_sent(state, body, (size_t)size);
     free(body);
     return good;
 }
@@ -397,6 +402,7 @@ static bool snapshot_posted(void *state, struct walk *w, struct way *way, const 
 static bool message(void *state, struct walk *w, struct way *way, const uint8_t *bytes, size_t length, size_t whole,
                     const struct flow_at *at, char name[32])
 {
+    (void)state;
     if (way->kept[STREAM] && stream_end(cursor_of(way, bytes, length)))
         return stream_ended(way, name);
     if (way->kept[STREAM])
@@ -411,7 +417,7 @@ static bool message(void *state, struct walk *w, struct way *way, const uint8_t 
     if (begins(bytes, length, "POST /raft "))
         return tell_message(w, way, at, bytes + head, length - head, whole, name);
     if (begins(bytes, length, "POST /raft/snapshot "))
-        return snapshot_posted(state, w, way, at, bytes + head, length - head, whole, name);
+        return snapshot_posted(w, way, at, bytes + head, length - head, whole, name);
     bool answer = begins(bytes, length, "HTTP"), stream = begins(bytes, length, "GET /raft/stream/");
     snprintf(name, 32, "%s", answer ? "answer" : stream ? "stream request" : "request");
     return true;

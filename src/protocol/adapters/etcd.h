@@ -1,5 +1,5 @@
-/* What the parts of the etcd adapter share: etcd.c, the peers' HTTP connections; etcd_raft.c, raftpb; etcd_files.c, the write-ahead
- * log. Sources: etcdserver/api/rafthttp, raft/raftpb/raft.proto, etcdserver/etcdserverpb and wal of etcd 3.4. */
+/* What the parts of the etcd adapter share: etcd.c, the peers' HTTP connections; etcd_raft.c, raftpb; etcd_members.c, membership;
+ * etcd_files.c, the write-ahead log. Sources: etcdserver/api/rafthttp, raft/raftpb/raft.proto, etcdserver/etcdserverpb and wal of etcd 3.4. */
 #ifndef DRD_PROTOCOL_ADAPTERS_ETCD_H
 #define DRD_PROTOCOL_ADAPTERS_ETCD_H
 
@@ -10,7 +10,7 @@
 /* --- raftpb --- */
 
 enum etcd_message { ETCD_PROPOSAL = 2, ETCD_APPEND = 3, ETCD_APPEND_RESPONSE, ETCD_VOTE, ETCD_VOTE_RESPONSE, ETCD_SNAPSHOT, ETCD_HEARTBEAT,
-                    ETCD_PRE_VOTE = 17, ETCD_PRE_VOTE_RESPONSE, ETCD_MESSAGES = 24 };
+                    ETCD_HEARTBEAT_RESPONSE, ETCD_PRE_VOTE = 17, ETCD_PRE_VOTE_RESPONSE, ETCD_MESSAGES = 24 };
 
 const char *etcd_message_name(uint64_t type); /* as etcd calls it; NULL: there is none */
 /* An Entry. False: it is none. */
@@ -19,17 +19,27 @@ bool etcd_entry(struct raft_entry *entry, const uint8_t *data, size_t length);
 bool etcd_message(struct raft_message *m, const uint8_t *data, size_t length);
 void etcd_id(char out[RAFT_NODE_NAME], uint64_t id); /* as etcd prints it; "" for 0 */
 
+/* --- etcd_members.c --- */
+
+enum etcd_entry_type { ETCD_NORMAL, ETCD_CHANGE, ETCD_CHANGE_V2 };
+
 /* Who is a member, as the entries of a log change it. */
 #define ETCD_MEMBERS 64
 enum etcd_role { ETCD_VOTER = 1, ETCD_LEARNER = 2, ETCD_LEAVING = 4 }; /* the last: a voter of the old one of a joint configuration */
+struct etcd_member {
+    uint64_t id;
+    uint64_t url;  /* digest of its peer URL; 0: unknown */
+    uint8_t roles; /* enum etcd_role, as bits */
+};
 struct etcd_members {
-    uint64_t index; /* of the entry that made it so */
-    uint64_t id[ETCD_MEMBERS];
-    uint8_t role[ETCD_MEMBERS]; /* enum etcd_role, as bits */
+    uint64_t index, term; /* of the entry that made it so */
+    struct etcd_member member[ETCD_MEMBERS];
     size_t count;
 };
-/* Take in the content of an entry of type ConfChange. False: it is none. */
-bool etcd_members_change(struct etcd_members *m, const uint8_t *data, size_t length);
+/* Applies the content of a membership entry. False: it is malformed, or the etcd server refuses it. */
+bool etcd_members_change(struct etcd_members *m, enum etcd_entry_type type, const uint8_t *data, size_t length);
+/* "add 3, remove 1". Leaves `out` alone if the content is malformed. */
+void etcd_change_text(enum etcd_entry_type type, const uint8_t *data, size_t length, char *out, size_t size);
 /* That of a ConfState. */
 bool etcd_members_state(struct etcd_members *m, const uint8_t *data, size_t length);
 char *etcd_members_text(const struct etcd_members *m); /* as RAFT_FACT_CONFIGURATION has it; malloc'ed */
@@ -38,6 +48,8 @@ char *etcd_members_text(const struct etcd_members *m); /* as RAFT_FACT_CONFIGURA
 
 /* The Message with which a snapshot begins: the log of who gets it does not say who the members are then. */
 void etcd_snapshot_sent(void *state, const uint8_t *message, size_t length);
+/* The process has committed up to `commit`. Its WAL shows that only later, because it is not flushed for a commit. */
+void etcd_commit_sent(void *state, struct walk *w, const struct flow_at *at, uint64_t commit);
 void *etcd_create(void);
 void etcd_destroy(void *state);
 bool etcd_file_mine(const struct flow_write *content);

@@ -14,6 +14,7 @@
 
 #define RECORD_MAX (16u << 20)
 #define DIRECTORIES_MAX 4096
+#define SNAPSHOTS 8 /* that may be on their way at a time */
 #define HISTORY 8 /* changes of the members that a conflicting entry may take back */
 
 enum record { METADATA = 1, ENTRY, STATE, CHECKSUM, SNAPSHOT };
@@ -33,7 +34,10 @@ struct directory {
 
 struct etcd {
     struct map directories; /* by path */
-    struct etcd_members sent; /* those of the latest snapshot that one member sent to another */
+    struct map processes;   /* process to the directory that it opened last */
+    struct map urls;        /* member id to the digest of its peer URL, as a pointer: snapshots do not have them */
+    struct etcd_members sent[SNAPSHOTS]; /* those of the latest snapshots that members sent to each other */
+    size_t snapshots;
     struct etcd_ranges deleted;
 };
 
@@ -66,8 +70,11 @@ void etcd_destroy(void *state)
     struct etcd *s = state;
     for (size_t i = 0; s && i < s->directories.capacity; i++)
         free(s->directories.slot[i].value);
-    if (s)
+    if (s) {
         map_fini(&s->directories);
+        map_fini(&s->processes);
+        map_fini(&s->urls);
+    }
     free(s);
 }
 
@@ -135,8 +142,17 @@ static struct directory *directory_of(struct etcd *s, const char *path)
     return d;
 }
 
+static enum etcd_entry_type entry_type(const uint8_t *entry, size_t length)
+{
+    struct pb b = pb_of(entry, length);
+    while (pb_next(&b))
+        if (b.field == 1 && b.value == ETCD_CHANGE_V2)
+            return ETCD_CHANGE_V2;
+    return ETCD_CHANGE;
+}
+
 /* An entry that changes the members: they are known if all changes are, from the log's first entry on. */
-static void members_changed(struct directory *d, const struct raft_entry *e, const uint8_t *data, size_t length)
+static void members_changed(struct etcd *s, struct directory *d, const struct raft_entry *e, const uint8_t *entry, size_t length)
 {
     d->last = e->index;
     while (d->count && d->members[d->count - 1].index >= e->index)
@@ -151,7 +167,13 @@ static void members_changed(struct directory *d, const struct raft_entry *e, con
     struct etcd_members *m = &d->members[d->count];
     *m = d->count ? m[-1] : (struct etcd_members){0};
     m->index = e->index;
-    d->count += etcd_members_change(m, data, length);
+    m->term = e->term;
+    size_t size = 0;
+    const uint8_t *content = pb_find(entry, length, 4, &size);
+    d->count += etcd_members_change(m, entry_type(entry, length), content, size);
+    for (size_t i = 0; i < m->count && s->urls.count < DIRECTORIES_MAX; i++)
+        if (m->member[i].url)
+            map_put(&s->urls, m->member[i].id, (void *)(uintptr_t)m->member[i].url);
 }
 
 void etcd_snapshot_sent(void *state, const uint8_t *message, size_t length)
@@ -160,12 +182,22 @@ void etcd_snapshot_sent(void *state, const uint8_t *message, size_t length)
     size_t size = 0;
     const uint8_t *snapshot = pb_find(message, length, 9, &size), *metadata = snapshot ? pb_find(snapshot, size, 2, &size) : NULL;
     struct pb b = pb_of(metadata, metadata ? size : 0);
-    s->sent.count = s->sent.index = 0;
+    struct etcd_members sent = {0};
     while (pb_next(&b)) {
-        if (b.field == 1 && b.text && !etcd_members_state(&s->sent, b.data, b.length))
+        if (b.field == 1 && b.text && !etcd_members_state(&sent, b.data, b.length))
             return;
-        s->sent.index = b.field == 2 ? b.value : s->sent.index;
+        sent.index = b.field == 2 ? b.value : sent.index;
     }
+    s->sent[s->snapshots++ % SNAPSHOTS] = sent;
+}
+
+/* NULL: no snapshot up to this index was sent lately. */
+static const struct etcd_members *snapshot_members(const struct etcd *s, uint64_t index)
+{
+    for (size_t age = 1; age <= SNAPSHOTS && age <= s->snapshots; age++)
+        if (s->sent[(s->snapshots - age) % SNAPSHOTS].index == index)
+            return &s->sent[(s->snapshots - age) % SNAPSHOTS];
+    return NULL;
 }
 
 /* A snapshot of another member takes the place of the log, and of changes that this one never had. From 3.5 on the record says who the
@@ -175,26 +207,39 @@ static void members_installed(const struct found *in, uint64_t index, const uint
     struct directory *d = directory_of(in->state, in->write->file->path);
     if (!d || index <= d->last)
         return;
+    const struct etcd_members *sent = snapshot_members(in->state, index);
     if (state && etcd_members_state(&d->installed, state, length))
         d->installed.index = index;
-    else if (in->state->sent.index == index)
-        d->installed = in->state->sent;
+    else if (sent)
+        d->installed = *sent;
+    for (size_t i = 0; i < d->installed.count; i++)
+        d->installed.member[i].url = (uintptr_t)map_get(&in->state->urls, d->installed.member[i].id);
     d->last = index;
     d->members[0] = d->installed;
     d->count = d->installed.index == index && d->installed.count;
     d->told = 0;
 }
 
-static void members_committed(const struct found *in, uint64_t commit)
+/* Reports the configurations up to `commit`. `at` is the event of a message; NULL: the file at hand shows them. */
+static void members_committed(struct directory *d, struct walk *w, const struct flow_at *at, uint64_t commit)
 {
-    struct directory *d = directory_of(in->state, in->write->file->path);
     for (; d && d->told < d->count && d->members[d->told].index <= commit; d->told++) {
         const struct etcd_members *m = &d->members[d->told];
         char *text = etcd_members_text(m);
-        if (text)
-            walk_file_fact(in->walk, &(struct raft_fact){.kind = RAFT_FACT_CONFIGURATION, .index = m->index, .text = text});
+        struct raft_fact fact = {.kind = RAFT_FACT_CONFIGURATION, .index = m->index, .term = m->term, .text = text,
+                                 .written = true, .deferred = true};
+        if (at)
+            walk_fact(w, &adapter_etcd, at, &fact);
+        else
+            walk_file_fact(w, &fact);
         free(text);
     }
+}
+
+void etcd_commit_sent(void *state, struct walk *w, const struct flow_at *at, uint64_t commit)
+{
+    struct etcd *s = state;
+    members_committed(map_get(&s->processes, at->process), w, at, commit);
 }
 
 /* --- records --- */
@@ -207,11 +252,9 @@ static void entry_told(const struct found *in, const uint8_t *data, size_t lengt
     fact.index = fact.entry.index;
     fact.term = fact.entry.term;
     walk_file_fact(in->walk, &fact);
-    size_t size = 0;
-    const uint8_t *content = pb_find(data, length, 4, &size);
     struct directory *d = directory_of(in->state, in->write->file->path);
     if (d)
-        members_changed(d, &fact.entry, content, size);
+        members_changed(in->state, d, &fact.entry, data, length);
 }
 
 /* Three numbers of a message. */
@@ -232,9 +275,12 @@ static void state_told(const struct found *in, const uint64_t state[NUMBERS])
         walk_file_fact(in->walk, &term);
     if (state[TERM] && state[VOTE])
         walk_file_fact(in->walk, &vote);
-    if (state[COMMIT])
-        walk_file_fact(in->walk, &commit);
-    members_committed(in, state[COMMIT]);
+    if (!state[COMMIT])
+        return;
+    struct directory *d = directory_of(in->state, in->write->file->path);
+    members_committed(d, in->walk, NULL, state[COMMIT] - 1); /* A change counts for the entries after it. */
+    walk_file_fact(in->walk, &commit);
+    members_committed(d, in->walk, NULL, state[COMMIT]);
 }
 
 /* What is read back counts when the end of the log is. */
@@ -256,6 +302,17 @@ static void end_found(const struct found *in)
         state_told(in, d->state);
 }
 
+/* A restarted process may find no membership entry in the segments that are left. It has the members from a snapshot. */
+static void segment_begins(const struct found *in)
+{
+    struct directory *d = directory_of(in->state, in->write->file->path);
+    if (!d)
+        return;
+    if (in->read)
+        d->told = 0;
+    map_put(&in->state->processes, in->write->done.process, d);
+}
+
 static void record_told(const struct found *in, uint64_t type, const uint8_t *data, size_t length)
 {
     uint64_t n[NUMBERS] = {0};
@@ -269,6 +326,7 @@ static void record_told(const struct found *in, uint64_t type, const uint8_t *da
         etcd_id(cluster, n[2]);
         if (n[1])
             walk_member(in->walk, &adapter_etcd, &in->write->done, id, cluster);
+        segment_begins(in);
         break;
     case ENTRY: entry_told(in, data, length); break;
     case STATE: state_found(in, data, length); break;

@@ -76,28 +76,6 @@ static void command_text(const uint8_t *data, size_t length, char *out, size_t s
     }
 }
 
-/* ConfChange: {1: id, 2: type, 3: node, 4: context} */
-enum { ADD, REMOVE, UPDATE, ADD_LEARNER, CHANGES };
-
-static bool change_read(const uint8_t *data, size_t length, uint64_t *type, uint64_t *node)
-{
-    struct pb b = pb_of(data, length);
-    *type = *node = 0;
-    while (pb_next(&b)) {
-        *type = b.field == 2 && !b.text ? b.value : *type;
-        *node = b.field == 3 && !b.text ? b.value : *node;
-    }
-    return !b.bad && *type < CHANGES && *node;
-}
-
-static void change_text(const uint8_t *data, size_t length, char *out, size_t size)
-{
-    static const char *const word[] = {"add", "remove", "update", "add learner"};
-    uint64_t type, node;
-    if (change_read(data, length, &type, &node))
-        snprintf(out, size, "%s %" PRIx64, word[type], node);
-}
-
 /* Entry: {1: type, 2: term, 3: index, 4: data} */
 bool etcd_entry(struct raft_entry *entry, const uint8_t *data, size_t length)
 {
@@ -116,97 +94,13 @@ bool etcd_entry(struct raft_entry *entry, const uint8_t *data, size_t length)
     if (b.bad || !entry->index || !entry->term)
         return false;
     entry_content(entry, type > 2 ? '?' : type ? 'm' : size ? 'c' : 'n', content, size);
-    if (type == 1)
-        change_text(content, size, entry->text, sizeof entry->text);
+    if (type == ETCD_CHANGE || type == ETCD_CHANGE_V2)
+        etcd_change_text(type, content, size, entry->text, sizeof entry->text);
     else if (!type && size)
         command_text(content, size, entry->text, sizeof entry->text);
     else if (!type)
         snprintf(entry->text, sizeof entry->text, "no-op");
     return true;
-}
-
-/* --- members --- */
-
-static size_t members_place(const struct etcd_members *m, uint64_t id)
-{
-    size_t i = 0;
-    while (i < m->count && m->id[i] != id)
-        i++;
-    return i;
-}
-
-/* One may be a voter of both configurations. */
-static void members_put(struct etcd_members *m, uint64_t id, enum etcd_role role)
-{
-    size_t i = members_place(m, id);
-    if (i == ETCD_MEMBERS)
-        return;
-    m->role[i] = i == m->count ? 0 : m->role[i];
-    m->count += i == m->count;
-    m->id[i] = id;
-    m->role[i] = (uint8_t)(role == ETCD_LEAVING ? m->role[i] | role : (m->role[i] & ETCD_LEAVING) | role);
-}
-
-bool etcd_members_change(struct etcd_members *m, const uint8_t *data, size_t length)
-{
-    uint64_t type, node;
-    if (!change_read(data, length, &type, &node))
-        return false;
-    size_t i = members_place(m, node);
-    if (type == ADD || type == ADD_LEARNER) {
-        members_put(m, node, type == ADD_LEARNER ? ETCD_LEARNER : ETCD_VOTER);
-    } else if (type == REMOVE && i < m->count) {
-        m->count--;
-        m->id[i] = m->id[m->count];
-        m->role[i] = m->role[m->count];
-    }
-    return true;
-}
-
-/* Ids in a row: one field each, or all in one (proto3). */
-static bool ids_put(struct etcd_members *m, const struct pb *field, enum etcd_role role)
-{
-    struct pb packed = pb_of(field->data, field->length);
-    if (!field->text)
-        members_put(m, field->value, role);
-    while (field->text && packed.at < packed.end && pb_varint(&packed, &packed.value))
-        members_put(m, packed.value, role);
-    return !packed.bad;
-}
-
-/* ConfState: {1: voters, 2: learners, 3: voters of the configuration that a joint one leaves, 4: its voters that become learners,
- * 5: whether it is left by itself} */
-bool etcd_members_state(struct etcd_members *m, const uint8_t *data, size_t length)
-{
-    static const enum etcd_role roles[] = {[1] = ETCD_VOTER, [2] = ETCD_LEARNER, [3] = ETCD_LEAVING};
-    struct pb b = pb_of(data, length);
-    m->count = 0;
-    while (pb_next(&b))
-        if (b.field <= 3 && !ids_put(m, &b, roles[b.field]))
-            return false;
-    return !b.bad && m->count;
-}
-
-static size_t members_write(const struct etcd_members *m, unsigned roles, char *out, size_t size)
-{
-    size_t used = 0;
-    for (size_t i = 0; i < m->count; i++)
-        if (m->role[i] & roles)
-            used += (size_t)snprintf(out + used, size - used, "%s%" PRIx64 "%s", used ? " " : "", m->id[i],
-                                     roles != ETCD_LEAVING && m->role[i] & ETCD_LEARNER ? "*" : "");
-    return used;
-}
-
-char *etcd_members_text(const struct etcd_members *m)
-{
-    size_t size = 2 * m->count * (RAFT_NODE_NAME + 2) + 2;
-    char *text = xcalloc(1, size);
-    size_t used = text ? members_write(m, ETCD_LEAVING, text, size) : 0;
-    if (used)
-        text[used++] = '|';
-    if (text)
-        members_write(m, ETCD_VOTER | ETCD_LEARNER, text + used, size - used);
-    return text;
 }
 
 /* --- messages --- */
@@ -218,7 +112,7 @@ static const struct {
     {"MsgHup", RAFT_OTHER}, {"MsgBeat", RAFT_OTHER}, {"MsgProp", RAFT_OTHER}, {"MsgApp", RAFT_APPEND_ENTRIES},
     {"MsgAppResp", RAFT_APPEND_ENTRIES_RESULT}, {"MsgVote", RAFT_REQUEST_VOTE}, {"MsgVoteResp", RAFT_REQUEST_VOTE_RESULT},
     {"MsgSnap", RAFT_INSTALL_SNAPSHOT}, {"MsgHeartbeat", RAFT_APPEND_ENTRIES},
-    {"MsgHeartbeatResp", RAFT_OTHER}, /* it acknowledges nothing */
+    {"MsgHeartbeatResp", RAFT_OTHER}, /* It acknowledges no entry, but it confirms the leader. */
     {"MsgUnreachable", RAFT_OTHER}, {"MsgSnapStatus", RAFT_OTHER}, {"MsgCheckQuorum", RAFT_OTHER}, {"MsgTransferLeader", RAFT_OTHER},
     {"MsgTimeoutNow", RAFT_TIMEOUT_NOW}, {"MsgReadIndex", RAFT_OTHER}, {"MsgReadIndexResp", RAFT_OTHER},
     {"MsgPreVote", RAFT_REQUEST_VOTE}, {"MsgPreVoteResp", RAFT_REQUEST_VOTE_RESULT}, {"MsgStorageAppend", RAFT_OTHER},
@@ -303,7 +197,8 @@ bool etcd_message(struct raft_message *m, const uint8_t *data, size_t length)
     m->pre_vote = f.type == ETCD_PRE_VOTE || f.type == ETCD_PRE_VOTE_RESPONSE;
     m->commit_only = f.type == ETCD_HEARTBEAT;
     m->queued = f.type == ETCD_APPEND; /* sent when the server is done with its log (etcdserver/raft.go, start) */
-    m->success = !f.reject && (m->type == RAFT_APPEND_ENTRIES_RESULT || m->type == RAFT_REQUEST_VOTE_RESULT);
+    bool is_response = f.type == ETCD_APPEND_RESPONSE || f.type == ETCD_HEARTBEAT_RESPONSE || m->type == RAFT_REQUEST_VOTE_RESULT;
+    m->success = is_response && !f.reject;
     if (m->type == RAFT_APPEND_ENTRIES || m->type == RAFT_REQUEST_VOTE) {
         m->prev_index = f.index;
         m->prev_term = f.log_term;

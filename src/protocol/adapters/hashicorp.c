@@ -182,6 +182,7 @@ static void destroy(void *state)
         map_fini(&s->loaded);
         map_fini(&s->segments);
         map_fini(&s->unsure);
+        hashicorp_names_fini(&s->names);
     }
     free(s);
 }
@@ -204,6 +205,9 @@ static void introduce(struct walk *w, struct way *way, const struct flow_at *at,
         memcpy(m->from, listener, sizeof listener);
     if (asks)
         memcpy(m->to, listener, sizeof listener);
+    hashicorp_own_address(w, at->process, way->direction == FLOW_SENT ? m->from : m->to);
+    hashicorp_name(w, m->from);
+    hashicorp_name(w, m->to);
     if (*m->from)
         memcpy(way->sender, m->from, sizeof way->sender);
     if (!asks && way->other && *way->other->sender)

@@ -9,6 +9,32 @@
 #include "protocol/map.h"
 #include "util/mp.h"
 
+/* --- hashicorp_names.c --- */
+
+/* The first four maps give the name of a server. */
+struct hashicorp_names {
+    struct map addresses, servers, seats, directories;
+    struct map processes;
+};
+
+struct hashicorp_server {
+    uint64_t id; /* digest */
+    char address[RAFT_NODE_NAME];
+    char name[RAFT_NODE_NAME]; /* filled in by hashicorp_configuration */
+    bool votes;
+};
+#define HASHICORP_SERVERS_MAX 4096
+
+/* The text for RAFT_FACT_CONFIGURATION, malloc'ed; NULL without servers. Reorders the servers. */
+char *hashicorp_configuration(struct walk *w, struct hashicorp_server *servers, size_t count);
+/* Replaces an address by the name of its server. */
+void hashicorp_name(struct walk *w, char address[RAFT_NODE_NAME]);
+/* The process has its store in this directory. `resumes`: it found a term there. */
+void hashicorp_directory_used(struct walk *w, uint32_t process, uint64_t directory, bool resumes);
+/* Only the first call for a process has an effect. */
+void hashicorp_own_address(struct walk *w, uint32_t process, const char *address);
+void hashicorp_names_fini(struct hashicorp_names *names);
+
 /* --- entries --- */
 
 enum hashicorp_entry {
@@ -27,6 +53,7 @@ struct hashicorp {
     struct map loaded;    /* the same of those that it found at start */
     struct map unsure;    /* process to the store whose latest vote is not told yet */
     struct map segments;  /* directory of raft-wal to the last index in it */
+    struct hashicorp_names names;
 };
 
 /* An entry from what it is made of. entry->members is the caller's to free. */

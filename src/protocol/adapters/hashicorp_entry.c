@@ -11,56 +11,38 @@
 
 /* --- configurations --- */
 
-#define SERVERS_MAX 4096
-
-typedef char member[RAFT_NODE_NAME + 1]; /* its name, and "*" behind that of a learner */
-
-static int by_name(const void *left, const void *right)
+static bool server_read(const msgpack_object *map, struct hashicorp_server *server)
 {
-    return strcmp(left, right);
+    const uint8_t *bytes;
+    size_t length;
+    if (!mp_bytes(mp_get(map, "Address"), &bytes, &length) || !length)
+        return false;
+
+    address_name(server->address, bytes, length);
+    server->id = mp_bytes(mp_get(map, "ID"), &bytes, &length) && length ? map_key(bytes, length) : 0;
+    server->votes = !mp_number(map, "Suffrage");
+    return true;
 }
 
-static size_t members_read(struct walk *w, const msgpack_object *servers, member *out)
-{
-    size_t count = 0, length;
-    const uint8_t *address;
-    for (uint32_t i = 0; i < servers->via.array.size && count < SERVERS_MAX; i++) {
-        const msgpack_object *server = &servers->via.array.ptr[i];
-        if (!mp_bytes(mp_get(server, "Address"), &address, &length) || !length)
-            continue;
-        address_name(out[count], address, length);
-        walk_address(w, out[count], out[count]);
-        if (mp_number(server, "Suffrage")) /* 0: a voter */
-            strcat(out[count], "*");
-        count++;
-    }
-    qsort(out, count, sizeof *out, by_name);
-    return count;
-}
-
-static char *members_join(const member *names, size_t count)
-{
-    char *text = count ? xmalloc(count * sizeof *names) : NULL, *end = text;
-    for (size_t i = 0; text && i < count; i++)
-        end += sprintf(end, "%s%s", i ? " " : "", names[i]);
-    return text;
-}
-
-/* In one order: each server of Consul makes the first entry by itself, from a list in an order of its own. */
 char *hashicorp_members(struct walk *w, const uint8_t *data, size_t length)
 {
     msgpack_zone zone;
     size_t used = 0;
-    char *text = NULL;
     if (!msgpack_zone_init(&zone, 1024))
         return NULL;
-    const msgpack_object *servers = mp_get(mp_read(&zone, data, length, &used), "Servers");
-    bool list = servers && servers->type == MSGPACK_OBJECT_ARRAY && servers->via.array.size;
-    uint32_t room = list && servers->via.array.size < SERVERS_MAX ? servers->via.array.size : SERVERS_MAX;
-    member *names = list ? xmalloc(room * sizeof *names) : NULL;
-    if (names)
-        text = members_join((const member *)names, members_read(w, servers, names));
-    free(names);
+
+    const msgpack_object *list = mp_get(mp_read(&zone, data, length, &used), "Servers");
+    size_t listed = list && list->type == MSGPACK_OBJECT_ARRAY ? list->via.array.size : 0;
+    if (listed > HASHICORP_SERVERS_MAX)
+        listed = HASHICORP_SERVERS_MAX;
+
+    struct hashicorp_server *servers = xcalloc(listed + 1, sizeof *servers);
+    size_t count = 0;
+    for (size_t i = 0; i < listed; i++)
+        count += server_read(&list->via.array.ptr[i], &servers[count]);
+
+    char *text = hashicorp_configuration(w, servers, count);
+    free(servers);
     msgpack_zone_destroy(&zone);
     return text;
 }

@@ -112,22 +112,29 @@ void hashicorp_file_destroy(void *file)
 
 /* --- snapshots --- */
 
-static char *members_of(struct walk *w, const json_t *servers)
+static bool server_read(const json_t *object, struct hashicorp_server *server)
 {
-    char *text = NULL, name[RAFT_NODE_NAME];
-    size_t size = 0;
-    FILE *out = json_array_size(servers) ? open_memstream(&text, &size) : NULL;
-    for (size_t i = 0; out && i < json_array_size(servers); i++) {
-        const json_t *server = json_array_get(servers, i);
-        const char *address = json_string_value(json_object_get(server, "Address"));
-        if (!address)
-            continue;
-        address_name(name, (const uint8_t *)address, strlen(address));
-        walk_address(w, name, name);
-        fprintf(out, "%s%s%s", i ? " " : "", name, json_integer_value(json_object_get(server, "Suffrage")) ? "*" : "");
-    }
-    if (out)
-        fclose(out);
+    const char *address = json_string_value(json_object_get(object, "Address"));
+    const char *id = json_string_value(json_object_get(object, "ID"));
+    if (!address || !*address)
+        return false;
+
+    address_name(server->address, (const uint8_t *)address, strlen(address));
+    server->id = id && *id ? map_key(id, strlen(id)) : 0;
+    server->votes = !json_integer_value(json_object_get(object, "Suffrage"));
+    return true;
+}
+
+static char *members_of(struct walk *w, const json_t *list)
+{
+    size_t listed = json_array_size(list) < HASHICORP_SERVERS_MAX ? json_array_size(list) : HASHICORP_SERVERS_MAX;
+    struct hashicorp_server *servers = xcalloc(listed + 1, sizeof *servers);
+    size_t count = 0;
+    for (size_t i = 0; i < listed; i++)
+        count += server_read(json_array_get(list, i), &servers[count]);
+
+    char *text = hashicorp_configuration(w, servers, count);
+    free(servers);
     return text;
 }
 

@@ -136,13 +136,17 @@ static void segments_changed(const struct telling *t)
 
 /* --- term and vote --- */
 
-static void vote_told(const struct telling *t)
+/* `is_new`: the vote is being written, not read back. */
+static void vote_told(const struct telling *t, bool is_new)
 {
     struct bolt_bytes candidate = bolt_get(t->store->bolt, t->store->conf, "LastVoteCand");
     struct raft_fact vote = {.kind = RAFT_FACT_VOTE, .term = t->store->vote_term, .cast = true};
     if (!candidate.length || !vote.term)
         return;
     address_name(vote.peer, candidate.data, candidate.length);
+    if (is_new) /* A process that votes before its first message votes for itself. */
+        hashicorp_own_address(t->walk, t->store->process, vote.peer);
+    hashicorp_name(t->walk, vote.peer);
     walk_file_fact(t->walk, &vote);
 }
 
@@ -168,7 +172,7 @@ static void term_changed(const struct telling *t, bool log_changes)
     } else if (s->voting && is_vote && candidate_of(s) != s->candidate) {
         map_remove(&t->state->unsure, s->process);
         s->voting = false;
-        vote_told(t);
+        vote_told(t, true);
     } else if (s->voting && is_vote) { /* the same as before, or a term that was written again: heartbeats do that */
         map_put(&t->state->unsure, s->process, s);
     }
@@ -186,6 +190,7 @@ void hashicorp_vote_settle(struct hashicorp *state, struct walk *w, const struct
     s->voting = false;
     vote.term = s->vote_term;
     address_name(vote.peer, candidate.data, candidate.length);
+    hashicorp_name(w, vote.peer);
     walk_fact(w, &adapter_hashicorp, at, &vote);
 }
 
@@ -198,6 +203,7 @@ void hashicorp_store_write(struct hashicorp *state, struct walk *w, struct hashi
     if (!bolt_write(s->bolt, write->offset, write->data, write->length))
         return;
     s->process = write->done.process;
+    hashicorp_directory_used(w, s->process, s->directory, false);
     bool segments = bolt_touched(s->bolt, "wal-meta"), log_changes = bolt_touched(s->bolt, "logs") || segments;
     if (bolt_get(s->bolt, "stable", "CurrentTerm").data)
         s->conf = "stable";
@@ -223,8 +229,9 @@ void hashicorp_store_read(struct hashicorp *state, struct walk *w, struct hashic
     s->vote_term = number_of(s, "LastVoteTerm");
     s->voting = false;
     s->candidate = candidate_of(s);
+    hashicorp_directory_used(w, s->process, s->directory, s->term != 0);
     if (s->term)
         walk_file_fact(w, &(struct raft_fact){.kind = RAFT_FACT_TERM, .term = s->term});
-    vote_told(&t);
+    vote_told(&t, false);
     bolt_each(s->bolt, "logs", entry_told, &t);
 }

@@ -92,7 +92,10 @@ static bool was_counted(struct count c, const struct raft_members *now)
 static bool counted(struct step *s, struct count *c, bool *known)
 {
     const struct raft_members *members = members_at(&s->node->book, s->node->last);
+    const struct raft_members *unapplied = members ? members_unapplied(s->node, members) : NULL;
     *known = members != NULL;
+    if (unapplied && members_majority(unapplied->text, acknowledged, c))
+        return true;
     if (members)
         return members_majority(members->text, acknowledged, c) || was_counted(*c, members);
     unsigned with = 0, all = 0;

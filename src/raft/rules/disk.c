@@ -145,7 +145,8 @@ static bool vote_is_durable(const struct disk *d, uint64_t term, const char *can
         if (d->history[i].term == term && strcmp(d->history[i].vote, candidate) == 0)
             return true;
     }
-    return d->durable.term > term && d->ballots == BALLOTS_KEPT; /* so long ago that it may have been forgotten */
+    /* With a later term on disk the node can never vote in this term again. etcd stores only the last state of a batch. */
+    return d->durable.term > term;
 }
 
 static void check_vote(struct step *s, struct disk *d, const struct raft_message *m)
@@ -181,7 +182,28 @@ static void check_request_vote(struct step *s, struct disk *d, const struct raft
         struct raft_break *b = break_add(s, RAFT_T03, RAFT_SPOILS_ELECTION, m->term, 0, "term");
         break_text(b, "term", "{} asked for votes in term {}; the term on its stable storage is {}",
                    say_subject(s->node->name), say_term(m->term), say_term(d->durable.term));
+        if (b) /* A candidate may ask first, if it waits for the disk before it counts its own vote: see check_term_durable. */
+            b->harmless = true;
     }
+}
+
+struct electorate {
+    const struct raft_book *book;
+    uint64_t term;
+};
+
+static bool has_granted(void *context, const char *id)
+{
+    const struct electorate *e = context;
+    const struct raft_exchange *x = book_find(e->book, id);
+    return x && x->vote_got.at.how != RAFT_HOW_NONE && x->vote_got.term == e->term;
+}
+
+/* With asynchronous storage writes, etcd's library can win an election while its own vote is still being written. */
+static bool is_elected_by_others(const struct raft_node *n, uint64_t term)
+{
+    const struct raft_members *members = members_at(&n->book, UINT64_MAX);
+    return members && members_majority(members->text, has_granted, &(struct electorate){&n->book, term});
 }
 
 /* T15: the term that the node speaks in would be forgotten by a restart. */
@@ -193,6 +215,8 @@ static void check_term_durable(struct step *s, struct disk *d, const struct raft
     struct raft_break *b = break_add(s, RAFT_T15, RAFT_SPOILS_TERM, m->term, 0, "volatile");
     break_text(b, "volatile", "{} took over term {} and speaks in it; the term on its stable storage is {}",
                say_subject(s->node->name), say_term(m->term), say_term(d->durable.term));
+    if (b)
+        b->harmless = is_elected_by_others(s->node, m->term);
     if (!b || d->heard.term != m->term)
         return;
     b->at = d->heard.at; /* where it should have written it */
@@ -392,6 +416,8 @@ static void sent(struct step *s, struct disk *d)
     restart_recovers(s, d, m->term, m->success || m->type == RAFT_APPEND_ENTRIES);
     if (!break_open(s, RAFT_T05, RAFT_SPOILS_ELECTION, vote)) /* that the vote is missing says more */
         check_term_durable(s, d, m);
+    if (m->type == RAFT_REQUEST_VOTE && d->terms && d->highest < m->term)
+        return; /* A candidacy that is not on disk may be forgotten: it promises nothing. */
     struct raft_witness at = step_witness(s, RAFT_HOW_SENT, true);
     ballot_set(&d->shown, m->term, vote, &at);
 }

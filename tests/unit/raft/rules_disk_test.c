@@ -219,6 +219,18 @@ static void vote_sent_late(void **state)
     assert_null(break_find(f, RAFT_T15));
 }
 
+/* etcd stores only the last state of a batch: the vote is never written, but its term is over. */
+static void vote_covered_by_later_term(void **state)
+{
+    struct facts *f = *state;
+    ballot_stable(f, 1, NULL);
+    asked(f, 0, 2);
+    asked(f, 2, 3);
+    ballot_stable(f, 3, "2");
+    grant(f, 0, 2);
+    breaks_none(f);
+}
+
 static void snapshot_early(void **state)
 {
     struct facts *f = *state;
@@ -264,6 +276,40 @@ static void campaign_in_volatile_term(void **state)
     const struct raft_break *b = break_find(f, RAFT_T03);
     assert_non_null(b);
     assert_string_equal(said(&b->says), "s1 asked for votes in term 3; the term on its stable storage is 2");
+    assert_true(b->harmless);
+}
+
+/* With asynchronous storage writes the power may fail before the term is on disk. Nobody relied on that term. */
+static void volatile_campaign_forgotten(void **state)
+{
+    struct facts *f = *state;
+    ballot_stable(f, 2, NULL);
+    ask_for_votes(f, 3, 0, 0);
+    restart(f);
+    ballot(f, LOADED, 2, NULL);
+    facts_appended(f, 0, 1, 2, 0, 0, HEARTBEAT, 0);
+    assert_null(break_find(f, RAFT_T15));
+    findings_none(f);
+}
+
+static const struct raft_break *leads_in_volatile_term(struct facts *f, const char *voters)
+{
+    moves_members(f, 1, 0, "0 1 2");
+    ballot_stable(f, 2, NULL);
+    moves_elect(f, 1, 3, 0, 0, voters);
+    moves_heartbeat(f, 1, 0, 3, 0, 0, 0);
+    assert_non_null(break_find(f, RAFT_T15));
+    return break_find(f, RAFT_T15);
+}
+
+static void volatile_vote_counted(void **state)
+{
+    assert_false(leads_in_volatile_term(*state, "0")->harmless);
+}
+
+static void volatile_vote_not_needed(void **state)
+{
+    assert_true(leads_in_volatile_term(*state, "02")->harmless);
 }
 
 static void speaks_in_volatile_term(void **state)
@@ -850,6 +896,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(acknowledged_early), TEST(acknowledged_after_failure), TEST(acknowledged_in_time), TEST(vote_early),
+        TEST(vote_covered_by_later_term), TEST(volatile_campaign_forgotten), TEST(volatile_vote_counted),
+        TEST(volatile_vote_not_needed),
         TEST(vote_sent_late), TEST(snapshot_early), TEST(snapshot_in_time), TEST(campaign_early),
         TEST(campaign_in_volatile_term), TEST(speaks_in_volatile_term), TEST(term_written_lower), TEST(candidacy_given_up), TEST(vote_taken_back), TEST(term_written_over_for_a_moment), TEST(term_written_over_for_good), TEST(own_vote_forgotten), TEST(own_vote_remembered), TEST(leads_with_another_log), TEST(term_lost_with_the_power), TEST(vote_carried_over), TEST(vote_written_again),
         TEST(term_lost_that_was_read_back), TEST(loader_truncates), TEST(truncates_rightly), TEST(announces_less), TEST(announces_what_remains),

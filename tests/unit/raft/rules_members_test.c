@@ -185,6 +185,34 @@ static void counted_by_the_old_one(void **state)
     assert_int_equal(b->at.sequence, at);
 }
 
+/* etcd uses a change from when it has applied it. Until then the old majority commits further entries. */
+static void counted_before_it_is_applied(void **state)
+{
+    struct facts *f = *state;
+    lead(f);
+    facts_append(f, 0, true, 3, 2, "m");
+    facts_append(f, 0, true, 4, 2, "b");
+    moves_replicate(f, 0, 1, 2, 2, 2, ENTRIES(E(2, "m"), E(2, "b")), 2);
+    struct raft_fact fact = {.kind = RAFT_FACT_CONFIGURATION, .index = 3, .term = 2, .text = "0 1 2 3", .deferred = true};
+    facts_tell(f, 0, &fact);
+    moves_heartbeat(f, 0, 1, 2, 4, 2, 4);
+    breaks_none(f);
+
+    moves_elect(f, 0, 3, 4, 2, "12"); /* A candidate has applied it. */
+    facts_append(f, 0, true, 5, 3, "c");
+    moves_replicate(f, 0, 1, 3, 4, 2, ENTRIES(E(3, "c")), 4);
+    moves_heartbeat(f, 0, 1, 3, 5, 3, 5);
+    assert_int_equal(f->model->breaks, 1);
+}
+
+static void joint_configuration_left(void **state)
+{
+    (void)state;
+    assert_false(members_may_part("0 1 2 3 4|0 1 2", "0 1 2"));
+    assert_false(members_may_part("0 1 2|3 4 5", "3 4 5"));
+    assert_true(members_may_part("0 1 2|0 1 3", "0 4 5"));
+}
+
 static void counted_by_one_side(void **state)
 {
     struct facts *f = *state;
@@ -313,7 +341,8 @@ int main(void)
         TEST(one_more), TEST(one_less_and_a_learner), TEST(two_more), TEST(one_for_another), TEST(two_more_jointly),
         TEST(before_its_own_term), TEST(before_it_is_seen_to_lead), TEST(before_it_leads_at_all),
         TEST(before_its_own_entry_is_committed), TEST(while_another_is_pending), TEST(after_a_compaction), TEST(of_others), TEST(read_back),
-        TEST(counted_by_the_old_one), TEST(counted_by_one_side), TEST(counted_after_an_old_one_was_sent), TEST(counted_by_both_sides), TEST(counted_with_a_learner),
+        TEST(counted_by_the_old_one), TEST(counted_before_it_is_applied), TEST(joint_configuration_left),
+        TEST(counted_by_one_side), TEST(counted_after_an_old_one_was_sent), TEST(counted_by_both_sides), TEST(counted_with_a_learner),
         TEST(counted_before_the_change), TEST(counted_during_the_change), TEST(alone_before_the_change),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,256 @@
+/* etcd: membership, as ConfChange, ConfChangeV2 and ConfState describe it. Sources: raft/confchange/confchange.go,
+ * raftpb/confchange.go and etcdserver/api/membership/cluster.go of etcd 3.4. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <jansson.h>
+
+#include "protocol/adapters/etcd.h"
+#include "protocol/map.h"
+#include "util/alloc.h"
+
+enum change_type { ADD, REMOVE, UPDATE, ADD_LEARNER, CHANGE_TYPES };
+
+struct change {
+    uint64_t type, node;
+};
+
+/* The type is in `field`, the node in the next field: 2 in a ConfChange, 1 in a ConfChangeSingle. */
+static bool change_read(const uint8_t *data, size_t length, uint32_t field, struct change *change)
+{
+    struct pb b = pb_of(data, length);
+    *change = (struct change){0};
+    while (pb_next(&b)) {
+        if (b.field == field && !b.text)
+            change->type = b.value;
+        if (b.field == field + 1 && !b.text)
+            change->node = b.value;
+    }
+    return !b.bad && change->type < CHANGE_TYPES;
+}
+
+/* ConfChangeV2 is {1: transition, 2: changes, 3: context}. */
+struct changes {
+    struct change change[ETCD_MEMBERS];
+    size_t count;
+    bool enters_joint, leaves_joint;
+};
+
+static bool changes_read(enum etcd_entry_type type, const uint8_t *data, size_t length, struct changes *all)
+{
+    *all = (struct changes){0};
+    if (type == ETCD_CHANGE)
+        return change_read(data, length, 2, &all->change[all->count++]);
+
+    uint64_t transition = 0; /* 0: joint consensus only if it is needed */
+    struct pb b = pb_of(data, length);
+    while (pb_next(&b)) {
+        if (b.field == 1 && !b.text)
+            transition = b.value;
+        if (b.field != 2 || !b.text)
+            continue;
+        if (all->count == ETCD_MEMBERS || !change_read(b.data, b.length, 1, &all->change[all->count++]))
+            return false;
+    }
+    all->enters_joint = transition || all->count > 1;
+    all->leaves_joint = !transition && !all->count;
+    return !b.bad;
+}
+
+void etcd_change_text(enum etcd_entry_type type, const uint8_t *data, size_t length, char *out, size_t size)
+{
+    static const char *const word[CHANGE_TYPES] = {"add", "remove", "update", "add learner"};
+    struct changes all;
+    if (!changes_read(type, data, length, &all))
+        return;
+
+    char line[256] = "leave joint configuration";
+    size_t used = 0;
+    for (size_t i = 0; i < all.count && used < sizeof line; i++)
+        used += (size_t)snprintf(line + used, sizeof line - used, "%s%s %" PRIx64, i ? ", " : "",
+                                 word[all.change[i].type], all.change[i].node);
+    if (all.count || all.leaves_joint)
+        entry_text(out, size, line, strlen(line));
+}
+
+/* --- the set of members --- */
+
+static struct etcd_member *member_find(struct etcd_members *m, uint64_t id)
+{
+    for (size_t i = 0; i < m->count; i++) {
+        if (m->member[i].id == id)
+            return &m->member[i];
+    }
+    return NULL;
+}
+
+/* NULL: there are too many. */
+static struct etcd_member *member_make(struct etcd_members *m, uint64_t id)
+{
+    struct etcd_member *member = member_find(m, id);
+    if (member || m->count == ETCD_MEMBERS)
+        return member;
+
+    m->member[m->count] = (struct etcd_member){.id = id};
+    return &m->member[m->count++];
+}
+
+static void members_drop_roleless(struct etcd_members *m)
+{
+    for (size_t i = m->count; i-- > 0;) {
+        if (!m->member[i].roles)
+            m->member[i] = m->member[--m->count];
+    }
+}
+
+/* --- changes that the etcd server refuses --- */
+
+/* The server's context of a change is the member as JSON. Other programs put anything there. */
+struct request {
+    bool is_from_server, promotes;
+    uint64_t url; /* digest of the first peer URL */
+};
+
+static struct request request_read(const uint8_t *change, size_t length)
+{
+    size_t size = 0;
+    const uint8_t *context = pb_find(change, length, 4, &size);
+    /* Member ids do not fit in a json_int_t. */
+    json_t *member = context ? json_loadb((const char *)context, size, JSON_DECODE_INT_AS_REAL, NULL) : NULL;
+    const char *url = json_string_value(json_array_get(json_object_get(member, "peerURLs"), 0));
+    struct request r = {.promotes = json_is_true(json_object_get(member, "isPromote"))};
+    r.is_from_server = json_object_get(member, "id") && json_object_get(member, "peerURLs");
+    r.url = url ? map_key(url, strlen(url)) : 0;
+    json_decref(member);
+    return r;
+}
+
+/* The server validates a change only when it applies it, and skips an invalid one. A client that repeats "member add"
+ * after a timeout commits such a change. */
+static bool is_refused(struct etcd_members *m, const struct change *change, const struct request *r)
+{
+    const struct etcd_member *member = member_find(m, change->node);
+    if (!r->is_from_server || change->type == REMOVE)
+        return false;
+    if (r->promotes)
+        return !member || !(member->roles & ETCD_LEARNER);
+
+    bool must_exist = change->type == UPDATE;
+    if (must_exist != (member != NULL))
+        return true;
+
+    for (size_t i = 0; r->url && i < m->count; i++) {
+        if (m->member[i].url == r->url && &m->member[i] != member)
+            return true;
+    }
+    return false;
+}
+
+static bool has_learner(const struct etcd_members *m)
+{
+    for (size_t i = 0; i < m->count; i++) {
+        if (m->member[i].roles & ETCD_LEARNER)
+            return true;
+    }
+    return false;
+}
+
+/* --- applying changes --- */
+
+static void change_apply(struct etcd_members *m, const struct change *change, uint64_t url)
+{
+    static const uint8_t roles[CHANGE_TYPES] = {[ADD] = ETCD_VOTER, [ADD_LEARNER] = ETCD_LEARNER};
+    struct etcd_member *member = change->node ? member_make(m, change->node) : NULL; /* Node 0 cancels a change. */
+    if (!member)
+        return;
+
+    if (change->type != UPDATE)
+        member->roles = (member->roles & ETCD_LEAVING) | roles[change->type];
+    if (url)
+        member->url = url;
+}
+
+bool etcd_members_change(struct etcd_members *m, enum etcd_entry_type type, const uint8_t *data, size_t length)
+{
+    struct changes all;
+    if (!changes_read(type, data, length, &all))
+        return false;
+
+    struct request request = type == ETCD_CHANGE ? request_read(data, length) : (struct request){0};
+    if (is_refused(m, &all.change[0], &request))
+        return false;
+
+    /* A setting decides whether a second learner is refused. It has no vote either way, but must not block its URL. */
+    if (all.change[0].type == ADD_LEARNER && has_learner(m))
+        request.url = 0;
+
+    for (size_t i = 0; i < m->count; i++) {
+        if (all.enters_joint && m->member[i].roles & ETCD_VOTER)
+            m->member[i].roles |= ETCD_LEAVING;
+        if (all.leaves_joint)
+            m->member[i].roles &= (uint8_t)~ETCD_LEAVING;
+    }
+    for (size_t i = 0; i < all.count; i++)
+        change_apply(m, &all.change[i], request.url);
+    members_drop_roleless(m);
+    return true;
+}
+
+/* --- ConfState --- */
+
+static void role_add(struct etcd_members *m, uint64_t id, enum etcd_role role)
+{
+    struct etcd_member *member = member_make(m, id);
+    if (member)
+        member->roles |= (uint8_t)role;
+}
+
+/* Repeated ids have one field each, or are packed into one field (proto3). */
+static bool roles_add(struct etcd_members *m, const struct pb *field, enum etcd_role role)
+{
+    struct pb packed = pb_of(field->data, field->length);
+    if (!field->text)
+        role_add(m, field->value, role);
+    while (field->text && packed.at < packed.end && pb_varint(&packed, &packed.value))
+        role_add(m, packed.value, role);
+    return !packed.bad;
+}
+
+/* ConfState is {1: voters, 2: learners, 3: outgoing voters, 4: outgoing voters that become learners, 5: auto leave}. */
+bool etcd_members_state(struct etcd_members *m, const uint8_t *data, size_t length)
+{
+    static const enum etcd_role roles[] = {[1] = ETCD_VOTER, ETCD_LEARNER, ETCD_LEAVING, ETCD_LEARNER};
+    struct pb b = pb_of(data, length);
+    m->count = 0;
+    while (pb_next(&b)) {
+        if (b.field < sizeof roles / sizeof *roles && !roles_add(m, &b, roles[b.field]))
+            return false;
+    }
+    return !b.bad && m->count;
+}
+
+/* --- text --- */
+
+static size_t members_write(const struct etcd_members *m, unsigned roles, char *out, size_t size)
+{
+    size_t used = 0;
+    for (size_t i = 0; i < m->count; i++) {
+        unsigned shown = m->member[i].roles & roles;
+        if (shown)
+            used += (size_t)snprintf(out + used, size - used, "%s%" PRIx64 "%s", used ? " " : "", m->member[i].id,
+                                     shown == ETCD_LEARNER ? "*" : "");
+    }
+    return used;
+}
+
+char *etcd_members_text(const struct etcd_members *m)
+{
+    size_t size = 2 * m->count * (RAFT_NODE_NAME + 2) + 2;
+    char *text = xcalloc(1, size);
+    size_t used = members_write(m, ETCD_LEAVING, text, size);
+    if (used)
+        text[used++] = '|';
+    members_write(m, ETCD_VOTER | ETCD_LEARNER, text + used, size - used);
+    return text;
+}

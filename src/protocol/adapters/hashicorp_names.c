@@ -1,0 +1,170 @@
+/* hashicorp/raft: one name for a server, even if its address changes.
+ *
+ * Votes and messages identify a server by its address, but the library counts servers by their ids. A server keeps the
+ * first address that the run shows as its name. A new address belongs to a known server in two cases:
+ * - A configuration differs from a known one only in the address of that server's id (AddVoter with a known id).
+ * - A process resumes from that server's data directory and uses an address that no configuration has had. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "protocol/adapters/hashicorp.h"
+#include "util/alloc.h"
+#include "util/text.h"
+
+#define NAMES_MAX 65536 /* in each map: addresses come from untrusted bytes */
+
+struct server_process {
+    uint64_t directory;
+    bool has_resumed; /* It read a term from the directory. */
+    bool has_several; /* It uses several directories, so it may hold several servers. */
+    bool is_named;
+};
+
+static struct hashicorp_names *names_of(struct walk *w)
+{
+    struct hashicorp *state = walk_state(w, &adapter_hashicorp);
+    return &state->names;
+}
+
+static uint64_t key_of(const char *text)
+{
+    return map_key(text, strlen(text));
+}
+
+static void name_put(struct map *m, uint64_t key, const char *name)
+{
+    char *copy = xstrdup(name);
+    free(map_remove(m, key));
+    if (m->count < NAMES_MAX)
+        map_put(m, key, copy);
+    else
+        free(copy);
+}
+
+void hashicorp_names_fini(struct hashicorp_names *names)
+{
+    struct map *all[] = {&names->addresses, &names->servers, &names->seats, &names->directories, &names->processes};
+    for (size_t i = 0; i < sizeof all / sizeof *all; i++) {
+        for (size_t k = 0; k < all[i]->capacity; k++)
+            free(all[i]->slot[k].value);
+        map_fini(all[i]);
+    }
+}
+
+void hashicorp_name(struct walk *w, char address[RAFT_NODE_NAME])
+{
+    const char *name = map_get(&names_of(w)->addresses, key_of(address));
+    if (name)
+        text_copy(name, address, RAFT_NODE_NAME);
+}
+
+/* --- data directories --- */
+
+void hashicorp_directory_used(struct walk *w, uint32_t process, uint64_t directory, bool resumes)
+{
+    struct hashicorp_names *names = names_of(w);
+    struct server_process *p = map_get(&names->processes, process);
+    if (!p) {
+        p = xmalloc(sizeof *p);
+        *p = (struct server_process){.directory = directory};
+        map_put(&names->processes, process, p);
+    }
+    p->has_several |= p->directory != directory;
+    p->has_resumed |= resumes;
+}
+
+void hashicorp_own_address(struct walk *w, uint32_t process, const char *address)
+{
+    struct hashicorp_names *names = names_of(w);
+    struct server_process *p = map_get(&names->processes, process);
+    if (!p || p->is_named || p->has_several || !*address)
+        return;
+
+    p->is_named = true;
+    const char *name = map_get(&names->addresses, key_of(address));
+    const char *earlier = p->has_resumed ? map_get(&names->directories, p->directory) : NULL;
+    if (!name && earlier)
+        name_put(&names->addresses, key_of(address), earlier);
+    else
+        name_put(&names->directories, p->directory, name ? name : address);
+}
+
+/* --- configurations --- */
+
+static uint64_t server_key(const struct hashicorp_server *server)
+{
+    const uint64_t parts[] = {server->id, key_of(server->address)};
+    return map_key(parts, sizeof parts);
+}
+
+/* A seat is a configuration without the address of one server. `all` is the sum of the keys of its servers. */
+static uint64_t seat_key(uint64_t all, const struct hashicorp_server *server)
+{
+    return all - server_key(server) + server->id;
+}
+
+static bool is_taken(const struct hashicorp_server *servers, size_t count, const char *name)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (!strcmp(servers[i].name, name))
+            return true;
+    }
+    return false;
+}
+
+/* Names a server whose id has not been seen with this address. */
+static void server_add(struct hashicorp_names *names, struct hashicorp_server *servers, size_t count, uint64_t all,
+                       struct hashicorp_server *server)
+{
+    const char *name = count > 1 ? map_get(&names->seats, seat_key(all, server)) : NULL;
+    if (!name)
+        name = map_get(&names->addresses, key_of(server->address));
+    if (!name || is_taken(servers, count, name))
+        name = server->address;
+
+    char unique[RAFT_NODE_NAME];
+    if (is_taken(servers, count, name)) /* The server that moved away from this address still has it as its name. */
+        snprintf(unique, sizeof unique, "%.50s~%04x", name, (unsigned)(server->id & 0xffff));
+    else
+        text_copy(name, unique, sizeof unique);
+
+    memcpy(server->name, unique, sizeof unique);
+    name_put(&names->servers, server_key(server), server->name);
+    name_put(&names->addresses, key_of(server->address), server->name);
+}
+
+static int by_name(const void *left, const void *right)
+{
+    const struct hashicorp_server *a = left, *b = right;
+    return strcmp(a->name, b->name);
+}
+
+/* The text is sorted: each Consul server makes the first entry by itself, from a list in its own order. */
+char *hashicorp_configuration(struct walk *w, struct hashicorp_server *servers, size_t count)
+{
+    if (!count)
+        return NULL;
+
+    struct hashicorp_names *names = names_of(w);
+    uint64_t all = 0;
+    for (size_t i = 0; i < count; i++) {
+        const char *name = map_get(&names->servers, server_key(&servers[i]));
+        text_copy(name ? name : "", servers[i].name, sizeof servers[i].name);
+        all += server_key(&servers[i]);
+    }
+
+    for (size_t i = 0; i < count; i++) {
+        if (!*servers[i].name)
+            server_add(names, servers, count, all, &servers[i]);
+        name_put(&names->seats, seat_key(all, &servers[i]), servers[i].name);
+        walk_address(w, servers[i].address, servers[i].name);
+    }
+
+    qsort(servers, count, sizeof *servers, by_name);
+    char *text = xmalloc(count * (RAFT_NODE_NAME + 2));
+    char *end = text;
+    for (size_t i = 0; i < count; i++)
+        end += sprintf(end, "%s%s%s", i ? " " : "", servers[i].name, servers[i].votes ? "" : "*");
+    return text;
+}
