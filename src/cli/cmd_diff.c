@@ -12,6 +12,7 @@
 #include "cli/run_view.h"
 #include "diff/diff.h"
 #include "diff/inputs.h"
+#include "store/redact.h"
 #include "util/term.h"
 #include "util/text.h"
 
@@ -25,15 +26,15 @@ static struct {
 } options = {.context = -1};
 
 static const struct args_option rows[] = {
-    { ARGS_FLAG, 0, "stat", NULL, "only how much differs, by node and kind", &options.stat },
-    { ARGS_INT, 'U', "unified", "N", "N equal events around each difference, and no limit of lines", &options.context },
-    { ARGS_LIST, 'n', "node", "NAME", "only events of this node (may be repeated)", &options.nodes },
-    { ARGS_LIST, 'k', "kind", "KIND", "only this kind: vote, append, commit (may be repeated)", &options.kinds },
-    { ARGS_LIST, 0, "ignore", "KIND|FIELD", "leave out a kind, or do not compare term, index, content, peer",
+    { ARGS_FLAG, 0, "stat", NULL, "count the differences by node and kind", &options.stat },
+    { ARGS_INT, 'U', "unified", "N", "show all differences, with N lines of context", &options.context },
+    { ARGS_LIST, 'n', "node", "NAME", "compare only this node (repeatable)", &options.nodes },
+    { ARGS_LIST, 'k', "kind", "KIND", "compare only this kind of event (repeatable)", &options.kinds },
+    { ARGS_LIST, 0, "ignore", "KIND|FIELD", "ignore a kind, or term, index, content or peer",
      &options.ignored },
-    { ARGS_STRING, 'w', "with", "BINARY", "re-drive a run with another build of its program: where does it depart?",
+    { ARGS_STRING, 'w', "with", "BINARY", "replay a run with another build of its program",
      &options.with },
-    { ARGS_FLAG, 0, "exit-code", NULL, "exit 1 if they differ: as without it", &options.exit_code },
+    { ARGS_FLAG, 0, "exit-code", NULL, "exit 1 if the runs differ (default)", &options.exit_code },
     { 0 },
 };
 
@@ -71,7 +72,7 @@ static void split_node(const char *word, char run[PATH_MAX], char node[RAFT_NODE
 static bool check_state(struct side *s, struct drd_error *e)
 {
     if (strcmp(s->state, "recording") == 0)
-        return error_set(e, DRD_EXIT_CANNOT, "%s is not finished: it is being recorded, or 'drd fsck --repair' finishes it",
+        return error_set(e, DRD_EXIT_CANNOT, "%s is not finished: wait for the recording to end, or run 'drd fsck --repair'",
                          s->view.path);
     if (strcmp(s->state, "complete") != 0)
         cmd_warn("%s is incomplete: recording stopped before the cluster did", s->view.path);
@@ -170,7 +171,7 @@ static bool check_options(struct diff_options *o, struct drd_error *e)
             o->ignored |= 1u << kind;
     }
     if (options.context < -1 || options.context > 1000000)
-        return error_set(e, DRD_EXIT_USAGE, "-U wants a number of events, not %" PRId64, options.context);
+        return error_set(e, DRD_EXIT_USAGE, "-U needs a number of events, not %" PRId64, options.context);
     return true;
 }
 
@@ -205,6 +206,19 @@ static void name_side(struct side *s, struct diff_name *out)
     };
 }
 
+static struct inputs_run inputs_run_of(const struct side *s)
+{
+    return (struct inputs_run){.store = s->view.store, .process = s->view.process, .processes = s->view.count};
+}
+
+/* A different input often explains why two clusters diverged. NULL: the inputs are not available. */
+static struct inputs *read_inputs(const struct side side[2])
+{
+    const struct inputs_run run[2] = {inputs_run_of(&side[0]), inputs_run_of(&side[1])};
+    const bool has_streams = !redact_is(run[0].store) && !redact_is(run[1].store);
+    return has_streams && inputs_are_few(run) ? inputs_create(run, NULL) : NULL;
+}
+
 static void print(struct cmd_context *c, struct side side[2], struct diff *d)
 {
     struct diff_view v = {
@@ -220,7 +234,10 @@ static void print(struct cmd_context *c, struct side side[2], struct diff *d)
     } else if (options.stat) {
         diff_print_stat(&v, stdout);
     } else {
+        struct inputs *inputs = d->lanes ? read_inputs(side) : NULL;
+        v.inputs = inputs;
         diff_print(&v, stdout);
+        inputs_destroy(inputs);
     }
 }
 
@@ -233,23 +250,20 @@ static bool has_raft(const struct diff_run *r)
     return false;
 }
 
-/* No Raft in either: what their processes were given is compared, and the first that differs is told. */
+/* Neither run has Raft, so only their inputs can be compared. */
 static int compare_inputs(struct cmd_context *c, const struct side side[2])
 {
-    struct inputs_run run[2];
-    struct inputs_difference first;
-    for (int i = 0; i < 2; i++)
-        run[i] = (struct inputs_run){side[i].view.store, side[i].view.process, side[i].view.count};
-    if (!inputs_compare(&run[0], &run[1], INPUTS_ALL, &first, &c->error))
+    const struct inputs_run run[2] = {inputs_run_of(&side[0]), inputs_run_of(&side[1])};
+    const struct diff_style style = style_of(c);
+    struct inputs *inputs = inputs_create(run, &c->error);
+    if (!inputs)
         return cmd_failed(c);
-    if (!first.any) {
-        puts("SAME   no Raft in these runs; no argument, file, answer or random number that their processes were given differs");
-        return DRD_EXIT_OK;
-    }
-    fputs("INPUT  ", stdout);
-    text_plain(first.text, stdout);
-    printf("\n  A  %s\n  B  %s\n", *first.event[0] ? first.event[0] : "-", *first.event[1] ? first.event[1] : "-");
-    return DRD_EXIT_DIFFERS;
+
+    const bool differs = diff_print_inputs(inputs, INPUTS_RUNTIME, &style, stdout) > 0;
+    if (!differs)
+        puts("SAME   no Raft in these runs, and no input differs");
+    inputs_destroy(inputs);
+    return differs ? DRD_EXIT_DIFFERS : DRD_EXIT_OK;
 }
 
 static int compare_runs(struct cmd_context *c, struct side side[2], const struct diff_options *o)
@@ -283,7 +297,7 @@ static int compare_logs(struct cmd_context *c, struct side side[2])
     };
     for (int i = 0; i < 2; i++) {
         if (!side[i].run.node[column[i].node].raft) {
-            error_set(&c->error, DRD_EXIT_UNKNOWN, "no Raft at %s: no message, file or mark that DRD knows as such",
+            error_set(&c->error, DRD_EXIT_UNKNOWN, "no Raft at %s: DRD recognized no Raft message, file or mark",
                       side[i].node);
             return cmd_failed(c);
         }
@@ -346,19 +360,19 @@ static int run_diff(struct cmd_context *c)
 
 const struct drd_command cmd_diff = {
     .name = "diff",
-    .summary = "two runs compared by what they mean, and where they parted",
+    .summary = "compare two runs and show where they diverge",
     .positional = "A B | --with BINARY RUN",
     .min = 1,
     .max = 2,
     .flags = CMD_PAGER | CMD_JSON,
     .options = rows,
-    .help = "Compares what the nodes of two runs did as Raft sees it: elections, votes, entries, commits, applies, answers to\n"
-            "clients, faults. Addresses, ports, pids, uuids and the time are not compared; terms may be shifted. Says first where\n"
-            "the runs parted and why, then what is missing (-), extra (+) and changed, then both clusters' logs.\n"
-            "A and B are runs: a file, the beginning of a run's id, @ (the latest), @~1 (the one before). RUN:n1 RUN:n2 puts the\n"
-            "logs of two nodes side by side.\n"
-            "--with BINARY RUN re-drives the run's nodes, or RUN:NODE, with another build of their program and says where it\n"
-            "departs.\n"
-            "Exit status: 0 the same, 1 they differ, 2 no Raft was seen, 125 these cannot be compared.\n",
+    .help = "Compares the inputs of two runs (arguments, environment, files) and their Raft\n"
+            "events. Ignores temporary names, ports, pids, times and ids.\n"
+            "A and B are runs: a file, a prefix of a run id, @ (the latest) or @~1.\n"
+            "RUN:n1 RUN:n2 shows the logs of two nodes side by side.\n"
+            "--with BINARY RUN replays RUN or RUN:NODE with another build, and shows where\n"
+            "that build diverges.\n"
+            "Exit status: 0 same, 1 different, 2 Raft is missing where it is needed,\n"
+            "125 the runs cannot be compared.\n",
     .run = run_diff,
 };

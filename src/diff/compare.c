@@ -763,13 +763,13 @@ enum diff_problem diff_check(const struct diff_run *a, const struct diff_run *b,
             continue;
         common++;
         if (strcmp(n->program, b->node[other].program) != 0) {
-            snprintf(words, size, "different programs: %s is %s in the one and %s in the other", n->name, n->program,
+            snprintf(words, size, "different programs: %s runs %s in the first and %s in the second", n->name, n->program,
                      b->node[other].program);
             return DIFF_OTHER_PROGRAMS;
         }
     }
-    snprintf(words, size, in_a && in_b ? "no node of the same name is in both"
-                                       : "no Raft in %s: no message, file or mark that DRD knows as such",
+    snprintf(words, size, in_a && in_b ? "they have no node name in common"
+                                       : "no Raft in %s: DRD recognized no Raft message, file or mark",
              in_a ? "the second run" : in_b ? "the first run" : "both runs");
     return !in_a || !in_b ? DIFF_NO_RAFT : common ? DIFF_COMPARABLE : DIFF_NO_COMMON_NODE;
 }

@@ -8,6 +8,7 @@
 
 #include <stdio.h>
 
+#include "diff/inputs.h"
 #include "diff/run.h"
 #include "util/json.h"
 
@@ -64,6 +65,7 @@ struct diff_count {
 /* The first difference that matters. */
 struct diff_first {
     bool any;
+    bool is_hidden; /* two entries read the same, and differ in bytes that DRD does not decode */
     const struct diff_lane *lane;
     const struct diff_event *event[2]; /* NULL: there is none on this side */
     uint32_t step[2];
@@ -129,6 +131,9 @@ void diff_terms_match(struct diff *d);
 void diff_words(const struct diff_run *r, const struct diff_event *event, uint32_t first, uint32_t last, char *out,
                 size_t size);
 
+/* The same for one side of the first difference. The words of the two sides are never equal. */
+void diff_first_words(const struct diff *d, int side, char *out, size_t size);
+
 /* print.c, json.c */
 struct diff_style {
     const char *strong, *bad, *good, *warn, *faint, *plain; /* escape sequences, or "" */
@@ -142,8 +147,11 @@ struct diff_view {
     struct diff_style style;
     size_t context;
     size_t lines;          /* at most; 0: all */
+    const struct inputs *inputs; /* of the same runs; NULL: not compared */
 };
 void diff_print(const struct diff_view *v, FILE *out);
+/* The INPUT lines: the first few differences, up to rank `worst`. Returns the number of lines. */
+size_t diff_print_inputs(const struct inputs *inputs, enum inputs_rank worst, const struct diff_style *style, FILE *out);
 void diff_print_stat(const struct diff_view *v, FILE *out);
 void diff_json(const struct diff_view *v, struct json_writer *j);
 

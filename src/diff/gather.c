@@ -44,12 +44,31 @@ static uint64_t masked(const char *text)
     return hash;
 }
 
+/* The hash of a text without its ids and ports. */
+static uint64_t without_ids(const char *text)
+{
+    uint64_t hash = 1;
+    for (const char *at = text; *at;) {
+        const size_t hex = strspn(at, "0123456789abcdef"), digits = strspn(at, "0123456789");
+        const bool is_member_id = hex >= 14 && hex <= 16 && digits < hex;
+        const bool is_port = at > text && at[-1] == ':' && digits >= 4;
+        const size_t length = hex ? hex : 1;
+        for (size_t i = 0; i < length && !is_member_id && !is_port; i++)
+            hash = (hash ^ (unsigned char)at[i]) * 0x100000001b3u;
+        at += length;
+    }
+    return hash;
+}
+
 uint64_t gather_content(const struct raft_fact *fact, const struct raft_entry *entry)
 {
     if (entry->type == 'n')
         return 1;
     if (has_uuid(entry->text) || !strcmp(fact->protocol, "ovsdb"))
         return masked(entry->text);
+    /* etcd puts a request id into each entry, and makes it from the clock. The text of the entry leaves it out. */
+    if (!strcmp(fact->protocol, "etcd") && *entry->text)
+        return without_ids(entry->text);
     return entry->digest;
 }
 
@@ -189,7 +208,9 @@ static void append_fact(const struct gather *at)
         struct diff_event *event = gather_emit(at, DIFF_APPEND);
         event->index = entry.index;
         event->term = entry.term;
-        bool unsent = n->role == 0 && entry.index > 1 && entry.index > n->verified;
+        /* The only member of a cluster sends no messages, so it is not seen to lead. */
+        bool is_follower = n->role == 0 && at->run->peers > 1;
+        bool unsent = is_follower && entry.index > 1 && entry.index > n->verified;
         event->flags = (uint8_t)((entry.index <= n->last ? DIFF_BACK : 0) | (unsent ? DIFF_BEYOND : 0));
         content_set(at, event, &entry);
         log_end(n, entry.index);

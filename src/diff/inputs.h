@@ -1,44 +1,71 @@
-/* Two runs of one command compared by what their processes were given from outside, whatever they are: for runs without
- * Raft.
- *
- * Processes are paired by name and order. Of each pair the first input that differs is looked for: arguments,
- * environment, the content of files, what others sent. Times, numbers of processes, addresses and the like differ
- * always and are not compared. Random bytes count only where nothing else differs; those that a runtime draws when it
- * starts, as for the seed of hashes, last. */
+/* Compares two runs of any program by what their processes were given: arguments, environment, files, seeds, answers
+ * and random numbers. Values that differ in every run count as equal (noise.h), and secrets are never quoted
+ * (secrets.h). */
 #ifndef DRD_DIFF_INPUTS_H
 #define DRD_DIFF_INPUTS_H
 
 #include "store/store.h"
 
+#define INPUTS_EVENTS_MOST 3000000 /* of both runs: what can be read in a few seconds */
+#define INPUTS_QUOTED 128
+#define INPUTS_TEXT 640
+
 struct inputs_run {
     struct store *store;
     const struct store_process *process;
     size_t processes;
+    uint32_t last_process; /* Inputs after this event are left out: they cannot have caused it. 0: none are. */
+    uint64_t last_sequence;
 };
 
-/* The order in which differences are told: what a person chose, before what came of it and of chance. */
-enum inputs_kind {
-    INPUTS_GIVEN,
-    INPUTS_FILE,
-    INPUTS_SEED,
-    INPUTS_ENVIRONMENT,
+/* From the likeliest cause of a failure to the least likely. */
+enum inputs_rank {
+    INPUTS_SETTING,     /* a server's arguments and variables, a text file, a seed, a variable that a script names */
+    INPUTS_GENERATED,   /* a file that the test wrote for a server */
+    INPUTS_PRESENCE,    /* a file that only one run found */
+    INPUTS_ENVIRONMENT, /* any other variable */
+    INPUTS_INDIRECT,    /* arguments of other processes, binary files, secrets, and inputs that had no effect */
     INPUTS_ANSWER,
-    INPUTS_DRAWN,
     INPUTS_RANDOM,
-    INPUTS_RUNTIME,
-    INPUTS_KINDS
+    INPUTS_RUNTIME, /* random bytes that a language runtime draws at its start */
 };
-#define INPUTS_ALL ((1u << INPUTS_KINDS) - 1)
+
+enum inputs_kind {
+    INPUTS_STARTED_WITH, /* value: arguments or NAME=VALUE; "": that run had nothing in their place */
+    INPUTS_READ,         /* name: the file; value: the line, or "" */
+    INPUTS_FOUND,        /* name: a file that the second run found and the first did not */
+    INPUTS_NOT_FOUND,    /* the reverse */
+    INPUTS_SEEDED,
+    INPUTS_RECEIVED,
+    INPUTS_DREW,
+};
 
 struct inputs_difference {
-    bool any;
+    enum inputs_rank rank;
     enum inputs_kind kind;
-    char text[700];    /* "app read another config.json: \"limit=3\" there, \"limit=2\" here" */
-    char event[2][96]; /* "": it has none there */
+    char process[64]; /* in the second run */
+    char name[INPUTS_QUOTED];
+    char value[2][INPUTS_QUOTED]; /* equal if the difference is secret or binary */
+    char event[2][96];            /* "": that run has no such event */
 };
 
-/* `kinds`: a bit for each that counts. False: damaged run. */
-bool inputs_compare(const struct inputs_run *a, const struct inputs_run *b, unsigned kinds,
-                    struct inputs_difference *out, struct drd_error *e);
+struct inputs;
+
+/* The runs must outlive the result. NULL: a run is damaged. */
+struct inputs *inputs_create(const struct inputs_run run[2], struct drd_error *e);
+void inputs_destroy(struct inputs *in); /* accepts NULL */
+
+/* The differences by rank, and by causal order within a rank. NULL: there are no more. */
+const struct inputs_difference *inputs_difference(const struct inputs *in, size_t index);
+/* "n1 read `limit=2` from app.conf (`limit=3` in the passing run)". `name` is what to call each run; name[1] may be
+ * NULL. */
+void inputs_text(const struct inputs_difference *d, const char *const name[2], char *out, size_t size);
+
+/* For other comparisons of the same runs: whether two outputs are equal but for noise, and a text without its secrets.
+ */
+bool inputs_same_output(const struct inputs *in, const char *a, const char *b);
+void inputs_hide_secrets(const struct inputs *in, char *text, size_t size);
+
+bool inputs_are_few(const struct inputs_run run[2]); /* at most INPUTS_EVENTS_MOST events */
 
 #endif

@@ -7,14 +7,17 @@
 static void put_event(const struct diff *d, const char *key, int side, const struct diff_event *event, uint32_t step,
                       struct json_writer *j)
 {
-    char name[128], words[256];
+    char name[128], words[320];
     const struct diff_run *r = d->run[side];
     if (!event) {
         jw_put_string(j, key, NULL);
         return;
     }
     diff_run_event_name(r, event->process, event->sequence, name, sizeof name);
-    diff_words(r, event, step, step, words, sizeof words);
+    if (event == d->first.event[side] && step == d->first.step[side])
+        diff_first_words(d, side, words, sizeof words);
+    else
+        diff_words(r, event, step, step, words, sizeof words);
     jw_put_object(j, key);
     jw_put_string(j, "event", name);
     jw_put_string(j, "node", r->node[event->node].name);

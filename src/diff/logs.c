@@ -124,7 +124,7 @@ uint64_t diff_logs(const struct diff_column *column, size_t columns, size_t rows
         until = index + context;
     }
     if (titled)
-        fprintf(out, "  %" PRIu64 " of %" PRIu64 " indexes differ; term and entry, a applied, c committed, . not there\n",
+        fprintf(out, "  %" PRIu64 " of %" PRIu64 " indexes differ. Cells show term and entry; a: applied, c: committed, .: missing\n",
                 differ, last);
     return differ;
 }

@@ -15,12 +15,13 @@
 
 struct candidate {
     const struct diff_lane *lane;
-    const struct diff_gap *gap;
+    struct diff_gap gap;
     int side;
     size_t item;
     uint64_t rank, since; /* since: time after the last event that is equal */
     uint32_t event[2];    /* where it is on either side */
-    bool weak;            /* the test ends its nodes: only if there is nothing else to tell */
+    bool is_of_test;      /* a fault that the test injected */
+    bool weak;            /* the test ends its nodes, or two entries read the same: only if there is nothing else */
 };
 
 /* In a loop over what may be more than memory should hold. */
@@ -48,7 +49,7 @@ uint64_t diff_since(const struct diff *d, int side, uint32_t event)
 /* What a test does next is often its answer to what the nodes did. */
 static uint64_t tests_delay(const struct candidate *c)
 {
-    return strcmp(c->lane->title, "the test, faults") ? 0 : 4;
+    return c->is_of_test ? 4 : 0;
 }
 
 static bool is_earlier(const struct candidate *a, const struct candidate *b)
@@ -65,18 +66,38 @@ static bool is_earlier(const struct candidate *a, const struct candidate *b)
     return a->since < b->since;
 }
 
+/* Entries often hold a timestamp or a request id that their text does not show. */
+static bool reads_the_same(const struct diff *d, const struct diff_event *a, const struct diff_event *b)
+{
+    return a->kind == DIFF_APPEND && b->kind == DIFF_APPEND && a->index == b->index && a->flags == b->flags &&
+           diff_term_label(d, 0, a->term) == diff_term_label(d, 1, b->term) && a->text &&
+           !strcmp(diff_run_text(d->run[0], a), diff_run_text(d->run[1], b));
+}
+
+/* How many pairs of entries at the beginning of a gap read the same. */
+static size_t hidden_changes(const struct diff *d, const struct diff_lane *lane, const struct diff_gap *gap)
+{
+    size_t count = 0;
+    while (gap->from[0] + count < gap->to[0] && gap->from[1] + count < gap->to[1] &&
+           reads_the_same(d, diff_event(d, 0, &lane->list[0].item[gap->from[0] + count]),
+                          diff_event(d, 1, &lane->list[1].item[gap->from[1] + count])))
+        drop_now_and_then(d, ++count * (DIFF_STRIDE / DIFF_ITEMS));
+    return count;
+}
+
 static void gap_candidate(const struct diff *d, const struct diff_lane *lane, const struct diff_gap *gap,
-                          struct candidate *best)
+                          bool is_hidden, struct candidate *best)
 {
     for (int side = 0; side < 2; side++) {
         for (size_t i = gap->from[side]; i < gap->to[side]; i++) {
             const struct diff_item *item = &lane->list[side].item[i];
-            struct candidate c = {.lane = lane, .gap = gap, .side = side, .item = i,
+            struct candidate c = {.lane = lane, .gap = *gap, .side = side, .item = i,
                                   .rank = diff_rank(d, side, item->event)};
             if (!diff_matters(d, lane, gap, side, i))
                 continue;
             c.since = diff_since(d, side, item->event);
-            c.weak = is_weak(diff_event(d, side, item));
+            c.weak = is_hidden || is_weak(diff_event(d, side, item));
+            c.is_of_test = diff_event(d, side, item)->node == d->run[side]->outside;
             c.event[side] = item->event;
             c.event[!side] = gap->from[!side] < gap->to[!side] ? lane->list[!side].item[gap->from[!side]].event : NOWHERE;
             if (is_earlier(&c, best))
@@ -84,6 +105,18 @@ static void gap_candidate(const struct diff *d, const struct diff_lane *lane, co
             break;
         }
     }
+}
+
+static void gap_candidates(const struct diff *d, const struct diff_lane *lane, const struct diff_gap *gap,
+                           struct candidate *best)
+{
+    const size_t hidden = hidden_changes(d, lane, gap);
+    struct diff_gap rest = *gap;
+    rest.from[0] += hidden;
+    rest.from[1] += hidden;
+    if (hidden)
+        gap_candidate(d, lane, gap, true, best);
+    gap_candidate(d, lane, &rest, false, best);
 }
 
 struct instead {
@@ -130,9 +163,9 @@ static const struct diff_item *counterpart(const struct diff *d, const struct ca
 {
     int other = !c->side;
     const struct diff_item *own = &c->lane->list[c->side].item[c->item];
-    for (size_t i = c->gap->from[other]; i < c->gap->to[other]; i++) {
+    for (size_t i = c->gap.from[other]; i < c->gap.to[other]; i++) {
         const struct diff_item *item = &c->lane->list[other].item[i];
-        if (c->item == c->gap->from[c->side] && diff_matters(d, c->lane, c->gap, other, i))
+        if (c->item == c->gap.from[c->side] && diff_matters(d, c->lane, &c->gap, other, i))
             return item; /* both begin with it */
         if (c->side == 0 ? diff_is_change(d, own, item) : diff_is_change(d, item, own))
             return item;
@@ -175,7 +208,7 @@ static const char *asked(uint8_t type)
         [RAFT_REQUEST_VOTE] = "RequestVote", [RAFT_REQUEST_VOTE_RESULT] = "answer to its RequestVote",
         [RAFT_APPEND_ENTRIES] = "AppendEntries", [RAFT_APPEND_ENTRIES_RESULT] = "answer to its AppendEntries",
         [RAFT_INSTALL_SNAPSHOT] = "InstallSnapshot", [RAFT_INSTALL_SNAPSHOT_RESULT] = "answer to its InstallSnapshot",
-        [RAFT_TIMEOUT_NOW] = "TimeoutNow", [RAFT_CLIENT_REQUEST] = "request of a client",
+        [RAFT_TIMEOUT_NOW] = "TimeoutNow", [RAFT_CLIENT_REQUEST] = "client request",
     };
     return type < sizeof names / sizeof *names && names[type] ? names[type] : "message";
 }
@@ -199,7 +232,7 @@ static bool why_message(struct diff *d, struct diff_first *first, int side)
         diff_run_event_name(d->run[side], event->process, event->trigger, names[side], sizeof names[side]);
         diff_run_event_name(d->run[!side], other->process, other->trigger, names[!side], sizeof names[!side]);
         snprintf(first->why, sizeof first->why,
-                 "the node had received the same %s last (A %s, B %s) and acted otherwise on it",
+                 "the node received the same %s in both runs (A %s, B %s) and reacted differently",
                  asked(event->trigger_type), names[0], names[1]);
         return true;
     }
@@ -210,8 +243,8 @@ static bool why_message(struct diff *d, struct diff_first *first, int side)
     first->cause[!side] = same;
     diff_run_event_name(d->run[side], received->process, received->sequence, names[side], sizeof names[side]);
     diff_run_event_name(d->run[!side], same->process, same->sequence, names[!side], sizeof names[!side]);
-    snprintf(first->why, sizeof first->why, "the same %s%s%s reached it in both (A %s, B %s); only %c did this after it",
-             asked(received->type), received->peer == DIFF_NO_PEER ? "" : " of ", diff_run_peer(d->run[side], received->peer),
+    snprintf(first->why, sizeof first->why, "the node received the same %s%s%s in both runs (A %s, B %s), but did this only in %c",
+             asked(received->type), received->peer == DIFF_NO_PEER ? "" : " from ", diff_run_peer(d->run[side], received->peer),
              names[0], names[1], 'A' + side);
     return true;
 }
@@ -243,12 +276,12 @@ static void why_candidate(struct diff *d, struct diff_first *first, int side)
         milliseconds(since_start(r, e), at[1], sizeof at[1]);
         first->cause[!side] = e;
         snprintf(first->why, sizeof first->why,
-                 "in %c the election timer of %s fired, %s after its start; in %c that of %s, %s after its",
+                 "in %c, %s started the election after running for %s; in %c, %s did after %s",
                  'A' + side, d->run[side]->node[event->node].name, at[0], 'A' + !side, r->node[e->node].name, at[1]);
         return;
     }
     snprintf(first->why, sizeof first->why,
-             "its election timer fired, or it was told to, %s after its start; in %c nobody was candidate of that term",
+             "the node started an election after running for %s; in %c, that term had no candidate",
              at[0], 'A' + !side);
 }
 
@@ -261,13 +294,13 @@ static void why_only(struct diff *d, struct diff_first *first, int side)
         return;
     }
     if (event->trigger == UINT64_MAX) {
-        snprintf(first->why, sizeof first->why, "it had received no message: its own timer, clock or program decided");
+        snprintf(first->why, sizeof first->why, "the node had received no message, so a timer, the clock or the program decided");
         return;
     }
     diff_run_event_name(d->run[side], event->process, event->trigger, name, sizeof name);
     snprintf(first->why, sizeof first->why,
-             "in %c it had received %s%s%s last (%s); in %c that did not lead to it, or came at another time",
-             'A' + side, asked(event->trigger_type), event->trigger_peer == DIFF_NO_PEER ? "" : " of ",
+             "in %c, this followed the %s%s%s (%s); in %c, that message had a different effect or came at a different time",
+             'A' + side, asked(event->trigger_type), event->trigger_peer == DIFF_NO_PEER ? "" : " from ",
              diff_run_peer(d->run[side], event->trigger_peer), name, 'A' + !side);
 }
 
@@ -286,7 +319,7 @@ static bool why_order(struct diff *d, struct diff_first *first, int side)
             continue;
         milliseconds(event->time, at[side], sizeof at[side]);
         milliseconds(e->time, at[!side], sizeof at[!side]);
-        snprintf(first->why, sizeof first->why, "both do it, in another order: after %s in A, after %s in B", at[0], at[1]);
+        snprintf(first->why, sizeof first->why, "both runs have this event, in a different order: after %s in A, after %s in B", at[0], at[1]);
         return true;
     }
     return false;
@@ -295,19 +328,23 @@ static bool why_order(struct diff *d, struct diff_first *first, int side)
 static void why(struct diff *d, struct diff_first *first, int side)
 {
     const struct diff_event *event = first->event[side];
+    if (first->is_hidden) {
+        snprintf(first->why, sizeof first->why, "the entries differ in bytes that are not shown, perhaps a time or an id");
+        return;
+    }
     switch (event->kind) {
     case DIFF_START: case DIFF_EXIT: case DIFF_FAULT:
         snprintf(first->why, sizeof first->why,
-                 "it came from outside: the test, drd fault or the system did it to the node");
+                 "the test, drd fault or the system caused this");
         return;
     case DIFF_APPLY:
         if (!first->event[0] || !first->event[1])
             break;
         snprintf(first->why, sizeof first->why,
-                 "all entries before are equal: the state machine took something else in, or its state differed before");
+                 "the earlier entries are equal, so the state machine had another input or its state already differed");
         return;
     case DIFF_WRITE_FAILED:
-        snprintf(first->why, sizeof first->why, "the disk answered otherwise");
+        snprintf(first->why, sizeof first->why, "the write failed in only one run");
         return;
     default:
         break;
@@ -366,7 +403,7 @@ void diff_first_find(struct diff *d)
         for (size_t g = 0; g < d->lane[i].gaps; g++) {
             drop_now_and_then(d, g * (DIFF_STRIDE / DIFF_GAPS));
             if (d->lane[i].gap[g].matters)
-                gap_candidate(d, &d->lane[i], &d->lane[i].gap[g], &best);
+                gap_candidates(d, &d->lane[i], &d->lane[i].gap[g], &best);
         }
     }
     if (!best.lane)
@@ -381,6 +418,7 @@ void diff_first_find(struct diff *d)
         first->event[!best.side] = diff_event(d, !best.side, other);
         first->step[!best.side] = other->step;
     }
+    first->is_hidden = other && reads_the_same(d, first->event[0], first->event[1]);
     after_find(d, first);
     why(d, first, best.side);
 }

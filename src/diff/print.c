@@ -8,6 +8,7 @@
 #include "util/text.h"
 
 #define LOG_ROWS 8
+#define INPUTS_SHOWN 3
 
 struct printer {
     const struct diff_view *view;
@@ -66,17 +67,13 @@ static void print_after(const struct diff_view *v, FILE *out)
 static void print_first(const struct diff_view *v, FILE *out)
 {
     const struct diff_first *first = &v->diff->first;
-    char name[128], words[256];
     fprintf(out, "%sFIRST%s  %s\n", v->style.strong, v->style.plain, first->lane->title);
     for (int side = 0; side < 2; side++) {
         const struct diff_event *event = first->event[side];
-        if (event) {
+        char name[128] = "-", words[320];
+        if (event)
             diff_run_event_name(v->diff->run[side], event->process, event->sequence, name, sizeof name);
-            diff_words(v->diff->run[side], event, first->step[side], first->step[side], words, sizeof words);
-        } else {
-            snprintf(name, sizeof name, "-");
-            snprintf(words, sizeof words, "nothing of the kind");
-        }
+        diff_first_words(v->diff, side, words, sizeof words);
         fprintf(out, "  %c  %-14s %s\n", 'A' + side, name, words);
     }
     fprintf(out, "%sWHY%s    %s\n", v->style.strong, v->style.plain, first->why);
@@ -92,7 +89,7 @@ static void print_counts(const struct diff_view *v, FILE *out)
             v->style.strong, v->style.plain,
             d->matter.missing, d->matter.extra, d->matter.changed, text_count(d->same, same, sizeof same));
     if (rest)
-        fprintf(out, "; %" PRIu64 " of order, retries or the end", rest);
+        fprintf(out, "; %" PRIu64 " unimportant", rest);
     fputc('\n', out);
 }
 
@@ -199,7 +196,7 @@ static void print_lanes(struct printer *p)
             print_lane(p, &d->lane[i], all);
     }
     if (p->unsaid)
-        fprintf(p->out, "  ... %zu more: -U 3 shows all of them, --stat counts them, --node and --kind choose\n", p->unsaid);
+        fprintf(p->out, "  ... %zu more: -U 3 shows all, --stat counts them, --node and --kind filter\n", p->unsaid);
 }
 
 static int by_name(const void *a, const void *b)
@@ -225,6 +222,30 @@ static void print_logs(const struct diff_view *v, FILE *out)
         diff_logs(column, columns, v->lines ? LOG_ROWS : SIZE_MAX, 1, &v->style, out);
 }
 
+size_t diff_print_inputs(const struct inputs *inputs, enum inputs_rank worst, const struct diff_style *style, FILE *out)
+{
+    static const char *const names[2] = {"A", "B"};
+    const struct inputs_difference *d;
+    size_t lines = 0;
+    for (size_t i = 0; i < INPUTS_SHOWN && (d = inputs_difference(inputs, i)) && d->rank <= worst; i++) {
+        char text[INPUTS_TEXT];
+        if (i && d->rank >= INPUTS_INDIRECT) /* probably an effect of the first */
+            break;
+        inputs_text(d, names, text, sizeof text);
+        fprintf(out, "%sINPUT%s  ", style->strong, style->plain);
+        text_plain(text, out);
+        fputc('\n', out);
+        lines++;
+
+        for (int side = 0; side < 2 && d->kind != INPUTS_DREW; side++, lines++) {
+            fprintf(out, "  %c  ", 'A' + side);
+            text_plain(*d->event[side] ? d->event[side] : "-", out);
+            fputc('\n', out);
+        }
+    }
+    return lines;
+}
+
 void diff_print(const struct diff_view *v, FILE *out)
 {
     struct printer p = {v, out, v->lines ? v->lines : SIZE_MAX, 0};
@@ -232,13 +253,14 @@ void diff_print(const struct diff_view *v, FILE *out)
     if (!d->lanes)
         return;
     print_head(v, out);
+    const size_t inputs = v->inputs ? diff_print_inputs(v->inputs, INPUTS_ENVIRONMENT, &v->style, out) : 0;
     if (d->first.any)
         print_first(v, out);
     else
         fprintf(out, "no difference that matters\n");
     print_counts(v, out);
     /* head, first difference, counts, the logs and a last word */
-    size_t taken = 2 + 5 + 1 + LOG_ROWS + 5;
+    size_t taken = 2 + inputs + 5 + 1 + LOG_ROWS + 5;
     if (v->lines)
         p.left = v->lines > taken ? v->lines - taken : 0;
     print_lanes(&p);
@@ -261,7 +283,7 @@ void diff_print_stat(const struct diff_view *v, FILE *out)
                 count[side] += lane->gap[g].to[side] - lane->gap[g].from[side];
         }
         fprintf(out, " %-40s | %6zu -%s %6zu +%s\n", lane->title, count[0], "", count[1],
-                lane->matters ? "" : "  (does not matter)");
+                lane->matters ? "" : "  (unimportant)");
     }
     print_counts(v, out);
 }

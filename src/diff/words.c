@@ -36,7 +36,7 @@ static void message_words(const struct diff_run *r, const struct diff_event *eve
 {
     const char *peer = diff_run_peer(r, event->peer), *way = event->flags & DIFF_SENT ? "sends" : "receives";
     const char *toward = event->flags & DIFF_SENT ? "to" : "from", *pre = event->flags & DIFF_PRE_VOTE ? " (pre-vote)" : "";
-    const char *disk = event->flags & DIFF_AHEAD ? ", before that is on disk" : "";
+    const char *disk = event->flags & DIFF_AHEAD ? " before syncing it to disk" : "";
     switch (event->type) {
     case RAFT_REQUEST_VOTE:
         if (event->peer == DIFF_NO_PEER) {
@@ -55,7 +55,7 @@ static void message_words(const struct diff_run *r, const struct diff_event *eve
                  event->term, toward, peer, event->flags & DIFF_SENT && event->last ? ", of an older term" : "", disk);
         break;
     case RAFT_APPEND_ENTRIES:
-        snprintf(out, size, "hears %s as leader of term %" PRIu64, peer, event->term);
+        snprintf(out, size, "accepts %s as leader of term %" PRIu64, peer, event->term);
         break;
     case RAFT_APPEND_ENTRIES_RESULT:
         snprintf(out, size, "%s a refusal of AppendEntries %s %s, term %" PRIu64, way, toward, peer, event->term);
@@ -82,12 +82,12 @@ static void recovered_words(const struct diff_run *r, const struct diff_event *e
 {
     char vote[RAFT_NODE_NAME + 32] = "";
     if (event->type == DIFF_STATE) {
-        snprintf(out, size, "begins with its snapshot to index %" PRIu64 " of term %" PRIu64, event->index, event->term);
+        snprintf(out, size, "loads its snapshot up to index %" PRIu64 " of term %" PRIu64, event->index, event->term);
         return;
     }
     if (event->peer != DIFF_NO_PEER)
         snprintf(vote, sizeof vote, ", vote for %s", diff_run_peer(r, event->peer));
-    snprintf(out, size, "reads back: term %" PRIu64 "%s, log to index %" PRIu64, event->term, vote, event->index);
+    snprintf(out, size, "loads from disk: term %" PRIu64 "%s, log to index %" PRIu64, event->term, vote, event->index);
 }
 
 static void apply_words(const struct diff_event *event, const char *where, char *out, size_t size)
@@ -111,13 +111,13 @@ static void raft_words(const struct diff_run *r, const struct diff_event *event,
         break;
     case DIFF_CANDIDATE: snprintf(out, size, "becomes candidate of term %" PRIu64, event->term); break;
     case DIFF_LEADER: snprintf(out, size, "leads term %" PRIu64, event->term); break;
-    case DIFF_FOLLOWER: snprintf(out, size, "is follower again, term %" PRIu64, event->term); break;
+    case DIFF_FOLLOWER: snprintf(out, size, "becomes follower in term %" PRIu64, event->term); break;
     case DIFF_VOTE: snprintf(out, size, "votes for %s in term %" PRIu64, peer, event->term); break;
     case DIFF_REFUSAL: snprintf(out, size, "refuses its vote to %s in term %" PRIu64, peer, event->term); break;
     case DIFF_APPEND:
         content_words(r, event, entry, sizeof entry);
-        snprintf(out, size, "%s %s at %s (term %" PRIu64 ")%s", event->flags & DIFF_BACK ? "replaces by" : "appends", entry,
-                 where, event->term, event->flags & DIFF_BEYOND ? ", which nobody had sent it" : "");
+        snprintf(out, size, "%s %s at %s (term %" PRIu64 ")%s", event->flags & DIFF_BACK ? "overwrites an entry with" : "appends", entry,
+                 where, event->term, event->flags & DIFF_BEYOND ? ", which no leader had sent" : "");
         break;
     case DIFF_MEMBERS:
         quote(diff_run_text(r, event), entry, sizeof entry);
@@ -125,12 +125,12 @@ static void raft_words(const struct diff_run *r, const struct diff_event *event,
         break;
     case DIFF_TRUNCATE:
         if (event->flags & DIFF_AHEAD) {
-            snprintf(out, size, "puts a log in place that begins after index %" PRIu64 ", and no snapshot up to there is on disk",
+            snprintf(out, size, "drops its log up to index %" PRIu64 " before the snapshot is on disk",
                      event->index);
             break;
         }
         snprintf(out, size, "%s index %" PRIu64 ", from %" PRIu64,
-                 event->flags & DIFF_BEYOND ? "replaces its log by one that ends at" : "cuts its log back to", event->index,
+                 event->flags & DIFF_BEYOND ? "replaces its log with a log that ends at" : "truncates its log to", event->index,
                  event->last);
         break;
     case DIFF_SNAPSHOT:
@@ -144,17 +144,17 @@ static void raft_words(const struct diff_run *r, const struct diff_event *event,
     case DIFF_APPLY: apply_words(event, where, out, size); break;
     case DIFF_ACK:
         if (!(event->flags & DIFF_SUCCESS)) {
-            snprintf(out, size, "refuses AppendEntries of %s, term %" PRIu64 ", that fit its log", peer, event->term);
+            snprintf(out, size, "refuses AppendEntries of %s, term %" PRIu64 ", although they match its log", peer, event->term);
             break;
         }
         snprintf(out, size, "acknowledges to %s up to index %" PRIu64 "%s%s", peer, event->last,
-                 event->flags & DIFF_AHEAD ? ", before that is on disk" : "",
+                 event->flags & DIFF_AHEAD ? " before syncing it to disk" : "",
                  event->flags & DIFF_BEYOND ? ", more than it was sent" : "");
         break;
     default:
         snprintf(out, size, "sends %s AppendEntries after index %" PRIu64 ", to %" PRIu64 ", that %s", peer, event->index,
                  event->last,
-                 event->flags & DIFF_BACK ? "it has acknowledged" : "are not its log");
+                 event->flags & DIFF_BACK ? "the peer had already acknowledged" : "are not in its own log");
     }
 }
 
@@ -163,7 +163,7 @@ static void client_words(const struct diff_run *r, const struct diff_event *even
     char text[160];
     quote(diff_run_text(r, event), text, sizeof text);
     if (event->kind == DIFF_REQUEST)
-        snprintf(out, size, "is asked by a client: %s", text);
+        snprintf(out, size, "receives a client request: %s", text);
     else if (event->index)
         snprintf(out, size, "answers a client: %s, index %" PRIu64, text, event->index);
     else
@@ -188,4 +188,31 @@ void diff_words(const struct diff_run *r, const struct diff_event *event, uint32
     case DIFF_MESSAGE: message_words(r, event, out, size); break;
     default: raft_words(r, event, where, out, size);
     }
+}
+
+/* What tells two events apart whose words are equal. */
+static void distinction(const struct diff *d, int side, char *out, size_t size)
+{
+    const struct diff_event *own = d->first.event[side], *other = d->first.event[!side];
+    if (own->content != other->content)
+        snprintf(out, size, ", content hash %016" PRIx64, own->content);
+    else if (diff_term_label(d, side, own->term) != diff_term_label(d, !side, other->term))
+        snprintf(out, size, "%s", side ? ", after different elections" : "");
+    else if (own->last != other->last)
+        snprintf(out, size, ", up to index %" PRIu64, own->last);
+    else
+        snprintf(out, size, "%s", side ? ", in a different order" : "");
+}
+
+void diff_first_words(const struct diff *d, int side, char *out, size_t size)
+{
+    const struct diff_first *first = &d->first;
+    char words[2][256] = {"no such event", "no such event"}, more[64] = "";
+    for (int i = 0; i < 2; i++) {
+        if (first->event[i])
+            diff_words(d->run[i], first->event[i], first->step[i], first->step[i], words[i], sizeof words[i]);
+    }
+    if (first->event[0] && first->event[1] && !strcmp(words[0], words[1]))
+        distinction(d, side, more, sizeof more);
+    snprintf(out, size, "%s%s", words[side], more);
 }

@@ -59,7 +59,7 @@ void differed_missing(const struct observed *failed, const struct observed *pass
         const struct store_process *p = &passed->process[i];
         if (!p->number || store_process_is_helper(p) || has_node(failed, p->node))
             continue;
-        snprintf(out->text, sizeof out->text, "%s was not started; it was when it passed", p->node);
+        snprintf(out->text, sizeof out->text, "%s was started only in the passing run", p->node);
         return;
     }
 }
@@ -70,7 +70,7 @@ static void tell_sync(const struct observed *failed, const struct observed *pass
     char one[TEXT_MAX], other[TEXT_MAX];
     if (slow->duration < quick->duration * SLOWER || slow->duration < quick->duration + SLOWER_BY || !quick->duration)
         return;
-    snprintf(out->text, sizeof out->text, "%s waited %s for its disk, and at most %s when it passed",
+    snprintf(out->text, sizeof out->text, "%s waited %s for its disk (at most %s in the passing run)",
              observed_node(failed, slow->process), text_duration(slow->duration, one, sizeof one),
              text_duration(quick->duration, other, sizeof other));
     name_event(failed, slow->process, slow->sequence, out->event, sizeof out->event);
@@ -88,7 +88,7 @@ static void tell_happening(const struct observed *failed, const struct observed 
             continue;
         happening_text(h, words, sizeof words);
         text_duration(failed->until - h->at.time, before, sizeof before);
-        snprintf(out->text, sizeof out->text, "%s, %s before the failure; not when it passed", words, before);
+        snprintf(out->text, sizeof out->text, "%s, %s before the failure (not in the passing run)", words, before);
         name_event(failed, h->at.process, h->at.sequence, out->event, sizeof out->event);
         return;
     }
@@ -112,21 +112,6 @@ static void words_of(const struct observed_exchange *x, char *question, char *an
 {
     observed_words(x->sent, x->sent_length, false, question, size);
     observed_words(x->heard, x->heard_length, true, answer, size);
-}
-
-/* Numbers of four digits and more are times, ports and ids. */
-static bool same_answer(const char *a, const char *b)
-{
-    while (*a && *b) {
-        size_t one = strspn(a, "0123456789"), other = strspn(b, "0123456789");
-        if (one >= 4 && other >= 4) {
-            a += one;
-            b += other;
-        } else if (*a++ != *b++) {
-            return false;
-        }
-    }
-    return !*a && !*b;
 }
 
 /* The latest answer to the same question by the same node; NULL: it was not asked. */
@@ -201,21 +186,23 @@ static void tell_answer(const struct answered *here, const struct answered *ther
     const struct observed_request *more = missing ? NULL : find_missing(here, there, node, question);
     const struct observed_request *last[2] = {find_latest(here, node, question), find_latest(there, node, question)};
     size_t used =
-        (size_t)snprintf(out->text, sizeof out->text, "%s answered %.120s%s`%.120s`, and `%.120s` when it passed", node,
-                         question, *question ? " with " : "", words[0], words[1]);
+        (size_t)snprintf(out->text, sizeof out->text, "%s answered %.120s%s`%.120s` (`%.120s` in the passing run)",
+                         node, question, *question ? " with " : "", words[0], words[1]);
     char *rest = out->text + used;
     const size_t room = sizeof out->text - used;
     if (missing)
-        snprintf(rest, room, ", after `%.100s` had reached it", missing->text);
+        snprintf(rest, room, "; it had received `%.100s` only in the passing run", missing->text);
     else if (more)
-        snprintf(rest, room, "; `%.100s` had reached it only here", more->text);
+        snprintf(rest, room, "; it had received `%.100s` only in this run", more->text);
     else if (last[0] && last[1] && !same_request(last[0], last[1]))
-        snprintf(rest, room, ": `%.80s` had reached it last here, `%.80s` there", last[0]->text, last[1]->text);
+        snprintf(rest, room, "; its last request was `%.80s` (`%.80s` in the passing run)", last[0]->text,
+                 last[1]->text);
     const struct flow_at *at = here->x->answered.process ? &here->x->answered : &here->x->arrived;
     name_event(here->run, at->process, at->sequence, out->event, sizeof out->event);
 }
 
-void differed_answers(const struct observed *failed, const struct observed *passed, struct differed *out)
+void differed_answers(const struct observed *failed, const struct observed *passed, const struct inputs *inputs,
+                      struct differed *out)
 {
     for (size_t i = OBSERVED_EXCHANGES; i-- > 0;) { /* the earliest first */
         const struct observed_exchange *x = &failed->exchange[i], *same;
@@ -226,12 +213,12 @@ void differed_answers(const struct observed *failed, const struct observed *pass
             continue;
         words_of(same, asked, other, sizeof asked);
         if (!x->is_answered && (x->sent_length || x->is_refused)) {
-            snprintf(out->text, sizeof out->text, "%s did not answer %.120s; when it passed, it answered `%.120s`",
+            snprintf(out->text, sizeof out->text, "%s did not answer %.120s (it answered `%.120s` in the passing run)",
                      node, question, other);
             return;
         }
         const struct observed_exchange *latest = find_same(failed, node, question);
-        if (latest != x || same_answer(answer, other))
+        if (latest != x || inputs_same_output(inputs, answer, other))
             continue;
         const struct answered here = answered(failed, x), there = answered(passed, same);
         tell_answer(&here, &there, node, question, (const char *[2]){answer, other}, out);

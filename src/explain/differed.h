@@ -2,6 +2,7 @@
 #ifndef DRD_EXPLAIN_DIFFERED_H
 #define DRD_EXPLAIN_DIFFERED_H
 
+#include "diff/inputs.h"
 #include "explain/observed.h"
 
 struct differed {
@@ -16,6 +17,7 @@ void differed_missing(const struct observed *failed, const struct observed *pass
 /* A node that ended by itself, a disk that was slower by far. */
 void differed_inside(const struct observed *failed, const struct observed *passed, struct differed *out);
 /* A node answered the same question otherwise: what had reached it by then, in the one and not in the other. */
-void differed_answers(const struct observed *failed, const struct observed *passed, struct differed *out);
+void differed_answers(const struct observed *failed, const struct observed *passed, const struct inputs *inputs,
+                      struct differed *out);
 
 #endif

@@ -14,30 +14,33 @@
 #include "store/refs.h"
 #include "util/text.h"
 
-#define EVENTS_MOST 3000000 /* of both runs: what is read in a few seconds */
+#define INPUTS_SHOWN 2
 
-/* The run that passed, and this one. */
+/* The passing run and the failed run. */
 struct pair {
-    struct store *store;
+    struct store *store; /* of the passing run, like the processes */
     struct store_process *process;
     size_t count;
+    struct inputs *inputs;
     struct diff_run run[2]; /* [0] passed */
     bool is_read[2];
 };
 
-static uint64_t events_of(const struct store_process *process, size_t count)
-{
-    uint64_t sum = 0;
-    for (size_t i = 0; i < count; i++)
-        sum += process[i].events;
-    return sum;
-}
-
-static bool pair_open(struct pair *p, const char *path, const struct conclusion_run *run)
+static bool pair_open(struct pair *p, const char *path, const struct account *a, const struct conclusion_run *run)
 {
     *p = (struct pair){.store = store_open(path, STORE_READ, NULL)};
-    return p->store && !redact_is(p->store) && store_processes(p->store, &p->process, &p->count, NULL) &&
-           events_of(p->process, p->count) + events_of(run->process, run->processes) < EVENTS_MOST;
+    if (!p->store || redact_is(p->store) || !store_processes(p->store, &p->process, &p->count, NULL))
+        return false;
+
+    struct inputs_run both[2] = {{.store = p->store, .process = p->process, .processes = p->count},
+                                 {.store = run->store, .process = run->process, .processes = run->processes}};
+    /* Other last words, such as a line of a log, may be older than the failure. */
+    if (a->item && account_is_telling(a)) {
+        both[1].last_process = a->item->process;
+        both[1].last_sequence = a->item->event;
+    }
+    p->inputs = inputs_are_few(both) ? inputs_create(both, NULL) : NULL;
+    return p->inputs != NULL;
 }
 
 static void pair_close(struct pair *p)
@@ -46,6 +49,7 @@ static void pair_close(struct pair *p)
         if (p->is_read[i])
             diff_run_fini(&p->run[i]);
     }
+    inputs_destroy(p->inputs);
     store_processes_free(p->process, p->count);
     store_close(p->store);
 }
@@ -58,92 +62,103 @@ static uint64_t failure_time(const struct account *a, const struct conclusion_ru
     return is_found && time > begin ? time - begin : UINT64_MAX;
 }
 
-static void tell_side(const struct pair *p, const struct diff_first *first, int side, char *out, size_t size)
+static void describe_side(const struct diff *d, int side, char *out, size_t size)
 {
-    const struct diff_event *event = first->event[side];
-    char words[256];
-    if (!event) {
-        snprintf(out, size, "nothing of the kind");
+    char words[320];
+    diff_first_words(d, side, words, sizeof words);
+    snprintf(out, size, "%.40s %.270s", d->run[side]->node[d->first.event[side]->node].name, words);
+}
+
+static void describe_first(const struct diff *d, struct differed *out)
+{
+    const struct diff_event *const *event = d->first.event;
+    char words[2][320];
+    for (int side = 0; side < 2; side++) {
+        if (event[side])
+            describe_side(d, side, words[side], sizeof words[side]);
+    }
+    if (!event[1]) {
+        snprintf(out->text, sizeof out->text, "only in the passing run, %s", words[0]);
         return;
     }
-    diff_words(&p->run[side], event, first->step[side], first->step[side], words, sizeof words);
-    snprintf(out, size, "%s %.250s", p->run[side].node[event->node].name, words);
+    if (event[0])
+        snprintf(out->text, sizeof out->text, "%s (in the passing run, %s)", words[1], words[0]);
+    else
+        snprintf(out->text, sizeof out->text, "%s (not in the passing run)", words[1]);
+    diff_run_event_name(d->run[1], event[1]->process, event[1]->sequence, out->event, sizeof out->event);
 }
 
-/* By what the nodes did, as drd diff finds it. */
-static bool compare_raft(struct account *a, struct pair *p, const struct conclusion_run *run)
+/* The first difference between the Raft events, as drd diff finds it, if it comes before `failure`. */
+static void compare_raft(struct pair *p, const struct conclusion_run *run, uint64_t failure, struct differed *out)
 {
     const struct diff_options options = {.nodes = 0};
-    struct diff d;
-    char words[300], there[330], here[330];
+    char problem[300];
     p->is_read[0] = diff_run_read(&p->run[0], p->store, p->process, p->count, NULL);
     p->is_read[1] = p->is_read[0] && diff_run_read(&p->run[1], run->store, run->process, run->processes, NULL);
-    if (!p->is_read[1] || diff_check(&p->run[0], &p->run[1], words, sizeof words) != DIFF_COMPARABLE)
-        return false;
+    if (!p->is_read[1] || diff_check(&p->run[0], &p->run[1], problem, sizeof problem) != DIFF_COMPARABLE)
+        return;
+
+    struct diff d;
     diff_init(&d, &p->run[0], &p->run[1], &options);
     const struct diff_event *event = d.first.event[1];
-    uint64_t when = event ? event->time * UINT64_C(100000) : 0; /* it counts in 0.1 ms */
-    a->passing.is_before = d.first.any && when <= failure_time(a, run);
-    if (d.first.any && a->passing.is_before) {
-        tell_side(p, &d.first, 0, there, sizeof there);
-        tell_side(p, &d.first, 1, here, sizeof here);
-        if (event)
-            snprintf(a->passing.text, sizeof a->passing.text, "%s; when it passed, %s", here, there);
-        else
-            snprintf(a->passing.text, sizeof a->passing.text, "when it passed, %s; not here", there);
-        if (event)
-            diff_run_event_name(&p->run[1], event->process, event->sequence, a->passing.event, sizeof a->passing.event);
-    }
-    bool any = d.first.any && a->passing.is_before;
+    const uint64_t time = event ? event->time * UINT64_C(100000) : 0; /* diff counts in 0.1 ms */
+    if (d.first.any && !d.first.is_hidden && time <= failure)
+        describe_first(&d, out);
     diff_fini(&d);
-    return any;
 }
 
-/* By what the processes were given: arguments, environment, files, seeds, and what they drew by chance. */
-static bool compare_inputs(struct account *a, struct pair *p, const struct conclusion_run *run, unsigned kinds)
+static bool is_as_likely(const struct inputs_difference *best, const struct inputs_difference *other)
 {
-    const struct inputs_run one = {p->store, p->process, p->count}, other = {run->store, run->process, run->processes};
-    struct inputs_difference first;
-    if (!inputs_compare(&one, &other, kinds, &first, NULL) || !first.any)
-        return false;
-    snprintf(a->passing.text, sizeof a->passing.text, "%s", first.text);
-    snprintf(a->passing.event, sizeof a->passing.event, "%s", first.event[1]);
-    return true;
+    return other->rank == best->rank && other->rank <= INPUTS_ENVIRONMENT;
 }
 
-static bool take(struct account *a, const struct differed *d)
+/* The best difference between the inputs, if its rank is `worst` or better. A second setting is named too, since DRD
+ * cannot know which of the two mattered. */
+static void compare_inputs(const struct inputs *inputs, enum inputs_rank worst, struct differed *out)
 {
-    memcpy(a->passing.text, d->text, sizeof d->text);
-    memcpy(a->passing.event, d->event, sizeof d->event);
-    return *d->text;
-}
-
-/* What was done to the nodes comes first, and what a person chose; then what the nodes made of it, then chance. What
- * every runtime draws when it starts is no difference. */
-static bool compare_all(struct account *a, const struct conclusion *c, struct pair *p, const struct conclusion_run *run,
-                        const struct observed *failed, const struct observed *passed)
-{
-    typedef void differed_fn(const struct observed *, const struct observed *, struct differed *);
-    static const struct {
-        differed_fn *find; /* NULL: the inputs of these kinds */
-        unsigned kinds;    /* 0: what Raft did */
-    } steps[] = {{differed_outside, 0}, {NULL, 1u << INPUTS_GIVEN | 1u << INPUTS_FILE | 1u << INPUTS_SEED},
-                 {differed_missing, 0}, {NULL, 1u << INPUTS_ENVIRONMENT},
-                 {differed_inside, 0},  {NULL, 0},
-                 {differed_answers, 0}, {NULL, 1u << INPUTS_DRAWN | 1u << INPUTS_RANDOM}};
-    for (size_t i = 0; i < sizeof steps / sizeof *steps; i++) {
-        struct differed d = {.text = ""};
-        if (steps[i].find && passed)
-            steps[i].find(failed, passed, &d);
-        bool is_told = steps[i].find && take(a, &d);
-        if (!steps[i].find && steps[i].kinds)
-            is_told = compare_inputs(a, p, run, steps[i].kinds);
-        else if (!steps[i].find)
-            is_told = c->model->nodes && compare_raft(a, p, run);
-        if (is_told)
-            return true;
+    static const char *const names[2] = {"the passing run", NULL};
+    const struct inputs_difference *d;
+    for (size_t i = 0; i < INPUTS_SHOWN && (d = inputs_difference(inputs, i)) && d->rank <= worst; i++) {
+        const size_t used = strlen(out->text);
+        char text[INPUTS_TEXT];
+        inputs_text(d, names, text, sizeof text);
+        if (i && (!is_as_likely(inputs_difference(inputs, 0), d) || used + strlen(text) + 2 >= sizeof out->text))
+            return;
+        if (!i && d->kind != INPUTS_DREW)
+            text_copy(d->event[1], out->event, sizeof out->event);
+        text_copy(i ? "; " : "", out->text + used, sizeof out->text - used);
+        text_copy(text, out->text + strlen(out->text), sizeof out->text - strlen(out->text));
     }
-    return false;
+}
+
+/* Causes come before their effects: faults and settings first, then what the nodes did, and randomness last. */
+static void compare_all(const struct account *a, const struct conclusion *c, const struct conclusion_run *run,
+                        struct pair *p, const struct observed *failed, struct differed *d)
+{
+    struct observed *passed = failed ? observed_read(p->store, p->process, p->count, 0, 0) : NULL;
+    if (passed)
+        differed_outside(failed, passed, d);
+    if (!*d->text)
+        compare_inputs(p->inputs, INPUTS_PRESENCE, d);
+    if (!*d->text && passed)
+        differed_missing(failed, passed, d);
+    if (!*d->text)
+        compare_inputs(p->inputs, INPUTS_ENVIRONMENT, d);
+    if (!*d->text && passed)
+        differed_inside(failed, passed, d);
+    if (!*d->text && c->model->nodes)
+        compare_raft(p, run, failure_time(a, run), d);
+    if (!*d->text && passed)
+        differed_answers(failed, passed, p->inputs, d);
+    if (!*d->text)
+        compare_inputs(p->inputs, INPUTS_INDIRECT, d);
+
+    const struct inputs_difference *rest;
+    for (size_t i = 0; !*d->text && (rest = inputs_difference(p->inputs, i)); i++) {
+        if (rest->kind == INPUTS_DREW)
+            text_copy("only random numbers differed from the passing run", d->text, sizeof d->text);
+    }
+    observed_free(passed);
 }
 
 void account_compare(struct account *a, const struct conclusion *c, const struct conclusion_run *run,
@@ -153,11 +168,14 @@ void account_compare(struct account *a, const struct conclusion *c, const struct
     struct pair p;
     if (!a->command[0] || redact_is(run->store) || !passed_find(a->command, store_path(run->store), path))
         return;
-    if (pair_open(&p, path, run)) {
-        snprintf(a->passing.run, sizeof a->passing.run, "%s", refs_name(path, id));
-        struct observed *passed = o ? observed_read(p.store, p.process, p.count, 0, 0) : NULL;
-        a->passing.is_before = compare_all(a, c, &p, run, o, passed);
-        observed_free(passed);
+    if (pair_open(&p, path, a, run)) {
+        struct differed d = {.text = ""};
+        compare_all(a, c, run, &p, o, &d);
+        inputs_hide_secrets(p.inputs, d.text, sizeof d.text);
+        text_copy(refs_name(path, id), a->passing.run, sizeof a->passing.run);
+        text_copy(d.text, a->passing.text, sizeof a->passing.text);
+        text_copy(d.event, a->passing.event, sizeof a->passing.event);
+        a->passing.is_before = *d.text != '\0';
     }
     pair_close(&p);
 }

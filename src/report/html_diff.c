@@ -15,11 +15,11 @@ static void put_event(const struct report *r, int side, FILE *out)
     char words[512];
     fprintf(out, "<p>%c: ", side ? 'B' : 'A');
     if (!event) {
-        fputs("nothing of the kind</p>\n", out);
+        fputs("no such event</p>\n", out);
         return;
     }
     report_link(r, (size_t)side, &(struct raft_witness){.process = event->process, .sequence = event->sequence}, out);
-    diff_words(r->diff->run[side], event, first->step[side], first->step[side], words, sizeof words);
+    diff_first_words(r->diff, side, words, sizeof words);
     html_printf(out, " %s", words);
     fputs("</p>\n", out);
 }

@@ -73,8 +73,8 @@ if [ -x /usr/bin/python3 ] && /usr/bin/python3 -c 'import jsonschema' 2>/dev/nul
 fi
 
 # ---- not to be compared ----
-refuse 125 "drd: cannot compare these runs: no node of the same name is in both" "$drd" diff a.drd stranger.drd
-refuse 125 "drd: cannot compare these runs: different programs: n1 is server in the one and other in the other" "$drd" diff a.drd other.drd
+refuse 125 "drd: cannot compare these runs: they have no node name in common" "$drd" diff a.drd stranger.drd
+refuse 125 "drd: cannot compare these runs: different programs: n1 runs server in the first and other in the second" "$drd" diff a.drd other.drd
 refuse 2 "drd: cannot compare these runs: no Raft in the second run*" "$drd" diff a.drd none.drd
 refuse 2 "drd: cannot compare these runs: no Raft in both runs*" "$drd" diff --json none.drd none.drd
 expect 0 "$drd" diff none.drd none.drd

@@ -135,7 +135,7 @@ expect 1 "$drd" record --keep failure -- /usr/bin/python3 test_limit.py
 expect 2 "$drd" explain --no-source
 says 'FAILED     the limit is wrong'
 says 'ASKED .* had answered GET /config with limit=2, '
-says 'PASSING    python3#1 read `limit=2` in config, and `limit=3` when it passed'
+says 'PASSING    python3#1 read `limit=2` from config (`limit=3` in the passing run)'
 expect 2 "$drd" explain --no-source --no-passing
 ! grep -q PASSING out || wrong "--no-passing compares"
 expect 0 "$drd" record --keep failure -o passed.drd -- true

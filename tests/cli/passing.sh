@@ -1,6 +1,6 @@
 #!/bin/sh
-# A green and a red run of one small cluster whose difference is known: ASKED and PASSING name it, and say nothing where nothing
-# differed. In the simulated world, where waiting costs nothing.
+# A green and a red run of one small cluster whose difference is known: ASKED and PASSING name it.
+# In the simulated world, where waiting costs nothing.
 #   passing.sh BUILD SCRATCH
 # long: ten situations, each with a run that passes and one that fails
 . "$(dirname "$0")/lib.sh"
@@ -150,7 +150,7 @@ run 0 replicas
 plan 'at 0.05 kill n3'
 run 1 replicas --plan plan
 says ASKED 'n3, down, had refused the connection'
-says PASSING 'n3 was killed, .* before the failure; not when it passed'
+says PASSING 'n3 was killed, .* before the failure (not in the passing run)'
 plan 'at 0.03 pause n2' 'at 9 resume n2'
 run 1 replicas --plan plan
 says ASKED 'n2, paused, had not answered GET /value'
@@ -166,24 +166,24 @@ says PASSING 'the disk of n1 was slow'
 
 seeds soon
 says ASKED 'had answered GET /value with none'
-says PASSING 'answered GET /value with `none`, and `blue` when it passed'
+says PASSING 'answered GET /value with `none` (`blue` in the passing run)'
 seeds last
 says ASKED 'n1 had answered GET /value with red'
-says PASSING '`PUT /: red` had reached it last here, `PUT /: blue` there'
+says PASSING 'last request was `PUT /: red` (`PUT /: blue` in the passing run)'
 seeds leader
 says PASSING 'answered GET /ticket with'
 seeds seed
-says PASSING 'python3.* ran with seed [0-9]*, and with seed [0-9]* when it passed'
+says PASSING 'python3.* ran with seed [0-9]* (seed [0-9]* in the passing run)'
 
 run 0 limit
 echo '{"limit": 4}' >settings.json
 run 1 limit
 says ASKED 'n2 had answered GET /limit with 4'
-says PASSING 'read `{"limit": 4}` in settings.json, and `{"limit": 3}` when it passed'
+says PASSING 'read `{"limit": 4}` from settings.json (`{"limit": 3}` in the passing run)'
 
 run 0 luck
 touch unlucky
 run 1 luck
-! grep -q PASSING out || wrong "something is different where nothing is"
+says PASSING 'found the file unlucky (it did not exist in the passing run)'
 
 leave

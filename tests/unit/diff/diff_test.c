@@ -196,6 +196,55 @@ static void another_vote(void **unused)
     end(&d, &a, &b);
 }
 
+/* Two entries whose texts are cut before the bytes that differ. */
+static void entries_that_read_the_same(void **unused)
+{
+    struct cluster run[2];
+    struct diff d;
+    char words[2][320];
+    (void)unused;
+    for (int has_more = 0; has_more < 2; has_more++) {
+        for (unsigned side = 0; side < 2; side++) {
+            struct raft_fact fact = {.kind = RAFT_FACT_APPEND, .index = 1};
+            fact.entry = (struct raft_entry){.term = 1, .type = 'c', .digest = 7 + side, .text = "session..."};
+            cluster_init(&run[side], numbers);
+            tell(&run[side], 0, &fact);
+            fact.index = 2;
+            snprintf(fact.entry.text, sizeof fact.entry.text, "x=%u", side);
+            if (has_more)
+                tell(&run[side], 0, &fact);
+        }
+        compare(&d, &run[0], &run[1], &no_options);
+        for (int side = 0; side < 2; side++)
+            diff_first_words(&d, side, words[side], sizeof words[side]);
+        assert_int_equal(d.first.is_hidden, !has_more);
+        assert_string_not_equal(words[0], words[1]);
+        assert_non_null(strstr(words[1], has_more ? "x=1" : "content hash"));
+        diff_fini(&d);
+        diff_run_fini(&run[0].run);
+        diff_run_fini(&run[1].run);
+    }
+}
+
+static void etcd_request_ids_are_no_difference(void **unused)
+{
+    static const char *const texts[] = {"/0/members/2ce40b51e1194168/attributes", "/0/members/91bc3c398fb3c146/attributes"};
+    struct cluster run[2];
+    struct diff d;
+    (void)unused;
+    for (unsigned side = 0; side < 2; side++) {
+        struct raft_fact fact = {.kind = RAFT_FACT_APPEND, .index = 1, .entry = {.term = 1, .type = 'c', .digest = 7 + side}};
+        snprintf(fact.entry.text, sizeof fact.entry.text, "%s", texts[side]);
+        cluster_init(&run[side], numbers);
+        tell_as(&run[side], 0, fact, "etcd");
+    }
+    compare(&d, &run[0], &run[1], &no_options);
+    assert_false(d.first.any);
+    diff_fini(&d);
+    diff_run_fini(&run[0].run);
+    diff_run_fini(&run[1].run);
+}
+
 static void another_entry(void **unused)
 {
     struct cluster a, b;
@@ -349,7 +398,7 @@ static void sent_by_nobody(void **unused)
     }
     compare(&d, &run[0], &run[1], &no_options);
     assert_first(&d, "appends \"y=B\" at index 3 (term 2)",
-                 "appends \"y=B\" at index 3 (term 2), which nobody had sent it");
+                 "appends \"y=B\" at index 3 (term 2), which no leader had sent");
     end(&d, &run[0], &run[1]);
 }
 
@@ -375,7 +424,7 @@ static void an_older_configuration(void **unused)
     assert_first(&d, "has the configuration of index 1: \"1 2\"", NULL);
     assert_non_null(d.first.after[1]);
     diff_words(d.run[1], d.first.after[1], 0, 0, words, sizeof words);
-    assert_string_equal(words, "cuts its log back to index 2, from 3");
+    assert_string_equal(words, "truncates its log to index 2, from 3");
     end(&d, &run[0], &run[1]);
 }
 
@@ -405,7 +454,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(same_but_for_names_times_and_retries), cmocka_unit_test(terms_shift),
             cmocka_unit_test(another_vote),
-        cmocka_unit_test(another_entry), cmocka_unit_test(late_is_not_different), cmocka_unit_test(both_ways),
+        cmocka_unit_test(another_entry),
+        cmocka_unit_test(entries_that_read_the_same),
+        cmocka_unit_test(etcd_request_ids_are_no_difference), cmocka_unit_test(late_is_not_different), cmocka_unit_test(both_ways),
         cmocka_unit_test(in_vain), cmocka_unit_test(a_vote_among_refusals), cmocka_unit_test(sent_by_nobody), cmocka_unit_test(an_older_configuration),
         cmocka_unit_test(what_cannot_be_compared),
     };

@@ -1,0 +1,41 @@
+/* Values that differ between any two runs: temporary names, ports, pids, times, ids and tokens.
+ *
+ * Some values have a telling form, such as a UUID. Others are ordinary words and numbers, and count as noise only
+ * because a run created a directory of that name, listened on that port or had that pid. So `--timeout 5000` stays a
+ * difference. */
+#ifndef DRD_DIFF_NOISE_H
+#define DRD_DIFF_NOISE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "diff/hash_set.h"
+
+/* What one run generated. */
+struct noise_run {
+    struct hash_set names;          /* of new files and directories */
+    struct hash_set pids;           /* as numbers, like the ports */
+    struct hash_set chosen_ports;   /* named in bind() */
+    struct hash_set assigned_ports; /* picked by the kernel */
+    char *directory;                /* in which the command started; NULL: unknown */
+    uint64_t began;                 /* seconds since 1970 */
+};
+
+struct noise {
+    struct noise_run run[2];
+};
+
+enum noise_level {
+    NOISE_SETTING, /* text that somebody wrote: a number is meant, unless there is evidence against it */
+    NOISE_OUTPUT,  /* text that a program computed: long numbers and fractions are counters and measurements */
+};
+
+void noise_fini(struct noise *n);
+
+/* A copy of the text with '*' for each such value, to free(3). It has as many lines as the text. */
+char *noise_mask(const struct noise *n, const char *text, enum noise_level level);
+/* Shells, terminals and CI services set this environment variable anew for each run. */
+bool noise_is_variable(const char *name);
+
+#endif

@@ -1,0 +1,152 @@
+#include "diff/secrets.h"
+
+#include <ctype.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "util/alloc.h"
+
+#define SECRETS_MOST 256
+#define VALUE_LEAST 4  /* Hiding each "1" would hide everything. */
+#define PREFIX_LEAST 8 /* A quotation may have been cut in the middle of a value. */
+
+void secrets_fini(struct secrets *s)
+{
+    for (size_t i = 0; i < s->count; i++)
+        free(s->value[i]);
+    free(s->value);
+}
+
+bool secrets_is_name(const char *name, size_t length)
+{
+    static const char *const parts[] = {"token",  "secret",    "passw", "passphrase", "key",     "credential",
+                                        "cookie", "signature", "auth",  "private",    "encrypt", "webhook"};
+    static const char *const words[] = {"pass", "pwd", "pw", "pat", "dsn", "jwt", "cred", "creds", "salt", "session"};
+    char lower[128];
+    snprintf(lower, sizeof lower, "%.*s", (int)length, name);
+    for (char *c = lower; *c; c++)
+        *c = (char)tolower((unsigned char)*c);
+
+    for (size_t i = 0; i < sizeof parts / sizeof *parts; i++) {
+        if (strstr(lower, parts[i]))
+            return true;
+    }
+    if (!strcmp(lower, "pwd")) /* the working directory */
+        return false;
+    if (!strncmp(lower, "pg", 2) || !strncmp(lower, "ssh", 3)) /* PGPASS, SSHPASS */
+        memset(lower, '_', lower[0] == 'p' ? 2 : 3);
+    char *rest = NULL;
+    for (const char *word = strtok_r(lower, "_-.", &rest); word; word = strtok_r(NULL, "_-.", &rest)) {
+        for (size_t i = 0; i < sizeof words / sizeof *words; i++) {
+            if (!strcmp(word, words[i]))
+                return true;
+        }
+    }
+    return false;
+}
+
+static void add(struct secrets *s, const char *value, size_t length)
+{
+    if (length < VALUE_LEAST || s->count == SECRETS_MOST)
+        return;
+    for (size_t i = 0; i < s->count; i++) {
+        if (strlen(s->value[i]) == length && !memcmp(s->value[i], value, length))
+            return;
+    }
+    *ARRAY_ADD(s->value, s->count) = xstrndup(value, length);
+}
+
+void secrets_see(struct secrets *s, const char *variable)
+{
+    const char *at = strchr(variable, '=');
+    if (!at || !secrets_is_name(variable, (size_t)(at - variable)))
+        return;
+    while (*at++) { /* Quotations are single lines, so each line of a private key is a secret. */
+        size_t length = strcspn(at, "\n");
+        add(s, at, length);
+        at += length;
+    }
+}
+
+static size_t known_length(const struct secrets *s, const char *text)
+{
+    size_t longest = 0;
+    for (size_t i = 0; i < s->count; i++) {
+        size_t same = 0;
+        while (text[same] && text[same] == s->value[i][same])
+            same++;
+        if (same > longest && (!s->value[i][same] || same >= PREFIX_LEAST))
+            longest = same;
+    }
+    return longest;
+}
+
+static bool is_in_name(char c)
+{
+    return isalnum((unsigned char)c) || c == '_' || c == '-';
+}
+
+/* The length of the value at `at`, if a secret name comes before it. */
+static size_t named_length(const char *text, const char *at)
+{
+    static const char separators[] = "=: \t\n\"'";
+    const char *end = at;
+    if (strchr(separators, *at))
+        return 0;
+    while (end > text && strchr(separators, end[-1]))
+        end--;
+    const size_t gap = (size_t)(at - end);
+    if (!gap)
+        return 0;
+
+    const char *name = end;
+    while (name > text && is_in_name(name[-1]))
+        name--;
+    const bool is_assigned = (memchr(end, '=', gap) || memchr(end, ':', gap)) && !memchr(end, '\n', gap);
+    const bool is_argument = *name == '-' && *at != '-';
+    if (!(is_assigned || is_argument) || !secrets_is_name(name, (size_t)(end - name)))
+        return 0;
+    return strcspn(at, at[-1] == '"' ? "\"\n" : "\n");
+}
+
+/* "user:password" of "postgres://user:password@host" */
+static size_t login_length(const char *text, const char *at)
+{
+    if (at - text < 3 || memcmp(at - 3, "://", 3) != 0)
+        return 0;
+    size_t length = strcspn(at, "@/ \n");
+    return at[length] == '@' ? length : 0;
+}
+
+static char *hide(const struct secrets *s, const char *text, bool goes_by_names)
+{
+    char *hidden = NULL;
+    size_t size = 0;
+    FILE *out = xopen_memstream(&hidden, &size);
+    for (const char *at = text; *at;) {
+        size_t length = goes_by_names ? named_length(text, at) : 0;
+        if (!length)
+            length = login_length(text, at);
+        const size_t known = known_length(s, at);
+        if (known > length)
+            length = known;
+
+        if (length)
+            fputs("***", out);
+        else
+            fputc(*at, out);
+        at += length ? length : 1;
+    }
+    fclose(out);
+    return hidden;
+}
+
+char *secrets_hide(const struct secrets *s, const char *text)
+{
+    return hide(s, text, true);
+}
+
+char *secrets_hide_known(const struct secrets *s, const char *text)
+{
+    return hide(s, text, false);
+}

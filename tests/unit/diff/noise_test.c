@@ -1,0 +1,102 @@
+/* Which values count as noise, and which are hidden as secrets. */
+#include "diff/noise.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "diff/secrets.h"
+#include "lib/check.h"
+#include "util/alloc.h"
+
+static void assert_masked(const struct noise *n, const char *text, enum noise_level level, const char *wanted)
+{
+    char *masked = noise_mask(n, text, level);
+    assert_string_equal(masked, wanted);
+    free(masked);
+}
+
+static void values_with_a_telling_form(void **unused)
+{
+    static const char *const cases[][2] = {
+        {"/tmp/tmp.Qx81mZk0aB/n1", "/tmp/*/n1"},
+        {"/tmp/tmpk_3x9wqa/db", "/tmp/*/db"},
+        {"--id=0b0e7c2e-61f4-4c0e-9d53-3f6a1d2e9b10", "--id=*"},
+        {"at 2026-03-01T10:11:12.345Z", "at *Z"},
+        {"log-20260301-101112.txt", "log-*.txt"},
+        {"since=1772359872 1772359872123456789", "since=* *"},
+        {"member 91bc3c398fb3c146", "member *"},
+        {"--cluster-token\nabc", "--cluster-token\n*"},
+        {"job-18234", "job-*"},
+        {"{\"requestId\": 88123, \"pid\": 7}", "{\"requestId\": *, \"pid\": *}"},
+    };
+    const struct noise n = {.run = {{.began = 1772359000}, {.began = 1772360000}}};
+    (void)unused;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
+        assert_masked(&n, cases[i][0], NOISE_SETTING, cases[i][1]);
+    assert_masked(&n, "revision 18234 took 1.25 s on 127.0.0.1, 3 peers", NOISE_OUTPUT,
+                  "revision * took * s on 127.0.0.1, 3 peers");
+}
+
+static void settings_stay(void **unused)
+{
+    static const char *const cases[] = {"--timeout 5000",    "--quota=2147483648",   "--id 2",         "-n5000",
+                                        "--seed 1772359872", "127.0.0.1:23001",      "/tmp/slow.conf", "-Xmx2048m",
+                                        "v3.4.23",           "TestSnapshotV2Restore"};
+    const struct noise n = {.run = {{.began = 1772359000}, {.began = 1772360000}}};
+    (void)unused;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
+        assert_masked(&n, cases[i], NOISE_SETTING, cases[i]);
+}
+
+static void values_that_a_run_generated(void **unused)
+{
+    struct noise n = {.run = {{.directory = xstrdup("/ci/17")}, {.directory = xstrdup("/ci/18")}}};
+    (void)unused;
+    hash_set_add(&n.run[0].names, hash_of_text("raft-abcdef", 11));
+    hash_set_add(&n.run[1].pids, 4711);
+    hash_set_add(&n.run[1].assigned_ports, 41234);
+    assert_masked(&n, "/ci/17/raft-abcdef.log 4711 41234 4712", NOISE_SETTING, "*/*.log * * 4712");
+
+    hash_set_add(&n.run[0].chosen_ports, 7101);
+    hash_set_add(&n.run[1].chosen_ports, 8101);
+    assert_masked(&n, "7101 host:8102 9000", NOISE_SETTING, "* host:* 9000");
+    for (int side = 0; side < 2; side++)
+        hash_set_add(&n.run[side].chosen_ports, 7102); /* With fixed ports, a port that changed is a difference. */
+    assert_masked(&n, "7101 host:8101", NOISE_SETTING, "7101 host:8101");
+    noise_fini(&n);
+}
+
+static void secrets_are_hidden(void **unused)
+{
+    static const char *const cases[][2] = {
+        {"-H\nX-Job: made-up-value", "-H\nX-Job: ***"},
+        {"cut at made-up-va", "cut at ***"},
+        {"second line", "***"},
+        {"--db-password\nhunter2\n--limit\n3", "--db-password\n***\n--limit\n3"},
+        {"{\"apiKey\": \"abc\", \"limit\": 3}", "{\"apiKey\": \"***\", \"limit\": 3}"},
+        {"URL=postgres://me:abc@db/x", "URL=postgres://***@db/x"},
+        {"PATH=/usr/bin", "PATH=/usr/bin"},
+    };
+    struct secrets s = {0};
+    (void)unused;
+    secrets_see(&s, "CI_JOB_TOKEN=made-up-value");
+    secrets_see(&s, "DEPLOY_KEY=first line\nsecond line");
+    secrets_see(&s, "PWD=/usr/bin");
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        char *hidden = secrets_hide(&s, cases[i][0]);
+        assert_string_equal(hidden, cases[i][1]);
+        free(hidden);
+    }
+    secrets_fini(&s);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(values_with_a_telling_form),
+        cmocka_unit_test(settings_stay),
+        cmocka_unit_test(values_that_a_run_generated),
+        cmocka_unit_test(secrets_are_hidden),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
