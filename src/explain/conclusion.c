@@ -54,9 +54,11 @@ static bool needs_roles(const struct conclusion *c, const struct conclusion_run 
 static bool read_model(struct conclusion *c, const struct conclusion_run *run, unsigned wanted, struct drd_error *e)
 {
     struct protocol_unread unread = {0};
+    struct evidence evidence;
     struct raft_observer observer[OBSERVERS_MOST];
     struct raft_reading reading = {run->store, run->process, run->processes, observer, .unread = &unread};
     observer[reading.observers++] = (struct raft_observer){&c->progress, progress_reset, progress_see};
+    observer[reading.observers++] = evidence_observer(&evidence);
     if (needs_roles(c, run, wanted))
         observer[reading.observers++] = roles_observer(&c->roles);
     if (run->observer)
@@ -68,6 +70,7 @@ static bool read_model(struct conclusion *c, const struct conclusion_run *run, u
         c->end = end_of(c, run);
         verdict_init(&c->verdict, c->model, run->process, run->processes, c->state);
         verdict_unread(&c->verdict, &unread);
+        verdict_evidence(&c->verdict, &evidence);
     }
     unread_fini(&unread);
     return c->model != NULL;

@@ -8,6 +8,9 @@
 
 #define SHARED_TOLD 5 /* nodes of one process that are told by name */
 
+const char *const verdict_status_names[3] = {
+    [VERDICT_NONE] = "none", [VERDICT_VIOLATED] = "violated", [VERDICT_UNKNOWN] = "unknown"};
+
 static bool has_marks(const struct raft_shared *shared, uint32_t process)
 {
     for (size_t i = 0; i < shared->members; i++) {
@@ -107,29 +110,35 @@ struct raft_model *explain_model_read(const struct raft_reading *reading, struct
     return m;
 }
 
-static void gap_add(struct verdict *v, bool decisive, const char *format, ...) __attribute__((format(printf, 3, 4)));
-
-static void gap_add(struct verdict *v, bool decisive, const char *format, ...)
+void verdict_gap_add(struct verdict *v, bool decisive, const char *format, ...)
 {
     if (v->gaps == VERDICT_GAPS)
         return;
     struct verdict_gap *gap = &v->gap[v->gaps++];
+    *gap = (struct verdict_gap){.decisive = decisive};
     va_list args;
     va_start(args, format);
     vsnprintf(gap->text, sizeof gap->text, format, args);
     va_end(args);
-    gap->decisive = decisive;
+}
+
+/* Limits the gaps from `first` on to one cluster. */
+static void gaps_limit(struct verdict *v, size_t first, size_t cluster)
+{
+    for (size_t i = first; i < v->gaps; i++) {
+        v->gap[i].has_cluster = true;
+        v->gap[i].cluster = cluster;
+    }
 }
 
 static void gap_run(struct verdict *v, const char *state)
 {
     if (v->model->nodes == 0 && v->model->shared.nobodys)
-        gap_add(v, true, "no Raft in this run of which it is known who did it");
+        verdict_gap_add(v, true, "no Raft in this run of which it is known who did it");
     else if (v->model->nodes == 0)
-        gap_add(v, true, "no Raft in this run: no message, file or mark that DRD knows as such. "
-                         "Nodes of any protocol can state what happens to them: drd/drd.h, docs/marks.md");
+        verdict_gap_add(v, true, "no Raft in this run: DRD recognized no message, file or mark");
     if (*state && strcmp(state, "complete") != 0)
-        gap_add(v, true, strcmp(state, "recording") == 0
+        verdict_gap_add(v, true, strcmp(state, "recording") == 0
                              ? "the run is not finished: it is being recorded, or its recorder was killed"
                              : "the run is incomplete: recording stopped before the cluster did");
 }
@@ -139,20 +148,20 @@ static void gap_peers(struct verdict *v, const struct raft_cluster *c)
 {
     for (size_t i = 0; i < c->peers; i++) {
         if (c->peer[i].heard && c->peer[i].node < 0)
-            gap_add(v, true, "the node with id \"%s\" is not recorded: only what others heard from it is known",
+            verdict_gap_add(v, true, "the node with id \"%s\" is not recorded: only what others heard from it is known",
                     c->peer[i].id);
     }
     if (c->doubt[0])
-        gap_add(v, true, "%s: this may be more than one cluster; record them apart", c->doubt);
+        verdict_gap_add(v, true, "%s: this may be more than one cluster; record them apart", c->doubt);
 }
 
 /* A node whose committed entries are not known to the end: what it committed there was not compared. */
 static void gap_node(struct verdict *v, const struct raft_node *n)
 {
     if (!n->complete)
-        gap_add(v, true, "%s is not recorded to its end", n->name);
+        verdict_gap_add(v, true, "%s is not recorded to its end", n->name);
     if (n->commit > n->last)
-        gap_add(v, false, "%s committed up to index %lu; its log is known up to %lu only", n->name, (unsigned long)n->commit,
+        verdict_gap_add(v, false, "%s committed up to index %lu; its log is known up to %lu only", n->name, (unsigned long)n->commit,
                 (unsigned long)n->last);
 }
 
@@ -182,10 +191,10 @@ static void gap_late(struct verdict *v)
 {
     const char *shared = v->model->late ? name_shared(v->model) : NULL;
     if (shared)
-        gap_add(v, true, "two nodes were called %s at the same time, and only the one that started last is known from then on: "
+        verdict_gap_add(v, true, "two nodes were called %s at the same time, and only the one that started last is known from then on: "
                 "name them apart, by DRD_NODE, or record them apart", shared);
     else if (v->model->late)
-        gap_add(v, true, "%lu events of nodes that had been started again since came out of order and were not used",
+        verdict_gap_add(v, true, "%lu events of nodes that had been started again since came out of order and were not used",
                 (unsigned long)v->model->late);
 }
 
@@ -218,7 +227,7 @@ static void gap_shared(struct verdict *v)
     const struct store_process *p = store_process_find(v->process, v->processes, process);
     const char *name = p && p->node ? p->node : "one process";
     members_write(shared, process, members, sizeof members);
-    gap_add(v, true, "these nodes share a process, %.40s%s%s%s, and %s: start each node as a process of its own, or let it name itself "
+    verdict_gap_add(v, true, "these nodes share a process, %.40s%s%s%s, and %s: start each node as a process of its own, or let it name itself "
                      "with each mark (docs/marks.md)", name, *members ? " (" : "", members, *members ? ")" : "", why);
 }
 
@@ -232,9 +241,9 @@ static void gap_comparison(struct verdict *v)
             name = m->node[i].name;
     }
     if (members == 1)
-        gap_add(v, true, "%s is the only node of which anything is known", name);
+        verdict_gap_add(v, true, "%s is the only node of which anything is known", name);
     else if (members && !m->compared)
-        gap_add(v, true, "no index was seen to be committed on two nodes: there was nothing to compare");
+        verdict_gap_add(v, true, "no index was seen to be committed on two nodes: there was nothing to compare");
 }
 
 static enum verdict_status judge(const struct verdict *v)
@@ -299,11 +308,14 @@ void verdict_init(struct verdict *v, const struct raft_model *m, const struct st
     gap_shared(v);
     gap_comparison(v);
     gap_late(v);
-    for (size_t i = 0; i < m->clusters; i++)
+    for (size_t i = 0; i < m->clusters; i++) {
+        const size_t first = v->gaps;
         gap_peers(v, &m->cluster[i]);
-    for (size_t i = 0; i < m->nodes; i++) {
-        if (verdict_member(v, i))
-            gap_node(v, &m->node[i]);
+        for (size_t n = 0; n < m->nodes; n++) {
+            if (m->node[n].cluster == i && verdict_member(v, n))
+                gap_node(v, &m->node[n]);
+        }
+        gaps_limit(v, first, i);
     }
     v->status = judge(v);
     cause_find(&v->cause, m, v->finding, NULL);
@@ -330,6 +342,7 @@ bool verdict_source(struct verdict *v, struct store *s, struct drd_error *e)
     if (!b || b->unrecorded)
         return true;
     return replay_frames_acting(s, b->at.process, b->at.sequence, &v->acting, e) &&
+           replay_site_of(s, b->at.process, v->acting, &v->site, e) &&
            replay_frames(s, v->process, v->processes, b->at.process, v->acting, v->frame, FRAMES_MAX, &v->frames,
                          v->frames_note, e);
 }

@@ -7,23 +7,29 @@
 
 #include "explain/account.h"
 #include "explain/cause.h"
+#include "explain/evidence.h"
 #include "explain/fingerprint.h"
 #include "explain/proof.h"
 #include "protocol/unread.h"
 #include "raft/properties.h"
 #include "raft/read.h"
 #include "replay/frames.h"
+#include "replay/site.h"
 #include "store/store.h"
 #include "util/json.h"
 #include "store/missing.h"
 
 enum verdict_status { VERDICT_NONE, VERDICT_VIOLATED, VERDICT_UNKNOWN };
 
+extern const char *const verdict_status_names[3];
+
 #define VERDICT_GAPS 16
 
 /* Something that could not be seen. */
 struct verdict_gap {
     bool decisive; /* without a finding it leaves open whether there is one */
+    bool has_cluster; /* it concerns only `cluster` */
+    size_t cluster;
     char text[320];
 };
 
@@ -46,12 +52,14 @@ struct verdict {
     struct replay_frame frame[FRAMES_MAX];    /* where the node was at the event of the cause, innermost first */
     size_t frames;
     uint64_t acting; /* the event whose stack it is: where the node acts on what it was told */
+    enum replay_site site; /* the kind of that event */
     char frames_note[256];                    /* why there are none, or what would give their lines; "" */
     struct verdict_fingerprint fingerprint;   /* of the whole run (conclusion_read); algorithm 0: what broke in Raft is named */
     struct proof *proof;                      /* owned (verdict_proof); NULL: the run keeps none of this cause */
     const struct verdict_beside *beside; /* for verdict_print; NULL: none */
     struct verdict_gap gap[VERDICT_GAPS];
     size_t gaps;
+    struct evidence evidence;
     struct missing_list missing; /* what the run lacks; owned */
     struct account *account; /* owned: what is told of a command that failed (conclusion_read); NULL: not asked for */
     bool is_unread; /* nothing is known because the nodes' messages could not be read */
@@ -63,6 +71,12 @@ struct raft_model *explain_model_read(const struct raft_reading *reading, struct
 /* Judge a finished model. `state` is the run's ("complete", ...), "" if it is not known. */
 void verdict_init(struct verdict *v, const struct raft_model *m, const struct store_process *process, size_t processes,
                   const char *state);
+
+/* Adds a line to NOT SEEN, if there is room. */
+void verdict_gap_add(struct verdict *v, bool decisive, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+/* checked.c: keeps the counts, and adds a gap for each kind of evidence that the run lacks. */
+void verdict_evidence(struct verdict *v, const struct evidence *evidence);
 
 /* unread.c: where no message of Raft was read between nodes although there were messages, that is the first of the gaps. It leaves
  * the verdict open unless marks or files stand in for them. */
@@ -100,6 +114,8 @@ void verdict_print(const struct verdict *v, const char *run, const struct verdic
 /* For programs, docs/explain.schema.json. */
 void verdict_json(const struct verdict *v, const char *run, struct json_writer *j);
 
+const char *verdict_summary(const struct verdict *v); /* the VERDICT line of a run without a finding */
+
 /* Parts of the above (verdict_words.c). */
 void verdict_headline(const struct verdict *v, const struct raft_finding *f, FILE *out);
 char *verdict_headline_text(const struct verdict *v, const struct raft_finding *f); /* the same, to be freed */
@@ -109,11 +125,18 @@ bool verdict_stop(const struct verdict *v, struct raft_witness *at);
 void verdict_event(const struct verdict *v, const struct raft_witness *w, char *out, size_t size); /* s0@1873 */
 const char *verdict_node(const struct verdict *v, const struct raft_side *side, const struct raft_witness *w);
 const char *verdict_how(const struct raft_witness *w); /* "leaderCommit of the AppendEntries it sent covers it" */
-size_t verdict_frame_first(const struct verdict *v); /* the first that is worth telling */
-void verdict_fold(const char *text, size_t width, FILE *out); /* fold.c: an explanation with its long lines broken */
-/* "[T07, Figure 2, Leaders]"; cause, chain and breaks (cause_text.c, for verdict_print). */
+size_t verdict_frame_first(const struct verdict *v); /* the first frame to show: the Raft library's, at a socket or disk call */
+const char *verdict_site_id(const struct verdict *v);    /* "socket_write"; NULL unless the stack is that of I/O */
+const char *verdict_site_words(const struct verdict *v); /* "socket write"; the same */
+void verdict_fold(const char *text, size_t width, FILE *out); /* fold.c: wraps long lines */
+/* Sections of verdict_print. */
+void verdict_label(const char *label, const struct verdict_style *style, FILE *out); /* "" continues a section */
 void verdict_cause_print(const struct verdict *v, const struct verdict_style *style, FILE *out);
+void verdict_source_print(const struct verdict *v, const struct verdict_style *style, FILE *out);
+void verdict_chain_print(const struct verdict *v, const struct verdict_style *style, FILE *out);
 void verdict_breaks_print(const struct verdict *v, const struct verdict_style *style, FILE *out);
+void verdict_checked_print(const struct verdict *v, const struct verdict_style *style, FILE *out);
+void verdict_checked_json(const struct verdict *v, struct json_writer *j); /* the keys "checked" and "clusters" */
 /* The earliest event of a finding. NULL if it has none. */
 const struct raft_witness *verdict_first(const struct raft_finding *f);
 

@@ -1,66 +1,87 @@
-/* Long lines of an explanation, broken for a terminal: what goes on stands under the text, not under the label. */
+/* Wraps an explanation between words, for a terminal. A wrapped line continues under its text, not under its label. */
 #include <string.h>
 
 #include "explain/explain.h"
 
-/* Where the text of a part begins. Parts that are not here hold commands to paste, or a table. */
-static size_t part_indent(const char *label)
+#define LABEL_WIDTH 11
+#define TABLE_WIDTH 32 /* The columns of a table, such as a time and an event, end before this column. */
+
+/* Escape sequences take no column. */
+static const char *skip_escapes(const char *p, const char *end)
 {
-    static const struct { const char *label; size_t indent; } parts[] = {
-        {"VERDICT", 11}, {"CAUSE", 11}, {"RULE", 11}, {"SOURCE", 11},   {"CHAIN", 28},
-        {"EVENTS", 24},  {"ALSO", 11},  {"NOT SEEN", 11}, {"LEADERS", 11}, {"CHECKED", 11},
-    };
-    for (size_t i = 0; i < sizeof parts / sizeof *parts; i++) {
-        if (strncmp(label, parts[i].label, strlen(parts[i].label)) == 0)
-            return parts[i].indent;
+    while (p < end && *p == '\033') {
+        const char *last = memchr(p, 'm', (size_t)(end - p));
+        p = last ? last + 1 : end;
     }
-    return 0;
+    return p;
 }
 
-/* Behind the escape sequence that begins here, if one does: it takes no column. */
-static const char *behind_escape(const char *p)
+static bool takes_column(char byte)
 {
-    return *p == '\033' ? p + strcspn(p, "m") + 1 : p;
+    return (byte & 0xc0) != 0x80; /* not a continuation byte of UTF-8 */
 }
 
-/* The end of the piece that fits: the last blank behind the indent, or the whole line. */
+/* Returns the column at which the last cell of a table row begins. Two blanks separate cells. */
+static size_t last_cell(const char *line, const char *end)
+{
+    size_t cell = LABEL_WIDTH;
+    size_t column = 0;
+    size_t blanks = 0;
+    for (const char *p = line; column < TABLE_WIDTH && (p = skip_escapes(p, end)) < end; p++) {
+        if (*p != ' ' && blanks > 1)
+            cell = column;
+        blanks = *p == ' ' ? blanks + 1 : 0;
+        column += takes_column(*p);
+    }
+    return cell;
+}
+
+static bool begins_with(const char *text, const char *prefix)
+{
+    return !strncmp(text, prefix, strlen(prefix));
+}
+
+/* Returns the indent for the rest of a wrapped line, or 0 if the line must stay whole: a grid, or a command to copy. */
+static size_t hanging_indent(const char *heading, const char *line, const char *end)
+{
+    bool has_command = memmem(line, (size_t)(end - line), "drd replay ", strlen("drd replay ")) != NULL;
+    if (begins_with(heading, "LOGS") || (begins_with(heading, "REPRODUCE") && has_command))
+        return 0;
+    if (begins_with(heading, "SOURCE") || begins_with(heading, "FAILED"))
+        return LABEL_WIDTH;
+    return last_cell(line, end);
+}
+
+/* Returns the end of the piece that fits: the last blank after the indent, or the end of the line. */
 static const char *piece_end(const char *line, const char *end, size_t column, size_t width, size_t indent)
 {
     const char *blank = NULL;
-    for (const char *p = line; p < end;) {
-        const char *next = behind_escape(p);
-        if (next != p) {
-            p = next;
-            continue;
-        }
-        if (*p == ' ' && column > indent)
+    for (const char *p = line; (p = skip_escapes(p, end)) < end; p++) {
+        if (*p == ' ' && column > indent && p[-1] != ' ')
             blank = p;
-        column += (*p & 0xc0) != 0x80; /* UTF-8 */
+        column += takes_column(*p);
         if (column > width && blank)
             return blank;
-        p++;
     }
     return end;
 }
 
 void verdict_fold(const char *text, size_t width, FILE *out)
 {
-    size_t indent = 0;
-    for (const char *line = text, *end; *line; line = end + 1) {
-        const char *label = behind_escape(line);
+    const char *heading = "";
+    for (const char *line = text, *end; *line; line = end + (*end != '\0')) {
         end = strchrnul(line, '\n');
-        if (*label != ' ')
-            indent = part_indent(label);
+        if (*skip_escapes(line, end) != ' ')
+            heading = skip_escapes(line, end);
+
+        const size_t indent = hanging_indent(heading, line, end);
         const char *piece = indent ? piece_end(line, end, 0, width, indent) : end;
         fwrite(line, 1, (size_t)(piece - line), out);
-        while (piece < end) {
-            piece += strspn(piece, " ");
+        while ((piece += strspn(piece, " ")) < end) {
             const char *next = piece_end(piece, end, indent, width, indent);
             fprintf(out, "\n%*s%.*s", (int)indent, "", (int)(next - piece), piece);
             piece = next;
         }
         fputc('\n', out);
-        if (!*end)
-            break;
     }
 }

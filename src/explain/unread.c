@@ -144,7 +144,7 @@ static void rest_told(struct verdict *v, const struct protocol_unread *u)
         if (!from || !to || !is_member(v, from) || !is_member(v, to) || !strcmp(from->node, to->node))
             continue;
         struct verdict_gap *gap = &v->gap[v->gaps++];
-        gap->decisive = true;
+        *gap = (struct verdict_gap){.decisive = true};
         if (v->status == VERDICT_NONE)
             v->status = VERDICT_UNKNOWN;
         snprintf(gap->text, sizeof gap->text,

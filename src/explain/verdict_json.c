@@ -79,10 +79,8 @@ static void json_finding(struct json_writer *j, const struct verdict *v, const s
 
 static void json_verdict(struct json_writer *j, const struct verdict *v)
 {
-    static const char *const status[] = {
-        [VERDICT_NONE] = "none", [VERDICT_VIOLATED] = "violated", [VERDICT_UNKNOWN] = "unknown"};
     jw_put_object(j, "verdict");
-    jw_put_string(j, "status", status[v->status]);
+    jw_put_string(j, "status", verdict_status_names[v->status]);
     if (v->finding)
         json_finding(j, v, v->finding);
     jw_end(j);
@@ -163,6 +161,7 @@ static void json_frames(struct json_writer *j, const struct verdict *v)
     }
     jw_end(j);
     jw_put_text(j, "frames_note", v->frames_note);
+    jw_put_string(j, "frames_site", verdict_site_id(v));
 }
 
 static void json_cause(struct json_writer *j, const struct verdict *v)
@@ -221,23 +220,6 @@ static void json_gaps(struct json_writer *j, const struct verdict *v)
     jw_end(j);
 }
 
-static void json_checked(struct json_writer *j, const struct verdict *v)
-{
-    const struct raft_model *m = v->model;
-    uint64_t terms = 0, members = 0;
-    for (size_t i = 0; i < m->nodes; i++)
-        members += verdict_member(v, i);
-    for (size_t i = 0; i < m->clusters; i++)
-        terms += m->cluster[i].terms;
-    jw_put_object(j, "checked");
-    jw_put_uint(j, "nodes", members);
-    jw_put_uint(j, "terms", terms);
-    jw_put_uint(j, "messages", m->messages);
-    jw_put_uint(j, "committed", m->committed);
-    jw_put_uint(j, "compared", m->compared);
-    jw_end(j);
-}
-
 static void json_fingerprint(struct json_writer *j, const struct verdict *v)
 {
     struct verdict_fingerprint f;
@@ -272,6 +254,6 @@ void verdict_json(const struct verdict *v, const char *run, struct json_writer *
     json_fingerprint(j, v);
     json_gaps(j, v);
     missing_json(&v->missing, j);
-    json_checked(j, v);
+    verdict_checked_json(v, j);
     jw_end(j);
 }

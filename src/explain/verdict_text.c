@@ -13,7 +13,7 @@
 #define GRID_NODES 8
 #define CELL 20
 
-static void print_label(const char *label, const struct verdict_style *style, FILE *out)
+void verdict_label(const char *label, const struct verdict_style *style, FILE *out)
 {
     fprintf(out, "%s" LABEL "%s", style->strong, label, style->plain);
 }
@@ -38,7 +38,7 @@ static void print_events(const struct verdict *v, const struct verdict_style *st
     for (size_t i = 0; i < v->finding->sides; i++) {
         const struct raft_side *side = &v->finding->side[i];
         for (size_t w = 0; w < side->witnesses; w++, label = "") {
-            print_label(label, style, out);
+            verdict_label(label, style, out);
             print_event(v, side, &side->witness[w], out);
         }
     }
@@ -84,7 +84,7 @@ static void print_leaders(const struct verdict *v, const struct verdict_style *s
         shown += c->term[first - 1].leaders > 0;
     for (; first < end; first++) {
         for (size_t i = 0; i < c->term[first].leaders; i++, label = "") {
-            print_label(label, style, out);
+            verdict_label(label, style, out);
             print_leader(v, &c->term[first], &c->term[first].leader[i], out);
         }
     }
@@ -138,7 +138,7 @@ static void print_grid_row(const struct verdict *v, size_t row, const struct ver
     const struct raft_finding *f = v->finding;
     size_t order[GRID_NODES], columns = grid_order(v, order);
     bool here = f->grid_first + row == f->index;
-    print_label("", style, out);
+    verdict_label("", style, out);
     fprintf(out, "%s%c %6" PRIu64 "  ", here ? style->bad : "", here ? '>' : ' ', f->grid_first + row);
     for (size_t i = 0; i < columns; i++) {
         char text[64];
@@ -154,7 +154,7 @@ static void print_grid(const struct verdict *v, const struct verdict_style *styl
     size_t order[GRID_NODES], columns = f->grid ? grid_order(v, order) : 0;
     if (!columns)
         return;
-    print_label("LOGS", style, out);
+    verdict_label("LOGS", style, out);
     fprintf(out, "   index  ");
     for (size_t i = 0; i < columns; i++)
         fprintf(out, "%-*.*s", i + 1 < columns ? CELL : 0, CELL - 1, v->model->node[order[i]].name);
@@ -163,8 +163,8 @@ static void print_grid(const struct verdict *v, const struct verdict_style *styl
         if (grid_has_row(f, row))
             print_grid_row(v, row, style, out);
     }
-    print_label("", style, out);
-    fprintf(out, "%s   term and entry at that moment; c committed, a applied, . not there or not known%s\n", style->faint,
+    verdict_label("", style, out);
+    fprintf(out, "%sterm and entry; c committed, a applied, . absent or unknown%s\n", style->faint,
             style->plain);
 }
 
@@ -177,23 +177,26 @@ static void print_also(const struct verdict *v, const struct verdict_style *styl
     for (size_t i = 0; i < v->model->findings && shown < ALSO_SHOWN; i++) {
         if (&v->model->finding[i] == v->finding)
             continue;
-        print_label(label, style, out);
+        verdict_label(label, style, out);
         verdict_headline(v, &v->model->finding[i], out);
         fputc('\n', out);
         label = "";
         shown++;
     }
     if (v->model->findings > shown + 1) {
-        print_label(label, style, out);
+        verdict_label(label, style, out);
         fprintf(out, "and more (drd explain --json)\n");
     }
 }
 
 static void print_gaps(const struct verdict *v, const struct verdict_style *style, FILE *out)
 {
-    for (size_t i = 0; i < v->gaps; i++) {
-        print_label(i ? "" : "NOT SEEN", style, out);
-        fprintf(out, "%s\n", v->gap[i].text);
+    /* Without any Raft, the first gap repeats the VERDICT line. */
+    const size_t first = !v->model->nodes && !v->is_unread && !v->model->shared.nobodys;
+    for (size_t i = first; i < v->gaps; i++) {
+        verdict_label(i > first ? "" : "NOT SEEN", style, out);
+        text_plain(v->gap[i].text, out);
+        fputc('\n', out);
     }
 }
 
@@ -204,7 +207,7 @@ static void print_reproduce(const struct verdict *v, const char *run, const stru
     if (!verdict_stop(v, w))
         return;
     verdict_event(v, w, event, sizeof event);
-    print_label("REPRODUCE", style, out);
+    verdict_label("REPRODUCE", style, out);
     if (style->redacted) {
         fputs("from the run that this one was made of: what is redacted does not replay\n", out);
     } else {
@@ -216,69 +219,21 @@ static void print_reproduce(const struct verdict *v, const char *run, const stru
         }
         fputs(" --gdb\n", out);
         if (style->obstacle && *style->obstacle) {
-            print_label("", style, out);
+            verdict_label("", style, out);
             fputs("not here: ", out);
             text_plain(style->obstacle, out);
             fputs(style->never_here ? "\n" : "; or pack the run where it was recorded (drd pack)\n", out);
         }
     }
+}
+
+static void print_fingerprint(const struct verdict *v, const struct verdict_style *style, FILE *out)
+{
     struct verdict_fingerprint f;
     if (!verdict_fingerprint(v, &f))
         return;
-    print_label("SAME BUG", style, out);
+    verdict_label("SAME BUG", style, out);
     fprintf(out, "fingerprint %d:%s\n", f.algorithm, f.value);
-}
-
-static void print_members(const struct verdict *v, FILE *out)
-{
-    size_t members = 0, named = 0;
-    for (size_t i = 0; i < v->model->nodes; i++)
-        members += verdict_member(v, i);
-    fprintf(out, "%zu node%s (", members, members == 1 ? "" : "s");
-    for (size_t i = 0; i < v->model->nodes; i++) {
-        if (verdict_member(v, i))
-            fprintf(out, "%s%s", named++ ? ", " : "", v->model->node[i].name);
-    }
-    fprintf(out, ")");
-}
-
-static void print_checked(const struct verdict *v, const struct verdict_style *style, FILE *out)
-{
-    const struct raft_model *m = v->model;
-    char messages[TEXT_MAX], committed[TEXT_MAX], compared[TEXT_MAX];
-    size_t terms = 0;
-    if (!m->nodes)
-        return;
-    for (size_t i = 0; i < m->clusters; i++)
-        terms += m->cluster[i].terms;
-    print_label("CHECKED", style, out);
-    print_members(v, out);
-    fprintf(out, ", %zu term%s, %s Raft messages\n", terms, terms == 1 ? "" : "s",
-            text_count(m->messages, messages, sizeof messages));
-    print_label("", style, out);
-    fprintf(out, "%s times a node committed an entry; %s of them compared with another node's\n",
-            text_count(m->committed, committed, sizeof committed), text_count(m->compared, compared, sizeof compared));
-    print_label("", style, out);
-    fprintf(out, "State Machine Safety, Leader Completeness, Election Safety, Log Matching, Leader Append-Only\n");
-}
-
-static void print_violated(const struct verdict *v, const char *run, const struct verdict_style *style, FILE *out)
-{
-    print_label("VERDICT", style, out);
-    fputs(style->bad, out);
-    if (v->status == VERDICT_UNKNOWN)
-        fprintf(out, "unknown; if all these nodes are one cluster: ");
-    verdict_headline(v, v->finding, out);
-    fprintf(out, "%s%s\n", v->finding->seen ? "" : " (inferred)", style->plain);
-    verdict_cause_print(v, style, out);
-    proof_print(v, run, style, out);
-    print_events(v, style, out);
-    print_leaders(v, style, out);
-    print_grid(v, style, out);
-    print_also(v, style, out);
-    verdict_breaks_print(v, style, out);
-    print_gaps(v, style, out);
-    print_reproduce(v, run, style, out);
 }
 
 /* A node that was not recorded comes first: whatever is said below is said without it. */
@@ -289,17 +244,29 @@ static void print_missing_nodes(const struct verdict *v, const struct verdict_st
         if (!*v->missing.item[i].node || v->missing.item[i].reason == SPOOL_REASON_UNHANDLED)
             continue;
         missing_text(&v->missing.item[i], text, sizeof text);
-        print_label("MISSING", style, out);
+        verdict_label("MISSING", style, out);
         fprintf(out, "%s%s%s\n", style->warn, text, style->plain);
     }
 }
 
-/* What failed, where in the program, and what else is known of it. */
-static void print_account(const struct account *a, const struct verdict_style *style, FILE *out)
+/* The account's sections from this line on are details, which follow the command to type. */
+static size_t account_details(const struct account *a)
 {
+    static const char *const detail[] = {"TIMELINE", "ASKED", "PASSING"};
     for (size_t i = 0; i < a->lines; i++) {
+        for (size_t d = 0; d < sizeof detail / sizeof *detail; d++) {
+            if (!strcmp(a->line[i].label, detail[d]))
+                return i;
+        }
+    }
+    return a->lines;
+}
+
+static void print_account(const struct account *a, size_t first, size_t end, const struct verdict_style *style, FILE *out)
+{
+    for (size_t i = first; i < end; i++) {
         const struct account_line *l = &a->line[i];
-        print_label(l->label, style, out);
+        verdict_label(l->label, style, out);
         fputs(i ? "" : style->bad, out);
         text_plain(l->text, out);
         fputs(i ? "" : style->plain, out);
@@ -312,28 +279,11 @@ static void print_account(const struct account *a, const struct verdict_style *s
     }
 }
 
-/* Below a failure that is no violation: what is to be said of Raft. */
-static void print_raft(const struct verdict *v, const struct verdict_style *style, FILE *out)
-{
-    char messages[TEXT_MAX], committed[TEXT_MAX];
-    print_label("VERDICT", style, out);
-    if (v->status == VERDICT_NONE)
-        fprintf(out, "no property of Raft broke: %s messages, entries committed %s times\n",
-                text_count(v->model->messages, messages, sizeof messages),
-                text_count(v->model->committed, committed, sizeof committed));
-    else if (v->is_unread)
-        fputs("not known: what the nodes told each other could not be read\n", out);
-    else if (!v->model->nodes)
-        fputs("no Raft was seen, so nothing of it was checked\n", out);
-    else
-        fputs("nothing broken was seen, but not all could be seen\n", out);
-}
-
 static void print_reproduce_failure(const struct account *a, const char *run, const struct verdict_style *style, FILE *out)
 {
     if (!a->event[0] || style->redacted)
         return;
-    print_label("REPRODUCE", style, out);
+    verdict_label("REPRODUCE", style, out);
     fputs("drd replay ", out);
     text_shell(run, out);
     fputs(" --until ", out);
@@ -341,45 +291,92 @@ static void print_reproduce_failure(const struct account *a, const char *run, co
     fputs(" --gdb\n", out);
 }
 
-static void print_verdict(const struct verdict *v, const struct verdict_style *style, FILE *out)
+const char *verdict_summary(const struct verdict *v)
 {
-    const bool none = v->status == VERDICT_NONE;
-    const bool passed = account_has_passed(v->account) && !v->model->nodes && !v->is_unread;
-    const char *words = "unknown: nothing broken was seen, but not all could be seen";
-    if (none)
-        words = "none found: no property of Raft was broken";
-    else if (v->is_unread)
-        words = "unknown: what the nodes told each other could not be read";
-    else if (passed)
-        words = "passed, and nothing was checked: no Raft in this run";
-    print_label("VERDICT", style, out);
-    fprintf(out, "%s%s%s\n", none ? style->good : passed ? "" : style->warn, words, style->plain);
+    if (v->status == VERDICT_NONE)
+        return "none found: no property of Raft was violated in what was checked";
+    if (v->is_unread)
+        return "unknown: DRD could not read the messages between the nodes";
+    if (v->model->nodes)
+        return "unknown: no violation was found, but the recording has gaps";
+    return account_has_passed(v->account) ? "passed, and nothing was checked: no Raft in this run"
+                                          : "unknown: no Raft in this run, so nothing was checked";
 }
 
-static void print_all(const struct verdict *v, const char *run, const struct verdict_style *style, FILE *out)
+static void print_verdict(const struct verdict *v, const char *color, const struct verdict_style *style, FILE *out)
 {
-    const bool failed = v->account && v->account->failed;
-    print_missing_nodes(v, style, out);
-    if (v->finding) {
-        print_violated(v, run, style, out);
-        if (failed && account_is_telling(v->account))
-            print_account(v->account, style, out);
-        return;
-    }
-    if (failed) {
-        print_account(v->account, style, out);
-        print_raft(v, style, out);
-    } else {
-        print_verdict(v, style, out);
-    }
-    if (v->model->breaks)
+    verdict_label("VERDICT", style, out);
+    fprintf(out, "%s%s%s\n", color, verdict_summary(v), *color ? style->plain : "");
+}
+
+static void print_violation(const struct verdict *v, const char *run, const struct verdict_style *style, FILE *out)
+{
+    verdict_label("VERDICT", style, out);
+    fputs(style->bad, out);
+    if (v->status == VERDICT_UNKNOWN)
+        fprintf(out, "unknown; if all these nodes are one cluster: ");
+    verdict_headline(v, v->finding, out);
+    fprintf(out, "%s%s\n", v->finding->seen ? "" : " (inferred)", style->plain);
+    verdict_cause_print(v, style, out);
+    verdict_source_print(v, style, out);
+    print_reproduce(v, run, style, out);
+
+    proof_print(v, run, style, out);
+    verdict_chain_print(v, style, out);
+    if (v->account && v->account->failed && account_is_telling(v->account))
+        print_account(v->account, 0, v->account->lines, style, out);
+    print_events(v, style, out);
+    print_leaders(v, style, out);
+    print_grid(v, style, out);
+    print_also(v, style, out);
+    verdict_breaks_print(v, style, out);
+}
+
+/* A node broke a rule, and no property was violated. */
+static void print_rule(const struct verdict *v, const char *run, const struct verdict_style *style, FILE *out)
+{
+    if (v->model->breaks) {
         verdict_cause_print(v, style, out);
+        verdict_source_print(v, style, out);
+        verdict_chain_print(v, style, out);
+    }
     proof_print(v, run, style, out);
     verdict_breaks_print(v, style, out);
-    if (failed)
-        print_reproduce_failure(v->account, run, style, out);
-    print_checked(v, style, out);
+}
+
+static void print_failure(const struct verdict *v, const char *run, const struct verdict_style *style, FILE *out)
+{
+    const size_t details = account_details(v->account);
+    print_account(v->account, 0, details, style, out);
+    print_reproduce_failure(v->account, run, style, out);
+
+    print_rule(v, run, style, out);
+    print_account(v->account, details, v->account->lines, style, out);
+    print_verdict(v, "", style, out);
+}
+
+static void print_pass(const struct verdict *v, const char *run, const struct verdict_style *style, FILE *out)
+{
+    const char *color = v->model->nodes || v->is_unread ? style->warn : "";
+    print_verdict(v, v->status == VERDICT_NONE ? style->good : color, style, out);
+    print_rule(v, run, style, out);
+}
+
+/* The first lines say what failed, why, where, and what to type next. Details follow. */
+static void print_all(const struct verdict *v, const char *run, const struct verdict_style *style, FILE *out)
+{
+    print_missing_nodes(v, style, out);
+    if (v->finding)
+        print_violation(v, run, style, out);
+    else if (v->account && v->account->failed)
+        print_failure(v, run, style, out);
+    else
+        print_pass(v, run, style, out);
+
+    verdict_checked_print(v, style, out);
     print_gaps(v, style, out);
+    if (v->finding)
+        print_fingerprint(v, style, out);
 }
 
 void verdict_print(const struct verdict *v, const char *run, const struct verdict_style *style, FILE *out)

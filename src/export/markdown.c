@@ -92,6 +92,8 @@ static void put_source(FILE *out, const struct verdict *v)
         fprintf(out, "%s%s", i > first ? " <- " : "", words_clean(frame));
     }
     putc('\n', out);
+    if (verdict_site_words(v))
+        fprintf(out, "\nThis is the stack of the %s. The decision may be elsewhere.\n", verdict_site_words(v));
 }
 
 static void put_cause(FILE *out, const struct verdict *v)

@@ -355,6 +355,8 @@ static void put_source(const struct verdict *v, FILE *out)
     fputs("</code> ", out);
     if (!v->frames || !v->frame[first].line)
         html_put(out, v->frames_note);
+    if (verdict_site_words(v))
+        html_printf(out, " This is the stack of the %s. The decision may be elsewhere.", verdict_site_words(v));
     fputs("</p>\n", out);
 }
 

@@ -23,7 +23,7 @@ expect 2 "$drd" explain --no-source red.drd
 says 'FAILED     test_removal: test_peers.py:6: 3 != 2 : too many peers  python3'
 says '           `/usr/bin/python3 test_peers.py` ended with 1 after '
 says 'SOURCE     test_removal  .*test_peers.py:6$'
-says 'VERDICT    no Raft was seen, so nothing of it was checked'
+says 'VERDICT    unknown: no Raft in this run, so nothing was checked'
 expect 1 "$drd" explain --exit-code --no-source red.drd
 expect 125 "$drd" explain --bisect red.drd
 expect 2 "$drd" explain --json --no-source red.drd

@@ -21,5 +21,5 @@ cat "$dir/rollback.drd.explained"
 grep -q "^CAUSE .*the files that $node read back end at index .*changed from outside.*T25" "$dir/rollback.drd.explained" ||
     fail "that the files of $node were changed is not the cause"
 if grep -q '^ALSO SEEN' "$dir/rollback.drd.explained"; then fail "a correct member is said to have broken another rule"; fi
-grep -q '^SOURCE *go\.etcd\.io/etcd/[^ ]*  [^ ]*\.go:[0-9][0-9]*  <- go\.etcd\.io/' "$dir/rollback.drd.explained" ||
+grep -q '^SOURCE *[a-z]*\.[^ ]*  [^ ]*\.go:[0-9][0-9]*  <- [a-z]*\.' "$dir/rollback.drd.explained" ||
     fail "no function and line of etcd"

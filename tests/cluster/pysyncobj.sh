@@ -6,4 +6,4 @@ set -eu
 begin
 record_and_judge pysyncobj 0
 grep -q '^CHECKED *3 nodes' "$dir/pysyncobj.drd.explained" || fail "not all nodes were found"
-grep -q '[1-9][0-9,]* of them compared with another' "$dir/pysyncobj.drd.explained" || fail "no commits were compared"
+grep -q '([1-9][0-9,]* against another' "$dir/pysyncobj.drd.explained" || fail "no commits were compared"

@@ -27,8 +27,8 @@ explained() {
 }
 
 for how in threads marks mistake nobody; do simulated $how "$nodes/shared" $how; done
-explained threads 0 "no property of Raft was broken" "3 nodes"
-explained marks 0 "no property of Raft was broken" "3 nodes"
+explained threads 0 "no property of Raft was violated" "3 nodes"
+explained marks 0 "no property of Raft was violated" "3 nodes"
 explained mistake 1 'State Machine Safety broken at index 2: .*/3 applied "x=C"'
 explained nobody 2 "these nodes share a process, .* (1, 2 and 3), and not all" "docs/marks.md"
 if grep -q "broken at\|CAUSE" "$dir/said"; then fail "a correct cluster is accused"; fi
@@ -36,13 +36,13 @@ if grep -q "broken at\|CAUSE" "$dir/said"; then fail "a correct cluster is accus
 # Two clusters in one process: a term of one has nothing to do with that of the other, and a majority is one of its own.
 if /usr/bin/python3 -c 'import pysyncobj' 2>/dev/null; then
     simulated clusters /usr/bin/python3 "$cluster/../nodes/pysyncobj_shared.py" "$PORT" $((PORT + 8))
-    explained clusters 0 "no property of Raft was broken" "6 nodes.* 2 terms"
+    explained clusters 0 "no property of Raft was violated" "2 separate clusters" "none  *3 nodes.* 1 term"
 fi
 
 # A cluster of one that took in the others: nobody has seen its first election, and its first commits need no majority of three.
 if [ -x "$nodes/hashicorp_grows" ]; then
     simulated grows "$nodes/hashicorp_grows" "$PORT"
-    explained grows 0 "no property of Raft was broken" "3 nodes"
+    explained grows 0 "no property of Raft was violated" "3 nodes"
     if grep -q "RULE" "$dir/said"; then cat "$dir/said" >&2; fail "grows: accused"; fi
 fi
 echo "nodes of one process are told apart, or said to share it"

@@ -40,7 +40,7 @@ if grep -q "^NOT SEEN" "$dir/said"; then fail "all was seen"; fi
 
 # without the node that made the mistake nothing broke that anybody saw
 lost n1
-explained 2 "$dir/lost.drd" "^VERDICT  *nothing broken was seen, but not all" '^NOT SEEN  *the node with id "1" is not recorded'
+explained 2 "$dir/lost.drd" "^VERDICT  *unknown: no violation was found, but" '^NOT SEEN  *the node with id "1" is not recorded'
 
 # what n2 did follows from what n3 says of it
 lost n2

@@ -58,14 +58,14 @@ static void two_state_machines(void **state)
     char *text = text_of(f, "complete", VERDICT_VIOLATED);
     assert_string_equal(text,
         "VERDICT    State Machine Safety broken at index 2: s0 applied \"A\" (term 2), s1 and s2 applied \"B\" (term 4)\n"
-        "CAUSE      unknown: no break of a rule was seen on which this depends\n"
+        "CAUSE      unknown: DRD saw no rule violation that leads to this\n"
+        "REPRODUCE  drd replay 7f3a9c1 --node s0 --until s0@2 --gdb\n"
         "EVENTS     s0@2         \"A\" (term 2): it states that it applied it\n"
         "           s1@2         \"B\" (term 4): it states that it applied it\n"
         "           s2@2         \"B\" (term 4): it states that it applied it\n"
         "LOGS          index  s0                  s1                  s2\n"
         "           >      2  2 \"A\" a             4 \"B\" a             4 \"B\" a\n"
-        "              term and entry at that moment; c committed, a applied, . not there or not known\n"
-        "REPRODUCE  drd replay 7f3a9c1 --node s0 --until s0@2 --gdb\n"
+        "           term and entry; c committed, a applied, . absent or unknown\n"
         "SAME BUG   fingerprint 4:b776c0-T00\n");
     free(text);
 }
@@ -120,7 +120,7 @@ static void node_of_two_lives_on_one_side(void **state)
 static void nothing_broke(void **state)
 {
     agree(*state);
-    assert_says(*state, "complete", VERDICT_NONE, "VERDICT    none found: no property of Raft was broken\n"
+    assert_says(*state, "complete", VERDICT_NONE, "VERDICT    none found: no property of Raft was violated in what was checked\n"
                                                   "CHECKED    3 nodes (s0, s1, s2), 1 term, 8 Raft messages\n");
 }
 

@@ -1,0 +1,215 @@
+/* What a verdict rests on: the clusters, what was compared, and what the recording does not show. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "explain/explain.h"
+#include "util/alloc.h"
+#include "util/text.h"
+
+#define CLUSTERS_SHOWN 6
+
+static int by_name(const void *a, const void *b)
+{
+    return strverscmp(*(const char *const *)a, *(const char *const *)b);
+}
+
+/* Returns the sorted names of a cluster's nodes. The caller frees the array. */
+static const char **cluster_names(const struct verdict *v, size_t cluster, size_t *count)
+{
+    const char **name = xcalloc(v->model->nodes + 1, sizeof *name);
+    *count = 0;
+    for (size_t i = 0; i < v->model->nodes; i++) {
+        if (v->model->node[i].cluster == cluster && verdict_member(v, i))
+            name[(*count)++] = v->model->node[i].name;
+    }
+    qsort(name, *count, sizeof *name, by_name);
+    return name;
+}
+
+/* Tools that only wrote a node's files are in clusters without members. */
+static size_t cluster_members(const struct verdict *v, size_t cluster)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < v->model->nodes; i++)
+        count += v->model->node[i].cluster == cluster && verdict_member(v, i);
+    return count;
+}
+
+static enum verdict_status cluster_status(const struct verdict *v, size_t cluster)
+{
+    for (size_t i = 0; i < v->model->findings; i++) {
+        if (v->model->finding[i].cluster != cluster)
+            continue;
+        bool is_certain = v->status == VERDICT_VIOLATED && !*v->model->cluster[cluster].doubt;
+        return is_certain ? VERDICT_VIOLATED : VERDICT_UNKNOWN;
+    }
+    for (size_t i = 0; i < v->gaps; i++) {
+        if (v->gap[i].decisive && (!v->gap[i].has_cluster || v->gap[i].cluster == cluster))
+            return VERDICT_UNKNOWN;
+    }
+    return cluster_members(v, cluster) > 1 ? VERDICT_NONE : VERDICT_UNKNOWN;
+}
+
+/* Returns the clusters that have members, the worst verdict first. The caller frees the array. */
+static size_t *clusters_sorted(const struct verdict *v, size_t *count)
+{
+    static const enum verdict_status worst_first[] = {VERDICT_VIOLATED, VERDICT_UNKNOWN, VERDICT_NONE};
+    size_t *order = xcalloc(v->model->clusters + 1, sizeof *order);
+    *count = 0;
+    for (size_t s = 0; s < sizeof worst_first / sizeof *worst_first; s++) {
+        for (size_t i = 0; i < v->model->clusters; i++) {
+            if (cluster_members(v, i) && cluster_status(v, i) == worst_first[s])
+                order[(*count)++] = i;
+        }
+    }
+    return order;
+}
+
+void verdict_evidence(struct verdict *v, const struct evidence *evidence)
+{
+    v->evidence = *evidence;
+    if (v->finding || !v->model->nodes)
+        return;
+
+    if (!evidence->applies)
+        verdict_gap_add(v, false, "what the nodes applied, so their state machines were not compared (docs/marks.md)");
+    else if (!evidence->states)
+        verdict_gap_add(v, false, "the state after each apply, so only the order of applies was checked");
+    if (!evidence->responses)
+        verdict_gap_add(v, false, "what clients were told, so lost writes and stale reads were not checked");
+    if (!evidence->writes)
+        verdict_gap_add(v, false, "what the nodes wrote to disk, so durability was not checked");
+}
+
+/* ---- Text ---- */
+
+static void print_count(uint64_t count, const char *noun, FILE *out)
+{
+    char number[TEXT_MAX];
+    fprintf(out, "%s %s%s", text_count(count, number, sizeof number), noun, count == 1 ? "" : "s");
+}
+
+static void print_cluster(const struct verdict *v, size_t cluster, FILE *out)
+{
+    size_t count;
+    const char **name = cluster_names(v, cluster, &count);
+    print_count(count, "node", out);
+    for (size_t i = 0; i < count; i++) {
+        fputs(i ? ", " : " (", out);
+        text_plain(name[i], out);
+    }
+    fputs("), ", out);
+    print_count(v->model->cluster[cluster].terms, "term", out);
+    free(name);
+}
+
+static void print_clusters(const struct verdict *v, const size_t *order, size_t count,
+                           const struct verdict_style *style, FILE *out)
+{
+    for (size_t i = 0; i < count && i < CLUSTERS_SHOWN; i++) {
+        const char *id = v->model->cluster[order[i]].id;
+        verdict_label("", style, out);
+        fprintf(out, "%-9s ", verdict_status_names[cluster_status(v, order[i])]);
+        print_cluster(v, order[i], out);
+        fputs(*id ? ", cluster id " : "", out);
+        text_plain(id, out);
+        fputc('\n', out);
+    }
+    if (count > CLUSTERS_SHOWN) {
+        verdict_label("", style, out);
+        fprintf(out, "and %zu more (drd explain --json)\n", count - CLUSTERS_SHOWN);
+    }
+}
+
+static void print_part(uint64_t count, const char *noun, const char *rest, FILE *out)
+{
+    if (!count)
+        return;
+    fputs("; ", out);
+    print_count(count, noun, out);
+    fputs(rest, out);
+}
+
+static void print_compared(const struct verdict *v, FILE *out)
+{
+    char compared[TEXT_MAX];
+    fputs("Compared: leaders, votes and logs; ", out);
+    print_count(v->model->committed, "commit", out);
+    fprintf(out, " (%s against another node's)", text_count(v->model->compared, compared, sizeof compared));
+    print_part(v->evidence.applies, "applied position", v->evidence.states ? " with state digests" : "", out);
+    print_part(v->evidence.responses, "client response", "", out);
+    print_part(v->evidence.writes, "disk record", "", out);
+    fputc('\n', out);
+}
+
+void verdict_checked_print(const struct verdict *v, const struct verdict_style *style, FILE *out)
+{
+    size_t count;
+    size_t *order = clusters_sorted(v, &count);
+    if (count > 1 || (count && !v->finding)) {
+        verdict_label("CHECKED", style, out);
+        if (count == 1)
+            print_cluster(v, order[0], out);
+        else
+            print_count(count, "separate cluster", out);
+        fputs(", ", out);
+        print_count(v->model->messages, "Raft message", out);
+        fputc('\n', out);
+    }
+    if (count > 1)
+        print_clusters(v, order, count, style, out);
+    if (count && !v->finding) {
+        verdict_label("", style, out);
+        print_compared(v, out);
+    }
+    free(order);
+}
+
+/* ---- JSON ---- */
+
+static void json_cluster(const struct verdict *v, size_t cluster, struct json_writer *j)
+{
+    const struct raft_cluster *c = &v->model->cluster[cluster];
+    size_t count;
+    const char **name = cluster_names(v, cluster, &count);
+    jw_object(j);
+    jw_put_string(j, "status", verdict_status_names[cluster_status(v, cluster)]);
+    jw_put_text(j, "id", c->id);
+    jw_put_string(j, "protocol", c->protocol);
+    jw_put_array(j, "nodes");
+    for (size_t i = 0; i < count; i++)
+        jw_string(j, name[i]);
+    jw_end(j);
+    jw_end(j);
+    free(name);
+}
+
+void verdict_checked_json(const struct verdict *v, struct json_writer *j)
+{
+    const struct raft_model *m = v->model;
+    uint64_t terms = 0;
+    uint64_t members = 0;
+    for (size_t i = 0; i < m->clusters; i++) {
+        terms += m->cluster[i].terms;
+        members += cluster_members(v, i);
+    }
+    jw_put_object(j, "checked");
+    jw_put_uint(j, "nodes", members);
+    jw_put_uint(j, "terms", terms);
+    jw_put_uint(j, "messages", m->messages);
+    jw_put_uint(j, "committed", m->committed);
+    jw_put_uint(j, "compared", m->compared);
+    jw_put_uint(j, "applies", v->evidence.applies);
+    jw_put_uint(j, "state_digests", v->evidence.states);
+    jw_put_uint(j, "client_responses", v->evidence.responses);
+    jw_put_uint(j, "disk_records", v->evidence.writes);
+    jw_end(j);
+
+    size_t count;
+    size_t *order = clusters_sorted(v, &count);
+    jw_put_array(j, "clusters");
+    for (size_t i = 0; i < count; i++)
+        json_cluster(v, order[i], j);
+    jw_end(j);
+    free(order);
+}

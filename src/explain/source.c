@@ -1,0 +1,128 @@
+/* SOURCE: which frames of the stack at the cause are shown, and what that stack can prove. */
+#include <inttypes.h>
+#include <string.h>
+
+#include "explain/explain.h"
+#include "util/text.h"
+
+#define FRAMES_SHOWN 4
+
+static const struct {
+    const char *id, *words;
+} sites[] = {
+    [SITE_OTHER] = {NULL, NULL},
+    [SITE_SOCKET_WRITE] = {"socket_write", "socket write"},
+    [SITE_SOCKET_READ] = {"socket_read", "socket read"},
+    [SITE_DISK_WRITE] = {"disk_write", "disk write"},
+    [SITE_DISK_READ] = {"disk_read", "disk read"},
+    [SITE_WRITE] = {"write", "socket or disk write"},
+    [SITE_READ] = {"read", "socket or disk read"},
+};
+
+const char *verdict_site_id(const struct verdict *v)
+{
+    return v->frames ? sites[v->site].id : NULL;
+}
+
+const char *verdict_site_words(const struct verdict *v)
+{
+    return v->frames ? sites[v->site].words : NULL;
+}
+
+/* These libraries carry the calls of every program. */
+static bool is_plumbing(const struct replay_frame *f)
+{
+    static const char *const prefix[] = {"libuv.",     "libev.",    "libevent", "libc.",
+                                         "libpthread", "libstdc++", "libssl",   "libcrypto"};
+    for (size_t i = 0; i < sizeof prefix / sizeof *prefix; i++) {
+        if (!strncmp(f->object, prefix[i], strlen(prefix[i])))
+            return true;
+    }
+    return false;
+}
+
+/* Go names a function by its import path: "github.com/hashicorp/raft.(*Raft).run" is "raft.(*Raft).run" to people. */
+static const char *function_name(const struct replay_frame *f)
+{
+    const char *name = f->function;
+    size_t file = strlen(f->file);
+    if (file < 3 || strcmp(f->file + file - 3, ".go") != 0)
+        return name;
+    for (const char *p = name; *p && *p != '(' && *p != '['; p++) {
+        if (*p == '/')
+            name = p + 1;
+    }
+    return name;
+}
+
+/* 3: a package or namespace of Raft itself. 2: code named after Raft, such as its storage or transport. 1: the rest
+ * of the program. */
+static int relevance(const struct replay_frame *f)
+{
+    const char *name = function_name(f);
+    if (is_plumbing(f))
+        return 0;
+    if (!strncmp(name, "raft.", 5) || strstr(name, "raft::"))
+        return 3;
+    return strcasestr(name, "raft") ? 2 : 1;
+}
+
+size_t verdict_frame_first(const struct verdict *v)
+{
+    size_t first = 0;
+    while (first < v->frames && is_plumbing(&v->frame[first]))
+        first++;
+    if (first == v->frames)
+        return 0;
+
+    /* C has no namespaces: a function such as raft_step says no more than the frames below it. */
+    for (size_t i = first; v->site != SITE_OTHER && i < v->frames; i++) {
+        bool has_namespace = strpbrk(v->frame[i].function, ".:") != NULL;
+        if (has_namespace && relevance(&v->frame[i]) > relevance(&v->frame[first]))
+            first = i;
+    }
+    return first;
+}
+
+static void print_frame(const struct replay_frame *f, bool with_place, FILE *out)
+{
+    text_plain(*f->function ? function_name(f) : f->object, out);
+    if (!*f->function) {
+        fprintf(out, "+0x%" PRIx64, f->offset);
+        return;
+    }
+    if (!with_place)
+        return;
+
+    fputs("  ", out);
+    text_plain(f->line ? text_base_name(f->file) : f->object, out);
+    if (f->line)
+        fprintf(out, ":%u ", f->line);
+    else
+        fprintf(out, "+0x%" PRIx64 " ", f->offset);
+}
+
+void verdict_source_print(const struct verdict *v, const struct verdict_style *style, FILE *out)
+{
+    const size_t first = verdict_frame_first(v);
+    const char *label = "SOURCE";
+    if (v->frames) {
+        verdict_label(label, style, out);
+        for (size_t i = first; i < v->frames && i < first + FRAMES_SHOWN; i++) {
+            fputs(i > first ? " <- " : "", out);
+            print_frame(&v->frame[i], i == first, out);
+        }
+        fputc('\n', out);
+        label = "";
+    }
+    if (verdict_site_words(v)) {
+        verdict_label(label, style, out);
+        fprintf(out, "%sThis is the stack of the %s. The decision may be elsewhere.%s\n", style->faint,
+                verdict_site_words(v), style->plain);
+    }
+    if (*v->frames_note && !(v->frames && v->frame[first].line)) {
+        verdict_label(label, style, out);
+        text_plain(v->frames_note, out);
+        fputc('\n', out);
+    }
+}

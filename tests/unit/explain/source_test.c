@@ -1,0 +1,67 @@
+/* Which frames SOURCE shows first, and how it labels them. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "explain/explain.h"
+#include "lib/check.h"
+
+static char *source_text(enum replay_site site, const char *const *function, size_t count)
+{
+    static const struct verdict_style plain = {"", "", "", "", "", "", .width = 0};
+    static struct verdict v;
+    v = (struct verdict){.site = site, .frames = count};
+    for (size_t i = 0; i < count; i++) {
+        v.frame[i] = (struct replay_frame){.file = "/src/a.go", .line = (unsigned)i + 1, .object = "kv"};
+        strcpy(v.frame[i].function, function[i]);
+    }
+
+    char *text = NULL;
+    size_t size;
+    FILE *out = open_memstream(&text, &size);
+    verdict_source_print(&v, &plain, out);
+    fclose(out);
+    return text;
+}
+
+static const char *const stack[] = {
+    "go.etcd.io/bbolt.(*Tx).Commit",
+    "github.com/hashicorp/raft-boltdb.(*BoltStore).StoreLogs",
+    "github.com/hashicorp/raft.(*Raft).appendEntries",
+    "github.com/hashicorp/raft.(*Raft).run",
+};
+
+static void a_disk_write_begins_at_the_raft_library(void **state)
+{
+    (void)state;
+    char *text = source_text(SITE_DISK_WRITE, stack, 4);
+    assert_string_equal(text, "SOURCE     raft.(*Raft).appendEntries  a.go:3  <- raft.(*Raft).run\n"
+                              "           This is the stack of the disk write. The decision may be elsewhere.\n");
+    free(text);
+}
+
+static void the_storage_layer_is_second_best(void **state)
+{
+    (void)state;
+    char *text = source_text(SITE_DISK_WRITE, stack, 2);
+    assert_ptr_equal(strstr(text, "SOURCE     raft-boltdb.(*BoltStore).StoreLogs  a.go:2"), text);
+    free(text);
+}
+
+static void a_mark_keeps_its_own_frame(void **state)
+{
+    (void)state;
+    char *text = source_text(SITE_OTHER, stack, 3);
+    assert_ptr_equal(strstr(text, "SOURCE     bbolt.(*Tx).Commit  a.go:1"), text);
+    assert_null(strstr(text, "This is the stack"));
+    free(text);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_disk_write_begins_at_the_raft_library),
+        cmocka_unit_test(the_storage_layer_is_second_best),
+        cmocka_unit_test(a_mark_keeps_its_own_frame),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
