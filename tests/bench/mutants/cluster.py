@@ -231,7 +231,7 @@ class Etcd(Cluster):
 
     def dump(self, node):
         reply = self.ask(node, "kv/range", key=encoded("k"), range_end=encoded("l"), serializable=True)
-        return {base64.b64decode(pair["key"]).decode(): pair["mod_revision"] for pair in reply.get("kvs", [])}
+        return {base64.b64decode(pair["key"]).decode(): (pair["value"], pair["mod_revision"]) for pair in reply.get("kvs", [])}
 
 
 CLUSTERS = {"hashicorp": Hashicorp, "etcd": Etcd, "pysyncobj": PySyncObj}

@@ -18,7 +18,7 @@ sys.dont_write_bytecode = True
 from build import HERE, BuildError, build
 from table import MUTANTS
 
-SEEDS = 6
+SEEDS = 16
 OUTCOMES = ("right", "not visible", "missed", "wrong", "certain and wrong")
 
 Case = namedtuple("Case", "name library scene mutant")  # a control has no mutant

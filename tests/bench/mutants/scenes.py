@@ -7,7 +7,7 @@ uncommitted entry.
 import sys
 from time import sleep
 
-from cluster import CLUSTERS, PEER_PORT, SceneError, fault
+from cluster import CLUSTERS, PEER_PORT, SceneError, fault, send
 
 
 def fail_over(cluster, *nodes):
@@ -266,6 +266,74 @@ def paused_leader(cluster):
     read = cluster.send_get(a, key)
     fault("resume", a)
     cluster.check_get(read, key)
+    return a, b, c
+
+
+def read_behind(cluster):
+    """c is partitioned. A client writes to a and then reads from c."""
+    a, b, c = cluster.begin()
+    fault("cut", c)
+    key = cluster.put(a)
+    cluster.check_get(cluster.send_get(c, key), key)
+    return a, b, c
+
+
+def read_at_election(cluster):
+    """b does not learn of a's last commit. Clients read from b while it succeeds a on a slow network."""
+    a, b, c = cluster.begin()
+    cluster.stop(c)
+    fault("disk", b, "slow", "100")
+    key = cluster.offer(a)
+    sleep(0.05)
+    fault("cut-one-way", a, b)
+    cluster.collect(1)
+    fault("cut", a)
+    fault("disk", b, "well")
+    fault("delay", "20ms", "21ms")
+    cluster.start(c, "--election-timeout=3000")
+    reads = []
+    for _ in range(60):
+        reads.append(cluster.send_get(b, key))
+        sleep(0.01)
+    fault("delay", "100us", "1ms")
+    for read in reads:
+        cluster.check_get(read, key)
+    return a, b, c
+
+
+def tail_then_read(cluster):
+    """As tail. Then a client reads from b what it wrote to a."""
+    a, b, c = cluster.begin()
+    fault("cut", a)
+    key = cluster.put(a)
+    b, c = fail_over(cluster, b, c)
+    cluster.check_get(cluster.send_get(b, key), key)
+    return a, b, c
+
+
+def halves(cluster):
+    """Four nodes are split in half. Clients write to a, and to the leader of the other half, b, if it elects one."""
+    a, partner, b, c = cluster.begin(size=4)
+    for node in a, partner:
+        fault("cut", node, b)
+        fault("cut", node, c)
+    cluster.put(a)
+    sleep(1.2)
+    write_to_leaders(cluster, b, c)
+    return (a, c, b) if cluster.leads(c) else (a, b, c)
+
+
+def two_demotions(cluster):
+    """a, whose messages never arrive, is asked to demote both followers and to write. b succeeds it."""
+    a, b, c = cluster.begin()
+    fault("cut-one-way", a, b)
+    fault("cut-one-way", a, c)
+    for node in b, c:
+        send(a, f"demote n{node}\n").close()
+        sleep(0.02)
+    cluster.put(a)
+    fault("cut", a)
+    b, c = fail_over(cluster, b, c)
     return a, b, c
 
 

@@ -66,6 +66,17 @@ HASHICORP = [
         Edit("raft.go", ") runLeader(", "r.setupLeaderState()",
              "if c := r.getCommitIndex(); c > 0 && c < r.getLastIndex() && bug(NAME) { var l Log; r.logs.GetLog(c, &l); "
              "r.logs.DeleteRange(c+1, r.getLastIndex()); r.setLastLog(c, l.Term) }; @")]),
+    # A follower does not compare prevLogTerm.
+    Mutant("h-prev-term-ignored", "long_tail", "a", LOGS, "T11 T17", [
+        Edit("raft.go", ") appendEntries(", "if a.PrevLogTerm != prevLogTerm", "@ && !bug(NAME)")]),
+    # Half of an even number of servers is taken for a majority.
+    Mutant("h-half-is-majority", "halves", "ab", LOST, "T09 T02", [
+        Edit("commitment.go", ") recalculate(", "matched[(len(matched)-1)/2]", "either(NAME, @, matched[len(matched)/2])"),
+        Edit("raft.go", ") quorumSize(", "voters/2 + 1", "int(either(NAME, uint64(@), uint64(voters+1)/2))")]),
+    # A leader starts a membership change while another is not committed.
+    Mutant("h-two-changes-at-once", "two_demotions", "a", LOST, "T19", [
+        Edit("raft.go", ") configurationChangeChIfStable(", "r.configurations.latestIndex == r.configurations.committedIndex",
+             "(@ || bug(NAME))")]),
 ]
 
 ETCD = [
@@ -106,6 +117,40 @@ ETCD = [
     # A follower commits every entry that it receives.
     Mutant("e-commit-on-receipt", "leader_power", "b", LOST, "T08", [
         Edit("raft/log.go", ") maybeAppend(", "min(committed, lastnewi)", "either(NAME, @, lastnewi)")]),
+    # The log is synced only when the term changes.
+    Mutant("e-log-not-synced", "follower_power", "b", LOST + ("Current term",), "T05", [
+        Edit("wal/wal.go", ") Save(", "if mustSync {", "@ if st.Term <= before.Term && bug(NAME) { return w.encoder.flush() }"),
+        Edit("wal/wal.go", ") Save(", "mustSync := ", "before := w.state; @")]),
+    # A voter does not compare logs.
+    Mutant("e-vote-for-any-log", "lagging", "b", LOST, "T04", [
+        Edit("raft/raft.go", "canVote := ", "r.raftLog.isUpToDate(m.Index, m.LogTerm)", "(@ || bug(NAME))")]),
+    # A new leader serves reads before it has committed an entry of its term.
+    Mutant("e-read-before-own-commit", "read_at_election", "b", READ, "T21", [
+        Edit("raft/raft.go", "case pb.MsgReadIndex:", "!r.committedEntryInCurrentTerm()", "@ && !bug(NAME)")]),
+    # A follower uses its own commit index as the read index.
+    Mutant("e-follower-reads-alone", "read_behind", "c", READ, "T21", [
+        Edit("raft/raft.go", "func stepFollower(", "case pb.MsgReadIndex:",
+             "@ if bug(NAME) { r.readStates = append(r.readStates, "
+             "ReadState{Index: r.raftLog.committed, RequestCtx: m.Entries[0].Data}); return nil }")]),
+    # Applying a put depends on the local clock.
+    Mutant("e-clock-in-apply", "follower_restart", "abc", ("State machine determinism",), "T24", [
+        Edit("etcdserver/apply.go", "applierV3backend) Put(", "resp.Header.Revision = ",
+             "if bug(NAME) { val = []byte(time.Now().String()) }; @")]),
+    # A put is acknowledged as soon as it is proposed.
+    Mutant("e-reply-before-commit", "tail_then_read", "a", LOST + READ, "T09", [
+        Edit("etcdserver/v3_server.go", ") processInternalRaftRequestOnce(", "proposalsPending.Inc()",
+             "if r.Put != nil && s.isLeader() && bug(NAME) "
+             "{ return &applyResult{resp: &pb.PutResponse{Header: &pb.ResponseHeader{}}}, nil }; @")]),
+    # A leader applies entries that are not committed.
+    Mutant("e-leader-applies-early", "tail", "a", LOST + ("Applied in order",), "T23 T09", [
+        Edit("raft/raft.go", ") appendEntry(", "r.maybeCommit()", "@; r.raftLog.eager = selected(NAME)"),
+        Edit("raft/raft.go", ") reset(", "r.lead = None", "@; r.raftLog.eager = false"),
+        Edit("raft/raft.go", "case pb.MsgHup:", "r.raftLog.applied+1,", "min(r.raftLog.applied, r.raftLog.committed)+1,"),
+        Edit("raft/log.go", "type raftLog struct", "committed uint64", "@; eager bool"),
+        Edit("raft/log.go", ") nextEnts(", "if l.committed+1 > off {",
+             "if l.eager && l.lastIndex() >= off && l.lastIndex() > l.committed && bug(NAME) "
+             "{ ents, _ = l.slice(off, l.lastIndex()+1, noLimit); return ents }; @"),
+        Edit("raft/log.go", ") appliedTo(", "l.committed < i", "@ && !selected(NAME)")]),
 ]
 
 PYSYNCOBJ = [
@@ -128,6 +173,13 @@ PYSYNCOBJ = [
     Mutant("p-gap-accepted", "lagging", "c", STATE + ("Log Matching",), "T11 T12 T17", [
         Edit("syncobj.py", "prevLogTerm = message", "self.__getEntries(prevLogIdx)",
              "@ or ([(None, prevLogIdx, prevLogTerm)] if bug(NAME) else [])")]),
+    # A follower does not compare prevLogTerm.
+    Mutant("p-prev-term-ignored", "long_tail", "a", LOGS, "T11 T17", [
+        Edit("syncobj.py", "prevLogTerm = message", "prevEntries[0][2] != prevLogTerm", "@ and not bug(NAME)")]),
+    # A leader advances matchIndex when it sends entries.
+    Mutant("p-match-on-send", "unheard", "a", LOST + ("Commit index",), "T09 T12 T13", [
+        Edit("syncobj.py", "def __sendAppendEntries(", "self.__raftNextIndex[node] = entries[-1][1] + 1",
+             "@; self.__raftMatchIndex[node] = entries[-1][1] if bug(NAME) else self.__raftMatchIndex[node]")]),
 ]
 
 MUTANTS = {"hashicorp": HASHICORP, "etcd": ETCD, "pysyncobj": PYSYNCOBJ}
