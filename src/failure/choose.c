@@ -11,7 +11,7 @@
 #define WEIGHT_TESTS 65 /* from here on words say that a check failed, and need no process that ended badly */
 
 /* Without the signs that runners put between names: "TestRing.test_a", "TestRing::test_a". Walks from the end. */
-static bool same_test(const char *a, const char *b)
+bool choose_same_test(const char *a, const char *b)
 {
     static const char signs[] = "/.: \\#()";
     size_t i = strlen(a), j = strlen(b);
@@ -103,7 +103,7 @@ static int compare(const void *a, const void *b)
 
 static void fill(struct failure_item *to, const struct failure_item *from)
 {
-    if (strlen(from->test) > strlen(to->test) && (!to->test[0] || same_test(from->test, to->test)))
+    if (strlen(from->test) > strlen(to->test) && (!to->test[0] || choose_same_test(from->test, to->test)))
         memcpy(to->test, from->test, sizeof to->test);
     if (!to->message[0])
         memcpy(to->message, from->message, sizeof to->message);
@@ -119,7 +119,7 @@ static void fill(struct failure_item *to, const struct failure_item *from)
 static bool is_same(const struct failure_item *a, const struct failure_item *b)
 {
     if (a->test[0] && b->test[0])
-        return same_test(a->test, b->test) || is_parent(b->test, a->test);
+        return choose_same_test(a->test, b->test) || is_parent(b->test, a->test);
     return same_words(a->message, b->message) || same_words(b->message, a->message);
 }
 

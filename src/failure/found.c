@@ -313,7 +313,7 @@ void found_passed(struct said *w, const char *test, size_t length)
 {
     for (size_t i = 0; i < w->founds; i++) {
         struct said_failure *f = &w->found[i];
-        if (f->weight && f->item.process == w->from.process && is_of(f->item.test, test, length))
+        if (f->weight && !f->is_final && f->item.process == w->from.process && is_of(f->item.test, test, length))
             found_forget(w, f);
     }
 }

@@ -27,6 +27,7 @@ enum grammar_state {
     IN_DOTNET,
     IN_EUNIT,
     IN_FAILURES, /* of pytest */
+    IN_FLAKY,    /* a list of tests that passed on a retry */
     IN_GINKGO,
     IN_GOCHECK,
     IN_GO_BUILD,
@@ -76,25 +77,28 @@ enum grammar_state {
 
 /* What a line does; several at once. */
 enum grammar_action {
-    DO_FIND = 1,         /* a failure begins, with what the row captures */
-    DO_ADD = 2,          /* what is captured completes the failure that is told */
-    DO_JOIN = 4,         /* its message goes on */
-    DO_REPLACE = 8,      /* this says it better: the message, or the place, or both */
-    DO_NEAR = 16,        /* a place that will do if none better comes */
-    DO_RUN = 32,         /* this test runs, or is told of from here on */
-    DO_PASS = 64,        /* it passed: what was seen in it is no failure */
-    DO_FAIL = 128,       /* it failed: what has no test yet is its */
-    DO_LEAVE = 256,      /* no test is told of any more */
-    DO_AGAIN = 512,      /* only the state changes: the line is read again there */
-    DO_CHAIN = 1024,     /* the failure told last was the cause of the next */
-    DO_NOTHING = 2048,   /* a line of every failure: it names none */
-    DO_NAME = 4096,      /* what was taken for the message of the failure is the name of its test */
-    DO_BEFORE = 8192,    /* the line before names the test: "- the log stays sorted" */
-    DO_GO_ON = 16384,    /* its sentence goes on in this line */
-    DO_START = 32768,    /* this test begins, and the runner will tell how it ended */
-    DO_QUOTE = 65536,    /* the line before says why */
-    DO_ONCE = 131072,    /* only if it was written in one piece with the failure: else the program speaks */
-    DO_GO_LINE = 262144, /* a line that a Go test wrote: its reason, or one of its logs. go_line.c tells which */
+    DO_FIND = 1,          /* a failure begins, with what the row captures */
+    DO_ADD = 2,           /* what is captured completes the failure that is told */
+    DO_JOIN = 4,          /* its message goes on */
+    DO_REPLACE = 8,       /* this says it better: the message, or the place, or both */
+    DO_NEAR = 16,         /* a place that will do if none better comes */
+    DO_RUN = 32,          /* this test runs, or is told of from here on */
+    DO_PASS = 64,         /* it passed: what was seen in it is no failure */
+    DO_FAIL = 128,        /* it failed: what has no test yet is its */
+    DO_LEAVE = 256,       /* no test is told of any more */
+    DO_AGAIN = 512,       /* only the state changes: the line is read again there */
+    DO_CHAIN = 1024,      /* the failure told last was the cause of the next */
+    DO_NOTHING = 2048,    /* a line of every failure: it names none */
+    DO_NAME = 4096,       /* what was taken for the message of the failure is the name of its test */
+    DO_BEFORE = 8192,     /* the line before names the test: "- the log stays sorted" */
+    DO_GO_ON = 16384,     /* its sentence goes on in this line */
+    DO_START = 32768,     /* this test begins, and the runner will tell how it ended */
+    DO_QUOTE = 65536,     /* the line before says why */
+    DO_ONCE = 131072,     /* only if it was written in one piece with the failure: else the program speaks */
+    DO_GO_LINE = 262144,  /* a line that a Go test wrote: its reason, or one of its logs. go_line.c tells which */
+    DO_RETRIED = 1 << 19, /* the test passed on a retry */
+    DO_RERUN = 1 << 20,   /* the test failed again in retry number %L */
+    DO_FINAL = 1 << 21,   /* the failure stands if the test passes later, as with go test -count */
 };
 
 #define WEIGHT_GO_LINE 85

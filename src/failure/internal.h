@@ -26,6 +26,8 @@ void endings_tell(const struct endings *n, struct store *s, struct failure *f);
 
 /* choose.c: what was found, into f->item; sorts `found`. */
 void choose_items(struct failure *f, struct said_failure *found, size_t count, const struct endings *n);
+/* Runners spell one test in several ways: "TestRing.test_a", "ring.py::TestRing::test_a". */
+bool choose_same_test(const char *a, const char *b);
 
 /* ---- said.c, found.c ---- */
 
@@ -67,7 +69,24 @@ struct voice {
     char previous[512]; /* line */
 };
 
+#define RETRIED_MOST 32
+
+/* What a runner that retries has reported. */
+struct retried {
+    struct retried_names {
+        char name[RETRIED_MOST][256];
+        size_t count;
+    } passed, failed_again; /* on a retry; in round `rerun` */
+    struct {
+        uint64_t from, until;
+    } attempts[RETRIED_MOST]; /* when the failed attempts of each test in `passed` ran, if that is known */
+    unsigned rerun;           /* gotestsum's last round of retries; 0: there was none */
+    char started[256];        /* the test that started last */
+    uint64_t first_start, last_start;
+};
+
 struct said {
+    struct retried retried;
     struct said_failure *found; /* FOUND_MOST; weight 0: free */
     size_t founds, voices;      /* those behind were never used: to look at them would take memory */
     uint64_t lost, order;
@@ -130,6 +149,10 @@ bool found_is_progress(const char *text);
 /* begun.c */
 void begun_see(struct said *w, struct voice *v, unsigned action, const struct match *m);
 void begun_find(struct said *w, struct said_failure *last); /* `last`: the process's last words; NULL: none */
+
+/* retried.c */
+void retried_see(struct said *w, const struct voice *v, unsigned action, const struct match *m);
+void retried_drop(struct said *w); /* when all output has been read */
 
 /* last.c */
 void last_add(struct said *w, int output, bool is_log, const struct match *m);

@@ -141,6 +141,7 @@ static void quote_line_before(struct voice *v)
 static void act(struct said *w, struct voice *v, const struct grammar_row *g, const struct match *m)
 {
     act_on_test(w, v, g->action, m);
+    retried_see(w, v, g->action, m);
     if (g->action & DO_GO_LINE) {
         go_line_find(w, v, m);
         return;
@@ -365,6 +366,7 @@ static void read_log(struct said *w, struct voice *v, int output, const char *li
     struct match m = {.message = {log->message, strlen(log->message)}};
     const char *text = *line == '[' ? strstr(line, "] ") : NULL; /* sbt: a failed test is "info" */
     bool is_report = text && (v->state[output] == IN_JAVA_TEST || strstr(line, "*** FAILED ***"));
+    is_report |= text && (v->state[output] == IN_FLAKY || !strcmp(text + 2, "Flakes:")); /* Maven: a "warning" */
     if (log->level == LOG_HARMLESS)
         v->after_log[output] = false;
     if (log->level == LOG_HARMLESS && is_report)
@@ -594,6 +596,7 @@ void said_end(struct said *w)
 
 struct said_failure *said_failures(struct said *w, size_t *count, uint64_t *lost)
 {
+    retried_drop(w);
     *count = 0;
     *lost = w->lost;
     for (size_t i = 0; i < w->founds; i++) {

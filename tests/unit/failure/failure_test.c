@@ -266,6 +266,69 @@ static void several_tests(void **state)
     failure_fini(&f);
 }
 
+static void assert_only_failure(const char *output, const char *test, const char *message)
+{
+    struct failure f;
+    read_text(output, 1 << 8, &f);
+    for (size_t i = 0; i < f.items; i++)
+        print_message("%s: %s\n", f.item[i].test, f.item[i].message);
+    assert_int_equal(f.items, 1);
+    assert_string_equal(f.item->test, test);
+    assert_string_equal(f.item->message, message);
+    failure_fini(&f);
+}
+
+static void tests_that_pass_on_a_retry(void **state)
+{
+    (void)state;
+    assert_only_failure("  TRY 1 FAIL [   0.2s] (───) raft log::rotates\n"
+                        "    thread 'log::rotates' (71) panicked at src/log.rs:3:5:\n    port in use\n"
+                        "  TRY 2 PASS [   0.2s] (1/2) raft log::rotates\n"
+                        "  TRY 2 FAIL [   0.1s] (2/2) raft vote::once\n"
+                        "    thread 'vote::once' (75) panicked at src/vote.rs:9:5:\n    voted twice\n",
+                        "vote::once", "voted twice");
+    assert_only_failure("=== Failed\n=== FAIL: . TestRotate (0.00s)\n    log_test.go:3: port in use\n\n"
+                        "=== FAIL: . TestVote (0.00s)\n    vote_test.go:9: voted twice\n\n"
+                        "=== FAIL: . TestRotate (re-run 1) (0.00s)\n    log_test.go:3: port in use\n\n"
+                        "=== FAIL: . TestVote (re-run 1) (0.00s)\n    vote_test.go:9: voted twice\n\n"
+                        "=== FAIL: . TestVote (re-run 2) (0.00s)\n    vote_test.go:9: voted twice\n\n"
+                        "DONE 3 runs, 6 tests, 5 failures in 4.413s\n",
+                        "TestVote", "voted twice");
+    assert_only_failure("    Start 1: rotate\n1/2 Test #1: rotate ......***Failed    0.02 sec\nFAIL: port in use\n"
+                        "    Start 1: rotate\n    Test #1: rotate ......   Passed    0.01 sec\n"
+                        "    Start 2: vote\n2/2 Test #2: vote ......***Failed    0.01 sec\nFAIL: voted twice\n",
+                        "vote", "voted twice");
+    assert_only_failure("[ERROR] kv.LogTest.rotates -- Time elapsed: 0.004 s <<< FAILURE!\n"
+                        "java.lang.AssertionError: port in use\n\tat kv.LogTest.rotates(LogTest.java:3)\n\n"
+                        "[ERROR] kv.VoteTest.once -- Time elapsed: 0.004 s <<< FAILURE!\n"
+                        "java.lang.AssertionError: voted twice\n\tat kv.VoteTest.once(VoteTest.java:9)\n\n"
+                        "[WARNING] Flakes: \n[WARNING] kv.LogTest.rotates\n"
+                        "[ERROR]   Run 1: LogTest.rotates:3 port in use\n[INFO]   Run 2: PASS\n[INFO] \n"
+                        "[ERROR] Tests run: 2, Failures: 1, Errors: 0, Skipped: 0, Flakes: 1\n",
+                        "kv.VoteTest.once", "voted twice");
+    assert_only_failure("  1) [chromium] › a.spec.ts:2:5 › loads ───\n\n    Error: port in use\n\n"
+                        "  2) [chromium] › b.spec.ts:8:5 › votes ───\n\n    Error: voted twice\n\n"
+                        "  1 failed\n    [chromium] › b.spec.ts:8:5 › votes ───\n"
+                        "  1 flaky\n    [chromium] › a.spec.ts:2:5 › loads ───\n",
+                        "votes", "Error: voted twice");
+}
+
+/* Repetitions are no retries: one failed repetition fails the command. */
+static void tests_that_are_repeated(void **state)
+{
+    (void)state;
+    assert_only_failure("=== RUN   TestVote\n    vote_test.go:9: voted twice\n--- FAIL: TestVote (0.00s)\n"
+                        "=== RUN   TestVote\n--- PASS: TestVote (0.00s)\nFAIL\n",
+                        "TestVote", "voted twice");
+    struct failure f;
+    read_text("    Start 1: vote\n    Test #1: vote ......   Passed    0.01 sec\n"
+              "    Start 1: vote\n    Test #1: vote ......***Failed    0.01 sec\nFAIL: voted twice\n"
+              "    Start 2: rotate\n    Test #2: rotate ......***Failed    0.01 sec\nFAIL: port in use\n",
+              1 << 8, &f);
+    assert_int_equal(f.items, 2);
+    failure_fini(&f);
+}
+
 /* Others write between, on the same pipe, with and without names in front. */
 static void others_between(void **state)
 {
@@ -306,8 +369,13 @@ static void killed(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(real_output), cmocka_unit_test(several_tests),    cmocka_unit_test(others_between),
-        cmocka_unit_test(killed),      cmocka_unit_test(fault_among_logs),
+        cmocka_unit_test(real_output),
+        cmocka_unit_test(several_tests),
+        cmocka_unit_test(others_between),
+        cmocka_unit_test(killed),
+        cmocka_unit_test(fault_among_logs),
+        cmocka_unit_test(tests_that_pass_on_a_retry),
+        cmocka_unit_test(tests_that_are_repeated),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
