@@ -19,16 +19,16 @@ static struct {
 } common = { .color = "auto" };
 
 const struct args_option cmd_common_options[] = {
-    { ARGS_FLAG, 'h', "help", NULL, "say what the command does and end", &common.help },
-    { ARGS_CHOICE, 0, "color", "auto|always|never", "colours; NO_COLOR and FORCE_COLOR are honoured", &common.color },
+    { ARGS_FLAG, 'h', "help", NULL, "print this help", &common.help },
+    { ARGS_CHOICE, 0, "color", "auto|always|never", "use colors (default: auto, which respects NO_COLOR and FORCE_COLOR)", &common.color },
     { 0 },
 };
 const struct args_option cmd_json_options[] = {
-    { ARGS_FLAG, 0, "json", NULL, "print JSON, for programs (docs/scripts.md)", &common.json },
+    { ARGS_FLAG, 0, "json", NULL, "print JSON (docs/scripts.md)", &common.json },
     { 0 },
 };
 const struct args_option cmd_pager_options[] = {
-    { ARGS_FLAG, 0, "no-pager", NULL, "never start a pager", &common.no_pager },
+    { ARGS_FLAG, 0, "no-pager", NULL, "do not start a pager", &common.no_pager },
     { 0 },
 };
 
@@ -140,10 +140,16 @@ static int unknown_command(const char *name)
 
 static void print_overview(FILE *out)
 {
-    fputs("drd: a deterministic replay debugger for Raft clusters\n\nusage: drd COMMAND [OPTION]... [ARGUMENT]...\n\n", out);
-    for (size_t i = 0; i < cmd_count; i++)
+    const struct cmd_group *group = cmd_groups;
+    fputs("drd: a deterministic replay debugger for Raft clusters\n\nusage: drd COMMAND [OPTION]... [ARGUMENT]...\n", out);
+    for (size_t i = 0; i < cmd_count; i++) {
+        if (group->first == cmd_table[i]) {
+            fprintf(out, "\n%s\n", group->title);
+            group++;
+        }
         fprintf(out, "  %-10s %s\n", cmd_table[i]->name, cmd_table[i]->summary);
-    fputs("\n'drd COMMAND --help' says more about one of them. Exit codes: docs/scripts.md.\n", out);
+    }
+    fputs("\nRun 'drd COMMAND --help' for details. docs/scripts.md lists the exit codes.\n", out);
 }
 
 static void print_help(const struct drd_command *command)
@@ -178,9 +184,9 @@ static bool count_matches(const struct cmd_context *c, struct drd_error *e)
 {
     const struct drd_command *command = c->command;
     if (c->argc < command->min)
-        return error_set(e, DRD_EXIT_USAGE, "too few arguments, it wants %s", command->positional);
+        return error_set(e, DRD_EXIT_USAGE, "too few arguments; expected %s", command->positional);
     if (command->max >= 0 && c->argc > command->max)
-        return error_set(e, DRD_EXIT_USAGE, "'%s' is one argument too many", c->argv[command->max]);
+        return error_set(e, DRD_EXIT_USAGE, "unexpected argument '%s'", c->argv[command->max]);
     return true;
 }
 
@@ -264,10 +270,10 @@ static int run_help(struct cmd_context *c)
 
 const struct drd_command cmd_help = {
     .name = "help",
-    .summary = "list the commands, or say more about one",
+    .summary = "list the commands, or describe one",
     .positional = "[COMMAND]",
     .max = 1,
     .flags = CMD_PAGER,
-    .help = "Without an argument: all commands in a line each. With one: what 'drd COMMAND --help' prints.\n",
+    .help = "Lists all commands. With COMMAND, prints the same as 'drd COMMAND --help'.\n",
     .run = run_help,
 };

@@ -47,6 +47,13 @@ struct drd_command {
 extern const struct drd_command *const cmd_table[];
 extern const size_t cmd_count;
 
+/* A heading of `drd help`, and the first command below it. The list ends with { 0 }. */
+struct cmd_group {
+    const char *title;
+    const struct drd_command *first;
+};
+extern const struct cmd_group cmd_groups[];
+
 const struct drd_command *cmd_find(const char *name); /* NULL if there is none */
 
 /* The whole program: find the command, parse, run, report. Returns the exit code. */

@@ -235,15 +235,18 @@ static int run_bisect(struct cmd_context *c)
 
 const struct drd_command cmd_bisect = {
     .name = "bisect",
-    .summary = "the event after which a check of the cluster's state fails",
+    .summary = "find the first event at which your check of the cluster fails",
     .positional = "RUN -- COMMAND [ARG...]",
     .min = 1,
     .max = -1,
     .flags = CMD_COMMAND | CMD_JSON,
-    .help = "Runs COMMAND with the state of the cluster after an event as JSON on its stdin (drd.state/1: each node's term, role,\n"
-            "commit index and log, and the violations so far), and halves the run until the event is found before which it\n"
-            "succeeds and after which it fails. Its exit status is read as `git bisect run` does: 0 good, 125 skip, any other\n"
-            "up to 127 bad. DRD_EVENT and DRD_RUN tell it where it is.\n"
-            "RUN is a file, the beginning of a run's id, a tag, @ (the latest) or @~1 (the one before).\n",
+    .help = "Runs COMMAND with the cluster state after an event as JSON on standard input\n"
+            "(drd.state/1: each node's term, role, commit index and log, and the violations\n"
+            "so far). A binary search finds the first event after which COMMAND fails.\n"
+            "\n"
+            "As in `git bisect run`, COMMAND exits with 0 for good, 125 to skip, and any\n"
+            "other status up to 127 for bad. DRD_RUN and DRD_EVENT name the current state.\n"
+            "\n"
+            "RUN is a file, a run id or its prefix, a tag, @ (the latest run) or @~1.\n",
     .run = run_bisect,
 };

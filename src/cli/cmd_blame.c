@@ -69,15 +69,18 @@ static int run_blame(struct cmd_context *c)
 
 const struct drd_command cmd_blame = {
     .name = "blame",
-    .summary = "who proposed the entry at an index, and what became of it",
+    .summary = "show the history of one index of the Raft log",
     .positional = "[RUN] INDEX",
     .min = 1,
     .max = 2,
     .flags = CMD_PAGER | CMD_JSON,
-    .help = "Of every entry that was seen at this index of the Raft log: which leader proposed it, for which request of a\n"
-            "client, which logs held it, who acknowledged it when, when it became committed and by which majority, who\n"
-            "applied it and who lost it; each with its event.\n"
-            "RUN is a file, the beginning of a run's id, @ (the latest, also without RUN) or @~1 (the one before).\n"
-            "Exit status: 5 where no entry was seen at the index.\n",
+    .help = "For each entry seen at INDEX, prints the leader and client request that created\n"
+            "it, the nodes that stored and acknowledged it, the majority that committed it,\n"
+            "and the nodes that applied or lost it.\n"
+            "\n"
+            "RUN is a file, a run id or its prefix, a tag, @ (the latest run, and the\n"
+            "default) or @~1 (the run before it).\n"
+            "\n"
+            "Exit status: 5 if no entry was seen at INDEX.\n",
     .run = run_blame,
 };

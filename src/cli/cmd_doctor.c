@@ -40,7 +40,7 @@ static struct {
 } options;
 
 static const struct args_option rows[] = {
-    { ARGS_FLAG, 0, "calls", NULL, "what is done about each system call, as Markdown", &options.calls },
+    { ARGS_FLAG, 0, "calls", NULL, "list how DRD handles each system call, as Markdown", &options.calls },
     { 0 },
 };
 
@@ -395,11 +395,13 @@ static int run_doctor(struct cmd_context *c)
 
 const struct drd_command cmd_doctor = {
     .name = "doctor",
-    .summary = "will DRD work on this machine; what it does about each system call",
+    .summary = "check whether DRD works on this machine",
     .positional = "",
     .flags = CMD_PAGER | CMD_JSON,
     .options = rows,
-    .help = "Tries what recording and replaying need, in a child process that ends at once, and says what is missing and what to\n"
-            "do about it. Exits with 0 if DRD can work here, with 125 if not.\n",
+    .help = "Tests the kernel features that recording and replay need, and says how to\n"
+            "enable any that are missing.\n"
+            "\n"
+            "Exit status: 0 DRD works here, 125 it does not.\n",
     .run = run_doctor,
 };

@@ -28,16 +28,19 @@ static int64_t times, jobs;
 static volatile int stop;
 
 static const struct args_option rows[] = {
-    { ARGS_FLAG, 0, "bisect", NULL, "for git bisect run: exit 0 good, 1 bad, 125 cannot be judged", &bisect },
-    { ARGS_STRING, 0, "same", "WHAT", "with --bisect: only this fingerprint, or that of this run, is bad", &same },
-    { ARGS_FLAG, 0, "prove", NULL, "run it again with one input changed at a time, and keep in it what that says", &prove_it },
-    { ARGS_INT, 0, "times", "K", "with --prove: so often each (5)", &times },
-    { ARGS_INT, 'j', "jobs", "N", "with --prove: runs at a time (default: one for each processor)", &jobs },
-    { ARGS_FLAG, 0, "exit-code", NULL, "exit with 1 for any failure, of the command too, and with 0 where there is none", &any_failure },
-    { ARGS_FLAG, 0, "no-passing", NULL, "do not compare with the latest run of the same command that passed", &no_passing },
-    { ARGS_FLAG, 0, "no-source", NULL, "do not re-drive the node to find the line of its program", &no_source },
-    { ARGS_CHOICE, 0, "lanes", "auto|always|never", "draw the nodes beside the steps (auto: on a terminal of 100 columns)", &lanes },
-    { ARGS_FLAG, 0, "ascii", NULL, "draw them with ASCII characters", &ascii },
+    { ARGS_FLAG, 0, "bisect", NULL, "exit as git bisect run expects: 0 good, 1 bad, 125 cannot tell", &bisect },
+    { ARGS_STRING, 0, "same", "WHAT",
+      "with --bisect, count only this fingerprint, or this run's fingerprint, as bad", &same },
+    { ARGS_FLAG, 0, "prove", NULL, "test the cause by simulating the run with one input changed at a time", &prove_it },
+    { ARGS_INT, 0, "times", "K", "runs per change for --prove (default: 5)", &times },
+    { ARGS_INT, 'j', "jobs", "N", "runs at a time for --prove (default: one per processor)", &jobs },
+    { ARGS_FLAG, 0, "exit-code", NULL,
+      "exit with 1 for any failure, including the command's, and otherwise with 0", &any_failure },
+    { ARGS_FLAG, 0, "no-passing", NULL, "do not compare with the last passing run", &no_passing },
+    { ARGS_FLAG, 0, "no-source", NULL, "do not replay the node to find the source line", &no_source },
+    { ARGS_CHOICE, 0, "lanes", "auto|always|never",
+      "draw the nodes beside the chain (default: auto, on terminals of 100 columns or more)", &lanes },
+    { ARGS_FLAG, 0, "ascii", NULL, "draw lanes with ASCII characters", &ascii },
     { 0 },
 };
 
@@ -277,18 +280,19 @@ static int run_explain(struct cmd_context *c)
 
 const struct drd_command cmd_explain = {
     .name = "explain",
-    .summary = "what failed in a run: a test, a node or Raft, and why",
+    .summary = "say what failed in a run, and why",
     .positional = "[RUN]",
     .max = 1,
     .flags = CMD_PAGER | CMD_JSON,
     .options = rows,
-    .help = "Says which command failed and by which words, at which line, what the failed check had been answered, and what was\n"
-            "different when the same command passed. Then Raft: reads the Raft messages, the files and the marks of all nodes, follows their terms, logs and commit indices, and\n"
-            "checks the five properties of Raft and its rules. Says which property broke, at which index, which rule was broken\n"
-            "first by which node, at which line of its program, and the steps from there; or that none did; or what is\n"
-            "missing to tell.\n"
-            "RUN is a file, the beginning of a run's id, @ (the latest, also without RUN) or @~1 (the one before).\n"
-            "Exit status: 0 none found, 1 violated, 2 unknown; with --bisect 0, 1 and 125, for git bisect run; with --exit-code\n"
-            "1 where anything failed, else 0.\n",
+    .help = "Prints what failed, why, at which source line, and the command that stops a\n"
+            "debugger there. For a Raft cluster, also checks the properties and rules of\n"
+            "Raft, and finds periods without progress.\n"
+            "\n"
+            "RUN is a file, a run id or its prefix, a tag, @ (the latest run, and the\n"
+            "default) or @~1 (the run before it).\n"
+            "\n"
+            "Exit status: 0 no violation found, 1 violated, 2 unknown. See also --exit-code\n"
+            "and --bisect.\n",
     .run = run_explain,
 };

@@ -21,17 +21,19 @@ static bool faults, resume;
 static int64_t jobs, runs, first;
 
 static const struct args_option options[] = {
-    {ARGS_STRING, 's', "seeds", "FROM..TO", "exactly these seeds, and nothing that follows from what they show", &seeds},
-    {ARGS_INT, 'n', "runs", "N", "this many runs (1000, where neither seeds nor a time are given)", &runs},
-    {ARGS_STRING, 't', "for", "DURATION", "as long as this: 90s, 10min, 2h", &duration},
-    {ARGS_STRING, 'u', "until", "WHAT", "end with the first failure; violation: by which Raft was violated; T07: ... by that mistake", &until},
-    {ARGS_INT, 0, "first", "SEED", "the seed to begin with (1): another start takes another way", &first},
-    {ARGS_INT, 'j', "jobs", "N", "runs at a time (default: one for each processor)", &jobs},
-    {ARGS_FLAG, 'f', "faults", NULL, "with faults, by the model that is built in", &faults},
-    {ARGS_STRING, 'm', "model", "FILE", "with faults, by the model in this file", &model},
-    {ARGS_STRING, 0, "known", "FILE", "fingerprints that are known, one a line: no failures", &known},
-    {ARGS_CHOICE, 0, "keep", "failures|all", "which runs stay in .drd/: of each failure some, or all", &keep},
-    {ARGS_FLAG, 'r', "resume", NULL, "go on where the last one with the same command and model was stopped", &resume},
+    {ARGS_STRING, 's', "seeds", "FROM..TO", "run exactly these seeds, and continue none of them", &seeds},
+    {ARGS_INT, 'n', "runs", "N", "stop after N runs (default: 1000, unless --seeds or --for is given)", &runs},
+    {ARGS_STRING, 't', "for", "DURATION", "stop after this time, such as 90s, 10min or 2h", &duration},
+    {ARGS_STRING, 'u', "until", "WHAT",
+      "stop at the first failure, violation, or cause of one class such as T07", &until},
+    {ARGS_INT, 0, "first", "SEED", "start with this seed (default: 1)", &first},
+    {ARGS_INT, 'j', "jobs", "N", "run N at a time (default: one per processor)", &jobs},
+    {ARGS_FLAG, 'f', "faults", NULL, "inject random faults, using the built-in model", &faults},
+    {ARGS_STRING, 'm', "model", "FILE", "inject random faults, using the model in FILE", &model},
+    {ARGS_STRING, 0, "known", "FILE", "ignore the fingerprints in FILE, one per line", &known},
+    {ARGS_CHOICE, 0, "keep", "failures|all",
+      "keep a few runs of each failure, or all runs (default: failures)", &keep},
+    {ARGS_FLAG, 'r', "resume", NULL, "continue the last search with this command and model", &resume},
     {0},
 };
 
@@ -259,15 +261,16 @@ static int run_explore(struct cmd_context *c)
 
 const struct drd_command cmd_explore = {
     .name = "explore",
-    .summary = "simulate a command with many seeds and group what fails",
+    .summary = "simulate a command with many seeds and group the failures",
     .positional = "CMD [ARGUMENT...]",
     .min = 1,
     .max = -1,
     .flags = CMD_COMMAND | CMD_JSON | CMD_DRIVES,
     .options = options,
-    .help = "Each run is a drd simulate, explained as it ends. Runs that show a new situation are gone on from\n"
-            "with other chance.\n"
-            "Ctrl-C ends it; what was found is kept and told, and --resume goes on.\n"
-            "Exit status: 0 no failure, 1 failures were found, 125 no run could be judged.\n",
+    .help = "Simulates CMD many times and explains each run. Runs that reach a new cluster\n"
+            "state are continued with new seeds. Ctrl-C stops the search and prints the\n"
+            "results so far; --resume continues it.\n"
+            "\n"
+            "Exit status: 0 no failure, 1 failures found, 125 no run could be checked.\n",
     .run = run_explore,
 };

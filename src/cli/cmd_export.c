@@ -19,17 +19,17 @@ static const char formats[] =
     ;
 
 static const char help[] =
-#define FORMAT(name, help) help "\n"
+    "Writes the run in one of these formats:\n\n"
+#define FORMAT(name, help) "  " help "\n"
 #include "export/formats.def"
-    "RUN is a file, the beginning of a run's id, @ (the latest, also without RUN) or @~1 (the one before).\n"
-    "Exit status: 5 where the run has nothing that the format shows.\n";
+    "\nRUN is a file, a run id or its prefix, a tag, @ (the latest run, and the\n"
+    "default) or @~1 (the run before it).\n\n"
+    "Exit status: 5 if the run has nothing that the format can show.\n";
 
 static const struct args_option rows[] = {
-    { ARGS_CHOICE, 'f', "format", formats + 1, "which format (needed)", &format_name },
-    { ARGS_STRING, 'o', "output", "FILE", "write to FILE, which is there only when it is whole (- or none: stdout)",
-     &output },
-    { ARGS_FLAG, 0, "no-source", NULL, "do not re-drive the node to find the line of its program (dot, markdown)",
-     &no_source },
+    { ARGS_CHOICE, 'f', "format", formats + 1, "choose the format (required)", &format_name },
+    { ARGS_STRING, 'o', "output", "FILE", "write to FILE (default: stdout)", &output },
+    { ARGS_FLAG, 0, "no-source", NULL, "do not replay the node to find the source line (dot, markdown)", &no_source },
     { 0 },
 };
 
@@ -82,7 +82,7 @@ static int run_export(struct cmd_context *c)
 
 const struct drd_command cmd_export = {
     .name = "export",
-    .summary = "a run in the format of another tool",
+    .summary = "convert a run to the format of another tool",
     .positional = "[RUN]",
     .max = 1,
     .options = rows,

@@ -15,19 +15,22 @@ static int run(struct cmd_context *c)
 
 const struct drd_command cmd_fault = {
     .name = "fault",
-    .summary = "cut connections between recorded nodes, kill or pause nodes",
+    .summary = "partition, kill or pause nodes from inside a recorded test",
     .positional = "cut|heal|kill|pause|resume [NODE...]",
     .min = 1,
     .max = -1,
     .flags = CMD_COMMAND, /* "jump A -2s": no option */
-    .help = "To be called by the command under `drd record`. Needs no root.\n"
-            "  cut A B...   break the connections between these nodes and refuse new ones; one node alone is cut\n"
-            "               from all other nodes. Programs without DRD_NODE (clients) still reach it\n"
-            "  heal [A...]  undo cuts: all, those between the named, or all those of one\n"
-            "  kill A...    SIGKILL to every process of a node; returns when they are gone\n"
-            "  pause A...   SIGSTOP; resume A... SIGCONT\n"
-            "Every fault becomes an event of node \"drd\" in the run.\n"
-            "Only under `drd simulate`: cut-one-way, reset, crash, restart, skew, jump, disk, lose, duplicate, delay, late;\n"
-            "the page of the command says what they do.\n",
+    .help = "Injects a fault. Call it from the command that runs under drd record or drd\n"
+            "simulate. It needs no root, and each fault becomes an event of the node \"drd\".\n"
+            "\n"
+            "  cut A B...    break the connections between these nodes and refuse new ones\n"
+            "  cut A         partition A from all other nodes; clients still reach it\n"
+            "  heal [A...]   undo all cuts, those between these nodes, or those of one node\n"
+            "  kill A...     send SIGKILL to the nodes' processes and wait until they exit\n"
+            "  pause A...    send SIGSTOP\n"
+            "  resume A...   send SIGCONT\n"
+            "\n"
+            "Only under drd simulate: cut-one-way, reset, crash, restart, skew, jump, disk,\n"
+            "lose, duplicate, delay and late. See docs/drd-fault.md.\n",
     .run = run,
 };

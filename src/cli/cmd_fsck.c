@@ -17,7 +17,7 @@ static struct {
 } options;
 
 static const struct args_option rows[] = {
-    { ARGS_FLAG, 0, "repair", NULL, "finish a run whose recorder was killed, from what it left", &options.repair },
+    { ARGS_FLAG, 0, "repair", NULL, "finish a run whose recorder was killed", &options.repair },
     { 0 },
 };
 
@@ -134,14 +134,16 @@ static int run_fsck(struct cmd_context *c)
 
 const struct drd_command cmd_fsck = {
     .name = "fsck",
-    .summary = "check a run file; finish what a killed recorder left",
+    .summary = "check a run file, or finish one whose recorder was killed",
     .positional = "[RUN]",
     .max = 1,
     .flags = CMD_JSON,
     .options = rows,
-    .help = "Reads all pages, chunks, payloads and rows and compares them with their checksums and with each other. A finding is\n"
-            "a line. With --repair a run whose recorder is gone is finished first: what is left of it in shared memory is moved\n"
-            "into the file, and the run is closed as incomplete. Nothing that the file holds is ever removed.\n"
-            "RUN is a file, the beginning of a run's id, @ (the latest, also without RUN) or @~1 (the one before).\n",
+    .help = "Verifies the checksums and consistency of a run file, and prints one line per\n"
+            "problem. With --repair, first moves what a killed recorder left in shared\n"
+            "memory into the file, and marks the run as incomplete. Never removes data.\n"
+            "\n"
+            "RUN is a file, a run id or its prefix, a tag, @ (the latest run, and the\n"
+            "default) or @~1 (the run before it).\n",
     .run = run_fsck,
 };

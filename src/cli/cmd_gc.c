@@ -19,8 +19,9 @@ static struct {
 } options;
 
 static const struct args_option rows[] = {
-    { ARGS_LIST, 'k', "keep", "N|AGE|SIZE", "keep so many runs (100), so old (12h, 30d, 4w), so much (1G)", &options.keep },
-    { ARGS_FLAG, 'n', "dry-run", NULL, "say what would be deleted, delete nothing", &options.dry_run },
+    { ARGS_LIST, 'k', "keep", "N|AGE|SIZE",
+      "keep this many runs, runs up to this age (12h, 30d, 4w), or this much data (1G) (default: 100)", &options.keep },
+    { ARGS_FLAG, 'n', "dry-run", NULL, "print what would be deleted, and delete nothing", &options.dry_run },
     { 0 },
 };
 
@@ -138,13 +139,14 @@ static int run_gc(struct cmd_context *c)
 
 const struct drd_command cmd_gc = {
     .name = "gc",
-    .summary = "delete old runs of .drd/",
+    .summary = "delete old runs from .drd/",
     .positional = "",
     .flags = CMD_JSON,
     .options = rows,
-    .help = "Deletes the runs of .drd/ that are beyond a limit: by number, by age, by the size of all. Of several limits each\n"
-            "applies; without any, 100 runs are kept. The latest are kept first. Never deleted: runs with a tag, runs being\n"
-            "recorded or read, and runs whose recorder was killed (drd fsck --repair finishes them). They do not count.\n"
-            "What recorders that were killed have left in shared memory goes, too: it is moved into their runs first.\n",
+    .help = "Deletes the oldest runs in .drd/ until every given limit is met. Tagged runs,\n"
+            "runs in use, and unfinished runs (see drd fsck --repair) are never deleted and\n"
+            "do not count.\n"
+            "\n"
+            "Also moves data that killed recorders left in shared memory into their runs.\n",
     .run = run_gc,
 };

@@ -24,14 +24,15 @@ static struct {
 } options;
 
 static const struct args_option rows[] = {
-    { ARGS_LIST, 'n', "node", "NAME", "only events of this node (may be repeated)", &options.nodes },
-    { ARGS_LIST, 'k', "kind", "PATTERN", "only this kind: recvfrom, 'send*', signal (may be repeated)", &options.kinds },
-    { ARGS_STRING, 0, "from", "WHEN", "begin at an event (n2@4711) or a time (12.5, in seconds)", &options.from },
-    { ARGS_STRING, 0, "to", "WHEN", "end after an event or at a time", &options.to },
-    { ARGS_STRING, 'g', "grep", "TEXT", "only lines that contain this", &options.grep },
-    { ARGS_FLAG, 'a', "all", NULL, "clock reads, time stamps and thread switches as well", &options.all },
-    { ARGS_FLAG, 0, "graph", NULL, "draw a lane for each node, and messages as arrows", &options.graph },
-    { ARGS_FLAG, 0, "ascii", NULL, "with --graph: draw with ASCII characters", &options.ascii },
+    { ARGS_LIST, 'n', "node", "NAME", "show only this node (repeatable)", &options.nodes },
+    { ARGS_LIST, 'k', "kind", "PATTERN",
+      "show only this kind, such as recvfrom, 'send*' or signal (repeatable)", &options.kinds },
+    { ARGS_STRING, 0, "from", "WHEN", "start at an event (n2@4711) or a time in seconds", &options.from },
+    { ARGS_STRING, 0, "to", "WHEN", "stop after an event or at a time", &options.to },
+    { ARGS_STRING, 'g', "grep", "TEXT", "show only lines that contain TEXT", &options.grep },
+    { ARGS_FLAG, 'a', "all", NULL, "include clock reads, time stamps and thread switches", &options.all },
+    { ARGS_FLAG, 0, "graph", NULL, "draw a lane per node, and messages as arrows", &options.graph },
+    { ARGS_FLAG, 0, "ascii", NULL, "draw the graph with ASCII characters", &options.ascii },
     { 0 },
 };
 
@@ -271,14 +272,16 @@ static int run_log(struct cmd_context *c)
 
 const struct drd_command cmd_log = {
     .name = "log",
-    .summary = "the events of a run as lines, in causal order",
+    .summary = "print the events of a run in causal order",
     .positional = "[RUN[@EVENT]]",
     .max = 1,
     .flags = CMD_PAGER | CMD_JSON,
     .options = rows,
-    .help = "One line for each event: its name, the time since the run began, what happened. Causes stand before their\n"
-            "effects. Clock reads, time stamps and thread switches are left out unless --all or --kind asks for them.\n"
-            "RUN is a file, the beginning of a run's id, @ (the latest, also without RUN) or @~1 (the one before); an\n"
-            "event behind it says where to begin: @@n2@4711.\n",
+    .help = "Prints one line per event: its name, the time since the start, and what\n"
+            "happened. Causes come before their effects. Clock reads, time stamps and thread\n"
+            "switches appear only with --all or --kind.\n"
+            "\n"
+            "RUN is a file, a run id or its prefix, a tag, @ (the latest run, and the\n"
+            "default) or @~1 (the run before it). Append an event to start there: @@n2@4711.\n",
     .run = run_log,
 };

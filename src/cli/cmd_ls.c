@@ -25,12 +25,12 @@ static bool reverse;
 static int64_t most;
 
 static const struct args_option options[] = {
-    {ARGS_STRING, 'g', "grep", "TEXT", "only runs whose id, tag, command or notes contain this", &grep},
-    {ARGS_STRING, 0, "verdict", "WORD", "only runs with this verdict", &verdict},
-    {ARGS_CHOICE, 's', "sort", "age|size|nodes|verdict|command", "by what they are ordered; the latest first", &sort},
-    {ARGS_FLAG, 'r', "reverse", NULL, "in reverse order", &reverse},
-    {ARGS_INT, 'n', "count", "N", "at most so many", &most},
-    {ARGS_STRING, 0, "cache", "DIR", "where drd triage kept its verdicts (default: ~/.cache/drd/triage)", &cache},
+    {ARGS_STRING, 'g', "grep", "TEXT", "list only runs whose id, tag, command or notes contain TEXT", &grep},
+    {ARGS_STRING, 0, "verdict", "WORD", "list only runs with this verdict", &verdict},
+    {ARGS_CHOICE, 's', "sort", "age|size|nodes|verdict|command", "sort by this column (default: age)", &sort},
+    {ARGS_FLAG, 'r', "reverse", NULL, "reverse the order", &reverse},
+    {ARGS_INT, 'n', "count", "N", "list at most N runs", &most},
+    {ARGS_STRING, 0, "cache", "DIR", "read verdicts from this triage cache (default: ~/.cache/drd/triage)", &cache},
     {0},
 };
 
@@ -336,13 +336,13 @@ static int run_ls(struct cmd_context *c)
 
 const struct drd_command cmd_ls = {
     .name = "ls",
-    .summary = "list the runs: when, how large, what failed",
+    .summary = "list recorded runs",
     .positional = "[PATH...]",
     .max = -1,
     .flags = CMD_PAGER | CMD_JSON,
     .options = options,
-    .help = "The runs of .drd/, the latest first, or those in PATH: files and directories. The verdict is what drd "
-            "explain\n"
-            "or drd triage found, and ? where nobody asked yet.\n",
+    .help = "Lists the runs in .drd/, latest first, or the runs in the given files and\n"
+            "directories. VERDICT is the last result of drd explain or drd triage, or ? if\n"
+            "neither has read the run.\n",
     .run = run_ls,
 };

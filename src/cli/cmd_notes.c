@@ -17,8 +17,8 @@ static struct {
 } options;
 
 static const struct args_option rows[] = {
-    { ARGS_STRING, 'm', "message", "TEXT", "add this to the notes", &options.message },
-    { ARGS_FLAG, 'd', "delete", NULL, "delete the notes", &options.delete },
+    { ARGS_STRING, 'm', "message", "TEXT", "add TEXT to the notes", &options.message },
+    { ARGS_FLAG, 'd', "delete", NULL, "delete all notes", &options.delete },
     { 0 },
 };
 
@@ -78,12 +78,15 @@ static int run_notes(struct cmd_context *c)
 
 const struct drd_command cmd_notes = {
     .name = "notes",
-    .summary = "what people wrote about a run; kept in its file",
+    .summary = "read or add notes that are stored in a run",
     .positional = "[RUN]",
     .max = 1,
     .flags = CMD_JSON,
     .options = rows,
-    .help = "Prints the notes of a run, or adds to them with -m. They are in the run's file and travel with it.\n"
-            "RUN is a file, the beginning of a run's id, a tag, @ (the latest, also without RUN) or @~1 (the one before).\n",
+    .help = "Prints the notes of a run, or adds a note with -m. Notes are stored in the run\n"
+            "file.\n"
+            "\n"
+            "RUN is a file, a run id or its prefix, a tag, @ (the latest run, and the\n"
+            "default) or @~1 (the run before it).\n",
     .run = run_notes,
 };

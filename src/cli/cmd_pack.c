@@ -26,10 +26,12 @@ static struct {
 } options;
 
 static const struct args_option rows[] = {
-    { ARGS_STRING, 'o', "output", "FILE", "the pack (here: RUN.pack.drd; redacted: RUN.redacted.drd)", &options.output },
-    { ARGS_FLAG, 'r', "redact", NULL, "digests in place of contents: it can be explained, not replayed", &options.redact },
-    { ARGS_FLAG, 0, "no-symbols", NULL, "leave debug symbols out", &options.no_symbols },
-    { ARGS_FLAG, 'f', "force", NULL, "leave out what is gone or changed; replace FILE if it exists", &options.force },
+    { ARGS_STRING, 'o', "output", "FILE",
+      "write to FILE (default: RUN.pack.drd, or RUN.redacted.drd with --redact)", &options.output },
+    { ARGS_FLAG, 'r', "redact", NULL,
+      "replace contents with digests; the result can be explained but not replayed", &options.redact },
+    { ARGS_FLAG, 0, "no-symbols", NULL, "leave out debug symbols", &options.no_symbols },
+    { ARGS_FLAG, 'f', "force", NULL, "skip missing or changed files, and overwrite FILE", &options.force },
     { 0 },
 };
 
@@ -193,12 +195,16 @@ static int run_pack(struct cmd_context *c)
 
 const struct drd_command cmd_pack = {
     .name = "pack",
-    .summary = "put a run and its programs into one file, for another machine",
+    .summary = "bundle a run with its programs, for another machine",
     .positional = "[RUN]",
     .max = 1,
     .flags = CMD_JSON,
     .options = rows,
-    .help = "The pack is a run file with the programs, libraries and debug symbols of its processes in it: every command takes it,\n"
-            "and drd replay and explain work where nothing of it is installed. RUN is as for drd replay; @, the latest, without it.\n",
+    .help = "Writes a run file that also holds the programs, libraries and debug symbols of\n"
+            "its processes. Every command accepts a pack, so you can replay it on a machine\n"
+            "that has none of them.\n"
+            "\n"
+            "RUN is a file, a run id or its prefix, a tag, @ (the latest run, and the\n"
+            "default) or @~1 (the run before it).\n",
     .run = run_pack,
 };

@@ -20,14 +20,17 @@ static int64_t timeout; /* ms */
 static bool strict;
 
 static const struct args_option options[] = {
-    {ARGS_STRING, 'o', "output", "FILE", "the run file; without it the run goes to .drd/ and is called @", &output},
-    {ARGS_LIST, 0, "node", "NAME=CMD", "start this node, prefix its output, stop it at the end; may be repeated", &nodes},
-    {ARGS_STRING, 0, "procfile", "FILE", "nodes from a file of lines \"name: command\"", &procfile},
-    {ARGS_LIST, 0, "only", "GLOB", "record only programs or nodes whose name matches; may be repeated", &only},
-    {ARGS_CHOICE, 0, "keep", "always|failure", "failure: where CMD exits 0, keep the run only to compare a failure with; with -o delete it", &keep},
-    {ARGS_SIZE, 0, "max-size", "BYTES", "stop recording when the run file is this large (K, M, G)", &max_size},
-    {ARGS_FLAG, 0, "strict", NULL, "end with 125 where something cannot be recorded", &strict},
-    {ARGS_MILLISECONDS, 0, "timeout", "SECONDS", "end CMD and all nodes after this time, with 124", &timeout},
+    {ARGS_STRING, 'o', "output", "FILE", "write the run to FILE (default: into .drd/, as @)", &output},
+    {ARGS_LIST, 0, "node", "NAME=CMD",
+      "start this node, prefix its output, and stop it at the end (repeatable)", &nodes},
+    {ARGS_STRING, 0, "procfile", "FILE", "read nodes from FILE, one \"name: command\" per line", &procfile},
+    {ARGS_LIST, 0, "only", "GLOB", "record only matching programs or nodes (repeatable)", &only},
+    {ARGS_CHOICE, 0, "keep", "always|failure",
+      "with failure, keep a passing run only to compare with a later failure; with -o, delete it (default: always)", &keep},
+    {ARGS_SIZE, 0, "max-size", "BYTES", "stop recording when the run file reaches this size (K, M, G)", &max_size},
+    {ARGS_FLAG, 0, "strict", NULL, "exit with 125 if something cannot be recorded", &strict},
+    {ARGS_MILLISECONDS, 0, "timeout", "SECONDS",
+      "stop CMD and all nodes after this time, and exit with 124", &timeout},
     {0},
 };
 
@@ -151,15 +154,18 @@ static int run(struct cmd_context *c)
 
 const struct drd_command cmd_record = {
     .name = "record",
-    .summary = "run a command and record every process it starts",
+    .summary = "record a command and every process that it starts",
     .positional = "[CMD [ARGUMENT...]]",
     .min = 0,
     .max = -1,
     .flags = CMD_COMMAND | CMD_DRIVES,
     .options = options,
-    .help = "Exits as CMD did. A process is a node: named by the environment variable DRD_NODE where it is\n"
-            "set, else by its program and a number, \"sh#1\". A program started again with the same DRD_NODE\n"
-            "is the next incarnation of that node. With --node or --procfile, CMD may be left out: Ctrl-C ends.\n"
-            "Inside the command, `drd fault` cuts connections and kills nodes.\n",
+    .help = "Records CMD and exits with its status.\n"
+            "\n"
+            "Set DRD_NODE in a process's environment to name it as a node. A process that\n"
+            "starts later with the same name is a restart of that node. Other processes are\n"
+            "named after their program, such as \"sh#1\".\n"
+            "With --node or --procfile, CMD is optional; press Ctrl-C to stop.\n"
+            "Inside CMD, use `drd fault` to partition and kill nodes.\n",
     .run = run,
 };

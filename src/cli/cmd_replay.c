@@ -23,15 +23,16 @@ static struct {
 } option;
 
 static const struct args_option options[] = {
-    { ARGS_LIST, 'n', "node", "NODE", "only this node, all its incarnations (repeatable)", &option.nodes },
-    { ARGS_STRING, 'u', "until", "EVENT", "stop the node of this event before it happens", &option.until },
-    { ARGS_FLAG, 'g', "gdb", NULL, "run gdb on the node at that event, or at its start, with commands of drd", &option.gdb },
-    { ARGS_STRING, 0, "gdb-args", "WORDS", "more words for gdb's command line", &option.gdb_args },
-    { ARGS_INT, 'j', "jobs", "N", "programs at a time (default: one more than there are processors)", &option.jobs },
-    { ARGS_SECONDS, 0, "timeout", "SECONDS", "without progress a program counts as hung (default 30)", &option.timeout },
-    { ARGS_FLAG, 0, "echo", NULL, "show what the nodes write to stdout and stderr", &option.echo },
-    { ARGS_FLAG, 0, "force", NULL, "go on although a program or library is not the recorded one", &option.force },
-    { ARGS_FLAG, 'v', "verbose", NULL, "a line for every process", &option.verbose },
+    { ARGS_LIST, 'n', "node", "NODE", "replay only this node, including restarts (repeatable)", &option.nodes },
+    { ARGS_STRING, 'u', "until", "EVENT", "stop the event's node just before the event", &option.until },
+    { ARGS_FLAG, 'g', "gdb", NULL, "start gdb at that event, or at the start of the node", &option.gdb },
+    { ARGS_STRING, 0, "gdb-args", "WORDS", "pass more arguments to gdb", &option.gdb_args },
+    { ARGS_INT, 'j', "jobs", "N", "replay N programs at a time (default: processors + 1)", &option.jobs },
+    { ARGS_SECONDS, 0, "timeout", "SECONDS",
+      "treat a program as hung after this long without progress (default: 30)", &option.timeout },
+    { ARGS_FLAG, 0, "echo", NULL, "show the nodes' stdout and stderr", &option.echo },
+    { ARGS_FLAG, 0, "force", NULL, "continue if a program or library has changed", &option.force },
+    { ARGS_FLAG, 'v', "verbose", NULL, "print one line per process", &option.verbose },
     { 0 },
 };
 
@@ -214,14 +215,19 @@ static int run(struct cmd_context *c)
 
 const struct drd_command cmd_replay = {
     .name = "replay",
-    .summary = "re-drive the nodes of a run from their streams and compare all they do",
+    .summary = "replay a run, and check it or debug it with gdb",
     .positional = "[RUN[:NODE][@EVENT]]",
     .max = 1,
     .flags = CMD_JSON | CMD_DRIVES,
     .options = options,
-    .help = "Every process is started again and given what it was given then: no socket, no file, no clock. What it sends\n"
-            "and writes is compared with the recording; the first difference stops it and is shown.\n"
-            "In gdb: drd-event, drd-next [KIND], drd-back [KIND], drd-goto EVENT, drd-message, drd-chain, drd-finish.\n"
-            "Exit: 0 identical, 1 diverged, 125 could not be replayed, 128 no such run, node or event.\n",
+    .help = "Starts each process again and gives it the recorded inputs. The process uses no\n"
+            "real socket, file or clock. DRD compares everything that it sends and writes\n"
+            "with the recording, and stops at the first difference.\n"
+            "\n"
+            "In gdb: drd-event, drd-next [KIND], drd-back [KIND], drd-goto EVENT,\n"
+            "drd-message, drd-chain, drd-finish.\n"
+            "\n"
+            "Exit status: 0 identical, 1 diverged, 125 cannot be replayed, 128 no such run,\n"
+            "node or event.\n",
     .run = run,
 };

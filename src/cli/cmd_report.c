@@ -25,11 +25,10 @@ static struct {
 } options = {.max_size = REPORT_SIZE_DEFAULT};
 
 static const struct args_option rows[] = {
-    { ARGS_STRING, 'o', "output", "FILE", "write there; - is stdout (default: the run's name with .html, here)",
-     &options.output },
-    { ARGS_SIZE, 0, "max-size", "SIZE", "the file's size at most, up to 16M (default 2M): fewer events are drawn",
-     &options.max_size },
-    { ARGS_FLAG, 0, "no-source", NULL, "do not re-drive the node to find the line of its program", &options.no_source },
+    { ARGS_STRING, 'o', "output", "FILE",
+      "write to FILE, or to stdout with - (default: the run's name plus .html)", &options.output },
+    { ARGS_SIZE, 0, "max-size", "SIZE", "draw fewer events to stay under SIZE, at most 16M (default: 2M)", &options.max_size },
+    { ARGS_FLAG, 0, "no-source", NULL, "do not replay the node to find the source line", &options.no_source },
     { 0 },
 };
 
@@ -170,15 +169,18 @@ static int run_report(struct cmd_context *c)
 
 const struct drd_command cmd_report = {
     .name = "report",
-    .summary = "one HTML file that shows what went wrong, to attach to a bug",
+    .summary = "write an HTML page about a run, to attach to a bug report",
     .positional = "[RUN [OTHER]]",
     .max = 2,
     .options = rows,
-    .help = "Writes one HTML file that needs nothing but a browser, no DRD and no network: the verdict with the line that\n"
-            "reproduces it, the explanation in words, the chain of events, the logs of all nodes by index, and a space-time\n"
-            "diagram around the violation that is moved event by event. With two runs, both side by side.\n"
-            "The same run gives the same file. RUN is a file, the beginning of a run's id, @ (the latest, also without RUN)\n"
-            "or @~1 (the one before).\n"
-            "Exit status: 0 written, 2 no Raft in the run, 128 the file cannot be written.\n",
+    .help = "Writes one HTML file that needs no network and no DRD. It has the explanation,\n"
+            "the logs of all nodes, and a diagram of the events around the failure. With two\n"
+            "runs, it shows both side by side.\n"
+            "\n"
+            "RUN is a file, a run id or its prefix, a tag, @ (the latest run, and the\n"
+            "default) or @~1 (the run before it).\n"
+            "\n"
+            "Exit status: 0 written, 2 the run is not finished, 128 no such run or the file\n"
+            "cannot be written.\n",
     .run = run_report,
 };

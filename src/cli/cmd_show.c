@@ -16,8 +16,8 @@ static struct {
 } options;
 
 static const struct args_option rows[] = {
-    { ARGS_FLAG, 'a', "all", NULL, "list the helpers too: processes that nobody named", &options.all },
-    { ARGS_FLAG, 'f', "frames", NULL, "of an event: where in its program the node was; re-drives it up to there", &options.frames },
+    { ARGS_FLAG, 'a', "all", NULL, "also list processes that are not named nodes", &options.all },
+    { ARGS_FLAG, 'f', "frames", NULL, "replay to the event and print the stack", &options.frames },
     { 0 },
 };
 
@@ -109,14 +109,17 @@ static int run_show(struct cmd_context *c)
 
 const struct drd_command cmd_show = {
     .name = "show",
-    .summary = "what a run holds, or one of its events in full",
+    .summary = "summarize a run, or print one event in full",
     .positional = "[RUN[@EVENT]]",
     .max = 1,
     .flags = CMD_PAGER | CMD_JSON,
     .options = rows,
-    .help = "Of a run: its nodes and their incarnations, how long it took, events by kind, Raft messages by type, system calls\n"
-            "that DRD does not know, and whether all of it was recorded. Of an event: all that was recorded of it.\n"
-            "RUN is a file, the beginning of a run's id, @ (the latest, also without RUN) or @~1 (the one before); an\n"
-            "event stands behind it: @@n2@4711, or n2@4711 in the latest run.\n",
+    .help = "For a run, prints its nodes and their restarts, its duration, counts of events\n"
+            "and Raft messages, and anything that was not recorded. For an event, prints all\n"
+            "recorded data.\n"
+            "\n"
+            "RUN is a file, a run id or its prefix, a tag, @ (the latest run, and the\n"
+            "default) or @~1 (the run before it). Append an event as in 7f3a@n2@4711, or\n"
+            "write n2@4711 for the latest run.\n",
     .run = run_show,
 };

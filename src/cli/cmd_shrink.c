@@ -21,11 +21,11 @@ static const char *output, *duration, *count;
 static int64_t jobs;
 
 static const struct args_option options[] = {
-    {ARGS_STRING, 'o', "output", "FILE", "the run that is left; without it, it goes to .drd/ and is called @", &output},
-    {ARGS_STRING, 'c', "count", "WORD", "make the number behind this word of the command or its environment smaller too: COMMANDS, --commands",
-     &count},
-    {ARGS_STRING, 't', "for", "DURATION", "stop after so long with what was reached: 90s, 10min", &duration},
-    {ARGS_INT, 'j', "jobs", "N", "runs at a time (default: one for each processor)", &jobs},
+    {ARGS_STRING, 'o', "output", "FILE", "write the reduced run to FILE (default: into .drd/, as @)", &output},
+    {ARGS_STRING, 'c', "count", "WORD",
+      "also reduce the number that follows WORD in the command or its environment, such as --commands", &count},
+    {ARGS_STRING, 't', "for", "DURATION", "stop after this time, such as 90s or 10min", &duration},
+    {ARGS_INT, 'j', "jobs", "N", "run N at a time (default: one per processor)", &jobs},
     {0},
 };
 
@@ -217,15 +217,16 @@ static int run_shrink(struct cmd_context *c)
 
 const struct drd_command cmd_shrink = {
     .name = "shrink",
-    .summary = "make a simulated run smaller that ends with the same failure",
+    .summary = "reduce a failing simulated run to a minimal one",
     .positional = "[RUN]",
     .max = 1,
     .flags = CMD_JSON | CMD_DRIVES,
     .options = options,
-    .help =
-        "The run is made to end soon after the failure; faults of its plan are left out, whole terms, the time between two steps, what\n"
-        "clients ask, changes of timers and deliveries, as long as it still ends with the same fingerprint. What is left is a run as\n"
-        "any other. Ctrl-C ends it with what was reached.\n"
-        "Exit status: 0 a run is left, 5 nothing went wrong in RUN, 125 it is not simulated or does not come out again.\n",
+    .help = "Ends the run soon after its failure. Then removes faults, terms, idle time,\n"
+            "client requests and overrides, as long as the run fails with the same\n"
+            "fingerprint. Ctrl-C stops and keeps the smallest run so far.\n"
+            "\n"
+            "Exit status: 0 done, 5 RUN did not fail, 125 RUN cannot be simulated again or\n"
+            "does not fail again.\n",
     .run = run_shrink,
 };

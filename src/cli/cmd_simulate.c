@@ -18,18 +18,20 @@ static bool faults, no_rows;
 static int64_t seed, limit, patience;
 
 static const struct args_option options[] = {
-    {ARGS_STRING, 'o', "output", "FILE", "the run file; without it the run goes to .drd/ and is called @", &output},
-    {ARGS_INT, 's', "seed", "N", "what happens by chance follows from this number", &seed},
-    {ARGS_STRING, 'p', "plan", "FILE", "faults at moments and decisions that fall otherwise, one a line", &plan_file},
-    {ARGS_FLAG, 'f', "faults", NULL, "draw faults from the seed too", &faults},
-    {ARGS_STRING, 'm', "model", "FILE", "... by this model: which faults, how often, for how long", &model_file},
-    {ARGS_STRING, 0, "environment", "RUN", "CMD gets the environment that it had in this run", &like},
-    {ARGS_SECONDS, 0, "limit", "SECONDS", "end the run after so much of the world's time", &limit},
-    {ARGS_SECONDS, 0, "patience", "SECONDS", "how long a program may compute without a system call; 10", &patience},
-    {ARGS_STRING, 0, "follow", "RUN", "go on from this recording instead of starting CMD", &follow_run},
-    {ARGS_STRING, 0, "from", "EVENT", "... from this event on: it is the first that is new", &follow_event},
-    {ARGS_FLAG, 0, "no-rows", NULL, "leave the tables of drd sql to the first that asks for them", &no_rows},
-    {ARGS_CHOICE, 0, "keep", "always|failure", "failure: delete the run where CMD exits 0", &keep},
+    {ARGS_STRING, 'o', "output", "FILE", "write the run to FILE (default: into .drd/, as @)", &output},
+    {ARGS_INT, 's', "seed", "N", "derive all randomness from this seed", &seed},
+    {ARGS_STRING, 'p', "plan", "FILE", "read scheduled faults and overrides from FILE", &plan_file},
+    {ARGS_FLAG, 'f', "faults", NULL, "inject random faults, using the built-in model", &faults},
+    {ARGS_STRING, 'm', "model", "FILE", "inject random faults, using the model in FILE", &model_file},
+    {ARGS_STRING, 0, "environment", "RUN", "give CMD the environment that it had in RUN", &like},
+    {ARGS_SECONDS, 0, "limit", "SECONDS", "stop after this much simulated time", &limit},
+    {ARGS_SECONDS, 0, "patience", "SECONDS",
+      "let a program compute this long without a system call (default: 10)", &patience},
+    {ARGS_STRING, 0, "follow", "RUN", "resume from this recording instead of starting CMD", &follow_run},
+    {ARGS_STRING, 0, "from", "EVENT", "with --follow, simulate from this event on", &follow_event},
+    {ARGS_FLAG, 0, "no-rows", NULL, "build the tables for drd sql later, when needed", &no_rows},
+    {ARGS_CHOICE, 0, "keep", "always|failure",
+      "with failure, delete the run if CMD exits with 0 (default: always)", &keep},
     {0},
 };
 
@@ -133,12 +135,14 @@ static int run(struct cmd_context *c)
 
 const struct drd_command cmd_simulate = {
     .name = "simulate",
-    .summary = "run a command in a simulated world that follows from a seed",
+    .summary = "run a command with simulated time, network and disks",
     .positional = "[CMD [ARGUMENT...]]",
     .min = 0,
     .max = -1,
     .flags = CMD_COMMAND | CMD_DRIVES,
     .options = options,
-    .help = "Time, network, disks and chance are simulated; one process runs at a time. The same seed gives the same run.\n",
+    .help = "Runs CMD in the simulator and records it. Time, network, disks and random\n"
+            "numbers are simulated, and one thread runs at a time. The same seed gives the\n"
+            "same run.\n",
     .run = run,
 };

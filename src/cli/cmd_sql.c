@@ -13,7 +13,7 @@
 static bool csv;
 
 static const struct args_option options[] = {
-    {ARGS_FLAG, 0, "csv", NULL, "print CSV, for spreadsheets", &csv},
+    {ARGS_FLAG, 0, "csv", NULL, "print CSV", &csv},
     {0},
 };
 
@@ -114,14 +114,16 @@ static int run(struct cmd_context *c)
 
 const struct drd_command cmd_sql = {
     .name = "sql",
-    .summary = "ask a run in SQL: messages, timers, draws, marks, writes",
+    .summary = "query a run's messages, timers, marks and writes with SQL",
     .positional = "[RUN] [QUERY]",
     .min = 0,
     .max = 2,
     .flags = CMD_PAGER | CMD_JSON,
     .options = options,
-    .help = "Without a QUERY, there or on standard input, the tables are listed. docs/sql.md has examples. The run is "
-            "only\n"
-            "read. RUN is as for drd show; @, the latest, without it.\n",
+    .help = "Runs QUERY, or the query on standard input, without changing the run. Without a\n"
+            "query, lists the tables. docs/sql.md has examples.\n"
+            "\n"
+            "RUN is a file, a run id or its prefix, a tag, @ (the latest run, and the\n"
+            "default) or @~1 (the run before it).\n",
     .run = run,
 };

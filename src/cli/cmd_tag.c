@@ -14,8 +14,8 @@ static struct {
 } options;
 
 static const struct args_option rows[] = {
-    { ARGS_FLAG, 'd', "delete", NULL, "delete the tag; the run stays", &options.delete },
-    { ARGS_FLAG, 'f', "force", NULL, "move a tag that exists", &options.force },
+    { ARGS_FLAG, 'd', "delete", NULL, "delete the tag, not the run", &options.delete },
+    { ARGS_FLAG, 'f', "force", NULL, "move an existing tag", &options.force },
     { 0 },
 };
 
@@ -97,12 +97,15 @@ static int run_tag(struct cmd_context *c)
 
 const struct drd_command cmd_tag = {
     .name = "tag",
-    .summary = "give a run a name, list the names, or delete one",
+    .summary = "name a run, or list or delete names",
     .positional = "[NAME [RUN]]",
     .max = 2,
     .flags = CMD_JSON,
     .options = rows,
-    .help = "Gives a run of .drd/ a name that all commands take, and that `drd gc` respects. Without NAME the tags are listed.\n"
-            "RUN is the beginning of a run's id, @ (the latest, also without RUN), @~1 (the one before) or another tag.\n",
+    .help = "Gives a run in .drd/ a name that all commands accept. drd gc never deletes a\n"
+            "tagged run. Without NAME, lists the tags.\n"
+            "\n"
+            "RUN is a run id or its prefix, another tag, @ (the latest run, and the default)\n"
+            "or @~1 (the run before it).\n",
     .run = run_tag,
 };

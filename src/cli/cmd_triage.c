@@ -18,16 +18,16 @@ static bool github, strict, no_cache, no_source;
 static int64_t jobs;
 
 static const struct args_option rows[] = {
-    { ARGS_STRING, 0, "known", "FILE", "fingerprints that are known, one a line", &known },
-    { ARGS_STRING, 0, "fingerprint", "VALUE", "only the group with this fingerprint, and all its runs", &fingerprint },
-    { ARGS_FLAG, 0, "strict", NULL, "a rule that was broken without harm is a failure too", &strict },
-    { ARGS_STRING, 0, "junit", "FILE", "write the groups as JUnit XML, for GitLab and Jenkins", &junit },
+    { ARGS_STRING, 0, "known", "FILE", "read known fingerprints from FILE, one per line", &known },
+    { ARGS_STRING, 0, "fingerprint", "VALUE", "show only this group, with all its runs", &fingerprint },
+    { ARGS_FLAG, 0, "strict", NULL, "also fail on a broken rule that did no harm", &strict },
+    { ARGS_STRING, 0, "junit", "FILE", "write JUnit XML, for GitLab and Jenkins", &junit },
     { ARGS_STRING, 0, "markdown", "FILE", "append a summary, for $GITHUB_STEP_SUMMARY", &markdown },
-    { ARGS_FLAG, 0, "github", NULL, "print annotations, one a group, as GitHub Actions reads them", &github },
-    { ARGS_INT, 'j', "jobs", "N", "runs explained at a time (default: one for each processor)", &jobs },
-    { ARGS_STRING, 0, "cache", "DIR", "where what was found is kept (default: ~/.cache/drd/triage)", &cache },
-    { ARGS_FLAG, 0, "no-cache", NULL, "keep nothing and use nothing kept", &no_cache },
-    { ARGS_FLAG, 0, "no-source", NULL, "do not re-drive nodes to find the lines of their programs", &no_source },
+    { ARGS_FLAG, 0, "github", NULL, "print one GitHub Actions annotation per group", &github },
+    { ARGS_INT, 'j', "jobs", "N", "explain N runs at a time (default: one per processor)", &jobs },
+    { ARGS_STRING, 0, "cache", "DIR", "keep results in DIR (default: ~/.cache/drd/triage)", &cache },
+    { ARGS_FLAG, 0, "no-cache", NULL, "neither read nor write the cache", &no_cache },
+    { ARGS_FLAG, 0, "no-source", NULL, "do not replay nodes to find source lines", &no_source },
     { 0 },
 };
 
@@ -150,14 +150,15 @@ static int run_triage(struct cmd_context *c)
 
 const struct drd_command cmd_triage = {
     .name = "triage",
-    .summary = "group the failures of many runs: what is new, what is known",
+    .summary = "group failed runs by bug, and report which bugs are new",
     .positional = "[PATH...]",
     .max = -1,
     .flags = CMD_PAGER | CMD_JSON,
     .options = rows,
-    .help = "Explains runs, several at a time, and puts together those that failed by the same bug. PATH is a run file, a\n"
-            "run's id, or a directory with files NAME.drd in it, as .drd/ is one; without any, the current directory.\n"
-            "What was found is kept by content of the run and build of drd, so the next time is short.\n"
-            "Exit status: 0 no new failure, 1 new failures, 125 no run could be judged.\n",
+    .help = "Explains runs in parallel and groups those that failed because of the same bug.\n"
+            "PATH is a run file, a run id, or a directory of .drd files (default: the\n"
+            "current directory). Results are cached by run content and drd version.\n"
+            "\n"
+            "Exit status: 0 no new failure, 1 new failures, 125 no run could be checked.\n",
     .run = run_triage,
 };

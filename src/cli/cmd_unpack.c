@@ -18,8 +18,8 @@ static struct {
 } options;
 
 static const struct args_option rows[] = {
-    { ARGS_STRING, 0, "files", "DIR", "only lay the packed files out below DIR, which is made", &options.files },
-    { ARGS_FLAG, 'f', "force", NULL, "replace the run if it is there", &options.force },
+    { ARGS_STRING, 0, "files", "DIR", "only extract the packed files into the new directory DIR", &options.files },
+    { ARGS_FLAG, 'f', "force", NULL, "replace the run if it exists", &options.force },
     { 0 },
 };
 
@@ -107,13 +107,14 @@ static int run_unpack(struct cmd_context *c)
 
 const struct drd_command cmd_unpack = {
     .name = "unpack",
-    .summary = "put a pack into .drd/, its files beside those of other packs",
+    .summary = "add a pack to .drd/",
     .positional = "FILE",
     .min = 1,
     .max = 1,
     .flags = CMD_JSON,
     .options = rows,
-    .help = "The run gets the id that it had where it was packed. Its programs and libraries go to .drd/objects/, each once for all\n"
-            "runs, where drd replay and explain find them. A pack need not be unpacked: every command takes it as it is.\n",
+    .help = "Stores the run under its original id, and its programs and libraries in\n"
+            ".drd/objects/, where all runs share them. Unpacking is optional: every command\n"
+            "accepts a pack as it is.\n",
     .run = run_unpack,
 };

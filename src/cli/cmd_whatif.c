@@ -24,19 +24,21 @@ static int64_t jobs;
 static const char *keep_in, *from_event;
 
 static const struct args_option options[] = {
-    {ARGS_LIST, 0, "timer", "EVENT=+TIME", "the wait that begins at this event is so much longer, or shorter (+50ms, -1s)", &timers},
-    {ARGS_LIST, 0, "draw", "EVENT=VALUE", "the random bytes read at this event begin with this number", &draws},
-    {ARGS_LIST, 0, "drop", "EVENT", "the message sent at this event is lost", &drops},
-    {ARGS_LIST, 0, "delay", "EVENT=TIME", "the message sent at this event arrives so much later", &delays},
-    {ARGS_LIST, 0, "fail", "EVENT=ERROR", "the system call of this event fails: EIO, ENOSPC, ... or a number", &fails},
-    {ARGS_LIST, 0, "crash", "EVENT", "the node loses its power at this event", &crashes},
-    {ARGS_LIST, 0, "clock", "EVENT=TIME", "the time of day read at this event is so many ns since 1970", &clocks},
-    {ARGS_LIST, 0, "read", "EVENT=TEXT", "what is read from a file at this event is this (\\n, \\xHH)", &reads},
-    {ARGS_LIST, 0, "before", "EVENT EVENT", "the first event happens before the second: that waits, or the message that it receives", &orders},
-    {ARGS_STRING, 0, "from", "EVENT", "go on freely from this event, if that is before the first change", &from_event},
-    {ARGS_INT, 0, "seeds", "K", "go on from the change with K fresh seeds, with it and without it", &seeds},
-    {ARGS_INT, 'j', "jobs", "N", "runs at a time (default: one a processor)", &jobs},
-    {ARGS_STRING, 'o', "output", "DIR", "keep the changed runs in this directory", &keep_in},
+    {ARGS_LIST, 0, "timer", "EVENT=+TIME",
+      "lengthen or shorten the wait that starts at EVENT (+50ms, -1s)", &timers},
+    {ARGS_LIST, 0, "draw", "EVENT=VALUE", "make the random bytes read at EVENT start with VALUE", &draws},
+    {ARGS_LIST, 0, "drop", "EVENT", "lose the message sent at EVENT", &drops},
+    {ARGS_LIST, 0, "delay", "EVENT=TIME", "delay the message sent at EVENT", &delays},
+    {ARGS_LIST, 0, "fail", "EVENT=ERROR",
+      "fail the system call at EVENT with EIO, ENOSPC, or any other error", &fails},
+    {ARGS_LIST, 0, "crash", "EVENT", "inject a power failure of the node at EVENT", &crashes},
+    {ARGS_LIST, 0, "clock", "EVENT=TIME", "set the time read at EVENT, in ns since 1970", &clocks},
+    {ARGS_LIST, 0, "read", "EVENT=TEXT", "replace the file contents read at EVENT (\\n, \\xHH)", &reads},
+    {ARGS_LIST, 0, "before", "EVENT EVENT", "delay the second event until the first has happened", &orders},
+    {ARGS_STRING, 0, "from", "EVENT", "start simulating at EVENT, if it precedes the first change", &from_event},
+    {ARGS_INT, 0, "seeds", "K", "continue with K new seeds, with and without the change", &seeds},
+    {ARGS_INT, 'j', "jobs", "N", "run N at a time (default: one per processor)", &jobs},
+    {ARGS_STRING, 'o', "output", "DIR", "keep the changed runs in DIR", &keep_in},
     {0},
 };
 
@@ -434,13 +436,14 @@ static int run(struct cmd_context *c)
 
 const struct drd_command cmd_whatif = {
     .name = "whatif",
-    .summary = "run a run again with one thing changed",
+    .summary = "simulate a run again with one change",
     .positional = "[RUN]",
     .min = 0,
     .max = 1,
     .flags = CMD_JSON | CMD_DRIVES,
     .options = options,
-    .help = "The change is made where the event was; before it the run is the same, event by event. With --seeds the\n"
-            "world goes on from there by fresh seeds, K times with the change and K times without it.\n",
+    .help = "Repeats RUN exactly up to the changed event, applies the change, and simulates\n"
+            "the rest. With --seeds, continues K times with the change and K times without\n"
+            "it, each with a new seed.\n",
     .run = run,
 };

@@ -1,11 +1,12 @@
-/* The one table of commands. */
+/* The one table of commands. Each is `const struct drd_command cmd_NAME`, in cmd_NAME.c. */
 #include "cli/cmd.h"
 
-/* In the order in which `drd help` tells them. Each is `const struct drd_command cmd_NAME`, in cmd_NAME.c. */
-#define COMMANDS(_)                                                                                                    \
-    _(record) _(simulate) _(explore) _(shrink) _(whatif) _(replay) _(explain) _(diff) _(triage) _(report) _(export)    \
-    _(ls) _(show) _(log) _(sql) _(blame) _(bisect) _(tag) _(notes) _(gc) _(pack) _(unpack) _(fault) _(fsck) _(doctor)  \
-    _(help)
+#define EVERYDAY(_) _(record) _(explain) _(replay) _(diff) _(triage)
+#define SEARCH(_) _(simulate) _(explore) _(shrink) _(whatif) _(fault)
+#define INSPECT(_) _(show) _(log) _(sql) _(blame) _(bisect)
+#define SHARE(_) _(report) _(export) _(pack) _(unpack)
+#define MANAGE(_) _(ls) _(tag) _(notes) _(gc) _(fsck) _(doctor) _(help)
+#define COMMANDS(_) EVERYDAY(_) SEARCH(_) INSPECT(_) SHARE(_) MANAGE(_)
 
 #define DECLARED(name) extern const struct drd_command cmd_##name;
 COMMANDS(DECLARED)
@@ -13,3 +14,8 @@ COMMANDS(DECLARED)
 #define LISTED(name) &cmd_##name,
 const struct drd_command *const cmd_table[] = {COMMANDS(LISTED)};
 const size_t cmd_count = sizeof cmd_table / sizeof *cmd_table;
+
+const struct cmd_group cmd_groups[] = {
+    {"Debug a failed test", &cmd_record}, {"Search for failures", &cmd_simulate}, {"Inspect a run", &cmd_show},
+    {"Share a run", &cmd_report},         {"Manage runs and DRD", &cmd_ls},       {0},
+};

@@ -230,6 +230,18 @@ bool args_parse(const struct args_option *const *tables, bool command, int *argc
     return true;
 }
 
+#define HELP_COLUMN 28
+#define HELP_WIDTH 79
+
+/* Prints `text` from HELP_COLUMN on, wrapped between words. The cursor is at that column already. */
+static void help_wrap(const char *text, FILE *out)
+{
+    const size_t room = HELP_WIDTH - HELP_COLUMN;
+    for (const char *blank; strlen(text) > room && (blank = memrchr(text, ' ', room + 1)); text = blank + 1)
+        fprintf(out, "%.*s\n%*s", (int)(blank - text), text, HELP_COLUMN, "");
+    fprintf(out, "%s\n", text);
+}
+
 void args_help(const struct args_option *table, FILE *out)
 {
     for (const struct args_option *o = table; o->type != ARGS_END; o++) {
@@ -237,9 +249,10 @@ void args_help(const struct args_option *table, FILE *out)
         if (o->letter)
             snprintf(letter, sizeof letter, "-%c, ", o->letter);
         snprintf(left, sizeof left, "  %s--%s%s%s", letter, o->name, o->argument ? " " : "", o->argument ? o->argument : "");
-        if (strlen(left) > 30)
-            fprintf(out, "%s\n%-32s%s\n", left, "", o->help);
+        if (strlen(left) + 2 > HELP_COLUMN)
+            fprintf(out, "%s\n%*s", left, HELP_COLUMN, "");
         else
-            fprintf(out, "%-32s%s\n", left, o->help);
+            fprintf(out, "%-*s", HELP_COLUMN, left);
+        help_wrap(o->help, out);
     }
 }

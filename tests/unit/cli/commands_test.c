@@ -136,6 +136,27 @@ static void every_command_has_help(void **state)
     }
 }
 
+static void assert_fits(const char *words)
+{
+    char out[8192];
+    assert_int_equal(drd(words, out, sizeof out), 0);
+    for (char *rest, *line = strtok_r(out, "\n", &rest); line; line = strtok_r(NULL, "\n", &rest)) {
+        if (strlen(line) > 80)
+            fail_msg("drd %s: a line has more than 80 columns: %s", words, line);
+    }
+}
+
+static void help_fits_80_columns(void **state)
+{
+    (void)state;
+    char words[64];
+    assert_fits("help");
+    for (size_t i = 0; i < cmd_count; i++) {
+        snprintf(words, sizeof words, "%s --help", cmd_table[i]->name);
+        assert_fits(words);
+    }
+}
+
 static void the_calls_are_listed(void **state)
 {
     (void)state;
@@ -151,6 +172,7 @@ int main(void)
         cmocka_unit_test(every_command_is_found_by_its_name), cmocka_unit_test(every_command_describes_itself),
         cmocka_unit_test(every_option_is_in_the_page),  cmocka_unit_test(the_program_answers),
         cmocka_unit_test(every_command_has_help),       cmocka_unit_test(the_calls_are_listed),
+        cmocka_unit_test(help_fits_80_columns),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
