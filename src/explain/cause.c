@@ -90,11 +90,17 @@ static bool spoils_term(const struct raft_finding *f, const struct raft_break *b
     return b->term <= terms->last;
 }
 
+/* Whether the break came before the violation, and could still do harm then. */
+static bool is_open_before(const struct raft_finding *f, const struct raft_break *b)
+{
+    bool is_healed = b->healed.how != RAFT_HOW_NONE && b->healed.order <= f->order;
+    return b->cluster == f->cluster && b->at.order <= completed(f) && !is_healed;
+}
+
 bool cause_depends(const struct raft_model *m, const struct raft_finding *f, const struct raft_break *b)
 {
     struct span terms = terms_of(f);
-    if (b->cluster != f->cluster || b->at.order > completed(f) ||
-        (b->healed.how != RAFT_HOW_NONE && b->healed.order <= f->order))
+    if (!is_open_before(f, b))
         return false;
     switch (b->spoils) {
     case RAFT_SPOILS_ELECTION:
@@ -160,29 +166,76 @@ const struct raft_break *cause_rule(const struct raft_model *m, bool harmful)
     return first;
 }
 
-static const struct raft_break *earliest(const struct raft_model *m, const struct raft_finding *f, const bool *precedes)
+static bool spoils_entries(const struct raft_break *b)
+{
+    return b->spoils != RAFT_SPOILS_NOTHING && b->spoils != RAFT_SPOILS_STATE && b->spoils != RAFT_SPOILS_READ;
+}
+
+enum link { LINK_NONE, LINK_POSSIBLE, LINK_TRACED };
+
+/* How well a break explains a violation. A wrong term matters only in terms that existed then, and only once the node
+ * acts in it. Wrong entries can cause any wrong read or state, even if the entries themselves were never compared. */
+static enum link link_of(const struct raft_model *m, const struct raft_finding *f, const struct raft_break *b)
+{
+    if (!cause_depends(m, f, b)) {
+        bool is_downstream = about_state(f) || f->property == RAFT_LINEARIZABLE_READS;
+        return is_downstream && is_open_before(f, b) && spoils_entries(b) && !b->harmless ? LINK_POSSIBLE : LINK_NONE;
+    }
+    if (b->spoils != RAFT_SPOILS_TERM || f->property == RAFT_TERM_MONOTONIC)
+        return LINK_TRACED;
+    return b->harmless || b->horizon < terms_of(f).first ? LINK_POSSIBLE : LINK_TRACED;
+}
+
+static const struct raft_break *earliest(const struct raft_model *m, const struct raft_finding *f, const bool *precedes,
+                                         enum link link)
 {
     const struct raft_break *first = NULL;
     for (size_t i = 0; i < m->breaks; i++) {
         const struct raft_break *b = &m->rule_break[i];
-        if ((!f || (cause_depends(m, f, b) && (!precedes || precedes[i]))) && (!first || is_earlier(b, first)))
+        bool fits = !f || (link_of(m, f, b) == link && (!precedes || precedes[i]));
+        if (fits && (!first || is_earlier(b, first)))
             first = b;
     }
     return first;
+}
+
+static void doubt_add(struct cause *c, const struct sentence *why)
+{
+    c->certainty = CERTAINTY_LIKELY;
+    sentence_say(&c->settle, sentence_is_empty(&c->settle) ? "{}" : "; {}", say_sentence(why));
+}
+
+/* A cause is known only if the break, its class, the violation and the link between them were all observed. */
+static void judge(struct cause *c, const struct raft_model *m, const struct raft_finding *f)
+{
+    const struct raft_break *b = c->rule_break;
+    struct sentence why = {0};
+    c->certainty = CERTAINTY_KNOWN;
+    if (b->other) {
+        struct sentence other = {0};
+        sentence_say(&other, "{} fits too: {}", say_text(raft_classes[b->other].id), say_text(b->other_why));
+        doubt_add(c, &other);
+    }
+
+    if (b->likely)
+        why = b->settle;
+    else if (f && link_of(m, f, b) != LINK_TRACED)
+        sentence_say(&why, "this broken rule came before the violation, but no link between them was observed");
+    else if (f && !f->seen)
+        sentence_say(&why, "one side of the violation is inferred, not seen: marks of the commit index would show it");
+    if (!sentence_is_empty(&why))
+        doubt_add(c, &why);
 }
 
 void cause_find(struct cause *c, const struct raft_model *m, const struct raft_finding *f, const bool *precedes)
 {
     *c = (struct cause){.rule_break = f ? NULL : cause_rule(m, false)};
     if (!c->rule_break)
-        c->rule_break = earliest(m, f, precedes);
+        c->rule_break = earliest(m, f, precedes, LINK_TRACED);
+    if (!c->rule_break)
+        c->rule_break = earliest(m, f, precedes, LINK_POSSIBLE);
     if (!c->rule_break)
         return;
-    c->certainty = c->rule_break->likely || (f && !f->seen) ? CERTAINTY_LIKELY : CERTAINTY_KNOWN;
-    if (c->rule_break->likely)
-        c->settle = c->rule_break->settle;
-    else if (c->certainty == CERTAINTY_LIKELY)
-        sentence_say(&c->settle,
-                     "one side of the violation is inferred, not seen: marks of the commit index would show it");
+    judge(c, m, f);
     chain_build(c, m, f);
 }

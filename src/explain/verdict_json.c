@@ -126,6 +126,18 @@ static void json_class(struct json_writer *j, const struct verdict *v, const str
     json_sentence(j, "text", &b->says);
 }
 
+/* The second class that fits the same events. Left out if there is none. */
+static void json_alternative(struct json_writer *j, const struct raft_break *b)
+{
+    if (!b || !b->other)
+        return;
+    jw_put_object(j, "alternative");
+    jw_put_string(j, "class", raft_classes[b->other].id);
+    jw_put_string(j, "title", raft_classes[b->other].title);
+    jw_put_string(j, "text", b->other_why);
+    jw_end(j);
+}
+
 static void json_chain(struct json_writer *j, const struct verdict *v)
 {
     char event[RAFT_NODE_NAME + 32];
@@ -177,6 +189,7 @@ static void json_cause(struct json_writer *j, const struct verdict *v)
         jw_put_string(j, absent[i], NULL);
     jw_put_string(j, "certainty", certainty[v->cause.certainty]);
     json_sentence(j, "settle", &v->cause.settle);
+    json_alternative(j, v->cause.rule_break);
     json_frames(j, v);
     jw_end(j);
     json_chain(j, v);
@@ -193,6 +206,7 @@ static void json_breaks(struct json_writer *j, const struct verdict *v)
         jw_object(j);
         json_class(j, v, b);
         jw_put_bool(j, "likely", b->likely);
+        json_alternative(j, b);
         jw_put_uint(j, "times", b->count);
         jw_end(j);
     }

@@ -40,6 +40,34 @@ const struct raft_witness *book_committed(const struct raft_book *b, uint64_t in
     return NULL;
 }
 
+bool book_is_outdated(const struct raft_book *b, uint64_t term, uint64_t order)
+{
+    for (size_t i = 0; i < RAFT_ANNOUNCEMENTS; i++) {
+        const struct raft_announcement *a = &b->announced[i];
+        bool has_fallen = b->fell > a->order && b->fell < order;
+        if (a->term > term && a->order < order && !has_fallen)
+            return true;
+    }
+    return false;
+}
+
+/* A write is no announcement: another thread may use the old term until the write has returned. */
+static void term_announced(struct step *s, uint64_t term)
+{
+    struct raft_book *b = &s->node->book;
+    if (term <= b->announced[0].term)
+        return;
+    memmove(b->announced + 1, b->announced, (RAFT_ANNOUNCEMENTS - 1) * sizeof *b->announced);
+    b->announced[0] = (struct raft_announcement){term, s->model->facts};
+}
+
+static void term_stated(struct step *s)
+{
+    struct raft_book *b = &s->node->book;
+    if (s->fact->term < b->announced[0].term && !s->fact->loaded)
+        b->fell = s->model->facts;
+}
+
 static void history_add(struct raft_book *b)
 {
     if (b->histories == RAFT_MAY_COMMITS)
@@ -191,6 +219,8 @@ static void append_got(struct step *s, struct raft_exchange *x, const struct raf
     uint64_t ahead = same ? x->append_got.ahead + 1 : 0;
     x->append_got = s->node->book.heard = *l;
     x->append_got.ahead = ahead;
+    if (m->commit > s->node->book.heard_commit)
+        s->node->book.heard_commit = m->commit;
     if (m->commit_only) {
         may_commit(s, m->commit);
         return;
@@ -206,6 +236,8 @@ static void append_got(struct step *s, struct raft_exchange *x, const struct raf
         *beyond = *l;
     if (m->type == RAFT_APPEND_ENTRIES)
         append_tempts(s, l, m);
+    if (!snapshot && m->commit > verified && s->node->last > verified && !refutes(s->node, m))
+        s->node->book.overreach = *l;
     if (current && !snapshot)
         configurations_of_message(s, m, RAFT_HOW_HEARD);
 }
@@ -215,12 +247,15 @@ static void result_got(struct step *s, struct raft_exchange *x, struct raft_lett
     bool same = x->result_got.at.how != RAFT_HOW_NONE && x->result_got.at.sequence == l->at.sequence;
     l->ahead = same ? x->result_got.ahead + 1 : 0;
     x->result_got = *l;
+    x->responded = l->at.order;
     if (!l->success || s->fact->message->type == RAFT_INSTALL_SNAPSHOT_RESULT)
         x->refused = *l;
     if (!l->success)
         return;
     bool stale = l->term < s->node->term;
     struct raft_letter *best = stale ? &x->stale : &x->acknowledged;
+    if (!stale && l->term > best->term && best->index > x->stale.index)
+        x->stale = *best; /* a leader that is elected again may not have reset matchIndex */
     if (best->at.how == RAFT_HOW_NONE || l->term > best->term || (l->term == best->term && l->index > best->index))
         *best = *l;
 }
@@ -248,6 +283,11 @@ static void received(struct step *s, const struct raft_message *m)
         l.own = s->node->last;
         result_got(s, x, &l);
         break;
+    case RAFT_OTHER:
+        x->has_opaque = true;
+        if (m->success) /* the response to a heartbeat */
+            x->responded = l.at.order;
+        break;
     default:
         break;
     }
@@ -269,8 +309,14 @@ static void sent(struct step *s, const struct raft_message *m)
         configurations_of_message(s, m, RAFT_HOW_SENT);
     if (m->type == RAFT_APPEND_ENTRIES && m->commit > s->node->book.sent_commit)
         s->node->book.sent_commit = m->commit;
+    if (m->type < RAFT_OTHER ? !m->pre_vote : m->type == RAFT_OTHER && m->success)
+        term_announced(s, m->term);
     if (!x)
         return;
+    if (m->type == RAFT_APPEND_ENTRIES_RESULT && m->success)
+        x->has_opaque = false;
+    else if (m->type == RAFT_APPEND_ENTRIES_RESULT)
+        s->node->book.rejected = l.at.order;
     if (m->type == RAFT_REQUEST_VOTE_RESULT && m->success)
         x->vote_given = l;
     else if (m->type == RAFT_APPEND_ENTRIES || m->type == RAFT_INSTALL_SNAPSHOT)
@@ -296,9 +342,14 @@ void book_step(struct step *s)
     case RAFT_FACT_TRUNCATE:
         configurations_cut(b, f->index);
         break;
+    case RAFT_FACT_TERM:
+        term_stated(s);
+        break;
     case RAFT_FACT_COMMIT:
         if (f->loaded)
             may_commit(s, f->index);
+        else
+            leader_infer(s);
         break;
     case RAFT_FACT_SNAPSHOT:
         may_commit(s, f->index);

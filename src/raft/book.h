@@ -42,6 +42,8 @@ struct raft_exchange {
     struct raft_letter refused;       /* received: the latest of these that does not succeed, or is of a snapshot: where to
                                          go on from there is not what was acknowledged before */
     uint64_t confirmed;               /* order at which the latest result received was sent by the peer; 0 unknown */
+    uint64_t responded;               /* order of the latest response to AppendEntries, a heartbeat or a snapshot */
+    bool has_opaque;                  /* a message that may carry entries was not decoded, and no success was sent since */
     struct raft_letter stale;         /* received: the one with the highest match of an earlier term than the node had */
 };
 
@@ -61,6 +63,12 @@ struct raft_may_commit {
     struct raft_witness at;
 };
 
+/* The node first showed others that it is in `term`, at the fact `order`. */
+#define RAFT_ANNOUNCEMENTS 8
+struct raft_announcement {
+    uint64_t term, order;
+};
+
 struct raft_book {
     struct raft_exchange *exchange;
     size_t exchanges;
@@ -72,6 +80,7 @@ struct raft_book {
     struct raft_letter unverified;/* the first AppendEntries whose leaderCommit is still beyond `may_commit` */
     struct raft_letter tempting; /* the first AppendEntries whose leaderCommit went beyond what it verified into entries
                                     that the node had from elsewhere; `index` is the first of these, of term `log_term` */
+    struct raft_letter overreach;/* the latest AppendEntries whose leaderCommit reached past its own entries into the node's */
     struct raft_letter candidate;/* the latest RequestVote sent, no pre-vote */
     struct raft_witness verified;/* shows `may_commit` */
     struct raft_may_commit history[RAFT_MAY_COMMITS]; /* the latest, in order: may_commit was raised to `index` at `at` */
@@ -79,6 +88,11 @@ struct raft_book {
     uint64_t may_commit;         /* what the node may have committed by what it received or read back: AppendEntries,
                                     receiver 5, snapshots, a stored commit index. A leader's own counting is not in it */
     uint64_t sent_commit;        /* the highest leaderCommit that it sent, even after it had heard of a later term */
+    uint64_t rejected;           /* order of the fact at which it last rejected AppendEntries; 0: never */
+    uint64_t heard_commit;       /* the highest leaderCommit that it received */
+    uint64_t offered;            /* the highest index that a snapshot, or AppendEntries without a gap, brought */
+    struct raft_announcement announced[RAFT_ANNOUNCEMENTS]; /* latest first */
+    uint64_t fell;               /* order of the fact at which its term last went back; 0: never */
 };
 
 struct raft_node;
@@ -89,6 +103,8 @@ struct raft_exchange *book_find(const struct raft_book *b, const char *id);
 struct raft_exchange *book_make(struct raft_book *b, const char *id);
 /* The event at which the node came to know that `index` is committed. NULL: not known, or long ago. */
 const struct raft_witness *book_committed(const struct raft_book *b, uint64_t index);
+/* Whether the node had announced a term later than `term` before the fact `order`, and had not gone back from it. */
+bool book_is_outdated(const struct raft_book *b, uint64_t term, uint64_t order);
 /* Take in the fact at hand. */
 void book_step(struct step *s);
 void book_restart(struct raft_book *b);

@@ -36,9 +36,7 @@ bool leader_committed(struct step *s, uint64_t index)
 {
     const struct raft_node *n = s->node;
     const struct raft_members *members = members_at(&n->book, n->last);
-    struct held alone = {n, UINT64_MAX};
-    if (index <= n->commit || index <= n->compacted || /* only what is committed is compacted */
-        (members && members_majority(members->text, holds, &alone))) /* a cluster of one */
+    if (index <= n->commit || index <= n->compacted || node_is_alone(n)) /* only what is committed is compacted */
         return true;
     for (size_t i = 0; members && i < n->book.exchanges; i++) {
         const struct raft_letter *l = &n->book.exchange[i].acknowledged;
@@ -53,4 +51,29 @@ bool leader_committed(struct step *s, uint64_t index)
 bool leader_committed_own(struct step *s)
 {
     return s->node->commit_term >= s->node->leading || leader_committed(s, s->node->commit + 1);
+}
+
+/* Only the leader of a term creates entries of that term. */
+void leader_infer(struct step *s)
+{
+    struct raft_node *n = s->node;
+    const struct raft_slot *last = raft_node_slot(n, n->last);
+    uint64_t term = n->vote_term;
+    bool is_candidate = term > n->leading && term >= n->bound && strcmp(n->vote, n->id) == 0;
+    if (!is_candidate || !last || last->variant->term != term || n->book.heard.term >= term)
+        return;
+
+    const struct raft_term *t = raft_cluster_term(s->cluster, term);
+    const struct raft_witness *created = &last->variant->shown;
+    if ((t && t->leaders) || created->how != RAFT_HOW_WRITTEN || created->process != n->process)
+        return;
+    n->leading = term;
+    n->leading_since = s->model->facts;
+}
+
+bool node_is_alone(const struct raft_node *n)
+{
+    const struct raft_members *members = members_at(&n->book, n->last);
+    struct held alone = {n, UINT64_MAX};
+    return members && members_majority(members->text, holds, &alone);
 }

@@ -197,6 +197,12 @@ static void log_replace(struct step *s, struct raft_slot *slot, struct raft_vari
     log_cut(s->node, v->index - 1);
 }
 
+bool slot_is_written_again(const struct step *s, const struct raft_slot *slot)
+{
+    bool is_write = s->fact->kind == RAFT_FACT_APPEND && s->fact->written && !s->fact->again;
+    return is_write && slot->durable && !slot->earlier && step_dialect(s)->write_truncates;
+}
+
 /* The slot in which `v` goes, made free for it. NULL: it is below what is kept. */
 static struct raft_slot *log_slot(struct step *s, struct raft_variant *v, const struct raft_witness *w)
 {
@@ -208,6 +214,8 @@ static struct raft_slot *log_slot(struct step *s, struct raft_variant *v, const 
     struct raft_slot *slot = raft_node_slot(n, v->index);
     if (slot && raft_entries_differ(slot->variant, &slot->witness, v, w))
         log_replace(s, slot, v, w);
+    else if (slot && slot_is_written_again(s, slot))
+        log_cut(n, v->index);
     return pages_make(&n->log, v->index);
 }
 
@@ -297,9 +305,23 @@ static void log_trim(struct step *s)
     n->base = t.base;
 }
 
+/* The only voter may write an entry and the commit index that covers it together. Both count from the sync. */
+static uint64_t commit_in_effect(struct step *s, uint64_t commit)
+{
+    struct raft_node *n = s->node;
+    if (s->fact->kind != RAFT_FACT_COMMIT || !s->fact->written || s->fact->durable || !node_is_alone(n))
+        return commit;
+
+    const struct raft_slot *slot;
+    while (commit > n->commit && (slot = raft_node_slot(n, commit)) != NULL && !slot->durable)
+        commit--;
+    return commit;
+}
+
 void log_commit(struct step *s, uint64_t commit, enum raft_how how, uint64_t term)
 {
     struct raft_node *n = s->node;
+    commit = commit_in_effect(s, commit);
     uint64_t from = n->commit > n->base ? n->commit : n->base;
     uint64_t until = commit < n->last ? commit : n->last;
     if (commit <= n->commit)

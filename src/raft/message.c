@@ -32,6 +32,34 @@ void pending_drop(struct raft_node *n)
     n->pending = NULL;
 }
 
+/* Whether the node can have the entry before the new ones only from a message that was decoded. */
+static bool log_end_is_known(struct step *s, const struct raft_message *m)
+{
+    struct raft_node *n = s->node;
+    const struct raft_slot *last = raft_node_slot(n, n->last);
+    if (n->disk)
+        return last && !last->earlier;
+
+    const struct raft_exchange *x = book_find(&n->book, m->from);
+    const struct raft_term *t = raft_cluster_term(s->cluster, m->prev_term);
+    bool is_recorded_term = t && t->votes && n->leading < m->prev_term;
+    return !n->own_log && n->incarnation == 1 && is_recorded_term && x && !x->has_opaque;
+}
+
+static bool leaves_gap(struct step *s, const struct raft_message *m)
+{
+    struct raft_book *book = &s->node->book;
+    bool is_snapshot = m->type == RAFT_INSTALL_SNAPSHOT;
+    bool is_beyond = m->prev_index > s->node->last && m->prev_index > book->offered;
+    if (!is_snapshot && is_beyond && log_end_is_known(s, m))
+        return true;
+
+    uint64_t end = m->prev_index + (is_snapshot ? 0 : m->entries);
+    if (end > book->offered)
+        book->offered = end;
+    return false;
+}
+
 static void pending_add(struct step *s, const struct raft_message *m, bool snapshot)
 {
     struct raft_node *n = s->node;
@@ -42,7 +70,8 @@ static void pending_add(struct step *s, const struct raft_message *m, bool snaps
         pending_remove(n, 0, 1);
     struct raft_pending *p = &n->pending[n->pending_count++];
     *p = (struct raft_pending){.term = m->term, .previous = m->prev_index, .previous_term = m->prev_term,
-                               .commit = m->commit, .order = s->model->facts, .snapshot = snapshot, .entry = entry};
+                               .commit = m->commit, .at = step_witness(s, RAFT_HOW_HEARD, true), .snapshot = snapshot,
+                               .leaves_gap = leaves_gap(s, m), .entry = entry};
     memcpy(p->leader, m->from, sizeof p->leader);
     for (size_t i = 0; i < m->entries; i++) {
         if (m->entry[i].index != m->prev_index + 1 + i)

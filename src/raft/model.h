@@ -58,9 +58,10 @@ struct raft_slot {
 /* AppendEntries or InstallSnapshot received and not answered yet. */
 struct raft_pending {
     uint64_t term, previous, previous_term, commit;
-    uint64_t order; /* of the fact */
+    struct raft_witness at;
     char leader[RAFT_NODE_NAME];
     bool snapshot;
+    bool leaves_gap; /* the node cannot have had the entry at `previous` when the message arrived */
     size_t count;
     struct raft_variant **entry;
 };

@@ -2,6 +2,7 @@
 #ifndef DRD_RAFT_PARTS_H
 #define DRD_RAFT_PARTS_H
 
+#include "raft/dialect.h"
 #include "raft/model.h"
 #include "raft/properties.h"
 #include "util/sentence.h"
@@ -28,6 +29,8 @@ void entry_led(struct step *s, struct raft_variant *v, uint64_t term, bool exact
 void log_put(struct step *s, struct raft_variant *v, enum raft_how how, bool exact);
 /* What the slot holds is on stable storage. */
 void slot_synced(struct step *s, struct raft_slot *slot);
+/* Whether the fact at hand writes the slot's index a second time, to a file in which that deletes all later entries. */
+bool slot_is_written_again(const struct step *s, const struct raft_slot *slot);
 void log_cut(struct raft_node *n, uint64_t last); /* nothing after `last` remains */
 void log_restart(struct raft_node *n, uint64_t base); /* forget all; what comes begins after `base` */
 void log_snapshot(struct step *s, uint64_t index, uint64_t term, enum raft_how how);
@@ -54,6 +57,8 @@ void term_vote(struct step *s, uint64_t term, const char *candidate);
 bool term_is_idle(struct step *s, uint64_t term);
 /* The node itself led that term. If not, its vote for itself there died with the process: nobody counts it. */
 bool term_was_led(const struct step *s, uint64_t term);
+/* Whether the server with this id led the term. */
+bool term_led_by(const struct step *s, uint64_t term, const char *id);
 /* The fact at hand takes the node back from an idle term to that of the leader that it hears. It breaks a rule, but no promise. */
 bool term_is_given_up(struct step *s, uint64_t term);
 void peer_self(struct step *s, const char *id);  /* the node's own id */
@@ -69,6 +74,9 @@ bool node_leads(const struct raft_node *n);
  * with an entry of the leader's term (Figure 2, Leaders). */
 bool leader_committed(struct step *s, uint64_t index);
 bool leader_committed_own(struct step *s); /* any index of an entry of its term */
+/* A new leader may commit before it sends anything. If the node at hand did, this marks it as the leader of its term. */
+void leader_infer(struct step *s);
+bool node_is_alone(const struct raft_node *n); /* it is the only voter of its latest configuration */
 
 /* message.c */
 void message_sent(struct step *s);
@@ -87,6 +95,7 @@ struct sentence step_members(const struct step *s, const char *text);
 bool step_tells_term(const struct step *s);
 /* The node is stated to stand for election: it votes for itself, or is candidate. */
 bool step_candidacy(const struct step *s);
+const struct raft_dialect *step_dialect(const struct step *s); /* of the cluster at hand */
 /* The recorded node with this id, NULL: none. */
 struct raft_node *step_node(const struct step *s, const char *id);
 

@@ -148,13 +148,15 @@ static struct raft_break *break_same(struct step *s, enum raft_class class, enum
     return NULL;
 }
 
-/* Of what a node does again and again, term by term or healed each time, only the latest few are kept, and the first. */
+/* Of what a node does again and again, term by term or healed each time, only the latest few are kept, and the first.
+ * Those that precede the first violation stay, since one of them may be its cause. */
 static void break_recycle(struct step *s, enum raft_class class, enum raft_spoils spoils, const char *peer)
 {
     struct raft_model *m = s->model;
     size_t first = m->breaks, second = m->breaks, healed = m->breaks, same = 0;
     for (size_t i = m->breaks; i-- > 0;) {
-        if (!break_is(s, &m->rule_break[i], class, spoils, peer))
+        bool may_be_cause = m->findings && m->rule_break[i].at.order <= m->finding[0].order;
+        if (may_be_cause || !break_is(s, &m->rule_break[i], class, spoils, peer))
             continue;
         second = first;
         first = i;
@@ -182,6 +184,25 @@ void break_withdraw(struct step *s, enum raft_spoils spoils, uint64_t index)
     m->breaks = kept;
 }
 
+void break_retract(struct step *s, enum raft_class class, const struct raft_witness *at)
+{
+    struct raft_model *m = s->model;
+    size_t kept = 0;
+    for (size_t i = 0; i < m->breaks; i++) {
+        if (m->rule_break[i].class != class || m->rule_break[i].at.order != at->order)
+            m->rule_break[kept++] = m->rule_break[i];
+    }
+    m->breaks = kept;
+}
+
+static uint64_t highest_term(const struct step *s, uint64_t term)
+{
+    const struct raft_cluster *c = s->cluster;
+    if (c->terms && c->term[c->terms - 1].term > term)
+        term = c->term[c->terms - 1].term;
+    return s->node->heard > term ? s->node->heard : term;
+}
+
 static struct raft_break *break_room(struct step *s)
 {
     struct raft_model *m = s->model;
@@ -197,6 +218,7 @@ struct raft_break *break_add(struct step *s, enum raft_class class, enum raft_sp
     struct raft_break *b = break_same(s, class, spoils, term, peer);
     if (b && (spoils != RAFT_SPOILS_COMMIT || b->index >= index)) {
         b->count++;
+        b->horizon = highest_term(s, term);
         return NULL;
     }
     break_recycle(s, class, spoils, peer);
@@ -205,7 +227,7 @@ struct raft_break *break_add(struct step *s, enum raft_class class, enum raft_sp
         return NULL;
     *b = (struct raft_break){.class = class, .at = step_witness(s, RAFT_HOW_SENT, true), .cluster = s->node->cluster,
                              .shape = "", .spoils = spoils, .term = term, .index = index, .count = 1,
-                             .settled = settled_has(&s->cluster->settled, index)};
+                             .horizon = highest_term(s, term), .settled = settled_has(&s->cluster->settled, index)};
     memcpy(b->peer, peer, strnlen(peer, sizeof b->peer - 1));
     return b;
 }
@@ -217,6 +239,14 @@ void break_says(struct raft_break *b, const char *shape, const char *form, const
     b->shape = shape;
     b->says = (struct sentence){0};
     sentence_add(&b->says, form, said, count);
+}
+
+void break_or(struct raft_break *b, enum raft_class other, const char *why)
+{
+    if (!b)
+        return;
+    b->other = other;
+    b->other_why = why;
 }
 
 void break_lower(struct step *s, enum raft_class class, enum raft_spoils spoils, uint64_t index)

@@ -59,6 +59,9 @@ struct raft_break {
     char peer[RAFT_NODE_NAME];  /* id of the other node in it, or "" */
     bool unrecorded;            /* `peer` broke it, which is not recorded; `at` is where another node heard of it */
     bool likely;                /* not certain: `settle` says what would make it so */
+    enum raft_class other;      /* a second class that fits the same events, for `other_why`; RAFT_T00: none */
+    const char *other_why;      /* a constant string */
+    uint64_t horizon;           /* the highest term in the cluster when the node last did it */
     bool harmless;              /* by itself it takes back nothing that others rely on: told where a violation rests on it */
     const char *shape;          /* which of the decisions of its class: an id, never shown, so that words may be mended */
     struct sentence says;       /* with the node: "s0 committed index 2, an entry of term 2, as leader of term 18" */
@@ -113,6 +116,8 @@ void break_says(struct raft_break *b, const char *shape, const char *form, const
 void break_unsettled(struct raft_break *b, const char *form, const struct said *said, size_t count);
 void break_rests_on(struct raft_break *b, const struct raft_witness *at, const char *form, const struct said *said,
                     size_t count);
+/* A rule was certainly broken, but the events fit class `other` too. `why` is a constant string. Accepts NULL. */
+void break_or(struct raft_break *b, enum raft_class other, const char *why);
 /* The same mistake goes on at a lower index: entries that are deleted one at a time, from the end. */
 void break_lower(struct step *s, enum raft_class class, enum raft_spoils spoils, uint64_t index);
 
@@ -121,6 +126,9 @@ struct raft_break *break_open(struct step *s, enum raft_class class, enum raft_s
 
 /* Take back what was held against the node at hand at this index, and was not certain. */
 void break_withdraw(struct step *s, enum raft_spoils spoils, uint64_t index);
+
+/* Remove the breaks of a class at one event, because a better explanation of that event was found. */
+void break_retract(struct step *s, enum raft_class class, const struct raft_witness *at);
 
 /* For the model. */
 void rules_init(struct raft_model *m);

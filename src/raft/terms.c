@@ -187,10 +187,26 @@ bool term_was_led(const struct step *s, uint64_t term)
     return false;
 }
 
+bool term_led_by(const struct step *s, uint64_t term, const char *id)
+{
+    const struct raft_term *t = raft_cluster_term(s->cluster, term);
+    for (size_t i = 0; t && i < t->leaders; i++) {
+        const struct raft_leader *l = &t->leader[i];
+        if (strcmp(l->id[0] ? l->id : s->model->node[l->witness.node].id, id) == 0)
+            return true;
+    }
+    return false;
+}
+
 bool term_is_given_up(struct step *s, uint64_t term)
 {
     const struct raft_letter *heard = &s->node->book.heard;
     return heard->at.how != RAFT_HOW_NONE && heard->term == s->fact->term && term_is_idle(s, term);
+}
+
+const struct raft_dialect *step_dialect(const struct step *s)
+{
+    return raft_dialect_of(s->cluster->protocol);
 }
 
 struct raft_node *step_node(const struct step *s, const char *id)

@@ -14,7 +14,8 @@
 /* Request {u8 0, u8 type, i32 from, to, u64 term, last term, last index, commit index, u32 length, checksum, flags},
  * answer {u8 1, u8 type, i32 from, to, u64 term, next index, u8 accepted, u32 length, checksum, flags}. */
 enum { REQUEST = 54, ANSWER = 39, FLAGS = 4, CHECKSUM = 4, TERM = 10 };
-enum { HAS_META = 1, HAS_TIME = 4, HAS_CHECKSUMS = 16 };
+enum { HAS_META = 1, HAS_TIME = 4, CHECKSUM_COVERS_DATA = 8, HAS_CHECKSUMS = 16 };
+enum { JOIN_REQUEST = 12 };
 #define DATA_MAX (1u << 30)
 #define SERVERS_MAX 1024
 
@@ -64,19 +65,58 @@ static size_t head_length(const uint8_t *bytes)
     return *bytes ? ANSWER : REQUEST;
 }
 
-/* The checksum is of all before it: nobody else's bytes have it. */
-static bool head_good(const uint8_t *bytes)
+static uint32_t data_length(const uint8_t *bytes)
+{
+    return le32(bytes + head_length(bytes) - FLAGS - CHECKSUM - 4);
+}
+
+/* With the option crc_on_entire_message_, the checksum of a request continues over its data. */
+static bool checksum_covers_data(const uint8_t *bytes)
+{
+    return !*bytes && le32(bytes + REQUEST - FLAGS) & CHECKSUM_COVERS_DATA;
+}
+
+/* `bytes` holds all that the checksum covers. */
+static bool checksum_good(const uint8_t *bytes)
 {
     size_t covered = head_length(bytes) - FLAGS - CHECKSUM;
+    uLong sum = crc32(0, bytes, (uInt)covered);
+    if (checksum_covers_data(bytes))
+        sum = crc32(sum, bytes + REQUEST, data_length(bytes));
+    return sum == le32(bytes + covered);
+}
+
+/* Whether a header is NuRaft's: 1 or 0. If its checksum needs data that has not arrived yet: -1. */
+static int head_check(const uint8_t *bytes, size_t length)
+{
     bool known = *bytes <= 1 && bytes[1] && bytes[1] < sizeof kinds / sizeof *kinds;
-    return known && crc32(0, bytes, (uInt)covered) == le32(bytes + covered);
+    if (!known || data_length(bytes) > DATA_MAX)
+        return 0;
+    if (checksum_covers_data(bytes) && length - REQUEST < data_length(bytes))
+        return -1;
+    return checksum_good(bytes);
+}
+
+/* A probe cannot wait for a long request, so its header must do: two servers with small ids, terms in order, and
+ * no unknown flag. message() verifies the checksum. */
+static bool is_plausible(const uint8_t *bytes)
+{
+    uint32_t from = le32(bytes + 2), to = le32(bytes + 6);
+    bool has_servers = from != to && from <= UINT16_MAX && to <= UINT16_MAX;
+    bool has_terms =
+        le64(bytes + TERM) && le64(bytes + TERM) <= UINT32_MAX && le64(bytes + TERM + 8) <= le64(bytes + TERM);
+    return has_servers && has_terms && le32(bytes + REQUEST - FLAGS) <= UINT8_MAX;
 }
 
 static int probe(const uint8_t *bytes, size_t length)
 {
     if (*bytes > 1 || (length > 1 && (!bytes[1] || bytes[1] >= sizeof kinds / sizeof *kinds)))
         return 0;
-    return length < head_length(bytes) ? -1 : head_good(bytes);
+    if (length < head_length(bytes))
+        return -1;
+
+    int answer = head_check(bytes, length);
+    return answer < 0 && is_plausible(bytes) ? 1 : answer;
 }
 
 static size_t frame(struct way *way, const uint8_t *bytes, size_t length)
@@ -85,8 +125,7 @@ static size_t frame(struct way *way, const uint8_t *bytes, size_t length)
     size_t head = head_length(bytes);
     if (length < head)
         return 0;
-    uint32_t data = le32(bytes + head - FLAGS - CHECKSUM - 4);
-    return head_good(bytes) && data <= DATA_MAX ? head + data : WAY_FOREIGN;
+    return head_check(bytes, head) ? head + data_length(bytes) : WAY_FOREIGN;
 }
 
 /* --- entries --- */
@@ -144,11 +183,16 @@ static char *members_of(struct walk *w, const uint8_t *p, size_t length)
     return NULL;
 }
 
+static size_t entry_head(uint32_t flags)
+{
+    return 9 + (flags & HAS_TIME ? 8 : 0) + (flags & HAS_CHECKSUMS ? 5 : 0) + 4;
+}
+
 /* {u64 term, u8 kind, as the flags say: u64 time, u8, u32 checksum; u32 length, content}. Returns its length, 0: it is
  * none. */
 static size_t entry_read(struct walk *w, struct raft_entry *entry, const uint8_t *p, size_t length, uint32_t flags)
 {
-    size_t head = 9 + (flags & HAS_TIME ? 8 : 0) + (flags & HAS_CHECKSUMS ? 5 : 0) + 4;
+    size_t head = entry_head(flags);
     if (length < head || le32(p + head - 4) > length - head)
         return 0;
     size_t size = le32(p + head - 4);
@@ -196,6 +240,23 @@ static bool request_read(struct walk *w, struct raft_message *m, const uint8_t *
     return entries_read(w, m, bytes + REQUEST, length - REQUEST, le32(bytes + REQUEST - FLAGS));
 }
 
+/* A cluster begins as one server, which invites the others. The invitation holds the configuration in force, as one
+ * entry whose content starts with its log index (handle_join_leave.cxx). */
+static void join_tell(struct walk *w, const struct flow_at *at, const uint8_t *bytes, size_t length)
+{
+    struct raft_message invitation = {0};
+    uint32_t flags = le32(bytes + REQUEST - FLAGS);
+    bool good = entries_read(w, &invitation, bytes + REQUEST, length - REQUEST, flags);
+    if (good && invitation.entries == 1 && invitation.entry[0].members) {
+        size_t meta = flags & HAS_META ? 4 + (size_t)le32(bytes + REQUEST) : 0;
+        const uint8_t *content = bytes + REQUEST + meta + entry_head(flags);
+        struct raft_fact fact = {
+            .kind = RAFT_FACT_CONFIGURATION, .index = le64(content), .text = invitation.entry[0].members};
+        walk_fact(w, &adapter_nuraft, at, &fact);
+    }
+    message_entries_free(&invitation);
+}
+
 static void answer_read(struct raft_message *m, const uint8_t *bytes)
 {
     uint64_t next = le64(bytes + TERM + 8);
@@ -214,6 +275,9 @@ static bool message(void *state, struct walk *w, struct way *way, const uint8_t 
     snprintf(name, 32, "%s", kind->name);
     snprintf(m.from, sizeof m.from, "%" PRId32, (int32_t)le32(bytes + 2));
     snprintf(m.to, sizeof m.to, "%" PRId32, (int32_t)le32(bytes + 6));
+    if (checksum_covers_data(bytes) && length == whole && !checksum_good(bytes))
+        return false;
+
     bool good = true;
     if (*bytes)
         answer_read(&m, bytes);
@@ -221,6 +285,8 @@ static bool message(void *state, struct walk *w, struct way *way, const uint8_t 
         good = request_read(w, &m, bytes, length);
     if (good && way->direction == FLOW_SENT)
         walk_node(w, &adapter_nuraft, at, m.from);
+    if (!*bytes && bytes[1] == JOIN_REQUEST)
+        join_tell(w, at, bytes, length);
     if (good)
         walk_message(w, way, at, &m, whole);
     message_entries_free(&m);

@@ -4,8 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "raft/rules/commit.h"
 #include "raft/rules/doubt.h"
-#include "raft/rules/families.h"
 
 /* The commit index that a fact shows, 0 if none. Only what the node says itself: what follows from messages it got is
  * legal by construction. */
@@ -27,22 +27,13 @@ static uint64_t commit_shown(const struct raft_fact *f)
 
 /* --- the leader --- */
 
-struct count {
-    const struct raft_node *node;
-    uint64_t index, term;
-    bool stale;    /* results of other terms count too */
-    bool self;     /* the leader counts itself */
-    const char *also; /* id that counts too, whatever it acknowledged; NULL: none */
-    uint64_t until;   /* order of the fact before which the index itself was acknowledged; 0: now */
-};
-
 static bool letter_covers(const struct raft_letter *l, const struct count *c)
 {
     bool in_time = !c->until || l->at.order < c->until || l->index > c->index;
     return l->at.how != RAFT_HOW_NONE && l->index >= c->index && in_time && (c->stale || l->term == c->term);
 }
 
-static bool acknowledged(void *context, const char *id)
+bool count_includes(void *context, const char *id)
 {
     const struct count *c = context;
     if (strcmp(id, c->node->id) == 0)
@@ -50,6 +41,8 @@ static bool acknowledged(void *context, const char *id)
     if (c->also && strcmp(id, c->also) == 0)
         return true;
     const struct raft_exchange *x = book_find(&c->node->book, id);
+    if (x && c->responded && x->responded > c->responded)
+        return true;
     return x && (letter_covers(&x->acknowledged, c) || (c->stale && letter_covers(&x->stale, c)));
 }
 
@@ -81,7 +74,7 @@ static bool was_counted(struct count c, const struct raft_members *now)
 {
     for (const struct raft_members *m = now; m > c.node->book.members && m->index > c.index; m--) {
         c.until = in_force_since(c.node, m);
-        if (members_majority(m[-1].text, acknowledged, &c))
+        if (members_majority(m[-1].text, count_includes, &c))
             return true;
     }
     return false;
@@ -89,19 +82,19 @@ static bool was_counted(struct count c, const struct raft_members *now)
 
 /* A majority of the members in force at the leader. Where the configuration is not known, all that were ever heard of are
  * taken for members: then a minority cannot be told for certain. */
-static bool counted(struct step *s, struct count *c, bool *known)
+bool count_is_majority(struct step *s, struct count *c, bool *known)
 {
     const struct raft_members *members = members_at(&s->node->book, s->node->last);
     const struct raft_members *unapplied = members ? members_unapplied(s->node, members) : NULL;
     *known = members != NULL;
-    if (unapplied && members_majority(unapplied->text, acknowledged, c))
+    if (unapplied && members_majority(unapplied->text, count_includes, c))
         return true;
     if (members)
-        return members_majority(members->text, acknowledged, c) || was_counted(*c, members);
+        return members_majority(members->text, count_includes, c) || was_counted(*c, members);
     unsigned with = 0, all = 0;
     for (size_t i = 0; i < s->cluster->peers; i++) {
         all++;
-        with += acknowledged(c, s->cluster->peer[i].id);
+        with += count_includes(c, s->cluster->peer[i].id);
     }
     return 2 * with > all;
 }
@@ -142,7 +135,7 @@ static const char *acknowledger(struct step *s, const struct raft_witness *at)
     return "";
 }
 
-static struct raft_break *commit_broken(struct step *s, enum raft_class class, uint64_t index)
+struct raft_break *commit_broken(struct step *s, enum raft_class class, uint64_t index)
 {
     const struct raft_witness *at = count_completed(s->node, index);
     struct raft_break *b = break_add(s, class, RAFT_SPOILS_COMMIT, s->node->leading, index, "");
@@ -181,14 +174,14 @@ static bool is_protected(struct step *s, uint64_t index)
         struct count on = {.node = n, .index = n->book.exchange[i].acknowledged.index, .term = n->leading, .self = true};
         const struct raft_slot *slot = on.index > index ? raft_node_slot(s->node, on.index) : NULL;
         bool known;
-        if (slot && slot->variant->term == n->leading && counted(s, &on, &known))
+        if (slot && slot->variant->term == n->leading && count_is_majority(s, &on, &known))
             return true;
     }
     return false;
 }
 
 /* T07: an entry of an earlier term, with no entry of the leader's own term on a majority, whatever was counted. */
-static bool check_earlier_term(struct step *s, uint64_t index, bool majority)
+bool commit_check_earlier_term(struct step *s, uint64_t index, bool majority)
 {
     const struct raft_slot *slot = raft_node_slot(s->node, index);
     if (!slot || slot->variant->term >= s->node->leading || is_protected(s, index))
@@ -200,94 +193,11 @@ static bool check_earlier_term(struct step *s, uint64_t index, bool majority)
                say_subject(s->node->name), say_term(s->node->leading), say_index(index), say_term(slot->variant->term),
                say_text(majority ? "by counting replicas" : "without counting"),
                say_text(by[0] ? ", the last that of " : ""), say_node(by));
-    if (b && !majority)
+    if (b && !majority) {
         b->at = step_witness(s, RAFT_HOW_COMMITTED, true); /* no acknowledgement led to it */
+        quorum_doubt(s, b);
+    }
     return true;
-}
-
-/* T19: a majority, but of another configuration than the latest in its log. T16: that came with a snapshot. */
-static void check_members(struct step *s, uint64_t index, const struct raft_members *force, const struct raft_members *other)
-{
-    bool installed = force->installed && other->index < force->index;
-    struct raft_break *b = commit_broken(s, installed ? RAFT_T16 : RAFT_T19, index);
-    if (b && installed)
-        b->at = force->at;
-    if (b && !installed && other != force && other != &s->node->book.removed)
-        b->harmless = members_alone(&s->node->book, other, index);
-    if (installed)
-        break_text(b, "snapshot",
-                   "{} did not take over the configuration of index {} with the snapshot it was sent: it committed "
-                   "index {} by that of index {}",
-                   say_subject(s->node->name), say_index(force->index), say_index(index), say_index(other->index));
-    else if (other == force)
-        break_text(b, "joint",
-                   "{}, leader of term {}, committed index {} with a majority of one side of a joint configuration",
-                   say_subject(s->node->name), say_term(s->node->leading), say_index(index));
-    else
-        break_text(b, "earlier",
-                   "{}, leader of term {}, committed index {} by the configuration of index {}, not by the latest in "
-                   "its log, of index {}",
-                   say_subject(s->node->name), say_term(s->node->leading), say_index(index), say_index(other->index),
-                   say_index(force->index));
-}
-
-/* The peer whose acknowledgement came last, if it named less than was committed on it, of all that it had been sent, and
- * makes a majority if it is taken for all of that. */
-static const struct raft_exchange *acknowledged_less(struct step *s, uint64_t index, struct count c)
-{
-    bool known;
-    const struct raft_exchange *last = NULL;
-    for (size_t i = 0; i < s->node->book.exchanges; i++) {
-        const struct raft_exchange *x = &s->node->book.exchange[i];
-        if (x->result_got.at.how != RAFT_HOW_NONE && (!last || x->result_got.at.order > last->result_got.at.order))
-            last = x;
-    }
-    bool less = last && last->result_got.success && last->result_got.index < index &&
-                last->append_sent.index + last->append_sent.count >= index;
-    c.also = less ? last->id : NULL;
-    return less && counted(s, &c, &known) ? last : NULL;
-}
-
-static struct raft_break *check_less(struct step *s, uint64_t index, const struct raft_exchange *x)
-{
-    struct raft_break *b = commit_broken(s, RAFT_T12, index);
-    break_text(b, "less", "{}, leader of term {}, committed index {} counting {}, which had acknowledged index {} only",
-               say_subject(s->node->name), say_term(s->node->leading), say_index(index), say_node(step_peer(s, x->id)),
-               say_index(x->result_got.index));
-    if (b)
-        b->at = x->result_got.at;
-    return b;
-}
-
-/* "only s1 acknowledged it" */
-static struct sentence who_acknowledged(const struct step *s, struct count *c)
-{
-    struct sentence few = {0};
-    for (size_t i = 0; i < s->node->book.exchanges; i++) {
-        const char *id = s->node->book.exchange[i].id;
-        if (!acknowledged(c, id))
-            continue;
-        sentence_say(&few, sentence_is_empty(&few) ? "only " : " and ");
-        sentence_say(&few, "{}", say_node(step_peer(s, id)));
-    }
-    sentence_say(&few, sentence_is_empty(&few) ? "nobody had acknowledged it" : " acknowledged it");
-    return few;
-}
-
-/* What the node may have known to be committed before the fact at hand. */
-struct commits {
-    struct each lower;  /* struct lower */
-    struct each doubts; /* rules/doubt.h */
-    uint64_t known;
-};
-
-/* Nobody led the term of this entry, as far as is seen: it is one that the cluster was made with, committed from the start (etcd's library
- * makes one for each member), or is from before the recording. */
-static bool is_from_before(struct step *s, uint64_t index)
-{
-    const struct raft_slot *slot = raft_node_slot(s->node, index);
-    const struct raft_term *t = slot ? raft_cluster_term(s->cluster, slot->variant->term) : NULL;
-    return slot && (!t || (!t->leaders && !t->votes));
 }
 
 static void check_majority(struct step *s, struct commits *all, uint64_t index)
@@ -299,12 +209,12 @@ static void check_majority(struct step *s, struct commits *all, uint64_t index)
         stated_leader(s, index);
         return;
     }
-    if (counted(s, &c, &known)) {
+    if (count_is_majority(s, &c, &known)) {
         c.self = !s->node->disk || !slot || slot->durable;
-        if (counted(s, &c, &known)) {
+        if (count_is_majority(s, &c, &known)) {
             const struct raft_slot *last = raft_node_slot(s->node, index);
             heal_minority(s, index);
-            if (!check_earlier_term(s, index, true) && last && last->variant->term == s->node->leading)
+            if (!commit_check_earlier_term(s, index, true) && last && last->variant->term == s->node->leading)
                 heal_earlier_term(s, index);
             return;
         }
@@ -314,33 +224,7 @@ static void check_majority(struct step *s, struct commits *all, uint64_t index)
                    say_subject(s->node->name), say_term(s->node->leading), say_index(index));
         return;
     }
-    if (is_from_before(s, index) || check_earlier_term(s, index, false))
-        return;
-    const struct raft_members *force = members_at(&s->node->book, s->node->last), *other;
-    other = force ? members_other(&s->node->book, force, acknowledged, &c) : NULL;
-    if (other) {
-        check_members(s, index, force, other);
-        return;
-    }
-    c.stale = true;
-    bool stale = counted(s, &c, &known);
-    c.stale = false;
-    const struct raft_exchange *less = stale ? NULL : acknowledged_less(s, index, c);
-    struct raft_break *b = less ? check_less(s, index, less) : commit_broken(s, stale ? RAFT_T12 : RAFT_T09, index);
-    struct sentence few = who_acknowledged(s, &c);
-    if (stale)
-        break_text(b, "stale", "{}, leader of term {}, committed index {} on acknowledgements of an earlier term",
-                   say_subject(s->node->name), say_term(s->node->leading), say_index(index));
-    else if (!less)
-        break_text(b, "minority",
-                   "{}, leader of term {}, committed index {} without acknowledgements of a majority: {}",
-                   say_subject(s->node->name), say_term(s->node->leading), say_index(index), say_sentence(&few));
-    known = known && members_at(&s->node->book, index); /* else it may have been committed by an earlier one */
-    if (!known)
-        doubt_keep(s, &all->doubts, index, acknowledged, &c);
-    if (!known)
-        break_likely(b, "the configuration of the cluster was not seen: all servers heard of were taken for voting "
-                        "members; a recording from the start of the cluster, or a mark, would show it");
+    minority_report(s, all, index);
 }
 
 /* --- the follower --- */
@@ -353,17 +237,17 @@ static const struct raft_letter *verifies_nothing(const struct raft_book *b, uin
     return is_latest && l->commit_only && l->commit >= index ? l : NULL;
 }
 
-static void check_follower(struct step *s, uint64_t index)
+static struct raft_break *check_follower(struct step *s, uint64_t index)
 {
     const struct raft_book *book = &s->node->book;
     const struct raft_letter *part = verifies_nothing(book, index);
     if (book->heard.at.how == RAFT_HOW_NONE && !part) { /* messages not seen, or committed by what it remembers */
         stated_follower(s, index);
-        return;
+        return NULL;
     }
     struct raft_break *b = break_add(s, RAFT_T08, RAFT_SPOILS_COMMIT, s->node->term, index, "");
     if (!b)
-        return;
+        return NULL;
     break_text(b, "beyond", "{} committed up to index {}; what its leader sent allows {}", say_subject(s->node->name),
                say_index(index), say_index(book->may_commit));
     break_reason(b, &book->verified,
@@ -379,6 +263,20 @@ static void check_follower(struct step *s, uint64_t index)
     l = part ? part : l;
     if (l->at.order >= book->verified.order) /* of one message it may have believed more than it verified */
         b->at = l->at;
+
+    const struct raft_slot *before = part ? NULL : raft_node_slot(s->node, l->index);
+    bool was_rejected = book->rejected > l->at.order;
+    if (before && before->variant->term != l->log_term && !was_rejected)
+        break_or(b, RAFT_T17, "it may have accepted this message, whose prevLogTerm contradicts its log");
+    return b;
+}
+
+/* It rejects the message whose leaderCommit it took, so the consistency check works. */
+static void follower_rejects(struct step *s)
+{
+    struct raft_break *b = break_open(s, RAFT_T08, RAFT_SPOILS_COMMIT, "");
+    if (b && b->other == RAFT_T17 && b->at.order == s->node->book.heard.at.order)
+        b->other = RAFT_T00;
 }
 
 /* --- both --- */
@@ -405,6 +303,30 @@ static bool states_that_it_leads(const struct raft_node *n)
     return n->leading && n->role == 2 && n->role_term == n->leading && n->term == n->leading;
 }
 
+/* The commit index that a leader shows may be one that it took from a leaderCommit while it was a follower. */
+static bool is_inherited(struct step *s, uint64_t index)
+{
+    const struct raft_slot *slot = raft_node_slot(s->node, index);
+    return index <= s->node->book.heard_commit && slot && slot->variant->term < s->node->leading &&
+           !is_protected(s, index);
+}
+
+/* hashicorp/raft bounds leaderCommit by the end of its log, not of the message. That is harmless if the entries match. */
+static void check_inherited(struct step *s, uint64_t index)
+{
+    struct raft_break *b = check_follower(s, index);
+    if (b)
+        b->harmless = true;
+}
+
+static void check_leader(struct step *s, struct commits *c, uint64_t index)
+{
+    check_majority(s, c, index);
+    struct committer *own = each_of(s, &c->committer, sizeof *own);
+    own->raised[1] = own->raised[0];
+    own->raised[0] = s->model->facts;
+}
+
 /* Called when the model knows the fact: a leader may show by it that it leads. */
 static void check_commit(struct step *s, struct commits *c)
 {
@@ -414,18 +336,13 @@ static void check_commit(struct step *s, struct commits *c)
                   (s->fact->kind == RAFT_FACT_SENT && n->leading && s->fact->message->term == n->leading);
     if (index <= c->known)
         return;
-    if (leader)
-        check_majority(s, c, index);
+    if (leader && is_inherited(s, index))
+        check_inherited(s, index);
+    else if (leader)
+        check_leader(s, c, index);
     else if (s->fact->kind != RAFT_FACT_SENT) /* a client's answer may be handed on from the leader */
         check_follower(s, index);
 }
-
-/* The first AppendEntries whose leaderCommit was below what the node had stated. */
-struct lower {
-    uint64_t commit;
-    struct raft_witness at;
-    uint64_t could; /* what the node may have known to be committed when it last led */
-};
 
 /* A leader that is deposed may have committed what it told nobody: when it leads again, it need not count anew. */
 static void lead_ends(struct step *s, struct commits *c)
@@ -435,13 +352,13 @@ static void lead_ends(struct step *s, struct commits *c)
     uint64_t term = f->message ? f->message->term : f->term;
     bool is_later = n->leading && term > n->leading && n->leading >= n->bound && step_tells_term(s) &&
                     !(f->message && f->message->pre_vote);
-    struct lower *lower = is_later ? each_of(s, &c->lower, sizeof *lower) : NULL;
-    for (size_t i = 0; lower && i < n->book.exchanges; i++) {
+    struct committer *own = is_later ? each_of(s, &c->committer, sizeof *own) : NULL;
+    for (size_t i = 0; own && i < n->book.exchanges; i++) {
         struct count on = {.node = n, .index = n->book.exchange[i].acknowledged.index, .term = n->leading, .self = true};
         const struct raft_slot *slot = raft_node_slot(s->node, on.index);
         bool known, is_own = slot && slot->variant->term == n->leading;
-        if (on.index > lower->could && is_own && counted(s, &on, &known))
-            lower->could = on.index;
+        if (on.index > own->could && is_own && count_is_majority(s, &on, &known))
+            own->could = on.index;
     }
 }
 
@@ -449,14 +366,14 @@ static void lower_heard(struct step *s, struct commits *c)
 {
     const struct raft_message *m = s->fact->message;
     bool heard = s->fact->kind == RAFT_FACT_RECEIVED && m->type == RAFT_APPEND_ENTRIES;
-    struct lower *lower = heard || s->fact->kind == RAFT_FACT_COMMIT ? each_of(s, &c->lower, sizeof *lower) : NULL;
-    if (!lower)
+    struct committer *own = heard || s->fact->kind == RAFT_FACT_COMMIT ? each_of(s, &c->committer, sizeof *own) : NULL;
+    if (!own)
         return;
     if (!heard || m->commit >= s->node->stated_commit[0])
-        lower->at.how = RAFT_HOW_NONE;
-    else if (lower->at.how == RAFT_HOW_NONE || lower->commit != m->commit) {
-        lower->commit = m->commit;
-        lower->at = step_witness(s, RAFT_HOW_HEARD, true);
+        own->lower_at.how = RAFT_HOW_NONE;
+    else if (own->lower_at.how == RAFT_HOW_NONE || own->lower != m->commit) {
+        own->lower = m->commit;
+        own->lower_at = step_witness(s, RAFT_HOW_HEARD, true);
     }
 }
 
@@ -465,16 +382,16 @@ static void check_lowered(struct step *s, const struct commits *c)
 {
     const struct raft_fact *f = s->fact;
     bool disk = f->written || f->durable;
-    const struct lower *lower = disk ? NULL : each_at(&c->lower, (size_t)(s->node - s->model->node));
+    const struct committer *own = disk ? NULL : each_at(&c->committer, (size_t)(s->node - s->model->node));
     if (f->kind != RAFT_FACT_COMMIT || f->loaded || f->again || f->index >= s->node->stated_commit[disk])
         return;
     struct raft_break *b = break_add(s, RAFT_T08, RAFT_SPOILS_COMMIT, s->node->term, f->index, disk ? "file" : "lowered");
-    bool told = lower && lower->at.how != RAFT_HOW_NONE && lower->commit == f->index;
+    bool told = own && own->lower_at.how != RAFT_HOW_NONE && own->lower == f->index;
     break_text(b, "lowered", "{} lowered its commit index from {} to {}{}", say_subject(s->node->name),
                say_index(s->node->stated_commit[disk]), say_index(f->index),
                say_text(told ? ", the leaderCommit that it was sent" : ""));
     if (b && told)
-        b->at = lower->at;
+        b->at = own->lower_at;
     if (b)
         b->harmless = disk; /* it is volatile (Figure 2, State): a file says from where on the next start may apply */
 }
@@ -541,15 +458,20 @@ static void before(struct step *s, void *state)
     struct commits *c = state;
     if (!s->fact->again && !s->fact->loaded)
         lead_ends(s, c);
-    const struct lower *lower = each_at(&c->lower, (size_t)(s->node - s->model->node));
+    const struct committer *own = each_at(&c->committer, (size_t)(s->node - s->model->node));
     c->known = known_commit(s);
-    if (lower && lower->could > c->known)
-        c->known = lower->could;
+    if (own && own->could > c->known)
+        c->known = own->could;
     if (s->fact->again || s->fact->loaded)
         return;
     check_lowered(s, c);
     lower_heard(s, c);
     check_next(s);
+    const struct raft_message *sent = s->fact->kind == RAFT_FACT_SENT ? s->fact->message : NULL;
+    if (sent && sent->type == RAFT_APPEND_ENTRIES && sent->commit_only)
+        heartbeat_check(s, c, sent);
+    if (sent && sent->type == RAFT_APPEND_ENTRIES_RESULT && !sent->success)
+        follower_rejects(s);
 }
 
 static void after(struct step *s, void *state)
@@ -560,14 +482,6 @@ static void after(struct step *s, void *state)
         check_commit(s, c);
 }
 
-static void restart(struct step *s, void *state)
-{
-    struct commits *c = state;
-    struct lower *lower = each_at(&c->lower, (size_t)(s->node - s->model->node));
-    if (lower)
-        *lower = (struct lower){.at.how = RAFT_HOW_NONE};
-}
-
 static void fini(void *state)
 {
     struct commits *c = state;
@@ -575,6 +489,6 @@ static void fini(void *state)
 }
 
 const struct raft_rules rules_commit = {
-    .name = "commit", .size = sizeof(struct commits), .each = sizeof(struct lower), .before = before, .after = after,
-    .restart = restart, .fini = fini,
+    .name = "commit", .size = sizeof(struct commits), .each = sizeof(struct committer), .before = before, .after = after,
+    .forgets = true, .fini = fini,
 };

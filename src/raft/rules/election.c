@@ -62,10 +62,13 @@ static bool is_elected(struct election *e, const struct raft_members *members)
 {
     const struct raft_cluster *c = e->step->cluster;
     size_t with = 0;
-    if (members)
-        return members_majority(members->text, has_vote, e) ||
-               (!members->installed && members > e->step->node->book.members &&
-                members_majority(members[-1].text, has_vote, e));
+    if (members && members_majority(members->text, has_vote, e))
+        return true;
+    if (members) {
+        bool may_be_changing = !members->installed && members > e->step->node->book.members &&
+                               !entry_is_founding(e->step, members->index);
+        return may_be_changing && members_majority(members[-1].text, has_vote, e);
+    }
     for (size_t i = 0; i < c->peers; i++)
         with += has_vote(e, c->peer[i].id);
     return 2 * with > c->peers;
@@ -175,6 +178,8 @@ static void elected_before_snapshot(struct election *e, const struct raft_member
     reason_members(s, b, other);
     reasons_ballots(b, e, members, RIGHT);
     break_reason(b, &leads, "leads term {}", say_term(e->term));
+    break_or(b, RAFT_T02, "a candidate that needs too few votes would do the same");
+    quorum_doubt(s, b);
 }
 
 /* T19: all its votes are right, and a majority of a configuration that is not the latest in its log. */
@@ -191,6 +196,8 @@ static void elected_by_other(struct election *e, const struct raft_members *memb
         b->at = v->cut_at;
     reasons_ballots(b, e, members, RIGHT);
     break_reason(b, &leads, "leads term {}", say_term(e->term));
+    break_or(b, RAFT_T02, "a candidate that needs too few votes would do the same");
+    quorum_doubt(s, b);
     if (v->cut == other->index)
         break_text(b, "deleted",
                    "{} deleted the configuration of index {} from its log, and was elected by it in term {}",
@@ -207,12 +214,13 @@ static void elected_without(struct election *e, const struct raft_members *membe
     struct step *s = e->step;
     enum wrong wrong;
     const struct vote_ballot *ballot = ballot_wrong(e, members, &wrong);
-    const struct raft_members *other = members && !ballot ? members_other(&s->node->book, members, has_vote, e) : NULL;
-    if (other && members->installed && other->index < members->index) {
+    const struct raft_members *other = members && !ballot ? quorum_other(s, members, has_vote, e) : NULL;
+    bool is_recent = other && (other + 1 == members || other == members || other == &s->node->book.removed);
+    if (is_recent && members->installed && other->index < members->index) {
         elected_before_snapshot(e, members, other);
         return;
     }
-    if (other) {
+    if (is_recent) {
         elected_by_other(e, members, other);
         return;
     }
@@ -233,6 +241,9 @@ static void elected_without(struct election *e, const struct raft_members *membe
     else if (!ballot)
         break_likely(b, "no vote was seen that it could have counted by mistake: messages that were not read as such, "
                         "or marks, would show it");
+    if (other)
+        break_or(b, RAFT_T19, "its votes are a majority of an older configuration");
+    quorum_doubt(s, b);
 }
 
 /* --- T06 --- */

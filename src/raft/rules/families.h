@@ -8,6 +8,20 @@
 /* members.c: the break rests on that configuration. */
 void reason_members(const struct step *s, struct raft_break *b, const struct raft_members *m);
 
+/* quorum.c */
+
+/* Whether no election was seen for the term of this entry. It is then one that the cluster was created with, committed
+ * from the start (etcd has one for each member), or it is older than the recording. */
+bool entry_is_founding(struct step *s, uint64_t index);
+/* As members_other, without the partial configurations from which a new cluster is built: those were never in force. */
+const struct raft_members *quorum_other(struct step *s, const struct raft_members *force,
+                                        bool (*has)(void *context, const char *id), void *context);
+/* If quorums need not be majorities, the break is reported only as the likely cause of a violation. Accepts NULL. */
+void quorum_doubt(const struct step *s, struct raft_break *b);
+
+/* accept.c: in place of a peer, marks the T06 break of a node that accepted a message of an old term. */
+#define OLD_TERM_KEY "old term"
+
 /* stated.c: the node, which leads or follows, commits up to `index`, and no message says by what. */
 void stated_leader(struct step *s, uint64_t index);
 void stated_follower(struct step *s, uint64_t index);

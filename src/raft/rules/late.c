@@ -34,12 +34,33 @@ static bool entry_known(const struct step *s, const struct raft_entry *e)
     return false;
 }
 
+/* T06: a former leader creates an entry of a later term, and no client request tells when it took the command. */
+static void check_still_appends(struct step *s, struct voter *v)
+{
+    const struct raft_entry *e = &s->fact->entry;
+    const struct raft_node *n = s->node;
+    bool is_deposed = n->leading && n->leading < e->term && v->adopted == e->term;
+    if (!s->fact->written || !is_deposed || entry_known(s, e) || vote_cast_find(v, e->term, n->id, NULL, false))
+        return;
+
+    struct raft_break *b = break_add(s, RAFT_T06, RAFT_SPOILS_LOG, e->term, e->index, "appended");
+    if (!b)
+        return;
+    break_text(b, "appended", "{}, leader of term {}, adopted term {} and appended index {} in it without an election",
+               say_subject(n->name), say_term(n->leading), say_term(e->term), say_index(e->index));
+    break_reason(b, &v->adopted_at, "adopts term {}", say_term(v->adopted));
+    break_or(b, RAFT_T18, "it may have stepped down in another thread while it was appending");
+    b->harmless = true;
+}
+
 void late_append(struct step *s, struct voter *v)
 {
     const struct raft_entry *e = &s->fact->entry;
     const struct vote_command *c =
         s->fact->loaded || !e->digest || s->node->leading >= e->term ? NULL : command_find(v, e->digest);
     bool heard = v->heard >= e->term;
+    if (!c && !s->fact->loaded)
+        check_still_appends(s, v);
     if (!c || c->led >= e->term || (!heard && v->adopted < e->term) || entry_known(s, e) ||
         vote_cast_find(v, e->term, s->node->id, NULL, false))
         return;

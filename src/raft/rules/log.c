@@ -3,8 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "raft/parts.h"
-#include "raft/rule.h"
+#include "raft/rules/families.h"
 #include "util/alloc.h"
 
 /* Entries of the latest AppendEntries of a node that are remembered; a longer one is judged by its beginning. */
@@ -16,13 +15,14 @@ struct append {
     char leader[RAFT_NODE_NAME];
     bool snapshot, answered;
     uint64_t had_term;      /* snapshot: of the entry that the node's log had at its end; 0 none, or not known */
+    uint64_t had_last;      /* snapshot: where the node's log ended */
     size_t count;           /* that it carries; kept: the first TERMS_KEPT */
     uint64_t *terms;
 };
 
 /* A snapshot that a node accepted although its log had another entry, or none, at its end: nothing after it may stay. */
 struct install {
-    struct raft_witness at;
+    struct raft_witness at, received;
     uint64_t index, term, had_term, had_last;
 };
 
@@ -57,6 +57,7 @@ static void append_keep(struct step *s, struct append *a, const struct raft_mess
     const struct raft_slot *slot = a->snapshot ? raft_node_slot(s->node, m->prev_index) : NULL;
     if (slot)
         a->had_term = slot->variant->term;
+    a->had_last = s->node->last;
     for (size_t i = 0; i < m->entries && i < TERMS_KEPT; i++)
         a->terms[i] = m->entry[i].term;
 }
@@ -151,19 +152,26 @@ static bool pending_asks_for(struct raft_node *n, const struct raft_slot *slot, 
             const struct raft_slot *had = p->entry[k] ? raft_node_slot(n, p->entry[k]->index) : NULL;
             if (had && had->variant->term != p->entry[k]->term)
                 return true;
-            if (had == slot && slot->variant == p->entry[k] && slot->witness.order > p->order) /* as brought() */
+            if (had == slot && slot->variant == p->entry[k] && slot->witness.order > p->at.order) /* as brought() */
                 return true;
         }
     }
     return false;
 }
 
-static void check_truncate(struct step *s, const struct journal *j)
+/* The node changes its log for a leader of an old term. That is reported as T06, and explains the change. */
+static bool obeys_old_leader(struct step *s)
 {
-    uint64_t first = s->fact->index + 1;
+    const struct raft_break *b = break_open(s, RAFT_T06, RAFT_SPOILS_LOG, OLD_TERM_KEY);
+    return b && b->at.process == s->fact->process && b->horizon >= s->node->term;
+}
+
+/* The fact at hand deletes the entries from `first` on. */
+static void check_truncate(struct step *s, const struct journal *j, uint64_t first)
+{
     const struct raft_slot *slot = raft_node_slot(s->node, first);
     const struct append *a = &j->append;
-    if (!slot || slot->earlier || s->fact->loaded || s->fact->again)
+    if (!slot || slot->earlier || s->fact->loaded || s->fact->again || obeys_old_leader(s))
         return;
     if (node_leads(s->node)) {
         leader_truncates(s, first);
@@ -223,8 +231,10 @@ static void check_append(struct step *s, const struct journal *j)
     const struct raft_entry *e = &s->fact->entry;
     const struct raft_variant *v = raft_cluster_entries(s->cluster, e->index), *other = NULL;
     const struct raft_slot *slot = raft_node_slot(s->node, e->index);
-    if (s->fact->loaded || s->fact->again)
+    if (s->fact->loaded || s->fact->again || obeys_old_leader(s))
         return;
+    if (slot && slot->variant->term == e->term && slot_is_written_again(s, slot))
+        check_truncate(s, j, e->index);
     if (node_leads(s->node)) {
         if (slot && !slot->earlier && slot->witness.exact && !same_entry(slot->variant, e, s->fact->protocol))
             leader_truncates(s, e->index);
@@ -313,12 +323,44 @@ static void check_sent_entries(struct step *s, const struct raft_message *m)
                      say_term(slot->variant->term));
 }
 
+static void check_sent_gap(struct step *s, const struct raft_message *m)
+{
+    for (size_t i = 0; i < m->entries; i++) {
+        uint64_t due = m->prev_index + 1 + i;
+        if (m->entry[i].index <= due)
+            continue;
+        struct raft_break *b = break_add(s, RAFT_T11, RAFT_SPOILS_LOG, m->term, due, m->to);
+        break_text(b, "sent-gap", "{}, leader of term {}, sent {} AppendEntries that skips from index {} to index {}",
+                   say_subject(s->node->name), say_term(m->term), say_node(step_peer(s, m->to)), say_index(due - 1),
+                   say_index(m->entry[i].index));
+        break_or(b, RAFT_T17, "the entries may be right and prevLogIndex wrong");
+        return;
+    }
+}
+
+/* A snapshot ends with an entry of the log that it was taken from (section 7). */
+static void check_snapshot_term(struct step *s, uint64_t index, uint64_t term)
+{
+    const struct raft_slot *slot = raft_node_slot(s->node, index);
+    bool is_committed = own_entry(slot) && index <= s->node->commit;
+    if (!is_committed || !term || slot->variant->term == term)
+        return;
+
+    struct raft_break *b = break_add(s, RAFT_T17, RAFT_SPOILS_LOG, term, index, "snapshot");
+    break_text(b, "snapshot-term", "{} labelled a snapshot with index {} and term {}; its entry there has term {}",
+               say_subject(s->node->name), say_index(index), say_term(term), say_term(slot->variant->term));
+    break_or(b, RAFT_T16, "the index may be wrong instead of the term");
+}
+
 static void check_sent(struct step *s)
 {
     const struct raft_message *m = s->fact->message;
     const struct raft_slot *slot = raft_node_slot(s->node, m->prev_index);
+    if (m->type == RAFT_INSTALL_SNAPSHOT)
+        check_snapshot_term(s, m->prev_index, m->prev_term);
     if (m->type != RAFT_APPEND_ENTRIES || m->term < s->node->bound)
         return;
+    check_sent_gap(s, m);
     if (m->prev_index && own_entry(slot) && slot->variant->term != m->prev_term) {
         struct raft_break *b = break_add(s, RAFT_T17, RAFT_SPOILS_LOG, m->term, m->prev_index, m->to);
         break_text(b, "previous",
@@ -333,27 +375,7 @@ static void check_sent(struct step *s)
     check_sent_entries(s, m);
 }
 
-/* --- what a follower accepts (T17, T11, T16) --- */
-
-static void check_accepted(struct step *s, const struct journal *j)
-{
-    const struct raft_message *m = s->fact->message;
-    const struct append *a = &j->append;
-    if (m->type != RAFT_APPEND_ENTRIES_RESULT || !m->success || a->at.how == RAFT_HOW_NONE || a->snapshot ||
-        a->term != m->term || strcmp(a->leader, m->to) != 0 || !a->previous || m->match < a->previous)
-        return;
-    const struct raft_slot *slot = raft_node_slot(s->node, a->previous);
-    if (!own_entry(slot) || slot->variant->term == a->previous_term || !s->node->own_log)
-        return;
-    struct raft_break *b = break_add(s, RAFT_T17, RAFT_SPOILS_LOG, m->term, a->previous, m->to);
-    break_text(b, "accepted", "{} accepted AppendEntries after index {} of term {}; its own log has term {} there",
-               say_subject(s->node->name), say_index(a->previous), say_term(a->previous_term),
-               say_term(slot->variant->term));
-    if (b)
-        break_reason(b, &slot->witness, "has index {} of term {} in its log", say_index(a->previous),
-                     say_term(slot->variant->term));
-    reason_of_append(s, b, a);
-}
+/* --- what a follower accepts (T12, T16); AppendEntries that it must reject are in rules/accept.c --- */
 
 /* T12: it acknowledges what it has, not what the leader sent: an entry that the leader does not hold. */
 static void check_acknowledged(struct step *s)
@@ -385,19 +407,20 @@ static void check_acknowledged(struct step *s)
                  say_number(x->append_got.count), say_text(x->append_got.count == 1 ? "entry" : "entries"));
 }
 
+static bool tail_must_go(const struct append *a)
+{
+    return a->at.how != RAFT_HOW_NONE && a->snapshot && a->had_term && a->had_term != a->previous_term;
+}
+
 static void install_begins(struct step *s, struct journal *j)
 {
     const struct raft_message *m = s->fact->message;
     const struct append *a = &j->append;
     bool result = m->type == RAFT_INSTALL_SNAPSHOT_RESULT || m->type == RAFT_APPEND_ENTRIES_RESULT;
-    if (!result || !m->success || !a->snapshot || a->at.how == RAFT_HOW_NONE || a->term != m->term ||
-        s->node->last <= a->previous)
+    if (!result || !m->success || !tail_must_go(a) || a->term != m->term || a->had_last <= a->previous)
         return;
-    const struct raft_slot *slot = raft_node_slot(s->node, a->previous);
-    if (!slot || slot->variant->term == a->previous_term)
-        return;
-    j->install = (struct install){step_witness(s, RAFT_HOW_SENT, true), a->previous, a->previous_term, slot->variant->term,
-                                  s->node->last};
+    j->install = (struct install){.at = step_witness(s, RAFT_HOW_SENT, true), .received = a->at, .index = a->previous,
+                                  .term = a->previous_term, .had_term = a->had_term, .had_last = a->had_last};
 }
 
 static bool installing(const struct append *a, uint64_t index)
@@ -415,11 +438,6 @@ static void tail_kept(struct step *s, const struct append *a, uint64_t last)
                say_subject(s->node->name), say_index(last), say_index(a->previous), say_term(a->previous_term),
                say_term(a->had_term));
     reason_of_append(s, b, a);
-}
-
-static bool tail_must_go(const struct append *a)
-{
-    return a->at.how != RAFT_HOW_NONE && a->snapshot && a->had_term && a->had_term != a->previous_term;
 }
 
 /* Nobody but the old log has entries of such a term behind the snapshot. */
@@ -442,21 +460,38 @@ static void check_rewritten(struct step *s, const struct journal *j)
 }
 
 /* The log ends where the old one did, although all after the snapshot had to go (Figure 13, receiver 7). */
-static void check_tail_kept(struct step *s, struct journal *j, uint64_t last)
+static void check_tail_kept(struct step *s, struct journal *j, uint64_t last, enum raft_spoils spoils)
 {
     struct install *i = &j->install;
     if (i->at.how == RAFT_HOW_NONE || last <= i->index)
         return;
-    struct raft_break *b = break_add(s, RAFT_T16, RAFT_SPOILS_LOG, i->term, i->index + 1, "");
+    struct raft_break *b = break_add(s, RAFT_T16, spoils, i->term, i->index + 1, "");
     break_text(b, "kept",
                "{} kept its log up to index {} when it installed a snapshot up to index {} of term {}, where it had an "
                "entry of term {}",
                say_subject(s->node->name), say_index(last), say_index(i->index), say_term(i->term),
                say_term(i->had_term));
-    reason_of_append(s, b, &j->append);
-    if (b)
-        b->at = i->at;
-    i->at.how = RAFT_HOW_NONE;
+    if (!b)
+        return;
+    struct raft_witness shows = b->at;
+    b->at = i->at;
+    break_reason(b, &i->received, "gets a snapshot up to index {} of term {}", say_index(i->index), say_term(i->term));
+    if (s->fact->message->type == RAFT_APPEND_ENTRIES_RESULT)
+        break_reason(b, &shows, "rejects the entries after the snapshot, and reports that its log ends at index {}",
+                     say_index(last));
+}
+
+/* Its messages show the old tail: as the last entry in RequestVote, or as the hint of a rejection. A rejection only
+ * stops progress. */
+static void check_tail_shown(struct step *s, struct journal *j, const struct raft_message *m)
+{
+    const struct install *i = &j->install;
+    const struct append *a = &j->append;
+    bool follows_snapshot = !a->snapshot && a->previous == i->index && a->previous_term == i->term && a->term == m->term;
+    if (m->type == RAFT_REQUEST_VOTE && m->prev_term < i->term)
+        check_tail_kept(s, j, m->prev_index, RAFT_SPOILS_LOG);
+    if (m->type == RAFT_APPEND_ENTRIES_RESULT && !m->success && follows_snapshot && m->match == i->had_last)
+        check_tail_kept(s, j, m->match, RAFT_SPOILS_NOTHING);
 }
 
 static void check_commit_back(struct step *s, const struct journal *j)
@@ -568,11 +603,9 @@ static void before_message(struct step *s, struct journal *j)
         j->append.answered = true;
     }
     check_sent(s);
-    check_accepted(s, j);
     check_acknowledged(s);
     install_begins(s, j);
-    if (m->type == RAFT_REQUEST_VOTE)
-        check_tail_kept(s, j, m->prev_index);
+    check_tail_shown(s, j, m);
 }
 
 static void before(struct step *s, void *state)
@@ -585,7 +618,7 @@ static void before(struct step *s, void *state)
         before_message(s, j);
         break;
     case RAFT_FACT_TRUNCATE:
-        check_truncate(s, j);
+        check_truncate(s, j, s->fact->index + 1);
         break;
     case RAFT_FACT_APPEND:
         check_written_again(s, j);
@@ -597,6 +630,8 @@ static void before(struct step *s, void *state)
         check_commit_back(s, j);
         break;
     case RAFT_FACT_SNAPSHOT:
+        if (!s->fact->loaded && !s->fact->again)
+            check_snapshot_term(s, s->fact->index, s->fact->term);
         check_snapshot_back(s, j);
         check_snapshot_state(s, j);
         check_installed(s, j);

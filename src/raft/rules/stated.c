@@ -21,12 +21,15 @@ struct holders {
     const struct raft_variant *entry;
     uint64_t until; /* order: who took it later does not count; 0: all do */
     bool unknown;   /* a member does not state its log */
+    bool is_empty; /* a member has stated no entry so far, and the leader states its own: that log is taken for empty */
 };
 
 static bool node_holds(struct holders *h, struct raft_node *n)
 {
     const struct raft_slot *slot = raft_node_slot(n, h->index);
-    if (!n->own_log || n->disk)
+    if (!n->own_log && !n->last && h->index == 1 && h->step->node->own_log)
+        h->is_empty = true;
+    else if (!n->own_log || n->disk)
         h->unknown = true;
     if (h->index <= n->base)
         return true;
@@ -108,6 +111,7 @@ void stated_leader(struct step *s, uint64_t index)
     break_reason(b, &slot->variant->shown, "has index {} of term {} in its log", say_index(index),
                  say_term(slot->variant->term));
     break_likely(b, settle);
+    b->harmless = h.is_empty;
 }
 
 /* The latest entry that a node appended while it still took itself for the leader, of a later term than it led. */

@@ -124,18 +124,6 @@ static bool pending_has(const struct raft_node *n, uint64_t term)
     return false;
 }
 
-/* Whether the result may answer what this node sent as leader of that term. */
-static bool has_led(const struct step *s, uint64_t term, const char *id)
-{
-    const struct raft_term *t = raft_cluster_term(s->cluster, term);
-    for (size_t i = 0; t && i < t->leaders; i++) {
-        const struct raft_leader *l = &t->leader[i];
-        if (strcmp(l->id[0] ? l->id : s->model->node[l->witness.node].id, id) == 0)
-            return true;
-    }
-    return false;
-}
-
 /* What was read ahead of it at the same event may be what is answered: nothing was since. */
 static bool answers_one_ahead(const struct raft_exchange *x)
 {
@@ -147,7 +135,7 @@ static void check_result(struct step *s, const struct raft_message *m)
 {
     const struct raft_exchange *x = book_find(&s->node->book, m->to);
     const struct raft_letter *l = x ? &x->append_got : NULL;
-    if (!l || l->at.how == RAFT_HOW_NONE || !m->term || m->term >= l->term || has_led(s, m->term, m->to) ||
+    if (!l || l->at.how == RAFT_HOW_NONE || !m->term || m->term >= l->term || term_led_by(s, m->term, m->to) ||
         pending_has(s->node, m->term) || !pending_has(s->node, l->term) || answers_one_ahead(x) ||
         m->term < s->node->fell_from) /* that it forgot the later one says more (T15) */
         return;
@@ -201,7 +189,7 @@ static void check_candidate(struct step *s, struct speaker *p, const struct raft
     const bool is_of_another_term = m->asked && m->asked != m->term;
     if (m->success || is_of_another_term || p->stands != m->term || s->node->leading >= m->term || !l || l->at.how == RAFT_HOW_NONE ||
         l->term != m->term || l->count || l->at.order < p->stands_at.order || s->node->pending_count != 1 ||
-        s->node->pending[0].order != l->at.order || /* a heartbeat came behind the one that is answered */
+        s->node->pending[0].at.order != l->at.order || /* a heartbeat came behind the one that is answered */
         !previous_held(s->node, l) || may_be_elected(s->node, m->term))
         return;
     struct raft_break *b = break_add(s, RAFT_T06, RAFT_SPOILS_NOTHING, m->term, 0, m->to);

@@ -63,23 +63,24 @@ static struct vote_asked *asked_higher(struct voter *v, const char *from, uint64
     return found;
 }
 
-/* The end of a node's log; false: not known. What it had in an earlier incarnation it may have lost, and what its files say
- * it may have read wrong (T14): that is no decision about a vote. */
+/* The end of a node's log; false: not known. It may have lost what it had in an earlier incarnation. */
 static bool log_end(struct raft_node *n, uint64_t *last, uint64_t *term)
 {
     const struct raft_slot *slot = raft_node_slot(n, n->last);
     *last = n->last;
-    *term = slot && !slot->earlier && slot->witness.how != RAFT_HOW_LOADED ? slot->variant->term : 0;
+    *term = slot && !slot->earlier ? slot->variant->term : 0;
     return *term != 0;
 }
 
 static void asked_add(struct step *s, struct voter *v, const struct raft_message *m)
 {
     struct vote_asked *a = asked_find(v, m->from, m->term);
+    bool is_outdated = (!a || a->is_outdated) && book_is_outdated(&s->node->book, m->term, s->model->facts);
     if (!a)
         a = &v->asked[v->askeds++ % VOTER_ASKED];
     *a = (struct vote_asked){.letter = {.at = step_witness(s, RAFT_HOW_HEARD, true), .time = s->fact->time, .term = m->term,
                                         .index = m->prev_index, .log_term = m->prev_term, .thread = s->fact->thread}};
+    a->is_outdated = is_outdated;
     id_copy(a->from, m->from);
     if (!log_end(s->node, &a->own_last, &a->own_last_term))
         a->own_last_term = 0;
@@ -115,7 +116,7 @@ static bool leads_already(const struct step *s, const char *candidate, uint64_t 
 static void voted_twice(struct step *s, struct voter *v, const struct vote_cast *first, const char *candidate)
 {
     const struct vote_asked *asked = asked_find(v, candidate, first->term);
-    bool torn = asked && asked->letter.at.order < first->at.order;
+    bool torn = asked && asked->letter.at.order < first->at.order && !step_dialect(s)->serial_votes;
     struct raft_break *b = break_add(s, torn ? RAFT_T18 : RAFT_T01, RAFT_SPOILS_ELECTION, first->term, 0, candidate);
     struct said second = say_candidate(s, candidate);
     const bool is_own = strcmp(first->candidate, s->node->id) == 0,
@@ -134,6 +135,10 @@ static void voted_twice(struct step *s, struct voter *v, const struct vote_cast 
     else
         break_text(b, "second", "{} voted for {} in term {}, in which it had voted for {}", say_subject(s->node->name),
                    second, say_term(first->term), say_candidate(s, first->candidate));
+    if (torn)
+        break_or(b, RAFT_T01, "it may handle one request at a time and not check votedFor at all");
+    else if (first->at.process != s->fact->process)
+        break_or(b, RAFT_T15, "it may have dropped the first vote when it restarted");
 }
 
 /* --- T04, T18: a vote for a log that is behind --- */
@@ -162,6 +167,7 @@ static void voted_behind(struct step *s, const struct vote_asked *asked, uint64_
     if (after && heard->term >= term)
         return;
     bool torn = after || (was_right && n->leading == slot->variant->term && slot->witness.order > asked->letter.at.order);
+    torn = torn && !step_dialect(s)->serial_votes;
     struct raft_break *b = break_add(s, torn ? RAFT_T18 : RAFT_T04, RAFT_SPOILS_ELECTION, term, 0, candidate);
     if (!b)
         return;
@@ -177,6 +183,10 @@ static void voted_behind(struct step *s, const struct vote_asked *asked, uint64_
         say_subject(s->node->name), say_node(step_peer(s, candidate)), say_term(term), say_index(its->last),
         say_term(its->term), say_text(torn ? ", by a comparison made before its own log grew" : ""), say_index(n->last),
         say_term(slot->variant->term));
+    if (torn)
+        break_or(b, RAFT_T04, "it may have compared the logs afterwards, and wrongly");
+    else if (slot->witness.how == RAFT_HOW_LOADED && n->book.candidate.index != n->last)
+        break_or(b, RAFT_T14, "it may have loaded fewer entries at its restart than its files hold");
     if (n->pending_count)
         break_likely(b,
                      "{} may have replaced its last entries already for AppendEntries that it had not answered: its "
@@ -358,6 +368,17 @@ static bool is_filed(const struct voter *v, const struct raft_message *m)
     return m->success && v->filed.term == m->term && strcmp(v->filed.candidate, m->vote[0] ? m->vote : m->to) == 0;
 }
 
+/* T06: RequestVote, receiver 1. */
+static void granted_in_old_term(struct step *s, const struct vote_asked *asked)
+{
+    struct raft_break *b = break_add(s, RAFT_T06, RAFT_SPOILS_TERM, asked->letter.term, 0, "old vote");
+    break_text(b, "old-vote", "{} granted {} its vote for term {}, although it was already in term {}",
+               say_subject(s->node->name), say_node(step_peer(s, asked->from)), say_term(asked->letter.term),
+               say_term(s->node->term));
+    if (b)
+        b->at = asked->letter.at;
+}
+
 static void result_sent(struct step *s, struct votes *votes, struct voter *v, const struct raft_message *m)
 {
     struct vote_asked *asked = m->asked ? asked_find(v, m->to, m->asked) : asked_open(v, m->to, m->term, m->success);
@@ -372,6 +393,9 @@ static void result_sent(struct step *s, struct votes *votes, struct voter *v, co
         asked->answered = true;
     if (!m->success)
         return;
+    bool repeats_vote = m->vote[0] && is_filed(v, m); /* the result names the vote of its own term */
+    if (asked && asked->is_outdated && !repeats_vote)
+        granted_in_old_term(s, asked);
     if (term != m->term && m->id) {
         votes->late[votes->lates % VOTES_LATE].id = m->id;
         votes->late[votes->lates++ % VOTES_LATE].term = term;

@@ -19,6 +19,7 @@ struct vote_asked {
     struct raft_letter letter;        /* the candidate's log: index, log_term */
     uint64_t own_last, own_last_term; /* the voter's when it came, as far as it was known; term 0: not */
     bool answered;
+    bool is_outdated;                 /* the voter was in a later term when each copy of it came */
 };
 
 /* A vote that a node gave: in a message, by a mark or on disk, whichever showed it first. */

@@ -5,6 +5,7 @@
 
 #include "explain/explain.h"
 #include "lib/breaks.h"
+#include "raft/parts.h"
 
 static int setup(void **state)
 {
@@ -248,6 +249,38 @@ static void a_vote_that_elected_nobody(void **state)
     assert_cause(&v, RAFT_T01, 2, voted, CERTAINTY_KNOWN);
 }
 
+/* s2 lost term 1, which was over before the first of the two entries was created. */
+static void a_lost_term_long_before(void **state)
+{
+    struct facts *f = *state;
+    struct verdict v;
+    struct raft_fact fact = {.process = f->process[2], .sequence = f->sequence[2]};
+    struct step s = {f->model, &f->model->node[2], &f->model->cluster[0], &fact};
+    assert_non_null(break_add(&s, RAFT_T15, RAFT_SPOILS_TERM, 1, 0, ""));
+    uint64_t told = figure_8(f);
+    explain(f, &v);
+    assert_cause(&v, RAFT_T07, 0, told, CERTAINTY_KNOWN);
+}
+
+static void two_classes_fit(void **state)
+{
+    struct facts *f = *state;
+    struct verdict v;
+    moves_elect(f, 0, 2, 1, 1, "2");
+    facts_append(f, 0, true, 2, 2, "A");
+    facts_sent(f, 0, 2, 2, 1, 1, ENTRIES(E(2, "A")), 1);
+    facts_answer(f, 2, 0, 2, false, 1);
+    uint64_t rejected = f->sequence[0];
+    facts_sent(f, 0, 2, 2, 2, 2, HEARTBEAT, 2);
+    moves_elect(f, 1, 3, 1, 1, "2");
+    facts_append(f, 1, true, 2, 3, "B");
+    moves_replicate(f, 1, 2, 3, 1, 1, ENTRIES(E(3, "B")), 1);
+    moves_heartbeat(f, 1, 2, 3, 2, 3, 2);
+    explain(f, &v);
+    assert_cause(&v, RAFT_T12, 0, rejected, CERTAINTY_LIKELY);
+    assert_non_null(strstr(said(&v.cause.settle), "T09 fits too: "));
+}
+
 /* --- the chain --- */
 
 static const struct chain_step *step_at(const struct cause *c, const struct facts *f, unsigned node, uint64_t sequence)
@@ -387,6 +420,7 @@ int main(void)
         TEST(one_after_it), TEST(one_of_another_term), TEST(a_vote_that_elected_nobody), TEST(nothing_was_seen_to_break), TEST(a_member_that_is_not_recorded),
         TEST(a_break_that_hurt_nobody), TEST(harmless_by_itself), TEST(harmless_until_it_was_relied_on),
         TEST(the_chain_ends_with_the_violation), TEST(a_term_led_in_two_lives),
+        TEST(a_lost_term_long_before), TEST(two_classes_fit),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

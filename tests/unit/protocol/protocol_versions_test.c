@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include <cmocka.h>
+#include <zlib.h>
 
 #include "fuzz/protocol_told.h"
 #include "protocol/adapters/etcd.h"
@@ -103,6 +104,46 @@ static void nuraft(void **state)
     same_in_pieces("nuraft/election-answers");
 }
 
+/* A join request from server 1 to server 2 with the configuration "1", as with the option crc_on_entire_message_. */
+static struct told nuraft_join(size_t piece, bool is_damaged)
+{
+    enum { HEAD = 54, ENTRY = HEAD + 13, CONFIGURATION = 25 + 15, SUM = HEAD - 8 };
+    uint8_t m[ENTRY + CONFIGURATION] = {
+        [1] = 12,
+        [2] = 1,
+        [6] = 2,
+        [10] = 1,
+        [SUM - 4] = sizeof m - HEAD,
+        [HEAD - 4] = 8,
+        [HEAD] = 1,
+        [HEAD + 8] = 2,
+        [HEAD + 9] = CONFIGURATION,
+        [ENTRY] = 1,
+        [ENTRY + 21] = 1,
+        [ENTRY + 25] = 1,
+    };
+    uint32_t sum = (uint32_t)crc32(crc32(0, m, SUM), m + HEAD, sizeof m - HEAD);
+    for (int i = 0; i < 4; i++)
+        m[SUM + i] = (uint8_t)(sum >> 8 * i);
+    m[sizeof m - 1] ^= is_damaged;
+
+    struct told t = {.term = 0};
+    struct walk_listener listener = {.context = &t, .fact = told_fact};
+    struct walk *w = walk_create(&listener);
+    protocol_input_wire(w, FLOW_SENT, piece, m, sizeof m);
+    walk_destroy(w);
+    return t;
+}
+
+static void nuraft_join_request(void **state)
+{
+    (void)state;
+    for (size_t piece = 0; piece < 2; piece++) {
+        assert_string_equal(nuraft_join(piece, false).configuration, "1");
+        assert_int_equal(nuraft_join(piece, true).kinds[RAFT_FACT_SENT], 0);
+    }
+}
+
 /* One message of each kind, as the Raft libraries 3.6.0 and 3.7.0 write them. */
 static const struct {
     const char *version, *name, *bytes;
@@ -177,7 +218,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(cowsql),     cmocka_unit_test(dqlite),   cmocka_unit_test(pysyncobj),
         cmocka_unit_test(ovsdb),      cmocka_unit_test(nuraft),   cmocka_unit_test(etcd_messages),
-        cmocka_unit_test(etcd_posts), cmocka_unit_test(etcd_3_2),
+        cmocka_unit_test(etcd_posts), cmocka_unit_test(etcd_3_2), cmocka_unit_test(nuraft_join_request),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -274,7 +274,7 @@ static void accepted_after_another_term(void **state)
     assert_string_equal(said(&b->says),
                         "s1 accepted AppendEntries after index 3 of term 3; its own log has term 2 there");
     assert_int_equal(b->at.process, f->process[1]);
-    assert_int_equal(b->at.sequence, f->sequence[1]);
+    assert_int_equal(b->at.sequence, f->sequence[1] - 1); /* where it received the message */
 }
 
 static void refused_after_another_term(void **state)

@@ -41,6 +41,21 @@ static void held_by_the_leader_alone(void **state)
     assert_true(b->likely); /* one may have acknowledged it before it said so */
 }
 
+/* The others have stated no entry yet, so it is open whether they state their logs at all. */
+static void the_first_entry_held_by_the_leader_alone(void **state)
+{
+    (void)state;
+    struct facts f;
+    facts_init(&f, 3);
+    facts_name(&f);
+    leads(&f, 0, 1);
+    facts_append(&f, 0, false, 1, 1, "a");
+    facts_state(&f, 0, RAFT_FACT_COMMIT, 1, 0);
+    assert_non_null(break_find(&f, RAFT_T09));
+    assert_true(break_find(&f, RAFT_T09)->harmless);
+    facts_fini(&f);
+}
+
 /* Figure 8. */
 static void of_an_earlier_term(void **state)
 {
@@ -94,6 +109,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(held_by_a_majority),
         TEST(held_by_the_leader_alone),
+        cmocka_unit_test(the_first_entry_held_by_the_leader_alone),
         TEST(of_an_earlier_term),
         TEST(of_an_earlier_term_with_one_of_its_own),
         TEST(a_follower_that_commits_another_entry),

@@ -1,0 +1,21 @@
+#include "raft/dialect.h"
+
+#include <string.h>
+
+/* Sources. etcd: raft/node.go (run), wal/wal.go (ReadAll). hashicorp/raft: raft.go (processRPC, appendEntries).
+ * NuRaft: handle_commit.cxx (commit_conf), raft_params.hxx (custom_commit_quorum_size_). */
+static const struct raft_dialect dialects[] = {
+    {.protocol = "etcd", .serial_votes = true, .shows_late = true, .write_truncates = true},
+    {.protocol = "hashicorp", .serial_votes = true, .needs_truncate = true},
+    {.protocol = "nuraft", .serial_votes = true, .commits_configuration = true, .custom_quorums = true},
+};
+
+const struct raft_dialect *raft_dialect_of(const char *protocol)
+{
+    static const struct raft_dialect plain = {.protocol = ""};
+    for (size_t i = 0; protocol && i < sizeof dialects / sizeof *dialects; i++) {
+        if (strcmp(dialects[i].protocol, protocol) == 0)
+            return &dialects[i];
+    }
+    return &plain;
+}

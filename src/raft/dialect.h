@@ -1,0 +1,27 @@
+/* How Raft libraries differ, in ways that no message or file shows. The rules use this to tell lawful behaviour from a
+ * bug, and one class of bug from another. */
+#ifndef DRD_RAFT_DIALECT_H
+#define DRD_RAFT_DIALECT_H
+
+#include <stdbool.h>
+
+struct raft_dialect {
+    const char *protocol; /* the name of the adapter */
+    /* One thread handles RequestVote from the check to the vote, so no other request can come between them. */
+    bool serial_votes;
+    /* The log changes in memory some time before a write or a message shows the change. */
+    bool shows_late;
+    /* The log file is a journal: writing an index again deletes all later entries. */
+    bool write_truncates;
+    /* The log is a table: entries stay until the node deletes them, even if an earlier index is overwritten. */
+    bool needs_truncate;
+    /* A configuration takes effect when it is committed, not when it is appended. */
+    bool commits_configuration;
+    /* The application can set quorum sizes other than a majority. */
+    bool custom_quorums;
+};
+
+/* Returns the dialect of a protocol. An unknown protocol, or NULL, has no flag set. */
+const struct raft_dialect *raft_dialect_of(const char *protocol);
+
+#endif

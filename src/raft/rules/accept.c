@@ -1,0 +1,419 @@
+/* The AppendEntries that a follower must reject, and what its log must hold when it accepts one (Figure 2,
+ * AppendEntries receiver 1 to 3): an old term (T06), a failed consistency check (T17, T11), a conflict that was not
+ * deleted (T10).
+ *
+ * The effects of one decision reach the disk and the network in any order. So each break is placed at the event that
+ * received the message, which precedes all of them. */
+#include <string.h>
+
+#include "raft/rules/families.h"
+
+/* A follower acknowledged entries while its log showed other entries at these indexes. */
+struct conflict {
+    struct raft_witness at;    /* the AppendEntries; how is RAFT_HOW_NONE: there is no such conflict */
+    struct raft_witness acked; /* the result */
+    uint64_t term;             /* of the leader */
+    uint64_t first, last;      /* the first index in conflict, and the last index acknowledged */
+    uint64_t own_term;         /* of the follower's entry at `first` */
+    uint64_t commit;           /* the commit index that the message allowed */
+    char leader[RAFT_NODE_NAME];
+    bool is_confirmed; /* the follower used its old entry afterwards, so no write was under way */
+};
+
+static uint64_t pending_end(const struct raft_pending *p)
+{
+    return p->previous + (p->snapshot ? 0 : p->count);
+}
+
+static bool is_from(const struct raft_pending *p, const char *id)
+{
+    return strcmp(p->leader, id) == 0;
+}
+
+/* The slot, if the node showed it in this incarnation. */
+static const struct raft_slot *own_slot(struct raft_node *n, uint64_t index)
+{
+    const struct raft_slot *slot = n->own_log ? raft_node_slot(n, index) : NULL;
+    return slot && !slot->earlier && raft_witness_seen(&slot->witness) ? slot : NULL;
+}
+
+/* The first index at which the log has an entry of another term than the message; 0 if there is none. */
+static uint64_t first_conflict(struct raft_node *n, const struct raft_pending *p)
+{
+    for (size_t i = 0; !p->snapshot && i < p->count && p->entry[i]; i++) {
+        const struct raft_slot *slot = own_slot(n, p->entry[i]->index);
+        if (slot && slot->variant->term != p->entry[i]->term)
+            return p->entry[i]->index;
+    }
+    return 0;
+}
+
+static struct raft_break *break_at_receipt(struct step *s, enum raft_class class, const struct raft_pending *p,
+                                           uint64_t index, const char *key)
+{
+    struct raft_break *b = break_add(s, class, RAFT_SPOILS_LOG, p->term, index, key);
+    if (!b) {
+        break_lower(s, class, RAFT_SPOILS_LOG, index);
+        return NULL;
+    }
+
+    struct raft_witness effect = b->at;
+    b->at = p->at;
+    if (s->fact->kind == RAFT_FACT_SENT)
+        break_reason(b, &effect, "acknowledges index {}", say_index(s->fact->message->match));
+    else
+        break_reason(b, &effect, "changes its log as the message asks");
+    return b;
+}
+
+/* --- an old term (T06) --- */
+
+static bool is_outdated(const struct raft_node *n, const struct raft_pending *p)
+{
+    return book_is_outdated(&n->book, p->term, p->at.order);
+}
+
+static void report_old_term(struct step *s, const struct raft_pending *p)
+{
+    struct raft_break *b = break_at_receipt(s, RAFT_T06, p, p->snapshot ? 1 : p->previous + 1, OLD_TERM_KEY);
+    break_text(b, "old-term", "{} accepted {} of term {} from {}, although it was already in term {}",
+               say_subject(s->node->name), say_text(p->snapshot ? "a snapshot" : "AppendEntries"), say_term(p->term),
+               say_node(step_peer(s, p->leader)), say_term(s->node->term));
+    if (s->node->fell_from)
+        break_or(b, RAFT_T15, "its stored term went back at the same time");
+}
+
+/* Returns true if the result accepts a message of an old term. A result that carries the old term itself may be a late
+ * answer to an earlier copy of the message. */
+static bool check_old_term_result(struct step *s, const struct raft_message *m)
+{
+    const struct raft_node *n = s->node;
+    const struct raft_pending *found = NULL;
+    for (size_t i = 0; i < n->pending_count; i++) {
+        const struct raft_pending *p = &n->pending[i];
+        if (!is_from(p, m->to) || (m->asked && m->asked != p->term))
+            continue;
+        if (!is_outdated(n, p))
+            return false;
+        if (!found && m->match >= p->previous && (m->term > p->term || n->fell_from))
+            found = p;
+    }
+    if (!found || (!m->asked && m->term > found->term && term_led_by(s, m->term, m->to)))
+        return false;
+
+    report_old_term(s, found);
+    return true;
+}
+
+/* The node deletes the entry at `index`. Only a message that is older than this entry asks for that. */
+static void check_old_term_deletes(struct step *s, uint64_t index)
+{
+    struct raft_node *n = s->node;
+    const struct raft_slot *slot = own_slot(n, index);
+    const struct raft_pending *found = NULL;
+    for (size_t i = 0; slot && i < n->pending_count; i++) {
+        const struct raft_pending *p = &n->pending[i];
+        if (first_conflict(n, p) != index)
+            continue;
+        if (!is_outdated(n, p) || p->entry[index - p->previous - 1]->led_term > p->term)
+            return;
+        if (!found && slot->variant->term > p->term)
+            found = p;
+    }
+    if (found)
+        report_old_term(s, found);
+}
+
+/* --- the consistency check (T17, T11) --- */
+
+/* Whether the log lacks the entry that must precede the message's entries. */
+static bool is_inconsistent(struct raft_node *n, const struct raft_pending *p)
+{
+    const struct raft_slot *slot = own_slot(n, p->previous);
+    if (slot)
+        return slot->variant->term != p->previous_term;
+    return p->leaves_gap && p->previous > n->compacted && !raft_node_slot(n, p->previous);
+}
+
+/* The log may differ from the leader's before prevLogIndex too: back to the last entry that both hold. */
+static uint64_t first_unverified(struct step *s, const struct raft_pending *p)
+{
+    uint64_t index = p->previous;
+    struct raft_node *leader = step_node(s, p->leader);
+    for (; leader && index > 1; index--) {
+        const struct raft_slot *ours = raft_node_slot(s->node, index - 1);
+        const struct raft_slot *theirs = raft_node_slot(leader, index - 1);
+        if (!ours || (theirs && ours->variant->term == theirs->variant->term))
+            break;
+    }
+    return index;
+}
+
+static void report_gap(struct step *s, const struct raft_pending *p)
+{
+    struct raft_node *n = s->node;
+    if (break_open(s, RAFT_T14, RAFT_SPOILS_LOG, "resurrected"))
+        return; /* it has the index from before its restart */
+
+    uint64_t missing = n->last < p->previous ? n->last + 1 : p->previous;
+    struct raft_break *b = break_at_receipt(s, RAFT_T11, p, missing, "gap");
+    break_text(b, "gap", "{} accepted AppendEntries after index {}, although it had not received that index",
+               say_subject(n->name), say_index(p->previous));
+    if (!n->disk)
+        break_likely(b, "its log was not seen, only the messages that it received");
+}
+
+static void report_inconsistent(struct step *s, const struct raft_pending *p)
+{
+    struct raft_node *n = s->node;
+    const struct raft_slot *slot = own_slot(n, p->previous);
+    break_retract(s, RAFT_T08, &p->at); /* the commit index follows from accepting the message */
+    if (!slot) {
+        report_gap(s, p);
+        return;
+    }
+
+    struct raft_break *b = break_at_receipt(s, RAFT_T17, p, first_unverified(s, p), p->leader);
+    break_text(b, "accepted", "{} accepted AppendEntries after index {} of term {}; its own log has term {} there",
+               say_subject(n->name), say_index(p->previous), say_term(p->previous_term), say_term(slot->variant->term));
+    break_reason(b, &slot->witness, "has index {} of term {} in its log", say_index(p->previous),
+                 say_term(slot->variant->term));
+}
+
+/* The node writes the first entry of a message. No other message can have brought it. */
+static void check_first_entry(struct step *s, const struct raft_entry *e)
+{
+    struct raft_node *n = s->node;
+    const struct raft_pending *found = NULL;
+    for (size_t i = 0; i < n->pending_count; i++) {
+        const struct raft_pending *p = &n->pending[i];
+        if (p->snapshot)
+            return;
+        if (p->previous + 1 == e->index && p->count && p->entry[0] && p->entry[0]->term == e->term)
+            found = p;
+    }
+    if (found && is_inconsistent(n, found))
+        report_inconsistent(s, found);
+}
+
+/* --- a conflict that stays (T10, T08, T05) --- */
+
+static bool conflict_is_open(struct raft_node *n, const struct conflict *c)
+{
+    const struct raft_slot *slot = c->at.how != RAFT_HOW_NONE ? raft_node_slot(n, c->first) : NULL;
+    return slot && slot->variant->term == c->own_term;
+}
+
+static struct raft_break *conflict_break(struct step *s, const struct conflict *c)
+{
+    struct raft_break *b = break_open(s, RAFT_T10, RAFT_SPOILS_LOG, "kept");
+    return b && b->at.order == c->at.order ? b : NULL;
+}
+
+/* A follower does not overwrite what it has committed. So an earlier wrong commit explains the conflict, too. */
+static bool report_commit_overreach(struct step *s, const struct conflict *c)
+{
+    const struct raft_letter *l = &s->node->book.overreach;
+    bool reaches = l->at.how != RAFT_HOW_NONE && l->index + l->count < c->first && c->first <= l->commit;
+    if (!reaches || l->at.order >= c->at.order || s->node->commit < c->first)
+        return false;
+
+    struct raft_break *b = break_add(s, RAFT_T08, RAFT_SPOILS_COMMIT, l->term, s->node->commit, "");
+    if (!b)
+        return true;
+    b->at = l->at;
+    break_text(b, "beyond",
+               "{} committed its own entry at index {}; the message with leaderCommit {} ended at index {}",
+               say_subject(s->node->name), say_index(c->first), say_index(l->commit), say_index(l->index + l->count));
+    break_or(b, RAFT_T10, "it may have committed the entry after a later message, without deleting the conflict");
+    return true;
+}
+
+static void report_conflict(struct step *s, struct conflict *c, const struct raft_pending *p, uint64_t first)
+{
+    struct raft_node *n = s->node;
+    const struct raft_slot *slot = own_slot(n, first);
+    *c = (struct conflict){
+        .at = p->at,
+        .acked = step_witness(s, RAFT_HOW_SENT, true),
+        .term = p->term,
+        .first = first,
+        .last = pending_end(p),
+        .own_term = slot->variant->term,
+        .commit = p->commit < pending_end(p) ? p->commit : pending_end(p),
+        .is_confirmed = n->commit >= first,
+    };
+    memcpy(c->leader, p->leader, sizeof c->leader);
+    if (report_commit_overreach(s, c))
+        return;
+
+    struct raft_break *b = break_at_receipt(s, RAFT_T10, p, first, "kept");
+    break_text(b, "kept", "{} accepted index {} of term {} from {}, but kept its own entry of term {} there",
+               say_subject(n->name), say_index(first), say_term(p->entry[first - p->previous - 1]->term),
+               say_node(step_peer(s, p->leader)), say_term(c->own_term));
+    break_reason(b, &slot->witness, "has index {} of term {} in its log", say_index(first), say_term(c->own_term));
+    if (!c->is_confirmed)
+        break_or(b, RAFT_T05, "it may have replaced the entry in memory, and answered before writing it");
+}
+
+static void conflict_confirm(struct step *s, struct conflict *c)
+{
+    struct raft_break *b = conflict_break(s, c);
+    c->is_confirmed = true;
+    if (b)
+        b->other = RAFT_T00;
+}
+
+/* The node rejects a message that only its old entries contradict. So they are still its log, and it committed them
+ * with the message that it accepted (receiver 5). */
+static void conflict_rejects(struct step *s, struct conflict *c, const struct raft_message *m)
+{
+    struct raft_node *n = s->node;
+    if (!n->pending_count || m->term != c->term)
+        return;
+    for (size_t i = 0; i < n->pending_count; i++) {
+        const struct raft_pending *p = &n->pending[i];
+        if (p->term != c->term || p->previous < c->first || p->previous > c->last)
+            return;
+    }
+
+    conflict_confirm(s, c);
+    log_commit(s, c->commit, RAFT_HOW_FOLLOWED, c->term);
+}
+
+/* The node replaces the entry after all: its answer was only early. */
+static void conflict_written_late(struct step *s, struct conflict *c)
+{
+    struct raft_break *b = conflict_break(s, c);
+    c->at.how = RAFT_HOW_NONE;
+    if (!b)
+        return;
+
+    *b = (struct raft_break){.class = RAFT_T05,
+                             .at = c->acked,
+                             .cluster = b->cluster,
+                             .spoils = RAFT_SPOILS_ACK,
+                             .term = c->term,
+                             .index = c->first,
+                             .count = 1,
+                             .horizon = b->horizon,
+                             .settled = b->settled};
+    memcpy(b->peer, c->leader, sizeof b->peer);
+    break_text(b, "entries", "{} acknowledged index {} to {} in term {} before it had written it",
+               say_subject(s->node->name), say_index(c->last), say_node(step_peer(s, c->leader)), say_term(c->term));
+}
+
+static void conflict_log_changes(struct step *s, struct conflict *c, uint64_t index)
+{
+    if (c->is_confirmed || !conflict_is_open(s->node, c))
+        return;
+    if (index > c->first)
+        conflict_confirm(s, c);
+    else if (s->node->heard == c->term)
+        conflict_written_late(s, c);
+}
+
+/* In a table, overwriting the conflict does not delete the entries after it. They come back at the next start. */
+static void check_tail_deleted(struct step *s, uint64_t index)
+{
+    struct raft_node *n = s->node;
+    for (size_t i = 0; i < n->pending_count; i++) {
+        const struct raft_pending *p = &n->pending[i];
+        if (first_conflict(n, p) != index || n->last <= pending_end(p))
+            continue;
+
+        struct raft_break *b = break_at_receipt(s, RAFT_T10, p, index, "tail");
+        break_text(b, "tail", "{} overwrote the conflict at index {}, but did not delete its entries up to index {}",
+                   say_subject(n->name), say_index(index), say_index(n->last));
+        break_or(b, RAFT_T14, "the entries are only used again after a restart");
+        if (b)
+            b->harmless = true;
+        return;
+    }
+}
+
+/* --- the facts --- */
+
+static bool may_answer(const struct raft_pending *p, const struct raft_message *m, bool is_latest)
+{
+    if (p->snapshot || p->term != m->term || !is_from(p, m->to))
+        return false;
+    return m->match == pending_end(p) || (is_latest && m->match > pending_end(p));
+}
+
+static void check_accepted(struct step *s, struct conflict *c, const struct raft_message *m)
+{
+    struct raft_node *n = s->node;
+    if (m->term < n->heard || conflict_is_open(n, c))
+        return; /* a later leader may have changed the log since; an open conflict explains what follows */
+
+    const struct raft_pending *found = NULL;
+    for (size_t i = 0; i < n->pending_count; i++) {
+        const struct raft_pending *p = &n->pending[i];
+        if (p->snapshot)
+            return;
+        if (!may_answer(p, m, i + 1 == n->pending_count))
+            continue;
+        if (!is_inconsistent(n, p) && !first_conflict(n, p))
+            return;
+        if (!found || is_inconsistent(n, found))
+            found = p;
+    }
+    if (!found)
+        return;
+
+    if (is_inconsistent(n, found))
+        report_inconsistent(s, found);
+    else
+        report_conflict(s, c, found, first_conflict(n, found));
+}
+
+static void result_sent(struct step *s, struct conflict *c, const struct raft_message *m)
+{
+    if (!m->success) {
+        if (conflict_is_open(s->node, c))
+            conflict_rejects(s, c, m);
+        return;
+    }
+    if (m->match && !check_old_term_result(s, m) && m->type == RAFT_APPEND_ENTRIES_RESULT)
+        check_accepted(s, c, m);
+}
+
+static void entry_appended(struct step *s, struct conflict *c, const struct raft_entry *e)
+{
+    const struct raft_slot *slot = own_slot(s->node, e->index);
+    if (slot && slot->variant->term == e->term)
+        return;
+
+    conflict_log_changes(s, c, e->index);
+    check_old_term_deletes(s, e->index);
+    check_first_entry(s, e);
+    if (slot && s->fact->written && step_dialect(s)->needs_truncate)
+        check_tail_deleted(s, e->index);
+}
+
+static void before(struct step *s, void *state)
+{
+    const struct raft_fact *f = s->fact;
+    if (f->loaded || f->again)
+        return;
+
+    struct conflict *c = each_of(s, state, sizeof *c);
+    enum raft_type sent = f->kind == RAFT_FACT_SENT ? f->message->type : RAFT_NONE;
+    if (sent == RAFT_APPEND_ENTRIES_RESULT || sent == RAFT_INSTALL_SNAPSHOT_RESULT) {
+        result_sent(s, c, f->message);
+    } else if (f->kind == RAFT_FACT_APPEND) {
+        entry_appended(s, c, &f->entry);
+    } else if (f->kind == RAFT_FACT_TRUNCATE) {
+        conflict_log_changes(s, c, f->index + 1);
+        check_old_term_deletes(s, f->index + 1);
+    }
+}
+
+const struct raft_rules rules_accept = {
+    .name = "accept",
+    .size = sizeof(struct each),
+    .each = sizeof(struct conflict),
+    .forgets = true,
+    .before = before,
+};
