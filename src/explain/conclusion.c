@@ -5,20 +5,10 @@
 
 #include "explain/ends.h"
 #include "incident/incident.h"
+#include "simulate/simulate.h"
 #include "util/alloc.h"
 
 #define OBSERVERS_MOST 8
-
-static void progress_reset(void *context, struct raft_model *model)
-{
-    (void)model;
-    *(struct progress_watch *)context = (struct progress_watch){0};
-}
-
-static void progress_see(void *context, const struct raft_observation *seen)
-{
-    progress_feed(context, seen->fact);
-}
 
 static int exit_status(struct store *s)
 {
@@ -26,6 +16,16 @@ static int exit_status(struct store *s)
     if (store_fact(s, "cut_short", NULL, 0)) /* nobody knows how it would have ended */
         return -1;
     return store_fact(s, "exit_status", text, sizeof text) ? atoi(text) : -1;
+}
+
+static void world_end_read(struct conclusion *c, struct store *s)
+{
+    char name[16] = "";
+    store_fact(s, "world_end", name, sizeof name);
+    const bool is_stuck =
+        !strcmp(name, simulate_end_names[SIMULATE_WAITS]) || !strcmp(name, simulate_end_names[SIMULATE_SPINS]);
+    if (is_stuck)
+        store_fact(s, "world_end_text", c->world_end, sizeof c->world_end);
 }
 
 static uint64_t end_of(const struct conclusion *c, const struct conclusion_run *run)
@@ -36,6 +36,31 @@ static uint64_t end_of(const struct conclusion *c, const struct conclusion_run *
             end = run->process[i].end;
     }
     return end;
+}
+
+/* When the test reported its failure. A node's own error does not end the test, and neither does a line that is merely
+ * the last one of some program. */
+static uint64_t failure_time(const struct conclusion *c, const struct conclusion_run *run)
+{
+    const struct failure_item *item = c->failure.items ? &c->failure.item[0] : NULL;
+    const struct store_process *p = item ? store_process_find(run->process, run->processes, item->process) : NULL;
+    const bool is_check = p && (item->test[0] || item->kind == FAILURE_ASSERTION || item->kind == FAILURE_RUNNER);
+    uint64_t time;
+    /* A test that hung has no message, and its event is its start. */
+    if (is_check && item->message[0] && store_process_is_helper(p) &&
+        stream_time(run->store, item->process, item->event, &time, NULL))
+        return time;
+    return INCIDENT_NEVER;
+}
+
+/* What follows the failure, or the end of the command, is teardown. */
+static uint64_t progress_until(const struct conclusion *c, const struct conclusion_run *run)
+{
+    const struct store_process *command = store_process_find(run->process, run->processes, c->failure.command.process);
+    const uint64_t reported = conclusion_is_red(c) ? failure_time(c, run) : INCIDENT_NEVER;
+    /* The end of a process that was killed while it waited is that of its last event. */
+    const bool has_exited = command && command->end && c->failure.command.end == FAILURE_END_EXIT && !*c->world_end;
+    return has_exited && command->end < reported ? command->end : reported;
 }
 
 /* Roles grow with each commit, and only the account of a failure reads them. Who is a member of the cluster is not
@@ -57,8 +82,9 @@ static bool read_model(struct conclusion *c, const struct conclusion_run *run, u
     struct evidence evidence;
     struct raft_observer observer[OBSERVERS_MOST];
     struct raft_reading reading = {run->store, run->process, run->processes, observer, .unread = &unread};
-    observer[reading.observers++] = (struct raft_observer){&c->progress, progress_reset, progress_see};
     observer[reading.observers++] = evidence_observer(&evidence);
+    c->progress.until = progress_until(c, run);
+    observer[reading.observers++] = raft_progress_observer(&c->progress);
     if (needs_roles(c, run, wanted))
         observer[reading.observers++] = roles_observer(&c->roles);
     if (run->observer)
@@ -80,6 +106,7 @@ static bool read_all(struct conclusion *c, const struct conclusion_run *run, uns
 {
     struct verdict *v = &c->verdict;
     c->exit_status = exit_status(run->store);
+    world_end_read(c, run->store);
     if (c->exit_status) /* one pass is enough for most runs that passed */
         store_reads_again(run->store);
     if (!failure_read(&c->failure, run->store, run->process, run->processes, e) || !read_model(c, run, wanted, e) ||
@@ -123,22 +150,10 @@ void conclusion_fini(struct conclusion *c)
     verdict_fini(&c->verdict);
     failure_fini(&c->failure);
     raft_model_destroy(c->model);
+    raft_progress_fini(&c->progress);
     roles_fini(&c->roles);
     incidents_free(c->incidents);
     *c = (struct conclusion){0};
-}
-
-/* When the test reported its failure. A node's own error does not end the test, and neither does a line that is merely
- * the last one of some program. */
-static uint64_t failure_time(const struct conclusion *c, const struct conclusion_run *run)
-{
-    const struct failure_item *item = c->failure.items ? &c->failure.item[0] : NULL;
-    const struct store_process *p = item ? store_process_find(run->process, run->processes, item->process) : NULL;
-    const bool is_check = p && (item->test[0] || item->kind == FAILURE_ASSERTION || item->kind == FAILURE_RUNNER);
-    uint64_t time;
-    if (is_check && store_process_is_helper(p) && stream_time(run->store, item->process, item->event, &time, NULL))
-        return time;
-    return INCIDENT_NEVER;
 }
 
 const struct incidents *conclusion_incidents(struct conclusion *c, const struct conclusion_run *run)

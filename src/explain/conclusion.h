@@ -6,9 +6,11 @@
 
 #include "explain/explain.h"
 #include "explain/phrase.h"
-#include "explain/progress.h"
 #include "explain/roles.h"
 #include "failure/failure.h"
+#include "raft/progress.h"
+
+#define CONCLUSION_TIMED_OUT 124 /* the exit status of timeout(1), and of drd record --timeout */
 
 struct incidents;
 
@@ -33,7 +35,7 @@ struct conclusion_run {
 enum conclusion_kind {
     CONCLUSION_VIOLATION, /* a property of Raft broke */
     CONCLUSION_CRASH,     /* a node died, and nobody recorded killed it */
-    CONCLUSION_HANG,      /* the command failed, and the cluster had committed nothing for long */
+    CONCLUSION_HANG,      /* a stall explains the failure (verdict.stalls), or the simulation could not go on */
     CONCLUSION_CHECK,     /* the command failed, and Raft looks well */
     CONCLUSION_RULE,      /* the command passed, and a node did for certain what Raft forbids */
     CONCLUSION_HEALTHY,
@@ -53,9 +55,10 @@ struct conclusion {
     const struct store_process *crashed; /* CONCLUSION_CRASH: who; NULL otherwise */
     int crash_status;                    /* as waitpid(2) gives it */
     char said[PHRASE_MAX];               /* by whoever crashed, or by the command where nothing names the failure */
-    const char *stalled;                 /* CONCLUSION_HANG: what kept the cluster from getting on */
-    uint64_t stalled_ns;
-    struct progress_watch progress;
+    char world_end[400]; /* why a simulation could not go on: all processes wait, or one spins; else "" */
+    struct verdict_fingerprint
+        former; /* what triage called this hang before it had a class; algorithm 0: nothing else */
+    struct raft_progress progress;
     struct roles roles;          /* for the account */
     struct incidents *incidents; /* NULL until conclusion_incidents has read them */
 };

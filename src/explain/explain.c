@@ -374,6 +374,8 @@ void verdict_fini(struct verdict *v)
     free(v->proof);
     v->proof = NULL;
     missing_fini(&v->missing);
+    free(v->stalls);
+    v->stalls = NULL;
     account_free(v->account);
     v->account = NULL;
 }

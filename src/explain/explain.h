@@ -10,6 +10,7 @@
 #include "explain/evidence.h"
 #include "explain/fingerprint.h"
 #include "explain/proof.h"
+#include "explain/stall.h"
 #include "protocol/unread.h"
 #include "raft/properties.h"
 #include "raft/read.h"
@@ -62,6 +63,7 @@ struct verdict {
     struct evidence evidence;
     struct missing_list missing; /* what the run lacks; owned */
     struct account *account; /* owned: what is told of a command that failed (conclusion_read); NULL: not asked for */
+    struct stalls *stalls; /* owned (conclusion_read); NULL: there is none */
     bool is_unread; /* nothing is known because the nodes' messages could not be read */
 };
 

@@ -6,7 +6,10 @@
  * marks the same mistake is seen by other means. Without a cause, the property and how its sides differ are all there is.
  *
  * Where Raft is well, it is the test, the words that name its failure, and the program's frame. How it ended says more only where
- * there are no such words. A time-out is the same in whichever test it strikes. */
+ * there are no such words. A time-out is the same in whichever test it strikes.
+ *
+ * A stall that explains a failure is named like a broken rule: by its class, its shape and its program. The value that the failure would
+ * have without the stall is kept as conclusion.former, because lists of known failures hold it. */
 #include "explain/fingerprint.h"
 
 #include <ctype.h>
@@ -183,8 +186,9 @@ static void name_timeout(struct conclusion *c, const struct conclusion_run *run,
     fingerprint_command(run->store, p->who, sizeof p->who);
     *p->how = '\0';
     rule_append(c, false, p->how, sizeof p->how);
-    if (!*p->how && !says_what_for && c->stalled)
-        snprintf(p->how, sizeof p->how, "%s", c->stalled);
+    const char *hang = fingerprint_before_hang(c);
+    if (!*p->how && !says_what_for && hang)
+        snprintf(p->how, sizeof p->how, "%s", hang);
     if (!*p->how && !says_what_for && *test)
         snprintf(p->where, sizeof p->where, "%.79s", test);
     else if (!*p->how && !says_what_for)
@@ -209,6 +213,36 @@ static void name_check(struct conclusion *c, const struct conclusion_run *run)
     parts_write(&p, "check", "CHECK", &c->verdict.fingerprint);
 }
 
+static void name_stall(struct conclusion *c, const struct conclusion_run *run, const struct stall *s)
+{
+    struct parts p = {0};
+    const struct progress_cluster *cluster = &c->progress.cluster[s->period.cluster];
+    const int node = s->period.reign.term && s->period.reign.leader >= 0 ? s->period.reign.leader
+                                                                         : cluster->member[cluster->members - 1].node;
+    const struct store_process *process = store_process_find(run->process, run->processes, c->model->node[node].process);
+    const char *class = s->class ? raft_classes[s->class].id : "L00";
+    snprintf(p.how, sizeof p.how, "%s", s->class ? s->shape : stall_kind_id(s));
+    rule_append(c, false, p.how, sizeof p.how);
+    fingerprint_program(process && process->exe ? process->exe : "", p.who, 40);
+    parts_write(&p, class, class, &c->verdict.fingerprint);
+}
+
+static void name_hang(struct conclusion *c, const struct conclusion_run *run)
+{
+    char phrase[PHRASE_MAX];
+    if (conclusion_is_red(c))
+        name_check(c, run);
+    else
+        fingerprint_raft(&c->verdict, &c->verdict.fingerprint);
+    c->former = c->verdict.fingerprint;
+    if (!*c->world_end) {
+        name_stall(c, run, stalls_failure(c->verdict.stalls));
+        return;
+    }
+    phrase_make(NULL, 0, c->world_end, phrase, sizeof phrase);
+    fingerprint_make(phrase, "WORLD", &c->verdict.fingerprint);
+}
+
 void fingerprint_conclude(struct conclusion *c, const struct conclusion_run *run)
 {
     switch (c->kind) {
@@ -220,6 +254,8 @@ void fingerprint_conclude(struct conclusion *c, const struct conclusion_run *run
         name_crash(c, run);
         break;
     case CONCLUSION_HANG:
+        name_hang(c, run);
+        break;
     case CONCLUSION_CHECK:
         name_check(c, run);
         break;

@@ -32,6 +32,9 @@ struct raft_break;
 bool fingerprint_before_raft(const struct verdict *v, const struct raft_break *b, struct verdict_fingerprint *out);
 /* "; raftkv": the program of the node that did it, to stand behind what it did. "" if it is not known. */
 void fingerprint_program_behind(const struct verdict *v, const struct raft_break *b, char *out, size_t size);
+/* One of four frozen phrases for a failed run in which nothing was committed at the end; else NULL. They are parts of
+ * fingerprints of both algorithms, and are never shown. */
+const char *fingerprint_before_hang(const struct conclusion *c);
 void fingerprint_before_make(const char *text, const char *suffix, struct verdict_fingerprint *out);
 /* What is left of a sentence when what belongs to one run is taken out: names of nodes, numbers, ids, paths, quoted
  * text. */

@@ -9,7 +9,7 @@
 
 #include <xxhash.h>
 
-#include "explain/explain.h"
+#include "explain/conclusion.h"
 #include "explain/fingerprint.h"
 
 static bool is_word(char c)
@@ -134,4 +134,44 @@ bool fingerprint_before_raft(const struct verdict *v, const struct raft_break *b
         snprintf(text, sizeof text, "%s; cause unknown%s", raft_property_names[v->finding->property].id, program);
     fingerprint_before_make(text, b ? raft_classes[b->class].id : "T00", out);
     return true;
+}
+
+/* Whether at most half of the nodes that ever spoke were running. */
+static bool lacks_majority(const struct raft_model *m, uint64_t time)
+{
+    size_t members = 0;
+    size_t running = 0;
+    for (size_t n = 0; n < m->nodes; n++) {
+        members += m->node[n].speaks;
+        running += m->node[n].speaks && stall_node_process(m, (int)n, time);
+    }
+    return members > 1 && running * 2 <= members;
+}
+
+const char *fingerprint_before_hang(const struct conclusion *c)
+{
+    const struct progress_cluster *last = NULL;
+    for (size_t i = 0; i < c->progress.clusters; i++) {
+        if (!last || c->progress.cluster[i].last > last->last)
+            last = &c->progress.cluster[i];
+    }
+    if (!last || !last->first || !conclusion_is_red(c) || !conclusion_is_complete(c))
+        return NULL;
+
+    const bool timed_out = c->exit_status == CONCLUSION_TIMED_OUT;
+    const uint64_t end =
+        timed_out ? c->end : stall_cluster_end(&c->progress, c->model, (size_t)(last - c->progress.cluster), c->end);
+    const uint64_t from = last->commit_time ? last->commit_time : last->first;
+    if (end < from + (timed_out ? STALL_SHORTEST : STALL_LASTING))
+        return NULL;
+
+    const uint64_t middle = from + (end - from) / 2;
+    const struct progress_reign *reign = last->reigns ? &last->reign[last->reigns - 1] : NULL;
+    if (lacks_majority(c->model, middle))
+        return "no majority of the nodes was running";
+    if ((reign ? reign->elections.count : last->elections.count) >= STALL_ELECTIONS)
+        return "election after election, and no leader";
+    if (!reign || (reign->spoke < middle && reign->begin.time < middle))
+        return "no leader, and no election";
+    return reign->wanted > last->commit ? "a leader, and nothing committed" : NULL;
 }

@@ -8,8 +8,6 @@
 #include "explain/fingerprint.h"
 #include "util/alloc.h"
 
-#define TIMED_OUT 124 /* the exit status of timeout(1), and of drd record --timeout */
-
 /* --- crash --- */
 
 /* Words that name the failure by themselves: not only the last that was said. */
@@ -47,33 +45,6 @@ static bool is_crash(struct conclusion *c, const struct conclusion_run *run)
     return which >= 0;
 }
 
-/* --- hang --- */
-
-/* When the last member ended. A test that stops its nodes and goes on does not wait for them. */
-static uint64_t members_end(const struct conclusion *c)
-{
-    uint64_t last = 0;
-    for (size_t i = 0; i < c->model->processes; i++) {
-        const struct raft_process *p = &c->model->process[i];
-        if (p->node < 0 || !c->model->node[p->node].speaks)
-            continue;
-        if (!p->end)
-            return c->end;
-        last = p->end > last ? p->end : last;
-    }
-    return last && last < c->end ? last : c->end;
-}
-
-static bool is_hang(struct conclusion *c)
-{
-    if (!conclusion_is_red(c) || !conclusion_is_complete(c)) /* what is missing may be the progress */
-        return false;
-    bool timed_out = c->exit_status == TIMED_OUT;
-    uint64_t end = timed_out ? c->end : members_end(c);
-    c->stalled = progress_hang(&c->progress, c->model, end, timed_out, &c->stalled_ns);
-    return c->stalled != NULL;
-}
-
 /* --- all --- */
 
 static enum conclusion_kind kind_of(struct conclusion *c, const struct conclusion_run *run)
@@ -82,7 +53,7 @@ static enum conclusion_kind kind_of(struct conclusion *c, const struct conclusio
         return CONCLUSION_VIOLATION;
     if (is_crash(c, run))
         return CONCLUSION_CRASH;
-    if (is_hang(c))
+    if (stalls_failure(c->verdict.stalls))
         return CONCLUSION_HANG;
     if (conclusion_is_red(c))
         return CONCLUSION_CHECK;
@@ -92,6 +63,7 @@ static enum conclusion_kind kind_of(struct conclusion *c, const struct conclusio
 
 void conclusion_judge(struct conclusion *c, const struct conclusion_run *run)
 {
+    c->verdict.stalls = stalls_find(c, run);
     c->kind = kind_of(c, run);
     if (!c->item && c->kind != CONCLUSION_CRASH && c->failure.items)
         c->item = &c->failure.item[0];

@@ -258,6 +258,7 @@ void verdict_json(const struct verdict *v, const char *run, struct json_writer *
     json_verdict(j, v);
     jw_key(j, "failure");
     account_json(v->account, j);
+    stalls_json(v->stalls, j);
     json_cause(j, v);
     if (v->proof) {
         jw_key(j, "proof");

@@ -347,7 +347,12 @@ static void print_rule(const struct verdict *v, const char *run, const struct ve
 static void print_failure(const struct verdict *v, const char *run, const struct verdict_style *style, FILE *out)
 {
     const size_t details = account_details(v->account);
-    print_account(v->account, 0, details, style, out);
+    size_t failed = 1; /* the lines of FAILED */
+    while (failed < details && !*v->account->line[failed].label)
+        failed++;
+    print_account(v->account, 0, failed, style, out);
+    stalls_print(v->stalls, style, out);
+    print_account(v->account, failed, details, style, out);
     print_reproduce_failure(v->account, run, style, out);
 
     print_rule(v, run, style, out);
@@ -358,7 +363,10 @@ static void print_failure(const struct verdict *v, const char *run, const struct
 static void print_pass(const struct verdict *v, const char *run, const struct verdict_style *style, FILE *out)
 {
     const char *color = v->model->nodes || v->is_unread ? style->warn : "";
+    const bool is_stuck = stalls_failure(v->stalls) != NULL;
+    stalls_print(is_stuck ? v->stalls : NULL, style, out);
     print_verdict(v, v->status == VERDICT_NONE ? style->good : color, style, out);
+    stalls_print(is_stuck ? NULL : v->stalls, style, out);
     print_rule(v, run, style, out);
 }
 

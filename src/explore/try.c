@@ -113,24 +113,6 @@ static void last_line(const char *path, char *out, size_t size)
         fclose(in);
 }
 
-/* A finding of its own, unless Raft broke before. */
-static void ended_by_itself(struct explore_outcome *out)
-{
-    struct verdict_fingerprint f;
-    char phrase[PHRASE_MAX];
-    struct triage_result *r = &out->result;
-    phrase_make(NULL, 0, out->why, phrase, sizeof phrase);
-    fingerprint_make(phrase, "WORLD", &f);
-    if (r->kind == TRIAGE_VIOLATION || r->kind == TRIAGE_CRASH)
-        return;
-    r->kind = TRIAGE_HANG;
-    *r->cause = *r->reference = 0;
-    snprintf(r->fingerprint, sizeof r->fingerprint, "%d:%s", f.algorithm, f.value);
-    snprintf(r->fingerprint_text, sizeof r->fingerprint_text, "%s", f.text);
-    snprintf(r->title, sizeof r->title, "the world came to an end: %.200s", phrase);
-    snprintf(r->story, sizeof r->story, "%s", out->why);
-}
-
 /* ---- what is found out about a run ---- */
 
 struct look {
@@ -315,14 +297,10 @@ void explore_try(const struct explore_setting *s, const struct explore_try *t, c
     out->status = pid < 0 ? DRD_EXIT_CANNOT : await(pid);
     const bool has_run = !access(path, R_OK);
     const enum simulate_end end = has_run ? end_read(path, out->why, sizeof out->why) : SIMULATE_FAILS;
-    const bool ended = out->status == DRD_EXIT_CANNOT && (end == SIMULATE_WAITS || end == SIMULATE_SPINS);
     if (!*out->why)
         last_line(errors, out->why, sizeof out->why);
     unlink(errors);
     unlink(plan);
     if (has_run && end != SIMULATE_UNFIT)
         judge(path, out);
-    if (ended)
-        ended_by_itself(out);
-    out->done |= ended;
 }

@@ -73,6 +73,16 @@ static bool known_before(struct triage *t, const char *word)
     return true;
 }
 
+/* A hang may group runs that had different fingerprints before. It is known if all of them were. */
+static bool known_formerly(const struct triage_group *g, const struct known *k)
+{
+    for (size_t i = 0; i < g->runs; i++) {
+        if (!*g->run[i]->result.former || !known_has(k, g->run[i]->result.former))
+            return false;
+    }
+    return true;
+}
+
 static void known_word(struct triage *t, const char *word)
 {
     if (known_exactly(t, word) || known_before(t, word))
@@ -88,6 +98,8 @@ bool triage_known(struct triage *t, const char *file, struct drd_error *e)
         return false;
     for (size_t i = 0; i < k.words; i++)
         known_word(t, k.word[i]);
+    for (size_t i = 0; i < t->groups; i++)
+        t->group[i].known |= known_formerly(&t->group[i], &k);
     known_fini(&k);
     if (t->groups)
         qsort(t->group, t->groups, sizeof *t->group, triage_by_importance);

@@ -9,8 +9,6 @@
 #include "store/store.h"
 #include "util/text.h"
 
-#define TIMED_OUT 124
-
 /* A run as algorithm 3 saw it. */
 struct before {
     const struct conclusion *c;
@@ -49,10 +47,8 @@ static void name_crash(struct before *b)
 static bool name_hang(struct before *b)
 {
     const struct conclusion *c = b->c;
-    uint64_t ns = 0;
     char text[128];
-    bool may_hang = conclusion_is_red(c) && conclusion_is_complete(c);
-    const char *why = may_hang ? progress_hang(&c->progress, c->model, c->end, c->exit_status == TIMED_OUT, &ns) : NULL;
+    const char *why = fingerprint_before_hang(c);
     if (!why)
         return false;
     snprintf(text, sizeof text, "no progress: %s", why);

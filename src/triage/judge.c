@@ -78,6 +78,8 @@ static void fingerprint_tell(struct judged *j, const struct conclusion_run *run)
         return;
     snprintf(out->fingerprint, sizeof out->fingerprint, "%d:%s", f->algorithm, f->value);
     snprintf(out->fingerprint_text, sizeof out->fingerprint_text, "%s", f->text);
+    if (j->conclusion->former.algorithm)
+        snprintf(out->former, sizeof out->former, "%d:%s", j->conclusion->former.algorithm, j->conclusion->former.value);
     if (triage_before(j->conclusion, run, &before))
         snprintf(out->before, sizeof out->before, "%d:%s", before.algorithm, before.value);
 }
@@ -213,16 +215,39 @@ static void tell_also(struct judged *j)
         snprintf(out->also + used, sizeof out->also - used, "\nand %" PRIu64 " more", more);
 }
 
-/* A hang that a test noticed by itself is told in the words of the test. */
-static void tell_hang(struct judged *j)
+static void tell_stall(struct judged *j, const struct stall *s)
 {
     struct triage_result *out = j->out;
-    char words[TEXT_MAX], test[sizeof out->story];
-    tell_check(j);
+    char line[SENTENCE_MAX], test[sizeof out->story];
     snprintf(test, sizeof test, "%s", out->story);
-    snprintf(out->title, sizeof out->title, "no progress: %s", j->conclusion->stalled);
-    text_duration(j->conclusion->stalled_ns, words, sizeof words);
-    snprintf(out->story, sizeof out->story, "nothing was committed in the last %s: %s; %.380s", words, j->conclusion->stalled, test);
+    snprintf(out->title, sizeof out->title, "%s", stall_title(s));
+    snprintf(out->story, sizeof out->story, "%.200s%s%.300s", sentence_text(&s->headline.says, line, sizeof line),
+             *test ? " " : "", test);
+    for (size_t i = 0; i < s->causes; i++) {
+        const size_t used = strlen(out->cause);
+        if (used + 1 + strlen(sentence_text(&s->cause[i].says, line, sizeof line)) >= sizeof out->cause)
+            break;
+        snprintf(out->cause + used, sizeof out->cause - used, "%s%s", used ? " " : "", line);
+    }
+    if (s->class)
+        snprintf(out->reference, sizeof out->reference, "%s, %s", raft_classes[s->class].id, raft_classes[s->class].reference);
+}
+
+static void tell_hang(struct judged *j)
+{
+    const struct conclusion *c = j->conclusion;
+    const struct stall *stall = stalls_failure(c->verdict.stalls);
+    struct triage_result *out = j->out;
+    char phrase[PHRASE_MAX];
+    if (*c->world_end) {
+        phrase_make(NULL, 0, c->world_end, phrase, sizeof phrase);
+        snprintf(out->title, sizeof out->title, "%.40s: %.200s", stall_title(stall), phrase);
+        snprintf(out->story, sizeof out->story, "%s", c->world_end);
+        return;
+    }
+    if (out->red)
+        tell_check(j);
+    tell_stall(j, stall);
 }
 
 static void tell_rule(struct judged *j)
@@ -269,12 +294,17 @@ static void note_gap(struct judged *j)
     j->out->idle = !j->out->judged && !v->finding && decisive == 1 && members > 1 && !v->model->compared;
 }
 
+static bool has_rule_as_cause(const struct judged *j)
+{
+    return *j->out->cause && j->conclusion->kind != CONCLUSION_HANG;
+}
+
 static void locate(struct judged *j)
 {
     const struct raft_break *b = j->conclusion->verdict.cause.rule_break;
     struct triage_result *out = j->out;
     out->located = true;
-    if (!b || !*out->cause || !verdict_source(&j->conclusion->verdict, j->store, NULL) || !j->conclusion->verdict.frames)
+    if (!b || !has_rule_as_cause(j) || !verdict_source(&j->conclusion->verdict, j->store, NULL) || !j->conclusion->verdict.frames)
         return;
     struct raft_witness at;
     if (verdict_stop(&j->conclusion->verdict, &at)) /* where that line is, not where the node was told */
@@ -290,7 +320,7 @@ static void locate(struct judged *j)
 
 static void tell_proof(struct judged *j)
 {
-    const struct proof *p = *j->out->cause ? j->conclusion->verdict.proof : NULL;
+    const struct proof *p = has_rule_as_cause(j) ? j->conclusion->verdict.proof : NULL;
     char words[2 * PROOF_WORDS];
     if (!p)
         return;

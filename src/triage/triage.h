@@ -17,7 +17,7 @@
 enum triage_kind {
     TRIAGE_VIOLATION, /* a property of Raft broke */
     TRIAGE_CRASH,     /* a node died, and the test did not kill it */
-    TRIAGE_HANG,      /* the test failed, and the cluster had committed nothing for long */
+    TRIAGE_HANG,      /* a stall explains the failure, or the simulation could not go on */
     TRIAGE_CHECK,     /* the test failed, and Raft looks well */
     TRIAGE_RULE,      /* the test passed, and a node did what Raft forbids */
     TRIAGE_BROKEN,    /* DRD or the machine failed: damaged, incomplete, not judged */
@@ -40,9 +40,10 @@ struct triage_result {
     char fingerprint[TRIAGE_FINGERPRINT]; /* "2:0917eb-T01"; "" for a run that is healthy or broken */
     char fingerprint_text[256];           /* what it is made of */
     char before[TRIAGE_FINGERPRINT];      /* by the algorithm before, as old lists of known failures have it; "" none */
+    char former[TRIAGE_FINGERPRINT];      /* of a hang: its value before stalls had classes, which such lists hold too */
     char title[256];                      /* what went wrong, the same for all runs of a group */
     char story[520];                      /* the same of this run, with its nodes and indices */
-    char cause[400];                      /* the break of a rule behind it, "" if none is known */
+    char cause[400];                      /* the broken rule or the stall behind it, "" if none is known */
     char reference[128];                  /* "T07, Figure 2, Leaders" */
     char location[256];                   /* "commit_raise  replication.c:419"; a hint, no part of the fingerprint */
     char proof[512];                      /* what re-executions said of it (drd explain --prove); "": nobody asked */

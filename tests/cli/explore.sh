@@ -43,7 +43,7 @@ says 'WHAT       the test failed: .*out of luck'
 
 # The world comes to an end: everybody waits for ever.
 expect 1 "$drd" explore --runs 1 -- /usr/bin/python3 -c 'import os; os.read(os.pipe()[0], 1)'
-says 'WHAT       hang: the world came to an end: every process waits for ever'
+says 'WHAT       hang: the simulation cannot go on: every process waits for ever'
 
 # What did no harm at first is told by the first run in which it does.
 cat >scene.sh <<EOF

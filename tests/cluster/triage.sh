@@ -103,10 +103,10 @@ is() {
     esac
 }
 
-is quorum hang "no majority of the nodes was running"
-is storm hang "election after election, and no leader"
-is leader hang "a leader, and nothing committed"
-is nobody hang "no leader, and no election"
+is quorum hang "the leader cannot commit: no majority"
+is storm hang "no leader: no node reaches a majority"
+is leader hang "the leader cannot commit: no majority"
+is nobody hang "no leader: no node that could win starts an election"
 is well healthy
 is fails check "that is not what was wanted"
 is exit crash "raftkv ended with exit 1: raftkv: node N: log: its head is damaged"

@@ -1,0 +1,383 @@
+/* Chooses the stalls that are worth reporting, and reads the run again for their evidence. */
+#include "explain/stall.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "explain/conclusion.h"
+#include "explain/stall_inquiry.h"
+#include "util/alloc.h"
+#include "util/text.h"
+
+#define EXAMINED_MOST 12
+#define LOSSES_EXAMINED 3
+#define PAST_EXAMINED 2
+
+/* A period whose cause is looked for. */
+struct suspect {
+    struct stall stall;
+    struct stall_evidence evidence;
+    bool is_confirmed;
+};
+
+struct search {
+    struct conclusion *conclusion;
+    const struct conclusion_run *run;
+    struct stalls *out;
+    struct stall_periods periods;
+    struct suspect *suspect;
+    size_t suspects;
+};
+
+static uint64_t length_of(const struct stall_period *p)
+{
+    return p->to - p->from;
+}
+
+/* ---- the part of a period in which nothing changed from outside ---- */
+
+static bool is_change(const struct stall_inquiry *q, const struct incident *i)
+{
+    const struct stall_period *p = &q->stall->period;
+    if (i->kind > INCIDENT_FAULT)
+        return false;
+    if (i->kind == INCIDENT_FAULT && (p->kind != STALL_MEMBER || !*i->text))
+        return true;
+
+    for (int n = 0; (size_t)n < q->model->nodes; n++) {
+        const bool matters = p->kind != STALL_MEMBER || n == p->member || n == p->reign.leader;
+        if (matters && q->model->node[n].cluster == p->cluster && incident_is_of(i, q->model->node[n].name))
+            return true;
+    }
+    return false;
+}
+
+static uint64_t change_before(const struct stall_inquiry *q, uint64_t time)
+{
+    uint64_t latest = q->stall->period.from;
+    for (size_t n = 0; n < q->incidents->count; n++) {
+        const struct incident *i = &q->incidents->item[n];
+        const uint64_t change = i->until < time ? i->until : i->at.time;
+        if (change < time && change > latest && is_change(q, i))
+            latest = change;
+    }
+    return latest;
+}
+
+/* What still held at the end explains a stall best. If that part is short, the longest part is taken. */
+static struct stall_window steady_window(const struct stall_inquiry *q)
+{
+    const struct stall_period *p = &q->stall->period;
+    struct stall_window best = {change_before(q, p->to), p->to};
+    if (best.to - best.from >= STALL_LASTING || p->is_quiet || p->kind == STALL_MEMBER)
+        return best;
+
+    for (uint64_t to = best.from; to > p->from;) {
+        const uint64_t from = change_before(q, to);
+        if (to - from > best.to - best.from)
+            best = (struct stall_window){from, to};
+        to = from;
+    }
+    return best;
+}
+
+void stall_evidence_prepare(const struct stall_inquiry *q, struct stall_evidence *e)
+{
+    const struct stall_period *p = &q->stall->period;
+    const bool is_loss = p->kind == STALL_LEADER_LOST || p->kind == STALL_UNSTABLE;
+    struct stall_window w = is_loss ? (struct stall_window){p->reign.begin.time, p->reign_end} : steady_window(q);
+    if (!is_loss && !p->is_open && w.to == p->to) /* leave out the messages that ended the stall */
+        w.to -= (w.to - w.from) / 10;
+    *e = (struct stall_evidence){.cluster = p->cluster, .from = w.from, .to = w.to, .reign = p->reign};
+}
+
+bool stall_explain(const struct stall_inquiry *q)
+{
+    switch (q->stall->period.kind) {
+    case STALL_NO_LEADER: return stall_explain_no_leader(q);
+    case STALL_NO_COMMIT: return stall_explain_no_commit(q);
+    case STALL_MEMBER: return stall_explain_member(q);
+    default: return stall_explain_loss(q);
+    }
+}
+
+/* ---- examining ---- */
+
+static struct stall_inquiry inquiry_of(const struct search *s, struct stall *stall,
+                                       const struct stall_evidence *evidence)
+{
+    return (struct stall_inquiry){s->conclusion->model,
+                                  s->run->process,
+                                  s->run->processes,
+                                  s->out->begin,
+                                  s->conclusion->incidents,
+                                  evidence,
+                                  stall};
+}
+
+static struct suspect *suspect_add(struct search *s, const struct stall_period *p, bool is_failure)
+{
+    if (s->suspects == EXAMINED_MOST)
+        return NULL;
+    struct suspect *suspect = ARRAY_ADD(s->suspect, s->suspects);
+    *suspect = (struct suspect){.stall = {.period = *p, .is_failure = is_failure}};
+    const struct stall_inquiry q = inquiry_of(s, &suspect->stall, NULL);
+    stall_evidence_prepare(&q, &suspect->evidence);
+    return suspect;
+}
+
+static void suspects_examine(struct search *s)
+{
+    struct raft_observer observer[EXAMINED_MOST];
+    const struct raft_reading reading = {s->run->store, s->run->process,    s->run->processes,           observer,
+                                         s->suspects,   .skip_rules = true, .like = s->conclusion->model};
+    for (size_t i = 0; i < s->suspects; i++)
+        observer[i] = stall_evidence_observer(&s->suspect[i].evidence);
+
+    struct raft_model *again = s->suspects ? raft_read(&reading, NULL) : NULL;
+    for (size_t i = 0; again && i < s->suspects; i++) {
+        const struct stall_inquiry q = inquiry_of(s, &s->suspect[i].stall, &s->suspect[i].evidence);
+        s->suspect[i].is_confirmed = stall_explain(&q);
+    }
+    raft_model_destroy(again);
+}
+
+/* ---- a run that failed ---- */
+
+/* Signals show the start of a teardown earlier than the ends of the processes do. */
+static void periods_cut_at_teardown(struct search *s)
+{
+    struct conclusion *c = s->conclusion;
+    const struct incidents *incidents = conclusion_incidents(c, s->run);
+    if (!incidents->has_teardown)
+        return;
+    free(s->periods.period);
+    stall_periods_find(&s->periods, &c->progress, c->model, MIN(incidents->end, MIN(c->progress.until, c->end)));
+}
+
+/* A test program may run one cluster after another. The failure belongs to the last ones. */
+static bool is_recent(const struct search *s, const struct stall_period *p)
+{
+    const struct conclusion *c = s->conclusion;
+    const uint64_t end = MIN(c->progress.until, c->end);
+    const uint64_t own_end = stall_cluster_end(&c->progress, c->model, p->cluster, end);
+    for (size_t i = 0; i < c->progress.clusters; i++) {
+        if (c->progress.cluster[i].first > own_end && c->progress.cluster[i].reigns)
+            return false;
+    }
+    return true;
+}
+
+static bool is_lasting(const struct stall_period *p)
+{
+    return length_of(p) >= STALL_LASTING || p->elections.count >= STALL_ELECTIONS || p->kind == STALL_UNSTABLE;
+}
+
+static void suspect_failure(struct search *s)
+{
+    const struct conclusion *c = s->conclusion;
+    const bool ran_out_of_time =
+        c->failure.command.end == FAILURE_END_TIMEOUT || c->exit_status == CONCLUSION_TIMED_OUT;
+    size_t losses = 0;
+    size_t past = 0;
+    for (size_t i = s->periods.count; i-- > 0;) {
+        const struct stall_period *p = &s->periods.period[i];
+        if (p->is_open && is_recent(s, p))
+            suspect_add(s, p, ran_out_of_time || is_lasting(p) || p->kind == STALL_MEMBER);
+    }
+
+    for (size_t i = s->periods.count; i-- > 0;) {
+        const struct stall_period *p = &s->periods.period[i];
+        if (p->is_open || !is_recent(s, p))
+            continue;
+        /* A killed leader that was replaced is what a failover test intends. */
+        if (p->kind == STALL_LEADER_LOST && !(p->leader_is_down && p->next.term) && losses++ < LOSSES_EXAMINED)
+            suspect_add(s, p, false);
+        else if (p->kind != STALL_LEADER_LOST && (p->kind == STALL_NO_COMMIT || is_lasting(p)) &&
+                 past++ < PAST_EXAMINED)
+            suspect_add(s, p, false);
+    }
+}
+
+/* Lower is more important. A node that founded its own cluster has no leader there, but that is not the news. */
+static unsigned rank_of(const struct stall *stall)
+{
+    if (stall->is_failure)
+        return stall->class == RAFT_L13 ? 0 : 1 + stall->period.kind;
+    if (stall->period.is_open && stall->period.kind != STALL_MEMBER)
+        return 1 + STALL_KINDS;
+    const bool is_intended = stall->is_injected || stall->class == RAFT_L16;
+    return 2 + STALL_KINDS + is_intended;
+}
+
+/* A stall that explains the failure stands alone, but for other members that are left behind. */
+static bool adds_to(const struct stalls *told, const struct stall *stall)
+{
+    for (size_t i = 0; i < told->count; i++) {
+        const struct stall *before = &told->item[i];
+        const bool is_other_member = stall->period.kind == STALL_MEMBER && before->period.kind == STALL_MEMBER &&
+                                     stall->period.member != before->period.member && stall->period.member >= 0 &&
+                                     before->period.member >= 0;
+        if (before->is_failure && !(stall->is_failure && is_other_member))
+            return false;
+        if (stall->period.kind == before->period.kind && !is_other_member)
+            return false;
+        if (before->period.kind == STALL_NO_LEADER && stall->period.leader_is_down)
+            return false;
+    }
+    return true;
+}
+
+static void suspects_report(struct search *s)
+{
+    for (;;) {
+        struct suspect *best = NULL;
+        for (struct suspect *x = s->suspect; x < s->suspect + s->suspects; x++) {
+            if (x->is_confirmed && (!best || rank_of(&x->stall) < rank_of(&best->stall)))
+                best = x;
+        }
+        if (!best || s->out->count == STALLS_TOLD)
+            return;
+        best->is_confirmed = false;
+        if (adds_to(s->out, &best->stall))
+            s->out->item[s->out->count++] = best->stall;
+    }
+}
+
+/* ---- a run that passed ---- */
+
+static bool has_fault_in_force(const struct incidents *incidents, uint64_t time)
+{
+    for (size_t n = 0; n < incidents->count; n++) {
+        const struct incident *i = &incidents->item[n];
+        const bool slows =
+            i->fault == FAULT_DISK || i->fault == FAULT_LOSE || i->fault == FAULT_DELAY || i->fault == FAULT_LATE;
+        if (i->kind == INCIDENT_FAULT && slows && i->at.time <= time && i->until > time)
+            return true;
+    }
+    return false;
+}
+
+static bool may_miss_recovery(const struct search *s, const struct stall_period *p)
+{
+    const uint64_t last_commit = s->conclusion->progress.cluster[p->cluster].commit_time;
+    if (p->kind == STALL_UNSTABLE && p->to < last_commit + s->out->recovery)
+        return false;
+    return s->out->recovery && !p->is_quiet && p->kind != STALL_LEADER_LOST && length_of(p) >= s->out->recovery;
+}
+
+static void suspect_recovery(struct search *s)
+{
+    bool has_any = false;
+    for (size_t i = 0; i < s->periods.count; i++)
+        has_any |= may_miss_recovery(s, &s->periods.period[i]);
+    if (!has_any)
+        return;
+
+    periods_cut_at_teardown(s);
+    for (size_t i = 0; i < s->periods.count; i++) {
+        struct stall stall = {.period = s->periods.period[i]};
+        const struct stall_inquiry q = inquiry_of(s, &stall, NULL);
+        if (!may_miss_recovery(s, &stall.period))
+            continue;
+        const uint64_t healed = change_before(&q, stall.period.to);
+        if (stall.period.to - healed >= s->out->recovery && !has_fault_in_force(q.incidents, healed))
+            suspect_add(s, &stall.period, true);
+    }
+
+    suspects_examine(s);
+    for (struct suspect *x = s->suspect; x < s->suspect + s->suspects; x++) {
+        const bool is_loop = x->stall.class == RAFT_L14 || x->stall.class == RAFT_L15;
+        x->is_confirmed &= !x->stall.is_injected && (x->stall.period.kind != STALL_MEMBER || is_loop);
+        x->stall.is_failure = true;
+    }
+    suspects_report(s);
+}
+
+static int by_length(const void *a, const void *b)
+{
+    const uint64_t x = length_of(a);
+    const uint64_t y = length_of(b);
+    return (x < y) - (x > y);
+}
+
+/* The longest stalls, without their causes: a healthy run is not read twice. */
+static void report_briefly(struct search *s)
+{
+    s->out->is_brief = true;
+    if (s->periods.count)
+        qsort(s->periods.period, s->periods.count, sizeof *s->periods.period, by_length);
+    for (size_t i = 0; i < s->periods.count; i++) {
+        const struct stall_period *p = &s->periods.period[i];
+        if (p->kind > STALL_NO_COMMIT || p->is_quiet || length_of(p) < STALL_LASTING)
+            continue;
+        if (s->out->count == STALLS_TOLD) {
+            s->out->more++;
+            continue;
+        }
+        struct stall *stall = &s->out->item[s->out->count++];
+        stall->period = *p;
+        const struct stall_inquiry q = inquiry_of(s, stall, NULL);
+        stall_say_period(&q);
+    }
+}
+
+/* ---- all ---- */
+
+static uint64_t recovery_read(struct store *store)
+{
+    char seconds[24] = "";
+    store_fact(store, STALL_RECOVERY_FACT, seconds, sizeof seconds);
+    return MIN(strtoull(seconds, NULL, 10), UINT32_MAX) * PROGRESS_SECOND;
+}
+
+static void report_simulation(struct stalls *all, const struct conclusion *c)
+{
+    all->count = all->is_brief ? 0 : MIN(all->count, STALLS_TOLD - 1);
+    all->is_brief = false;
+    memmove(all->item + 1, all->item, all->count++ * sizeof *all->item);
+    all->item[0] = (struct stall){.period = {.kind = STALL_SIMULATION, .from = c->end, .to = c->end, .is_open = true},
+                                  .is_failure = true};
+    char why[SENTENCE_NAMES];
+    text_copy(c->world_end, why, sizeof why);
+    sentence_say(&all->item[0].headline.says, "The simulation cannot go on: {}", say_text(why));
+}
+
+struct stalls *stalls_find(struct conclusion *c, const struct conclusion_run *run)
+{
+    /* The part of the run that is missing may be the progress. */
+    if ((!conclusion_is_complete(c) && !*c->world_end) || c->verdict.finding)
+        return NULL;
+
+    struct search s = {.conclusion = c, .run = run, .out = xcalloc(1, sizeof *s.out)};
+    s.out->begin = store_processes_begin(run->process, run->processes);
+    stall_periods_find(&s.periods, &c->progress, c->model, MIN(c->progress.until, c->end));
+    if (s.periods.count && conclusion_is_red(c)) {
+        periods_cut_at_teardown(&s);
+        suspect_failure(&s);
+        suspects_examine(&s);
+        suspects_report(&s);
+    } else if (s.periods.count) {
+        s.out->recovery = recovery_read(run->store);
+        suspect_recovery(&s);
+        if (!s.out->count)
+            report_briefly(&s);
+    }
+    if (*c->world_end)
+        report_simulation(s.out, c);
+
+    for (size_t i = 0; i < s.suspects; i++)
+        stall_evidence_fini(&s.suspect[i].evidence);
+    free(s.suspect);
+    free(s.periods.period);
+    if (s.out->count)
+        return s.out;
+    free(s.out);
+    return NULL;
+}
+
+const struct stall *stalls_failure(const struct stalls *all)
+{
+    return all && all->count && all->item[0].is_failure ? &all->item[0] : NULL;
+}

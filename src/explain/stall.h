@@ -1,0 +1,57 @@
+/* Why a cluster was stuck, lost its leader, or left a member behind. A stall is no violation of Raft: it changes
+ * neither the verdict nor an exit code. See docs/no-leader.md. */
+#ifndef DRD_EXPLAIN_STALL_H
+#define DRD_EXPLAIN_STALL_H
+
+#include <stdio.h>
+
+#include "raft/rule.h"
+#include "raft/stall.h"
+#include "util/json.h"
+
+#define STALLS_TOLD 3
+#define STALL_CAUSES 8
+#define STALL_RECOVERY_FACT "recover_within" /* of a run: seconds, set by drd simulate --recover-within */
+
+struct conclusion;
+struct conclusion_run;
+struct verdict_style;
+
+struct stall_line {
+    struct sentence says;
+    char event[96]; /* "" if it has none */
+};
+
+struct stall {
+    struct stall_period period;
+    enum raft_class class; /* RAFT_T00: the cause was not looked for, or is not visible */
+    const char *shape;     /* which variant of its class: an id for fingerprints, never shown */
+    bool is_injected;      /* a fault that was in force is enough to explain it */
+    bool is_failure;       /* it is why the run counts as a hang */
+    struct stall_line headline;
+    struct stall_line cause[STALL_CAUSES]; /* the first is the summary */
+    size_t causes;
+};
+
+struct stalls {
+    struct stall item[STALLS_TOLD]; /* the most important first */
+    size_t count;
+    size_t more;       /* stalls of a passing run that are not in `item` */
+    bool is_brief;     /* the run passed: the stalls have no cause, and get one line */
+    uint64_t begin;    /* ns: the start of the run */
+    uint64_t recovery; /* ns that the cluster was given to recover; 0 if it was not checked */
+};
+
+/* NULL if there is no stall to report. The caller frees the result. */
+struct stalls *stalls_find(struct conclusion *c, const struct conclusion_run *run);
+/* The stall that makes the run a hang. NULL if there is none; accepts NULL. */
+const struct stall *stalls_failure(const struct stalls *all);
+
+/* stall_print.c. The functions that take `all` accept NULL. */
+const char *stall_kind_id(const struct stall *s); /* "no_leader" */
+const char *stall_label(const struct stall *s);   /* "STUCK", "STALL", "ELECTION" or "BEHIND" */
+const char *stall_title(const struct stall *s);   /* the same for all runs with this stall */
+void stalls_print(const struct stalls *all, const struct verdict_style *style, FILE *out);
+void stalls_json(const struct stalls *all, struct json_writer *j); /* the key "stalls" of an open object */
+
+#endif

@@ -1,0 +1,353 @@
+/* Why no node was elected. A candidate needs answers from a majority of the voters, and then their votes. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "explain/stall_inquiry.h"
+
+#define REFUSALS_TOLD 3
+
+/* The voters that one node could count on. */
+struct reach {
+    int node; /* -1: no node was running */
+    struct stall_roster roster;
+    bool reaches[ROSTER_MOST];
+    size_t reached;
+    bool is_voter, has_stood;
+};
+
+static bool is_running(const struct stall_inquiry *q, size_t node)
+{
+    const uint64_t middle = stall_window_middle(stall_evidence_window(q));
+    return q->model->node[node].cluster == q->evidence->cluster &&
+           stall_evidence_node(q->evidence, (int)node)->is_seen && stall_node_process(q->model, (int)node, middle);
+}
+
+/* False if the messages are encrypted, or if the nodes only have marks. */
+static bool shows_messages(const struct stall_inquiry *q)
+{
+    return q->evidence->links || q->stall->period.reign.spoke;
+}
+
+static void reach_find(const struct stall_inquiry *q, int node, struct reach *r)
+{
+    *r = (struct reach){.node = node, .has_stood = stall_evidence_node(q->evidence, node)->candidacies.count > 0};
+    stall_roster_read(q, node, &r->roster);
+    for (size_t i = 0; i < r->roster.voters; i++) {
+        const struct stall_member *voter = &r->roster.voter[i];
+        const struct stall_obstacle o = stall_obstacle_between(q, node, voter, stall_evidence_window(q));
+        const bool is_self = stall_member_is(voter, node);
+        if (!is_self && r->has_stood && shows_messages(q))
+            r->reaches[i] = stall_evidence_link(q->evidence, node, voter->id)->received[TRAFFIC_VOTE_RESULT].count > 0;
+        else
+            r->reaches[i] = !stall_obstacle_blocks(&o) && (o.kind != OBSTACLE_WRITE || r->has_stood);
+        r->reached += r->reaches[i];
+        r->is_voter |= is_self;
+    }
+}
+
+static bool has_majority(const struct reach *r)
+{
+    return r->node >= 0 && r->reached >= r->roster.majority;
+}
+
+/* The node that came nearest to a majority, among those that stood for election or those that did not. */
+static void reach_best(const struct stall_inquiry *q, bool has_stood, struct reach *best)
+{
+    best->node = -1;
+    for (size_t i = 0; i < q->model->nodes; i++) {
+        struct reach r;
+        if (!is_running(q, i))
+            continue;
+        reach_find(q, (int)i, &r);
+        if (r.has_stood != has_stood || (!has_stood && !r.is_voter))
+            continue;
+        if (best->node < 0 || r.reached + best->roster.majority > best->reached + r.roster.majority)
+            *best = r;
+    }
+}
+
+/* ---- no majority ---- */
+
+static int by_name(const void *a, const void *b)
+{
+    return strcmp(*(const char *const *)a, *(const char *const *)b);
+}
+
+static void say_arithmetic(const struct stall_inquiry *q, const struct reach *r)
+{
+    const char *name[ROSTER_MOST];
+    size_t names = 0;
+    for (size_t i = 0; i < r->roster.voters; i++) {
+        if (r->reaches[i])
+            name[names++] = r->roster.voter[i].name;
+    }
+    qsort(name, names, sizeof *name, by_name);
+
+    struct sentence *s = stall_cause(q, stall_evidence_node(q->evidence, r->node)->candidacies.first);
+    if (names > 1) {
+        sentence_list(s, name, names);
+        sentence_say(s, " reach each other, but they are ");
+    } else if (names && r->is_voter && !strcmp(name[0], q->model->node[r->node].name)) {
+        sentence_say(s, "{} reaches no other voter, and alone it is ", say_model_node(q, r->node));
+    } else {
+        sentence_say(s, "{} reaches only ", say_model_node(q, r->node));
+    }
+    sentence_say(s,
+                 r->roster.is_known ? "{} of {} voters. A majority is {}."
+                                    : "{} of the {} nodes that were seen. A majority is {}.",
+                 say_number(names), say_number(r->roster.voters), say_number(r->roster.majority));
+}
+
+static void say_added_voter(const struct stall_inquiry *q, int node, const struct stall_member *voter)
+{
+    const struct stall_node *state = stall_evidence_node(q->evidence, node);
+    const bool never_ran = voter->node < 0 || voter->identity == IDENTITY_FOREIGN;
+    if (never_ran && q->stall->period.reign.term && state->members_before &&
+        !members_has(state->members_before, voter->id))
+        sentence_say(stall_cause(q, (struct flow_at){0}), "The membership change at index {} made {} a voter.",
+                     say_index(state->members_index), say_node(voter->name));
+}
+
+/* Explains each voter that was not reached. Returns the shape of the reason that a test is least likely to intend. */
+static const char *say_unreached(const struct stall_inquiry *q, const struct reach *r)
+{
+    const char *shape = NULL;
+    size_t injected = 0;
+    for (size_t i = 0; i < r->roster.voters; i++) {
+        const struct stall_member *voter = &r->roster.voter[i];
+        if (r->reaches[i])
+            continue;
+        const struct stall_obstacle o = stall_obstacle_between(q, r->node, voter, stall_evidence_window(q));
+        q->stall->is_injected = false;
+        stall_say_obstacle(q, &o);
+        const char *reason =
+            o.kind ? stall_obstacle_shape(&o) : stall_say_silence(q, r->node, voter, TRAFFIC_VOTE_REQUEST);
+        say_added_voter(q, r->node, voter);
+        if (!shape || !q->stall->is_injected)
+            shape = reason;
+        injected += q->stall->is_injected;
+    }
+    q->stall->is_injected = r->roster.voters - injected < r->roster.majority;
+    return shape;
+}
+
+static void explain_no_majority(const struct stall_inquiry *q, const struct reach *r)
+{
+    say_arithmetic(q, r);
+    stall_classify(q, RAFT_L01, say_unreached(q, r));
+}
+
+static bool explain_all_down(const struct stall_inquiry *q)
+{
+    struct stall_roster roster;
+    stall_roster_read(q, -1, &roster);
+    sentence_say(stall_cause(q, (struct flow_at){0}), "No voter was running.");
+    for (size_t i = 0; i < roster.voters; i++) {
+        if (roster.voter[i].node < 0)
+            continue;
+        const struct stall_obstacle o = stall_obstacle_own(q, roster.voter[i].node, stall_evidence_window(q));
+        stall_say_obstacle(q, &o);
+    }
+    stall_classify(q, RAFT_L01, "down");
+    return q->stall->period.reign.term != 0;
+}
+
+/* ---- a majority answers ---- */
+
+static void say_refusal(const struct stall_inquiry *q, const struct stall_link *link, enum stall_refusal why)
+{
+    const struct stall_tally *t = &link->refused[why];
+    const struct stall_member candidate = stall_member_of_id(q, link->id);
+    const struct said name = say_node(candidate.name);
+    struct sentence *s = stall_cause(q, t->last);
+    sentence_say(s, "{} refused {} its {} {}", say_model_node(q, link->node), name,
+                 say_text(t->is_pre_vote ? "pre-vote" : "vote"), say_times(t->count));
+    switch (why) {
+    case REFUSAL_TERM: sentence_say(s, ": it is in a higher term, {}.", say_term(t->term)); break;
+    case REFUSAL_NOT_A_VOTER: sentence_say(s, ": {} is no voter in its configuration.", name); break;
+    case REFUSAL_VOTED: sentence_say(s, ": it had already voted in that term."); break;
+    case REFUSAL_LEASE: sentence_say(s, ": it still believed in a leader (lease)."); break;
+    case REFUSAL_LOG:
+        sentence_say(s, ": its log ends at index {} (term {}), and the log of {} at index {} (term {}).",
+                     say_index(t->own.index), say_term(t->own.term), name, say_index(t->named.index),
+                     say_term(t->named.term));
+        break;
+    default: sentence_say(s, ", although its term, vote and log allow the vote as far as they are known."); break;
+    }
+}
+
+/* The links with the most refusals for this reason. */
+static void say_refusals(const struct stall_inquiry *q, enum stall_refusal why)
+{
+    const struct stall_evidence *e = q->evidence;
+    const struct stall_link *told[REFUSALS_TOLD] = {0};
+    for (size_t n = 0; n < REFUSALS_TOLD; n++) {
+        for (const struct stall_link *link = e->link; link < e->link + e->links; link++) {
+            const bool is_told = (n > 0 && told[0] == link) || (n > 1 && told[1] == link);
+            if (!is_told && link->refused[why].count > (told[n] ? told[n]->refused[why].count : 0))
+                told[n] = link;
+        }
+        if (told[n])
+            say_refusal(q, told[n], why);
+    }
+}
+
+static void say_non_candidates(const struct stall_inquiry *q)
+{
+    for (size_t i = 0; i < q->model->nodes; i++) {
+        const struct stall_node *state = stall_evidence_node(q->evidence, (int)i);
+        if (!is_running(q, i) || state->candidacies.count)
+            continue;
+        const struct stall_obstacle o = stall_obstacle_own(q, (int)i, stall_evidence_window(q));
+        struct sentence *s = stall_cause(q, (struct flow_at){0});
+        sentence_say(s, "{} started no election", say_model_node(q, (int)i));
+        if (state->members && *state->id && !members_has(state->members, state->id))
+            sentence_say(s, ": it is no voter in its own configuration");
+        sentence_say(s, ".");
+        stall_say_obstacle(q, &o);
+    }
+}
+
+static void say_slow_disks(const struct stall_inquiry *q)
+{
+    for (size_t i = 0; i < q->model->nodes; i++) {
+        if (!is_running(q, i))
+            continue;
+        const struct stall_obstacle o = stall_obstacle_own(q, (int)i, stall_evidence_window(q));
+        if (stall_obstacle_is_disk(&o))
+            stall_say_obstacle(q, &o);
+    }
+}
+
+static bool explain_unused_votes(const struct stall_inquiry *q, const struct reach *r)
+{
+    const struct stall_node *state = stall_evidence_node(q->evidence, r->node);
+    if (state->most_votes + r->is_voter < r->roster.majority || !state->most_votes ||
+        state->term <= state->most_votes_term)
+        return false;
+    sentence_say(stall_cause(q, state->candidacies.last),
+                 "{} had {} of {} votes in term {}, but never acted as leader.", say_model_node(q, r->node),
+                 say_number(state->most_votes + r->is_voter), say_number(r->roster.voters),
+                 say_term(state->most_votes_term));
+    say_slow_disks(q);
+    stall_classify(q, RAFT_L04, "unused");
+    return true;
+}
+
+static bool explain_late_votes(const struct stall_inquiry *q, uint64_t refusals)
+{
+    const struct stall_evidence *e = q->evidence;
+    const struct stall_link *latest = NULL;
+    uint64_t late = 0;
+    for (const struct stall_link *link = e->link; link < e->link + e->links; link++) {
+        late += link->received[TRAFFIC_VOTE_LATE].count;
+        if (link->received[TRAFFIC_VOTE_LATE].count)
+            latest = link;
+    }
+    if (!latest || 2 * late < refusals)
+        return false;
+
+    sentence_say(stall_cause(q, latest->received[TRAFFIC_VOTE_LATE].last),
+                 "{} arrived after the candidate had moved on to a later term. A vote takes longer than the election "
+                 "timeout.",
+                 say_count(late, "vote", "votes"));
+    say_slow_disks(q);
+    stall_classify(q, RAFT_L04, "late");
+    return true;
+}
+
+static void explain_votes(const struct stall_inquiry *q, const struct reach *r)
+{
+    static const char *const shapes[REFUSAL_KINDS] = {
+        [REFUSAL_TERM] = "term",   [REFUSAL_NOT_A_VOTER] = "not a voter",
+        [REFUSAL_LOG] = "log",     [REFUSAL_VOTED] = "voted",
+        [REFUSAL_LEASE] = "lease", [REFUSAL_UNKNOWN] = "unknown",
+    };
+    const struct stall_evidence *e = q->evidence;
+    uint64_t total[REFUSAL_KINDS] = {0};
+    enum stall_refusal most = REFUSAL_UNKNOWN;
+    for (size_t i = 0; i < e->links * REFUSAL_KINDS; i++)
+        total[i % REFUSAL_KINDS] += e->link[i / REFUSAL_KINDS].refused[i % REFUSAL_KINDS].count;
+    for (enum stall_refusal why = 0; why < REFUSAL_KINDS; why++) {
+        if (total[why] > total[most])
+            most = why;
+    }
+    if (explain_unused_votes(q, r) || explain_late_votes(q, total[most]))
+        return;
+
+    if (most == REFUSAL_VOTED) {
+        sentence_say(stall_cause(q, (struct flow_at){0}),
+                     "The votes were split: several nodes started their elections in the same terms.");
+        stall_classify(q, RAFT_L03, "split");
+    } else if (total[most]) {
+        stall_classify(q, RAFT_L02, shapes[most]);
+    }
+    say_refusals(q, most);
+    for (enum stall_refusal why = 0; why < REFUSAL_KINDS; why++) {
+        if (why != most && total[why] >= STALL_REPEATS)
+            say_refusals(q, why);
+    }
+    if (most == REFUSAL_VOTED)
+        say_slow_disks(q);
+    else
+        say_non_candidates(q);
+
+    say_unreached(q, r);
+}
+
+/* ---- all ---- */
+
+static bool explain_no_candidate(const struct stall_inquiry *q, const struct reach *idle, const struct reach *candidate)
+{
+    /* A single voter needs no election, and encrypted pre-votes leave no trace. */
+    if (candidate->node < 0 && (idle->roster.majority == 1 || !shows_messages(q)))
+        return false;
+
+    sentence_say(stall_cause(q, (struct flow_at){0}),
+                 "{} of {} voters are running, and nothing was seen to keep them apart.", say_number(idle->reached),
+                 say_number(idle->roster.voters));
+    say_non_candidates(q);
+    say_unreached(q, candidate->node >= 0 ? candidate : idle);
+    stall_classify(q, RAFT_L05, candidate->node >= 0 ? "silent" : "idle");
+    return true;
+}
+
+static bool explain_no_voter(const struct stall_inquiry *q)
+{
+    for (size_t i = 0; i < q->model->nodes; i++) {
+        if (!is_running(q, i))
+            continue;
+        if (!q->stall->period.reign.term || !*stall_evidence_node(q->evidence, (int)i)->id)
+            return false;
+        sentence_say(stall_cause(q, (struct flow_at){0}), "No node that is running is a voter.");
+        say_non_candidates(q);
+        stall_classify(q, RAFT_L05, "no voter");
+        return true;
+    }
+    return explain_all_down(q);
+}
+
+bool stall_explain_no_leader(const struct stall_inquiry *q)
+{
+    struct reach candidate, idle;
+    reach_best(q, true, &candidate);
+    reach_best(q, false, &idle);
+    stall_say_period(q);
+
+    if (has_majority(&candidate) && !shows_messages(q)) {
+        sentence_say(stall_cause(q, stall_evidence_node(q->evidence, candidate.node)->candidacies.first),
+                     "The cause is not visible: no message between the nodes could be read.");
+        say_slow_disks(q);
+    } else if (has_majority(&candidate)) {
+        explain_votes(q, &candidate);
+    } else if (has_majority(&idle)) {
+        return explain_no_candidate(q, &idle, &candidate);
+    } else if (candidate.node >= 0 && (idle.node < 0 || candidate.reached >= idle.reached)) {
+        explain_no_majority(q, &candidate);
+    } else if (idle.node >= 0) {
+        explain_no_majority(q, &idle);
+    } else {
+        return explain_no_voter(q);
+    }
+    return true;
+}

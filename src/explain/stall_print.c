@@ -1,0 +1,128 @@
+/* Stalls as text and as JSON. */
+#include "explain/explain.h"
+#include "explain/stall.h"
+#include "util/text.h"
+
+static const struct {
+    const char *id; /* in JSON and in fingerprints */
+    const char *title;
+} kinds[STALL_KINDS] = {
+    [STALL_NO_LEADER] = {"no_leader", "no leader"},
+    [STALL_NO_COMMIT] = {"no_commit", "the leader cannot commit"},
+    [STALL_UNSTABLE] = {"unstable", "no leader stays in office"},
+    [STALL_MEMBER] = {"member", "a member is left behind"},
+    [STALL_LEADER_LOST] = {"leader_lost", "a leader was lost"},
+    [STALL_SIMULATION] = {"simulation", "the simulation cannot go on"},
+};
+
+const char *stall_kind_id(const struct stall *s)
+{
+    return kinds[s->period.kind].id;
+}
+
+const char *stall_label(const struct stall *s)
+{
+    if (s->period.kind == STALL_MEMBER)
+        return "BEHIND";
+    if (s->period.kind == STALL_LEADER_LOST)
+        return "ELECTION";
+    return s->period.is_open || s->is_failure ? "STUCK" : "STALL";
+}
+
+const char *stall_title(const struct stall *s)
+{
+    return s->class ? raft_classes[s->class].title : kinds[s->period.kind].title;
+}
+
+/* ---- text ---- */
+
+static void print_line(const char *label, const struct stall_line *line, const struct verdict_style *style, FILE *out)
+{
+    char text[SENTENCE_MAX];
+    verdict_label(label, style, out);
+    text_plain(sentence_text(&line->says, text, sizeof text), out);
+    if (*line->event) {
+        fprintf(out, "  %s", style->faint);
+        text_plain(line->event, out);
+        fputs(style->plain, out);
+    }
+}
+
+static void print_stall(const struct stall *s, const struct verdict_style *style, FILE *out)
+{
+    print_line(stall_label(s), &s->headline, style, out);
+    if (s->class)
+        fprintf(out, "  %s[%s]%s", style->faint, raft_classes[s->class].id, style->plain);
+    fputc('\n', out);
+    for (size_t i = 0; i < s->causes; i++) {
+        print_line(i ? "" : "CAUSE", &s->cause[i], style, out);
+        fputc('\n', out);
+    }
+}
+
+static void print_briefly(const struct stalls *all, const struct verdict_style *style, FILE *out)
+{
+    const size_t others = all->count + all->more - 1;
+    const struct stall_period *p = &all->item[0].period;
+    verdict_label("STALL", style, out);
+    fprintf(out, "%s for %.1f s from %.1f s on", p->kind == STALL_NO_LEADER ? "No leader" : "No commit",
+            (double)(p->to - p->from) / 1e9, (double)(p->from - all->begin) / 1e9);
+    if (others)
+        fprintf(out, ", and %zu shorter stall%s", others, others == 1 ? "" : "s");
+    fputs(".\n", out);
+}
+
+void stalls_print(const struct stalls *all, const struct verdict_style *style, FILE *out)
+{
+    if (!all)
+        return;
+    if (all->is_brief) {
+        print_briefly(all, style, out);
+        return;
+    }
+
+    if (all->recovery) {
+        verdict_label("FAILED", style, out);
+        fprintf(out, "%sThe cluster did not recover within %.0f s after the last fault had healed.%s\n", style->bad,
+                (double)all->recovery / 1e9, style->plain);
+    }
+    for (size_t i = 0; i < all->count; i++)
+        print_stall(&all->item[i], style, out);
+}
+
+/* ---- JSON ---- */
+
+static void json_stall(const struct stalls *all, const struct stall *s, struct json_writer *j)
+{
+    char text[SENTENCE_MAX];
+    const struct stall_period *p = &s->period;
+    const uint64_t from = p->kind == STALL_LEADER_LOST ? p->to : p->from;
+    jw_object(j);
+    jw_put_string(j, "kind", stall_kind_id(s));
+    jw_put_string(j, "class", s->class ? raft_classes[s->class].id : NULL);
+    jw_put_string(j, "title", stall_title(s));
+    jw_put_string(j, "text", sentence_text(&s->headline.says, text, sizeof text));
+    jw_put_bool(j, "failure", s->is_failure);
+    jw_put_bool(j, "open", p->is_open);
+    jw_put_uint(j, "from_ns", from > all->begin ? from - all->begin : 0);
+    jw_put_uint(j, "to_ns", p->to > all->begin ? p->to - all->begin : 0);
+    jw_put_array(j, "causes");
+    for (size_t i = 0; i < s->causes; i++) {
+        jw_object(j);
+        jw_put_string(j, "text", sentence_text(&s->cause[i].says, text, sizeof text));
+        jw_put_text(j, "event", s->cause[i].event);
+        jw_end(j);
+    }
+    jw_end(j);
+    jw_end(j);
+}
+
+void stalls_json(const struct stalls *all, struct json_writer *j)
+{
+    if (!all)
+        return;
+    jw_put_array(j, "stalls");
+    for (size_t i = 0; i < all->count; i++)
+        json_stall(all, &all->item[i], j);
+    jw_end(j);
+}

@@ -1,0 +1,350 @@
+/* The sentences that several kinds of stalls share. */
+#include <string.h>
+#include <sys/param.h>
+#include <sys/wait.h>
+
+#include "explain/stall_inquiry.h"
+#include "trace/numbers.h"
+#include "util/text.h"
+
+#define UUID_LENGTH 36
+#define UUID_FIRST_GROUP 8
+
+const char *stall_span_text(uint64_t ns, char out[STALL_WORD])
+{
+    if (ns < PROGRESS_SECOND)
+        snprintf(out, STALL_WORD, "%.0f ms", (double)ns / 1e6);
+    else
+        snprintf(out, STALL_WORD, "%.1f s", (double)ns / 1e9);
+    return out;
+}
+
+const char *stall_count_text(uint64_t count, const char *one, const char *many, char out[STALL_WORD])
+{
+    char number[TEXT_MAX];
+    snprintf(out, STALL_WORD, "%.26s %.36s", text_count(count, number, sizeof number), count == 1 ? one : many);
+    return out;
+}
+
+static struct sentence *line_begin(const struct stall_inquiry *q, struct stall_line *line, struct flow_at at)
+{
+    const struct store_process *p = at.time ? store_process_find(q->process, q->processes, at.process) : NULL;
+    sentence_begin(&line->says);
+    *line->event = '\0';
+    if (p)
+        event_name(p, at.sequence, line->event, sizeof line->event);
+    return &line->says;
+}
+
+struct sentence *stall_cause(const struct stall_inquiry *q, struct flow_at at)
+{
+    struct stall *s = q->stall;
+    if (s->causes < STALL_CAUSES)
+        s->causes++;
+    return line_begin(q, &s->cause[s->causes - 1], at);
+}
+
+struct sentence *stall_headline(const struct stall_inquiry *q, struct flow_at at)
+{
+    return line_begin(q, &q->stall->headline, at);
+}
+
+void stall_classify(const struct stall_inquiry *q, enum raft_class class, const char *shape)
+{
+    q->stall->class = class;
+    q->stall->shape = shape;
+}
+
+/* ---- periods ---- */
+
+static void say_no_leader(const struct stall_inquiry *q, struct sentence *s)
+{
+    const struct stall_period *p = &q->stall->period;
+    const struct progress_elections *e = &p->elections;
+    const struct said leader = say_model_node(q, p->reign.leader);
+    sentence_say(s, "No leader for {}", say_span(p->to - p->from));
+    if (!p->reign.term)
+        sentence_say(s, ", since the cluster started");
+    else if (p->follows_restart)
+        sentence_say(s, ", since the cluster was restarted at {}", say_moment(q, p->from));
+    else if (p->leader_is_down && p->reign_end == p->from)
+        sentence_say(s, ", since the leader {} stopped at {}", leader, say_moment(q, p->from));
+    else
+        sentence_say(s, ", since {} lost its leadership at {}", leader, say_moment(q, p->from));
+
+    if (e->count == 1)
+        sentence_say(s, ". The election of term {} failed", say_term(e->first_term));
+    else if (e->count)
+        sentence_say(s, ". {} elections failed (terms {} to {})", say_number(e->count), say_term(e->first_term),
+                     say_term(e->last_term));
+    sentence_say(s, ".");
+}
+
+void stall_say_period(const struct stall_inquiry *q)
+{
+    const struct stall_period *p = &q->stall->period;
+    struct sentence *s = stall_headline(q, (struct flow_at){0});
+    if (p->kind == STALL_NO_LEADER) {
+        say_no_leader(q, s);
+    } else if (p->kind == STALL_UNSTABLE) {
+        sentence_say(s, "No leader stays in office: {} leaders were lost in {} (terms {} to {}).",
+                     say_number(p->losses), say_span(p->to - p->from), say_term(p->first_term),
+                     say_term(p->reign.term));
+    } else {
+        sentence_say(s, "{}, leader of term {}, could not commit ", say_model_node(q, p->reign.leader),
+                     say_term(p->reign.term));
+        if (p->index)
+            sentence_say(s, "index {} ", say_index(p->index));
+        sentence_say(s, "for {}, from {} on.", say_span(p->to - p->from), say_moment(q, p->from));
+    }
+}
+
+/* ---- obstacles ---- */
+
+static struct said say_error(int error)
+{
+    const char *name = strerrorname_np(error);
+    return say_text(name ? name : "an unknown error");
+}
+
+static void say_interval(const struct stall_inquiry *q, struct sentence *s, const struct stall_obstacle *o)
+{
+    if (o->until >= q->incidents->end)
+        sentence_say(s, " from {} on.", say_moment(q, o->incident->at.time));
+    else
+        sentence_say(s, " from {} to {}.", say_moment(q, o->incident->at.time), say_moment(q, o->until));
+}
+
+static void say_down(const struct stall_inquiry *q, struct sentence *s, const struct stall_obstacle *o)
+{
+    const struct incident *i = o->incident;
+    const struct said name = say_node(o->member.name);
+    char signal[TEXT_MAX];
+    if (!i) {
+        sentence_say(s, "{} was not running.", name);
+        return;
+    }
+
+    if (i->kind == INCIDENT_FAULT)
+        sentence_say(s, i->fault == FAULT_CRASH ? "{} had a power failure" : "{} was killed", name);
+    else if (i->signal)
+        sentence_say(s, "{} was killed ({})", name, say_text(text_signal(i->signal, signal, sizeof signal)));
+    else if (i->status != -1 && WIFSIGNALED(i->status))
+        sentence_say(s, "{} died of {}", name, say_text(text_signal(WTERMSIG(i->status), signal, sizeof signal)));
+    else if (i->status != -1)
+        sentence_say(s, "{} exited with status {}", name, say_number((uint64_t)WEXITSTATUS(i->status)));
+    else
+        sentence_say(s, "{} ended", name);
+    sentence_say(s, " at {}", say_moment(q, i->at.time));
+    if (o->until < q->incidents->end)
+        sentence_say(s, " and was restarted at {}", say_moment(q, o->until));
+    sentence_say(s, ".");
+}
+
+static void say_partition(const struct stall_inquiry *q, struct sentence *s, const struct stall_obstacle *o)
+{
+    const struct incident *i = o->incident;
+    char first[FAULT_NAME] = "";
+    const char *rest = i->text;
+    fault_next_name(&rest, first, sizeof first);
+    if (i->fault == FAULT_CUT_ONE_WAY)
+        sentence_say(s, "Messages from {} to {} were cut off by a partition", say_node(first),
+                     say_node(rest + strspn(rest, " ")));
+    else if (!strchr(i->text, ' '))
+        sentence_say(s, "{} was isolated by a partition", say_node(first));
+    else
+        sentence_say(s, "{} was cut off from {} by a partition", say_node(o->member.name),
+                     say_model_node(q, o->viewer));
+    say_interval(q, s, o);
+}
+
+static void say_connect(const struct stall_inquiry *q, struct sentence *s, const struct stall_obstacle *o)
+{
+    const struct incident *i = o->incident;
+    const struct said name = say_node(o->member.name);
+    sentence_say(s, "{} failed to connect to {} {} ({}).", say_model_node(q, o->viewer), say_text(i->text),
+                 say_times(i->count), say_error(i->error));
+    if (o->listen)
+        sentence_say(s, " That was the address of {}, which now listens on {}.", name, say_text(o->listen->text));
+    else if (o->member.identity == IDENTITY_NOBODY)
+        sentence_say(s, " That address is in the configuration, but no node listened there.");
+    else if (o->member.identity != IDENTITY_UNRECORDED)
+        sentence_say(s, " That is the address of {}.", name);
+}
+
+static void say_http(struct sentence *s, const struct incident *i)
+{
+    char text[100];
+    text_copy(i->text, text, sizeof text);
+    sentence_say(s, "{} answered {} of {} with HTTP {}: \"{}\".", say_node(i->process->node),
+                 say_count(i->count, "request", "requests"), say_node(i->other->node), say_number((uint64_t)i->status),
+                 say_text(text));
+}
+
+static void say_disk(const struct stall_inquiry *q, struct sentence *s, const struct stall_obstacle *o)
+{
+    const struct incident *i = o->incident;
+    const struct said name = say_node(o->member.name);
+    const struct said file = say_text(text_base_name(i->text));
+    if (o->kind == OBSTACLE_WRITE)
+        sentence_say(s, "{} failed to write {} {} ({}).", name, file, say_times(i->count), say_error(i->error));
+    else
+        sentence_say(s, "{} waited {} for a sync of {}.", name, say_span(i->duration), file);
+
+    const struct incident *fault = NULL;
+    for (const struct incident *f = NULL; (f = incidents_next(q->incidents, f, INCIDENT_FAULT, o->member.name));) {
+        if (f->fault == FAULT_DISK && f->at.time <= i->last.time && f->until + i->duration >= i->at.time)
+            fault = f;
+    }
+    q->stall->is_injected |= fault != NULL;
+    if (fault)
+        sentence_say(stall_cause(q, fault->at), "The disk fault was injected at {}: {}.", say_moment(q, fault->at.time),
+                     say_text(fault->detail));
+}
+
+/* One fault may stand between a node and several members. */
+static bool is_said(const struct stall *stall)
+{
+    char last[SENTENCE_MAX], other[SENTENCE_MAX];
+    sentence_text(&stall->cause[stall->causes - 1].says, last, sizeof last);
+    for (size_t i = 0; i + 1 < stall->causes; i++) {
+        if (!strcmp(last, sentence_text(&stall->cause[i].says, other, sizeof other)))
+            return true;
+    }
+    return false;
+}
+
+/* The TCP address without a server that the node tried most often. It may be the member's address. */
+static void say_dead_address(const struct stall_inquiry *q, int viewer)
+{
+    const struct incident *most = NULL;
+    const char *name = q->model->node[viewer].name;
+    for (const struct incident *i = NULL; (i = incidents_next(q->incidents, i, INCIDENT_CALL_FAILED, name));) {
+        const bool is_dead = i->call == SYS_connect && !i->other && strchr(i->text, ':') && i->until > q->evidence->to;
+        if (is_dead && i->last.time >= q->evidence->from && (!most || i->count > most->count))
+            most = i;
+    }
+    if (!most)
+        return;
+    sentence_say(stall_cause(q, most->at), "{} failed to connect to {} {} ({}). No node listened there.",
+                 say_node(name), say_text(most->text), say_times(most->count), say_error(most->error));
+    if (is_said(q->stall))
+        q->stall->causes--;
+}
+
+/* The first group of a UUID is enough to recognize it. */
+static const char *id_text(const char *id, char out[STALL_WORD])
+{
+    const bool is_uuid = strlen(id) == UUID_LENGTH && strchr(id, '-') == id + UUID_FIRST_GROUP;
+    text_copy(id, out, is_uuid ? UUID_FIRST_GROUP + 1 : STALL_WORD);
+    return out;
+}
+#define say_id(id) say_text(id_text(id, (char[STALL_WORD]){0}))
+
+static void say_identity(const struct stall_inquiry *q, const struct stall_obstacle *o)
+{
+    const struct said name = say_node(o->member.name);
+    const struct said id = say_id(o->member.id);
+    struct sentence *s = stall_cause(q, (struct flow_at){0});
+    if (o->kind == OBSTACLE_FORMER_ID) {
+        sentence_say(s, "Member {} never answers: that was the id of {} before its restart. {} now has the id {}.", id,
+                     name, name, say_id(stall_evidence_node(q->evidence, o->member.node)->id));
+    } else if (o->kind == OBSTACLE_NO_NODE) {
+        sentence_say(s, "Member {} never answers: no recorded node has this id.", id);
+        say_dead_address(q, o->viewer);
+    } else {
+        const struct raft_cluster *theirs = &q->model->cluster[q->model->node[o->member.node].cluster];
+        sentence_say(s, "{} is in another cluster: its cluster id is {}, and {} has {}.", name, say_text(theirs->id),
+                     say_model_node(q, o->viewer), say_text(q->model->cluster[q->evidence->cluster].id));
+        if (o->incident)
+            say_http(stall_cause(q, o->incident->at), o->incident);
+    }
+}
+
+void stall_say_obstacle(const struct stall_inquiry *q, const struct stall_obstacle *o)
+{
+    const struct incident *i = o->incident;
+    if (o->kind == OBSTACLE_NONE)
+        return;
+    if (o->kind == OBSTACLE_FORMER_ID || o->kind == OBSTACLE_NO_NODE || o->kind == OBSTACLE_OTHER_CLUSTER) {
+        say_identity(q, o);
+        return;
+    }
+
+    struct flow_at at = {0};
+    if (i)
+        at = o->kind == OBSTACLE_SYNC ? i->longest : i->at;
+    struct sentence *s = stall_cause(q, at);
+    switch (o->kind) {
+    case OBSTACLE_DOWN: say_down(q, s, o); break;
+    case OBSTACLE_PARTITION: say_partition(q, s, o); break;
+    case OBSTACLE_HTTP: say_http(s, i); break;
+    case OBSTACLE_WRITE:
+    case OBSTACLE_SYNC: say_disk(q, s, o); break;
+    case OBSTACLE_PAUSED:
+        sentence_say(s, "{} was paused", say_node(o->member.name));
+        say_interval(q, s, o);
+        break;
+    case OBSTACLE_BIND:
+        sentence_say(s, "{} does not listen on {}: bind failed {} ({}).", say_node(o->member.name), say_text(i->text),
+                     say_times(i->count), say_error(i->error));
+        if (i->other)
+            sentence_say(s, " {} holds that address.", say_node(i->other->node));
+        break;
+    default: say_connect(q, s, o); break;
+    }
+    q->stall->is_injected |= o->kind == OBSTACLE_DOWN || o->kind == OBSTACLE_PAUSED || o->kind == OBSTACLE_PARTITION;
+    if (is_said(q->stall))
+        q->stall->causes--;
+}
+
+/* ---- silence ---- */
+
+const char *stall_say_silence(const struct stall_inquiry *q, int viewer, const struct stall_member *m,
+                              enum stall_traffic request)
+{
+    const struct stall_evidence *e = q->evidence;
+    const bool is_vote = request == TRAFFIC_VOTE_REQUEST;
+    const char *one = is_vote ? "vote request" : "AppendEntries";
+    const char *many = is_vote ? "vote requests" : "AppendEntries";
+    const struct stall_tally *sent = &stall_evidence_link(e, viewer, m->id)->sent[request];
+    const struct stall_link *back = stall_evidence_link(e, m->node, stall_evidence_node(e, viewer)->id);
+    const struct stall_tally *answers = &back->sent[is_vote ? TRAFFIC_VOTE_RESULT : TRAFFIC_ANSWER];
+    const struct stall_stray *stray = stall_evidence_stray(e, m->id);
+    const struct store_process *receiver =
+        stray ? store_process_find(q->process, q->processes, stray->at.process) : NULL;
+    const struct said from = say_model_node(q, viewer);
+    const struct said to = say_node(m->name);
+
+    if (receiver && strcmp(receiver->node, m->name) != 0) {
+        sentence_say(stall_cause(q, stray->at), "Messages for {} were delivered to {}.", to, say_node(receiver->node));
+        return "misdelivered";
+    }
+    if (!sent->count) {
+        sentence_say(stall_cause(q, sent->last), "{} sent {} no {}.", from, to, say_text(one));
+        say_dead_address(q, viewer);
+        return "not sent";
+    }
+    if (m->identity == IDENTITY_UNRECORDED || !back->received[request].count) {
+        sentence_say(stall_cause(q, sent->last), "{} sent {} {}", from, to, say_count(sent->count, one, many));
+        sentence_say(&q->stall->cause[q->stall->causes - 1].says,
+                     m->identity == IDENTITY_UNRECORDED ? " and got no answer." : ", and none was read.");
+        return "not read";
+    }
+    if (answers->count) {
+        sentence_say(stall_cause(q, answers->last), "{} sent {} {}, which did not arrive in time.", to, from,
+                     say_count(answers->count, "answer", "answers"));
+        return "answer lost";
+    }
+
+    const struct stall_node *state = stall_evidence_node(e, m->node);
+    struct sentence *s = stall_cause(q, back->received[request].last);
+    sentence_say(s, "{} received {} from {} and answered none.", to,
+                 say_count(back->received[request].count, one, many), from);
+    if (state->members && !members_has(state->members, stall_evidence_node(e, viewer)->id))
+        sentence_say(s, " {} is no voter in the configuration of {}.", from, to);
+    else if (state->term > sent->term)
+        sentence_say(s, " {} is in term {}, and {} is in term {}.", to, say_term(state->term), from,
+                     say_term(sent->term));
+    return "ignored";
+}

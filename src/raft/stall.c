@@ -1,0 +1,377 @@
+#include "raft/stall.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+#include <sys/wait.h>
+
+#include "util/alloc.h"
+
+#define TEARDOWN_GAP (2 * PROGRESS_SECOND) /* between the ends of two nodes that one teardown stops */
+#define BRIEF_REIGN (15 * PROGRESS_SECOND)
+#define MEMBER_SHORTEST (2 * PROGRESS_SECOND)
+
+struct search {
+    const struct raft_model *model;
+    const struct progress_cluster *progress;
+    size_t cluster;
+    uint64_t end;
+    size_t reigns; /* that began before `end` */
+    struct stall_periods *out;
+};
+
+/* ---- when nodes ran ---- */
+
+const struct raft_process *stall_node_process(const struct raft_model *model, int node, uint64_t time)
+{
+    for (size_t i = 0; i < model->processes; i++) {
+        const struct raft_process *p = &model->process[i];
+        if (p->node == node && p->start <= time && (!p->end || p->end >= time))
+            return p;
+    }
+    return NULL;
+}
+
+static bool is_in_cluster(const struct raft_model *model, const struct raft_process *p, size_t cluster)
+{
+    return p->node >= 0 && model->node[p->node].cluster == cluster;
+}
+
+/* A test stops its nodes one after another, and may report its failure only afterwards. */
+uint64_t stall_cluster_end(const struct raft_progress *progress, const struct raft_model *model, size_t cluster,
+                           uint64_t end)
+{
+    uint64_t last_end = 0;
+    for (size_t i = 0; i < model->processes; i++) {
+        const struct raft_process *p = &model->process[i];
+        if (!is_in_cluster(model, p, cluster))
+            continue;
+        /* A node inside a test program is stopped by a function call, which leaves no trace. */
+        if (*p->self)
+            return MIN(end, progress->cluster[cluster].last);
+        last_end = MAX(last_end, p->end ? p->end : UINT64_MAX);
+    }
+    if (last_end > end && last_end - end > TEARDOWN_GAP)
+        return end;
+
+    uint64_t first_end = last_end;
+    for (bool has_moved = true; has_moved;) {
+        has_moved = false;
+        for (size_t i = 0; i < model->processes; i++) {
+            const struct raft_process *p = &model->process[i];
+            const bool is_final = is_in_cluster(model, p, cluster) && model->node[p->node].process == p->number;
+            if (is_final && p->end < first_end && first_end - p->end <= TEARDOWN_GAP) {
+                first_end = p->end;
+                has_moved = true;
+            }
+        }
+    }
+    return MIN(end, first_end);
+}
+
+/* The latest start in (from, to] at which no other node of the cluster was running. 0: there is none. */
+static uint64_t full_restart(const struct search *s, uint64_t from, uint64_t to)
+{
+    uint64_t latest = 0;
+    for (size_t i = 0; i < s->model->processes; i++) {
+        const struct raft_process *p = &s->model->process[i];
+        if (!is_in_cluster(s->model, p, s->cluster) || p->start <= MAX(from, latest) || p->start > to)
+            continue;
+        bool is_first = true;
+        for (size_t m = 0; m < s->progress->members && is_first; m++)
+            is_first = !stall_node_process(s->model, s->progress->member[m].node, p->start - 1);
+        if (is_first)
+            latest = p->start;
+    }
+    return latest;
+}
+
+/* When a majority of the nodes had started. Members are in the order of their first facts. */
+static uint64_t cluster_start(const struct search *s)
+{
+    size_t running = 0;
+    for (size_t i = 0; i < s->progress->members; i++)
+        running += stall_node_process(s->model, s->progress->member[i].node, s->end) != NULL;
+    const size_t tools_and_stopped = s->progress->members - running;
+    return s->progress->member[MIN(tools_and_stopped + running / 2, s->progress->members - 1)].first;
+}
+
+/* ---- periods ---- */
+
+static uint64_t process_end(const struct raft_model *model, uint32_t number)
+{
+    for (size_t i = 0; i < model->processes; i++) {
+        if (model->process[i].number == number && model->process[i].end)
+            return model->process[i].end;
+    }
+    return UINT64_MAX;
+}
+
+/* A period that belongs to a reign. Its `reign_end` is UINT64_MAX if the leader was in office until the teardown. */
+static struct stall_period period_of(const struct search *s, enum stall_kind kind, size_t reign)
+{
+    const struct progress_reign *r = &s->progress->reign[reign];
+    struct stall_period p = {.kind = kind, .cluster = s->cluster, .reign = *r, .member = -1};
+    p.reign_end = r->end ? r->end : UINT64_MAX;
+    if (reign + 1 < s->reigns) {
+        p.next = r[1];
+        p.reign_end = MIN(p.reign_end, p.next.begin.time);
+    }
+
+    const uint64_t down = r->leader >= 0 ? process_end(s->model, r->begin.process) : UINT64_MAX;
+    p.leader_is_down = down <= p.reign_end && down < s->end;
+    if (p.leader_is_down)
+        p.reign_end = down;
+    if (p.reign_end >= s->end)
+        p.reign_end = UINT64_MAX;
+    return p;
+}
+
+static bool period_add(const struct search *s, struct stall_period p, uint64_t from, uint64_t to, uint64_t shortest)
+{
+    if (to < from || to - from < shortest)
+        return false;
+    p.from = from;
+    p.to = to;
+    p.is_open = to == s->end;
+    *ARRAY_ADD(s->out->period, s->out->count) = p;
+    return true;
+}
+
+static void find_never_led(const struct search *s)
+{
+    struct stall_period p = {.kind = STALL_NO_LEADER, .cluster = s->cluster, .member = -1};
+    p.elections = s->progress->elections;
+    /* Without an election, these may be tools that only wrote the files of a cluster. */
+    p.is_quiet = !p.elections.since;
+    const uint64_t start = MAX(cluster_start(s), s->progress->commit_time);
+    period_add(s, p, MAX(start, full_restart(s, start, s->end)), s->end, STALL_SHORTEST);
+}
+
+/* The time between a reign and the next one, or the teardown. */
+static bool find_no_leader(const struct search *s, size_t reign)
+{
+    struct stall_period p = period_of(s, STALL_NO_LEADER, reign);
+    const uint64_t to = p.next.term ? p.next.begin.time : s->end;
+    p.elections = p.reign.elections;
+    if (p.next.term && p.elections.count && p.elections.last_term >= p.next.term) {
+        p.elections.count--;
+        p.elections.last_term = p.next.term - 1;
+    }
+
+    /* A candidacy ends a reign only if the leader's messages are visible, and have stopped. */
+    uint64_t from = p.reign_end;
+    if (p.elections.since && (p.reign.spoke || p.next.term))
+        from = MIN(from, p.elections.since);
+    if (!p.reign.spoke && p.next.term && p.reign_end == to) /* the old leader may have worked until then */
+        return false;
+
+    if (!p.next.term && from < to &&
+        s->progress->commit_time > from + STALL_SHORTEST) /* by a leader that is not seen */
+        from = s->progress->commit_time;
+
+    const uint64_t restart = from < to ? full_restart(s, from, to) : 0;
+    p.follows_restart = restart != 0;
+    return period_add(s, p, MAX(from, restart), to, STALL_SHORTEST);
+}
+
+/* When a majority of the nodes had last answered the leader. */
+static uint64_t majority_answered(const struct search *s, const struct progress_reign *r)
+{
+    const struct progress_cluster *c = s->progress;
+    const struct raft_members *members = members_at(&s->model->node[r->leader].book, UINT64_MAX);
+    const size_t voters = members ? members_voters(members->text) : c->members;
+    uint64_t best = r->begin.time;
+    if (voters == 1)
+        return s->end;
+
+    for (size_t i = 0; i < c->members; i++) {
+        size_t since_then = 1; /* the leader */
+        for (size_t other = 0; other < c->members; other++)
+            since_then += c->member[other].node != r->leader && c->member[other].answered >= c->member[i].answered;
+        if (2 * since_then > voters)
+            best = MAX(best, c->member[i].answered);
+    }
+    return best;
+}
+
+static void find_no_commit(const struct search *s)
+{
+    struct stall_period p = period_of(s, STALL_NO_COMMIT, s->reigns - 1);
+    const struct progress_reign *r = &p.reign;
+    if (p.reign_end != UINT64_MAX || r->leader < 0)
+        return;
+
+    p.index = s->progress->commit + 1;
+    const bool is_waiting = r->waiting_since && r->shows_commits;
+    if (is_waiting && period_add(s, p, r->waiting_since, s->end, MAX(STALL_SHORTEST, 3 * r->last_wait)))
+        return;
+
+    p.is_quiet = true;
+    p.index = 0;
+    period_add(s, p, MAX(majority_answered(s, r), s->progress->commit_time), s->end, STALL_SHORTEST);
+}
+
+static void find_slow_commits(const struct search *s)
+{
+    for (size_t i = 0; i < s->progress->waits; i++) {
+        const struct progress_wait *wait = &s->progress->wait[i];
+        size_t reign = s->reigns;
+        while (reign && s->progress->reign[reign - 1].begin.time > wait->from)
+            reign--;
+        if (!reign || wait->to >= s->end || s->progress->reign[reign - 1].leader < 0)
+            continue;
+        struct stall_period p = period_of(s, STALL_NO_COMMIT, reign - 1);
+        p.index = wait->index;
+        period_add(s, p, wait->from, wait->to, STALL_SHORTEST);
+    }
+}
+
+static bool is_lost(const struct stall_period *p)
+{
+    return p->reign_end != UINT64_MAX && p->reign.leader >= 0 && !p->reign.is_transferred;
+}
+
+/* Leaders that were lost one after another while they ran, up to the teardown. */
+static void find_unstable(const struct search *s)
+{
+    struct stall_period last = {0};
+    uint64_t from = 0;
+    uint64_t longest_cycle = 0;
+    for (size_t i = s->reigns; i-- > 0;) {
+        const struct stall_period p = period_of(s, STALL_UNSTABLE, i);
+        if (i + 1 == s->reigns && p.reign_end == UINT64_MAX)
+            continue;
+        if (!is_lost(&p) || p.leader_is_down)
+            break;
+
+        if (!last.losses)
+            last = p;
+        else
+            longest_cycle = MAX(longest_cycle, from - MIN(from, p.reign_end));
+        last.losses++;
+        last.first_term = p.reign.term;
+        from = p.reign_end;
+        if (p.reign_end > p.reign.begin.time + BRIEF_REIGN)
+            break;
+    }
+    if (last.losses >= STALL_ELECTIONS && s->end - last.reign_end <= 2 * MIN(longest_cycle, BRIEF_REIGN))
+        period_add(s, last, from, s->end, 0);
+}
+
+/* ---- members ---- */
+
+/* Some protocols acknowledge one entry less than they hold, so the log has the last word. */
+static bool lacks_commit(const struct search *s, const struct progress_member *m)
+{
+    struct raft_node *node = &s->model->node[m->node];
+    const struct raft_slot *slot = raft_node_slot(node, s->progress->commit);
+    const bool holds_it = slot && slot->variant && slot->variant->committed.how != RAFT_HOW_NONE;
+    return m->behind_since && !holds_it;
+}
+
+/* A process that hangs has no events, so it seems to have ended long before the teardown kills it. */
+static bool may_be_running(const struct search *s, int node)
+{
+    for (size_t i = 0; i < s->model->processes; i++) {
+        const struct raft_process *p = &s->model->process[i];
+        if (p->node == node && p->number == s->model->node[node].process && (p->status == -1 || WIFSIGNALED(p->status)))
+            return s->model->node[node].speaks || stall_node_process(s->model, node, s->end);
+    }
+    return stall_node_process(s->model, node, s->end) != NULL;
+}
+
+static void find_member(const struct search *s, struct stall_period p, const struct progress_member *m,
+                        bool others_answer)
+{
+    uint64_t from = UINT64_MAX;
+    if (m->node == p.reign.leader || !may_be_running(s, m->node))
+        return;
+
+    const bool shows_log = p.reign.spoke || s->model->node[m->node].own_log;
+    if (shows_log && lacks_commit(s, m))
+        from = m->behind_since;
+    else if (others_answer)
+        from = MAX(m->answered, m->started);
+    p.member = m->node;
+    p.held = m->held;
+    memcpy(p.member_id, s->model->node[m->node].id, sizeof p.member_id);
+    period_add(s, p, from, s->end, MEMBER_SHORTEST);
+}
+
+static bool has_spoken(const struct raft_cluster *c, const char *id)
+{
+    for (size_t i = 0; i < c->peers; i++) {
+        if (!strcmp(c->peer[i].id, id))
+            return c->peer[i].heard || c->peer[i].node >= 0;
+    }
+    return false;
+}
+
+/* Members of the leader's configuration from which nothing was ever heard. */
+static void find_absent_members(const struct search *s, struct stall_period p)
+{
+    const struct raft_members *members = members_at(&s->model->node[p.reign.leader].book, UINT64_MAX);
+    const char *rest = members && p.reign.spoke ? members->text : "";
+    const char *new_side = strchr(rest, '|');
+    bool votes;
+    for (rest = new_side ? new_side + 1 : rest; members_next(&rest, p.member_id, &votes);) {
+        if (!has_spoken(&s->model->cluster[s->cluster], p.member_id))
+            period_add(s, p, MAX(p.reign.begin.time, s->progress->members_time), s->end, MEMBER_SHORTEST);
+    }
+}
+
+static void find_members(const struct search *s)
+{
+    struct stall_period p = period_of(s, STALL_MEMBER, s->reigns - 1);
+    if (p.reign_end != UINT64_MAX || p.reign.leader < 0 || s->end - p.reign.begin.time < STALL_SHORTEST)
+        return;
+
+    bool others_answer = false;
+    for (size_t i = 0; i < s->progress->members; i++)
+        others_answer |= s->progress->member[i].answered + STALL_SHORTEST > s->end;
+    p.index = s->progress->commit;
+    for (size_t i = 0; i < s->progress->members; i++)
+        find_member(s, p, &s->progress->member[i], others_answer);
+    find_absent_members(s, p);
+}
+
+/* ---- all ---- */
+
+static void find_in_cluster(struct search *s)
+{
+    while (s->reigns < s->progress->reigns && s->progress->reign[s->reigns].begin.time < s->end)
+        s->reigns++;
+    if (!s->reigns) {
+        find_never_led(s);
+        return;
+    }
+
+    bool has_no_leader = false;
+    for (size_t i = 0; i < s->reigns; i++) {
+        has_no_leader = find_no_leader(s, i);
+        const struct stall_period lost = period_of(s, STALL_LEADER_LOST, i);
+        if (is_lost(&lost))
+            period_add(s, lost, lost.reign.begin.time, lost.reign_end, 0);
+    }
+    find_slow_commits(s);
+    find_unstable(s);
+    if (has_no_leader)
+        return;
+    find_no_commit(s);
+    find_members(s);
+}
+
+void stall_periods_find(struct stall_periods *out, const struct raft_progress *progress, const struct raft_model *model,
+                        uint64_t end)
+{
+    *out = (struct stall_periods){0};
+    for (size_t i = 0; i < progress->clusters; i++) {
+        struct search s = {.model = model, .progress = &progress->cluster[i], .cluster = i, .out = out};
+        if (!s.progress->members || *model->cluster[i].doubt)
+            continue;
+        s.end = stall_cluster_end(progress, model, i, end);
+        find_in_cluster(&s);
+    }
+}
