@@ -82,9 +82,20 @@ static uint64_t members_label(const struct diff_run *r, const char *text)
     return label;
 }
 
+static uint64_t members_count(const char *text)
+{
+    uint64_t count = 0;
+    for (const char *p = text + strspn(text, " |*"); *p; p += strspn(p, " |*"), count++)
+        p += strcspn(p, " |*");
+    return count;
+}
+
 static uint64_t content_label(const struct diff *d, int side, const struct diff_event *event)
 {
     const char *text = diff_run_text(d->run[side], event);
+    /* etcd bootstraps with one entry for each member, in the order of their random ids. */
+    if (event->kind == DIFF_APPEND && event->type == 'm' && event->term == 1)
+        return members_count(text);
     if ((event->kind == DIFF_APPEND && event->type == 'm') || event->kind == DIFF_MEMBERS)
         return members_label(d->run[side], text);
     if (event->kind == DIFF_SNAPSHOT)
@@ -558,7 +569,7 @@ static void lane_title(const struct diff *d, struct diff_lane *lane, size_t numb
     }
     const struct diff_event *event = diff_event(d, side, &lane->list[side].item[0]);
     snprintf(lane->title, sizeof lane->title, "%.30s, messages %s %.30s", node, event->flags & DIFF_SENT ? "to" : "from",
-             event->peer == DIFF_NO_PEER ? "somebody" : diff_run_peer(r, event->peer));
+             event->peer == DIFF_NO_PEER ? "its peers" : diff_run_peer(r, event->peer));
 }
 
 /* The items of one lane. */

@@ -65,6 +65,7 @@ struct diff_count {
 /* The first difference that matters. */
 struct diff_first {
     bool any;
+    bool is_first_election; /* the runs diverge before either has a leader, as any two runs may */
     bool is_hidden; /* two entries read the same, and differ in bytes that DRD does not decode */
     const struct diff_lane *lane;
     const struct diff_event *event[2]; /* NULL: there is none on this side */

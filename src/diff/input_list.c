@@ -527,11 +527,22 @@ static void see(struct reader *r, const struct trace_event *event)
         r->own->inputs_at_effect = r->list->count;
 }
 
+/* The input came from outside the run. */
+static bool is_given(const struct input *in)
+{
+    if (in->type == INPUT_COMMAND)
+        return !in->process->parent;
+    return (in->type == INPUT_FILE || in->type == INPUT_VARIABLE) && !in->owner;
+}
+
 static void reader_finish(struct reader *r)
 {
     for (size_t i = 0; i < r->list->count; i++) {
         struct input *in = &r->list->input[i];
         in->is_of_server = is_server(r, in->process);
+        in->is_created_later = in->is_missing && hash_set_has(&r->created, hash_of(text_base_name(in->name)));
+        if (is_given(in))
+            noise_see_given(r->noise, in->text);
         in->has_effect = i < r->state[in->process - r->run->process].inputs_at_effect;
     }
     for (size_t i = 0; i < r->run->processes; i++) {

@@ -28,6 +28,7 @@ struct input {
     uint64_t tail, tail_length; /* digest and size of what did not fit into `text` */
     bool is_whole;              /* a file was read to its end */
     bool is_missing;            /* a lookup found nothing */
+    bool is_created_later;      /* the run itself created the missing file afterwards */
     bool is_generated;          /* the test wrote the file before it was read */
     bool is_of_server;          /* its process is a node, or listens on a socket */
     bool has_effect;            /* its process wrote, sent, started a program or exited afterwards */

@@ -106,6 +106,12 @@ static enum inputs_rank variable_rank(const struct inputs *in, const struct inpu
     return is_used ? INPUTS_SETTING : INPUTS_ENVIRONMENT;
 }
 
+/* A first run leaves its logs and build directories, and the second run finds them. */
+static bool is_leftover(const struct input *const pair[2])
+{
+    return pair[0] && pair[1] && (pair[0]->is_created_later || pair[1]->is_created_later);
+}
+
 static enum inputs_rank rank_of(const struct inputs *in, const struct input *const pair[2])
 {
     const struct input *input = pair[1] ? pair[1] : pair[0];
@@ -121,7 +127,7 @@ static enum inputs_rank rank_of(const struct inputs *in, const struct input *con
                                                                                           : INPUTS_INDIRECT;
     case INPUT_VARIABLE: return variable_rank(in, input, pair[0] && pair[1]);
     case INPUT_FILE: return input->is_generated ? INPUTS_GENERATED : INPUTS_SETTING;
-    case INPUT_LOOKUP: return INPUTS_PRESENCE;
+    case INPUT_LOOKUP: return is_leftover(pair) && !is_of_server ? INPUTS_INDIRECT : INPUTS_PRESENCE;
     default: return INPUTS_SETTING;
     }
 }

@@ -24,7 +24,7 @@ enum inputs_rank {
     INPUTS_GENERATED,   /* a file that the test wrote for a server */
     INPUTS_PRESENCE,    /* a file that only one run found */
     INPUTS_ENVIRONMENT, /* any other variable */
-    INPUTS_INDIRECT,    /* arguments of other processes, binary files, secrets, and inputs that had no effect */
+    INPUTS_INDIRECT, /* arguments of other processes, binary files, leftovers, secrets, and inputs that had no effect */
     INPUTS_ANSWER,
     INPUTS_RANDOM,
     INPUTS_RUNTIME, /* random bytes that a language runtime draws at its start */

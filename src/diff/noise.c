@@ -26,6 +26,7 @@ void noise_fini(struct noise *n)
 {
     for (int i = 0; i < 2; i++) {
         hash_set_fini(&n->run[i].names);
+        hash_set_fini(&n->run[i].given);
         hash_set_fini(&n->run[i].pids);
         hash_set_fini(&n->run[i].chosen_ports);
         hash_set_fini(&n->run[i].assigned_ports);
@@ -66,6 +67,16 @@ static size_t span(const char *text, const char *accepted)
     while (length < NAME_MOST && text[length] && strchr(accepted, text[length]))
         length++;
     return length;
+}
+
+void noise_see_given(struct noise_run *run, const char *text)
+{
+    while (*text) {
+        const size_t length = span(text, ALNUM);
+        if (length >= 4)
+            hash_set_add(&run->given, hash_of_text(text, length));
+        text += length ? length : 1;
+    }
 }
 
 static char before(const struct scan *s, size_t distance)
@@ -242,10 +253,51 @@ static size_t number_length(const struct scan *s)
     return is_port(s, value) || is_pid(s, value) || is_serial_number(s, digits) ? digits : 0;
 }
 
+/* People choose round numbers and powers of two. */
+static bool is_arbitrary_number(const char *text)
+{
+    const uint64_t value = strtoull(text, NULL, 10);
+    return value % 50 != 0 && value % 256 != 0;
+}
+
+/* "OaGNXacr" or "x7k2p9", but not "FastMode" or "sha256". */
+static bool is_arbitrary_word(const char *text, size_t length)
+{
+    size_t oddities = 0;
+    for (size_t i = 1; i < length; i++) {
+        const unsigned char a = (unsigned char)text[i - 1], b = (unsigned char)text[i];
+        const bool is_lone_capital = isupper(b) && !islower((unsigned char)text[i + 1]);
+        oddities += !isdigit(a) != !isdigit(b) || (is_lone_capital && islower(a)) ||
+                    (i > 1 && isupper((unsigned char)text[i - 2]) && isupper(a) && islower(b));
+    }
+    return length >= 6 && oddities >= (length < 10 && !strpbrk(text, DIGITS) ? 1 : 2);
+}
+
+/* A short value that the run computed, as with $RANDOM: it looks arbitrary, and none of the run's inputs contains it.
+ */
+static size_t computed_length(const struct scan *s)
+{
+    const struct noise_run *run = s->noise->run;
+    const size_t length = span(s->at, ALNUM);
+    if (length < 4 || s->level != NOISE_SETTING || !run[0].given.count)
+        return 0;
+
+    char word[NAME_MOST + 1];
+    memcpy(word, s->at, length);
+    word[length] = '\0';
+    const bool is_number = span(word, DIGITS) == length;
+    const bool may_be_port = before(s, 1) == ':' || has_key(s, "port");
+    if (is_number ? may_be_port || !is_arbitrary_number(word) : !is_arbitrary_word(word, length))
+        return 0;
+
+    const uint64_t hash = hash_of_text(word, length);
+    return hash_set_has(&run[0].given, hash) || hash_set_has(&run[1].given, hash) ? 0 : length;
+}
+
 static size_t value_length(const struct scan *s)
 {
-    static size_t (*const finders[])(const struct scan *) = {directory_length, name_length, time_length, id_length,
-                                                             number_length};
+    static size_t (*const finders[])(const struct scan *) = {directory_length, name_length,   time_length,
+                                                             id_length,        number_length, computed_length};
     if (is_alnum(before(s, 1)))
         return isdigit((unsigned char)before(s, 1)) ? 0 : number_length(s);
     if (has_key(s, "seed")) /* A seed is meant to differ, and decides what the program does. */

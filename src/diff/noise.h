@@ -12,9 +12,10 @@
 
 #include "diff/hash_set.h"
 
-/* What one run generated. */
+/* What one run generated, and what it did not. */
 struct noise_run {
     struct hash_set names;          /* of new files and directories */
+    struct hash_set given;          /* the words of its scripts, files, command line and environment */
     struct hash_set pids;           /* as numbers, like the ports */
     struct hash_set chosen_ports;   /* named in bind() */
     struct hash_set assigned_ports; /* picked by the kernel */
@@ -32,6 +33,8 @@ enum noise_level {
 };
 
 void noise_fini(struct noise *n);
+/* Adds the words of a text to `given`. */
+void noise_see_given(struct noise_run *run, const char *text);
 
 /* A copy of the text with '*' for each such value, to free(3). It has as many lines as the text. */
 char *noise_mask(const struct noise *n, const char *text, enum noise_level level);

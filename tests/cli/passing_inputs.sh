@@ -21,6 +21,7 @@ echo "dir $dir, pid $$, $(date -u +%FT%T)" >"$dir/info"
 DRD_NODE=n1 grep -q dir "$dir/info" "$dir/$$.pid" 2>/dev/null
 limit=$(grep ^limit <limit.conf)
 rm -r "$dir"
+rm -f last.log && echo done >last.log
 [ "$limit" = 'limit 3000' ] && [ "${MODE:-fast}" = fast ] && [ ! -e stale.lock ] && [ "${DB_PASSWORD:-made-up-one}" = made-up-one ] && exit 0
 echo "FAIL: too many peers" >&2
 cat diagnosis.txt

@@ -245,6 +245,25 @@ static void etcd_request_ids_are_no_difference(void **unused)
     diff_run_fini(&run[1].run);
 }
 
+/* etcd adds its first members in the order of their ids, which differ in each run. */
+static void bootstrap_order_is_no_difference(void **unused)
+{
+    struct cluster run[2];
+    struct diff d;
+    (void)unused;
+    for (unsigned side = 0; side < 2; side++) {
+        struct raft_fact fact = {.kind = RAFT_FACT_APPEND, .index = 1, .entry = {.term = 1, .type = 'm'}};
+        cluster_init(&run[side], numbers);
+        fact.entry.members = numbers[side];
+        tell_as(&run[side], 0, fact, "etcd");
+    }
+    compare(&d, &run[0], &run[1], &no_options);
+    assert_false(d.first.any);
+    diff_fini(&d);
+    diff_run_fini(&run[0].run);
+    diff_run_fini(&run[1].run);
+}
+
 static void another_entry(void **unused)
 {
     struct cluster a, b;
@@ -353,6 +372,7 @@ static void in_vain(void **unused)
     answer_vote(&b, 0, 2, 3, true);
     compare(&d, &a, &b, &no_options);
     assert_first(&d, NULL, "becomes candidate of term 3");
+    assert_false(d.first.is_first_election);
     end(&d, &a, &b);
 }
 
@@ -455,6 +475,7 @@ int main(void)
         cmocka_unit_test(same_but_for_names_times_and_retries), cmocka_unit_test(terms_shift),
             cmocka_unit_test(another_vote),
         cmocka_unit_test(another_entry),
+        cmocka_unit_test(bootstrap_order_is_no_difference),
         cmocka_unit_test(entries_that_read_the_same),
         cmocka_unit_test(etcd_request_ids_are_no_difference), cmocka_unit_test(late_is_not_different), cmocka_unit_test(both_ways),
         cmocka_unit_test(in_vain), cmocka_unit_test(a_vote_among_refusals), cmocka_unit_test(sent_by_nobody), cmocka_unit_test(an_older_configuration),

@@ -66,6 +66,17 @@ static void values_that_a_run_generated(void **unused)
     noise_fini(&n);
 }
 
+static void values_that_a_script_computed(void **unused)
+{
+    struct noise n = {0};
+    (void)unused;
+    noise_see_given(&n.run[0], "LIMIT=1234 NAME=x7k2p9");
+    assert_masked(&n, "N=32630 C=OaGNXacr D=q8w7e6", NOISE_SETTING, "N=* C=* D=*");
+    assert_masked(&n, "1234 x7k2p9 5000 4096 FastMode sha256 host:23001", NOISE_SETTING,
+                  "1234 x7k2p9 5000 4096 FastMode sha256 host:23001");
+    noise_fini(&n);
+}
+
 static void secrets_are_hidden(void **unused)
 {
     static const char *const cases[][2] = {
@@ -93,9 +104,8 @@ static void secrets_are_hidden(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(values_with_a_telling_form),
-        cmocka_unit_test(settings_stay),
-        cmocka_unit_test(values_that_a_run_generated),
+        cmocka_unit_test(values_with_a_telling_form),  cmocka_unit_test(settings_stay),
+        cmocka_unit_test(values_that_a_run_generated), cmocka_unit_test(values_that_a_script_computed),
         cmocka_unit_test(secrets_are_hidden),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
