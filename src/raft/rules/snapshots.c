@@ -66,11 +66,10 @@ static void check_taken(struct step *s)
     break_text(b, "uncommitted", "{} took a snapshot up to index {} of term {}, which was not committed",
                say_subject(n->name), say_index(f->index), say_term(f->term));
     break_reason(b, &slot->witness, "has index {} of term {} in its log", say_index(f->index), say_term(f->term));
-    break_likely(
-        b,
-        "either the snapshot names the wrong index (T16), or {} had committed too much ({}); marks of the commit "
-        "index would show which",
-        say_node(n->name), say_text(raft_classes[commit_class].id));
+    if (suspects_commit)
+        break_or(b, RAFT_T16, "the snapshot may name a later index than its state has reached");
+    else
+        break_or(b, commit_class, "it may have committed and applied these entries");
 }
 
 /* --- a snapshot that is acknowledged and not installed --- */
@@ -107,8 +106,7 @@ static void check_acknowledged(struct step *s, const struct offer *offer)
     }
     break_reason(b, &offer->at, "gets a snapshot up to index {} of term {} from {}", say_index(offer->index),
                  say_term(offer->log_term), say_node(step_peer(s, offer->leader)));
-    break_likely(b, "{} may have installed the snapshot in memory and not written it yet (T05); marks would show it",
-                 say_node(n->name));
+    break_or(b, RAFT_T05, "it may have installed the snapshot in memory and not written it yet");
 }
 
 /* The snapshot was written after the acknowledgement, so the node did not ignore it. */

@@ -25,10 +25,7 @@ static void a_leader_compacts_an_uncommitted_entry(void **state)
     uint64_t taken = write_snapshot(f, 0, 4, 2);
     const struct raft_break *b =
         break_is_at(f, RAFT_T16, 0, taken, "s0 took a snapshot up to index 4 of term 2, which was not committed");
-    assert_true(b->likely);
-    assert_string_equal(said(&b->settle),
-                        "either the snapshot names the wrong index (T16), or s0 had committed too much "
-                        "(T09); marks of the commit index would show which");
+    assert_int_equal(b->other, RAFT_T09);
 }
 
 static void a_leader_compacts_before_it_announces_the_commit(void **state)
@@ -44,9 +41,9 @@ static void a_follower_compacts_what_a_rejected_message_called_committed(void **
     struct facts *f = *state;
     facts_received(f, 1, 0, 3, 4, 3, HEARTBEAT, 4);
     uint64_t taken = write_snapshot(f, 0, 4, 2);
-    assert_true(
-        break_is_at(f, RAFT_T08, 0, taken, "s0 took a snapshot up to index 4 of term 2, which was not committed")
-            ->likely);
+    const struct raft_break *b =
+        break_is_at(f, RAFT_T08, 0, taken, "s0 took a snapshot up to index 4 of term 2, which was not committed");
+    assert_int_equal(b->other, RAFT_T16);
 }
 
 /* s1 sends s0 a snapshot that conflicts with its index 4. Returns the event of its arrival. */
@@ -65,7 +62,7 @@ static void a_conflicting_log_is_committed_instead_of_the_snapshot(void **state)
     const struct raft_break *b =
         break_is_among(f, RAFT_T16, 0, offered,
                        "s0 acknowledged a snapshot up to index 4 of term 3, but kept its own entry of term 2 there");
-    assert_false(b->likely);
+    assert_int_equal(b->other, RAFT_T00);
     assert_int_equal(b->index, 4);
 }
 
@@ -87,7 +84,7 @@ static void the_snapshot_is_written_after_the_reply(void **state)
     facts_snapshot_answer(f, 0, 1, 3);
     const struct raft_break *b = break_find(f, RAFT_T16);
     assert_non_null(b);
-    assert_true(b->likely);
+    assert_int_equal(b->other, RAFT_T05);
 
     write_snapshot(f, 0, 4, 3);
     assert_int_not_equal(break_find(f, RAFT_T16)->healed.how, RAFT_HOW_NONE);
