@@ -10,6 +10,7 @@
 #include "explain/ends.h"
 #include "explain/observed.h"
 #include "failure/frames.h"
+#include "failure/problem.h"
 #include "store/redact.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -138,7 +139,7 @@ static void add_fault(struct account *a, const struct conclusion *c, const struc
 
 /* ---- lines ---- */
 
-static struct account_line *add_line(struct account *a, const char *label, const char *event)
+struct account_line *account_add_line(struct account *a, const char *label, const char *event)
 {
     if (a->lines == ACCOUNT_LINES)
         return NULL;
@@ -150,17 +151,16 @@ static struct account_line *add_line(struct account *a, const char *label, const
 
 static void describe_end(const struct failure_ending *end, uint64_t duration, char *out, size_t size)
 {
-    char after[TEXT_MAX + 8] = "", time[TEXT_MAX];
+    char after[TEXT_MAX + 8] = "", time[TEXT_MAX], signal[TEXT_MAX];
     if (duration)
         snprintf(after, sizeof after, " after %s", text_duration(duration, time, sizeof time));
-    const char *name = end->end == FAILURE_END_SIGNAL ? sigabbrev_np(end->status) : NULL;
     switch (end->end) {
-    case FAILURE_END_EXIT: snprintf(out, size, "ended with %d%s", end->status, after); break;
+    case FAILURE_END_EXIT: snprintf(out, size, "exited with status %d%s", end->status, after); break;
     case FAILURE_END_SIGNAL:
-        snprintf(out, size, "was killed by signal %d%s%s%s", end->status, name ? ", SIG" : "", name ? name : "", after);
+        snprintf(out, size, "was killed by %s%s", text_signal(end->status, signal, sizeof signal), after);
         break;
-    case FAILURE_END_TIMEOUT: snprintf(out, size, "timed out%s, and ended with %d", after, end->status); break;
-    case FAILURE_END_UNKNOWN: snprintf(out, size, "was not seen to end"); break;
+    case FAILURE_END_TIMEOUT: snprintf(out, size, "timed out%s (exit status %d)", after, end->status); break;
+    case FAILURE_END_UNKNOWN: snprintf(out, size, "had not ended when the recording stopped"); break;
     }
 }
 
@@ -181,7 +181,7 @@ void account_title(const struct account *a, char *out, size_t size)
         return;
     bool has_hung = a->failure->command.end == FAILURE_END_TIMEOUT && a->item && !a->item->message[0];
     if (has_hung) {
-        snprintf(out, size, "%s: did not end", a->item->test);
+        snprintf(out, size, "%s: did not finish", a->item->test);
         return;
     }
     if (a->item) {
@@ -193,7 +193,7 @@ void account_title(const struct account *a, char *out, size_t size)
         snprintf(out, size, "`%s` %s, in %s, %s:%u", a->command, end, a->frame[0].function,
                  text_base_name(a->frame[0].file), a->frame[0].line);
     else
-        snprintf(out, size, "`%s` %s, and said nothing of it", a->command, end);
+        snprintf(out, size, "`%s` %s, and printed no error message", a->command, end);
 }
 
 bool account_is_telling(const struct account *a)
@@ -202,38 +202,61 @@ bool account_is_telling(const struct account *a)
            a->item->kind != FAILURE_LAST_LINE;
 }
 
-static void tell_end(struct account *a, const struct conclusion_run *run, const struct store_process *p, int status,
-                     const char *said)
+/* The node that failed: it crashed, or it exited with an error before the command ended. A test may only see that its
+ * cluster is incomplete. NULL: there is none. */
+static const struct store_process *find_failed_node(const struct account *a, const struct conclusion *c,
+                                                    const struct conclusion_run *run, int *status)
 {
-    char how[64], event[96];
-    const struct failure_ending end = {.end = WIFSIGNALED(status) ? FAILURE_END_SIGNAL : FAILURE_END_EXIT,
-                                       .status = WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status)};
-    describe_end(&end, 0, how, sizeof how);
-    name_event(run, p->number, p->events ? p->events - 1 : 0, event, sizeof event);
-    struct account_line *l = add_line(a, "", event);
-    bool is_told = !*said || (a->item && strstr(a->item->message, said));
-    const char *between = is_told                                                  ? ""
-                          : end.end == FAILURE_END_SIGNAL && end.status != SIGABRT ? "; it said last: "
-                                                                                   : ": ";
-    if (l)
-        snprintf(l->text, sizeof l->text, "%s %s%s%s", p->node, how, between, is_told ? "" : said);
+    const struct store_process *command = store_process_find(run->process, run->processes, a->failure->command.process);
+    const struct failure_endings *endings = &a->failure->endings;
+    if (c->crashed) {
+        *status = c->crash_status;
+        return c->crashed;
+    }
+    const long which = command && command->end ? ends_left(endings, run->process, run->processes, command->end) : -1;
+    if (which >= 0) {
+        *status = endings->status[which];
+        return &run->process[which];
+    }
+    for (const struct incident *i = NULL; (i = incidents_next(a->incidents, i, INCIDENT_END, NULL));) {
+        const bool is_test = a->item && a->item->test[0] && a->item->process == i->process->number;
+        if (!i->signal && i->status > 0 && i->process != command && !is_test) { /* a server without a name */
+            *status = i->status;
+            return i->process;
+        }
+    }
+    return NULL;
 }
 
-/* A test may only see that its cluster is incomplete: the node that left says why. */
-static void tell_left(struct account *a, const struct conclusion *c, const struct conclusion_run *run)
+static void tell_end(struct account *a, const struct conclusion *c, const struct conclusion_run *run,
+                     const struct store_process *p, int status)
 {
-    char said[sizeof c->said];
-    uint64_t until = 0;
-    for (size_t i = 0; i < run->processes; i++) {
-        if (run->process[i].number == a->failure->command.process)
-            until = run->process[i].end;
+    char how[96], event[96], said[INCIDENT_TEXT] = "";
+    const struct failure_ending end = {.end = WIFSIGNALED(status) ? FAILURE_END_SIGNAL : FAILURE_END_EXIT,
+                                       .status = WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status)};
+    const struct incident *error = incidents_last_error(a->incidents, p);
+    const bool is_sudden = end.end == FAILURE_END_SIGNAL && end.status != SIGABRT;
+    if (error && (!is_sudden || error->severity == INCIDENT_FATAL)) {
+        text_copy(error->text, said, sizeof said);
+        name_event(run, error->last.process, error->last.sequence, event, sizeof event);
+    } else {
+        error = NULL;
+        if (p == c->crashed)
+            text_copy(c->said, said, sizeof said);
+        else
+            ends_reason(run->store, p, said, sizeof said);
+        name_event(run, p->number, p->events ? p->events - 1 : 0, event, sizeof event);
     }
-    const struct failure_endings *endings = &a->failure->endings;
-    const long which = until ? ends_left(endings, run->process, run->processes, until) : -1;
-    if (which < 0)
-        return;
-    ends_reason(run->store, &run->process[which], said, sizeof said);
-    tell_end(a, run, &run->process[which], endings->status[which], said);
+
+    const char *message = a->item ? a->item->message : "";
+    const bool is_own_message = *message && a->item->process == p->number && account_is_telling(a);
+    if (strstr(message, said) || (is_own_message && strstr(said, message)))
+        *said = '\0';
+    describe_end(&end, 0, how, sizeof how);
+    struct account_line *l = account_add_line(a, "", event);
+    const char *between = is_sudden && !error ? "; its last line was: " : ": ";
+    if (l)
+        snprintf(l->text, sizeof l->text, "%.100s %s%s%s", p->node, how, *said ? between : "", said);
 }
 
 /* Every test that failed, not only the first. */
@@ -247,55 +270,59 @@ static void tell_others(struct account *a, const struct conclusion_run *run)
         if (item == a->item || !item->test[0] || others++ >= OTHERS_NAMED)
             continue;
         name_event(run, item->process, item->event, event, sizeof event);
-        struct account_line *l = add_line(a, "", event);
+        struct account_line *l = account_add_line(a, "", event);
         if (l)
             account_item(item, l->text, sizeof l->text);
     }
     const uint64_t more = (others > OTHERS_NAMED ? others - OTHERS_NAMED : 0) + f->more;
-    struct account_line *l = more ? add_line(a, "", "") : NULL;
+    struct account_line *l = more ? account_add_line(a, "", "") : NULL;
     if (l)
         snprintf(l->text, sizeof l->text, "%" PRIu64 " more failed: drd explain --json has %s", more,
                  f->more ? "the first of them" : "all of them");
 }
 
-static void tell_failure(struct account *a, const struct conclusion *c, const struct conclusion_run *run)
+/* A node that could not write explains more than the client that it left without an answer. */
+static void tell_disk(struct account *a, const struct conclusion_run *run)
 {
-    char end[160];
-    struct account_line *l = add_line(a, "FAILED", a->event);
-    account_title(a, l->text, sizeof l->text);
-    describe_end(&a->failure->command, a->failure->duration, end, sizeof end);
-    if (a->item) {
-        l = add_line(a, "", "");
-        snprintf(l->text, sizeof l->text, "`%s` %s", a->command, end);
-    }
-    if (c->crashed)
-        tell_end(a, run, c->crashed, c->crash_status, c->said);
-    else
-        tell_left(a, c, run);
-    tell_others(a, run);
-}
-
-/* A node that could not write says more than the client that it left without an answer. */
-static void tell_disk(struct account *a, const struct observed *o)
-{
-    for (size_t i = 0; o && i < o->happenings; i++) {
-        const struct happening *h = &o->happening[i];
-        char event[96] = "";
-        const struct store_process *p = observed_process(o, h->at.process);
-        if (h->kind != HAPPENING_UNWRITTEN)
+    for (const struct incident *i = NULL; (i = incidents_next(a->incidents, i, INCIDENT_CALL_FAILED, NULL));) {
+        char event[96];
+        if (!i->is_server || !incident_is_disk_error(i->error))
             continue;
-        if (p)
-            event_name(p, h->at.sequence, event, sizeof event);
-        struct account_line *l = add_line(a, "", event);
+        name_event(run, i->at.process, i->at.sequence, event, sizeof event);
+        struct account_line *l = account_add_line(a, "", event);
         if (l)
-            happening_text(h, l->text, sizeof l->text);
+            incident_words(i, l->text, sizeof l->text);
         return;
     }
 }
 
+static void tell_failure(struct account *a, const struct conclusion *c, const struct conclusion_run *run)
+{
+    char end[160];
+    struct account_line *l = account_add_line(a, "FAILED", a->event);
+    account_title(a, l->text, sizeof l->text);
+    describe_end(&a->failure->command, a->failure->duration, end, sizeof end);
+    if (a->item) {
+        l = account_add_line(a, "", "");
+        snprintf(l->text, sizeof l->text, "`%s` %s", a->command, end);
+    }
+    int status = 0;
+    const struct store_process *node = find_failed_node(a, c, run, &status);
+    if (node)
+        tell_end(a, c, run, node, status);
+    tell_others(a, run);
+    tell_disk(a, run);
+
+    if (!node)
+        node = store_process_find(run->process, run->processes, a->failure->command.process);
+    const struct incident *node_end = node ? incidents_end_of(a->incidents, node) : NULL;
+    if (!c->verdict.finding)
+        account_add_files(a, run, node_end);
+}
+
 static void tell_source(struct account *a)
 {
-    struct account_line *l = a->frames || (a->item && a->item->line) ? add_line(a, "SOURCE", "") : NULL;
+    struct account_line *l = a->frames || (a->item && a->item->line) ? account_add_line(a, "SOURCE", "") : NULL;
     size_t used = 0;
     if (!l)
         return;
@@ -319,7 +346,7 @@ static void tell_answers(struct account *a)
     for (size_t i = 0; i < a->answers; i++) {
         const struct account_answer *answer = &a->answer[i];
         char before[TEXT_MAX];
-        struct account_line *l = add_line(a, i ? "" : "ASKED", answer->event);
+        struct account_line *l = account_add_line(a, i ? "" : "ASKED", answer->event);
         if (!l)
             return;
         text_duration(answer->before, before, sizeof before);
@@ -342,7 +369,7 @@ static void tell_passing(struct account *a)
 {
     if (!a->passing.run[0] || !a->passing.text[0])
         return;
-    struct account_line *l = add_line(a, "PASSING", a->passing.event);
+    struct account_line *l = account_add_line(a, "PASSING", a->passing.event);
     if (l)
         snprintf(l->text, sizeof l->text, "%s", a->passing.text);
 }
@@ -353,6 +380,61 @@ static void choose_item(struct account *a, const struct conclusion *c)
 {
     const struct failure_item *first = c->failure.items ? &c->failure.item[0] : NULL;
     a->item = first && (first->test[0] || !c->item) ? first : c->item;
+}
+
+/* A program may print its usage text or "exiting" after the error. The fingerprint stays that of the conclusion's item.
+ */
+static void choose_reason(struct account *a, const struct conclusion_run *run)
+{
+    const bool is_weak = a->item && !account_is_telling(a) && !a->item->test[0];
+    const struct store_process *p = is_weak ? store_process_find(run->process, run->processes, a->item->process) : NULL;
+    const struct incident *error = p && p->status ? incidents_last_error(a->incidents, p) : NULL;
+    if (!error || error->severity < INCIDENT_ERROR || strstr(a->item->message, error->text))
+        return;
+    if (a->item->kind == FAILURE_LOG && !problem_is_farewell(a->item->message))
+        return;
+
+    a->reason =
+        (struct failure_item){.kind = FAILURE_LOG, .process = error->last.process, .event = error->last.sequence};
+    text_copy(error->text, a->reason.message, sizeof a->reason.message);
+    a->item = &a->reason;
+    name_event(run, a->item->process, a->item->event, a->event, sizeof a->event);
+}
+
+/* A server's own message has a row among the incidents. The last row is then the end of the command. */
+static void make_last_row(struct account *a, const struct conclusion *c, const struct conclusion_run *run)
+{
+    char how[160];
+    const struct failure_ending *end = &a->failure->command;
+    const struct store_process *p = a->item ? store_process_find(run->process, run->processes, a->item->process) : NULL;
+    a->end = (struct key_event){.time = c->end, .is_failure = true};
+    if (p && store_process_is_helper(p) && account_is_telling(a) && end->end != FAILURE_END_TIMEOUT) {
+        stream_time(run->store, a->item->process, a->item->event, &a->end.time, NULL);
+        snprintf(a->end.text, sizeof a->end.text, "%s fails", a->item->test[0] ? a->item->test : "the check");
+        text_copy(a->event, a->end.event, sizeof a->end.event);
+    } else {
+        if (end->end == FAILURE_END_TIMEOUT)
+            snprintf(how, sizeof how, "times out");
+        else
+            snprintf(how, sizeof how,
+                     end->end == FAILURE_END_SIGNAL ? "is killed by signal %d" : "exits with status %d", end->status);
+        snprintf(a->end.text, sizeof a->end.text, "the command %s", how);
+        if (end->process)
+            name_event(run, end->process, end->event, a->end.event, sizeof a->end.event);
+        const uint64_t finish = store_processes_begin(run->process, run->processes) + a->failure->duration;
+        a->end.time = a->failure->duration ? finish : c->end;
+    }
+    if (a->end.time < a->incidents->end && a->incidents->end != INCIDENT_NEVER)
+        a->end.time = a->incidents->end;
+}
+
+void account_add_timeline(struct account *a, const struct conclusion_run *run, const struct incidents *passed)
+{
+    struct key_events_input in = {a->incidents, passed, run->process, run->processes,
+                                  .end = a->failure->failed ? &a->end : NULL};
+    if (a->item)
+        in.message = (struct flow_at){.process = a->item->process, .sequence = a->item->event};
+    key_events_choose(&a->timeline, &in);
 }
 
 bool account_reads_again(const struct conclusion_run *run)
@@ -370,20 +452,31 @@ static struct observed *observe(const struct conclusion_run *run, const struct f
     return observed_read(run->store, run->process, run->processes, item->process, item->event);
 }
 
+/* The connections of a node that crashed are no questions of the test. */
+static bool is_by_server(const struct account *a, const struct conclusion_run *run)
+{
+    const struct store_process *p = store_process_find(run->process, run->processes, a->item->process);
+    return p && !store_process_is_helper(p) && incidents_next(a->incidents, NULL, INCIDENT_LISTEN, p->node) &&
+           !a->item->test[0];
+}
+
 /* What the command asked last, and what was different when it passed: that takes another pass over the run. */
 static void compare(struct account *a, const struct conclusion *c, const struct conclusion_run *run, unsigned wanted)
 {
     struct observed *o = a->item && a->item->process ? observe(run, a->item) : NULL;
     if (o)
+        o->incidents = a->incidents;
+    if (o && !is_by_server(a, run))
         account_ask(a, c, o);
     if (wanted & CONCLUSION_PASSING)
         account_compare(a, c, run, o);
+    if (!a->passing.run[0])
+        account_add_timeline(a, run, NULL);
     tell_failure(a, c, run);
-    tell_disk(a, o);
     observed_free(o);
 }
 
-struct account *account_make(const struct conclusion *c, const struct conclusion_run *run, unsigned wanted)
+struct account *account_make(struct conclusion *c, const struct conclusion_run *run, unsigned wanted)
 {
     struct account *a = xcalloc(1, sizeof *a);
     a->failure = &c->failure;
@@ -399,6 +492,9 @@ struct account *account_make(const struct conclusion *c, const struct conclusion
         name_event(run, end->process, end->event, a->event, sizeof a->event);
     if (c->verdict.finding && !account_is_telling(a) && !(wanted & CONCLUSION_UNSHOWN))
         return a;
+    a->incidents = conclusion_incidents(c, run);
+    choose_reason(a, run);
+    make_last_row(a, c, run);
     if (wanted & CONCLUSION_SOURCE)
         add_fault(a, c, run);
     if (a->item && wanted & CONCLUSION_SOURCE)

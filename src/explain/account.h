@@ -6,11 +6,12 @@
 
 #include <limits.h>
 
+#include "explain/key_events.h"
 #include "failure/failure.h"
 #include "replay/frames.h"
 #include "util/json.h"
 
-#define ACCOUNT_LINES 24
+#define ACCOUNT_LINES 32
 #define ACCOUNT_FRAMES 6
 #define ACCOUNT_ANSWERS 3
 
@@ -46,9 +47,13 @@ struct account_line {
 };
 
 struct account {
-    bool failed;                     /* else there is nothing to tell */
-    const struct failure *failure;   /* of the conclusion */
-    const struct failure_item *item; /* the words to tell first; NULL: there are none */
+    bool failed;                       /* else there is nothing to tell */
+    const struct failure *failure;     /* of the conclusion */
+    const struct failure_item *item;   /* the words to tell first; NULL: there are none */
+    struct failure_item reason;        /* `item` points here if a server gave a better reason than its last line */
+    const struct incidents *incidents; /* of the conclusion; NULL: they were not read */
+    struct key_events timeline;
+    struct key_event end; /* the failure, as the last row of the timeline */
     char command[256];
     char event[96]; /* of the words, else the last one of who ended */
     struct replay_frame frame[ACCOUNT_FRAMES];
@@ -64,7 +69,7 @@ struct account {
 bool account_reads_again(const struct conclusion_run *run);
 /* `wanted`: enum conclusion_part. With CONCLUSION_SOURCE the process is re-driven to the event where its stack tells
  * more than its words. */
-struct account *account_make(const struct conclusion *c, const struct conclusion_run *run, unsigned wanted);
+struct account *account_make(struct conclusion *c, const struct conclusion_run *run, unsigned wanted);
 void account_free(struct account *a); /* accepts NULL */
 
 /* Was the command seen to end, and well? Not in a run whose recorder was killed. Accepts NULL. */
@@ -78,7 +83,12 @@ bool account_is_telling(const struct account *a);
 /* As the value of a key: an object, or null where nothing failed. */
 void account_json(const struct account *a, struct json_writer *j);
 
-/* asked.c, passing.c */
+/* For account_files.c, asked.c and passing.c. */
+struct account_line *account_add_line(struct account *a, const char *label, const char *event); /* NULL: no room */
+/* `end`: of the node that failed; NULL: none did. */
+void account_add_files(struct account *a, const struct conclusion_run *run, const struct incident *end);
+/* `passed`: the incidents of a passing run; NULL: there is none. */
+void account_add_timeline(struct account *a, const struct conclusion_run *run, const struct incidents *passed);
 void account_ask(struct account *a, const struct conclusion *c, const struct observed *o);
 void account_compare(struct account *a, const struct conclusion *c, const struct conclusion_run *run,
                      const struct observed *o); /* o: NULL, the run is too large */

@@ -85,7 +85,7 @@ void account_json(const struct account *a, struct json_writer *j)
     put_end(j, a->failure);
     jw_put_array(j, "others");
     for (size_t i = 0; i < a->failure->items; i++) {
-        if (&a->failure->item[i] == a->item)
+        if (&a->failure->item[i] == a->item || (i == 0 && a->item == &a->reason))
             continue;
         jw_object(j);
         put_item(j, &a->failure->item[i]);
@@ -94,6 +94,8 @@ void account_json(const struct account *a, struct json_writer *j)
     jw_end(j);
     put_answers(j, a);
     put_passing(j, &a->passing);
+    jw_key(j, "timeline");
+    key_events_json(&a->timeline, j);
     jw_put_array(j, "text");
     for (size_t i = 0; i < a->lines; i++)
         jw_string(j, a->line[i].text);

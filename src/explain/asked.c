@@ -1,5 +1,4 @@
-/* ASKED: what the failed check had looked at: the last answers that this client got, from which node, and what that
- * node was doing. */
+/* ASKED: the last answers that the failed check got, from which node, and the state of that node. */
 #include "explain/account.h"
 
 #include <inttypes.h>
@@ -7,10 +6,13 @@
 #include <string.h>
 
 #include "explain/conclusion.h"
+#include "explain/incident_words.h"
 #include "explain/observed.h"
 #include "util/text.h"
 
 #define ANSWER_WORDS 100
+#define LINE_SHORTEST 16 /* a shorter last line belongs to the line before it */
+#define STARTING_NS 1000000000u
 #define OLD_NS 60000000000u /* an answer that is a minute old is not what the check had looked at */
 
 static uint64_t time_of(const struct observed_exchange *x)
@@ -18,22 +20,69 @@ static uint64_t time_of(const struct observed_exchange *x)
     return x->is_answered ? x->arrived.time : x->asked.time;
 }
 
+/* Returns whether the node was down. */
+static bool describe_state(const struct incidents *all, const char *node, uint64_t time, char *out, size_t size)
+{
+    char since[TEXT_MAX];
+    const struct incident *trouble = incidents_trouble(all, node, time);
+    if (trouble) {
+        incident_state_words(trouble, node, out, size);
+        return incident_is_down(trouble);
+    }
+    for (const struct incident *i = NULL; (i = incidents_next(all, i, INCIDENT_START, node));) {
+        if (i->process->incarnation > 1 && i->at.time <= time && time - i->at.time < STARTING_NS)
+            snprintf(out, size, "restarted %s earlier", text_duration(time - i->at.time, since, sizeof since));
+    }
+    return false;
+}
+
+/* A line-based protocol may open with a greeting or a login. If the text is too long to quote, its last line is the
+ * request or the answer. The quote starts at an "error" key that it would otherwise miss. */
+static void quote_message(const char *text, size_t length, bool is_answer, char *out, size_t size)
+{
+    const bool is_http = !strncmp(text, "HTTP/", 5) || strstr(text, " HTTP/1.");
+    const char *last = text, *end = text + length;
+    while (end > text && (end[-1] == '\n' || end[-1] == '\r'))
+        end--;
+    for (const char *p = text; !is_http && length >= size / 2 && p + LINE_SHORTEST < end; p++) {
+        if (*p == '\n')
+            last = p + 1;
+    }
+    const char *error = is_http ? NULL : strstr(last, "\"error\":");
+    if (error && length - (size_t)(last - text) >= size)
+        last = error;
+    observed_words(text, length, is_answer, out, size);
+    if (*out && last != text)
+        observed_words(last, length - (size_t)(last - text), is_answer, out, size);
+}
+
+/* A server that hangs may never accept the connection. Its listening socket still names it. */
+static const struct store_process *find_server(const struct observed *o, const struct observed_exchange *x)
+{
+    const struct store_process *server = observed_process(o, x->server);
+    for (const struct incident *i = NULL; !x->server && (i = incidents_next(o->incidents, i, INCIDENT_LISTEN, NULL));) {
+        if (i->at.time <= x->asked.time && i->until > x->asked.time && !strcmp(i->text, x->address))
+            server = i->process;
+    }
+    return server;
+}
+
 static void tell(struct account *a, const struct observed *o, const struct observed_exchange *x)
 {
     struct account_answer *answer = &a->answer[a->answers++];
-    const struct store_process *server = observed_process(o, x->server), *client = observed_process(o, x->client);
+    const struct store_process *server = find_server(o, x), *client = observed_process(o, x->client);
     const struct flow_at *at = x->is_answered ? &x->arrived : &x->asked;
     bool is_seen = x->is_answered && server && x->answered.process == x->server;
     answer->is_answered = x->is_answered;
     answer->is_refused = x->is_refused;
-    observed_words(x->sent, x->sent_length, false, answer->request, sizeof answer->request);
+    quote_message(x->sent, x->sent_length, false, answer->request, sizeof answer->request);
     if (x->is_answered)
-        observed_words(x->heard, x->heard_length, true, answer->answer, ANSWER_WORDS);
+        quote_message(x->heard, x->heard_length, true, answer->answer, ANSWER_WORDS);
     if (x->is_answered && !answer->answer[0])
         snprintf(answer->answer, sizeof answer->answer, "%zu%s bytes", x->heard_length,
                  x->heard_length == OBSERVED_HEARD ? " or more" : "");
     if (server || !x->is_refused)
-        snprintf(answer->node, sizeof answer->node, "%s", server ? server->node : "a program that is not recorded");
+        snprintf(answer->node, sizeof answer->node, "%s", server ? server->node : "a process that was not recorded");
     else
         memcpy(answer->node, x->address, sizeof answer->node);
     if (is_seen || client)
@@ -41,7 +90,8 @@ static void tell(struct account *a, const struct observed *o, const struct obser
                    sizeof answer->event);
     answer->before = o->until > at->time ? o->until - at->time : 0;
     const uint64_t when = x->is_answered ? time_of(x) : o->until;
-    const bool is_down = server && happenings_state(o, server->node, when, answer->state, sizeof answer->state);
+    const bool is_down =
+        server && describe_state(o->incidents, server->node, when, answer->state, sizeof answer->state);
     if (x->is_answered && is_down) /* it cannot have been: times of processes are coarse */
         answer->state[0] = '\0';
 }
@@ -61,6 +111,13 @@ static void add_state(struct account_answer *answer, const struct conclusion *c,
     memcpy(answer->state, state, sizeof state);
 }
 
+/* A test that polls gets the same answer many times. */
+static bool is_repeat(const struct account_answer *a, const struct account_answer *b)
+{
+    return a->request[0] && a->is_answered == b->is_answered && !strcmp(a->node, b->node) &&
+           !strcmp(a->request, b->request) && !strcmp(a->answer, b->answer);
+}
+
 void account_ask(struct account *a, const struct conclusion *c, const struct observed *o)
 {
     const struct observed_exchange *x = o->exchange;
@@ -69,6 +126,9 @@ void account_ask(struct account *a, const struct conclusion *c, const struct obs
         if (!is_one || time_of(&x[i]) + OLD_NS <= o->until)
             break;
         tell(a, o, &x[i]);
-        add_state(&a->answer[a->answers - 1], c, &x[i]);
+        struct account_answer *answer = &a->answer[a->answers - 1];
+        add_state(answer, c, &x[i]);
+        if (a->answers > 1 && is_repeat(answer - 1, answer))
+            a->answer[--a->answers] = (struct account_answer){.before = 0};
     }
 }

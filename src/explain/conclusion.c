@@ -38,19 +38,24 @@ static uint64_t end_of(const struct conclusion *c, const struct conclusion_run *
     return end;
 }
 
-/* When the test reported its failure. A node's own error does not end the test, and neither does a line that is merely
- * the last one of some program. */
-static uint64_t failure_time(const struct conclusion *c, const struct conclusion_run *run)
+/* The event in which the test reported its failure. A node's own error does not end the test, and neither does a line
+ * that is merely the last one of some program. False: there is no such event. */
+static bool find_report(const struct conclusion *c, const struct conclusion_run *run, struct flow_at *at)
 {
     const struct failure_item *item = c->failure.items ? &c->failure.item[0] : NULL;
     const struct store_process *p = item ? store_process_find(run->process, run->processes, item->process) : NULL;
-    const bool is_check = p && (item->test[0] || item->kind == FAILURE_ASSERTION || item->kind == FAILURE_RUNNER);
-    uint64_t time;
-    /* A test that hung has no message, and its event is its start. */
-    if (is_check && item->message[0] && store_process_is_helper(p) &&
-        stream_time(run->store, item->process, item->event, &time, NULL))
-        return time;
-    return INCIDENT_NEVER;
+    if (!p || !store_process_is_helper(p))
+        return false;
+
+    *at = (struct flow_at){.process = item->process, .sequence = item->event};
+    return item->test[0] || item->kind == FAILURE_ASSERTION || item->kind == FAILURE_RUNNER;
+}
+
+static uint64_t failure_time(const struct conclusion *c, const struct conclusion_run *run)
+{
+    struct flow_at at;
+    const bool is_known = find_report(c, run, &at) && stream_time(run->store, at.process, at.sequence, &at.time, NULL);
+    return is_known ? at.time : INCIDENT_NEVER;
 }
 
 /* What follows the failure, or the end of the command, is teardown. */
@@ -158,8 +163,10 @@ void conclusion_fini(struct conclusion *c)
 
 const struct incidents *conclusion_incidents(struct conclusion *c, const struct conclusion_run *run)
 {
+    struct flow_at report;
     if (!c->incidents)
-        c->incidents = incidents_read(run->store, run->process, run->processes, failure_time(c, run), NULL);
+        c->incidents = incidents_read(run->store, run->process, run->processes,
+                                      find_report(c, run, &report) ? &report : NULL, NULL);
     if (!c->incidents) {
         c->incidents = xcalloc(1, sizeof *c->incidents);
         c->incidents->end = c->end;

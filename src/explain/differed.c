@@ -3,6 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "explain/incident_words.h"
+#include "trace/numbers.h"
 #include "util/text.h"
 
 #define SLOWER 10            /* times ... */
@@ -18,10 +20,18 @@ static void name_event(const struct observed *o, uint32_t process, uint64_t sequ
 
 /* ---- from outside ---- */
 
-/* The same kind: another node may have been meant by chance. */
-static bool is_alike(const struct happening *a, const struct happening *b)
+/* The same kind: the other run may have hit another node by chance. */
+static bool is_alike(const struct incident *a, const struct incident *b)
 {
-    return a->kind == b->kind && a->fault == b->fault;
+    return a->kind == b->kind && a->fault == b->fault && !a->signal == !b->signal;
+}
+
+/* A server that ended by itself, or that could not bind or write. */
+static bool is_own_failure(const struct incident *i)
+{
+    if (i->kind == INCIDENT_CALL_FAILED)
+        return i->is_server && i->call != SYS_connect && i->until == INCIDENT_NEVER;
+    return i->kind == INCIDENT_END && !i->signal && i->process->parent;
 }
 
 /* When its clients were told something last: what came after that is the test's own cleaning up. */
@@ -35,11 +45,12 @@ static uint64_t last_answer(const struct observed *o)
     return last ? last : o->until;
 }
 
-static size_t count_alike(const struct observed *o, const struct happening *h, uint64_t until)
+static size_t count_alike(const struct incidents *all, const struct incident *like, uint64_t until)
 {
     size_t count = 0;
-    for (size_t i = 0; i < o->happenings; i++)
-        count += o->happening[i].at.time <= until && is_alike(&o->happening[i], h);
+    for (const struct incident *i = all->item; i < all->item + all->count; i++)
+        count +=
+            i->at.time <= until && is_alike(i, like) && (i->kind != INCIDENT_CALL_FAILED || i->shape == like->shape);
     return count;
 }
 
@@ -66,42 +77,42 @@ void differed_missing(const struct observed *failed, const struct observed *pass
 
 static void tell_sync(const struct observed *failed, const struct observed *passed, struct differed *out)
 {
-    const struct observed_sync *slow = &failed->sync, *quick = &passed->sync;
+    const struct incident *slow = &failed->incidents->sync, *quick = &passed->incidents->sync;
     char one[TEXT_MAX], other[TEXT_MAX];
     if (slow->duration < quick->duration * SLOWER || slow->duration < quick->duration + SLOWER_BY || !quick->duration)
         return;
     snprintf(out->text, sizeof out->text, "%s waited %s for its disk (at most %s in the passing run)",
-             observed_node(failed, slow->process), text_duration(slow->duration, one, sizeof one),
+             slow->process->node, text_duration(slow->duration, one, sizeof one),
              text_duration(quick->duration, other, sizeof other));
-    name_event(failed, slow->process, slow->sequence, out->event, sizeof out->event);
+    name_event(failed, slow->at.process, slow->at.sequence, out->event, sizeof out->event);
 }
 
-static void tell_happening(const struct observed *failed, const struct observed *passed, bool is_outside,
-                           struct differed *out)
+static void tell_incident(const struct observed *failed, const struct observed *passed,
+                          bool (*is_wanted)(const struct incident *), struct differed *out)
 {
+    const struct incidents *all = failed->incidents;
     const uint64_t until = last_answer(passed);
-    char words[300], before[TEXT_MAX];
-    for (size_t i = 0; i < failed->happenings; i++) {
-        const struct happening *h = &failed->happening[i];
-        if (happening_is_outside(h) != is_outside || h->at.time > failed->until ||
-            count_alike(failed, h, failed->until) <= count_alike(passed, h, until))
+    char words[INCIDENT_WORDS], before[TEXT_MAX];
+    for (size_t n = 0; n < all->count && all->item[n].at.time <= failed->until; n++) {
+        const struct incident *i = &all->item[n];
+        if (!is_wanted(i) || count_alike(all, i, failed->until) <= count_alike(passed->incidents, i, until))
             continue;
-        happening_text(h, words, sizeof words);
-        text_duration(failed->until - h->at.time, before, sizeof before);
+        incident_words(i, words, sizeof words);
+        text_duration(failed->until - i->at.time, before, sizeof before);
         snprintf(out->text, sizeof out->text, "%s, %s before the failure (not in the passing run)", words, before);
-        name_event(failed, h->at.process, h->at.sequence, out->event, sizeof out->event);
+        name_event(failed, i->at.process, i->at.sequence, out->event, sizeof out->event);
         return;
     }
 }
 
 void differed_outside(const struct observed *failed, const struct observed *passed, struct differed *out)
 {
-    tell_happening(failed, passed, true, out);
+    tell_incident(failed, passed, incident_is_external, out);
 }
 
 void differed_inside(const struct observed *failed, const struct observed *passed, struct differed *out)
 {
-    tell_happening(failed, passed, false, out);
+    tell_incident(failed, passed, is_own_failure, out);
     if (!*out->text)
         tell_sync(failed, passed, out);
 }

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/wait.h>
 
+#include "diff/secrets.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -47,7 +48,7 @@ const char *incident_actor(const struct store_process *p, bool is_server)
 char *incident_path(const char *path, char *out, size_t size)
 {
     const char *tail = path;
-    while (strlen(tail) > PATH_SHOWN && strchr(tail + 1, '/'))
+    while (strlen(tail) > PATH_SHOWN && strchr(tail + 1, '/') != strrchr(tail + 1, '/'))
         tail = strchr(tail + 1, '/');
     snprintf(out, size, "%s%s", tail == path ? "" : "...", tail);
     return out;
@@ -137,7 +138,7 @@ static const char *root_cause(const char *text)
     return last && strlen(last) <= QUOTE_SHOWN / 3 ? last : "";
 }
 
-static void put_quote(struct words *w, const char *text)
+static void put_shortened(struct words *w, const char *text)
 {
     if (strlen(text) <= QUOTE_SHOWN) {
         fprintf(w->out, "\"%s\"", text);
@@ -150,6 +151,30 @@ static void put_quote(struct words *w, const char *text)
     while (head && (text[head] & 0xc0) == 0x80)
         head--;
     fprintf(w->out, "\"%.*s ...%s%s\"", (int)head, text, *tail ? " " : "", tail);
+}
+
+/* In place: "/tmp/tmp.x7Kq/n3/streams/orders/meta.inf" becomes ".../orders/meta.inf". */
+static void shorten_paths(char *text)
+{
+    for (char *p = text; (p = strchr(p, '/')); p += strcspn(p, " \"':")) {
+        const size_t length = strcspn(p, " \"':");
+        const char *last = memrchr(p, '/', length);
+        const char *tail = last > p ? memrchr(p, '/', (size_t)(last - p)) : p;
+        const bool is_absolute = p == text || strchr(" \"'=(", p[-1]);
+        if (is_absolute && tail - p > PATH_SHOWN / 4) {
+            memmove(p + 3, tail, strlen(tail) + 1);
+            memset(p, '.', 3);
+        }
+    }
+}
+
+static void put_quote(struct words *w, const char *text)
+{
+    char *hidden = secrets_hide(&(struct secrets){.count = 0}, text);
+    if (strlen(hidden) > QUOTE_SHOWN)
+        shorten_paths(hidden);
+    put_shortened(w, hidden);
+    free(hidden);
 }
 
 static const char *error_name(int error)

@@ -11,12 +11,12 @@
 
 #include "trace/numbers.h"
 #include "util/alloc.h"
+#include "util/text.h"
 
 #define REQUESTS_MOST 20000
 #define OPEN 256       /* connections on which a request may go on */
 #define SERVERS 64     /* addresses on which nodes have answered */
 #define DESCRIPTORS 64 /* connects that are under way */
-#define PROCESSES 64
 
 /* What only the reading needs. */
 struct reading {
@@ -35,10 +35,6 @@ struct reading {
         int64_t descriptor;
         struct flow_address to;
     } connecting[DESCRIPTORS];
-    struct {
-        uint32_t process;
-        uint64_t time;
-    } last[PROCESSES]; /* event of each */
 };
 
 /* ---- words ---- */
@@ -129,6 +125,8 @@ static void append(char *to, size_t *used, const uint8_t *data, size_t length)
 static bool is_client(const struct observed *o, uint32_t process)
 {
     const struct store_process *p = observed_process(o, process);
+    if (p && p->exe && !strcmp(text_base_name(p->exe), "drd")) /* drd fault talks to the recorder */
+        return false;
     return process == o->client || (p && store_process_is_helper(p));
 }
 
@@ -155,6 +153,8 @@ static void see_client(struct reading *r, struct flow_end *end, enum flow_way wa
         x->server = server->opened.process;
     else if (!x->server)
         x->server = find_server(r, &end->peer);
+    if (!x->server && !x->address[0])
+        flow_address_text(&end->peer, x->address, sizeof x->address);
     if (way == FLOW_SENT) {
         if (x->is_answered || !x->sent_length) {
             x->sent_length = x->heard_length = 0;
@@ -239,17 +239,6 @@ static void see_bytes(void *context, struct flow_end *end, enum flow_way way, co
         see_client(r, end, way, data, length, at);
 }
 
-/* A disk that is full, or fails. */
-static void see_failure(void *context, const struct flow_failure *f)
-{
-    struct reading *r = context;
-    const int error = f->result < 0 ? (int)-f->result : 0;
-    const char *path = f->file && f->file->path ? f->file->path : f->path;
-    bool is_disk = error == ENOSPC || error == EIO || error == EDQUOT || error == EROFS || error == EFBIG;
-    if (is_disk)
-        happenings_unwritten(r->o, path ? path : "a file", error, &f->at);
-}
-
 static void see_opened(void *context, struct flow_connection *c, struct flow_end *end)
 {
     struct reading *r = context;
@@ -326,29 +315,12 @@ static void see_connect(struct reading *r, const struct trace_event *event)
         refused(r, &r->connecting[slot].to, event);
 }
 
-/* ---- slow disks ---- */
-
-static void see_sync(struct reading *r, const struct trace_event *event)
-{
-    bool is_sync = event->call == SYS_fsync || event->call == SYS_fdatasync || event->call == SYS_msync;
-    const size_t slot = event->process % PROCESSES;
-    bool is_timed = r->last[slot].process == event->process && event->time > r->last[slot].time;
-    uint64_t duration = is_sync && is_timed ? event->time - r->last[slot].time : 0;
-    r->last[slot].process = event->process;
-    r->last[slot].time = event->time;
-    if (duration > r->o->sync.duration && !store_process_is_helper(observed_process(r->o, event->process)))
-        r->o->sync = (struct observed_sync){event->process, duration, event->sequence};
-}
-
 /* ---- reading ---- */
 
 static void see_event(struct reading *r, struct flow *flow, const struct trace_event *event)
 {
     if (event->call == SYS_connect || event->call == SYS_getsockopt)
         see_connect(r, event);
-    if (event->process)
-        see_sync(r, event);
-    happenings_see(r->o, event);
     if (flow_wants(event->code))
         flow_event(flow, event);
 }
@@ -363,7 +335,7 @@ static int latest_first(const void *a, const void *b)
 
 static bool read_all(struct reading *r, uint64_t sequence)
 {
-    const struct flow_handler handler = {.context = r, .bytes = see_bytes, .opened = see_opened, .failed = see_failure};
+    const struct flow_handler handler = {.context = r, .bytes = see_bytes, .opened = see_opened};
     struct flow *flow = flow_create(&handler);
     struct timeline *t = timeline_open(r->o->store, NULL);
     struct trace_event event;
@@ -376,7 +348,6 @@ static bool read_all(struct reading *r, uint64_t sequence)
     }
     timeline_close(t);
     flow_destroy(flow);
-    happenings_finish(r->o);
     return more >= 0;
 }
 
@@ -402,6 +373,5 @@ void observed_free(struct observed *o)
     if (!o)
         return;
     free(o->request);
-    free(o->happening);
     free(o);
 }

@@ -22,7 +22,8 @@ struct pair {
     struct store_process *process;
     size_t count;
     struct inputs *inputs;
-    struct diff_run run[2]; /* [0] passed */
+    struct incidents *incidents; /* of the passing run */
+    struct diff_run run[2];      /* [0] passed */
     bool is_read[2];
 };
 
@@ -40,6 +41,8 @@ static bool pair_open(struct pair *p, const char *path, const struct account *a,
         both[1].last_sequence = a->item->event;
     }
     p->inputs = inputs_are_few(both) ? inputs_create(both, NULL) : NULL;
+    if (p->inputs)
+        p->incidents = incidents_read(p->store, p->process, p->count, NULL, NULL);
     return p->inputs != NULL;
 }
 
@@ -50,6 +53,7 @@ static void pair_close(struct pair *p)
             diff_run_fini(&p->run[i]);
     }
     inputs_destroy(p->inputs);
+    incidents_free(p->incidents);
     store_processes_free(p->process, p->count);
     store_close(p->store);
 }
@@ -135,7 +139,9 @@ static void compare_inputs(const struct inputs *inputs, enum inputs_rank worst, 
 static void compare_all(const struct account *a, const struct conclusion *c, const struct conclusion_run *run,
                         struct pair *p, const struct observed *failed, struct differed *d)
 {
-    struct observed *passed = failed ? observed_read(p->store, p->process, p->count, 0, 0) : NULL;
+    struct observed *passed = failed && p->incidents ? observed_read(p->store, p->process, p->count, 0, 0) : NULL;
+    if (passed)
+        passed->incidents = p->incidents;
     if (passed)
         differed_outside(failed, passed, d);
     if (!*d->text)
@@ -176,6 +182,7 @@ void account_compare(struct account *a, const struct conclusion *c, const struct
         text_copy(d.text, a->passing.text, sizeof a->passing.text);
         text_copy(d.event, a->passing.event, sizeof a->passing.event);
         a->passing.is_before = *d.text != '\0';
+        account_add_timeline(a, run, p.incidents);
     }
     pair_close(&p);
 }

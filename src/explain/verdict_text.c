@@ -252,7 +252,7 @@ static void print_missing_nodes(const struct verdict *v, const struct verdict_st
 /* The account's sections from this line on are details, which follow the command to type. */
 static size_t account_details(const struct account *a)
 {
-    static const char *const detail[] = {"TIMELINE", "ASKED", "PASSING"};
+    static const char *const detail[] = {"ASKED", "PASSING"};
     for (size_t i = 0; i < a->lines; i++) {
         for (size_t d = 0; d < sizeof detail / sizeof *detail; d++) {
             if (!strcmp(a->line[i].label, detail[d]))
@@ -356,6 +356,7 @@ static void print_failure(const struct verdict *v, const char *run, const struct
     print_reproduce_failure(v->account, run, style, out);
 
     print_rule(v, run, style, out);
+    key_events_print(&v->account->timeline, style->strong, style->plain, out);
     print_account(v->account, details, v->account->lines, style, out);
     print_verdict(v, "", style, out);
 }

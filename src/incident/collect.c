@@ -27,20 +27,21 @@ static void see_event(struct collector *c, const struct trace_event *event)
 }
 
 /* Sets *end to the time at which the reading stopped. */
-static bool read_events(struct collector *c, struct store *s, uint64_t until, uint64_t *end, struct drd_error *e)
+static bool read_events(struct collector *c, struct store *s, const struct flow_at *until, uint64_t *end,
+                        struct drd_error *e)
 {
     struct trace_event event;
     struct timeline *t = timeline_open(s, e);
     int more = t ? 0 : -1;
-    while (t && (more = timeline_next(t, &event, e)) == 1 && event.time <= until) {
+    while (t && (more = timeline_next(t, &event, e)) == 1) {
         if (event.time > *end)
             *end = event.time;
+        if (until && event.process == until->process && event.sequence >= until->sequence)
+            break;
         see_event(c, &event);
     }
     timeline_close(t);
     c->event = NULL;
-    if (until != INCIDENT_NEVER)
-        *end = until;
     return more >= 0;
 }
 
@@ -67,12 +68,12 @@ static void finish(struct collector *c, struct incidents *all)
     map_fini(&c->by_pid);
 }
 
-struct incidents *incidents_read(struct store *s, const struct store_process *process, size_t processes, uint64_t until,
-                                 struct drd_error *e)
+struct incidents *incidents_read(struct store *s, const struct store_process *process, size_t processes,
+                                 const struct flow_at *until, struct drd_error *e)
 {
     struct incidents *all = xcalloc(1, sizeof *all);
     if (redact_is(s)) {
-        all->end = until;
+        all->end = INCIDENT_NEVER;
         return all;
     }
 

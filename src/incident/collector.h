@@ -48,7 +48,8 @@ struct life {
 /* The times of a thread's latest events, from which the duration of a sync follows. */
 struct thread_clock {
     uint64_t latest, before;
-    bool is_stamp; /* `latest` is of a time stamp */
+    bool is_stamp;            /* `latest` is of a time stamp */
+    bool is_stale, was_stale; /* of `latest` and `before`: the thread has slept since then */
 };
 
 struct process_state {
@@ -95,7 +96,7 @@ struct collector {
     struct bound_socket socket[COLLECTOR_SOCKETS];
     uint64_t sockets;
     struct map files; /* struct tracked_file, by path */
-    bool has_lying_disk;
+    bool has_disk_fault;
     struct incident longest_sync;
     uint64_t server_shapes[COLLECTOR_SHAPES / 64]; /* a bit for each log line that a server wrote */
 };
@@ -130,6 +131,8 @@ void lives_finish(struct collector *c);
 
 /* faults.c */
 void faults_see(struct collector *c, const struct trace_event *event);
+/* The disk fault of this kind that is in force for the process. NULL: there is none. */
+const struct incident *faults_of_disk(const struct collector *c, const struct store_process *p, enum fault_disk disk);
 void faults_see_restart(struct collector *c, uint64_t time);
 
 /* teardown.c */

@@ -29,7 +29,7 @@ static void add_failure(struct collector *c, int call, int error, const char *pa
     snprintf(i->text, sizeof i->text, "%s", path);
 }
 
-static bool is_disk_error(int error)
+bool incident_is_disk_error(int error)
 {
     return error == ENOSPC || error == EIO || error == EDQUOT || error == EROFS || error == EFBIG;
 }
@@ -38,7 +38,7 @@ void disk_see_failure(void *collector, const struct flow_failure *failure)
 {
     const int error = failure->result < 0 ? (int)-failure->result : 0;
     const char *path = failure->file ? files_path(failure->file) : failure->path;
-    if (is_disk_error(error))
+    if (incident_is_disk_error(error))
         add_failure(collector, failure->call, error, path ? path : "", &failure->at);
 }
 
@@ -47,7 +47,7 @@ static void see_path_failure(struct collector *c, const struct trace_event *even
 {
     const int error = (int)-event->result;
     const bool is_denied = error == EACCES || error == EPERM || error == EMFILE || error == ENFILE;
-    if (!is_denied && !is_disk_error(error) && !(creates && (error == ENOENT || error == ENOTDIR)))
+    if (!is_denied && !incident_is_disk_error(error) && !(creates && (error == ENOENT || error == ENOTDIR)))
         return;
 
     const struct flow_at at = flow_at(event);
@@ -75,7 +75,7 @@ static void see_failure(struct collector *c, const struct trace_event *event)
     case SYS_mkdir: see_path_failure(c, event, false, false); break;
     case SYS_mkdirat: see_path_failure(c, event, true, false); break;
     case SYS_fallocate:
-        if (is_disk_error(error))
+        if (incident_is_disk_error(error))
             see_descriptor_failure(c, event, event->call);
         break;
     case SYS_fcntl:
@@ -127,7 +127,15 @@ static void see_sync(struct collector *c, const struct store_process *p, const s
     const uint64_t begin = clock->is_stamp ? clock->before : clock->latest;
     const bool has_descriptor = event->call != SYS_msync && event->call != SYS_sync;
     const struct flow_file *file = has_descriptor ? flow_lookup(c->flow, p->number, event->argument[0]).file : NULL;
-    disk_see_sync(c, p, file ? files_path(file) : "", begin && at.time > begin ? at.time - begin : 0, &at);
+    uint64_t duration = begin && at.time > begin ? at.time - begin : 0;
+
+    /* The simulator writes no stamp after a sleep. The sync then took no longer than its disk was made to take. */
+    if (clock->is_stamp ? clock->was_stale : clock->is_stale) {
+        const struct incident *slow = faults_of_disk(c, p, FAULT_DISK_SLOW);
+        const uint64_t most = slow ? slow->duration : 0;
+        duration = duration < most ? duration : most;
+    }
+    disk_see_sync(c, p, file ? files_path(file) : "", duration, &at);
 }
 
 void disk_see(struct collector *c, const struct store_process *p, const struct trace_event *event)
@@ -143,5 +151,12 @@ void disk_see(struct collector *c, const struct store_process *p, const struct t
         see_failure(c, event);
     else if (event->code >= 0 && event->complete && call_syncs(event->call))
         see_sync(c, p, clock, event);
-    *clock = (struct thread_clock){event->time, clock->latest, event->code == TRACE_TIME};
+
+    const bool is_reading = event->code == TRACE_TIME || event->code == TRACE_CLOCK;
+    const bool has_slept = event->code >= 0 && call_limit(event->code, event->argument).form != CALL_LIMIT_NONE;
+    *clock = (struct thread_clock){.latest = event->time,
+                                   .before = clock->latest,
+                                   .is_stamp = event->code == TRACE_TIME,
+                                   .is_stale = !is_reading && (clock->is_stale || (has_slept && !clock->is_stamp)),
+                                   .was_stale = clock->is_stale};
 }

@@ -92,7 +92,7 @@ void faults_see(struct collector *c, const struct trace_event *event)
     if (f.kind == FAULT_KILL || f.kind == FAULT_CRASH)
         take_down(c, &f, &at);
     c->disturbed = at.time;
-    c->has_lying_disk |= f.kind == FAULT_DISK && f.disk == FAULT_DISK_LIE;
+    c->has_disk_fault |= f.kind == FAULT_DISK;
 
     i = records_add(c, INCIDENT_FAULT, NULL, &at);
     i->fault = f.kind;
@@ -106,6 +106,16 @@ void faults_see(struct collector *c, const struct trace_event *event)
         i->until = at.time;
     snprintf(i->text, sizeof i->text, "%s", f.names);
     snprintf(i->detail, sizeof i->detail, "%.*s", (int)sizeof i->detail - 1, words);
+}
+
+const struct incident *faults_of_disk(const struct collector *c, const struct store_process *p, enum fault_disk disk)
+{
+    const struct incident *i;
+    for (size_t n = 0; c->has_disk_fault && (i = records_at(c, INCIDENT_FAULT, n)); n++) {
+        if (i->fault == FAULT_DISK && i->disk == disk && i->until == INCIDENT_NEVER && incident_is_of(i, p->node))
+            return i;
+    }
+    return NULL;
 }
 
 static bool all_run(const struct collector *c, const char *names)

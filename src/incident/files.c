@@ -154,8 +154,9 @@ static void note_early(struct collector *c, struct tracked_file *f, enum inciden
 
 static void see_truncate(struct collector *c, struct tracked_file *f, uint64_t size, const struct flow_at *at)
 {
+    const bool is_new = f->is_removed || (f->is_changed && !f->size);
     f->size = size;
-    if (see_change(c, f, INCIDENT_FILE_TRUNCATED, at))
+    if (!is_new && see_change(c, f, INCIDENT_FILE_TRUNCATED, at))
         note_early(c, f, INCIDENT_FILE_TRUNCATED, at);
 }
 
@@ -189,11 +190,15 @@ static void on_written(void *context, const struct flow_write *w)
         const uint64_t duration = w->done.time > w->begun.time ? w->done.time - w->begun.time : 0;
         disk_see_sync(c, p, f->path, duration, &w->done);
     }
+    const bool was_empty = f->is_removed || (f->is_changed && !f->size);
     f->size = w->file->size;
     if (f->early.by == p && f->early.kind == INCIDENT_FILE_TRUNCATED) /* it creates the file */
         f->early.by = NULL;
-    if (f->writer != p &&
-        see_change(c, f, f->is_removed ? INCIDENT_FILE_REPLACED : INCIDENT_FILE_OVERWRITTEN, &w->done) && w->offset)
+
+    /* A shell empties the file, which was reported, and the program that it starts writes the content. */
+    const bool is_reported = was_empty && !f->is_removed && is_foreign(c, f, p);
+    const enum incident_kind kind = was_empty ? INCIDENT_FILE_REPLACED : INCIDENT_FILE_OVERWRITTEN;
+    if (f->writer != p && !is_reported && see_change(c, f, kind, &w->done) && w->offset)
         note_early(c, f, INCIDENT_FILE_OVERWRITTEN, &w->done);
     f->is_removed = false;
     f->writer = p;
@@ -302,17 +307,6 @@ static void on_renamed(void *context, const char *from, const char *to, const st
 
 /* ---- syncs ---- */
 
-static bool has_lying_disk(const struct collector *c, const struct store_process *p)
-{
-    const struct incident *i;
-    for (size_t n = 0; c->has_lying_disk && p && (i = records_at(c, INCIDENT_FAULT, n)); n++) {
-        const bool is_lie = i->fault == FAULT_DISK && i->disk == FAULT_DISK_LIE;
-        if (is_lie && i->until == INCIDENT_NEVER && incident_is_of(i, p->node))
-            return true;
-    }
-    return false;
-}
-
 static void on_synced(void *context, struct flow_file *file, uint64_t number, const struct flow_at *at)
 {
     struct collector *c = context;
@@ -323,7 +317,7 @@ static void on_synced(void *context, struct flow_file *file, uint64_t number, co
 
     f->is_synced = true;
     collector_state(c, p)->life->syncs_new_files = true;
-    if (number >= f->last_write && !has_lying_disk(c, p))
+    if (number >= f->last_write && !faults_of_disk(c, p, FAULT_DISK_LIE))
         f->unsynced = 0;
 }
 
@@ -386,7 +380,7 @@ void files_see(struct collector *c, const struct store_process *p, const struct 
         struct tracked_file *f = file ? track(c, file) : NULL;
         if (f)
             see_change(c, f, INCIDENT_FILE_REPLACED, &at);
-    } else if ((event->code == SYS_sync || event->code == SYS_syncfs) && !has_lying_disk(c, p)) {
+    } else if ((event->code == SYS_sync || event->code == SYS_syncfs) && !faults_of_disk(c, p, FAULT_DISK_LIE)) {
         for (size_t i = 0; i < c->files.capacity; i++) {
             struct tracked_file *f = c->files.slot[i].value;
             if (f)

@@ -114,10 +114,10 @@ struct incidents {
     struct incident sync; /* the longest sync of a server, however short; `count` 0: there was none */
 };
 
-/* Reads the run up to the time `until` (INCIDENT_NEVER: all of it). `process` is the list of store_processes, and must
- * outlive the result. A run without streams has no incidents. NULL: the run is damaged. */
-struct incidents *incidents_read(struct store *s, const struct store_process *process, size_t processes, uint64_t until,
-                                 struct drd_error *e);
+/* Reads the run up to the event `until`, of which process and sequence are set (NULL: all of it). `process` is the list
+ * of store_processes, and must outlive the result. A run without streams has no incidents. NULL: the run is damaged. */
+struct incidents *incidents_read(struct store *s, const struct store_process *process, size_t processes,
+                                 const struct flow_at *until, struct drd_error *e);
 void incidents_free(struct incidents *all); /* accepts NULL */
 
 /* Whether the node is the subject of the incident, or one of the nodes that a fault names. */
@@ -126,11 +126,18 @@ bool incident_is_of(const struct incident *i, const char *node);
 bool incident_is_external(const struct incident *i);
 /* Whether another process removed, replaced, truncated or overwrote a server's files. */
 bool incident_is_file_change(const struct incident *i);
+/* Whether an errno means that the disk is full or fails. */
+bool incident_is_disk_error(int error);
 /* Whether the incident takes its nodes down: an end, `drd fault kill` or `drd fault crash`. */
 bool incident_is_down(const struct incident *i);
 /* The next record of this kind and node (NULL: any node) after `previous` (NULL: the first). NULL: there is none. */
 const struct incident *incidents_next(const struct incidents *all, const struct incident *previous,
                                       enum incident_kind kind, const char *node);
+/* The end of the incarnation that the process belongs to. NULL: it did not end. */
+const struct incident *incidents_end_of(const struct incidents *all, const struct store_process *p);
+/* The line in which the process, or another process of its incarnation, gave the reason for its end. That is seldom its
+ * last line. NULL: it gave none. */
+const struct incident *incidents_last_error(const struct incidents *all, const struct store_process *p);
 /* Why the node was down at that time, else the latest pause or fault that was in force for it. NULL: there is none. */
 const struct incident *incidents_trouble(const struct incidents *all, const char *node, uint64_t time);
 

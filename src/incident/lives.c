@@ -193,7 +193,9 @@ static void add_end(struct collector *c, struct life *life)
     const bool is_own =
         collector_state(c, p)->is_reaped || (status != -1 && (WIFEXITED(status) || trace_is_crash(status)));
     const uint64_t restart = next_start(c, life);
-    if (!life->signal.number && !is_own && restart == INCIDENT_NEVER)
+    const bool was_seen = life->is_replaced || collector_state(c, p)->has_exited || collector_state(c, p)->is_reaped ||
+                          trace_is_crash(status); /* else it ended after the reading stopped */
+    if (!life->signal.number && !(was_seen && (is_own || life->is_replaced)))
         return;
 
     const struct flow_at last = {.process = p->number, .sequence = p->events ? p->events - 1 : 0, .time = p->end};

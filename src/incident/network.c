@@ -348,7 +348,10 @@ static void response_text(const char *response, char *out, size_t size)
         text += chunk_size + 2;
     if (!isgraph((unsigned char)*text) || *text == '<')
         text = response + strlen("HTTP/1.1 400 ");
-    snprintf(out, size, "%.*s", (int)strcspn(text, "\r\n"), text);
+    static const char key[] = "{\"error\":\"";
+    const bool has_key = !strncmp(text, key, strlen(key));
+    text += has_key ? strlen(key) : 0;
+    snprintf(out, size, "%.*s", (int)strcspn(text, has_key ? "\"\r\n" : "\r\n"), text);
     lines_clean(out);
 }
 

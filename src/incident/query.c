@@ -1,7 +1,11 @@
 /* Questions about collected incidents. */
 #include <string.h>
 
+#include "failure/problem.h"
 #include "incident/incident.h"
+
+#define LAST_WORDS UINT64_C(5000000000) /* ns before its end in which a process may have given the reason */
+#define LAST_GUESS UINT64_C(500000000)  /* the same for a line that is not marked as an error */
 
 const char *const incident_kind_names[INCIDENT_KINDS] = {
     [INCIDENT_START] = "start",
@@ -106,4 +110,46 @@ const struct incident *incidents_cut(const struct incidents *all, const char *a,
     if (until)
         *until = healed;
     return cut;
+}
+
+static bool is_same_life(const struct store_process *a, const struct store_process *b)
+{
+    return a->incarnation == b->incarnation && !strcmp(a->node, b->node);
+}
+
+const struct incident *incidents_end_of(const struct incidents *all, const struct store_process *p)
+{
+    const struct incident *i = NULL;
+    while ((i = incidents_next(all, i, INCIDENT_END, NULL)) && !is_same_life(i->process, p))
+        continue;
+    return i;
+}
+
+/* A fatal line is the reason, and later fatal lines are its consequences. Among other lines the last one counts,
+ * because the program survived the earlier ones, and because Java prints the root cause last. */
+static bool is_better_reason(const struct incident *i, const struct incident *best)
+{
+    const bool is_farewell = problem_is_farewell(i->text);
+    const struct incident *informative = is_farewell ? best : i;
+    if (is_farewell != problem_is_farewell(best->text) && informative->severity >= INCIDENT_ERROR)
+        return informative == i;
+    if (i->severity != best->severity)
+        return i->severity > best->severity;
+    if (i->severity == INCIDENT_FATAL && i->last.time < best->last.time + LAST_GUESS)
+        return false;
+    return i->last.time >= best->last.time;
+}
+
+const struct incident *incidents_last_error(const struct incidents *all, const struct store_process *p)
+{
+    const struct incident *best = NULL;
+    for (const struct incident *i = NULL; (i = incidents_next(all, i, INCIDENT_LOG_LINE, NULL));) {
+        const uint64_t within = i->severity >= INCIDENT_ERROR ? LAST_WORDS : LAST_GUESS;
+        const bool is_survived = i->severity < INCIDENT_FATAL && i->last.time > i->at.time + LAST_GUESS;
+        if (!is_same_life(i->process, p) || i->last.time + within < p->end || is_survived)
+            continue;
+        if (!best || is_better_reason(i, best))
+            best = i;
+    }
+    return best;
 }

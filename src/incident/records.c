@@ -6,7 +6,7 @@
 #include "incident/collector.h"
 #include "util/alloc.h"
 
-#define SHAPE_WORDS 12
+#define SHAPE_WORDS 8
 #define SILENCE MILLISECONDS(5000)           /* after this long, a repeat begins a new record */
 #define SILENCE_DISTURBED MILLISECONDS(1000) /* the same, if a fault or a signal came in between */
 

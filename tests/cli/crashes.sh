@@ -10,7 +10,7 @@ while read -r how signal name function comment; do
     [ "$comment" != anywhere ] || line='[0-9]*' # the stack may end at any line of the function
     expect $((128 + signal)) "$drd" record -o "$how.drd" -- ./crash_node "$how"
     expect 2 "$drd" explain --no-passing "$how.drd"
-    grep -q "^FAILED .* was killed by signal $signal, $name after .*, in $function, crash_node.c:$line  " out ||
+    grep -q "^FAILED .* was killed by $name after .*, in $function, crash_node.c:$line  " out ||
         wrong "$how: not where it was"
     grep -q "^SOURCE     $function  crash_node.c:$line " out || wrong "$how: not its line"
 done <<'EOT'

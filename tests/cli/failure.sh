@@ -21,7 +21,7 @@ EOT
 expect 1 "$drd" record -o red.drd -- /usr/bin/python3 test_peers.py
 expect 2 "$drd" explain --no-source red.drd
 says 'FAILED     test_removal: test_peers.py:6: 3 != 2 : too many peers  python3'
-says '           `/usr/bin/python3 test_peers.py` ended with 1 after '
+says '           `/usr/bin/python3 test_peers.py` exited with status 1 after '
 says 'SOURCE     test_removal  .*test_peers.py:6$'
 says 'VERDICT    unknown: no Raft in this run, so nothing was checked'
 expect 1 "$drd" explain --exit-code --no-source red.drd
@@ -44,7 +44,7 @@ EOT
 expect 1 "$drd" record -o left.drd -- sh left.sh
 expect 2 "$drd" explain --no-source left.drd
 says 'FAILED     2 of 2 nodes expected'
-says '           n2 ended with 70: cluster id differs  n2@'
+says '           n2 exited with status 70: cluster id differs  n2@'
 grep -q 'n1 ' out && wrong "n1 was asked to end"
 
 # Every test that failed is named, wherever the run is told of.
@@ -92,7 +92,7 @@ expect 0 "$drd" explain --exit-code green.drd
 # Killed without a word, by its own signal and by a time-out.
 expect 137 "$drd" record -o killed.drd -- sh -c 'kill -9 $$'
 expect 1 "$drd" explain --exit-code --no-source killed.drd
-says 'FAILED     .* was killed by signal 9, SIGKILL'
+says 'FAILED     .* was killed by SIGKILL'
 expect 124 "$drd" record --timeout 1 -o slow.drd -- sh -c 'echo "waiting for a leader"; sleep 30'
 expect 1 "$drd" explain --exit-code --no-source slow.drd
 says 'FAILED     waiting for a leader'

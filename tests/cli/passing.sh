@@ -150,19 +150,19 @@ run 0 replicas
 plan 'at 0.05 kill n3'
 run 1 replicas --plan plan
 says ASKED 'n3, down, had refused the connection'
-says PASSING 'n3 was killed, .* before the failure (not in the passing run)'
+says PASSING 'n3 is killed (drd fault kill), .* before the failure (not in the passing run)'
 plan 'at 0.03 pause n2' 'at 9 resume n2'
 run 1 replicas --plan plan
 says ASKED 'n2, paused, had not answered GET /value'
-says PASSING 'n2 was paused'
+says PASSING 'n2 is paused'
 plan 'at 0.03 cut n1 n2'
 run 1 replicas --plan plan
-says ASKED 'n2, cut off from n1, had answered GET /value with none'
-says PASSING 'n1 and n2 were cut off from each other'
+says ASKED 'n2, partitioned from n1, had answered GET /value with none'
+says PASSING 'n1 and n2 are partitioned from each other'
 plan 'at 0.03 disk n1 slow 3000'
 run 1 replicas --plan plan
-says ASKED 'n1, its disk slow, had answered GET /value with none'
-says PASSING 'the disk of n1 was slow'
+says ASKED 'n1, with a slow disk, had answered GET /value with none'
+says PASSING 'the disk of n1 is slow'
 
 seeds soon
 says ASKED 'had answered GET /value with none'

@@ -10,9 +10,9 @@
 
 /* Those that write a sentence, or a part of one, into a buffer that is followed by its size: by the end of their names.
  */
-static const char *const tellers[] = {
-    "_words",        "_label",        "_title",       "_predicate", "sentence_text",  "happening_text",  "account_item",
-    "verdict_entry", "words_message", "words_change", "words_feed", "words_incident", "happenings_state"};
+static const char *const tellers[] = {"_words",        "_label",       "_title",        "_predicate",
+                                      "sentence_text", "account_item", "verdict_entry", "words_message",
+                                      "words_change",  "words_feed",   "words_incident"};
 static const char *const readers[] = {"strstr", "strcasestr", "strcmp", "strncmp", "strcasecmp", "strncasecmp",
                                       "strchr", "strrchr",    "strspn", "strcspn", "strpbrk",    "strtok",
                                       "strsep", "sscanf",     "memmem", "fnmatch", "regexec"};
@@ -145,7 +145,7 @@ static void the_test_itself_sees_readers(void **state)
     assert_int_equal(check_function("{ sentence_text(&s, text, sizeof text); return strstr(text, \"n1\") != NULL; "),
                      1);
     assert_int_equal(
-        check_function("{ happenings_state(o, n, t, a->state, sizeof a->state); x = !strcmp(a->state, y); "), 1);
+        check_function("{ incident_state_words(i, n, a->state, sizeof a->state); x = !strcmp(a->state, y); "), 1);
     assert_int_equal(check_function("{ sentence_text(&s, text, sizeof text); return strstr(context, \"n1\") != NULL; "),
                      0);
     assert_int_equal(check_function("{ sentence_text(&s, text, sizeof text); fputs(text, out); "), 0);

@@ -1,0 +1,165 @@
+#!/bin/sh
+# TIMELINE and FILES of drd explain, and the report's page, for servers that speak no Raft. All runs are simulated.
+#   timeline.sh BUILD SCRATCH
+. "$(dirname "$0")/lib.sh"
+cp "$1/tests/nodes/plain_server" server
+export DRD_STORE="$scratch/store" PATH="$1:$PATH"
+
+# scene NAME [OPTION...]: simulates the script on standard input, which fails. Leaves the explanation in `text`, with each
+# row of the timeline and each other section on one line.
+scene() {
+    name=$1
+    shift
+    {
+        echo 'node() { name=$1; shift; DRD_NODE=$name ./server "$@" & }'
+        echo 'fail() { echo "FAIL: $*" >&2; exit 1; }'
+        cat
+    } >"$name.sh"
+    expect 1 "$drd" simulate -o "$name.drd" "$@" -- sh "$name.sh"
+    explain
+}
+explain() {
+    expect 2 "$drd" explain --no-source "$name.drd"
+    awk '/^([A-Z]|[ >] *[0-9.]+ s  )/ && NR > 1 { print "" } { sub(/^ +/, " "); printf "%s", $0 } END { print "" }' out >text
+}
+says() { grep -q -- "$1" text || { wrong "$name: missing: $1"; cat text; }; }
+never() { ! grep -q -- "$1" text || { wrong "$name: unwanted: $1"; cat text; }; }
+rows() { # the timeline has exactly the rows on standard input
+    sed -n 's/^[ >] *[0-9.]* s  //p' text | sed 's| [^ ]*/| |' >rows
+    diff - rows || wrong "$name: the rows differ"
+}
+
+scene killed <<'EOT'
+node n1 listen 7001 serve 200; n1=$!
+node n2 listen 7002 serve 200; n2=$!
+node n3 listen 7003 serve 200; n3=$!
+sleep 1; kill -STOP $n3; sleep 2; kill -CONT $n3
+sleep 1; kill -9 $n2; sleep 1
+trap 'kill $n1 $n3' EXIT
+fail "190 orders, want 200"
+EOT
+rows <<'EOT'
+the test pauses n3 (SIGSTOP) for 2.0 s
+the test kills n2 (SIGKILL)
+the check fails
+EOT
+says '^>  5.0. s  the check fails'
+expect 2 "$drd" explain --json --no-source killed.drd
+grep -q '"timeline":\[{"time_ns":10[0-9]*,"kind":"pause","nodes":\["n3"\],"event":"sh#1@[0-9]*","count":1,' out || wrong "JSON"
+
+# Go prints a failure after the test's cleanup. A request after the kill shows that this kill is no cleanup.
+scene teardown <<'EOT'
+node n1 listen 7001 sync n1.wal serve 200; n1=$!
+node n2 listen 7002 serve 200; n2=$!
+sleep 1; kill -9 $n2; ./server get 7001
+kill $n1; wait; rm n1.wal
+fail "no answer"
+EOT
+rows <<'EOT'
+the test kills n2 (SIGKILL)
+the check fails
+EOT
+
+scene quiet <<'EOT'
+node n1 log WARN "no TLS is configured" listen 7001 serve 200
+sleep 5; drd fault disk n1 well; ./server get 7001
+fail "wrong value"
+EOT
+never 'TIMELINE\|FILES\|disk'
+
+scene port <<'EOT'
+node other listen 7002 serve 200; sleep 1
+node n2 listen 7002 serve 200; sleep 1
+fail "no cluster"
+EOT
+says 'n2 exited with status 1: listen on 7002: Address already in use'
+says 'n2 cannot bind 127.0.0.1:7002 (EADDRINUSE), 4 times; the address is in use by node other'
+
+scene symptoms <<'EOT'
+node n1 listen 7001 serve 412; sleep 0.1
+node n2 logfile n2.txt listen 7002 sleep 4000 sync n2.wal get 7001 get 7001 get 7001 \
+    log ERROR "peer 17 is behind by 3" log INFO "all is well" log ERROR "peer 18 is behind by 40" serve 200
+sleep 1; drd fault disk n2 slow 1500; sleep 6
+fail "too slow"
+EOT
+rows <<'EOT'
+the disk of n2 is slow (1.5 s per sync)
+n2 waits 1.5 s for a sync of n2.wal
+n1 answers n2 with HTTP 412 "wrong cluster", 3 times
+n2 logs "peer 17 is behind by 3", then 1 similar line
+the check fails
+EOT
+
+scene full <<'EOT'
+node n1 listen 7001 sleep 2000 write n1.wal write n1.wal serve 200
+sleep 1; drd fault disk n1 full; sleep 2
+fail "not stored"
+EOT
+says '^FAILED .*n1 cannot write .*/n1.wal: No space left on device, 2 times'
+
+# A node that does not start: its error, not the usage text after it, and what happened to the file.
+scene truncated <<'EOT'
+node n1 listen 7001 sync 01.seg serve 200; sleep 1; kill $!; wait
+truncate -s 60 01.seg
+node n1 load 01.seg listen 7001 serve 200; sleep 1
+fail "n1 is gone"
+EOT
+says '^FAILED .*n1 exited with status 1: load 01.seg: short read'
+says '^FILES  *While n1 was down, truncate truncated .*/01.seg to 60 bytes'
+never 'print more'
+
+printf 'short' >02.seg
+scene before <<'EOT'
+DRD_NODE=n1 exec ./server load 02.seg
+EOT
+says '^FAILED  *\(Error: \)\?load 02.seg: short read'
+says '^FILES  *n1 failed after it read .*/02.seg (5 bytes). No recorded process changed this file.'
+
+scene emptied <<'EOT'
+mkdir data
+node n1 listen 7001 sync data/wal sync data/state serve 200; sleep 1; kill $!; wait
+mv data old; mkdir data
+node n1 listen 7001 log FATAL "index 16 is out of range" log ERROR "exiting" exit 2; sleep 1
+fail "n1 is gone"
+EOT
+says 'index 16 is out of range'
+says '^FILES  *While n1 was down, mv removed 2 of its files in .*/data\..*n1 restarted with an empty data directory'
+
+scene power <<'EOT'
+mkdir -p a/log b
+node n1 listen 7001 log INFO started write a/log/1 write a/log/2 sync a/state serve 200 2>n1.log
+node n2 listen 7002 sync b/1 serve 200
+sleep 1; drd fault crash n1 n2; sleep 1
+fail "2 writes are lost"
+EOT
+says '^FILES  *At its power failure, n1 had not synced 200 bytes that it wrote to 2 files in .*/a/log\.'
+never 'never called fsync\|n2 had'
+
+# An error that the passing run has too is left out.
+cat >compared.sh <<'EOT'
+[ -e bad ] && level=WARN || level=INFO
+DRD_NODE=n1 ./server listen 7001 sleep 4000 log ERROR "metrics are off" log $level "lease has expired" serve 200 &
+sleep 5
+[ ! -e bad ] || { echo "FAIL: the read is stale" >&2; exit 1; }
+EOT
+expect 0 "$drd" simulate -- sh compared.sh
+touch bad
+name=compared
+expect 1 "$drd" simulate -o compared.drd -- sh compared.sh
+explain
+rows <<'EOT'
+n1 logs "lease has expired"
+the check fails
+EOT
+
+# Many events still fit the first screen, and the latest are kept.
+scene many <<'EOT'
+node n2 listen 7002 serve 200
+for i in $(seq 20); do node n1 listen 7001 serve 200; sleep 1; kill -9 $!; wait $!; sleep 1; done
+fail "lost"
+EOT
+[ "$(grep -c '^[ >] *[0-9.]* s  ' text)" -eq 10 ] || wrong "many: not ten rows"
+says '^TIMELINE  *30 more '
+says '^ 39\... s  the test kills n1'
+
+leave
