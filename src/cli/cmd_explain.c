@@ -5,8 +5,10 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "cli/explain_lanes.h"
+#include "cli/proof_progress.h"
 #include "cli/run_view.h"
 #include "explain/conclusion.h"
 #include "prove/prove.h"
@@ -14,6 +16,7 @@
 #include "store/machine.h"
 #include "store/redact.h"
 #include "util/installed.h"
+#include "util/monotonic.h"
 #include "util/term.h"
 
 #define FINGERPRINT_DIGITS 6
@@ -119,11 +122,9 @@ static void stop_now(int signal)
     stop = 1;
 }
 
-static void show_progress(void *context, const char *what, size_t done, size_t total)
+static void show_progress(void *progress, const struct prove_status *status)
 {
-    struct progress *bar = context;
-    bar->what = what;
-    progress_step(bar, done < total ? done : total, total);
+    proof_progress_show(progress, status, monotonic_ns());
 }
 
 /* Make the runs and keep what they say. With Ctrl-C it is what they said so far, and it is not kept. */
@@ -131,14 +132,15 @@ static bool judged_prove(struct judged *j, struct drd_error *e)
 {
     struct prove_subject subject = { .store = j->v.store, .process = j->v.process, .processes = j->v.count, .begin = j->v.begin,
                                      .end = j->v.end, .verdict = &j->conclusion.verdict };
-    struct progress bar = { .what = "proving" };
+    struct proof_progress progress;
+    proof_progress_init(&progress, stderr, isatty(STDERR_FILENO), monotonic_ns());
     const struct prove_options o = { .path = j->v.path, .times = times ? (unsigned)times : TIMES_STANDARD, .jobs = (unsigned)jobs,
-                                     .stop = &stop, .progress = show_progress, .context = &bar };
+                                     .stop = &stop, .progress = show_progress, .context = &progress };
     struct sigaction now = { .sa_handler = stop_now }, before;
     sigaction(SIGINT, &now, &before);
     struct proof *p = prove(&subject, &o, e);
     sigaction(SIGINT, &before, NULL);
-    progress_finish(&bar);
+    proof_progress_fini(&progress);
     if (!p)
         return false;
     if (!p->stopped && !proof_keep(j->v.store, p))

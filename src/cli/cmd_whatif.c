@@ -12,6 +12,7 @@
 #include "cli/run_view.h"
 #include "explore/again.h"
 #include "protocol/protocol.h"
+#include "simulate/question.h"
 #include "util/alloc.h"
 #include "util/json.h"
 #include "util/text.h"
@@ -153,6 +154,14 @@ static bool from_set(struct whatif *w, uint32_t process, uint64_t sequence, stru
     return true;
 }
 
+/* A recording is resumed at the record of the call, and the call is made there. A simulated run makes it where it did before. */
+static bool step_add(struct whatif *w, struct plan_step *s, struct drd_error *e)
+{
+    if (!*w->origin.recording)
+        s->event = question_event(w->view.store, s->process, s->event);
+    return from_set(w, s->process, s->event, e) && plan_add(&w->change, s, e);
+}
+
 /* Where the message that is received there was sent. */
 static bool message_sent(struct whatif *w, struct plan_step *s)
 {
@@ -195,12 +204,11 @@ static bool change_add(struct whatif *w, enum plan_kind kind, const char *word, 
     snprintf(name, sizeof name, "%.*s", (int)(equals ? equals - text : (long)strlen(text)), text);
     if (with_value && !value_read(kind, equals + 1, &s))
         return error_set(e, DRD_EXIT_USAGE, "--%s %s: '%s' is no value for that", word, text, equals + 1);
-    if (!event_find(w->view.store, name, &s.process, &s.event, e) || !message_meant(w, kind, &s, e) ||
-        !from_set(w, s.process, s.event, e))
+    if (!event_find(w->view.store, name, &s.process, &s.event, e) || !message_meant(w, kind, &s, e))
         return false;
     if (w->whats < 8)
         snprintf(w->what[w->whats++], sizeof w->what[0], "%s %s", word, text);
-    return plan_add(&w->change, &s, e);
+    return step_add(w, &s, e);
 }
 
 /* What is to wait is the message, where the second event receives one. */
@@ -217,11 +225,9 @@ static bool order_add(struct whatif *w, const char *first, const char *second, s
     if (!message_sent(w, &s) && one)
         return error_set(e, DRD_EXIT_CANNOT, "--before %s %s: both are of one process, and the second receives no message that could wait",
                          first, second);
-    if (!from_set(w, s.process, s.event, e))
-        return false;
     if (w->whats < 8)
         snprintf(w->what[w->whats++], sizeof w->what[0], "%s before %s", first, second);
-    return plan_add(&w->change, &s, e);
+    return step_add(w, &s, e);
 }
 
 static bool orders_read(struct whatif *w, struct drd_error *e)

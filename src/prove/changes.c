@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "prove/requested_fault.h"
 #include "trace/numbers.h"
 
 #define SECOND INT64_C(1000000000)
@@ -38,6 +39,7 @@ struct changes {
     size_t count;
     struct request request[REQUESTS_SEEN];
     size_t requests;
+    bool has_protocol; /* an adapter names the messages between members. If none does, any message may be one of Raft */
 };
 
 static const struct store_process *process_of(const struct prove_subject *s, uint32_t number)
@@ -138,9 +140,9 @@ static void message_change(struct changes *c, const struct message *m, enum plan
 }
 
 /* Nothing of Raft is said in it: that the link does not come about would be another experiment. */
-static bool is_greeting(const char *type)
+static bool is_greeting(const struct changes *c, const char *type)
 {
-    return !strcmp(type, "hello") || !strcmp(type, "message");
+    return !strcmp(type, "hello") || (c->has_protocol && !strcmp(type, "message"));
 }
 
 static bool message_read(const struct changes *c, sqlite3_stmt *q, struct message *m)
@@ -168,7 +170,7 @@ static void messages_change(struct changes *c, const char *sql, uint32_t process
     sqlite3_stmt *q = messages_find(c, sql, process, sequence);
     struct message m;
     for (int row = 0; q && row < LOOKED_AT && most && sqlite3_step(q) == SQLITE_ROW; row++) {
-        if (!message_read(c, q, &m) || is_greeting(m.type))
+        if (!message_read(c, q, &m) || is_greeting(c, m.type))
             continue;
         message_change(c, &m, kind);
         most--;
@@ -180,6 +182,17 @@ static void messages_change(struct changes *c, const char *sql, uint32_t process
                 " AND receiver_sequence IS NOT NULL AND "
 static const char heard[] = MESSAGE "receiver_process = ?1 AND receiver_sequence <= ?2 ORDER BY receiver_sequence DESC";
 static const char said[] = MESSAGE "sender_process = ?1 AND sender_sequence = ?2";
+
+static bool members_have_protocol(const struct changes *c)
+{
+    sqlite3_stmt *q = messages_find(c, MESSAGE "name <> 'data'", 0, 0);
+    struct message m;
+    bool found = false;
+    while (q && !found && sqlite3_step(q) == SQLITE_ROW)
+        found = message_read(c, q, &m);
+    sqlite3_finalize(q);
+    return found;
+}
 
 /* ---- the steps ---- */
 
@@ -415,6 +428,23 @@ static void fault_changes(struct changes *c, uint64_t before)
     }
 }
 
+/* Faults that the test injected before the cause, the latest first. A request that is dropped injects nothing. */
+static void requested_fault_changes(struct changes *c, uint64_t before)
+{
+    const struct prove_subject *s = c->subject;
+    for (size_t i = s->processes, faults = 0; i-- > 0 && faults < FAULTS;) {
+        const struct store_process *p = &s->process[i];
+        struct plan_step step = {.kind = PLAN_DROP, .process = p->number};
+        struct fault fault;
+        char text[FAULT_TEXT];
+        if (p->start > s->begin + before || !requested_fault_find(s->store, p, &fault, &step.event))
+            continue;
+        change_add(c, &step, false, "--drop", "", "without the fault \"%.150s\" at %.6f s", fault_text(&fault, text, sizeof text),
+                   (double)(p->start - s->begin) / 1e9);
+        faults++;
+    }
+}
+
 /* What the rule was broken with, and what the node heard before. */
 static void reasons_changes(struct changes *c, enum plan_kind kind)
 {
@@ -449,14 +479,17 @@ size_t prove_changes(const struct prove_subject *s, struct prove_change out[PROO
     struct changes c = {.subject = s, .out = out};
     if (!b)
         return 0;
+    c.has_protocol = members_have_protocol(&c);
     taken_changes(&c);
     event_changes(&c, &b->at, PLAN_DROP);
     event_changes(&c, &b->at, PLAN_DELAY);
     reasons_changes(&c, PLAN_DROP);
     reasons_changes(&c, PLAN_DELAY);
+    const uint64_t moment = prove_when(s, b->at.process, b->at.sequence);
+    requested_fault_changes(&c, moment);
+    fault_changes(&c, moment);
     requests_changes(&c);
     timers_changes(&c);
-    fault_changes(&c, prove_when(s, b->at.process, b->at.sequence));
     steps_changes(&c, PLAN_DROP);
     steps_changes(&c, PLAN_DELAY);
     return c.count;

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "simulate/question.h"
 #include "util/alloc.h"
 
 #define POINTS 6 /* of the chain; the beginning is one more */
@@ -16,8 +17,7 @@ struct proving {
     struct proof *proof;
     struct prove_run run[2 * PROOF_TIMES]; /* of the batch at hand */
     char why[400];           /* the last run that came to nothing */
-    const char *what;
-    size_t done, total;      /* runs, as far as can be said */
+    struct prove_status status;
 };
 
 static bool is_stopped(const struct proving *p)
@@ -29,7 +29,7 @@ static void tell(void *context)
 {
     const struct proving *p = context;
     if (p->options->progress)
-        p->options->progress(p->options->context, p->what, p->done, p->total);
+        p->options->progress(p->options->context, &p->status);
 }
 
 static bool run_ended(void *context, size_t which, const struct explore_outcome *o, const char *path, struct drd_error *e)
@@ -40,7 +40,7 @@ static bool run_ended(void *context, size_t which, const struct explore_outcome 
     p->run[which] = prove_judge(&p->target, o);
     if (!o->done)
         memcpy(p->why, o->why, sizeof p->why);
-    p->done++;
+    p->status.runs++;
     tell(p);
     return true;
 }
@@ -80,38 +80,62 @@ static bool batch(struct proving *p, const struct prove_change *change, const st
 
 /* ---- the proof ---- */
 
-/* One change. The first run already says much: where it is still there, K more say nothing else. */
+/* The runs of one change, and the same runs without it. */
+struct sides {
+    struct prove_run changed[PROOF_TIMES], unchanged[PROOF_TIMES];
+    unsigned changed_runs, unchanged_runs;
+};
+
+/* Makes more runs, up to `runs` of each side. False: the change proves nothing, or the proof has ended. */
+static bool sides_extend(struct proving *p, const struct prove_change *change, struct sides *s, unsigned runs, struct drd_error *e)
+{
+    const unsigned first = s->changed_runs;
+    bool can_prove = true;
+    if (!batch(p, change, change, first, runs, e) || is_stopped(p))
+        return false;
+    for (; s->changed_runs < runs; s->changed_runs++) {
+        s->changed[s->changed_runs] = p->run[s->changed_runs - first];
+        can_prove &= prove_is_without(&s->changed[s->changed_runs], change->decision);
+    }
+
+    if (!can_prove || !batch(p, NULL, change, first, runs, e) || is_stopped(p))
+        return false;
+    for (; s->unchanged_runs < runs; s->unchanged_runs++) {
+        s->unchanged[s->unchanged_runs] = p->run[s->unchanged_runs - first];
+        can_prove &= s->unchanged[s->unchanged_runs].end == PROVE_SAME;
+    }
+    return can_prove;
+}
+
+/* Most changes fail with the first seed, so the other seeds wait for its result. */
 static bool trial(struct proving *p, const struct prove_change *change, struct drd_error *e)
 {
-    struct proof_trial *t = &p->proof->trial[p->proof->trials];
-    struct prove_run changed[PROOF_TIMES];
-    unsigned times = p->proof->times, runs = 1;
+    struct sides sides = {0};
+    if (sides_extend(p, change, &sides, 1, e) && p->proof->times > 1)
+        sides_extend(p, change, &sides, p->proof->times, e);
+    if (e->exit_code || is_stopped(p))
+        return !e->exit_code;
+
+    struct proof_trial *t = &p->proof->trial[p->proof->trials++];
     memcpy(t->option, change->option, sizeof t->option);
     memcpy(t->text, change->text, sizeof t->text);
     t->decision = change->decision;
-    if (!batch(p, change, change, 0, 1, e) || is_stopped(p))
-        return !e->exit_code;
-    changed[0] = p->run[0];
-    if (prove_is_without(&changed[0], change->decision) && times > 1) {
-        if (!batch(p, change, change, 1, times, e) || is_stopped(p))
-            return !e->exit_code;
-        memcpy(changed + 1, p->run, (times - 1) * sizeof *changed);
-        runs = times;
+    for (unsigned i = 0; i < sides.unchanged_runs; i++) {
+        prove_pair(&sides.changed[i], &sides.unchanged[i]);
+        prove_count(&t->unchanged, &sides.unchanged[i]);
     }
-    bool all = runs == times;
-    for (unsigned i = 0; i < runs; i++)
-        all &= prove_is_without(&changed[i], change->decision);
-    if (all && (!batch(p, NULL, change, 0, times, e) || is_stopped(p)))
-        return !e->exit_code;
-    for (unsigned i = 0; i < runs; i++) {
-        if (all)
-            prove_pair(&changed[i], &p->run[i]);
-        prove_count(&t->changed, &changed[i]);
-        if (all)
-            prove_count(&t->unchanged, &p->run[i]);
-    }
-    p->proof->trials++;
+    for (unsigned i = 0; i < sides.changed_runs; i++)
+        prove_count(&t->changed, &sides.changed[i]);
     return true;
+}
+
+/* A simulated run makes each call where it did before, which may be long before the record of its result. */
+static void change_locate(const struct proving *p, struct prove_change *change)
+{
+    for (size_t i = 0; !change->without && i <= change->mores; i++) {
+        struct plan_step *step = i ? &change->more[i - 1] : &change->step;
+        step->event = question_event(p->subject->store, step->process, step->event);
+    }
 }
 
 static bool trials(struct proving *p, struct drd_error *e)
@@ -119,12 +143,15 @@ static bool trials(struct proving *p, struct drd_error *e)
     struct prove_change *change = xcalloc(PROOF_TRIALS, sizeof *change);
     size_t count = prove_changes(p->subject, change);
     count = is_recorded(p) && count > RECORDED_CHANGES ? RECORDED_CHANGES : count;
-    bool good = true, proved = false;
-    p->what = "proving";
-    p->total = p->done + count + 2 * p->proof->times;
-    for (size_t i = 0; good && !proved && !is_stopped(p) && i < count; i++) {
+    bool good = true;
+    p->status.stage = PROVE_CHANGING;
+    p->status.steps = count;
+    for (size_t i = 0; good && !p->status.is_proved && !is_stopped(p) && i < count; i++) {
+        p->status.step = i + 1;
+        if (!is_recorded(p))
+            change_locate(p, &change[i]);
         good = trial(p, &change[i], e);
-        proved = p->proof->trials && prove_proves(&p->proof->trial[p->proof->trials - 1], p->proof->times);
+        p->status.is_proved = p->proof->trials && prove_proves(&p->proof->trial[p->proof->trials - 1], p->proof->times);
     }
     free(change);
     return good;
@@ -159,11 +186,12 @@ static bool points(struct proving *p, struct drd_error *e)
 {
     size_t steps = p->subject->verdict->cause.steps, count = steps < POINTS ? steps : POINTS;
     bool good = true;
-    p->what = "when was it decided";
-    p->done = 0;
-    p->total = (count + 1) * 2 * p->proof->times;
+    p->status.stage = PROVE_DECIDING;
+    p->status.step = 0;
+    p->status.steps = count + !is_recorded(p);
     for (size_t i = is_recorded(p) ? 1 : 0; good && !is_stopped(p) && i <= count; i++) {
         size_t step = i == 0 ? 0 : count == 1 ? 1 : 1 + (i - 1) * (steps - 1) / (count - 1);
+        p->status.step++;
         good = point(p, (unsigned)step, e);
     }
     return good;
@@ -203,8 +231,6 @@ static bool come_again(struct proving *p, struct drd_error *e)
     const struct raft_witness *at = &p->subject->verdict->cause.rule_break->at;
     const struct again_job job = {.process = is_recorded(p) ? at->process : 0, .event = is_recorded(p) ? at->sequence : 0};
     const struct again a = {.origin = &p->origin, .jobs = 1, .stop = p->options->stop, .ended = run_ended, .waits = tell, .context = p};
-    p->what = "running it again";
-    p->total = 1;
     if (!again_run(&a, &job, 1, e))
         return false;
     if (!is_stopped(p) && p->run[0].end != PROVE_SAME && is_recorded(p))
@@ -214,7 +240,6 @@ static bool come_again(struct proving *p, struct drd_error *e)
         return error_set(e, DRD_EXIT_CANNOT, "%s: run again, it does not fail as it did: has the program or its environment changed?",
                          p->options->path);
     p->target.moment = p->run[0].moment;
-    p->done = 0;
     return true;
 }
 

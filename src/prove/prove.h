@@ -79,11 +79,20 @@ uint64_t prove_when(const struct prove_subject *s, uint32_t process, uint64_t se
 
 /* ---- prove.c ---- */
 
+enum prove_stage { PROVE_REPRODUCING, PROVE_CHANGING, PROVE_DECIDING };
+
+struct prove_status {
+    enum prove_stage stage;
+    size_t step, steps; /* of this stage, from 1: changes, or points of the chain */
+    size_t runs;        /* that have ended, in all stages */
+    bool is_proved;
+};
+
 struct prove_options {
     const char *path;
     unsigned times, jobs;            /* jobs 0: one for each processor */
     const volatile int *stop;
-    void (*progress)(void *context, const char *what, size_t done, size_t total); /* may be NULL */
+    void (*progress)(void *context, const struct prove_status *status); /* called often; may be NULL */
     void *context;
 };
 

@@ -7,6 +7,7 @@
 
 #include <errno.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "util/alloc.h"
 
@@ -145,7 +146,10 @@ static long service_take(struct machine *m, struct socket *s, const uint8_t *dat
             continue;
         }
         s->line[s->line_size] = 0;
-        fault_serve(m, s->line, answer, sizeof answer);
+        if (step_drop(m->asking)) /* the test goes on as if the fault had been injected */
+            strcpy(answer, "ok\n");
+        else
+            fault_serve(m, s->line, answer, sizeof answer);
         if (s->peer != client)
             return (long)size; /* the fault ended who asked for it */
         send_chunk(m, s, client, &(struct given){.data = (const uint8_t *)answer, .size = strlen(answer)});

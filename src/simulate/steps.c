@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "trace/calls.h"
 #include "util/alloc.h"
 #include "util/search.h"
 
@@ -164,17 +165,51 @@ static bool is_due(const struct plan_step *s, const struct mail *mail)
     return s->kind == PLAN_FRESH && !s->met && s->process == mail->stream && s->event < mail->event;
 }
 
-static bool is_before(const struct plan_step *s, const struct mail *mail)
+static bool is_before(const struct plan_step *s, uint32_t process, uint64_t event)
 {
-    return s->process < mail->stream || (s->process == mail->stream && s->event < mail->event);
+    return s->process < process || (s->process == process && s->event < event);
+}
+
+static bool takes_data(uint16_t code)
+{
+    switch (KIND_OF(code)) {
+    case KIND_IN: case KIND_IN_LEN: case KIND_IOV_IN:
+        return true;
+    case KIND_SPECIAL:
+        return KIND_PARAMETER(code) == SPECIAL_MSG_IN || KIND_PARAMETER(code) == SPECIAL_MMSG_IN ||
+               KIND_PARAMETER(code) == SPECIAL_TIMEVAL;
+    default:
+        return false;
+    }
+}
+
+/* In a process with several threads, the shim records the data of a call that may wait before it asks: live_output. The mail
+ * cannot say so, because a recording is resumed by the shim that recorded it. */
+static bool has_enter_record(const struct machine *m, const struct task *t)
+{
+    const struct call_info *info = t->nr >= 0 ? call_info(t->nr) : NULL;
+    bool has_data = false;
+    for (int i = 0; info && i < 6; i++)
+        has_data |= takes_data(info->argument[i]);
+    if (!has_data || call_waits(t->nr, t->arg) == CALL_WAITS_NOT)
+        return false;
+
+    for (const struct task *other = m->tasks; other; other = other->next)
+        if (other != t && other->process == t->process)
+            return true;
+    return false;
 }
 
 void steps_take(struct machine *m, struct task *t)
 {
     const struct mail *mail = task_mail(m, t);
-    size_t low = COUNT_BEFORE(i, m->steps, is_before(m->step[i], mail));
     t->step = NULL;
     t->steps = 0;
+    if (!m->steps)
+        return;
+
+    const uint64_t first = mail->event && has_enter_record(m, t) ? mail->event - 1 : mail->event;
+    size_t low = COUNT_BEFORE(i, m->steps, is_before(m->step[i], mail->stream, first));
     while (low && is_due(m->step[low - 1], mail))
         low--;
     for (size_t i = low; i < m->steps && m->step[i]->process == mail->stream && m->step[i]->event <= mail->event; i++) {
