@@ -101,12 +101,51 @@ static void secrets_are_hidden(void **unused)
     secrets_fini(&s);
 }
 
+static size_t count_lines(const char *text)
+{
+    size_t count = 0;
+    for (; *text; text++)
+        count += *text == '\n';
+    return count;
+}
+
+/* A quotation takes line N of the hidden text for line N of the masked text. */
+static void any_text_keeps_its_lines(void **unused)
+{
+    static const char *const pieces[] = {"\n",    "=",          ":",        " ",   "\"",   "/",   "-",
+                                         ".",     "://",        "@",        "7",   "4711", "aBc", "id",
+                                         "token", "2026-03-01", "10:11:12", "tmp", "\xff"};
+    struct noise n = {.run = {{.directory = xstrdup("/7\n")}, {.directory = xstrdup("/id")}}};
+    struct secrets s = {0};
+    unsigned seed = 1;
+    (void)unused;
+    noise_see_given(&n.run[0], "4711");
+    secrets_see(&s, "KEY=aBc7\n4711");
+    for (int round = 0; round < 5000; round++) {
+        char *text = xstrdup("");
+        for (int i = rand_r(&seed) % 16; i > 0; i--) {
+            char *longer = xasprintf("%s%s", text, pieces[(size_t)rand_r(&seed) % (sizeof pieces / sizeof *pieces)]);
+            free(text);
+            text = longer;
+        }
+        char *masked = noise_mask(&n, text, round % 2 ? NOISE_OUTPUT : NOISE_SETTING);
+        char *hidden = secrets_hide(&s, text);
+        assert_int_equal(count_lines(masked), count_lines(text));
+        assert_int_equal(count_lines(hidden), count_lines(text));
+        free(masked);
+        free(hidden);
+        free(text);
+    }
+    noise_fini(&n);
+    secrets_fini(&s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(values_with_a_telling_form),  cmocka_unit_test(settings_stay),
         cmocka_unit_test(values_that_a_run_generated), cmocka_unit_test(values_that_a_script_computed),
-        cmocka_unit_test(secrets_are_hidden),
+        cmocka_unit_test(secrets_are_hidden),          cmocka_unit_test(any_text_keeps_its_lines),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
