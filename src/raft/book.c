@@ -119,7 +119,8 @@ static bool configuration_insert(struct step *s, uint64_t index, const char *tex
 static void configuration_put(struct step *s, uint64_t index, const char *text, enum raft_how how)
 {
     struct raft_book *b = &s->node->book;
-    if (!text || configuration_known(b, index, text) || (how == RAFT_HOW_SENT && configuration_insert(s, index, text)))
+    bool may_be_older = how == RAFT_HOW_SENT || (s->fact->loaded && index <= s->node->snapshot); /* read after the log */
+    if (!text || configuration_known(b, index, text) || (may_be_older && configuration_insert(s, index, text)))
         return;
     configurations_cut(b, index ? index - 1 : 0);
     if (b->configurations == CONFIGURATIONS_MAX)

@@ -130,6 +130,9 @@ bool members_may_part(const char *old, const char *now);
 /* The configuration that the leader may still count by, because it may not have applied `m` yet. NULL: none. A node applies all
  * committed changes before it stands for election. */
 const struct raft_members *members_unapplied(const struct raft_node *n, const struct raft_members *m);
+/* The highest index of its term that the leader may have committed as the only voter, by `latest` or an earlier configuration.
+ * 0: none. `latest` may be NULL. */
+uint64_t members_committed_alone(struct raft_node *n, const struct raft_members *latest);
 /* Whether a server that was a cluster by itself, by the configuration `m`, commits this index by its own copy: up to the entry that makes it
  * one of several. hashicorp/raft commits this one, too, before it counts by it: nobody can be elected without it yet. */
 bool members_alone(const struct raft_book *b, const struct raft_members *m, uint64_t index);

@@ -32,11 +32,12 @@ static bool own_at(struct step *s, uint64_t index)
     return slot ? slot->variant->term >= s->node->leading : v != NULL;
 }
 
-bool leader_committed(struct step *s, uint64_t index)
+bool leader_committed_by(struct step *s, const struct raft_members *members, uint64_t index)
 {
     const struct raft_node *n = s->node;
-    const struct raft_members *members = members_at(&n->book, n->last);
-    if (index <= n->commit || index <= n->compacted || node_is_alone(n)) /* only what is committed is compacted */
+    if (index <= n->commit || index <= n->compacted) /* only what is committed is compacted */
+        return true;
+    if (members && members_majority(members->text, holds, &(struct held){n, UINT64_MAX})) /* a cluster of one */
         return true;
     for (size_t i = 0; members && i < n->book.exchanges; i++) {
         const struct raft_letter *l = &n->book.exchange[i].acknowledged;
@@ -46,6 +47,11 @@ bool leader_committed(struct step *s, uint64_t index)
             return true;
     }
     return false;
+}
+
+bool leader_committed(struct step *s, uint64_t index)
+{
+    return leader_committed_by(s, members_at(&s->node->book, s->node->last), index);
 }
 
 bool leader_committed_own(struct step *s)

@@ -337,6 +337,13 @@ void log_commit(struct step *s, uint64_t commit, enum raft_how how, uint64_t ter
     log_trim(s);
 }
 
+/* A node may read its log back before its snapshot. The log need not have the snapshot's last entry. */
+static bool continues_snapshot(const struct step *s, uint64_t index, uint64_t term)
+{
+    const struct raft_slot *next = s->fact->loaded ? raft_node_slot(s->node, index + 1) : NULL;
+    return next && next->variant->term >= term;
+}
+
 void log_snapshot(struct step *s, uint64_t index, uint64_t term, enum raft_how how)
 {
     struct raft_node *n = s->node;
@@ -351,6 +358,8 @@ void log_snapshot(struct step *s, uint64_t index, uint64_t term, enum raft_how h
         struct raft_slot *slot = raft_node_slot(n, index);
         if (slot && slot->variant->term == term)
             pages_keep(&n->log, index, n->last);
+        else if (continues_snapshot(s, index, term))
+            pages_keep(&n->log, index + 1, n->last);
         else
             log_restart(n, index);
         n->base = index;

@@ -133,6 +133,24 @@ const struct raft_members *members_unapplied(const struct raft_node *n, const st
     return may_lag ? m - 1 : NULL;
 }
 
+static bool is_node(void *node, const char *id)
+{
+    const struct raft_node *n = node;
+    return strcmp(id, n->id) == 0;
+}
+
+uint64_t members_committed_alone(struct raft_node *n, const struct raft_members *latest)
+{
+    const struct raft_book *b = &n->book;
+    for (size_t i = latest ? (size_t)(latest - b->members) + 1 : 0; i-- > 0;) {
+        uint64_t last = i + 1 < b->configurations ? b->members[i + 1].index : n->last; /* as in members_alone */
+        const struct raft_slot *slot = raft_node_slot(n, last);
+        if (slot && slot->variant->term == n->leading && members_majority(b->members[i].text, is_node, n))
+            return last;
+    }
+    return 0;
+}
+
 bool members_alone(const struct raft_book *b, const struct raft_members *m, uint64_t index)
 {
     const struct raft_members *next = m + 1;

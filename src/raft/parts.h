@@ -73,6 +73,7 @@ bool node_leads(const struct raft_node *n);
 /* Whether the node, which leads, may know that an index is committed: it was seen to know, or a majority has acknowledged it
  * with an entry of the leader's term (Figure 2, Leaders). */
 bool leader_committed(struct step *s, uint64_t index);
+bool leader_committed_by(struct step *s, const struct raft_members *members, uint64_t index); /* by these, not the latest */
 bool leader_committed_own(struct step *s); /* any index of an entry of its term */
 /* A new leader may commit before it sends anything. If the node at hand did, this marks it as the leader of its term. */
 void leader_infer(struct step *s);

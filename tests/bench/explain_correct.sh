@@ -77,6 +77,17 @@ beside_heartbeat() {
         END { exit !lowered }'
 }
 
+# shellcheck disable=SC2317 # called by the name in true_breaks
+# The node began the campaign at EVENT because of a TimeoutNow: no leader has sent it entries since.
+after_timeout_now() {
+    "$tools/facts" "$1" | awk -v node="${2%@*}" -v event="${2#*@}" '
+        split($1, at, "@") != 2 || at[1] != node || at[2] + 0 > event + 0 { next }
+        / received TimeoutNow / { told = 1; stood = 0 }
+        told && / term written / { stood = 1 }
+        / process start / || (stood && / sent AppendEntriesResult .* success=1/) { told = stood = 0 }
+        END { exit !told }'
+}
+
 # is_true PROGRAM RUN LINE: whether this line stands in true_breaks, and its check, if it has one, agrees.
 is_true() {
     while IFS='|' read -r program pattern check; do

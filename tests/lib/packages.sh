@@ -35,7 +35,7 @@ PACKAGES_TESTS="ninja-build"
 PACKAGES_TESTS="$PACKAGES_TESTS libraft-dev openvswitch-common python3-minimal python3-pysyncobj python3-jsonschema strace procps
     libxml2-utils jq gdb git"
 # etcd-server starts a server of its own, which the tests leave alone: `service etcd stop` ends it.
-PACKAGES_TESTS="$PACKAGES_TESTS etcd-server etcd-client"
+PACKAGES_TESTS="$PACKAGES_TESTS etcd-server etcd-client golang-etcd-server-dev"
 # Another libc, which the tiny programs are linked with once more.
 PACKAGES_TESTS="$PACKAGES_TESTS musl-tools"
 # Clusters on dqlite and on hashicorp/raft.

@@ -1,6 +1,9 @@
 /* A node of dqlite, and a client of such nodes, for tests that record them.
  *   dqlite_kv serve ID DIRECTORY PORT       node 1 is the first of its cluster
  *   dqlite_kv add PORTS ID PORT             makes a node a voter; PORTS: PORT,PORT,...
+ *   dqlite_kv role PORTS ID ROLE            0: voter, 1: stand-by, 2: spare
+ *   dqlite_kv remove|transfer PORTS ID      removes a node, or makes it the leader
+ *   dqlite_kv recover ID DIRECTORY PORT     forces a stopped node to be a cluster by itself
  *   dqlite_kv put PORTS FIRST LAST          writes rows
  *   dqlite_kv count PORTS                   how many there are
  *   dqlite_kv leader PORTS                  the leader's id
@@ -19,7 +22,7 @@
 
 #include <dqlite.h>
 
-enum request { LEADER = 0, OPEN = 3, EXEC_SQL = 8, QUERY_SQL = 9, ADD = 12, ASSIGN = 13 };
+enum request { LEADER = 0, OPEN = 3, EXEC_SQL = 8, QUERY_SQL = 9, ADD = 12, ASSIGN = 13, REMOVE = 14, TRANSFER = 17 };
 #define FAILURE 0   /* type of an answer */
 #define PATIENCE 60 /* seconds */
 
@@ -42,6 +45,19 @@ static int serve(uint64_t id, const char *directory, const char *port)
     sigwait(&end, &number);
     dqlite_node_stop(node);
     dqlite_node_destroy(node);
+    return 0;
+}
+
+static int recover(uint64_t id, const char *directory, const char *port)
+{
+    dqlite_node *node = NULL;
+    char address[32];
+    snprintf(address, sizeof address, "127.0.0.1:%s", port);
+    dqlite_node_info_ext alone = {.size = sizeof alone, .id = id, .address = (uintptr_t)address};
+    if (dqlite_node_create(id, address, directory, &node) || dqlite_node_recover_ext(node, &alone, 1)) {
+        fprintf(stderr, "dqlite_kv: cannot recover %s\n", directory);
+        return 1;
+    }
     return 0;
 }
 
@@ -163,6 +179,15 @@ static int add(int fd, uint64_t id, const char *port)
     return ask(fd, ASSIGN, &b) || is_voter_already(&b);
 }
 
+/* A request that consists of numbers. `words` ends with NULL. */
+static int manage(int fd, enum request type, char **words)
+{
+    struct body b = {.words = 0};
+    for (; *words && b.words < 2; words++)
+        put_number(&b, strtoull(*words, NULL, 10));
+    return ask(fd, type, &b);
+}
+
 /* One thing that is asked of the leader. */
 static int once(char **word, int number)
 {
@@ -176,6 +201,12 @@ static int once(char **word, int number)
         done = count(fd);
     else if (!strcmp(word[1], "add"))
         done = add(fd, strtoull(word[3], NULL, 10), word[4]);
+    else if (!strcmp(word[1], "role"))
+        done = manage(fd, ASSIGN, word + 3);
+    else if (!strcmp(word[1], "remove"))
+        done = manage(fd, REMOVE, word + 3);
+    else if (!strcmp(word[1], "transfer"))
+        done = manage(fd, TRANSFER, word + 3);
     else
         done = printf("%" PRIu64 "\n", id) > 0;
     close(fd);
@@ -188,6 +219,8 @@ int main(int argc, char **argv)
     signal(SIGPIPE, SIG_IGN); /* nodes die */
     if (argc == 5 && !strcmp(argv[1], "serve"))
         return serve(strtoull(argv[2], NULL, 10), argv[3], argv[4]);
+    if (argc == 5 && !strcmp(argv[1], "recover"))
+        return recover(strtoull(argv[2], NULL, 10), argv[3], argv[4]);
     if (argc < 3) {
         fprintf(stderr, "usage: dqlite_kv serve ID DIRECTORY PORT | add PORTS ID PORT | put PORTS FIRST LAST | count "
                         "PORTS | leader PORTS\n");

@@ -11,6 +11,7 @@
 #include "util/alloc.h"
 #include "util/buffer.h"
 #include "util/bytes.h"
+#include "util/text.h"
 
 #define RECORD_MAX (16u << 20)
 #define DIRECTORIES_MAX 4096
@@ -115,9 +116,20 @@ static bool record_read(const uint8_t *p, uint64_t *type, const uint8_t **data, 
     return !b.bad && *type >= METADATA && *type <= SNAPSHOT;
 }
 
-/* The first record of a file says how the checksum of the one before ended. */
+/* "0000000000000001-0000000000000015.wal" */
+static bool is_segment_name(const char *path)
+{
+    static const char digits[] = "0123456789abcdef";
+    const char *name = text_base_name(path);
+    return strspn(name, digits) == 16 && name[16] == '-' && strspn(name + 17, digits) == 16 && !strcmp(name + 33, ".wal");
+}
+
+/* The first record of a file says how the checksum of the one before ended. After a cut, etcd closes the new segment and opens it
+ * again behind its first records. */
 bool etcd_file_mine(const struct flow_write *content)
 {
+    if (content->offset)
+        return content->length >= 8 && is_segment_name(content->file->path) && record_length(content->data);
     const uint8_t *p = content->data, *data;
     size_t size = !content->offset && content->length >= 16 ? record_length(p) : 0, length;
     uint64_t type;
@@ -308,6 +320,8 @@ static void segment_begins(const struct found *in)
     struct directory *d = directory_of(in->state, in->write->file->path);
     if (!d)
         return;
+    if (!in->read && strstr(in->write->file->path, ".tmp/")) /* a new WAL, in a directory that was emptied */
+        memset(d, 0, sizeof *d);
     if (in->read)
         d->told = 0;
     map_put(&in->state->processes, in->write->done.process, d);

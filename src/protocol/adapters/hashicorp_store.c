@@ -196,10 +196,27 @@ void hashicorp_vote_settle(struct hashicorp *state, struct walk *w, const struct
 
 /* --- what comes --- */
 
+/* Another process creates a new database at the path of the old one. */
+static void store_empty(struct hashicorp *state, struct hashicorp_store *s)
+{
+    struct bolt *bolt = bolt_create();
+    if (!bolt)
+        return;
+
+    if (map_get(&state->unsure, s->process) == s)
+        map_remove(&state->unsure, s->process);
+    hashicorp_index_put(&state->segments, s->directory, 0);
+    bolt_destroy(s->bolt);
+    *s = (struct hashicorp_store){
+        .bolt = bolt, .key = s->key, .directory = s->directory, .files = s->files, .conf = "conf"};
+}
+
 void hashicorp_store_write(struct hashicorp *state, struct walk *w, struct hashicorp_store *s,
                            const struct flow_write *write)
 {
     struct telling t = {state, w, s};
+    if (s->process && s->process != write->done.process && !write->offset) /* A transaction writes its data first. */
+        store_empty(state, s);
     if (!bolt_write(s->bolt, write->offset, write->data, write->length))
         return;
     s->process = write->done.process;

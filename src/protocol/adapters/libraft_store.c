@@ -284,10 +284,14 @@ static void metadata_read(struct directory *d, const struct flow_write *read)
     *m = (struct metadata){le64(read->data + 8), le64(read->data + 16), le64(read->data + 24), read->done};
 }
 
-static void metadata_write(struct walk *w, const struct flow_write *write)
+static void metadata_write(struct walk *w, struct directory *d, const struct flow_write *write)
 {
     if (write->offset || write->length < METADATA_SIZE)
         return;
+    if (d && le64(write->data + 8) == 1) { /* The first version: the store is new, even if this path had one before. */
+        d->last = d->snapshot = 0;
+        d->known = true;
+    }
     struct raft_fact term = {.kind = RAFT_FACT_TERM, .term = le64(write->data + 16)};
     struct raft_fact vote = {.kind = RAFT_FACT_VOTE, .term = term.term};
     uint64_t candidate = le64(write->data + 24);
@@ -339,7 +343,7 @@ void libraft_file_write(void *state, struct walk *w, void *pointer, const struct
         f->directory->owner = f->directory->writer = write->done.process;
     }
     switch (f->name.kind) {
-    case NAME_METADATA: metadata_write(w, write); break;
+    case NAME_METADATA: metadata_write(w, f->directory, write); break;
     case NAME_SNAPSHOT_META:
         if (!write->offset)
             snapshot_members(w, write->data, write->length);

@@ -210,7 +210,9 @@ static void check_majority(struct step *s, struct commits *all, uint64_t index)
         return;
     }
     if (count_is_majority(s, &c, &known)) {
-        c.self = !s->node->disk || !slot || slot->durable;
+        /* The only voter may write an entry together with its commit index. rules/alone.c checks its answers. */
+        bool is_only_written = s->fact->kind == RAFT_FACT_COMMIT && s->fact->written && node_is_alone(s->node);
+        c.self = !s->node->disk || !slot || slot->durable || is_only_written;
         if (count_is_majority(s, &c, &known)) {
             const struct raft_slot *last = raft_node_slot(s->node, index);
             heal_minority(s, index);
@@ -353,6 +355,9 @@ static void lead_ends(struct step *s, struct commits *c)
     bool is_later = n->leading && term > n->leading && n->leading >= n->bound && step_tells_term(s) &&
                     !(f->message && f->message->pre_vote);
     struct committer *own = is_later ? each_of(s, &c->committer, sizeof *own) : NULL;
+    uint64_t alone = own ? members_committed_alone(s->node, members_at(&n->book, n->last)) : 0;
+    if (own && alone > own->could)
+        own->could = alone;
     for (size_t i = 0; own && i < n->book.exchanges; i++) {
         struct count on = {.node = n, .index = n->book.exchange[i].acknowledged.index, .term = n->leading, .self = true};
         const struct raft_slot *slot = raft_node_slot(s->node, on.index);

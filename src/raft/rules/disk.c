@@ -518,6 +518,7 @@ static void before(struct step *s, void *state)
         d->start = step_witness(s, RAFT_HOW_STATED, true);
     if (f->loaded)
         d->loaded_at = step_witness(s, RAFT_HOW_LOADED, true);
+    restart_forces(s, d);
     switch (f->kind) {
     case RAFT_FACT_SENT:
         sent(s, d);

@@ -31,6 +31,8 @@ struct disk {
     struct ballot history[BALLOTS_KEPT];
     size_t ballots;
     struct ballot shown;       /* the highest term the node showed as its own, in any way, and its vote in it */
+    char earlier_id[RAFT_NODE_NAME]; /* before the latest start */
+    uint64_t earlier_start;    /* order of the first fact of that incarnation */
     /* Since the latest start: */
     bool restarted, loading;   /* loading: nothing was said or written yet */
     bool read_terms, read_log; /* it read such files back */
@@ -69,6 +71,7 @@ void restart_begins(struct raft_node *n, struct disk *d);      /* keep what is k
 void restart_loads(struct step *s, struct disk *d);            /* the fact was read back from the log's files */
 void restart_loaded(struct step *s, struct disk *d);           /* all was, if that is not known already */
 void restart_forgets(struct step *s, const struct disk *d);    /* it deletes what it read back? */
+void restart_forces(struct step *s, const struct disk *d);     /* it writes a configuration that no leader gave it? */
 void restart_announces(struct step *s, struct disk *d, const struct raft_message *m); /* RequestVote: the end of its log */
 void restart_term(struct step *s, struct disk *d, uint64_t term); /* the term that it says or writes */
 void restart_vote(struct step *s, struct disk *d, uint64_t term, const char *candidate);

@@ -289,6 +289,9 @@ static void check_standing(struct step *s, const struct raft_message *m)
     }
     if (!learner)
         return;
+    /* Its vote may be needed to commit its own demotion. hashicorp/raft lets it stand during any change. */
+    if (members > s->node->book.members && members->index > s->node->commit)
+        return;
     struct raft_break *b = break_add(s, RAFT_T22, RAFT_SPOILS_NOTHING, m->term, 0, "");
     if (b)
         break_reason(b, &members->at, "is a learner in the configuration of index {}", say_index(members->index));

@@ -63,15 +63,16 @@ static bool check_change(struct step *s, const struct change *c)
     const char *text = now->text;
     struct raft_break *b = NULL;
     struct sentence from = step_members(s, old->text), to = step_members(s, text);
-    /* A deferred change is seen only once it is committed, which implies the first two conditions. */
-    if (!now->deferred && !leader_committed(s, old->index)) {
+    /* A deferred change is seen only once it is committed, which implies the first two conditions. So does a commit as the only voter. */
+    bool is_ready = now->deferred || old->index <= members_committed_alone(n, old);
+    if (!is_ready && !leader_committed_by(s, old, old->index)) {
         b = break_add(s, RAFT_T19, RAFT_SPOILS_MEMBERS, term, index, "pending");
         break_text(b, "pending",
                    "{}, leader of term {}, changed the configuration at index {} from {} to {} while the one of index "
                    "{} was not committed",
                    say_subject(n->name), say_term(term), say_index(index), say_sentence(&from), say_sentence(&to),
                    say_index(old->index));
-    } else if (!now->deferred && !leader_committed_own(s)) {
+    } else if (!is_ready && n->commit_term < term && !leader_committed_by(s, old, n->commit + 1)) {
         b = break_add(s, RAFT_T19, RAFT_SPOILS_MEMBERS, term, index, "term");
         break_text(b, "term",
                    "{}, leader of term {}, changed the configuration at index {} from {} to {} before an entry of its "

@@ -77,6 +77,50 @@ static void check_resurrected(struct step *s, struct disk *d)
     before_crash(b, d);
 }
 
+/* Whether a node has seen this id leave the configuration after the fact `since`. */
+static bool saw_removal(const struct raft_book *book, const char *id, uint64_t since)
+{
+    for (size_t i = 1; i < book->configurations; i++) {
+        const struct raft_members *m = &book->members[i];
+        if (m->at.order > since && members_has(m[-1].text, id) && !members_has(m->text, id))
+            return true;
+    }
+    return false;
+}
+
+/* A server that lost its vote by a membership change may return with an empty directory. It is a new member. */
+static bool returns_empty(const struct step *s, const struct disk *d)
+{
+    if (!s->node->disk || d->read_log || d->read_terms)
+        return false;
+
+    for (size_t i = 0; i < s->model->nodes; i++) {
+        const struct raft_node *other = &s->model->node[i];
+        if (other->cluster == s->node->cluster && saw_removal(&other->book, d->earlier_id, d->earlier_start))
+            return true;
+    }
+    return false;
+}
+
+/* --force-new-cluster and peers.json change the configuration without a leader, and give up what only others had. */
+void restart_forces(struct step *s, const struct disk *d)
+{
+    const struct raft_fact *f = s->fact;
+    const struct raft_node *n = s->node;
+    bool is_entry = f->kind == RAFT_FACT_APPEND && f->entry.type == 'm' && !d->rewritten;
+    bool is_snapshot = f->kind == RAFT_FACT_CONFIGURATION && !f->deferred && !d->rewritten;
+    bool is_untold = n->book.trigger.at.how == RAFT_HOW_NONE && !n->leading && d->written.term == d->loaded.term;
+    if (!(is_entry || is_snapshot) || !f->written || !d->read_log || !d->read_terms || !is_untold)
+        return;
+
+    struct raft_break *b = break_add(s, RAFT_T25, RAFT_SPOILS_LOG, d->loaded.term, is_entry ? f->entry.index : n->last + 1, "");
+    break_text(b, "forced", "{} was restarted with a forced configuration, as by --force-new-cluster or peers.json",
+               say_subject(n->name));
+    before_crash(b, d);
+    if (b)
+        b->harmless = true;
+}
+
 void restart_loaded(struct step *s, struct disk *d)
 {
     if (!d->loading)
@@ -84,6 +128,12 @@ void restart_loaded(struct step *s, struct disk *d)
     d->loading = false;
     if (!d->restarted)
         return;
+    if (returns_empty(s, d)) {
+        *d = (struct disk){.start = d->start};
+        log_restart(s->node, 0);
+        s->node->compacted = 0;
+        return;
+    }
     check_loaded(s, d);
     check_resurrected(s, d);
 }
@@ -317,8 +367,13 @@ void restart_begins(struct raft_node *n, struct disk *d)
         .terms = old.terms, .votes = old.votes, .ballots = old.ballots, .durable = old.durable, .written = old.written,
         .shown = old.shown, .said = old.shown, .given_up = old.given_up,
         .restarted = true, .loading = true, .last_before = old.last_before, .known_before = old.known_before,
-        .snapshot = old.snapshot,
+        .snapshot = old.snapshot, .earlier_start = old.earlier_start,
     };
+    memcpy(d->earlier_id, old.earlier_id, sizeof d->earlier_id);
+    if (!old.loading) { /* It took part in the cluster. */
+        d->earlier_start = old.start.order;
+        memcpy(d->earlier_id, n->id, sizeof d->earlier_id);
+    }
     if (old.durable.at.how != RAFT_HOW_LOADED)
         d->before = old.durable;
     const struct raft_slot *last = n->disk ? NULL : raft_node_slot(n, n->commit);

@@ -130,6 +130,49 @@ static void while_another_is_pending(void **state)
                 "while the one of index 3 was not committed");
 }
 
+/* The second change leaves one voter. That does not commit the first one. */
+static void down_to_one_at_once(void **state)
+{
+    struct facts *f = *state;
+    lead(f);
+    change(f, 0, 3, 2, "0 1");
+    uint64_t at = change(f, 0, 4, 2, "0");
+    break_is_at(f, RAFT_T19, 0, at,
+                "s0, leader of term 2, changed the configuration at index 4 from s0 s1 to s0 "
+                "while the one of index 3 was not committed");
+}
+
+/* s0 changes the members at index 3, and s1 acknowledges that. */
+static void change_replicated(struct facts *f, const char *text)
+{
+    facts_append(f, 0, true, 3, 2, "m");
+    moves_members(f, 0, 3, text);
+    moves_replicate(f, 0, 1, 2, 2, 2, ENTRIES(E(2, "m")), 2);
+}
+
+/* Two of three commit the first change. They are no majority of the second configuration. */
+static void after_an_untold_commit(void **state)
+{
+    struct facts *f = *state;
+    lead(f);
+    change_replicated(f, "0 1 2 3*");
+    change(f, 0, 4, 2, "0 1 2 3");
+    breaks_none(f);
+}
+
+/* The only voter commits the entry that adds a second voter, and tells so only in its next term. */
+static void committed_alone_and_told_later(void **state)
+{
+    struct facts *f = *state;
+    lead(f);
+    change_replicated(f, "0 1 2*");
+    change(f, 0, 4, 2, "0 1* 2*");
+    change(f, 0, 5, 2, "0 1 2*");
+    moves_elect(f, 0, 3, 5, 2, "1");
+    moves_heartbeat(f, 0, 1, 3, 5, 2, 5);
+    breaks_none(f);
+}
+
 /* A log file that begins anew with entries of before says nothing of what is committed: that is in the snapshot. */
 static void after_a_compaction(void **state)
 {
@@ -341,7 +384,8 @@ int main(void)
         TEST(one_more), TEST(one_less_and_a_learner), TEST(two_more), TEST(one_for_another), TEST(two_more_jointly),
         TEST(before_its_own_term), TEST(before_it_is_seen_to_lead), TEST(before_it_leads_at_all),
         TEST(before_its_own_entry_is_committed), TEST(while_another_is_pending), TEST(after_a_compaction), TEST(of_others), TEST(read_back),
-        TEST(counted_by_the_old_one), TEST(counted_before_it_is_applied), TEST(joint_configuration_left),
+        TEST(counted_by_the_old_one), TEST(down_to_one_at_once), TEST(after_an_untold_commit), TEST(committed_alone_and_told_later),
+        TEST(counted_before_it_is_applied), TEST(joint_configuration_left),
         TEST(counted_by_one_side), TEST(counted_after_an_old_one_was_sent), TEST(counted_by_both_sides), TEST(counted_with_a_learner),
         TEST(counted_before_the_change), TEST(counted_during_the_change), TEST(alone_before_the_change),
     };

@@ -1,0 +1,8 @@
+#!/bin/sh
+# Correct use of hashicorp/raft is not accused: the scenes of tests/nodes/scenes/hashicorp_scenes.go.
+set -eu
+. "$(dirname "$0")/lib.sh"
+sources=$cluster/..
+. "$cluster/workload/scenes.sh"
+begin
+scenes_judge hashicorp address grow rejoin restore snapshot-then-change loss-by-recover

@@ -1,0 +1,9 @@
+#!/bin/sh
+# The scenes that hashicorp_lawful.sh leaves out.
+# long: they rarely fail when the quick scenes pass
+set -eu
+. "$(dirname "$0")/lib.sh"
+sources=$cluster/..
+. "$cluster/workload/scenes.sh"
+begin
+scenes_judge hashicorp compaction recover recover-all recover-behind suffrage
