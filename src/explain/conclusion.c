@@ -44,7 +44,7 @@ static bool find_report(const struct conclusion *c, const struct conclusion_run 
 {
     const struct failure_item *item = c->failure.items ? &c->failure.item[0] : NULL;
     const struct store_process *p = item ? store_process_find(run->process, run->processes, item->process) : NULL;
-    if (!p || !store_process_is_helper(p))
+    if (!p || !store_process_is_helper(p) || !item->message[0]) /* a test that hung has only the event of its start */
         return false;
 
     *at = (struct flow_at){.process = item->process, .sequence = item->event};
