@@ -15,10 +15,11 @@
 #include "util/text.h"
 
 #define RUNS_STANDARD 1000
+#define RECOVERY_STANDARD 30 /* seconds: two elections with the longest default timeouts, those of Consul */
 
 static const char *known, *seeds, *duration, *keep = "failures", *model, *until;
 static bool faults, resume;
-static int64_t jobs, runs, first;
+static int64_t jobs, runs, first, recovery = RECOVERY_STANDARD;
 
 static const struct args_option options[] = {
     {ARGS_STRING, 's', "seeds", "FROM..TO", "run exactly these seeds, and continue none of them", &seeds},
@@ -30,6 +31,7 @@ static const struct args_option options[] = {
     {ARGS_INT, 'j', "jobs", "N", "run N at a time (default: one per processor)", &jobs},
     {ARGS_FLAG, 'f', "faults", NULL, "inject random faults, using the built-in model", &faults},
     {ARGS_STRING, 'm', "model", "FILE", "inject random faults, using the model in FILE", &model},
+    {ARGS_SECONDS, 0, "recover-within", "SECONDS", "fail if the cluster stalls this long after the last fault; 0: never (default: 30)", &recovery},
     {ARGS_STRING, 0, "known", "FILE", "ignore the fingerprints in FILE, one per line", &known},
     {ARGS_CHOICE, 0, "keep", "failures|all",
       "keep a few runs of each failure, or all runs (default: failures)", &keep},
@@ -53,10 +55,12 @@ static bool seeds_read(struct search_options *o, struct drd_error *e)
 
 static bool until_read(struct search_options *o, struct drd_error *e)
 {
-    bool class = until && until[0] == 'T' && strlen(until) == 3 && strspn(until + 1, "0123456789") == 2;
+    bool class = until && (until[0] == 'T' || until[0] == 'L') && strlen(until) == 3 && strspn(until + 1, "0123456789") == 2;
     if (until && !class && strcmp(until, "failure") && strcmp(until, "violation"))
         return error_set(e, DRD_EXIT_USAGE, "--until %.64s: not failure, violation or a class of mistakes such as T07", until);
     o->until = !until ? TRIAGE_HEALTHY : strcmp(until, "failure") ? TRIAGE_VIOLATION : TRIAGE_CHECK;
+    if (class && until[0] == 'L')
+        o->until = TRIAGE_HANG;
     o->until_class = class ? until : NULL;
     return true;
 }
@@ -77,6 +81,9 @@ static bool options_read(struct search_options *o, struct drd_error *e)
 {
     if (jobs < 0 || runs < 0 || first < 0)
         return error_set(e, DRD_EXIT_USAGE, "--%s wants a number of at least 1", jobs < 0 ? "jobs" : runs < 0 ? "runs" : "first");
+    if (recovery < 0)
+        return error_set(e, DRD_EXIT_USAGE, "--recover-within must not be negative");
+    o->setting.recovery = (uint64_t)recovery;
     if (!seeds_read(o, e) || (duration && !duration_read(duration, &o->seconds, e)))
         return false;
     if (seeds && first)
@@ -240,13 +247,13 @@ static int run_explore(struct cmd_context *c)
     struct search_options o = {
         .setting = {.command = c->argv, .model = model, .faults = faults || model},
         .keep_all = !strcmp(keep, "all"),
+        .known = &baseline,
         .resume = resume,
         .stop = cmd_catch_stop(),
         .progress = show_progress,
         .context = &w};
     bool good = (!known || known_read(&baseline, known, &c->error)) && options_read(&o, &c->error) && search_open(&s, &o, &c->error) && search_run(&s, &c->error);
     progress_finish(&w.bar);
-    search_mark_known(&s, &baseline);
     if (c->json && good) {
         print_json(&s);
     } else if (good || s.groups) {

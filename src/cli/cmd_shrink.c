@@ -157,6 +157,7 @@ static bool shrink_in(struct cmd_context *c, const struct shrink_origin *from, c
     static char model[PATH_MAX];
     struct telling t = {.json = c->json};
     struct shrink_options o = {.setting = {.directory = *from->directory ? from->directory : NULL,
+                                           .recovery = from->recovery,
                                            .environment = *from->environment ? from->environment : NULL},
                                .count = count,
                                .scratch = scratch,

@@ -15,7 +15,7 @@
 static const char *output, *keep = "always", *plan_file, *model_file, *like;
 static const char *follow_run, *follow_event;
 static bool faults, no_rows;
-static int64_t seed, limit, patience;
+static int64_t seed, limit, patience, recovery;
 
 static const struct args_option options[] = {
     {ARGS_STRING, 'o', "output", "FILE", "write the run to FILE (default: into .drd/, as @)", &output},
@@ -27,6 +27,7 @@ static const struct args_option options[] = {
     {ARGS_SECONDS, 0, "limit", "SECONDS", "stop after this much simulated time", &limit},
     {ARGS_SECONDS, 0, "patience", "SECONDS",
       "let a program compute this long without a system call (default: 10)", &patience},
+    {ARGS_SECONDS, 0, "recover-within", "SECONDS", "make explain and triage report a stall this long after the last fault", &recovery},
     {ARGS_STRING, 0, "follow", "RUN", "resume from this recording instead of starting CMD", &follow_run},
     {ARGS_STRING, 0, "from", "EVENT", "with --follow, simulate from this event on", &follow_event},
     {ARGS_FLAG, 0, "no-rows", NULL, "build the tables for drd sql later, when needed", &no_rows},
@@ -111,9 +112,11 @@ static int run(struct cmd_context *c)
     char **environment = NULL;
     struct simulate_options s = {.seed = (uint64_t)seed, .plan = &plan, .model = faults || model_file ? &model : NULL,
                                  .time_limit = limit > 0 ? (uint64_t)limit * 1000000000u : 0,
+                                 .recovery = recovery > 0 ? (uint64_t)recovery : 0,
                                  .patience = patience > 0 ? (uint64_t)patience * 1000000000u : 0};
     const char *below = limit < 0 ? "--limit" : patience < 0 ? "--patience" : NULL;
     bool ok = arguments_fit(c) && (!below || error_set(&c->error, DRD_EXIT_USAGE, "%s: a time is not below zero", below));
+    ok = ok && (recovery >= 0 || error_set(&c->error, DRD_EXIT_USAGE, "--recover-within must not be negative"));
     ok = ok && (!plan_file || plan_load(&plan, plan_file, &c->error));
     ok = ok && (!model_file || model_file_read(&model, model_file, &c->error));
     ok = ok && (output || refs_new(&entry, &c->error));

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "explain/explain.h"
+#include "triage/known.h"
 #include "triage/triage.h"
 #include "store/refs.h"
 #include "util/term.h"
@@ -59,7 +60,8 @@ static bool select_group(struct triage *t, const char *value, struct drd_error *
     size_t kept = 0;
     for (size_t i = 0; i < t->groups; i++) {
         struct triage_group group = t->group[i];
-        if (strcasecmp(group.least->result.fingerprint, value) != 0)
+        if (strcasecmp(group.least->result.fingerprint, value) != 0 &&
+            !known_is_alias(value, group.least->result.aliases))
             free(group.run);
         else
             t->group[kept++] = group;

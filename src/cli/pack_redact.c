@@ -15,6 +15,7 @@
 /* Facts of the run that tell nothing of its contents. */
 static const char *const bare[] = {
     "started", "ended", "host", "kernel", "drd_version", "exit_status", "unrecorded", "incomplete", "addresses", "spool", "state",
+    "recover_within",
 };
 
 /* What explain shows is kept in the run as it goes. */

@@ -55,9 +55,8 @@ struct conclusion {
     const struct store_process *crashed; /* CONCLUSION_CRASH: who; NULL otherwise */
     int crash_status;                    /* as waitpid(2) gives it */
     char said[PHRASE_MAX];               /* by whoever crashed, or by the command where nothing names the failure */
-    char world_end[400]; /* why a simulation could not go on: all processes wait, or one spins; else "" */
-    struct verdict_fingerprint
-        former; /* what triage called this hang before it had a class; algorithm 0: nothing else */
+    char world_end[400];               /* why a simulation could not go on: all processes wait, or one spins; else "" */
+    char aliases[FINGERPRINT_ALIASES]; /* fingerprint_alias_add */
     struct raft_progress progress;
     struct roles roles;          /* for the account */
     struct incidents *incidents; /* NULL until conclusion_incidents has read them */

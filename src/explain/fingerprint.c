@@ -9,7 +9,7 @@
  * there are no such words. A time-out is the same in whichever test it strikes.
  *
  * A stall that explains a failure is named like a broken rule: by its class, its shape and its program. The value that the failure would
- * have without the stall is kept as conclusion.former, because lists of known failures hold it. */
+ * have without the stall is kept as an alias, because lists of known failures hold it. */
 #include "explain/fingerprint.h"
 
 #include <ctype.h>
@@ -44,6 +44,13 @@ void fingerprint_program(const char *exe, char *out, size_t size)
         p += digit ? strspn(p, "0123456789.") : 1;
     }
     out[used] = '\0';
+}
+
+void fingerprint_alias_add(struct conclusion *c, const struct verdict_fingerprint *alias)
+{
+    const size_t used = strlen(c->aliases);
+    if (alias->algorithm && used + sizeof alias->value + 4 < sizeof c->aliases)
+        snprintf(c->aliases + used, sizeof c->aliases - used, "%s%d:%s", used ? " " : "", alias->algorithm, alias->value);
 }
 
 /* --- Raft --- */
@@ -234,7 +241,7 @@ static void name_hang(struct conclusion *c, const struct conclusion_run *run)
         name_check(c, run);
     else
         fingerprint_raft(&c->verdict, &c->verdict.fingerprint);
-    c->former = c->verdict.fingerprint;
+    fingerprint_alias_add(c, &c->verdict.fingerprint);
     if (!*c->world_end) {
         name_stall(c, run, stalls_failure(c->verdict.stalls));
         return;

@@ -14,6 +14,8 @@ struct verdict;
 #define FINGERPRINT_ALGORITHM 4 /* raised when the same bug would get another value */
 #define FINGERPRINT_BEFORE 3    /* the one that lists of known failures may still hold */
 
+#define FINGERPRINT_ALIASES 96 /* bytes for a list such as "4:b40729-CHECK 4:d4fbce-CHECK" */
+
 struct verdict_fingerprint {
     int algorithm;  /* 0: there is none */
     char value[24]; /* "41c0a3-T07" */
@@ -22,6 +24,8 @@ struct verdict_fingerprint {
 
 /* Fill in c->verdict.fingerprint. */
 void fingerprint_conclude(struct conclusion *c, const struct conclusion_run *run);
+/* Notes a value that an earlier DRD gave this run, before it saw the cause. Lists of known failures may hold it. */
+void fingerprint_alias_add(struct conclusion *c, const struct verdict_fingerprint *alias);
 /* The name of what broke in Raft, which rests on the verdict alone. False: nothing did. */
 bool fingerprint_raft(const struct verdict *v, struct verdict_fingerprint *out);
 /* A value for any other kind of failure. `text` should hold nothing that is of this one run. */

@@ -7,6 +7,7 @@
 
 #include "explain/conclusion.h"
 #include "explain/stall_inquiry.h"
+#include "simulate/simulate.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -328,7 +329,7 @@ static void report_briefly(struct search *s)
 static uint64_t recovery_read(struct store *store)
 {
     char seconds[24] = "";
-    store_fact(store, STALL_RECOVERY_FACT, seconds, sizeof seconds);
+    store_fact(store, SIMULATE_RECOVERY_FACT, seconds, sizeof seconds);
     return MIN(strtoull(seconds, NULL, 10), UINT32_MAX) * PROGRESS_SECOND;
 }
 

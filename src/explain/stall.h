@@ -11,7 +11,6 @@
 
 #define STALLS_TOLD 3
 #define STALL_CAUSES 8
-#define STALL_RECOVERY_FACT "recover_within" /* of a run: seconds, set by drd simulate --recover-within */
 
 struct conclusion;
 struct conclusion_run;

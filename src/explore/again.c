@@ -57,6 +57,7 @@ static bool work_begin(struct work *w, struct drd_error *e)
     w->setting = (struct explore_setting){.command = o->command,
                                           .directory = *o->directory ? o->directory : NULL,
                                           .environment = *o->environment ? o->environment : NULL,
+                                          .recovery = o->recovery,
                                           .follow = *o->recording ? o->recording : NULL,
                                           .patience = *o->recording ? PATIENCE : 0,
                                           .limit = *o->recording ? LONGER + 10 * o->world / 1000000000u : 0};

@@ -53,6 +53,7 @@ struct explore_setting {
     bool faults;             /* a model makes faults */
     uint64_t strikes;        /* ... until so many ns after the beginning */
     uint64_t limit;          /* seconds of the world, 0: none */
+    uint64_t recovery;       /* seconds in which the cluster must commit again after its faults; 0: not checked */
     unsigned patience;       /* seconds of this machine for a try, 0: many */
     const char *directory;   /* where the command runs, NULL: here */
     const char *follow;      /* recording that the runs go on from, in place of a command; NULL: none */

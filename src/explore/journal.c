@@ -60,6 +60,7 @@ static bool case_read(struct search_case *c, const json_t *line)
     if (!strncmp(c->fingerprint, "3:", 2) && strstr(c->fingerprint, "-T") && !strstr(c->fingerprint, "-T00"))
         *c->fingerprint = '4'; /* of a cause both algorithms make one value: the search goes on with the same groups */
     snprintf(c->fingerprint_text, sizeof c->fingerprint_text, "%s", text_of(line, "fingerprint_text"));
+    snprintf(c->aliases, sizeof c->aliases, "%s", text_of(line, "aliases"));
     snprintf(c->title, sizeof c->title, "%s", text_of(line, "title"));
     snprintf(c->story, sizeof c->story, "%s", text_of(line, "text"));
     snprintf(c->cause, sizeof c->cause, "%s", text_of(line, "cause"));
@@ -125,6 +126,7 @@ bool journal_write(struct search *s, const struct search_case *c)
     jw_put_string(&j, "kind", triage_kinds[c->kind].id);
     put_known(&j, "fingerprint", c->fingerprint);
     put_known(&j, "fingerprint_text", c->fingerprint_text);
+    put_known(&j, "aliases", c->aliases);
     put_known(&j, "title", c->title);
     put_known(&j, "text", c->story);
     put_known(&j, "cause", c->cause);

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "simulate/environment.h"
+#include "simulate/simulate.h"
 #include "store/machine.h"
 #include "store/store.h"
 #include "util/alloc.h"
@@ -30,11 +31,13 @@ static bool command_read(struct shrink_origin *o, const char *text, struct drd_e
 
 static bool facts_read(struct shrink_origin *o, struct store *s, struct drd_error *e)
 {
-    char seed[32] = "";
+    char seed[32] = "", recovery[32] = "";
     if (!store_fact(s, "seed", seed, sizeof seed))
         return error_set(e, DRD_EXIT_CANNOT,
                          "not a simulated run: only those can be run again otherwise (drd simulate, drd explore)");
     o->seed = strtoull(seed, NULL, 10);
+    store_fact(s, SIMULATE_RECOVERY_FACT, recovery, sizeof recovery);
+    o->recovery = strtoull(recovery, NULL, 10);
     store_fact(s, "directory", o->directory, sizeof o->directory);
     char *plan = store_fact_text(s, "plan"), *argv = store_fact_text(s, "argv"), *model = store_fact_text(s, "model");
     bool good = command_read(o, argv, e) && plan_read(&o->plan, plan, e);

@@ -55,11 +55,18 @@ static bool leads(const struct search *s, const struct search_case *c)
     return !g || !g->count || c->kind < g->first.kind;
 }
 
+static bool is_known(const struct search *s, const struct search_case *c)
+{
+    const struct known *k = s->options.known;
+    return k && (known_has(k, c->fingerprint) || known_has_alias(k, c->aliases));
+}
+
 /* The plan of a group's first and least cases is theirs. */
 static void group_take(struct search *s, struct search_case *c)
 {
     struct search_group *g = group_of(s, c);
     bool lead = leads(s, c);
+    g->known = (g->known || !g->count) && is_known(s, c);
     g->count++;
     if (lead) {
         free(g->first.plan);
@@ -148,6 +155,7 @@ static void case_make(struct search_case *c, const struct search *s, const struc
     c->kind = o->done ? r->kind : TRIAGE_BROKEN;
     snprintf(c->fingerprint, sizeof c->fingerprint, "%s", r->fingerprint);
     snprintf(c->fingerprint_text, sizeof c->fingerprint_text, "%s", r->fingerprint_text);
+    snprintf(c->aliases, sizeof c->aliases, "%s", r->aliases);
     snprintf(c->title, sizeof c->title, "%s", r->title);
     snprintf(c->story, sizeof c->story, "%s", r->story);
     snprintf(c->cause, sizeof c->cause, "%s", r->cause);
@@ -282,12 +290,6 @@ void search_close(struct search *s)
     *s = (struct search){0};
 }
 
-void search_mark_known(struct search *s, const struct known *k)
-{
-    for (size_t i = 0; i < s->groups; i++)
-        s->group[i].known = known_has(k, s->group[i].first.fingerprint);
-}
-
 size_t search_failures(const struct search *s)
 {
     size_t count = 0;
@@ -314,6 +316,8 @@ void search_reproduce(const struct search *s, const struct search_group *g, FILE
         fputs(" --model ", out);
         text_shell(set->model, out);
     }
+    if (set->recovery && value && strstr(value, "-L")) /* the stall may be all that is wrong with the run */
+        fprintf(out, " --recover-within %" PRIu64, set->recovery);
     if (g->first.plan && value) {
         char path[PATH_MAX], here[PATH_MAX];
         snprintf(path, sizeof path, "%.4000s/%s.plan", s->directory, value + 1);

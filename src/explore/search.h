@@ -18,6 +18,7 @@ struct search_case {
     char *plan;              /* owned; NULL: the seed alone */
     enum triage_kind kind;
     char fingerprint[TRIAGE_FINGERPRINT], fingerprint_text[256];
+    char aliases[TRIAGE_ALIASES];
     char title[256], story[520], cause[400], reference[128];
     char run[REFS_ID + 1];   /* id of the kept run, "" */
     uint64_t events, world;
@@ -57,7 +58,8 @@ struct search_options {
     uint64_t seconds;        /* 0: no limit */
     uint64_t first;          /* the first seed, where no seeds are given */
     enum triage_kind until;  /* it ends with the first run of this kind, or a worse one; TRIAGE_HEALTHY: it goes on */
-    const char *until_class; /* ... of this class of mistake, NULL: any */
+    const char *until_class; /* ... of this class of bug or stall, NULL: any */
+    const struct known *known; /* NULL: no failure is known */
     unsigned jobs;
     bool keep_all, resume;
     const volatile int *stop; /* becomes nonzero: come to an end */
@@ -85,7 +87,6 @@ struct search {
 bool search_open(struct search *s, const struct search_options *o, struct drd_error *e);
 bool search_run(struct search *s, struct drd_error *e);
 void search_close(struct search *s);
-void search_mark_known(struct search *s, const struct known *k);
 size_t search_failures(const struct search *s); /* that are not known */
 int search_exit(const struct search *s);
 /* The line that does it again; the plan it needs lies beside the journal. */

@@ -15,6 +15,7 @@ struct shrink_origin {
     char environment[PATH_MAX]; /* the run that has its environment: itself; "": it does not say */
     char recording[PATH_MAX]; /* not simulated, but recorded: this run; else "" */
     char *model;             /* text, NULL: none */
+    uint64_t recovery;       /* as explore_setting.recovery */
     struct triage_result result;
     uint64_t world;          /* ns that passed in it */
 };

@@ -26,7 +26,7 @@ static bool words_make(const struct explore_setting *s, const struct explore_try
                        const char *path, const char *word[WORDS_MOST])
 {
     char *const *command = t->command ? t->command : s->command;
-    static char limit[24], from[48];
+    static char limit[24], recovery[24], from[48];
     size_t n = 0;
     const char *const start[] = {"drd", "simulate", "--no-rows", "--seed", seed, "--output", path};
     for (; n < sizeof start / sizeof *start; n++)
@@ -41,6 +41,11 @@ static bool words_make(const struct explore_setting *s, const struct explore_try
         snprintf(limit, sizeof limit, "%" PRIu64, s->limit);
         word[n++] = "--limit";
         word[n++] = limit;
+    }
+    if (s->recovery) {
+        snprintf(recovery, sizeof recovery, "%" PRIu64, s->recovery);
+        word[n++] = "--recover-within";
+        word[n++] = recovery;
     }
     if (s->follow) {
         snprintf(from, sizeof from, "%" PRIu32 "@%" PRIu64, t->from_process, t->from_event);

@@ -17,6 +17,7 @@ struct simulation {
     struct machine *machine;
     struct recorder_notes notes;
     char *const *command;
+    uint64_t recovery;
 };
 
 /* ---- what the run follows from ---- */
@@ -60,6 +61,8 @@ static bool facts_followed(struct simulation *s, struct drd_error *e)
 
 static bool facts_begin(struct simulation *s, struct drd_error *e)
 {
+    if (s->recovery && !fact(s, SIMULATE_RECOVERY_FACT, xasprintf("%" PRIu64, s->recovery), e))
+        return false;
     if (s->options.follow)
         return facts_followed(s, e);
     return fact(s, "seed", seed_text(s->options.seed), e) && fact(s, "argv", words_json(s->command), e) &&
@@ -156,7 +159,7 @@ static int status(void *context)
 bool simulate_run(struct recorder_options *options, const struct simulate_options *simulate, struct recorder_result *result,
                   struct drd_error *e)
 {
-    struct simulation s = {.command = options->command,
+    struct simulation s = {.command = options->command, .recovery = simulate->recovery,
                            .options = {.seed = simulate->seed, .plan = simulate->plan, .model = simulate->model, .time_limit = simulate->time_limit,
                                        .patience = simulate->patience, .follow = simulate->follow,
                                        .warn = options->warn}};

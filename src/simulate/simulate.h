@@ -19,6 +19,8 @@ enum simulate_end {
 };
 extern const char *const simulate_end_names[SIMULATE_ENDS];
 
+#define SIMULATE_RECOVERY_FACT "recover_within" /* simulate_options.recovery, for the commands that judge the run */
+
 struct simulate_options {
     uint64_t seed;
     struct plan *plan;         /* NULL: none. Its steps are marked as they come to pass; what --faults draws is added to it */
@@ -26,6 +28,7 @@ struct simulate_options {
     struct follow *follow;     /* a recording that the world goes on from; NULL: it begins anew */
     uint64_t time_limit;       /* ns of the world, 0: none. Beyond it the run ends, result->exit_code is DRD_EXIT_TIMEOUT */
     uint64_t patience;         /* ns of processor time that a thread may take without a system call, 0: ten seconds */
+    uint64_t recovery;         /* seconds in which the cluster must commit again after its faults; 0: not checked */
 };
 
 /* Runs options->command in that world. options->world is set here. As recorder_run. What the run follows from stands in it as facts:

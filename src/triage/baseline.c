@@ -73,11 +73,11 @@ static bool known_before(struct triage *t, const char *word)
     return true;
 }
 
-/* A hang may group runs that had different fingerprints before. It is known if all of them were. */
+/* A cause may group runs that had different fingerprints before. It is known if all of them were. */
 static bool known_formerly(const struct triage_group *g, const struct known *k)
 {
     for (size_t i = 0; i < g->runs; i++) {
-        if (!*g->run[i]->result.former || !known_has(k, g->run[i]->result.former))
+        if (!known_has_alias(k, g->run[i]->result.aliases))
             return false;
     }
     return true;

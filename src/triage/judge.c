@@ -78,8 +78,7 @@ static void fingerprint_tell(struct judged *j, const struct conclusion_run *run)
         return;
     snprintf(out->fingerprint, sizeof out->fingerprint, "%d:%s", f->algorithm, f->value);
     snprintf(out->fingerprint_text, sizeof out->fingerprint_text, "%s", f->text);
-    if (j->conclusion->former.algorithm)
-        snprintf(out->former, sizeof out->former, "%d:%s", j->conclusion->former.algorithm, j->conclusion->former.value);
+    snprintf(out->aliases, sizeof out->aliases, "%s", j->conclusion->aliases);
     if (triage_before(j->conclusion, run, &before))
         snprintf(out->before, sizeof out->before, "%d:%s", before.algorithm, before.value);
 }

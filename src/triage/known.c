@@ -75,3 +75,22 @@ bool known_has(const struct known *k, const char *fingerprint)
             return true;
     return false;
 }
+
+bool known_is_alias(const char *word, const char *aliases)
+{
+    char alias[64];
+    for (int length; sscanf(aliases, "%63s%n", alias, &length) == 1; aliases += length) {
+        if (known_is(word, alias))
+            return true;
+    }
+    return false;
+}
+
+bool known_has_alias(const struct known *k, const char *aliases)
+{
+    for (size_t i = 0; i < k->words; i++) {
+        if (known_is_alias(k->word[i], aliases))
+            return true;
+    }
+    return false;
+}

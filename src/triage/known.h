@@ -21,5 +21,8 @@ void known_fini(struct known *k);
  * value. */
 bool known_is(const char *word, const char *fingerprint);
 bool known_has(const struct known *k, const char *fingerprint);
+/* The same for a list of aliases, with blanks between. */
+bool known_is_alias(const char *word, const char *aliases);
+bool known_has_alias(const struct known *k, const char *aliases);
 
 #endif

@@ -33,6 +33,7 @@ struct triage_kind_row {
 extern const struct triage_kind_row triage_kinds[TRIAGE_KINDS];
 
 #define TRIAGE_FINGERPRINT 40
+#define TRIAGE_ALIASES 96
 
 /* What is known of one run. */
 struct triage_result {
@@ -40,7 +41,7 @@ struct triage_result {
     char fingerprint[TRIAGE_FINGERPRINT]; /* "2:0917eb-T01"; "" for a run that is healthy or broken */
     char fingerprint_text[256];           /* what it is made of */
     char before[TRIAGE_FINGERPRINT];      /* by the algorithm before, as old lists of known failures have it; "" none */
-    char former[TRIAGE_FINGERPRINT];      /* of a hang: its value before stalls had classes, which such lists hold too */
+    char aliases[TRIAGE_ALIASES];         /* values that an earlier DRD gave the run, with blanks between */
     char title[256];                      /* what went wrong, the same for all runs of a group */
     char story[520];                      /* the same of this run, with its nodes and indices */
     char cause[400];                      /* the broken rule or the stall behind it, "" if none is known */
