@@ -67,7 +67,14 @@ static bool side_open(struct side *s, struct report_run *run, const char *word, 
         return false;
     *run = (struct report_run){.verdict = &s->conclusion.verdict, .name = text_base_name(refs_name(s->view.path, s->id)), .store = s->view.store,
                                .recorded = events_of(&s->view), .duration = s->view.end - s->view.begin};
-    return scene_init(&run->scene, &s->conclusion.verdict, s->view.store, s->view.process, s->view.count, s->view.begin, limit, e);
+    if (!scene_init(&run->scene, &s->conclusion.verdict, s->view.store, s->view.process, s->view.count, s->view.begin, limit, e))
+        return false;
+
+    const struct verdict *v = run->verdict;
+    const struct conclusion_run whole = {.store = s->view.store, .process = s->view.process, .processes = s->view.count};
+    if (!v->finding && (v->account->failed || v->stalls || !run->scene.lanes))
+        run->incidents = conclusion_incidents(&s->conclusion, &whole);
+    return true;
 }
 
 static void side_close(struct side *s, struct report_run *run)
@@ -100,12 +107,15 @@ static void say_written(const struct report *r, const char *path)
     struct stat st;
     uint64_t shown = 0, all = 0;
     for (size_t i = 0; i < r->runs; i++) {
+        if (!r->run[i].scene.lanes)
+            continue;
         shown += r->run[i].scene.drawn;
         all += r->run[i].scene.seen > r->run[i].scene.drawn ? r->run[i].scene.seen : r->run[i].scene.drawn;
     }
-    printf("%s (%s): showing %s of %s events\n", path, text_size(stat(path, &st) == 0 ? (uint64_t)st.st_size : 0, size,
-                                                                 sizeof size),
-           text_count(shown, drawn, sizeof drawn), text_count(all, seen, sizeof seen));
+    printf("%s (%s)", path, text_size(stat(path, &st) == 0 ? (uint64_t)st.st_size : 0, size, sizeof size));
+    if (all)
+        printf(": showing %s of %s events", text_count(shown, drawn, sizeof drawn), text_count(all, seen, sizeof seen));
+    putchar('\n');
 }
 
 static bool write_report(struct report *r, struct drd_error *e)

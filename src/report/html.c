@@ -90,21 +90,6 @@ static void slot_verdicts(struct report *r, FILE *out)
         report_verdict(r, i, out);
 }
 
-static void slot_words(struct report *r, FILE *out)
-{
-    each_run(r, report_words, out);
-}
-
-static void slot_chain(struct report *r, FILE *out)
-{
-    each_run(r, report_chain, out);
-}
-
-static void slot_logs(struct report *r, FILE *out)
-{
-    each_run(r, report_logs, out);
-}
-
 static void slot_shown(struct report *r, FILE *out)
 {
     for (size_t i = 0; i < r->runs; i++) {
@@ -114,36 +99,58 @@ static void slot_shown(struct report *r, FILE *out)
     }
 }
 
-static void slot_environment(struct report *r, FILE *out)
-{
-    each_run(r, report_environment, out);
-}
-
-static const struct {
+/* A slot is filled once for the page, or once for each run. */
+static const struct slot {
     const char *name;
     void (*put)(struct report *r, FILE *out);
+    void (*part)(const struct report *r, size_t run, FILE *out);
 } slots[] = {
-    {"style_hash", slot_style_hash}, {"script_hash", slot_script_hash}, {"style", slot_style}, {"script", slot_script},
-    {"version", slot_version}, {"title", slot_title}, {"mode", slot_mode}, {"verdicts", slot_verdicts}, {"words",
-                                                                                          slot_words},
-    {"chain", slot_chain}, {"logs", slot_logs}, {"shown", slot_shown}, {"environment", slot_environment}, {"data",
-                                                                                          slot_data},
+    {"style_hash", .put = slot_style_hash},
+    {"script_hash", .put = slot_script_hash},
+    {"style", .put = slot_style},
+    {"script", .put = slot_script},
+    {"version", .put = slot_version},
+    {"title", .put = slot_title},
+    {"mode", .put = slot_mode},
+    {"verdicts", .put = slot_verdicts},
+    {"shown", .put = slot_shown},
+    {"data", .put = slot_data},
+    {"findings", .part = report_findings},
+    {"timeline", .part = report_timeline},
+    {"connections", .part = report_connections},
+    {"words", .part = report_words},
+    {"chain", .part = report_chain},
+    {"logs", .part = report_logs},
+    {"space", .part = report_shown},
+    {"environment", .part = report_environment},
 };
 
-static void put_slot(struct report *r, const char *name, size_t length, FILE *out)
+static const struct slot *find_slot(const char *name, size_t length)
 {
     for (size_t i = 0; i < sizeof slots / sizeof *slots; i++) {
-        if (strlen(slots[i].name) == length && !strncmp(slots[i].name, name, length)) {
-            slots[i].put(r, out);
-            return;
-        }
+        if (strlen(slots[i].name) == length && !strncmp(slots[i].name, name, length))
+            return &slots[i];
     }
+    return NULL;
 }
 
-/* The page, with what stands in {{name}} filled in. */
+static bool has_content(const struct report *r, const struct slot *slot)
+{
+    char *text = NULL;
+    size_t size = 0;
+    FILE *out = xopen_memstream(&text, &size);
+    for (size_t i = 0; slot && slot->part && i < r->runs; i++)
+        slot->part(r, i, out);
+    fclose(out);
+    free(text);
+    return size > 0;
+}
+
+/* Fills in each {{name}}. The text from {{?name}} to {{/}} is left out if that slot is empty for all runs. */
 static void put_page(struct report *r, FILE *out)
 {
     const char *p = report_page_html, *end = report_page_html_end;
+    bool is_skipped = false;
     while (p < end) {
         const char *open = memmem(p, (size_t)(end - p), "{{", 2);
         const char *close = open ? memmem(open, (size_t)(end - open), "}}", 2) : NULL;
@@ -151,8 +158,18 @@ static void put_page(struct report *r, FILE *out)
             fwrite(p, 1, (size_t)(end - p), out);
             return;
         }
-        fwrite(p, 1, (size_t)(open - p), out);
-        put_slot(r, open + 2, (size_t)(close - open - 2), out);
+        if (!is_skipped)
+            fwrite(p, 1, (size_t)(open - p), out);
+
+        const bool is_condition = open[2] == '?';
+        const char *name = open + 2 + is_condition;
+        const struct slot *slot = find_slot(name, (size_t)(close - name));
+        if (is_condition || !slot)
+            is_skipped = is_condition && !has_content(r, slot);
+        else if (!is_skipped && slot->put)
+            slot->put(r, out);
+        else if (!is_skipped)
+            each_run(r, slot->part, out);
         p = close + 2;
     }
 }
@@ -189,7 +206,7 @@ bool report_html(struct report *r, FILE *out, struct drd_error *e)
         }
         free(text);
         if (drawn(r) <= DRAWN_LEAST)
-            return error_set(e, DRD_EXIT_USAGE, "the page takes %zu bytes without most of its events: give --max-size more",
+            return error_set(e, DRD_EXIT_USAGE, "the page needs %zu bytes even without most of its events; raise --max-size",
                              size);
         size_t fewer = drawn(r) / 2;
         for (size_t i = 0; i < r->runs; i++)

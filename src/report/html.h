@@ -22,6 +22,7 @@ struct report_run {
     const char *name;          /* how to call it in a command line */
     struct store *store;
     struct scene scene;
+    const struct incidents *incidents; /* NULL: the page has no timeline */
     uint64_t recorded;         /* events of all processes */
     uint64_t duration;         /* ns */
 };
@@ -52,7 +53,11 @@ void html_base64(const uint8_t *data, size_t length, FILE *out);
 /* html_data.c, html_diff.c. */
 void report_data(const struct report *r, FILE *out);
 void report_diff_data(const struct report *r, struct json_writer *j);
-/* html_words.c, html_logs.c, html_environment.c: the parts of the page that are markup. */
+/* The parts of the page that are markup. A part that has nothing to show writes nothing, and its section is left out. */
+void report_failure_lines(const struct verdict *v, FILE *out);
+void report_findings(const struct report *r, size_t run, FILE *out);
+void report_timeline(const struct report *r, size_t run, FILE *out);
+void report_connections(const struct report *r, size_t run, FILE *out);
 void report_verdict(const struct report *r, size_t run, FILE *out);
 void report_words(const struct report *r, size_t run, FILE *out);
 void report_chain(const struct report *r, size_t run, FILE *out);

@@ -66,7 +66,7 @@ static void texts_put(const struct texts *t, struct json_writer *j)
 static int64_t event_number(const struct scene *s, const struct scene_event *e)
 {
     const struct store_process *p = store_process_find(s->process, s->processes, e->process);
-    return (int64_t)(e->sequence - (p ? p->event_base : 0));
+    return (int64_t)(e->sequence + (p ? p->event_base : 0));
 }
 
 static void put_events(const struct scene *s, struct texts *t, struct json_writer *j)

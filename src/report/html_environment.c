@@ -44,6 +44,8 @@ void report_shown(const struct report *r, size_t run, FILE *out)
     const struct report_run *one = &r->run[run];
     const struct scene *s = &one->scene;
     char drawn[TEXT_MAX], seen[TEXT_MAX], all[TEXT_MAX], late[TEXT_MAX];
+    if (!s->drawn || !s->lanes)
+        return;
     html_printf(out, "Showing %s of %s events of Raft and of processes (%s events were recorded). ",
                 text_count(s->drawn, drawn, sizeof drawn), text_count(s->seen > s->drawn ? s->seen : s->drawn, seen,
                                                                       sizeof seen),
@@ -115,15 +117,21 @@ static bool is_drawn(const struct scene *s, const struct store_process *p)
     return false;
 }
 
+/* The nodes of the diagram; without a diagram, the named processes and the command. */
+static bool is_listed(const struct scene *s, const struct store_process *p)
+{
+    return s->lanes ? is_drawn(s, p) : p->number && (!store_process_is_helper(p) || !p->parent);
+}
+
 static void put_processes(const struct report_run *r, FILE *out)
 {
     size_t shown = 0, left = 0;
     fputs("<div class=\"wide\" tabindex=\"0\" role=\"region\" aria-label=\"Processes\"><table class=\"processes\"><thead><tr><th scope=\"col\">node</th>"
-          "<th scope=\"col\">life</th><th scope=\"col\">program</th><th scope=\"col\">build-id</th><th scope=\"col\">events</th>"
+          "<th scope=\"col\">incarnation</th><th scope=\"col\">program</th><th scope=\"col\">build-id</th><th scope=\"col\">events</th>"
           "<th scope=\"col\">end</th></tr></thead>\n<tbody>\n", out);
     for (size_t i = 0; i < r->scene.processes; i++) {
         const struct store_process *p = &r->scene.process[i];
-        if (is_drawn(&r->scene, p) && shown++ < PROCESSES_SHOWN)
+        if (is_listed(&r->scene, p) && shown++ < PROCESSES_SHOWN)
             put_process(r, p, out);
         else
             left++;
@@ -137,6 +145,12 @@ static void put_unrecorded(const struct report_run *r, FILE *out)
 {
     char reason[512];
     bool any = store_fact(r->store, "incomplete", reason, sizeof reason) && *reason;
+    bool is_whole = !any;
+    for (size_t i = 0; i < r->scene.processes; i++)
+        is_whole &= r->scene.process[i].complete;
+    if (is_whole)
+        return;
+
     fputs("<p><strong>Not recorded:</strong> ", out);
     if (any)
         html_printf(out, "%s. ", reason);
@@ -149,7 +163,7 @@ static void put_unrecorded(const struct report_run *r, FILE *out)
                     p->incomplete_reason ? p->incomplete_reason : "");
         any = true;
     }
-    fputs(any ? "</p>\n" : "nothing of the processes above is missing.</p>\n", out);
+    fputs("</p>\n", out);
 }
 
 void report_environment(const struct report *r, size_t run, FILE *out)

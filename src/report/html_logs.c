@@ -61,18 +61,16 @@ void report_logs(const struct report *r, size_t run, FILE *out)
 {
     const struct scene *s = &r->run[run].scene;
     const struct raft_finding *f = s->verdict->finding;
-    if (!s->log.highest) {
-        fputs("<p>No log is known.</p>\n", out);
+    if (!s->log.highest || !s->drawn)
         return;
-    }
     struct table *t = xcalloc(1, sizeof *t);
     uint64_t middle = s->log.divergent ? s->log.divergent : s->log.highest;
     t->scene = s;
     t->first = middle > ROWS_BEFORE + s->log.first ? middle - ROWS_BEFORE : s->log.first;
     t->rows = s->log.last - t->first + 1 < ROWS_SHOWN ? s->log.last - t->first + 1 : ROWS_SHOWN;
     table_fill(t, f ? f->order : UINT64_MAX);
-    fputs("<table class=\"logs\"><caption>Term and entry at each index, when the violation was complete</caption>\n"
-          "<thead><tr><th scope=\"col\">index</th>", out);
+    fprintf(out, "<table class=\"logs\"><caption>Term and entry at each index, %s</caption>\n"
+            "<thead><tr><th scope=\"col\">index</th>", f ? "when the violation was complete" : "at the end of the run");
     for (size_t i = 0; i < s->lanes; i++) {
         if (s->lane[i].node < 0)
             continue;

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "explain/stall.h"
 #include "report/html.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -75,7 +76,7 @@ static bool is_unchecked(const struct verdict *v)
 
 static const char *verdict_class(const struct verdict *v)
 {
-    if (!v->finding && has_failed(v))
+    if (!v->finding && (has_failed(v) || stalls_failure(v->stalls)))
         return "bad";
     return v->status == VERDICT_NONE ? "good" : v->finding && v->status == VERDICT_VIOLATED ? "bad" : "warn";
 }
@@ -86,6 +87,8 @@ static void put_summary(const struct verdict *v, FILE *out)
         fputs("Unknown; if all these nodes are one cluster: ", out);
     if (v->finding) {
         put_headline(v, v->finding, out);
+    } else if (!has_failed(v) && stalls_failure(v->stalls)) {
+        put_sentence(&stalls_failure(v->stalls)->headline.says, out);
     } else if (has_failed(v)) {
         char title[1100];
         account_title(v->account, title, sizeof title);
@@ -93,8 +96,8 @@ static void put_summary(const struct verdict *v, FILE *out)
     } else if (is_unchecked(v)) {
         fputs("Passed, and nothing was checked: no Raft in this run", out);
     } else {
-        fputs(v->status == VERDICT_NONE ? "No property of Raft was broken"
-              : "Nothing broken was seen, but not all could be seen", out);
+        fputs(v->status == VERDICT_NONE ? "No property of Raft was violated"
+              : "No violation was found, but Raft was not fully checked", out);
     }
     if (v->finding && !v->finding->seen)
         fputs(" (inferred)", out);
@@ -166,7 +169,7 @@ static void put_badges(const struct verdict *v, FILE *out)
     static const char *const status[] = {
         [VERDICT_NONE] = "No violation", [VERDICT_VIOLATED] = "Violated", [VERDICT_UNKNOWN] = "Unknown"};
     struct verdict_fingerprint f;
-    const char *word = v->finding ? status[v->status] : has_failed(v) ? "Failed" : is_unchecked(v) ? "Passed" : status[v->status];
+    const char *word = v->finding ? status[v->status] : has_failed(v) || stalls_failure(v->stalls) ? "Failed" : is_unchecked(v) ? "Passed" : status[v->status];
     fprintf(out, "<p class=\"badges\"><span class=\"badge status\">%s</span>", word);
     if (v->finding)
         fprintf(out, "<span class=\"badge\">%s</span>", raft_property_names[v->finding->property].name);
@@ -178,23 +181,6 @@ static void put_badges(const struct verdict *v, FILE *out)
         fputs("</span>", out);
     }
     fputs("</p>\n", out);
-}
-
-/* What is told of the command's failure, but for the line that stands above it. */
-static void put_account(const struct verdict *v, FILE *out)
-{
-    const struct account *a = v->account;
-    const bool shown = has_failed(v) && (!v->finding || account_is_telling(a));
-    for (size_t i = v->finding ? 0 : 1; shown && i < a->lines; i++) {
-        const struct account_line *l = &a->line[i];
-        fputs("<p class=\"because\">", out);
-        if (*l->label)
-            fprintf(out, "<span class=\"label\">%s</span> ", l->label);
-        html_put(out, l->text);
-        if (l->event[0])
-            html_printf(out, " (%s)", l->event);
-        fputs("</p>\n", out);
-    }
 }
 
 void report_verdict(const struct report *r, size_t run, FILE *out)
@@ -218,7 +204,7 @@ void report_verdict(const struct report *r, size_t run, FILE *out)
         report_link(r, run, &v->cause.rule_break->at, out);
         fputs(").</p>\n", out);
     }
-    put_account(v, out);
+    report_failure_lines(v, out);
     put_command(r, run, out);
     fputs("</section>\n", out);
 }
@@ -230,7 +216,7 @@ static void put_property(const struct verdict *v, FILE *out)
     const struct raft_property_name *p = v->finding ? &raft_property_names[v->finding->property] : NULL;
     if (!p)
         return;
-    fputs("<p><strong>What broke.</strong> ", out);
+    fputs("<p><strong>Violated property.</strong> ", out);
     html_printf(out, "%s: %s (%s).", p->name, p->statement, p->reference);
     fputs("</p>\n", out);
 }
@@ -242,9 +228,9 @@ static void put_cause(const struct report *r, size_t run, FILE *out)
     if (!b && !v->finding)
         return;
     fprintf(out, "<p><strong>%s</strong> ", v->finding ? "Why."
-            : "A rule was broken, and nothing came of it that was seen.");
+            : "A rule was broken, with no visible effect.");
     if (!b) {
-        fputs("Unknown: no break of a rule was seen on which this depends.</p>\n", out);
+        fputs("Unknown: DRD found no broken rule that led to this violation.</p>\n", out);
         return;
     }
     fputs(v->cause.certainty == CERTAINTY_LIKELY ? "Likely, " : "At ", out);
@@ -364,11 +350,10 @@ static void put_checked(const struct verdict *v, FILE *out)
 {
     const struct raft_model *m = v->model;
     char messages[TEXT_MAX], committed[TEXT_MAX], compared[TEXT_MAX];
-    if (v->finding || !m->nodes)
+    if (v->finding || !m->messages)
         return;
     fputs("<p><strong>What was checked.</strong> ", out);
-    html_printf(out, "State Machine Safety, Leader Completeness, Election Safety, Log Matching, Leader Append-Only: %s Raft messages; "
-                "%s times a node committed an entry, %s of them compared with another node's.",
+    html_printf(out, "Leaders, votes and logs, in %s Raft messages and %s commits (%s were compared with another node's).",
                 text_count(m->messages, messages, sizeof messages), text_count(m->committed, committed, sizeof committed),
                 text_count(m->compared, compared, sizeof compared));
     fputs("</p>\n", out);
@@ -380,7 +365,7 @@ static void put_also(const struct verdict *v, FILE *out)
     for (size_t i = 0; i < v->model->findings && shown < ALSO_SHOWN; i++) {
         if (&v->model->finding[i] == v->finding)
             continue;
-        fputs(shown++ ? "<li>" : "<p><strong>Also broken.</strong></p>\n<ul><li>", out);
+        fputs(shown++ ? "<li>" : "<p><strong>Also violated.</strong></p>\n<ul><li>", out);
         put_headline(v, &v->model->finding[i], out);
         fputs("</li>\n", out);
     }
@@ -397,7 +382,7 @@ static void put_breaks(const struct report *r, size_t run, FILE *out)
         const struct raft_break *b = &v->model->rule_break[i];
         if (b == v->cause.rule_break)
             continue;
-        fputs(shown++ ? "<li>" : "<p><strong>Other rules broken</strong>, on which this does not depend:</p>\n<ul><li>",
+        fputs(shown++ ? "<li>" : "<p><strong>Other broken rules</strong>, which did not cause this:</p>\n<ul><li>",
               out);
         report_link(r, run, &b->at, out);
         putc(' ', out);
@@ -480,7 +465,7 @@ static void put_time(const struct report_run *r, const struct raft_witness *at, 
 void report_chain(const struct report *r, size_t run, FILE *out)
 {
     const struct verdict *v = r->run[run].verdict;
-    fputs(v->cause.steps ? "<ol class=\"chain\">\n" : "<p>There is no chain of events to tell.</p>\n", out);
+    fputs(v->cause.steps ? "<ol class=\"chain\">\n" : "", out);
     for (size_t i = 0; i < v->cause.steps; i++) {
         const struct chain_step *step = &v->cause.step[i];
         const char *class = step_class(v, step);

@@ -71,8 +71,21 @@ def every_trace(b, pages):
                 lands(b, name)
         check(b.js("return document.querySelectorAll('.rows svg .lane').length") >= 3, name, "draws no lanes")
         check(b.js("return document.querySelectorAll('.rows svg .arrow').length") >= 1, name, "draws no messages")
+        check("@-" not in cursor(b), name, "names a negative event")
         check("Showing" in b.js("return document.querySelector('.shown').textContent"), name,
               "does not say how much it shows")
+
+
+def without_raft(b, pages):
+    """A failed test has a timeline and connections, and no empty part about Raft."""
+    opened(b, url(pages, "plain.html"), "plain.html")
+    marks = b.js("return [...document.querySelectorAll('.chart .mark text')].map((e) => e.textContent)")
+    rows = b.js("return [...document.querySelectorAll('.moments .number')].map((e) => e.textContent)")
+    check(len(rows) >= 3 and marks == rows, "the chart marks", marks, "and the list has", rows)
+    check(b.js("return document.querySelectorAll('.graph .link').length") == 1, "the connection is not drawn")
+    check(b.js("return document.querySelector('#space, #logs, #chain') === null"), "an empty section")
+    check(b.js("return !document.querySelector('button.copy').hidden"), "the command cannot be copied")
+    check(b.js("return window.hostile === undefined"), "a log line ran as a script")
 
 
 def all_events(b):
@@ -311,7 +324,7 @@ def main():
     try:
         b.size(1400, 1000)
         b.dark(False)
-        for test in (every_trace, the_chain_is_one_picture, steps_lead_everywhere, keys_work, search_and_filter_work, links_work, pointer_works):
+        for test in (every_trace, without_raft, the_chain_is_one_picture, steps_lead_everywhere, keys_work, search_and_filter_work, links_work, pointer_works):
             test(b, pages)
         for test in (two_runs, looks, without_scripts, hostile):
             test(b, pages, shots)

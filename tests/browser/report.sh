@@ -24,6 +24,16 @@ cp hostile.drd 'a"><script>hostile=7<!--.drd'
 expect 0 "$drd" report -o pages/hostile.html 'a"><script>hostile=7<!--.drd'
 expect 0 "$drd" report -o pages/hostile-two.html hostile.drd 'a"><script>hostile=7<!--.drd'
 
+# Servers without Raft, one of which logs markup.
+cat >plain.sh <<'EOT'
+DRD_NODE=n1 "$1" listen 7001 serve 500 &
+DRD_NODE=n2 "$1" listen 7002 sleep 4000 get 7001 log ERROR '</title></svg><script>hostile=8</script>' serve 200 &
+sleep 5; kill -9 $!; sleep 1
+echo "FAIL: 190 orders, want 200" >&2; exit 1
+EOT
+expect 1 "$drd" simulate -o plain.drd -- sh plain.sh "$build/tests/nodes/plain_server"
+expect 0 "$drd" report -o pages/plain.html plain.drd
+
 # axe-core is no Debian package: from the registry of npm, where there is one
 axe=
 if command -v npm >/dev/null && timeout 20 npm pack --silent --fetch-retries 0 axe-core@4.10.2 >out 2>err && tar -xzf axe-core-*.tgz package/axe.min.js; then

@@ -23,7 +23,7 @@ refuse 128 "drd: cannot write no/such/dir.html: No such file or directory" "$drd
 refuse 128 "drd: cannot write /dev/full: No space left on device" "$drd" report -o /dev/full "$root/traces/T05.drd"
 refuse 128 "drd: cannot write big.html: File too large" sh -c 'trap "" XFSZ; ulimit -f 16; exec "$@"' - "$drd" report -o big.html "$root/traces/T05.drd"
 refuse 129 "drd: --max-size wants at most 16M*" "$drd" report --max-size 17M "$root/traces/T05.drd"
-refuse 129 "drd: the page takes * bytes without most of its events: *" "$drd" report --max-size 10K "$root/traces/T05.drd"
+refuse 129 "drd: the page needs * bytes even without most of its events; *" "$drd" report --max-size 10K "$root/traces/T05.drd"
 refuse 129 "drd report: *" "$drd" report a.drd b.drd c.drd
 nothing_new "what was refused"
 
@@ -58,15 +58,15 @@ assert not re.search(rb'(src|href)="(?!#)', body), "an address outside the page"
 PYTHON
 
 # ---- size ----
-expect 0 "$drd" report --max-size 92K -o small.html "$root/traces/T07.drd"
-[ "$(wc -c <small.html)" -le 94208 ] || wrong "larger than --max-size"
+expect 0 "$drd" report --max-size 96K -o small.html "$root/traces/T07.drd"
+[ "$(wc -c <small.html)" -le 98304 ] || wrong "larger than --max-size"
 grep -q 'Showing [0-9][0-9][0-9] of 1,[0-9]* events' small.html || wrong "a small one does not say how much it shows"
 expect 0 "$drd" report -o whole.html "$root/traces/T07.drd"
 grep -q 'Showing \(1,[0-9]*\) of \1 events' whole.html || wrong "a whole one does not show all"
 
 # ---- a healthy run; one of which not all was seen ----
 expect 0 "$drd" report -o healthy.html "$root/traces/T13.drd"
-has healthy.html '<h1>No property of Raft was broken</h1>'
+has healthy.html '<h1>No property of Raft was violated</h1>'
 "$drd" record -o unfinished.drd -- sh -c 'echo $$ >node; "$0"; : >said; exec sleep 60' "$build/tests/nodes/hostile" >out 2>err &
 recorder=$!
 wait_for test -e said

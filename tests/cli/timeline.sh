@@ -90,6 +90,15 @@ n2 logs "peer 17 is behind by 3", then 1 similar line
 the check fails
 EOT
 
+expect 0 "$drd" report --no-source symptoms.drd
+sed '/<script/,$d' symptoms.html >text
+[ "$(sed -n 's/.*<section id="\([a-z]*\)".*/\1/p' text | xargs)" = "timeline connections words environment" ] ||
+    wrong "the page has other sections"
+[ "$(grep -c '<g class="mark' text)" -eq 5 ] || wrong "the chart does not mark the five rows"
+says '<li class="symptom">.*n1 answers n2 with HTTP 412 &quot;wrong cluster&quot;, 3 times'
+says '<rect class="faulted".*the disk of n2 is slow'
+says '<tr class="failing"><td>n2</td><td>n1</td><td class="right">3</td>'
+
 scene full <<'EOT'
 node n1 listen 7001 sleep 2000 write n1.wal write n1.wal serve 200
 sleep 1; drd fault disk n1 full; sleep 2

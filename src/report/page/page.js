@@ -704,7 +704,7 @@ class Grid {
   hint() {
     const [run] = this.runs, { log } = run;
     const all = log.highest > log.last || log.first > 1;
-    return (log.divergent ? "Index " + log.divergent + (run.findings.some((f) => f.first && f.index === log.divergent) ? " is where the logs must agree and do not (✗, hatched)." : " is the first at which two logs differ (✗, hatched).") : "No two logs differ at an index.") +
+    return (log.divergent ? "Index " + log.divergent + (run.findings.some((f) => f.first && f.index === log.divergent) ? " is where the logs must agree and do not (✗, hatched)." : " is the first at which two logs differ (✗, hatched).") : this.columns.length > 1 ? "The logs agree at every index." : "") +
       " Colours are terms; the bar at the left and ✓ mean committed, ● applied." + (all ? " Showing index " + count(this.first) + " to " + count(this.last) + " of " + count(log.highest) + "." : "");
   }
 }
@@ -725,7 +725,7 @@ class App {
     this.apart = [new Set(), new Set()];
     if (file.diff) this.readDiff(file.diff);
     this.views = this.runs.map((run) => new View(this, run));
-    this.grid = new Grid(this.runs, $("grid"));
+    this.grid = new Grid(this.runs, $("grid") || el("div"));
     this.panel = el("aside", "panel");
     this.panel.setAttribute("aria-label", "At the cursor");
     this.buildTools();
@@ -733,7 +733,7 @@ class App {
     this.buildHelp();
     for (const id of ["stage", "tools", "legend", "bar"]) $(id).hidden = false;
     $("stage").append(...this.views.map((v) => v.root), this.panel);
-    $("grid-hint").textContent = this.grid.hint();
+    if ($("grid-hint")) $("grid-hint").textContent = this.grid.hint();
     this.layOut();
     this.listen();
     const target = this.fromHash();
@@ -1097,10 +1097,6 @@ class App {
     addEventListener("resize", () => this.views.forEach((v) => { v.measure(); v.render(); v.renderHeads(); }));
     addEventListener("beforeprint", () => this.print(true));
     addEventListener("afterprint", () => this.print(false));
-    document.querySelectorAll("button.copy").forEach((button) => {
-      button.hidden = false;
-      button.addEventListener("click", () => this.copy(button));
-    });
   }
   key(event) {
     const field = event.target.matches && event.target.matches("input[type=search], textarea");
@@ -1122,20 +1118,6 @@ class App {
     event.preventDefault();
     actions[event.key]();
   }
-  async copy(button) {
-    const node = $(button.dataset.copy);
-    try {
-      await navigator.clipboard.writeText(node.textContent);
-    } catch (error) {
-      const range = document.createRange();
-      range.selectNodeContents(node);
-      getSelection().removeAllRanges();
-      getSelection().addRange(range);
-      document.execCommand("copy");
-    }
-    button.textContent = "Copied";
-    setTimeout(() => { button.textContent = "Copy"; }, 2000);
-  }
   /* On paper: what is around the cursor, as much as fits two pages. */
   print(on) {
     for (const v of this.views) {
@@ -1150,8 +1132,31 @@ class App {
   }
 }
 
+async function copy(button) {
+  const node = $(button.dataset.copy);
+  try {
+    await navigator.clipboard.writeText(node.textContent);
+  } catch (error) {
+    const range = document.createRange();
+    range.selectNodeContents(node);
+    getSelection().removeAllRanges();
+    getSelection().addRange(range);
+    document.execCommand("copy");
+  }
+  button.textContent = "Copied";
+  setTimeout(() => { button.textContent = "Copy"; }, 2000);
+}
+
 async function begin() {
   const data = $("data");
+  document.querySelectorAll("button.copy").forEach((button) => {
+    button.hidden = false;
+    button.addEventListener("click", () => copy(button));
+  });
+  if (!$("space")) { /* no Raft: the rest of the page needs no script */
+    document.body.dataset.ready = "true";
+    return;
+  }
   try {
     const app = new App(await unpack(data.textContent));
     app.countShown();

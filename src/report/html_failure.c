@@ -1,0 +1,110 @@
+/* The parts of the page about a failed command and a stuck cluster. */
+#include <string.h>
+
+#include "explain/stall.h"
+#include "report/html.h"
+
+static void put_event(const char *event, FILE *out)
+{
+    if (!*event)
+        return;
+    fputs(" <code class=\"at-event\">", out);
+    html_put(out, event);
+    fputs("</code>", out);
+}
+
+/* The terminal's text quotes commands and values in backticks. */
+static void put_text(const char *text, FILE *out)
+{
+    const char *open, *close;
+    while ((open = strchr(text, '`')) && (close = strchr(open + 1, '`'))) {
+        html_printf(out, "%.*s", (int)(open - text), text);
+        fputs("<code>", out);
+        html_printf(out, "%.*s", (int)(close - open - 1), open + 1);
+        fputs("</code>", out);
+        text = close + 1;
+    }
+    html_put(out, text);
+}
+
+static void put_item(const char *text, const char *event, FILE *out)
+{
+    fputs("<li>", out);
+    put_text(text, out);
+    put_event(event, out);
+    fputs("</li>\n", out);
+}
+
+static bool shows_account(const struct verdict *v)
+{
+    return v->account && v->account->failed && (!v->finding || account_is_telling(v->account));
+}
+
+/* The line after the last one of the section that begins at `first`. */
+static size_t section_end(const struct account *a, size_t first)
+{
+    size_t end = first + 1;
+    while (end < a->lines && !*a->line[end].label)
+        end++;
+    return end;
+}
+
+void report_failure_lines(const struct verdict *v, FILE *out)
+{
+    const struct account *a = v->account;
+    const size_t first = v->finding ? 0 : 1; /* without a violation, the first line is the page's heading */
+    if (!shows_account(v) || !a->lines || first >= section_end(a, 0))
+        return;
+
+    fputs("<ul class=\"outcome\">\n", out);
+    for (size_t i = first; i < section_end(a, 0); i++)
+        put_item(a->line[i].text, a->line[i].event, out);
+    fputs("</ul>\n", out);
+}
+
+static void put_stall(const struct stall *s, FILE *out)
+{
+    char text[SENTENCE_MAX];
+    fputs("<div class=\"card stall\"><h3>", out);
+    html_put(out, sentence_text(&s->headline.says, text, sizeof text));
+    fputs("</h3>\n", out);
+    if (s->class) {
+        fputs("<p class=\"hint\">", out);
+        html_printf(out, "%s: %s", raft_classes[s->class].id, stall_title(s));
+        fputs("</p>\n", out);
+    }
+    fputs(s->causes ? "<ul>\n" : "", out);
+    for (size_t i = 0; i < s->causes; i++)
+        put_item(sentence_text(&s->cause[i].says, text, sizeof text), s->cause[i].event, out);
+    fputs(s->causes ? "</ul></div>\n" : "</div>\n", out);
+}
+
+static const char *title_of(const char *label)
+{
+    static const char *const titles[][2] = {{"FILES", "What happened to the files"},
+                                            {"SOURCE", "Where in the program"},
+                                            {"ASKED", "The last requests before the failure"},
+                                            {"PASSING", "Difference from the passing run"}};
+    for (size_t i = 0; i < sizeof titles / sizeof *titles; i++) {
+        if (!strcmp(label, titles[i][0]))
+            return titles[i][1];
+    }
+    return label;
+}
+
+void report_findings(const struct report *r, size_t run, FILE *out)
+{
+    const struct verdict *v = r->run[run].verdict;
+    const struct account *a = v->account;
+    for (size_t i = 0; v->stalls && i < v->stalls->count; i++)
+        put_stall(&v->stalls->item[i], out);
+    if (!shows_account(v))
+        return;
+
+    for (size_t first = section_end(a, 0); first < a->lines; first = section_end(a, first)) {
+        fprintf(out, "<div class=\"card\"><h3>%s</h3>\n<ul>\n", title_of(a->line[first].label));
+        for (size_t i = first; i < section_end(a, first); i++)
+            put_item(a->line[i].text, a->line[i].event, out);
+        fputs("</ul></div>\n", out);
+    }
+}
