@@ -32,7 +32,12 @@ enum drd_mark_kind {
     DRD_MARK_TEXT,         /* text: anything */
     DRD_MARK_READ,         /* a: number of the request, text: key */
     DRD_MARK_WRITE,        /* a: number of the request, c: digest of its entry (0: not told), text: key */
-    DRD_MARK_RESULT        /* a: number of the request, b: index (0: none), c: digest of what was read (0: nothing) */
+    DRD_MARK_RESULT,       /* a: number of the request, b: index (0: none), c: digest of what was read (0: nothing) */
+    DRD_MARK_PUT,          /* a: number of the request, b: digest of the value, c: of its entry (0: not told), text: key */
+    DRD_MARK_DELETE,       /* a: number of the request, c: digest of its entry (0: not told), text: key */
+    DRD_MARK_EXPECT,       /* a: number of the put or delete that follows, b: digest of the value it expects (0: no key) */
+    DRD_MARK_MISMATCH,     /* a: number of the request, b: index (0: none) */
+    DRD_MARK_REJECTED      /* a: number of the request */
 };
 
 enum drd_role { DRD_FOLLOWER, DRD_CANDIDATE, DRD_LEADER, DRD_LEARNER };
@@ -196,6 +201,25 @@ static inline void drd_result(uint64_t request, uint64_t index, uint64_t value)
     drd_mark(DRD_MARK_RESULT, request, index, value, NULL, 0);
 }
 
+/* Writes that state their value, so that DRD can compare it with what reads find. `value` is a digest, and not 0. */
+static inline void drd_put(uint64_t request, const char *key, uint64_t value, uint64_t entry)
+{
+    drd_mark(DRD_MARK_PUT, request, value, entry, key, DRD_MARK_STRING);
+}
+
+static inline void drd_delete(uint64_t request, const char *key, uint64_t entry)
+{
+    drd_mark(DRD_MARK_DELETE, request, 0, entry, key, DRD_MARK_STRING);
+}
+
+/* Compare-and-swap: the put or delete with this number, marked next, takes effect only if the key has this value (0: if
+ * the key does not exist). Its result is drd_result if it does, and drd_mismatch if it does not. */
+static inline void drd_expect(uint64_t request, uint64_t value) { drd_mark(DRD_MARK_EXPECT, request, value, 0, NULL, 0); }
+static inline void drd_mismatch(uint64_t request, uint64_t index) { drd_mark(DRD_MARK_MISMATCH, request, index, 0, NULL, 0); }
+
+/* The request is certain never to take effect, as when a follower refuses it. A timeout needs no mark. */
+static inline void drd_rejected(uint64_t request) { drd_mark(DRD_MARK_REJECTED, request, 0, 0, NULL, 0); }
+
 /* Words of your own, shown beside the events. */
 static inline void drd_text(const char *text) { drd_mark(DRD_MARK_TEXT, 0, 0, 0, text, DRD_MARK_STRING); }
 
@@ -219,6 +243,11 @@ static inline void drd_line(int line) { __asm__ volatile("" : : "g"(line)); }
 #define drd_read(...) drd_read(__VA_ARGS__), drd_line(__LINE__)
 #define drd_write(...) drd_write(__VA_ARGS__), drd_line(__LINE__)
 #define drd_result(...) drd_result(__VA_ARGS__), drd_line(__LINE__)
+#define drd_put(...) drd_put(__VA_ARGS__), drd_line(__LINE__)
+#define drd_delete(...) drd_delete(__VA_ARGS__), drd_line(__LINE__)
+#define drd_expect(...) drd_expect(__VA_ARGS__), drd_line(__LINE__)
+#define drd_mismatch(...) drd_mismatch(__VA_ARGS__), drd_line(__LINE__)
+#define drd_rejected(...) drd_rejected(__VA_ARGS__), drd_line(__LINE__)
 #define drd_text(...) drd_text(__VA_ARGS__), drd_line(__LINE__)
 #endif
 

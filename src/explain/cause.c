@@ -3,6 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "raft/conflict.h"
+
 /* The terms that a violation speaks of: from the first in which one of its entries was made to the last that led it. */
 struct span {
     uint64_t first, last;
@@ -97,11 +99,23 @@ static bool is_open_before(const struct raft_finding *f, const struct raft_break
     return b->cluster == f->cluster && b->at.order <= completed(f) && !is_healed;
 }
 
+/* The break made the entry of a lost write count as committed. If its index is not known, bounds for it are. */
+static bool spoils_write(const struct client_conflict *c, const struct raft_break *b)
+{
+    uint64_t first = c->index ? c->index : c->first.log_begin + 1;
+    uint64_t last = c->index ? c->index : c->first.log_end;
+    if (b->spoils == RAFT_SPOILS_COMMIT)
+        return b->index >= first;
+    return b->spoils == RAFT_SPOILS_ACK && b->index <= last;
+}
+
 bool cause_depends(const struct raft_model *m, const struct raft_finding *f, const struct raft_break *b)
 {
     struct span terms = terms_of(f);
     if (!is_open_before(f, b))
         return false;
+    if (f->lost_write && spoils_write(f->conflict, b))
+        return true;
     switch (b->spoils) {
     case RAFT_SPOILS_ELECTION:
         return spoils_election(m, f, b, &terms);

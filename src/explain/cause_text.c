@@ -91,6 +91,10 @@ void verdict_cause_print(const struct verdict *v, const struct verdict_style *st
 {
     const struct raft_break *b = v->cause.rule_break;
     verdict_label(v->finding ? "CAUSE" : "RULE", style, out);
+    if (!b && v->finding && v->finding->is_from_start) {
+        fprintf(out, "unknown: it happened before the recording began\n");
+        return;
+    }
     if (!b) {
         fprintf(out, "unknown: DRD saw no rule violation that leads to this\n");
         return;

@@ -4,6 +4,7 @@
 #include <string.h>
 #include <sys/wait.h>
 
+#include "explain/data_words.h"
 #include "explain/cause.h"
 #include "protocol/fact_words.h"
 #include "util/text.h"
@@ -458,11 +459,13 @@ static void draft_side(struct draft *d, const struct raft_finding *f, size_t i)
     switch (f->property) {
     case RAFT_ELECTION_SAFETY: draft_add(d, RANK_VIOLATION, at, "leads term {}", say_term(f->term)); break;
     case RAFT_LINEARIZABLE_READS:
-        draft_election(d, f->cluster, term_led(d, f->cluster, at), at);
-        draft_add(d, RANK_VIOLATION, at,
-                  i == 0 ? "tells its client that index {} is done" : "answers a read without index {}",
-                  say_index(f->index));
+    case RAFT_STATE_DETERMINISM: {
+        const struct sentence says = data_side_says(f, i);
+        if (f->conflict)
+            draft_election(d, f->cluster, term_led(d, f->cluster, at), at);
+        draft_sentence(d, RANK_VIOLATION, at, &says);
         break;
+    }
     case RAFT_EXACTLY_ONCE:
         draft_add(d, RANK_VIOLATION, at,
                   at->how == RAFT_HOW_APPLIED ? "applies the command at index {}, and its state changes"

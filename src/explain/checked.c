@@ -1,4 +1,5 @@
 /* What a verdict rests on: the clusters, what was compared, and what the recording does not show. */
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -77,6 +78,13 @@ void verdict_evidence(struct verdict *v, const struct evidence *evidence)
         verdict_gap_add(v, false, "the state after each apply, so only the order of applies was checked");
     if (!evidence->responses)
         verdict_gap_add(v, false, "what clients were told, so lost writes and stale reads were not checked");
+    else if (!v->history.operations)
+        verdict_gap_add(v, false, "the keys and values of clients, so lost writes and stale reads were not checked");
+    if (v->history.unknown_keys)
+        verdict_gap_add(v, false,
+                        "whether the history of %" PRIu64 " of %" PRIu64 " keys is linearizable: "
+                        "writes are missing from the recording, or the search reached its limit",
+                        v->history.unknown_keys, v->history.keys);
     if (!evidence->writes)
         verdict_gap_add(v, false, "what the nodes wrote to disk, so durability was not checked");
 }
@@ -137,7 +145,10 @@ static void print_compared(const struct verdict *v, FILE *out)
     print_count(v->model->committed, "commit", out);
     fprintf(out, " (%s against another node's)", text_count(v->model->compared, compared, sizeof compared));
     print_part(v->evidence.applies, "applied position", v->evidence.states ? " with state digests" : "", out);
-    print_part(v->evidence.responses, "client response", "", out);
+    if (v->history.operations)
+        print_part(v->history.operations, "client operation", " for linearizability", out);
+    else
+        print_part(v->evidence.responses, "client response", "", out);
     print_part(v->evidence.writes, "disk record", "", out);
     fputc('\n', out);
 }
@@ -202,6 +213,10 @@ void verdict_checked_json(const struct verdict *v, struct json_writer *j)
     jw_put_uint(j, "applies", v->evidence.applies);
     jw_put_uint(j, "state_digests", v->evidence.states);
     jw_put_uint(j, "client_responses", v->evidence.responses);
+    jw_put_uint(j, "client_operations", v->history.operations);
+    jw_put_uint(j, "unanswered_writes", v->history.unanswered);
+    jw_put_uint(j, "keys", v->history.keys);
+    jw_put_uint(j, "unknown_keys", v->history.unknown_keys);
     jw_put_uint(j, "disk_records", v->evidence.writes);
     jw_end(j);
 

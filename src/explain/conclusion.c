@@ -95,11 +95,13 @@ static bool read_model(struct conclusion *c, const struct conclusion_run *run, u
     if (run->observer)
         observer[reading.observers++] = *run->observer;
 
-    c->model = explain_model_read(&reading, e);
+    struct history_counts history;
+    c->model = explain_model_read(&reading, &history, e);
     if (c->model) {
         store_fact(run->store, "state", c->state, sizeof c->state);
         c->end = end_of(c, run);
         verdict_init(&c->verdict, c->model, run->process, run->processes, c->state);
+        c->verdict.history = history;
         verdict_unread(&c->verdict, &unread);
         verdict_evidence(&c->verdict, &evidence);
     }
@@ -116,6 +118,8 @@ static bool read_all(struct conclusion *c, const struct conclusion_run *run, uns
         store_reads_again(run->store);
     if (!failure_read(&c->failure, run->store, run->process, run->processes, e) || !read_model(c, run, wanted, e) ||
         !missing_read(run->store, &v->missing, e) || !verdict_order(v, run->store, e))
+        return false;
+    if (!key_difference_find(&v->key_difference, run->store, c->model, e))
         return false;
     conclusion_judge(c, run);
     return !(wanted & CONCLUSION_INPUTS) || inputs_add(&v->cause, run->store, run->process, run->processes, e);

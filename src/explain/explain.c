@@ -96,9 +96,10 @@ static bool is_told(const struct raft_model *m)
     return any && !shared_doubt(m, &process);
 }
 
-struct raft_model *explain_model_read(const struct raft_reading *reading, struct drd_error *e)
+struct raft_model *explain_model_read(const struct raft_reading *reading, struct history_counts *counts,
+                                      struct drd_error *e)
 {
-    struct raft_model *m = raft_read(reading, e);
+    struct raft_model *m = history_read(reading, counts, e);
     if (!m)
         return NULL;
 

@@ -11,6 +11,8 @@
 #include "explain/fingerprint.h"
 #include "explain/proof.h"
 #include "explain/stall.h"
+#include "history/audit.h"
+#include "history/key_difference.h"
 #include "protocol/unread.h"
 #include "raft/properties.h"
 #include "raft/read.h"
@@ -61,14 +63,17 @@ struct verdict {
     struct verdict_gap gap[VERDICT_GAPS];
     size_t gaps;
     struct evidence evidence;
+    struct history_counts history;        /* what the check of the client histories covered */
+    struct key_difference key_difference; /* if databases differ */
     struct missing_list missing; /* what the run lacks; owned */
     struct account *account; /* owned: what is told of a command that failed (conclusion_read); NULL: not asked for */
     struct stalls *stalls; /* owned (conclusion_read); NULL: there is none */
     bool is_unread; /* nothing is known because the nodes' messages could not be read */
 };
 
-/* Calls raft_read, and drops the findings that the evidence does not support. Returns NULL if the run is damaged. */
-struct raft_model *explain_model_read(const struct raft_reading *reading, struct drd_error *e);
+/* Calls history_read, and drops the findings that the evidence does not support. Returns NULL if the run is damaged. */
+struct raft_model *explain_model_read(const struct raft_reading *reading, struct history_counts *counts,
+                                      struct drd_error *e);
 
 /* Judge a finished model. `state` is the run's ("complete", ...), "" if it is not known. */
 void verdict_init(struct verdict *v, const struct raft_model *m, const struct store_process *process, size_t processes,

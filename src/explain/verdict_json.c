@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "explain/data_words.h"
 #include "util/alloc.h"
 
 static void json_entry(struct json_writer *j, const struct raft_variant *e)
@@ -65,6 +66,7 @@ static void json_finding(struct json_writer *j, const struct verdict *v, const s
     jw_put_known(j, "index", f->index);
     jw_put_known(j, "term", f->term);
     json_nodes(j, v, f);
+    data_json(j, v, f);
     jw_put_array(j, "entries");
     for (size_t i = 0; i < f->sides; i++)
         json_entry(j, f->side[i].variant);

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "explain/data_words.h"
 #include "protocol/fact_words.h"
 #include "util/alloc.h"
 
@@ -38,7 +39,8 @@ const char *verdict_how(const struct raft_witness *w)
         [RAFT_HOW_COMMITTED] = "its commit index covers it",
         [RAFT_HOW_LEADER_COMMIT] = "leaderCommit of the AppendEntries it sent covers it",
         [RAFT_HOW_ANSWERED] = "it told a client that it is done",
-        [RAFT_HOW_READ] = "it answered a client's read without it",
+        [RAFT_HOW_READ] = "it answered a client's read",
+        [RAFT_HOW_ASKED] = "it received a client's request",
         [RAFT_HOW_SENT] = "it sent AppendEntries that say so",
         [RAFT_HOW_WRITTEN] = "it wrote it to disk",
         [RAFT_HOW_LOADED] = "it read it back from disk at its start",
@@ -241,15 +243,6 @@ static void headline_exactly_once(const struct verdict *v, const struct raft_fin
     headline_time(v, f, f->sides - 1, f->index, out);
 }
 
-static void headline_reads(const struct verdict *v, const struct raft_finding *f, FILE *out)
-{
-    fprintf(out, "a stale read: ");
-    print_nodes(v, f, &f->side[f->sides - 1], out);
-    fprintf(out, " answered a read without index %" PRIu64 ", which ", f->index);
-    print_nodes(v, f, &f->side[0], out);
-    fprintf(out, " had told a client is done");
-}
-
 static void (*const headlines[RAFT_PROPERTY_COUNT])(const struct verdict *v, const struct raft_finding *f,
                                                     FILE *out) = {
     [RAFT_STATE_MACHINE_SAFETY] = headline_state_machine_safety,
@@ -260,14 +253,17 @@ static void (*const headlines[RAFT_PROPERTY_COUNT])(const struct verdict *v, con
     [RAFT_STATE_DETERMINISM] = headline_state_determinism,
     [RAFT_APPLIED_IN_ORDER] = headline_applied_in_order,
     [RAFT_EXACTLY_ONCE] = headline_exactly_once,
-    [RAFT_LINEARIZABLE_READS] = headline_reads,
+    [RAFT_LINEARIZABLE_READS] = data_headline_conflict,
     [RAFT_COMMIT_MONOTONIC] = headline_commit,
     [RAFT_TERM_MONOTONIC] = headline_term,
 };
 
 void verdict_headline(const struct verdict *v, const struct raft_finding *f, FILE *out)
 {
-    headlines[f->property](v, f, out);
+    if (f->is_of_databases)
+        data_headline_databases(v, f, out);
+    else
+        headlines[f->property](v, f, out);
 }
 
 char *verdict_headline_text(const struct verdict *v, const struct raft_finding *f)

@@ -22,7 +22,9 @@ enum type { INVOKE, OK, FAIL, INFO };
 struct content {
     enum raft_type type;
     char name[32], request[48], key[48], text[48];
-    uint64_t value, digest;
+    enum client_kind kind;
+    enum client_outcome outcome;
+    uint64_t value, expected, digest;
     bool read, success;
 };
 
@@ -92,22 +94,42 @@ static void put_keyword(FILE *out, const char *word)
 /* Values are known by their digests: equal ones are equal, and that is what a checker looks at. */
 static void put_digest(FILE *out, uint64_t value)
 {
-    if (value)
+    if (value && value != CLIENT_VALUE_ABSENT)
         fprintf(out, "\"%016" PRIx64 "\"", value);
     else
         fputs("nil", out);
 }
 
-static bool is_write(const struct content *c)
+/* A delete writes nil. Jepsen has no operation for a condition on a revision, or for a range. */
+static const char *function_of(const struct content *asked)
 {
-    return !c->read && c->value && c->type == RAFT_CLIENT_REQUEST;
+    if (asked->read)
+        return ":read";
+    if (asked->kind != CLIENT_DELETE && !asked->value)
+        return NULL;
+    return asked->expected ? ":cas" : ":write";
+}
+
+static void put_value(FILE *out, const struct content *asked, const struct content *told)
+{
+    if (asked->read) {
+        put_digest(out, told ? told->value : 0);
+    } else if (asked->expected && function_of(asked)) {
+        putc('[', out);
+        put_digest(out, asked->expected);
+        putc(' ', out);
+        put_digest(out, asked->value);
+        putc(']', out);
+    } else {
+        put_digest(out, function_of(asked) ? asked->value : asked->digest);
+    }
 }
 
 static void put_operation(FILE *out, const struct content *asked, const struct content *told)
 {
     fputs(", :f ", out);
-    if (asked->read || is_write(asked))
-        fputs(asked->read ? ":read" : ":write", out);
+    if (function_of(asked))
+        fputs(function_of(asked), out);
     else
         put_keyword(out, asked->name);
     fputs(", :value [", out);
@@ -116,7 +138,7 @@ static void put_operation(FILE *out, const struct content *asked, const struct c
     else
         fputs("nil", out);
     putc(' ', out);
-    put_digest(out, asked->read ? (told ? told->value : 0) : asked->value ? asked->value : asked->digest);
+    put_value(out, asked, told);
     putc(']', out);
     if (asked->text[0]) {
         fputs(", :text ", out);
@@ -247,9 +269,12 @@ static void on_fact(void *context, const struct raft_fact *fact)
     struct jepsen *x = context;
     const struct raft_message *m = fact->message;
     raft_view_fact(&x->view, fact);
-    if (!m)
+    /* A transaction is one message with several operations. The first stands for it. */
+    if (!m || (m->type >= RAFT_CLIENT_REQUEST && x->pending.type == m->type))
         return;
-    x->pending = (struct content){.type = m->type, .value = m->client.value, .read = m->client.read, .success = m->success};
+    x->pending = (struct content){.type = m->type, .kind = m->client.kind, .outcome = m->client.outcome,
+                                  .value = m->client.value, .expected = m->client.expected, .read = m->client.read,
+                                  .success = m->success};
     memcpy(x->pending.name, m->name, sizeof x->pending.name);
     memcpy(x->pending.request, m->client.request, sizeof x->pending.request);
     memcpy(x->pending.key, m->client.key, sizeof x->pending.key);
@@ -313,8 +338,11 @@ static void on_sent(void *context, struct feed_message *m)
 
 static void answered(struct jepsen *x, const struct content *answer, const struct feed_message *m)
 {
-    /* A read that was refused read nothing; a write that was refused may be done all the same. */
-    struct line *l = line_add(x, answer->success ? OK : answer->read ? FAIL : INFO, &m->received, m->connection);
+    /* A read that failed read nothing. A write that failed may take effect all the same, unless it was rejected. */
+    enum type type = answer->success ? OK : INFO;
+    if (answer->outcome != CLIENT_DONE || (answer->read && !answer->success))
+        type = FAIL;
+    struct line *l = line_add(x, type, &m->received, m->connection);
     l->content = *answer;
     line_ready(x, l);
 }

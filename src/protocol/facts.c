@@ -17,7 +17,7 @@
 
 /* What gets a member there must be written and read here; then raise FACTS_VERSION. */
 /* `self` and `inside` are not kept: of nodes that share a process, such a run does not tell which did what. */
-_Static_assert(sizeof(struct raft_entry) == 88 && sizeof(struct raft_message) == 536 && sizeof(struct raft_fact) == 328,
+_Static_assert(sizeof(struct raft_entry) == 88 && sizeof(struct raft_message) == 600 && sizeof(struct raft_fact) == 336,
                "facts.c has to know all members of a fact");
 
 struct facts_writer {
@@ -111,6 +111,8 @@ static void put_client(struct facts_writer *w, const struct client_operation *op
                                op->expected, op->expected_revision, op->revision, op->modified, op->range};
     for (size_t i = 0; i < sizeof number / sizeof *number; i++)
         put(w, number[i]);
+    put_text(w, op->text);
+    put_text(w, op->expected_text);
 }
 
 static void put_message(struct facts_writer *w, const struct raft_message *m)
@@ -145,6 +147,8 @@ bool facts_writer_add(struct facts_writer *w, const struct raft_fact *f)
     put_text(w, f->peer);
     put_text(w, f->text);
     put_entry(w, &f->entry);
+    if (f->from_database)
+        put(w, f->revision);
     if (f->message)
         put_message(w, f->message);
     if (w->block.length >= BLOCK)
@@ -252,6 +256,8 @@ static void take_client(struct cursor *c, struct client_operation *op)
     uint64_t *const number[] = {&op->expected, &op->expected_revision, &op->revision, &op->modified, &op->range};
     for (size_t i = 0; i < sizeof number / sizeof *number; i++)
         *number[i] = take(c);
+    take_into(c, op->text, sizeof op->text);
+    take_into(c, op->expected_text, sizeof op->expected_text);
 }
 
 /* Version 2 knew reads and writes only, and stored 0 for a key that a read did not find. */
@@ -262,7 +268,7 @@ static void upgrade_from_2(struct raft_fact *f, struct raft_message *m)
         return;
 
     struct client_operation *op = &m->client;
-    if (m->type == RAFT_CLIENT_REQUEST && op->key[0])
+    if (m->type == RAFT_CLIENT_REQUEST && (op->key[0] || !strcmp(f->protocol, "mark")))
         op->kind = op->read ? CLIENT_GET : CLIENT_PUT;
     if (m->type == RAFT_CLIENT_RESULT && op->read && m->success && !op->value)
         op->value = CLIENT_VALUE_ABSENT;
@@ -325,6 +331,8 @@ static bool take_fact(struct cursor *c, struct raft_fact *f, struct raft_message
     if (f->kind == RAFT_FACT_FAULT && f->text)
         f->fault = fault_kind_of(f->text, strlen(f->text));
     take_entry(c, &f->entry);
+    if (f->from_database)
+        f->revision = take(c);
     if (message && !take_message(c, m))
         return false;
     f->message = message ? m : NULL;

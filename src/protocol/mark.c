@@ -6,6 +6,7 @@
 
 #include "drd/drd.h"
 #include "protocol/adapter.h"
+#include "protocol/client.h"
 #include "protocol/map.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -52,19 +53,62 @@ static void mark_fill(struct raft_fact *fact, uint64_t a, uint64_t b, uint64_t c
     }
 }
 
-/* What a client asked, and what it was told. */
-static void mark_client(struct walk *w, const struct flow_at *at, int64_t kind, const uint64_t value[3], const char *key,
-                        const char *self)
+/* --- clients --- */
+
+#define CONDITIONS_MAX 65536 /* that wait for their request; then all are forgotten */
+
+static const struct client_mark {
+    int mark;
+    const char *name;
+    enum client_kind kind; /* CLIENT_OTHER: it is a result */
+    enum client_outcome outcome;
+} client_marks[] = {
+    {DRD_MARK_READ, "read", CLIENT_GET, CLIENT_DONE},
+    {DRD_MARK_WRITE, "write", CLIENT_PUT, CLIENT_DONE},
+    {DRD_MARK_PUT, "put", CLIENT_PUT, CLIENT_DONE},
+    {DRD_MARK_DELETE, "delete", CLIENT_DELETE, CLIENT_DONE},
+    {DRD_MARK_RESULT, "result", CLIENT_OTHER, CLIENT_DONE},
+    {DRD_MARK_MISMATCH, "mismatch", CLIENT_OTHER, CLIENT_UNCHANGED},
+    {DRD_MARK_REJECTED, "rejected", CLIENT_OTHER, CLIENT_REJECTED},
+};
+
+static const struct client_mark *client_mark_find(int64_t kind)
 {
-    bool result = kind == DRD_MARK_RESULT;
-    struct raft_message m = {.type = result ? RAFT_CLIENT_RESULT : RAFT_CLIENT_REQUEST, .success = result};
+    for (size_t i = 0; i < sizeof client_marks / sizeof *client_marks; i++) {
+        if (client_marks[i].mark == kind)
+            return &client_marks[i];
+    }
+    return NULL;
+}
+
+static uint64_t condition_key(const struct flow_at *at, const char *self, uint64_t request)
+{
+    const uint64_t parts[] = {at->process, map_key(self, strlen(self)), request};
+    return map_key(parts, sizeof parts);
+}
+
+static void condition_keep(struct map *conditions, uint64_t key, uint64_t expected)
+{
+    if (conditions->count >= CONDITIONS_MAX)
+        map_fini(conditions);
+    map_put(conditions, key, (void *)(uintptr_t)(expected ? expected : CLIENT_VALUE_ABSENT));
+}
+
+/* `expected` is the condition that was marked for this request, if any. */
+static void mark_client(struct walk *w, const struct flow_at *at, const struct client_mark *row, const uint64_t value[3],
+                        const char *key, const char *self, uint64_t expected)
+{
+    bool is_result = row->kind == CLIENT_OTHER;
+    struct raft_message m = {.type = is_result ? RAFT_CLIENT_RESULT : RAFT_CLIENT_REQUEST};
     struct raft_entry entry = {.digest = value[2], .type = '?'};
-    struct raft_fact told = {.kind = result ? RAFT_FACT_SENT : RAFT_FACT_RECEIVED, .message = &m};
-    snprintf(m.name, sizeof m.name, "%s", result ? "result" : kind == DRD_MARK_READ ? "read" : "write");
+    struct raft_fact told = {.kind = is_result ? RAFT_FACT_SENT : RAFT_FACT_RECEIVED, .message = &m};
+    m.client = (struct client_operation){.kind = row->kind, .outcome = row->outcome, .read = row->kind == CLIENT_GET};
+    text_copy(row->name, m.name, sizeof m.name);
     snprintf(m.client.request, sizeof m.client.request, "%" PRIu32 ".%" PRIu64, at->process, value[0]);
-    entry_text(m.client.key, sizeof m.client.key, key, strlen(key));
-    m.client.read = kind == DRD_MARK_READ;
-    if (result) {
+    client_key_set(&m.client, key, strlen(key));
+
+    if (is_result) {
+        m.success = row->outcome != CLIENT_REJECTED;
         m.match = value[1];
         m.client.value = value[2];
     } else if (entry.digest) {
@@ -72,9 +116,16 @@ static void mark_client(struct walk *w, const struct flow_at *at, int64_t kind, 
         m.entry = &entry;
         m.entries = 1;
     }
+    if (row->mark == DRD_MARK_PUT)
+        m.client.value = value[1];
+    if (row->kind == CLIENT_PUT || row->kind == CLIENT_DELETE)
+        m.client.expected = expected;
+
     text_copy(self, told.self, sizeof told.self);
     walk_fact(w, &adapter_mark, at, &told);
 }
+
+/* --- the state of a node --- */
 
 static void mark_state(struct walk *w, const struct flow_at *at, int64_t kind, const uint64_t value[3], const char *text,
                        size_t length, const char *self)
@@ -93,9 +144,9 @@ static void mark_state(struct walk *w, const struct flow_at *at, int64_t kind, c
 
 /* --- whose mark it is --- */
 
-/* The number that each thread stated last, one more than it is. */
 struct marks {
-    struct map thread;
+    struct map thread;     /* the number that each thread stated last, one more than it is */
+    struct map conditions; /* the expected values of requests that are not marked yet */
 };
 
 static uint64_t thread_key(const struct flow_at *at)
@@ -125,8 +176,10 @@ static void *marks_create(void)
 static void marks_destroy(void *state)
 {
     struct marks *m = state;
-    if (m)
+    if (m) {
         map_fini(&m->thread);
+        map_fini(&m->conditions);
+    }
     free(m);
 }
 
@@ -141,12 +194,18 @@ static void mark(void *state, struct walk *w, const struct trace_event *event, c
     if (length)
         memcpy(text, words.data, length);
     mark_self(state, at, number, id);
+
+    struct map *conditions = &((struct marks *)state)->conditions;
+    const struct client_mark *client = client_mark_find(kind);
     if (kind == DRD_MARK_NODE) {
         snprintf(id, sizeof id, "%" PRIu64, value[0]);
         thread_names(state, at, value[0]);
         walk_node(w, &adapter_mark, at, id);
-    } else if (kind == DRD_MARK_READ || kind == DRD_MARK_WRITE || kind == DRD_MARK_RESULT) {
-        mark_client(w, at, kind, value, text, id);
+    } else if (kind == DRD_MARK_EXPECT) {
+        condition_keep(conditions, condition_key(at, id, value[0]), value[1]);
+    } else if (client) {
+        uint64_t expected = conditions->count ? (uintptr_t)map_remove(conditions, condition_key(at, id, value[0])) : 0;
+        mark_client(w, at, client, value, text, id, expected);
     } else {
         mark_state(w, at, kind, value, text, length, id);
     }

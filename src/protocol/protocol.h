@@ -89,12 +89,13 @@ struct client_operation {
     char request[48]; /* the same in a request and its result, and in no other */
     char once[48];    /* the same in a request and its repetitions, whose command is to be applied once; "" unknown */
     char key[48];     /* what is read or written; "" unknown */
+    char text[32], expected_text[32]; /* the start of `value` and of `expected`, for people; "" unknown */
     enum client_kind kind;       /* requests */
     enum client_outcome outcome; /* results */
     bool read;        /* asks for the state and is promised one that no acknowledged write is missing in (linearizable);
                          reads without that promise are RAFT_OTHER */
     bool via_leader;  /* whoever answers a read has asked the leader, in ways that are not told */
-    bool may_expire;  /* put: the key has a lease, and may disappear without a request */
+    bool may_expire;  /* put, result of a get: the key has a lease, and may disappear without a request */
     bool may_be_deleted; /* results: a range delete other than `range` may have removed the key */
     uint64_t value;   /* what a put writes or a get returns */
     uint64_t expected;          /* requests: the condition is that the key has this value; unknown: no such condition */
@@ -160,6 +161,7 @@ struct raft_fact {
     const char *text;
     /* APPLY: `index` is the number that the state machine's database holds. It says nothing about the commit index. */
     bool from_database;
+    uint64_t revision;                    /* with `from_database`: the number of its latest change; 0 unknown */
     const struct database_view *database; /* with `from_database`: its content, or NULL; valid during the callback */
 };
 

@@ -53,6 +53,8 @@ static void redact_message(struct redactor *r, struct raft_message *m)
     text_into(r, m->client.request, sizeof m->client.request);
     text_into(r, m->client.once, sizeof m->client.once);
     text_into(r, m->client.key, sizeof m->client.key);
+    text_into(r, m->client.text, sizeof m->client.text);
+    text_into(r, m->client.expected_text, sizeof m->client.expected_text);
     m->client.value = redact_value(r, m->client.value);
     m->client.expected = redact_value(r, m->client.expected);
     redact_entries(r, m);

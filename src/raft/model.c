@@ -53,6 +53,7 @@ void raft_model_destroy(struct raft_model *m)
         cluster_fini(&m->cluster[i]);
     raft_findings_fini(m);
     rules_fini(m);
+    free(m->conflict);
     free(m->incident);
     free(m->process);
     free(m->node);
@@ -489,7 +490,8 @@ static void fact_apply(struct step *s)
     uint64_t index = s->fact->entry.index, term = s->fact->entry.term;
     if (!index)
         return;
-    if (pending_replaces(n, index, term)) { /* what its files hold there is not what it has */
+    /* rules/database.c compares databases. With a pending message, the files hold other entries than the node. */
+    if (s->fact->from_database || pending_replaces(n, index, term)) {
         n->applied = index > n->applied ? index : n->applied;
         return;
     }

@@ -155,6 +155,7 @@ struct raft_process {
 
 struct raft_finding; /* raft/properties.h */
 struct raft_break;   /* raft/rule.h */
+struct client_conflict; /* raft/conflict.h */
 
 /* Something from outside that happened to a node: what sets the stage. */
 struct raft_incident {
@@ -177,6 +178,8 @@ struct raft_model {
     size_t keeps;
     struct raft_shared shared; /* processes that hold several nodes; set before the run is read */
     struct raft_groups groups; /* which nodes are one cluster; the same */
+    struct client_conflict *conflict; /* found by an earlier reading of the run; the same. The model frees them */
+    size_t conflicts;
     uint64_t tail;             /* committed entries that stay in the log of a node; the caller may change it, too */
     struct raft_process *process;
     size_t processes;

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "raft/conflict.h"
 #include "raft/parts.h"
 #include "util/alloc.h"
 
@@ -27,7 +28,7 @@ const struct raft_property_name raft_property_names[RAFT_PROPERTY_COUNT] = {
     [RAFT_EXACTLY_ONCE] = {"exactly-once", "Exactly once", "section 8; dissertation 6.3",
         "a command of a client takes effect once, and has one answer, however often it is sent"},
     [RAFT_LINEARIZABLE_READS] = {"linearizable-reads", "Linearizable reads", "section 8",
-        "a read sees every write that was acknowledged before it was asked for"},
+        "each operation of a client takes effect at one moment between its request and its result"},
     [RAFT_COMMIT_MONOTONIC] = {"commit-index", "Commit index", "Figure 2, State",
         "the commit index increases monotonically"},
     [RAFT_TERM_MONOTONIC] = {"current-term", "Current term", "Figure 2, State", "the current term increases monotonically"},
@@ -348,13 +349,31 @@ static void check_twice(struct raft_model *m, const struct raft_change *change)
     side_add(f, finding_side(f, NULL, 2, ""), &change->witness);
 }
 
-static void check_reads(struct raft_model *m, const struct raft_change *change)
+/* One conflict is reported for each index, and one for all whose index is not known. */
+static void check_conflict(struct raft_model *m, const struct raft_change *change)
 {
-    struct raft_finding *f = finding_make(m, RAFT_LINEARIZABLE_READS, change, change->before, 0);
+    const struct client_conflict *conflict = change->conflict;
+    struct raft_finding *f = finding_make(m, RAFT_LINEARIZABLE_READS, change, conflict->index, 0);
+    if (!f || f->conflict)
+        return;
+    f->conflict = conflict;
+    f->lost_write = conflict->kind == CONFLICT_LOST_WRITE;
+    side_add(f, finding_side(f, NULL, 0, ""), &conflict->first.at);
+    side_add(f, finding_side(f, NULL, 1, ""), &conflict->second.at);
+}
+
+void raft_databases_differ(struct raft_model *m, size_t cluster, const struct raft_side side[2], bool is_from_start)
+{
+    const struct raft_change change = {.cluster = cluster, .witness = side[1].witness[0]};
+    uint64_t index = side[0].index > side[1].index ? side[0].index : side[1].index;
+    struct raft_finding *f = finding_make(m, RAFT_STATE_DETERMINISM, &change, index, 0);
     if (!f)
         return;
-    side_add(f, finding_side(f, NULL, 0, ""), &change->other);
-    side_add(f, finding_side(f, NULL, 1, ""), &change->witness);
+    memcpy(f->side, side, 2 * sizeof *side);
+    f->sides = 2;
+    f->is_of_databases = true;
+    f->is_from_start = is_from_start;
+    grid_take(m, f);
 }
 
 /* ---- The table ---- */
@@ -376,7 +395,7 @@ static const struct {
     {RAFT_CHANGE_TERM, check_monotonic},
     {RAFT_CHANGE_ORDER, check_applied_in_order},
     {RAFT_CHANGE_TWICE, check_twice},
-    {RAFT_CHANGE_READ, check_reads},
+    {RAFT_CHANGE_CONFLICT, check_conflict},
 };
 
 void raft_properties_check(struct raft_model *m, const struct raft_change *change)

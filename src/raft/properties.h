@@ -38,6 +38,7 @@ struct raft_side {
     const struct raft_variant *variant; /* NULL: no entry (Election Safety, terms) */
     uint64_t value;                     /* the term led, the commit index or the term stated, the digest of the state,
                                            which time it was (Exactly once) */
+    uint64_t index, revision;           /* databases that differ: what this one holds; revision 0 otherwise */
     char id[RAFT_NODE_NAME];            /* the subject, where it is not a recorded node */
     struct raft_witness witness[RAFT_SIDE_WITNESSES];
     size_t witnesses;
@@ -56,6 +57,10 @@ struct raft_finding {
     uint64_t first;       /* Exactly once: the index at which it took effect before; 0: not known */
     uint64_t order;       /* of the fact that completed it */
     bool seen;            /* all of it is seen; false: at least one side is inferred */
+    const struct client_conflict *conflict; /* Linearizable reads: the two operations, in the order of the sides */
+    bool lost_write;      /* Linearizable reads: the first is an acknowledged write that the cluster no longer has */
+    bool is_of_databases; /* State machine determinism: two databases differ (rules/database.c) */
+    bool is_from_start;   /* databases that differ: both were loaded so, and had not changed in the run */
     struct raft_side side[RAFT_SIDES];
     size_t sides;
     uint64_t grid_first;     /* index of the first row; 0: no grid */
@@ -77,7 +82,7 @@ enum raft_change_kind {
     RAFT_CHANGE_TERM,     /* the node states term `now`, `before` it */
     RAFT_CHANGE_ORDER,    /* the node applied index `now` after index `before` */
     RAFT_CHANGE_TWICE,    /* a command of a client took effect at index `before`, which `other` shows, and again at `now` */
-    RAFT_CHANGE_READ,     /* a client was told something older than a write that `other` acknowledged, of index `before` */
+    RAFT_CHANGE_CONFLICT, /* the results of two operations of clients contradict each other: `conflict` */
 };
 
 struct raft_change {
@@ -88,10 +93,13 @@ struct raft_change {
     const struct raft_slot *old;
     const struct raft_term *term;
     struct raft_witness other;
+    const struct client_conflict *conflict;
     uint64_t before, now;
 };
 
 void raft_properties_check(struct raft_model *m, const struct raft_change *change);
+/* Two databases cannot both follow from one log. Each side has one witness, and its digest as `value`. */
+void raft_databases_differ(struct raft_model *m, size_t cluster, const struct raft_side side[2], bool is_from_start);
 /* The finding to tell first, NULL if there is none. */
 const struct raft_finding *raft_finding_first(const struct raft_model *m);
 void raft_findings_fini(struct raft_model *m);

@@ -60,14 +60,26 @@ void etcd_file_read(void *state, struct walk *w, void *file, const struct flow_w
 
 /* --- etcd_client.c --- */
 
-/* Keys that begin alike. */
+#define ETCD_BOUND_MAX 96
+#define ETCD_RANGES_MAX 256
+
+/* The start of a key: enough to compare it with the bound of a range. */
+struct etcd_key {
+    uint8_t data[ETCD_BOUND_MAX + 1];
+    uint8_t length;
+};
+/* A range of keys that clients have asked to delete. */
 struct etcd_range {
-    size_t common;
-    uint64_t prefix; /* digest of what they have in common */
+    struct etcd_key from, to;
+    unsigned pending;          /* requests without a result */
+    uint64_t revision, number; /* of the latest delete that removed something */
+    uint64_t numbered;         /* etcd_ranges.numbered when that was answered */
 };
 struct etcd_ranges {
-    struct etcd_range range[64];
+    struct etcd_range range[ETCD_RANGES_MAX];
     size_t count;
+    uint64_t numbered; /* requests so far */
+    bool has_others;   /* some ranges did not fit: any key may have been deleted */
 };
 struct etcd_ranges *etcd_ranges(void *state); /* that clients have deleted */
 bool etcd_call(void *state, struct walk *w, struct way *way, struct http2_call *call, const uint8_t *bytes, size_t length,

@@ -7,76 +7,142 @@
 #include <strings.h>
 
 #include "protocol/adapters/etcd.h"
-#include "protocol/map.h"
+#include "protocol/client.h"
 #include "util/alloc.h"
 
-#define KEYS_MAX 256  /* of one transaction: etcd allows 128 operations, in each of two branches */
+#define PARTS_MAX 256 /* of one transaction: etcd allows 128 operations, in each of two branches */
 #define NESTED_MAX 8  /* transactions in transactions, messages in messages */
-#define RANGES_MAX 64 /* of keys that were deleted at once */
+
+/* Numbers of fields. */
+enum { KEY = 1, RANGE_END = 2, RANGE_LIMIT = 3 };
+enum { PUT_VALUE = 2, PUT_LEASE = 3, PUT_IGNORE_VALUE = 5, PUT_IGNORE_LEASE = 6 };
+enum { TXN_COMPARE = 1, TXN_SUCCESS, TXN_FAILURE };
+enum { OP_RANGE = 1, OP_PUT, OP_DELETE, OP_TXN };
+enum { COMPARE_RESULT = 1, COMPARE_TARGET, COMPARE_KEY, COMPARE_VERSION, COMPARE_RANGE_END = 64 };
+enum { TARGET_VERSION, TARGET_CREATE, TARGET_MOD, TARGET_VALUE }; /* its operand is field COMPARE_VERSION + target */
+enum { HEADER = 1, HEADER_REVISION = 3, RANGE_PAIRS = 2, DELETE_COUNT = 2, TXN_SUCCEEDED = 2, TXN_RESPONSES = 3 };
+enum { PAIR_MODIFIED = 3, PAIR_VALUE = 5, PAIR_LEASE = 6 };
 
 struct bytes {
     const uint8_t *data;
     size_t length;
 };
 
-/* --- names and values --- */
-
-/* A key that is too long for a message is told by its end and a digest: clients put what is common in front. */
-static void key_text(struct bytes key, char out[48])
+/* `data` is NULL if the field is missing. */
+static struct bytes bytes_field(struct bytes message, uint32_t field)
 {
-    if (key.length < 30) {
-        entry_text(out, 48, key.data, key.length);
-        return;
+    struct bytes found = {NULL, 0};
+    found.data = pb_find(message.data, message.length, field, &found.length);
+    return found.data ? found : (struct bytes){NULL, 0};
+}
+
+/* Protocol buffers leave out empty strings. */
+static struct bytes string_field(struct bytes message, uint32_t field)
+{
+    struct bytes found = bytes_field(message, field);
+    return found.data ? found : (struct bytes){(const uint8_t *)"", 0};
+}
+
+static uint64_t number_field(struct bytes message, uint32_t field)
+{
+    for (struct pb b = pb_of(message.data, message.length); pb_next(&b);) {
+        if (b.field == field && !b.text)
+            return b.value;
     }
-    entry_text(out, 30, key.data + key.length - 29, 29);
-    snprintf(out + strlen(out), 48 - strlen(out), "~%016" PRIx64, map_key(key.data, key.length));
+    return 0;
 }
 
-static void request_name(const struct way *way, const struct http2_call *call, unsigned part, char out[48])
+/* --- range deletes --- */
+
+static struct etcd_key key_start(struct bytes key)
 {
-    const struct flow_connection *c = way->end ? way->end->connection : NULL;
-    snprintf(out, 48, "%" PRIu64 ".%" PRIu32 ".%u", c ? c->id : 0, call->stream, part);
+    struct etcd_key start = {.length = (uint8_t)(key.length < sizeof start.data ? key.length : sizeof start.data)};
+    memcpy(start.data, key.data, start.length);
+    return start;
 }
 
-/* --- keys that were deleted by the range: what is read there says nothing about writes that were seen --- */
-
-static bool is_in_range(const struct etcd_range *r, struct bytes key)
+static int key_compare(const struct etcd_key *a, const struct etcd_key *b)
 {
-    uint64_t digest = map_key(key.data, key.length < r->common ? key.length : r->common);
-    return key.length >= r->common && digest == r->prefix;
+    int order = memcmp(a->data, b->data, a->length < b->length ? a->length : b->length);
+    return order ? order : a->length - b->length;
 }
 
-/* Only what the range's two ends have in common is kept of it: it may cover more keys than were deleted. */
-static void range_deleted(struct etcd_ranges *all, struct bytes from, struct bytes to)
+static bool range_covers(const struct etcd_range *r, const struct etcd_key *key)
 {
-    size_t common = 0;
-    while (common < from.length && common < to.length && from.data[common] == to.data[common])
-        common++;
-    struct etcd_range r = {.common = common, .prefix = map_key(from.data, common)};
-    for (size_t i = 0; i < all->count; i++)
-        if (all->range[i].common == r.common && all->range[i].prefix == r.prefix)
-            return;
-    if (all->count == RANGES_MAX)
-        all->range[0] = (struct etcd_range){0}; /* everything */
-    else
-        all->range[all->count++] = r;
+    bool is_endless = r->to.length == 1 && !r->to.data[0];
+    return key_compare(&r->from, key) <= 0 && (is_endless || key_compare(key, &r->to) < 0);
 }
 
-static bool was_deleted(const struct etcd_ranges *all, struct bytes key)
+/* NULL: it does not fit. */
+static struct etcd_range *range_find(struct etcd_ranges *all, struct bytes from, struct bytes to)
 {
-    for (size_t i = 0; i < all->count; i++)
-        if (is_in_range(&all->range[i], key))
-            return true;
-    return false;
+    struct etcd_range wanted = {.from = key_start(from), .to = key_start(to)};
+    for (struct etcd_range *r = all->range; r < all->range + all->count; r++) {
+        if (!key_compare(&r->from, &wanted.from) && !key_compare(&r->to, &wanted.to))
+            return r;
+    }
+    if (all->count == ETCD_RANGES_MAX || from.length > ETCD_BOUND_MAX || to.length > ETCD_BOUND_MAX) {
+        all->has_others = true;
+        return NULL;
+    }
+    all->range[all->count] = wanted;
+    return &all->range[all->count++];
+}
+
+/* Concurrent deletes are ordered by revision. A later one counts even if its revision is lower: it may be that of
+ * another cluster. */
+static void range_answered(struct etcd_ranges *all, struct etcd_range *r, const struct client_operation *result)
+{
+    r->pending--;
+    if (result->outcome == CLIENT_DONE && (result->revision > r->revision || result->range > r->numbered)) {
+        r->revision = result->revision;
+        r->number = result->range;
+        r->numbered = all->numbered;
+    }
+}
+
+/* Tells a result which range deletes may have removed its key. */
+static void ranges_consult(const struct etcd_ranges *all, const struct etcd_key *key, struct client_operation *result)
+{
+    uint64_t latest = 0;
+    result->may_be_deleted = all->has_others;
+    for (const struct etcd_range *r = all->range; r < all->range + all->count; r++) {
+        if (!range_covers(r, key))
+            continue;
+        result->may_be_deleted |= r->pending || r->revision > result->revision;
+        if (r->revision > latest) {
+            latest = r->revision;
+            result->range = r->number;
+        }
+    }
 }
 
 /* --- requests --- */
 
-/* What a request does, remembered until its answer: call->memory. */
+/* Where an operation is in its call. */
+struct place {
+    uint32_t branch; /* TXN_SUCCESS or TXN_FAILURE; 0 outside of a transaction */
+    uint32_t index;  /* in that branch */
+    uint32_t depth;  /* of transactions within it */
+};
+
+/* One operation on a key or range. */
+struct part {
+    enum client_kind kind;
+    struct place place;
+    bool has_condition;
+    struct etcd_key key;
+    char key_text[48];
+    struct etcd_range *range; /* of a range delete, at the server */
+    uint64_t range_number;
+};
+
+/* A call from its request to its answer: call->memory. */
 struct asked {
-    bool read;
-    unsigned writes; /* keys */
-    char key[48];    /* of a read */
+    unsigned compares;
+    bool writes[TXN_FAILURE + 1]; /* by branch */
+    unsigned parts;
+    struct part part[];
 };
 
 struct service {
@@ -86,141 +152,233 @@ struct service {
     struct http2_call *call;
     const struct flow_at *at;
     size_t length;
-    struct asked *asked;
 };
+
+static bool is_at_server(const struct service *s)
+{
+    return s->way->direction == (s->call->answer ? FLOW_SENT : FLOW_RECEIVED);
+}
 
 static void tell(const struct service *s, struct raft_message *m, unsigned part)
 {
-    const char *slash = strrchr(s->call->path, '/');
-    request_name(s->way, s->call, part, m->client.request);
-    snprintf(m->name, sizeof m->name, "%s%s", slash + 1, s->call->answer ? "Response" : "");
+    const struct flow_connection *c = s->way->end ? s->way->end->connection : NULL;
+    snprintf(m->client.request, sizeof m->client.request, "%" PRIu64 ".%" PRIu32 ".%u", c ? c->id : 0, s->call->stream,
+             part);
+    snprintf(m->name, sizeof m->name, "%s%s", strrchr(s->call->path, '/') + 1, s->call->answer ? "Response" : "");
     m->client.via_leader = true;
     walk_message(s->walk, s->way, s->at, m, s->length);
 }
 
-/* A value that goes with its lease may be gone later, and nobody asked for that. */
-static void write_told(const struct service *s, struct bytes key, struct bytes value, bool certain)
+/* Takes the first comparison that asks this key for equality with a value, a revision, or absence. */
+static void condition_find(struct client_operation *op, struct bytes txn, struct bytes key)
 {
+    for (struct pb b = pb_of(txn.data, txn.length); pb_next(&b);) {
+        struct bytes compare = {b.data, b.length};
+        if (b.field != TXN_COMPARE || !b.text || number_field(compare, COMPARE_RESULT))
+            continue;
+        struct bytes compared = string_field(compare, COMPARE_KEY);
+        bool is_same_key = compared.length == key.length && !memcmp(compared.data, key.data, key.length);
+        uint64_t target = number_field(compare, COMPARE_TARGET);
+        if (!is_same_key || target > TARGET_VALUE || bytes_field(compare, COMPARE_RANGE_END).length)
+            continue;
+
+        uint32_t operand = COMPARE_VERSION + (uint32_t)target;
+        struct bytes value = string_field(compare, operand);
+        if (target == TARGET_VALUE)
+            client_expected_set(op, value.data, value.length);
+        else if (!number_field(compare, operand))
+            op->expected = CLIENT_VALUE_ABSENT;
+        else if (target == TARGET_MOD)
+            op->expected_revision = number_field(compare, operand);
+        if (op->expected || op->expected_revision)
+            return;
+    }
+}
+
+/* A read of the current value of one key, which is promised to be linearizable. */
+static bool is_plain_get(struct bytes request)
+{
+    for (struct pb b = pb_of(request.data, request.length); pb_next(&b);) {
+        if (b.field != KEY && b.field != RANGE_LIMIT && (b.text ? b.length : b.value))
+            return false;
+    }
+    return true;
+}
+
+/* The kind stays CLIENT_OTHER if the request is not checked. */
+static void operation_decode(struct client_operation *op, uint32_t type, struct bytes request)
+{
+    if (type == OP_RANGE && is_plain_get(request)) {
+        op->kind = CLIENT_GET;
+        op->read = true;
+    } else if (type == OP_DELETE) {
+        op->kind = bytes_field(request, RANGE_END).length ? CLIENT_DELETE_RANGE : CLIENT_DELETE;
+    } else if (type == OP_PUT) {
+        struct bytes value = string_field(request, PUT_VALUE);
+        op->kind = CLIENT_PUT;
+        op->may_expire = number_field(request, PUT_LEASE) || number_field(request, PUT_IGNORE_LEASE);
+        if (!number_field(request, PUT_IGNORE_VALUE))
+            client_value_set(op, value.data, value.length);
+    }
+}
+
+/* `txn` is the transaction whose comparisons must hold for it, if there is one. */
+static void operation_asked(const struct service *s, uint32_t type, struct bytes request, struct place place,
+                            struct bytes txn)
+{
+    struct asked *asked = s->call->memory;
     struct raft_message m = {.type = RAFT_CLIENT_REQUEST};
-    if (s->asked->writes == KEYS_MAX)
+    struct client_operation *op = &m.client;
+    struct bytes key = bytes_field(request, KEY);
+    operation_decode(op, type, request);
+    /* A read beside writes has their revision, and may have come before or after them. */
+    bool is_beside_writes = op->read && (asked->writes[place.branch] || place.depth);
+    if (!key.data || op->kind == CLIENT_OTHER || is_beside_writes || asked->parts == PARTS_MAX)
         return;
-    key_text(key, m.client.key);
-    m.client.value = certain && value.data ? map_key(value.data, value.length) : 0;
-    tell(s, &m, s->asked->writes++);
-}
 
-enum {
-    KEY = 1,
-    VALUE,
-    LEASE,
-    IGNORE_VALUE = 5,
-    RANGE_END = 2,
-    LIMIT,
-    REVISION,
-    SERIALIZABLE = 7,
-    KEYS_ONLY,
-    COUNT_ONLY
-};
+    client_key_set(op, key.data, key.length);
+    if (op->kind == CLIENT_PUT || op->kind == CLIENT_DELETE)
+        condition_find(op, txn, key);
 
-static void put(const struct service *s, const uint8_t *data, size_t length, bool certain)
-{
-    struct bytes key = {NULL, 0}, value = {(const uint8_t *)"", 0};
-    for (struct pb b = pb_of(data, length); pb_next(&b);) {
-        if (b.field == KEY && b.text)
-            key = (struct bytes){b.data, b.length};
-        if (b.field == VALUE && b.text)
-            value = (struct bytes){b.data, b.length};
-        if ((b.field == LEASE || b.field == IGNORE_VALUE) && b.value)
-            certain = false;
+    struct part part = {op->kind, place, op->expected || op->expected_revision, .key = key_start(key)};
+    memcpy(part.key_text, op->key, sizeof part.key_text);
+    if (op->kind == CLIENT_DELETE_RANGE && is_at_server(s)) {
+        part.range = range_find(s->ranges, key, bytes_field(request, RANGE_END));
+        part.range_number = op->range = ++s->ranges->numbered;
     }
-    if (key.data)
-        write_told(s, key, value, certain);
+    if (part.range)
+        part.range->pending++;
+
+    asked = s->call->memory = xrealloc(asked, sizeof *asked + (asked->parts + 1) * sizeof part);
+    asked->part[asked->parts] = part;
+    tell(s, &m, asked->parts++);
 }
 
-static void delete_range(const struct service *s, const uint8_t *data, size_t length)
+static void txn_survey(struct asked *asked, struct bytes txn)
 {
-    struct bytes key, end;
-    key.data = pb_find(data, length, KEY, &key.length);
-    end.data = pb_find(data, length, RANGE_END, &end.length);
-    if (key.data && end.data && end.length)
-        range_deleted(s->ranges, key, end);
-    else if (key.data)
-        write_told(s, key, (struct bytes){NULL, 0}, false);
-}
-
-/* One key, as it is now: all else is not compared with what was written. */
-static void range(const struct service *s, const uint8_t *data, size_t length)
-{
-    struct bytes key = {NULL, 0};
-    bool plain = true;
-    for (struct pb b = pb_of(data, length); pb_next(&b);) {
-        if (b.field == KEY && b.text)
-            key = (struct bytes){b.data, b.length};
-        else
-            plain &= b.field == LIMIT || !(b.text ? b.length : b.value);
-    }
-    struct raft_message m = {.type = RAFT_CLIENT_REQUEST, .client.read = true};
-    if (!key.data || !plain || was_deleted(s->ranges, key))
-        return;
-    key_text(key, m.client.key);
-    memcpy(s->asked->key, m.client.key, sizeof m.client.key);
-    s->asked->read = true;
-    tell(s, &m, 0);
-}
-
-/* TxnRequest {1: conditions, 2: what is done if they hold, 3: else}: {1: range, 2: put, 3: delete, 4: transaction}
- * each. */
-static void txn(const struct service *s, const uint8_t *data, size_t length, unsigned depth)
-{
-    size_t size;
-    bool conditions = pb_find(data, length, 1, &size) != NULL;
-    for (struct pb b = pb_of(data, length); pb_next(&b);) {
-        struct pb operation = pb_of(b.data, b.field == 2 || b.field == 3 ? b.length : 0);
-        while (b.text && pb_next(&operation)) {
-            if (operation.field == 2 && operation.text)
-                put(s, operation.data, operation.length, !conditions && !depth);
-            if (operation.field == 3 && operation.text)
-                delete_range(s, operation.data, operation.length);
-            if (operation.field == 4 && operation.text && depth < NESTED_MAX)
-                txn(s, operation.data, operation.length, depth + 1);
-        }
+    for (struct pb b = pb_of(txn.data, txn.length); pb_next(&b);) {
+        asked->compares += b.field == TXN_COMPARE;
+        if (b.text && (b.field == TXN_SUCCESS || b.field == TXN_FAILURE))
+            asked->writes[b.field] |= !bytes_field((struct bytes){b.data, b.length}, OP_RANGE).data;
     }
 }
 
-/* RangeResponse {1: header, 2: pairs {1: key, 5: value}} */
-static void answered(const struct service *s, const uint8_t *data, size_t length)
+/* `outer` is the place of a nested transaction. */
+static void txn_asked(const struct service *s, struct bytes txn, struct place outer)
 {
-    struct raft_message m = {.type = RAFT_CLIENT_RESULT, .success = true};
-    size_t size = 0;
-    if (s->asked->read) {
-        m.client.read = true;
-        memcpy(m.client.key, s->asked->key, sizeof m.client.key);
-        const uint8_t *pair = pb_find(data, length, 2, &size), *value = pair ? pb_find(pair, size, 5, &size) : NULL;
-        m.client.value = pair ? map_key(value ? value : (const uint8_t *)"", value ? size : 0) : 0;
-        tell(s, &m, 0);
+    uint32_t count[TXN_FAILURE + 1] = {0};
+    for (struct pb b = pb_of(txn.data, txn.length); pb_next(&b);) {
+        if (!b.text || (b.field != TXN_SUCCESS && b.field != TXN_FAILURE))
+            continue;
+        struct place place = outer.depth ? outer : (struct place){b.field, count[b.field]++, 0};
+        struct pb op = pb_of(b.data, b.length);
+        if (!pb_next(&op) || !op.text)
+            continue;
+
+        struct bytes request = {op.data, op.length};
+        if (op.field != OP_TXN)
+            operation_asked(s, op.field, request, place, b.field == TXN_SUCCESS ? txn : (struct bytes){NULL, 0});
+        else if (place.depth++ < NESTED_MAX)
+            txn_asked(s, request, place);
     }
-    for (unsigned i = 0; i < s->asked->writes; i++) {
-        m = (struct raft_message){.type = RAFT_CLIENT_RESULT, .success = true};
+}
+
+/* --- results --- */
+
+/* False: the response does not show what the operation did. */
+static bool response_decode(struct client_operation *result, enum client_kind kind, struct bytes response)
+{
+    if (kind == CLIENT_PUT)
+        return true;
+    if (!response.data)
+        return false;
+    if (kind != CLIENT_GET) {
+        result->outcome = number_field(response, DELETE_COUNT) ? CLIENT_DONE : CLIENT_UNCHANGED;
+        return true;
+    }
+
+    struct bytes pair = bytes_field(response, RANGE_PAIRS);
+    struct bytes value = string_field(pair, PAIR_VALUE);
+    result->value = CLIENT_VALUE_ABSENT;
+    if (pair.data)
+        client_value_set(result, value.data, value.length);
+    result->modified = number_field(pair, PAIR_MODIFIED);
+    result->may_expire = number_field(pair, PAIR_LEASE) != 0;
+    return true;
+}
+
+static struct bytes txn_response(struct bytes answer, uint32_t index)
+{
+    for (struct pb b = pb_of(answer.data, answer.length); pb_next(&b);) {
+        struct pb op = pb_of(b.data, b.text ? b.length : 0);
+        if (b.field == TXN_RESPONSES && !index-- && pb_next(&op) && op.text)
+            return (struct bytes){op.data, op.length};
+    }
+    return (struct bytes){NULL, 0};
+}
+
+/* False: the outcome is not known, as in a nested transaction. */
+static bool outcome_decode(struct client_operation *result, const struct asked *asked, const struct part *part,
+                           struct bytes answer)
+{
+    if (!part->place.branch)
+        return response_decode(result, part->kind, answer);
+
+    uint32_t taken = number_field(answer, TXN_SUCCEEDED) ? TXN_SUCCESS : TXN_FAILURE;
+    if (part->place.branch != taken) {
+        /* Among several comparisons, it is not known which one was false. */
+        bool shows_mismatch =
+            part->has_condition && !part->place.depth && asked->compares == 1 && !asked->writes[taken];
+        result->outcome = shows_mismatch ? CLIENT_UNCHANGED : CLIENT_REJECTED;
+        return true;
+    }
+    if (part->place.depth || !response_decode(result, part->kind, txn_response(answer, part->place.index)))
+        return false;
+    if (part->has_condition && result->outcome == CLIENT_UNCHANGED) /* a delete whose condition held, of no key */
+        result->outcome = CLIENT_REJECTED;
+    return true;
+}
+
+static void answered(const struct service *s, struct bytes answer)
+{
+    struct asked *asked = s->call->memory;
+    uint64_t revision = number_field(bytes_field(answer, HEADER), HEADER_REVISION);
+    for (unsigned i = 0; i < asked->parts; i++) {
+        const struct part *part = &asked->part[i];
+        struct raft_message m = {.type = RAFT_CLIENT_RESULT};
+        m.client = (struct client_operation){
+            .read = part->kind == CLIENT_GET, .revision = revision, .range = part->range_number};
+        if (!outcome_decode(&m.client, asked, part, answer))
+            continue;
+
+        m.success = m.client.outcome != CLIENT_REJECTED;
+        memcpy(m.client.key, part->key_text, sizeof m.client.key);
+        if (part->range)
+            range_answered(s->ranges, part->range, &m.client);
+        else if (part->kind != CLIENT_DELETE_RANGE && is_at_server(s))
+            ranges_consult(s->ranges, &part->key, &m.client);
         tell(s, &m, i);
     }
-    s->asked->read = false;
-    s->asked->writes = 0;
+    *asked = (struct asked){0};
 }
 
-static bool key_value(const struct service *s, const uint8_t *data, size_t length)
+static void key_value(const struct service *s, struct bytes message)
 {
     const char *method = strrchr(s->call->path, '/') + 1;
-    if (s->call->answer)
-        answered(s, data, length);
-    else if (!strcmp(method, "Put"))
-        put(s, data, length, true);
-    else if (!strcmp(method, "DeleteRange"))
-        delete_range(s, data, length);
-    else if (!strcmp(method, "Range"))
-        range(s, data, length);
-    else if (!strcmp(method, "Txn"))
-        txn(s, data, length, 0);
-    return false; /* the method names the message */
+    const struct place outside = {0};
+    const struct bytes no_txn = {NULL, 0};
+    if (s->call->answer) {
+        answered(s, message);
+    } else if (!strcmp(method, "Put")) {
+        operation_asked(s, OP_PUT, message, outside, no_txn);
+    } else if (!strcmp(method, "DeleteRange")) {
+        operation_asked(s, OP_DELETE, message, outside, no_txn);
+    } else if (!strcmp(method, "Range")) {
+        operation_asked(s, OP_RANGE, message, outside, no_txn);
+    } else if (!strcmp(method, "Txn")) {
+        txn_survey(s->call->memory, message);
+        txn_asked(s, message, outside);
+    }
 }
 
 /* --- raftpb in other programs --- */
@@ -266,10 +424,11 @@ static unsigned messages_within(const struct service *s, const uint8_t *data, si
 bool etcd_call(void *state, struct walk *w, struct way *way, struct http2_call *call, const uint8_t *bytes,
                size_t length, const struct flow_at *at, char name[32])
 {
-    struct service s = {etcd_ranges(state), w, way, call, at, length, call->memory};
+    struct service s = {etcd_ranges(state), w, way, call, at, length};
     if (strncmp(call->path, "/etcdserverpb.KV/", 17))
         return !call->answer && strcasestr(call->path, "raft") && messages_within(&s, bytes, length, 0, name);
-    if (!s.asked && !(s.asked = call->memory = xcalloc(1, sizeof *s.asked)))
-        return false;
-    return key_value(&s, bytes, length);
+    if (!call->memory)
+        call->memory = xcalloc(1, sizeof(struct asked));
+    key_value(&s, (struct bytes){bytes, length});
+    return false; /* the method names the message */
 }

@@ -7,19 +7,22 @@
 
 #include "protocol/adapter.h"
 #include "protocol/bolt.h"
+#include "protocol/database.h"
 #include "protocol/map.h"
+#include "protocol/protobuf.h"
 #include "util/alloc.h"
+#include "util/bytes.h"
 
 #define DATABASES_MAX 4096
 
 struct database {
     struct bolt *bolt;
-    uint64_t key;     /* of its file */
-    unsigned files;   /* that are open: one for what is written, one for each that reads */
-    uint32_t process; /* that opened it */
-    uint64_t index;   /* that was told last */
-    uint64_t digest;  /* of all changes since the first, whatever their order */
-    bool incomplete;  /* some were compacted: what is there does not tell the digest */
+    uint64_t key;             /* of its file */
+    unsigned files;           /* that are open: one for what is written, one for each that reads */
+    uint32_t process;         /* that opened it */
+    uint64_t index, revision; /* that were told last */
+    uint64_t digest;          /* of all changes since the first, whatever their order */
+    bool incomplete;          /* some were compacted: what is there does not tell the digest */
 };
 
 struct state {
@@ -117,6 +120,58 @@ static bool is_compacted(const struct database *d)
            bolt_get(d->bolt, "meta", "scheduledCompactRev").data;
 }
 
+/* A revision is eight bytes, "_", and eight bytes that number the changes within it. A "t" after it marks a deletion.
+ */
+enum { REVISION_LENGTH = 17, PAIR_KEY = 1, PAIR_VALUE = 5 };
+
+static uint64_t revision_decode(struct bolt_bytes b)
+{
+    return b.length >= REVISION_LENGTH ? be64(b.data) : 0;
+}
+
+/* Compaction may have removed the latest change, if it was a deletion. An empty database has revision 1. */
+static uint64_t revision_of(const struct database *d)
+{
+    uint64_t changed = revision_decode(bolt_last(d->bolt, "key"));
+    uint64_t compacted = revision_decode(bolt_get(d->bolt, "meta", "scheduledCompactRev"));
+    uint64_t revision = changed > compacted ? changed : compacted;
+    return revision ? revision : 1;
+}
+
+struct visitor {
+    database_change_fn fn;
+    void *context;
+};
+
+static void change_decode(void *context, struct bolt_bytes revision, struct bolt_bytes pair)
+{
+    const struct visitor *visitor = context;
+    struct database_change change = {.revision = revision_decode(revision)};
+    change.key = pb_find(pair.data, pair.length, PAIR_KEY, &change.key_length);
+    if (revision.length == REVISION_LENGTH) {
+        change.value = pb_find(pair.data, pair.length, PAIR_VALUE, &change.value_length);
+        change.value = change.value ? change.value : (const uint8_t *)"";
+    }
+    if (change.key && change.revision)
+        visitor->fn(visitor->context, &change);
+}
+
+static void changes_each(const void *content, database_change_fn fn, void *context)
+{
+    bolt_each(content, "key", change_decode, &(struct visitor){fn, context});
+}
+
+static void state_tell(struct walk *w, struct database *d, const struct flow_at *at, bool loaded)
+{
+    const struct database_view view = {d->bolt, changes_each};
+    struct raft_fact fact = {.kind = RAFT_FACT_APPLY, .loaded = loaded, .from_database = true, .database = &view};
+    d->index = fact.index = fact.entry.index = index_of(d);
+    d->revision = fact.revision = revision_of(d);
+    fact.entry.digest = d->incomplete ? 0 : d->digest;
+    if (fact.index)
+        walk_fact(w, &adapter_etcd_db, at, &fact);
+}
+
 static void file_write(void *state, struct walk *w, void *file, const struct flow_write *write)
 {
     struct database *d = database_of(file, write->file);
@@ -127,27 +182,23 @@ static void file_write(void *state, struct walk *w, void *file, const struct flo
     bolt_changes(d->bolt, "key", change_add, d);
     d->process = write->done.process;
     d->incomplete |= is_compacted(d);
-    struct raft_fact fact = {.kind = RAFT_FACT_APPLY, .index = index_of(d), .from_database = true};
-    if (fact.index <= d->index)
-        return;
-    d->index = fact.entry.index = fact.index;
-    fact.entry.digest = d->incomplete ? 0 : d->digest;
-    walk_fact(w, &adapter_etcd_db, &write->done, &fact);
+    if (index_of(d) > d->index || revision_of(d) != d->revision)
+        state_tell(w, d, &write->done, false);
 }
 
 /* What is there when it is opened. Later reads are of a file that grew. */
 static void file_read(void *state, struct walk *w, void *file, const struct flow_write *content)
 {
     struct database *d = database_of(file, content->file);
-    (void)state, (void)w;
+    (void)state;
     if (!d || content->read_only || d->process == content->done.process ||
         !bolt_read(d->bolt, content->offset, content->data, content->length))
         return;
     d->process = content->done.process;
-    d->index = index_of(d);
     d->incomplete = is_compacted(d);
     d->digest = 0;
     bolt_each(d->bolt, "key", change_add, d);
+    state_tell(w, d, &content->done, true);
 }
 
 const struct protocol_adapter adapter_etcd_db = {

@@ -6,8 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include <xxhash.h>
-
+#include "protocol/client.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -109,9 +108,9 @@ static void request_keep(struct raftkv *s, const struct way *way, const char *ta
     map_put(&s->requests, key, r);
 }
 
-static uint64_t value_digest(const char *value)
+static void value_set(struct raft_message *m, const char *value)
 {
-    return XXH3_64bits(value, strlen(value));
+    client_value_set(&m->client, value, strlen(value));
 }
 
 /* What the entry of a command will hold; "" for what is not one. */
@@ -143,8 +142,10 @@ static void request(struct raftkv *s, struct walk *w, struct way *way, const str
     if (!is_one_of(l->word[1], told))
         return;
     command_text(l, command, sizeof command);
-    if (*command || m.client.read)
+    if (*command || m.client.read) {
         memcpy(r.key, l->word[2], sizeof r.key);
+        m.client.kind = m.client.read ? CLIENT_GET : CLIENT_PUT;
+    }
     memcpy(m.client.key, r.key, sizeof m.client.key);
     memcpy(m.client.once, r.once, sizeof m.client.once);
     text_copy(l->word[1], m.name, sizeof m.name);
@@ -155,7 +156,7 @@ static void request(struct raftkv *s, struct walk *w, struct way *way, const str
         m.entries = 1;
     }
     if (!strcmp(l->word[1], "PUT"))
-        m.client.value = value_digest(l->word[3]);
+        value_set(&m, l->word[3]);
     request_keep(s, way, l->word[0], &r);
     walk_message(w, way, at, &m, length);
 }
@@ -175,9 +176,13 @@ static void result(struct raftkv *s, struct walk *w, struct way *way, const stru
     if (ok && l->words > 2)
         m.match = strtoull(l->word[2], NULL, 10);
     if (ok && l->words > 3)
-        m.client.value = value_digest(l->word[3]);
+        value_set(&m, l->word[3]);
     if (!strcmp(l->word[1], "VALUE"))
-        m.client.value = value_digest(l->words > 2 ? l->word[2] : "");
+        value_set(&m, l->word[2]);
+    if (!strcmp(l->word[1], "NONE"))
+        m.client.value = CLIENT_VALUE_ABSENT;
+    if (!m.success && !strcmp(l->word[2], "not")) /* "not leader", "not understood": nothing was appended */
+        m.client.outcome = CLIENT_REJECTED;
     free(r);
     walk_message(w, way, at, &m, length);
 }

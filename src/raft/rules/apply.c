@@ -395,7 +395,7 @@ static void before(struct step *s, void *state)
         machine_sent(s, state);
     if (f->kind == RAFT_FACT_SNAPSHOT && !f->again)
         machine_snapshot(s, state);
-    if (f->kind != RAFT_FACT_APPLY)
+    if (f->kind != RAFT_FACT_APPLY || f->from_database)
         return;
     check_order(s, state);
     check_outcome(s, state);

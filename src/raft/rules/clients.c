@@ -1,9 +1,11 @@
-/* What clients ask and are told: T21, T23 for a command that was sent again, and the properties that reads see what was
- * acknowledged and that a command takes effect once. */
+/* The rules about clients: T21 for reads, and T23 for a command that was sent again. This file also reports the conflicts
+ * that the history check found (raft/conflict.h), since their cause depends on what the nodes knew at the time. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "protocol/map.h"
+#include "raft/conflict.h"
 #include "raft/rules/families.h"
 #include "util/alloc.h"
 
@@ -17,23 +19,6 @@ struct read {
     bool via_leader;
     struct raft_letter asked;
 };
-
-/* A write of a key, from its request on. */
-struct write {
-    uint64_t request, key, once; /* hashes: there are many; once 0: it may be done each time it is sent */
-    uint64_t value, index;
-    uint64_t asked, answered; /* orders; answered 0: not yet */
-    struct raft_witness at;   /* of the answer */
-};
-
-/* Writes that are remembered: the latest of each key that is not superseded, and those not answered, by age. When there are
- * more, the oldest are forgotten, many at a time, and first those that wait for an answer, which may never come. What was
- * forgotten may still be read, and must not be taken for nonsense then: see `forgotten`. */
-#define WRITES_KEPT 4096
-#define WRITES_DROPPED 1024
-
-/* A set of what was forgotten, as a Bloom filter: it may say yes where it should say no. Then a stale read is missed. */
-#define FORGOTTEN_BITS (1u << 20)
 
 /* A command that is to be applied once. */
 struct once {
@@ -59,6 +44,7 @@ struct result_sent {
 /* How far the state machine of a node is, and its state's digest, 0 if that is not known. */
 struct machine {
     uint64_t index, state;
+    uint64_t revision; /* of its database; 0 if none was seen */
 };
 
 struct clients {
@@ -68,9 +54,7 @@ struct clients {
     struct result_sent *result; /* RESULTS_KEPT, by the lower bits of the id */
     struct read *read;
     size_t reads;
-    struct write *write;        /* oldest first */
-    size_t writes;
-    uint8_t *forgotten;         /* keys, and keys with a value, hashed */
+    struct map heartbeats;      /* by leader and peer: the order of the last answer */
     bool still;                 /* an entry left the digest of the state as it was: it is not of the index as well */
 };
 
@@ -251,6 +235,8 @@ static void machine_applies(struct step *s, struct clients *c)
 {
     struct machine *m = each_of(s, &c->machine, sizeof *m);
     const struct raft_entry *e = &s->fact->entry;
+    if (m && s->fact->from_database)
+        m->revision = s->fact->revision;
     if (!m || !e->term || !e->index)
         return;
     if (m->index + 1 == e->index && m->state && e->digest) {
@@ -259,7 +245,7 @@ static void machine_applies(struct step *s, struct clients *c)
         else
             check_effect(s, c);
     }
-    *m = (struct machine){e->index, e->digest};
+    *m = (struct machine){e->index, e->digest, m->revision};
 }
 
 /* --- reads (T21) --- */
@@ -277,150 +263,41 @@ static void read_open(struct step *s, struct clients *c, const struct raft_messa
     memcpy(r->key, m->client.key, sizeof r->key);
 }
 
-/* Of a write whose value is not known, the key: it may have left any. */
-static uint64_t forgotten_hash(uint64_t key, uint64_t value)
+/* Answers to heartbeats are not in the book of a node. They confirm a leader as well as any other answer. */
+static uint64_t heartbeat_key(const struct step *s, const char *peer)
 {
-    uint64_t h = key ^ (value * 0x9e3779b97f4a7c15u);
-    h = (h ^ (h >> 31)) * 0xbf58476d1ce4e5b9u;
-    return h ^ (h >> 29);
+    return hash(peer) + (uint64_t)(s->node - s->model->node);
 }
 
-static bool was_forgotten(const struct clients *c, uint64_t key, uint64_t value)
+static void heartbeat_answered(struct step *s, struct clients *c, const struct raft_message *m)
 {
-    uint64_t h = forgotten_hash(key, value), one = h % FORGOTTEN_BITS, two = (h >> 32) % FORGOTTEN_BITS;
-    return c->forgotten && c->forgotten[one / 8] >> one % 8 & 1 && c->forgotten[two / 8] >> two % 8 & 1;
-}
-
-static void forget(struct clients *c, const struct write *w)
-{
-    uint64_t h = forgotten_hash(w->key, w->value), one = h % FORGOTTEN_BITS, two = (h >> 32) % FORGOTTEN_BITS;
-    c->forgotten[one / 8] |= (uint8_t)(1u << one % 8);
-    c->forgotten[two / 8] |= (uint8_t)(1u << two % 8);
-}
-
-/* Room for more: the oldest go that were not answered, then the oldest. */
-static void writes_drop(struct clients *c)
-{
-    size_t waiting = 0, gone = 0, kept = 0;
-    if (!c->forgotten)
-        c->forgotten = xcalloc(1, FORGOTTEN_BITS / 8);
-    for (size_t i = 0; i < c->writes; i++)
-        waiting += !c->write[i].answered;
-    size_t others = waiting < WRITES_DROPPED ? WRITES_DROPPED - waiting : 0; /* answered ones that have to go, too */
-    for (size_t i = 0; i < c->writes; i++) {
-        const struct write *w = &c->write[i];
-        if (gone < WRITES_DROPPED && (!w->answered || others)) {
-            others -= w->answered != 0;
-            forget(c, w);
-            gone++;
-        } else {
-            c->write[kept++] = *w;
-        }
-    }
-    c->writes = kept;
-}
-
-/* A repetition of a command that is done once leaves what the first left. */
-static void write_open(struct step *s, struct clients *c, const struct raft_message *m)
-{
-    const struct once *o = m->client.once[0] ? once_find(c, hash(m->client.once)) : NULL;
-    if (!c->write)
-        c->write = xmalloc(WRITES_KEPT * sizeof *c->write);
-    if (c->writes == WRITES_KEPT)
-        writes_drop(c);
-    if (c->writes == WRITES_KEPT)
-        return;
-    uint64_t value = o && o->value ? o->value : m->client.value, once = m->client.once[0] ? hash(m->client.once) : 0;
-    c->write[c->writes++] = (struct write){.request = hash(m->client.request), .key = hash(m->client.key), .once = once, .value = value,
-                                           .asked = s->model->facts};
-}
-
-static struct write *write_find(struct clients *c, const struct raft_message *m)
-{
-    uint64_t request = hash(m->client.request);
-    for (size_t i = c->writes; i-- > 0;) {
-        if (c->write[i].request == request)
-            return &c->write[i];
-    }
-    return NULL;
-}
-
-/* An acknowledged write takes the place of those of its key that were acknowledged before it was asked for. */
-static void write_close(struct step *s, struct clients *c, const struct raft_message *m)
-{
-    struct write *w = write_find(c, m);
-    if (!w)
-        return;
-    w->answered = m->success ? s->model->facts : 0;
-    w->index = m->match;
-    w->value = w->value ? w->value : m->client.value; /* what a count came to, only the answer tells */
-    w->at = step_witness(s, RAFT_HOW_ANSWERED, true);
-    struct write kept = *w;
-    size_t count = 0;
-    for (size_t i = 0; i < c->writes; i++) {
-        struct write *o = &c->write[i];
-        bool superseded = kept.answered && o->key == kept.key && o->answered && o->answered < kept.asked;
-        if (kept.once && o->once == kept.once && !o->value)
-            o->value = kept.value;
-        if (superseded)
-            continue;
-        if (count != i) /* most often nothing has gone before it */
-            c->write[count] = *o;
-        count++;
-    }
-    c->writes = count;
+    bool is_in_own_term = m->term && m->term == s->node->leading;
+    if (c->reads && m->success && is_in_own_term && s->fact->kind == RAFT_FACT_RECEIVED)
+        map_put(&c->heartbeats, heartbeat_key(s, m->from), (void *)(uintptr_t)s->model->facts);
 }
 
 struct contact {
-    const struct raft_node *node;
+    const struct step *step;
+    const struct clients *clients;
     uint64_t since; /* order */
 };
 
 static bool contacted(void *context, const char *id)
 {
     const struct contact *c = context;
-    const struct raft_exchange *x = book_find(&c->node->book, id);
-    return strcmp(id, c->node->id) == 0 ||
-           (x && x->result_got.at.how != RAFT_HOW_NONE && x->result_got.at.order > c->since &&
-            (!x->confirmed || x->confirmed > c->since));
-}
+    const struct raft_node *n = c->step->node;
+    if (!strcmp(id, n->id) || (uintptr_t)map_get(&c->clients->heartbeats, heartbeat_key(c->step, id)) > c->since)
+        return true;
 
-/* The read was told a value that an acknowledged write had replaced before it was asked. */
-static const struct write *read_is_stale(const struct clients *c, const struct read *r, const struct raft_message *m,
-                                         const char *protocol)
-{
-    const struct write *due = NULL;
-    uint64_t key = hash(r->key);
-    for (size_t i = 0; i < c->writes && !strcmp(protocol, "mark"); i++) { /* marks name the index as of which a read is answered */
-        const struct write *w = &c->write[i];
-        if (w->key == key && m->match && w->index > m->match && w->answered && w->answered < r->asked.at.order)
-            return w;
-    }
-    for (size_t i = 0; i < c->writes; i++) {
-        const struct write *w = &c->write[i];
-        if (w->key != key)
-            continue;
-        if (!w->value || w->value == m->client.value) /* it may have left any value */
-            return NULL;
-        if (w->answered && w->answered < r->asked.at.order)
-            due = w;
-    }
-    return was_forgotten(c, key, 0) || was_forgotten(c, key, m->client.value) ? NULL : due;
-}
-
-static void stale_finding(struct step *s, const struct read *r, const struct write *due)
-{
-    struct raft_change change = {.kind = RAFT_CHANGE_READ, .cluster = s->node->cluster, .other = due->at,
-                                 .before = due->index, .witness = step_witness(s, RAFT_HOW_READ, true),
-                                 .now = r->asked.at.sequence};
-    raft_properties_check(s->model, &change);
+    const struct raft_exchange *x = book_find(&n->book, id);
+    bool has_answered = x && x->result_got.at.how != RAFT_HOW_NONE && x->result_got.at.order > c->since;
+    return has_answered && (!x->confirmed || x->confirmed > c->since);
 }
 
 /* Where the command of a write that is to be done once was committed again. 0: nowhere. */
-static uint64_t committed_again(struct step *s, const struct clients *c, const struct write *w)
+static uint64_t committed_again(struct step *s, const struct once *o, const struct conflict_side *w)
 {
-    const struct once *o = w->once && w->index ? once_find(c, w->once) : NULL;
-    if (!o || stands_at(s, o, w->index) != YES)
+    if (!o || !w->index || stands_at(s, o, w->index) != YES)
         return 0;
     for (uint64_t i = w->index + 1; i <= s->node->last && i - w->index < REPEATS_LOOKED_AT; i++) {
         const struct raft_slot *slot = raft_node_slot(s->node, i);
@@ -432,9 +309,10 @@ static uint64_t committed_again(struct step *s, const struct clients *c, const s
 
 /* A confirmed read is of the latest state. If that is not what the only write left, which was repeated, the repetition was
  * done. */
-static bool read_shows_repetition(struct step *s, const struct clients *c, const struct write *due)
+static bool read_shows_repetition(struct step *s, const struct clients *c, const struct conflict_side *due)
 {
-    uint64_t again = committed_again(s, c, due);
+    const struct once *o = due->request.once[0] ? once_find(c, hash(due->request.once)) : NULL;
+    uint64_t again = committed_again(s, o, due);
     if (!again)
         return false;
     struct raft_break *b = break_add(s, RAFT_T23, RAFT_SPOILS_STATE, s->node->term, again, "once");
@@ -443,39 +321,29 @@ static bool read_shows_repetition(struct step *s, const struct clients *c, const
                "client was told",
                say_subject(s->node->name), say_index(again), say_index(due->index));
     break_reason(b, &due->at, "answers the command for the first time");
-    break_reason(b, &once_find(c, due->once)->again, "is sent the command again");
+    break_reason(b, &o->again, "is sent the command again");
     break_likely(b, "that the read saw the repetition, and nothing else that spoilt the state, was not seen; marks of "
                     "the state would show it");
     twice_finding(s, &due->at, due->index, again, true);
     return true;
 }
 
-/* Members contradict each other in what was committed, from the write or an earlier entry on: it may be gone, and no leader, asked or
- * not, knows of it. */
-static bool write_is_lost(const struct step *s, const struct write *w)
-{
-    for (size_t i = 0; i < s->model->findings; i++) {
-        const struct raft_finding *f = &s->model->finding[i];
-        if (f->cluster == s->node->cluster && (!w->index || f->index <= w->index) &&
-            (f->property == RAFT_STATE_MACHINE_SAFETY || f->property == RAFT_LEADER_COMPLETENESS))
-            return true;
-    }
-    return false;
-}
-
 /* Whether the node may answer: it leads, has committed an entry of its term, and heard from a majority since it was
- * asked. */
-static bool check_read(struct step *s, const struct read *r, bool stale)
+ * asked. A follower may have asked its leader, and a node with marks may hold a lease. Only a stale result proves that
+ * they did not. */
+static bool check_read(struct step *s, const struct clients *c, const struct read *r, bool stale)
 {
     struct raft_node *n = s->node;
-    const struct raft_members *members = members_at(&n->book, n->last);
-    struct contact c = {n, r->asked.at.order};
     bool leads = node_leads(n);
-    bool majority = members && members_majority(members->text, contacted, &c);
-    if ((leads && majority && leader_committed_own(s)) || (r->via_leader && !stale))
+    if (!stale && (r->via_leader || !leads || !n->book.exchanges || !strcmp(s->fact->protocol, "mark")))
         return true;
-    if (leads && !majority && !stale && !n->book.exchanges) /* whom it heard from cannot be read */
+
+    const struct raft_members *members = members_at(&n->book, n->last);
+    struct contact contact = {s, c, r->asked.at.order};
+    bool majority = members && members_majority(members->text, contacted, &contact);
+    if (leads && majority && leader_committed_own(s))
         return true;
+
     struct raft_break *b = break_add(s, RAFT_T21, RAFT_SPOILS_READ, n->leading, 0, "");
     if (!leads)
         break_text(b, "follower", "{} answered a read of \"{}\" without leading", say_subject(n->name),
@@ -489,13 +357,202 @@ static bool check_read(struct step *s, const struct read *r, bool stale)
         break_text(b, "own-term",
                    "{}, leader of term {}, answered a read of \"{}\" before an entry of its term was committed",
                    say_subject(n->name), say_term(n->leading), say_text(r->key));
-    if (b)
-        break_reason(b, &r->asked.at, "is asked to read \"{}\"", say_text(r->key));
-    if (!stale && (!leads || !members))
-        break_likely(
-            b,
-            "whether a leader confirmed the read for it was not seen; what it sent to others meanwhile would show it");
+    break_reason(b, &r->asked.at, "is asked to read \"{}\"", say_text(r->key));
+    if (!stale && !members)
+        break_likely(b, "the members of the cluster were not seen, so the majority is not known");
     return false;
+}
+
+/* --- conflicts --- */
+
+/* Results that name their index are checked in commit.c. An adapter that sets `via_leader` sees the Raft messages too,
+ * so the commit would have been seen. */
+static bool is_premature(struct step *s, const struct conflict_side *side)
+{
+    bool is_write = !side->request.read && side->result.outcome == CLIENT_DONE;
+    if (!is_write || side->index || !side->request.via_leader || !s->node->book.exchanges)
+        return false;
+    if (s->cluster->committed > side->log_begin)
+        return false;
+    if (node_leads(s->node))
+        return members_at(&s->node->book, s->node->last) && !leader_committed(s, side->log_begin + 1);
+    return true;
+}
+
+static void premature_report(struct step *s, const struct conflict_side *side, const struct raft_witness *asked)
+{
+    struct raft_break *b = break_add(s, RAFT_T09, RAFT_SPOILS_READ, s->node->term, side->log_begin + 1, "");
+    break_text(b, "acknowledged", "{} acknowledged a write of \"{}\" before any entry after index {} was committed",
+               say_subject(s->node->name), say_text(side->request.key), say_index(side->log_begin));
+    break_reason(b, asked, "is asked to write \"{}\"", say_text(side->request.key));
+    if (!node_leads(s->node))
+        break_likely(b, "it did not lead, and the leader may have committed more than the recording shows");
+}
+
+static void side_capture(struct step *s, struct conflict_side *side)
+{
+    const struct raft_message *m = s->fact->message;
+    if (side->call == s->model->facts) {
+        side->request = m->client;
+        side->at = step_witness(s, RAFT_HOW_ASKED, true);
+        side->term = node_leads(s->node) ? s->node->leading : 0;
+        side->log_begin = side->term ? s->node->last : s->cluster->committed;
+    }
+    if (side->answer == s->model->facts) {
+        const struct raft_witness asked = side->at;
+        side->result = m->client;
+        side->index = m->match;
+        side->log_end = s->node->last > s->cluster->committed ? s->node->last : s->cluster->committed;
+        side->at = step_witness(s, side->request.kind == CLIENT_GET ? RAFT_HOW_READ : RAFT_HOW_ANSWERED, true);
+        side->is_premature = is_premature(s, side);
+        if (side->is_premature)
+            premature_report(s, side, &asked);
+    }
+}
+
+static bool has_finding(const struct raft_model *m, size_t cluster, enum raft_property property, uint64_t up_to)
+{
+    for (size_t i = 0; i < m->findings; i++) {
+        const struct raft_finding *f = &m->finding[i];
+        if (f->cluster == cluster && f->property == property && f->index <= up_to)
+            return true;
+    }
+    return false;
+}
+
+/* The first index that the write can have was committed with an entry of a later term. */
+static bool is_superseded(struct step *s, const struct conflict_side *write)
+{
+    const struct raft_variant *v = write->term ? raft_cluster_entries(s->cluster, write->log_begin + 1) : NULL;
+    while (v && (v->committed.how == RAFT_HOW_NONE || v->term <= write->term))
+        v = v->next;
+    return v != NULL;
+}
+
+/* No way of reading finds a write after the committed logs have diverged at or before it. A node that is a cluster by
+ * itself has nobody to ask: it has lost the write if it lacks it after a restart. */
+static bool is_write_gone(struct step *s, const struct client_conflict *conflict)
+{
+    uint64_t up_to = conflict->index ? conflict->index : UINT64_MAX;
+    if (has_finding(s->model, s->node->cluster, RAFT_STATE_MACHINE_SAFETY, up_to) ||
+        has_finding(s->model, s->node->cluster, RAFT_LEADER_COMPLETENESS, up_to))
+        return true;
+
+    if (conflict->first.is_premature && is_superseded(s, &conflict->first))
+        return true;
+
+    const struct raft_witness *first = &conflict->first.at;
+    bool has_restarted = first->node == conflict->second.at.node && first->process != conflict->second.at.process;
+    return has_restarted && node_is_alone(s->node);
+}
+
+/* The read found the write, with another value or, in databases that differ, under another revision. */
+static bool sees_same_write(const struct step *s, const struct conflict_side *first, const struct conflict_side *read)
+{
+    uint64_t revision = first->request.read ? first->result.modified : first->result.revision;
+    uint64_t value = first->request.read ? first->result.value : first->request.value;
+    if (revision && read->result.modified == revision)
+        return true;
+    return read->result.value == value && has_finding(s->model, s->node->cluster, RAFT_STATE_DETERMINISM, UINT64_MAX);
+}
+
+static enum conflict_kind conflict_classify(struct step *s, const struct client_conflict *conflict)
+{
+    const struct conflict_side *first = &conflict->first;
+    const struct conflict_side *second = &conflict->second;
+    bool is_in_sequence = first->answer && first->answer < second->call;
+    bool is_acknowledged_write = !first->request.read && first->result.outcome == CLIENT_DONE;
+    if (is_in_sequence && is_acknowledged_write && is_write_gone(s, conflict))
+        return CONFLICT_LOST_WRITE;
+    return is_in_sequence && second->request.read && !sees_same_write(s, first, second) ? CONFLICT_STALE_READ : CONFLICT_OTHER;
+}
+
+/* Returns the conflict that this fact completes, or NULL. */
+static struct client_conflict *conflicts_see(struct step *s)
+{
+    struct client_conflict *completed = NULL;
+    for (size_t i = 0; i < s->model->conflicts; i++) {
+        struct client_conflict *conflict = &s->model->conflict[i];
+        side_capture(s, &conflict->first);
+        side_capture(s, &conflict->second);
+
+        uint64_t first_end = conflict->first.answer ? conflict->first.answer : conflict->first.call;
+        uint64_t end = first_end > conflict->second.answer ? first_end : conflict->second.answer;
+        bool has_both = conflict->first.at.how != RAFT_HOW_NONE && conflict->second.at.how != RAFT_HOW_NONE;
+        if (end == s->model->facts && has_both)
+            completed = conflict;
+    }
+    if (completed)
+        completed->kind = conflict_classify(s, completed);
+    return completed;
+}
+
+static void conflict_report(struct step *s, const struct client_conflict *conflict)
+{
+    raft_properties_check(s->model, &(struct raft_change){.kind = RAFT_CHANGE_CONFLICT,
+                                                          .cluster = s->node->cluster,
+                                                          .witness = step_witness(s, RAFT_HOW_ANSWERED, true),
+                                                          .conflict = conflict});
+}
+
+/* The node had committed the write that its read missed. Either it did not wait until the write was applied (T21), or
+ * its state machine dropped the write (T23). Both are noted, and stale_causes_settle keeps the one that fits. */
+static void note_unapplied(struct step *s, struct clients *c, const struct read *r, const struct client_conflict *conflict)
+{
+    const struct machine *machine = each_of(s, &c->machine, sizeof *machine);
+    uint64_t committed = conflict->first.log_end;
+    if (!r->via_leader || !machine->revision || !committed || s->node->commit < committed)
+        return;
+
+    struct raft_break *b = break_add(s, RAFT_T23, RAFT_SPOILS_READ, s->node->term, committed, "");
+    break_text(b, "unapplied", "{} did not apply a write of \"{}\" that it had committed: its commit index is {}",
+               say_subject(s->node->name), say_text(r->key), say_index(s->node->commit));
+    break_reason(b, &r->asked.at, "is asked to read \"{}\"", say_text(r->key));
+    break_likely(b, "its database never reached that write, but the run may have ended too early; then the read did "
+                    "not wait for the state machine");
+}
+
+static bool is_unapplied(const struct raft_break *b)
+{
+    return b->class == RAFT_T23 && b->spoils == RAFT_SPOILS_READ;
+}
+
+/* Whether the database of the node went on to reach the write that its read at `b` had missed. */
+static bool has_caught_up(const struct raft_model *m, const struct clients *c, const struct raft_break *b)
+{
+    const struct machine *machine = each_at(&c->machine, b->at.node);
+    for (size_t i = 0; i < m->conflicts && machine; i++) {
+        const struct client_operation *shown = &m->conflict[i].first.result;
+        if (m->conflict[i].second.answer == b->at.order)
+            return machine->revision >= (shown->modified ? shown->modified : shown->revision);
+    }
+    return false;
+}
+
+/* If states differ, that explains the reads, and neither break stays. */
+static bool stale_cause_stays(const struct raft_model *m, const struct clients *c, const struct raft_break *b)
+{
+    bool has_rival = b->class == RAFT_T21 && b > m->rule_break && is_unapplied(b - 1) && b[-1].at.order == b->at.order;
+    if (!has_rival && !is_unapplied(b))
+        return true;
+    if (has_finding(m, b->cluster, RAFT_STATE_DETERMINISM, UINT64_MAX))
+        return false;
+    return has_caught_up(m, c, b) == has_rival;
+}
+
+static void stale_causes_settle(struct raft_model *m, void *state)
+{
+    bool *stays = xcalloc(m->breaks + 1, sizeof *stays);
+    for (size_t i = 0; i < m->breaks; i++)
+        stays[i] = stale_cause_stays(m, state, &m->rule_break[i]);
+
+    size_t kept = 0;
+    for (size_t i = 0; i < m->breaks; i++) {
+        if (stays[i])
+            m->rule_break[kept++] = m->rule_break[i];
+    }
+    m->breaks = kept;
+    free(stays);
 }
 
 /* The place of the read that this is the answer to; c->reads: none. */
@@ -508,19 +565,28 @@ static size_t read_find(const struct step *s, const struct clients *c, const str
     return i;
 }
 
-static void read_close(struct step *s, struct clients *c, const struct raft_message *m)
+/* A write that is gone, or was acknowledged too early, proves nothing about the read. Revisions of databases that differ
+ * cannot be compared. */
+static bool is_reader_at_fault(struct step *s, const struct read *r, const struct client_conflict *conflict)
 {
-    size_t i = read_find(s, c, m);
-    if (i == c->reads)
-        return;
-    struct read r = c->read[i];
-    memmove(&c->read[i], &c->read[i + 1], (--c->reads - i) * sizeof *c->read);
-    if (!m->success)
-        return;
-    const struct write *due = read_is_stale(c, &r, m, s->fact->protocol);
-    bool confirmed = check_read(s, &r, due && !write_is_lost(s, due)); /* a value that was lost proves nothing of the read */
-    if (due && !(confirmed && read_shows_repetition(s, c, due)))
-        stale_finding(s, &r, due);
+    if (conflict->kind != CONFLICT_STALE_READ || conflict->first.is_premature || is_write_gone(s, conflict))
+        return false;
+    return !r->via_leader || !has_finding(s->model, s->node->cluster, RAFT_STATE_DETERMINISM, UINT64_MAX);
+}
+
+/* False: the conflict was reported as something else. */
+static bool read_close(struct step *s, struct clients *c, size_t place, const struct client_conflict *conflict)
+{
+    struct read r = c->read[place];
+    memmove(&c->read[place], &c->read[place + 1], (--c->reads - place) * sizeof *c->read);
+    if (!s->fact->message->success)
+        return true;
+
+    bool stale = conflict && is_reader_at_fault(s, &r, conflict);
+    if (stale)
+        note_unapplied(s, c, &r, conflict);
+    bool confirmed = check_read(s, c, &r, stale);
+    return !(stale && confirmed && read_shows_repetition(s, c, &conflict->first));
 }
 
 /* When a result that is received was sent: what was sent before a question cannot be an answer to it. */
@@ -545,13 +611,20 @@ static void client(struct step *s, struct clients *c)
     bool at_server = s->fact->kind == (asks ? RAFT_FACT_RECEIVED : RAFT_FACT_SENT);
     if (!at_server || !m->client.request[0])
         return;
-    /* a mark of a result does not say what was asked */
-    if (m->client.read || (!asks && read_find(s, c, m) < c->reads)) {
-        asks ? read_open(s, c, m) : read_close(s, c, m);
-        return;
-    }
-    asks ? once_open(s, c, m) : once_close(s, c, m);
-    asks ? write_open(s, c, m) : write_close(s, c, m);
+
+    const struct client_conflict *conflict = conflicts_see(s);
+    size_t read = asks ? c->reads : read_find(s, c, m); /* A mark of a result does not say what was asked. */
+    if (asks && m->client.read)
+        read_open(s, c, m);
+    else if (asks)
+        once_open(s, c, m);
+    else if (read < c->reads)
+        conflict = read_close(s, c, read, conflict) ? conflict : NULL;
+    else if (!m->client.read)
+        once_close(s, c, m);
+
+    if (conflict)
+        conflict_report(s, conflict);
 }
 
 /* --- the facts --- */
@@ -561,7 +634,7 @@ static void machine_snapshot(struct step *s, struct clients *c)
 {
     struct machine *m = each_of(s, &c->machine, sizeof *m);
     if (m && s->fact->index > m->index)
-        *m = (struct machine){s->fact->index, s->fact->entry.digest};
+        *m = (struct machine){s->fact->index, s->fact->entry.digest, m->revision};
 }
 
 static void before(struct step *s, void *state)
@@ -570,6 +643,8 @@ static void before(struct step *s, void *state)
     bool message = f->kind == RAFT_FACT_SENT || f->kind == RAFT_FACT_RECEIVED;
     if (message && (f->message->type == RAFT_CLIENT_REQUEST || f->message->type == RAFT_CLIENT_RESULT))
         client(s, state);
+    else if (message && f->message->type == RAFT_OTHER)
+        heartbeat_answered(s, state, f->message);
     else if (message)
         result_passes(s, state, f->message);
     if (f->kind == RAFT_FACT_SNAPSHOT && !f->again)
@@ -585,11 +660,10 @@ static void fini(void *state)
     free(c->command);
     free(c->result);
     free(c->read);
-    free(c->write);
-    free(c->forgotten);
+    map_fini(&c->heartbeats);
 }
 
 const struct raft_rules rules_clients = {
     .name = "clients", .size = sizeof(struct clients), .each = sizeof(struct machine), .forgets = true, .before = before,
-    .fini = fini,
+    .finish = stale_causes_settle, .fini = fini,
 };

@@ -169,6 +169,24 @@ static void clients(void **state)
     drd_result(18, 41, 0xd16e57);
     assert_string_equal(message.client.request, request);
     assert_true(message.client.value == 0xd16e57);
+
+    drd_expect(19, 0);
+    assert_int_equal(facts, 0);
+    drd_put(19, "x", 7, 1234);
+    is(RAFT_FACT_RECEIVED);
+    assert_true(message.client.kind == CLIENT_PUT && message.client.value == 7 && entry.digest == 1234);
+    assert_true(message.client.expected == CLIENT_VALUE_ABSENT);
+    drd_mismatch(19, 42);
+    assert_true(message.success && message.client.outcome == CLIENT_UNCHANGED && message.match == 42);
+    drd_delete(19, "x", 0); /* The condition was for one request. */
+    assert_true(message.client.kind == CLIENT_DELETE && !message.client.expected);
+    drd_rejected(19);
+    assert_true(!message.success && message.client.outcome == CLIENT_REJECTED);
+
+    drd_read(20, "a key that is too long for the text of a message, number 1");
+    memcpy(request, message.client.key, sizeof request);
+    drd_read(21, "a key that is too long for the text of a message, number 2");
+    assert_string_not_equal(message.client.key, request);
 }
 
 static void words(void **state)

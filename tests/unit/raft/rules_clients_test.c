@@ -3,11 +3,11 @@
 #include <string.h>
 
 #include "drd/drd.h"
-#include "lib/breaks.h"
+#include "lib/audited.h"
 
 static int setup(void **state)
 {
-    return breaks_setup(state, 3);
+    return audited_setup(state, 3);
 }
 
 static struct raft_message client(enum raft_type type, const char *request, const char *once, uint64_t value, uint64_t match)
@@ -22,7 +22,10 @@ static struct raft_message client(enum raft_type type, const char *request, cons
 static uint64_t client_tell(struct facts *f, unsigned node, const struct raft_message *m)
 {
     bool asked = m->type == RAFT_CLIENT_REQUEST;
-    facts_tell(f, node, &(struct raft_fact){.kind = asked ? RAFT_FACT_RECEIVED : RAFT_FACT_SENT, .message = m});
+    struct raft_message told = *m;
+    if (asked)
+        told.client.kind = m->client.read ? CLIENT_GET : CLIENT_PUT;
+    facts_tell(f, node, &(struct raft_fact){.kind = asked ? RAFT_FACT_RECEIVED : RAFT_FACT_SENT, .message = &told});
     return f->sequence[node];
 }
 
@@ -237,6 +240,24 @@ static void a_read_confirmed_too_early(void **state)
     assert_non_null(break_find(f, RAFT_T21));
 }
 
+/* hashicorp/raft and etcd confirm a leader by heartbeats. */
+static void a_read_confirmed_by_a_heartbeat(void **state)
+{
+    struct facts *f = *state;
+    moves_lead(f);
+    struct raft_message asked = client(RAFT_CLIENT_REQUEST, "read", "", 0, 0);
+    struct raft_message told = client(RAFT_CLIENT_RESULT, "read", "", 7, 0);
+    struct raft_message answer = facts_message(RAFT_OTHER, 1, 0, 2);
+    asked.client.read = told.client.read = answer.success = true;
+    client_tell(f, 0, &asked);
+    facts_tell(f, 0, &(struct raft_fact){.kind = RAFT_FACT_RECEIVED, .message = &answer});
+    client_tell(f, 0, &told);
+    breaks_none(f);
+
+    read_key(f, 0, false, 7); /* That answer is older than this read. */
+    assert_non_null(break_find(f, RAFT_T21));
+}
+
 /* A mark of a result does not say that it is one of a read. */
 static void a_result_that_does_not_say_of_what(void **state)
 {
@@ -273,10 +294,8 @@ static void a_read_of_a_follower(void **state)
     struct facts *f = *state;
     moves_lead(f);
     read_key(f, 2, false, 7);
-    const struct raft_break *b = break_find(f, RAFT_T21);
-    assert_non_null(b);
-    assert_true(b->likely);
-    assert_string_equal(said(&b->says), "s2 answered a read of \"k\" without leading");
+    audited_end(f);
+    breaks_none(f);
 }
 
 static void write_key(struct facts *f, unsigned node, const char *request, uint64_t value, uint64_t index)
@@ -294,10 +313,13 @@ static void a_read_of_what_was_replaced(void **state)
     write_key(f, 0, "w1", 5, 2);
     write_key(f, 0, "w2", 6, 3);
     read_key(f, 2, false, 5);
+    audited_end(f);
     const struct raft_finding *found = facts_finding(f, RAFT_LINEARIZABLE_READS);
     assert_non_null(found);
     assert_non_null(break_find(f, RAFT_T21));
     assert_false(break_find(f, RAFT_T21)->likely);
+    assert_int_equal(found->index, 3);
+    assert_string_equal(said(&break_find(f, RAFT_T21)->says), "s2 answered a read of \"k\" without leading");
 }
 
 /* Whoever answers has asked the leader. An old value shows that it did not, unless the write itself was lost. */
@@ -308,6 +330,7 @@ static const struct raft_break *read_via_leader(struct facts *f)
     asked.client.read = told.client.read = asked.client.via_leader = true;
     client_tell(f, 2, &asked);
     client_tell(f, 2, &told);
+    audited_end(f);
     assert_non_null(facts_finding(f, RAFT_LINEARIZABLE_READS));
     return break_find(f, RAFT_T21);
 }
@@ -331,6 +354,7 @@ static void a_read_via_the_leader_of_what_was_lost(void **state)
     facts_state(f, 2, RAFT_FACT_COMMIT, 3, 0);
     assert_non_null(facts_finding(f, RAFT_STATE_MACHINE_SAFETY));
     assert_null(read_via_leader(f));
+    assert_true(facts_finding(f, RAFT_LINEARIZABLE_READS)->lost_write);
 }
 
 /* The write was still under way when the read was asked: either value is right. */
@@ -344,6 +368,7 @@ static void a_read_beside_a_write(void **state)
     client_tell(f, 0, &asked);
     read_key(f, 0, true, 5);
     client_tell(f, 0, &told);
+    audited_end(f);
     breaks_none(f);
     assert_null(facts_finding(f, RAFT_LINEARIZABLE_READS));
 }
@@ -357,6 +382,7 @@ static void a_read_of_a_repetition(void **state)
     answer_once(f, 0, "r1", 5, 2);
     ask_once(f, 0, "r2", "+1");
     uint64_t at = read_key(f, 0, true, 6);
+    audited_end(f);
     const struct raft_break *b = break_is_at(f, RAFT_T23, 0, at, "s0 applied index 3, a repetition of index 2, to an effect:"
                                                                  " a read shows another value than the client was told");
     assert_true(b->likely);
@@ -372,6 +398,7 @@ static void a_read_of_a_repetition_that_was_not_done(void **state)
     answer_once(f, 0, "r1", 5, 2);
     ask_once(f, 0, "r2", "+1");
     read_key(f, 0, true, 5);
+    audited_end(f);
     breaks_none(f);
 }
 
@@ -386,6 +413,7 @@ static void a_read_of_a_repetition_and_another_write(void **state)
     struct raft_message asked = client(RAFT_CLIENT_REQUEST, "w", "", 6, 0);
     client_tell(f, 0, &asked);
     read_key(f, 0, true, 6);
+    audited_end(f);
     breaks_none(f);
 }
 
@@ -415,22 +443,24 @@ static void a_stale_read_after_many_writes_without_answer(void **state)
     write_key(f, 0, "w2", 6, 3);
     writes_unanswered(f, 100, "other");
     read_key(f, 2, false, 5);
+    audited_end(f);
     assert_non_null(facts_finding(f, RAFT_LINEARIZABLE_READS));
 }
 
-/* A write that was forgotten may have been done all the same. */
-static void a_read_of_a_write_that_was_forgotten(void **state)
+/* A write without an answer may have been done all the same. */
+static void a_read_of_a_write_without_answer(void **state)
 {
     struct facts *f = *state;
     moves_lead(f);
     write_key(f, 0, "w1", 5, 2);
     writes_unanswered(f, MANY, "k");
     read_key(f, 0, true, 100); /* the first of them */
+    assert_int_equal(audited_end(f).unknown_keys, 0);
     assert_null(facts_finding(f, RAFT_LINEARIZABLE_READS));
     breaks_none(f);
 }
 
-#define TEST(function) cmocka_unit_test_setup_teardown(function, setup, facts_teardown)
+#define TEST(function) cmocka_unit_test_setup_teardown(function, setup, audited_teardown)
 
 int main(void)
 {
@@ -438,12 +468,13 @@ int main(void)
         TEST(two_answers_to_one_command), TEST(one_answer_to_a_command_sent_twice), TEST(the_first_entry_was_lost),
         TEST(two_answers_of_which_the_log_says_nothing), TEST(the_state_changes_again), TEST(the_state_stays),
         TEST(equal_commands_of_no_number), TEST(a_read_that_is_confirmed), TEST(a_read_that_is_not_confirmed),
-        TEST(a_read_confirmed_too_early), TEST(a_result_that_does_not_say_of_what),
+        TEST(a_read_confirmed_too_early), TEST(a_read_confirmed_by_a_heartbeat),
+        TEST(a_result_that_does_not_say_of_what),
         TEST(a_read_before_its_own_term_is_committed), TEST(a_read_of_a_follower),
         TEST(a_read_of_what_was_replaced), TEST(a_read_beside_a_write), TEST(a_read_of_a_repetition),
         TEST(a_read_via_the_leader_of_what_was_replaced), TEST(a_read_via_the_leader_of_what_was_lost),
         TEST(a_read_of_a_repetition_that_was_not_done), TEST(a_read_of_a_repetition_and_another_write),
-        TEST(a_stale_read_after_many_writes_without_answer), TEST(a_read_of_a_write_that_was_forgotten),
+        TEST(a_stale_read_after_many_writes_without_answer), TEST(a_read_of_a_write_without_answer),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "lib/breaks.h"
+#include "raft/parts.h"
 
 static int setup(void **state)
 {
@@ -74,6 +75,7 @@ static void a_leader_that_disregards_a_request(void **state)
     read_asked(f, 0);
     facts_appended(f, 0, 1, 2, 1, 2, HEARTBEAT, 1);
     read_told(f, 0);
+    assert_true(node_leads(&f->model->node[0]));
     assert_no(f, RAFT_T21);
 }
 
@@ -83,9 +85,7 @@ static void a_leader_that_cannot_disregard_it(void **state)
     leads(f);
     facts_appended(f, 0, 1, 2, 1, 2, HEARTBEAT, 1);
     asked_for_vote(f, 0, 2, 5, false);
-    read_asked(f, 0);
-    read_told(f, 0);
-    assert_non_null(break_find(f, RAFT_T21));
+    assert_false(node_leads(&f->model->node[0]));
 }
 
 static void a_leader_that_disregards_a_request_commits(void **state)

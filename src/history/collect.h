@@ -1,0 +1,38 @@
+/* Pairs the requests and results that the nodes of a run handled, and builds a history for each cluster.
+ *
+ * An operation lasts from the event at which a node receives the request to the event at which it sends the result.
+ * Times are the ordinals of these facts (raft_model.facts). Clients need not be recorded. */
+#ifndef DRD_HISTORY_COLLECT_H
+#define DRD_HISTORY_COLLECT_H
+
+#include "history/table.h"
+#include "protocol/map.h"
+#include "raft/read.h"
+
+struct cluster_history {
+    struct history_table table;
+    /* The revisions that results named, and how many of them the observed requests can account for. */
+    uint64_t first_revision, last_revision;
+    uint64_t counted_revision, changes;
+};
+
+/* All zeros is an empty collector. */
+struct history_collector {
+    struct cluster_history **cluster; /* by index in the model; NULL: it had no clients */
+    size_t clusters;
+    struct map open;     /* requests without a result, by node and request */
+    struct map by_entry; /* the same requests, by the digest of their log entry */
+    struct map once;     /* commands that may be repeated: the time of the first request */
+    struct map ranges;   /* range deletes that were answered, by number */
+    struct map covered;  /* the pairs of a range delete and a key that are in a history */
+};
+
+void history_collect(struct history_collector *c, const struct raft_observation *seen);
+/* Adds the writes that got no result. The committed log of the finished model shows which of them took effect. */
+void history_collect_finish(struct history_collector *c, const struct raft_model *m);
+void history_collector_fini(struct history_collector *c);
+
+/* Whether the cluster may have executed writes that no recorded node was seen to receive. */
+bool history_lacks_writes(const struct history_collector *c, const struct raft_model *m, size_t cluster);
+
+#endif

@@ -1,0 +1,23 @@
+/* The content of a state machine's database, for formats that an adapter can read (raft_fact.database). */
+#ifndef DRD_PROTOCOL_DATABASE_H
+#define DRD_PROTOCOL_DATABASE_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+/* One version of a key. */
+struct database_change {
+    uint64_t revision;
+    const uint8_t *key, *value; /* `value` is NULL if the key was deleted */
+    size_t key_length, value_length;
+};
+
+typedef void (*database_change_fn)(void *context, const struct database_change *change);
+
+struct database_view {
+    const void *content;
+    /* Calls `fn` with the changes that the database still holds, oldest first. */
+    void (*each)(const void *content, database_change_fn fn, void *context);
+};
+
+#endif

@@ -1,0 +1,283 @@
+/* The databases of state machines, such as etcd's: T23 and T24.
+ *
+ * A database is written in batches and stores the index of the last entry that changed it, so two nodes seldom show the
+ * same index. They can be compared all the same. A later index never has a lower revision, and one revision has one
+ * content. The stored index is the state machine's own claim, and says nothing about what Raft has committed. */
+#include <string.h>
+
+#include "raft/rules/families.h"
+
+#define POINTS_KEPT 64 /* for each node */
+
+/* The state of a database after one transaction, or when it was opened. */
+struct point {
+    uint64_t index, revision, digest;
+    struct raft_witness at;
+    uint64_t log_end; /* if no log had `index` yet: where the longest ended. Otherwise 0 */
+    bool is_as_found; /* it has not changed since it was first opened in this run */
+};
+
+struct database {
+    struct point point[POINTS_KEPT]; /* a ring */
+    size_t points;
+    struct point ahead; /* the latest point whose index was in no log */
+
+    /* The point from which the node last resumed, until a later state agrees with that of another node. */
+    struct point resumed;
+    bool is_installed;                    /* it came from a snapshot, not from a restart */
+    struct point before_leap, after_leap; /* since then, it gained more revisions than entries between these two */
+};
+
+struct databases {
+    struct each node; /* struct database */
+};
+
+static const struct point *latest(const struct database *d)
+{
+    return d->points ? &d->point[(d->points - 1) % POINTS_KEPT] : NULL;
+}
+
+static bool is_set(const struct point *p)
+{
+    return p->at.how != RAFT_HOW_NONE;
+}
+
+/* 0 unless the index is known to be in no log. A node that is alone may apply an entry before it writes it. */
+static uint64_t log_end_before(const struct step *s, uint64_t index)
+{
+    uint64_t end = 0;
+    size_t members = 0;
+    for (const struct raft_node *n = s->model->node; n < s->model->node + s->model->nodes; n++) {
+        if (n->cluster != s->node->cluster || !n->speaks)
+            continue;
+        members++;
+        end = n->last > end ? n->last : end;
+    }
+    return members > 1 && !s->node->pending_count && end < index ? end : 0;
+}
+
+static struct point point_make(const struct step *s, const struct point *previous)
+{
+    const struct raft_fact *f = s->fact;
+    struct point p = {.index = f->entry.index, .revision = f->revision, .digest = f->entry.digest};
+    p.at = step_witness(s, RAFT_HOW_APPLIED, true);
+    if (f->loaded)
+        p.at.how = RAFT_HOW_LOADED;
+    else
+        p.log_end = log_end_before(s, p.index);
+    p.is_as_found = previous ? previous->is_as_found && previous->revision == p.revision : f->loaded;
+    return p;
+}
+
+static void resume_note(struct database *d, const struct point *p)
+{
+    const struct point *previous = latest(d);
+    d->resumed = *p;
+    d->is_installed = previous && previous->at.process == p->at.process && previous->index < p->index;
+    d->before_leap = d->after_leap = (struct point){0};
+    for (size_t i = 0; i < d->points && i < POINTS_KEPT; i++) {
+        if (d->point[i].index == p->index && d->point[i].log_end) {
+            d->resumed.log_end = d->point[i].log_end;
+            d->ahead = d->point[i];
+        }
+    }
+}
+
+/* An entry makes at most one revision. */
+static void change_note(struct database *d, const struct point *p)
+{
+    const struct point *previous = latest(d);
+    if (p->log_end && !d->resumed.log_end)
+        d->ahead = *p;
+    if (!previous || !is_set(&d->resumed) || is_set(&d->after_leap) || p->revision <= previous->revision)
+        return;
+
+    uint64_t entries = p->index > previous->index ? p->index - previous->index : 0;
+    if (p->revision - previous->revision > entries) {
+        d->before_leap = *previous;
+        d->after_leap = *p;
+    }
+}
+
+/* --- comparing --- */
+
+/* Redacted runs of an older version have no revisions. */
+static bool contradict(const struct point *a, const struct point *b)
+{
+    bool digests_differ = a->digest && b->digest && a->digest != b->digest;
+    if (!a->revision || !b->revision)
+        return a->index == b->index && digests_differ;
+    if (a->revision == b->revision)
+        return digests_differ;
+    return a->revision < b->revision ? a->index >= b->index : b->index >= a->index;
+}
+
+static bool agree(const struct point *a, const struct point *b)
+{
+    return a->index == b->index && !contradict(a, b);
+}
+
+static void agreement_note(struct database *d, const struct point *p)
+{
+    if (is_set(&d->resumed) && p->at.order > d->resumed.at.order && p->revision > d->resumed.revision)
+        d->resumed = (struct point){0};
+}
+
+static uint64_t distance(const struct point *a, const struct point *b)
+{
+    return a->index > b->index ? a->index - b->index : b->index - a->index;
+}
+
+/* The closest point of another node that contradicts `p`, or NULL. */
+static const struct point *compare(struct step *s, struct databases *all, struct database *own, const struct point *p)
+{
+    const struct point *found = NULL;
+    for (size_t node = 0; node < s->model->nodes; node++) {
+        struct database *d = each_at(&all->node, node);
+        if (!d || d == own || s->model->node[node].cluster != s->node->cluster)
+            continue;
+        for (size_t i = 0; i < d->points && i < POINTS_KEPT; i++) {
+            const struct point *other = &d->point[i];
+            if (contradict(p, other) && (!found || distance(p, other) < distance(p, found)))
+                found = other;
+            if (agree(p, other)) {
+                agreement_note(own, p);
+                agreement_note(d, other);
+            }
+        }
+    }
+    return found;
+}
+
+/* --- the cause --- */
+
+static void blame_repeat(struct step *s, const struct database *d)
+{
+    struct raft_break *b = break_add(s, RAFT_T23, RAFT_SPOILS_STATE, s->node->term, d->resumed.index, "again");
+    break_text(b, "again",
+               "{} applied entries again that its database already held: it went from revision {} at "
+               "index {} to revision {} at index {}",
+               say_subject(s->node->name), say_number(d->before_leap.revision), say_index(d->before_leap.index),
+               say_number(d->after_leap.revision), say_index(d->after_leap.index));
+    break_reason(b, &d->resumed.at, "opens its database at index {}", say_index(d->resumed.index));
+    if (b)
+        b->at = d->after_leap.at;
+}
+
+static void blame_ahead(struct step *s, const struct database *d)
+{
+    struct raft_break *b = break_add(s, RAFT_T23, RAFT_SPOILS_STATE, s->node->term, d->resumed.index, "ahead");
+    break_text(b, "ahead", "{} resumed after index {}, which its database claimed to hold but had not applied",
+               say_subject(s->node->name), say_index(d->resumed.index));
+    break_reason(b, &d->ahead.at, "stores index {} in its database, while the logs end at index {}",
+                 say_index(d->ahead.index), say_index(d->ahead.log_end));
+    if (!d->resumed.log_end)
+        break_likely(b, "the stored index was ahead of the log at another time; for index {} this was not seen",
+                     say_index(d->resumed.index));
+    if (b)
+        b->at = d->resumed.at;
+}
+
+static void blame_resume(struct step *s, const struct database *d)
+{
+    const char *shape = d->is_installed ? "installed" : "restarted";
+    struct raft_break *b = break_add(s, RAFT_T23, RAFT_SPOILS_STATE, s->node->term, d->resumed.index, shape);
+    break_text(b, shape, "{} skipped or repeated entries after {} at index {}: its database has differed since then",
+               say_subject(s->node->name), say_text(d->is_installed ? "it installed a snapshot" : "its restart"),
+               say_index(d->resumed.index));
+    break_likely(b, "single applies were not seen; an entry may also have had a different outcome on this node (T24)");
+    if (b)
+        b->at = d->resumed.at;
+}
+
+static void blame_outcome(struct step *s, const struct point *p, const struct point *other)
+{
+    uint64_t index = p->index > other->index ? p->index : other->index;
+    struct raft_break *b = break_add(s, RAFT_T24, RAFT_SPOILS_STATE, s->node->term, index, "");
+    break_text(b, "outcome", "{} and {} have different states after the same entries, up to index {}",
+               say_node(s->model->node[other->at.node].name), say_node(s->node->name), say_index(index));
+    break_likely(b, "single applies were not seen; a node may also have skipped or repeated an entry (T23)");
+    const struct raft_witness *learnt = commit_learnt(s->node, p->index);
+    if (b && learnt)
+        b->at = *learnt;
+}
+
+/* How much speaks for this node's having gone wrong when it resumed. */
+static int suspicion(const struct database *d)
+{
+    if (!is_set(&d->resumed))
+        return 0;
+    if (is_set(&d->after_leap) || d->resumed.log_end)
+        return 3;
+    return d->resumed.is_as_found ? 0 : 1 + is_set(&d->ahead);
+}
+
+static void blame(struct step *s, struct databases *all, const struct point *p, const struct point *other)
+{
+    const struct database *own = each_at(&all->node, p->at.node);
+    const struct database *others = each_at(&all->node, other->at.node);
+    bool is_tied = suspicion(own) == suspicion(others);
+    bool is_own = is_tied ? p->revision <= other->revision : suspicion(own) > suspicion(others);
+    const struct database *d = is_own ? own : others;
+    struct step of = *s;
+    of.node = &s->model->node[is_own ? p->at.node : other->at.node];
+
+    if (!suspicion(d))
+        blame_outcome(s, p, other);
+    else if (is_set(&d->after_leap))
+        blame_repeat(&of, d);
+    else if (is_set(&d->ahead))
+        blame_ahead(&of, d);
+    else
+        blame_resume(&of, d);
+}
+
+static bool has_finding(const struct step *s, enum raft_property property)
+{
+    for (size_t i = 0; i < s->model->findings; i++) {
+        if (s->model->finding[i].property == property && s->model->finding[i].cluster == s->node->cluster)
+            return true;
+    }
+    return false;
+}
+
+static struct raft_side side_of(const struct point *p)
+{
+    return (struct raft_side){
+        .value = p->digest, .index = p->index, .revision = p->revision, .witness = {p->at}, .witnesses = 1};
+}
+
+/* Logs that have diverged explain the difference. So does whatever happened before the recording. */
+static void report(struct step *s, struct databases *all, const struct point *p, const struct point *other)
+{
+    bool is_from_start = p->is_as_found && other->is_as_found;
+    if (!is_from_start && !has_finding(s, RAFT_STATE_MACHINE_SAFETY))
+        blame(s, all, p, other);
+    raft_databases_differ(s->model, s->node->cluster, (struct raft_side[]){side_of(other), side_of(p)}, is_from_start);
+}
+
+static void before(struct step *s, void *state)
+{
+    struct databases *all = state;
+    if (s->fact->kind != RAFT_FACT_APPLY || !s->fact->from_database || !s->fact->entry.index)
+        return;
+
+    struct database *d = each_of(s, &all->node, sizeof *d);
+    struct point p = point_make(s, latest(d));
+    if (s->fact->loaded)
+        resume_note(d, &p);
+    else
+        change_note(d, &p);
+
+    const struct point *other = has_finding(s, RAFT_STATE_DETERMINISM) ? NULL : compare(s, all, d, &p);
+    if (other)
+        report(s, all, &p, other);
+    d->point[d->points++ % POINTS_KEPT] = p;
+}
+
+const struct raft_rules rules_database = {
+    .name = "database",
+    .size = sizeof(struct databases),
+    .each = sizeof(struct database),
+    .before = before,
+};
