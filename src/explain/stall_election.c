@@ -200,7 +200,7 @@ static void say_non_candidates(const struct stall_inquiry *q)
             continue;
         const struct stall_obstacle o = stall_obstacle_own(q, (int)i, stall_evidence_window(q));
         struct sentence *s = stall_cause(q, (struct flow_at){0});
-        sentence_say(s, "{} started no election", say_model_node(q, (int)i));
+        sentence_say(s, "{} was not seen to start an election", say_model_node(q, (int)i));
         if (state->members && *state->id && !members_has(state->members, state->id))
             sentence_say(s, ": it is no voter in its own configuration");
         sentence_say(s, ".");
@@ -295,7 +295,111 @@ static void explain_votes(const struct stall_inquiry *q, const struct reach *r)
     say_unreached(q, r);
 }
 
+/* ---- votes without messages: only marks or files show them ---- */
+
+static bool has_newer_log(const struct stall_node *a, const struct stall_node *b)
+{
+    return b->last.term &&
+           (a->last.term > b->last.term || (a->last.term == b->last.term && a->last.index > b->last.index));
+}
+
+static bool explain_stale_candidate(const struct stall_inquiry *q, const struct reach *r)
+{
+    const struct stall_node *candidate = stall_evidence_node(q->evidence, r->node);
+    size_t may_grant = r->reached;
+    for (size_t i = 0; i < r->roster.voters; i++) {
+        const struct stall_node *voter = stall_evidence_node(q->evidence, r->roster.voter[i].node);
+        if (!r->reaches[i] || !has_newer_log(voter, candidate))
+            continue;
+        if (voter->candidacies.count) /* it could win itself */
+            return false;
+        may_grant--;
+    }
+    if (may_grant >= r->roster.majority)
+        return false;
+
+    sentence_say(stall_cause(q, candidate->candidacies.last),
+                 "{} cannot win: its log ends at index {} (term {}), and only {} of {} voters are running with a log "
+                 "that is no newer.",
+                 say_model_node(q, r->node), say_index(candidate->last.index), say_term(candidate->last.term),
+                 say_number(may_grant), say_number(r->roster.voters));
+    say_non_candidates(q);
+    stall_classify(q, RAFT_L02, "log");
+    return true;
+}
+
+static bool is_simultaneous(const struct stall_tally *a, const struct stall_tally *b)
+{
+    const uint64_t tolerance = a->longest_gap / 20;
+    return a->count >= STALL_REPEATS && a->term == b->term && a->first.time <= b->first.time + tolerance &&
+           b->first.time <= a->first.time + tolerance && a->last.time <= b->last.time + tolerance &&
+           b->last.time <= a->last.time + tolerance;
+}
+
+static bool explain_lockstep(const struct stall_inquiry *q, const struct reach *r)
+{
+    const struct stall_tally *own = &stall_evidence_node(q->evidence, r->node)->candidacies;
+    const char *name[ROSTER_MOST];
+    size_t names = 0;
+    for (size_t i = 0; i < r->roster.voters; i++) {
+        const struct stall_member *voter = &r->roster.voter[i];
+        if (r->reaches[i] && is_simultaneous(own, &stall_evidence_node(q->evidence, voter->node)->candidacies))
+            name[names++] = voter->name;
+    }
+    if (names < 2 || r->reached - names + 1 >= r->roster.majority)
+        return false;
+
+    struct sentence *s = stall_cause(q, own->first);
+    qsort(name, names, sizeof *name, by_name);
+    sentence_list(s, name, names);
+    sentence_say(s, " start their elections at the same moments, and each votes for itself.");
+    stall_classify(q, RAFT_L03, "split");
+    return true;
+}
+
+/* The terms of the model hold the votes that files and marks show. */
+static void say_stored_votes(const struct stall_inquiry *q, const struct reach *r)
+{
+    const struct raft_cluster *c = &q->model->cluster[q->evidence->cluster];
+    const struct progress_elections *e = &q->stall->period.elections;
+    bool has_votes = false;
+    bool has_granted = false;
+    for (const struct raft_term *t = c->term; t < c->term + c->terms; t++) {
+        for (size_t i = 0; t->term >= e->first_term && t->term <= e->last_term && i < t->votes; i++) {
+            const char *own = q->model->node[t->vote[i].witness.node].id;
+            has_votes |= *own != '\0';
+            has_granted |= *own && strcmp(own, t->vote[i].candidate) != 0;
+        }
+    }
+    struct sentence *s = stall_cause(q, stall_evidence_node(q->evidence, r->node)->candidacies.first);
+    if (has_votes && !has_granted)
+        sentence_say(s, "No node voted for another one. ");
+    sentence_say(s, "The cause is not visible: no message between the nodes could be read.");
+}
+
+static void explain_unseen_votes(const struct stall_inquiry *q, const struct reach *r)
+{
+    if (!explain_stale_candidate(q, r) && !explain_lockstep(q, r))
+        say_stored_votes(q, r);
+    say_slow_disks(q);
+    say_unreached(q, r);
+}
+
 /* ---- all ---- */
+
+/* Without messages, a leader counts as lost only if something keeps it from its majority. */
+static bool may_still_lead(const struct stall_inquiry *q)
+{
+    const struct stall_period *p = &q->stall->period;
+    if (!p->is_quiet || !p->reign.term)
+        return false;
+    if (p->reign.leader < 0)
+        return true;
+
+    struct reach leader;
+    reach_find(q, p->reign.leader, &leader);
+    return has_majority(&leader) && !stall_obstacle_own(q, p->reign.leader, stall_evidence_window(q)).kind;
+}
 
 static bool explain_no_candidate(const struct stall_inquiry *q, const struct reach *idle, const struct reach *candidate)
 {
@@ -330,14 +434,14 @@ static bool explain_no_voter(const struct stall_inquiry *q)
 bool stall_explain_no_leader(const struct stall_inquiry *q)
 {
     struct reach candidate, idle;
+    if (may_still_lead(q))
+        return false;
     reach_best(q, true, &candidate);
     reach_best(q, false, &idle);
     stall_say_period(q);
 
     if (has_majority(&candidate) && !shows_messages(q)) {
-        sentence_say(stall_cause(q, stall_evidence_node(q->evidence, candidate.node)->candidacies.first),
-                     "The cause is not visible: no message between the nodes could be read.");
-        say_slow_disks(q);
+        explain_unseen_votes(q, &candidate);
     } else if (has_majority(&candidate)) {
         explain_votes(q, &candidate);
     } else if (has_majority(&idle)) {

@@ -71,6 +71,7 @@ enum obstacle_kind {
     OBSTACLE_NONE,
     OBSTACLE_DOWN,
     OBSTACLE_PAUSED,
+    OBSTACLE_DESCRIPTORS,
     OBSTACLE_PARTITION,
     OBSTACLE_FORMER_ID,
     OBSTACLE_NO_NODE,
@@ -98,6 +99,8 @@ struct stall_obstacle stall_obstacle_own(const struct stall_inquiry *q, int node
 /* The same of a member, or what stood between it and `viewer`. */
 struct stall_obstacle stall_obstacle_between(const struct stall_inquiry *q, int viewer, const struct stall_member *m,
                                              struct stall_window w);
+/* Why a server that never took part in Raft did not: it ended, or could not listen. */
+struct stall_obstacle stall_obstacle_of_absent(const struct stall_inquiry *q, int viewer, const char *name);
 const char *stall_obstacle_shape(const struct stall_obstacle *o);
 bool stall_obstacle_is_disk(const struct stall_obstacle *o);
 /* Whether no message can pass it. The others may explain a silence, but do not prove one. */

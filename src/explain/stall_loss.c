@@ -104,6 +104,22 @@ static bool had_majority(const struct loss *l)
            2 * unanswered < l->period->reign_end - l->silence.from;
 }
 
+/* Without messages, only the obstacles show whether the leader had a majority. */
+static bool only_challenger_was_blocked(const struct stall_inquiry *q, const struct loss *l)
+{
+    size_t free_voters = 0;
+    bool is_challenger_blocked = false;
+    for (size_t i = 0; i < l->roster.voters; i++) {
+        const struct stall_member *voter = &l->roster.voter[i];
+        const bool is_free = stall_obstacle_between(q, l->leader, voter, l->silence).kind == OBSTACLE_NONE;
+        if (!is_free && stall_member_is(voter, l->leader))
+            return false;
+        free_voters += is_free;
+        is_challenger_blocked |= !is_free && stall_member_is(voter, l->challenger);
+    }
+    return is_challenger_blocked && free_voters >= l->roster.majority;
+}
+
 static void say_challenge(const struct stall_inquiry *q, const struct loss *l)
 {
     const struct stall_node *state = stall_evidence_node(q->evidence, l->challenger);
@@ -161,6 +177,10 @@ static const char *say_heartbeats(const struct stall_inquiry *q, const struct lo
     if (!had_majority(l))
         sentence_say(&q->stall->cause[q->stall->causes - 1].says,
                      " No pause, partition or slow sync explains that: {} was busy, blocked or not scheduled.", leader);
+    if (l->challenge.leader.at.time < middle && l->challenge.leader.is_client_request)
+        sentence_say(stall_cause(q, l->challenge.leader.at),
+                     "The last thing that {} did was to read a client request at {}.", leader,
+                     say_moment(q, l->challenge.leader.at.time));
     return "not sent";
 }
 
@@ -257,15 +277,28 @@ static void say_loss(const struct stall_inquiry *q, const struct loss *l)
         sentence_say(s, ". No new leader was elected before the failure.");
 }
 
+/* A process may be killed some time after its last event. */
+static struct stall_window end_of_leader(const struct stall_inquiry *q, const struct loss *l)
+{
+    for (size_t n = 0; n < q->incidents->count; n++) {
+        const struct incident *i = &q->incidents->item[n];
+        if (incident_is_down(i) && incident_is_of(i, q->model->node[l->leader].name) &&
+            i->at.time > l->period->reign.begin.time)
+            return (struct stall_window){i->at.time, i->at.time};
+    }
+    return (struct stall_window){l->period->reign_end + 1, l->period->reign_end + 1};
+}
+
 bool stall_explain_loss(const struct stall_inquiry *q)
 {
     struct loss l;
     loss_init(&l, q);
-    /* A process may be killed some time after its last event. */
-    const struct stall_window after = {l.period->reign_end,
-                                       MIN(l.period->reign_end + PROGRESS_SECOND, q->incidents->end)};
-    const struct stall_obstacle own = stall_obstacle_own(q, l.leader, l.period->leader_is_down ? after : l.silence);
-    const bool is_deposed = q->evidence->deposal.at.time && had_majority(&l);
+    const struct stall_obstacle own =
+        stall_obstacle_own(q, l.leader, l.period->leader_is_down ? end_of_leader(q, &l) : l.silence);
+    const bool is_deposed =
+        l.period->reign.spoke ? q->evidence->deposal.at.time && had_majority(&l) : only_challenger_was_blocked(q, &l);
+    if (l.roster.voters == 1 && l.period->leader_is_down) /* no other node could have taken over */
+        return false;
 
     if (l.period->leader_is_down) {
         stall_say_obstacle(q, &own);

@@ -5,6 +5,7 @@
 
 #include "explain/stall_inquiry.h"
 #include "trace/numbers.h"
+#include "util/text.h"
 
 #define SYNC_LONG (PROGRESS_SECOND / 2)
 
@@ -12,19 +13,13 @@ static const struct {
     const char *shape;
     bool blocks;
 } obstacles[OBSTACLE_KINDS] = {
-    [OBSTACLE_NONE] = {"none", false},
-    [OBSTACLE_DOWN] = {"down", true},
-    [OBSTACLE_PAUSED] = {"paused", true},
-    [OBSTACLE_PARTITION] = {"partition", true},
-    [OBSTACLE_FORMER_ID] = {"former id", true},
-    [OBSTACLE_NO_NODE] = {"no node", true},
-    [OBSTACLE_OTHER_CLUSTER] = {"other cluster", true},
-    [OBSTACLE_BIND] = {"bind", true},
-    [OBSTACLE_MOVED] = {"address", true},
-    [OBSTACLE_CONNECT] = {"connect", true},
-    [OBSTACLE_HTTP] = {"http", false},
-    [OBSTACLE_WRITE] = {"write", false},
-    [OBSTACLE_SYNC] = {"sync", false},
+    [OBSTACLE_NONE] = {"none", false},          [OBSTACLE_DOWN] = {"down", true},
+    [OBSTACLE_PAUSED] = {"paused", true},       [OBSTACLE_DESCRIPTORS] = {"descriptors", true},
+    [OBSTACLE_PARTITION] = {"partition", true}, [OBSTACLE_FORMER_ID] = {"former id", true},
+    [OBSTACLE_NO_NODE] = {"no node", true},     [OBSTACLE_OTHER_CLUSTER] = {"other cluster", true},
+    [OBSTACLE_BIND] = {"bind", true},           [OBSTACLE_MOVED] = {"address", true},
+    [OBSTACLE_CONNECT] = {"connect", true},     [OBSTACLE_HTTP] = {"http", false},
+    [OBSTACLE_WRITE] = {"write", false},        [OBSTACLE_SYNC] = {"sync", false},
 };
 
 const char *stall_obstacle_shape(const struct stall_obstacle *o)
@@ -85,10 +80,21 @@ static bool find_pause(const struct stall_inquiry *q, struct stall_obstacle *o, 
     return false;
 }
 
+static bool find_descriptors(const struct stall_inquiry *q, struct stall_obstacle *o, struct stall_window w)
+{
+    const struct stall_window second_half = {stall_window_middle(w), w.to};
+    for (const struct incident *i = NULL;
+         (i = incidents_next(q->incidents, i, INCIDENT_CALL_FAILED, o->member.name));) {
+        const bool needs_socket = i->call == SYS_socket || i->call == SYS_accept || i->call == SYS_accept4;
+        if (needs_socket && (i->error == EMFILE || i->error == ENFILE) && touches(i, second_half))
+            return found(o, OBSTACLE_DESCRIPTORS, i);
+    }
+    return false;
+}
+
 static bool is_disk_failure(const struct incident *i)
 {
-    return i->kind == INCIDENT_CALL_FAILED &&
-           (i->error == ENOSPC || i->error == EIO || i->error == EDQUOT || i->error == EFBIG || i->error == EROFS);
+    return i->kind == INCIDENT_CALL_FAILED && incident_is_disk_error(i->error);
 }
 
 static uint64_t sync_begin(const struct incident *i)
@@ -119,7 +125,7 @@ static bool find_disk(const struct stall_inquiry *q, struct stall_obstacle *o, s
 struct stall_obstacle stall_obstacle_own(const struct stall_inquiry *q, int node, struct stall_window w)
 {
     struct stall_obstacle o = {.member = stall_member_of_node(q, node), .viewer = node};
-    if (!find_down(q, &o, w) && !find_pause(q, &o, w))
+    if (!find_down(q, &o, w) && !find_pause(q, &o, w) && !find_descriptors(q, &o, w))
         find_disk(q, &o, w);
     return o;
 }
@@ -243,11 +249,25 @@ struct stall_obstacle stall_obstacle_between(const struct stall_inquiry *q, int 
 
     struct stall_obstacle o = {.member = *m, .viewer = viewer};
     if (find_identity(q, &o, w) || find_down(q, &o, w) || find_pause(q, &o, w) || find_partition(q, &o, w) ||
-        find_bind(q, &o, w) || find_connect(q, &o, w) || find_disk(q, &o, w))
+        find_descriptors(q, &o, w) || find_bind(q, &o, w) || find_connect(q, &o, w) || find_disk(q, &o, w))
         return o;
 
     const struct incident *refusal = http_error(q, &o, w);
     if (refusal)
         found(&o, OBSTACLE_HTTP, refusal);
+    return o;
+}
+
+struct stall_obstacle stall_obstacle_of_absent(const struct stall_inquiry *q, int viewer, const char *name)
+{
+    struct stall_obstacle o = {.member = {.node = -1}, .viewer = viewer};
+    const struct stall_window w = stall_evidence_window(q);
+    text_copy(name, o.member.name, sizeof o.member.name);
+    for (const struct incident *i = NULL; (i = incidents_next(q->incidents, i, INCIDENT_CALL_FAILED, name));) {
+        if (i->call == SYS_bind && !listen_at(q, name, i->text, w.to))
+            found(&o, OBSTACLE_BIND, i);
+    }
+    if (!o.kind)
+        find_down(q, &o, w);
     return o;
 }

@@ -100,6 +100,26 @@ static const char *say_no_entries(const struct stall_inquiry *q, const struct st
     return entries->count ? "not acknowledged" : "no entries";
 }
 
+/* Without messages, only the member's own files or marks show that it is behind. */
+static struct lag say_unseen_lag(const struct stall_inquiry *q, const struct stall_member *m)
+{
+    const struct stall_node *state = stall_evidence_node(q->evidence, m->node);
+    const struct stall_node *leader = stall_evidence_node(q->evidence, q->stall->period.reign.leader);
+    const bool lacks_entries = state->last.index < q->stall->period.index || state->last.term < leader->last.term;
+    if (m->node < 0 || !lacks_entries)
+        return (struct lag){RAFT_T00, "unseen", false};
+
+    struct sentence *s = stall_cause(q, state->snapshots.last);
+    sentence_say(s, "The log of {} ends at index {} (term {}), and its current term is {}.", say_node(m->name),
+                 say_index(state->last.index), say_term(state->last.term), say_term(state->term));
+    if (state->snapshots.count >= STALL_REPEATS) {
+        sentence_say(s, " It stored {} in that time.", say_count(state->snapshots.count, "snapshot", "snapshots"));
+        return (struct lag){RAFT_L15, "unseen", false};
+    }
+    sentence_say(s, " Why it gets no entries is not visible: no message between the nodes could be read.");
+    return (struct lag){RAFT_L12, "unseen", false};
+}
+
 static struct lag say_lag(const struct stall_inquiry *q, const struct stall_member *m)
 {
     const int leader = q->stall->period.reign.leader;
@@ -120,7 +140,7 @@ static struct lag say_lag(const struct stall_inquiry *q, const struct stall_memb
                             stall_obstacle_is_disk(&o)};
     }
     if (!q->stall->period.reign.spoke)
-        return (struct lag){RAFT_T00, "unseen", false};
+        return say_unseen_lag(q, m);
     if (answers)
         return (struct lag){RAFT_L12, say_no_entries(q, m), false};
     return (struct lag){RAFT_L12, stall_say_silence(q, leader, m, TRAFFIC_HEARTBEAT), false};

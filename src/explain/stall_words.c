@@ -214,20 +214,51 @@ static bool is_said(const struct stall *stall)
     return false;
 }
 
-/* The TCP address without a server that the node tried most often. It may be the member's address. */
+static bool is_member(const struct stall_inquiry *q, const char *name)
+{
+    for (size_t i = 0; i < q->model->nodes; i++) {
+        if (q->model->node[i].speaks && !strcmp(q->model->node[i].name, name))
+            return true;
+    }
+    return false;
+}
+
+/* A server that runs the same program as the viewer and never spoke Raft may be the member that is missing. */
+static void say_absent_servers(const struct stall_inquiry *q, int viewer)
+{
+    const struct store_process *own = store_process_find(q->process, q->processes, q->model->node[viewer].process);
+    const bool was_injected = q->stall->is_injected;
+    for (size_t n = 0; own && own->exe && n < q->processes; n++) {
+        const struct store_process *p = &q->process[n];
+        if (!p->exe || strcmp(p->exe, own->exe) != 0 || p->incarnation > 1 || store_process_is_helper(p) ||
+            p->start > q->evidence->to || is_member(q, p->node))
+            continue;
+        sentence_say(stall_cause(q, (struct flow_at){0}), "{} was started, but never took part in Raft.",
+                     say_node(p->node));
+        const struct stall_obstacle o = stall_obstacle_of_absent(q, viewer, p->node);
+        if (is_said(q->stall))
+            q->stall->causes--;
+        else
+            stall_say_obstacle(q, &o);
+    }
+    q->stall->is_injected = was_injected;
+}
+
+/* The TCP address without a member that the node tried most often. It may be the member's address. */
 static void say_dead_address(const struct stall_inquiry *q, int viewer)
 {
     const struct incident *most = NULL;
     const char *name = q->model->node[viewer].name;
     for (const struct incident *i = NULL; (i = incidents_next(q->incidents, i, INCIDENT_CALL_FAILED, name));) {
-        const bool is_dead = i->call == SYS_connect && !i->other && strchr(i->text, ':') && i->until > q->evidence->to;
+        const bool is_dead = i->call == SYS_connect && (!i->other || !is_member(q, i->other->node)) &&
+                             strchr(i->text, ':') && i->until > q->evidence->to;
         if (is_dead && i->last.time >= q->evidence->from && (!most || i->count > most->count))
             most = i;
     }
     if (!most)
         return;
-    sentence_say(stall_cause(q, most->at), "{} failed to connect to {} {} ({}). No node listened there.",
-                 say_node(name), say_text(most->text), say_times(most->count), say_error(most->error));
+    sentence_say(stall_cause(q, most->at), "{} failed to connect to {} {} ({}).", say_node(name), say_text(most->text),
+                 say_times(most->count), say_error(most->error));
     if (is_said(q->stall))
         q->stall->causes--;
 }
@@ -252,6 +283,7 @@ static void say_identity(const struct stall_inquiry *q, const struct stall_obsta
     } else if (o->kind == OBSTACLE_NO_NODE) {
         sentence_say(s, "Member {} never answers: no recorded node has this id.", id);
         say_dead_address(q, o->viewer);
+        say_absent_servers(q, o->viewer);
     } else {
         const struct raft_cluster *theirs = &q->model->cluster[q->model->node[o->member.node].cluster];
         sentence_say(s, "{} is in another cluster: its cluster id is {}, and {} has {}.", name, say_text(theirs->id),
@@ -284,6 +316,10 @@ void stall_say_obstacle(const struct stall_inquiry *q, const struct stall_obstac
     case OBSTACLE_PAUSED:
         sentence_say(s, "{} was paused", say_node(o->member.name));
         say_interval(q, s, o);
+        break;
+    case OBSTACLE_DESCRIPTORS:
+        sentence_say(s, "{} is out of file descriptors: {} failed {} ({}).", say_node(o->member.name),
+                     say_text(i->call == SYS_socket ? "socket" : "accept"), say_times(i->count), say_error(i->error));
         break;
     case OBSTACLE_BIND:
         sentence_say(s, "{} does not listen on {}: bind failed {} ({}).", say_node(o->member.name), say_text(i->text),

@@ -179,6 +179,9 @@ static void see_commit(const struct sight *s, uint64_t commit)
         r->waiting_since = r->wanted > commit ? now : 0;
     }
 
+    if (r && !r->spoke && !r->end) /* without messages, only commits show that the leader still works */
+        r->elections = (struct progress_elections){0};
+
     c->commit = commit;
     c->commit_time = now;
     for (size_t i = 0; i < c->members; i++) {

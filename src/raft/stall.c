@@ -149,7 +149,7 @@ static void find_never_led(const struct search *s)
     period_add(s, p, MAX(start, full_restart(s, start, s->end)), s->end, STALL_SHORTEST);
 }
 
-/* The time between a reign and the next one, or the teardown. */
+/* The time between a reign and the next one, or the teardown. True if there certainly was no leader. */
 static bool find_no_leader(const struct search *s, size_t reign)
 {
     struct stall_period p = period_of(s, STALL_NO_LEADER, reign);
@@ -160,20 +160,19 @@ static bool find_no_leader(const struct search *s, size_t reign)
         p.elections.last_term = p.next.term - 1;
     }
 
-    /* A candidacy ends a reign only if the leader's messages are visible, and have stopped. */
+    /* A candidacy ends a reign only if the leader's messages have stopped. If they are not visible, the leader may
+     * still work while an isolated node stands. */
     uint64_t from = p.reign_end;
-    if (p.elections.since && (p.reign.spoke || p.next.term))
+    p.is_quiet = !p.reign.spoke && p.reign_end == UINT64_MAX;
+    if (p.elections.since && (p.reign.spoke || p.is_quiet))
         from = MIN(from, p.elections.since);
-    if (!p.reign.spoke && p.next.term && p.reign_end == to) /* the old leader may have worked until then */
-        return false;
-
     if (!p.next.term && from < to &&
         s->progress->commit_time > from + STALL_SHORTEST) /* by a leader that is not seen */
         from = s->progress->commit_time;
 
     const uint64_t restart = from < to ? full_restart(s, from, to) : 0;
     p.follows_restart = restart != 0;
-    return period_add(s, p, MAX(from, restart), to, STALL_SHORTEST);
+    return period_add(s, p, MAX(from, restart), to, STALL_SHORTEST) && !p.is_quiet;
 }
 
 /* When a majority of the nodes had last answered the leader. */

@@ -157,7 +157,8 @@ static void see_candidacy(const struct sight *s)
 
     const struct stall_tally *heard = &state->heard;
     const uint64_t since = heard->count ? heard->last.time : s->evidence->from;
-    state->challenge = (struct stall_challenge){raft_fact_at(s->fact), heard->last, now > since ? now - since : 0};
+    state->challenge = (struct stall_challenge){raft_fact_at(s->fact), heard->last, s->evidence->leader_act,
+                                                now > since ? now - since : 0};
     if (heard->longest_gap_end + WAKE_UP > now && heard->longest_gap > state->challenge.silence + 2 * WAKE_UP)
         state->challenge.silence += heard->longest_gap;
 }
@@ -283,6 +284,8 @@ static void evidence_see(void *context, const struct raft_observation *seen)
     const bool is_message = fact->kind == RAFT_FACT_SENT || fact->kind == RAFT_FACT_RECEIVED;
     const struct raft_message *m = is_message ? fact->message : NULL;
     const struct sight s = {e, fact, m, &seen->model->node[seen->node], seen->node, &e->node[seen->node]};
+    if (seen->node == e->reign.leader)
+        e->leader_act = (struct stall_act){raft_fact_at(fact), m && m->type == RAFT_CLIENT_REQUEST};
     if (m && m->type > RAFT_OTHER) /* of a client */
         return;
     see_state(&s);
@@ -298,6 +301,8 @@ static void evidence_see(void *context, const struct raft_observation *seen)
         see_sent(&s);
     else if (fact->kind == RAFT_FACT_RECEIVED)
         see_received(&s);
+    else if (fact->kind == RAFT_FACT_SNAPSHOT && !fact->again && !fact->loaded)
+        tally_add(&s, &s.state->snapshots);
 }
 
 static void evidence_reset(void *context, struct raft_model *model)

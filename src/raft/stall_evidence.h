@@ -59,11 +59,17 @@ struct stall_link {
     uint64_t granted_term; /* of the peer's latest vote */
 };
 
+struct stall_act {
+    struct flow_at at;
+    bool is_client_request; /* it read one */
+};
+
 /* A node's first candidacy since it last followed the leader. */
 struct stall_challenge {
-    struct flow_at at;    /* time 0: it has none */
-    struct flow_at heard; /* the leader's last message before it */
-    uint64_t silence;     /* ns without a message of the leader */
+    struct flow_at at;       /* time 0: it has none */
+    struct flow_at heard;    /* the leader's last message before it */
+    struct stall_act leader; /* the last thing that the leader did before it */
+    uint64_t silence;        /* ns without a message of the leader */
 };
 
 /* A node at the end of the period. */
@@ -77,6 +83,7 @@ struct stall_node {
     uint64_t members_index;
 
     struct stall_tally candidacies; /* terms in which it stood */
+    struct stall_tally snapshots;   /* that it stored */
     bool asks_pre_votes;
     uint64_t most_votes, most_votes_term; /* of other nodes, received in time */
     struct stall_tally heard;             /* messages of the leader, while the node was in the leader's term */
@@ -111,6 +118,7 @@ struct stall_evidence {
     struct stall_stray *stray;
     size_t strays;
     struct stall_deposal deposal;
+    struct stall_act leader_act; /* its latest */
     uint64_t top_term;
 };
 
