@@ -194,18 +194,28 @@ static void say_refusals(const struct stall_inquiry *q, enum stall_refusal why)
 
 static void say_non_candidates(const struct stall_inquiry *q)
 {
-    for (size_t i = 0; i < q->model->nodes; i++) {
+    const char *voter[ROSTER_MOST];
+    size_t voters = 0;
+    for (size_t i = 0; i < q->model->nodes && voters < ROSTER_MOST; i++) {
         const struct stall_node *state = stall_evidence_node(q->evidence, (int)i);
         if (!is_running(q, i) || state->candidacies.count)
             continue;
-        const struct stall_obstacle o = stall_obstacle_own(q, (int)i, stall_evidence_window(q));
-        struct sentence *s = stall_cause(q, (struct flow_at){0});
-        sentence_say(s, "{} was not seen to start an election", say_model_node(q, (int)i));
         if (state->members && *state->id && !members_has(state->members, state->id))
-            sentence_say(s, ": it is no voter in its own configuration");
-        sentence_say(s, ".");
+            sentence_say(stall_cause(q, (struct flow_at){0}),
+                         "{} cannot stand: it is no voter in its own configuration.", say_model_node(q, (int)i));
+        else
+            voter[voters++] = q->model->node[i].name;
+
+        const struct stall_obstacle o = stall_obstacle_own(q, (int)i, stall_evidence_window(q));
         stall_say_obstacle(q, &o);
     }
+    if (!voters)
+        return;
+
+    struct sentence *s = stall_cause(q, (struct flow_at){0});
+    qsort(voter, voters, sizeof *voter, by_name);
+    sentence_list(s, voter, voters);
+    sentence_say(s, voters == 1 ? " was not seen to start an election." : " were not seen to start an election.");
 }
 
 static void say_slow_disks(const struct stall_inquiry *q)

@@ -193,7 +193,8 @@ static void say_disk(const struct stall_inquiry *q, struct sentence *s, const st
 
     const struct incident *fault = NULL;
     for (const struct incident *f = NULL; (f = incidents_next(q->incidents, f, INCIDENT_FAULT, o->member.name));) {
-        if (f->fault == FAULT_DISK && f->at.time <= i->last.time && f->until + i->duration >= i->at.time)
+        if (f->fault == FAULT_DISK && f->at.time <= i->last.time &&
+            f->until >= i->at.time - MIN(i->at.time, i->duration))
             fault = f;
     }
     q->stall->is_injected |= fault != NULL;

@@ -102,18 +102,22 @@ static void see_leader_message(const struct sight *s, int leader)
         reign_wants(s, r, m->entry[m->entries - 1].index);
 }
 
-/* Without readable messages, the first node that writes an entry of a term is the leader of that term. */
+/* Without readable messages, the first node that stores an entry of a term is the leader of that term. Entries of term
+ * 1 may stem from bootstrapping, and marks repeat old entries after a restart: those need the node's own vote too. */
 static void see_append(const struct sight *s)
 {
     const struct raft_entry *entry = &s->fact->entry;
-    const bool is_bootstrap = entry->term <= 1 && entry->type == 'm';
-    if (s->fact->loaded || s->fact->again || is_bootstrap || !entry->term)
+    const struct raft_node *n = s->node;
+    if (s->fact->loaded || s->fact->again || !entry->term)
         return;
 
     struct progress_reign *r = reign_current(s->cluster);
-    if (!r || entry->term > r->term)
-        r = reign_of(s, entry->term, s->member->node);
-    if (entry->term == r->term && r->leader == s->member->node)
+    if (!r || entry->term > r->term) {
+        const bool is_stored = (s->fact->written || s->fact->durable) && entry->term > 1;
+        const bool has_stood = n->vote_term == entry->term && !strcmp(n->vote, n->id);
+        r = is_stored || has_stood ? reign_of(s, entry->term, s->member->node) : NULL;
+    }
+    if (r && entry->term == r->term && r->leader == s->member->node)
         reign_wants(s, r, entry->index);
 }
 

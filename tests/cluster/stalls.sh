@@ -1,0 +1,72 @@
+#!/bin/sh
+# explain, triage and explore agree about a stall, and report none of a cluster that is idle, slow or still partitioned.
+#   stalls.sh BUILD SCRATCH
+here=$(cd "$(dirname "$0")" && pwd)
+build=$(cd "$1" && pwd)
+. "$here/../cli/lib.sh"
+[ -x "$build/tests/nodes/raftkv" ] || { echo "raftkv is not built"; exit 1; }
+command -v jq >/dev/null || { echo "no jq: see tests/lib/packages.sh"; exit 77; }
+export DRD_STORE="$scratch/store"
+workload=$here/workload/stalls.sh
+
+says() {
+    grep -q -- "$1" out || wrong "does not say '$1'"
+}
+
+is() {
+    [ "$(jq -r "$1" out)" = "$2" ] || wrong "$1 is not $2"
+}
+
+# agree RUN SUFFIX: explain and triage give the run one fingerprint, which is left in $fingerprint.
+agree() {
+    "$drd" explain --json --no-source --no-passing "$1" >out 2>err || true
+    is '.stalls[0].failure' true
+    fingerprint=4:$(jq -r .fingerprint.value out)
+    [ "${fingerprint##*-}" = "$2" ] || wrong "$1 has the fingerprint $fingerprint"
+    expect 1 "$drd" triage --json --no-cache --no-source --junit junit.xml "$1"
+    is '.groups[0] | .kind + " " + .fingerprint.value' "hang $fingerprint"
+    grep -q "$fingerprint" junit.xml || wrong "JUnit lacks $fingerprint"
+}
+
+# A test that fails: the stall follows FAILED, and is no violation.
+expect 1 env STALL=leaderless STATUS=1 "$drd" simulate -o failed.drd -- sh "$workload" "$build"
+expect 0 "$drd" explain --no-source --no-passing failed.drd
+[ "$(grep -o '^[A-Z][A-Z]*' out | head -n 3 | tr -d ' \n')" = FAILEDSTUCKCAUSE ] || wrong "STUCK does not follow FAILED"
+says '^STUCK      No leader for 12\.[0-9] s, since the leader n1 stopped.*\[L05\]'
+agree failed.drd L05
+
+# A test that passes: one line, and a failure only with a limit.
+expect 0 env STALL=recovers "$drd" simulate -o passed.drd -- sh "$workload" "$build"
+expect 0 "$drd" explain passed.drd
+says '^STALL      No leader for 7\.[0-9] s from 0\.[0-9] s on\.$'
+expect 0 "$drd" triage --no-cache passed.drd
+
+expect 1 env STALL=recovers "$drd" explore --runs 1 --recover-within 5s --until L05 -- sh "$workload" "$build"
+says "^FAILS  $fingerprint "
+says 'REPRODUCE  drd simulate --seed 1 --recover-within 5 -- '
+tag=explore-${fingerprint#4:}
+agree "$tag" L05
+expect 0 "$drd" explain "$tag"
+says '^FAILED     The cluster did not recover within 5 s'
+
+for STALL in idle isolated slow; do
+    export STALL
+    expect 0 "$drd" explore --runs 1 --recover-within 1s -- sh "$workload" "$build"
+    says '(healthy 1)'
+done
+refuse 129 '*--recover-within must not be negative*' "$drd" explore --recover-within=-1 -- true
+
+expect 1 env STALL=slow STATUS=1 "$drd" simulate -o slow.drd -- sh "$workload" "$build"
+expect 1 "$drd" triage --json --no-cache --no-source slow.drd
+is '.groups[0].kind' check
+
+# Every process waits forever. Triage and explore used to give this run different fingerprints: both still match.
+expect 125 "$drd" simulate -o waits.drd -- sleep infinity
+agree waits.drd WORLD
+for known in 4:a03b78-WORLD 4:c43c9d-CHECK; do
+    echo $known >known.txt
+    expect 0 "$drd" triage --no-cache --known known.txt waits.drd
+    expect 0 "$drd" explore --runs 1 --known known.txt -- sleep infinity
+    says "^KNOWN  $fingerprint "
+done
+leave

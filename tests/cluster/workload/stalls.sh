@@ -1,0 +1,41 @@
+#!/bin/sh
+# Three raftkv servers without a bug, whose election timers never expire. STALL says what happens; the status is STATUS (0).
+#   leaderless  the leader is restarted, and nobody stands for 12 s
+#   recovers    the same, but n2 is elected after 7 s
+#   isolated    all nodes stay partitioned, with an entry that waits
+#   idle        a follower is partitioned and healed; then nobody asks anything for 12 s
+#   slow        each sync takes 2 s, and the last command is still waiting at the end
+BUG=none
+HEARTBEAT=200
+. "$(dirname "$0")/../raftkv/moves.sh"
+
+team 1
+put 1 x A
+case $STALL in
+leaderless | recovers)
+    crash 1
+    restart 1
+    sleep 7
+    [ "$STALL" = leaderless ] || lead 2
+    sleep 5
+    ;;
+isolated)
+    part
+    put_late 1 y B
+    sleep 12
+    ;;
+idle)
+    part 1 2
+    sleep 1
+    join 1 2
+    sleep 12
+    ;;
+slow)
+    for i in $numbers; do "$drd" fault disk "n$i" slow 2000; done
+    within=20000
+    for value in B C D; do put 1 x $value; done
+    put_late 1 y E
+    sleep 1.5
+    ;;
+esac
+exit "${STATUS:-0}"

@@ -1,0 +1,615 @@
+/* Each class of stall, from facts and incidents made by hand. Nodes s0, s1, ... have the ids "0", "1", ... */
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/syscall.h>
+
+#include "explain/conclusion.h"
+#include "explain/stall_inquiry.h"
+#include "lib/check.h"
+#include "lib/facts.h"
+
+#define NODES 3
+#define MS (PROGRESS_SECOND / 1000)
+#define END 20000 /* ms: the test fails */
+#define BEAT 100
+
+/* A scene is played twice, as a run is read twice. */
+struct stage {
+    struct facts facts;
+    struct raft_observer observer;
+    uint64_t now; /* ms */
+    uint64_t last, commit;
+    struct store_process process[NODES];
+    struct incident incident[8];
+    struct incidents incidents;
+};
+
+static void tell(void *context, const struct raft_fact *fact)
+{
+    struct stage *s = context;
+    struct raft_fact timed = *fact;
+    timed.time = s->now * MS;
+    raft_read_fact(s->facts.model, &s->observer, 1, &timed);
+}
+
+static void configure(struct stage *s, unsigned node, uint64_t index, const char *members)
+{
+    facts_tell(&s->facts, node, &(struct raft_fact){.kind = RAFT_FACT_CONFIGURATION, .index = index, .text = members});
+}
+
+static void play(struct stage *s, void (*scene)(struct stage *), struct raft_observer observer)
+{
+    static char *names[NODES] = {"s0", "s1", "s2"};
+    *s = (struct stage){.observer = observer, .now = 1};
+    s->incidents = (struct incidents){.item = s->incident, .end = END * MS};
+    facts_init(&s->facts, NODES);
+    s->facts.tell = tell;
+    s->facts.context = s;
+    facts_name(&s->facts);
+    for (unsigned i = 0; i < NODES; i++) {
+        s->process[i] = (struct store_process){.number = i + 1, .node = names[i], .incarnation = 1};
+        configure(s, i, 0, "0 1 2");
+    }
+    scene(s);
+}
+
+/* ---- moves ---- */
+
+static struct incident *incident(struct stage *s, enum incident_kind kind, unsigned node, const char *text)
+{
+    struct incident *i = &s->incident[s->incidents.count++];
+    const struct flow_at at = {.process = node + 1, .time = s->now * MS};
+    *i = (struct incident){kind, &s->process[node], .at = at, .last = at, .count = 1, .until = INCIDENT_NEVER};
+    snprintf(i->text, sizeof i->text, "%s", text);
+    return i;
+}
+
+static void stop(struct stage *s, unsigned node)
+{
+    s->facts.model->process[node].end = s->process[node].end = s->now * MS;
+    s->facts.model->process[node].status = 9;
+    incident(s, INCIDENT_END, node, "")->signal = 9;
+}
+
+static void slow_sync(struct stage *s, unsigned node, uint64_t ms)
+{
+    struct incident *i = incident(s, INCIDENT_SLOW_SYNC, node, "data/log");
+    i->duration = ms * MS;
+    i->at.time += i->duration;
+    i->last = i->longest = i->at;
+}
+
+static void deliver(struct stage *s, const struct raft_message *m)
+{
+    facts_tell(&s->facts, (unsigned)atoi(m->from), &(struct raft_fact){.kind = RAFT_FACT_SENT, .message = m});
+    facts_tell(&s->facts, (unsigned)atoi(m->to), &(struct raft_fact){.kind = RAFT_FACT_RECEIVED, .message = m});
+}
+
+static void answer(struct stage *s, enum raft_type type, unsigned from, unsigned to, uint64_t term, bool success,
+                   uint64_t match)
+{
+    struct raft_message m = facts_message(type, from, to, term);
+    m.success = success;
+    m.match = match;
+    deliver(s, &m);
+}
+
+static void ask_vote(struct stage *s, unsigned from, unsigned to, uint64_t term, uint64_t last)
+{
+    struct raft_message m = facts_message(RAFT_REQUEST_VOTE, from, to, term);
+    m.prev_index = last;
+    m.prev_term = 1;
+    deliver(s, &m);
+}
+
+static void stand_alone(struct stage *s, unsigned node, uint64_t term)
+{
+    facts_tell(&s->facts, node,
+               &(struct raft_fact){.kind = RAFT_FACT_VOTE, .term = term, .peer = {(char)('0' + node)}});
+}
+
+static void replicate(struct stage *s, unsigned from, unsigned to, uint64_t term, uint64_t previous,
+                      const struct facts_entry *entries)
+{
+    facts_sent(&s->facts, from, to, term, previous, previous != 0, entries, s->commit);
+    facts_received(&s->facts, from, to, term, previous, previous != 0, entries, s->commit);
+    answer(s, RAFT_APPEND_ENTRIES_RESULT, to, from, term, true, previous + (entries[0].text != NULL));
+}
+
+/* `followers` is a bit for each node that hears the leader. */
+static void beat(struct stage *s, unsigned leader, uint64_t term, unsigned followers, uint64_t until)
+{
+    for (; s->now < until; s->now += BEAT) {
+        for (unsigned i = 0; i < NODES; i++) {
+            if (followers & 1u << i)
+                replicate(s, leader, i, term, s->commit, HEARTBEAT);
+        }
+    }
+}
+
+/* s0 sends one more entry of term 1, which is committed if any follower hears it. */
+static void write_entry(struct stage *s, unsigned followers)
+{
+    for (unsigned i = 1; i < NODES; i++) {
+        if (followers & 1u << i)
+            replicate(s, 0, i, 1, s->last, ENTRIES({1, "x"}));
+        else
+            facts_sent(&s->facts, 0, i, 1, s->last, s->last != 0, ENTRIES({1, "x"}), s->commit);
+    }
+    s->last++;
+    s->commit = followers ? s->last : s->commit;
+}
+
+/* s0 leads term 1, and all have committed index 1. It is 1 s. */
+static void healthy_start(struct stage *s)
+{
+    write_entry(s, 06);
+    beat(s, 0, 1, 06, 1000);
+}
+
+/* ---- checks ---- */
+
+struct finding {
+    bool is_stall;
+    enum raft_class class;
+    const char *shape;
+    char text[4096];
+};
+
+static void finding_write(struct finding *f, const struct stall *stall)
+{
+    *f = (struct finding){true, stall->class, stall->shape, ""};
+    FILE *out = fmemopen(f->text, sizeof f->text, "w");
+    fputs(said(&stall->headline.says), out);
+    for (size_t i = 0; i < stall->causes; i++)
+        fprintf(out, "\n%s", said(&stall->cause[i].says));
+    fclose(out);
+}
+
+/* The last period of this kind that its explanation confirms. */
+static void find(struct finding *f, void (*scene)(struct stage *), enum stall_kind kind)
+{
+    struct raft_progress progress = {.until = END * MS};
+    struct stall_periods periods;
+    struct stage first, second;
+    play(&first, scene, raft_progress_observer(&progress));
+    stall_periods_find(&periods, &progress, first.facts.model, END * MS);
+
+    *f = (struct finding){0};
+    for (size_t i = 0; i < periods.count; i++) {
+        struct stall stall = {.period = periods.period[i]};
+        struct stall_evidence evidence;
+        const struct stall_inquiry q = {first.facts.model, first.process, NODES, 0,
+                                        &first.incidents,  &evidence,     &stall};
+        if (stall.period.kind != kind)
+            continue;
+        stall_evidence_prepare(&q, &evidence);
+        play(&second, scene, stall_evidence_observer(&evidence));
+        if (stall_explain(&q))
+            finding_write(f, &stall);
+        stall_evidence_fini(&evidence);
+        facts_fini(&second.facts);
+    }
+    free(periods.period);
+    raft_progress_fini(&progress);
+    facts_fini(&first.facts);
+}
+
+/* ---- no leader ---- */
+
+static void others_down(struct stage *s)
+{
+    healthy_start(s);
+    stop(s, 0);
+    stop(s, 2);
+    for (uint64_t term = 2; (s->now += 1000) < END; term++)
+        stand_alone(s, 1, term);
+}
+
+static void ghost_voters(struct stage *s)
+{
+    healthy_start(s);
+    configure(s, 1, 1, "0 1 2 9");
+    configure(s, 2, 1, "0 1 2 9");
+    stop(s, 0);
+    for (uint64_t term = 2; (s->now += 1000) < END; term++) {
+        ask_vote(s, 1, 2, term, 1);
+        answer(s, RAFT_REQUEST_VOTE_RESULT, 2, 1, term, true, 0);
+    }
+}
+
+static void out_of_descriptors(struct stage *s)
+{
+    others_down(s);
+    s->facts.model->process[2].end = s->process[2].end = 0;
+    struct incident *i = &s->incident[1];
+    i->kind = INCIDENT_CALL_FAILED;
+    i->call = SYS_accept4;
+    i->error = EMFILE;
+    i->last.time = END * MS;
+}
+
+static void stale_candidate(struct stage *s)
+{
+    healthy_start(s);
+    write_entry(s, 04);
+    stop(s, 0);
+    for (uint64_t term = 2; (s->now += 1000) < END; term++) {
+        ask_vote(s, 1, 2, term, 1);
+        answer(s, RAFT_REQUEST_VOTE_RESULT, 2, 1, term, false, 0);
+    }
+}
+
+static void lease(struct stage *s)
+{
+    healthy_start(s);
+    stop(s, 0);
+    for (uint64_t term = 2; (s->now += 500) < 9000; term++) {
+        ask_vote(s, 1, 2, term, 1);
+        answer(s, RAFT_REQUEST_VOTE_RESULT, 2, 1, 1, false, 0);
+    }
+}
+
+static void split_votes(struct stage *s)
+{
+    healthy_start(s);
+    stop(s, 0);
+    for (uint64_t term = 2; (s->now += 1000) < END; term++) {
+        ask_vote(s, 1, 2, term, 1);
+        ask_vote(s, 2, 1, term, 1);
+        answer(s, RAFT_REQUEST_VOTE_RESULT, 2, 1, term, false, 0);
+        answer(s, RAFT_REQUEST_VOTE_RESULT, 1, 2, term, false, 0);
+    }
+}
+
+static void split_votes_by_marks(struct stage *s)
+{
+    for (uint64_t term = 1; (s->now += 1000) < END; term++) {
+        for (unsigned i = 0; i < NODES; i++)
+            stand_alone(s, i, term);
+    }
+}
+
+static void late_votes(struct stage *s)
+{
+    healthy_start(s);
+    stop(s, 0);
+    slow_sync(s, 2, 1500);
+    for (uint64_t term = 2; (s->now += 1000) < END; term++) {
+        ask_vote(s, 1, 2, term, 1);
+        if (term > 2)
+            answer(s, RAFT_REQUEST_VOTE_RESULT, 2, 1, term - 1, true, 0);
+    }
+}
+
+static void nobody_stands(struct stage *s)
+{
+    healthy_start(s);
+    stop(s, 0);
+}
+
+/* ---- a leader that cannot commit ---- */
+
+static void keep_sending(struct stage *s)
+{
+    for (; s->now < END; s->now += BEAT)
+        facts_sent(&s->facts, 0, 1, 1, s->commit, 1, HEARTBEAT, s->commit);
+}
+
+static void followers_down(struct stage *s)
+{
+    healthy_start(s);
+    stop(s, 1);
+    stop(s, 2);
+    write_entry(s, 0);
+    keep_sending(s);
+}
+
+static void followers_down_while_idle(struct stage *s)
+{
+    healthy_start(s);
+    stop(s, 1);
+    stop(s, 2);
+}
+
+static void full_disk(struct stage *s)
+{
+    healthy_start(s);
+    stop(s, 2);
+    incident(s, INCIDENT_CALL_FAILED, 1, "data/log")->error = ENOSPC;
+    write_entry(s, 0);
+    keep_sending(s);
+}
+
+static void pending_change(struct stage *s)
+{
+    healthy_start(s);
+    stop(s, 2);
+    configure(s, 0, 2, "0 1 2 9");
+    replicate(s, 0, 1, 1, 1, ENTRIES({1, "add 9"}));
+    keep_sending(s);
+}
+
+/* ---- lost leaders ---- */
+
+static void elect(struct stage *s, unsigned winner, unsigned voter, uint64_t term)
+{
+    ask_vote(s, winner, voter, term, s->last);
+    answer(s, RAFT_REQUEST_VOTE_RESULT, voter, winner, term, true, 0);
+}
+
+static void leader_syncs(struct stage *s)
+{
+    healthy_start(s);
+    slow_sync(s, 0, 4000);
+    s->now += 1500;
+    elect(s, 1, 2, 2);
+    beat(s, 1, 2, 05, END);
+}
+
+static void leader_is_busy(struct stage *s)
+{
+    const struct raft_message request = {.type = RAFT_CLIENT_REQUEST};
+    healthy_start(s);
+    facts_tell(&s->facts, 0, &(struct raft_fact){.kind = RAFT_FACT_RECEIVED, .message = &request});
+    s->now += 1500;
+    elect(s, 1, 2, 2);
+    beat(s, 1, 2, 05, END);
+}
+
+static void follower_returns(struct stage *s)
+{
+    healthy_start(s);
+    struct incident *cut = incident(s, INCIDENT_FAULT, 2, "s2");
+    cut->fault = FAULT_CUT;
+    for (uint64_t term = 2; term <= 4; term++) {
+        beat(s, 0, 1, 02, s->now + 1000);
+        stand_alone(s, 2, term);
+    }
+    cut->until = s->now * MS;
+    incident(s, INCIDENT_FAULT, 2, "")->fault = FAULT_HEAL;
+    answer(s, RAFT_APPEND_ENTRIES_RESULT, 2, 0, 4, false, 0);
+    s->now += 1000;
+    elect(s, 0, 1, 5);
+    beat(s, 0, 5, 06, END);
+}
+
+static void timers_never_reset(struct stage *s)
+{
+    healthy_start(s);
+    for (unsigned term = 2; s->now < END; term++) {
+        const unsigned leader = (term - 1) % NODES;
+        elect(s, leader, (term - 2) % NODES, term);
+        beat(s, leader, term, 07 & ~(1u << leader), s->now + 1000);
+    }
+}
+
+/* ---- members ---- */
+
+static void member_is_silent(struct stage *s)
+{
+    healthy_start(s);
+    write_entry(s, 02);
+    while (s->now < END) {
+        facts_sent(&s->facts, 0, 2, 1, 1, 1, ENTRIES({1, "x"}), s->commit);
+        facts_received(&s->facts, 0, 2, 1, 1, 1, ENTRIES({1, "x"}), s->commit);
+        beat(s, 0, 1, 02, s->now + 1000);
+    }
+}
+
+static void reject(struct stage *s)
+{
+    facts_sent(&s->facts, 0, 2, 1, s->last, 1, HEARTBEAT, s->commit);
+    facts_received(&s->facts, 0, 2, 1, s->last, 1, HEARTBEAT, s->commit);
+    answer(s, RAFT_APPEND_ENTRIES_RESULT, 2, 0, 1, false, 1);
+}
+
+static void member_rejects(struct stage *s)
+{
+    healthy_start(s);
+    write_entry(s, 02);
+    while (s->now < END) {
+        reject(s);
+        beat(s, 0, 1, 02, s->now + 1000);
+    }
+}
+
+static void snapshot_loop(struct stage *s)
+{
+    healthy_start(s);
+    while (s->now < END) {
+        write_entry(s, 02);
+        write_entry(s, 02);
+        beat(s, 0, 1, 02, s->now + 1000);
+        facts_snapshot_sent(&s->facts, 0, 2, 1, s->last - 1, 1);
+        facts_snapshot_received(&s->facts, 0, 2, 1, s->last - 1, 1);
+        answer(s, RAFT_INSTALL_SNAPSHOT_RESULT, 2, 0, 1, true, s->last - 1);
+    }
+}
+
+static void member_was_removed(struct stage *s)
+{
+    healthy_start(s);
+    configure(s, 0, 2, "0 1");
+    write_entry(s, 02);
+    beat(s, 0, 1, 02, END);
+}
+
+static const struct {
+    void (*scene)(struct stage *);
+    enum stall_kind kind;
+    enum raft_class class;
+    const char *shape;
+    const char *says[3];
+} cases[] = {
+    {others_down,
+     STALL_NO_LEADER,
+     RAFT_L01,
+     "down",
+     {"No leader for 19.0 s", "18 elections failed (terms 2 to 19)", "s2 was killed"}},
+    {ghost_voters,
+     STALL_NO_LEADER,
+     RAFT_L01,
+     "no node",
+     {"s1 and s2 reach each other, but they are 2 of 4 voters. A majority is 3", "Member 9 never answers"}},
+    {out_of_descriptors, STALL_NO_LEADER, RAFT_L01, "descriptors", {"s2 is out of file descriptors"}},
+    {stale_candidate,
+     STALL_NO_LEADER,
+     RAFT_L02,
+     "log",
+     {"s2 refused s1 its vote 18 times: its log ends at index 2", "s2 was not seen to start an election"}},
+    {lease, STALL_NO_LEADER, RAFT_L02, "lease", {"it still believed in a leader"}},
+    {split_votes, STALL_NO_LEADER, RAFT_L03, "split", {"it had already voted in that term"}},
+    {split_votes_by_marks,
+     STALL_NO_LEADER,
+     RAFT_L03,
+     "split",
+     {"since the cluster started", "s0, s1 and s2 start their elections at the same moments"}},
+    {late_votes, STALL_NO_LEADER, RAFT_L04, "late", {"17 votes arrived after", "s2 waited 1.5 s for a sync of log"}},
+    {nobody_stands, STALL_NO_LEADER, RAFT_L05, "idle", {"2 of 3 voters are running"}},
+    {followers_down,
+     STALL_NO_COMMIT,
+     RAFT_L06,
+     "down",
+     {"could not commit index 2 for 19.0 s", "1 of 3 voters stored that entry"}},
+    {followers_down_while_idle, STALL_NO_COMMIT, RAFT_L06, "down", {"1 of 3 voters can be reached"}},
+    {full_disk, STALL_NO_COMMIT, RAFT_L07, "write", {"s1 failed to write log once (ENOSPC)"}},
+    {pending_change, STALL_NO_COMMIT, RAFT_L08, "no node", {"2 of 4 voters", "membership change at index 2"}},
+    {leader_syncs,
+     STALL_LEADER_LOST,
+     RAFT_L09,
+     "sync",
+     {"after 1.6 s without a heartbeat", "s0 waited 4.0 s for a sync"}},
+    {leader_is_busy, STALL_LEADER_LOST, RAFT_L09, "not sent", {"s0 was busy", "read a client request"}},
+    {follower_returns,
+     STALL_LEADER_LOST,
+     RAFT_L10,
+     "partition",
+     {"although a majority was answering it", "s2 was isolated", "s0 received term 4 from s2"}},
+    {timers_never_reset,
+     STALL_UNSTABLE,
+     RAFT_L11,
+     "timer",
+     {"No leader stays in office", "although it had received a heartbeat 100 ms earlier"}},
+    {member_is_silent, STALL_MEMBER, RAFT_L12, "ignored", {"s2 has not caught up", "answered none"}},
+    {member_rejects, STALL_MEMBER, RAFT_L14, "gap", {"followed index 2 (term 1). The log of s2 ends at index 1"}},
+    {snapshot_loop, STALL_MEMBER, RAFT_L15, "compacted", {"another snapshot instead of entries"}},
+    {member_was_removed, STALL_MEMBER, RAFT_L16, "not a member", {"the membership change at index 2 removed it"}},
+};
+
+static void each_class_is_found_with_its_cause(void **state)
+{
+    size_t wrong = 0;
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct finding f;
+        find(&f, cases[i].scene, cases[i].kind);
+        bool is_right = f.class == cases[i].class && !strcmp(f.shape, cases[i].shape);
+        for (size_t n = 0; n < 3 && cases[i].says[n]; n++)
+            is_right &= strstr(f.text, cases[i].says[n]) != NULL;
+        if (!is_right)
+            print_error("case %zu (%s, %s) has shape %s:\n%s\n", i, raft_classes[cases[i].class].id, cases[i].shape,
+                        f.shape ? f.shape : "none", f.text);
+        wrong += !is_right;
+    }
+    assert_int_equal(wrong, 0);
+}
+
+/* ---- what is no stall ---- */
+
+static void idle(struct stage *s)
+{
+    healthy_start(s);
+    beat(s, 0, 1, 06, END);
+}
+
+/* Some protocols stop their heartbeats when nothing is to do. */
+static void quiescent(struct stage *s)
+{
+    healthy_start(s);
+}
+
+static void one_follower_down(struct stage *s)
+{
+    healthy_start(s);
+    stop(s, 2);
+    write_entry(s, 02);
+    beat(s, 0, 1, 02, END);
+}
+
+static void slow_teardown(struct stage *s)
+{
+    healthy_start(s);
+    beat(s, 0, 1, 06, 16000);
+    stop(s, 0);
+    s->now += 1500;
+    stop(s, 1);
+    for (uint64_t term = 2; term < 6; term++, s->now += 400)
+        stand_alone(s, 2, term);
+    stop(s, 2);
+}
+
+static void isolated_candidate_by_marks(struct stage *s)
+{
+    facts_role(&s->facts, 0, 1, 2);
+    incident(s, INCIDENT_FAULT, 2, "s2")->fault = FAULT_CUT;
+    for (uint64_t term = 2; (s->now += 1000) < END; term++)
+        stand_alone(s, 2, term);
+}
+
+static void a_working_cluster_has_no_stall(void **state)
+{
+    void (*const scenes[])(struct stage *) = {idle, quiescent, one_follower_down, slow_teardown,
+                                              isolated_candidate_by_marks};
+    (void)state;
+    for (size_t i = 0; i < sizeof scenes / sizeof *scenes; i++) {
+        for (enum stall_kind kind = 0; kind < STALL_KINDS; kind++) {
+            struct finding f;
+            find(&f, scenes[i], kind);
+            assert_string_equal(f.text, "");
+        }
+    }
+}
+
+/* ---- fingerprints of earlier versions ---- */
+
+static void phrase_is(void (*scene)(struct stage *), const char *expected)
+{
+    struct stage s;
+    struct conclusion c = {.exit_status = 1, .end = END * MS, .progress = {.until = END * MS}};
+    play(&s, scene, raft_progress_observer(&c.progress));
+    c.model = s.facts.model;
+    const char *phrase = fingerprint_before_hang(&c);
+    assert_string_equal(phrase ? phrase : "", expected);
+    raft_progress_fini(&c.progress);
+    facts_fini(&s.facts);
+}
+
+static void entry_is_lost(struct stage *s)
+{
+    healthy_start(s);
+    write_entry(s, 0);
+    keep_sending(s);
+}
+
+static void the_phrases_in_old_fingerprints_stay(void **state)
+{
+    (void)state;
+    phrase_is(others_down, "no majority of the nodes was running");
+    phrase_is(split_votes, "election after election, and no leader");
+    phrase_is(nobody_stands, "no leader, and no election");
+    phrase_is(entry_is_lost, "a leader, and nothing committed");
+    phrase_is(idle, "");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(each_class_is_found_with_its_cause),
+        cmocka_unit_test(a_working_cluster_has_no_stall),
+        cmocka_unit_test(the_phrases_in_old_fingerprints_stay),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
