@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "failure/problem.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -171,7 +172,8 @@ static int score_log_line(const struct ranking *r, const struct incident *i)
     const struct incident *end = incidents_end_of(r->in->failed, i->process);
     if (end && !end->signal && end->status != 0 && incidents_last_error(r->in->failed, end->process) == i)
         return 95;
-    if (end && end->signal && i->at.time >= end->at.time) /* it is shutting down */
+    const bool is_shutting_down = end && end->signal && i->at.time >= end->at.time;
+    if (is_shutting_down || (end && problem_is_farewell(i->text)))
         return 0;
 
     int score = by_severity[i->severity];

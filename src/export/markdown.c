@@ -77,6 +77,16 @@ static void put_account(FILE *out, const struct verdict *v)
     }
 }
 
+static void put_timeline(FILE *out, const struct verdict *v)
+{
+    const struct key_events *k = v->account && !v->finding ? &v->account->timeline : NULL;
+    for (size_t i = 0; k && i < k->rows; i++) {
+        fprintf(out, "%s%zu. %.2f s: ", i ? "" : "\nTimeline:\n\n", i + 1, (double)k->row[i].time / 1e9);
+        put_text(out, k->row[i].text);
+        putc('\n', out);
+    }
+}
+
 static void put_source(FILE *out, const struct verdict *v)
 {
     char frame[512];
@@ -223,6 +233,7 @@ static bool markdown_write(const struct export_run *run, FILE *out, struct expor
         return true;
     put_verdict(out, v);
     put_account(out, v);
+    put_timeline(out, v);
     if (v->finding || v->cause.rule_break)
         put_cause(out, v);
     put_chain(out, v);

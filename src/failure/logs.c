@@ -123,7 +123,8 @@ static const char *skip_time(const char *p)
     static const char months[] = "JanFebMarAprMayJunJulAugSepOctNovDec";
     char month[4] = {0};
     const char *clock = p + (*p == '[' || *p == '(');
-    bool is_date = strspn(clock, "0123456789") == 4 && strchr("-/.", clock[4]) && isdigit((unsigned char)clock[5]);
+    bool is_date =
+        strspn(clock, "0123456789") == 4 && clock[4] && strchr("-/.", clock[4]) && isdigit((unsigned char)clock[5]);
     if (is_date) {
         clock += strspn(clock, "0123456789-/.");
         if (*clock != 'T' && *clock != ' ' && *clock != '_')
@@ -203,7 +204,7 @@ static void take_text(const char *text, struct log_line *out)
 static bool read_glog(const char *line, struct log_line *out)
 {
     struct match m;
-    if (!strchr("IWEF", *line) || !skip_number(line + 1, 4) || !match_line("%W %W %N %F:%L] {%A}", line, &m))
+    if (!*line || !strchr("IWEF", *line) || !skip_number(line + 1, 4) || !match_line("%W %W %N %F:%L] {%A}", line, &m))
         return false;
     out->level = *line == 'F' ? LOG_FATAL : *line == 'E' ? LOG_ERROR : LOG_HARMLESS;
     out->is_warning = *line == 'W';
@@ -285,7 +286,7 @@ static enum log_level read_line(const char *line, bool reads_all, struct log_lin
     const char *rest = skip_time(start); /* "[n1] 2026/12/23 ...": Go's log.New has a prefix */
     if (!rest)
         return LOG_NONE;
-    const char *text = rest[0] == ' ' && !strncmp(rest + 2, " | ", 3) ? capnslog_level(rest + 1, out) : NULL;
+    const char *text = rest[0] == ' ' && rest[1] && !strncmp(rest + 2, " | ", 3) ? capnslog_level(rest + 1, out) : NULL;
     if (!text)
         text = find_level(rest, out);
     bool is_go_panic = text && !strncmp(text, ": ", 2) && text - rest > 5 && !strncmp(text - 5, "panic", 5);

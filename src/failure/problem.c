@@ -9,6 +9,7 @@
 #include "failure/logs.h"
 
 #define DIGITS "0123456789"
+#define LEVEL_WITHIN 5 /* words */
 #define FAREWELL_LONGEST 48
 #define COUNT(list) (sizeof(list) / sizeof *(list))
 
@@ -96,7 +97,8 @@ static void read_plain(const char *line, struct problem *out)
     static const char *const prefixes[] = {"==> ", "Caused by: "};
     struct match m;
     if (isspace((unsigned char)*line)) {
-        if (!match_line(" %F.go:%L: {%A}", line, &m))
+        if (!match_line(" %F:%L: {%A}", line, &m) || m.file.length < 3 ||
+            strncmp(m.file.at + m.file.length - 3, ".go", 3) != 0)
             return;
         line = m.message.at;
     }
@@ -108,9 +110,28 @@ static void read_plain(const char *line, struct problem *out)
             line += strlen(prefixes[i]);
     }
     out->level = level_of_plain(line);
-    if (!strncasecmp(line, "error: ", 7))
+    if (!strncasecmp(line, "error: ", 7) && line[7])
         line += 7;
     snprintf(out->message, sizeof out->message, "%s", line);
+}
+
+/* Formats without a known time have a level in capitals among their first words: "[main] WARN org.a.Server - text". */
+static bool read_untimed(const char *line, struct log_line *log)
+{
+    static const char *const levels[] = {"TRACE", "DEBUG", "INFO", "WARN", "WARNING", "ERROR", "FATAL", "CRITICAL"};
+    char timed[sizeof log->message + 16];
+    const char *word = line;
+    for (int n = 0; n < LEVEL_WITHIN && *word && !isspace((unsigned char)*line); n++) {
+        const size_t length = strcspn(word, " []|");
+        for (size_t i = 0; i < COUNT(levels); i++) {
+            if (strlen(levels[i]) != length || strncmp(word, levels[i], length) != 0)
+                continue;
+            snprintf(timed, sizeof timed, "00:00:00 %.*s", (int)sizeof log->message, word);
+            return log_read_all(timed, log) != LOG_NONE;
+        }
+        word += length + strspn(word + length, " []|");
+    }
+    return false;
 }
 
 static enum problem_level level_of_log(const struct log_line *log)
@@ -135,7 +156,7 @@ void problem_read(const char *line, struct problem *out)
     if (!*line || read_redis(line, out))
         return;
 
-    if (log_read_all(skip_prefix(line), &log) == LOG_NONE) {
+    if (log_read_all(skip_prefix(line), &log) == LOG_NONE && !read_untimed(line, &log)) {
         read_plain(line, out);
         return;
     }

@@ -83,6 +83,7 @@ struct collector {
     struct life *life;
     size_t lives;
     struct map by_pid; /* the last process that had the pid */
+    struct map pidfds; /* the pid (int64_t) behind a descriptor, by process and descriptor */
     struct flow *flow;
     const struct trace_event *event; /* the current one */
 
@@ -91,7 +92,7 @@ struct collector {
     uint64_t disturbed; /* ns: the latest fault or signal */
     struct teardown teardown;
 
-    struct sent_signal *unaddressed; /* signals to a process group or a pidfd */
+    struct sent_signal *unaddressed; /* signals to a process group, or to an unknown pidfd */
     size_t unaddressed_count;
     struct bound_socket socket[COLLECTOR_SOCKETS];
     uint64_t sockets;

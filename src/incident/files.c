@@ -9,6 +9,7 @@
 #include "util/alloc.h"
 
 #define FILES_MOST 65536
+#define CONFIGURATION_LONGEST 65536 /* bytes */
 
 /* A change to a file by a process that does not own it. */
 struct change {
@@ -28,8 +29,9 @@ struct tracked_file {
     uint64_t size, unsynced, last_write;
     const struct store_process *author; /* the last owner that wrote it */
     bool is_log, is_changed, is_removed, is_synced;
-    struct change early; /* made before a server used the file; reported when a server reads it */
-    uint64_t counted;    /* the key of the last record that counted this file */
+    struct change early;         /* made before a server used the file; reported when a server reads it */
+    uint64_t digest, old_digest; /* of what was written since, and before, the file was last emptied */
+    uint64_t counted;            /* the key of the last record that counted this file */
 };
 
 static uint64_t path_key(const char *path)
@@ -175,6 +177,16 @@ static void on_resized(void *context, struct flow_file *file, uint64_t size, con
     f->size = 0;
     f->is_removed = false;
     f->writer = collector_process(c, at->process);
+    if (!f->early.by)
+        f->old_digest = f->digest;
+    f->digest = 0;
+
+    /* A test often writes the same configuration before each start. The server's next read shows if it changed. */
+    if (!collector_is_server(c, f->author) && is_foreign(c, f, f->writer)) {
+        f->is_changed = true;
+        f->early = (struct change){INCIDENT_FILE_REPLACED, f->writer, *at, 0};
+        return;
+    }
     see_change(c, f, INCIDENT_FILE_REPLACED, at);
 }
 
@@ -192,6 +204,8 @@ static void on_written(void *context, const struct flow_write *w)
     }
     const bool was_empty = f->is_removed || (f->is_changed && !f->size);
     f->size = w->file->size;
+    if (w->data && w->offset < CONFIGURATION_LONGEST && !collector_is_server(c, p))
+        f->digest = shape_mix(f->digest, map_key(w->data, w->length));
     if (f->early.by == p && f->early.kind == INCIDENT_FILE_TRUNCATED) /* it creates the file */
         f->early.by = NULL;
 
@@ -229,7 +243,9 @@ static void on_read(void *context, const struct flow_read *r)
     f->read = r->at;
     f->size = r->file->size > r->offset + r->length ? r->file->size : r->offset + r->length;
     if (f->early.by && f->early.by != p && collector_is_server(c, p)) {
-        report(c, f, &f->early);
+        const bool is_same = f->digest && f->digest == f->old_digest && f->size <= CONFIGURATION_LONGEST;
+        if (f->early.kind != INCIDENT_FILE_REPLACED || !is_same)
+            report(c, f, &f->early);
         f->early.by = NULL;
     }
 }

@@ -138,18 +138,60 @@ static void see_signal(struct collector *c, int64_t pid, const struct sent_signa
         life->signal = *signal;
 }
 
+static void note_pidfd(struct collector *c, uint32_t process, int64_t descriptor, int64_t pid)
+{
+    const uint64_t key = shape_mix(process, (uint64_t)descriptor);
+    free(map_get(&c->pidfds, key));
+    map_put(&c->pidfds, key, xmemdup(&pid, sizeof pid));
+}
+
+/* Since version 1.23, Go gets a pidfd from clone(2), and signals and waits through it. The word that clone wrote for
+ * the parent is that descriptor, unless it is the pid. */
+static void see_pidfd(struct collector *c, const struct trace_event *event)
+{
+    const unsigned pid = event->code == TRACE_FORK; /* the field */
+    const bool is_birth = event->code == TRACE_FORK || event->code == TRACE_VFORK_END;
+    if (event->code == SYS_pidfd_open && event->result >= 0)
+        note_pidfd(c, event->process, event->result, event->argument[0]);
+    else if (is_birth && event->fields > pid + 1 && event->field[pid + 1] != event->field[pid])
+        note_pidfd(c, event->process, event->field[pid + 1], event->field[pid]);
+}
+
+static int64_t pid_of_pidfd(const struct collector *c, const struct trace_event *event)
+{
+    const int64_t *pid = map_get(&c->pidfds, shape_mix(event->process, (uint64_t)event->argument[0]));
+    return pid ? *pid : 0;
+}
+
+/* Whether a wait4 or a waitid reports the end of a child. */
+static bool has_waited(const struct trace_event *event, int64_t *pid, int *status)
+{
+    siginfo_t info;
+    *pid = event->result;
+    if (event->code != SYS_waitid || event->result != 0 || event->output[2].length != sizeof info)
+        return trace_waited(event, status);
+
+    memcpy(&info, event->output[2].data, sizeof info);
+    *pid = info.si_pid;
+    *status = info.si_code == CLD_EXITED ? W_EXITCODE(info.si_status & 0xff, 0) : info.si_status & 0x7f;
+    return info.si_code == CLD_EXITED || info.si_code == CLD_KILLED || info.si_code == CLD_DUMPED;
+}
+
 void lives_see(struct collector *c, const struct store_process *p, const struct trace_event *event)
 {
     int64_t pid, number;
     int status;
+    see_pidfd(c, event);
     if (event->code == TRACE_START) {
         see_start(c, p, event);
     } else if (event->code == TRACE_END && event->sequence + 1 >= p->events) { /* not the child of a vfork */
         collector_state(c, p)->has_exited = true;
     } else if (event->complete && event->result == 0 && trace_signals(event, &pid, &number)) {
+        if (event->call == SYS_pidfd_send_signal)
+            pid = pid_of_pidfd(c, event);
         see_signal(c, pid, &(struct sent_signal){(int)number, p, flow_at(event)});
-    } else if (trace_waited(event, &status)) {
-        struct process_state *child = map_get(&c->by_pid, (uint64_t)event->result);
+    } else if (has_waited(event, &pid, &status)) {
+        struct process_state *child = map_get(&c->by_pid, (uint64_t)pid);
         if (child && child->status == -1)
             child->status = status;
         if (child)

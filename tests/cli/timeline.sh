@@ -1,5 +1,5 @@
 #!/bin/sh
-# TIMELINE and FILES of drd explain, and the report's page, for servers that speak no Raft. All runs are simulated.
+# TIMELINE and FILES of drd explain, and the report's page, for servers that speak no Raft. All runs but one are simulated.
 #   timeline.sh BUILD SCRATCH
 . "$(dirname "$0")/lib.sh"
 cp "$1/tests/nodes/plain_server" server
@@ -44,6 +44,8 @@ the test kills n2 (SIGKILL)
 the check fails
 EOT
 says '^>  5.0. s  the check fails'
+expect 0 "$drd" export --format markdown killed.drd
+grep -q '^2. 4.0. s: the test kills n2 ' out || wrong "Markdown"
 expect 2 "$drd" explain --json --no-source killed.drd
 grep -q '"timeline":\[{"time_ns":10[0-9]*,"kind":"pause","nodes":\["n3"\],"event":"sh#1@[0-9]*","count":1,' out || wrong "JSON"
 
@@ -57,6 +59,34 @@ fail "no answer"
 EOT
 rows <<'EOT'
 the test kills n2 (SIGKILL)
+the check fails
+EOT
+
+# Signals through a pidfd, as Go sends them, and to a process group.
+cat >pidfd.py <<'EOT'
+import os, signal, sys
+def start(name):
+    ready, output = os.pipe()
+    pid = os.posix_spawn("./server", ["server", "log", "INFO", "up", "sleep", "60000"], {"DRD_NODE": name}, setpgroup=0,
+                         file_actions=[(os.POSIX_SPAWN_DUP2, output, 2)])
+    os.read(ready, 100)
+    return pid
+n1, n2, n3 = start("n1"), start("n2"), start("n3")
+handle = os.pidfd_open(n2)
+signal.pidfd_send_signal(handle, signal.SIGKILL)
+os.waitid(os.P_PIDFD, handle, os.WEXITED)
+os.killpg(n3, signal.SIGTERM)
+os.waitpid(n3, 0)
+print("FAIL: one node is left", file=sys.stderr, flush=True)
+os.kill(n1, signal.SIGKILL)
+sys.exit(1)
+EOT
+name=pidfd
+expect 1 "$drd" record -o pidfd.drd -- /usr/bin/python3 -S pidfd.py
+explain
+rows <<'EOT'
+the test kills n2 (SIGKILL)
+the test stops n3 (SIGTERM)
 the check fails
 EOT
 
@@ -116,6 +146,21 @@ EOT
 says '^FAILED .*n1 exited with status 1: load 01.seg: short read'
 says '^FILES  *While n1 was down, truncate truncated .*/01.seg to 60 bytes'
 never 'print more'
+
+# A configuration file counts only if its content changed.
+scene configured <<'EOT'
+start() { printf '%0100d' "$1" >n1.conf; node n1 load n1.conf listen 7001 serve 200; sleep 1; }
+start 1; kill $!; wait; start 1; kill $!; wait; start 2
+fail "wrong limit"
+EOT
+rows <<'EOT'
+the test stops n1 (SIGTERM)
+n1 restarts
+the test stops n1 (SIGTERM)
+the test replaces n1's file n1.conf
+n1 restarts
+the check fails
+EOT
 
 printf 'short' >02.seg
 scene before <<'EOT'
