@@ -56,10 +56,21 @@ static void add(struct secrets *s, const char *value, size_t length)
     *ARRAY_ADD(s->value, s->count) = xstrndup(value, length);
 }
 
+/* AUTH_ENABLED=true and KEY_COUNT=1000 are not printed either, but their values are no reason to hide other settings.
+ */
+static bool is_plain_setting(const char *variable, const char *value)
+{
+    const bool is_small_number = strlen(value) < 6 && !value[strspn(value, "0123456789")];
+    const bool is_boolean = !strcasecmp(value, "true") || !strcasecmp(value, "false");
+    return is_small_number || is_boolean || !strncmp(variable, "XDG_", 4);
+}
+
 void secrets_see(struct secrets *s, const char *variable)
 {
     const char *at = strchr(variable, '=');
     if (!at || !secrets_is_name(variable, (size_t)(at - variable)))
+        return;
+    if (is_plain_setting(variable, at + 1))
         return;
     while (*at++) { /* Quotations are single lines, so each line of a private key is a secret. */
         size_t length = strcspn(at, "\n");
@@ -75,7 +86,8 @@ static size_t known_length(const struct secrets *s, const char *text)
         size_t same = 0;
         while (text[same] && text[same] == s->value[i][same])
             same++;
-        if (same > longest && (!s->value[i][same] || same >= PREFIX_LEAST))
+        const bool is_cut = !text[same] || text[same] == '`' || !strncmp(text + same, "...", 3);
+        if (same > longest && (!s->value[i][same] || (is_cut && same >= PREFIX_LEAST)))
             longest = same;
     }
     return longest;

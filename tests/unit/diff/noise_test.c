@@ -86,12 +86,15 @@ static void secrets_are_hidden(void **unused)
         {"--db-password\nhunter2\n--limit\n3", "--db-password\n***\n--limit\n3"},
         {"{\"apiKey\": \"abc\", \"limit\": 3}", "{\"apiKey\": \"***\", \"limit\": 3}"},
         {"URL=postgres://me:abc@db/x", "URL=postgres://***@db/x"},
+        {"/home/dev/kv sync=true", "/home/dev/kv sync=true"},
         {"PATH=/usr/bin", "PATH=/usr/bin"},
     };
     struct secrets s = {0};
     (void)unused;
     secrets_see(&s, "CI_JOB_TOKEN=made-up-value");
     secrets_see(&s, "DEPLOY_KEY=first line\nsecond line");
+    secrets_see(&s, "XAUTHORITY=/home/dev/.Xauthority");
+    secrets_see(&s, "AUTH_ENABLED=true");
     secrets_see(&s, "PWD=/usr/bin");
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         char *hidden = secrets_hide(&s, cases[i][0]);
