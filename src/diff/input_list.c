@@ -284,6 +284,19 @@ static void see_lookup(struct reader *r, int argument)
         in->is_missing = result < 0;
 }
 
+static void see_removal(struct reader *r, int argument)
+{
+    char path[PATH_MAX];
+    if (is_server(r, r->process) || !path_of(r, argument, path))
+        return;
+    /* The lookup comes directly before the removal. Other processes may add a few inputs between the two. */
+    for (size_t i = r->list->count; i > 0 && r->list->count - i < 64; i--) {
+        struct input *in = &r->list->input[i - 1];
+        if (in->type == INPUT_LOOKUP && in->process == r->process && !strcmp(in->name, path))
+            in->is_removed = true;
+    }
+}
+
 static void see_open(struct reader *r, int argument)
 {
     char path[PATH_MAX];
@@ -484,6 +497,9 @@ static void see_call(struct reader *r)
     case SYS_renameat:
     case SYS_renameat2:
     case SYS_linkat: see_creation(r, 3, false); break;
+    case SYS_unlink:
+    case SYS_rmdir: see_removal(r, 0); break;
+    case SYS_unlinkat: see_removal(r, 1); break;
     case SYS_dup:
     case SYS_dup2:
     case SYS_dup3: see_duplicate(r); break;

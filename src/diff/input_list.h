@@ -29,6 +29,7 @@ struct input {
     bool is_whole;              /* a file was read to its end */
     bool is_missing;            /* a lookup found nothing */
     bool is_created_later;      /* the run itself created the missing file afterwards */
+    bool is_removed;            /* a lookup only served to remove the file, as in `rm -f` */
     bool is_generated;          /* the test wrote the file before it was read */
     bool is_of_server;          /* its process is a node, or listens on a socket */
     bool has_effect;            /* its process wrote, sent, started a program or exited afterwards */

@@ -182,7 +182,7 @@ static bool is_comparable(const struct input *a, const struct input *b)
     if (b->type == INPUT_ANSWER)
         return input_is_text(a) && input_is_text(b);
     if (b->type != INPUT_FILE)
-        return true;
+        return !a->is_removed && !b->is_removed;
     if (b->is_generated && !(a->is_of_server || b->is_of_server)) /* The test looked at a log or a result. */
         return false;
     if (b->is_generated && !(input_is_text(a) && input_is_text(b)))
@@ -234,7 +234,8 @@ static void report_lone_variable(struct inputs *in, int side, size_t index)
     const struct input_list *other = &in->list[!side];
     if (variable->type != INPUT_VARIABLE || find_variable(other, variable->owner, variable->name))
         return;
-    if (variable->owner && !hash_set_has(&other->owners, variable->owner))
+    /* A tool such as cat runs many times, before and after a script exports a variable. */
+    if (variable->owner && (!variable->is_of_server || !hash_set_has(&other->owners, variable->owner)))
         return;
 
     const struct input *pair[2];

@@ -23,6 +23,8 @@ static void name_event(const struct observed *o, uint32_t process, uint64_t sequ
 /* The same kind: the other run may have hit another node by chance. */
 static bool is_alike(const struct incident *a, const struct incident *b)
 {
+    if (a->kind == INCIDENT_END && !a->signal && a->status != b->status)
+        return false;
     return a->kind == b->kind && a->fault == b->fault && !a->signal == !b->signal;
 }
 
@@ -43,6 +45,17 @@ static uint64_t last_answer(const struct observed *o)
         last = x->is_answered && x->arrived.time > last ? x->arrived.time : last;
     }
     return last ? last : o->until;
+}
+
+/* When the failing process last sent a request or got an answer. */
+static uint64_t last_exchange(const struct observed *o)
+{
+    uint64_t last = 0;
+    for (const struct observed_exchange *x = o->exchange; x < o->exchange + OBSERVED_EXCHANGES; x++) {
+        const uint64_t time = x->is_answered ? x->arrived.time : x->asked.time;
+        last = time > last ? time : last;
+    }
+    return last;
 }
 
 static size_t count_alike(const struct incidents *all, const struct incident *like, uint64_t until)
@@ -91,10 +104,12 @@ static void tell_incident(const struct observed *failed, const struct observed *
                           bool (*is_wanted)(const struct incident *), struct differed *out)
 {
     const struct incidents *all = failed->incidents;
-    const uint64_t until = last_answer(passed);
     char words[INCIDENT_WORDS], before[TEXT_MAX];
     for (size_t n = 0; n < all->count && all->item[n].at.time <= failed->until; n++) {
         const struct incident *i = &all->item[n];
+        /* Both runs may stop a server after their last request. Only an earlier fault needs an early counterpart. */
+        const bool is_early_fault = incident_is_external(i) && i->at.time <= last_exchange(failed);
+        const uint64_t until = is_early_fault ? last_answer(passed) : INCIDENT_NEVER;
         if (!is_wanted(i) || count_alike(all, i, failed->until) <= count_alike(passed->incidents, i, until))
             continue;
         incident_words(i, words, sizeof words);

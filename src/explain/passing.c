@@ -25,6 +25,7 @@ struct pair {
     struct incidents *incidents; /* of the passing run */
     struct diff_run run[2];      /* [0] passed */
     bool is_read[2];
+    bool diverges_at_first_election;
 };
 
 static bool pair_open(struct pair *p, const char *path, const struct account *a, const struct conclusion_run *run)
@@ -106,7 +107,8 @@ static void compare_raft(struct pair *p, const struct conclusion_run *run, uint6
     diff_init(&d, &p->run[0], &p->run[1], &options);
     const struct diff_event *event = d.first.event[1];
     const uint64_t time = event ? event->time * UINT64_C(100000) : 0; /* diff counts in 0.1 ms */
-    if (d.first.any && !d.first.is_hidden && time <= failure)
+    p->diverges_at_first_election = d.first.is_first_election;
+    if (d.first.any && !d.first.is_hidden && !d.first.is_first_election && time <= failure)
         describe_first(&d, out);
     diff_fini(&d);
 }
@@ -158,6 +160,9 @@ static void compare_all(const struct account *a, const struct conclusion *c, con
         differed_answers(failed, passed, p->inputs, d);
     if (!*d->text)
         compare_inputs(p->inputs, INPUTS_INDIRECT, d);
+
+    if (!*d->text && p->diverges_at_first_election)
+        text_copy("no input differed; the runs diverge by chance at the first election", d->text, sizeof d->text);
 
     const struct inputs_difference *rest;
     for (size_t i = 0; !*d->text && (rest = inputs_difference(p->inputs, i)); i++) {

@@ -99,6 +99,7 @@ echo edge >coin
 expect 1 "$drd" record -o b.drd -- sh late.sh
 expect 1 "$drd" diff a.drd b.drd
 grep -q '^INPUT  sh#1 read `edge` from coin in B (`tails` in A)$' out || wrong "diff does not name the file"
+rm last.log
 expect 0 "$drd" record -o c.drd -- sh shell.sh
 expect 0 "$drd" record -o d.drd -- sh shell.sh
 expect 0 "$drd" diff c.drd d.drd
