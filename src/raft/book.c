@@ -131,10 +131,20 @@ static void configuration_put(struct step *s, uint64_t index, const char *text, 
         (struct raft_members){.index = index, .at = step_witness(s, how, true), .text = xstrdup(text), .deferred = s->fact->deferred};
 }
 
+/* etcd's entries hold only the difference. Without its WAL, the members of a snapshot are known until the next change. */
+static bool is_unreadable_change(const struct raft_node *n, const struct raft_entry *e)
+{
+    const struct raft_members *latest = members_at(&n->book, UINT64_MAX);
+    return e->type == 'm' && !e->members && !n->disk && latest && latest->installed && latest->index < e->index;
+}
+
 static void configurations_of_message(struct step *s, const struct raft_message *m, enum raft_how how)
 {
-    for (size_t i = 0; i < m->entries; i++)
+    for (size_t i = 0; i < m->entries; i++) {
+        if (is_unreadable_change(s->node, &m->entry[i]))
+            configurations_cut(&s->node->book, 0);
         configuration_put(s, m->entry[i].index, m->entry[i].members, how);
+    }
 }
 
 /* That of a snapshot takes the place of all that the snapshot stands for (Figure 13, InstallSnapshot receiver 8). One that

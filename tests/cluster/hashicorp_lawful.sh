@@ -5,4 +5,4 @@ set -eu
 sources=$cluster/..
 . "$cluster/workload/scenes.sh"
 begin
-scenes_judge hashicorp address grow rejoin restore snapshot-then-change loss-by-recover
+scenes_judge hashicorp address grow reads rejoin restore snapshot-then-change loss-by-recover

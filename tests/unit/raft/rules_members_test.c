@@ -248,6 +248,27 @@ static void counted_before_it_is_applied(void **state)
     assert_int_equal(f->model->breaks, 1);
 }
 
+/* A server on etcd's library with a store of its own: the snapshot names the members, a later change does not. */
+static void changed_after_a_snapshot(void **state)
+{
+    struct facts *f = *state;
+    struct raft_book *book = &f->model->node[1].book;
+    f->model->node[1].disk = false;
+    struct raft_entry entry = {.index = 9, .term = 2, .type = 'm', .members = "0 1 2 3"};
+    struct raft_message m = facts_message(RAFT_INSTALL_SNAPSHOT, 0, 1, 2);
+    m.prev_index = 9;
+    m.prev_term = 2;
+    m.entries = 1;
+    m.entry = &entry;
+    facts_tell(f, 1, &(struct raft_fact){.kind = RAFT_FACT_RECEIVED, .message = &m});
+    assert_string_equal(members_at(book, 10)->text, "0 1 2 3");
+
+    m.type = RAFT_APPEND_ENTRIES;
+    entry = (struct raft_entry){.index = 10, .term = 2, .type = 'm'};
+    facts_tell(f, 1, &(struct raft_fact){.kind = RAFT_FACT_RECEIVED, .message = &m});
+    assert_null(members_at(book, 10));
+}
+
 static void joint_configuration_left(void **state)
 {
     (void)state;
@@ -386,7 +407,7 @@ int main(void)
         TEST(before_its_own_entry_is_committed), TEST(while_another_is_pending), TEST(after_a_compaction), TEST(of_others), TEST(read_back),
         TEST(counted_by_the_old_one), TEST(down_to_one_at_once), TEST(after_an_untold_commit), TEST(committed_alone_and_told_later),
         TEST(counted_before_it_is_applied), TEST(joint_configuration_left),
-        TEST(counted_by_one_side), TEST(counted_after_an_old_one_was_sent), TEST(counted_by_both_sides), TEST(counted_with_a_learner),
+        TEST(changed_after_a_snapshot), TEST(counted_by_one_side), TEST(counted_after_an_old_one_was_sent), TEST(counted_by_both_sides), TEST(counted_with_a_learner),
         TEST(counted_before_the_change), TEST(counted_during_the_change), TEST(alone_before_the_change),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
