@@ -69,12 +69,12 @@ static const char *sides_of(const struct raft_finding *f)
     return same_node ? "one node, two terms" : "two nodes, two terms";
 }
 
-bool fingerprint_raft(const struct verdict *v, struct verdict_fingerprint *out)
+bool fingerprint_raft_by(const struct verdict *v, const struct raft_break *b, struct verdict_fingerprint *out)
 {
     char text[sizeof out->text], program[48];
-    if (!fingerprint_before_raft(v, v->cause.rule_break, out))
+    if (!fingerprint_before_raft(v, b, out))
         return false;
-    if (v->cause.rule_break) { /* the same as ever */
+    if (b) { /* the same as ever */
         out->algorithm = FINGERPRINT_ALGORITHM;
         return true;
     }
@@ -83,6 +83,11 @@ bool fingerprint_raft(const struct verdict *v, struct verdict_fingerprint *out)
              sides_of(v->finding), program);
     fingerprint_make(text, "T00", out);
     return true;
+}
+
+bool fingerprint_raft(const struct verdict *v, struct verdict_fingerprint *out)
+{
+    return fingerprint_raft_by(v, v->cause.rule_break, out);
 }
 
 /* --- everything else --- */
@@ -173,10 +178,11 @@ static bool is_timeout(const struct conclusion *c, const struct parts *p)
     return c->failure.command.end == FAILURE_END_TIMEOUT || (c->item && !is_last_line(c->item) && phrase_is_timeout(p->words));
 }
 
+typedef const struct raft_break *(*rule_fn)(const struct raft_model *m, bool harmful);
+
 /* A rule that was broken for certain tells two bugs apart that one check of a test finds. */
-static void rule_append(const struct conclusion *c, bool harmful, char *out, size_t size)
+static void rule_append(const struct raft_break *b, char *out, size_t size)
 {
-    const struct raft_break *b = cause_rule(c->model, harmful);
     size_t used = strlen(out);
     if (b)
         snprintf(out + used, size - used, "%s%s %s", used ? ", " : "", raft_classes[b->class].id, b->shape);
@@ -184,7 +190,7 @@ static void rule_append(const struct conclusion *c, bool harmful, char *out, siz
 
 /* What kept the cluster from getting on strikes in any test. Where that is not known, two tests that hang are two bugs, and a
  * command without tests is told by what it waited for. */
-static void name_timeout(struct conclusion *c, const struct conclusion_run *run, struct parts *p)
+static void name_timeout(struct conclusion *c, const struct conclusion_run *run, struct parts *p, rule_fn rule)
 {
     char test[sizeof p->who];
     bool says_what_for = *p->words && !phrase_is_common(p->words) && !is_last_line(c->item);
@@ -192,7 +198,7 @@ static void name_timeout(struct conclusion *c, const struct conclusion_run *run,
     *p->where = '\0';
     fingerprint_command(run->store, p->who, sizeof p->who);
     *p->how = '\0';
-    rule_append(c, false, p->how, sizeof p->how);
+    rule_append(rule(c->model, false), p->how, sizeof p->how);
     const char *hang = fingerprint_before_hang(c);
     if (!*p->how && !says_what_for && hang)
         snprintf(p->how, sizeof p->how, "%s", hang);
@@ -203,20 +209,20 @@ static void name_timeout(struct conclusion *c, const struct conclusion_run *run,
     parts_write(p, "time-out", "HANG", &c->verdict.fingerprint);
 }
 
-static void name_check(struct conclusion *c, const struct conclusion_run *run)
+static void name_check(struct conclusion *c, const struct conclusion_run *run, rule_fn rule)
 {
     struct parts p = {0};
     if (c->item)
         item_parts(&p, run, c->item);
     if (is_timeout(c, &p)) {
-        name_timeout(c, run, &p);
+        name_timeout(c, run, &p, rule);
         return;
     }
     if (!*p.who)
         fingerprint_command(run->store, p.who, sizeof p.who);
     if (!c->item || is_last_line(c->item))
         snprintf(p.how, sizeof p.how, "exit %d", c->exit_status);
-    rule_append(c, true, p.how, sizeof p.how);
+    rule_append(rule(c->model, true), p.how, sizeof p.how);
     parts_write(&p, "check", "CHECK", &c->verdict.fingerprint);
 }
 
@@ -229,7 +235,7 @@ static void name_stall(struct conclusion *c, const struct conclusion_run *run, c
     const struct store_process *process = store_process_find(run->process, run->processes, c->model->node[node].process);
     const char *class = s->class ? raft_classes[s->class].id : "L00";
     snprintf(p.how, sizeof p.how, "%s", s->class ? s->shape : stall_kind_id(s));
-    rule_append(c, false, p.how, sizeof p.how);
+    rule_append(cause_rule(c->model, false), p.how, sizeof p.how);
     fingerprint_program(process && process->exe ? process->exe : "", p.who, 40);
     parts_write(&p, class, class, &c->verdict.fingerprint);
 }
@@ -238,7 +244,7 @@ static void name_hang(struct conclusion *c, const struct conclusion_run *run)
 {
     char phrase[PHRASE_MAX];
     if (conclusion_is_red(c))
-        name_check(c, run);
+        name_check(c, run, fingerprint_old_rule);
     else
         fingerprint_raft(&c->verdict, &c->verdict.fingerprint);
     fingerprint_alias_add(c, &c->verdict.fingerprint);
@@ -252,9 +258,12 @@ static void name_hang(struct conclusion *c, const struct conclusion_run *run)
 
 void fingerprint_conclude(struct conclusion *c, const struct conclusion_run *run)
 {
+    struct verdict_fingerprint alias;
     switch (c->kind) {
     case CONCLUSION_VIOLATION:
     case CONCLUSION_RULE:
+        if (fingerprint_raft_alias(&c->verdict, &alias))
+            fingerprint_alias_add(c, &alias);
         fingerprint_raft(&c->verdict, &c->verdict.fingerprint);
         break;
     case CONCLUSION_CRASH:
@@ -264,7 +273,12 @@ void fingerprint_conclude(struct conclusion *c, const struct conclusion_run *run
         name_hang(c, run);
         break;
     case CONCLUSION_CHECK:
-        name_check(c, run);
+        if (fingerprint_old_rule(c->model, true) != cause_rule(c->model, true) ||
+            fingerprint_old_rule(c->model, false) != cause_rule(c->model, false)) {
+            name_check(c, run, fingerprint_old_rule);
+            fingerprint_alias_add(c, &c->verdict.fingerprint);
+        }
+        name_check(c, run, cause_rule);
         break;
     case CONCLUSION_HEALTHY:
         break;

@@ -31,8 +31,16 @@ bool fingerprint_raft(const struct verdict *v, struct verdict_fingerprint *out);
 /* A value for any other kind of failure. `text` should hold nothing that is of this one run. */
 void fingerprint_make(const char *text, const char *suffix, struct verdict_fingerprint *out);
 
-/* fingerprint_before.c: algorithm 3. `b`: the rule that the failure is named by, or NULL. */
+/* fingerprint_alias.c: the values that a run had before later rules were added. */
 struct raft_break;
+/* As fingerprint_raft, with `b` as the cause; NULL: the cause is unknown. */
+bool fingerprint_raft_by(const struct verdict *v, const struct raft_break *b, struct verdict_fingerprint *out);
+/* As cause_rule, without the later rules. */
+const struct raft_break *fingerprint_old_rule(const struct raft_model *m, bool harmful);
+/* The verdict's value without the later rules. False if that is the same value, or named a wrong cause. */
+bool fingerprint_raft_alias(const struct verdict *v, struct verdict_fingerprint *out);
+
+/* fingerprint_before.c: algorithm 3. `b`: the rule that the failure is named by, or NULL. */
 bool fingerprint_before_raft(const struct verdict *v, const struct raft_break *b, struct verdict_fingerprint *out);
 /* "; raftkv": the program of the node that did it, to stand behind what it did. "" if it is not known. */
 void fingerprint_program_behind(const struct verdict *v, const struct raft_break *b, char *out, size_t size);

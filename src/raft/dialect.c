@@ -2,10 +2,15 @@
 
 #include <string.h>
 
-/* Sources. etcd: raft/node.go (run), wal/wal.go (ReadAll). hashicorp/raft: raft.go (processRPC, appendEntries).
+/* Sources. etcd: raft/node.go (run), raft/raft.go (handleAppendEntries), wal/wal.go (ReadAll).
+ * hashicorp/raft: raft.go (processRPC, appendEntries).
  * NuRaft: handle_commit.cxx (commit_conf), raft_params.hxx (custom_commit_quorum_size_). */
 static const struct raft_dialect dialects[] = {
-    {.protocol = "etcd", .serial_votes = true, .shows_late = true, .write_truncates = true},
+    {.protocol = "etcd",
+     .serial_votes = true,
+     .shows_late = true,
+     .acknowledges_commit = true,
+     .write_truncates = true},
     {.protocol = "hashicorp", .serial_votes = true, .needs_truncate = true},
     {.protocol = "nuraft", .serial_votes = true, .commits_configuration = true, .custom_quorums = true},
 };

@@ -11,6 +11,8 @@ struct raft_dialect {
     bool serial_votes;
     /* The log changes in memory some time before a write or a message shows the change. */
     bool shows_late;
+    /* A follower answers AppendEntries that starts below its commit index with that index, and does not check it. */
+    bool acknowledges_commit;
     /* The log file is a journal: writing an index again deletes all later entries. */
     bool write_truncates;
     /* The log is a table: entries stay until the node deletes them, even if an earlier index is overwritten. */

@@ -126,10 +126,21 @@ static void check_old_term_deletes(struct step *s, uint64_t index)
 
 /* --- the consistency check (T17, T11) --- */
 
+/* The entry before those of the message. If the node does not show its log, this follows from its messages. */
+static const struct raft_slot *previous_slot(struct raft_node *n, const struct raft_pending *p)
+{
+    if (n->own_log)
+        return own_slot(n, p->previous);
+
+    const struct raft_slot *slot = raft_node_slot(n, p->previous);
+    const struct raft_exchange *x = book_find(&n->book, p->leader);
+    return slot && !slot->earlier && x && !x->has_opaque ? slot : NULL;
+}
+
 /* Whether the log lacks the entry that must precede the message's entries. */
 static bool is_inconsistent(struct raft_node *n, const struct raft_pending *p)
 {
-    const struct raft_slot *slot = own_slot(n, p->previous);
+    const struct raft_slot *slot = previous_slot(n, p);
     if (slot)
         return slot->variant->term != p->previous_term;
     return p->leaves_gap && p->previous > n->compacted && !raft_node_slot(n, p->previous);
@@ -166,7 +177,7 @@ static void report_gap(struct step *s, const struct raft_pending *p)
 static void report_inconsistent(struct step *s, const struct raft_pending *p)
 {
     struct raft_node *n = s->node;
-    const struct raft_slot *slot = own_slot(n, p->previous);
+    const struct raft_slot *slot = previous_slot(n, p);
     break_retract(s, RAFT_T08, &p->at); /* the commit index follows from accepting the message */
     if (!slot) {
         report_gap(s, p);
@@ -178,6 +189,12 @@ static void report_inconsistent(struct step *s, const struct raft_pending *p)
                say_subject(n->name), say_index(p->previous), say_term(p->previous_term), say_term(slot->variant->term));
     break_reason(b, &slot->witness, "has index {} of term {} in its log", say_index(p->previous),
                  say_term(slot->variant->term));
+    if (b && !n->own_log) {
+        b->harmless = true;
+        break_likely(b, "its log was not seen, only its messages");
+    } else if (s->fact->kind == RAFT_FACT_SENT && p->count && s->fact->message->match != pending_end(p)) {
+        break_or(b, RAFT_T12, "it may have rejected the entries and reported success");
+    }
 }
 
 /* The node writes the first entry of a message. No other message can have brought it. */
@@ -196,7 +213,28 @@ static void check_first_entry(struct step *s, const struct raft_entry *e)
         report_inconsistent(s, found);
 }
 
-/* --- a conflict that stays (T10, T08, T05) --- */
+/* The node writes an entry of a message and has left out the one before it. */
+static void check_no_entry_skipped(struct step *s, const struct raft_entry *e)
+{
+    struct raft_node *n = s->node;
+    if (!s->fact->written || e->index <= n->last + 1 || !own_slot(n, n->last) || n->compacted > n->last)
+        return;
+
+    for (size_t i = 0; i < n->pending_count; i++) {
+        const struct raft_pending *p = &n->pending[i];
+        if (p->snapshot)
+            return;
+        if (p->previous > n->last || e->index > pending_end(p))
+            continue;
+
+        struct raft_break *b = break_at_receipt(s, RAFT_T11, p, n->last + 1, "skipped");
+        break_text(b, "skipped", "{} appended index {} and left out index {} of the same message", say_subject(n->name),
+                   say_index(e->index), say_index(n->last + 1));
+        return;
+    }
+}
+
+/* --- a conflict that stays (T10, T05) --- */
 
 static bool conflict_is_open(struct raft_node *n, const struct conflict *c)
 {
@@ -210,42 +248,23 @@ static struct raft_break *conflict_break(struct step *s, const struct conflict *
     return b && b->at.order == c->at.order ? b : NULL;
 }
 
-/* A follower does not overwrite what it has committed. So an earlier wrong commit explains the conflict, too. */
-static bool report_commit_overreach(struct step *s, const struct conflict *c)
-{
-    const struct raft_letter *l = &s->node->book.overreach;
-    bool reaches = l->at.how != RAFT_HOW_NONE && l->index + l->count < c->first && c->first <= l->commit;
-    if (!reaches || l->at.order >= c->at.order || s->node->commit < c->first)
-        return false;
-
-    struct raft_break *b = break_add(s, RAFT_T08, RAFT_SPOILS_COMMIT, l->term, s->node->commit, "");
-    if (!b)
-        return true;
-    b->at = l->at;
-    break_text(b, "beyond",
-               "{} committed its own entry at index {}; the message with leaderCommit {} ended at index {}",
-               say_subject(s->node->name), say_index(c->first), say_index(l->commit), say_index(l->index + l->count));
-    break_or(b, RAFT_T10, "it may have committed the entry after a later message, without deleting the conflict");
-    return true;
-}
-
 static void report_conflict(struct step *s, struct conflict *c, const struct raft_pending *p, uint64_t first)
 {
     struct raft_node *n = s->node;
     const struct raft_slot *slot = own_slot(n, first);
+    uint64_t match = s->fact->message->match;
+    uint64_t last = match < pending_end(p) ? match : pending_end(p);
     *c = (struct conflict){
         .at = p->at,
         .acked = step_witness(s, RAFT_HOW_SENT, true),
         .term = p->term,
         .first = first,
-        .last = pending_end(p),
+        .last = last,
         .own_term = slot->variant->term,
-        .commit = p->commit < pending_end(p) ? p->commit : pending_end(p),
+        .commit = p->commit < last ? p->commit : last,
         .is_confirmed = n->commit >= first,
     };
     memcpy(c->leader, p->leader, sizeof c->leader);
-    if (report_commit_overreach(s, c))
-        return;
 
     struct raft_break *b = break_at_receipt(s, RAFT_T10, p, first, "kept");
     break_text(b, "kept", "{} accepted index {} of term {} from {}, but kept its own entry of term {} there",
@@ -332,13 +351,75 @@ static void check_tail_deleted(struct step *s, uint64_t index)
     }
 }
 
+/* --- entries that stay because the follower has committed them (T08) --- */
+
+/* An earlier message whose leaderCommit reached unverified entries, and would give the node this commit index. */
+static const struct raft_letter *overreach_before(const struct raft_node *n, const struct raft_pending *p,
+                                                  uint64_t commit)
+{
+    const struct raft_letter *const candidates[] = {&n->book.unverified, &n->book.overreach};
+    for (size_t i = 0; i < sizeof candidates / sizeof *candidates; i++) {
+        const struct raft_letter *l = candidates[i];
+        bool is_earlier = l->at.how != RAFT_HOW_NONE && l->at.order < p->at.order;
+        if (is_earlier && (l->commit < n->last ? l->commit : n->last) == commit)
+            return l;
+    }
+    return NULL;
+}
+
+/* A follower does not check or overwrite what it has committed. So an earlier wrong commit explains why it seems to
+ * accept a message that contradicts its log. Returns true if that is the better explanation. */
+static bool check_committed_before(struct step *s, const struct raft_pending *p, const struct raft_message *m)
+{
+    struct raft_node *n = s->node;
+    uint64_t commit = step_dialect(s)->acknowledges_commit ? m->match : n->commit;
+    uint64_t wrong = is_inconsistent(n, p) ? p->previous : first_conflict(n, p);
+    const struct raft_letter *l =
+        wrong && wrong <= commit && p->previous < commit ? overreach_before(n, p, commit) : NULL;
+    if (!l)
+        return false;
+
+    struct raft_break *b = break_add(s, RAFT_T08, RAFT_SPOILS_COMMIT, l->term, commit, "");
+    if (!b)
+        return true;
+    struct raft_witness shows = b->at;
+    b->at = l->at;
+    break_text(b, "beyond", "{} took leaderCommit {} from a message that did not verify its entry at index {}",
+               say_subject(n->name), say_index(l->commit), say_index(wrong));
+    break_reason(b, &shows, "acknowledges index {} and keeps its own entries", say_index(m->match));
+    if (m->match == pending_end(p))
+        break_or(b, wrong == p->previous ? RAFT_T17 : RAFT_T10,
+                 "it may have accepted a later message that contradicts its log");
+    return true;
+}
+
 /* --- the facts --- */
 
-static bool may_answer(const struct raft_pending *p, const struct raft_message *m, bool is_latest)
+static bool is_for(const struct raft_pending *p, const struct raft_message *m)
 {
-    if (p->snapshot || p->term != m->term || !is_from(p, m->to))
-        return false;
-    return m->match == pending_end(p) || (is_latest && m->match > pending_end(p));
+    return !p->snapshot && p->term == m->term && is_from(p, m->to);
+}
+
+/* Returns the message that the result accepts, if the log contradicts every message that it may answer. Some libraries
+ * acknowledge the end of their own log, or less than they got; that is taken for an answer to the latest message. */
+static const struct raft_pending *accepted_wrongly(struct raft_node *n, const struct raft_message *m)
+{
+    const struct raft_pending *found = NULL;
+    for (size_t i = 0; i < n->pending_count; i++) {
+        const struct raft_pending *p = &n->pending[i];
+        if (p->snapshot)
+            return NULL;
+        bool is_latest = i + 1 == n->pending_count;
+        if (!is_for(p, m) || (m->match != pending_end(p) && (!is_latest || m->match < p->previous)))
+            continue;
+
+        uint64_t conflict = first_conflict(n, p);
+        if (!is_inconsistent(n, p) && (!conflict || conflict > m->match))
+            return NULL;
+        if (!found || is_inconsistent(n, found))
+            found = p;
+    }
+    return found;
 }
 
 static void check_accepted(struct step *s, struct conflict *c, const struct raft_message *m)
@@ -347,25 +428,13 @@ static void check_accepted(struct step *s, struct conflict *c, const struct raft
     if (m->term < n->heard || conflict_is_open(n, c))
         return; /* a later leader may have changed the log since; an open conflict explains what follows */
 
-    const struct raft_pending *found = NULL;
-    for (size_t i = 0; i < n->pending_count; i++) {
-        const struct raft_pending *p = &n->pending[i];
-        if (p->snapshot)
-            return;
-        if (!may_answer(p, m, i + 1 == n->pending_count))
-            continue;
-        if (!is_inconsistent(n, p) && !first_conflict(n, p))
-            return;
-        if (!found || is_inconsistent(n, found))
-            found = p;
-    }
-    if (!found)
+    const struct raft_pending *p = accepted_wrongly(n, m);
+    if (!p || check_committed_before(s, p, m))
         return;
-
-    if (is_inconsistent(n, found))
-        report_inconsistent(s, found);
+    if (is_inconsistent(n, p))
+        report_inconsistent(s, p);
     else
-        report_conflict(s, c, found, first_conflict(n, found));
+        report_conflict(s, c, p, first_conflict(n, p));
 }
 
 static void result_sent(struct step *s, struct conflict *c, const struct raft_message *m)
@@ -388,6 +457,7 @@ static void entry_appended(struct step *s, struct conflict *c, const struct raft
     conflict_log_changes(s, c, e->index);
     check_old_term_deletes(s, e->index);
     check_first_entry(s, e);
+    check_no_entry_skipped(s, e);
     if (slot && s->fact->written && step_dialect(s)->needs_truncate)
         check_tail_deleted(s, e->index);
 }

@@ -281,6 +281,26 @@ static void two_classes_fit(void **state)
     assert_non_null(strstr(said(&v.cause.settle), "T09 fits too: "));
 }
 
+/* Before the rule for old terms existed, this run had no cause. A list of known failures may hold that fingerprint. */
+static void a_new_cause_keeps_the_old_fingerprint(void **state)
+{
+    struct facts *f = *state;
+    struct verdict v;
+    struct verdict_fingerprint alias, unknown;
+    figure_8(f);
+    explain(f, &v);
+    assert_false(fingerprint_raft_alias(&v, &alias));
+
+    for (size_t i = 0; i < f->model->breaks; i++) {
+        f->model->rule_break[i].class = RAFT_T06;
+        f->model->rule_break[i].shape = "old-term";
+    }
+    assert_true(fingerprint_raft_alias(&v, &alias));
+    v.cause.rule_break = NULL;
+    assert_true(fingerprint_raft(&v, &unknown));
+    assert_string_equal(alias.value, unknown.value);
+}
+
 /* --- the chain --- */
 
 static const struct chain_step *step_at(const struct cause *c, const struct facts *f, unsigned node, uint64_t sequence)
@@ -420,7 +440,7 @@ int main(void)
         TEST(one_after_it), TEST(one_of_another_term), TEST(a_vote_that_elected_nobody), TEST(nothing_was_seen_to_break), TEST(a_member_that_is_not_recorded),
         TEST(a_break_that_hurt_nobody), TEST(harmless_by_itself), TEST(harmless_until_it_was_relied_on),
         TEST(the_chain_ends_with_the_violation), TEST(a_term_led_in_two_lives),
-        TEST(a_lost_term_long_before), TEST(two_classes_fit),
+        TEST(a_lost_term_long_before), TEST(two_classes_fit), TEST(a_new_cause_keeps_the_old_fingerprint),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

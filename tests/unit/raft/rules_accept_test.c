@@ -210,10 +210,50 @@ static void conflict_kept_because_committed(void **state)
     facts_received(f, 1, 0, 3, 1, 1, ENTRIES(E(3, "x"), E(3, "y")), 3);
     moves_state(f, 0, RAFT_FACT_COMMIT, true, 3, 0);
     facts_answer(f, 0, 1, 3, true, 3);
-    const struct raft_break *b =
-        break_is_at(f, RAFT_T08, 0, received,
-                    "s0 committed its own entry at index 2; the message with leaderCommit 3 ended at index 1");
+    const struct raft_break *b = break_is_at(
+        f, RAFT_T08, 0, received, "s0 took leaderCommit 3 from a message that did not verify its entry at index 2");
     assert_int_equal(b->other, RAFT_T10);
+}
+
+/* etcd does not write a commit index by itself. It shows in the answer to a message that starts below it. */
+static void commit_shown_by_the_next_result(void **state)
+{
+    struct facts *f = *state;
+    f->model->cluster[0].protocol = "etcd";
+    deposed_leader(f);
+    facts_received(f, 1, 0, 3, 3, 3, ENTRIES(E(3, "z")), 3);
+    uint64_t received = f->sequence[0];
+    facts_answer(f, 0, 1, 3, false, 4);
+    facts_received(f, 1, 0, 3, 2, 3, ENTRIES(E(3, "y"), E(3, "z")), 3);
+    facts_answer(f, 0, 1, 3, true, 3);
+    const struct raft_break *b = break_is_at(
+        f, RAFT_T08, 0, received, "s0 took leaderCommit 3 from a message that did not verify its entry at index 2");
+    assert_int_equal(b->other, RAFT_T00);
+}
+
+static void entry_left_out(void **state)
+{
+    struct facts *f = *state;
+    moves_lead(f);
+    facts_received(f, 0, 2, 2, 1, 1, ENTRIES(E(2, "a"), E(2, "b")), 1);
+    write_entry(f, 2, 3, 2);
+    break_is_at(f, RAFT_T11, 2, f->sequence[2] - 1, "s2 appended index 3 and left out index 2 of the same message");
+}
+
+/* No node shows its log. s0 sent an entry as leader, and later accepts a message that contradicts it. */
+static void previous_term_not_checked_without_files(void **state)
+{
+    (void)state;
+    struct facts f;
+    facts_init(&f, 3);
+    moves_elect(&f, 0, 1, 0, 0, "2");
+    facts_sent(&f, 0, 2, 1, 0, 0, ENTRIES(E(1, "a")), 0);
+    moves_elect(&f, 1, 2, 0, 0, "2");
+    facts_sent(&f, 1, 2, 2, 0, 0, ENTRIES(E(2, "x")), 0);
+    facts_appended(&f, 1, 0, 2, 1, 2, HEARTBEAT, 0);
+    assert_non_null(break_find(&f, RAFT_T17));
+    assert_true(break_find(&f, RAFT_T17)->likely);
+    facts_fini(&f);
 }
 
 static void tail_not_deleted_from_a_table(void **state)
@@ -315,6 +355,9 @@ int main(void)
         TEST(tail_dropped_with_a_snapshot),
         TEST(snapshot_with_the_wrong_term),
         TEST(leader_skips_an_entry),
+        TEST(commit_shown_by_the_next_result),
+        TEST(entry_left_out),
+        cmocka_unit_test(previous_term_not_checked_without_files),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

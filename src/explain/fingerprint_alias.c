@@ -1,0 +1,81 @@
+/* A new rule changes the fingerprint of a run in which it finds something, although the algorithm is the same. Lists of
+ * known failures hold the old value, so the run gets that value as an alias. */
+#include <string.h>
+
+#include "explain/explain.h"
+#include "explain/fingerprint.h"
+
+/* The shapes that the first version of algorithm 4 did not have. */
+static const struct later_shape {
+    enum raft_class class; /* RAFT_T00: any */
+    const char *shape;
+} later_shapes[] = {
+    {RAFT_T03, "last-term"},     {RAFT_T05, "answered"},  {RAFT_T06, "old-term"},    {RAFT_T06, "old-vote"},
+    {RAFT_T06, "appended"},      {RAFT_T10, "kept"},      {RAFT_T10, "tail"},        {RAFT_T11, "gap"},
+    {RAFT_T11, "sent-gap"},      {RAFT_T11, "skipped"},   {RAFT_T14, "stale-tail"},  {RAFT_T16, "ignored"},
+    {RAFT_T17, "snapshot-term"}, {RAFT_T00, "heartbeat"}, {RAFT_T00, "uncommitted"}, {RAFT_T00, "acknowledged"},
+    {RAFT_T00, "ahead"},         {RAFT_T00, "forced"},    {RAFT_T00, "unapplied"},
+};
+
+static bool is_later(const struct raft_break *b)
+{
+    for (size_t i = 0; i < sizeof later_shapes / sizeof *later_shapes; i++) {
+        const struct later_shape *later = &later_shapes[i];
+        if ((!later->class || later->class == b->class) && strcmp(later->shape, b->shape) == 0)
+            return true;
+    }
+
+    /* These shapes existed, but were not found in these situations. */
+    bool is_vote_after_restart = b->class == RAFT_T04 && b->other == RAFT_T14;
+    bool is_tail_in_rejection = b->class == RAFT_T16 && b->spoils == RAFT_SPOILS_NOTHING;
+    bool is_without_files = (b->class == RAFT_T17 || b->class == RAFT_T09) && b->harmless;
+    return is_vote_after_restart || is_tail_in_rejection || is_without_files;
+}
+
+const struct raft_break *fingerprint_old_rule(const struct raft_model *m, bool harmful)
+{
+    const struct raft_break *first = cause_rule(m, harmful);
+    if (!first || !is_later(first))
+        return first;
+
+    first = NULL;
+    for (size_t i = 0; i < m->breaks; i++) {
+        const struct raft_break *b = &m->rule_break[i];
+        bool counts = !b->likely && !is_later(b) && (!harmful || b->spoils != RAFT_SPOILS_NOTHING);
+        if (counts && (!first || b->at.order < first->at.order))
+            first = b;
+    }
+    return first;
+}
+
+static const struct raft_break *old_cause(const struct verdict *v)
+{
+    if (!v->finding)
+        return fingerprint_old_rule(v->model, false);
+
+    const struct raft_break *first = NULL;
+    for (size_t i = 0; i < v->model->breaks; i++) {
+        const struct raft_break *b = &v->model->rule_break[i];
+        if (!is_later(b) && cause_depends(v->model, v->finding, b) && (!first || b->at.order < first->at.order))
+            first = b;
+    }
+    return first;
+}
+
+bool fingerprint_raft_alias(const struct verdict *v, struct verdict_fingerprint *out)
+{
+    const struct raft_break *cause = v->cause.rule_break;
+    if (!cause)
+        return false;
+
+    if (cause->class == RAFT_T12 && strcmp(cause->shape, "refused") == 0) {
+        struct raft_break as_minority = {.class = RAFT_T09, .shape = "minority", .at = cause->at};
+        return fingerprint_raft_by(v, &as_minority, out);
+    }
+    if (!is_later(cause) && (!v->finding || cause_depends(v->model, v->finding, cause)))
+        return false;
+
+    const struct raft_break *old = old_cause(v);
+    bool was_wrong = v->finding && old && old->class != cause->class && old->class != cause->other;
+    return !was_wrong && fingerprint_raft_by(v, old, out);
+}
