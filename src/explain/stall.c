@@ -209,7 +209,7 @@ static unsigned rank_of(const struct stall *stall)
     if (stall->period.is_open && stall->period.kind != STALL_MEMBER)
         return 1 + STALL_KINDS;
     const bool is_intended = stall->is_injected || stall->class == RAFT_L16;
-    return 2 + STALL_KINDS + is_intended;
+    return 2 + STALL_KINDS + (stall->class ? is_intended : 2);
 }
 
 /* A stall that explains the failure stands alone, but for other members that are left behind. */

@@ -13,6 +13,7 @@ struct reach {
     bool reaches[ROSTER_MOST];
     size_t reached;
     bool is_voter, has_stood;
+    bool is_closed; /* it refuses connections: it may not have started its Raft server */
 };
 
 static bool is_running(const struct stall_inquiry *q, size_t node)
@@ -39,15 +40,26 @@ static void reach_find(const struct stall_inquiry *q, int node, struct reach *r)
         if (!is_self && r->has_stood && shows_messages(q))
             r->reaches[i] = stall_evidence_link(q->evidence, node, voter->id)->received[TRAFFIC_VOTE_RESULT].count > 0;
         else
-            r->reaches[i] = !stall_obstacle_blocks(&o) && (o.kind != OBSTACLE_WRITE || r->has_stood);
+            r->reaches[i] = !stall_obstacle_blocks(&o) &&
+                            (r->has_stood || (o.kind != OBSTACLE_WRITE && o.kind != OBSTACLE_UNSYNCED));
         r->reached += r->reaches[i];
         r->is_voter |= is_self;
+        r->is_closed |= is_self && stall_member_refuses_connections(q, voter);
     }
 }
 
 static bool has_majority(const struct reach *r)
 {
     return r->node >= 0 && r->reached >= r->roster.majority;
+}
+
+static bool is_better(const struct reach *a, const struct reach *b)
+{
+    if (a->is_voter != b->is_voter)
+        return a->is_voter;
+    if (a->is_closed != b->is_closed && !a->has_stood)
+        return b->is_closed;
+    return a->reached + b->roster.majority > b->reached + a->roster.majority;
 }
 
 /* The node that came nearest to a majority, among those that stood for election or those that did not. */
@@ -61,7 +73,7 @@ static void reach_best(const struct stall_inquiry *q, bool has_stood, struct rea
         reach_find(q, (int)i, &r);
         if (r.has_stood != has_stood || (!has_stood && !r.is_voter))
             continue;
-        if (best->node < 0 || r.reached + best->roster.majority > best->reached + r.roster.majority)
+        if (best->node < 0 || is_better(&r, best))
             *best = r;
     }
 }
@@ -131,10 +143,30 @@ static const char *say_unreached(const struct stall_inquiry *q, const struct rea
     return shape;
 }
 
+/* A reader who counts the running nodes would come to another majority. */
+static void say_non_voters(const struct stall_inquiry *q, const struct reach *r)
+{
+    const struct stall_node *state = stall_evidence_node(q->evidence, r->node);
+    for (size_t n = 0; n < q->model->nodes && r->roster.is_known; n++) {
+        const char *id = stall_evidence_node(q->evidence, (int)n)->id;
+        bool is_listed = false;
+        for (size_t i = 0; i < r->roster.voters; i++)
+            is_listed |= r->roster.voter[i].node == (int)n;
+        if (is_listed || !*id || !is_running(q, n))
+            continue;
+        struct sentence *s = stall_cause(q, (struct flow_at){0});
+        sentence_say(s, "{} is running, but it is no voter", say_model_node(q, (int)n));
+        if (state->members && !members_has(state->members, id))
+            sentence_say(s, " in the configuration of index {}", say_index(state->members_index));
+        sentence_say(s, ".");
+    }
+}
+
 static void explain_no_majority(const struct stall_inquiry *q, const struct reach *r)
 {
     say_arithmetic(q, r);
     stall_classify(q, RAFT_L01, say_unreached(q, r));
+    say_non_voters(q, r);
 }
 
 static bool explain_all_down(const struct stall_inquiry *q)
@@ -413,9 +445,17 @@ static bool may_still_lead(const struct stall_inquiry *q)
 
 static bool explain_no_candidate(const struct stall_inquiry *q, const struct reach *idle, const struct reach *candidate)
 {
-    /* A single voter needs no election, and encrypted pre-votes leave no trace. */
-    if (candidate->node < 0 && (idle->roster.majority == 1 || !shows_messages(q)))
+    /* A single voter needs no election, and tools that only write files have none. */
+    const bool is_unseen = candidate->node < 0 && !shows_messages(q);
+    if (candidate->node < 0 && (idle->roster.majority == 1 || (is_unseen && q->stall->period.is_quiet)))
         return false;
+    if (is_unseen) {
+        sentence_say(
+            stall_cause(q, (struct flow_at){0}),
+            "No node raised its term. Pre-votes may have failed, but no message between the nodes could be read.");
+        say_unreached(q, idle);
+        return true;
+    }
 
     sentence_say(stall_cause(q, (struct flow_at){0}),
                  "{} of {} voters are running, and nothing was seen to keep them apart.", say_number(idle->reached),

@@ -82,6 +82,7 @@ enum obstacle_kind {
     OBSTACLE_HTTP,
     OBSTACLE_WRITE,
     OBSTACLE_SYNC,
+    OBSTACLE_UNSYNCED, /* it wrote an entry, and no sync has returned since */
     OBSTACLE_KINDS
 };
 
@@ -91,6 +92,7 @@ struct stall_obstacle {
     int viewer;                      /* the node that needed the member */
     const struct incident *incident; /* NULL: none shows it */
     const struct incident *listen;   /* OBSTACLE_MOVED: where the member listens now */
+    bool is_listening;               /* OBSTACLE_CONNECT: it does listen on that address */
     uint64_t until;                  /* ns; INCIDENT_NEVER */
 };
 
@@ -101,6 +103,7 @@ struct stall_obstacle stall_obstacle_between(const struct stall_inquiry *q, int 
                                              struct stall_window w);
 /* Why a server that never took part in Raft did not: it ended, or could not listen. */
 struct stall_obstacle stall_obstacle_of_absent(const struct stall_inquiry *q, int viewer, const char *name);
+bool stall_member_refuses_connections(const struct stall_inquiry *q, const struct stall_member *m);
 const char *stall_obstacle_shape(const struct stall_obstacle *o);
 bool stall_obstacle_is_disk(const struct stall_obstacle *o);
 /* Whether no message can pass it. The others may explain a silence, but do not prove one. */
@@ -115,6 +118,8 @@ void stall_classify(const struct stall_inquiry *q, enum raft_class class, const 
 /* The headline of a period without a leader or without commits, or of unstable leaders. It needs no evidence. */
 void stall_say_period(const struct stall_inquiry *q);
 void stall_say_obstacle(const struct stall_inquiry *q, const struct stall_obstacle *o);
+/* The addresses without a member that the node keeps dialing: one more with each call. */
+void stall_say_dead_address(const struct stall_inquiry *q, int viewer);
 /* Without an obstacle: how far the viewer's requests of this kind got. Returns a shape. */
 const char *stall_say_silence(const struct stall_inquiry *q, int viewer, const struct stall_member *m,
                               enum stall_traffic request);

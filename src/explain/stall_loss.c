@@ -297,7 +297,7 @@ bool stall_explain_loss(const struct stall_inquiry *q)
         stall_obstacle_own(q, l.leader, l.period->leader_is_down ? end_of_leader(q, &l) : l.silence);
     const bool is_deposed =
         l.period->reign.spoke ? q->evidence->deposal.at.time && had_majority(&l) : only_challenger_was_blocked(q, &l);
-    if (l.roster.voters == 1 && l.period->leader_is_down) /* no other node could have taken over */
+    if (l.roster.voters == 1) /* no other node could have taken over */
         return false;
 
     if (l.period->leader_is_down) {

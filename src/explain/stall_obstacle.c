@@ -20,6 +20,7 @@ static const struct {
     [OBSTACLE_BIND] = {"bind", true},           [OBSTACLE_MOVED] = {"address", true},
     [OBSTACLE_CONNECT] = {"connect", true},     [OBSTACLE_HTTP] = {"http", false},
     [OBSTACLE_WRITE] = {"write", false},        [OBSTACLE_SYNC] = {"sync", false},
+    [OBSTACLE_UNSYNCED] = {"sync", false},
 };
 
 const char *stall_obstacle_shape(const struct stall_obstacle *o)
@@ -34,7 +35,7 @@ bool stall_obstacle_blocks(const struct stall_obstacle *o)
 
 bool stall_obstacle_is_disk(const struct stall_obstacle *o)
 {
-    return o->kind == OBSTACLE_WRITE || o->kind == OBSTACLE_SYNC;
+    return o->kind == OBSTACLE_WRITE || o->kind == OBSTACLE_SYNC || o->kind == OBSTACLE_UNSYNCED;
 }
 
 static bool found(struct stall_obstacle *o, enum obstacle_kind kind, const struct incident *incident)
@@ -119,7 +120,12 @@ static bool find_disk(const struct stall_inquiry *q, struct stall_obstacle *o, s
         if (is_long && overlaps && (!first || sync_begin(i) < sync_begin(first)))
             first = i;
     }
-    return first && found(o, OBSTACLE_SYNC, first);
+    if (first)
+        return found(o, OBSTACLE_SYNC, first);
+
+    const uint64_t written = stall_evidence_node(q->evidence, o->member.node)->unsynced.time;
+    const bool is_overdue = written && written <= stall_window_middle(w) && written + SYNC_LONG <= q->evidence->to;
+    return is_overdue && found(o, OBSTACLE_UNSYNCED, NULL);
 }
 
 struct stall_obstacle stall_obstacle_own(const struct stall_inquiry *q, int node, struct stall_window w)
@@ -191,6 +197,19 @@ static const struct incident *new_address(const struct stall_inquiry *q, const c
     return unused_before;
 }
 
+/* A node that dials nobody shows no obstacle itself. An address that refuses another node would refuse it too. */
+static const struct incident *refused_for_all(const struct stall_inquiry *q, const struct stall_obstacle *o,
+                                              struct stall_window w)
+{
+    for (const struct incident *i = NULL; (i = incidents_next(q->incidents, i, INCIDENT_CALL_FAILED, NULL));) {
+        const bool is_refused = i->call == SYS_connect && i->error == ECONNREFUSED && touches(i, w) && i->until > w.to;
+        if (is_refused && i->other && stall_address_fits(o->member.id, i->text) &&
+            !listen_at(q, i->other->node, i->text, w.to))
+            return i;
+    }
+    return NULL;
+}
+
 /* A server has several ports. Raft's is the one in the member's id, or else the one that was tried most often. */
 static bool find_connect(const struct stall_inquiry *q, struct stall_obstacle *o, struct stall_window w)
 {
@@ -208,7 +227,14 @@ static bool find_connect(const struct stall_inquiry *q, struct stall_obstacle *o
             best = i;
     }
     if (!best)
+        best = refused_for_all(q, o, w);
+    if (!best)
         return false;
+
+    const struct incident *listening = listen_at(q, o->member.name, best->text, stall_window_middle(w));
+    if (listening && listening->at.time >= best->last.time) /* the viewer has not tried again since */
+        return false;
+    o->is_listening = listening != NULL;
     o->listen = new_address(q, o->member.name, best->text, w.to);
     return found(o, o->listen ? OBSTACLE_MOVED : OBSTACLE_CONNECT, best);
 }
@@ -270,4 +296,9 @@ struct stall_obstacle stall_obstacle_of_absent(const struct stall_inquiry *q, in
     if (!o.kind)
         find_down(q, &o, w);
     return o;
+}
+
+bool stall_member_refuses_connections(const struct stall_inquiry *q, const struct stall_member *m)
+{
+    return refused_for_all(q, &(struct stall_obstacle){.member = *m}, stall_evidence_window(q)) != NULL;
 }

@@ -255,6 +255,8 @@ static bool explain_non_member(const struct stall_inquiry *q, const struct stall
     sentence_say(s, ".");
     if (asked->count)
         sentence_say(s, " It sent the leader {}.", say_count(asked->count, "message", "messages"));
+    else
+        stall_say_dead_address(q, m->node);
 
     struct stall_roster roster;
     stall_roster_read(q, leader, &roster);

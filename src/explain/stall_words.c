@@ -1,4 +1,5 @@
 /* The sentences that several kinds of stalls share. */
+#include <errno.h>
 #include <string.h>
 #include <sys/param.h>
 #include <sys/wait.h>
@@ -7,6 +8,7 @@
 #include "trace/numbers.h"
 #include "util/text.h"
 
+#define CLOCK_SLACK (PROGRESS_SECOND / 100) /* the time of an event may be a few ms old */
 #define UUID_LENGTH 36
 #define UUID_FIRST_GROUP 8
 
@@ -158,18 +160,21 @@ static void say_partition(const struct stall_inquiry *q, struct sentence *s, con
     say_interval(q, s, o);
 }
 
-static void say_connect(const struct stall_inquiry *q, struct sentence *s, const struct stall_obstacle *o)
+static void say_connect(struct sentence *s, const struct stall_obstacle *o)
 {
     const struct incident *i = o->incident;
     const struct said name = say_node(o->member.name);
-    sentence_say(s, "{} failed to connect to {} {} ({}).", say_model_node(q, o->viewer), say_text(i->text),
+    sentence_say(s, "{} failed to connect to {} {} ({}).", say_node(i->process->node), say_text(i->text),
                  say_times(i->count), say_error(i->error));
     if (o->listen)
         sentence_say(s, " That was the address of {}, which now listens on {}.", name, say_text(o->listen->text));
     else if (o->member.identity == IDENTITY_NOBODY)
         sentence_say(s, " That address is in the configuration, but no node listened there.");
     else if (o->member.identity != IDENTITY_UNRECORDED)
-        sentence_say(s, " That is the address of {}.", name);
+        sentence_say(s,
+                     i->error == ECONNREFUSED && !o->is_listening ? " {} is running, but does not listen there."
+                                                                  : " That is the address of {}.",
+                     name);
 }
 
 static void say_http(struct sentence *s, const struct incident *i)
@@ -181,26 +186,33 @@ static void say_http(struct sentence *s, const struct incident *i)
                  say_text(text));
 }
 
-static void say_disk(const struct stall_inquiry *q, struct sentence *s, const struct stall_obstacle *o)
+static void say_disk(const struct stall_inquiry *q, const struct stall_obstacle *o)
 {
     const struct incident *i = o->incident;
     const struct said name = say_node(o->member.name);
-    const struct said file = say_text(text_base_name(i->text));
-    if (o->kind == OBSTACLE_WRITE)
-        sentence_say(s, "{} failed to write {} {} ({}).", name, file, say_times(i->count), say_error(i->error));
-    else
-        sentence_say(s, "{} waited {} for a sync of {}.", name, say_span(i->duration), file);
-
-    const struct incident *fault = NULL;
-    for (const struct incident *f = NULL; (f = incidents_next(q->incidents, f, INCIDENT_FAULT, o->member.name));) {
-        if (f->fault == FAULT_DISK && f->at.time <= i->last.time &&
-            f->until >= i->at.time - MIN(i->at.time, i->duration))
-            fault = f;
+    struct flow_at at = stall_evidence_node(q->evidence, o->member.node)->unsynced;
+    uint64_t begin = at.time;
+    if (o->kind == OBSTACLE_UNSYNCED) {
+        sentence_say(stall_cause(q, at), "{} wrote an entry at {}, and no sync has returned since.", name,
+                     say_moment(q, at.time));
+    } else if (o->kind == OBSTACLE_WRITE) {
+        begin = i->at.time;
+        sentence_say(stall_cause(q, i->at), "{} failed to write {} {} ({}).", name, say_text(text_base_name(i->text)),
+                     say_times(i->count), say_error(i->error));
+    } else {
+        begin = i->longest.time - MIN(i->longest.time, i->duration);
+        sentence_say(stall_cause(q, i->longest), "{} waited {} for a sync of {}.", name, say_span(i->duration),
+                     say_text(text_base_name(i->text)));
     }
-    q->stall->is_injected |= fault != NULL;
-    if (fault)
-        sentence_say(stall_cause(q, fault->at), "The disk fault was injected at {}: {}.", say_moment(q, fault->at.time),
-                     say_text(fault->detail));
+
+    for (const struct incident *f = NULL; (f = incidents_next(q->incidents, f, INCIDENT_FAULT, o->member.name));) {
+        if (f->fault != FAULT_DISK || f->at.time > begin + CLOCK_SLACK || f->until < begin)
+            continue;
+        q->stall->is_injected = true;
+        sentence_say(stall_cause(q, f->at), "The disk fault was injected at {}: {}.", say_moment(q, f->at.time),
+                     say_text(f->detail));
+        return;
+    }
 }
 
 /* One fault may stand between a node and several members. */
@@ -245,23 +257,20 @@ static void say_absent_servers(const struct stall_inquiry *q, int viewer)
     q->stall->is_injected = was_injected;
 }
 
-/* The TCP address without a member that the node tried most often. It may be the member's address. */
-static void say_dead_address(const struct stall_inquiry *q, int viewer)
+void stall_say_dead_address(const struct stall_inquiry *q, int viewer)
 {
-    const struct incident *most = NULL;
     const char *name = q->model->node[viewer].name;
     for (const struct incident *i = NULL; (i = incidents_next(q->incidents, i, INCIDENT_CALL_FAILED, name));) {
-        const bool is_dead = i->call == SYS_connect && (!i->other || !is_member(q, i->other->node)) &&
-                             strchr(i->text, ':') && i->until > q->evidence->to;
-        if (is_dead && i->last.time >= q->evidence->from && (!most || i->count > most->count))
-            most = i;
-    }
-    if (!most)
-        return;
-    sentence_say(stall_cause(q, most->at), "{} failed to connect to {} {} ({}).", say_node(name), say_text(most->text),
-                 say_times(most->count), say_error(most->error));
-    if (is_said(q->stall))
+        const bool is_dead = i->call == SYS_connect && strchr(i->text, ':') && i->until > q->evidence->to &&
+                             (!i->other || !is_member(q, i->other->node));
+        if (!is_dead || i->last.time < q->evidence->from || q->stall->causes == STALL_CAUSES)
+            continue;
+        sentence_say(stall_cause(q, i->at), "{} failed to connect to {} {} ({}).", say_node(name), say_text(i->text),
+                     say_times(i->count), say_error(i->error));
+        if (!is_said(q->stall))
+            return;
         q->stall->causes--;
+    }
 }
 
 /* The first group of a UUID is enough to recognize it. */
@@ -283,7 +292,7 @@ static void say_identity(const struct stall_inquiry *q, const struct stall_obsta
                      name, name, say_id(stall_evidence_node(q->evidence, o->member.node)->id));
     } else if (o->kind == OBSTACLE_NO_NODE) {
         sentence_say(s, "Member {} never answers: no recorded node has this id.", id);
-        say_dead_address(q, o->viewer);
+        stall_say_dead_address(q, o->viewer);
         say_absent_servers(q, o->viewer);
     } else {
         const struct raft_cluster *theirs = &q->model->cluster[q->model->node[o->member.node].cluster];
@@ -304,16 +313,16 @@ void stall_say_obstacle(const struct stall_inquiry *q, const struct stall_obstac
         return;
     }
 
-    struct flow_at at = {0};
-    if (i)
-        at = o->kind == OBSTACLE_SYNC ? i->longest : i->at;
-    struct sentence *s = stall_cause(q, at);
+    if (stall_obstacle_is_disk(o)) {
+        say_disk(q, o);
+        return;
+    }
+
+    struct sentence *s = stall_cause(q, i ? i->at : (struct flow_at){0});
     switch (o->kind) {
     case OBSTACLE_DOWN: say_down(q, s, o); break;
     case OBSTACLE_PARTITION: say_partition(q, s, o); break;
     case OBSTACLE_HTTP: say_http(s, i); break;
-    case OBSTACLE_WRITE:
-    case OBSTACLE_SYNC: say_disk(q, s, o); break;
     case OBSTACLE_PAUSED:
         sentence_say(s, "{} was paused", say_node(o->member.name));
         say_interval(q, s, o);
@@ -328,7 +337,7 @@ void stall_say_obstacle(const struct stall_inquiry *q, const struct stall_obstac
         if (i->other)
             sentence_say(s, " {} holds that address.", say_node(i->other->node));
         break;
-    default: say_connect(q, s, o); break;
+    default: say_connect(s, o); break;
     }
     q->stall->is_injected |= o->kind == OBSTACLE_DOWN || o->kind == OBSTACLE_PAUSED || o->kind == OBSTACLE_PARTITION;
     if (is_said(q->stall))
@@ -359,7 +368,7 @@ const char *stall_say_silence(const struct stall_inquiry *q, int viewer, const s
     }
     if (!sent->count) {
         sentence_say(stall_cause(q, sent->last), "{} sent {} no {}.", from, to, say_text(one));
-        say_dead_address(q, viewer);
+        stall_say_dead_address(q, viewer);
         return "not sent";
     }
     if (m->identity == IDENTITY_UNRECORDED || !back->received[request].count) {

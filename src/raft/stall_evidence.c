@@ -231,6 +231,18 @@ static void see_members(const struct sight *s)
     state->members_index = latest->index;
 }
 
+/* A sync that never returns leaves no record, but the write before it does. */
+static void see_sync(const struct sight *s)
+{
+    struct stall_node *state = s->state;
+    if (s->fact->durable || s->fact->kind == RAFT_FACT_START) {
+        state->syncs = s->fact->durable;
+        state->unsynced = (struct flow_at){0};
+    } else if (s->fact->kind == RAFT_FACT_APPEND && s->fact->written && state->syncs && !state->unsynced.time) {
+        state->unsynced = raft_fact_at(s->fact);
+    }
+}
+
 static void see_state(const struct sight *s)
 {
     const struct raft_message *m = s->message;
@@ -240,6 +252,7 @@ static void see_state(const struct sight *s)
     state->last = entry_at(s->node, s->node->last);
     memcpy(state->id, s->node->id, sizeof state->id);
     see_members(s);
+    see_sync(s);
     if (s->fact->kind == RAFT_FACT_APPEND && !s->fact->again)
         state->written = (struct stall_entry){s->fact->entry.index, s->fact->entry.term};
     else if (s->fact->kind == RAFT_FACT_TRUNCATE && s->fact->index < state->written.index)

@@ -79,6 +79,8 @@ struct stall_node {
     uint64_t term;
     struct stall_entry last;
     struct stall_entry written;     /* the last entry in its files; the model drops it if a snapshot replaces the log */
+    bool syncs;                     /* it was seen to sync a file in this incarnation */
+    struct flow_at unsynced;        /* its first write of an entry since its last sync; time 0: there is none */
     char *members, *members_before; /* its configuration, and the previous one; NULL: not known */
     uint64_t members_index;
 

@@ -323,6 +323,16 @@ static void full_disk(struct stage *s)
     keep_sending(s);
 }
 
+static void sync_never_returns(struct stage *s)
+{
+    healthy_start(s);
+    stop(s, 2);
+    facts_append(&s->facts, 1, true, 1, 1, "x");
+    write_entry(s, 0);
+    facts_tell(&s->facts, 1, &(struct raft_fact){.kind = RAFT_FACT_APPEND, .written = true, .entry = {2, 1}});
+    keep_sending(s);
+}
+
 static void pending_change(struct stage *s)
 {
     healthy_start(s);
@@ -476,6 +486,7 @@ static const struct {
      {"could not commit index 2 for 19.0 s", "1 of 3 voters stored that entry"}},
     {followers_down_while_idle, STALL_NO_COMMIT, RAFT_L06, "down", {"1 of 3 voters can be reached"}},
     {full_disk, STALL_NO_COMMIT, RAFT_L07, "write", {"s1 failed to write log once (ENOSPC)"}},
+    {sync_never_returns, STALL_NO_COMMIT, RAFT_L07, "sync", {"s1 wrote an entry at 1.0 s, and no sync has returned"}},
     {pending_change, STALL_NO_COMMIT, RAFT_L08, "no node", {"2 of 4 voters", "membership change at index 2"}},
     {leader_syncs,
      STALL_LEADER_LOST,
