@@ -391,7 +391,12 @@ static void choose_reason(struct account *a, const struct conclusion_run *run)
     const struct incident *error = p && p->status ? incidents_last_error(a->incidents, p) : NULL;
     if (!error || error->severity < INCIDENT_ERROR || strstr(a->item->message, error->text))
         return;
-    if (a->item->kind == FAILURE_LOG && !problem_is_farewell(a->item->message))
+
+    struct problem last;
+    problem_read(a->item->message, &last);
+    const bool is_a_reason =
+        a->item->kind == FAILURE_LOG || (last.level != PROBLEM_NONE && error->severity < INCIDENT_FATAL);
+    if (is_a_reason && !problem_is_farewell(a->item->message))
         return;
 
     a->reason =

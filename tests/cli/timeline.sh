@@ -169,6 +169,12 @@ EOT
 says '^FAILED  *\(Error: \)\?load 02.seg: short read'
 says '^FILES  *n1 failed after it read .*/02.seg (5 bytes). No recorded process changed this file.'
 
+# A last line that names a failure is better than an earlier error in the log.
+scene last <<'EOT'
+echo "2026/01/02 03:04:05 [ERROR] a peer is slow" >&2; echo "Failed to connect to port 7003" >&2; exit 1
+EOT
+says '^FAILED  *Failed to connect to port 7003'
+
 scene emptied <<'EOT'
 mkdir data
 node n1 listen 7001 sync data/wal sync data/state serve 200; sleep 1; kill $!; wait
