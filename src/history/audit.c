@@ -5,11 +5,6 @@
 
 #include "util/alloc.h"
 
-/* Every operation brings steps of its own. Hard keys share a reserve, which takes about a second to use up. */
-#define STEPS_PER_OP 256
-#define STEPS_RESERVE 40000000
-#define STEPS_RESERVE_PER_KEY 10000000
-
 struct key_check {
     struct history_audit *audit;
     bool has_revisions, lacks_writes;
@@ -51,11 +46,8 @@ static void key_check(void *context, struct history_op *op, size_t ops)
     if (!k->has_revisions)
         values_drop_unless_written(op, ops);
 
-    uint64_t lent = k->reserve < STEPS_RESERVE_PER_KEY ? k->reserve : STEPS_RESERVE_PER_KEY;
-    uint64_t steps = lent + STEPS_PER_OP * ops;
-    struct history_result result = history_check(&(struct history){op, ops, k->has_revisions, k->lacks_writes}, &steps);
-    if (steps < lent)
-        k->reserve -= lent - steps;
+    const struct history h = {op, ops, k->has_revisions, k->lacks_writes};
+    struct history_result result = history_check_within(&h, &k->reserve);
 
     struct history_counts *counts = &k->audit->counts;
     counts->keys++;
@@ -75,7 +67,7 @@ bool history_audit_check(struct history_audit *a, const struct raft_model *m)
     struct history_collector *c = &a->collector;
     history_collect_finish(c, m);
 
-    struct key_check k = {.audit = a, .reserve = STEPS_RESERVE};
+    struct key_check k = {.audit = a, .reserve = HISTORY_RESERVE};
     for (size_t cluster = 0; cluster < c->clusters; cluster++) {
         const struct cluster_history *h = c->cluster[cluster];
         if (!h)

@@ -234,7 +234,7 @@ static void misfit(struct sweep *s, const struct history_op *op, size_t place)
         return;
     const struct change *change = &s->log->change[place / 2];
     const struct history_op *first = place == s->floor && s->floor_op ? s->floor_op : change->op;
-    s->result = (struct history_result){HISTORY_VIOLATED, first, op, change->position};
+    s->result = (struct history_result){HISTORY_VIOLATED, first, op, .position = change->position};
 }
 
 /* A read of an old state does no harm if the value is the same as in the new state. */
@@ -335,7 +335,7 @@ static struct history_result shared_revision(const struct log *log)
 
     bool is_in_order = first->op->answer < second->op->answer;
     return (struct history_result){HISTORY_VIOLATED, is_in_order ? first->op : second->op,
-                                   is_in_order ? second->op : first->op, first->position};
+                                   is_in_order ? second->op : first->op, .position = first->position};
 }
 
 /* The violation that was answered first, if either is one. */
@@ -344,6 +344,19 @@ static struct history_result earlier_violation(struct history_result a, struct h
     if (a.answer != HISTORY_VIOLATED)
         return b.answer == HISTORY_VIOLATED ? b : (struct history_result){.answer = HISTORY_UNKNOWN};
     return b.answer == HISTORY_VIOLATED && b.second->answer < a.second->answer ? b : a;
+}
+
+static bool shows_other_writes(const struct log *log)
+{
+    if (map_get(&log->loose, CLIENT_VALUE_UNKNOWN))
+        return false;
+    for (size_t i = 1; i < log->changes; i++) {
+        const struct change *change = &log->change[i];
+        bool may_be_loose = change->value ? map_get(&log->loose, change->value) != NULL : log->first_loose != NULL;
+        if (change->is_inferred && !may_be_loose)
+            return true;
+    }
+    return false;
 }
 
 static struct history_result log_check(struct log *log, uint64_t *steps)
@@ -368,6 +381,7 @@ struct history_result history_check_log(const struct history *h, uint64_t *steps
     struct log log;
     log_init(&log, h);
     struct history_result result = log_check(&log, steps);
+    result.shows_other_writes = result.answer == HISTORY_UNKNOWN && shows_other_writes(&log);
     log_fini(&log);
     return result;
 }

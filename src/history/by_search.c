@@ -15,6 +15,15 @@ struct state {
     bool may_expire;
 };
 
+/* The kinds of moves, in the order in which they are tried. */
+enum phase {
+    PHASE_FORCED,   /* an operation that fits and changes nothing: it loses nothing by being placed at once */
+    PHASE_ANSWERED, /* any other answered operation */
+    PHASE_DIRECT,   /* an unanswered write that an answered operation needs */
+    PHASE_INDIRECT, /* one that only an unanswered compare-and-swap needs */
+    PHASES
+};
+
 /* A configuration on the current path, and the move from it that is being tried. */
 struct frame {
     struct state state;
@@ -23,7 +32,7 @@ struct frame {
     uint32_t due;      /* the operation with that answer */
     uint32_t witness;  /* the last placed operation that wrote or read a value */
     uint32_t move;
-    bool is_forced; /* no other move needs to be tried */
+    enum phase phase;
 };
 
 /* The operations that are left are in two lists, in the order of their calls. */
@@ -119,7 +128,7 @@ static void frame_begin(struct search *s, struct frame *f)
 {
     f->deadline = HISTORY_NEVER;
     f->move = NO_OP;
-    f->is_forced = false;
+    f->phase = PHASE_FORCED;
     for (uint32_t i = s->next[s->answered]; is_candidate(s, f, i); i = s->next[i]) {
         if (s->op[i].answer < f->deadline) {
             f->deadline = s->op[i].answer;
@@ -152,55 +161,39 @@ static bool has_earlier_twin(struct search *s, const struct frame *f, uint32_t w
 }
 
 /* An unanswered write can always wait until the next operation needs it. */
-static bool is_needed(struct search *s, const struct frame *f, uint32_t write)
+static bool is_move(struct search *s, const struct frame *f, uint32_t i)
 {
+    const struct history_op *op = &s->op[i];
     struct state after = f->state;
-    if (!apply(&s->op[write], &after))
+    if (f->phase == PHASE_FORCED)
+        return op->kind != HISTORY_WRITE && accepts(op, f->state.value);
+    if (!apply(op, &after))
         return false;
-    bool enables = enables_one(s, f, s->answered, after) || enables_one(s, f, s->unanswered, after);
-    return enables && !has_earlier_twin(s, f, write);
-}
+    if (f->phase == PHASE_ANSWERED)
+        return true;
 
-/* An operation that fits and changes nothing loses nothing by being placed at once. */
-static uint32_t forced_move(struct search *s, const struct frame *f)
-{
-    for (uint32_t i = s->next[s->answered]; is_candidate(s, f, i); i = s->next[i]) {
-        if (s->op[i].kind != HISTORY_WRITE && accepts(&s->op[i], f->state.value))
-            return i;
-    }
-    return NO_OP;
-}
-
-/* Answered operations are tried first. */
-static uint32_t move_after(struct search *s, const struct frame *f, uint32_t last)
-{
-    bool is_past_answered = last != NO_OP && !history_is_answered(&s->op[last]);
-    if (!is_past_answered) {
-        for (uint32_t i = s->next[last == NO_OP ? s->answered : last]; is_candidate(s, f, i); i = s->next[i]) {
-            struct state after = f->state;
-            if (apply(&s->op[i], &after))
-                return i;
-        }
-    }
-    for (uint32_t i = s->next[is_past_answered ? last : s->unanswered]; is_candidate(s, f, i); i = s->next[i]) {
-        if (is_needed(s, f, i))
-            return i;
-    }
-    return NO_OP;
+    bool is_direct = enables_one(s, f, s->answered, after);
+    if (is_direct != (f->phase == PHASE_DIRECT) || has_earlier_twin(s, f, i))
+        return false;
+    return is_direct || enables_one(s, f, s->unanswered, after);
 }
 
 /* False: all moves from this frame have been tried. */
 static bool move_choose(struct search *s, struct frame *f)
 {
-    if (f->is_forced)
+    if (f->phase == PHASE_FORCED && f->move != NO_OP)
         return false;
-    if (f->move == NO_OP) {
-        f->move = forced_move(s, f);
-        f->is_forced = f->move != NO_OP;
+
+    for (; f->phase < PHASES; f->phase++, f->move = NO_OP) {
+        uint32_t head = f->phase <= PHASE_ANSWERED ? s->answered : s->unanswered;
+        for (uint32_t i = s->next[f->move == NO_OP ? head : f->move]; is_candidate(s, f, i); i = s->next[i]) {
+            if (is_move(s, f, i)) {
+                f->move = i;
+                return true;
+            }
+        }
     }
-    if (!f->is_forced)
-        f->move = move_after(s, f, f->move);
-    return f->move != NO_OP;
+    return false;
 }
 
 /* Fills in the frame after the move. False: that configuration has been tried. */
@@ -292,7 +285,7 @@ struct history_result history_check_search(const struct history *h, uint64_t *st
     if (search_all(&s, h))
         result.answer = HISTORY_VALID;
     else if (*steps)
-        result = (struct history_result){HISTORY_VIOLATED, witness_of(&s, h), &h->op[s.furthest.due], 0};
+        result = (struct history_result){HISTORY_VIOLATED, witness_of(&s, h), &h->op[s.furthest.due], .position = 0};
 
     map_fini(&s.tried);
     free(s.frame);

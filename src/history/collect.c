@@ -148,20 +148,22 @@ static void request_open(struct history_collector *c, const struct raft_observat
 
 /* --- results --- */
 
-static void revision_count(struct cluster_history *h, const struct history_op *op, uint64_t revision)
+static void revision_count(struct cluster_history *h, const struct history_op *op, const struct raft_fact *f)
 {
-    if (!revision)
-        return;
-    if (!h->first_revision || revision < h->first_revision)
-        h->first_revision = revision - (op->kind == HISTORY_WRITE && revision > 1);
+    uint64_t revision = f->message->client.revision;
+    bool is_write = op->kind == HISTORY_WRITE;
+    if (revision && (!h->first_revision || revision < h->first_revision))
+        h->first_revision = revision - (is_write && revision > 1);
     if (revision > h->last_revision)
         h->last_revision = revision;
-    if (op->kind != HISTORY_WRITE)
+    if (!is_write)
         return;
 
     /* The writes of a transaction share a revision. The end of a lease takes one more. */
-    h->changes += (revision != h->counted_revision) + op->may_expire;
+    bool is_same_call = revision && revision == h->counted_revision && f->sequence == h->counted_event;
+    h->changes += !is_same_call + op->may_expire;
     h->counted_revision = revision;
+    h->counted_event = f->sequence;
 }
 
 /* Adds the range delete to the history of a key that it covers. False: the cluster has no such delete. */
@@ -216,7 +218,7 @@ static void answered_add(struct history_collector *c, struct request *r, const s
     const struct client_operation *told = &seen->fact->message->client;
     struct cluster_history *h = cluster_of(c, r->cluster);
     op_complete(r, seen);
-    revision_count(h, &r->op, told->revision);
+    revision_count(h, &r->op, seen->fact);
     if (r->once)
         map_put(&c->once, r->once, (void *)ONCE_ANSWERED);
 

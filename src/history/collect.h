@@ -12,8 +12,8 @@
 struct cluster_history {
     struct history_table table;
     /* The revisions that results named, and how many of them the observed requests can account for. */
-    uint64_t first_revision, last_revision;
-    uint64_t counted_revision, changes;
+    uint64_t first_revision, last_revision, changes;
+    uint64_t counted_revision, counted_event; /* of the write that was counted last */
 };
 
 /* All zeros is an empty collector. */

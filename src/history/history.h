@@ -46,11 +46,16 @@ struct history_result {
     enum history_answer answer;
     /* If violated: `second` cannot be explained, given `first`. Both point into the history. */
     const struct history_op *first, *second;
-    uint64_t position; /* of the write that `second` missed; 0 if unknown */
+    uint64_t position;       /* of the write that `second` missed; 0 if unknown */
+    bool shows_other_writes; /* if unknown: an operation saw a revision that no write of the history can have made */
 };
 
 /* Tries the three checkers in the order below. `steps` is the budget, and is reduced by what was used. */
 struct history_result history_check(const struct history *h, uint64_t *steps);
+/* The same with the usual budget. Every operation brings steps of its own, and hard keys draw on `reserve`. The keys of
+ * a run share one reserve, which starts at HISTORY_RESERVE. */
+struct history_result history_check_within(const struct history *h, uint64_t *reserve);
+#define HISTORY_RESERVE 40000000
 
 /* Takes the order of the writes from their positions. Linear, once sorted. */
 struct history_result history_check_log(const struct history *h, uint64_t *steps);

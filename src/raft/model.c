@@ -473,7 +473,7 @@ static void entry_applied(struct step *s, struct raft_slot *slot)
     struct raft_variant *v = slot->variant;
     uint64_t state = s->fact->entry.digest;
     log_commit_slot(s, slot, RAFT_HOW_APPLIED, node_commit_term(s->node));
-    if (!state)
+    if (!state || s->fact->from_database) /* rules/database.c compares those */
         return;
     raft_properties_check(s->model, &(struct raft_change){.kind = RAFT_CHANGE_STATE, .cluster = s->node->cluster,
                                                           .witness = step_witness(s, RAFT_HOW_APPLIED, true),
@@ -490,8 +490,9 @@ static void fact_apply(struct step *s)
     uint64_t index = s->fact->entry.index, term = s->fact->entry.term;
     if (!index)
         return;
-    /* rules/database.c compares databases. With a pending message, the files hold other entries than the node. */
-    if (s->fact->from_database || pending_replaces(n, index, term)) {
+    /* The index in a database commits nothing, and with a pending message the files hold other entries than the node. */
+    bool is_only_claimed = s->fact->from_database && (s->fact->loaded || index > n->commit);
+    if (is_only_claimed || pending_replaces(n, index, term)) {
         n->applied = index > n->applied ? index : n->applied;
         return;
     }

@@ -53,7 +53,7 @@ static inline void histories_execute(const struct histories_shape *shape, uint64
     }
 
     op->kind = HISTORY_WRITE;
-    op->wrote = shape->values ? histories_value(shape, seed) : now->position + 100;
+    op->wrote = shape->values ? histories_value(shape, seed) : *seed;
     op->saw = choice == 4 ? histories_value(shape, seed) : CLIENT_VALUE_UNKNOWN;
     op->may_expire = shape->has_leases && op->wrote != CLIENT_VALUE_ABSENT && !histories_random(seed, 3);
     bool is_answered = histories_random(seed, 1000) >= shape->unanswered;

@@ -202,14 +202,35 @@ static void blame_outcome(struct step *s, const struct point *p, const struct po
         b->at = *learnt;
 }
 
+/* The two nodes need not have applied the same entries: their logs differ, or one broke a rule about its log. */
+static bool is_log_spoiled(struct raft_model *m, const struct point *p, const struct point *other)
+{
+    const struct raft_slot *own = raft_node_slot(&m->node[p->at.node], p->index);
+    const struct raft_slot *others = raft_node_slot(&m->node[other->at.node], p->index);
+    if (own && others && own->variant->term != others->variant->term)
+        return true;
+
+    for (const struct raft_break *b = m->rule_break; b < m->rule_break + m->breaks; b++) {
+        bool is_theirs = b->at.node == p->at.node || b->at.node == other->at.node;
+        bool is_about_log = b->spoils == RAFT_SPOILS_LOG || b->spoils == RAFT_SPOILS_ACK;
+        if (is_theirs && is_about_log && !b->harmless && b->healed.how == RAFT_HOW_NONE && b->index <= p->index)
+            return true;
+    }
+    return false;
+}
+
 /* How much speaks for this node's having gone wrong when it resumed. */
-static int suspicion(const struct database *d)
+enum suspicion { SUSPICION_NONE, SUSPICION_RESUMED, SUSPICION_WAS_AHEAD, SUSPICION_PROVED };
+
+static enum suspicion suspicion(const struct database *d)
 {
     if (!is_set(&d->resumed))
-        return 0;
+        return SUSPICION_NONE;
     if (is_set(&d->after_leap) || d->resumed.log_end)
-        return 3;
-    return d->resumed.is_as_found ? 0 : 1 + is_set(&d->ahead);
+        return SUSPICION_PROVED;
+    if (d->resumed.is_as_found)
+        return SUSPICION_NONE;
+    return is_set(&d->ahead) ? SUSPICION_WAS_AHEAD : SUSPICION_RESUMED;
 }
 
 static void blame(struct step *s, struct databases *all, const struct point *p, const struct point *other)
@@ -222,7 +243,10 @@ static void blame(struct step *s, struct databases *all, const struct point *p, 
     struct step of = *s;
     of.node = &s->model->node[is_own ? p->at.node : other->at.node];
 
-    if (!suspicion(d))
+    if (suspicion(d) < SUSPICION_PROVED && is_log_spoiled(s->model, p, other))
+        return;
+
+    if (suspicion(d) == SUSPICION_NONE)
         blame_outcome(s, p, other);
     else if (is_set(&d->after_leap))
         blame_repeat(&of, d);

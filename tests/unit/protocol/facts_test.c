@@ -38,7 +38,7 @@ static const struct raft_message message = {
     .prev_term = 5, .commit = 6, .match = 8, .success = true, .may_disregard = true, .commit_only = true, .vote = "c", .asked = 9, .round = 10,
     .entries = 2, .entry = entries, .length = 1234,
     .client = {.request = "r", .once = "o", .key = "k", .kind = CLIENT_DELETE, .outcome = CLIENT_UNCHANGED, .read = true,
-               .may_expire = true, .may_be_deleted = true, .value = 11, .expected = CLIENT_VALUE_ABSENT,
+               .text = "t", .expected_text = "e", .may_expire = true, .may_be_deleted = true, .value = 11, .expected = CLIENT_VALUE_ABSENT,
                .expected_revision = 12, .revision = 13, .modified = 14, .range = 15},
 };
 
@@ -67,6 +67,8 @@ static void client_equal(const struct client_operation *a, const struct client_o
     assert_string_equal(a->request, b->request);
     assert_string_equal(a->once, b->once);
     assert_string_equal(a->key, b->key);
+    assert_string_equal(a->text, b->text);
+    assert_string_equal(a->expected_text, b->expected_text);
     assert_true(a->kind == b->kind && a->outcome == b->outcome && a->read == b->read && a->may_expire == b->may_expire &&
                 a->may_be_deleted == b->may_be_deleted && a->value == b->value && a->expected == b->expected &&
                 a->expected_revision == b->expected_revision && a->revision == b->revision && a->modified == b->modified &&
@@ -159,6 +161,28 @@ static void put_block(struct store *s, const uint8_t *data, size_t length, int64
     sqlite3_finalize(st);
 }
 
+static void keep_client(void *context, const struct raft_fact *f)
+{
+    *(struct client_operation *)context = f->message->client;
+}
+
+/* The result of a read that found nothing, as version 2 stored it. */
+static void version_2_is_read(void **state)
+{
+    (void)state;
+    static const char block[] = "\0\1\2\0\3\0\0\0\0\1\xa5" "etcd\0\xa1\0\xa0" /* the fact */
+                                "\0\0\0\0\xa1\0\xa0"                       /* its entry */
+                                "\x0a\0\0\0\0\0\0\0\0\0\0\x09\0"           /* the numbers of its message */
+                                "\xa1\0\xa1\0\xa1\0\xa1\0\xa2r\0\xa1\0\xa2k\0";
+    struct client_operation told = {0};
+    struct store *s = make(1);
+    put_block(s, (const uint8_t *)block, sizeof block - 1, sizeof block - 1);
+    assert_true(store_fact_set(s, "redacted", "2", &error));
+    assert_true(facts_walk(s, keep_client, &told, &error));
+    assert_true(told.read && told.value == CLIENT_VALUE_ABSENT && !strcmp(told.key, "k"));
+    store_close(s);
+}
+
 static void ignore(void *context, const struct raft_fact *f)
 {
     (void)context;
@@ -207,6 +231,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(they_come_back, setup, teardown),
         cmocka_unit_test_setup_teardown(other_versions, setup, teardown),
+        cmocka_unit_test_setup_teardown(version_2_is_read, setup, teardown),
         cmocka_unit_test_setup_teardown(hostile, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

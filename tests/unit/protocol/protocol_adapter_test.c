@@ -303,6 +303,7 @@ static void etcd_database(void **state)
     assert_true(t.kinds[RAFT_FACT_APPLY] >= 5);
     assert_int_equal(t.kinds[RAFT_FACT_APPEND], 0); /* it is no log */
     assert_true(t.applied.index >= 10 && t.applied.entry.digest);
+    assert_true(t.applied.from_database && t.applied.revision > 1 && t.applied.revision < t.applied.index);
 }
 
 /* Installing a snapshot puts another database at the same path while the old one is still open. */

@@ -184,6 +184,65 @@ static void etcd_clients(void **state)
             assert_int_equal(!strcmp(t.client[request].request, t.client[4 + result].request), request == result);
 }
 
+/* One call to etcd's key-value service, as its server sees it. */
+#define KV_CALL(method, request, response) kv_call(method, request, sizeof request - 1, response, sizeof response - 1)
+
+static struct told kv_call(const char *path, const char *request, size_t request_length, const char *response,
+                           size_t response_length)
+{
+    struct out asks = {.length = 0}, answers = {.length = 0};
+    begin(&asks, &answers);
+    call(&asks, 1, path, false);
+    message(&asks, 1, request, request_length, 0);
+    call(&answers, 1, "", false);
+    message(&answers, 1, response, response_length, 0);
+    return told_of(&asks, &answers, 0);
+}
+
+#define KV "/etcdserverpb.KV/"
+#define AT_7 "\x0a\x02\x18\x07" /* the header of a response: revision 7 */
+
+static void etcd_operations(void **state)
+{
+    (void)state;
+    struct told t = KV_CALL(KV "Put", "\x0a\x01k\x12\x01v\x30\x01", AT_7); /* ignore_lease */
+    assert_true(t.client[0].kind == CLIENT_PUT && t.client[0].may_expire && !strcmp(t.client[0].text, "v"));
+    assert_int_equal(t.client[1].revision, 7);
+    t = KV_CALL(KV "Put", "\x0a\x01k\x28\x01", AT_7); /* ignore_value */
+    assert_true(t.client[0].value == CLIENT_VALUE_UNKNOWN && !t.client[0].may_expire);
+
+    t = KV_CALL(KV "Range", "\x0a\x01k", AT_7 "\x12\x05\x0a\x01k\x18\x05"); /* an empty value */
+    assert_true(t.client[1].value && t.client[1].value != CLIENT_VALUE_ABSENT && t.client[1].modified == 5);
+    assert_true(KV_CALL(KV "Range", "\x0a\x01k", AT_7).client[1].value == CLIENT_VALUE_ABSENT);
+
+    assert_int_equal(KV_CALL(KV "DeleteRange", "\x0a\x01k", AT_7 "\x10\x01").client[1].outcome, CLIENT_DONE);
+    assert_int_equal(KV_CALL(KV "DeleteRange", "\x0a\x01k", AT_7).client[1].outcome, CLIENT_UNCHANGED);
+    assert_int_equal(KV_CALL(KV "DeleteRange", "\x0a\x01k\x12\x01l", AT_7).client[0].kind, CLIENT_DELETE_RANGE);
+}
+
+#define IF_REVISION_5 "\x0a\x07\x10\x02\x1a\x01k\x30\x05"
+#define IF_VALUE_V "\x0a\x08\x10\x03\x1a\x01k\x3a\x01v"
+#define THEN_PUT "\x12\x08\x12\x06\x0a\x01k\x12\x01w"
+#define ELSE_GET "\x1a\x05\x0a\x03\x0a\x01k"
+
+static void etcd_transactions(void **state)
+{
+    (void)state;
+    struct told t = KV_CALL(KV "Txn", IF_REVISION_5 THEN_PUT ELSE_GET, AT_7 "\x10\x01");
+    assert_true(t.client[0].expected_revision == 5 && t.client[1].kind == CLIENT_GET);
+    assert_true(t.client[2].outcome == CLIENT_DONE && t.client[3].outcome == CLIENT_REJECTED);
+
+    t = KV_CALL(KV "Txn", IF_VALUE_V THEN_PUT ELSE_GET, AT_7 "\x1a\x0a\x0a\x08\x12\x06\x0a\x01k\x2a\x01x");
+    assert_string_equal(t.client[0].expected_text, "v");
+    assert_int_equal(t.client[2].outcome, CLIENT_UNCHANGED);
+    assert_string_equal(t.client[3].text, "x");
+
+    /* It is not known which of two comparisons was false. */
+    assert_int_equal(KV_CALL(KV "Txn", IF_VALUE_V IF_REVISION_5 THEN_PUT, AT_7).client[1].outcome, CLIENT_REJECTED);
+    /* Version 0 means that the key does not exist. */
+    assert_true(KV_CALL(KV "Txn", "\x0a\x03\x1a\x01k" THEN_PUT, AT_7).client[0].expected == CLIENT_VALUE_ABSENT);
+}
+
 static void hostile(void **state)
 {
     (void)state;
@@ -207,8 +266,9 @@ static void hostile(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(raftpb_within), cmocka_unit_test(hashicorp), cmocka_unit_test(goraft),
-        cmocka_unit_test(etcd_clients),  cmocka_unit_test(hostile),
+        cmocka_unit_test(raftpb_within), cmocka_unit_test(hashicorp),       cmocka_unit_test(goraft),
+        cmocka_unit_test(etcd_clients),  cmocka_unit_test(etcd_operations), cmocka_unit_test(etcd_transactions),
+        cmocka_unit_test(hostile),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
