@@ -102,7 +102,7 @@ static void add_state(struct account_answer *answer, const struct conclusion *c,
     const uint64_t time = x->answered.process ? x->answered.time : time_of(x);
     const struct role *r = roles_find(&c->roles, answer->node, time);
     char commit[60] = "", state[sizeof answer->state];
-    if (!r)
+    if (!r || x->is_refused) /* a node that refuses connections has no role any more */
         return;
     if (r->commit)
         snprintf(commit, sizeof commit, ", commit index %" PRIu64, r->commit);

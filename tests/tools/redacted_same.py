@@ -7,7 +7,7 @@ import json
 import re
 import sys
 
-SAID = {f"/failure/{key}" for key in ("test", "message", "place", "function", "kind", "event", "others", "asked", "text")}
+SAID = {f"/failure/{key}" for key in ("test", "message", "place", "function", "kind", "event", "others", "asked", "timeline", "text")}
 forward, backward, wrong = {}, {}, []
 
 
