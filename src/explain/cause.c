@@ -185,6 +185,18 @@ static bool spoils_entries(const struct raft_break *b)
     return b->spoils != RAFT_SPOILS_NOTHING && b->spoils != RAFT_SPOILS_STATE && b->spoils != RAFT_SPOILS_READ;
 }
 
+/* Whether the same node later did something that the lost term explains, such as a second vote. */
+static bool has_consequence(const struct raft_model *m, const struct raft_break *lost)
+{
+    for (size_t i = 0; i < m->breaks; i++) {
+        const struct raft_break *b = &m->rule_break[i];
+        bool follows = b->at.node == lost->at.node && b->at.order > lost->at.order && b->term <= lost->horizon;
+        if (follows && !b->harmless && (b->class == lost->class || b->other == lost->class))
+            return true;
+    }
+    return false;
+}
+
 enum link { LINK_NONE, LINK_POSSIBLE, LINK_TRACED };
 
 /* How well a break explains a violation. A wrong term matters only in terms that existed then, and only once the node
@@ -195,9 +207,13 @@ static enum link link_of(const struct raft_model *m, const struct raft_finding *
         bool is_downstream = about_state(f) || f->property == RAFT_LINEARIZABLE_READS;
         return is_downstream && is_open_before(f, b) && spoils_entries(b) && !b->harmless ? LINK_POSSIBLE : LINK_NONE;
     }
+    if (b->class == RAFT_T24 && b->likely) /* inferred from the violation itself, for lack of another explanation */
+        return LINK_POSSIBLE;
     if (b->spoils != RAFT_SPOILS_TERM || f->property == RAFT_TERM_MONOTONIC)
         return LINK_TRACED;
-    return b->harmless || b->horizon < terms_of(f).first ? LINK_POSSIBLE : LINK_TRACED;
+    if (b->horizon < terms_of(f).first)
+        return LINK_POSSIBLE;
+    return !b->harmless || has_consequence(m, b) ? LINK_TRACED : LINK_POSSIBLE;
 }
 
 static const struct raft_break *earliest(const struct raft_model *m, const struct raft_finding *f, const bool *precedes,

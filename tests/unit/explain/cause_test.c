@@ -262,6 +262,26 @@ static void a_lost_term_long_before(void **state)
     assert_cause(&v, RAFT_T07, 0, told, CERTAINTY_KNOWN);
 }
 
+/* s2 restarts, reads its term and vote back, resets its file, and votes again. */
+static void a_lost_term_explains_the_second_vote(void **state)
+{
+    struct facts *f = *state;
+    struct verdict v;
+    struct raft_fact vote = {.kind = RAFT_FACT_VOTE, .term = 2, .peer = "0", .loaded = true};
+    moves_elect(f, 0, 2, 1, 1, "2");
+    moves_heartbeat(f, 0, 2, 2, 1, 1, 1);
+    facts_restart(f, 2);
+    facts_tell(f, 2, &vote);
+    uint64_t reset = moves_state(f, 2, RAFT_FACT_TERM, true, 0, 0);
+    moves_state(f, 2, RAFT_FACT_TERM, true, 0, 2);
+    moves_elect(f, 1, 2, 1, 1, "2");
+    moves_heartbeat(f, 1, 2, 2, 1, 1, 1);
+    raft_model_finish(f->model);
+    verdict_init(&v, f->model, NULL, 0, "complete");
+    assert_true(break_find(f, RAFT_T15)->harmless);
+    assert_cause(&v, RAFT_T15, 2, reset, CERTAINTY_KNOWN);
+}
+
 static void two_classes_fit(void **state)
 {
     struct facts *f = *state;
@@ -440,7 +460,8 @@ int main(void)
         TEST(one_after_it), TEST(one_of_another_term), TEST(a_vote_that_elected_nobody), TEST(nothing_was_seen_to_break), TEST(a_member_that_is_not_recorded),
         TEST(a_break_that_hurt_nobody), TEST(harmless_by_itself), TEST(harmless_until_it_was_relied_on),
         TEST(the_chain_ends_with_the_violation), TEST(a_term_led_in_two_lives),
-        TEST(a_lost_term_long_before), TEST(two_classes_fit), TEST(a_new_cause_keeps_the_old_fingerprint),
+        TEST(a_lost_term_long_before), TEST(two_classes_fit), TEST(a_lost_term_explains_the_second_vote),
+        TEST(a_new_cause_keeps_the_old_fingerprint),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -197,6 +197,22 @@ static void heartbeat_commits_what_was_rejected(void **state)
     assert_classes(f, RAFT_T12, RAFT_T08);
 }
 
+/* --- a database ahead of the commit index --- */
+
+static void database_holds_an_uncommitted_entry(void **state)
+{
+    struct facts *f = *state;
+    sends_index_4(f);
+    facts_tell(f, 0, &(struct raft_fact){.kind = RAFT_FACT_APPLY, .from_database = true, .entry.index = 4});
+    assert_classes(f, RAFT_T23, RAFT_T09);
+    assert_true(break_find(f, RAFT_T23)->harmless);
+    assert_int_equal(break_find(f, RAFT_T23)->healed.how, RAFT_HOW_NONE);
+
+    moves_replicate(f, 0, 1, 2, 3, 2, ENTRIES(E(2, "c")), 3);
+    commits_index_4(f);
+    assert_int_not_equal(break_find(f, RAFT_T23)->healed.how, RAFT_HOW_NONE);
+}
+
 /* --- votes --- */
 
 static void vote_after_a_restart(void **state)
@@ -327,6 +343,7 @@ int main(void)
         TEST(heartbeat_commits_a_foreign_entry),
         TEST(heartbeat_commits_what_was_rejected),
         TEST(vote_after_a_restart),
+        TEST(database_holds_an_uncommitted_entry),
         TEST(second_vote_may_be_a_race),
         TEST(second_vote_in_one_thread_is_no_race),
         TEST_ALONE(alone_answers_before_the_sync),
