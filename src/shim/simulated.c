@@ -290,6 +290,7 @@ void simulated_follow(void)
         self.home = (uint32_t)m->arg[0];
         simulated_dispositions();
         simulated_begin(i, false);
+        simulated_turn(); /* its next record may need no question: a read of the clock, or a TRACE_ENTER */
         return;
     }
     stream_stop(SPOOL_REASON_SYSTEM, ESRCH); /* a thread that the recording does not know of */
