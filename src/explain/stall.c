@@ -95,7 +95,13 @@ void stall_evidence_prepare(const struct stall_inquiry *q, struct stall_evidence
 
 bool stall_explain(const struct stall_inquiry *q)
 {
-    switch (q->stall->period.kind) {
+    /* A series of faults that is over has no single cause, and the timeline shows it better. */
+    const struct stall *s = q->stall;
+    const bool is_past = !s->period.is_open && !s->is_failure && s->period.kind <= STALL_NO_COMMIT;
+    if (is_past && 2 * (q->evidence->to - q->evidence->from) < length_of(&s->period))
+        return false;
+
+    switch (s->period.kind) {
     case STALL_NO_LEADER: return stall_explain_no_leader(q);
     case STALL_NO_COMMIT: return stall_explain_no_commit(q);
     case STALL_MEMBER: return stall_explain_member(q);
@@ -208,8 +214,9 @@ static unsigned rank_of(const struct stall *stall)
         return stall->class == RAFT_L13 ? 0 : 1 + stall->period.kind;
     if (stall->period.is_open && stall->period.kind != STALL_MEMBER)
         return 1 + STALL_KINDS;
-    const bool is_intended = stall->is_injected || stall->class == RAFT_L16;
-    return 2 + STALL_KINDS + (stall->class ? is_intended : 2);
+    if (!stall->class || stall->class == RAFT_L16)
+        return 4 + STALL_KINDS;
+    return 2 + STALL_KINDS + stall->is_injected;
 }
 
 /* A stall that explains the failure stands alone, but for other members that are left behind. */

@@ -4,6 +4,7 @@
 
 #include "explain/stall_inquiry.h"
 
+#define PROMPT (PROGRESS_SECOND / 100)      /* no lease is this short */
 #define USUAL_GAPS 4                        /* a silence of this many heartbeat intervals is no jitter */
 #define BLIND_WINDOW (PROGRESS_SECOND / 10) /* before a candidacy, if heartbeats cannot be seen */
 
@@ -108,16 +109,16 @@ static bool had_majority(const struct loss *l)
 static bool only_challenger_was_blocked(const struct stall_inquiry *q, const struct loss *l)
 {
     size_t free_voters = 0;
-    bool is_challenger_blocked = false;
+    bool blocks_challenger = false;
     for (size_t i = 0; i < l->roster.voters; i++) {
         const struct stall_member *voter = &l->roster.voter[i];
         const bool is_free = stall_obstacle_between(q, l->leader, voter, l->silence).kind == OBSTACLE_NONE;
         if (!is_free && stall_member_is(voter, l->leader))
             return false;
         free_voters += is_free;
-        is_challenger_blocked |= !is_free && stall_member_is(voter, l->challenger);
+        blocks_challenger |= !is_free && stall_member_is(voter, l->challenger);
     }
-    return is_challenger_blocked && free_voters >= l->roster.majority;
+    return blocks_challenger && free_voters >= l->roster.majority;
 }
 
 static void say_challenge(const struct stall_inquiry *q, const struct loss *l)
@@ -147,7 +148,8 @@ static void say_deposal(const struct stall_inquiry *q, const struct loss *l)
     struct sentence *s = stall_cause(q, d->at);
     sentence_say(s, "{} received term {} from {} in {}.", say_model_node(q, l->leader), say_term(d->term),
                  say_node(sender.name), say_text(*type ? type : "an answer to a heartbeat"));
-    if (!stall_evidence_node(q->evidence, l->challenger)->asks_pre_votes && !ignored_heartbeat(q, l))
+    if (l->challenger >= 0 && !stall_evidence_node(q->evidence, l->challenger)->asks_pre_votes &&
+        !ignored_heartbeat(q, l))
         sentence_say(s, " {} did not ask for pre-votes, which would have kept its term down.",
                      say_model_node(q, l->challenger));
 }
@@ -233,6 +235,31 @@ static const char *say_unanswered(const struct stall_inquiry *q, const struct lo
     return shape;
 }
 
+/* No node had challenged the leader, and its heartbeats were answered as promptly as ever. */
+static bool left_unforced(const struct stall_inquiry *q, const struct loss *l)
+{
+    uint64_t usual_gap = PROMPT;
+    for (size_t i = 0; i < l->roster.voters; i++)
+        usual_gap = MAX(usual_gap, mean_gap(&link_to(q, l, l->roster.voter[i].id)->received[TRAFFIC_ANSWER]));
+    return l->challenger < 0 && l->period->reign.spoke && l->period->reign_end - l->contact <= usual_gap;
+}
+
+static void explain_unforced(const struct stall_inquiry *q, const struct loss *l)
+{
+    sentence_say(stall_cause(q, (struct flow_at){0}),
+                 "A majority had answered {} {} earlier, and no recorded node had started an election.",
+                 say_model_node(q, l->leader), say_span(l->period->reign_end - l->contact));
+    say_deposal(q, l);
+    if (q->evidence->deposal.at.time)
+        stall_classify(q, RAFT_L10, "unseen");
+}
+
+static bool is_challenger_blocked(const struct stall_inquiry *q, const struct loss *l)
+{
+    const struct stall_member m = stall_member_of_node(q, l->challenger);
+    return stall_obstacle_between(q, l->leader, &m, l->silence).kind != OBSTACLE_NONE;
+}
+
 static void explain_silence(const struct stall_inquiry *q, const struct loss *l, const struct stall_obstacle *own)
 {
     const struct stall_period *p = l->period;
@@ -243,7 +270,11 @@ static void explain_silence(const struct stall_inquiry *q, const struct loss *l,
                      say_model_node(q, l->leader), say_span(p->reign_end - l->contact));
 
     stall_say_obstacle(q, own);
-    const char *shape = own->kind ? stall_obstacle_shape(own) : say_blocked_voters(q, l);
+    const char *shape = own->kind ? stall_obstacle_shape(own) : NULL;
+    /* If the leader kept its majority, obstacles of other voters do not explain the challenger's silence. */
+    const bool kept_majority = p->reign.spoke && l->challenger >= 0 && l->contact > stall_window_middle(l->silence);
+    if (!shape && (!kept_majority || is_challenger_blocked(q, l)))
+        shape = say_blocked_voters(q, l);
     if (!shape && p->reign.spoke && l->challenger >= 0)
         shape = say_heartbeats(q, l);
     if (!shape && p->reign.spoke)
@@ -289,6 +320,14 @@ static struct stall_window end_of_leader(const struct stall_inquiry *q, const st
     return (struct stall_window){l->period->reign_end + 1, l->period->reign_end + 1};
 }
 
+/* A leader that removes itself from the configuration steps down on purpose. */
+static bool was_removed(const struct stall_inquiry *q, const struct loss *l)
+{
+    const struct stall_node *leader = stall_evidence_node(q->evidence, l->leader);
+    const char *new_side = leader->members ? strchr(leader->members, '|') : NULL;
+    return leader->members && *leader->id && !members_has(new_side ? new_side : leader->members, leader->id);
+}
+
 bool stall_explain_loss(const struct stall_inquiry *q)
 {
     struct loss l;
@@ -297,7 +336,7 @@ bool stall_explain_loss(const struct stall_inquiry *q)
         stall_obstacle_own(q, l.leader, l.period->leader_is_down ? end_of_leader(q, &l) : l.silence);
     const bool is_deposed =
         l.period->reign.spoke ? q->evidence->deposal.at.time && had_majority(&l) : only_challenger_was_blocked(q, &l);
-    if (l.roster.voters == 1) /* no other node could have taken over */
+    if (l.roster.voters == 1 || was_removed(q, &l))
         return false;
 
     if (l.period->leader_is_down) {
@@ -305,6 +344,8 @@ bool stall_explain_loss(const struct stall_inquiry *q)
         stall_classify(q, RAFT_L09, "down");
     } else if (l.challenger >= 0 && (ignored_heartbeat(q, &l) || is_deposed)) {
         explain_disruption(q, &l);
+    } else if (left_unforced(q, &l) && !own.kind) {
+        explain_unforced(q, &l);
     } else {
         explain_silence(q, &l, &own);
     }

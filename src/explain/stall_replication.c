@@ -240,14 +240,19 @@ static bool lists(const char *members, const char *id)
     return false;
 }
 
-/* A spare or removed node may be intended. It explains a failure only if it tries to take part. */
+/* A spare or removed node may be intended. It explains a failure only if it asks to join, or if its old id is a member.
+ */
 static bool explain_non_member(const struct stall_inquiry *q, const struct stall_member *m)
 {
     const int leader = q->stall->period.reign.leader;
     const struct stall_node *leading = stall_evidence_node(q->evidence, leader);
     const struct stall_node *state = stall_evidence_node(q->evidence, m->node);
     const struct stall_tally *asked = &link_from(q, m)->sent[TRAFFIC_ANY];
-    const bool counts_itself = lists(state->members, m->id) && q->model->node[m->node].incarnation > 1;
+    const bool was_member = lists(leading->members_before, m->id) || q->stall->period.held;
+    const uint64_t last_try = MAX(asked->last.time, state->candidacies.last.time);
+    if (was_member && last_try < stall_window_middle(stall_evidence_window(q))) /* it accepts its removal */
+        return false;
+
     struct sentence *s = stall_cause(q, asked->last);
     sentence_say(s, "{} is not in the configuration of {}", say_node(m->name), say_model_node(q, leader));
     if (lists(leading->members_before, m->id))
@@ -269,7 +274,7 @@ static bool explain_non_member(const struct stall_inquiry *q, const struct stall
         has_new_id = true;
     }
     stall_classify(q, RAFT_L16, has_new_id ? "new id" : "not a member");
-    q->stall->is_failure &= counts_itself || has_new_id || (asked->count >= STALL_REPEATS && !state->candidacies.count);
+    q->stall->is_failure &= has_new_id || (asked->count >= STALL_REPEATS && !state->candidacies.count);
     return true;
 }
 

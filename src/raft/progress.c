@@ -97,6 +97,8 @@ static void see_leader_message(const struct sight *s, int leader)
         return;
     r->spoke = s->fact->time;
     r->shows_commits = true;
+    if (leader >= 0)
+        s->member->answered = s->fact->time;
     r->elections = (struct progress_elections){0};
     if (m->type == RAFT_APPEND_ENTRIES && m->entries && m->entry[m->entries - 1].term == r->term)
         reign_wants(s, r, m->entry[m->entries - 1].index);

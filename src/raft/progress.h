@@ -45,7 +45,7 @@ struct progress_member {
     uint64_t first, started; /* its first fact, and that of its latest incarnation */
     uint64_t held;           /* the highest index that it acknowledged or committed */
     uint64_t behind_since;   /* it lacks committed entries, and has appended none since */
-    uint64_t answered;       /* its latest answer to the leader */
+    uint64_t answered;       /* its latest answer to the leader, or its latest message as leader */
 };
 
 struct progress_cluster {

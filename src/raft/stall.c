@@ -186,6 +186,8 @@ static uint64_t majority_answered(const struct search *s, const struct progress_
         return s->end;
 
     for (size_t i = 0; i < c->members; i++) {
+        if (c->member[i].node == r->leader)
+            continue;
         size_t since_then = 1; /* the leader */
         for (size_t other = 0; other < c->members; other++)
             since_then += c->member[other].node != r->leader && c->member[other].answered >= c->member[i].answered;
@@ -329,7 +331,8 @@ static void find_members(const struct search *s)
 
     bool others_answer = false;
     for (size_t i = 0; i < s->progress->members; i++)
-        others_answer |= s->progress->member[i].answered + STALL_SHORTEST > s->end;
+        others_answer |=
+            s->progress->member[i].node != p.reign.leader && s->progress->member[i].answered + STALL_SHORTEST > s->end;
     p.index = s->progress->commit;
     for (size_t i = 0; i < s->progress->members; i++)
         find_member(s, p, &s->progress->member[i], others_answer);

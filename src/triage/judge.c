@@ -220,13 +220,16 @@ static void tell_stall(struct judged *j, const struct stall *s)
     char line[SENTENCE_MAX], test[sizeof out->story];
     snprintf(test, sizeof test, "%s", out->story);
     snprintf(out->title, sizeof out->title, "%s", stall_title(s));
-    snprintf(out->story, sizeof out->story, "%.200s%s%.300s", sentence_text(&s->headline.says, line, sizeof line),
-             *test ? " " : "", test);
+    snprintf(out->story, sizeof out->story, "%.200s%s%.290s", sentence_text(&s->headline.says, line, sizeof line),
+             *test ? " The command " : "", test);
     for (size_t i = 0; i < s->causes; i++) {
         const size_t used = strlen(out->cause);
-        if (used + 1 + strlen(sentence_text(&s->cause[i].says, line, sizeof line)) >= sizeof out->cause)
+        const size_t length = strlen(sentence_text(&s->cause[i].says, line, sizeof line));
+        if (used + 1 + length >= sizeof out->cause)
             break;
-        snprintf(out->cause + used, sizeof out->cause - used, "%s%s", used ? " " : "", line);
+        if (used)
+            out->cause[used] = ' ';
+        memcpy(out->cause + used + (used > 0), line, length + 1);
     }
     if (s->class)
         snprintf(out->reference, sizeof out->reference, "%s, %s", raft_classes[s->class].id, raft_classes[s->class].reference);

@@ -444,6 +444,8 @@ static void member_was_removed(struct stage *s)
     healthy_start(s);
     configure(s, 0, 2, "0 1");
     write_entry(s, 02);
+    beat(s, 0, 1, 02, END - 1000);
+    ask_vote(s, 2, 1, 1, 1);
     beat(s, 0, 1, 02, END);
 }
 
@@ -562,6 +564,18 @@ static void slow_teardown(struct stage *s)
     stop(s, 2);
 }
 
+static void leader_removes_itself(struct stage *s)
+{
+    healthy_start(s);
+    configure(s, 0, 2, "1 2");
+    write_entry(s, 06);
+    configure(s, 1, 2, "1 2");
+    facts_role(&s->facts, 0, 1, 0);
+    s->now += 500;
+    elect(s, 1, 2, 2);
+    beat(s, 1, 2, 04, END);
+}
+
 static void isolated_candidate_by_marks(struct stage *s)
 {
     facts_role(&s->facts, 0, 1, 2);
@@ -572,8 +586,8 @@ static void isolated_candidate_by_marks(struct stage *s)
 
 static void a_working_cluster_has_no_stall(void **state)
 {
-    void (*const scenes[])(struct stage *) = {idle, quiescent, one_follower_down, slow_teardown,
-                                              isolated_candidate_by_marks};
+    void (*const scenes[])(struct stage *) = {
+        idle, quiescent, one_follower_down, slow_teardown, leader_removes_itself, isolated_candidate_by_marks};
     (void)state;
     for (size_t i = 0; i < sizeof scenes / sizeof *scenes; i++) {
         for (enum stall_kind kind = 0; kind < STALL_KINDS; kind++) {
