@@ -81,6 +81,8 @@ static void report_old_term(struct step *s, const struct raft_pending *p)
                say_node(step_peer(s, p->leader)), say_term(s->node->term));
     if (s->node->fell_from)
         break_or(b, RAFT_T15, "its stored term went back at the same time");
+    if (b && s->node->fell_from) /* It gave up a candidacy that came to nothing, as in term_is_given_up. */
+        b->harmless = term_is_idle(s, s->node->fell_from);
 }
 
 /* Returns true if the result accepts a message of an old term. A result that carries the old term itself may be a late

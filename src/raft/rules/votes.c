@@ -446,9 +446,18 @@ static void result_received(struct step *s, struct votes *votes, struct voter *v
 
 /* --- facts --- */
 
+/* A server that is being removed or demoted may stand, but has no vote to give to itself. */
+static bool stands_without_vote(const struct raft_node *n, const struct raft_message *m)
+{
+    const struct raft_members *members = members_at(&n->book, UINT64_MAX);
+    return members && members_has(members->text, m->to) && !members_has(members->text, m->from);
+}
+
 static void sent(struct step *s, struct votes *votes, struct voter *v, const struct raft_message *m)
 {
-    if (m->type == RAFT_REQUEST_VOTE && !m->pre_vote)
+    if (m->type == RAFT_REQUEST_VOTE && !m->pre_vote && stands_without_vote(s->node, m))
+        stood(s, v, m->term);
+    else if (m->type == RAFT_REQUEST_VOTE && !m->pre_vote)
         vote(s, votes, v, m->term, m->from);
     else if (m->type == RAFT_REQUEST_VOTE_RESULT && !m->pre_vote)
         result_sent(s, votes, v, m);

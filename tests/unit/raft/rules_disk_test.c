@@ -350,6 +350,24 @@ static void candidacy_given_up(void **state)
     assert_null(facts_finding(f, RAFT_TERM_MONOTONIC));
 }
 
+/* It takes entries from that leader, too. */
+static void entries_after_candidacy_given_up(void **state)
+{
+    struct facts *f = *state;
+    ballot_stable(f, 2, NULL);
+    ballot_stable(f, 3, NULL);
+    facts_received(f, 0, 1, 2, 0, 0, HEARTBEAT, 0);
+    ballot_stable(f, 2, NULL);
+    facts_answer(f, 1, 0, 2, true, 0);
+    ask_for_votes(f, 3, 0, 0);
+    facts_received(f, 0, 1, 2, 0, 0, ENTRIES(E(2, "a")), 0);
+    stable(f, 1, 1, 2);
+    facts_answer(f, 1, 0, 2, true, 1);
+    assert_non_null(break_find(f, RAFT_T06));
+    assert_true(break_find(f, RAFT_T06)->harmless);
+    findings_none(f);
+}
+
 /* The same after it had voted for another in term 3, which may lead by that: nobody is harmed until it acts in term 2. */
 static void vote_taken_back(void **state)
 {
@@ -897,7 +915,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(acknowledged_early), TEST(acknowledged_after_failure), TEST(acknowledged_in_time), TEST(vote_early),
         TEST(vote_covered_by_later_term), TEST(volatile_campaign_forgotten), TEST(volatile_vote_counted),
-        TEST(volatile_vote_not_needed),
+        TEST(volatile_vote_not_needed), TEST(entries_after_candidacy_given_up),
         TEST(vote_sent_late), TEST(snapshot_early), TEST(snapshot_in_time), TEST(campaign_early),
         TEST(campaign_in_volatile_term), TEST(speaks_in_volatile_term), TEST(term_written_lower), TEST(candidacy_given_up), TEST(vote_taken_back), TEST(term_written_over_for_a_moment), TEST(term_written_over_for_good), TEST(own_vote_forgotten), TEST(own_vote_remembered), TEST(leads_with_another_log), TEST(term_lost_with_the_power), TEST(vote_carried_over), TEST(vote_written_again),
         TEST(term_lost_that_was_read_back), TEST(loader_truncates), TEST(truncates_rightly), TEST(announces_less), TEST(announces_what_remains),

@@ -1133,6 +1133,17 @@ static void a_server_removed_that_stands(void **state)
     assert_none(f);
 }
 
+static void a_server_removed_that_stands_and_votes(void **state)
+{
+    struct facts *f = *state;
+    facts_append(f, 2, false, 1, 1, "a");
+    members(f, 2, "0 1");
+    ask(f, SENT, 2, 0, 2, 1, 1);
+    ask(f, BOTH, 1, 2, 2, 1, 1);
+    result(f, SENT, 2, 1, 2, true);
+    assert_none(f);
+}
+
 #define TEST(function) cmocka_unit_test_setup_teardown(function, setup, facts_teardown)
 
 int main(void)
@@ -1165,6 +1176,7 @@ int main(void)
         TEST(a_pre_vote_when_the_leader_was_gone), TEST(a_pre_vote_when_it_stands_itself), TEST(patience_of_a_server_that_was_stopped),
         TEST(a_pre_vote_of_the_same_turn), TEST(a_pre_vote_before_the_leader_is_answered), TEST(a_request_behind_that_of_the_leader), TEST(a_learner_that_stands),
         TEST(a_server_removed_that_stands),
+        TEST(a_server_removed_that_stands_and_votes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
