@@ -100,7 +100,7 @@ static void put_digest(FILE *out, uint64_t value)
         fputs("nil", out);
 }
 
-/* A delete writes nil. Jepsen has no operation for a condition on a revision, or for a range. */
+/* A delete writes nil, and a condition on a revision is left out. NULL: Jepsen has no word for it. */
 static const char *function_of(const struct content *asked)
 {
     if (asked->read)
