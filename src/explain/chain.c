@@ -160,7 +160,7 @@ static bool was_killed(const struct raft_model *m, const struct raft_incident *s
 static void say_start(const struct raft_model *m, const struct raft_incident *i, struct sentence *out)
 {
     const struct raft_process *before = process_before(m, &i->at);
-    sentence_say(out, "is started again");
+    sentence_say(out, "is restarted");
     if (before && before->status != -1 && WIFSIGNALED(before->status))
         sentence_say(out, ", after signal {} had killed it", say_number((uint64_t)WTERMSIG(before->status)));
     else if (was_killed(m, i))
@@ -227,7 +227,7 @@ static struct sentence say_incident(const struct raft_model *m, const struct raf
     if (i->kind == RAFT_FACT_START)
         say_start(m, i, &out);
     else if (i->kind == RAFT_FACT_WRITE_FAILED)
-        sentence_say(&out, "a file call fails: {}", say_text(i->text));
+        sentence_say(&out, "a file operation fails: {}", say_text(i->text));
     else if (fault_is(i, FAULT_CUT))
         say_cut(m, i, &out);
     else
@@ -469,7 +469,7 @@ static void draft_side(struct draft *d, const struct raft_finding *f, size_t i)
     case RAFT_EXACTLY_ONCE:
         draft_add(d, RANK_VIOLATION, at,
                   at->how == RAFT_HOW_APPLIED ? "applies the command at index {}, and its state changes"
-                                              : "tells its client what the command of index {} came to",
+                                              : "returns the result of index {} to its client",
                   say_index(i ? f->index : f->first));
         break;
     case RAFT_APPLIED_IN_ORDER:
@@ -489,7 +489,7 @@ static void draft_side(struct draft *d, const struct raft_finding *f, size_t i)
 
 static void draft_state(struct draft *d, const struct raft_side *side, const char *entry)
 {
-    draft_add(d, RANK_VIOLATION, &side->witness[0], "applies {} at index {}: its state is {} then", say_entry(entry),
+    draft_add(d, RANK_VIOLATION, &side->witness[0], "applies {} at index {}: its state becomes {}", say_entry(entry),
               say_index(side->variant->index), say_digest(side->value));
 }
 

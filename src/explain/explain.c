@@ -82,7 +82,7 @@ static const char *shared_doubt(const struct raft_model *m, uint32_t *process)
     const char *why = raft_shared_doubt(&m->shared, process);
     if (why || !m->shared.processes)
         return why;
-    return has_unelected(m, process) ? "no leader was seen to be elected" : NULL;
+    return has_unelected(m, process) ? "no leader election was seen" : NULL;
 }
 
 /* Whether what was seen can show that a node did wrong: not where nodes share a process and it is open which of them did it, nor where
@@ -135,7 +135,7 @@ static void gaps_limit(struct verdict *v, size_t first, size_t cluster)
 static void gap_run(struct verdict *v, const char *state)
 {
     if (v->model->nodes == 0 && v->model->shared.nobodys)
-        verdict_gap_add(v, true, "no Raft in this run of which it is known who did it");
+        verdict_gap_add(v, true, "no Raft in this run that can be attributed to a node");
     else if (v->model->nodes == 0)
         verdict_gap_add(v, true, "no Raft in this run: DRD recognized no message, file or mark");
     if (*state && strcmp(state, "complete") != 0)
@@ -153,7 +153,7 @@ static void gap_peers(struct verdict *v, const struct raft_cluster *c)
                     c->peer[i].id);
     }
     if (c->doubt[0])
-        verdict_gap_add(v, true, "%s: this may be more than one cluster; record them apart", c->doubt);
+        verdict_gap_add(v, true, "%s: this may be more than one cluster; record them separately", c->doubt);
 }
 
 /* A node whose committed entries are not known to the end: what it committed there was not compared. */
@@ -192,10 +192,10 @@ static void gap_late(struct verdict *v)
 {
     const char *shared = v->model->late ? name_shared(v->model) : NULL;
     if (shared)
-        verdict_gap_add(v, true, "two nodes were called %s at the same time, and only the one that started last is known from then on: "
-                "name them apart, by DRD_NODE, or record them apart", shared);
+        verdict_gap_add(v, true, "two nodes were called %s at the same time, and only the one that started last is "
+                "known from then on: give them different names with DRD_NODE, or record them separately", shared);
     else if (v->model->late)
-        verdict_gap_add(v, true, "%lu events of nodes that had been started again since came out of order and were not used",
+        verdict_gap_add(v, true, "%lu events arrived after their node had restarted and were not used",
                 (unsigned long)v->model->late);
 }
 
@@ -296,8 +296,8 @@ static void cause_bound(struct verdict *v)
     v->cause.certainty = CERTAINTY_LIKELY;
     v->cause.settle = (struct sentence){0};
     sentence_say(&v->cause.settle,
-                 partly ? "{} is not recorded to its end: whether it broke a rule after that is not seen"
-                        : "the node with id \"{}\" is not recorded: whether it broke a rule before that is not seen",
+                 partly ? "{} is not recorded to its end: it may have broken a rule after that"
+                        : "the node with id \"{}\" is not recorded: it may have broken a rule before that",
                  say_node(unseen));
 }
 

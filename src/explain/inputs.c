@@ -174,7 +174,7 @@ static void taken_event(void *context, const struct trace_event *event)
     if (t->ended)
         return;
     if (is_draw(event))
-        taken_set(t, event, CHAIN_TOOK_DRAW, "drew a random number", "");
+        taken_set(t, event, CHAIN_TOOK_DRAW, "read a random number", "");
     else if (event->code == TRACE_TSC)
         taken_set(t, event, CHAIN_TOOK_OTHER, "read the processor's time stamp", "");
     else if (event->code == TRACE_CLOCK)

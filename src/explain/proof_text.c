@@ -25,15 +25,15 @@ void proof_words(const struct proof *p, char *out, size_t size)
 {
     const struct proof_trial *t = p->state == PROOF_PROVED ? &p->trial[p->proving] : NULL;
     if (t)
-        snprintf(out, size, "%s: gone in %u of %u runs; without that change it is there in %u of %u", t->text, t->changed.gone,
+        snprintf(out, size, "%s: gone in %u of %u runs; without that change it occurs in %u of %u", t->text, t->changed.gone,
                  t->changed.runs, t->unchanged.same, t->unchanged.runs);
     else if (p->state == PROOF_HOLDS)
-        snprintf(out, size, "none: with each of %zu changes, one at a time, it is there all the same (%u runs): it hangs on none of these inputs",
+        snprintf(out, size, "none: with each of %zu changes, one at a time, it still occurs (%u runs): the failure does not depend on these inputs",
                  p->trials, runs_all(p));
     else if (!p->trials)
-        snprintf(out, size, "none: there is no input of the chain that could be changed");
+        snprintf(out, size, "none: the chain has no input that can be changed");
     else
-        snprintf(out, size, "none: of %zu changes, one at a time, none takes it away in all runs and leaves all that can be judged",
+        snprintf(out, size, "none: %zu changes were tried one at a time; none removes the failure in all runs with every run checked",
                  p->trials);
 }
 
@@ -47,7 +47,7 @@ void proof_print_count(const struct proof_count *c, FILE *out)
     if (c->other)
         fprintf(out, ", another violation in %u", c->other);
     if (c->open)
-        fprintf(out, ", %u cannot be judged", c->open);
+        fprintf(out, ", %u cannot be checked", c->open);
 }
 
 static void print_trial(const struct proof_trial *t, FILE *out)
@@ -58,7 +58,7 @@ static void print_trial(const struct proof_trial *t, FILE *out)
     if (t->changed.gone && t->changed.broke)
         fprintf(out, " (the rule is broken in %u)", t->changed.broke);
     if (t->unchanged.runs && t->unchanged.same < t->unchanged.runs)
-        fprintf(out, "; without it there in %u of %u", t->unchanged.same, t->unchanged.runs);
+        fprintf(out, "; without the change it occurs in %u of %u", t->unchanged.same, t->unchanged.runs);
     fputc('\n', out);
 }
 
@@ -85,7 +85,7 @@ static void print_end(const struct proof_trial *t, const struct verdict_style *s
     if (t->changed.passed == t->changed.runs)
         return;
     print_label("", style, out);
-    fprintf(out, "each of these runs went on past that moment%s; the command succeeded in %u\n",
+    fprintf(out, "each of these runs continued past that point%s; the command succeeded in %u\n",
             t->decision ? "" : ", and the rule was not broken", t->changed.passed);
 }
 
@@ -156,7 +156,7 @@ static void print_point(const struct proof_point *point, FILE *out)
     if (c->other)
         fprintf(out, ", another violation in %u", c->other);
     if (c->open)
-        fprintf(out, ", %u cannot be judged", c->open);
+        fprintf(out, ", %u cannot be checked", c->open);
     fputc('\n', out);
 }
 
@@ -165,7 +165,7 @@ static void print_decided(const struct proof *p, const struct verdict_style *sty
     if (!p->points)
         return;
     print_label("DECIDED", style, out);
-    fprintf(out, "share of the continuations by fresh seeds that still fail, from each step on\n");
+    fprintf(out, "share of runs that still fail when resumed from each step with new seeds\n");
     for (size_t i = 0; i < p->points; i++) {
         print_label("", style, out);
         print_point(&p->point[i], out);

@@ -14,17 +14,15 @@ static const struct {
     const char *words; /* what the first bytes look like */
     const char *help;
 } looks[UNREAD_LOOKS] = {
-    [UNREAD_LOOKS_UNKNOWN] = {NULL, "let the nodes state what happens with marks: drd/drd.h, docs/marks.md"},
-    [UNREAD_LOOKS_TLS] = {"TLS", "record the test without TLS, or let the nodes state what happens with marks: "
-                                 "docs/marks.md"},
-    [UNREAD_LOOKS_FERNET] =
-        {"Fernet, as PySyncObj encrypts with a password",
-         "record the test without it, or let the nodes state what happens with marks: docs/marks.md"},
-    [UNREAD_LOOKS_HTTP2] = {"HTTP/2", "let the nodes state what happens with marks: drd/drd.h, docs/marks.md"},
-    [UNREAD_LOOKS_HTTP] = {"HTTP", "let the nodes state what happens with marks: drd/drd.h, docs/marks.md"},
-    [UNREAD_LOOKS_MSGPACK] = {"msgpack", "let the nodes state what happens with marks: drd/drd.h, docs/marks.md"},
-    [UNREAD_LOOKS_JSON] = {"JSON", "let the nodes state what happens with marks: drd/drd.h, docs/marks.md"},
-    [UNREAD_LOOKS_TEXT] = {"text", "let the nodes state what happens with marks: drd/drd.h, docs/marks.md"},
+    [UNREAD_LOOKS_UNKNOWN] = {NULL, "instrument the nodes with marks: drd/drd.h, docs/marks.md"},
+    [UNREAD_LOOKS_TLS] = {"TLS", "record the test without TLS, or instrument the nodes with marks: docs/marks.md"},
+    [UNREAD_LOOKS_FERNET] = {"Fernet, as PySyncObj encrypts with a password",
+                             "record the test without it, or instrument the nodes with marks: docs/marks.md"},
+    [UNREAD_LOOKS_HTTP2] = {"HTTP/2", "instrument the nodes with marks: drd/drd.h, docs/marks.md"},
+    [UNREAD_LOOKS_HTTP] = {"HTTP", "instrument the nodes with marks: drd/drd.h, docs/marks.md"},
+    [UNREAD_LOOKS_MSGPACK] = {"msgpack", "instrument the nodes with marks: drd/drd.h, docs/marks.md"},
+    [UNREAD_LOOKS_JSON] = {"JSON", "instrument the nodes with marks: drd/drd.h, docs/marks.md"},
+    [UNREAD_LOOKS_TEXT] = {"text", "instrument the nodes with marks: drd/drd.h, docs/marks.md"},
 };
 
 static const struct store_process *process_of(const struct verdict *v, uint32_t number)
@@ -148,8 +146,9 @@ static void rest_told(struct verdict *v, const struct protocol_unread *u)
         if (v->status == VERDICT_NONE)
             v->status = VERDICT_UNKNOWN;
         snprintf(gap->text, sizeof gap->text,
-                 "not all that %.40s told %.40s could be read, from %.40s@%" PRIu64 " on: what %.40s did after that is "
-                 "judged in part",
+                 "some messages from %.40s to %.40s could not be read, from %.40s@%" PRIu64
+                 " on: what %.40s did after that "
+                 "is only partly checked",
                  from->node, to->node, to->node, u->rest[i].sequence, to->node);
         return;
     }

@@ -209,7 +209,7 @@ static void print_reproduce(const struct verdict *v, const char *run, const stru
     verdict_event(v, w, event, sizeof event);
     verdict_label("REPRODUCE", style, out);
     if (style->redacted) {
-        fputs("from the run that this one was made of: what is redacted does not replay\n", out);
+        fputs("from the original run: a redacted run cannot be replayed\n", out);
     } else {
         const char *const words[] = {run, v->model->node[w->node].name, event};
         static const char *const before[] = {"drd replay ", " --node ", " --until "};

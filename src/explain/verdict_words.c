@@ -35,16 +35,16 @@ const char *verdict_how(const struct raft_witness *w)
 {
     static const char *const texts[RAFT_HOW_COUNT] = {
         [RAFT_HOW_NONE] = "",
-        [RAFT_HOW_APPLIED] = "it states that it applied it",
+        [RAFT_HOW_APPLIED] = "it reported applying the entry",
         [RAFT_HOW_COMMITTED] = "its commit index covers it",
         [RAFT_HOW_LEADER_COMMIT] = "leaderCommit of the AppendEntries it sent covers it",
-        [RAFT_HOW_ANSWERED] = "it told a client that it is done",
+        [RAFT_HOW_ANSWERED] = "it acknowledged the entry to a client",
         [RAFT_HOW_READ] = "it answered a client's read",
         [RAFT_HOW_ASKED] = "it received a client's request",
         [RAFT_HOW_SENT] = "it sent AppendEntries that say so",
         [RAFT_HOW_WRITTEN] = "it wrote it to disk",
-        [RAFT_HOW_LOADED] = "it read it back from disk at its start",
-        [RAFT_HOW_STATED] = "it states so",
+        [RAFT_HOW_LOADED] = "it loaded the entry from disk at startup",
+        [RAFT_HOW_STATED] = "it reported this",
         [RAFT_HOW_SNAPSHOT] = "its snapshot ends with it",
         [RAFT_HOW_ACKNOWLEDGED] = "it acknowledged the AppendEntries that carried it",
         [RAFT_HOW_FOLLOWED] = "it acknowledged AppendEntries whose leaderCommit covers it",
@@ -119,7 +119,7 @@ static void print_holding(const struct verdict *v, const struct raft_finding *f,
 
 static void headline_state_machine_safety(const struct verdict *v, const struct raft_finding *f, FILE *out)
 {
-    fprintf(out, "State Machine Safety broken at index %" PRIu64 ": ", f->index);
+    fprintf(out, "State Machine Safety violated at index %" PRIu64 ": ", f->index);
     for (size_t i = 0; i < f->sides; i++) {
         fprintf(out, "%s", i ? ", " : "");
         print_holding(v, f, &f->side[i], side_applied(&f->side[i]) ? "applied" : "committed", out);
@@ -129,7 +129,7 @@ static void headline_state_machine_safety(const struct verdict *v, const struct 
 static void headline_leader_completeness(const struct verdict *v, const struct raft_finding *f, FILE *out)
 {
     char verb[64];
-    fprintf(out, "Leader Completeness broken at index %" PRIu64 ": ", f->index);
+    fprintf(out, "Leader Completeness violated at index %" PRIu64 ": ", f->index);
     snprintf(verb, sizeof verb, "as leader of term %" PRIu64 " held", f->term);
     for (size_t i = 0; i < f->sides; i++) {
         fprintf(out, "%s", i ? ", " : "");
@@ -139,7 +139,7 @@ static void headline_leader_completeness(const struct verdict *v, const struct r
 
 static void headline_election_safety(const struct verdict *v, const struct raft_finding *f, FILE *out)
 {
-    fprintf(out, "Election Safety broken in term %" PRIu64 ": ", f->term);
+    fprintf(out, "Election Safety violated in term %" PRIu64 ": ", f->term);
     for (size_t i = 0; i < f->sides; i++) {
         fprintf(out, "%s", i == 0 ? "" : i + 1 == f->sides ? " and " : ", ");
         print_nodes(v, f, &f->side[i], out);
@@ -157,7 +157,7 @@ static bool side_same_node(const struct raft_side *a, const struct raft_side *b)
 static void headline_log_matching(const struct verdict *v, const struct raft_finding *f, FILE *out)
 {
     bool prefix = f->sides > 1 && f->side[0].variant == f->side[1].variant;
-    fprintf(out, "Log Matching broken at index %" PRIu64 ": ", f->index);
+    fprintf(out, "Log Matching violated at index %" PRIu64 ": ", f->index);
     print_holding(v, f, &f->side[0], "held", out);
     if (prefix)
         fprintf(out, " after an entry of term %" PRIu64, f->side[0].value);
@@ -180,7 +180,7 @@ static void headline_leader_append_only(const struct verdict *v, const struct ra
 {
     char before[256], after[256];
     verdict_entry(f->side[0].variant, before, sizeof before);
-    fprintf(out, "Leader Append-Only broken at index %" PRIu64 ": ", f->index);
+    fprintf(out, "Leader Append-Only violated at index %" PRIu64 ": ", f->index);
     print_nodes(v, f, &f->side[0], out);
     if (f->sides > 1 && f->side[1].variant) {
         verdict_entry(f->side[1].variant, after, sizeof after);
@@ -237,7 +237,7 @@ static void headline_time(const struct verdict *v, const struct raft_finding *f,
 
 static void headline_exactly_once(const struct verdict *v, const struct raft_finding *f, FILE *out)
 {
-    fprintf(out, "a command of a client took effect twice: ");
+    fprintf(out, "a client command took effect twice: ");
     headline_time(v, f, 0, f->first, out);
     fprintf(out, ", ");
     headline_time(v, f, f->sides - 1, f->index, out);

@@ -253,9 +253,9 @@ static void say_state(const struct raft_fact *f, const char *peer, enum fact_len
         say_place(&f->entry, length, out);
         break;
     case RAFT_FACT_TRUNCATE:
-        sentence_say(out, is_full ? "deletes its log behind index {}" : "deletes its log after {}", index);
+        sentence_say(out, is_full ? "deletes its log after index {}" : "deletes its log after {}", index);
         break;
-    case RAFT_FACT_REWRITTEN: sentence_say(out, "another file is its log, from behind index {}", index); break;
+    case RAFT_FACT_REWRITTEN: sentence_say(out, "switches to another log file after index {}", index); break;
     case RAFT_FACT_COMMIT: sentence_say(out, is_full ? "commitIndex is {}" : "commits up to {}", index); break;
     case RAFT_FACT_APPLY: say_apply(f, length, out); break;
     case RAFT_FACT_SNAPSHOT:

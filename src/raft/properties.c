@@ -26,7 +26,7 @@ const struct raft_property_name raft_property_names[RAFT_PROPERTY_COUNT] = {
     [RAFT_APPLIED_IN_ORDER] = {"applied-in-order", "Applied in order", "Figure 2, All Servers",
         "a server applies each entry once, in the order of the log"},
     [RAFT_EXACTLY_ONCE] = {"exactly-once", "Exactly once", "section 8; dissertation 6.3",
-        "a command of a client takes effect once, and has one answer, however often it is sent"},
+        "a client command takes effect once, and has one answer, however often it is sent"},
     [RAFT_LINEARIZABLE_READS] = {"linearizable-reads", "Linearizable reads", "section 8",
         "each operation of a client takes effect at one moment between its request and its result"},
     [RAFT_COMMIT_MONOTONIC] = {"commit-index", "Commit index", "Figure 2, State",

@@ -98,13 +98,13 @@ const char *raft_shared_doubt(const struct raft_shared *s, uint32_t *process)
 {
     if (s->nobodys) {
         *process = s->nobodys_process;
-        return "not all that was seen says of which it is";
+        return "some events cannot be attributed to one node";
     }
     for (size_t i = 0; i < s->members; i++) {
         if (!s->member[i].is_anew || !raft_shared_is(s, s->member[i].process))
             continue;
         *process = s->member[i].process;
-        return "some were started anew in it";
+        return "some were restarted inside it";
     }
     return NULL;
 }

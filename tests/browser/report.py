@@ -272,7 +272,7 @@ def without_scripts(b, pages, shots):
     b.scripts(False)
     b.open(url(pages, "T07.html"))
     text = b.do("GET", f"/element/{b.element('main')}/text")
-    for words in ("State Machine Safety broken at index 2", "s0@5598", "becomes candidate of term 14",
+    for words in ("State Machine Safety violated at index 2", "s0@5598", "becomes candidate of term 14",
                   "a leader advances commitIndex",
                   "drd replay", "need JavaScript", "x=A"):
         check(words in text, "without JavaScript there is no:", words)

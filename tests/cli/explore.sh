@@ -55,7 +55,7 @@ says '^RULE   [0-9]*:[0-9a-f]*-T05  2 of 2 runs, the first with seed 1$'
 touch harm
 expect 1 "$drd" explore --resume --seeds 1..3 --jobs 1 -- sh scene.sh
 says '^FAILS  [0-9]*:[0-9a-f]*-T05  3 of 3 runs, the first with seed 3$'
-says '^   RUN        State Machine Safety broken'
+says '^   RUN        State Machine Safety violated'
 tag=$(sed -n 's/^   KEPT *\(explore-[0-9a-f]*-T05\), [0-9a-f]*, [0-9a-f]*$/\1/p' out)
 expect 1 "$drd" explain "$tag"
 

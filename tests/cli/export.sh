@@ -63,7 +63,7 @@ steps=$(sed -n 's/^           \([0-9]*\) .*/\1/p; s/^CHAIN *\([0-9]*\) .*/\1/p' 
 grep -q 'step8 \[.*penwidth' T07.dot || wrong "the cause is not marked"
 grep -q 'step1 -> step2' T07.dot && ! grep -q 'step1 -> step3' T07.dot || wrong "the edges are not the direct ones"
 grep -q '^    drd replay T07.drd --node s0 --until s0@5598 --gdb$' T07.md || wrong "T07.md has no line to reproduce it"
-grep -q '^\*\*State Machine Safety broken at index 2: ' T07.md || wrong "T07.md does not begin with the verdict"
+grep -q '^\*\*State Machine Safety violated at index 2: ' T07.md || wrong "T07.md does not begin with the verdict"
 grep -q '"name":"leader of term 14"' T07.chrome || wrong "T07.chrome has no leader of term 14"
 if have tshark; then
     sent='ip.src_host == "s0" && ip.dst_host == "s2" && frame.interface_name == "s2"'

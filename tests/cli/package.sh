@@ -32,7 +32,7 @@ works() {
     rm -f tiny.drd
     cp "$root/share/doc/drd/traces/T07.drd" trace.drd
     expect 1 "$root/bin/drd" explain --no-source trace.drd
-    grep -q '^VERDICT  *State Machine Safety broken' out || wrong "the trace is not explained"
+    grep -q '^VERDICT  *State Machine Safety violated' out || wrong "the trace is not explained"
 }
 
 # header ROOT-OF-PREFIX: a program of somebody else finds the header, by cmake and by pkg-config.

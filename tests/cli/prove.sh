@@ -50,7 +50,7 @@ END_OF_CHECK
 chmod 444 votes.drd
 expect 1 "$drd" explain --no-source --no-pager votes.drd
 grep -q '^CAUSE *proved: n3 voted for n2 ' out || wrong "CAUSE: $(grep ^CAUSE out)"
-grep -q '^PROOF *the RequestVote of n2 to n3 .*: gone in 2 of 2 runs; without that change it is there in 2 of 2$' out || wrong "PROOF: $(grep ^PROOF out)"
+grep -q '^PROOF *the RequestVote of n2 to n3 .*: gone in 2 of 2 runs; without that change it occurs in 2 of 2$' out || wrong "PROOF: $(grep ^PROOF out)"
 grep -q '^ *another seed ##########  4 of 4$' out || wrong "no curve: $(grep -A9 ^DECIDED out)"
 expect 1 "$drd" explain --no-source --json votes.drd
 cmp -s out proved.json || wrong "what is kept is not what was said"

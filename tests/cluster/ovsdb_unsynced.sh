@@ -15,7 +15,7 @@ run=$(sed -n 's/^ *KEPT *\(explore-[0-9a-f]*-T05\).*/\1/p' "$dir/explored")
 [ -n "$run" ] || fail "the cause is not T05"
 "$drd" explain "$run" >"$dir/explained" || [ $? -eq 1 ] || fail "explain"
 cat "$dir/explained"
-grep -q '^VERDICT .*State Machine Safety broken at index 6: .*"kv k=kept v=' "$dir/explained" ||
+grep -q '^VERDICT .*State Machine Safety violated at index 6: .*"kv k=kept v=' "$dir/explained" ||
     fail "the row that is lost is not told"
 grep -q '^CAUSE  *n1 acknowledged index 6 to n[23] in term [0-9]* before .* was on stable storage .*T05' "$dir/explained" ||
     fail "that n1 acknowledged what was not on its disk is not the cause"

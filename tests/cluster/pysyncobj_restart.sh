@@ -13,5 +13,5 @@ replay "$dir/restart.drd"
 tail -n 3 "$dir/restart.drd.replayed"
 explain "$dir/restart.drd" 1
 cat "$dir/restart.drd.explained"
-grep -q 'started again, is in term [0-9]*; it had been in term [0-9]* .*T15' "$dir/restart.drd.explained" ||
+grep -q 'after a restart, is in term [0-9]*; it had been in term [0-9]* .*T15' "$dir/restart.drd.explained" ||
     fail "no node's term is seen to go down"

@@ -35,7 +35,7 @@ lost() { # lost NODE [end]: the run without it
     "$tools/lose" "$dir/lost.drd" "$@" || fail "lose $*"
 }
 
-explained 1 "$dir/run.drd" "^VERDICT  *State Machine Safety broken" "^CAUSE  *n1, leader .*T07"
+explained 1 "$dir/run.drd" "^VERDICT  *State Machine Safety violated" "^CAUSE  *n1, leader .*T07"
 if grep -q "^NOT SEEN" "$dir/said"; then fail "all was seen"; fi
 
 # without the node that made the mistake nothing broke that anybody saw
@@ -44,13 +44,13 @@ explained 2 "$dir/lost.drd" "^VERDICT  *unknown: no violation was found, but" '^
 
 # what n2 did follows from what n3 says of it
 lost n2
-explained 1 "$dir/lost.drd" "^VERDICT  *State Machine Safety broken .*(inferred)" "^CAUSE  *likely: n1, leader .*T07" \
+explained 1 "$dir/lost.drd" "^VERDICT  *State Machine Safety violated .*(inferred)" "^CAUSE  *likely: n1, leader .*T07" \
     "not certain: " "heard there, not recorded" '^NOT SEEN  *the node with id "2" is not recorded'
 
 # n3 may have voted or acknowledged as it should not
 lost n3
-explained 1 "$dir/lost.drd" "^VERDICT  *State Machine Safety broken" "^CAUSE  *likely: n1, leader .*T07" \
-    'not certain: the node with id "3" is not recorded: whether it broke a rule before' '^NOT SEEN  *the node with id "3"'
+explained 1 "$dir/lost.drd" "^VERDICT  *State Machine Safety violated" "^CAUSE  *likely: n1, leader .*T07" \
+    'not certain: the node with id "3" is not recorded: it may have broken a rule before' '^NOT SEEN  *the node with id "3"'
 
 for n in n1 n2 n3; do
     lost $n end

@@ -12,4 +12,4 @@ replay "$run"
 tail -n 3 "$run.replayed"
 explain "$run" 1
 cat "$run.explained"
-grep -q 'State Machine Safety broken at index 2' "$run.explained" || fail "not the verdict expected"
+grep -q 'State Machine Safety violated at index 2' "$run.explained" || fail "not the verdict expected"

@@ -64,7 +64,7 @@ static void gap_broken(struct step *s, const struct gap *g)
     struct raft_break *b = break_add(&of, RAFT_T23, RAFT_SPOILS_STATE, g->term, g->to + 1, "skipped");
     raft_properties_check(s->model, &(struct raft_change){.kind = RAFT_CHANGE_ORDER, .cluster = s->node->cluster,
                                                           .witness = g->at, .before = g->from - 1, .now = g->to + 1});
-    break_text(b, "skipped", "{} applied index {} after index {}: what is between was left out",
+    break_text(b, "skipped", "{} applied index {} after index {}, skipping the entries in between",
                say_subject(of.node->name), say_index(g->to + 1), say_index(g->from - 1));
     if (!b)
         return;
@@ -222,10 +222,10 @@ static bool check_base(struct step *s, const struct machine *m, const struct raf
             say_subject(s->node->name), say_index(now->index), say_index(m->base), say_index(now->index));
     else
         break_text(b, "base",
-                   "{} applied index {} on a snapshot that says that it ends at index {}, and holds another state than "
-                   "others had there",
+                   "{} applied index {} on a snapshot that says that it ends at index {}, and holds a state that "
+                   "differs from other nodes at that index",
                    say_subject(s->node->name), say_index(now->index), say_index(m->base));
-    break_reason(b, &m->base_at, "begins with its snapshot up to index {}, of state {}", say_index(m->base),
+    break_reason(b, &m->base_at, "starts from its snapshot up to index {}, with state {}", say_index(m->base),
                  say_digest(m->base_state));
     break_at_apply(s, b, m->base + 1);
     return true;
@@ -246,16 +246,16 @@ static bool check_late(struct step *s, struct apply *a, const struct raft_varian
         return false;
     struct raft_break *b = break_add(&of, RAFT_T16, RAFT_SPOILS_STATE, v->term, m->late + 1, "late");
     break_text(b, "late",
-               "{} took over a snapshot up to index {} although it had applied index {}: what is between is missing in "
-               "its state",
+               "{} installed a snapshot up to index {} although it had applied index {}: its state lacks the entries "
+               "in between",
                say_subject(of.node->name), say_index(m->late), say_index(m->late_applied));
     if (b) {
         b->at = m->late_at;
         break_reason(b, &m->at, "applies index {}", say_index(m->applied));
     }
     break_likely(b,
-                 "that it took over that state follows from the one after index {}, which is another than that of {}; "
-                 "a digest of the state in the mark of each apply would show it",
+                 "this is inferred from its state after index {}, which differs from the state of {}; a state digest "
+                 "in each apply mark would show it",
                  say_index(v->index), say_node(s->model->node[of.node == s->node ? other : node].name));
     m->late = 0;
     return true;
@@ -277,7 +277,7 @@ static bool check_tempted(struct step *s, const struct raft_variant *v)
     if (b)
         b->at = t->at;
     break_likely(b,
-                 "that it applied them follows from its state, which is another than that of {} after the same log; "
+                 "the applies are inferred from its state, which differs from the state of {} after the same log; "
                  "marks would show it",
                  say_node(s->model->node[v->applied.node].name));
     return true;
@@ -298,15 +298,15 @@ uint64_t applied_before(struct step *s, const struct raft_variant *v)
 static void check_repeated(struct step *s, const struct raft_variant *v, uint64_t earlier)
 {
     struct raft_break *b = break_add(s, RAFT_T23, RAFT_SPOILS_STATE, v->term, v->index, "repeated");
-    break_text(b, "repeated", "{} applied index {}, a repetition of index {}, to another effect than {} did",
+    break_text(b, "repeated", "{} applied index {}, a repetition of index {}, with a different effect than on {}",
                say_subject(s->node->name), say_index(v->index), say_index(earlier),
                say_node(s->model->node[v->applied.node].name));
     if (b)
-        break_reason(b, &v->applied, "applies index {}: its state is {} then", say_index(v->index),
+        break_reason(b, &v->applied, "applies index {}: its state becomes {}", say_index(v->index),
                      say_digest(v->state));
     break_at_apply(s, b, v->index);
-    break_likely(b, "that the command is to be applied once only follows from its being sent twice; a mark of the "
-                    "client's request would show it");
+    break_likely(b, "the command is assumed to be a retry because it was sent twice; a mark of the client's request "
+                    "would show it");
 }
 
 /* T23, not seen itself: the others agree, so chance or clock did not part them; this one's state began with a snapshot that
@@ -319,15 +319,15 @@ static bool check_after_snapshot(struct step *s, const struct apply *a, const st
         return false;
     struct raft_break *b = break_add(s, RAFT_T23, RAFT_SPOILS_STATE, v->term, m->installed + 1, "installed");
     break_text(b, "installed",
-               "{} left out an entry after the snapshot up to index {} that it was sent: its state after index {} is "
-               "another than that of all others",
+               "{} skipped an entry after the snapshot up to index {} that it was sent: its state after index {} "
+               "differs from all other nodes",
                say_subject(s->node->name), say_index(m->installed), say_index(v->index));
     if (b)
-        break_reason(b, &v->applied, "applies index {}: its state is {} then", say_index(v->index),
+        break_reason(b, &v->applied, "applies index {}: its state becomes {}", say_index(v->index),
                      say_digest(v->state));
     break_at_apply(s, b, m->installed + 1);
     break_likely(
-        b, "that it applied each entry after the snapshot, and once, was not seen; marks would show which it left out");
+        b, "single applies after the snapshot were not seen; marks would show which entry it skipped");
     return true;
 }
 
@@ -378,12 +378,12 @@ static void check_outcome(struct step *s, struct apply *a)
                say_node(s->model->node[v->applied.node].name), say_node(s->node->name), say_index(v->index),
                say_term(v->term));
     if (b)
-        break_reason(b, &v->applied, "applies index {}: its state is {} then", say_index(v->index),
+        break_reason(b, &v->applied, "applies index {}: its state becomes {}", say_index(v->index),
                      say_digest(v->state));
     break_at_apply(s, b, v->index);
     if (b && (!equal_before(s, v) || !is_each(s->fact)))
-        break_likely(b, "that the states were equal before this entry, and that it was applied once on each, was not "
-                        "seen; marks of every apply would show it");
+        break_likely(b, "the states may have differed earlier, or a node may have applied the entry twice; marks of "
+                        "every apply would show it");
 }
 
 /* --- the facts --- */

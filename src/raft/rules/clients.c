@@ -176,13 +176,13 @@ static void answered_otherwise(struct step *s, const struct once *o, const struc
         open->likely = false; /* what the state alone did not say */
     struct raft_break *b = break_add(s, RAFT_T23, RAFT_SPOILS_STATE, s->node->term, m->match, "once");
     break_text(b, "once",
-               "{} applied a command of a client again, when it was sent again: the second answer is another",
+               "{} applied a retried client command again: the second answer is different",
                say_subject(s->node->name));
     break_reason(b, &o->at, "answers the command for the first time");
     break_reason(b, &o->again, "is sent the command again");
     if (!certain)
-        break_likely(b, "that its log has the command twice, and did not lose the first, was not seen; its log on "
-                        "disk, or marks, would show it");
+        break_likely(b, "its log was not seen, so it may have lost the first copy of the command; its log on disk, "
+                        "or marks, would show it");
     twice_finding(s, &o->at, o->index, m->match, certain);
 }
 
@@ -224,10 +224,9 @@ static void check_effect(struct step *s, const struct clients *c)
     break_text(b, "once", "{} applied index {}, a repetition of index {}, and its state changed once more",
                say_subject(s->node->name), say_index(index), say_index(earlier));
     if (b)
-        break_reason(b, &w->applied, "applies index {}: its state is {} then", say_index(earlier),
+        break_reason(b, &w->applied, "applies index {}: its state becomes {}", say_index(earlier),
                      say_digest(w->state));
-    break_likely(b, "that its state is what commands left, and nothing that it notes of clients, was not seen; answers "
-                    "would show it");
+    break_likely(b, "the change may only be in its client session data; answers would show it");
     twice_finding(s, &w->applied, earlier, index, true);
 }
 
@@ -317,13 +316,13 @@ static bool read_shows_repetition(struct step *s, const struct clients *c, const
         return false;
     struct raft_break *b = break_add(s, RAFT_T23, RAFT_SPOILS_STATE, s->node->term, again, "once");
     break_text(b, "once",
-               "{} applied index {}, a repetition of index {}, to an effect: a read shows another value than the "
-               "client was told",
+               "{} applied index {}, a repetition of index {}, and it took effect: a read returns a different value "
+               "than the client was told",
                say_subject(s->node->name), say_index(again), say_index(due->index));
     break_reason(b, &due->at, "answers the command for the first time");
     break_reason(b, &o->again, "is sent the command again");
-    break_likely(b, "that the read saw the repetition, and nothing else that spoilt the state, was not seen; marks of "
-                    "the state would show it");
+    break_likely(b, "something other than the repetition may have corrupted the state; marks of the state would show "
+                    "it");
     twice_finding(s, &due->at, due->index, again, true);
     return true;
 }
@@ -346,7 +345,7 @@ static bool check_read(struct step *s, const struct clients *c, const struct rea
 
     struct raft_break *b = break_add(s, RAFT_T21, RAFT_SPOILS_READ, n->leading, 0, "");
     if (!leads)
-        break_text(b, "follower", "{} answered a read of \"{}\" without leading", say_subject(n->name),
+        break_text(b, "follower", "{} answered a read of \"{}\" without being leader", say_subject(n->name),
                    say_text(r->key));
     else if (!majority)
         break_text(

@@ -192,7 +192,7 @@ bool commit_check_earlier_term(struct step *s, uint64_t index, bool majority)
                "{}, leader of term {}, committed index {} of term {} {}{}{}; no entry of its own term is on a majority",
                say_subject(s->node->name), say_term(s->node->leading), say_index(index), say_term(slot->variant->term),
                say_text(majority ? "by counting replicas" : "without counting"),
-               say_text(by[0] ? ", the last that of " : ""), say_node(by));
+               say_text(by[0] ? ", after an acknowledgement from " : ""), say_node(by));
     if (b && !majority) {
         b->at = step_witness(s, RAFT_HOW_COMMITTED, true); /* no acknowledgement led to it */
         quorum_doubt(s, b);

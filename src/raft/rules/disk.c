@@ -84,9 +84,9 @@ static void reasons_of_write(struct step *s, struct raft_break *b, uint64_t inde
         break_reason(b, &heard->at, "gets AppendEntries with the entries {} to {} of term {}",
                      say_index(heard->index + 1), say_index(heard->index + heard->count), say_term(heard->term));
     if (failed)
-        break_reason(b, &failed->at, "a file call fails: {}", say_text(failed->text));
+        break_reason(b, &failed->at, "a file operation fails: {}", say_text(failed->text));
     else if (slot && slot->witness.how == RAFT_HOW_WRITTEN)
-        break_reason(b, &slot->witness, "writes index {} to its log, not to stable storage yet", say_index(index));
+        break_reason(b, &slot->witness, "writes index {} to its log, without syncing it yet", say_index(index));
 }
 
 static void snapshot_not_durable(struct step *s, struct disk *d, const struct raft_message *m, uint64_t index)
@@ -213,7 +213,7 @@ static void check_term_durable(struct step *s, struct disk *d, const struct raft
         m->term < s->node->heard)
         return;
     struct raft_break *b = break_add(s, RAFT_T15, RAFT_SPOILS_TERM, m->term, 0, "volatile");
-    break_text(b, "volatile", "{} took over term {} and speaks in it; the term on its stable storage is {}",
+    break_text(b, "volatile", "{} adopted term {} and sent messages in it; the term on its stable storage is {}",
                say_subject(s->node->name), say_term(m->term), say_term(d->durable.term));
     if (b)
         b->harmless = is_elected_by_others(s->node, m->term);
@@ -230,7 +230,7 @@ static void check_term_written(struct step *s, struct disk *d)
         return;
     bool is_given_up = term_is_given_up(s, d->written.term);
     struct raft_break *b = break_add(s, RAFT_T15, RAFT_SPOILS_TERM, f->term, 0, is_given_up ? "given up" : "written");
-    break_text(b, "written", "{} wrote term {} to its file, in which term {} had been", say_subject(s->node->name),
+    break_text(b, "written", "{} wrote term {} to its file, replacing term {}", say_subject(s->node->name),
                say_term(f->term), say_term(d->written.term));
     uint64_t *term = is_given_up ? &d->given_up : &d->forgotten;
     *term = d->written.term > *term ? d->written.term : *term;
@@ -336,7 +336,7 @@ static void check_rewritten_tail(struct step *s)
     bool installed = was_sent_snapshot(s, f->index);
     struct raft_break *b = break_add(s, installed ? RAFT_T16 : RAFT_T14, RAFT_SPOILS_LOG, lost->variant->term,
                                      f->entry.index + 1, "rewritten");
-    break_text(b, "replaced", "{} put a log file that ends at index {} in the place of one that ended at index {}",
+    break_text(b, "replaced", "{} installed a log file that ends at index {}, replacing a file that ended at index {}",
                say_subject(s->node->name), say_index(f->entry.index), say_index(lost->variant->index));
     if (b)
         break_reason(b, &lost->synced, "has index {} of term {} on stable storage", say_index(lost->variant->index),
@@ -348,7 +348,7 @@ static void compacted_early(struct step *s, const struct disk *d, const struct p
     struct raft_break *b = break_add(s, RAFT_T16, RAFT_SPOILS_LOG, base->term, d->snapshot + 1, "compacted");
     break_text(
         b, "compacted",
-        "{} put a log file that begins after index {} in place before a snapshot up to there was on stable storage",
+        "{} installed a log file that begins after index {} before a snapshot up to there was on stable storage",
         say_subject(s->node->name), say_index(base->index));
     if (b)
         b->at = base->at;

@@ -116,7 +116,7 @@ static void reason_ballot(struct raft_break *b, const struct step *s, const stru
                      say_term(ballot->term));
         break;
     case NO_VOTER:
-        break_reason(b, &ballot->at, "gets the vote of {}, which is no voting member", say_node(from));
+        break_reason(b, &ballot->at, "gets the vote of {}, which is not a voter", say_node(from));
         break;
     default:
         break_reason(b, &ballot->at, "gets the vote of {} for term {}", say_node(from), say_term(ballot->term));
@@ -127,7 +127,7 @@ static void reason_ballot(struct raft_break *b, const struct step *s, const stru
 static const char *const wrong_words[] = {
     [RIGHT] = "without votes of a majority", [PRE_VOTE] = "counting a pre-vote as a vote",
     [OTHER_TERM] = "counting a vote for another term", [TWICE] = "counting a vote twice",
-    [NO_VOTER] = "counting the vote of a server that has none",
+    [NO_VOTER] = "counting the vote of a non-voter",
 };
 
 static const char *const wrong_shapes[] = {
@@ -172,8 +172,8 @@ static void elected_before_snapshot(struct election *e, const struct raft_member
     struct raft_witness leads = b->at;
     b->at = members->at;
     break_text(b, "snapshot",
-               "{} did not take over the configuration of index {} with the snapshot it was sent: it was elected in "
-               "term {} by that of index {}",
+               "{} did not adopt the configuration of index {} with the snapshot it was sent: it was elected in term "
+               "{} by the configuration of index {}",
                say_subject(s->node->name), say_index(members->index), say_term(e->term), say_index(other->index));
     reason_members(s, b, other);
     reasons_ballots(b, e, members, RIGHT);
@@ -236,11 +236,11 @@ static void elected_without(struct election *e, const struct raft_members *membe
                say_term(e->term), say_text(wrong_words[wrong]), say_text(ballot ? ": that of " : ""),
                say_node(ballot ? step_peer(s, ballot->from) : ""));
     if (!members)
-        break_likely(b, "the configuration of the cluster was not seen: all servers heard of were taken for voting "
-                        "members; a recording from the start of the cluster, or a mark, would show it");
+        break_likely(b, "the configuration of the cluster was not seen: all known servers were assumed to be voters; "
+                        "a recording from the start of the cluster, or a mark, would show it");
     else if (!ballot)
-        break_likely(b, "no vote was seen that it could have counted by mistake: messages that were not read as such, "
-                        "or marks, would show it");
+        break_likely(b, "no vote was seen that it could have counted by mistake: decoding all messages, or marks, "
+                        "would show it");
     if (other)
         break_or(b, RAFT_T19, "its votes are a majority of an older configuration");
     quorum_doubt(s, b);
@@ -264,7 +264,7 @@ static bool stayed_leader(struct election *e)
     break_reason(b, &v->heard_at, "leads term {} and hears of term {}", say_term(v->led), say_term(v->heard));
     break_reason(b, &leads, "leads term {}", say_term(e->term));
     break_text(b, "stayed",
-               "{}, leader of term {}, took over term {}{}{} and stayed leader, without having been a candidate in it",
+               "{}, leader of term {}, adopted term {}{}{} and stayed leader, without having been a candidate in it",
                say_subject(s->node->name), say_term(v->led), say_term(e->term),
                say_text(given ? " with a vote for " : ""), say_node(given ? step_peer(s, given->candidate) : ""));
     return true;
@@ -315,7 +315,7 @@ static void claim_check(struct step *s, struct votes *votes, const struct raft_w
                say_term(term));
     break_likely(
         b,
-        "its votes were not seen, only what the voters state: an adapter for its messages would show what it counted");
+        "its votes were not seen, only what the voters report: an adapter for its messages would show what it counted");
 }
 
 void elections_finish(struct raft_model *m, struct votes *votes)

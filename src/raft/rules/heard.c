@@ -165,14 +165,14 @@ static void disrupted(struct step *s, const struct disruption *d, bool certain, 
                    say_subject(node), say_node(from), say_text(pause));
     } else {
         break_reason(b, &d->asked, "is asked for its vote in term {} by {}", say_term(d->term), say_node(from));
-        break_text(b, "vote", "{} took over term {} from a RequestVote of {}, {} ms after it had heard from its leader",
+        break_text(b, "vote", "{} adopted term {} from a RequestVote of {}, {} ms after it had heard from its leader",
                    say_subject(node), say_term(d->term), say_node(from), say_text(pause));
     }
     if (certain)
         return;
     break_reason(b, again, "hears from the leader of term {} again", say_term(d->led));
-    break_likely(b, "no election timer was seen to run out, so that it is not known how long these servers hear a "
-                    "leader; a longer run would show it");
+    break_likely(b, "no election timer was seen to expire, so the election timeout is unknown; a longer run would "
+                    "show it");
 }
 
 /* Followed. While it is not known how long these servers wait for a leader, only its next message shows that it lived. */
@@ -270,7 +270,7 @@ static void still_leads(struct step *s, struct hearer *p, const struct raft_mess
     struct raft_witness leads = b->at;
     b->at = granted;
     break_reason(b, &g->asked, "is asked by {} whether it would vote for it", say_node(step_peer(s, g->to)));
-    break_reason(b, &leads, "goes on as leader of term {}", say_term(g->led));
+    break_reason(b, &leads, "continues as leader of term {}", say_term(g->led));
     break_text(b, "leader", "{}, leader of term {}, granted {} a pre-vote", say_subject(s->node->name),
                say_term(g->led), say_node(step_peer(s, g->to)));
 }

@@ -67,7 +67,7 @@ void late_append(struct step *s, struct voter *v)
     struct raft_break *b = break_add(s, RAFT_T18, RAFT_SPOILS_LOG, e->term, e->index, "");
     if (!b)
         return;
-    break_reason(b, &c->at, "takes the command \"{}\" of a client, as leader of term {}", say_entry(e->text),
+    break_reason(b, &c->at, "accepts the client command \"{}\" as leader of term {}", say_entry(e->text),
                  say_term(c->led));
     if (heard)
         break_reason(b, &v->heard_at, "hears of term {}", say_term(v->heard));
@@ -75,6 +75,7 @@ void late_append(struct step *s, struct voter *v)
         break_reason(b, &v->adopted_at, "is in term {}", say_term(v->adopted));
     break_text(
         b, "late",
-        "{} appended \"{}\" at index {} in term {}, which it does not lead: it had taken it as leader of term {}",
+        "{} appended \"{}\" at index {} in term {}, which it does not lead: it had accepted the command as leader of "
+        "term {}",
         say_subject(s->node->name), say_entry(e->text), say_index(e->index), say_term(e->term), say_term(c->led));
 }

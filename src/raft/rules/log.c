@@ -118,7 +118,8 @@ static void candidate_truncates(struct step *s, uint64_t index)
     const struct raft_letter *asked = &s->node->book.candidate;
     const struct raft_slot *slot = raft_node_slot(s->node, index);
     struct raft_break *b = break_add(s, RAFT_T20, RAFT_SPOILS_LOG, asked->term, index, "");
-    break_text(b, "leader", "{} deleted its own log from index {} on after its campaign for term {}, told so by nobody",
+    break_text(b, "leader", "{} deleted its own log from index {} on after its campaign for term {}, without a "
+                            "request from a leader",
                say_subject(s->node->name), say_index(index), say_term(asked->term));
     if (b && slot)
         break_reason(b, &slot->witness, "has index {} of term {} in its log", say_index(index),
@@ -190,11 +191,11 @@ static void check_truncate(struct step *s, const struct journal *j, uint64_t fir
         return;
     struct raft_break *b = break_add(s, RAFT_T10, RAFT_SPOILS_LOG, a->term, first, "");
     if (conflict)
-        break_text(b, "truncated", "{} deleted its log from index {} on; the first entry in conflict was index {}",
+        break_text(b, "truncated", "{} deleted its log from index {} on; the first conflicting entry was index {}",
                    say_subject(s->node->name), say_index(first), say_index(conflict));
     else
         break_text(b, "truncated",
-                   "{} deleted its log from index {} on; no entry that it was sent was in conflict with it",
+                   "{} deleted its log from index {} on; no received entry conflicted with its log",
                    say_subject(s->node->name), say_index(first));
     if (b)
         break_reason(b, &slot->witness, "has index {} of term {} in its log", say_index(first),
@@ -261,7 +262,7 @@ static void check_append(struct step *s, const struct journal *j)
                    say_index(s->node->snapshot));
     else if (belongs)
         break_text(b, "moved", "{} put the entry of index {} (term {}){} at index {}", say_subject(s->node->name),
-                   say_index(belongs), say_term(e->term), say_text(has ? ", which it had already," : ""),
+                   say_index(belongs), say_term(e->term), say_text(has ? ", which it already had," : ""),
                    say_index(e->index));
     else
         break_text(b, "other", "{} put an entry at index {} of term {} that is not the leader's",
@@ -315,11 +316,12 @@ static void check_sent_entries(struct step *s, const struct raft_message *m)
                    say_index(e->index), say_text(boundary ? ", after it had compacted its log" : ""));
     else
         break_text(b, "sent-other",
-                   "{}, leader of term {}, sent {} an entry of term {} as index {}, where its own log has another",
+                   "{}, leader of term {}, sent {} an entry of term {} as index {}, but its own log has a different "
+                   "entry there",
                    say_subject(s->node->name), say_term(m->term), say_node(step_peer(s, m->to)), say_term(e->term),
                    say_index(e->index));
     if (b && own_entry(slot))
-        break_reason(b, &slot->witness, "has another entry at index {} (term {})", say_index(e->index),
+        break_reason(b, &slot->witness, "has a different entry at index {} (term {})", say_index(e->index),
                      say_term(slot->variant->term));
 }
 
@@ -536,7 +538,7 @@ static void state_wrong(struct step *s, struct journal *j, uint64_t digest)
     if (!digest || !due || digest == due)
         return;
     struct raft_break *b = break_add(s, RAFT_T16, RAFT_SPOILS_STATE, j->append.term, j->state.index, "kept");
-    break_text(b, "state", "{} installed a snapshot up to index {}, and its state is another than the snapshot's",
+    break_text(b, "state", "{} installed a snapshot up to index {}, but its state differs from the snapshot",
                say_subject(s->node->name), say_index(j->state.index));
     if (!b)
         return;
@@ -582,7 +584,7 @@ static void check_snapshot_state(struct step *s, const struct journal *j)
     if (!installed)
         return; /* of its own state: what made it differ is looked for where it was applied */
     struct raft_break *b = break_add(s, RAFT_T16, RAFT_SPOILS_STATE, f->term, f->index, "state");
-    break_text(b, "made", "{} has another state after the snapshot up to index {} than {} had after applying it",
+    break_text(b, "made", "{} has a different state after the snapshot up to index {} than {} had after applying it",
                say_subject(s->node->name), say_index(f->index), say_node(s->model->node[v->applied.node].name));
     reason_of_append(s, b, &j->append);
 }

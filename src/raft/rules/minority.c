@@ -34,8 +34,8 @@ static struct raft_break *report_members(struct step *s, uint64_t index, const s
     if (installed) {
         b->at = force->at;
         break_text(b, "snapshot",
-                   "{} did not take over the configuration of index {} with the snapshot it was sent: it committed "
-                   "index {} by that of index {}",
+                   "{} did not adopt the configuration of index {} with the snapshot it was sent: it committed index "
+                   "{} by the configuration of index {}",
                    say_subject(n->name), say_index(force->index), say_index(index), say_index(other->index));
     } else if (other == force) {
         break_text(b, "joint",
@@ -212,6 +212,6 @@ void minority_report(struct step *s, struct commits *all, uint64_t index)
         return;
 
     doubt_keep(s, &all->doubts, index, count_includes, &c);
-    break_likely(b, "the configuration of the cluster was not seen: all servers heard of were taken for voting "
-                    "members; a recording from the start of the cluster, or a mark, would show it");
+    break_likely(b, "the configuration of the cluster was not seen: all known servers were assumed to be voters; a "
+                    "recording from the start of the cluster, or a mark, would show it");
 }

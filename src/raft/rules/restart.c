@@ -7,7 +7,7 @@
 
 static void before_crash(struct raft_break *b, const struct disk *d)
 {
-    break_reason(b, &d->start, "is started again");
+    break_reason(b, &d->start, "is restarted");
 }
 
 /* The log ends beyond what the node read back and was sent since: entries that it had deleted. By their old terms at its
@@ -19,10 +19,10 @@ bool restart_brought_back(struct step *s, const struct disk *d, const struct raf
         return false;
     struct raft_break *b = break_add(s, RAFT_T14, RAFT_SPOILS_LOG, m->term, 1, "resurrected");
     break_text(b, "resurrected",
-               "{}, started again, has index {} in its log; what it read back ends at index {}, and nobody sent it "
+               "{}, after a restart, has index {} in its log; what it read back ends at index {}, and nobody sent it "
                "that entry since",
                say_subject(s->node->name), say_index(index), say_index(last->index));
-    break_reason(b, &d->start, "is started again");
+    break_reason(b, &d->start, "is restarted");
     if (b) {
         struct raft_witness said = b->at;
         b->at = d->loaded_at;
@@ -71,7 +71,7 @@ static void check_resurrected(struct step *s, struct disk *d)
         return;
     struct raft_break *b = break_add(s, RAFT_T14, RAFT_SPOILS_LOG, d->last_loaded.term, d->known_before.index + 1,
                                      "resurrected");
-    break_text(b, "returned", "{}, started again, has entries up to index {} back; its log had ended at index {}",
+    break_text(b, "returned", "{}, after a restart, has entries up to index {} again; its log had ended at index {}",
                say_subject(s->node->name), say_index(d->last_loaded.index), say_index(d->known_before.index));
     break_reason(b, &d->known_before.at, "has a log that ends at index {}", say_index(d->known_before.index));
     before_crash(b, d);
@@ -161,9 +161,9 @@ void restart_forgets(struct step *s, const struct disk *d)
         last->index <= d->snapshot_loaded || s->node->book.heard.at.how != RAFT_HOW_NONE || s->node->leading)
         return;
     struct raft_break *b = break_add(s, RAFT_T14, RAFT_SPOILS_LOG, last->term, f->index + 1, "");
-    break_text(b, "deleted", "{}, started again, deleted its log from index {} on; its file held it up to index {}",
+    break_text(b, "deleted", "{}, after a restart, deleted its log from index {} on; its file held it up to index {}",
                say_subject(s->node->name), say_index(f->index + 1), say_index(last->index));
-    break_reason(b, &d->start, "is started again");
+    break_reason(b, &d->start, "is restarted");
     break_reason(b, &last->at, "reads back index {} of term {}", say_index(last->index), say_term(last->term));
 }
 
@@ -179,7 +179,7 @@ void restart_announces(struct step *s, struct disk *d, const struct raft_message
         return; /* what it read back: that this is less than it had is not its doing (T25) */
     struct raft_break *b = break_add(s, RAFT_T14, RAFT_SPOILS_LOG, m->term, m->prev_index + 1, "");
     break_text(b, "shorter",
-               "{}, started again, names index {} of term {} as the end of its log; index {} of term {} was on its "
+               "{}, after a restart, names index {} of term {} as the end of its log; index {} of term {} was on its "
                "stable storage before",
                say_subject(s->node->name), say_index(m->prev_index), say_term(m->prev_term), say_index(had->index),
                say_term(had->term));
@@ -188,8 +188,8 @@ void restart_announces(struct step *s, struct disk *d, const struct raft_message
                      say_term(had->term));
     before_crash(b, d);
     if (!d->read_log)
-        break_likely(b, "the files that it read back were not seen: they may have been gone already; its folder before "
-                        "that start would show it");
+        break_likely(b, "the files that it read back were not seen: they may already have been lost; its data "
+                        "directory before the restart would show it");
     if (b && read) { /* what it read was right: it went wrong when it began, and shows now */
         struct raft_witness said = b->at;
         b->at = d->loaded_at;
@@ -207,8 +207,8 @@ void restart_term(struct step *s, struct disk *d, uint64_t term)
     if (!d->restarted || !term || term >= had->term || (had->term == d->given_up && term_is_idle(s, had->term)))
         return;
     struct raft_break *b = lost ? NULL : break_add(s, RAFT_T15, RAFT_SPOILS_TERM, term, 0, "");
-    break_text(b, "term", "{}, started again, is in term {}; it had been in term {}{}", say_subject(s->node->name),
-               say_term(term), say_term(had->term), say_text(read ? ", as its file told it" : ""));
+    break_text(b, "term", "{}, after a restart, is in term {}; it had been in term {}{}", say_subject(s->node->name),
+               say_term(term), say_term(had->term), say_text(read ? ", as read from its file" : ""));
     break_reason(b, &had->at, "is in term {}", say_term(had->term));
     before_crash(b, d);
     if (b && read) {
@@ -267,7 +267,7 @@ void restart_votes(struct step *s, struct disk *d)
     const bool had_committed = s->node->last < d->committed;
     const uint64_t had = had_committed ? d->committed : d->ended;
     struct raft_break *b = break_add(s, RAFT_T14, RAFT_SPOILS_LOG, 0, d->cut.index + 1, "");
-    break_text(b, "stated", "{}, started again, has a log that ends at index {}; it had {}index {} before",
+    break_text(b, "stated", "{}, after a restart, has a log that ends at index {}; it had {}index {} before",
                say_subject(s->node->name), say_index(d->cut.index), say_text(had_committed ? "committed " : ""),
                say_index(had));
     if (had_committed)
@@ -277,7 +277,7 @@ void restart_votes(struct step *s, struct disk *d)
     before_crash(b, d);
     if (b)
         b->at = d->cut.at;
-    break_likely(b, "whether what it had was on its stable storage is not seen: files that DRD reads would show it");
+    break_likely(b, "the entries may never have been on stable storage; files in a supported format would show it");
     d->cut.at.how = RAFT_HOW_NONE;
 }
 
@@ -301,12 +301,12 @@ void restart_leads(struct step *s, const struct disk *d, const struct raft_messa
     if (!v)
         return;
     struct raft_break *b = break_add(s, RAFT_T14, RAFT_SPOILS_LOG, m->term, v->index, "");
-    break_text(b, "leads", "{}, started again, leads with another entry at index {} than it had committed there",
+    break_text(b, "leads", "{}, after a restart, leads with a different entry at index {} than it had committed there",
                say_subject(s->node->name), say_index(v->index));
     break_reason(b, &v->committed, "has committed index {}", say_index(v->index));
     before_crash(b, d);
-    break_likely(b, "the files that it read back were not seen: they may have been gone already; its folder before that "
-                    "start would show it");
+    break_likely(b, "the files that it read back were not seen: they may already have been lost; its data directory "
+                    "before the restart would show it");
 }
 
 /* A second vote in a term, after the first was given before the restart. */
@@ -318,7 +318,7 @@ void restart_vote(struct step *s, struct disk *d, uint64_t term, const char *can
     if (d->loaded.term == term && strcmp(d->loaded.vote, had->vote) == 0)
         return; /* it has not forgotten it: that is a second vote (T01) */
     struct raft_break *b = break_add(s, RAFT_T15, RAFT_SPOILS_ELECTION, term, 0, candidate);
-    break_text(b, "vote", "{}, started again, voted for {} in term {}; it had voted for {} in it",
+    break_text(b, "vote", "{}, after a restart, voted for {} in term {}; it had voted for {} in it",
                say_subject(s->node->name), say_node(step_peer(s, candidate)), say_term(term),
                say_node(step_peer(s, had->vote)));
     if (b)

@@ -11,8 +11,8 @@
 #define LOOKED_AHEAD 10000 /* entries behind the one that is committed, for one of the leader's own term */
 
 static const char settle[] =
-    "messages of Raft were not read, only what the nodes state of their logs: whether one of them "
-    "held the entry and had not stated it yet is not seen";
+    "Raft messages were not read, only what the nodes report about their logs: a node may have held the entry "
+    "without reporting it yet";
 
 /* Who holds an entry. */
 struct holders {
@@ -189,10 +189,10 @@ static void check_append(struct step *s, struct each *all)
             return;
         }
         struct raft_break *b = break_add(s, RAFT_T11, RAFT_SPOILS_LOG, e->term, e->index, "");
-        break_text(b, "other", "{} appended another entry at index {} than {}, leader of term {}, has there",
+        break_text(b, "other", "{} appended a different entry at index {} than {}, leader of term {}, has there",
                    say_subject(s->node->name), say_index(e->index), say_node(leader->name), say_term(e->term));
         if (b)
-            break_reason(b, &other->witness, "has another entry at index {} in its log", say_index(e->index));
+            break_reason(b, &other->witness, "has a different entry at index {} in its log", say_index(e->index));
         return;
     }
 }
@@ -217,7 +217,7 @@ static void before(struct step *s, void *state)
         struct raft_break *b = break_add(s, RAFT_T10, RAFT_SPOILS_LOG, n->term, index, "");
         if (!b)
             break_lower(s, RAFT_T10, RAFT_SPOILS_LOG, index);
-        break_text(b, "stated", "{} deleted its log from index {} on, which {}, leader of term {}, has, too",
+        break_text(b, "stated", "{} deleted its log from index {} on, which {}, leader of term {}, also has",
                    say_subject(n->name), say_index(index), say_node(leader->name), say_term(n->term));
         if (b)
             break_reason(b, &other->witness, "has index {} of term {} in its log", say_index(index),

@@ -82,9 +82,9 @@ static void leader_goes_on(struct step *s, const struct higher *h)
     struct raft_witness now = b->at;
     b->at = h->at;
     break_reason(b, &h->told, "hears of term {} once more", say_term(h->term));
-    break_reason(b, &h->committed, "goes on to commit as leader of term {}", say_term(h->old));
-    break_reason(b, &now, "goes on as leader of term {}", say_term(h->old));
-    break_text(b, "led-on", "{}, leader of term {}, heard of term {} from {} and went on to lead",
+    break_reason(b, &h->committed, "keeps committing as leader of term {}", say_term(h->old));
+    break_reason(b, &now, "continues as leader of term {}", say_term(h->old));
+    break_text(b, "led-on", "{}, leader of term {}, heard of term {} from {} and stayed leader",
                say_subject(s->node->name), say_term(h->old), say_term(h->term), say_node(step_peer(s, h->from)));
 }
 
@@ -143,7 +143,7 @@ static void check_result(struct step *s, const struct raft_message *m)
     if (!b)
         return;
     break_reason(b, &l->at, "hears from {} as leader of term {}", say_node(step_peer(s, m->to)), say_term(l->term));
-    break_text(b, "result", "{} answered {}, leader of term {}, with a result of term {}", say_subject(s->node->name),
+    break_text(b, "result", "{} answered {}, leader of term {}, with a response of term {}", say_subject(s->node->name),
                say_node(step_peer(s, m->to)), say_term(l->term), say_term(m->term));
 }
 
@@ -222,12 +222,12 @@ static void check_fall(struct step *s, struct speaker *p)
     struct raft_break *b = break_add(s, RAFT_T15, RAFT_SPOILS_TERM, f->term, 0, "");
     if (!b)
         return;
-    break_reason(b, &p->stated_at, "states that its term is {}", say_term(p->stated));
+    break_reason(b, &p->stated_at, "reports that its term is {}", say_term(p->stated));
     break_text(b, "back", "{} went back from term {} to term {}", say_subject(s->node->name), say_term(p->stated),
                say_term(f->term));
     if (p->stated_thread != f->thread)
-        break_likely(b, "two threads stated it, and which of the marks is right is not seen: marks made while the "
-                        "state is locked would show it");
+        break_likely(b, "two threads reported the term, and either mark may be right: marks made while the state is "
+                        "locked would show it");
 }
 
 /* --- facts --- */

@@ -130,7 +130,7 @@ static void voted_twice(struct step *s, struct voter *v, const struct vote_cast 
     if (!torn)
         reason_asked(b, s, asked);
     if (torn)
-        break_text(b, "check", "{} voted for {} in term {} by a check made before it had voted for {}",
+        break_text(b, "check", "{} voted for {} in term {} based on a check made before it had voted for {}",
                    say_subject(s->node->name), second, say_term(first->term), say_candidate(s, first->candidate));
     else
         break_text(b, "second", "{} voted for {} in term {}, in which it had voted for {}", say_subject(s->node->name),
@@ -181,7 +181,7 @@ static void voted_behind(struct step *s, const struct vote_asked *asked, uint64_
         b, "behind",
         "{} voted for {} in term {}, whose log ends at index {} of term {}{}: its own ends at index {} of term {}",
         say_subject(s->node->name), say_node(step_peer(s, candidate)), say_term(term), say_index(its->last),
-        say_term(its->term), say_text(torn ? ", by a comparison made before its own log grew" : ""), say_index(n->last),
+        say_term(its->term), say_text(torn ? ", based on a comparison made before its own log grew" : ""), say_index(n->last),
         say_term(slot->variant->term));
     if (torn)
         break_or(b, RAFT_T04, "it may have compared the logs afterwards, and wrongly");
@@ -222,8 +222,8 @@ static bool check_up_to_date(struct step *s, struct votes *votes, struct voter *
     voted_behind(s, asked, term, candidate, &its);
     struct raft_break *b = asked ? NULL : break_open(s, RAFT_T04, RAFT_SPOILS_ELECTION, candidate);
     if (b && b->at.order == s->model->facts)
-        break_likely(b, "what the candidate said of its log was not seen: it was taken from the candidate's own marks; "
-                        "an adapter for its messages would show it");
+        break_likely(b, "the candidate's request was not seen: its log was taken from the candidate's own marks; an "
+                        "adapter for its messages would show it");
     return true;
 }
 
@@ -355,8 +355,8 @@ static void answered_in_old_term(struct step *s, const struct voter *v, const st
         break_add(s, RAFT_T06, adopted ? RAFT_SPOILS_NOTHING : RAFT_SPOILS_TERM, asked->letter.term, 0, m->to);
     reason_asked(b, s, asked);
     if (adopted)
-        break_reason(b, &v->adopted_at, "takes over term {}", say_term(v->adopted));
-    break_text(b, "vote", "{} {} {} its vote in term {} with a result of term {}", say_subject(s->node->name),
+        break_reason(b, &v->adopted_at, "adopts term {}", say_term(v->adopted));
+    break_text(b, "vote", "{} {} {} its vote in term {} with a response of term {}", say_subject(s->node->name),
                say_text(m->success ? "gave" : "refused"), say_node(step_peer(s, m->to)), say_term(asked->letter.term),
                say_term(m->term));
 }
@@ -425,8 +425,8 @@ static void given_twice(struct step *s, struct votes *votes, const struct vote_b
     break_text(b, "second", "node {} voted for {} in term {}, in which it had voted for {}", say_node(second->from),
                say_node(s->node->name), say_term(second->term), say_node(s->model->node[other].name));
     break_likely(b,
-                 "node {} is not recorded: whether it made that mistake, or lost its vote at a restart, its own "
-                 "recording would show",
+                 "node {} is not recorded: its recording would show whether it voted twice or lost its vote at a "
+                 "restart",
                  say_node(second->from));
 }
 

@@ -401,7 +401,7 @@ static void a_member_that_is_not_recorded(void **state)
     explain(f, &v);
     assert_cause(&v, RAFT_T07, 0, told, CERTAINTY_LIKELY);
     assert_string_equal(said(&v.cause.settle),
-                        "the node with id \"7\" is not recorded: whether it broke a rule before that is not seen");
+                        "the node with id \"7\" is not recorded: it may have broken a rule before that");
 }
 
 /* Without a violation the first break is told as what it is. */

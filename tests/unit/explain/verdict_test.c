@@ -57,12 +57,12 @@ static void two_state_machines(void **state)
     }
     char *text = text_of(f, "complete", VERDICT_VIOLATED);
     assert_string_equal(text,
-        "VERDICT    State Machine Safety broken at index 2: s0 applied \"A\" (term 2), s1 and s2 applied \"B\" (term 4)\n"
+        "VERDICT    State Machine Safety violated at index 2: s0 applied \"A\" (term 2), s1 and s2 applied \"B\" (term 4)\n"
         "CAUSE      unknown: DRD saw no rule violation that leads to this\n"
         "REPRODUCE  drd replay 7f3a9c1 --node s0 --until s0@2 --gdb\n"
-        "EVENTS     s0@2         \"A\" (term 2): it states that it applied it\n"
-        "           s1@2         \"B\" (term 4): it states that it applied it\n"
-        "           s2@2         \"B\" (term 4): it states that it applied it\n"
+        "EVENTS     s0@2         \"A\" (term 2): it reported applying the entry\n"
+        "           s1@2         \"B\" (term 4): it reported applying the entry\n"
+        "           s2@2         \"B\" (term 4): it reported applying the entry\n"
         "LOGS          index  s0                  s1                  s2\n"
         "           >      2  2 \"A\" a             4 \"B\" a             4 \"B\" a\n"
         "           term and entry; c committed, a applied, . absent or unknown\n"
@@ -75,7 +75,7 @@ static void each_property_has_its_words(void **state)
     struct facts *f = *state;
     facts_append(f, 0, true, 4, 2, "a");
     facts_append(f, 1, true, 4, 2, "b");
-    assert_says(f, "", VERDICT_VIOLATED, "Log Matching broken at index 4: s0 held \"a\" (term 2), s1 held \"b\" (term 2)\n");
+    assert_says(f, "", VERDICT_VIOLATED, "Log Matching violated at index 4: s0 held \"a\" (term 2), s1 held \"b\" (term 2)\n");
     facts_state(f, 2, RAFT_FACT_TERM, 0, 9);
     facts_state(f, 2, RAFT_FACT_TERM, 0, 8);
     assert_says(f, "", VERDICT_VIOLATED, "ALSO       current term went back on s2: from 9 to 8\n");
@@ -84,11 +84,11 @@ static void each_property_has_its_words(void **state)
     assert_says(f, "", VERDICT_VIOLATED, "commit index went back on s2: from 7 to 6\n");
     facts_sent(f, 0, 2, 11, 0, 0, HEARTBEAT, 0);
     facts_sent(f, 1, 2, 11, 0, 0, HEARTBEAT, 0);
-    assert_says(f, "", VERDICT_VIOLATED, "VERDICT    Election Safety broken in term 11: s0 and s1 led it\n");
+    assert_says(f, "", VERDICT_VIOLATED, "VERDICT    Election Safety violated in term 11: s0 and s1 led it\n");
     facts_sent(f, 0, 2, 12, 0, 0, ENTRIES({12, "x"}), 0);
     facts_sent(f, 0, 2, 12, 0, 0, ENTRIES({12, "y"}), 0);
     assert_says(f, "", VERDICT_VIOLATED,
-                "Leader Append-Only broken at index 1: s0, leader of term 12, replaced \"x\" (term 12) by \"y\" (term 12)\n");
+                "Leader Append-Only violated at index 1: s0, leader of term 12, replaced \"x\" (term 12) by \"y\" (term 12)\n");
 }
 
 static void node_against_its_earlier_life(void **state)
@@ -170,7 +170,7 @@ static void two_clusters_in_doubt(void **state)
     raft_model_step(f->model, &id);
     id.process = 2;
     raft_model_step(f->model, &id);
-    assert_says(f, "complete", VERDICT_UNKNOWN, "unknown; if all these nodes are one cluster: State Machine Safety broken");
+    assert_says(f, "complete", VERDICT_UNKNOWN, "unknown; if all these nodes are one cluster: State Machine Safety violated");
 }
 
 static void hostile_text_is_escaped(void **state)
@@ -318,7 +318,7 @@ static void unread_messages_beside_marks(void **state)
     agree(f);
     struct verdict v = unread(f, pair, 1, false);
     assert_int_equal(v.status, VERDICT_NONE);
-    assert_non_null(strstr(v.gap[0].text, "1 message between n1 and n2 in no protocol that DRD reads; let the nodes state"));
+    assert_non_null(strstr(v.gap[0].text, "1 message between n1 and n2 in no protocol that DRD reads; instrument the nodes"));
     size_t gaps = v.gaps;
     v = unread(f, pair, 1, true); /* Raft was read: what else they speak about does not matter */
     assert_int_equal(v.gaps, gaps - 1);
@@ -353,7 +353,7 @@ static void what_was_not_heard(void **state)
     assert_int_equal(v.status, VERDICT_NONE);
     verdict_unread(&v, &u);
     assert_int_equal(v.status, VERDICT_UNKNOWN);
-    assert_non_null(strstr(v.gap[v.gaps - 1].text, "not all that s0 told s1 could be read, from s1@5 on"));
+    assert_non_null(strstr(v.gap[v.gaps - 1].text, "some messages from s0 to s1 could not be read, from s1@5 on"));
 
     const struct raft_break breaks[] = {
         {.class = RAFT_T09, .at = {.process = 2, .sequence = 4}},

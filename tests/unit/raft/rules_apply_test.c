@@ -46,7 +46,7 @@ static void left_out(void **state)
     assert_int_equal(f->model->breaks, 0); /* index 2 may hold no command: then nobody applies it */
     facts_apply(f, 1, 1, 1, 0);
     facts_apply(f, 1, 2, 2, 0);
-    break_is_at(f, RAFT_T23, 0, at, "s0 applied index 3 after index 1: what is between was left out");
+    break_is_at(f, RAFT_T23, 0, at, "s0 applied index 3 after index 1, skipping the entries in between");
 }
 
 /* The other was first. */
@@ -58,7 +58,7 @@ static void left_out_by_the_second(void **state)
         facts_apply(f, 1, i, i == 1 ? 1 : 2, 0);
     facts_apply(f, 0, 1, 1, 0);
     facts_apply(f, 0, 3, 2, 0);
-    break_is_at(f, RAFT_T23, 0, f->sequence[0], "s0 applied index 3 after index 1: what is between was left out");
+    break_is_at(f, RAFT_T23, 0, f->sequence[0], "s0 applied index 3 after index 1, skipping the entries in between");
 }
 
 /* The state machine is volatile: it applies all again, or goes on after its snapshot. */

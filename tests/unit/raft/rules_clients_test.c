@@ -74,8 +74,8 @@ static void two_answers_to_one_command(void **state)
     lead_twice(f);
     uint64_t first = two_answers(f, 5, 6, 3);
     const struct raft_break *b = break_is_at(f, RAFT_T23, 0, f->sequence[0],
-                                             "s0 applied a command of a client again, when it was sent again: the second"
-                                             " answer is another");
+                                             "s0 applied a retried client command again: the second answer is "
+                                             "different");
     assert_false(b->likely);
     assert_string_equal(said(&b->reason[0].says), "answers the command for the first time");
     assert_string_equal(said(&b->reason[1].says), "is sent the command again");
@@ -319,7 +319,7 @@ static void a_read_of_what_was_replaced(void **state)
     assert_non_null(break_find(f, RAFT_T21));
     assert_false(break_find(f, RAFT_T21)->likely);
     assert_int_equal(found->index, 3);
-    assert_string_equal(said(&break_find(f, RAFT_T21)->says), "s2 answered a read of \"k\" without leading");
+    assert_string_equal(said(&break_find(f, RAFT_T21)->says), "s2 answered a read of \"k\" without being leader");
 }
 
 /* Whoever answers has asked the leader. An old value shows that it did not, unless the write itself was lost. */
@@ -383,8 +383,9 @@ static void a_read_of_a_repetition(void **state)
     ask_once(f, 0, "r2", "+1");
     uint64_t at = read_key(f, 0, true, 6);
     audited_end(f);
-    const struct raft_break *b = break_is_at(f, RAFT_T23, 0, at, "s0 applied index 3, a repetition of index 2, to an effect:"
-                                                                 " a read shows another value than the client was told");
+    const struct raft_break *b = break_is_at(f, RAFT_T23, 0, at, "s0 applied index 3, a repetition of index 2, and "
+                                                                 "it took effect: a read returns a different value "
+                                                                 "than the client was told");
     assert_true(b->likely);
     assert_non_null(facts_finding(f, RAFT_EXACTLY_ONCE));
     assert_null(facts_finding(f, RAFT_LINEARIZABLE_READS));

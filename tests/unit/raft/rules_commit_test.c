@@ -32,7 +32,7 @@ static void an_earlier_term_by_counting(void **state)
     breaks_none(f);
     moves_heartbeat(f, 0, 2, 4, 2, 2, 2);
     const struct raft_break *b =
-        break_is_at(f, RAFT_T07, 0, at, "s0, leader of term 4, committed index 2 of term 2 by counting replicas, the last that of s2; "
+        break_is_at(f, RAFT_T07, 0, at, "s0, leader of term 4, committed index 2 of term 2 by counting replicas, after an acknowledgement from s2; "
                                         "no entry of its own term is on a majority");
     assert_int_equal(b->spoils, RAFT_SPOILS_COMMIT);
     assert_int_equal(b->index, 2);
@@ -202,7 +202,7 @@ static void nobody_knows_the_members(void **state)
     assert_true(b->likely);
     assert_string_equal(
         said(&b->settle),
-        "the configuration of the cluster was not seen: all servers heard of were taken for voting members; "
+        "the configuration of the cluster was not seen: all known servers were assumed to be voters; "
         "a recording from the start of the cluster, or a mark, would show it");
     facts_fini(&f);
 }

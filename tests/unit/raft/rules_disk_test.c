@@ -179,7 +179,7 @@ static void acknowledged_after_failure(void **state)
     const struct raft_break *b = break_find(f, RAFT_T05);
     assert_non_null(b);
     assert_int_equal(b->index, 1);
-    assert_string_equal(said(&b->reason[b->reasons - 1].says), "a file call fails: fsync log: EIO");
+    assert_string_equal(said(&b->reason[b->reasons - 1].says), "a file operation fails: fsync log: EIO");
 }
 
 static void acknowledged_in_time(void **state)
@@ -319,7 +319,7 @@ static void speaks_in_volatile_term(void **state)
     asked(f, 0, 3);
     uint64_t heard = f->sequence[1];
     refuse(f, 3);
-    assert_break(f, RAFT_T15, heard, "s1 took over term 3 and speaks in it; the term on its stable storage is 2");
+    assert_break(f, RAFT_T15, heard, "s1 adopted term 3 and sent messages in it; the term on its stable storage is 2");
     ballot_stable(f, 3, NULL);
     assert_int_not_equal(break_find(f, RAFT_T15)->healed.how, RAFT_HOW_NONE);
 }
@@ -329,7 +329,7 @@ static void term_written_lower(void **state)
     struct facts *f = *state;
     ballot_stable(f, 3, NULL);
     ballot(f, WRITTEN, 2, NULL);
-    assert_break(f, RAFT_T15, f->sequence[1], "s1 wrote term 2 to its file, in which term 3 had been");
+    assert_break(f, RAFT_T15, f->sequence[1], "s1 wrote term 2 to its file, replacing term 3");
 }
 
 /* It stood in term 3, which nobody led, and follows the leader of term 2 that it hears: no promise is taken back. */
@@ -432,7 +432,7 @@ static void leads_with_another_log(void **state)
         facts_tell(f, 1, &(struct raft_fact){.kind = RAFT_FACT_SENT, .message = &m});
         restart(f);
     }
-    assert_break(f, RAFT_T14, f->sequence[1], "s1, started again, leads with another entry at index 1 than it had committed there");
+    assert_break(f, RAFT_T14, f->sequence[1], "s1, after a restart, leads with a different entry at index 1 than it had committed there");
 }
 
 /* It asked for votes, was killed before its own was stored, and votes for another: it never led. */
@@ -477,7 +477,7 @@ static void term_lost_with_the_power(void **state)
     ballot_stable(f, 2, NULL);
     assert_null(break_find(f, RAFT_T15));
     ballot(f, WRITTEN, 1, NULL);
-    assert_break(f, RAFT_T15, f->sequence[1], "s1 wrote term 1 to its file, in which term 2 had been");
+    assert_break(f, RAFT_T15, f->sequence[1], "s1 wrote term 1 to its file, replacing term 2");
 }
 
 static void vote_carried_over(void **state)
@@ -513,7 +513,7 @@ static void loader_truncates(void **state)
     restart(f);
     loaded(f, 1, 3, 1);
     truncated(f, WRITTEN, 2);
-    const struct raft_break *b = assert_break(f, RAFT_T14, f->sequence[1], "s1, started again, deleted its log from index"
+    const struct raft_break *b = assert_break(f, RAFT_T14, f->sequence[1], "s1, after a restart, deleted its log from index"
                                               " 3 on; its file held it up to index 3");
     assert_int_equal(b->index, 3);
 }
@@ -542,7 +542,7 @@ static void announces_less(void **state)
     loaded(f, 1, 3, 1);
     uint64_t last = f->sequence[1];
     ask_for_votes(f, 2, 2, 1);
-    assert_break(f, RAFT_T14, last, "s1, started again, names index 2 of term 1 as the end of its log; index 3 of term 1"
+    assert_break(f, RAFT_T14, last, "s1, after a restart, names index 2 of term 1 as the end of its log; index 3 of term 1"
                  " was on its stable storage before");
 }
 
@@ -583,7 +583,7 @@ static void tail_back(void **state)
     uint64_t last = f->sequence[1];
     facts_received(f, 0, 1, 3, 3, 1, HEARTBEAT, 0);
     facts_answer(f, 1, 0, 3, true, 3);
-    assert_break(f, RAFT_T14, last, "s1, started again, has index 3 in its log; what it read back ends at index 2, and"
+    assert_break(f, RAFT_T14, last, "s1, after a restart, has index 3 in its log; what it read back ends at index 2, and"
                  " nobody sent it that entry since");
 }
 
@@ -625,8 +625,8 @@ static void rewritten_short(void **state)
     stable(f, 1, 3, 1);
     snapshot_stable(f, 2, 1, 0);
     rewritten(f, 2, 1, 2);
-    const struct raft_break *b = assert_break(f, RAFT_T14, f->sequence[1], "s1 put a log file that ends at index 2 in the"
-                                              " place of one that ended at index 3");
+    const struct raft_break *b = assert_break(f, RAFT_T14, f->sequence[1], "s1 installed a log file that ends at "
+                                              "index 2, replacing a file that ended at index 3");
     assert_int_equal(b->index, 3);
     uint16_t process = (uint16_t)f->process[1];
     restart(f);
@@ -778,8 +778,8 @@ static void term_forgotten(void **state)
     loaded(f, 1, 1, 2);
     uint64_t last = f->sequence[1];
     refuse(f, 2);
-    const struct raft_break *b = assert_break(f, RAFT_T15, last, "s1, started again, is in term 2; it had been in term 3,"
-                                              " as its file told it");
+    const struct raft_break *b = assert_break(f, RAFT_T15, last, "s1, after a restart, is in term 2; it had been in term 3,"
+                                              " as read from its file");
     assert_int_equal(b->reason[b->reasons - 1].at.sequence, f->sequence[1]); /* where it shows */
 }
 
@@ -789,7 +789,7 @@ static void term_without_files(void **state)
     refuse(f, 3);
     restart(f);
     refuse(f, 2);
-    assert_break(f, RAFT_T15, f->sequence[1], "s1, started again, is in term 2; it had been in term 3");
+    assert_break(f, RAFT_T15, f->sequence[1], "s1, after a restart, is in term 2; it had been in term 3");
 }
 
 static void term_kept(void **state)
@@ -810,7 +810,7 @@ static void compacted_early(void **state)
     struct facts *f = *state;
     stable(f, 1, 3, 1);
     rewritten(f, 3, 1, 3);
-    assert_break(f, RAFT_T16, f->sequence[1], "s1 put a log file that begins after index 3 in place before a snapshot up"
+    assert_break(f, RAFT_T16, f->sequence[1], "s1 installed a log file that begins after index 3 before a snapshot up"
                  " to there was on stable storage");
     snapshot_stable(f, 3, 1, 0);
     assert_int_equal(break_find(f, RAFT_T16)->healed.sequence, f->sequence[1]);
@@ -891,8 +891,8 @@ static void state_not_replaced(void **state)
     uint64_t install = f->sequence[1];
     snapshot(f, SYNCED, 5, 1, 77);
     facts_apply(f, 1, 5, 0, 76);
-    assert_break(f, RAFT_T16, install, "s1 installed a snapshot up to index 5, and its state is another than the"
-                 " snapshot's");
+    assert_break(f, RAFT_T16, install, "s1 installed a snapshot up to index 5, but its state differs from the "
+                 "snapshot");
 }
 
 static void state_replaced(void **state)

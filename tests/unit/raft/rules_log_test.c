@@ -25,7 +25,7 @@ static void deleted_without_a_conflict(void **state)
     facts_received(f, 0, 1, 2, 1, 1, ENTRIES(E(2, "a")), 1); /* late */
     uint64_t at = moves_state(f, 1, RAFT_FACT_TRUNCATE, true, 2, 0);
     const struct raft_break *b =
-        break_is_at(f, RAFT_T10, 1, at, "s1 deleted its log from index 3 on; no entry that it was sent was in conflict with it");
+        break_is_at(f, RAFT_T10, 1, at, "s1 deleted its log from index 3 on; no received entry conflicted with its log");
     assert_int_equal(b->spoils, RAFT_SPOILS_LOG);
     assert_int_equal(b->index, 3);
     assert_int_equal(b->reasons, 2);
@@ -47,7 +47,7 @@ static void deleted_for_a_later_heartbeat(void **state)
     facts_answer(f, 1, 0, 2, true, 2);
     facts_received(f, 0, 1, 2, 1, 1, HEARTBEAT, 1);
     uint64_t at = moves_state(f, 1, RAFT_FACT_TRUNCATE, true, 1, 0);
-    break_is_at(f, RAFT_T10, 1, at, "s1 deleted its log from index 2 on; no entry that it was sent was in conflict with it");
+    break_is_at(f, RAFT_T10, 1, at, "s1 deleted its log from index 2 on; no received entry conflicted with its log");
 }
 
 static void deleted_more_than_the_conflict(void **state)
@@ -56,7 +56,7 @@ static void deleted_more_than_the_conflict(void **state)
     two_entries(f);
     facts_received(f, 2, 1, 3, 1, 1, ENTRIES(E(2, "a"), E(3, "c")), 1);
     uint64_t at = moves_state(f, 1, RAFT_FACT_TRUNCATE, true, 1, 0);
-    break_is_at(f, RAFT_T10, 1, at, "s1 deleted its log from index 2 on; the first entry in conflict was index 3");
+    break_is_at(f, RAFT_T10, 1, at, "s1 deleted its log from index 2 on; the first conflicting entry was index 3");
 }
 
 static void deleted_for_a_conflict(void **state)
@@ -129,7 +129,7 @@ static void deletes_when_it_is_elected(void **state)
     two_entries(f);
     moves_elect(f, 1, 3, 3, 2, "2");
     uint64_t at = moves_state(f, 1, RAFT_FACT_TRUNCATE, true, 1, 0);
-    break_is_at(f, RAFT_T20, 1, at, "s1 deleted its own log from index 2 on after its campaign for term 3, told so by nobody");
+    break_is_at(f, RAFT_T20, 1, at, "s1 deleted its own log from index 2 on after its campaign for term 3, without a request from a leader");
     assert_string_equal(break_find(f, RAFT_T20)->shape, "leader"); /* one mistake, whether it states its role or not */
 }
 
@@ -190,7 +190,7 @@ static void appended_twice(void **state)
     two_entries(f);
     facts_received(f, 0, 1, 2, 1, 1, ENTRIES(E(2, "a"), E(2, "b")), 1);
     facts_append(f, 1, true, 4, 2, "a");
-    break_is_at(f, RAFT_T11, 1, f->sequence[1], "s1 put the entry of index 2 (term 2), which it had already, at index 4");
+    break_is_at(f, RAFT_T11, 1, f->sequence[1], "s1 put the entry of index 2 (term 2), which it already had, at index 4");
 }
 
 static void not_the_leaders(void **state)
@@ -234,7 +234,7 @@ static void sent_as_another_index(void **state)
     facts_sent(f, 0, 2, 2, 1, 1, ENTRIES(E(2, "b")), 1);
     const struct raft_break *b = break_is_at(f, RAFT_T11, 0, f->sequence[0], "s0, leader of term 2, sent s2 the entry of index 3 as index 2");
     assert_string_equal(b->peer, "2");
-    assert_string_equal(said(&b->reason[0].says), "has another entry at index 2 (term 2)");
+    assert_string_equal(said(&b->reason[0].says), "has a different entry at index 2 (term 2)");
 }
 
 /* --- T17 --- */

@@ -244,7 +244,7 @@ static void both_asked_before_one_was_answered(void **state)
     result(f, SENT, 2, 0, 3, true);
     result(f, SENT, 2, 1, 3, true);
     const struct raft_break *b =
-        break_is_among(f, RAFT_T18, 2, 4, "s2 voted for s1 in term 3 by a check made before it had voted for s0");
+        break_is_among(f, RAFT_T18, 2, 4, "s2 voted for s1 in term 3 based on a check made before it had voted for s0");
     assert_int_equal(b->reasons, 2);
     assert_int_equal(b->reason[0].at.sequence, 2);
     assert_int_equal(b->reason[1].at.sequence, 3);
@@ -273,7 +273,7 @@ static void compared_before_the_log_grew(void **state)
     facts_answer(f, 2, 0, 1, true, 2);
     result(f, SENT, 2, 1, 2, true);
     const struct raft_break *b =
-        break_is_among(f, RAFT_T18, 2, 8, "s2 voted for s1 in term 2, whose log ends at index 1 of term 1, by a comparison made before "
+        break_is_among(f, RAFT_T18, 2, 8, "s2 voted for s1 in term 2, whose log ends at index 1 of term 1, based on a comparison made before "
                                         "its own log grew: its own ends at index 2 of term 1");
     assert_int_equal(b->reasons, 2);
     assert_int_equal(b->reason[0].at.sequence, 4);
@@ -308,8 +308,9 @@ static void appended_when_it_led_no_more(void **state)
     client_asks(f, 0, "x=A");
     heartbeat(f, BOTH, 1, 0, 3);
     facts_append(f, 0, false, 1, 3, "x=A");
-    const struct raft_break *b = break_is_among(f, RAFT_T18, 0, 4, "s0 appended \"x=A\" at index 1 in term 3, which it does not lead: it "
-                                                                 "had taken it as leader of term 2");
+    const struct raft_break *b = break_is_among(f, RAFT_T18, 0, 4, "s0 appended \"x=A\" at index 1 in term 3, which "
+                                                                 "it does not lead: it had accepted the command as "
+                                                                 "leader of term 2");
     assert_int_equal(b->spoils, RAFT_SPOILS_LOG);
     assert_int_equal(b->index, 1);
     assert_int_equal(b->reasons, 2);
@@ -487,7 +488,7 @@ static void the_vote_of_a_learner(void **state)
     ask(f, BOTH, 0, 3, 2, 0, 0);
     result(f, BOTH, 3, 0, 2, true);
     heartbeat(f, SENT, 0, 3, 2);
-    break_is_among(f, RAFT_T02, 0, 3, "s0 became leader of term 2 counting the vote of a server that has none: that of s3");
+    break_is_among(f, RAFT_T02, 0, 3, "s0 became leader of term 2 counting the vote of a non-voter: that of s3");
 }
 
 static void elections_that_are_right(void **state)
@@ -593,7 +594,7 @@ static void answered_in_the_old_term(void **state)
     ask(f, BOTH, 1, 2, 4, 0, 0);
     facts_state(f, 2, RAFT_FACT_TERM, 0, 4);
     result(f, BOTH, 2, 1, 3, true);
-    break_is_among(f, RAFT_T06, 2, 6, "s2 gave s1 its vote in term 4 with a result of term 3");
+    break_is_among(f, RAFT_T06, 2, 6, "s2 gave s1 its vote in term 4 with a response of term 3");
     assert_null(break_find(f, RAFT_T01)); /* the vote is of term 4 */
     members(f, 1, "0 1 2");
     heartbeat(f, SENT, 1, 0, 4);
@@ -611,7 +612,7 @@ static void refused_before_the_new_term(void **state)
     result(f, BOTH, 2, 1, 3, false);
     assert_null(break_find(f, RAFT_T06));
     result(f, BOTH, 2, 1, 3, false); /* and this one answers the request that it followed */
-    break_is_among(f, RAFT_T06, 2, 6, "s2 refused s1 its vote in term 5 with a result of term 3");
+    break_is_among(f, RAFT_T06, 2, 6, "s2 refused s1 its vote in term 5 with a response of term 3");
 }
 
 /* Read at once: a request of an old term, and what the same peer sends as leader of a new one. The first answer is that of the first. */
@@ -629,7 +630,7 @@ static void answered_before_the_new_term_was_seen(void **state)
     answer = facts_message(RAFT_APPEND_ENTRIES_RESULT, 3, 0, 3);
     pass(f, RECEIVED, &new, 0, 3);
     pass(f, SENT, &answer, 3, 0);
-    break_is_among(f, RAFT_T06, 3, 2, "s3 answered s0, leader of term 4, with a result of term 3");
+    break_is_among(f, RAFT_T06, 3, 2, "s3 answered s0, leader of term 4, with a response of term 3");
 }
 
 /* ovsdb-server, while it hears a leader: the term is disregarded, and the vote is one of its own term. */
@@ -696,7 +697,7 @@ static void a_leader_that_goes_on(void **state)
     assert_none(f);
     facts_answer(f, 2, 0, 5, false, 0);
     heartbeat(f, SENT, 0, 2, 2);
-    const struct raft_break *b = break_is_among(f, RAFT_T06, 0, at, "s0, leader of term 2, heard of term 5 from s2 and went on to lead");
+    const struct raft_break *b = break_is_among(f, RAFT_T06, 0, at, "s0, leader of term 2, heard of term 5 from s2 and stayed leader");
     assert_int_equal(b->reasons, 2);
 }
 
@@ -724,7 +725,7 @@ static void a_leader_that_votes_and_stays(void **state)
     facts_vote(f, 0, 2, 3);
     heartbeat(f, SENT, 0, 1, 3);
     const struct raft_break *b =
-        break_is_among(f, RAFT_T06, 0, 6, "s0, leader of term 2, took over term 3 with a vote for s2 and stayed leader, without having "
+        break_is_among(f, RAFT_T06, 0, 6, "s0, leader of term 2, adopted term 3 with a vote for s2 and stayed leader, without having "
                                         "been a candidate in it");
     assert_int_equal(b->spoils, RAFT_SPOILS_ELECTION);
     assert_null(break_find(f, RAFT_T02));
@@ -793,7 +794,7 @@ static void a_result_of_an_old_term(void **state)
     facts_state(f, 1, RAFT_FACT_TERM, 0, 3);
     facts_received(f, 2, 1, 4, 0, 0, HEARTBEAT, 0);
     facts_answer(f, 1, 2, 3, false, 0);
-    break_is_among(f, RAFT_T06, 1, 3, "s1 answered s2, leader of term 4, with a result of term 3");
+    break_is_among(f, RAFT_T06, 1, 3, "s1 answered s2, leader of term 4, with a response of term 3");
 }
 
 /* --- T15 --- */
@@ -862,7 +863,7 @@ static void a_request_that_is_followed(void **state)
     uint64_t sequence = f->sequence[1];
     at(f, 1, RAFT_FACT_SENT, &reply, 311 * MS);
     const struct raft_break *b =
-        break_is_among(f, RAFT_T22, 1, sequence, "s1 took over term 3 from a RequestVote of s2, 10.0 ms after it had heard from its leader");
+        break_is_among(f, RAFT_T22, 1, sequence, "s1 adopted term 3 from a RequestVote of s2, 10.0 ms after it had heard from its leader");
     assert_int_equal(b->spoils, RAFT_SPOILS_NOTHING);
     assert_false(b->likely);
     assert_int_equal(b->reasons, 2);
@@ -892,7 +893,7 @@ static void a_request_after_a_pause(void **state)
     const struct raft_break *b = break_find(*state, RAFT_T22);
     assert_non_null(b);
     assert_string_equal(said(&b->says),
-                        "s1 took over term 3 from a RequestVote of s2, 40.0 ms after it had heard from its leader");
+                        "s1 adopted term 3 from a RequestVote of s2, 40.0 ms after it had heard from its leader");
 }
 
 /* It was started again, and asks who heard it last: nobody else is deposed by that. */
@@ -921,7 +922,7 @@ static void a_request_at_once(void **state)
     assert_non_null(b);
     assert_string_equal(
         said(&b->says),
-        "s1 took over term 3 from a RequestVote of s2, less than 0.1 ms after it had heard from its leader");
+        "s1 adopted term 3 from a RequestVote of s2, less than 0.1 ms after it had heard from its leader");
 }
 
 static void a_request_soon_among_faults(void **state)
@@ -930,7 +931,7 @@ static void a_request_soon_among_faults(void **state)
     const struct raft_break *b = break_find(*state, RAFT_T22);
     assert_non_null(b);
     assert_string_equal(said(&b->says),
-                        "s1 took over term 3 from a RequestVote of s2, 7.0 ms after it had heard from its leader");
+                        "s1 adopted term 3 from a RequestVote of s2, 7.0 ms after it had heard from its leader");
 }
 
 /* The leader has stepped down and asks for the next term, and somebody else does, too: the term is taken over for the first. */
