@@ -144,12 +144,12 @@ static bool fault_is(const struct raft_incident *i, enum fault_kind kind)
     return i->kind == RAFT_FACT_FAULT && i->fault == kind;
 }
 
-/* Killed by `drd fault`, before this start of the node and after the last. */
-static bool was_killed(const struct raft_model *m, const struct raft_incident *start)
+/* Whether `drd fault` did this to the node, before this start and after the last. */
+static bool ended_by(const struct raft_model *m, const struct raft_incident *start, enum fault_kind kind)
 {
     const char *name = m->node[start->at.node].name;
     for (const struct raft_incident *i = start; i-- > m->incident;) {
-        if (fault_is(i, FAULT_KILL) && fault_has_name(i->peer, name))
+        if (fault_is(i, kind) && fault_has_name(i->peer, name))
             return true;
         if (i->kind == RAFT_FACT_START && i->at.node == start->at.node)
             break;
@@ -161,9 +161,11 @@ static void say_start(const struct raft_model *m, const struct raft_incident *i,
 {
     const struct raft_process *before = process_before(m, &i->at);
     sentence_say(out, "is restarted");
-    if (before && before->status != -1 && WIFSIGNALED(before->status))
+    if (ended_by(m, i, FAULT_CRASH))
+        sentence_say(out, ", after a power failure");
+    else if (before && before->status != -1 && WIFSIGNALED(before->status))
         sentence_say(out, ", after signal {} had killed it", say_number((uint64_t)WTERMSIG(before->status)));
-    else if (was_killed(m, i))
+    else if (ended_by(m, i, FAULT_KILL))
         sentence_say(out, ", after it was killed");
 }
 

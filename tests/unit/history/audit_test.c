@@ -1,7 +1,9 @@
 /* Client histories from facts: how requests and results become operations, and who is blamed for a conflict. */
 #include <stdio.h>
+#include <string.h>
 
 #include "drd/drd.h"
+#include "explain/explain.h"
 #include "lib/audited.h"
 
 #define ABSENT CLIENT_VALUE_ABSENT
@@ -248,14 +250,25 @@ static void a_single_node_loses_a_write(void **state)
 {
     struct facts *f = *state;
     ask(f, 0, "w", OP(.kind = CLIENT_PUT, .value = 'A', .text = "A"));
+    facts_tell(f, 0, &(struct raft_fact){.kind = RAFT_FACT_APPEND, .written = true, .entry = {2, 1, 7, 'c'}});
     answer(f, 0, "w", OP(.revision = 2));
+    facts_tell(f, 0, &(struct raft_fact){.kind = RAFT_FACT_FAULT, .fault = FAULT_CRASH, .text = "crash", .peer = "s0"});
     facts_restart(f, 0);
+    facts_tell(f, 0, &(struct raft_fact){.kind = RAFT_FACT_START, .text = "server"});
     facts_append(f, 0, true, 1, 1, "boot");
     moves_members(f, 0, 1, "0");
     get(f, 0, OP(.value = ABSENT, .revision = 1));
     conflict_is(f, CONFLICT_LOST_WRITE, "acknowledged put \"k\" = \"A\" at revision 2",
                 "returned no value for \"k\" at revision 1");
     assert_null(break_find(f, RAFT_T21));
+
+    static struct cause cause;
+    cause_find(&cause, f->model, raft_finding_first(f->model), NULL);
+    assert_true(cause.rule_break && cause.rule_break->class == RAFT_T05 && cause.certainty == CERTAINTY_KNOWN);
+    bool names_failure = false;
+    for (size_t i = 0; i < cause.steps; i++)
+        names_failure |= strstr(said(&cause.step[i].says), "after a power failure") != NULL;
+    assert_true(names_failure);
 }
 
 #define TEST(function) cmocka_unit_test_setup_teardown(function, setup, audited_teardown)
