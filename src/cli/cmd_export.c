@@ -8,6 +8,7 @@
 #include "cli/run_view.h"
 #include "explain/conclusion.h"
 #include "export/export.h"
+#include "util/text.h"
 
 static const char *format_name, *output;
 static bool no_source;
@@ -74,7 +75,7 @@ static int run_export(struct cmd_context *c)
     if (!run_view_open(&v, c->argc ? c->argv[0] : NULL, &c->error))
         return cmd_failed(c);
     struct export_run run = { .store = v.store, .process = v.process, .processes = v.count, .begin = v.begin,
-                              .name = refs_name(v.path, id) };
+                              .name = text_base_name(refs_name(v.path, id)) };
     bool good = format->verdict ? write_explained(format, &run, &c->error) : write_run(format, &run, &c->error);
     run_view_close(&v);
     return good ? DRD_EXIT_OK : cmd_failed(c);

@@ -12,6 +12,7 @@
 #include "cli/cmd.h"
 #include "cli/text_table.h"
 #include "triage/triage.h"
+#include "store/passed.h"
 #include "store/keep.h"
 #include "store/store.h"
 #include "store/tags.h"
@@ -268,14 +269,16 @@ static bool runs_find(struct cmd_context *c, struct triage *t)
         return triage_collect(t, c->argv, (size_t)c->argc, &c->error);
     if (!refs_list(&all, &count, &c->error))
         return false;
-    t->run = xcalloc(count, sizeof *t->run);
+    t->run = xcalloc(count + 1, sizeof *t->run);
     for (size_t i = 0; i < count; i++) {
         strcpy(t->run[i].path, all[i].path);
         strcpy(t->run[i].name, all[i].id);
         t->runs++;
     }
     free(all);
-    if (!count)
+    if (passed_latest(t->run[count].path))
+        strcpy(t->run[t->runs++].name, PASSED_NAME);
+    if (!t->runs)
         runs_find_here(t);
     return true;
 }

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "cli/cmd.h"
+#include "cli/keep_failure.h"
 #include "cli/next.h"
 #include "cli/run_view.h"
 #include "record/plain.h"
@@ -14,10 +15,10 @@
 #include "util/text.h"
 
 static const char *output, *procfile, *keep = "always";
-static struct args_list nodes, only;
+static struct args_list nodes, only, masked;
 static uint64_t max_size;
 static int64_t timeout; /* ms */
-static bool strict;
+static bool strict, no_pack, no_mask;
 
 static const struct args_option options[] = {
     {ARGS_STRING, 'o', "output", "FILE", "write the run to FILE (default: into .drd/, as @)", &output},
@@ -26,7 +27,10 @@ static const struct args_option options[] = {
     {ARGS_STRING, 0, "procfile", "FILE", "read nodes from FILE, one \"name: command\" per line", &procfile},
     {ARGS_LIST, 0, "only", "GLOB", "record only matching programs or nodes (repeatable)", &only},
     {ARGS_CHOICE, 0, "keep", "always|failure",
-      "with failure, keep a passing run only to compare with a later failure; with -o, delete it (default: always)", &keep},
+      "with failure, make a failed run self-contained, and keep only the last passing run (default: always)", &keep},
+    {ARGS_LIST, 0, "mask", "NAME", "mask this environment variable too, like those named TOKEN or SECRET (repeatable)", &masked},
+    {ARGS_FLAG, 0, "no-mask", NULL, "store the real values of secret environment variables", &no_mask},
+    {ARGS_FLAG, 0, "no-pack", NULL, "with --keep failure, do not store programs and libraries in a failed run", &no_pack},
     {ARGS_SIZE, 0, "max-size", "BYTES", "stop recording when the run file reaches this size (K, M, G)", &max_size},
     {ARGS_FLAG, 0, "strict", NULL, "exit with 125 if something cannot be recorded", &strict},
     {ARGS_MILLISECONDS, 0, "timeout", "SECONDS",
@@ -61,6 +65,7 @@ static bool read_options(struct cmd_context *c, struct recorder_options *o, stru
     *o = (struct recorder_options){
         .carries = true,
         .only = wanted, .keep_failures_only = !strcmp(keep, "failure"), .max_size = max_size, .strict = strict,
+        .masked = masked.item, .maskeds = masked.count, .keeps_secrets = no_mask,
         .command = c->argc ? c->argv : NULL, .warn = print_warning,
     };
     if (timeout < 0 || timeout / 1000 > INT_MAX)
@@ -85,7 +90,7 @@ static void print_end(const struct recorder_options *o, const struct recorder_re
     char size[TEXT_MAX], events[TEXT_MAX], members[TEXT_MAX], id[REFS_ID + 1];
     const struct run_summary *s = &result->summary;
     if (!result->kept) {
-        fprintf(stderr, "drd: exit 0, so the run was not kept (--keep failure)\n");
+        fprintf(stderr, "drd: the command passed, so its run was deleted (--keep failure)\n");
         return;
     }
     const char *name = output ? refs_name(o->output, id) : "@";
@@ -121,7 +126,7 @@ static void run_unrecorded(struct cmd_context *c, const struct recorder_options 
 }
 
 /* Without -o a run that passed is kept aside: drd explain compares a failure with the latest. */
-static void put_aside(const struct recorder_options *o, struct recorder_result *result)
+static void put_aside(const struct recorder_options *o, struct recorder_result *result, char kept[PATH_MAX])
 {
     struct drd_error e = {0};
     char command[256] = "";
@@ -129,8 +134,10 @@ static void put_aside(const struct recorder_options *o, struct recorder_result *
     if (s)
         store_fact(s, "command", command, sizeof command);
     store_close(s);
-    if (!result->summary.complete || !*command || !passed_keep(o->output, command, &e))
+    if (!result->summary.complete || !*command || !passed_keep(o->output, command, kept, &e)) {
         unlink(o->output);
+        *kept = '\0';
+    }
     result->kept = false;
 }
 
@@ -139,14 +146,19 @@ static int run(struct cmd_context *c)
     struct recorder_options o = {0};
     struct recorder_result result = {0};
     struct refs_entry entry = {0};
+    char passing[PATH_MAX] = "";
     bool ok = read_options(c, &o, &entry) && recorder_run(&o, &result, &c->error);
     if (!ok && c->error.exit_code != DRD_EXIT_USAGE && (int)c->error.exit_code != 127 && (int)c->error.exit_code != 126)
         run_unrecorded(c, &o, result.cannot_write);
     if (ok && result.kept && !output && !strcmp(keep, "failure") && result.exit_code == 0)
-        put_aside(&o, &result);
+        put_aside(&o, &result, passing);
     if (ok && result.kept)
         result.file_size = run_view_finish(o.output);
-    if (ok)
+    if (ok && result.kept && !strcmp(keep, "failure") && !no_pack)
+        result.file_size = keep_self_contained(o.output);
+    if (ok && *passing)
+        fprintf(stderr, "drd: the command passed; its run is kept as %s (" PASSED_NAME "), to compare with a later failure\n", passing);
+    else if (ok)
         print_end(&o, &result);
     node_list_fini(&o.nodes);
     return ok ? result.exit_code : cmd_failed(c);

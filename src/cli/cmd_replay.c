@@ -8,6 +8,7 @@
 #include "cli/cmd.h"
 #include "cli/gdb_answers.h"
 #include "cli/replay_print.h"
+#include "store/mask.h"
 #include "store/refs.h"
 #include "store/store.h"
 #include "util/alloc.h"
@@ -151,6 +152,15 @@ static bool prepare(struct job *job, const char *path, const char *event, struct
     return !option.gdb || gdb_prepare(job, e);
 }
 
+static void warn_of_masked(struct store *s)
+{
+    char names[256];
+    if (!mask_missing(s, names, sizeof names))
+        return;
+    fflush(stdout);
+    cmd_warn("the replay may depend on masked variables (%s); set them to their recorded values and replay again", names);
+}
+
 static bool drive(struct job *job, struct cmd_context *c, const char *path, int *code)
 {
     char id[REFS_ID + 1], unrecorded[1024] = "";
@@ -168,6 +178,8 @@ static bool drive(struct job *job, struct cmd_context *c, const char *path, int 
     if (ok && !option.gdb)
         (c->json ? replay_print_json : replay_print_text)(&print);
     *code = ok && !option.gdb ? replay_verdict(r) : DRD_EXIT_OK;
+    if (!ok || *code != DRD_EXIT_OK)
+        warn_of_masked(job->store);
     replay_destroy(r);
     return ok;
 }

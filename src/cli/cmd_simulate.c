@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 
 #include "cli/cmd.h"
+#include "cli/keep_failure.h"
 #include "cli/next.h"
 #include "cli/plan_file.h"
 #include "cli/run_view.h"
@@ -14,7 +15,8 @@
 
 static const char *output, *keep = "always", *plan_file, *model_file, *like;
 static const char *follow_run, *follow_event;
-static bool faults, no_rows;
+static bool faults, no_rows, no_pack, no_mask;
+static struct args_list masked;
 static int64_t seed, limit, patience, recovery;
 
 static const struct args_option options[] = {
@@ -32,7 +34,10 @@ static const struct args_option options[] = {
     {ARGS_STRING, 0, "from", "EVENT", "with --follow, simulate from this event on", &follow_event},
     {ARGS_FLAG, 0, "no-rows", NULL, "build the tables for drd sql later, when needed", &no_rows},
     {ARGS_CHOICE, 0, "keep", "always|failure",
-      "with failure, delete the run if CMD exits with 0 (default: always)", &keep},
+      "with failure, make a failed run self-contained, and delete a passing run (default: always)", &keep},
+    {ARGS_LIST, 0, "mask", "NAME", "mask this environment variable too, like those named TOKEN or SECRET (repeatable)", &masked},
+    {ARGS_FLAG, 0, "no-mask", NULL, "store the real values of secret environment variables", &no_mask},
+    {ARGS_FLAG, 0, "no-pack", NULL, "with --keep failure, do not store programs and libraries in a failed run", &no_pack},
     {0},
 };
 
@@ -82,7 +87,7 @@ static void print_end(const struct recorder_options *o, const struct recorder_re
     char events[TEXT_MAX], members[TEXT_MAX];
     const struct run_summary *s = &result->summary;
     if (!result->kept) {
-        fprintf(stderr, "drd: exit 0, so the run was not kept (--keep failure)\n");
+        fprintf(stderr, "drd: the command passed, so its run was deleted (--keep failure)\n");
         return;
     }
     fprintf(stderr, "drd: seed %lld: %s: %s, %s events; ", (long long)seed, o->output,
@@ -104,7 +109,9 @@ static bool arguments_fit(struct cmd_context *c)
 
 static int run(struct cmd_context *c)
 {
-    struct recorder_options o = {.carries = true, .keep_failures_only = !strcmp(keep, "failure"), .command = c->argc ? c->argv : NULL, .warn = print_warning};
+    struct recorder_options o = {.carries = true, .keep_failures_only = !strcmp(keep, "failure"),
+                                 .masked = masked.item, .maskeds = masked.count, .keeps_secrets = no_mask,
+                                 .command = c->argc ? c->argv : NULL, .warn = print_warning};
     struct recorder_result result;
     struct refs_entry entry = {0};
     struct plan plan = {0};
@@ -129,6 +136,8 @@ static int run(struct cmd_context *c)
     follow_close(s.follow);
     if (ok && result.kept && !no_rows)
         run_view_finish(o.output);
+    if (ok && result.kept && o.keep_failures_only && !no_pack)
+        keep_self_contained(o.output);
     if (ok && result.failure.exit_code)
         fprintf(stderr, "drd: %s\n", result.failure.message);
     if (ok)

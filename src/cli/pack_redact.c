@@ -6,7 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "explain/conclusion.h"
+#include "cli/keep_failure.h"
+#include "explain/fingerprint.h"
 #include "protocol/redact.h"
 #include "replay/frames.h"
 #include "store/missing.h"
@@ -17,22 +18,6 @@ static const char *const bare[] = {
     "started", "ended", "host", "kernel", "drd_version", "exit_status", "unrecorded", "incomplete", "addresses", "spool", "state",
     "recover_within",
 };
-
-/* What explain shows is kept in the run as it goes. */
-static bool keep_stack(struct store *copy, struct drd_error *e)
-{
-    struct store_process *process = NULL;
-    size_t count = 0;
-    struct conclusion c;
-    if (!store_processes(copy, &process, &count, e))
-        return false;
-    const struct conclusion_run run = { .store = copy, .process = process, .processes = count };
-    bool ok = conclusion_read(&c, &run, CONCLUSION_SOURCE, e);
-    if (ok)
-        conclusion_fini(&c);
-    store_processes_free(process, count);
-    return ok;
-}
 
 static bool copy_facts(struct store *run, struct store *out, const struct redact_key *key, struct drd_error *e)
 {
@@ -72,10 +57,11 @@ static bool fill(struct store *copy, struct store *out, struct drd_error *e)
 
 bool pack_redact(struct store *run, const char *copy, const char *out, struct drd_error *e)
 {
+    struct verdict_fingerprint fingerprint;
     struct store *from = pack_copy(run, copy, e);
-    bool ok = from && protocol_index(from, NULL, NULL, e) && keep_stack(from, e);
+    bool ok = from && protocol_index(from, NULL, NULL, e) && keep_stacks(from, &fingerprint, e);
     struct store *to = ok ? store_create(out, e) : NULL;
-    ok = to && fill(from, to, e);
+    ok = to && fill(from, to, e) && fingerprint_store(to, &fingerprint, e);
     store_close(to);
     store_close(from);
     return ok;

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "cli/cmd.h"
+#include "failure/failure.h"
 #include "protocol/protocol.h"
 #include "replay/recorded_by.h"
 #include "store/machine.h"
@@ -83,6 +84,14 @@ bool run_view_index(struct run_view *v, struct drd_error *e)
     return !redact_is(v->store) || protocol_index_session(v->store, NULL, NULL, e);
 }
 
+static bool pin_failure(const struct run_view *v, struct drd_error *e)
+{
+    struct store *s = store_open(v->path, STORE_WRITE, e);
+    bool ok = s && failure_pin(s, v->process, v->count, e);
+    store_close(s);
+    return ok;
+}
+
 uint64_t run_view_finish(const char *path)
 {
     struct drd_error e = {0};
@@ -94,6 +103,8 @@ uint64_t run_view_finish(const char *path)
     if (pid <= 0) {
         if (!run_view_open(&v, path, &e) || !run_view_index(&v, &e))
             cmd_warn("no index was made: %s", e.message);
+        else if (can_keep_rows(&v) && !pin_failure(&v, &e))
+            cmd_warn("the failure may read differently on other machines: %s", e.message);
         run_view_close(&v);
     }
     if (pid == 0)

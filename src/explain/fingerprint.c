@@ -290,3 +290,30 @@ bool verdict_fingerprint(const struct verdict *v, struct verdict_fingerprint *ou
     *out = v->fingerprint;
     return out->algorithm || fingerprint_raft(v, out);
 }
+
+#define STORED_FINGERPRINT "fingerprint"
+
+bool fingerprint_store(struct store *redacted, const struct verdict_fingerprint *f, struct drd_error *e)
+{
+    char text[sizeof f->value + 16];
+    snprintf(text, sizeof text, "%d:%s", f->algorithm, f->value);
+    return !f->algorithm || store_fact_set(redacted, STORED_FINGERPRINT, text, e);
+}
+
+void fingerprint_restore(struct conclusion *c, struct store *run)
+{
+    struct verdict_fingerprint *own = &c->verdict.fingerprint;
+    char text[sizeof own->value + 16];
+    char value[sizeof own->value];
+    int algorithm;
+    if (!own->algorithm || !store_fact(run, STORED_FINGERPRINT, text, sizeof text))
+        return;
+    if (sscanf(text, "%2d:%23[0-9A-Za-z-]", &algorithm, value) != 2 || algorithm != own->algorithm)
+        return;
+    if (!strcmp(value, own->value))
+        return;
+
+    fingerprint_alias_add(c, own);
+    strcpy(own->value, value);
+    strcpy(own->text, "the failure of the run before it was redacted");
+}

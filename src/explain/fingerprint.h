@@ -7,6 +7,7 @@
 
 struct conclusion;
 struct conclusion_run;
+struct drd_error;
 struct raft_model;
 struct store;
 struct verdict;
@@ -24,6 +25,9 @@ struct verdict_fingerprint {
 
 /* Fill in c->verdict.fingerprint. */
 void fingerprint_conclude(struct conclusion *c, const struct conclusion_run *run);
+/* A redacted run lacks the words that a fingerprint may be made of, so it carries the value of the whole run. */
+bool fingerprint_store(struct store *redacted, const struct verdict_fingerprint *f, struct drd_error *e);
+void fingerprint_restore(struct conclusion *c, struct store *run);
 /* Notes a value that an earlier DRD gave this run, before it saw the cause. Lists of known failures may hold it. */
 void fingerprint_alias_add(struct conclusion *c, const struct verdict_fingerprint *alias);
 /* The name of what broke in Raft, which rests on the verdict alone. False: nothing did. */

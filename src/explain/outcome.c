@@ -68,4 +68,5 @@ void conclusion_judge(struct conclusion *c, const struct conclusion_run *run)
     if (!c->item && c->kind != CONCLUSION_CRASH && c->failure.items)
         c->item = &c->failure.item[0];
     fingerprint_conclude(c, run);
+    fingerprint_restore(c, run->store);
 }

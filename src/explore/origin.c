@@ -10,6 +10,7 @@
 #include "simulate/environment.h"
 #include "simulate/simulate.h"
 #include "store/machine.h"
+#include "store/mask.h"
 #include "store/store.h"
 #include "util/alloc.h"
 
@@ -90,6 +91,8 @@ static bool origin_read(struct shrink_origin *o, const char *path, bool recorded
 {
     *o = (struct shrink_origin){0};
     struct store *s = store_open(path, STORE_READ, e);
+    if (s) /* The command is going to run again. */
+        mask_reveal(s, true);
     recorded = recorded && s && !store_fact(s, "seed", NULL, 0);
     bool good = s && machine_runs(s, e);
     good = s && ((good && (recorded ? recording_read(o, s, path, e) : facts_read(o, s, e))) || error_wrap(e, "%.200s", path));

@@ -174,16 +174,30 @@ static bool read_endings(struct store *s, struct endings *n, size_t which, struc
     return st && more == 0;
 }
 
+#define GO_CALLS_FACT "go_calls"
+
+static void go_calls_load(struct go_source *go, struct store *s)
+{
+    if (!store_fact(s, GO_CALLS_FACT, NULL, 0))
+        return;
+    char *saved = store_fact_text(s, GO_CALLS_FACT);
+    go_source_load(go, saved);
+    free(saved);
+}
+
 static bool read_all(struct failure *f, struct store *s, struct endings *n, struct said *w, struct drd_error *e)
 {
     size_t count;
     struct outputs *all = calloc(n->count + 1, sizeof *all);
     struct go_source *go = go_source_create();
     bool good = (all && go) || error_set(e, DRD_EXIT_FATAL, "out of memory");
+    if (good)
+        go_calls_load(go, s);
     for (size_t i = 0; good && i < n->count; i++)
         all[i] = (struct outputs){.of = {0, 1, 2}};
     for (size_t i = 0; good && i < n->count; i++)
         good = n->process[i].number ? read_process(s, n, i, all, w, go, e) : read_endings(s, n, i, e);
+    f->go_calls = good ? go_source_save(go) : NULL;
     go_source_destroy(go);
     free(all);
     if (!good)
@@ -236,8 +250,19 @@ bool failure_read(struct failure *f, struct store *s, const struct store_process
     return good;
 }
 
+bool failure_pin(struct store *s, const struct store_process *process, size_t count, struct drd_error *e)
+{
+    struct failure f;
+    if (!failure_read(&f, s, process, count, e))
+        return false;
+    bool is_stored = !f.go_calls || store_fact_set(s, GO_CALLS_FACT, f.go_calls, e);
+    failure_fini(&f);
+    return is_stored;
+}
+
 void failure_fini(struct failure *f)
 {
+    free(f->go_calls);
     free(f->item);
     free(f->endings.status);
     free(f->endings.sent);

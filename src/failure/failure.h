@@ -72,6 +72,7 @@ struct failure {
     size_t items;
     uint64_t more; /* failures that are not among them */
     struct failure_endings endings;
+    char *go_calls; /* what Go source files said about the lines that printed; may be NULL */
 };
 
 /* Find it in what the processes of a run wrote. Reads all their output once, in constant memory. `process` is the
@@ -79,5 +80,7 @@ struct failure {
 bool failure_read(struct failure *f, struct store *s, const struct store_process *process, size_t count,
                   struct drd_error *e);
 void failure_fini(struct failure *f);
+/* Stores in a new run what failure_read takes from this machine, so that every machine finds the same failure. */
+bool failure_pin(struct store *s, const struct store_process *process, size_t count, struct drd_error *e);
 
 #endif

@@ -3,6 +3,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -37,11 +38,13 @@ struct go_source {
     int64_t started;             /* ns since 1970 */
     struct source_call *call;    /* CALLS of them; NULL: no line of Go has been seen */
     size_t calls;
+    bool is_loaded;
 };
 
 struct source_call {
     uint64_t place; /* 0: free */
     enum go_call call;
+    bool is_asked;
 };
 
 struct go_source *go_source_create(void)
@@ -262,8 +265,35 @@ void go_source_end(struct go_source *g)
 
 enum go_call go_source_call(struct go_source *g, const char *file, size_t length, unsigned line)
 {
-    if (add_place(g, place_of(hash_name(file, length), WHOLE_FILE), GO_CALL_UNKNOWN))
+    if (add_place(g, place_of(hash_name(file, length), WHOLE_FILE), GO_CALL_UNKNOWN) && !g->is_loaded)
         read_beside(g, file, length);
     const size_t i = find_place(g, place_of(hash_name(file, length), line));
-    return g->call[i].place ? g->call[i].call : GO_CALL_UNKNOWN;
+    if (!g->call[i].place)
+        return GO_CALL_UNKNOWN;
+    g->call[i].is_asked = true;
+    return g->call[i].call;
+}
+
+char *go_source_save(const struct go_source *g)
+{
+    char *text = NULL;
+    size_t size;
+    FILE *out = xopen_memstream(&text, &size);
+    for (size_t i = 0; g->call && i < CALLS; i++) {
+        if (g->call[i].is_asked && g->call[i].call != GO_CALL_UNKNOWN)
+            fprintf(out, "%" PRIx64 "%c ", g->call[i].place, g->call[i].call == GO_CALL_LOG ? '-' : '!');
+    }
+    fclose(out);
+    return text;
+}
+
+void go_source_load(struct go_source *g, const char *saved)
+{
+    g->is_loaded = true;
+    for (char *end; *saved; saved = end + 1) {
+        uint64_t place = strtoull(saved, &end, 16);
+        if (!place || (*end != '-' && *end != '!'))
+            return;
+        add_place(g, place, *end == '-' ? GO_CALL_LOG : GO_CALL_FAIL);
+    }
 }

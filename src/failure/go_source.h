@@ -2,7 +2,8 @@
  *
  * t.Log() and t.Error() print alike: "    kv_test.go:26: n1 has 3 entries". The source tells them apart, and it is in
  * the recording: the go command reads every file of a package to know whether it has to be built again. Of a test
- * program that was built before, the file beside it is read, if it has not changed since. */
+ * program that was built before, the file beside it is read when the recording ends, and the answers are stored in the
+ * run. Runs that lack them read that file each time, if it has not changed since. */
 #ifndef DRD_FAILURE_GO_SOURCE_H
 #define DRD_FAILURE_GO_SOURCE_H
 
@@ -20,6 +21,11 @@ enum go_call {
 
 struct go_source *go_source_create(void); /* NULL: out of memory */
 void go_source_destroy(struct go_source *g);
+
+/* The answers of go_source_call so far, as text that the caller frees. */
+char *go_source_save(const struct go_source *g);
+/* Takes those answers, and never reads a file of this machine afterwards. */
+void go_source_load(struct go_source *g, const char *saved);
 
 /* Every event of every process, one process after the other: end() closes the files of the last. */
 void go_source_see(struct go_source *g, const struct trace_event *event);

@@ -165,8 +165,8 @@ static bool streams_read(struct storage_pass *pass, struct store *run, struct dr
 static void stored_read(struct storage_links *links, struct store *run)
 {
     char *text = store_fact_text(run, STORED_LINKS);
-    links->is_known = text != NULL;
-    for (char *at = text; at && *at;) {
+    links->is_known = store_fact(run, STORED_LINKS, NULL, 0);
+    for (char *at = text; *at;) {
         struct storage_link link = {.writer = (uint32_t)strtoul(at, &at, 10)};
         if (*at != '>')
             break;

@@ -182,14 +182,12 @@ static void keep_in_run(struct executed_list *l, size_t i, struct store *s)
     pack_add(s, path, l->item[i].fd, l->item[i].build_id, &stored, &ignored);
 }
 
-/* It is there until `make` or the next version of its package replaces it. False: it could not be kept there. */
-static bool keep_beside(const struct executed *one, struct store *s)
+/* A file without a build-id is known by a digest of its contents. */
+static bool key_note(const struct executed *one, struct store *s, char key[FILE_CACHE_KEY])
 {
-    char key[FILE_CACHE_KEY];
     struct drd_error ignored;
-    if (!file_cache_key(one->fd, one->build_id, key) || !file_cache_put(key, one->fd))
-        return false;
-    return *one->build_id || file_cache_note(s, one->path, key, &ignored);
+    return file_cache_key(one->fd, one->build_id, key) &&
+           (*one->build_id || file_cache_note(s, one->path, key, &ignored));
 }
 
 /* What ld.so maps while it works: its length has a part in where the libraries lie. */
@@ -211,7 +209,10 @@ bool executed_keep(struct executed_list *l, struct store *s, struct drd_error *e
         const struct executed *one = &l->item[i];
         if (!pack_path_good(one->path))
             continue;
-        if (is_still_there(one) && (keep_beside(one, s) || !is_temporary(one)))
+        /* A file that is still there stays until `make` or a package upgrade replaces it. */
+        char key[FILE_CACHE_KEY];
+        bool has_key = key_note(one, s, key);
+        if (is_still_there(one) && ((has_key && file_cache_put(key, one->fd)) || !is_temporary(one)))
             continue;
         if (!any && !pack_tables(s, e))
             return false;

@@ -27,7 +27,9 @@
 #include "record/launch.h"
 #include "record/pace.h"
 #include "record/worker.h"
+#include "store/mask.h"
 #include "trace/mailbox.h"
+#include "store/origin.h"
 #include "store/carried.h"
 #include "util/installed.h"
 
@@ -585,6 +587,12 @@ static bool catch_signals(struct recorder *r, struct drd_error *e)
 
 /* ---- beginning ---- */
 
+static bool secrets_mask(struct recorder *r, struct drd_error *e)
+{
+    const struct recorder_options *o = r->options;
+    return o->keeps_secrets || mask_begin(r->store, o->environment ? o->environment : environ, o->masked, o->maskeds, e);
+}
+
 static bool set_facts(struct recorder *r, struct drd_error *e)
 {
     struct utsname host;
@@ -594,7 +602,8 @@ static bool set_facts(struct recorder *r, struct drd_error *e)
         used += (size_t)snprintf(command + used, sizeof command - used, "%s%s", used ? " " : "", *word);
     uname(&host);
     snprintf(kernel, sizeof kernel, "%s %s %s", host.sysname, host.release, host.machine);
-    return store_fact_set(r->store, "command", command, e) && finish_fact_time(r->store, "started", e) &&
+    return origin_note(r->store, e) && secrets_mask(r, e) && store_fact_set(r->store, "command", command, e) &&
+           finish_fact_time(r->store, "started", e) &&
            store_fact_set(r->store, "drd_version", DRD_VERSION, e) && store_fact_set(r->store, "host", host.nodename, e) &&
            store_fact_set(r->store, "kernel", kernel, e) && store_fact_set(r->store, "spool", r->spool.dir, e) &&
            store_fact_set(r->store, "directory", getcwd(directory, sizeof directory) ? directory : "", e);

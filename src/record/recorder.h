@@ -41,6 +41,9 @@ struct recorder_options {
     const struct recorder_world *world; /* NULL: this machine */
     char *const *command;      /* NULL: only the nodes */
     char *const *environment;  /* of what is started; NULL: the caller's own */
+    const char *const *masked; /* names of more variables to mask (store/mask.h) */
+    size_t maskeds;
+    bool keeps_secrets;        /* mask nothing */
     void (*warn)(const char *text); /* one line on what the user should know */
 };
 

@@ -15,6 +15,7 @@
 #include "replay/session.h"
 #include "store/file_cache.h"
 #include "store/pack.h"
+#include "util/alloc.h"
 
 void session_notice(struct replay *r, const char *line)
 {
@@ -129,6 +130,10 @@ static void bring_files(struct replay *r, const struct manifest *m)
         if (path[0] == '/' && !root_has(&r->root, path))
             root_bring(&r->root, path, recorded_file_open(r->store, path, &m->object[i].id));
     }
+    for (size_t i = 0; i < r->libraries; i++) { /* They may have been seen before there was a root. */
+        if (!root_has(&r->root, r->library[i]))
+            root_bring(&r->root, r->library[i], recorded_file_open(r->store, r->library[i], &r->library_id[i]));
+    }
     if (!root_has(&r->root, LINKER_CACHE))
         root_bring(&r->root, LINKER_CACHE, linker_cache_open(r));
     if (!root_has(&r->root, LINKER_CACHE))
@@ -176,6 +181,59 @@ bool session_pack(struct replay *r, struct drd_error *missing)
     return made > 0;
 }
 
+/* A file without a build-id is known by a digest of its contents, which the run has noted. */
+static bool check_unnamed(struct replay *r, const char *path, const struct build_id *id, struct drd_error *e)
+{
+    if (id->length || path[0] != '/' || is_own(path))
+        return true;
+    if (session_root(r) ? root_has(&r->root, path) : recorded_file_is_here(r->store, path, id))
+        return true;
+    return error_set(e, DRD_EXIT_CANNOT, "%s is missing or has changed since the recording; put it back, or try --force",
+                     path);
+}
+
+static bool library_check(struct replay *r, const char *path, const struct build_id *id, struct drd_error *e)
+{
+    if (session_root(r) && !root_has(&r->root, path))
+        root_bring(&r->root, path, recorded_file_open(r->store, path, id));
+    return manifest_check_image(session_root(r), path, id, e);
+}
+
+static void library_note(struct replay *r, const char *path, const struct build_id *id)
+{
+    for (size_t i = 0; i < r->libraries; i++) {
+        if (!strcmp(r->library[i], path))
+            return;
+    }
+    size_t ids = r->libraries;
+    *ARRAY_ADD(r->library_id, ids) = *id;
+    *ARRAY_ADD(r->library, r->libraries) = xstrdup(path);
+}
+
+bool session_library(struct replay *r, const char *path, const struct build_id *recorded, struct drd_error *e)
+{
+    library_note(r, path, recorded);
+    if (library_check(r, path, recorded, e))
+        return true;
+
+    int kept = recorded_file_open(r->store, path, recorded);
+    r->is_kept = kept >= 0;
+    if (r->is_kept)
+        close(kept);
+    return session_pack(r, e) && library_check(r, path, recorded, e);
+}
+
+static bool check_objects(struct replay *r, const struct manifest *m, struct drd_error *e)
+{
+    for (size_t i = 0; i < m->objects; i++) {
+        const struct manifest_object *o = &m->object[i];
+        bool is_staged = m->is_kept && i == 0;
+        if (!is_staged && !check_unnamed(r, o->path[0] ? o->path : m->program, &o->id, e))
+            return false;
+    }
+    return manifest_check_files(m, e);
+}
+
 static bool has_other_cache(struct replay *r, const struct manifest *m)
 {
     int fd = m->root || r->options.other_build || manifest_by_loader(m) ? -1 : linker_cache_open(r);
@@ -190,7 +248,7 @@ static bool check_files(struct replay *r, struct manifest *m, struct drd_error *
         return manifest_check_libraries(m, e);
     if (has_other_cache(r, m))
         error_set(e, DRD_EXIT_CANNOT, LINKER_CACHE " is longer or shorter than it was, and moves the libraries");
-    else if (manifest_check_files(m, e))
+    else if (check_objects(r, m, e))
         return true;
     r->is_kept = recorded_files_are_kept(r->store, m);
     return false;

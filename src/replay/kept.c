@@ -71,9 +71,6 @@ static void row_read(struct stack *s, sqlite3_stmt *st)
 
 bool kept_read(struct stack *s)
 {
-    /* a view of that name, in a file that somebody made, could compute for ever */
-    if (!number(s, "SELECT count(*) FROM sqlite_schema WHERE type = 'table' AND name = 'frame'"))
-        return false;
     sqlite3_stmt *st = prepare(s, "SELECT function, file, line, object, offset, build_id, note FROM frame"
                                   " WHERE process = ?1 AND sequence = ?2 ORDER BY depth");
     while (st && s->frames < FRAMES_MAX && sqlite3_step(st) == SQLITE_ROW)

@@ -15,9 +15,13 @@ struct launch {
     const char *stage;   /* the directory of the replay's own files */
     int spool;           /* directory to open as MAILBOX_SPOOL_FD, for a process that will go on (simulate/follow.h); 0: none */
     bool echo;           /* what the node writes to its descriptors 1 and 2 goes to ours */
+    char *const *library; /* files that its processes map after their start, beside those of the manifest */
+    size_t libraries;
+    bool is_other_build;  /* the program may need libraries that the recording does not name */
+    bool must_confine;    /* do not start it unless it can be confined completely */
 };
 
-/* Starts the program as leader of a process group of its own. Fails if exec does. */
+/* Starts the program as leader of a process group of its own, confined (confine.h) unless it has a spool. Fails if exec does. */
 bool launch_program(const struct launch *l, pid_t *pid, struct drd_error *e);
 
 /* The argv to give to execve. A script was recorded with what the kernel made of its "#!" line in front; execve of the

@@ -18,6 +18,7 @@
 #include "replay/recorded_by.h"
 #include "store/carried.h"
 #include "store/file_cache.h"
+#include "store/mask.h"
 #include "store/pack.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -232,7 +233,9 @@ bool packing_fill(struct store *run, struct store *pack, const struct packing_op
     struct packing p = { .run = run, .pack = pack, .options = options, .totals = totals };
     *totals = (struct packing_totals){ 0 };
     elf_version(EV_CURRENT);
+    const bool was_revealed = mask_reveal(run, true); /* A secret may be part of a path. */
     bool ok = want_all(&p, e) && pack_tables(pack, e) && put_all(&p, e);
+    mask_reveal(run, was_revealed);
     for (size_t i = 0; i < p.files; i++)
         free(p.file[i].path);
     free(p.file);

@@ -6,12 +6,26 @@
 
 #include "store/file_cache.h"
 
+bool recorded_file_is_program(const char *path)
+{
+    char head[4] = "";
+    int fd = open(path, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
+    if (fd < 0)
+        return false;
+    bool is_read = pread(fd, head, sizeof head, 0) == sizeof head;
+    close(fd);
+    bool is_script = !memcmp(head, "#!", 2) && !access(path, X_OK);
+    return is_read && (!memcmp(head, "\177ELF", 4) || is_script);
+}
+
 bool recorded_file_is_here(struct store *s, const char *path, const struct build_id *id)
 {
     char noted[FILE_CACHE_KEY], now[FILE_CACHE_KEY] = "";
     struct drd_error ignored;
     if (id->length)
         return manifest_check_image(NULL, path, id, &ignored);
+    if (strcmp(path, "/etc/ld.so.cache") != 0 && !recorded_file_is_program(path))
+        return false;
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     bool is_same =
         fd >= 0 && (!file_cache_noted(s, path, noted) || (file_cache_key(fd, "", now) && !strcmp(noted, now)));

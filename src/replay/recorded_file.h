@@ -13,4 +13,7 @@ int recorded_file_open(struct store *s, const char *path, const struct build_id 
 /* All files of a process. */
 bool recorded_files_are_kept(struct store *s, const struct manifest *m);
 
+/* Whether the file is an executable script or an ELF file. A run cannot have any other file read on its behalf. */
+bool recorded_file_is_program(const char *path);
+
 #endif

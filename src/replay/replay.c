@@ -9,10 +9,13 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "replay/confine.h"
 #include "replay/launch.h"
 #include "replay/recorded_by.h"
 #include "replay/session.h"
 #include "store/machine.h"
+#include "store/mask.h"
+#include "store/origin.h"
 #include "store/redact.h"
 #include "util/alloc.h"
 #include "util/installed.h"
@@ -178,6 +181,22 @@ static bool stage_member(struct replay *r, size_t i, struct drd_error *e)
     return true;
 }
 
+static bool must_confine(const struct replay *r)
+{
+    return r->options.is_implicit && !origin_is_local(r->store);
+}
+
+/* The user may replay a run from elsewhere on any kernel, with a warning. Other commands then start nothing. */
+static bool confinement_check(struct replay *r, struct drd_error *e)
+{
+    if (confine_is_available() || origin_is_local(r->store))
+        return true;
+    if (must_confine(r))
+        return error_set(e, DRD_EXIT_CANNOT, CONFINE_LACKING "; if you trust the run, use drd replay --gdb");
+    session_notice(r, CONFINE_LACKING);
+    return true;
+}
+
 bool session_launch(struct replay *r, struct slot *slot, struct drd_error *e)
 {
     size_t root = slot->group->member[0];
@@ -189,13 +208,15 @@ bool session_launch(struct replay *r, struct slot *slot, struct drd_error *e)
         manifest_other_build(&m, r->options.other_build);
     stage_file(&r->stage, r->process[root].number, "", stream, sizeof stream);
     stage_file(&r->stage, r->process[root].number, ".err", errors, sizeof errors);
-    if (m.root && r->by_loader)
-        for (size_t i = 0; i < r->count; i++) /* children begin in streams of their own */
-            if (r->header[i])
-                snprintf(r->header[i]->root, sizeof r->header[i]->root, "%s", m.root);
+    /* Only this group: others may be running with the machine's own files. Children begin in streams of their own. */
+    for (size_t k = 0; m.root && r->by_loader && k < slot->group->members; k++) {
+        struct replay_file *file = r->header[slot->group->member[k]];
+        snprintf(file->root, sizeof file->root, "%s", m.root);
+    }
     struct launch launch = { .manifest = &m, .stream = stream, .errors = errors,
                              .echo = r->header[root]->echo || r->options.debugger, .root = session_root(r),
-                             .stage = r->stage.path };
+                             .stage = r->stage.path, .library = r->library, .libraries = r->libraries,
+                             .is_other_build = r->options.other_build != NULL, .must_confine = must_confine(r) };
     bool ok = launch_program(&launch, &slot->leader, e);
     manifest_fini(&m);
     return ok;
@@ -397,7 +418,8 @@ static bool at_event(struct replay *r)
     int state = file ? __atomic_load_n(&file->state, __ATOMIC_ACQUIRE) : REPLAY_RUNNING;
     if (state != REPLAY_STOPPED && state != REPLAY_FAULT)
         return false;
-    r->options.at_event(r->options.context, file);
+    if (session_owns(r, file->pid))
+        r->options.at_event(r->options.context, file);
     return true;
 }
 
@@ -408,6 +430,16 @@ static bool took_too_long(struct replay *r, uint64_t begin)
     for (size_t k = 0; k < r->slots; k++)
         r->slot[k].hung = true;
     return true;
+}
+
+/* The process to debug ended, or could not be started, before gdb was. */
+static bool debugger_not_started(const struct replay *r, struct drd_error *e)
+{
+    for (size_t i = 0; i < r->count; i++) {
+        if (*r->result[i].what)
+            return error_set(e, DRD_EXIT_CANNOT, "cannot start gdb on %s: %s", r->process[i].node, r->result[i].what);
+    }
+    return error_set(e, DRD_EXIT_CANNOT, "cannot start gdb: the process ended before the event");
 }
 
 static bool drive(struct replay *r, struct drd_error *e)
@@ -426,16 +458,16 @@ static bool drive(struct replay *r, struct drd_error *e)
         if (signo > 0 && signo != SIGCHLD)
             return error_set(e, (enum drd_exit)(128 + signo), "interrupted by SIG%s", sigabbrev_np(signo));
     }
-    return true;
+    return !r->options.debugger || debugger_not_started(r, e);
 }
 
-bool replay_run(struct replay *r, struct drd_error *e)
+static bool run_all(struct replay *r, struct drd_error *e)
 {
     sigset_t taken;
     if (redact_is(r->store))
         return error_set(e, DRD_EXIT_CANNOT, "%s was redacted: what its processes were given is not in it, so that they cannot be "
                          "re-driven; explain, diff, blame and triage work", store_path(r->store));
-    if (!installed_drives(e) || !machine_runs(r->store, e) || !stage_init(&r->stage, e))
+    if (!installed_drives(e) || !machine_runs(r->store, e) || !confinement_check(r, e) || !stage_init(&r->stage, e))
         return false;
     if (!session_check(r, e)) {
         stage_fini(&r->stage);
@@ -455,6 +487,22 @@ bool replay_run(struct replay *r, struct drd_error *e)
         ;
     sigprocmask(SIG_SETMASK, &r->old_mask, NULL);
     sigaction(SIGCHLD, &old_child, NULL);
+    return ok;
+}
+
+bool replay_run(struct replay *r, struct drd_error *e)
+{
+    /* A run from elsewhere chooses which variables it asks for. It gets them only if the user chose to replay it. */
+    const bool may_reveal = !must_confine(r) || !mask_is_stored(r->store);
+    const bool was_revealed = mask_reveal(r->store, may_reveal);
+    bool ok = run_all(r, e);
+    mask_reveal(r->store, was_revealed);
+
+    for (size_t i = 0; i < r->count; i++) {
+        mask_text(r->store, r->result[i].what);
+        mask_text(r->store, r->result[i].expected);
+        mask_text(r->store, r->result[i].got);
+    }
     return ok;
 }
 
@@ -489,6 +537,10 @@ void replay_destroy(struct replay *r)
     if (!r)
         return;
     replay_plan_fini(&r->plan);
+    for (size_t i = 0; i < r->libraries; i++)
+        free(r->library[i]);
+    free(r->library);
+    free(r->library_id);
     free(r->slot);
     free(r->result);
     free(r->header);

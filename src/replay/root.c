@@ -2,7 +2,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <linux/landlock.h>
 #include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,7 +10,6 @@
 #include <sys/prctl.h>
 #include <sys/sendfile.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -154,38 +152,6 @@ bool root_enter(const char *root, const char *stage)
     if (mount(stage, path, NULL, MS_BIND, NULL))
         return false;
     return !chroot(root) && !chdir("/") && !prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
-}
-
-static void allow(int rules, int fd, uint64_t rights)
-{
-    const struct landlock_path_beneath_attr beneath = {.allowed_access = rights, .parent_fd = fd};
-    if (fd >= 0)
-        syscall(SYS_landlock_add_rule, rules, LANDLOCK_RULE_PATH_BENEATH, &beneath, 0);
-}
-
-static void allow_below(int rules, const char *path, uint64_t rights)
-{
-    int fd = open(path, O_PATH | O_CLOEXEC);
-    allow(rules, fd, rights);
-    if (fd >= 0)
-        close(fd);
-}
-
-void root_confine(const char *root, const char *stage, int loader)
-{
-    const uint64_t reads = LANDLOCK_ACCESS_FS_EXECUTE | LANDLOCK_ACCESS_FS_READ_FILE | LANDLOCK_ACCESS_FS_READ_DIR,
-                   all = (LANDLOCK_ACCESS_FS_MAKE_SYM << 1) - 1;
-    const struct landlock_ruleset_attr handled = {.handled_access_fs = all};
-    int rules = (int)syscall(SYS_landlock_create_ruleset, &handled, sizeof handled, 0);
-    prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
-    if (rules < 0)
-        return;
-    allow_below(rules, root, reads);
-    allow_below(rules, stage, all);
-    allow_below(rules, "/proc", reads | LANDLOCK_ACCESS_FS_WRITE_FILE); /* its own memory */
-    allow(rules, loader, LANDLOCK_ACCESS_FS_EXECUTE | LANDLOCK_ACCESS_FS_READ_FILE);
-    syscall(SYS_landlock_restrict_self, rules, 0);
-    close(rules);
 }
 
 /* Better one line before anything is started than one for each process. */

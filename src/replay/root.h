@@ -29,7 +29,5 @@ bool root_mounts_own(void);
 
 /* In a child that is about to become the recorded program: change into it. False: errno says why. */
 bool root_enter(const char *root, const char *stage);
-/* Or stay outside, and see no file but those of the pack, as far as the kernel can do that (landlock(7)). `loader` is to be started. */
-void root_confine(const char *root, const char *stage, int loader);
 
 #endif

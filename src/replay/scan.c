@@ -6,7 +6,6 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "replay/recorded_file.h"
 #include "replay/session.h"
 #include "trace/msgpack.h"
 #include "trace/record.h"
@@ -52,20 +51,8 @@ static bool see_image(struct scan *scan, const uint8_t *p, const uint8_t *end)
     struct build_id recorded = { .length = id.length };
     memcpy(recorded.byte, id.data, id.length);
     struct replay *r = scan->replay;
-    if (session_root(r) && !root_has(&r->root, path))
-        root_bring(&r->root, path, recorded_file_open(r->store, path, &recorded));
-    if (manifest_check_image(session_root(r), path, &recorded, &failure))
+    if (session_library(r, path, &recorded, &failure))
         return true;
-    int kept = recorded_file_open(r->store, path, &recorded);
-    r->is_kept = kept >= 0;
-    if (r->is_kept)
-        close(kept);
-    if (session_pack(r, &failure)) {
-        if (!root_has(&r->root, path))
-            root_bring(&r->root, path, recorded_file_open(r->store, path, &recorded));
-        if (manifest_check_image(session_root(r), path, &recorded, &failure))
-            return true;
-    }
     if (r->options.force)
         return session_notice(r, failure.message), true;
     return error_set(scan->error, failure.exit_code, "%s", failure.message);

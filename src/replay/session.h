@@ -3,6 +3,7 @@
 #define DRD_REPLAY_SESSION_H
 
 #include <signal.h>
+#include <unistd.h>
 #include <time.h>
 
 #include "replay/manifest.h"
@@ -31,6 +32,9 @@ struct replay {
     bool by_loader;                /* as all processes of a run, or none */
     struct root root;              /* once a file was missed here, and the run or this machine has kept it */
     bool is_kept;                  /* all that is missed is in the files that were kept for all runs */
+    char **library;                /* files that staged processes map after their start */
+    struct build_id *library_id;
+    size_t libraries;
     struct replay_result *result;  /* by index, as all below */
     struct replay_file **header;   /* NULL where not staged */
     int *wait_status;              /* -1: not seen to end */
@@ -40,6 +44,17 @@ struct replay {
     size_t slots, next_group;
     sigset_t old_mask;
 };
+
+/* The replayed process reports its own pid. It must not be able to point drd or gdb at another process. */
+static inline bool session_owns(const struct replay *r, uint32_t pid)
+{
+    const pid_t group = pid ? getpgid((pid_t)pid) : -1;
+    for (size_t i = 0; i < r->slots; i++) {
+        if (r->slot[i].group && r->slot[i].leader == group)
+            return true;
+    }
+    return false;
+}
 
 /* Whole events: the one that a killed process was in the middle of cannot be replayed. */
 static inline uint64_t replayable(const struct store_process *p)
@@ -56,6 +71,9 @@ void session_notice(struct replay *r, const char *line);
 bool session_pack(struct replay *r, struct drd_error *missing);
 /* The directory that the files of the processes are below; NULL: "/". */
 const char *session_root(const struct replay *r);
+
+/* Puts a file that was mapped after the start in place. Fails if it is neither here nor kept. */
+bool session_library(struct replay *r, const char *path, const struct build_id *recorded, struct drd_error *e);
 
 /* scan.c: all libraries that the staged stream of a process says were mapped later, and the last fork that leads to a process
  * of the plan: an ancestor that nobody asked for may stop after it (*fork_end: sequence of the event behind it, or 0). */

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "record/launch.h"
+#include "store/mask.h"
 #include "store/store.h"
 #include "util/alloc.h"
 #include "util/mp.h"
@@ -42,6 +43,7 @@ static char **words_of(struct store *s, struct drd_error *e)
     struct trace_event event;
     size_t count;
     char **word = NULL;
+    mask_reveal(s, true);
     struct stream *st = stream_open(s, 1, e);
     bool is_start = st && stream_next(st, &event, e) == 1 && event.code == TRACE_START;
     if (is_start && (word = words_read(event.field_bytes[0], &count)))

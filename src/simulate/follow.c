@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "store/mask.h"
 #include "util/alloc.h"
 
 /* How long after its own time a record is held back for its cause, which the machine has not seen yet. Where the processors were
@@ -221,6 +222,8 @@ struct follow *follow_open(const char *run, uint32_t process, uint64_t event, st
     struct follow *f = xcalloc(1, sizeof *f);
     f->event = event;
     f->store = store_open(run, STORE_READ, e);
+    if (f->store)
+        mask_reveal(f->store, true);
     bool ok = f->store && store_processes(f->store, &f->row, &f->count, e) && is_whole(f, e);
     if (ok)
         lanes_make(f);

@@ -312,10 +312,25 @@ static bool chunk_insert(struct store *s, const struct chunk_row *row, struct dr
     return store_run(s, st, e);
 }
 
+static bool plain_make(struct store *s, const uint8_t *bytes, size_t length, struct drd_error *e)
+{
+    const enum mask_way way = mask_way(s, true);
+    if (!mask_occurs(s->mask, way, bytes, length))
+        return move_payloads(s, bytes, bytes + length, &s->plain, e);
+
+    struct buffer masked = {0};
+    bool ok = buffer_append(&masked, bytes, length, e);
+    if (ok)
+        mask_apply(s->mask, way, masked.data, length);
+    ok = ok && move_payloads(s, masked.data, masked.data + length, &s->plain, e);
+    free(masked.data);
+    return ok;
+}
+
 bool store_chunk_append(struct store *s, uint32_t process, const struct trace_state *state, const uint8_t *bytes,
                         size_t length, uint64_t records, struct drd_error *e)
 {
-    if (!move_payloads(s, bytes, bytes + length, &s->plain, e))
+    if (!plain_make(s, bytes, length, e))
         return false;
     if (s->plain.length > CHUNK_MAX)
         return error_set(e, DRD_EXIT_FATAL, "%s: a record of %zu bytes is too large", s->path, s->plain.length);

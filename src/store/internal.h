@@ -50,6 +50,7 @@ struct store {
     struct buffer column[COLUMN_COUNT]; /* of the chunk being written or read */
     struct chunk_model written, read;   /* what chunks that are being written, or read, are compressed with */
     struct recent *recent;              /* NULL: nothing was read yet */
+    struct mask *mask;                  /* NULL: not needed yet */
     uint64_t held_since;                /* store_hold, ns; 0: it is not held */
 };
 
@@ -64,6 +65,13 @@ bool store_failed(struct store *s, struct drd_error *e);
 bool store_execute(struct store *s, const char *sql, struct drd_error *e);
 /* Where the file is held for long: between two pieces that are read. */
 void store_let_in(struct store *s);
+
+/* mask.c. What to do with the bytes that are written, or read. */
+enum mask_way { MASK_KEEP, MASK_HIDE, MASK_RESTORE };
+enum mask_way mask_way(struct store *s, bool is_writing); /* s->mask is there afterwards */
+bool mask_occurs(const struct mask *m, enum mask_way way, const void *bytes, size_t length);
+void mask_apply(const struct mask *m, enum mask_way way, void *bytes, size_t length);
+void mask_free(struct mask *m); /* accepts NULL */
 
 /* One row of table chunk, as stored. */
 struct chunk_row {

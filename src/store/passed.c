@@ -1,5 +1,6 @@
 #include "store/passed.h"
 
+#include <dirent.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -23,13 +24,42 @@ static bool name_it(const char *command, char directory[PATH_MAX], char out[PATH
     return length < PATH_MAX && whole < PATH_MAX;
 }
 
-bool passed_keep(const char *path, const char *command, struct drd_error *e)
+bool passed_keep(const char *path, const char *command, char to[PATH_MAX], struct drd_error *e)
 {
-    char directory[PATH_MAX], to[PATH_MAX];
+    char directory[PATH_MAX];
     if (!name_it(command, directory, to))
         return error_set(e, DRD_EXIT_FATAL, "there is no store directory");
     mkdir(directory, 0777); /* mostly it is there; else rename says why not */
     return rename(path, to) == 0 || error_set_errno(e, DRD_EXIT_FATAL, "cannot move %s to %s", path, to);
+}
+
+static bool is_newer(const struct stat *a, const struct stat *b)
+{
+    if (a->st_mtim.tv_sec != b->st_mtim.tv_sec)
+        return a->st_mtim.tv_sec > b->st_mtim.tv_sec;
+    return a->st_mtim.tv_nsec > b->st_mtim.tv_nsec;
+}
+
+bool passed_latest(char out[PATH_MAX])
+{
+    char directory[PATH_MAX];
+    char path[PATH_MAX];
+    DIR *d = name_it("", directory, path) ? opendir(directory) : NULL;
+    struct stat latest = {0};
+    *out = '\0';
+    for (struct dirent *entry; d && (entry = readdir(d));) {
+        struct stat st;
+        const char *suffix = strrchr(entry->d_name, '.');
+        bool is_run = suffix && !strcmp(suffix, ".run") &&
+                      snprintf(path, sizeof path, "%s/%s", directory, entry->d_name) < PATH_MAX;
+        if (is_run && !stat(path, &st) && is_newer(&st, &latest)) {
+            latest = st;
+            strcpy(out, path);
+        }
+    }
+    if (d)
+        closedir(d);
+    return *out != '\0';
 }
 
 static bool has_passed(const char *path, const char *command)

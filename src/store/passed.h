@@ -9,8 +9,13 @@
 
 #include "util/error.h"
 
-/* Move the finished run `path` there, in the place of an earlier one of this command. */
-bool passed_keep(const char *path, const char *command, struct drd_error *e);
+/* Move the finished run `path` there, in the place of an earlier one of this command. `to` receives its new path. */
+bool passed_keep(const char *path, const char *command, char to[PATH_MAX], struct drd_error *e);
+
+#define PASSED_NAME "@passed"
+
+/* The run that was kept aside last, of any command. */
+bool passed_latest(char out[PATH_MAX]);
 
 /* The latest run of this command that passed: aside, else among the runs of the store. Other than `but`. */
 bool passed_find(const char *command, const char *but, char out[PATH_MAX]);

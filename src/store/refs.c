@@ -3,6 +3,7 @@
 #include <ctype.h>
 #include <dirent.h>
 #include <errno.h>
+#include <glob.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,12 +13,14 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "store/passed.h"
 #include "store/tags.h"
 #include "util/alloc.h"
 
 #define TIME_LENGTH 18 /* YYYYMMDDTHHMMSSmmm */
 #define FILE_LENGTH (TIME_LENGTH + 1 + REFS_ID + 4)
 #define TRIES 100
+#define DOWNLOAD_DEPTH 3 /* directories between the current one and a downloaded run */
 
 static bool is_directory(const char *path)
 {
@@ -237,6 +240,37 @@ static bool resolve_latest(const char *reference, long back, const struct refs_e
     return true;
 }
 
+/* A CI artifact is unpacked into some directory, and its runs are in no store. Their file names still hold their ids. */
+static bool find_downloaded(const char *id, char path[PATH_MAX])
+{
+    bool is_found = false;
+    for (int depth = 0; !is_found && depth <= DOWNLOAD_DEPTH && strlen(id) == REFS_ID; depth++) {
+        char pattern[64];
+        glob_t match;
+        snprintf(pattern, sizeof pattern, "%.*s*-%s.drd", 2 * depth, "*/*/*/", id);
+        is_found = !glob(pattern, 0, NULL, &match) && realpath(match.gl_pathv[0], path);
+        globfree(&match);
+    }
+    return is_found;
+}
+
+bool refs_downloaded_id(const char *path, char id[REFS_ID + 1])
+{
+    char here[PATH_MAX], real[PATH_MAX];
+    if (!getcwd(here, sizeof here) || !realpath(path, real))
+        return false;
+    size_t length = strcmp(here, "/") ? strlen(here) : 0;
+    const char *found = file_id(strrchr(real, '/') + 1);
+    if (!found || strncmp(real, here, length) || real[length] != '/' || strstr(real + length, "/."))
+        return false;
+
+    int depth = 0;
+    for (const char *p = real + length + 1; *p; p++)
+        depth += *p == '/';
+    snprintf(id, REFS_ID + 1, "%s", found);
+    return depth <= DOWNLOAD_DEPTH;
+}
+
 static bool resolve_prefix(const char *reference, const struct refs_entry *all, size_t count, char path[PATH_MAX],
                            struct drd_error *e)
 {
@@ -248,6 +282,8 @@ static bool resolve_prefix(const char *reference, const struct refs_entry *all, 
             return error_set(e, DRD_EXIT_FATAL, "ambiguous run: %s may be %s or %s", reference, found->id, all[i].id);
         found = &all[i];
     }
+    if (!found && find_downloaded(reference, path))
+        return true;
     if (!found)
         return error_set(e, DRD_EXIT_FATAL, "no such run: %s (neither a file nor the beginning of a run's id)", reference);
     strcpy(path, found->path);
@@ -256,6 +292,8 @@ static bool resolve_prefix(const char *reference, const struct refs_entry *all, 
 
 bool refs_resolve(const char *reference, char path[PATH_MAX], struct drd_error *e)
 {
+    if (!strcmp(reference, PASSED_NAME))
+        return passed_latest(path) || error_set(e, DRD_EXIT_FATAL, "no such run: " PASSED_NAME " ('drd record --keep failure' has kept no passing run here)");
     size_t length = strlen(reference);
     long back = steps_back(reference);
     bool hex = length && length <= REFS_ID && all_hex(reference, length);
@@ -315,5 +353,5 @@ const char *refs_name(const char *path, char id[REFS_ID + 1])
         strcpy(id, all[i].id);
     }
     free(all);
-    return found ? id : path;
+    return found || refs_downloaded_id(path, id) ? id : path;
 }

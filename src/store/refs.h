@@ -6,7 +6,8 @@
  *
  * A run reference is one of
  *   @  @~N       the latest run, the Nth before it
- *   7f3          the one run whose id begins with this
+ *   @passed      the passing run that `drd record --keep failure` kept last (store/passed.h)
+ *   7f3          the one run whose id begins with this; a whole id also finds a file below the current directory
  *   path         a file
  *   name         a tag (store/tags.h), where no file has that name
  * An event may follow: RUN@n2@4711. "n2@4711" alone is an event of the latest run. */
@@ -42,7 +43,10 @@ bool refs_resolve(const char *reference, char path[PATH_MAX], struct drd_error *
 /* RUN@n2@4711 in two: `run` is a run reference ("@" where none was given), `event` is "n2@4711" or "". */
 bool refs_split(const char *text, char run[PATH_MAX], char event[PATH_MAX], struct drd_error *e);
 
-/* What to call the run in this file in a command line: `id`, filled, if it is one of the store's, else `path`. */
+/* Whether the run is outside the store but can be found by its id, which `id` then receives. */
+bool refs_downloaded_id(const char *path, char id[REFS_ID + 1]);
+
+/* What to call the run in this file in a command line: `id`, filled, if the id finds it, else `path`. */
 const char *refs_name(const char *path, char id[REFS_ID + 1]);
 
 /* All runs of the store directory, latest first; none without one. *out is malloced. */

@@ -136,6 +136,7 @@ void store_close(struct store *s)
         free(s->read.column[i].data);
     }
     recent_free(s->recent);
+    mask_free(s->mask);
     free(s->path);
     free(s);
 }
@@ -308,6 +309,27 @@ bool store_damage(const char *path, char *out, size_t size)
     return true;
 }
 
+/* A view, a trigger or a virtual table in a file that somebody made could compute forever. DRD's own views, which are
+ * for `drd sql`, have these names and no recursion. */
+static bool schema_check(struct store *s, struct drd_error *e)
+{
+    static const char strange[] =
+        "SELECT type, name FROM sqlite_schema WHERE type NOT IN ('table', 'index', 'view')"
+        " OR (type = 'table' AND sql GLOB '*[Vv][Ii][Rr][Tt][Uu][Aa][Ll]*') OR (type = 'view' AND (sql GLOB '*[Ww][Ii][Tt][Hh]*' OR lower(name) NOT IN"
+        " ('node', 'message', 'timer', 'draw', 'mark', 'durable_write', 'sync', 'fault')))";
+    sqlite3_stmt *st = store_prepare(s, strange, e);
+    if (!st)
+        return false;
+    int rc = sqlite3_step(st);
+    if (rc == SQLITE_ROW)
+        error_set(e, DRD_EXIT_FATAL, "%s: damaged: its schema has the unexpected %.16s '%.64s'", s->path,
+                  (const char *)sqlite3_column_text(st, 0), (const char *)sqlite3_column_text(st, 1));
+    else if (rc != SQLITE_DONE)
+        store_failed(s, e);
+    sqlite3_finalize(st);
+    return rc == SQLITE_DONE;
+}
+
 struct store *store_open(const char *path, enum store_mode mode, struct drd_error *e)
 {
     struct store *s = store_allocate(path, e);
@@ -319,7 +341,7 @@ struct store *store_open(const char *path, enum store_mode mode, struct drd_erro
         ok = store_execute(s, "PRAGMA query_only=1", e);
     if (ok && mode == STORE_WRITE && sqlite3_db_readonly(s->db, "main"))
         ok = error_set(e, DRD_EXIT_FATAL, "%s: not writable", path);
-    ok = ok && store_execute(s, "PRAGMA synchronous=OFF; SELECT count(*) FROM fact ORDER BY 1", e);
+    ok = ok && schema_check(s, e) && store_execute(s, "PRAGMA synchronous=OFF; SELECT count(*) FROM fact ORDER BY 1", e);
     if (ok)
         return s;
     store_close(s);
@@ -371,41 +393,61 @@ void store_let_in(struct store *s)
 
 /* ---- facts ---- */
 
+/* These facts hold words of the recorded command, and so may hold its secrets. */
+static void fact_mask(struct store *s, const char *key, bool is_writing, char *value)
+{
+    if (strcmp(key, "command") != 0 && strcmp(key, "argv") != 0)
+        return;
+    enum mask_way way = mask_way(s, is_writing);
+    mask_apply(s->mask, way, value, strlen(value));
+}
+
 bool store_fact_set(struct store *s, const char *key, const char *value, struct drd_error *e)
 {
+    char *masked = xstrdup(value);
+    fact_mask(s, key, true, masked);
     sqlite3_stmt *st = store_statement(s, ST_FACT_SET, e);
+    if (st) {
+        sqlite3_bind_text(st, 1, key, -1, SQLITE_STATIC);
+        sqlite3_bind_text(st, 2, masked, -1, SQLITE_STATIC);
+    }
+    bool is_set = st && store_run(s, st, e);
+    free(masked);
+    return is_set;
+}
+
+/* Returns NULL if there is no such fact. */
+static char *fact_find(struct store *s, const char *key)
+{
+    sqlite3_stmt *st = store_statement(s, ST_FACT_GET, NULL);
     if (!st)
-        return false;
+        return NULL;
     sqlite3_bind_text(st, 1, key, -1, SQLITE_STATIC);
-    sqlite3_bind_text(st, 2, value, -1, SQLITE_STATIC);
-    return store_run(s, st, e);
+    char *text = NULL;
+    if (sqlite3_step(st) == SQLITE_ROW) {
+        const char *value = (const char *)sqlite3_column_text(st, 0);
+        text = xstrdup(value ? value : "");
+    }
+    sqlite3_reset(st);
+    if (text)
+        fact_mask(s, key, false, text);
+    return text;
 }
 
 bool store_fact(struct store *s, const char *key, char *out, size_t size)
 {
-    sqlite3_stmt *st = store_statement(s, ST_FACT_GET, NULL);
-    if (!st)
-        return false;
-    sqlite3_bind_text(st, 1, key, -1, SQLITE_STATIC);
-    bool found = sqlite3_step(st) == SQLITE_ROW;
-    if (found && size) {
-        const char *value = (const char *)sqlite3_column_text(st, 0);
-        snprintf(out, size, "%s", value ? value : "");
-    }
-    sqlite3_reset(st);
+    char *text = fact_find(s, key);
+    bool found = text != NULL;
+    if (found && size)
+        snprintf(out, size, "%s", text);
+    free(text);
     return found;
 }
 
 char *store_fact_text(struct store *s, const char *key)
 {
-    sqlite3_stmt *st = store_statement(s, ST_FACT_GET, NULL);
-    if (!st)
-        return xstrdup("");
-    sqlite3_bind_text(st, 1, key, -1, SQLITE_STATIC);
-    const char *value = sqlite3_step(st) == SQLITE_ROW ? (const char *)sqlite3_column_text(st, 0) : NULL;
-    char *text = xstrdup(value ? value : "");
-    sqlite3_reset(st);
-    return text;
+    char *text = fact_find(s, key);
+    return text ? text : xstrdup("");
 }
 
 bool store_is_unfinished(struct store *s)

@@ -15,7 +15,8 @@ struct stream {
     struct buffer record;    /* one record with its payloads */
     const uint8_t *p, *end;  /* what is left of the chunk */
     uint64_t chunk_end;      /* sequence number after its last record */
-    bool has_references;     /* some record of the chunk needs expanding */
+    enum mask_way masking;
+    bool is_copied;          /* some record of the chunk needs expanding or masking */
     bool is_once;            /* nobody will read it again */
 };
 
@@ -26,6 +27,7 @@ struct stream *stream_open(struct store *s, uint32_t process, struct drd_error *
         return error_set(e, DRD_EXIT_FATAL, "out of memory"), NULL;
     st->store = s;
     st->process = process;
+    st->masking = mask_way(s, false);
     return st;
 }
 
@@ -77,7 +79,7 @@ static int load(struct stream *st, uint64_t sequence, bool before, struct drd_er
         return found;
     st->state = st->row.state;
     st->chunk_end = st->row.state.sequence + st->row.records;
-    st->has_references = st->row.raw != st->row.length;
+    st->is_copied = st->row.raw != st->row.length || mask_occurs(st->store->mask, st->masking, st->chunk.data, st->chunk.length);
     st->p = st->chunk.data;
     st->end = st->p + st->chunk.length;
     return 1;
@@ -132,10 +134,11 @@ static bool whole_record(struct stream *st, const uint8_t **start, const uint8_t
     if (!*end)
         return stream_damaged(st, "not a record", e);
     st->p = *end;
-    if (!st->has_references)
+    if (!st->is_copied)
         return true;
     if (!expand(st, *start, *end, e))
         return false;
+    mask_apply(st->store->mask, st->masking, st->record.data, st->record.length);
     *start = st->record.data;
     *end = st->record.data + st->record.length;
     return true;
@@ -146,7 +149,7 @@ int stream_next(struct stream *st, struct trace_event *event, struct drd_error *
     int ready = advance(st, e);
     if (ready != 1)
         return ready;
-    if (!st->has_references) {
+    if (!st->is_copied) {
         st->p = trace_decode(st->p, st->end, &st->state, event);
         event->process = st->process;
         if (st->p)
@@ -229,7 +232,7 @@ static bool write_all(int fd, const uint8_t *p, size_t length, struct drd_error 
 static bool copy_chunk(struct stream *st, int fd, uint64_t *total, struct buffer *out, struct drd_error *e)
 {
     const uint8_t *start = st->p, *end = st->end;
-    if (!st->has_references) {
+    if (!st->is_copied) {
         st->p = st->end;
         *total += (uint64_t)(end - start);
         return write_all(fd, start, (size_t)(end - start), e);

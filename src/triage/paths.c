@@ -95,11 +95,16 @@ static void unite(struct triage *t)
     t->runs = kept;
 }
 
-/* A run of the store goes by its id. */
+/* A run goes by its id if that finds it. The id also works after the run has been downloaded elsewhere. */
 static void name_all(struct triage *t)
 {
     struct refs_entry *all;
     size_t count;
+    for (size_t i = 0; i < t->runs; i++) {
+        char id[REFS_ID + 1];
+        if (refs_downloaded_id(t->run[i].path, id))
+            snprintf(t->run[i].name, sizeof t->run[i].name, "%s", id);
+    }
     if (!refs_list(&all, &count, NULL))
         return;
     for (size_t i = 0; i < count; i++) {

@@ -67,11 +67,11 @@ job
 recipe 'GitHub Actions' >recipe
 [ "$(yaml '[set(s) <= {"name", "run", "env", "if", "uses", "with"} and ("run" in s) != ("uses" in s) for s in value].count(False)')" = 0 ] ||
     wrong "$name: a step that is none"
-[ "$(yaml 'value[1]["env"]["DRD_STORE"]')" = "\${{ github.workspace }}/drd-runs" ] || wrong "$name: another store"
-[ "$(yaml '[s["if"] for s in value[2:]]' | sort -u)" = "failure()" ] || wrong "$name: steps after a failure that are not for one"
-run "export DRD_STORE=\$PWD/drd-runs; $(yaml 'value[1]["run"]')" 3
-run "$(yaml 'value[2]["run"]')" 1
-[ -d "job/$(yaml 'value[3]["with"]["path"]')" ] || wrong "$name: what is uploaded is not there"
+[ "$(yaml 'value[2]["env"]["DRD_STORE"]')" = "\${{ github.workspace }}/drd-runs" ] || wrong "$name: another store"
+[ "$(yaml '[s["if"] for s in value[3:]]' | sort -u)" = "failure()" ] || wrong "$name: steps after a failure that are not for one"
+run "export DRD_STORE=\$PWD/drd-runs; $(yaml 'value[2]["run"]')" 3
+run "$(yaml 'value[3]["run"]')" 1
+ls job/$(yaml 'value[4]["with"]["path"]') >/dev/null || wrong "$name: what is uploaded is not there"
 found summary.md
 grep -q '^::error title=' out || wrong "$name: no annotation"
 [ -d job/drd-cache ] || wrong "$name: no cache"
@@ -84,7 +84,7 @@ run "$store; $(yaml 'value["test"]["script"]')" 3
 run "$store; $(yaml 'value["test"]["after_script"]')" 1
 found drd.xml "$(yaml 'value["test"]["artifacts"]["reports"]["junit"]')"
 for path in $(yaml 'value["test"]["artifacts"]["paths"] + value["test"]["cache"]["paths"]'); do
-    [ -d "job/$path" ] || wrong "$name: no $path to keep"
+    ls -d job/$path >/dev/null || wrong "$name: no $path to keep"
 done
 grep -q '\[\[ATTACHMENT|drd-runs/runs/' job/drd.xml || wrong "$name: no attachment that GitLab finds"
 

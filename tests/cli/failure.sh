@@ -128,8 +128,12 @@ printf 'limit=3\n' >config
 mkdir store
 export DRD_STORE="$scratch/store"
 expect 0 "$drd" record --keep failure -- /usr/bin/python3 test_limit.py
+grep -q "kept as .*store/passed/.* (@passed)" err || wrong "it does not say where the passing run is"
 expect 128 "$drd" explain
 [ "$(ls store/passed | wc -l)" -eq 1 ] || wrong "the run that passed is not kept aside"
+expect 0 "$drd" ls
+grep -q '^@passed ' out || wrong "drd ls does not list the passing run"
+expect 0 "$drd" diff @passed @passed
 printf 'limit=2\n' >config
 expect 1 "$drd" record --keep failure -- /usr/bin/python3 test_limit.py
 expect 2 "$drd" explain --no-source
@@ -142,7 +146,7 @@ expect 0 "$drd" record --keep failure -o passed.drd -- true
 [ ! -e passed.drd ] || wrong "with -o a run that passed is deleted"
 unset DRD_STORE
 
-# The source tells what a Go test logs from the reason for which it fails, as long as it is that of the recording.
+# The source tells what a Go test logs from the reason for which it fails. Only the source at the time of the recording counts.
 mkdir go
 printf 'package kv\n\tt.Fatal(n, "leaders")\n\tt.Log(err)\n' >go/kv_test.go
 touch -d '1 hour ago' go/kv_test.go
@@ -153,7 +157,11 @@ EOT
 expect 1 env -C go "$drd" record -o "$scratch/go.drd" -- sh test.sh
 expect 2 "$drd" explain --no-source --no-passing go.drd
 says 'FAILED     TestLeader: kv_test.go:2: 2 leaders '
-touch go/kv_test.go
+mv go/kv_test.go go/moved
+expect 2 "$drd" explain --no-source --no-passing go.drd
+says 'FAILED     TestLeader: kv_test.go:2: 2 leaders '
+expect 1 env -C go "$drd" record -o "$scratch/go.drd" -- sh test.sh
+mv go/moved go/kv_test.go
 expect 2 "$drd" explain --no-source --no-passing go.drd
 says 'FAILED     TestLeader: kv_test.go:3: cannot reach n2: timeout '
 

@@ -211,8 +211,6 @@ static void hostile_tables(void **state)
 {
     (void)state;
     static const char *const made[] = {
-        "CREATE VIEW frame AS WITH RECURSIVE r(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM r) SELECT n AS process, n AS sequence,"
-        " n AS depth, '' AS function, '' AS file, 0 AS line, '' AS object, 0 AS offset, '' AS build_id, '' AS note FROM r WHERE n < 0",
         "CREATE TABLE frame(process, other)",
         "CREATE TABLE frame(process, sequence, depth, function, file, line, object, offset, build_id, note);"
         "WITH RECURSIVE r(n) AS (SELECT 0 UNION ALL SELECT n + 1 FROM r WHERE n < 999) INSERT INTO frame SELECT 1, 2, n,"

@@ -43,7 +43,7 @@ static int shell(const char *line)
     char *argv[] = { "name as recorded", "-c", (char *)line, NULL }, *env[] = { "A=b c", NULL };
     struct manifest m = { .exe = "/bin/sh", .program = "/bin/sh", .cwd = "/", .argv = argv, .env = env,
                           .stack_limit = 4 << 20 };
-    struct launch l = { .manifest = &m, .stream = "stream", .errors = "errors" };
+    struct launch l = { .manifest = &m, .stream = "stream", .errors = "errors", .stage = "." };
     struct drd_error e = { 0 };
     pid_t pid;
     int status = -1;
@@ -58,9 +58,9 @@ static void as_recorded(void **state)
     (void)state;
     assert_int_equal(shell("test \"$A\" = 'b c' && test \"$0\" = 'name as recorded'"), 0);
     assert_int_equal(shell("test \"$(ulimit -Ss)\" = 4096"), 0);
-    assert_int_equal(shell("test \"$(cat /proc/self/fd/1000)\" = 'the stream'"), 0);
+    assert_int_equal(shell("read line </proc/self/fd/1000; test \"$line\" = 'the stream'"), 0);
     assert_int_equal(shell("for f in 3 4 5 6 7 8 9; do test ! -e /proc/$$/fd/$f || exit 1; done"), 0);
-    assert_int_equal(shell("grep -q 'SigBlk:.0*$' /proc/self/status && exit 7"), 7 << 8);
+    assert_int_equal(shell("while read key mask; do test $key$mask != SigBlk:0000000000000000 || exit 7; done 2>&- </proc/self/status"), 7 << 8);
 }
 
 static void stderr_is_kept(void **state)
@@ -77,7 +77,7 @@ static void failures_have_words(void **state)
     (void)state;
     char *argv[] = { "x", NULL }, *env[] = { NULL };
     struct manifest m = { .exe = "/nonexistent/server", .program = "", .cwd = "/", .argv = argv, .env = env };
-    struct launch l = { .manifest = &m, .stream = "stream", .errors = "errors" };
+    struct launch l = { .manifest = &m, .stream = "stream", .errors = "errors", .stage = "." };
     struct drd_error e = { 0 };
     pid_t pid;
     write_file("stream", "");

@@ -232,9 +232,19 @@ static void other_tables(void **state)
     make_pack("/bin/a");
     change("ALTER TABLE packed_file RENAME TO f; CREATE VIEW packed_file AS WITH RECURSIVE n(path, executable, size, digest, "
            "build_id) AS (SELECT '/a', 0, 0, x'', '' UNION ALL SELECT path, 0, 0, x'', '' FROM n) SELECT * FROM n");
-    assert_string_equal(lay_out(), ""); /* no pack, as far as we look */
-    rmdir(laid_out);
-    change("DROP VIEW packed_file; CREATE TABLE packed_file(other)");
+    assert_null(store_open(path, STORE_READ, &error));
+    assert_non_null(strstr(error.message, "its schema has the unexpected view 'packed_file'"));
+
+    unlink(path);
+    make_pack("/bin/a");
+    change("CREATE TRIGGER later AFTER INSERT ON fact BEGIN SELECT 1; END");
+    error = (struct drd_error){ 0 };
+    assert_null(store_open(path, STORE_READ, &error));
+    assert_non_null(strstr(error.message, "unexpected trigger"));
+
+    unlink(path);
+    make_pack("/bin/a");
+    change("DROP TABLE packed_file; CREATE TABLE packed_file(other)");
     refused("no such column");
 }
 

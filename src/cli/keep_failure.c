@@ -1,0 +1,90 @@
+#include "cli/keep_failure.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "cli/cmd.h"
+#include "cli/show.h"
+#include "explain/conclusion.h"
+#include "replay/packing.h"
+#include "store/origin.h"
+#include "store/pack.h"
+
+bool keep_stacks(struct store *run, struct verdict_fingerprint *fingerprint, struct drd_error *e)
+{
+    struct store_process *process = NULL;
+    size_t count = 0;
+    if (!store_processes(run, &process, &count, e))
+        return false;
+
+    struct conclusion c;
+    const struct conclusion_run judged = {.store = run, .process = process, .processes = count};
+    bool is_read = conclusion_read(&c, &judged, CONCLUSION_SOURCE | CONCLUSION_ACCOUNT, e);
+    if (is_read) {
+        *fingerprint = c.verdict.fingerprint;
+        conclusion_fini(&c);
+    }
+    store_processes_free(process, count);
+    return is_read;
+}
+
+static void left_out(void *context, const char *line)
+{
+    (void)context;
+    cmd_warn("not stored in the run: %s", line);
+}
+
+static bool pack_to(struct store *run, const char *part, struct drd_error *e)
+{
+    const struct packing_options how = {.symbols = true, .force = true, .notice = left_out};
+    struct packing_totals totals;
+    struct store *pack = pack_copy(run, part, e);
+    bool is_packed = pack && store_begin(pack, e) && packing_fill(run, pack, &how, &totals, e) &&
+                     origin_note(pack, e) && store_commit(pack, e);
+    store_close(pack);
+    return is_packed;
+}
+
+static bool pack_in_place(const char *path, const char *part, struct drd_error *e)
+{
+    struct store *run = store_open(path, STORE_READ, e);
+    if (!run)
+        return false;
+
+    struct drd_error no_stacks = {0};
+    struct verdict_fingerprint fingerprint;
+    if (!keep_stacks(run, &fingerprint, &no_stacks))
+        cmd_warn("source lines are not stored in the run: %s", no_stacks.message);
+    bool is_packed = pack_to(run, part, e);
+    store_close(run);
+    return is_packed && (!rename(part, path) || error_set_errno(e, DRD_EXIT_FATAL, "%s", path));
+}
+
+uint64_t keep_self_contained(const char *path)
+{
+    char part[PATH_MAX + 32];
+    char journal[sizeof part + 16];
+    snprintf(part, sizeof part, "%s.part-%d", path, (int)getpid());
+    snprintf(journal, sizeof journal, "%s-journal", part);
+
+    /* In a child, so that drd exits with the test's status whatever happens here. */
+    fflush(NULL);
+    pid_t pid = fork();
+    if (pid == 0) {
+        struct drd_error e = {0};
+        if (!pack_in_place(path, part, &e))
+            cmd_warn("the programs are not stored in the run: %s", e.message);
+        _exit(0);
+    }
+    int status = 0;
+    while (pid > 0 && waitpid(pid, &status, 0) < 0 && errno == EINTR)
+        ;
+    if (pid < 0 || status)
+        cmd_warn("the programs are not stored in the run; try drd pack");
+    unlink(part);
+    unlink(journal);
+    return show_file_size(path);
+}

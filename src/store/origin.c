@@ -1,0 +1,37 @@
+#include "store/origin.h"
+
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "store/internal.h"
+
+#define ORIGIN_FACT "origin"
+#define ORIGIN_TEXT 96
+
+static bool identity_of(struct store *s, char out[ORIGIN_TEXT])
+{
+    struct statx st;
+    if (statx(s->lock_fd, "", AT_EMPTY_PATH, STATX_INO | STATX_BTIME, &st))
+        return false;
+    if (!(st.stx_mask & STATX_BTIME))
+        st.stx_btime = (struct statx_timestamp){0};
+
+    snprintf(out, ORIGIN_TEXT, "%llu %lld.%09u", (unsigned long long)st.stx_ino, (long long)st.stx_btime.tv_sec,
+             st.stx_btime.tv_nsec);
+    return true;
+}
+
+bool origin_note(struct store *s, struct drd_error *e)
+{
+    char identity[ORIGIN_TEXT];
+    return !identity_of(s, identity) || store_fact_set(s, ORIGIN_FACT, identity, e);
+}
+
+bool origin_is_local(struct store *s)
+{
+    char identity[ORIGIN_TEXT];
+    char noted[ORIGIN_TEXT];
+    return identity_of(s, identity) && store_fact(s, ORIGIN_FACT, noted, sizeof noted) && !strcmp(identity, noted);
+}

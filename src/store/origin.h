@@ -1,0 +1,12 @@
+/* Whether a run file is the very file that DRD recorded on this machine. A copy or a download is not: it has another
+ * inode and birth time, which whoever made the file could not know in advance. */
+#ifndef DRD_STORE_ORIGIN_H
+#define DRD_STORE_ORIGIN_H
+
+#include "store/store.h"
+
+/* Notes the file's identity in the run. */
+bool origin_note(struct store *s, struct drd_error *e);
+bool origin_is_local(struct store *s);
+
+#endif
