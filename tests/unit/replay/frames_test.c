@@ -229,7 +229,7 @@ static void hostile_tables(void **state)
         s = store_open(path, STORE_READ, &e);
         assert_true(store_processes(s, &process, &count, &e));
         replay_frames(s, process, count, process[0].number, 2, frame, FRAMES_MAX, &found, note, &e);
-        assert_int_equal(found, i == 2 ? FRAMES_MAX : 0);
+        assert_int_equal(found, i == 1 ? FRAMES_MAX : 0);
         run_close(s, process, count);
     }
 }
