@@ -18,7 +18,8 @@ struct verdict_style;
 
 struct stall_line {
     struct sentence says;
-    char event[96]; /* "" if it has none */
+    const void *source; /* the incident or process that it reports, if several members may lead to it */
+    char event[96];     /* "" if it has none */
 };
 
 struct stall {

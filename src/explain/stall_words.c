@@ -32,6 +32,7 @@ static struct sentence *line_begin(const struct stall_inquiry *q, struct stall_l
 {
     const struct store_process *p = at.time ? store_process_find(q->process, q->processes, at.process) : NULL;
     sentence_begin(&line->says);
+    line->source = NULL;
     *line->event = '\0';
     if (p)
         event_name(p, at.sequence, line->event, sizeof line->event);
@@ -215,16 +216,26 @@ static void say_disk(const struct stall_inquiry *q, const struct stall_obstacle 
     }
 }
 
-/* One fault may stand between a node and several members. */
-static bool is_said(const struct stall *stall)
+static bool is_reported(const struct stall *stall, const void *source)
 {
-    char last[SENTENCE_MAX], other[SENTENCE_MAX];
-    sentence_text(&stall->cause[stall->causes - 1].says, last, sizeof last);
-    for (size_t i = 0; i + 1 < stall->causes; i++) {
-        if (!strcmp(last, sentence_text(&stall->cause[i].says, other, sizeof other)))
+    for (size_t i = 0; i < stall->causes; i++) {
+        if (stall->cause[i].source == source)
             return true;
     }
     return false;
+}
+
+static struct sentence *cause_of(const struct stall_inquiry *q, const void *source, struct flow_at at)
+{
+    struct sentence *s = stall_cause(q, at);
+    q->stall->cause[q->stall->causes - 1].source = source;
+    return s;
+}
+
+/* A node that is isolated is cut off from all members by one fault. */
+static bool is_isolation(const struct stall_obstacle *o)
+{
+    return o->kind == OBSTACLE_PARTITION && !strchr(o->incident->text, ' ');
 }
 
 static bool is_member(const struct stall_inquiry *q, const char *name)
@@ -244,15 +255,12 @@ static void say_absent_servers(const struct stall_inquiry *q, int viewer)
     for (size_t n = 0; own && own->exe && n < q->processes; n++) {
         const struct store_process *p = &q->process[n];
         if (!p->exe || strcmp(p->exe, own->exe) != 0 || p->incarnation > 1 || store_process_is_helper(p) ||
-            p->start > q->evidence->to || is_member(q, p->node))
+            p->start > q->evidence->to || is_member(q, p->node) || is_reported(q->stall, p))
             continue;
-        sentence_say(stall_cause(q, (struct flow_at){0}), "{} was started, but never took part in Raft.",
+        sentence_say(cause_of(q, p, (struct flow_at){0}), "{} was started, but never took part in Raft.",
                      say_node(p->node));
         const struct stall_obstacle o = stall_obstacle_of_absent(q, viewer, p->node);
-        if (is_said(q->stall))
-            q->stall->causes--;
-        else
-            stall_say_obstacle(q, &o);
+        stall_say_obstacle(q, &o);
     }
     q->stall->is_injected = was_injected;
 }
@@ -263,13 +271,12 @@ void stall_say_dead_address(const struct stall_inquiry *q, int viewer)
     for (const struct incident *i = NULL; (i = incidents_next(q->incidents, i, INCIDENT_CALL_FAILED, name));) {
         const bool is_dead = i->call == SYS_connect && strchr(i->text, ':') && i->until > q->evidence->to &&
                              (!i->other || !is_member(q, i->other->node));
-        if (!is_dead || i->last.time < q->evidence->from || q->stall->causes == STALL_CAUSES)
+        if (!is_dead || i->last.time < q->evidence->from || q->stall->causes == STALL_CAUSES ||
+            is_reported(q->stall, i))
             continue;
-        sentence_say(stall_cause(q, i->at), "{} failed to connect to {} {} ({}).", say_node(name), say_text(i->text),
+        sentence_say(cause_of(q, i, i->at), "{} failed to connect to {} {} ({}).", say_node(name), say_text(i->text),
                      say_times(i->count), say_error(i->error));
-        if (!is_said(q->stall))
-            return;
-        q->stall->causes--;
+        return;
     }
 }
 
@@ -318,7 +325,12 @@ void stall_say_obstacle(const struct stall_inquiry *q, const struct stall_obstac
         return;
     }
 
-    struct sentence *s = stall_cause(q, i ? i->at : (struct flow_at){0});
+    q->stall->is_injected |= o->kind == OBSTACLE_DOWN || o->kind == OBSTACLE_PAUSED || o->kind == OBSTACLE_PARTITION;
+    const bool is_same_for_all = i && (i->kind != INCIDENT_FAULT || is_isolation(o));
+    if (is_same_for_all && is_reported(q->stall, i))
+        return;
+
+    struct sentence *s = cause_of(q, i, i ? i->at : (struct flow_at){0});
     switch (o->kind) {
     case OBSTACLE_DOWN: say_down(q, s, o); break;
     case OBSTACLE_PARTITION: say_partition(q, s, o); break;
@@ -339,9 +351,6 @@ void stall_say_obstacle(const struct stall_inquiry *q, const struct stall_obstac
         break;
     default: say_connect(s, o); break;
     }
-    q->stall->is_injected |= o->kind == OBSTACLE_DOWN || o->kind == OBSTACLE_PAUSED || o->kind == OBSTACLE_PARTITION;
-    if (is_said(q->stall))
-        q->stall->causes--;
 }
 
 /* ---- silence ---- */
