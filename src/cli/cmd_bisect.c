@@ -43,7 +43,7 @@ static int state_file(const struct bisect *b, const struct raft_until *u, const 
     FILE *out = fd >= 0 ? fdopen(dup(fd), "w") : NULL;
     struct json_writer j;
     if (!out) {
-        error_set_errno(e, DRD_EXIT_CANNOT, "cannot hand the state to the check");
+        error_set_errno(e, DRD_EXIT_CANNOT, "cannot pass the state to the check");
         if (fd >= 0)
             close(fd);
         return -1;
@@ -53,7 +53,7 @@ static int state_file(const struct bisect *b, const struct raft_until *u, const 
     bool good = !ferror(out);
     if ((fclose(out) == 0) & good && lseek(fd, 0, SEEK_SET) == 0)
         return fd;
-    error_set_errno(e, DRD_EXIT_CANNOT, "cannot hand the state to the check");
+    error_set_errno(e, DRD_EXIT_CANNOT, "cannot pass the state to the check");
     close(fd);
     return -1;
 }
@@ -86,7 +86,7 @@ static enum answer answer_of(int status, const struct bisect *b, struct drd_erro
     if (code < 0)
         error_set(e, DRD_EXIT_CANNOT, "%s was killed by signal %d: the search ends", b->check[0], WTERMSIG(status));
     else
-        error_set(e, DRD_EXIT_CANNOT, "%s ended with %d: the search ends (0 good, 125 skip, 1 to 127 bad)", b->check[0], code);
+        error_set(e, DRD_EXIT_CANNOT, "%s exited with status %d: the search ends (0 good, 125 skip, 1 to 127 bad)", b->check[0], code);
     return BROKEN;
 }
 
@@ -162,7 +162,7 @@ static bool limits(struct bisect *b, struct place *good, struct place *bad)
     if (at_end == BROKEN)
         return false;
     if (!b->whole.model->nodes)
-        return error_set(e, DRD_EXIT_NOTHING, "no Raft in this run: no message, file or mark that DRD knows as such");
+        return error_set(e, DRD_EXIT_NOTHING, "no Raft in this run: DRD recognized no message, file or mark");
     if (at_end != BAD)
         return error_set(e, DRD_EXIT_NOTHING, "the check does not fail at the end of the run%s",
                          at_end == SKIP ? ": it skips" : "");
@@ -205,7 +205,7 @@ static void say(const struct bisect *b, enum answer answer, const struct place *
     say_place(b, "last good", good);
     say_place(b, "first bad", bad);
     if (answer == SKIP)
-        printf("the %" PRIu64 " events between could not be judged\n", bad->events - good->events - 1);
+        printf("the %" PRIu64 " events between could not be checked\n", bad->events - good->events - 1);
     char both[2 * PATH_MAX], word[2 * PATH_MAX];
     snprintf(both, sizeof both, "%s@%s", b->run, bad->name);
     printf("%" PRIu64 " checks; the event in full: drd show %s\n", b->checks, text_shell_word(both, word, sizeof word));

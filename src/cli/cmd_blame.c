@@ -17,7 +17,7 @@ static bool read_index(const char *text, uint64_t *index, struct drd_error *e)
     errno = 0;
     *index = strtoull(text, &end, 10);
     if (!isdigit((unsigned char)*text) || *end || errno || !*index)
-        return error_set(e, DRD_EXIT_USAGE, "'%s' is not an index of a log: a number from 1 on", text);
+        return error_set(e, DRD_EXIT_USAGE, "'%s' is not a log index: expected a number of at least 1", text);
     return true;
 }
 
@@ -44,7 +44,7 @@ static bool report(struct cmd_context *c, const struct run_view *v, const struct
     if (seen)
         say(c, &r);
     else if (!b->model->nodes)
-        error_set(&c->error, DRD_EXIT_NOTHING, "no Raft in this run: no message, file or mark that DRD knows as such");
+        error_set(&c->error, DRD_EXIT_NOTHING, "no Raft in this run: DRD recognized no message, file or mark");
     else
         error_set(&c->error, DRD_EXIT_NOTHING, "no entry was seen at index %" PRIu64 " (the logs reach %" PRIu64 ")", b->index,
                   b->last);

@@ -135,7 +135,7 @@ static void check_kernel(struct finding *f)
 }
 
 #ifdef __aarch64__
-#define SECCOMP_ALONE FINE, "seccomp, which arm64 has in the place of Syscall User Dispatch"
+#define SECCOMP_ALONE FINE, "seccomp, which arm64 uses instead of Syscall User Dispatch"
 #else
 #define SECCOMP_ALONE POORER, "seccomp: slower than Syscall User Dispatch, which this kernel lacks (Linux 5.11 has it)"
 #endif
@@ -145,7 +145,7 @@ static void check_trap(struct finding *f)
 {
     int dispatch = in_child(try_dispatch), seccomp = in_child(try_seccomp);
     if (!dispatch)
-        found(f, FINE, seccomp ? "Syscall User Dispatch (no seccomp to fall back on)" : "Syscall User Dispatch; seccomp could stand in");
+        found(f, FINE, seccomp ? "Syscall User Dispatch (no seccomp to fall back on)" : "Syscall User Dispatch; seccomp is available as a fallback");
     else if (!seccomp)
         found(f, SECCOMP_ALONE);
     else
@@ -155,7 +155,7 @@ static void check_trap(struct finding *f)
 
 static void check_layout(struct finding *f)
 {
-    found(f, FINE, "DRD's own loader chooses them: nodes get the same in every run");
+    found(f, FINE, "DRD's own loader chooses them: they are the same in every run");
 }
 
 static void check_tsc(struct finding *f)
@@ -180,7 +180,7 @@ static void check_spool(struct finding *f)
     unsigned long long room = (unsigned long long)v.f_bavail * v.f_frsize;
     f->level = room < SPOOL_WANTED ? POORER : FINE;
     snprintf(f->text, sizeof f->text, "/dev/shm has %s free%s", text_size(room, text, sizeof text),
-             room < SPOOL_WANTED ? ": little for a busy cluster; the size of /dev/shm is a mount option (docker: --shm-size)" : "");
+             room < SPOOL_WANTED ? ": too little for a busy cluster; the size of /dev/shm is a mount option (docker: --shm-size)" : "");
 }
 
 /* The text that the loader holds, into `stamp`; "" if there is none: it is older than such texts, or cut short. */
@@ -208,7 +208,7 @@ static void read_stamp(const char *path, char *stamp, size_t size)
 /* Every program that is recorded or replayed is started by it. */
 static void check_loader(struct finding *f)
 {
-    static const char remedy[] = "Build drd whole (cmake --build), or install its package again";
+    static const char remedy[] = "Build all of drd (cmake --build), or reinstall its package";
     char path[PATH_MAX], stamp[128];
     f->level = BROKEN;
     if (!installed_find("drd_loader", path)) {
@@ -224,7 +224,7 @@ static void check_loader(struct finding *f)
     if (f->level == FINE)
         snprintf(f->text, sizeof f->text, "%.500s", path);
     else
-        snprintf(f->text, sizeof f->text, "%.300s is of another build than drd%s%.60s%s. %s", path, *stamp ? " (" : "", stamp,
+        snprintf(f->text, sizeof f->text, "%.300s is from a different build than drd%s%.60s%s. %s", path, *stamp ? " (" : "", stamp,
                  *stamp ? ")" : "", remedy);
 }
 
@@ -260,7 +260,7 @@ static void check_debugger(struct finding *f)
     else if (!gdb)
         found(f, POORER, "gdb is not installed: drd replay --gdb needs it (apt-get install gdb)");
     else
-        found(f, FINE, "gdb is there and may attach");
+        found(f, FINE, "gdb is installed and may attach");
 }
 
 static const struct check {

@@ -144,7 +144,7 @@ static bool judged_prove(struct judged *j, struct drd_error *e)
     if (!p)
         return false;
     if (!p->stopped && !proof_keep(j->v.store, p))
-        cmd_warn("%s cannot be written: what the runs said is not kept in it", j->v.path);
+        cmd_warn("%s cannot be written: the results are not saved in it", j->v.path);
     verdict_proof(&j->conclusion.verdict, p);
     return true;
 }
@@ -152,12 +152,12 @@ static bool judged_prove(struct judged *j, struct drd_error *e)
 static bool prove_usage(struct drd_error *e)
 {
     if ((times || jobs) && !prove_it)
-        return error_set(e, DRD_EXIT_USAGE, "--%s goes with --prove", times ? "times" : "jobs");
+        return error_set(e, DRD_EXIT_USAGE, "--%s requires --prove", times ? "times" : "jobs");
     if (prove_it && bisect)
-        return error_set(e, DRD_EXIT_USAGE, "--prove does not go with --bisect");
+        return error_set(e, DRD_EXIT_USAGE, "--prove cannot be used with --bisect");
     if (times < 0 || times > PROOF_TIMES)
-        return error_set(e, DRD_EXIT_USAGE, "--times wants a number from 1 to %d", PROOF_TIMES);
-    return (jobs >= 0 && jobs <= EXPLORE_JOBS) || error_set(e, DRD_EXIT_USAGE, "--jobs wants a number from 1 to %d", EXPLORE_JOBS);
+        return error_set(e, DRD_EXIT_USAGE, "--times expects a number from 1 to %d", PROOF_TIMES);
+    return (jobs >= 0 && jobs <= EXPLORE_JOBS) || error_set(e, DRD_EXIT_USAGE, "--jobs expects a number from 1 to %d", EXPLORE_JOBS);
 }
 
 /* ---- for git bisect run ---- */
@@ -210,7 +210,7 @@ static int bisect_exit(const struct verdict *v, const char *wanted, const char *
 
 static void bisect_print(const struct verdict *v, int code, const char *found)
 {
-    fputs(code == DRD_EXIT_OK ? "good" : code == DRD_EXIT_DIFFERS ? "bad" : "cannot be judged", stdout);
+    fputs(code == DRD_EXIT_OK ? "good" : code == DRD_EXIT_DIFFERS ? "bad" : "cannot be checked", stdout);
     if (*found)
         printf("  fingerprint %s", found);
     if (v->finding) {
@@ -256,7 +256,7 @@ static int run_explain(struct cmd_context *c)
     struct judged j;
     struct triage_result result;
     if (same && !bisect) {
-        error_set(&c->error, DRD_EXIT_USAGE, "--same goes with --bisect");
+        error_set(&c->error, DRD_EXIT_USAGE, "--same requires --bisect");
         return cmd_failed(c);
     }
     if (!prove_usage(&c->error) || (prove_it && !installed_drives(&c->error)))

@@ -57,7 +57,7 @@ static bool until_read(struct search_options *o, struct drd_error *e)
 {
     bool class = until && (until[0] == 'T' || until[0] == 'L') && strlen(until) == 3 && strspn(until + 1, "0123456789") == 2;
     if (until && !class && strcmp(until, "failure") && strcmp(until, "violation"))
-        return error_set(e, DRD_EXIT_USAGE, "--until %.64s: not failure, violation or a class of mistakes such as T07", until);
+        return error_set(e, DRD_EXIT_USAGE, "--until %.64s: not failure, violation or a bug class such as T07", until);
     o->until = !until ? TRIAGE_HEALTHY : strcmp(until, "failure") ? TRIAGE_VIOLATION : TRIAGE_CHECK;
     if (class && until[0] == 'L')
         o->until = TRIAGE_HANG;
@@ -80,16 +80,16 @@ static bool model_look(struct search_options *o, struct drd_error *e)
 static bool options_read(struct search_options *o, struct drd_error *e)
 {
     if (jobs < 0 || runs < 0 || first < 0)
-        return error_set(e, DRD_EXIT_USAGE, "--%s wants a number of at least 1", jobs < 0 ? "jobs" : runs < 0 ? "runs" : "first");
+        return error_set(e, DRD_EXIT_USAGE, "--%s expects a number of at least 1", jobs < 0 ? "jobs" : runs < 0 ? "runs" : "first");
     if (recovery < 0)
         return error_set(e, DRD_EXIT_USAGE, "--recover-within must not be negative");
     o->setting.recovery = (uint64_t)recovery;
     if (!seeds_read(o, e) || (duration && !duration_read(duration, &o->seconds, e)))
         return false;
     if (seeds && first)
-        return error_set(e, DRD_EXIT_USAGE, "--seeds says which is the first; --first cannot say it again");
+        return error_set(e, DRD_EXIT_USAGE, "--first cannot be used with --seeds, which sets the first seed");
     if (seeds && runs)
-        return error_set(e, DRD_EXIT_USAGE, "--seeds says how many runs there are; --runs cannot say it again");
+        return error_set(e, DRD_EXIT_USAGE, "--runs cannot be used with --seeds, which sets the number of runs");
     if (!until_read(o, e))
         return false;
     o->runs = runs ? (uint64_t)runs : duration || seeds ? 0 : RUNS_STANDARD;
@@ -113,7 +113,7 @@ static void show_progress(void *context)
     const struct search_options *o = &s->options;
     uint64_t total = o->to || o->from ? o->to - o->from + 1 : o->runs;
     size_t found = search_failures(s);
-    snprintf(w->words, sizeof w->words, "%" PRIu64 " runs, %.2f virtual hours, %zu failure%s", s->done,
+    snprintf(w->words, sizeof w->words, "%" PRIu64 " runs, %.2f simulated hours, %zu failure%s", s->done,
              (double)s->world / 3.6e12, found, found == 1 ? "" : "s");
     w->bar.what = w->words;
     if (total)
@@ -177,7 +177,7 @@ static void print_sum(const struct cmd_context *c, const struct search *s)
     for (size_t k = 0, shown = 0; k < TRIAGE_KINDS; k++)
         if (s->count[k])
             printf("%s%s %zu", shown++ ? ", " : "  (", triage_kinds[k].id, s->count[k]);
-    printf("%s; %s of the world's time in %s, %zu situations", s->done ? ")" : "",
+    printf("%s; %s of simulated time in %s, %zu cluster states", s->done ? ")" : "",
            text_duration(s->world, world, sizeof world), text_duration((uint64_t)(s->real * 1e9), length, sizeof length),
            s->seen_count);
     printf(s->resumed ? ", %" PRIu64 " of the runs from before\n" : "\n", s->resumed);

@@ -70,7 +70,7 @@ static bool bound_parse(struct log *l, const char *option, const char *text, str
     }
     double seconds;
     if (!args_duration(text, &seconds) || seconds > 1e9)
-        return error_set(e, DRD_EXIT_USAGE, "--%s wants an event such as n2@4711 or seconds such as 12.5, not '%s'", option,
+        return error_set(e, DRD_EXIT_USAGE, "--%s expects an event such as n2@4711 or seconds such as 12.5, not '%s'", option,
                          text);
     out->time = l->view.begin + (uint64_t)(seconds * 1e9);
     return true;
@@ -250,7 +250,7 @@ static int run_log(struct cmd_context *c)
 {
     struct log l = { .c = c };
     if (options.graph && c->json) {
-        error_set(&c->error, DRD_EXIT_USAGE, "--graph is for people: --json shows the same events without it");
+        error_set(&c->error, DRD_EXIT_USAGE, "--graph cannot be used with --json");
         return cmd_failed(c);
     }
     if (!run_view_open(&l.view, c->argc ? c->argv[0] : NULL, &c->error))

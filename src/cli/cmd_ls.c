@@ -317,14 +317,14 @@ static bool list(struct cmd_context *c, const struct triage *t, struct listed_ru
         print_table(c, run, shown);
     for (size_t i = 0; i < runs; i++)
         listed_run_fini(&run[i]);
-    return runs || !t->runs || error_set(&c->error, DRD_EXIT_NOTHING, "none of %zu runs fits", t->runs);
+    return runs || !t->runs || error_set(&c->error, DRD_EXIT_NOTHING, "none of %zu runs matches", t->runs);
 }
 
 static int run_ls(struct cmd_context *c)
 {
     struct triage t = {0};
     if (most < 0) {
-        error_set(&c->error, DRD_EXIT_USAGE, "--count wants a number of at least 1");
+        error_set(&c->error, DRD_EXIT_USAGE, "--count expects a number of at least 1");
         return cmd_failed(c);
     }
     bool good = runs_find(c, &t);

@@ -88,7 +88,7 @@ static void left_out(void *context, const char *line)
 static bool check_run(struct store *run, struct drd_error *e)
 {
     if (redact_is(run))
-        return error_set(e, DRD_EXIT_FATAL, "%s: it is redacted already: no replay would need what a pack has", store_path(run));
+        return error_set(e, DRD_EXIT_FATAL, "%s: it is redacted already, so it cannot be replayed and needs no pack", store_path(run));
     return !store_is_unfinished(run) || error_set(e, DRD_EXIT_FATAL, "%s: unfinished: its recorder was killed; `drd fsck --repair` "
                                                    "finishes the run", store_path(run));
 }
@@ -187,9 +187,10 @@ static int run_pack(struct cmd_context *c)
         return cmd_failed(c);
     (c->json ? say_json : say)(out, path, &totals);
     if (options.redact)
-        cmd_warn("%s holds digests for contents; names of nodes and programs, addresses, sizes and times are in it as they are", out);
+        cmd_warn("%s holds digests instead of contents; node and program names, addresses, sizes and times are unchanged", out);
     else
-        cmd_warn("%s holds all that the nodes sent, read and wrote, their arguments and environment: secrets too", out);
+        cmd_warn("%s holds all that the nodes sent, read and wrote, their arguments and environment, including "
+                 "secrets", out);
     return DRD_EXIT_OK;
 }
 

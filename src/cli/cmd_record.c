@@ -69,7 +69,7 @@ static bool read_options(struct cmd_context *c, struct recorder_options *o, stru
         .command = c->argc ? c->argv : NULL, .warn = print_warning,
     };
     if (timeout < 0 || timeout / 1000 > INT_MAX)
-        return error_set(&c->error, DRD_EXIT_USAGE, "--timeout wants a number of seconds");
+        return error_set(&c->error, DRD_EXIT_USAGE, "--timeout expects a number of seconds");
     o->timeout = (uint64_t)timeout;
     for (size_t i = 0; i < nodes.count; i++)
         if (!node_list_add(&o->nodes, nodes.item[i], '=', &c->error))
@@ -97,7 +97,7 @@ static void print_end(const struct recorder_options *o, const struct recorder_re
     if (!s->complete)
         cmd_warn("the run is incomplete: %s", s->incomplete);
     else if (!s->processes)
-        cmd_warn("no process was recorded; drd doctor tells whether DRD is whole");
+        cmd_warn("no process was recorded; run drd doctor to check the installation");
     fprintf(stderr, "drd: recorded %s: %s, %s events, %s; ", o->output,
             text_members(s->nodes, s->helpers, members, sizeof members), text_count(s->events, events, sizeof events),
             text_size(result->file_size, size, sizeof size));

@@ -77,7 +77,7 @@ static bool want_start(struct job *job, struct drd_error *e)
         if (job->wanted[i] && job->process[i].events && ++found)
             job->replay.until_process = job->process[i].number;
     job->replay.until = 1; /* 0 is the record of the start itself */
-    return found == 1 || error_set(e, DRD_EXIT_USAGE, "--gdb wants one process: name an event with --until, as in RUN:n1@317");
+    return found == 1 || error_set(e, DRD_EXIT_USAGE, "--gdb needs one process: name an event with --until, as in RUN:n1@317");
 }
 
 static bool choose(struct job *job, const char *event, struct drd_error *e)

@@ -161,7 +161,7 @@ static int run_report(struct cmd_context *c)
     struct diff d = {.lanes = 0};
     struct report *r = xcalloc(1, sizeof *r);
     bool good = (options.max_size && options.max_size <= REPORT_SIZE_MOST) ||
-                error_set(&c->error, DRD_EXIT_USAGE, "--max-size wants at most 16M");
+                error_set(&c->error, DRD_EXIT_USAGE, "--max-size expects at most 16M");
     r->runs = c->argc > 1 ? 2 : 1;
     r->max_size = options.max_size;
     for (size_t i = 0; good && i < r->runs; i++)

@@ -101,7 +101,7 @@ static int run_show(struct cmd_context *c)
         return cmd_failed(c);
     bool ok = true;
     if (options.frames && !*v.event)
-        ok = error_set(&c->error, DRD_EXIT_USAGE, "--frames wants an event, as in RUN@n2@4711");
+        ok = error_set(&c->error, DRD_EXIT_USAGE, "--frames expects an event, as in RUN@n2@4711");
     ok = ok && (*v.event ? show_event(c, &v) : run_view_index(&v, &c->error) && show_run(c, &v));
     run_view_close(&v);
     return ok ? DRD_EXIT_OK : cmd_failed(c);

@@ -64,7 +64,7 @@ static void tell_parting(void *context, const char *where)
 {
     struct telling *t = context;
     progress_finish(&t->bar);
-    cmd_warn("the run does not come out the same here (another build? other files?), though it fails the same way; first difference %s", where);
+    cmd_warn("the run diverges here (another build? other files?), though it fails the same way; first difference %s", where);
 }
 
 static void print_end(const struct shrink_origin *from, const struct shrink_result *r, const char *path)
@@ -75,7 +75,7 @@ static void print_end(const struct shrink_origin *from, const struct shrink_resu
     printf("%s -> %s events, %" PRIu64 " -> %" PRIu64 " faults, %" PRIu64 " -> %" PRIu64 " messages of Raft before it, %" PRIu64
            " runs in %.1f s%s\n\n",
            text_count(b->events, before, sizeof before), text_count(a->events, after, sizeof after), b->faults, a->faults,
-           b->messages, a->messages, r->tries, r->seconds, r->stopped ? "; stopped, it may get smaller" : "");
+           b->messages, a->messages, r->tries, r->seconds, r->stopped ? "; stopped early, it may shrink further" : "");
     for (char *rest = text, *line; rest && (line = strsep(&rest, "\n")) && *line;) {
         escape_terminal(line, stdout);
         putchar('\n');
@@ -206,7 +206,7 @@ static int run_shrink(struct cmd_context *c)
     struct refs_entry target = {0};
     char path[PATH_MAX], scratch[PATH_MAX] = "";
     if (jobs < 0)
-        return error_set(&c->error, DRD_EXIT_USAGE, "--jobs wants a number of at least 1"), cmd_failed(c);
+        return error_set(&c->error, DRD_EXIT_USAGE, "--jobs expects a number of at least 1"), cmd_failed(c);
     bool good = refs_resolve(c->argc ? c->argv[0] : "@", path, &c->error) && shrink_origin_read(&from, path, &c->error) &&
                 target_choose(&target, &c->error) && scratch_make(target.path, scratch, &c->error);
     good = good && shrink_in(c, &from, target.path, scratch);

@@ -101,7 +101,7 @@ static bool arguments_fit(struct cmd_context *c)
     if (!follow_run && !c->argc)
         return error_set(&c->error, DRD_EXIT_USAGE, "no command to run; or --follow RUN");
     if (follow_run && c->argc)
-        return error_set(&c->error, DRD_EXIT_USAGE, "--follow goes on with what was recorded: it takes no command");
+        return error_set(&c->error, DRD_EXIT_USAGE, "--follow resumes the recorded command: it takes no command");
     if (follow_event && !follow_run)
         return error_set(&c->error, DRD_EXIT_USAGE, "--from needs --follow RUN");
     return true;
@@ -122,7 +122,7 @@ static int run(struct cmd_context *c)
                                  .recovery = recovery > 0 ? (uint64_t)recovery : 0,
                                  .patience = patience > 0 ? (uint64_t)patience * 1000000000u : 0};
     const char *below = limit < 0 ? "--limit" : patience < 0 ? "--patience" : NULL;
-    bool ok = arguments_fit(c) && (!below || error_set(&c->error, DRD_EXIT_USAGE, "%s: a time is not below zero", below));
+    bool ok = arguments_fit(c) && (!below || error_set(&c->error, DRD_EXIT_USAGE, "%s: a time must not be negative", below));
     ok = ok && (recovery >= 0 || error_set(&c->error, DRD_EXIT_USAGE, "--recover-within must not be negative"));
     ok = ok && (!plan_file || plan_load(&plan, plan_file, &c->error));
     ok = ok && (!model_file || model_file_read(&model, model_file, &c->error));

@@ -50,7 +50,7 @@ static bool is_blank(const char *text)
 
 static bool refused(struct drd_error *e)
 {
-    return error_set(e, DRD_EXIT_USAGE, "only reads; to change something, copy the run and open the copy with sqlite3");
+    return error_set(e, DRD_EXIT_USAGE, "only reads; to make changes, copy the run and open the copy with sqlite3");
 }
 
 /* SQLite's words, and where they do not help, ours. */

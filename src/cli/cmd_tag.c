@@ -87,7 +87,7 @@ static int run_tag(struct cmd_context *c)
 {
     bool good;
     if (options.delete && c->argc != 1)
-        good = error_set(&c->error, DRD_EXIT_USAGE, "--delete wants the name of one tag");
+        good = error_set(&c->error, DRD_EXIT_USAGE, "--delete expects one tag name");
     else if (options.delete)
         good = tags_delete(c->argv[0], &c->error);
     else

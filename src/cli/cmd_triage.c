@@ -131,7 +131,7 @@ static int run_triage(struct cmd_context *c)
     FILE *xml = NULL, *summary = NULL;
     char store[PATH_MAX], *here = ".";
     if (jobs < 0)
-        return error_set(&c->error, DRD_EXIT_USAGE, "--jobs wants a number of at least 1"), cmd_failed(c);
+        return error_set(&c->error, DRD_EXIT_USAGE, "--jobs expects a number of at least 1"), cmd_failed(c);
     bool good = (!known || !access(known, R_OK) || error_set_errno(&c->error, DRD_EXIT_FATAL, "cannot read %s", known)) &&
                 (c->argc ? triage_collect(&t, c->argv, (size_t)c->argc, &c->error) : collect_here(&t, here, store, &c->error)) &&
                 open_output(junit, "w", &xml, &c->error) && open_output(markdown, "a", &summary, &c->error) &&

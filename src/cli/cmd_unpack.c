@@ -48,7 +48,7 @@ static bool choose(struct store *pack, struct refs_entry *run, struct drd_error 
     store_fact(pack, "packed_as", name, sizeof name);
     if (!refs_adopt(name, run, &taken, e))
         return false;
-    return !taken || options.force || error_set(e, DRD_EXIT_FATAL, "%s: a run of this name is there; --force replaces it", run->id);
+    return !taken || options.force || error_set(e, DRD_EXIT_FATAL, "%s: a run with this name exists; --force replaces it", run->id);
 }
 
 /* Under another name until all of it is there. */

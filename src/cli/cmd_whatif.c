@@ -200,10 +200,10 @@ static bool change_add(struct whatif *w, enum plan_kind kind, const char *word, 
     bool with_value = kind != PLAN_DROP && kind != PLAN_CRASH;
     struct plan_step s = {.kind = kind};
     if (with_value != (equals != NULL))
-        return error_set(e, DRD_EXIT_USAGE, "--%s %s: wants an event%s", word, text, with_value ? " and a value, EVENT=VALUE" : " alone");
+        return error_set(e, DRD_EXIT_USAGE, "--%s %s: expects an event%s", word, text, with_value ? " and a value, EVENT=VALUE" : " alone");
     snprintf(name, sizeof name, "%.*s", (int)(equals ? equals - text : (long)strlen(text)), text);
     if (with_value && !value_read(kind, equals + 1, &s))
-        return error_set(e, DRD_EXIT_USAGE, "--%s %s: '%s' is no value for that", word, text, equals + 1);
+        return error_set(e, DRD_EXIT_USAGE, "--%s %s: '%s' is not a valid value", word, text, equals + 1);
     if (!event_find(w->view.store, name, &s.process, &s.event, e) || !message_meant(w, kind, &s, e))
         return false;
     if (w->whats < 8)
@@ -221,9 +221,9 @@ static bool order_add(struct whatif *w, const char *first, const char *second, s
     bool one = s.other == s.process;
     s.value = (int64_t)other;
     if (one && other <= s.event)
-        return error_set(e, DRD_EXIT_CANNOT, "--before %s %s: that is so already", first, second);
+        return error_set(e, DRD_EXIT_CANNOT, "--before %s %s: the events are already in this order", first, second);
     if (!message_sent(w, &s) && one)
-        return error_set(e, DRD_EXIT_CANNOT, "--before %s %s: both are of one process, and the second receives no message that could wait",
+        return error_set(e, DRD_EXIT_CANNOT, "--before %s %s: both events are in one process, and the second receives no message that could be delayed",
                          first, second);
     if (w->whats < 8)
         snprintf(w->what[w->whats++], sizeof w->what[0], "%s before %s", first, second);
@@ -281,7 +281,7 @@ static void count(struct tally *t, const struct explore_outcome *o, const char *
     t->violated += violated;
     t->same += violated && !strcmp(o->result.fingerprint, fingerprint);
     if (!*t->title || violated)
-        snprintf(t->title, sizeof t->title, "%s", *o->result.title ? o->result.title : "nothing broken was seen");
+        snprintf(t->title, sizeof t->title, "%s", *o->result.title ? o->result.title : "no violation was seen");
 }
 
 /* From $TMPDIR to where it is kept, which may be another file system. */
@@ -346,10 +346,11 @@ static void tally_print(const char *name, const struct tally *t)
     if (t->violated)
         printf(", %u with the same fingerprint", t->same);
     if (t->broken)
-        printf("; %u could not be judged: %s", t->broken, t->why);
+        printf("; %u could not be checked: %s", t->broken, t->why);
     printf("; %s\n", t->title);
     if (t->missed)
-        printf("           in %u of them a change could not be made: no such event there, or it cannot be changed so\n", t->missed);
+        printf("           in %u of them a change could not be made: no such event there, or it cannot be changed in "
+               "this way\n", t->missed);
 }
 
 static void tally_json(struct json_writer *j, const char *key, const struct tally *t)
@@ -388,10 +389,10 @@ static void print_text(const struct whatif *w, const struct tally tally[2])
     for (unsigned i = 0; i < w->whats; i++)
         printf("%s%s\n", i ? "           " : "CHANGE     ", w->what[i]);
     if (*w->origin.recording)
-        printf("NEW FROM   %s, %.6f s after the run began; before it every stream is as it was recorded\n", w->name, (double)w->from / 1e9);
+        printf("NEW FROM   %s, %.6f s after the run began; all earlier events are as recorded\n", w->name, (double)w->from / 1e9);
     else
-        printf("NEW FROM   %.6f s of the world on%s\n", (double)w->from / 1e9,
-               seeds > 0 ? ", with fresh seeds" : "; before it every stream is the same");
+        printf("NEW FROM   %.6f s of simulated time%s\n", (double)w->from / 1e9,
+               seeds > 0 ? ", with fresh seeds" : "; all earlier events are identical");
     tally_print("UNCHANGED ", &tally[0]);
     if (w->change.count)
         tally_print("CHANGED   ", &tally[1]);
@@ -425,7 +426,7 @@ static int run(struct cmd_context *c)
     struct whatif w = {0};
     struct tally tally[2] = {0};
     if (seeds < 0 || seeds > SEEDS_MOST)
-        return error_set(&c->error, DRD_EXIT_USAGE, "--seeds wants a number up to %d", SEEDS_MOST), cmd_failed(c);
+        return error_set(&c->error, DRD_EXIT_USAGE, "--seeds expects a number up to %d", SEEDS_MOST), cmd_failed(c);
     if (!timers.count && !draws.count && !drops.count && !delays.count && !fails.count && !crashes.count && !clocks.count &&
         !reads.count && !orders.count && !seeds && !from_event)
         return error_set(&c->error, DRD_EXIT_USAGE, "nothing to change: give --timer, --draw, --drop, --delay, --fail, --crash, --clock, --read or --before; or"

@@ -111,8 +111,8 @@ static bool choose(struct with *w, struct drd_error *e)
     if (choose_by_name(w, w->base) || (other && choose_by_name(w, other)))
         return true;
     if (*w->node)
-        return error_set(e, DRD_EXIT_CANNOT, "%s ran more than one program, and none called %s: give the new build the name"
-                         " of the one that it is a build of", w->node, w->base);
+        return error_set(e, DRD_EXIT_CANNOT, "%s ran more than one program, and none called %s: give the new build "
+                         "the name of the program that it replaces", w->node, w->base);
     return error_set(e, DRD_EXIT_CANNOT, "the nodes of this run ran more than one program, and none called %s: name a node,"
                      " RUN:NODE", w->base);
 }
@@ -126,7 +126,7 @@ static bool check_binary(struct with *w, const char *binary, struct drd_error *e
     if (access(w->binary, X_OK))
         return error_set(e, DRD_EXIT_FATAL, "%s: %s", binary, strerror(errno));
     if (!build_id_read(w->binary, &id, e))
-        return error_wrap(e, "--with wants a program, not a script or a library");
+        return error_wrap(e, "--with expects a program, not a script or a library");
     return true;
 }
 
@@ -241,7 +241,7 @@ static bool drive_one(struct with *w, size_t index, struct drd_error *e)
         return keep_first(w, e);
     bool followed = w->now.result.outcome == REPLAY_IDENTICAL;
     if (!followed)
-        error_set(e, DRD_EXIT_CANNOT, "%s cannot be re-driven: %s", w->now.process->node,
+        error_set(e, DRD_EXIT_CANNOT, "%s cannot be replayed: %s", w->now.process->node,
                   *w->now.result.what ? w->now.result.what : "it did not start");
     departure_fini(&w->now);
     return followed;
@@ -273,13 +273,13 @@ static void say_what(const struct departure *d, char *out, size_t size)
     const struct replay_result *r = &d->result;
     char signal[TEXT_MAX];
     if (r->outcome == REPLAY_HUNG)
-        snprintf(out, size, "it computes on without a call, or waits for itself");
+        snprintf(out, size, "it spins without a system call, or is deadlocked");
     else if (r->outcome == REPLAY_DIED && r->wait_status != -1 && WIFSIGNALED(r->wait_status))
         snprintf(out, size, "it is killed by %s", text_signal(WTERMSIG(r->wait_status), signal, sizeof signal));
     else if (r->outcome == REPLAY_DIED)
-        snprintf(out, size, "it ends, with status %d", r->wait_status == -1 ? -1 : WEXITSTATUS(r->wait_status));
+        snprintf(out, size, "it exits with status %d", r->wait_status == -1 ? -1 : WEXITSTATUS(r->wait_status));
     else if (is_other_call(d))
-        snprintf(out, size, "asked for %s, the trace has %s", code_name(r->call), code_name(r->expected_call));
+        snprintf(out, size, "asked for %s, the recording has %s", code_name(r->call), code_name(r->expected_call));
     else if (r->argument < 6)
         snprintf(out, size, "%s, in %s of %s", r->what, trace_argument_name(r->call, r->argument), code_name(r->call));
     else
@@ -329,7 +329,7 @@ static void print_departure(const struct with *w, const char *run)
     printf("A  %s: %s, as recorded\nB  the same with %s\n", run, d->process->node, w->binary);
     printf("DEPARTS %s  ", name);
     text_plain(what, stdout);
-    printf("  (equal up to there: %s events)\n", text_count(d->result.events, count, sizeof count));
+    printf("  (identical up to there: %s events)\n", text_count(d->result.events, count, sizeof count));
     if (d->result.outcome == REPLAY_DIFFERS) {
         print_side('A', code_name(is_other_call(d) ? d->result.expected_call : d->result.call), d->recorded.words,
                    silent ? "" : d->result.expected);
@@ -342,8 +342,8 @@ static void print_followed(const struct with *w, const char *run)
 {
     char processes[TEXT_MAX], events[TEXT_MAX], same[96] = "";
     if (w->same)
-        snprintf(same, sizeof same, " (%" PRIu64 " messages or writes have other bytes of the same meaning)", w->same);
-    printf("%s: %s process%s with %s, %s events: follow%s the trace to the end%s\n", run,
+        snprintf(same, sizeof same, " (%" PRIu64 " messages or writes have different bytes with the same meaning)", w->same);
+    printf("%s: %s process%s with %s, %s events: follow%s the recording to the end%s\n", run,
            text_count(w->processes, processes, sizeof processes), w->processes == 1 ? "" : "es", w->binary,
            text_count(w->events, events, sizeof events), w->processes == 1 ? "s" : "", same);
 }

@@ -92,7 +92,7 @@ static bool read_all(struct fact_index *x, struct store *s, struct drd_error *e)
     struct walk_listener listener = { .context = x, .fact = on_fact, .written = on_written, .synced = on_synced };
     return protocol_walk_all(s, &listener, e) &&
            (!ferror(x->text) ||
-            error_set(e, DRD_EXIT_CANNOT, "no room for the meaning of the events in a temporary file"));
+            error_set(e, DRD_EXIT_CANNOT, "no space for the temporary index of events"));
 }
 
 struct fact_index *fact_index_read(struct store *s, const struct store_process *process, size_t count, uint32_t number,

@@ -101,13 +101,13 @@ static bool sequence_parse(const struct ask *q, const char *text, uint64_t *sequ
     char name[256];
     uint32_t process;
     if (!*text)
-        return error_set(e, DRD_EXIT_USAGE, "an event is wanted, such as %s@317 or 317", own->node);
+        return error_set(e, DRD_EXIT_USAGE, "expected an event, such as %s@317 or 317", own->node);
     snprintf(name, sizeof name, "%s%s%s", strchr(text, '@') ? "" : own->node, strchr(text, '@') ? "" : "@", text);
     if (!event_find(q->a->store, name, &process, sequence, e))
         return false;
     char first[128], last[128];
     return process == own->number ||
-           error_set(e, DRD_EXIT_USAGE, "%s is of another process; this one has %s to %s. drd replay %s@%s --gdb goes there",
+           error_set(e, DRD_EXIT_USAGE, "%s belongs to another process; this process has %s to %s. drd replay %s@%s --gdb goes there",
                      name, name_of(q, 0, first), name_of(q, own->events - 1, last), store_path(q->a->store), name);
 }
 
@@ -168,8 +168,8 @@ static bool answer_message(struct ask *q, struct drd_error *e)
     if ((*q->argument && !sequence_parse(q, q->argument, &sequence, e)) || !gdb_find_facts(&f, e))
         return false;
     if (!fact_index_print(q->a->facts, sequence, true, q->out))
-        return error_set(e, DRD_EXIT_NOTHING, "%s is no message of a protocol that DRD knows; drd-next message goes to the "
-                         "next", name_of(q, sequence, name));
+        return error_set(e, DRD_EXIT_NOTHING, "%s is not a message of a protocol that DRD knows; drd-next message "
+                         "goes to the next", name_of(q, sequence, name));
     return print_event(q, sequence, true, e);
 }
 
@@ -214,7 +214,7 @@ static bool answer_arrived(struct ask *q, struct drd_error *e)
     char name[128], signal[TEXT_MAX];
     switch (q->file->state) {
     case REPLAY_FINISHED: answer_end(q); return true;
-    case REPLAY_DIVERGED: answer_difference(q, "does something else than recorded"); return true;
+    case REPLAY_DIVERGED: answer_difference(q, "diverges from the recording"); return true;
     case REPLAY_FAILED: answer_difference(q, "cannot be replayed further"); return true;
     case REPLAY_FAULT:
         fprintf(q->out, "%s is killed by %s here, after %s\n", q->a->own->node, text_signal(q->file->signal, signal, sizeof signal),
@@ -248,7 +248,7 @@ static bool answer_exited(struct ask *q, struct drd_error *e)
         fprintf(q->out, "%s has come to the end of its recording, %s", q->a->own->node, name_of(q, present(q), name));
     else
         fprintf(q->out, "%s has ended after %s", q->a->own->node, name_of(q, present(q), name));
-    fputs("; drd-goto EVENT re-drives it\n", q->out);
+    fputs("; drd-goto EVENT replays it\n", q->out);
     return true;
 }
 
@@ -337,7 +337,7 @@ static void chain_print(const struct ask *q, const struct verdict *v, FILE *out)
         fprintf(out, "%c %-2zu  %-12s %s\n", step->at.process == q->a->own->number ? '*' : ' ', i + 1, event,
                 sentence_text(&step->says, text, sizeof text));
     }
-    fprintf(out, v->cause.steps ? "* events of %s, for drd-goto\n" : "drd explain finds nothing broken in this run\n",
+    fprintf(out, v->cause.steps ? "* events of %s, for drd-goto\n" : "drd explain finds no violation in this run\n",
             q->a->own->node);
 }
 

@@ -21,7 +21,7 @@ bool model_file_read(struct model *model, const char *path, struct drd_error *e)
     char *text = plan_file_text(path, e);
     bool ok = text && (model_read(model, text, e) || error_wrap(e, "%s", plan_file_name(path)));
     if (ok && *model->bare)
-        cmd_warn("%s: %s; write the unit, for in a plan a number alone is seconds", plan_file_name(path), model->bare);
+        cmd_warn("%s: %s; add a unit, because a plan reads a bare number as seconds", plan_file_name(path), model->bare);
     free(text);
     return ok;
 }

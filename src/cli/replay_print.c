@@ -93,7 +93,7 @@ static void print_line(const struct store_process *p, const struct replay_result
         printf("%s, process %u: hung, no progress after %s\n", p->node, p->number, last(p, r, event, sizeof event));
         break;
     case REPLAY_NOT_BORN:
-        printf("%s, process %u: not reached, its parent did not come to the fork\n", p->node, p->number);
+        printf("%s, process %u: not reached, its parent did not reach the fork\n", p->node, p->number);
         break;
     case REPLAY_IMPOSSIBLE:
         printf("%s, process %u: not replayed: %s", p->node, p->number, r->what);

@@ -112,7 +112,7 @@ uint64_t run_view_finish(const char *path)
     while (pid > 0 && waitpid(pid, &status, 0) < 0 && errno == EINTR)
         ;
     if (WIFSIGNALED(status))
-        cmd_warn("no index was made: drd itself died of signal %d: please report that", WTERMSIG(status));
+        cmd_warn("no index was made: drd crashed with signal %d: please report this bug", WTERMSIG(status));
     else if (status) /* util/alloc.h has said why */
         cmd_warn("no index was made");
     return stat(path, &st) ? 0 : (uint64_t)st.st_size;

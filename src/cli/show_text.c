@@ -75,7 +75,7 @@ static void print_processes(const struct run_view *v, bool color, bool all)
         if (all || !store_process_is_helper(&v->process[i]))
             print_process(v, &v->process[i]);
     if (!all && helpers)
-        printf("and %zu helper%s that nobody named (--all)\n", helpers, helpers == 1 ? "" : "s");
+        printf("and %zu other process%s (--all lists them)\n", helpers, helpers == 1 ? "" : "es");
 }
 
 /* In columns, downwards: the kinds of a run fit on a screen. */

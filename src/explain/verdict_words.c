@@ -230,7 +230,7 @@ static void headline_time(const struct verdict *v, const struct raft_finding *f,
     print_nodes(v, f, side, out);
     fprintf(out, side->witnesses && side->witness[0].how == RAFT_HOW_APPLIED ? " applied it" : " answered it");
     if (i)
-        fprintf(out, " otherwise");
+        fprintf(out, " differently");
     if (index)
         fprintf(out, " at index %" PRIu64, index);
 }

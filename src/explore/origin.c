@@ -27,7 +27,7 @@ static bool command_read(struct shrink_origin *o, const char *text, struct drd_e
             o->command[i] = xstrdup(word);
     }
     json_decref(list);
-    return good || error_set(e, DRD_EXIT_CANNOT, "it does not say what it ran");
+    return good || error_set(e, DRD_EXIT_CANNOT, "its command was not recorded");
 }
 
 static bool facts_read(struct shrink_origin *o, struct store *s, struct drd_error *e)
@@ -35,7 +35,8 @@ static bool facts_read(struct shrink_origin *o, struct store *s, struct drd_erro
     char seed[32] = "", recovery[32] = "";
     if (!store_fact(s, "seed", seed, sizeof seed))
         return error_set(e, DRD_EXIT_CANNOT,
-                         "not a simulated run: only those can be run again otherwise (drd simulate, drd explore)");
+                         "not a simulated run: only simulated runs can be rerun with changes (drd simulate, drd "
+                         "explore)");
     o->seed = strtoull(seed, NULL, 10);
     store_fact(s, SIMULATE_RECOVERY_FACT, recovery, sizeof recovery);
     o->recovery = strtoull(recovery, NULL, 10);
@@ -83,7 +84,7 @@ bool shrink_origin_counts(const struct shrink_origin *o, const char *name)
 static bool recording_read(struct shrink_origin *o, struct store *s, const char *path, struct drd_error *e)
 {
     if (store_fact(s, "redacted", NULL, 0))
-        return error_set(e, DRD_EXIT_CANNOT, "redacted: what its processes did is not in it");
+        return error_set(e, DRD_EXIT_CANNOT, "redacted: it does not contain the events of its processes");
     return realpath(path, o->recording) || error_set_errno(e, DRD_EXIT_CANNOT, "it cannot be found");
 }
 
@@ -103,7 +104,7 @@ static bool origin_read(struct shrink_origin *o, const char *path, bool recorded
     if (good)
         triage_judge_watch(path, &watch, &o->result);
     if (good && !*o->result.fingerprint)
-        good = error_set(e, DRD_EXIT_NOTHING, "%.200s: %s: there is nothing to keep while it gets smaller", path,
+        good = error_set(e, DRD_EXIT_NOTHING, "%.200s: %s: there is no failure to preserve while shrinking", path,
                          o->result.kind == TRIAGE_BROKEN ? o->result.note : "nothing went wrong in this run");
     return good;
 }

@@ -103,7 +103,7 @@ static int compare(struct parting *p, const struct side *first, const struct sid
         if (!a || !b) {
             if (one->start < p->time) {
                 p->time = one->start;
-                snprintf(p->words, p->size, "%.100s is started in one of them only", one->node);
+                snprintf(p->words, p->size, "%.100s is started in only one run", one->node);
             }
             continue;
         }

@@ -87,7 +87,7 @@ int explore_pool_wait(struct explore_pool *p, int ms)
     struct explore_outcome *o = workers_result(p->workers, place);
     o->stopped = end.is_stopped;
     if (!o->done && !*o->why)
-        snprintf(o->why, sizeof o->why, "drd itself died when it judged the run: please report that");
+        snprintf(o->why, sizeof o->why, "drd crashed while checking the run: please report this bug");
     if (!o->done && !o->status)
         o->status = DRD_EXIT_CANNOT;
     return place;

@@ -171,7 +171,7 @@ static bool ended(struct search *s, const char *path, const struct explore_outco
     if (c->kind == TRIAGE_BROKEN)
         snprintf(s->note, sizeof s->note, "%.399s", o->done ? o->result.note : o->why);
     if (c->kind == TRIAGE_BROKEN && s->done + 1 >= HOPELESS && s->count[TRIAGE_BROKEN] == s->done)
-        return error_set(e, DRD_EXIT_CANNOT, "no run can be judged: %s", s->note);
+        return error_set(e, DRD_EXIT_CANNOT, "no run can be checked: %s", s->note);
     if (!plan_save(s, c))
         return error_set_errno(e, DRD_EXIT_CANNOT, "cannot write into %s", s->directory);
     if (!keep(s, path, c, e))

@@ -204,7 +204,7 @@ static void stages_run(struct shrinker *s)
 static void refuse_origin(struct shrinker *s, const char *parting)
 {
     const struct explore_outcome *out = explore_pool_outcome(s->pool, 0);
-    error_set(s->e, DRD_EXIT_CANNOT, "run again, it does not end with %s but with %.200s%s%s", s->from->result.fingerprint,
+    error_set(s->e, DRD_EXIT_CANNOT, "the rerun does not end with %s but with %.200s%s%s", s->from->result.fingerprint,
               *out->result.fingerprint ? out->result.fingerprint
               : out->done              ? "nothing"
                                        : out->why,
@@ -236,7 +236,7 @@ static bool count_is_wrong(const struct shrinker *s, struct drd_error *e)
 {
     if (!s->o->count || count_is_there(s->command, s->o->count) || shrink_origin_counts(s->from, s->o->count))
         return false;
-    error_set(e, DRD_EXIT_USAGE, "--count %s: neither the command nor its environment has a number behind such a word",
+    error_set(e, DRD_EXIT_USAGE, "--count %s: neither the command nor its environment has a number after this word",
               s->o->count);
     return true;
 }

@@ -358,6 +358,6 @@ static bool chrome_write(const struct export_run *run, FILE *out, struct export_
 
 const struct export_format export_chrome = {
     .name = "chrome",
-    .nothing = "nothing happened in this run that has a name",
+    .nothing = "this run has no events that can be exported",
     .write = chrome_write,
 };

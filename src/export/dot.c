@@ -108,7 +108,7 @@ static bool dot_write(const struct export_run *run, FILE *out, struct export_res
 
 const struct export_format export_dot = {
     .name = "dot",
-    .nothing = "drd explain found no steps that lead to a broken property or rule",
+    .nothing = "drd explain found no steps that lead to a violation",
     .verdict = true,
     .write = dot_write,
 };

@@ -420,10 +420,10 @@ static void jepsen_fini(struct jepsen *x)
 static void make_note(const struct jepsen *x, char *out, size_t size)
 {
     if (x->given_up)
-        snprintf(out, size, "%" PRIu64 " requests are left out: what they asked was not known in time", x->given_up);
+        snprintf(out, size, "%" PRIu64 " requests are left out: their operation was not known in time", x->given_up);
     else if (x->unseen)
-        snprintf(out, size, "%" PRIu64 " requests of clients that were not recorded are left out: the history "
-                 "is not whole", x->unseen);
+        snprintf(out, size, "%" PRIu64 " requests of clients that were not recorded are left out: the history is "
+                 "incomplete", x->unseen);
 }
 
 static bool jepsen_write(const struct export_run *run, FILE *out, struct export_result *result, struct drd_error *e)

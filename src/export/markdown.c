@@ -52,8 +52,8 @@ static void put_verdict(FILE *out, const struct verdict *v)
     else if (*title)
         put_text(out, title);
     else
-        put_text(out, v->status == VERDICT_NONE ? "No property of Raft was broken"
-                                                : "Unknown: nothing broken was seen, but not all could be seen");
+        put_text(out, v->status == VERDICT_NONE ? "No property of Raft was violated"
+                                                : "Unknown: no violation was found, but Raft was not fully checked");
     fputs(v->finding && !v->finding->seen ? " \\(inferred\\)**\n" : "**\n", out);
     free(headline);
 }
@@ -112,7 +112,7 @@ static void put_cause(FILE *out, const struct verdict *v)
     char text[SENTENCE_MAX];
     fprintf(out, "\n### %s\n\n", v->finding ? "Cause" : "Rule broken");
     if (!b) {
-        fputs("Unknown: no break of a rule was seen on which this depends.\n", out);
+        fputs("Unknown: DRD saw no rule violation that leads to this.\n", out);
         return;
     }
     fputs(v->cause.certainty == CERTAINTY_LIKELY ? "Likely: " : "", out);
@@ -245,7 +245,7 @@ static bool markdown_write(const struct export_run *run, FILE *out, struct expor
 
 const struct export_format export_markdown = {
     .name = "markdown",
-    .nothing = "no Raft in this run: no message, file or mark that DRD knows as such",
+    .nothing = "no Raft in this run: DRD recognized no message, file or mark",
     .verdict = true,
     .write = markdown_write,
 };

@@ -78,7 +78,7 @@ static void write_head(struct pcapng *x)
     const char **name = xcalloc(x->nodes.count + 1, sizeof *name);
     char description[128];
     pcapng_section(x->out, "drd " DRD_VERSION,
-                   "messages of a recorded run; addresses are made up, one a node; what is no message is left out");
+                   "messages of a recorded run; addresses are synthetic, one per node; other traffic is left out");
     for (size_t i = 0; i < x->nodes.count; i++) {
         snprintf(description, sizeof description, "node %s", x->nodes.word[i]);
         pcapng_interface(x->out, x->nodes.word[i], description);
@@ -236,7 +236,7 @@ static void make_comment(struct pcapng *x, const struct feed_message *m, char *o
                         m->sent.process ? run_node_event(&x->nodes, m->sent.process, m->sent.sequence, a) : "not recorded", to,
                         words_feed(m, text, sizeof text));
     if (m->sent.process && m->received.time > m->sent.time && used > 0 && (size_t)used < size)
-        snprintf(out + used, size - (size_t)used, "; %" PRIu64 ".%03" PRIu64 " ms on its way",
+        snprintf(out + used, size - (size_t)used, "; %" PRIu64 ".%03" PRIu64 " ms in transit",
                  (m->received.time - m->sent.time) / 1000000, (m->received.time - m->sent.time) / 1000 % 1000);
     words_clean(out);
 }

@@ -168,6 +168,6 @@ static bool shiviz_write(const struct export_run *run, FILE *out, struct export_
 
 const struct export_format export_shiviz = {
     .name = "shiviz",
-    .nothing = "nothing happened in this run that has a name",
+    .nothing = "this run has no events that can be exported",
     .write = shiviz_write,
 };

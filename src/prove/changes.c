@@ -135,7 +135,8 @@ static void message_change(struct changes *c, const struct message *m, enum plan
     }
     step.value = late(c, m->from, m->sent);
     snprintf(value, sizeof value, "=%" PRId64 "ms", step.value / MS);
-    change_add(c, &step, decision, "--delay", value, "the %.40s of %.40s to %.40s, and what follows it there, comes %" PRId64
+    change_add(c, &step, decision, "--delay", value, "the %.40s of %.40s to %.40s, and all later messages there, "
+                                                     "arrives %" PRId64
                " s late", m->type, from->node, to->node, step.value / SECOND);
 }
 
@@ -319,7 +320,7 @@ static void timer_changes(struct changes *c, const struct chain_step *step)
     if (step->drawn != CHAIN_NOTHING) {
         change = (struct plan_step){.kind = PLAN_DRAW, .process = step->at.process, .event = step->drawn, .value = OTHER_NUMBER};
         snprintf(value, sizeof value, "=%" PRId64, change.value);
-        change_add(c, &change, false, "--draw", value, "%.60s draws another number there", node);
+        change_add(c, &change, false, "--draw", value, "%.60s gets a different random number there", node);
     }
 }
 
@@ -384,9 +385,9 @@ static void taken_add(struct changes *c, struct prove_change *one, const struct 
 static void taken_changes(struct changes *c)
 {
     static const struct { enum plan_kind kind; const char *option, *text; } by[] = {
-        [CHAIN_TOOK_DRAW] = {PLAN_DRAW, "--draw", "all draw the number that was drawn at %.90s"},
+        [CHAIN_TOOK_DRAW] = {PLAN_DRAW, "--draw", "all get the random number of %.90s"},
         [CHAIN_TOOK_DAY] = {PLAN_CLOCK, "--clock", "all read the time of day that was read at %.90s"},
-        [CHAIN_TOOK_FILE] = {PLAN_READ, "--read", "all read in the file what was read at %.90s"},
+        [CHAIN_TOOK_FILE] = {PLAN_READ, "--read", "all read the file contents of %.90s"},
     };
     const struct cause *cause = &c->subject->verdict->cause;
     const struct chain_step *first = NULL;

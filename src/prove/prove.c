@@ -216,7 +216,7 @@ static bool target_init(struct proving *p, struct drd_error *e)
     struct proof *proof = p->proof;
     if (!v->cause.rule_break || !fingerprint_raft(v, &f))
         return error_set(e, DRD_EXIT_NOTHING, "%s: %s", p->options->path,
-                         v->finding ? "no cause is known that could be proved" : "nothing is broken in this run: there is nothing to prove");
+                         v->finding ? "no cause is known that could be proved" : "no violation in this run: there is nothing to prove");
     verdict_event(v, &v->cause.rule_break->at, proof->cause, sizeof proof->cause);
     snprintf(proof->fingerprint, sizeof proof->fingerprint, "%d:%s", f.algorithm, f.value);
     p->target = (struct prove_target){.violated = v->finding != NULL, .fingerprint = p->origin.result.fingerprint,
@@ -234,10 +234,10 @@ static bool come_again(struct proving *p, struct drd_error *e)
     if (!again_run(&a, &job, 1, e))
         return false;
     if (!is_stopped(p) && p->run[0].end != PROVE_SAME && is_recorded(p))
-        return error_set(e, DRD_EXIT_CANNOT, "%s: gone on from %s, it %s", p->options->path, p->proof->cause,
-                         *p->why ? p->why : "does not fail as it did");
+        return error_set(e, DRD_EXIT_CANNOT, "%s: resumed from %s, it %s", p->options->path, p->proof->cause,
+                         *p->why ? p->why : "does not fail in the same way");
     if (!is_stopped(p) && p->run[0].end != PROVE_SAME)
-        return error_set(e, DRD_EXIT_CANNOT, "%s: run again, it does not fail as it did: has the program or its environment changed?",
+        return error_set(e, DRD_EXIT_CANNOT, "%s: run again, it does not fail in the same way: has the program or its environment changed?",
                          p->options->path);
     p->target.moment = p->run[0].moment;
     return true;

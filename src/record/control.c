@@ -253,7 +253,7 @@ bool control_ask(int count, char *const *word, char *warning, size_t size, struc
     char text[700];
     char path[PATH_MAX];
     if (!inside_control(path))
-        return error_set(e, DRD_EXIT_FATAL, "faults are for commands under `drd record`: nothing is recorded here");
+        return error_set(e, DRD_EXIT_FATAL, "nothing is recorded here: faults work only under `drd record`");
     int fd = control_connect(path, e);
     if (fd < 0)
         return false;

@@ -217,7 +217,7 @@ bool faults_execute(struct faults *f, int count, char **word, struct fault_wait 
     bool cut = count && !strcmp(word[0], "cut"), heal = count && !strcmp(word[0], "heal");
     memset(wait, 0, sizeof *wait);
     if (!cut && !heal && !signo)
-        return error_set(e, DRD_EXIT_USAGE, "%s: not a fault; cut, heal, kill, pause and resume are", count ? word[0] : "nothing");
+        return error_set(e, DRD_EXIT_USAGE, "%s: not a fault; expected cut, heal, kill, pause or resume", count ? word[0] : "nothing");
     if (names >= SPOOL_NODES || (!heal && !names))
         return error_set(e, DRD_EXIT_USAGE, "%s takes the name of a node", word[0]);
     for (int i = 0; i < names; i++)

@@ -55,8 +55,8 @@ bool plain_is_needed(const char *path, char *why, size_t size)
     if (error)
         snprintf(why, size, "%s: %s", directory, strerror(error));
     else if (locked)
-        snprintf(why, size, "%s: files cannot be locked there (%s); -o or DRD_STORE name another place", directory,
-                 strerror(locked));
+        snprintf(why, size, "%s: files cannot be locked there (%s); choose another place with -o or DRD_STORE",
+                 directory, strerror(locked));
     return locked || is_of_machine(error);
 }
 

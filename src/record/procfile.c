@@ -47,7 +47,7 @@ bool node_list_add(struct node_list *l, const char *text, char separator, struct
         return error_set(e, DRD_EXIT_USAGE, "%.60s: not a node; write NAME%c%sCOMMAND, NAME of letters, digits, _ - .", text,
                          separator, separator == ':' ? " " : "");
     if (name_is_taken(l, text, length))
-        return error_set(e, DRD_EXIT_USAGE, "%.*s: two nodes of this name", (int)length, text);
+        return error_set(e, DRD_EXIT_USAGE, "%.*s: duplicate node name", (int)length, text);
     if (l->count + 1 >= SPOOL_NODES)
         return error_set(e, DRD_EXIT_USAGE, "more than %d nodes", SPOOL_NODES - 1);
     struct recorder_node *item = realloc(l->item, (l->count + 1) * sizeof *item);
@@ -72,7 +72,7 @@ bool procfile_read(struct node_list *l, const char *path, struct drd_error *e)
             error_wrap(e, "%s, line %zu", path, number);
     }
     if (ok && l->count == before)
-        ok = error_set(e, DRD_EXIT_USAGE, "%s: no node in it; its lines are \"name: command\"", path);
+        ok = error_set(e, DRD_EXIT_USAGE, "%s: defines no node; expected lines such as \"name: command\"", path);
     free(text);
     return ok;
 }

@@ -119,7 +119,7 @@ static void give_up(struct recorder *r, const struct drd_error *why)
     finish_broken(&r->lanes, why->message, &r->result->summary);
     warn(r, why->message);
     if (!r->options->strict) {
-        warn(r, "recording has stopped; what is recorded goes on unrecorded");
+        warn(r, "recording has stopped; the processes continue unrecorded");
         return;
     }
     for (size_t i = 0; i < r->children; i++)
@@ -352,7 +352,7 @@ static bool world_start(struct recorder *r, struct drd_error *e)
     if (!r->options->world)
         return true;
     r->world_runs = uv_thread_create(&r->world, world_main, r) == 0;
-    return r->world_runs || error_set(e, DRD_EXIT_CANNOT, "no thread for the simulated world");
+    return r->world_runs || error_set(e, DRD_EXIT_CANNOT, "cannot start the simulator thread");
 }
 
 static bool world_lives(const struct recorder *r)
@@ -918,7 +918,7 @@ bool recorder_run(const struct recorder_options *options, struct recorder_result
     r.next_commit = uv_hrtime() + COMMIT_EVERY;
     r.timeout_at = options->timeout ? uv_hrtime() + options->timeout * (SECOND / 1000) : 0;
     if (!worker_begin(&r.worker, on_pass, &r)) {
-        error_set_errno(&r.work_error, DRD_EXIT_CANNOT, "no thread for the recorder");
+        error_set_errno(&r.work_error, DRD_EXIT_CANNOT, "cannot start the recorder thread");
         r.failed = 1;
     }
     uv_timer_start(&r.tick, on_tick, 0, 0);

@@ -51,7 +51,7 @@ static bool choose_directory(struct spool *s, const char *run_file, struct drd_e
     snprintf(copy, sizeof copy, "%s", run_file);
     if (make_directory(s, dirname(copy)))
         return true;
-    return error_set_errno(e, DRD_EXIT_CANNOT, "no place for the spool: /dev/shm, $TMPDIR and the run's directory refuse");
+    return error_set_errno(e, DRD_EXIT_CANNOT, "no place for the spool: /dev/shm, $TMPDIR and the run's directory are not writable");
 }
 
 static bool map_run(struct spool *s, int flags, struct drd_error *e)

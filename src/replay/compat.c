@@ -126,7 +126,7 @@ bool compat_fit(const struct manifest *m, uint64_t at, const char *directory, ch
     uint64_t recorded = (uint64_t)m->object[shim_index(m)].base, more = at - recorded;
     if (at < recorded || more % PAGE || more > 64 << 20)
         return error_set(e, DRD_EXIT_CANNOT,
-                         "libraries lie elsewhere on this machine: %#llx was recorded, the highest here is %#llx",
+                         "libraries load at other addresses here: %#llx was recorded, the highest here is %#llx",
                          (unsigned long long)recorded, (unsigned long long)at);
     snprintf(path, PATH_MAX, "%.4000s/" LIBRARY ".%llx", directory, (unsigned long long)more);
     if (!access(path, R_OK))

@@ -57,10 +57,10 @@ static void note_outcome(struct stack *s, const struct replay_result *result)
     case REPLAY_AT_EVENT:
         break;
     case REPLAY_HUNG:
-        snprintf(s->note, sizeof s->note, "the replay did not get there in %d s: it stands at event %llu", LONGEST, events);
+        snprintf(s->note, sizeof s->note, "the replay did not get there in %d s: it is at event %llu", LONGEST, events);
         break;
     case REPLAY_DIFFERS: case REPLAY_DIED:
-        snprintf(s->note, sizeof s->note, "the replay went another way at event %llu: %.160s", events,
+        snprintf(s->note, sizeof s->note, "the replay diverged at event %llu: %.160s", events,
                  *result->what ? result->what : "the process ended");
         break;
     case REPLAY_IMPOSSIBLE:

@@ -465,8 +465,8 @@ static bool run_all(struct replay *r, struct drd_error *e)
 {
     sigset_t taken;
     if (redact_is(r->store))
-        return error_set(e, DRD_EXIT_CANNOT, "%s was redacted: what its processes were given is not in it, so that they cannot be "
-                         "re-driven; explain, diff, blame and triage work", store_path(r->store));
+        return error_set(e, DRD_EXIT_CANNOT, "%s was redacted: the inputs of its processes were removed, so they "
+                         "cannot be replayed; explain, diff, blame and triage work", store_path(r->store));
     if (!installed_drives(e) || !machine_runs(r->store, e) || !confinement_check(r, e) || !stage_init(&r->stage, e))
         return false;
     if (!session_check(r, e)) {

@@ -132,7 +132,7 @@ static void print_kind(const struct blame_report *r, const struct raft_variant *
         first = false;
     }
     if (first && kind != BLAME_LOST && kind != BLAME_APPLIED)
-        fprintf(out, "  %-14s%s\n", labels[kind], "by nobody, as far as it was seen");
+        fprintf(out, "  %-14s%s\n", labels[kind], "by no node, as far as was seen");
 }
 
 static void print_origin(const struct blame_report *r, const struct raft_variant *v, size_t cluster, FILE *out)
@@ -182,7 +182,7 @@ static void print_holders(const struct blame_report *r, const struct raft_varian
         fprintf(out, "%s%s", comma, r->blame->model->node[i].name);
         comma = ", ";
     }
-    fprintf(out, "%s\n", *comma ? "" : "in no log that is known");
+    fprintf(out, "%s\n", *comma ? "" : "in no known log");
 }
 
 static void print_title(const struct blame_report *r, size_t cluster, size_t count, const struct verdict_style *style,
@@ -232,5 +232,5 @@ void blame_print(const struct blame_report *r, const struct verdict_style *style
             print_cluster(r, i, style, out);
     }
     if (r->blame->cut)
-        fprintf(out, "\n%zu events are told; more followed\n", r->blame->events);
+        fprintf(out, "\n%zu events are shown; more followed\n", r->blame->events);
 }

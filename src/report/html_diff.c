@@ -26,7 +26,7 @@ static void put_event(const struct report *r, int side, FILE *out)
 
 void report_apart(const struct report *r, FILE *out)
 {
-    fputs("<section class=\"parted\" aria-label=\"Where the runs parted\">\n", out);
+    fputs("<section class=\"parted\" aria-label=\"Where the runs diverged\">\n", out);
     if (!r->diff) {
         fputs("<h1>These runs cannot be compared</h1>\n<p>", out);
         html_put(out, r->apart);
@@ -34,7 +34,7 @@ void report_apart(const struct report *r, FILE *out)
     } else if (!r->diff->first.any) {
         fputs("<h1>No difference that matters was found between the runs</h1>\n", out);
     } else {
-        fputs("<h1>The runs parted: ", out);
+        fputs("<h1>The runs diverged: ", out);
         html_put(out, r->diff->first.lane->title);
         fputs("</h1>\n", out);
         put_event(r, 0, out);

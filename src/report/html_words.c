@@ -312,8 +312,8 @@ static void put_proof(const struct verdict *v, FILE *out)
     put_tried(p, out);
     if (!p->points)
         return;
-    fputs("<table class=\"decided\"><caption>When it was decided: the share of the continuations by fresh seeds that still fail, from each step"
-          " of the chain on</caption>\n", out);
+    fputs("<table class=\"decided\"><caption>When it was decided: the share of runs that still fail when resumed "
+          "from each step with new seeds</caption>\n", out);
     for (size_t i = 0; i < p->points; i++)
         put_point(&p->point[i], out);
     fputs("</table>\n", out);

@@ -49,7 +49,7 @@ static char **words_of(struct store *s, struct drd_error *e)
     if (is_start && (word = words_read(event.field_bytes[0], &count)))
         word[launch_environment_before(word, count)] = NULL;
     else if (!e->exit_code)
-        error_set(e, DRD_EXIT_CANNOT, "it does not say which environment its command had");
+        error_set(e, DRD_EXIT_CANNOT, "the environment of its command was not recorded");
     stream_close(st);
     return word;
 }

@@ -37,7 +37,7 @@ bool follow_fail(struct follow *f, const struct lane *l, const struct trace_even
 {
     if (f->error.exit_code)
         return false;
-    return error_set(&f->error, DRD_EXIT_CANNOT, "cannot go on from this recording: %s: %s", name_of(l, event), why);
+    return error_set(&f->error, DRD_EXIT_CANNOT, "cannot resume from this recording: %s: %s", name_of(l, event), why);
 }
 
 /* ---- lanes ---- */
@@ -214,7 +214,7 @@ static bool is_whole(struct follow *f, struct drd_error *e)
         same |= !roots++ && length == other && !memcmp(name, exe, length);
     }
     return (roots == 1 && same) ||
-           error_set(e, DRD_EXIT_CANNOT, "cannot go on from this recording: the command that started its nodes was not recorded (--only, --node)");
+           error_set(e, DRD_EXIT_CANNOT, "cannot resume from this recording: the command that started its nodes was not recorded (--only, --node)");
 }
 
 struct follow *follow_open(const char *run, uint32_t process, uint64_t event, struct drd_error *e)

@@ -321,7 +321,7 @@ static bool apply_named(struct follow *f, struct lane *l, struct task *t, const 
     case TRACE_SIGNAL: apply_signal(f, t, event); return true;
     case TRACE_CONNECTION: return connection_apply(f, l, t, event);
     case TRACE_INCOMPLETE: return follow_fail(f, l, event, "recording ended there");
-    case TRACE_UNHANDLED: return !trace_unhandled(event) || follow_fail(f, l, event, "a system call that the simulated world does not know");
+    case TRACE_UNHANDLED: return !trace_unhandled(event) || follow_fail(f, l, event, "a system call that the simulator does not support");
     default: return true;
     }
 }

@@ -81,7 +81,7 @@ static bool descriptors_made(struct follow *f, struct lane *l, struct task *t, c
     memcpy(f->m->wanted, fd, sizeof fd);
     as_it_is(f, t, event);
     f->m->wanted[0] = f->m->wanted[1] = -1;
-    return file_of(t, fd[0]) || follow_fail(f, l, event, "the simulated world has nothing like it");
+    return file_of(t, fd[0]) || follow_fail(f, l, event, "the simulator does not support it");
 }
 
 /* A file that is not here any more: what was read of it, its process has. */
@@ -106,7 +106,7 @@ static bool file_opened(struct follow *f, struct lane *l, struct task *t, const 
     if (result < 0)
         file_stand_in(f, t, flags);
     f->m->wanted[0] = -1;
-    return result != -ENOENT || !(flags & O_CREAT) || follow_fail(f, l, event, "the simulated world has no such directory");
+    return result != -ENOENT || !(flags & O_CREAT) || follow_fail(f, l, event, "the simulator has no such directory");
 }
 
 static bool name_made(struct follow *f, struct lane *l, struct task *t, const struct trace_event *event)
@@ -114,7 +114,7 @@ static bool name_made(struct follow *f, struct lane *l, struct task *t, const st
     int at = event->code == SYS_mkdirat ? 1 : 0;
     if (event->code == SYS_mkdir || event->code == SYS_mkdirat)
         tree_forget(f->m, t->process, at ? event->argument[0] : AT_FDCWD, (const char *)event->input[at].data, event->input[at].length);
-    return as_it_is(f, t, event) != -ENOENT || follow_fail(f, l, event, "the simulated world has no such directory");
+    return as_it_is(f, t, event) != -ENOENT || follow_fail(f, l, event, "the simulator has no such directory");
 }
 
 /* ---- data ---- */
@@ -161,7 +161,7 @@ static bool read_apply(struct follow *f, struct lane *l, struct task *t, const s
     }
     free(data);
     if (!same)
-        return follow_fail(f, l, event, "it is not what was sent there: somebody who was not recorded took part");
+        return follow_fail(f, l, event, "the data differs from what was sent: an unrecorded process took part");
     if (counts && (got < 0 || (size_t)got < n))
         file->kind == &file_socket ? socket_owe(file, n - (size_t)(got < 0 ? 0 : got)) : pipe_owe(file, n - (size_t)(got < 0 ? 0 : got));
     return true;
@@ -282,7 +282,7 @@ bool connect_pending(struct follow *f, struct lane *l, struct task *t, const str
     struct trace_bytes there = connect.input[1];
     if (file && file->kind == &file_socket && pairs_have(&f->listened, there, there))
         return socket_orphan(f->m, file), true;
-    return follow_fail(f, l, event, "nobody who was recorded listens there");
+    return follow_fail(f, l, event, "no recorded process listens there");
 }
 
 bool connection_apply(struct follow *f, struct lane *l, struct task *t, const struct trace_event *event)
@@ -316,7 +316,7 @@ static bool connect_apply(struct follow *f, struct lane *l, struct task *t, cons
 {
     struct trace_bytes to = event->input[1];
     if (!to.data || !to.length || to.length > sizeof l->connects_to)
-        return follow_fail(f, l, event, "it does not say to where");
+        return follow_fail(f, l, event, "it has no destination address");
     memset(&l->connects_to, 0, sizeof l->connects_to);
     memcpy(&l->connects_to, to.data, to.length);
     l->connects_size = (uint32_t)to.length;

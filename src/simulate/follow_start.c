@@ -71,10 +71,10 @@ static bool under_way_find(struct follow *f, struct lane *l)
 static bool can_go_on(struct follow *f, struct lane *l)
 {
     if (l->row->incomplete_reason && l->over)
-        return error_set(&f->error, DRD_EXIT_CANNOT, "cannot go on from this recording: %s was recorded in part only: %s", l->row->node,
+        return error_set(&f->error, DRD_EXIT_CANNOT, "cannot resume from this recording: %s was only partly recorded: %s", l->row->node,
                          l->row->incomplete_reason);
     if (l->maps)
-        return error_set(&f->error, DRD_EXIT_CANNOT, "cannot go on from this recording: %s writes to a file that it has mapped (mmap)", l->row->node);
+        return error_set(&f->error, DRD_EXIT_CANNOT, "cannot resume from this recording: %s writes to a file that it has mapped (mmap)", l->row->node);
     return l->in_flight <= 0 || under_way_find(f, l);
 }
 
@@ -324,8 +324,8 @@ static bool went_wrong(struct birth *b, size_t i)
     const struct trace_event event = {.sequence = h->events, .call = -1, .code = h->call};
     char name[100];
     event_name(&f->row[i], event.sequence, name, sizeof name);
-    return error_set(&f->error, DRD_EXIT_CANNOT, "cannot go on from this recording: at %s the program did something else: %.200s: recorded %.100s, "
-                     "now %.100s", name, h->what, h->expected, h->got);
+    return error_set(&f->error, DRD_EXIT_CANNOT, "cannot resume from this recording: at %s the program did something "
+                     "else: %.200s: recorded %.100s, now %.100s", name, h->what, h->expected, h->got);
 }
 
 /* 1: all are where they should be, 0: not yet, -1: never. */
@@ -360,7 +360,7 @@ static bool await(struct birth *b)
     }
     for (size_t i = 0; i < f->count; i++)
         if (b->alive[i] && b->header[i]->state != REPLAY_GOES_ON)
-            return error_set(&f->error, DRD_EXIT_CANNOT, "cannot go on from this recording: %s does not get as far as it got then (%llu of %llu events)",
+            return error_set(&f->error, DRD_EXIT_CANNOT, "cannot resume from this recording: %s stops earlier than in the recording (%llu of %llu events)",
                              f->row[i].node, (unsigned long long)b->header[i]->events, (unsigned long long)f->lane[i].events);
     return true;
 }

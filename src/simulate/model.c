@@ -106,20 +106,20 @@ static bool line_read(struct model *m, char *line, struct drd_error *e)
     uint64_t *time = !strcmp(word[0], "from") ? &m->from : !strcmp(word[0], "until") ? &m->until : !strcmp(word[0], "every") ? &m->every : NULL;
     const size_t most = time || !strcmp(word[0], "messages") || !strcmp(word[0], "vary") ? 2 : 3;
     if (count > most)
-        return error_set(e, DRD_EXIT_USAGE, "%.64s: one word too many", word[most]);
+        return error_set(e, DRD_EXIT_USAGE, "%.64s: unexpected argument", word[most]);
     if (time)
         return time_word(m, word, 1, time, e) && (time != &m->every || *time || error_set(e, DRD_EXIT_USAGE, "%s: not a time between faults", word[1]));
     if (!strcmp(word[0], "messages"))
         return number_word(word[1], 1000000, "a number of messages", &m->messages, e);
     if (!strcmp(word[0], "vary"))
-        return number_word(word[1], 99, "a share in percent", &m->vary, e);
+        return number_word(word[1], 99, "a percentage", &m->vary, e);
     if (!strcmp(word[0], "delay") || !strcmp(word[0], "late"))
         return network_read(m, word, count, e);
     while (kind < MODEL_KINDS && strcmp(word[0], kind_word[kind]))
         kind++;
     if (kind == MODEL_KINDS)
-        return error_set(e, DRD_EXIT_USAGE, "%.64s: not a word of a model; from, until, every, messages, vary, delay, late and the names of "
-                         "faults are", word[0]);
+        return error_set(e, DRD_EXIT_USAGE, "%.64s: unknown keyword; expected from, until, every, messages, vary, "
+                         "delay, late or a fault name", word[0]);
     if (!number_word(word[1], 1000, "a weight", &m->kind[kind].weight, e))
         return false;
     return !word[2] || time_word(m, word, 2, &m->kind[kind].lasts, e);

@@ -86,7 +86,7 @@ static bool read_fault(char *rest, struct plan_step *s, struct drd_error *e)
     const char *at = word_next(&rest), *words = rest ? rest + strspn(rest, " \t") : "";
     s->kind = PLAN_FAULT;
     if (!at || !moment_read(at, &s->at))
-        return wrong(e, at, "a moment in seconds");
+        return wrong(e, at, "a time in seconds");
     return fault_read(&s->fault, words, e);
 }
 
@@ -120,7 +120,7 @@ static bool read_change(char *rest, struct plan_step *s, struct drd_error *e)
     while (what && s->kind <= PLAN_FRESH && strcmp(what, change_word[s->kind]))
         s->kind++;
     if (!what || s->kind > PLAN_FRESH || !s->process)
-        return wrong(e, what, "a change; timer, draw, drop, delay, fail, crash, clock, read, after and fresh are");
+        return wrong(e, what, "a change; expected timer, draw, drop, delay, fail, crash, clock, read, after or fresh");
     value = word_next(&rest);
     if (s->kind == PLAN_AFTER) {
         uint64_t other;
@@ -164,7 +164,7 @@ static bool read_timed(const struct timed *t, char *rest, struct plan_step *s, s
     int64_t number;
     s->kind = t->kind;
     if (!word || !moment_read(word, &s->at))
-        return wrong(e, word, "a moment in seconds");
+        return wrong(e, word, "a time in seconds");
     word = word_next(&rest);
     if (t->has_seed) {
         if (!word || !number_read(word, &s->value))
@@ -179,7 +179,7 @@ static bool read_timed(const struct timed *t, char *rest, struct plan_step *s, s
     }
     if (t->has_end) {
         if (!word || !moment_read(word, &end) || end < s->at || end > INT64_MAX)
-            return wrong(e, word, "a later moment in seconds");
+            return wrong(e, word, "a later time in seconds");
         s->value = (int64_t)end;
         word = word_next(&rest);
     }
@@ -209,7 +209,7 @@ static bool line_read(struct plan *p, char *line, struct drd_error *e)
     else if (kind < TIMED)
         ok = read_timed(&timed[kind], line, &s, e);
     else
-        ok = wrong(e, word, "a step of a plan; at, event, fresh, strike, rest, calm and end are");
+        ok = wrong(e, word, "a step of a plan; expected at, event, fresh, strike, rest, calm or end");
     return ok && plan_add(p, &s, e);
 }
 

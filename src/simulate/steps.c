@@ -322,11 +322,11 @@ void steps_end(struct machine *m)
             continue; /* a fault that was refused was told of at its time */
         if (s->kind == PLAN_AFTER)
             say(m, s, !s->seen ? "the process has no such event in this run"
-                      : s->waits ? "what it was to wait for did not come" : "what it was to wait for had happened before, or nothing was sent");
+                      : s->waits ? "the event to wait for never happened" : "the event to wait for had already happened, or nothing was sent");
         else if (plan_at_moment(s))
-            say(m, s, s->seen ? "there is no such process then" : "the run was over before");
+            say(m, s, s->seen ? "the process does not exist at that time" : "the run had already ended");
         else
-            say(m, s, s->seen ? "that event cannot be changed so" : "the process has no such event in this run");
+            say(m, s, s->seen ? "that event cannot be changed in this way" : "the process has no such event in this run");
     }
     free(m->step);
     m->step = NULL;

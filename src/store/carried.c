@@ -138,7 +138,7 @@ static void *content(struct store *s, sqlite3_stmt *row, size_t *size, struct dr
     if (data && got == *size && !memcmp(found, digest, SHA256_SIZE))
         return data;
     free(data);
-    error_set(e, DRD_EXIT_CANNOT, "%s: what recorded it is damaged, or no longer beside the run", s->path);
+    error_set(e, DRD_EXIT_CANNOT, "%s: the copy of DRD that recorded it is damaged or missing", s->path);
     return NULL;
 }
 

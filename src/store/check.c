@@ -47,7 +47,7 @@ static bool check_pages(struct check *c, struct drd_error *e)
         if (pread(c->store->lock_fd, page, sizeof page, at) != PAGE_SIZE)
             return error_set_errno(e, DRD_EXIT_FATAL, "%s", c->store->path);
         if (!page_valid(page, sizeof page))
-            found(c, "page %lld (bytes %lld to %lld) does not fit its checksum", (long long)(at / PAGE_SIZE + 1),
+            found(c, "page %lld (bytes %lld to %lld) has a checksum mismatch", (long long)(at / PAGE_SIZE + 1),
                   (long long)at, (long long)at + PAGE_SIZE - 1);
     }
     return true;
@@ -61,7 +61,7 @@ static void check_length(struct check *c)
         return;
     if (sqlite3_step(st) == SQLITE_ROW && fstat(c->store->lock_fd, &file) == 0 &&
         sqlite3_column_int64(st, 0) != file.st_size / PAGE_SIZE)
-        found(c, "the file has %lld pages and says it has %lld", (long long)(file.st_size / PAGE_SIZE),
+        found(c, "the file has %lld pages, but its header says %lld", (long long)(file.st_size / PAGE_SIZE),
               (long long)sqlite3_column_int64(st, 0));
     sqlite3_finalize(st);
 }
@@ -130,7 +130,7 @@ static void check_stream(struct check *c, const struct store_process *p)
     if (more < 0)
         found(c, "%s", e.message);
     else if (records != p->events || bytes != p->bytes)
-        found(c, "process %u (%s): %llu events in %llu bytes where the run says %llu in %llu", p->number, p->node,
+        found(c, "process %u (%s): %llu events in %llu bytes, but the run says %llu in %llu", p->number, p->node,
               (unsigned long long)records, (unsigned long long)bytes, (unsigned long long)p->events,
               (unsigned long long)p->bytes);
 }

@@ -158,10 +158,10 @@ bool payload_read(struct store *s, sqlite3_stmt *row, struct buffer *out, struct
     if (!ok)
         return false;
     if (out->length - start != (size_t)length)
-        return error_set(e, DRD_EXIT_FATAL, "%s: damaged: the parts of a payload do not make the whole", s->path);
+        return error_set(e, DRD_EXIT_FATAL, "%s: damaged: the parts of a payload do not add up to its length", s->path);
     payload_key(out->data + start, (size_t)length, actual);
     if (memcmp(actual, sqlite3_column_blob(row, 0), 16))
-        return error_set(e, DRD_EXIT_FATAL, "%s: damaged: a payload of %lld bytes does not fit its checksum", s->path,
+        return error_set(e, DRD_EXIT_FATAL, "%s: damaged: a payload of %lld bytes has a checksum mismatch", s->path,
                          (long long)length);
     return true;
 }
@@ -179,7 +179,7 @@ static bool payload_find(struct store *s, const uint8_t *key, uint64_t length, s
     else if (rc != SQLITE_ROW)
         ok = store_failed(s, e);
     else if ((uint64_t)sqlite3_column_int64(st, 1) != length)
-        ok = error_set(e, DRD_EXIT_FATAL, "%s: damaged: a payload has another length than its reference", s->path);
+        ok = error_set(e, DRD_EXIT_FATAL, "%s: damaged: the length of a payload differs from its reference", s->path);
     else
         ok = payload_read(s, st, out, e);
     sqlite3_reset(st);
@@ -395,7 +395,7 @@ static bool model_expand(struct store *s, sqlite3_stmt *st, uint32_t process, st
                          process);
     chunk_columns(st, &row);
     if (!row_is_whole(st, &row) || row.length > CHUNK_MAX || model_is_named(row.data, row.size))
-        return chunk_damaged(s, &row, "does not fit its checksum", e);
+        return chunk_damaged(s, &row, "has a checksum mismatch", e);
     for (int i = 0; i < COLUMN_COUNT; i++)
         if (!expand_frame(s, NULL, &row.data, &row.size, row.length, &s->column[i], e))
             return false;
@@ -434,7 +434,7 @@ static bool expand_columns(struct store *s, const struct chunk_row *row, struct 
     if (!buffer_reserve(out, row->length + COLUMNS_SLACK, e))
         return false;
     if (size || !columns_join(s->column, out->data, row->length))
-        return chunk_damaged(s, row, "has columns that do not fit together", e);
+        return chunk_damaged(s, row, "has inconsistent columns", e);
     out->length = row->length;
     return true;
 }
@@ -443,7 +443,7 @@ static bool chunk_expand(struct store *s, sqlite3_stmt *st, struct chunk_row *ro
 {
     chunk_columns(st, row);
     if (!row_is_whole(st, row))
-        return chunk_damaged(s, row, "does not fit its checksum", e);
+        return chunk_damaged(s, row, "has a checksum mismatch", e);
     if (row->length > CHUNK_MAX)
         return error_set(e, DRD_EXIT_FATAL, "%s: damaged: a piece of %llu bytes", s->path, (unsigned long long)row->length);
     return expand_columns(s, row, out, e);

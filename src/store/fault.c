@@ -27,10 +27,10 @@ static const struct kind {
     [FAULT_SKEW] = {"skew", 1, 1, "a time such as +50ms"},
     [FAULT_JUMP] = {"jump", 1, 1, "a time such as -2s"},
     [FAULT_DISK] = {"disk", 1, 1, "slow MS, fail ERRNO, full, lie or well"},
-    [FAULT_LOSE] = {"lose", 0, 0, "a share of the datagrams in percent"},
-    [FAULT_DUPLICATE] = {"duplicate", 0, 0, "a share of the datagrams in percent"},
-    [FAULT_DELAY] = {"delay", 0, 0, "two times, the least and the most that a message is on its way"},
-    [FAULT_LATE] = {"late", 0, 0, "a share of the messages in percent, and by how much they may be late"},
+    [FAULT_LOSE] = {"lose", 0, 0, "a percentage of datagrams"},
+    [FAULT_DUPLICATE] = {"duplicate", 0, 0, "a percentage of datagrams"},
+    [FAULT_DELAY] = {"delay", 0, 0, "two times, the minimum and maximum delay of a message"},
+    [FAULT_LATE] = {"late", 0, 0, "a percentage of messages and their maximum delay"},
     [FAULT_REFUSE] = {"refuse", 0, 0, NULL},
 };
 
@@ -112,15 +112,15 @@ static bool disk_read(struct fault *f, const struct rest *r, struct drd_error *e
     const bool slow = f->disk == FAULT_DISK_SLOW, fail = f->disk == FAULT_DISK_FAIL;
     const int wanted = slow || fail ? 2 : 1;
     if (f->disk == FAULT_DISKS)
-        return wrong(e, how, "not what a disk can be; slow MS, fail ERRNO, full, lie and well are");
+        return wrong(e, how, "unknown disk fault; expected slow MS, fail ERRNO, full, lie or well");
     if (r->count < wanted)
         return wrong(e, how, "takes one value");
     if (r->count > wanted)
-        return wrong(e, r->word[r->count - 1], wanted == 2 ? "takes one value" : "one word too many");
+        return wrong(e, r->word[r->count - 1], wanted == 2 ? "takes one value" : "unexpected argument");
     if (slow && (!fault_duration(value, &f->value) || f->value < 0))
         return wrong(e, value, "not a time");
     if (fail && !(f->value = fault_errno(value)))
-        return wrong(e, value, "not the name of an error; EIO is one");
+        return wrong(e, value, "unknown error name; expected a name such as EIO");
     return true;
 }
 
@@ -132,17 +132,17 @@ static bool network_read(struct fault *f, const struct rest *r, struct drd_error
     if (r->count < 2)
         return error_set(e, DRD_EXIT_USAGE, "%s takes %s", kinds[f->kind].word, kinds[f->kind].more);
     if (r->count > 2)
-        return wrong(e, r->word[2], "one word too many");
+        return wrong(e, r->word[2], "unexpected argument");
     if (!fault_duration(most, &f->most) || f->most < 0 || f->most > NETWORK_MOST)
-        return wrong(e, most, "not a time up to an hour");
+        return wrong(e, most, "expected a time of at most one hour");
     if (f->kind == FAULT_DELAY) {
         const bool is_time = fault_duration(first, &f->value) && f->value >= 0 && f->value <= f->most;
-        return is_time || wrong(e, first, "not a time, or more than the most");
+        return is_time || wrong(e, first, "not a time, or above the maximum");
     }
     const double share = strtod(first, &end);
     const bool is_share = end != first && (!*end || !strcmp(end, "%")) && share >= 0 && share <= 100;
     f->value = (int64_t)(share * 100 + 0.5);
-    return is_share || wrong(e, first, "not a share in percent");
+    return is_share || wrong(e, first, "not a percentage");
 }
 
 static bool value_read(struct fault *f, const struct rest *r, struct drd_error *e)
@@ -154,12 +154,12 @@ static bool value_read(struct fault *f, const struct rest *r, struct drd_error *
     if (f->kind == FAULT_DELAY || f->kind == FAULT_LATE)
         return network_read(f, r, e);
     if (r->count > 1)
-        return wrong(e, r->word[r->count - 1], "one word too many");
+        return wrong(e, r->word[r->count - 1], "unexpected argument");
     if (f->kind == FAULT_SKEW || f->kind == FAULT_JUMP)
         return fault_duration(value, &f->value) || wrong(e, value, "not a time");
     f->value = strtol(value, &end, 10);
     if (end == value || (*end && strcmp(end, "%")) || f->value < 0 || f->value > 100)
-        return wrong(e, value, "not a share in percent");
+        return wrong(e, value, "not a percentage");
     return true;
 }
 
@@ -174,9 +174,9 @@ static bool name_add(struct fault *f, const char *name, struct drd_error *e)
 {
     const bool is_alone = kinds[f->kind].more != NULL;
     if (f->nodes == kinds[f->kind].most)
-        return wrong(e, name, "one word too many");
+        return wrong(e, name, "unexpected argument");
     if (strlen(name) >= FAULT_NAME || !append(f->names, sizeof f->names, name))
-        return wrong(e, name, is_alone ? "too long for a node" : "too many names, or too long ones");
+        return wrong(e, name, is_alone ? "node name too long" : "too many names, or names too long");
     f->nodes++;
     return true;
 }
@@ -194,7 +194,7 @@ static bool words_take(struct fault *f, char *word, struct rest *r, struct drd_e
             continue;
         }
         if (r->count == sizeof r->word / sizeof *r->word || !append(f->how, sizeof f->how, one))
-            return wrong(e, one, "one word too many");
+            return wrong(e, one, "unexpected argument");
         r->word[r->count++] = one;
     }
     return true;
@@ -206,19 +206,19 @@ bool fault_read(struct fault *f, const char *words, struct drd_error *e)
     struct rest r = {.count = 0};
     *f = (struct fault){.kind = FAULT_KINDS};
     if (strlen(words) >= sizeof copy)
-        return error_set(e, DRD_EXIT_USAGE, "%.40s...: a fault of so many words is none", words);
+        return error_set(e, DRD_EXIT_USAGE, "%.40s...: too many arguments for a fault", words);
     snprintf(copy, sizeof copy, "%s", words);
     while ((first = strsep(&rest, " \t")) && !*first) {
     }
     if (!first)
         return error_set(e, DRD_EXIT_USAGE,
-                         "a fault has a name; cut, heal, kill, crash, restart, pause, resume and others are");
+                         "missing fault name, such as cut, heal, kill, crash, restart, pause or resume");
     f->kind = fault_kind_of(first, strlen(first));
     if (f->kind == FAULT_KINDS || f->kind == FAULT_REFUSE)
         return wrong(
             e, first,
-            "not a fault; cut, cut-one-way, heal, reset, kill, crash, restart, pause, resume, skew, jump, disk, "
-            "lose, duplicate, delay and late are");
+            "not a fault; expected cut, cut-one-way, heal, reset, kill, crash, restart, pause, resume, skew, jump, "
+            "disk, lose, duplicate, delay or late");
     const struct kind *kind = &kinds[f->kind];
     if (!words_take(f, rest, &r, e))
         return false;

@@ -16,7 +16,7 @@ const char *foreign_hint(const void *head, size_t length)
          "7zXZ",
          5, ", but compressed: unxz it first"},
         {"BZh", 3, ", but compressed: bunzip2 it first"},
-        {"version https://git-lfs", 23, ", but what Git LFS keeps in its place: `git lfs pull` brings the run"},
+        {"version https://git-lfs", 23, ", but a Git LFS pointer: fetch the run with `git lfs pull`"},
     };
     if (!length)
         return ": the file is empty";

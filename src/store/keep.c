@@ -24,7 +24,7 @@ bool keep_parse(const char *text, struct keep_limits *limits, struct drd_error *
     errno = 0;
     uint64_t number = isdigit((unsigned char)*text) ? strtoull(text, &end, 10) : 0;
     if (!number || errno)
-        return error_set(e, DRD_EXIT_USAGE, "--keep wants a number of runs, an age (30d) or a size (1G), not '%s'", text);
+        return error_set(e, DRD_EXIT_USAGE, "--keep expects a number of runs, an age (30d) or a size (1G), not '%s'", text);
     if (!*end) {
         limits->runs = number;
         return true;
@@ -36,7 +36,7 @@ bool keep_parse(const char *text, struct keep_limits *limits, struct drd_error *
         return true;
     }
     return args_size(text, &limits->bytes) ||
-           error_set(e, DRD_EXIT_USAGE, "--keep wants a number of runs, an age (30d) or a size (1G), not '%s'", text);
+           error_set(e, DRD_EXIT_USAGE, "--keep expects a number of runs, an age (30d) or a size (1G), not '%s'", text);
 }
 
 /* The time in the file's name, as refs_new made it. */

@@ -20,8 +20,8 @@ bool machine_runs(struct store *s, struct drd_error *e)
         if (!strcmp(machine, known[i]) && strcmp(machine, OWN))
             return error_set(
                 e, DRD_EXIT_CANNOT,
-                "recorded on %s, and this machine is %s: its programs run there alone. explain, diff, log, "
-                "blame and triage work here too",
+                "recorded on %s, and this machine is %s: its programs cannot run here. explain, diff, log, blame and "
+                "triage still work",
                 machine, OWN);
     return true;
 }

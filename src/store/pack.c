@@ -214,9 +214,9 @@ static bool file_read(struct store *s, sqlite3_stmt *st, struct pack_file *f, st
     const void *digest = sqlite3_column_blob(st, 3);
     sqlite3_int64 size = sqlite3_column_int64(st, 2);
     if (!path || strlen(path) != (size_t)sqlite3_column_bytes(st, 0) || !pack_path_good(path))
-        return error_set(e, DRD_EXIT_FATAL, "%s: refused: it has a packed file whose path is none of a packed file", s->path);
+        return error_set(e, DRD_EXIT_FATAL, "%s: refused: a packed file has an invalid path", s->path);
     if (!digest || sqlite3_column_bytes(st, 3) != SHA256_SIZE || size < 0 || (uint64_t)size > PACK_OBJECT_MAX || !id || !is_hex(id))
-        return error_set(e, DRD_EXIT_FATAL, "%s: damaged: the packed file %.200s is not described as one", s->path, path);
+        return error_set(e, DRD_EXIT_FATAL, "%s: damaged: the packed file %.200s has invalid metadata", s->path, path);
     *f = (struct pack_file){ .path = xstrdup(path), .executable = sqlite3_column_int(st, 1) != 0, .size = (uint64_t)size };
     memcpy(f->digest, digest, SHA256_SIZE);
     snprintf(f->build_id, sizeof f->build_id, "%s", id);
@@ -262,7 +262,7 @@ bool pack_files(struct store *s, struct pack_file **out, size_t *count, struct d
 
 static bool damaged(struct store *s, const struct pack_file *f, struct drd_error *e)
 {
-    return error_set(e, DRD_EXIT_FATAL, "%s: damaged: the packed file %.200s does not fit its digest", s->path, f->path);
+    return error_set(e, DRD_EXIT_FATAL, "%s: damaged: the packed file %.200s has a digest mismatch", s->path, f->path);
 }
 
 static bool write_failed(const struct pack_file *f, struct drd_error *e)
@@ -307,7 +307,7 @@ static bool copy_object(struct store *s, const struct pack_file *f, int fd, stru
     ssize_t n = -1;
     int from = objects_open(s->path, f->digest);
     if (from < 0)
-        return error_set(e, DRD_EXIT_CANNOT, "%s: the packed file %.200s is not there: drd unpack its pack once more", s->path, f->path);
+        return error_set(e, DRD_EXIT_CANNOT, "%s: the packed file %.200s is missing: run drd unpack on the pack again", s->path, f->path);
     uint8_t *piece = xmalloc(PIECE);
     bool ok = true;
     sha256_init(&hash);

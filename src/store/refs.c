@@ -54,7 +54,7 @@ int refs_directory(char out[PATH_MAX], struct drd_error *e)
         return is_directory(out);
     }
     if (!getcwd(out, PATH_MAX)) {
-        error_set_errno(e, DRD_EXIT_FATAL, "cannot tell the current directory");
+        error_set_errno(e, DRD_EXIT_FATAL, "cannot get the current directory");
         return -1;
     }
     return find_upward(out);
@@ -169,7 +169,7 @@ bool refs_new(struct refs_entry *out, struct drd_error *e)
         struct timespec now;
         struct tm utc;
         if (getrandom(&random, sizeof random, 0) != sizeof random)
-            return error_set_errno(e, DRD_EXIT_FATAL, "cannot draw a name for the run");
+            return error_set_errno(e, DRD_EXIT_FATAL, "cannot generate a name for the run");
         clock_gettime(CLOCK_REALTIME, &now);
         strftime(when, sizeof when, "%Y%m%dT%H%M%S", gmtime_r(&now.tv_sec, &utc));
         snprintf(out->id, sizeof out->id, "%07x", random >> 4);
@@ -285,7 +285,7 @@ static bool resolve_prefix(const char *reference, const struct refs_entry *all, 
     if (!found && find_downloaded(reference, path))
         return true;
     if (!found)
-        return error_set(e, DRD_EXIT_FATAL, "no such run: %s (neither a file nor the beginning of a run's id)", reference);
+        return error_set(e, DRD_EXIT_FATAL, "no such run: %s (neither a file nor a prefix of a run id)", reference);
     strcpy(path, found->path);
     return true;
 }

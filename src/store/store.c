@@ -66,7 +66,7 @@ bool store_failed(struct store *s, struct drd_error *e)
 {
     int rc = sqlite3_extended_errcode(s->db);
     if (rc == SQLITE_IOERR_DATA || (rc & 0xff) == SQLITE_CORRUPT || (rc & 0xff) == SQLITE_NOTADB)
-        return error_set(e, DRD_EXIT_FATAL, "%s: damaged (a page does not fit its checksum); drd fsck says more", s->path);
+        return error_set(e, DRD_EXIT_FATAL, "%s: damaged (a page has a checksum mismatch); run drd fsck for details", s->path);
     if ((rc & 0xff) == SQLITE_FULL)
         return error_set(e, DRD_EXIT_FATAL, "%s: no space left on its file system", s->path);
     if ((rc & 0xff) == SQLITE_BUSY)
@@ -305,7 +305,7 @@ bool store_damage(const char *path, char *out, size_t size)
     else if (have < wanted)
         snprintf(out, size, "cut short: %" PRIu64 " bytes are there, of %" PRIu64, have, wanted);
     else
-        snprintf(out, size, "a page that all others are found by does not fit its checksum");
+        snprintf(out, size, "checksum mismatch in the header or schema of the file");
     return true;
 }
 

@@ -68,7 +68,7 @@ static const char *store_file(const char *path, char resolved[PATH_MAX], struct 
         found = !strcmp(all[i].path, resolved);
     free(all);
     if (!found)
-        return error_set(e, DRD_EXIT_FATAL, "%s: not a run of this store; what names it is its file name", path), NULL;
+        return error_set(e, DRD_EXIT_FATAL, "%s: not a run of this store; refer to it by its file name", path), NULL;
     return strrchr(resolved, '/') + 1;
 }
 
@@ -92,15 +92,15 @@ bool tags_set(const char *name, const char *path, bool force, struct drd_error *
 {
     char file[PATH_MAX], folder[PATH_MAX], resolved[PATH_MAX];
     if (!tags_name_good(name))
-        return error_set(e, DRD_EXIT_USAGE, "'%s' cannot be a tag: up to %d letters, digits, '.', '_', '-' "
-                                            "and '+', that are not the beginning of an id", name, TAGS_NAME);
+        return error_set(e, DRD_EXIT_USAGE, "'%s' cannot be a tag: use up to %d letters, digits, '.', '_', '-' and "
+                                            "'+', and not a prefix of a run id", name, TAGS_NAME);
     const char *run = store_file(path, resolved, e);
     if (!run || !tag_path("", folder, e) || !tag_path(name, file, e))
         return false;
     if (mkdir(folder, 0700) && errno != EEXIST)
         return error_set_errno(e, DRD_EXIT_FATAL, "cannot make %s", folder);
     if (!force && access(file, F_OK) == 0)
-        return error_set(e, DRD_EXIT_FATAL, "there is a tag '%s' already; --force moves it", name);
+        return error_set(e, DRD_EXIT_FATAL, "the tag '%s' already exists; --force moves it", name);
     return tag_write(file, run, e);
 }
 

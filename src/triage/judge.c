@@ -180,9 +180,9 @@ static void tell_check(struct judged *j)
     if (item && *item->test)
         snprintf(out->title, sizeof out->title, "%.100s: %.150s", item->test, *phrase ? phrase : "failed");
     else
-        snprintf(out->title, sizeof out->title, "%.100s ended with %d%s%.120s", command, out->exit_status, *phrase ? ": " : "",
+        snprintf(out->title, sizeof out->title, "%.100s exited with status %d%s%.120s", command, out->exit_status, *phrase ? ": " : "",
                  phrase);
-    snprintf(out->story, sizeof out->story, "%.160s ended with %d%s%.100s%.200s", out->command, out->exit_status,
+    snprintf(out->story, sizeof out->story, "%.160s exited with status %d%s%.100s%.200s", out->command, out->exit_status,
              *said ? ": " : "", place, said);
     if (item)
         stop_at_item(j, item);
@@ -256,7 +256,7 @@ static void tell_rule(struct judged *j)
 {
     tell_cause(j);
     snprintf(j->out->title, sizeof j->out->title, "%s", raft_classes[j->conclusion->verdict.cause.rule_break->class].title);
-    snprintf(j->out->story, sizeof j->out->story, "no property of Raft was seen to break");
+    snprintf(j->out->story, sizeof j->out->story, "no violation of Raft was seen");
 }
 
 /* Where nothing was found, a recording without its end says nothing. That the test failed is seen all the same. */
@@ -270,7 +270,7 @@ static bool is_cut_short(struct judged *j)
         /* Finished by the next recording, or by drd fsck: what the nodes did is there, but nobody saw how the test ended. */
         const bool is_open = j->conclusion->exit_status < 0 && store_fact(j->store, "repaired", NULL, 0);
         if (is_open)
-            broken(j->out, "its recorder was killed: how its command ended is not known");
+            broken(j->out, "its recorder was killed: the exit status of its command is unknown");
         return is_open;
     }
     if (strcmp(j->conclusion->state, "recording") == 0) {

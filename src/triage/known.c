@@ -46,7 +46,7 @@ bool known_read(struct known *k, const char *file, struct drd_error *e)
         if (word)
             *ARRAY_ADD(k->word, k->words) = word;
         else if (*line && *line != '#' && !k->unread++)
-            fprintf(stderr, "drd: %s:%u: no fingerprint, such as 4:fe1902-T07: the line is passed over\n", file,
+            fprintf(stderr, "drd: %s:%u: expected a fingerprint such as 4:fe1902-T07: the line is skipped\n", file,
                     number);
     }
     return k->text != NULL;

@@ -147,6 +147,6 @@ void triage_markdown(const struct triage *t, FILE *out)
         shown++;
     append_part(t, NULL, put_broken, &left, out);
     if (shown < t->groups)
-        fprintf(out, "%zu more group%s did not fit; drd triage --json has all.\n", t->groups - shown,
+        fprintf(out, "%zu more group%s did not fit; drd triage --json lists all.\n", t->groups - shown,
                 t->groups - shown == 1 ? "" : "s");
 }

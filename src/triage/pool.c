@@ -64,12 +64,12 @@ static void died(struct triage_run *run, const struct worker_end *end)
     if (end->is_stopped)
         snprintf(r->note, sizeof r->note, "explaining it took more than %d s", SECONDS);
     else if (WIFSIGNALED(end->status))
-        snprintf(r->note, sizeof r->note, "drd itself died of signal %d when it explained it: please report that",
+        snprintf(r->note, sizeof r->note, "drd crashed with signal %d while explaining it: please report this bug",
                  WTERMSIG(end->status));
     else if (WEXITSTATUS(end->status) == DRD_EXIT_FATAL) /* util/alloc.h */
-        snprintf(r->note, sizeof r->note, "explaining it took more memory than there is");
+        snprintf(r->note, sizeof r->note, "out of memory while explaining it");
     else
-        snprintf(r->note, sizeof r->note, "drd itself failed when it explained it: please report that");
+        snprintf(r->note, sizeof r->note, "drd failed while explaining it: please report this bug");
 }
 
 static bool start_all(struct pool *p, struct drd_error *e)

@@ -143,12 +143,12 @@ static void print_broken(const struct triage *t, const struct verdict_style *sty
 static void print_lines(const struct triage *t, FILE *out)
 {
     if (t->lines)
-        fprintf(out, "\nKnown fingerprints of the algorithm before; put the second in the place of the first:\n");
+        fprintf(out, "\nKnown fingerprints of the previous algorithm; replace the first with the second:\n");
     for (size_t i = 0; i < t->lines; i++) {
         const struct triage_line *line = &t->line[i];
         fprintf(out, "  %s  ->  %s", line->before, line->now);
         if (line->covered > 1)
-            fprintf(out, "   it covered %zu failures: the one seen first is taken for the known one, the others are new", line->covered);
+            fprintf(out, "   it covered %zu failures: the earliest counts as known, the others are new", line->covered);
         fputc('\n', out);
         for (size_t g = 0; g < t->groups && line->covered > 1; g++) {
             const struct triage_group *group = &t->group[g];
@@ -170,7 +170,7 @@ static void print_sum(const struct triage *t, const struct verdict_style *style,
             fprintf(out, "%s%s %zu", shown++ ? ", " : "  (", triage_kinds[k].id, t->count[k]);
     fputs(")\n", out);
     if (t->unseen)
-        fprintf(out, "Of the healthy, %zu could not be checked to the end: drd explain says what was not seen\n", t->unseen);
+        fprintf(out, "%zu passed, but Raft was not fully checked: drd explain lists what was not seen\n", t->unseen);
     print_lines(t, out);
     if (t->other_algorithm)
         fprintf(out, "%zu known fingerprint%s by another version of the algorithm and cannot be compared\n",

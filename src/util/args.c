@@ -95,7 +95,7 @@ static bool option_int(const struct args_option *o, const char *value, struct dr
     errno = 0;
     long long n = strtoll(value, &end, 10);
     if (end == value || *end || errno)
-        return error_set(e, DRD_EXIT_USAGE, "--%s wants a number, not '%s'", o->name, value);
+        return error_set(e, DRD_EXIT_USAGE, "--%s expects a number, not '%s'", o->name, value);
     *(int64_t *)o->target = n;
     return true;
 }
@@ -148,7 +148,7 @@ static bool option_time(const struct args_option *o, const char *value, int part
         return true;
     }
     if (!args_duration(value, &seconds) || seconds > 1e9)
-        return error_set(e, DRD_EXIT_USAGE, "--%s wants a time such as 30s or 2min, not '%s'", o->name, value);
+        return error_set(e, DRD_EXIT_USAGE, "--%s expects a time such as 30s or 2min, not '%s'", o->name, value);
     const double exact = seconds * parts;
     int64_t down = (int64_t)exact;
     *(int64_t *)o->target = down + (exact > (double)down + 1e-6);
@@ -173,7 +173,7 @@ static bool option_store(const struct args_option *o, const char *value, struct 
     case ARGS_SIZE:
         if (args_size(value, o->target))
             return true;
-        return error_set(e, DRD_EXIT_USAGE, "--%s wants a size such as 64M, not '%s'", o->name, value);
+        return error_set(e, DRD_EXIT_USAGE, "--%s expects a size such as 64M, not '%s'", o->name, value);
     case ARGS_LIST:
         return list_add(o->target, value, e);
     case ARGS_CHOICE:
@@ -198,7 +198,7 @@ static bool refuse(const struct parser *p, int found, char **argv, struct drd_er
 {
     const struct args_option *o = optopt ? parser_row(p, optopt) : NULL;
     if (found == ':' && o)
-        return error_set(e, DRD_EXIT_USAGE, "--%s wants a value: %s", o->name, o->argument);
+        return error_set(e, DRD_EXIT_USAGE, "--%s expects a value: %s", o->name, o->argument);
     if (o && o->type == ARGS_FLAG)
         return error_set(e, DRD_EXIT_USAGE, "--%s takes no value", o->name);
     if (optopt && optopt < LONG_ONLY)
@@ -221,7 +221,7 @@ bool args_parse(const struct args_option *const *tables, bool command, int *argc
         if (!takes_two(o))
             continue;
         if (optind >= *argc)
-            return error_set(e, DRD_EXIT_USAGE, "--%s wants two values: %s", o->name, o->argument);
+            return error_set(e, DRD_EXIT_USAGE, "--%s expects two values: %s", o->name, o->argument);
         if (!option_store(o, (*argv)[optind++], e))
             return false;
     }

@@ -50,19 +50,19 @@ bool installed_drives(struct drd_error *e)
     const long page = sysconf(_SC_PAGESIZE);
     if (page != 4096)
         return error_set(e, DRD_EXIT_CANNOT,
-                         "this kernel has pages of %ld KiB: DRD reads runs here, and records and replays them with "
-                         "pages of 4 KiB only",
+                         "this kernel has pages of %ld KiB: DRD can read runs here, but needs pages of 4 KiB to "
+                         "record and replay",
                          page / 1024);
     void *at = mmap(place, 4096, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED_NOREPLACE, -1, 0);
     if (at != MAP_FAILED)
         munmap(at, 4096);
     return at == place || error_set(e, DRD_EXIT_CANNOT,
-                                    "this kernel's addresses have less than 48 bits: DRD reads runs here, and records "
-                                    "and replays them with 48 bits only");
+                                    "this kernel's addresses have less than 48 bits: DRD can read runs here, but "
+                                    "needs 48 bits to record and replay");
 #else
     struct utsname u;
     return error_set(e, DRD_EXIT_CANNOT,
-                     "this machine is %s: DRD reads runs here, and records and replays them on x86-64 and arm64 only",
+                     "this machine is %s: DRD can read runs here, but needs x86-64 or arm64 to record and replay",
                      uname(&u) ? "another" : u.machine);
 #endif
 }

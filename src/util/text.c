@@ -109,7 +109,8 @@ char *text_members(size_t nodes, size_t helpers, char *out, size_t size)
     else if (!helpers)
         snprintf(out, size, "%zu node%s", nodes, nodes == 1 ? "" : "s");
     else
-        snprintf(out, size, "%zu node%s and %zu helper%s", nodes, nodes == 1 ? "" : "s", helpers, helpers == 1 ? "" : "s");
+        snprintf(out, size, "%zu node%s and %zu other process%s", nodes, nodes == 1 ? "" : "s", helpers,
+                 helpers == 1 ? "" : "es");
     return out;
 }
 
@@ -322,9 +323,9 @@ char *text_signal(int signal, char *out, size_t size)
 void text_end(int status, char *out, size_t size)
 {
     if (status < 0)
-        snprintf(out, size, "ends, it is not known how");
+        snprintf(out, size, "ends with an unknown status");
     else if (WIFSIGNALED(status))
         snprintf(out, size, "is killed by signal %d", WTERMSIG(status));
     else
-        snprintf(out, size, "ends with status %d", WEXITSTATUS(status));
+        snprintf(out, size, "exits with status %d", WEXITSTATUS(status));
 }

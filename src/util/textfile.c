@@ -89,7 +89,7 @@ char *textfile_read(const char *path, enum drd_exit code, struct drd_error *e)
     else if (length >= TEXTFILE_MOST)
         error_set(e, code, "%s: longer than %u MiB", name, TEXTFILE_MOST >> 20);
     else if (!(clean = textfile_clean(text, length)))
-        error_set(e, code, "%s: no text; it is read as UTF-8 or UTF-16", name);
+        error_set(e, code, "%s: not a text file; expected UTF-8 or UTF-16", name);
     if (clean != text)
         free(text);
     if (in && !is_standard)

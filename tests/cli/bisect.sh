@@ -35,7 +35,7 @@ grep -q '^bad' asked && grep -q '^good' asked || wrong "the check was asked on o
 # States that cannot be judged
 expect 2 "$drd" bisect T01.drd -- sh -c '[ "$DRD_EVENT" ] || exit 0; jq -e ".violations == []" >/dev/null && exit 125; exit 1'
 grep -q '^last good   (the beginning)' out || wrong "nothing but the beginning is good"
-grep -q 'could not be judged$' out || wrong "what could not be judged is not said"
+grep -q 'could not be checked$' out || wrong "what could not be judged is not said"
 # around the event: the nearest neighbours that can be judged
 expect 2 "$drd" bisect --json T01.drd -- sh -c 'case $DRD_EVENT in n1@25[0-2]) exit 125 ;; esac
     jq -e "[.nodes[] | select(.role == \"leader\") | .term] | length == (unique | length)"'
@@ -44,7 +44,7 @@ jq -e '(.exact | not) and .skipped == 2' out >said || wrong "skipped events"
 refuse 5 "drd: the check does not fail at the end of the run" "$drd" bisect T01.drd -- true
 refuse 5 "drd: the check does not fail at the end of the run: it skips" "$drd" bisect T01.drd -- sh -c 'exit 125'
 refuse 5 "drd: the check fails before the first event" "$drd" bisect T01.drd -- false
-refuse 125 "drd: sh ended with 200: the search ends*" "$drd" bisect T01.drd -- sh -c 'exit 200'
+refuse 125 "drd: sh exited with status 200: the search ends*" "$drd" bisect T01.drd -- sh -c 'exit 200'
 refuse 125 "drd: sh was killed by signal 9: the search ends" "$drd" bisect T01.drd -- sh -c 'kill -9 $$'
 refuse 125 "drd: cannot start ./nowhere: No such file or directory" "$drd" bisect T01.drd -- ./nowhere
 refuse 129 "drd: no check given*" "$drd" bisect T01.drd

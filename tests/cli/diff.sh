@@ -100,7 +100,7 @@ grep -q "cannot write to stdout" err || wrong "a full disk"
 # ---- another build ----
 cp one/server one/copy
 expect 0 "$drd" diff --with one/copy a.drd:n1
-grep -q ': 1 process with .*/one/copy, [0-9]* events: follows the trace to the end$' out || wrong "the same program"
+grep -q ': 1 process with .*/one/copy, [0-9]* events: follows the recording to the end$' out || wrong "the same program"
 expect 1 "$drd" diff --with two/server a.drd
 grep -q '^DEPARTS n1@[0-9]*  mark: another fact is stated' out || wrong "another entry"
 grep -q '^  A  mark: appends "x=A" at index 1 (term 2)$' out || wrong "what the trace has"
@@ -118,7 +118,7 @@ grep -q '^DEPARTS n1@[0-9]*  asked for ' out || wrong "a program that does somet
 printf '#!/bin/sh\n' >script
 chmod +x script
 refuse 128 "drd: ./nowhere: No such file or directory*" "$drd" diff --with ./nowhere a.drd
-refuse 125 "drd: --with wants a program, not a script*" "$drd" diff --with ./script a.drd
+refuse 125 "drd: --with expects a program, not a script*" "$drd" diff --with ./script a.drd
 refuse 128 "drd: node.c: Permission denied*" "$drd" diff --with node.c a.drd
 refuse 128 "drd: no such node: n9*" "$drd" diff --with one/server a.drd:n9
 refuse 129 "drd: --with BINARY takes one run*" "$drd" diff --with one/server a.drd b.drd

@@ -15,10 +15,10 @@ says() {
 
 says 0 ok "/.*/parts of drd/drd_loader$"
 sed 's/drd_loader of drd /&7./' "$1/drd_loader" >"parts of drd/drd_loader"
-says 125 fail "/.*/drd_loader is of another build than drd (drd_loader of drd 7.*). Build drd whole"
+says 125 fail "/.*/drd_loader is from a different build than drd (drd_loader of drd 7.*). Build all of drd"
 : >"parts of drd/drd_loader"
-says 125 fail "/.*/drd_loader is of another build than drd. Build drd whole"
+says 125 fail "/.*/drd_loader is from a different build than drd. Build all of drd"
 rm "parts of drd/drd_loader"
-says 125 fail "drd_loader is not beside drd, .*: nothing can be recorded. Build drd whole"
+says 125 fail "drd_loader is not beside drd, .*: nothing can be recorded. Build all of drd"
 
 leave

@@ -86,11 +86,11 @@ for bad in "--seeds 5" "--seeds 5..3" "--seeds 5..x" "--seeds -1..2" "--for soon
     # shellcheck disable=SC2086
     refuse 129 'drd: --*' "$drd" explore $bad -- true
 done
-for bad in T7 T0x success; do refuse 129 "drd: --until $bad: not failure, violation or a class*" "$drd" explore --until $bad -- true; done
+for bad in T7 T0x success; do refuse 129 "drd: --until $bad: not failure, violation or a bug class*" "$drd" explore --until $bad -- true; done
 printf 'cut 1\nexplode 2\n' >wrong.model
-refuse 129 'drd: wrong.model: line 2: explode: not a word of a model*' "$drd" explore --model wrong.model -- true
+refuse 129 'drd: wrong.model: line 2: explode: unknown keyword*' "$drd" explore --model wrong.model -- true
 refuse 128 'drd: cannot read none.model: *' "$drd" explore --model none.model -- true
 refuse 129 'drd explore: *' "$drd" explore
 expect 125 "$drd" explore --runs 5 -- no-such-program
-grep -q 'no run can be judged: .*no-such-program' err || wrong "does not say why"
+grep -q 'no run can be checked: .*no-such-program' err || wrong "does not say why"
 leave

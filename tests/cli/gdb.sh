@@ -108,15 +108,15 @@ says '^node is killed by SIGSEGV here, after node@52' "in end .*gdb_node.c:$(lin
 
 # another way taken, here by hand
 debug exit.drd:node@22 'break tell' continue 'set var step = 77' 'delete' continue 'up' 'drd-goto 30' 'print counter'
-says '^node does something else than recorded at node@25: the data differs' 'recorded  .*10' 'now .*77' ' in tell (step=77' \
+says '^node diverges from the recording at node@25: the data differs' 'recorded  .*10' 'now .*77' ' in tell (step=77' \
     'in step (number=' '^node@30  writev' '= 12$'
 
 # what cannot be done is one line, and changes nothing
 debug exit.drd:node@22 'drd-next nonsense' 'drd-goto 4711' 'drd-goto other@1' 'drd-goto' 'drd-goto x' 'drd-goto 1@' 'drd-next fault' 'drd-message' \
     'drd-goto -1' 'drd-back AppendEntries' 'drd-event 99' 'drd-next mark' 'drd-next mark' 'drd-message 3' drd-event
 for words in "no kind of event is called 'nonsense'" 'no event 4711 in node node: it has 54' 'no node other in the run; it has node' \
-    'an event is wanted, such as node@317 or 317' 'x: not an event' '1@: not an event' 'node has no fault from here on, at node@22' \
-    'node@22 is no message' '-1: not an event' 'node has no AppendEntries before node@22' 'no event 99 in node' \
+    'expected an event, such as node@317 or 317' 'x: not an event' '1@: not an event' 'node has no fault from here on, at node@22' \
+    'node@22 is not a message' '-1: not an event' 'node has no AppendEntries before node@22' 'no event 99 in node' \
     'node has no mark from here on, at node@36'; do
     grep -q "^drd: .*$words" out || wrong "nobody said '$words'"
 done
@@ -139,7 +139,7 @@ says "^$thread  .*write" ', thread 1$' ' in thread (' "^$signal  " ' in say (tex
 debug "stack.drd@$child" 'drd-back' "drd-goto $child"
 says "^$child  " ' in say (text=.*child' '@' "^$child  " ' in say (text=.*child'
 debug "stack.drd@$child" "drd-goto $thread"
-says "drd: $thread is of another process; this one has "
+says "drd: $thread belongs to another process; this process has "
 
 # a gdb without Python is on the process at least
 cat >gdb <<'END'
@@ -150,7 +150,7 @@ chmod +x gdb
 sed -i 's|"\$@"|$(for word; do case $word in */drd.py) echo /dev/null ;; *) echo "$word" ;; esac; done)|' gdb
 REAL=$PATH PATH="$PWD:$PATH" "$drd" replay exit.drd:node@22 --gdb --gdb-args '-batch -ex bt' >out 2>&1 </dev/null || wrong "without Python: $?"
 run='gdb without Python'
-says 'this gdb runs no Python: none of the drd- commands are there' ' in step (number='
+says 'this gdb runs no Python: the drd- commands are not available' ' in step (number='
 
 # a cluster: messages in full, the steps of the explanation, and the state at the cause
 "$drd" record --only raftkv -o cluster.drd -- sh "$here/../cluster/raftkv/T01a.sh" "$1" >said 2>&1 || true

@@ -74,7 +74,7 @@ finds c2 "$(echo "$recipe" | sed "s|--bisect|--bisect --same ../repo/known.drd|"
 
 # another mistake than the one looked for says nothing of this commit; nor does a run in which nothing can be told
 expect 125 "$drd" explain --bisect --same 123456-T01 repo/known.drd
-grep -q '^cannot be judged  fingerprint' out || wrong "another mistake: other words"
+grep -q '^cannot be checked  fingerprint' out || wrong "another mistake: other words"
 "$drd" record -o nothing.drd -- true 2>err
 expect 125 "$drd" explain --bisect nothing.drd
 refuse 125 'drd: no such run: nowhere.drd*' "$drd" explain --bisect nowhere.drd
@@ -84,7 +84,7 @@ refuse 125 'drd: *' "$drd" explain --bisect empty.drd
 refuse 128 'drd: no such run: nowhere.drd*' "$drd" explain --bisect --same nowhere.drd repo/known.drd
 refuse 129 'drd: --same nothing.drd: no rule of Raft is broken in that run' \
     "$drd" explain --bisect --same nothing.drd repo/known.drd
-refuse 129 'drd: --same goes with --bisect' "$drd" explain --same "$mark" repo/known.drd
+refuse 129 'drd: --same requires --bisect' "$drd" explain --same "$mark" repo/known.drd
 # a good one
 git -C repo checkout -q c5
 (cd repo && make -s && "$drd" record -o good.drd -- sh test.sh) >/dev/null 2>&1 || wrong "the test of a good version fails"

@@ -37,7 +37,7 @@ expect 0 "$drd" tag second "$two"
 expect 0 "$drd" log "second@echo#1@1"
 expect 0 "$drd" fsck second
 expect 0 "$drd" replay second
-refuse 128 "drd: there is a tag 'second' already*" "$drd" tag second @
+refuse 128 "drd: the tag 'second' already exists*" "$drd" tag second @
 [ "$(id second)" = "$two" ] || wrong "the tag was moved"
 expect 0 "$drd" tag --force last second
 [ "$(id last)" = "$two" ] || wrong "the tag was not moved"
@@ -51,8 +51,8 @@ jq -e --arg run "$two" '.schema == "drd.tag/1" and [.tags[].tag] == ["last", "se
 expect 0 "$drd" tag -d last
 refuse 128 "drd: no such tag: last" "$drd" tag -d last
 refuse 128 "drd: no such run: last*" "$drd" show last
-refuse 129 "drd: --delete wants*" "$drd" tag -d
-refuse 129 "drd: --delete wants*" "$drd" tag -d second @
+refuse 129 "drd: --delete expects*" "$drd" tag -d
+refuse 129 "drd: --delete expects*" "$drd" tag -d second @
 for name in "" ../x .x -- -x a/b 'a b' @ 7f abcdef0 "$(printf '%065d' 0)"; do
     refuse 129 "drd*" "$drd" tag -- "$name"
 done

@@ -87,7 +87,7 @@ identical "the run that is left"
 expect 0 "$drd" pack -o packed_again.drd @
 expect 0 "$drd" unpack packed_again.drd --force
 [ "$(cut -d ' ' -f 1 out)" != "$id" ] || wrong "the id of another run"
-refuse 128 "drd: *: a run of this name is there; --force replaces it" "$drd" unpack packed_again.drd
+refuse 128 "drd: *: a run with this name exists; --force replaces it" "$drd" unpack packed_again.drd
 expect 0 "$drd" tag kept @
 rm store/runs/*.drd
 cp twice.drd one.drd
@@ -98,7 +98,7 @@ expect 0 "$drd" gc --keep 1
 expect 0 "$drd" unpack twice.drd
 id=$(cut -d ' ' -f 1 out)
 rm -r store/objects
-refuse 125 "drd: *-$id.drd: the packed file /* is not there: drd unpack its pack once more" "$drd" replay "$id"
+refuse 125 "drd: *-$id.drd: the packed file /* is missing: run drd unpack on the pack again" "$drd" replay "$id"
 expect 1 "$drd" fsck "$id"
 
 # laid out for people

@@ -45,7 +45,7 @@ expect 0 "$drd" log T07.r.drd
 [ "$("$drd" log T07.drd | wc -l)" -eq "$(wc -l <out)" ] || wrong "other events"
 expect 1 "$drd" explain T07.r.drd
 grep -q '^REPRODUCE  *from the original run' out || wrong "a line that cannot work is given to reproduce it"
-refuse 125 "drd: T07.r.drd was redacted: what its processes were given is not in it*" "$drd" replay T07.r.drd
+refuse 125 "drd: T07.r.drd was redacted: the inputs of its processes were removed*" "$drd" replay T07.r.drd
 refuse 128 "drd: T07.r.drd: it is redacted already*" "$drd" pack --redact -o new.drd T07.r.drd
 refuse 128 "drd: T07.r.drd: it is redacted already*" "$drd" pack -o new.drd T07.r.drd
 export DRD_STORE="$scratch/store"
@@ -57,7 +57,7 @@ unset DRD_STORE
 expect 0 env VARIABLE=environmentword "$drd" record -o secret.drd -- sh "$root/tests/cluster/workload/words.sh" "$1" argumentword
 expect 0 "$drd" replay secret.drd
 expect 0 "$drd" pack --redact -o secret.r.drd secret.drd
-grep -q '^drd: warning: secret.r.drd holds digests for contents; names of nodes and programs' err || wrong "no warning"
+grep -q '^drd: warning: secret.r.drd holds digests instead of contents; node and program names' err || wrong "no warning"
 words="keyword valueword secondkey argumentword environmentword fileword1 VARIABLE=env words.sh"
 # shellcheck disable=SC2086
 expect 1 "$tools/run_search" secret.drd $words

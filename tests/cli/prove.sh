@@ -9,12 +9,12 @@ build=$(cd "$1" && pwd)
 [ -x "$build/tests/nodes/raftkv" ] || { echo "raftkv is not built"; exit 1; }
 traces=$here/../../traces scenes=$here/../cluster/raftkv docs=$here/../../docs
 
-refuse 125 'drd: *T07.drd: gone on from s0@5598, it cannot go on from this recording: *' "$drd" explain --prove --no-source "$traces/T07.drd"
+refuse 125 'drd: *T07.drd: resumed from s0@5598, it cannot resume from this recording: *' "$drd" explain --prove --no-source "$traces/T07.drd"
 refuse 128 'drd: no such run: nowhere.drd*' "$drd" explain --prove nowhere.drd
-refuse 129 'drd: --times goes with --prove*' "$drd" explain --times 3 "$traces/T07.drd"
-refuse 129 'drd: --prove does not go with --bisect*' "$drd" explain --prove --bisect "$traces/T07.drd"
-refuse 129 'drd: --times wants *' "$drd" explain --prove --times 101 "$traces/T07.drd"
-refuse 129 'drd: --jobs wants *' "$drd" explain --prove -j -1 "$traces/T07.drd"
+refuse 129 'drd: --times requires --prove*' "$drd" explain --times 3 "$traces/T07.drd"
+refuse 129 'drd: --prove cannot be used with --bisect*' "$drd" explain --prove --bisect "$traces/T07.drd"
+refuse 129 'drd: --times expects *' "$drd" explain --prove --times 101 "$traces/T07.drd"
+refuse 129 'drd: --jobs expects *' "$drd" explain --prove -j -1 "$traces/T07.drd"
 expect 0 "$drd" simulate -o well.drd -- true
 refuse 5 'drd: *well.drd: nothing*' "$drd" explain --prove --no-source well.drd
 
@@ -75,5 +75,5 @@ grep -q '^RULE *proved: ' out || wrong "a rule: $(grep '^RULE' out)"
 printf 'exec sh "%s/T01a.sh" "$@"\n' "$scenes" >moved.sh
 expect 1 "$drd" simulate --seed 1 -o moved.drd -- sh moved.sh "$build"
 rm moved.sh
-refuse 125 'drd: *moved.drd: run again, it does not fail as it did*' "$drd" explain --prove --times 1 --no-source moved.drd
+refuse 125 'drd: *moved.drd: run again, it does not fail in the same way*' "$drd" explain --prove --times 1 --no-source moved.drd
 leave

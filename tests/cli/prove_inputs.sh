@@ -8,8 +8,8 @@ build=$(cd "$1" && pwd)
 [ -x "$build/tests/nodes/raftkv" ] || { echo "raftkv is not built"; exit 1; }
 scenes=$here/../cluster/raftkv trace=$here/../../traces/T24.drd
 
-refuse 129 'drd: --read *: * is no value for that' "$drd" whatif "$trace" --read "n2@251=\\q"
-refuse 129 'drd: --clock *: * is no value for that' "$drd" whatif "$trace" --clock n2@251=noon
+refuse 129 'drd: --read *: * is not a valid value' "$drd" whatif "$trace" --read "n2@251=\\q"
+refuse 129 'drd: --clock *: * is not a valid value' "$drd" whatif "$trace" --clock n2@251=noon
 
 # State machines that read the clock: all read the same. A client's command is an input as well.
 expect 1 "$drd" simulate --seed 1 -o clock.drd -- sh "$scenes/T24a.sh" "$build"

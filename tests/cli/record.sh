@@ -39,7 +39,7 @@ refuse 126 "drd: ./plain: Permission denied" "$drd" record -o new.drd -- ./plain
 refuse 127 "drd: node a: nosuch: command not found" "$drd" record -o new.drd --node a=nosuch -- true
 refuse 129 "drd: *nothing to record*" "$drd" record -o new.drd
 refuse 129 "drd: *not a node*" "$drd" record -o new.drd --node a -- true
-refuse 129 "drd: *two nodes of this name*" "$drd" record -o new.drd --node a=true --node a=true -- true
+refuse 129 "drd: *duplicate node name*" "$drd" record -o new.drd --node a=true --node a=true -- true
 refuse 128 "drd: *nosuch: No such file or directory" "$drd" record -o new.drd --procfile nosuch -- true
 refuse 128 "drd: *nosuch/new.drd: No such file or directory" "$drd" record -o nosuch/new.drd -- true
 echo text >text
@@ -49,7 +49,7 @@ refuse 125 "drd: DRD_SPOOL_BASE=*" env DRD_SPOOL_BASE="$scratch/nosuch" "$drd" r
 refuse 125 "drd: DRD_SHIM=*" env DRD_SHIM=/nosuch.so "$drd" record -o new.drd -- true
 cp "$1/libdrd_shim.so" alone.so
 refuse 125 "drd: */drd_loader, without which nothing is recorded: No such file or directory" env DRD_SHIM=alone.so "$drd" record -o new.drd -- true
-refuse 128 "drd: faults are for *" "$drd" fault cut a
+refuse 128 "drd: nothing is recorded here: faults work only *" "$drd" fault cut a
 refuse 128 "drd: the recorder does not answer *" env DRD_CONTROL=/nosuch "$drd" fault heal
 
 # Another drd than the one that records finds the recorder, too.

@@ -22,7 +22,7 @@ refuse 128 "drd: no such run: no-such.drd: *" "$drd" report no-such.drd
 refuse 128 "drd: cannot write no/such/dir.html: No such file or directory" "$drd" report -o no/such/dir.html "$root/traces/T05.drd"
 refuse 128 "drd: cannot write /dev/full: No space left on device" "$drd" report -o /dev/full "$root/traces/T05.drd"
 refuse 128 "drd: cannot write big.html: File too large" sh -c 'trap "" XFSZ; ulimit -f 16; exec "$@"' - "$drd" report -o big.html "$root/traces/T05.drd"
-refuse 129 "drd: --max-size wants at most 16M*" "$drd" report --max-size 17M "$root/traces/T05.drd"
+refuse 129 "drd: --max-size expects at most 16M*" "$drd" report --max-size 17M "$root/traces/T05.drd"
 refuse 129 "drd: the page needs * bytes even without most of its events; *" "$drd" report --max-size 10K "$root/traces/T05.drd"
 refuse 129 "drd report: *" "$drd" report a.drd b.drd c.drd
 nothing_new "what was refused"
@@ -84,7 +84,7 @@ has unfinished.html '<dt>state</dt><dd>complete</dd>'
 
 # ---- two ----
 expect 0 "$drd" report -o two.html "$root/traces/T05.drd" "$root/traces/T09.drd"
-has two.html '<h1>The runs parted: n3, messages to n1</h1>'
+has two.html '<h1>The runs diverged: n3, messages to n1</h1>'
 has two.html '<a class="event" href="#A:n3@168">n3@168</a>'
 expect 0 "$drd" report "$root/traces/T05.drd" "$root/traces/T07.drd"
 has T05-T07.html 'These runs cannot be compared'

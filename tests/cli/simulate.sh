@@ -51,7 +51,7 @@ simulate late.drd --model ../model --plan ../plan
 printf 'at 0.4 crash n1\nat 0.9 restart n1\nat 1.0 lie n1\n' >../wrong
 wrong 129 'line 3: lie: not a fault' plan
 printf 'cut 1\nexplode 2\n' >../wrong
-wrong 129 'line 2: explode: not a word of a model' model
+wrong 129 'line 2: explode: unknown keyword' model
 
 printf 'at 0.4 crash n1\nat 0.9 restart n1\nat 1.0 kill nobody\nevent 7@99999999 drop\n' >../plan
 simulate c.drd --plan ../plan

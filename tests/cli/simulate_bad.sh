@@ -157,10 +157,10 @@ refuse_input() {
     case $(cat err) in $words) ;; *) wrong "$*: wanted $words" ;; esac
     [ "$got" = 129 ] || wrong "$*: status $got"
 }
-model 'cut 1\nexplode 2\n' 'line 2: explode: not a word of a model; from, *'
+model 'cut 1\nexplode 2\n' 'line 2: explode: unknown keyword; expected from, *'
 model 'cut\n' 'line 1: (nothing): not a weight*'
 model 'cut 1001\n' 'line 1: 1001: not a weight from 0 to 1000'
-model 'cut 1 2s 3s\n' 'line 1: 3s: one word too many'
+model 'cut 1 2s 3s\n' 'line 1: 3s: unexpected argument'
 model '# well\n\nfrom soon\n' 'line 3: soon: not a time such as 2s'
 model 'every 0s\n' 'line 1: 0s: not a time*'
 refuse 129 'drd: cannot read nothing.model: No such file*' $simulate --model nothing.model -- true
@@ -171,11 +171,11 @@ plan() {
     printf "$1" >plan
     refuse 129 "drd: plan: $2" $simulate --plan plan -- true
 }
-plan 'at 0.4 crash n1\nat 1.0 lie n1\n' 'line 2: lie: not a fault; cut, *'
-plan 'at soon crash n1\n' 'line 1: soon: not a moment in seconds'
+plan 'at 0.4 crash n1\nat 1.0 lie n1\n' 'line 2: lie: not a fault; expected cut, *'
+plan 'at soon crash n1\n' 'line 1: soon: not a time in seconds'
 plan 'event 12 drop\n' 'line 1: 12: not *'
 plan 'event 12@5 forget\n' 'line 1: forget: not *'
 plan 'when 1 crash n1\n' 'line 1: when: not *'
-refuse 129 'drd: --limit: a time is not below zero' $simulate --limit -1 -- true
-refuse 129 'drd: --patience: a time is not below zero' $simulate --patience -1 -- true
+refuse 129 'drd: --limit: a time must not be negative' $simulate --limit -1 -- true
+refuse 129 'drd: --patience: a time must not be negative' $simulate --patience -1 -- true
 leave

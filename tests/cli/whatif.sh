@@ -8,7 +8,7 @@ build=$(cd "$1" && pwd)
 [ -x "$build/tests/nodes/raftkv" ] || { echo "raftkv is not built"; exit 1; }
 traces=$here/../../traces scene=$here/../cluster/raftkv/T07a.sh
 
-refuse 125 'drd: cannot go on from this recording: the command that started its nodes was not recorded*' "$drd" whatif --drop s0@402 "$traces/T07.drd"
+refuse 125 'drd: cannot resume from this recording: the command that started its nodes was not recorded*' "$drd" whatif --drop s0@402 "$traces/T07.drd"
 refuse 128 'drd: no such run: nowhere.drd*' "$drd" whatif --drop n1@1 nowhere.drd
 refuse 129 'drd: nothing to change*' "$drd" whatif nowhere.drd
 
@@ -72,13 +72,13 @@ if grep -q 'could not be made' out; then wrong "what n3 does does not wait: $(ca
 # ... and where it had happened before, there is no change
 expect 125 "$drd" whatif --before n2@5 "$cause" base.drd
 grep -q 'a change could not be made' out || wrong "before what was before: $(cat out)"
-refuse 125 "drd: --before n1@5 n1@9: that is so already" "$drd" whatif --before n1@5 n1@9 base.drd
-refuse 125 'drd: --before n1@99 n1@5: both are of one process*' "$drd" whatif --before n1@99 n1@5 base.drd
+refuse 125 "drd: --before n1@5 n1@9: the events are already in this order" "$drd" whatif --before n1@5 n1@9 base.drd
+refuse 125 'drd: --before n1@99 n1@5: both events are in one process*' "$drd" whatif --before n1@99 n1@5 base.drd
 refuse 128 'drd: no node n9 *' "$drd" whatif --before n1@9 n9@1 base.drd
-refuse 129 'drd whatif: --before wants two values*' "$drd" whatif base.drd --before n1@9
+refuse 129 'drd whatif: --before expects two values*' "$drd" whatif base.drd --before n1@9
 
 refuse 128 'drd: no node n9 *' "$drd" whatif --drop n9@1 base.drd
-refuse 129 "drd: --fail *'EFOO' is no value*" "$drd" whatif --fail "$cause=EFOO" base.drd
+refuse 129 "drd: --fail *'EFOO' is not a valid value*" "$drd" whatif --fail "$cause=EFOO" base.drd
 refuse 129 'drd: --drop *' "$drd" whatif --drop "$cause=1" base.drd
 refuse 129 'drd: --seeds *' "$drd" whatif --seeds -1 --drop "$cause" base.drd
 leave

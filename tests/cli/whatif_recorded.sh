@@ -74,13 +74,13 @@ rm -f same-?.drd changed-?.drd one.drd two.drd whole.drd
 refuse 128 'drd: no node n9 *' "$drd" simulate --follow base.drd --from n9@1 -o new.drd
 refuse 128 'drd: *' "$drd" simulate --follow base.drd --from n1@99999999 -o new.drd
 refuse 129 'drd: no command to run*' "$drd" simulate -o new.drd
-refuse 129 'drd: --follow goes on*' "$drd" simulate --follow base.drd -o new.drd -- true
+refuse 129 'drd: --follow resumes*' "$drd" simulate --follow base.drd -o new.drd -- true
 refuse 129 'drd: --from needs --follow*' "$drd" simulate --from n1@1 -o new.drd -- true
 refuse 129 'drd: from which event on?*' "$drd" whatif --seeds 2 base.drd
 forked=$("$drd" log base.drd --all --no-pager --kind vfork-end | awk '{ print $1; exit }')
-refuse 125 'drd: cannot go on from this recording: *between a vfork and its exec' "$drd" simulate --follow base.drd --from "$forked" -o new.drd
+refuse 125 'drd: cannot resume from this recording: *between a vfork and its exec' "$drd" simulate --follow base.drd --from "$forked" -o new.drd
 drd record --only raftkv -o only.drd -- sh "$scene" "$build" >out 2>err </dev/null || true # however it ended
-refuse 125 'drd: cannot go on from this recording: *was not recorded*' "$drd" whatif --from n1@100 only.drd
+refuse 125 'drd: cannot resume from this recording: *was not recorded*' "$drd" whatif --from n1@100 only.drd
 expect 0 "$drd" pack --redact -o redacted.drd base.drd
 refuse 125 'drd: *redacted*' "$drd" whatif --from n1@100 redacted.drd
 leave

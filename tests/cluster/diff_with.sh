@@ -23,7 +23,7 @@ says() {
 BUG=none record "$dir/none.drd" sh "$cluster/raftkv/T07a.sh"
 for build in raftkv raftkv_moved raftkv_correct; do
     with 0 "$dir/none.drd" $build
-    says 'follow the trace to the end'
+    says 'follow the recording to the end'
 done
 
 # A mistake that was not there: the leader commits an entry of an earlier term, and states so.
@@ -47,5 +47,5 @@ export COMMANDS=200 RATE=0 WINDOW=4
 record "$dir/libraft.drd" sh "$cluster/workload/libraft.sh"
 [ "$recorded" -eq 0 ] || { cat "$dir/libraft.drd.said" >&2; fail "the workload ended with $recorded"; }
 with 0 "$dir/libraft.drd" libraft_kv_moved
-says 'follow the trace to the end'
+says 'follow the recording to the end'
 cat "$dir/said"

@@ -30,7 +30,7 @@ for how in threads marks mistake nobody; do simulated $how "$nodes/shared" $how;
 explained threads 0 "no property of Raft was violated" "3 nodes"
 explained marks 0 "no property of Raft was violated" "3 nodes"
 explained mistake 1 'State Machine Safety violated at index 2: .*/3 applied "x=C"'
-explained nobody 2 "these nodes share a process, .* (1, 2 and 3), and not all" "docs/marks.md"
+explained nobody 2 "these nodes share a process, .* (1, 2 and 3), and some events" "docs/marks.md"
 if grep -q "violated at\|CAUSE" "$dir/said"; then fail "a correct cluster is accused"; fi
 
 # Two clusters in one process: a term of one has nothing to do with that of the other, and a majority is one of its own.

@@ -217,8 +217,9 @@ bool man_overview(const char *docs, const char *released, FILE *out)
     fputs(" \\- a deterministic replay debugger for Raft clusters\n.SH SYNOPSIS\n"
           "\\fBdrd\\fR \\fICOMMAND\\fR [\\fIOPTION\\fR]... [\\fIARGUMENT\\fR]...\n.br\n"
           "\\fBdrd\\fR \\fICOMMAND\\fR \\fB\\-\\-help\\fR\n.br\n\\fBdrd\\fR \\fB\\-\\-version\\fR\n.SH DESCRIPTION\n", out);
-    static const char what[] = "DRD records the processes of a cluster without changing them, re-drives each of them bit for "
-                               "bit from that recording alone, and says which property of Raft broke, by which mistake of which node.";
+    static const char what[] = "DRD records the processes of a cluster without changing them, replays each process "
+                               "exactly from that recording, and reports which property of Raft was violated, by "
+                               "which bug on which node.";
     put_text(what, strlen(what), out);
     fputs(".SH COMMANDS\n", out);
     for (size_t i = 0; i < cmd_count; i++) {

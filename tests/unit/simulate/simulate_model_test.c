@@ -28,25 +28,25 @@ static void reads(void **state)
 static void names_what_is_wrong(void **state)
 {
     static const char *const bad[][2] = {
-        {"cut 1\nexplode 3", "line 2: explode: not a word of a model; from, until, every, messages, "
-                               "vary, delay, late and the names of faults are"},
+        {"cut 1\nexplode 3", "line 2: explode: unknown keyword; expected from, until, every, messages, vary, delay, "
+                               "late or a fault name"},
         {"from soon", "line 1: soon: not a time such as 2s"},
         {"every 0s", "line 1: 0s: not a time between faults"},
         {"until", "line 1: (nothing): not a time such as 2s"},
         {"cut", "line 1: (nothing): not a weight from 0 to 1000"},
         {"messages", "line 1: (nothing): not a number of messages from 0 to 1000000"},
-        {"vary 100", "line 1: 100: not a share in percent from 0 to 99"},
+        {"vary 100", "line 1: 100: not a percentage from 0 to 99"},
         {"cut -1", "line 1: -1: not a weight from 0 to 1000"},
         {"cut 3 long", "line 1: long: not a time such as 2s"},
-        {"cut 3 1s more", "line 1: more: one word too many"},
-        {"delay", "line 1: delay takes two times, the least and the most that a message is on its way"},
-        {"delay 2ms", "line 1: delay takes two times, the least and the most that a message is on its way"},
-        {"delay 2ms 1ms", "line 1: 2ms: not a time, or more than the most"},
-        {"delay -1ms 1ms", "line 1: -1ms: not a time, or more than the most"},
-        {"delay 1ms 2h", "line 1: 2h: not a time up to an hour"},
-        {"late 101 1ms", "line 1: 101: not a share in percent"},
-        {"late 1 soon", "line 1: soon: not a time up to an hour"},
-        {"late 1 1s x", "line 1: x: one word too many"},
+        {"cut 3 1s more", "line 1: more: unexpected argument"},
+        {"delay", "line 1: delay takes two times, the minimum and maximum delay of a message"},
+        {"delay 2ms", "line 1: delay takes two times, the minimum and maximum delay of a message"},
+        {"delay 2ms 1ms", "line 1: 2ms: not a time, or above the maximum"},
+        {"delay -1ms 1ms", "line 1: -1ms: not a time, or above the maximum"},
+        {"delay 1ms 2h", "line 1: 2h: expected a time of at most one hour"},
+        {"late 101 1ms", "line 1: 101: not a percentage"},
+        {"late 1 soon", "line 1: soon: expected a time of at most one hour"},
+        {"late 1 1s x", "line 1: x: unexpected argument"},
     };
     (void)state;
     for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) {

@@ -134,12 +134,12 @@ static void paths_lead_nowhere_else(void **state)
     assert_true(pack_path_good("/..a/.b/c.."));
     make_pack("/bin/a");
     change("UPDATE packed_file SET path = '/../../../../tmp/pack_test_escaped'");
-    refused("refused: it has a packed file whose path");
+    refused("refused: a packed file has an invalid path");
     assert_int_not_equal(access("/tmp/pack_test_escaped", F_OK), 0);
     change("UPDATE packed_file SET path = 'relative'");
-    refused("refused: it has a packed file whose path");
+    refused("refused: a packed file has an invalid path");
     change("UPDATE packed_file SET path = CAST(x'2f610062' AS TEXT)"); /* "/a", a zero, "b" */
-    refused("refused: it has a packed file whose path");
+    refused("refused: a packed file has an invalid path");
 }
 
 /* One file cannot be the directory of another. */
@@ -169,13 +169,13 @@ static void sizes_are_believed_up_to_a_limit(void **state)
     (void)state;
     make_pack("/bin/a");
     change("UPDATE packed_file SET size = 1 << 40");
-    refused("is not described as one");
+    refused("has invalid metadata");
     change("UPDATE packed_file SET size = -1");
-    refused("is not described as one");
+    refused("has invalid metadata");
     change("UPDATE packed_file SET size = 299999"); /* what it expands to is more */
-    refused("does not fit its digest");
+    refused("has a digest mismatch");
     change("UPDATE packed_file SET size = 300001");
-    refused("does not fit its digest");
+    refused("has a digest mismatch");
     change("UPDATE packed_file SET size = 1 << 30; INSERT INTO packed_file WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 "
            "FROM n WHERE i < 20) SELECT '/b/' || i, executable, size, digest, build_id FROM packed_file, n");
     refused("too many or too large");
@@ -202,7 +202,7 @@ static void little_that_becomes_much(void **state)
     sqlite3_finalize(st);
     store_close(s);
     free(packed);
-    refused("does not fit its digest");
+    refused("has a digest mismatch");
 }
 
 static void contents_are_checked(void **state)
@@ -210,19 +210,19 @@ static void contents_are_checked(void **state)
     (void)state;
     make_pack("/bin/a");
     change("UPDATE packed_file SET digest = zeroblob(32); UPDATE packed_object SET digest = zeroblob(32)");
-    refused("does not fit its digest");
+    refused("has a digest mismatch");
     change("UPDATE packed_file SET digest = x'00'");
-    refused("is not described as one");
+    refused("has invalid metadata");
     change("UPDATE packed_file SET digest = zeroblob(32), build_id = 'x; rm -rf /'");
-    refused("is not described as one");
+    refused("has invalid metadata");
     change("UPDATE packed_file SET build_id = ''; UPDATE packed_object SET data = x''");
-    refused("does not fit its digest");
+    refused("has a digest mismatch");
     change("UPDATE packed_object SET data = x'28b52ffd'");
-    refused("does not fit its digest");
+    refused("has a digest mismatch");
     change("DELETE FROM packed_object");
-    refused("the packed file /bin/a is not there");
+    refused("the packed file /bin/a is missing");
     change("DROP TABLE packed_object");
-    refused("the packed file /bin/a is not there");
+    refused("the packed file /bin/a is missing");
 }
 
 /* Views that compute for ever, tables of other columns. */

@@ -89,7 +89,7 @@ static void refuses_what_is_not_there(void **state)
     refuses("@~3", "no such run: @~3 (there are only 3 here)");
     refuses("@x", "no such run: @x (the latest is @, the one before @~1)");
     refuses("7f3", "ambiguous run: 7f3 may be 7f3abcd or 7f30001");
-    refuses("beef", "no such run: beef (neither a file nor the beginning of a run's id)");
+    refuses("beef", "no such run: beef (neither a file nor a prefix of a run id)");
     refuses("nosuch.drd", "no such run: nosuch.drd: No such file or directory");
     refuses(".drd", "not a DRD run: .drd is not a regular file");
 }

@@ -116,13 +116,13 @@ static void says_what_is_wrong(void **state)
     refuse("--bogus", "unknown option '--bogus'");
     refuse("-x", "unknown option '-x'");
     refuse("-sx", "unknown option '-x'");
-    refuse("--output", "--output wants a value: FILE");
-    refuse("-o", "--output wants a value: FILE");
+    refuse("--output", "--output expects a value: FILE");
+    refuse("-o", "--output expects a value: FILE");
     refuse("--strict=1", "--strict takes no value");
-    refuse("--jobs many", "--jobs wants a number, not 'many'");
-    refuse("--jobs 99999999999999999999", "--jobs wants a number, not '99999999999999999999'");
-    refuse("--max-size 1X", "--max-size wants a size such as 64M, not '1X'");
-    refuse("--max-size 99999999T", "--max-size wants a size such as 64M, not '99999999T'");
+    refuse("--jobs many", "--jobs expects a number, not 'many'");
+    refuse("--jobs 99999999999999999999", "--jobs expects a number, not '99999999999999999999'");
+    refuse("--max-size 1X", "--max-size expects a size such as 64M, not '1X'");
+    refuse("--max-size 99999999T", "--max-size expects a size such as 64M, not '99999999T'");
     refuse("--keep some", "--keep takes always|failure, not 'some'");
     refuse("--keep fail", "--keep takes always|failure, not 'fail'");
 }

@@ -86,8 +86,8 @@ static void members(void **state)
 {
     (void)state;
     char t[TEXT_MAX];
-    assert_string_equal(text_members(3, 121, t, sizeof t), "3 nodes and 121 helpers");
-    assert_string_equal(text_members(1, 1, t, sizeof t), "1 node and 1 helper");
+    assert_string_equal(text_members(3, 121, t, sizeof t), "3 nodes and 121 other processes");
+    assert_string_equal(text_members(1, 1, t, sizeof t), "1 node and 1 other process");
     assert_string_equal(text_members(3, 0, t, sizeof t), "3 nodes");
     assert_string_equal(text_members(0, 1, t, sizeof t), "1 process");
     assert_string_equal(text_members(0, 40, t, sizeof t), "40 processes");
@@ -98,9 +98,9 @@ static void ends(void **state)
     (void)state;
     char t[40];
     text_end(-1, t, sizeof t);
-    assert_string_equal(t, "ends, it is not known how");
+    assert_string_equal(t, "ends with an unknown status");
     text_end(3 << 8, t, sizeof t);
-    assert_string_equal(t, "ends with status 3");
+    assert_string_equal(t, "exits with status 3");
     text_end(9, t, sizeof t);
     assert_string_equal(t, "is killed by signal 9");
 }
