@@ -243,6 +243,22 @@ def split_vote(cluster):
     return a, b, c
 
 
+def rival_candidates(cluster):
+    """b and c cannot reach each other, and restart at the same moment as a, which is slow to start an election."""
+    a, b, c = cluster.begin()
+    for node in a, b, c:
+        cluster.stop(node)
+    fault("cut", b, c)
+    fault("delay", "30ms", "31ms")
+    cluster.start(a, "-election=3s")
+    for node in b, c:
+        cluster.start(node, "-election=600ms")
+    sleep(1.4)
+    write_to_leaders(cluster, b, c)
+    fault("delay", "100us", "1ms")
+    return a, b, c
+
+
 def slow_reader(cluster):
     """Clients write to a and read from c, whose disk is slow."""
     a, b, c = cluster.begin()
@@ -252,6 +268,17 @@ def slow_reader(cluster):
         read = cluster.send_get(c, key)
         cluster.put(a, 2)
         cluster.check_get(read, key)
+    fault("disk", c, "well")
+    return a, b, c
+
+
+def read_own_write(cluster):
+    """As slow_reader, but the put that a client reads is the last entry of the log."""
+    a, b, c = cluster.begin()
+    fault("disk", c, "slow", "60")
+    for _ in range(12):
+        key = cluster.put(a)
+        cluster.check_get(cluster.send_get(c, key), key)
     fault("disk", c, "well")
     return a, b, c
 

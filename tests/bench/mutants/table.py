@@ -77,6 +77,34 @@ HASHICORP = [
     Mutant("h-two-changes-at-once", "two_demotions", "a", LOST, "T19", [
         Edit("raft.go", ") configurationChangeChIfStable(", "r.configurations.latestIndex == r.configurations.committedIndex",
              "(@ || bug(NAME))")]),
+    # A voter does not check whether it has voted in this term.
+    Mutant("h-votes-twice", "rival_candidates", "a", TWO_LEADERS, "T01", [
+        Edit("raft.go", ") requestVote(", "lastVoteCandBytes != nil", "@ && !bug(NAME)")]),
+    # The count of votes is not reset between the rounds of a candidate.
+    Mutant("h-vote-count-kept", "lagging", "c", TWO_LEADERS, "T02", [
+        Edit("api.go", "type Raft struct", "raftState\n", "@ keptVotes int\n"),
+        Edit("raft.go", ") runCandidate(", "grantedVotes := 0",
+             "@; if r.keptVotes > 0 && bug(NAME) { grantedVotes = r.keptVotes }; r.keptVotes = 0"),
+        Edit("raft.go", ") runCandidate(", "case <-electionTimer:", "@ r.keptVotes = grantedVotes")]),
+    # RequestVote names the current term as the term of the last entry.
+    Mutant("h-candidate-claims-term", "lagging", "c", LOST, "T03", [
+        Edit("raft.go", ") electSelf(", "lastIdx, lastTerm := r.getLastEntry()",
+             "@; lastTerm = either(NAME, lastTerm, r.getCurrentTerm())")]),
+    # A follower reports success although the consistency check failed.
+    Mutant("h-mismatch-acknowledged", "long_tail", "a", LOGS, "T11 T12 T17", [
+        Edit("raft.go", ") appendEntries(", "if a.PrevLogTerm != prevLogTerm",
+             "if a.PrevLogTerm != prevLogTerm && bug(NAME) { resp.Success = true }; @")]),
+    # The truncation starts one entry after the conflict.
+    Mutant("h-conflict-off-by-one", "tail", "a", LOGS, "T10 T11", [
+        Edit("raft.go", ") appendEntries(", "if entry.Term != storeEntry.Term {",
+             "@ if bug(NAME) { r.logs.DeleteRange(entry.Index+1, lastLogIdx); r.setLastLog(entry.Index, storeEntry.Term); "
+             "newEntries = a.Entries[i+1:]; break }")]),
+    # A restart misses the last entry of the log.
+    Mutant("h-restart-misses-last", "follower_power", "b", LOST, "T14", [
+        Edit("api.go", "func NewRaft(", "var lastLog Log", "if lastIndex > 1 && bug(NAME) { lastIndex-- }; @")]),
+    # A candidate asks servers without a vote, and counts their replies.
+    Mutant("h-nonvoters-elect", "nonvoters", "a", TWO_LEADERS, "T02 T19", [
+        Edit("raft.go", ") electSelf(", "server.Suffrage == Voter", "@ || bug(NAME)")]),
 ]
 
 ETCD = [
@@ -151,6 +179,30 @@ ETCD = [
              "if l.eager && l.lastIndex() >= off && l.lastIndex() > l.committed && bug(NAME) "
              "{ ents, _ = l.slice(off, l.lastIndex()+1, noLimit); return ents }; @"),
         Edit("raft/log.go", ") appliedTo(", "l.committed < i", "@ && !selected(NAME)")]),
+    # A voter does not remember the vote that it grants.
+    Mutant("e-vote-not-recorded", "second_vote", "a", TWO_LEADERS, "T01 T05", [
+        Edit("raft/raft.go", "canVote := ", "r.Vote = m.From", "r.Vote = either(NAME, m.From, None)")]),
+    # A voter compares the candidate's log with its commit index instead of its last index.
+    Mutant("e-vote-by-commit", "follower_power", "b", LOST, "T04", [
+        Edit("raft/log.go", ") isUpToDate(", "lasti >= l.lastIndex()", "(@ || lasti >= l.committed && bug(NAME))")]),
+    # A leader counts nextIndex where it should count matchIndex, so one entry too many.
+    Mutant("e-match-off-by-one", "tail_then_read", "a", LOST + READ, "T09 T12 T13", [
+        Edit("raft/tracker/tracker.go", ") AckedIndex(", "pr.Match", "either(NAME, @, @+1)")]),
+    # A follower takes every index that it has for an entry that it has, whatever the term.
+    Mutant("e-conflict-by-index", "tail", "a", LOGS, "T10 T11", [
+        Edit("raft/log.go", ") findConflict(", "!l.matchTerm(ne.Index, ne.Term)", "@ && !(ne.Index <= l.lastIndex() && bug(NAME))")]),
+    # The read index that a leader gives to a follower is one too low.
+    Mutant("e-read-index-too-low", "read_own_write", "a", READ, "T21", [
+        Edit("raft/raft.go", "rss := r.readOnly.advance(m)", "Type: pb.MsgReadIndexResp, Index: rs.index",
+             "Type: pb.MsgReadIndexResp, Index: either(NAME, rs.index, rs.index-1)")]),
+    # A node that applies several entries at once skips one.
+    Mutant("e-batch-skips-entry", "tail", "a", STATE, "T23", [
+        Edit("etcdserver/server.go", ") applyEntries(", "var shouldstop bool",
+             "if len(ents) > 2 && ents[0].Index > 10 && bug(NAME) { ents = append(ents[:1:1], ents[2:]...) }; @")]),
+    # A follower adopts the index of a snapshot and does not load its data.
+    Mutant("e-snapshot-not-loaded", "tail_behind_snapshot", "a", STATE, "T16 T23", [
+        Edit("etcdserver/server.go", ") applySnapshot(", "<-apply.notifyc",
+             "@; if m := apply.snapshot.Metadata; bug(NAME) { ep.appliedt, ep.appliedi, ep.snapi = m.Term, m.Index, m.Index; return }")]),
 ]
 
 PYSYNCOBJ = [
