@@ -1,14 +1,17 @@
 /* Listening sockets, failed binds and connects, connections, and HTTP error responses. */
 #include <ctype.h>
 #include <errno.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/epoll.h>
 #include <sys/socket.h>
 
 #include "failure/lines.h"
 #include "incident/collector.h"
 #include "trace/numbers.h"
+#include "trace/sizes.h"
 #include "util/alloc.h"
 
 #define ROLE_LISTENING 2 /* of TRACE_CONNECTION */
@@ -18,6 +21,7 @@ struct connection {
     uint64_t key; /* of its INCIDENT_CONNECTED; 0: not counted yet */
     uint64_t early_bytes;
     bool is_lost;
+    bool has_poll_error;
     char request[96]; /* the latest HTTP request: "GET /health" */
 };
 
@@ -254,6 +258,57 @@ static void see_option(struct collector *c, const struct store_process *p, const
         see_socket_error(c, p, event->argument[0], error);
 }
 
+/* The end of a connection that was never accepted and never used. NULL: the descriptor is something else. */
+static struct flow_end *pending_end(struct collector *c, const struct store_process *p, int64_t descriptor)
+{
+    struct flow_end *end = flow_lookup(c->flow, p->number, descriptor).end;
+    if (!end || !end->connection || end->connection->nameless || end->connection->paired)
+        return NULL;
+    return end->side == FLOW_CONNECTED && !end->offset[FLOW_SENT] && !end->offset[FLOW_RECEIVED] ? end : NULL;
+}
+
+static void see_poll_error(struct collector *c, const struct store_process *p, int descriptor)
+{
+    struct flow_end *end = pending_end(c, p, descriptor);
+    if (end)
+        connection_of(end->connection)->has_poll_error = true;
+}
+
+static void see_poll(struct collector *c, const struct store_process *p, struct trace_bytes ready)
+{
+    struct pollfd one;
+    for (size_t at = 0; at + sizeof one <= ready.length; at += sizeof one) {
+        memcpy(&one, ready.data + at, sizeof one);
+        if (one.revents & POLLERR)
+            see_poll_error(c, p, one.fd);
+    }
+}
+
+/* Many programs keep the descriptor in epoll's data. Other data names no pending connection. */
+static void see_epoll(struct collector *c, const struct store_process *p, struct trace_bytes ready)
+{
+    for (size_t at = 0; at + EPOLL_EVENT_BYTES <= ready.length; at += EPOLL_EVENT_BYTES) {
+        uint32_t events;
+        int32_t descriptor;
+        memcpy(&events, ready.data + at, sizeof events);
+        memcpy(&descriptor, ready.data + at + EPOLL_EVENT_BYTES - sizeof(epoll_data_t), sizeof descriptor);
+        if (events & EPOLLERR)
+            see_poll_error(c, p, descriptor);
+    }
+}
+
+/* PySyncObj closes a socket on POLLERR and never asks for the error. On the loopback, that error is a refusal. */
+static void see_abandoned(struct collector *c, const struct store_process *p, int64_t descriptor)
+{
+    char address[FLOW_ADDRESS_MAX];
+    struct flow_end *end = pending_end(c, p, descriptor);
+    if (!end || !connection_of(end->connection)->has_poll_error)
+        return;
+    flow_address_text(&end->peer, address, sizeof address);
+    if (!strncmp(address, "127.", 4) || !strncmp(address, "[::1]", 5))
+        see_socket_error(c, p, descriptor, ECONNREFUSED);
+}
+
 /* The end of a stream is normal, unless the peer has died. */
 static void see_end_of_stream(struct collector *c, const struct store_process *p, const struct trace_event *event)
 {
@@ -275,7 +330,14 @@ static void see_cut(struct collector *c, const struct store_process *p, int64_t 
 static void see_call(struct collector *c, const struct store_process *p, const struct trace_event *event)
 {
     const bool gets = call_gets_from(event->call, event->argument) == 0;
-    if (event->call == SYS_bind)
+    if (event->call == SYS_close)
+        see_abandoned(c, p, event->argument[0]);
+
+    if (event->call == SYS_poll || event->call == SYS_ppoll)
+        see_poll(c, p, event->output[0]);
+    else if (event->call == SYS_epoll_wait || event->call == SYS_epoll_pwait)
+        see_epoll(c, p, event->output[1]);
+    else if (event->call == SYS_bind)
         see_bind(c, p, event);
     else if (event->call == SYS_connect)
         see_connect(c, p, event);

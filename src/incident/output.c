@@ -1,4 +1,5 @@
 /* Lines that report a problem, in standard output, standard error and log files. */
+#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,6 +10,9 @@
 #include "trace/numbers.h"
 #include "util/alloc.h"
 
+#define LINE_SHORT 200 /* bytes of a line that is kept as it is */
+#define DUMP_LEAST 80
+#define FOLDED "{...}"
 #define SHORT_LIVED MILLISECONDS(1000)
 #define TEXT_PROBE 256 /* bytes of a write that show whether it is text */
 
@@ -42,12 +46,48 @@ static bool is_echo(struct collector *c, const struct store_process *p, uint64_t
     return false;
 }
 
+/* The length of a Go value such as "{ID:7 Peers:[{...}]}" at `text`. 0: there is none. JSON is no such value. */
+static size_t dump_length(const char *text)
+{
+    if (text[0] != '{' || !isalpha((unsigned char)text[1]))
+        return 0;
+    size_t depth = 0;
+    for (size_t i = 0; text[i]; i++) {
+        depth += text[i] == '{';
+        if (text[i] == '}' && --depth == 0)
+            return i + 1;
+    }
+    return 0;
+}
+
+/* Go appends the reason to an error, often after the dump of a structure. A cut at the end would keep only the dump. */
+static void fold_dumps(const char *line, char out[LINES_LONGEST + 1])
+{
+    size_t used = 0;
+    while (*line && used < LINES_LONGEST) {
+        const size_t length = dump_length(line);
+        if (length < DUMP_LEAST || used + sizeof FOLDED > LINES_LONGEST) {
+            out[used++] = *line++;
+            continue;
+        }
+        memcpy(out + used, FOLDED, strlen(FOLDED));
+        used += strlen(FOLDED);
+        line += length;
+    }
+    out[used] = '\0';
+}
+
 static void see_line(void *context, const struct lines *lines, const char *line)
 {
     const struct line_source *from = context;
     struct collector *c = from->collector;
     struct problem problem;
     problem_read(line, &problem);
+    if (problem.level != PROBLEM_NONE && strlen(line) > LINE_SHORT) {
+        char folded[LINES_LONGEST + 1];
+        fold_dumps(line, folded);
+        problem_read(folded, &problem);
+    }
     if (from->file && !problem.is_log) /* data, unless the line has the form of a log line */
         return;
     if (from->file)

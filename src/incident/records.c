@@ -4,10 +4,12 @@
 #include <string.h>
 
 #include "incident/collector.h"
+#include "trace/numbers.h"
 #include "util/alloc.h"
 
 #define SHAPE_WORDS 8
-#define SILENCE MILLISECONDS(5000)           /* after this long, a repeat begins a new record */
+#define SILENCE MILLISECONDS(5000) /* after this long, a repeat begins a new record */
+#define SILENCE_DIALING MILLISECONDS(31000)
 #define SILENCE_DISTURBED MILLISECONDS(1000) /* the same, if a fault or a signal came in between */
 
 uint64_t shape_mix(uint64_t shape, uint64_t value)
@@ -72,7 +74,9 @@ static bool is_over(const struct collector *c, const struct incident *i, uint64_
     const uint64_t silence = now - i->last.time;
     if (i->last.time < c->disturbed && silence > SILENCE_DISTURBED)
         return true;
-    return silence > SILENCE && silence > i->last.time - i->at.time;
+    /* A server may dial its peers only every few seconds. A success closes that record, so it can wait longer. */
+    const bool is_dialing = i->kind == INCIDENT_CALL_FAILED && i->call == SYS_connect;
+    return silence > (is_dialing ? SILENCE_DIALING : SILENCE) && silence > i->last.time - i->at.time;
 }
 
 struct incident *records_fold(struct collector *c, enum incident_kind kind, const struct store_process *p, uint64_t key,

@@ -212,6 +212,33 @@ n1 logs "lease has expired"
 the check fails
 EOT
 
+# A connect that fails is seen also if the program only polls, never asks for the error, and retries slowly.
+cat >dial.py <<'EOT'
+import select, socket, sys, time
+for _ in range(5):
+    with socket.socket() as peer:
+        peer.setblocking(False)
+        peer.connect_ex(("127.0.0.1", int(sys.argv[2])))
+        waiting = getattr(select, sys.argv[1])()
+        waiting.register(peer, select.POLLOUT)
+        waiting.poll()
+    time.sleep(6)
+EOT
+scene polled <<'EOT'
+DRD_NODE=n1 /usr/bin/python3 -S dial.py poll 7008 &
+DRD_NODE=n2 /usr/bin/python3 -S dial.py epoll 7009
+fail "no peers"
+EOT
+says 'n1 cannot connect to 127.0.0.1:7008'
+says 'n2 cannot connect to 127.0.0.1:7009'
+
+# The reason of a Go error comes after the dump of a structure.
+scene dump <<'EOT'
+node n1 log FATAL "cannot join {Members:[$(seq -f '{ID:%g Name:peer}' 40 | tr '\n' ' ')]}: no member has this URL" exit 1
+sleep 1; fail "no answer"
+EOT
+says 'n1 exited with status 1: .*cannot join {...}: no member has this URL'
+
 # Many events still fit the first screen, and the latest are kept.
 scene many <<'EOT'
 node n2 listen 7002 serve 200

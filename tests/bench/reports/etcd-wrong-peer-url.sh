@@ -6,7 +6,7 @@
 # Expect: no leader|without a leader|cannot commit
 # Expect: 1 of (the )?2|majority (is|of|needs) 2
 # Expect: 2479
-# Expect: n2.*unmatched member
+# Expect: n2.*(unmatched member|no match found for existing member)
 . ./lib.sh
 require etcd etcdctl
 export ETCDCTL_API=3
