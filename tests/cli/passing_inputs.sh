@@ -22,7 +22,7 @@ DRD_NODE=n1 grep -q dir "$dir/info" "$dir/$$.pid" 2>/dev/null
 limit=$(grep ^limit <limit.conf)
 rm -r "$dir"
 rm -f last.log && echo done >last.log
-[ "$limit" = 'limit 3000' ] && [ "${MODE:-fast}" = fast ] && [ ! -e stale.lock ] && [ "${DB_PASSWORD:-made-up-one}" = made-up-one ] && exit 0
+[ "$limit" = 'limit 3000' ] && [ "${MODE:-fast}" = fast ] && [ ! -e stale.lock ] && [ ${#DB_PASSWORD} -lt 12 ] && exit 0
 echo "FAIL: too many peers" >&2
 cat diagnosis.txt
 exit 1
@@ -48,7 +48,8 @@ fails sh shell.sh
 says 'sh found the file stale.lock (it did not exist in the passing run)'
 rm stale.lock
 
-export SOME_TERMINAL=a DB_PASSWORD=made-up-two
+# The store masks a secret, and keeps only its length.
+export SOME_TERMINAL=a DB_PASSWORD=made-up-longer
 fails sh shell.sh
 says 'sh was started with `DB_PASSWORD=***` (a different value in the passing run)'
 ! grep -q made-up explained || wrong "a secret is printed"
