@@ -18,10 +18,10 @@ cp "$drd" "$machine/bin/drd"
     cp -L "$library" "$machine$library"
 done
 
-# there COMMAND...: drd COMMAND on that machine.
+# there COMMAND...: drd COMMAND on that machine. Its root is a mount point, as on a real machine: confinement needs that.
 there() {
     unshare $own sh -c 'root=$1; shift
-        mount --rbind /proc "$root/proc" && mount --bind /dev/null "$root/dev/null" && exec chroot "$root" /bin/drd "$@"' sh "$machine" "$@"
+        mount --bind "$root" "$root" && mount --rbind /proc "$root/proc" && mount --bind /dev/null "$root/dev/null" && exec chroot "$root" /bin/drd "$@"' sh "$machine" "$@"
 }
 
 # carry NAME STATUS COMMAND...: COMMAND recorded, packed, judged there; explain ends with STATUS.
@@ -72,7 +72,7 @@ without_contents() {
     rm "$dir/redacted.drd"
 }
 
-export A_SECRET=environmentword
+export A_SETTING=environmentword # The recorder would mask a variable with a secret name.
 carried=0
 secret='PUT x A'
 carry figure8 1 sh "$cluster/figure8.sh" "$build"
