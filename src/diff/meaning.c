@@ -58,8 +58,9 @@ static uint64_t entry_digest(uint64_t digest, const struct raft_entry *entry)
 
 static uint64_t message_digest(uint64_t digest, const struct raft_message *m)
 {
+    const uint64_t round = m->type == RAFT_OTHER ? 0 : m->round; /* etcd numbers its reads by the clock */
     const uint64_t part[] = {m->type, m->term, m->prev_index, m->prev_term, m->commit, m->match, m->success, m->pre_vote,
-                             m->asked, m->round, m->entries, m->length, m->client.read, m->client.value};
+                             m->asked, round, m->entries, m->length, m->client.read, m->client.value};
     const char *const text[] = {m->name, m->from, m->to, m->vote, m->client.request, m->client.once, m->client.key};
     digest = digest_add(digest, part, sizeof part);
     for (size_t i = 0; i < sizeof text / sizeof *text; i++)

@@ -207,7 +207,8 @@ static enum link link_of(const struct raft_model *m, const struct raft_finding *
         bool is_downstream = about_state(f) || f->property == RAFT_LINEARIZABLE_READS;
         return is_downstream && is_open_before(f, b) && spoils_entries(b) && !b->harmless ? LINK_POSSIBLE : LINK_NONE;
     }
-    if (b->class == RAFT_T24 && b->likely) /* inferred from the violation itself, for lack of another explanation */
+    /* These are inferred from the violation itself, for lack of another explanation. */
+    if ((b->class == RAFT_T24 && b->likely) || b->other == RAFT_T24)
         return LINK_POSSIBLE;
     if (b->spoils != RAFT_SPOILS_TERM || f->property == RAFT_TERM_MONOTONIC)
         return LINK_TRACED;
@@ -249,7 +250,7 @@ static void judge(struct cause *c, const struct raft_model *m, const struct raft
 
     if (b->likely)
         why = b->settle;
-    else if (f && link_of(m, f, b) != LINK_TRACED)
+    else if (f && b->other != RAFT_T24 && link_of(m, f, b) != LINK_TRACED)
         sentence_say(&why, "this broken rule came before the violation, but no link between them was observed");
     else if (f && !f->seen)
         sentence_say(&why, "one side of the violation is inferred, not seen: marks of the commit index would show it");

@@ -10,7 +10,7 @@
 /* --- raftpb --- */
 
 enum etcd_message { ETCD_PROPOSAL = 2, ETCD_APPEND = 3, ETCD_APPEND_RESPONSE, ETCD_VOTE, ETCD_VOTE_RESPONSE, ETCD_SNAPSHOT, ETCD_HEARTBEAT,
-                    ETCD_HEARTBEAT_RESPONSE, ETCD_PRE_VOTE = 17, ETCD_PRE_VOTE_RESPONSE, ETCD_MESSAGES = 24 };
+                    ETCD_HEARTBEAT_RESPONSE, ETCD_READ_INDEX = 15, ETCD_READ_INDEX_RESPONSE, ETCD_PRE_VOTE, ETCD_PRE_VOTE_RESPONSE, ETCD_MESSAGES = 24 };
 
 const char *etcd_message_name(uint64_t type); /* as etcd calls it; NULL: there is none */
 /* An Entry. False: it is none. */

@@ -151,6 +151,17 @@ static bool snapshot_read(struct raft_message *m, const uint8_t *data, size_t le
     return m->prev_index && m->prev_term;
 }
 
+/* A request for a read index and its answer carry one entry, whose data names the request. 0: it has none. */
+static uint64_t read_round(const uint8_t *entry, size_t length)
+{
+    size_t size = 0;
+    const uint8_t *data = pb_find(entry, length, 4, &size);
+    uint64_t round = 0;
+    for (size_t i = 0; data && i < size; i++)
+        round = round * 257 + data[i];
+    return round;
+}
+
 struct fields {
     uint64_t type, log_term, index, hint;
     bool reject;
@@ -176,6 +187,8 @@ static bool fields_read(struct raft_message *m, struct fields *f, const uint8_t 
         case 7:
             if (f->type == ETCD_APPEND && !entry_add(m, b.data, b.length))
                 return false;
+            if (f->type == ETCD_READ_INDEX || f->type == ETCD_READ_INDEX_RESPONSE)
+                m->round = read_round(b.data, b.length);
             break;
         case 8: m->commit = b.value; break;
         case 9: f->snapshot = b.data, f->snapshot_length = b.length; break;
@@ -205,6 +218,8 @@ bool etcd_message(struct raft_message *m, const uint8_t *data, size_t length)
     }
     /* etcd's servers have CheckQuorum on (etcdserver/raft.go): they disregard candidates while they hear a leader */
     m->may_disregard = f.type == ETCD_VOTE && (f.context_length != 16 || memcmp(f.context, "CampaignTransfer", 16) != 0);
+    if (f.type == ETCD_READ_INDEX_RESPONSE)
+        m->match = f.index;
     if (m->type == RAFT_APPEND_ENTRIES_RESULT) {
         m->match = f.reject ? f.hint : f.index;
         m->prev_index = f.reject ? f.index : 0;

@@ -18,6 +18,10 @@ struct read {
     uint16_t node;
     bool via_leader;
     struct raft_letter asked;
+
+    uint64_t round;               /* of the node's first request for a read index since it was asked; 0: none */
+    uint64_t read_index;          /* the answer to that request; 0: none */
+    struct raft_witness given_at; /* where the leader sent it */
 };
 
 /* A command that is to be applied once. */
@@ -275,6 +279,41 @@ static void heartbeat_answered(struct step *s, struct clients *c, const struct r
         map_put(&c->heartbeats, heartbeat_key(s, m->from), (void *)(uintptr_t)s->model->facts);
 }
 
+/* A request for a read index and its answer are RAFT_OTHER and share a `round`. The answer has the index in `match`. */
+static void read_index_sent(struct step *s, struct clients *c, const struct raft_message *m)
+{
+    for (size_t i = 0; i < c->reads; i++) {
+        struct read *r = &c->read[i];
+        if (!r->via_leader)
+            continue;
+        if (!m->match && !r->round && &s->model->node[r->node] == s->node)
+            r->round = m->round;
+        if (m->match && r->round == m->round && !r->read_index) {
+            r->read_index = m->match;
+            r->given_at = step_witness(s, RAFT_HOW_SENT, true);
+        }
+    }
+}
+
+/* The node asked for the index after the missed write had completed, so the index must cover that write. Returns true if
+ * it does not: the stale read is then the fault of the leader that gave it. */
+static bool check_read_index(struct step *s, const struct read *r, const struct conflict_side *missed)
+{
+    if (!r->read_index || missed->request.read || r->read_index > missed->log_begin)
+        return false;
+
+    struct step of = *s;
+    of.node = &s->model->node[r->given_at.node];
+    struct raft_break *b = break_add(&of, RAFT_T21, RAFT_SPOILS_READ, of.node->leading, 0, s->node->id);
+    break_text(b, "read-index", "{} gave {} read index {}, although a later write of \"{}\" had been acknowledged",
+               say_subject(of.node->name), say_node(s->node->name), say_index(r->read_index),
+               say_text(missed->request.key));
+    break_reason(b, &r->asked.at, "is asked to read \"{}\"", say_text(r->key));
+    if (b)
+        b->at = r->given_at;
+    return true;
+}
+
 struct contact {
     const struct step *step;
     const struct clients *clients;
@@ -329,9 +368,11 @@ static bool read_shows_repetition(struct step *s, const struct clients *c, const
 
 /* Whether the node may answer: it leads, has committed an entry of its term, and heard from a majority since it was
  * asked. A follower may have asked its leader, and a node with marks may hold a lease. Only a stale result proves that
- * they did not. */
-static bool check_read(struct step *s, const struct clients *c, const struct read *r, bool stale)
+ * they did not: `missed` is then the operation that it missed, and otherwise NULL. */
+static bool check_read(struct step *s, const struct clients *c, const struct read *r,
+                       const struct conflict_side *missed)
 {
+    bool stale = missed != NULL;
     struct raft_node *n = s->node;
     bool leads = node_leads(n);
     if (!stale && (r->via_leader || !leads || !n->book.exchanges || !strcmp(s->fact->protocol, "mark")))
@@ -344,7 +385,10 @@ static bool check_read(struct step *s, const struct clients *c, const struct rea
         return true;
 
     struct raft_break *b = break_add(s, RAFT_T21, RAFT_SPOILS_READ, n->leading, 0, "");
-    if (!leads)
+    if (!leads && r->read_index)
+        break_text(b, "follower", "{} answered a read of \"{}\" before it had applied its read index {}",
+                   say_subject(n->name), say_text(r->key), say_index(r->read_index));
+    else if (!leads)
         break_text(b, "follower", "{} answered a read of \"{}\" without being leader", say_subject(n->name),
                    say_text(r->key));
     else if (!majority)
@@ -359,6 +403,9 @@ static bool check_read(struct step *s, const struct clients *c, const struct rea
     break_reason(b, &r->asked.at, "is asked to read \"{}\"", say_text(r->key));
     if (!stale && !members)
         break_likely(b, "the members of the cluster were not seen, so the majority is not known");
+    if (stale && r->read_index && r->read_index < missed->log_end)
+        break_likely(b, "the index of the missed write is not known; the read index from {} may have been too low",
+                     say_node(s->model->node[r->given_at.node].name));
     return false;
 }
 
@@ -582,9 +629,11 @@ static bool read_close(struct step *s, struct clients *c, size_t place, const st
         return true;
 
     bool stale = conflict && is_reader_at_fault(s, &r, conflict);
+    if (stale && check_read_index(s, &r, &conflict->first))
+        return true;
     if (stale)
         note_unapplied(s, c, &r, conflict);
-    bool confirmed = check_read(s, c, &r, stale);
+    bool confirmed = check_read(s, c, &r, stale ? &conflict->first : NULL);
     return !(stale && confirmed && read_shows_repetition(s, c, &conflict->first));
 }
 
@@ -646,6 +695,8 @@ static void before(struct step *s, void *state)
         heartbeat_answered(s, state, f->message);
     else if (message)
         result_passes(s, state, f->message);
+    if (f->kind == RAFT_FACT_SENT && f->message->type == RAFT_OTHER && f->message->round)
+        read_index_sent(s, state, f->message);
     if (f->kind == RAFT_FACT_SNAPSHOT && !f->again)
         machine_snapshot(s, state);
     if (f->kind == RAFT_FACT_APPLY)

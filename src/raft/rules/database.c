@@ -1,4 +1,4 @@
-/* The databases of state machines, such as etcd's: T23 and T24.
+/* The databases of state machines, such as etcd's: T23, T24, and T16 for a snapshot that is not loaded.
  *
  * A database is written in batches and stores the index of the last entry that changed it, so two nodes seldom show the
  * same index. They can be compared all the same. A later index never has a lower revision, and one revision has one
@@ -26,6 +26,10 @@ struct database {
     struct point resumed;
     bool is_installed;                    /* it came from a snapshot, not from a restart */
     struct point before_leap, after_leap; /* since then, it gained more revisions than entries between these two */
+
+    /* The latest snapshot that it received, until it opens a database. */
+    uint64_t snapshot;
+    struct raft_witness snapshot_at;
 };
 
 struct databases {
@@ -73,6 +77,7 @@ static void resume_note(struct database *d, const struct point *p)
 {
     const struct point *previous = latest(d);
     d->resumed = *p;
+    d->snapshot = 0;
     d->is_installed = previous && previous->at.process == p->at.process && previous->index < p->index;
     d->before_leap = d->after_leap = (struct point){0};
     for (size_t i = 0; i < d->points && i < POINTS_KEPT; i++) {
@@ -84,16 +89,18 @@ static void resume_note(struct database *d, const struct point *p)
 }
 
 /* An entry makes at most one revision. */
+static bool is_leap(const struct point *from, const struct point *to)
+{
+    uint64_t entries = to->index > from->index ? to->index - from->index : 0;
+    return to->revision > from->revision && to->revision - from->revision > entries;
+}
+
 static void change_note(struct database *d, const struct point *p)
 {
     const struct point *previous = latest(d);
     if (p->log_end && !d->resumed.log_end)
         d->ahead = *p;
-    if (!previous || !is_set(&d->resumed) || is_set(&d->after_leap) || p->revision <= previous->revision)
-        return;
-
-    uint64_t entries = p->index > previous->index ? p->index - previous->index : 0;
-    if (p->revision - previous->revision > entries) {
+    if (previous && is_set(&d->resumed) && !is_set(&d->after_leap) && is_leap(previous, p)) {
         d->before_leap = *previous;
         d->after_leap = *p;
     }
@@ -202,6 +209,74 @@ static void blame_outcome(struct step *s, const struct point *p, const struct po
         b->at = *learnt;
 }
 
+/* Whether the database gained more revisions than entries on its way to `p`. */
+static bool leaps_to(const struct database *d, const struct point *p)
+{
+    for (size_t i = 0; i < d->points && i < POINTS_KEPT; i++) {
+        if (d->point[i].revision && d->point[i].at.order < p->at.order && is_leap(&d->point[i], p))
+            return true;
+    }
+    return false;
+}
+
+/* Whether a third node has been in the state `p`. */
+static bool is_shared(const struct step *s, const struct databases *all, const struct point *p)
+{
+    for (size_t node = 0; node < s->model->nodes; node++) {
+        const struct database *d = each_at(&all->node, node);
+        if (!d || node == p->at.node || s->model->node[node].cluster != s->node->cluster)
+            continue;
+        for (size_t i = 0; i < d->points && i < POINTS_KEPT; i++) {
+            if (agree(p, &d->point[i]))
+                return true;
+        }
+    }
+    return false;
+}
+
+/* The snapshot took the place of entries that the node had not applied, and its database is still the old one. */
+static bool skips_snapshot(const struct raft_node *n, const struct database *d, const struct point *p)
+{
+    return d->snapshot && d->snapshot <= n->compacted && d->snapshot < p->index && d->snapshot_at.order < p->at.order;
+}
+
+static void blame_snapshot(struct step *s, const struct database *d)
+{
+    struct raft_break *b = break_add(s, RAFT_T16, RAFT_SPOILS_STATE, s->node->term, d->snapshot, "not loaded");
+    break_text(b, "not-loaded", "{} installed a snapshot up to index {}, but went on with its old database",
+               say_subject(s->node->name), say_index(d->snapshot));
+    break_likely(b, "it was not seen to open the database of the snapshot; it may also have skipped entries (T23)");
+    if (b)
+        b->at = d->snapshot_at;
+}
+
+/* The same entries made different numbers of changes. A skipped entry is assumed unless something shows a repeated one.
+ */
+static void blame_count(struct step *s, const struct databases *all, const struct point *fewer,
+                        const struct point *more)
+{
+    bool repeats =
+        leaps_to(each_at(&all->node, more->at.node), more) || (is_shared(s, all, fewer) && !is_shared(s, all, more));
+    const struct point *p = repeats ? more : fewer;
+    const struct point *other = repeats ? fewer : more;
+    const struct database *d = each_at(&all->node, p->at.node);
+    struct step of = *s;
+    of.node = &s->model->node[p->at.node];
+    if (!repeats && skips_snapshot(of.node, d, p)) {
+        blame_snapshot(&of, d);
+        return;
+    }
+
+    struct raft_break *b = break_add(&of, RAFT_T23, RAFT_SPOILS_STATE, of.node->term, fewer->index, "count");
+    break_text(b, repeats ? "more" : "fewer",
+               "{} {} an entry up to index {}: the same entries made {} changes than on {}", say_subject(of.node->name),
+               say_text(repeats ? "repeated" : "skipped"), say_index(fewer->index),
+               say_text(repeats ? "more" : "fewer"), say_node(s->model->node[other->at.node].name));
+    break_or(b, RAFT_T24, "single applies were not seen, and a conditional write may have succeeded on only one node");
+    if (b)
+        b->at = p->at;
+}
+
 /* The two nodes need not have applied the same entries: their logs differ, or one broke a rule about its log. */
 static bool is_log_spoiled(struct raft_model *m, const struct point *p, const struct point *other)
 {
@@ -246,7 +321,9 @@ static void blame(struct step *s, struct databases *all, const struct point *p, 
     if (suspicion(d) < SUSPICION_PROVED && is_log_spoiled(s->model, p, other))
         return;
 
-    if (suspicion(d) == SUSPICION_NONE)
+    if (suspicion(d) == SUSPICION_NONE && p->revision && other->revision && p->revision != other->revision)
+        blame_count(s, all, is_own ? p : other, is_own ? other : p);
+    else if (suspicion(d) == SUSPICION_NONE)
         blame_outcome(s, p, other);
     else if (is_set(&d->after_leap))
         blame_repeat(&of, d);
@@ -280,9 +357,19 @@ static void report(struct step *s, struct databases *all, const struct point *p,
     raft_databases_differ(s->model, s->node->cluster, (struct raft_side[]){side_of(other), side_of(p)}, is_from_start);
 }
 
+static void snapshot_note(struct step *s, struct database *d, uint64_t index)
+{
+    if (index <= s->node->commit)
+        return;
+    d->snapshot = index;
+    d->snapshot_at = step_witness(s, RAFT_HOW_HEARD, true);
+}
+
 static void before(struct step *s, void *state)
 {
     struct databases *all = state;
+    if (s->fact->kind == RAFT_FACT_RECEIVED && s->fact->message->type == RAFT_INSTALL_SNAPSHOT)
+        snapshot_note(s, each_of(s, &all->node, sizeof(struct database)), s->fact->message->prev_index);
     if (s->fact->kind != RAFT_FACT_APPLY || !s->fact->from_database || !s->fact->entry.index)
         return;
 

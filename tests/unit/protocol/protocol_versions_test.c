@@ -178,6 +178,24 @@ static size_t from_hex(const char *text, uint8_t *out)
     return n;
 }
 
+static void etcd_read_index(void **state)
+{
+    (void)state;
+    static const char *const hex[] = {
+        "080f10912218a2443a0422020102",         /* MsgReadIndex */
+        "081010a244189122200130073a0422020102", /* its answer: index 7 */
+        "080f10912218a2443a0422020103",         /* another request */
+    };
+    struct raft_message m[3] = {0};
+    for (size_t i = 0; i < 3; i++) {
+        uint8_t bytes[128];
+        size_t length = from_hex(hex[i], bytes);
+        assert_true(etcd_message(&m[i], bytes, length));
+    }
+    assert_true(m[0].round && m[0].round == m[1].round && m[0].round != m[2].round);
+    assert_true(m[0].match == 0 && m[1].match == 7);
+}
+
 static void etcd_messages(void **state)
 {
     (void)state;
@@ -216,9 +234,11 @@ static void etcd_posts(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(cowsql),     cmocka_unit_test(dqlite),   cmocka_unit_test(pysyncobj),
-        cmocka_unit_test(ovsdb),      cmocka_unit_test(nuraft),   cmocka_unit_test(etcd_messages),
-        cmocka_unit_test(etcd_posts), cmocka_unit_test(etcd_3_2), cmocka_unit_test(nuraft_join_request),
+        cmocka_unit_test(cowsql),          cmocka_unit_test(dqlite),
+        cmocka_unit_test(pysyncobj),       cmocka_unit_test(ovsdb),
+        cmocka_unit_test(nuraft),          cmocka_unit_test(etcd_messages),
+        cmocka_unit_test(etcd_read_index), cmocka_unit_test(etcd_posts),
+        cmocka_unit_test(etcd_3_2),        cmocka_unit_test(nuraft_join_request),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -344,6 +344,59 @@ static void a_read_via_the_leader_of_what_was_replaced(void **state)
     assert_non_null(read_via_leader(f));
 }
 
+static uint64_t read_index_send(struct facts *f, unsigned from, unsigned to, uint64_t round, uint64_t index)
+{
+    struct raft_message m = facts_message(RAFT_OTHER, from, to, 2);
+    m.round = round;
+    m.match = index;
+    facts_tell(f, from, &(struct raft_fact){.kind = RAFT_FACT_SENT, .message = &m});
+    return f->sequence[from];
+}
+
+/* s2 misses the write at index 4 after s0 gave it this read index. Returns the event at which s0 gave it, and in
+ * `answered` that of the read's result. */
+static uint64_t stale_read_with_index(struct facts *f, uint64_t index, uint64_t *answered)
+{
+    struct raft_message write = client(RAFT_CLIENT_REQUEST, "w2", "", 6, 0);
+    struct raft_message asked = client(RAFT_CLIENT_REQUEST, "read", "", 0, 0);
+    struct raft_message told = client(RAFT_CLIENT_RESULT, "read", "", 5, 0);
+    asked.client.read = told.client.read = asked.client.via_leader = true;
+    moves_lead(f);
+    write_key(f, 0, "w1", 5, 0);
+    read_index_send(f, 2, 0, 70, 0);
+    client_tell(f, 0, &write);
+    facts_append(f, 0, true, 4, 2, "c");
+    moves_replicate(f, 0, 1, 2, 3, 2, ENTRIES(E(2, "c")), 3);
+    write.type = RAFT_CLIENT_RESULT;
+    client_tell(f, 0, &write);
+
+    client_tell(f, 2, &asked);
+    read_index_send(f, 0, 2, 70, 3); /* This answers a request from before the write. */
+    read_index_send(f, 2, 0, 71, 0);
+    uint64_t given = read_index_send(f, 0, 2, 71, index);
+    *answered = client_tell(f, 2, &told);
+    audited_end(f);
+    return given;
+}
+
+static void the_read_index_is_too_low(void **state)
+{
+    struct facts *f = *state;
+    uint64_t answered;
+    uint64_t given = stale_read_with_index(f, 3, &answered);
+    break_is_at(f, RAFT_T21, 0, given, "s0 gave s2 read index 3, although a later write of \"k\" had been acknowledged");
+}
+
+static void the_follower_does_not_wait_for_its_read_index(void **state)
+{
+    struct facts *f = *state;
+    uint64_t answered;
+    stale_read_with_index(f, 4, &answered);
+    assert_false(break_is_at(f, RAFT_T21, 2, answered,
+                             "s2 answered a read of \"k\" before it had applied its read index 4")
+                     ->likely);
+}
+
 static void a_read_via_the_leader_of_what_was_lost(void **state)
 {
     struct facts *f = *state;
@@ -474,6 +527,7 @@ int main(void)
         TEST(a_read_before_its_own_term_is_committed), TEST(a_read_of_a_follower),
         TEST(a_read_of_what_was_replaced), TEST(a_read_beside_a_write), TEST(a_read_of_a_repetition),
         TEST(a_read_via_the_leader_of_what_was_replaced), TEST(a_read_via_the_leader_of_what_was_lost),
+        TEST(the_read_index_is_too_low), TEST(the_follower_does_not_wait_for_its_read_index),
         TEST(a_read_of_a_repetition_that_was_not_done), TEST(a_read_of_a_repetition_and_another_write),
         TEST(a_stale_read_after_many_writes_without_answer), TEST(a_read_of_a_write_without_answer),
     };

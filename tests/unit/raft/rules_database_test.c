@@ -71,11 +71,55 @@ static void a_later_index_has_a_lower_revision(void **state)
     struct facts *f = *state;
     log_grow(f, 6);
     written(f, 0, 5, 4, 0);
-    written(f, 1, 6, 3, 0);
+    uint64_t at = written(f, 1, 6, 3, 0);
     const struct raft_finding *found = facts_finding(f, RAFT_STATE_DETERMINISM);
     assert_true(found && found->is_of_databases && !found->is_from_start);
     assert_true(found->side[0].revision == 4 && found->side[1].index == 6);
+    const struct raft_break *b = break_is_at(
+        f, RAFT_T23, 1, at, "s1 skipped an entry up to index 6: the same entries made fewer changes than on s0");
+    assert_int_equal(b->other, RAFT_T24);
+}
+
+static void one_revision_has_two_contents(void **state)
+{
+    struct facts *f = *state;
+    written(f, 0, 3, 3, 30);
+    written(f, 1, 3, 3, 31);
     assert_true(break_find(f, RAFT_T24)->likely);
+    assert_null(break_find(f, RAFT_T23));
+}
+
+static void more_revisions_than_entries(void **state)
+{
+    struct facts *f = *state;
+    log_grow(f, 6);
+    written(f, 0, 4, 2, 20);
+    uint64_t at = written(f, 0, 5, 4, 40);
+    written(f, 1, 5, 3, 30);
+    break_is_at(f, RAFT_T23, 0, at,
+                "s0 repeated an entry up to index 5: the same entries made more changes than on s1");
+}
+
+static void two_nodes_outvote_the_third(void **state)
+{
+    struct facts *f = *state;
+    written(f, 1, 3, 2, 20);
+    written(f, 2, 3, 2, 20);
+    uint64_t at = written(f, 0, 3, 3, 30);
+    break_is_at(f, RAFT_T23, 0, at,
+                "s0 repeated an entry up to index 3: the same entries made more changes than on s1");
+}
+
+static void a_snapshot_is_not_loaded(void **state)
+{
+    struct facts *f = *state;
+    log_grow(f, 8);
+    facts_snapshot_received(f, 0, 2, 2, 6, 2);
+    uint64_t at = f->sequence[2];
+    moves_state(f, 2, RAFT_FACT_SNAPSHOT, true, 6, 2);
+    written(f, 0, 8, 7, 70);
+    written(f, 2, 8, 3, 30);
+    break_is_at(f, RAFT_T16, 2, at, "s2 installed a snapshot up to index 6, but went on with its old database");
 }
 
 static void they_differ_when_they_are_opened(void **state)
@@ -184,6 +228,10 @@ int main(void)
         TEST(batches_end_at_different_indexes),
         TEST(the_stored_index_is_no_commit_index),
         TEST(a_later_index_has_a_lower_revision),
+        TEST(one_revision_has_two_contents),
+        TEST(more_revisions_than_entries),
+        TEST(two_nodes_outvote_the_third),
+        TEST(a_snapshot_is_not_loaded),
         TEST(they_differ_when_they_are_opened),
         TEST(an_entry_is_skipped_after_an_index_that_was_ahead),
         TEST(entries_are_applied_again),

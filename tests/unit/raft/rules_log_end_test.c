@@ -35,6 +35,25 @@ static void last_log_term_is_too_high(void **state)
     assert_false(b->likely);
 }
 
+static void vote_arrives(struct facts *f, unsigned voter, unsigned candidate, uint64_t term)
+{
+    struct raft_message m = facts_message(RAFT_REQUEST_VOTE_RESULT, voter, candidate, term);
+    m.success = true;
+    facts_tell(f, candidate, &(struct raft_fact){.kind = RAFT_FACT_RECEIVED, .message = &m});
+}
+
+static void a_wrong_last_term_matters_only_if_it_wins_a_vote(void **state)
+{
+    struct facts *f = *state;
+    moves_lead(f);
+    facts_append(f, 0, true, 4, 2, "c");
+    ask_for_vote(f, 1, 3, 3, 3);
+    vote_arrives(f, 2, 1, 3); /* The log of s2 is behind in any case. */
+    assert_int_not_equal(break_find(f, RAFT_T03)->healed.how, RAFT_HOW_NONE);
+    vote_arrives(f, 0, 1, 3);
+    assert_int_equal(break_find(f, RAFT_T03)->healed.how, RAFT_HOW_NONE);
+}
+
 static void an_entry_that_is_not_written_yet_may_be_named(void **state)
 {
     struct facts *f = *state;
@@ -94,12 +113,51 @@ static void a_snapshot_covers_the_stale_entries(void **state)
     breaks_none(f);
 }
 
+/* s1 restarts with index 2 in its files, and votes for s2, which lacks it. Returns the event that read the entry. */
+static uint64_t vote_after_restart(struct facts *f)
+{
+    f->model->cluster[0].protocol = "hashicorp";
+    facts_restart(f, 1);
+    load(f, 1, 1, 1);
+    uint64_t loaded = load(f, 1, 2, 2);
+    moves_elect(f, 2, 3, 1, 1, "1");
+    facts_received(f, 2, 1, 3, 1, 1, ENTRIES(E(3, "x")), 1);
+    assert_int_equal(break_find(f, RAFT_T04)->other, RAFT_T14);
+    return loaded;
+}
+
+static void write_entry(struct facts *f, unsigned node, uint64_t index, uint64_t term)
+{
+    facts_tell(f, node,
+               &(struct raft_fact){.kind = RAFT_FACT_APPEND, .written = true, .entry = {.index = index, .term = term}});
+}
+
+static void an_entry_that_is_overwritten_was_not_loaded(void **state)
+{
+    struct facts *f = *state;
+    uint64_t loaded = vote_after_restart(f);
+    write_entry(f, 1, 2, 3);
+    break_is_among(f, RAFT_T14, 1, loaded, "s1 restarted without index 2 of term 2, which its files hold");
+}
+
+static void an_entry_that_is_deleted_was_loaded(void **state)
+{
+    struct facts *f = *state;
+    vote_after_restart(f);
+    moves_state(f, 1, RAFT_FACT_TRUNCATE, true, 1, 0);
+    write_entry(f, 1, 2, 3);
+    assert_null(break_find(f, RAFT_T14));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(last_log_term_is_too_high, setup, facts_teardown),
         cmocka_unit_test_setup_teardown(an_entry_that_is_not_written_yet_may_be_named, setup, facts_teardown),
         cmocka_unit_test_setup_teardown(a_request_may_wait_while_the_log_changes, setup, facts_teardown),
+        cmocka_unit_test_setup_teardown(a_wrong_last_term_matters_only_if_it_wins_a_vote, setup, facts_teardown),
+        cmocka_unit_test_setup_teardown(an_entry_that_is_overwritten_was_not_loaded, setup, facts_teardown),
+        cmocka_unit_test_setup_teardown(an_entry_that_is_deleted_was_loaded, setup, facts_teardown),
         cmocka_unit_test_setup_teardown(replaced_entries_return, setup, facts_teardown),
         cmocka_unit_test_setup_teardown(a_later_record_removes_the_stale_tail, setup, facts_teardown),
         cmocka_unit_test_setup_teardown(a_snapshot_covers_the_stale_entries, setup, facts_teardown),
