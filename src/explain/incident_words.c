@@ -135,7 +135,10 @@ static const char *root_cause(const char *text)
     const char *last = NULL;
     for (const char *p = text; (p = strstr(p, ": ")); p += 2)
         last = p + 2;
-    return last && strlen(last) <= QUOTE_SHOWN / 3 ? last : "";
+    const char *field = strstr(last ? last : text, " error="); /* of a structured log */
+    if (field)
+        last = field + 1;
+    return last && strlen(last) + strlen(" ... ") < QUOTE_SHOWN / 2 ? last : "";
 }
 
 static void put_shortened(struct words *w, const char *text)
@@ -284,7 +287,7 @@ static void put_failed_call(struct words *w)
     if (i->call == SYS_connect || i->call == SYS_bind)
         fprintf(w->out, " (%s)", error_name(i->error));
     else if (i->call == SYS_flock)
-        fputs(": another process holds the lock", w->out);
+        fprintf(w->out, ": %s holds the lock", i->other ? other_of(i) : "another process");
     else
         fprintf(w->out, ": %s", strerror(i->error));
     put_repeats(w);

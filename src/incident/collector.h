@@ -9,6 +9,7 @@
 #define MILLISECONDS(n) ((uint64_t)(n) * 1000000u)
 #define CLOCK_SLACK MILLISECONDS(20) /* the time stamps of two processes can be this far apart */
 #define COLLECTOR_SOCKETS 1024
+#define COLLECTOR_LOCKS 256
 #define COLLECTOR_SHAPES 65536
 
 struct record {
@@ -70,6 +71,13 @@ struct bound_socket {
     uint64_t key; /* of its INCIDENT_LISTEN; 0: it does not listen */
 };
 
+/* The latest lock that was taken on a file. */
+struct file_lock {
+    uint64_t key;                       /* of the path */
+    const struct store_process *holder; /* NULL: it was released */
+    int64_t descriptor;
+};
+
 /* A series of signals that may turn out to be the test's teardown. */
 struct teardown {
     unsigned attempt;
@@ -96,7 +104,8 @@ struct collector {
     size_t unaddressed_count;
     struct bound_socket socket[COLLECTOR_SOCKETS];
     uint64_t sockets;
-    struct map files; /* struct tracked_file, by path */
+    struct map files;                       /* struct tracked_file, by path */
+    struct file_lock lock[COLLECTOR_LOCKS]; /* by key; a later file displaces an earlier one */
     bool has_disk_fault;
     struct incident longest_sync;
     uint64_t server_shapes[COLLECTOR_SHAPES / 64]; /* a bit for each log line that a server wrote */

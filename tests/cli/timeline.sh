@@ -105,6 +105,25 @@ EOT
 says 'n2 exited with status 1: listen on 7002: Address already in use'
 says 'n2 cannot bind 127.0.0.1:7002 (EADDRINUSE), 4 times; the address is in use by node other'
 
+cat >lock.py <<'EOT'
+import fcntl, sys, time
+with open(sys.argv[1], "a") as file:
+    for _ in range(5):
+        try:
+            getattr(fcntl, sys.argv[1])(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        except OSError:
+            pass
+        time.sleep(1)
+EOT
+scene locked <<'EOT'
+lock() { DRD_NODE=$1 /usr/bin/python3 -S lock.py "$2" & }
+lock n1 flock; lock n3 lockf; sleep 1
+lock n2 flock; lock n4 lockf; sleep 3
+fail "not started"
+EOT
+says 'n2 cannot lock .*flock: n1 holds the lock'
+says 'n4 cannot lock .*lockf: n3 holds the lock'
+
 scene symptoms <<'EOT'
 node n1 listen 7001 serve 412; sleep 0.1
 node n2 logfile n2.txt listen 7002 sleep 4000 sync n2.wal get 7001 get 7001 get 7001 \
