@@ -83,8 +83,20 @@ static struct stall_window steady_window(const struct stall_inquiry *q)
     return best;
 }
 
+/* A leader inside a test program has no process that ends. When it is shut down, it closes its listening socket. */
+static void period_cut_at_shutdown(const struct stall_inquiry *q)
+{
+    struct stall_period *p = &q->stall->period;
+    if (p->kind != STALL_NO_COMMIT || !p->is_open || length_of(p) >= STALL_LASTING)
+        return;
+    const uint64_t closed = stall_listener_closed(q, q->model->node[p->reign.leader].id, p->to);
+    if (closed)
+        p->to = MAX(p->from, closed);
+}
+
 void stall_evidence_prepare(const struct stall_inquiry *q, struct stall_evidence *e)
 {
+    period_cut_at_shutdown(q);
     const struct stall_period *p = &q->stall->period;
     const bool is_loss = p->kind == STALL_LEADER_LOST || p->kind == STALL_UNSTABLE;
     struct stall_window w = is_loss ? (struct stall_window){p->reign.begin.time, p->reign_end} : steady_window(q);
@@ -253,6 +265,16 @@ static void suspects_report(struct search *s)
     }
 }
 
+static void report_split(struct search *s)
+{
+    struct conclusion *c = s->conclusion;
+    if (s->out->count || c->progress.clusters < 2)
+        return;
+    const uint64_t end = MIN(conclusion_incidents(c, s->run)->end, MIN(c->progress.until, c->end));
+    const struct stall_inquiry q = inquiry_of(s, &s->out->item[0], NULL);
+    s->out->count += stall_explain_split(&q, &c->progress, end);
+}
+
 /* ---- a run that passed ---- */
 
 static bool has_fault_in_force(const struct incidents *incidents, uint64_t time)
@@ -372,6 +394,8 @@ struct stalls *stalls_find(struct conclusion *c, const struct conclusion_run *ru
         if (!s.out->count)
             report_briefly(&s);
     }
+    if (conclusion_is_red(c))
+        report_split(&s);
     if (*c->world_end)
         report_simulation(s.out, c);
 

@@ -91,7 +91,7 @@ static void say_arithmetic(const struct stall_inquiry *q, const struct reach *r)
     size_t names = 0;
     for (size_t i = 0; i < r->roster.voters; i++) {
         if (r->reaches[i])
-            name[names++] = r->roster.voter[i].name;
+            name[names++] = stall_short_name(r->roster.voter[i].name);
     }
     qsort(name, names, sizeof *name, by_name);
 
@@ -99,7 +99,7 @@ static void say_arithmetic(const struct stall_inquiry *q, const struct reach *r)
     if (names > 1) {
         sentence_list(s, name, names);
         sentence_say(s, " reach each other, but they are ");
-    } else if (names && r->is_voter && !strcmp(name[0], q->model->node[r->node].name)) {
+    } else if (names && r->is_voter && !strcmp(name[0], stall_short_name(q->model->node[r->node].name))) {
         sentence_say(s, "{} reaches no other voter, and alone it is ", say_model_node(q, r->node));
     } else {
         sentence_say(s, "{} reaches only ", say_model_node(q, r->node));
@@ -117,7 +117,7 @@ static void say_added_voter(const struct stall_inquiry *q, int node, const struc
     if (never_ran && q->stall->period.reign.term && state->members_before &&
         !members_has(state->members_before, voter->id))
         sentence_say(stall_cause(q, (struct flow_at){0}), "The membership change at index {} made {} a voter.",
-                     say_index(state->members_index), say_node(voter->name));
+                     say_index(state->members_index), say_server(voter->name));
 }
 
 /* Explains each voter that was not reached. Returns the shape of the reason that a test is least likely to intend. */
@@ -190,7 +190,7 @@ static void say_refusal(const struct stall_inquiry *q, const struct stall_link *
 {
     const struct stall_tally *t = &link->refused[why];
     const struct stall_member candidate = stall_member_of_id(q, link->id);
-    const struct said name = say_node(candidate.name);
+    const struct said name = say_server(candidate.name);
     struct sentence *s = stall_cause(q, t->last);
     sentence_say(s, "{} refused {} its {} {}", say_model_node(q, link->node), name,
                  say_text(t->is_pre_vote ? "pre-vote" : "vote"), say_times(t->count));
@@ -236,7 +236,7 @@ static void say_non_candidates(const struct stall_inquiry *q)
             sentence_say(stall_cause(q, (struct flow_at){0}),
                          "{} cannot stand: it is no voter in its own configuration.", say_model_node(q, (int)i));
         else
-            voter[voters++] = q->model->node[i].name;
+            voter[voters++] = stall_short_name(q->model->node[i].name);
 
         const struct stall_obstacle o = stall_obstacle_own(q, (int)i, stall_evidence_window(q));
         stall_say_obstacle(q, &o);
@@ -355,6 +355,8 @@ static bool explain_stale_candidate(const struct stall_inquiry *q, const struct 
             continue;
         if (voter->candidacies.count) /* it could win itself */
             return false;
+        if (voter->term + 1 < candidate->term) /* it does not hear the candidate, and may stand in its own terms */
+            return false;
         may_grant--;
     }
     if (may_grant >= r->roster.majority)
@@ -386,7 +388,7 @@ static bool explain_lockstep(const struct stall_inquiry *q, const struct reach *
     for (size_t i = 0; i < r->roster.voters; i++) {
         const struct stall_member *voter = &r->roster.voter[i];
         if (r->reaches[i] && is_simultaneous(own, &stall_evidence_node(q->evidence, voter->node)->candidacies))
-            name[names++] = voter->name;
+            name[names++] = stall_short_name(voter->name);
     }
     if (names < 2 || r->reached - names + 1 >= r->roster.majority)
         return false;
@@ -419,9 +421,21 @@ static void say_stored_votes(const struct stall_inquiry *q, const struct reach *
     sentence_say(s, "The cause is not visible: no message between the nodes could be read.");
 }
 
+/* If connections do not last, the votes may never have been asked for. The logs and timers then prove nothing. */
+static bool explain_reconnects(const struct stall_inquiry *q, const struct reach *r)
+{
+    for (size_t i = 0; i < r->roster.voters; i++) {
+        if (!r->reaches[i] || !stall_say_reconnects(q, r->node, r->roster.voter[i].node))
+            continue;
+        sentence_say(stall_cause(q, (struct flow_at){0}), "No message between the nodes could be read.");
+        return true;
+    }
+    return false;
+}
+
 static void explain_unseen_votes(const struct stall_inquiry *q, const struct reach *r)
 {
-    if (!explain_stale_candidate(q, r) && !explain_lockstep(q, r))
+    if (!explain_reconnects(q, r) && !explain_stale_candidate(q, r) && !explain_lockstep(q, r))
         say_stored_votes(q, r);
     say_slow_disks(q);
     say_unreached(q, r);
@@ -441,6 +455,16 @@ static bool may_still_lead(const struct stall_inquiry *q)
     struct reach leader;
     reach_find(q, p->reign.leader, &leader);
     return has_majority(&leader) && !stall_obstacle_own(q, p->reign.leader, stall_evidence_window(q)).kind;
+}
+
+/* Whether the candidate keeps reconnecting to a voter that does not answer it. */
+static bool loses_connections(const struct stall_inquiry *q, const struct reach *candidate)
+{
+    for (size_t i = 0; candidate->node >= 0 && i < candidate->roster.voters; i++) {
+        if (!candidate->reaches[i] && stall_reconnects(q, candidate->node, candidate->roster.voter[i].node))
+            return true;
+    }
+    return false;
 }
 
 static bool explain_no_candidate(const struct stall_inquiry *q, const struct reach *idle, const struct reach *candidate)
@@ -494,6 +518,8 @@ bool stall_explain_no_leader(const struct stall_inquiry *q)
         explain_unseen_votes(q, &candidate);
     } else if (has_majority(&candidate)) {
         explain_votes(q, &candidate);
+    } else if (has_majority(&idle) && loses_connections(q, &candidate)) {
+        explain_no_majority(q, &candidate);
     } else if (has_majority(&idle)) {
         return explain_no_candidate(q, &idle, &candidate);
     } else if (candidate.node >= 0 && (idle.node < 0 || candidate.reached >= idle.reached)) {

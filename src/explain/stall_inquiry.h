@@ -33,6 +33,8 @@ bool stall_explain_no_leader(const struct stall_inquiry *q); /* stall_election.c
 bool stall_explain_no_commit(const struct stall_inquiry *q); /* stall_replication.c */
 bool stall_explain_member(const struct stall_inquiry *q);
 bool stall_explain_loss(const struct stall_inquiry *q); /* stall_loss.c; also for STALL_UNSTABLE */
+/* stall_split.c: two servers that know of each other each lead a cluster. It sets the period, and needs no evidence. */
+bool stall_explain_split(const struct stall_inquiry *q, const struct raft_progress *progress, uint64_t end);
 
 /* ---- stall_roster.c: who is who ---- */
 
@@ -103,6 +105,11 @@ struct stall_obstacle stall_obstacle_between(const struct stall_inquiry *q, int 
                                              struct stall_window w);
 /* Why a server that never took part in Raft did not: it ended, or could not listen. */
 struct stall_obstacle stall_obstacle_of_absent(const struct stall_inquiry *q, int viewer, const char *name);
+/* When a socket that listened on the address was last closed before `time` by a process that went on. 0: never. */
+uint64_t stall_listener_closed(const struct stall_inquiry *q, const char *address, uint64_t time);
+/* Connections between two nodes that are made again and again. Some protocols do that when all is well, so it is no
+ * obstacle. NULL: there are none. */
+const struct incident *stall_reconnects(const struct stall_inquiry *q, int node, int other);
 bool stall_member_refuses_connections(const struct stall_inquiry *q, const struct stall_member *m);
 const char *stall_obstacle_shape(const struct stall_obstacle *o);
 bool stall_obstacle_is_disk(const struct stall_obstacle *o);
@@ -120,6 +127,8 @@ void stall_say_period(const struct stall_inquiry *q);
 void stall_say_obstacle(const struct stall_inquiry *q, const struct stall_obstacle *o);
 /* The addresses without a member that the node keeps dialing: one more with each call. */
 void stall_say_dead_address(const struct stall_inquiry *q, int viewer);
+/* Says stall_reconnects, and the error that is logged with them. False if there are none. */
+bool stall_say_reconnects(const struct stall_inquiry *q, int node, int other);
 /* Without an obstacle: how far the viewer's requests of this kind got. Returns a shape. */
 const char *stall_say_silence(const struct stall_inquiry *q, int viewer, const struct stall_member *m,
                               enum stall_traffic request);
@@ -127,6 +136,9 @@ const char *stall_say_silence(const struct stall_inquiry *q, int viewer, const s
 #define STALL_WORD 64
 const char *stall_span_text(uint64_t ns, char out[STALL_WORD]);
 const char *stall_count_text(uint64_t count, const char *one, const char *many, char out[STALL_WORD]);
+/* A node inside a test program, "raft.test#1/127.0.0.1:7001", is called by its address alone. */
+const char *stall_short_name(const char *name);
+#define say_server(name) say_node(stall_short_name(name))
 #define say_span(ns) say_text(stall_span_text(ns, (char[STALL_WORD]){0}))
 #define say_moment(q, time) say_span((time) > (q)->begin ? (time) - (q)->begin : 0)
 #define say_count(count, one, many) say_text(stall_count_text(count, one, many, (char[STALL_WORD]){0}))
@@ -134,7 +146,7 @@ const char *stall_count_text(uint64_t count, const char *one, const char *many, 
 
 static inline struct said say_model_node(const struct stall_inquiry *q, int node)
 {
-    return say_node(node >= 0 ? q->model->node[node].name : "(unrecorded node)");
+    return say_server(node >= 0 ? q->model->node[node].name : "(unrecorded node)");
 }
 
 static inline struct stall_window stall_evidence_window(const struct stall_inquiry *q)

@@ -147,7 +147,7 @@ static void say_deposal(const struct stall_inquiry *q, const struct loss *l)
     const char *type = raft_type_name(d->type);
     struct sentence *s = stall_cause(q, d->at);
     sentence_say(s, "{} received term {} from {} in {}.", say_model_node(q, l->leader), say_term(d->term),
-                 say_node(sender.name), say_text(*type ? type : "an answer to a heartbeat"));
+                 say_server(sender.name), say_text(*type ? type : "an answer to a heartbeat"));
     if (l->challenger >= 0 && !stall_evidence_node(q->evidence, l->challenger)->asks_pre_votes &&
         !ignored_heartbeat(q, l))
         sentence_say(s, " {} did not ask for pre-votes, which would have kept its term down.",
@@ -162,7 +162,7 @@ static const char *say_heartbeats(const struct stall_inquiry *q, const struct lo
     const char *members = stall_evidence_node(q->evidence, l->leader)->members;
     const struct said leader = say_model_node(q, l->leader);
     if (members && *m.id && !members_has(members, m.id)) {
-        sentence_say(stall_cause(q, sent->last), "{} is no voter in the configuration of {}.", say_node(m.name),
+        sentence_say(stall_cause(q, sent->last), "{} is no voter in the configuration of {}.", say_server(m.name),
                      leader);
         return "not a member";
     }
@@ -172,10 +172,10 @@ static const char *say_heartbeats(const struct stall_inquiry *q, const struct lo
                          2 * sent->longest_gap >= l->challenge.silence;
     if (sent->last.time > middle && !has_gap) {
         sentence_say(stall_cause(q, sent->last), "{} kept sending heartbeats, but {} did not read them in time.",
-                     leader, say_node(m.name));
+                     leader, say_server(m.name));
         return "not read";
     }
-    sentence_say(stall_cause(q, sent->last), "{} sent {} no heartbeat in that time.", leader, say_node(m.name));
+    sentence_say(stall_cause(q, sent->last), "{} sent {} no heartbeat in that time.", leader, say_server(m.name));
     if (!had_majority(l))
         sentence_say(&q->stall->cause[q->stall->causes - 1].says,
                      " No pause, partition or slow sync explains that: {} was busy, blocked or not scheduled.", leader);
@@ -229,7 +229,7 @@ static const char *say_unanswered(const struct stall_inquiry *q, const struct lo
         if (!sent->count || sent->last.time <= answered(q, l, voter) || answered(q, l, voter) > l->contact)
             continue;
         sentence_say(stall_cause(q, sent->last), "{} did not answer the heartbeat of {} in time.",
-                     say_node(voter->name), say_moment(q, sent->last.time));
+                     say_server(voter->name), say_moment(q, sent->last.time));
         shape = "unanswered";
     }
     return shape;
@@ -263,13 +263,16 @@ static bool is_challenger_blocked(const struct stall_inquiry *q, const struct lo
 static void explain_silence(const struct stall_inquiry *q, const struct loss *l, const struct stall_obstacle *own)
 {
     const struct stall_period *p = l->period;
+    if (own->kind == OBSTACLE_WRITE) /* the leader gave up, and the silence is only the consequence */
+        stall_say_obstacle(q, own);
     if (l->challenger >= 0)
         say_challenge(q, l);
     else if (p->reign.spoke)
         sentence_say(stall_cause(q, (struct flow_at){0}), "No majority had answered {} for {}.",
                      say_model_node(q, l->leader), say_span(p->reign_end - l->contact));
 
-    stall_say_obstacle(q, own);
+    if (own->kind != OBSTACLE_WRITE)
+        stall_say_obstacle(q, own);
     const char *shape = own->kind ? stall_obstacle_shape(own) : NULL;
     /* If the leader kept its majority, obstacles of other voters do not explain the challenger's silence. */
     const bool kept_majority = p->reign.spoke && l->challenger >= 0 && l->contact > stall_window_middle(l->silence);

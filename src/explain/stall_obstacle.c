@@ -8,6 +8,7 @@
 #include "util/text.h"
 
 #define SYNC_LONG (PROGRESS_SECOND / 2)
+#define RECONNECTS 5 /* more than a pool of connections needs */
 
 static const struct {
     const char *shape;
@@ -160,6 +161,18 @@ static const struct incident *listen_at(const struct stall_inquiry *q, const cha
     return NULL;
 }
 
+uint64_t stall_listener_closed(const struct stall_inquiry *q, const char *address, uint64_t time)
+{
+    uint64_t closed = 0;
+    for (const struct incident *i = NULL; (i = incidents_next(q->incidents, i, INCIDENT_LISTEN, NULL));) {
+        if (i->at.time > time || !stall_address_fits(address, i->text))
+            continue;
+        const bool went_on = !i->process->end || i->process->end >= time;
+        closed = i->until < time && went_on ? i->until : 0;
+    }
+    return closed;
+}
+
 static bool find_bind(const struct stall_inquiry *q, struct stall_obstacle *o, struct stall_window w)
 {
     const uint64_t middle = stall_window_middle(w);
@@ -252,6 +265,24 @@ static const struct incident *http_error(const struct stall_inquiry *q, const st
             most = i;
     }
     return most;
+}
+
+static const struct incident *reconnects_to(const struct stall_inquiry *q, const char *client, const char *server)
+{
+    for (const struct incident *i = NULL; (i = incidents_next(q->incidents, i, INCIDENT_CONNECTED, client));) {
+        const bool goes_on = i->last.time >= stall_window_middle(stall_evidence_window(q));
+        if (i->other && !strcmp(i->other->node, server) && i->count >= RECONNECTS && goes_on)
+            return i;
+    }
+    return NULL;
+}
+
+const struct incident *stall_reconnects(const struct stall_inquiry *q, int node, int other)
+{
+    if (node < 0 || other < 0 || node == other)
+        return NULL;
+    const struct incident *i = reconnects_to(q, q->model->node[node].name, q->model->node[other].name);
+    return i ? i : reconnects_to(q, q->model->node[other].name, q->model->node[node].name);
 }
 
 static bool find_identity(const struct stall_inquiry *q, struct stall_obstacle *o, struct stall_window w)

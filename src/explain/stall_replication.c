@@ -31,7 +31,7 @@ static const char *say_rejections(const struct stall_inquiry *q, const struct st
     const struct stall_entry last = stall_evidence_node(q->evidence, m->node)->last;
     const struct stall_entry written = stall_evidence_node(q->evidence, m->node)->written;
     struct sentence *s = stall_cause(q, t->last);
-    sentence_say(s, "{} rejected {}.", say_node(m->name), say_count(t->count, "AppendEntries", "AppendEntries"));
+    sentence_say(s, "{} rejected {}.", say_server(m->name), say_count(t->count, "AppendEntries", "AppendEntries"));
     if (t->term > q->stall->period.reign.term) {
         sentence_say(s, " It is in term {}, above the leader's term.", say_term(t->term));
         return "term";
@@ -39,17 +39,17 @@ static const char *say_rejections(const struct stall_inquiry *q, const struct st
 
     sentence_say(s, " The last one followed index {} (term {}).", say_index(t->named.index), say_term(t->named.term));
     if (t->own.term && t->own.term != t->named.term) {
-        sentence_say(s, " {} has an entry of term {} there.", say_node(m->name), say_term(t->own.term));
+        sentence_say(s, " {} has an entry of term {} there.", say_server(m->name), say_term(t->own.term));
         return "conflict";
     }
     if (written.index > last.index && t->hint >= written.index) {
         sentence_say(stall_cause(q, t->last),
-                     "{} kept its entries up to index {} (term {}) after it installed a snapshot.", say_node(m->name),
+                     "{} kept its entries up to index {} (term {}) after it installed a snapshot.", say_server(m->name),
                      say_index(written.index), say_term(written.term));
         return "kept";
     }
     if (last.term)
-        sentence_say(s, " The log of {} ends at index {} (term {}).", say_node(m->name), say_index(last.index),
+        sentence_say(s, " The log of {} ends at index {} (term {}).", say_server(m->name), say_index(last.index),
                      say_term(last.term));
     return last.term && last.index < t->named.index ? "gap" : "rejected";
 }
@@ -60,7 +60,7 @@ static const char *say_snapshots(const struct stall_inquiry *q, const struct sta
     const struct stall_link *back = link_from(q, m);
     struct sentence *s = stall_cause(q, sent->first);
     sentence_say(s, "{} sent {} {}, the last one for index {} (term {}).",
-                 say_model_node(q, q->stall->period.reign.leader), say_node(m->name),
+                 say_model_node(q, q->stall->period.reign.leader), say_server(m->name),
                  say_count(sent->count, "snapshot", "snapshots"), say_index(sent->named.index),
                  say_term(sent->named.term));
     if (back->sent[TRAFFIC_REJECTED].count >= STALL_REPEATS)
@@ -72,7 +72,7 @@ static const char *say_snapshots(const struct stall_inquiry *q, const struct sta
 
     const struct stall_obstacle o =
         stall_obstacle_between(q, q->stall->period.reign.leader, m, stall_evidence_window(q));
-    sentence_say(s, " {} read {} of them, and acknowledged {}.", say_node(m->name),
+    sentence_say(s, " {} read {} of them, and acknowledged {}.", say_server(m->name),
                  say_number(back->received[TRAFFIC_SNAPSHOT].count),
                  say_number(back->sent[TRAFFIC_ACKNOWLEDGED].count));
     stall_say_obstacle(q, &o);
@@ -89,11 +89,11 @@ static const char *say_no_entries(const struct stall_inquiry *q, const struct st
     if (entries->count || link->sent[TRAFFIC_SNAPSHOT].count) {
         const enum stall_traffic kind = entries->count ? TRAFFIC_ENTRIES : TRAFFIC_SNAPSHOT;
         sentence_say(stall_cause(q, link->sent[kind].last), "{} answers heartbeats. {} sent it {} {}, and it read {}.",
-                     say_node(m->name), leader, say_text(entries->count ? "entries" : "a snapshot"),
+                     say_server(m->name), leader, say_text(entries->count ? "entries" : "a snapshot"),
                      say_times(link->sent[kind].count), say_number(link_from(q, m)->received[kind].count));
     } else {
         sentence_say(stall_cause(q, link->sent[TRAFFIC_HEARTBEAT].last),
-                     "{} answers heartbeats, but {} sent it no entry and no snapshot.", say_node(m->name), leader);
+                     "{} answers heartbeats, but {} sent it no entry and no snapshot.", say_server(m->name), leader);
     }
     if (rejected->count)
         say_rejections(q, m);
@@ -105,17 +105,20 @@ static struct lag say_unseen_lag(const struct stall_inquiry *q, const struct sta
 {
     const struct stall_node *state = stall_evidence_node(q->evidence, m->node);
     const struct stall_node *leader = stall_evidence_node(q->evidence, q->stall->period.reign.leader);
-    const bool lacks_entries = state->last.index < q->stall->period.index || state->last.term < leader->last.term;
+    const uint64_t wanted = q->stall->period.index ? q->stall->period.index : leader->last.index;
+    const bool lacks_entries = state->last.index < wanted || state->last.term < leader->last.term;
     if (m->node < 0 || !lacks_entries)
         return (struct lag){RAFT_T00, "unseen", false};
 
     struct sentence *s = stall_cause(q, state->snapshots.last);
-    sentence_say(s, "The log of {} ends at index {} (term {}), and its current term is {}.", say_node(m->name),
+    sentence_say(s, "The log of {} ends at index {} (term {}), and its current term is {}.", say_server(m->name),
                  say_index(state->last.index), say_term(state->last.term), say_term(state->term));
     if (state->snapshots.count >= STALL_REPEATS) {
         sentence_say(s, " It stored {} in that time.", say_count(state->snapshots.count, "snapshot", "snapshots"));
         return (struct lag){RAFT_L15, "unseen", false};
     }
+    if (stall_say_reconnects(q, q->stall->period.reign.leader, m->node))
+        return (struct lag){RAFT_L12, "reconnects", false};
     sentence_say(s, " Why it gets no entries is not visible: no message between the nodes could be read.");
     return (struct lag){RAFT_L12, "unseen", false};
 }
@@ -204,6 +207,8 @@ bool stall_explain_no_commit(const struct stall_inquiry *q)
     /* The others may have elected a leader unseen, so a quiet leader that is blocked proves nothing. */
     if (p->is_quiet && (supporters >= roster.majority || !roster.is_known))
         return false;
+    if (p->to - p->from < STALL_SHORTEST && (p->to - p->from < STALL_BRIEF || supporters >= roster.majority))
+        return false;
     if (p->is_quiet) {
         q->stall->period.from = MAX(p->from, q->evidence->from);
         if (p->to - p->from < STALL_SHORTEST)
@@ -254,7 +259,7 @@ static bool explain_non_member(const struct stall_inquiry *q, const struct stall
         return false;
 
     struct sentence *s = stall_cause(q, asked->last);
-    sentence_say(s, "{} is not in the configuration of {}", say_node(m->name), say_model_node(q, leader));
+    sentence_say(s, "{} is not in the configuration of {}", say_server(m->name), say_model_node(q, leader));
     if (lists(leading->members_before, m->id))
         sentence_say(s, ": the membership change at index {} removed it", say_index(leading->members_index));
     sentence_say(s, ".");
@@ -283,15 +288,23 @@ static void say_member(const struct stall_inquiry *q, const struct stall_member 
     const struct stall_period *p = &q->stall->period;
     const struct stall_node *state = stall_evidence_node(q->evidence, m->node);
     struct sentence *s = stall_headline(q, (struct flow_at){0});
-    if (p->member < 0 || !p->held)
-        sentence_say(s, "{} has not joined for {}.", say_node(m->name), say_span(p->to - p->from));
+    const struct said leader = say_model_node(q, p->reign.leader);
+    if (!p->index && !p->reign.spoke) { /* no commit is visible */
+        sentence_say(s, "{} has not caught up for {}. The last known leader, {}, has stored index {} in term {}.",
+                     say_server(m->name), say_span(p->to - p->from), leader, say_index(p->reign.wanted),
+                     say_term(p->reign.term));
+        return;
+    }
+
+    if (p->member < 0 || !p->held || m->identity == IDENTITY_FOREIGN)
+        sentence_say(s, "{} has not joined for {}.", say_server(m->name), say_span(p->to - p->from));
     else if (p->held < p->index && state->last.index != p->index)
-        sentence_say(s, "{} has not caught up for {}: it is at index {}.", say_node(m->name), say_span(p->to - p->from),
-                     say_index(p->held));
+        sentence_say(s, "{} has not caught up for {}: it is at index {}.", say_server(m->name),
+                     say_span(p->to - p->from), say_index(p->held));
     else
-        sentence_say(s, "{} has not followed the leader for {}.", say_node(m->name), say_span(p->to - p->from));
-    sentence_say(s, " {} leads term {} and has committed index {}.", say_model_node(q, p->reign.leader),
-                 say_term(p->reign.term), say_index(p->index));
+        sentence_say(s, "{} has not followed the leader for {}.", say_server(m->name), say_span(p->to - p->from));
+    sentence_say(s, " {} leads term {} and has committed index {}.", leader, say_term(p->reign.term),
+                 say_index(p->index));
 }
 
 /* A node that has read only files so far has not told its id. The configuration may name its address. */
@@ -304,8 +317,10 @@ static struct stall_member member_of_period(const struct stall_inquiry *q)
     struct stall_roster roster;
     stall_roster_read(q, p->reign.leader, &roster);
     for (size_t i = 0; i < roster.voters; i++) {
-        if (stall_member_is(&roster.voter[i], p->member))
-            return roster.voter[i];
+        const struct stall_member *voter = &roster.voter[i];
+        if (stall_member_is(voter, p->member) ||
+            (voter->identity == IDENTITY_FOREIGN && !strcmp(voter->id, p->member_id)))
+            return *voter;
     }
     return stall_member_of_node(q, p->member);
 }
@@ -316,12 +331,12 @@ bool stall_explain_member(const struct stall_inquiry *q)
     const struct stall_member m = member_of_period(q);
     const char *members = stall_evidence_node(q->evidence, p->reign.leader)->members;
     const bool is_down = m.node >= 0 && stall_obstacle_own(q, m.node, stall_evidence_window(q)).kind == OBSTACLE_DOWN;
-    if (m.identity == IDENTITY_UNRECORDED || !*m.id || is_down)
+    if (m.identity == IDENTITY_UNRECORDED || (!*m.id && p->reign.spoke) || is_down)
         return false;
 
     p->from = MAX(p->from, q->evidence->from);
     say_member(q, &m);
-    if (members && !lists(members, m.id))
+    if (members && *m.id && !lists(members, m.id))
         return explain_non_member(q, &m);
 
     const struct lag lag = say_lag(q, &m);

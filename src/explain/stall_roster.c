@@ -34,16 +34,27 @@ static bool is_running(const struct stall_inquiry *q, size_t node)
     return stall_node_process(q->model, (int)node, stall_window_middle(stall_evidence_window(q))) != NULL;
 }
 
-/* A tool that wrote a node's files has the node's id too, so the node that runs or speaks is preferred. */
+static bool had_other_id(const struct stall_inquiry *q, size_t node, const char *id)
+{
+    const struct raft_cluster *c = &q->model->cluster[q->evidence->cluster];
+    for (size_t i = 0; i < c->peers; i++) {
+        if (c->peer[i].node == (int)node && strcmp(c->peer[i].id, id) != 0)
+            return true;
+    }
+    return false;
+}
+
+/* A tool that wrote a node's files has the node's id too, and so has a node with a copy of them. The node that runs or
+ * speaks, and always had this id, is preferred. */
 static int node_with_id(const struct stall_inquiry *q, const char *id)
 {
     int found = -1;
     for (size_t i = 0; i < q->model->nodes; i++) {
         if (!is_in_cluster(q, i) || strcmp(stall_evidence_node(q->evidence, (int)i)->id, id) != 0)
             continue;
-        if (is_running(q, i))
+        if (is_running(q, i) && !had_other_id(q, i, id))
             return (int)i;
-        if (q->model->node[i].speaks)
+        if (is_running(q, i) || (q->model->node[i].speaks && (found < 0 || !is_running(q, (size_t)found))))
             found = (int)i;
     }
     return found;
@@ -86,8 +97,9 @@ static bool shares_member(const char *members, const struct raft_cluster *c)
     return false;
 }
 
-/* A running node of another cluster that has the id, got its messages, or takes our members for its own. */
-static int foreign_node(const struct stall_inquiry *q, const char *id)
+/* A running node of another cluster that has the id, got its messages, is a later life of the node `owner` that had it,
+ * or takes our members for its own. */
+static int foreign_node(const struct stall_inquiry *q, const char *id, int owner)
 {
     const struct stall_stray *stray = stall_evidence_stray(q->evidence, id);
     int similar = -1;
@@ -98,6 +110,8 @@ static int foreign_node(const struct stall_inquiry *q, const char *id)
         if (n->cluster == q->evidence->cluster || !is_running(q, i))
             continue;
         if (!strcmp(state->id, id) || (stray && stray->at.process == n->process))
+            return (int)i;
+        if (owner >= 0 && !strcmp(n->name, q->model->node[owner].name))
             return (int)i;
         if (shares_member(state->members, ours))
             similar = (int)i;
@@ -152,7 +166,7 @@ struct stall_member stall_member_of_id(const struct stall_inquiry *q, const char
     if (node >= 0 && is_running(q, (size_t)node))
         return stall_member_of_node(q, node);
 
-    const int foreign = foreign_node(q, id);
+    const int foreign = foreign_node(q, id, node);
     const bool replaces_it =
         foreign >= 0 && (node < 0 || !strcmp(q->model->node[node].name, q->model->node[foreign].name));
     if (replaces_it && has_other_cluster_id(q, foreign))

@@ -4,11 +4,13 @@
 #include <sys/param.h>
 #include <sys/wait.h>
 
+#include "explain/incident_words.h"
 #include "explain/stall_inquiry.h"
 #include "trace/numbers.h"
 #include "util/text.h"
 
 #define CLOCK_SLACK (PROGRESS_SECOND / 100) /* the time of an event may be a few ms old */
+#define LOG_DELAY (PROGRESS_SECOND / 2)     /* from a connection to the line that reports its failure */
 #define UUID_LENGTH 36
 #define UUID_FIRST_GROUP 8
 
@@ -26,6 +28,12 @@ const char *stall_count_text(uint64_t count, const char *one, const char *many, 
     char number[TEXT_MAX];
     snprintf(out, STALL_WORD, "%.26s %.36s", text_count(count, number, sizeof number), count == 1 ? one : many);
     return out;
+}
+
+const char *stall_short_name(const char *name)
+{
+    const char *slash = strchr(name, '/');
+    return slash && strchr(slash, ':') ? slash + 1 : name;
 }
 
 static struct sentence *line_begin(const struct stall_inquiry *q, struct stall_line *line, struct flow_at at)
@@ -72,6 +80,9 @@ static void say_no_leader(const struct stall_inquiry *q, struct sentence *s)
         sentence_say(s, ", since the cluster was restarted at {}", say_moment(q, p->from));
     else if (p->leader_is_down && p->reign_end == p->from)
         sentence_say(s, ", since the leader {} stopped at {}", leader, say_moment(q, p->from));
+    else if (p->reign.spoke && p->reign.spoke + STALL_SHORTEST / 2 < p->from)
+        sentence_say(s, ", since {} lost its leadership between {} and {}", leader, say_moment(q, p->reign.spoke),
+                     say_moment(q, p->from));
     else
         sentence_say(s, ", since {} lost its leadership at {}", leader, say_moment(q, p->from));
 
@@ -92,6 +103,10 @@ void stall_say_period(const struct stall_inquiry *q)
     } else if (p->kind == STALL_UNSTABLE) {
         sentence_say(s, "No leader stays in office: {} leaders were lost in {} (terms {} to {}).",
                      say_number(p->losses), say_span(p->to - p->from), say_term(p->first_term),
+                     say_term(p->reign.term));
+    } else if (p->is_quiet) { /* the leader may have stepped down unseen */
+        sentence_say(s, "Nothing could be committed for {}, from {} on. The last known leader is {} (term {}).",
+                     say_span(p->to - p->from), say_moment(q, p->from), say_model_node(q, p->reign.leader),
                      say_term(p->reign.term));
     } else {
         sentence_say(s, "{}, leader of term {}, could not commit ", say_model_node(q, p->reign.leader),
@@ -121,7 +136,7 @@ static void say_interval(const struct stall_inquiry *q, struct sentence *s, cons
 static void say_down(const struct stall_inquiry *q, struct sentence *s, const struct stall_obstacle *o)
 {
     const struct incident *i = o->incident;
-    const struct said name = say_node(o->member.name);
+    const struct said name = say_server(o->member.name);
     char signal[TEXT_MAX];
     if (!i) {
         sentence_say(s, "{} was not running.", name);
@@ -151,46 +166,60 @@ static void say_partition(const struct stall_inquiry *q, struct sentence *s, con
     const char *rest = i->text;
     fault_next_name(&rest, first, sizeof first);
     if (i->fault == FAULT_CUT_ONE_WAY)
-        sentence_say(s, "Messages from {} to {} were cut off by a partition", say_node(first),
-                     say_node(rest + strspn(rest, " ")));
+        sentence_say(s, "Messages from {} to {} were cut off by a partition", say_server(first),
+                     say_server(rest + strspn(rest, " ")));
     else if (!strchr(i->text, ' '))
-        sentence_say(s, "{} was isolated by a partition", say_node(first));
+        sentence_say(s, "{} was isolated by a partition", say_server(first));
     else
-        sentence_say(s, "{} was cut off from {} by a partition", say_node(o->member.name),
+        sentence_say(s, "{} was cut off from {} by a partition", say_server(o->member.name),
                      say_model_node(q, o->viewer));
     say_interval(q, s, o);
 }
 
-static void say_connect(struct sentence *s, const struct stall_obstacle *o)
+static void say_not_listening(const struct stall_inquiry *q, struct sentence *s, const struct stall_obstacle *o)
+{
+    const struct said name = say_server(o->member.name);
+    const struct store_process *before = o->incident->other;
+    const uint64_t closed = stall_listener_closed(q, o->incident->text, o->incident->last.time);
+    const struct raft_process *now = stall_node_process(q->model, o->member.node, o->incident->last.time);
+    if (closed)
+        sentence_say(s, " {} stopped listening there at {}.", name, say_moment(q, closed));
+    else if (now && before && !strcmp(before->node, o->member.name) && before->incarnation < now->incarnation)
+        sentence_say(s, " {} is running, but has not listened there since its restart at {}.", name,
+                     say_moment(q, now->start));
+    else
+        sentence_say(s, " {} is running, but does not listen there.", name);
+}
+
+static void say_connect(const struct stall_inquiry *q, struct sentence *s, const struct stall_obstacle *o)
 {
     const struct incident *i = o->incident;
-    const struct said name = say_node(o->member.name);
-    sentence_say(s, "{} failed to connect to {} {} ({}).", say_node(i->process->node), say_text(i->text),
+    const struct said name = say_server(o->member.name);
+    sentence_say(s, "{} failed to connect to {} {} ({}).", say_server(i->process->node), say_text(i->text),
                  say_times(i->count), say_error(i->error));
     if (o->listen)
         sentence_say(s, " That was the address of {}, which now listens on {}.", name, say_text(o->listen->text));
     else if (o->member.identity == IDENTITY_NOBODY)
         sentence_say(s, " That address is in the configuration, but no node listened there.");
+    else if (o->member.identity != IDENTITY_UNRECORDED && i->error == ECONNREFUSED && !o->is_listening)
+        say_not_listening(q, s, o);
     else if (o->member.identity != IDENTITY_UNRECORDED)
-        sentence_say(s,
-                     i->error == ECONNREFUSED && !o->is_listening ? " {} is running, but does not listen there."
-                                                                  : " That is the address of {}.",
-                     name);
+        sentence_say(s, " That is the address of {}.", name);
 }
 
 static void say_http(struct sentence *s, const struct incident *i)
 {
     char text[100];
     text_copy(i->text, text, sizeof text);
-    sentence_say(s, "{} answered {} of {} with HTTP {}: \"{}\".", say_node(i->process->node),
-                 say_count(i->count, "request", "requests"), say_node(i->other->node), say_number((uint64_t)i->status),
-                 say_text(text));
+    sentence_say(s, "{} answered {} of {} with HTTP {}: \"{}\".", say_server(i->process->node),
+                 say_count(i->count, "request", "requests"), say_server(i->other->node),
+                 say_number((uint64_t)i->status), say_text(text));
 }
 
 static void say_disk(const struct stall_inquiry *q, const struct stall_obstacle *o)
 {
     const struct incident *i = o->incident;
-    const struct said name = say_node(o->member.name);
+    const struct said name = say_server(o->member.name);
     struct flow_at at = stall_evidence_node(q->evidence, o->member.node)->unsynced;
     uint64_t begin = at.time;
     if (o->kind == OBSTACLE_UNSYNCED) {
@@ -258,7 +287,7 @@ static void say_absent_servers(const struct stall_inquiry *q, int viewer)
             p->start > q->evidence->to || is_member(q, p->node) || is_reported(q->stall, p))
             continue;
         sentence_say(cause_of(q, p, (struct flow_at){0}), "{} was started, but never took part in Raft.",
-                     say_node(p->node));
+                     say_server(p->node));
         const struct stall_obstacle o = stall_obstacle_of_absent(q, viewer, p->node);
         stall_say_obstacle(q, &o);
     }
@@ -274,7 +303,7 @@ void stall_say_dead_address(const struct stall_inquiry *q, int viewer)
         if (!is_dead || i->last.time < q->evidence->from || q->stall->causes == STALL_CAUSES ||
             is_reported(q->stall, i))
             continue;
-        sentence_say(cause_of(q, i, i->at), "{} failed to connect to {} {} ({}).", say_node(name), say_text(i->text),
+        sentence_say(cause_of(q, i, i->at), "{} failed to connect to {} {} ({}).", say_server(name), say_text(i->text),
                      say_times(i->count), say_error(i->error));
         return;
     }
@@ -291,12 +320,16 @@ static const char *id_text(const char *id, char out[STALL_WORD])
 
 static void say_identity(const struct stall_inquiry *q, const struct stall_obstacle *o)
 {
-    const struct said name = say_node(o->member.name);
+    const struct said name = say_server(o->member.name);
     const struct said id = say_id(o->member.id);
     struct sentence *s = stall_cause(q, (struct flow_at){0});
     if (o->kind == OBSTACLE_FORMER_ID) {
+        const char *new_id = stall_evidence_node(q->evidence, o->member.node)->id;
+        const struct stall_member owner = stall_member_of_id(q, new_id);
         sentence_say(s, "Member {} never answers: that was the id of {} before its restart. {} now has the id {}.", id,
-                     name, name, say_id(stall_evidence_node(q->evidence, o->member.node)->id));
+                     name, name, say_id(new_id));
+        if (owner.node >= 0 && strcmp(owner.name, o->member.name) != 0)
+            sentence_say(s, " That is also the id of {}.", say_server(owner.name));
     } else if (o->kind == OBSTACLE_NO_NODE) {
         sentence_say(s, "Member {} never answers: no recorded node has this id.", id);
         stall_say_dead_address(q, o->viewer);
@@ -336,24 +369,55 @@ void stall_say_obstacle(const struct stall_inquiry *q, const struct stall_obstac
     case OBSTACLE_PARTITION: say_partition(q, s, o); break;
     case OBSTACLE_HTTP: say_http(s, i); break;
     case OBSTACLE_PAUSED:
-        sentence_say(s, "{} was paused", say_node(o->member.name));
+        sentence_say(s, "{} was paused", say_server(o->member.name));
         say_interval(q, s, o);
         break;
     case OBSTACLE_DESCRIPTORS:
-        sentence_say(s, "{} is out of file descriptors: {} failed {} ({}).", say_node(o->member.name),
+        sentence_say(s, "{} is out of file descriptors: {} failed {} ({}).", say_server(o->member.name),
                      say_text(i->call == SYS_socket ? "socket" : "accept"), say_times(i->count), say_error(i->error));
         break;
     case OBSTACLE_BIND:
-        sentence_say(s, "{} does not listen on {}: bind failed {} ({}).", say_node(o->member.name), say_text(i->text),
+        sentence_say(s, "{} does not listen on {}: bind failed {} ({}).", say_server(o->member.name), say_text(i->text),
                      say_times(i->count), say_error(i->error));
         if (i->other)
-            sentence_say(s, " {} holds that address.", say_node(i->other->node));
+            sentence_say(s, " {} holds that address.", say_server(i->other->node));
         break;
-    default: say_connect(s, o); break;
+    default: say_connect(q, s, o); break;
     }
 }
 
 /* ---- silence ---- */
+
+/* The repeated error line of the accepting server that follows the last of these connections most closely. */
+static const struct incident *line_after(const struct stall_inquiry *q, const struct incident *connected)
+{
+    const struct incident *best = NULL;
+    for (const struct incident *i = NULL;
+         (i = incidents_next(q->incidents, i, INCIDENT_LOG_LINE, connected->other->node));) {
+        const bool follows =
+            i->last.time + CLOCK_SLACK >= connected->last.time && i->last.time <= connected->last.time + LOG_DELAY;
+        if (follows && i->count >= STALL_REPEATS && (!best || i->last.time < best->last.time))
+            best = i;
+    }
+    return best;
+}
+
+bool stall_say_reconnects(const struct stall_inquiry *q, int node, int other)
+{
+    char words[SENTENCE_NAMES];
+    const struct incident *i = stall_reconnects(q, node, other);
+    if (!i || q->stall->causes + 2 > STALL_CAUSES)
+        return false;
+    sentence_say(stall_cause(q, i->last), "{} keeps opening new connections to {} at {}: {} so far.",
+                 say_server(i->process->node), say_server(i->other->node), say_text(i->text), say_number(i->count));
+
+    const struct incident *line = line_after(q, i);
+    if (line) {
+        incident_words(line, words, sizeof words);
+        sentence_say(stall_cause(q, line->last), "Meanwhile {}.", say_text(words));
+    }
+    return true;
+}
 
 const char *stall_say_silence(const struct stall_inquiry *q, int viewer, const struct stall_member *m,
                               enum stall_traffic request)
@@ -369,21 +433,23 @@ const char *stall_say_silence(const struct stall_inquiry *q, int viewer, const s
     const struct store_process *receiver =
         stray ? store_process_find(q->process, q->processes, stray->at.process) : NULL;
     const struct said from = say_model_node(q, viewer);
-    const struct said to = say_node(m->name);
+    const struct said to = say_server(m->name);
 
     if (receiver && strcmp(receiver->node, m->name) != 0) {
-        sentence_say(stall_cause(q, stray->at), "Messages for {} were delivered to {}.", to, say_node(receiver->node));
+        sentence_say(stall_cause(q, stray->at), "Messages for {} were delivered to {}.", to,
+                     say_server(receiver->node));
         return "misdelivered";
     }
     if (!sent->count) {
-        sentence_say(stall_cause(q, sent->last), "{} sent {} no {}.", from, to, say_text(one));
+        sentence_say(stall_cause(q, sent->last), "{} sent {} no {} in that time.", from, to, say_text(one));
         stall_say_dead_address(q, viewer);
         return "not sent";
     }
     if (m->identity == IDENTITY_UNRECORDED || !back->received[request].count) {
-        sentence_say(stall_cause(q, sent->last), "{} sent {} {}", from, to, say_count(sent->count, one, many));
+        sentence_say(stall_cause(q, sent->last), "{} sent {} to {}", from, say_count(sent->count, one, many), to);
         sentence_say(&q->stall->cause[q->stall->causes - 1].says,
                      m->identity == IDENTITY_UNRECORDED ? " and got no answer." : ", and none was read.");
+        stall_say_reconnects(q, viewer, m->node);
         return "not read";
     }
     if (answers->count) {
@@ -401,5 +467,6 @@ const char *stall_say_silence(const struct stall_inquiry *q, int viewer, const s
     else if (state->term > sent->term)
         sentence_say(s, " {} is in term {}, and {} is in term {}.", to, say_term(state->term), from,
                      say_term(sent->term));
+    stall_say_reconnects(q, viewer, m->node);
     return "ignored";
 }

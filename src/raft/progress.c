@@ -104,6 +104,17 @@ static void see_leader_message(const struct sight *s, int leader)
         reign_wants(s, r, m->entry[m->entries - 1].index);
 }
 
+/* If no commit is visible, a member is measured against the leader's log. */
+static void see_uncommitted_append(const struct sight *s, const struct progress_reign *r)
+{
+    struct progress_cluster *c = s->cluster;
+    for (size_t i = 0; r->leader == s->member->node && i < c->members; i++) {
+        if (!c->member[i].behind_since)
+            c->member[i].behind_since = s->fact->time;
+    }
+    s->member->behind_since = s->fact->entry.index < r->wanted ? s->fact->time : 0;
+}
+
 /* Without readable messages, the first node that stores an entry of a term is the leader of that term. Entries of term
  * 1 may stem from bootstrapping, and marks repeat old entries after a restart: those need the node's own vote too. */
 static void see_append(const struct sight *s)
@@ -121,6 +132,8 @@ static void see_append(const struct sight *s)
     }
     if (r && entry->term == r->term && r->leader == s->member->node)
         reign_wants(s, r, entry->index);
+    if (r && !r->spoke && !s->cluster->commit)
+        see_uncommitted_append(s, r);
 }
 
 static void see_candidacy(const struct sight *s)
@@ -260,7 +273,7 @@ static void sight_init(struct sight *s, struct raft_progress *p, const struct ra
                                               .incarnation = s->node->incarnation,
                                               .first = s->member->first,
                                               .started = now,
-                                              .behind_since = c->commit ? now : 0};
+                                              .behind_since = c->commit || c->reigns ? now : 0};
     }
 }
 

@@ -17,7 +17,8 @@ struct search {
     const struct progress_cluster *progress;
     size_t cluster;
     uint64_t end;
-    size_t reigns; /* that began before `end` */
+    uint64_t failure; /* the end of the test; `end` is that of this cluster */
+    size_t reigns;    /* that began before `end` */
     struct stall_periods *out;
 };
 
@@ -197,6 +198,22 @@ static uint64_t majority_answered(const struct search *s, const struct progress_
     return best;
 }
 
+/* A leader inside a test program steps down without a message when its lease runs out, and the test fails at once. */
+static bool find_brief_wait(const struct search *s, struct stall_period p)
+{
+    const struct progress_reign *r = &p.reign;
+    bool shares_process = false;
+    for (size_t i = 0; i < s->model->processes; i++)
+        shares_process |= s->model->process[i].node == r->leader && *s->model->process[i].self;
+    if (!shares_process || !r->spoke || s->failure - s->end > TEARDOWN_GAP ||
+        majority_answered(s, r) + STALL_BRIEF > s->failure)
+        return false;
+
+    struct search until_failure = *s;
+    until_failure.end = s->failure;
+    return period_add(&until_failure, p, r->waiting_since, s->failure, MAX(STALL_BRIEF, 3 * r->last_wait));
+}
+
 static void find_no_commit(const struct search *s)
 {
     struct stall_period p = period_of(s, STALL_NO_COMMIT, s->reigns - 1);
@@ -207,6 +224,8 @@ static void find_no_commit(const struct search *s)
     p.index = s->progress->commit + 1;
     const bool is_waiting = r->waiting_since && r->shows_commits;
     if (is_waiting && period_add(s, p, r->waiting_since, s->end, MAX(STALL_SHORTEST, 3 * r->last_wait)))
+        return;
+    if (is_waiting && find_brief_wait(s, p))
         return;
 
     p.is_quiet = true;
@@ -264,9 +283,12 @@ static void find_unstable(const struct search *s)
 /* ---- members ---- */
 
 /* Some protocols acknowledge one entry less than they hold, so the log has the last word. */
-static bool lacks_commit(const struct search *s, const struct progress_member *m)
+static bool lacks_commit(const struct search *s, const struct progress_reign *r, const struct progress_member *m)
 {
     struct raft_node *node = &s->model->node[m->node];
+    if (!s->progress->commit)
+        return !r->spoke && m->behind_since && node->last < r->wanted;
+
     const struct raft_slot *slot = raft_node_slot(node, s->progress->commit);
     const bool holds_it = slot && slot->variant && slot->variant->committed.how != RAFT_HOW_NONE;
     return m->behind_since && !holds_it;
@@ -291,7 +313,7 @@ static void find_member(const struct search *s, struct stall_period p, const str
         return;
 
     const bool shows_log = p.reign.spoke || s->model->node[m->node].own_log;
-    if (shows_log && lacks_commit(s, m))
+    if (shows_log && lacks_commit(s, &p.reign, m))
         from = m->behind_since;
     else if (others_answer)
         from = MAX(m->answered, m->started);
@@ -365,13 +387,29 @@ static void find_in_cluster(struct search *s)
     find_members(s);
 }
 
+/* Two nodes with one id may be in two clusters. Not so if one of them had another id before: it got the other's files.
+ */
+static bool has_copied_id(const struct raft_model *model, size_t cluster)
+{
+    const struct raft_cluster *c = &model->cluster[cluster];
+    for (const struct raft_peer *peer = c->peer; peer < c->peer + c->peers; peer++) {
+        const char *id = peer->node >= 0 ? model->node[peer->node].id : "";
+        for (int n = 0; *id && strcmp(id, peer->id) != 0 && (size_t)n < model->nodes; n++) {
+            const struct raft_node *other = &model->node[n];
+            if (n != peer->node && other->speaks && other->cluster == cluster && !strcmp(other->id, id))
+                return true;
+        }
+    }
+    return false;
+}
+
 void stall_periods_find(struct stall_periods *out, const struct raft_progress *progress, const struct raft_model *model,
                         uint64_t end)
 {
     *out = (struct stall_periods){0};
     for (size_t i = 0; i < progress->clusters; i++) {
-        struct search s = {.model = model, .progress = &progress->cluster[i], .cluster = i, .out = out};
-        if (!s.progress->members || *model->cluster[i].doubt)
+        struct search s = {.model = model, .progress = &progress->cluster[i], .cluster = i, .failure = end, .out = out};
+        if (!s.progress->members || (*model->cluster[i].doubt && !has_copied_id(model, i)))
             continue;
         s.end = stall_cluster_end(progress, model, i, end);
         find_in_cluster(&s);

@@ -6,6 +6,7 @@
 #include "raft/progress.h"
 
 #define STALL_SHORTEST PROGRESS_SECOND      /* a shorter period is no stall */
+#define STALL_BRIEF (PROGRESS_SECOND / 25)  /* but a cluster in one test process may have a lease of 50 ms */
 #define STALL_LASTING (5 * PROGRESS_SECOND) /* longer than an election takes with usual timeouts */
 #define STALL_ELECTIONS 3                   /* this many failed elections, or lost leaders, are no accident */
 

@@ -26,11 +26,15 @@ struct stage {
     struct incidents incidents;
 };
 
+static bool is_s2_apart; /* the model takes s2 for a member of another cluster */
+
 static void tell(void *context, const struct raft_fact *fact)
 {
     struct stage *s = context;
     struct raft_fact timed = *fact;
     timed.time = s->now * MS;
+    if (is_s2_apart && fact->process == s->facts.process[2])
+        timed.protocol = "other";
     raft_read_fact(s->facts.model, &s->observer, 1, &timed);
 }
 
@@ -449,6 +453,141 @@ static void member_was_removed(struct stage *s)
     beat(s, 0, 1, 02, END);
 }
 
+/* ---- messages that cannot be read ---- */
+
+static void store_entry(struct stage *s, unsigned nodes)
+{
+    s->last++;
+    for (unsigned i = 0; i < NODES; i++) {
+        if (nodes & 1u << i)
+            facts_append(&s->facts, i, true, s->last, 2, "x");
+    }
+}
+
+static struct incident *repeated(struct stage *s, enum incident_kind kind, unsigned node, const char *text)
+{
+    struct incident *i = incident(s, kind, node, text);
+    i->count = 12;
+    i->last.time = (END - 1000) * MS;
+    return i;
+}
+
+static void all_store_entries(struct stage *s)
+{
+    store_entry(s, 07);
+    s->now = 3000;
+    store_entry(s, 07);
+}
+
+static void handshakes_fail(struct stage *s)
+{
+    all_store_entries(s);
+    store_entry(s, 03);
+    repeated(s, INCIDENT_CONNECTED, 0, "127.0.0.3:7000")->other = &s->process[2];
+    repeated(s, INCIDENT_LOG_LINE, 2, "election timeout")->last.time -= 2000 * MS;
+    repeated(s, INCIDENT_LOG_LINE, 2,
+             "rpc: failed to read byte: conn=from=127.0.0.1:49531 error=tls: failed to verify the certificate of the "
+             "client: x509: certificate signed by unknown authority");
+}
+
+static void connections_are_dropped(struct stage *s)
+{
+    healthy_start(s);
+    stop(s, 0);
+    repeated(s, INCIDENT_CONNECTED, 1, "127.0.0.3:7000")->other = &s->process[2];
+    for (uint64_t term = 2; (s->now += 1000) < END; term++)
+        ask_vote(s, 1, 2, term, 1);
+}
+
+static void store_term(struct stage *s, unsigned node, uint64_t term)
+{
+    facts_tell(&s->facts, node, &(struct raft_fact){.kind = RAFT_FACT_TERM, .term = term, .durable = true});
+}
+
+/* s1 has the older log, and s2 stores each of its terms. */
+static void stale_candidate_by_files(struct stage *s)
+{
+    all_store_entries(s);
+    store_entry(s, 05);
+    stop(s, 0);
+    for (uint64_t term = 3; (s->now += 1000) < END; term++) {
+        store_term(s, 1, term);
+        store_term(s, 2, term);
+    }
+}
+
+static void stale_candidate_without_connections(struct stage *s)
+{
+    stale_candidate_by_files(s);
+    repeated(s, INCIDENT_CONNECTED, 1, "127.0.0.3:7000")->other = &s->process[2];
+}
+
+static void stale_candidate_is_not_heard(struct stage *s)
+{
+    stale_candidate_by_files(s);
+    s->now = END - 1;
+    store_term(s, 1, 40);
+}
+
+static void a_log_is_blamed_only_if_the_votes_were_asked_for(void **state)
+{
+    struct finding f;
+    (void)state;
+    find(&f, stale_candidate_by_files, STALL_NO_LEADER);
+    assert_int_equal(f.class, RAFT_L02);
+
+    find(&f, stale_candidate_without_connections, STALL_NO_LEADER);
+    assert_int_equal(f.class, RAFT_T00);
+    assert_non_null(strstr(f.text, "s1 keeps opening new connections to s2"));
+
+    find(&f, stale_candidate_is_not_heard, STALL_NO_LEADER);
+    assert_non_null(strstr(f.text, "The cause is not visible"));
+}
+
+/* ---- a cluster in one process ---- */
+
+static void share_process(struct stage *s)
+{
+    for (unsigned i = 0; i < NODES; i++)
+        s->facts.model->process[i].self[0] = (char)('0' + i);
+}
+
+static void brief_silence_among_processes(struct stage *s)
+{
+    healthy_start(s);
+    write_entry(s, 06);
+    beat(s, 0, 1, 06, END - BEAT);
+    write_entry(s, 0);
+}
+
+static void lease_runs_out(struct stage *s)
+{
+    brief_silence_among_processes(s);
+    share_process(s);
+}
+
+static void leader_is_shut_down(struct stage *s)
+{
+    lease_runs_out(s);
+    strcpy(s->facts.model->node[0].id, "127.0.0.1:7000");
+    struct incident *listen = incident(s, INCIDENT_LISTEN, 0, "127.0.0.1:7000");
+    listen->until = listen->at.time + MS;
+}
+
+/* ---- identities ---- */
+
+static void files_were_copied(struct stage *s)
+{
+    healthy_start(s);
+    s->facts.model->process[2].end = s->now * MS;
+    facts_restart(&s->facts, 2);
+    s->facts.model->process[NODES].start = ++s->now * MS;
+    facts_tell(&s->facts, 2, &(struct raft_fact){.kind = RAFT_FACT_NODE, .peer = "1"});
+    stop(s, 0);
+    for (uint64_t term = 2; (s->now += 1000) < END; term++)
+        stand_alone(s, 1, term);
+}
+
 static const struct {
     void (*scene)(struct stage *);
     enum stall_kind kind;
@@ -486,7 +625,11 @@ static const struct {
      RAFT_L06,
      "down",
      {"could not commit index 2 for 19.0 s", "1 of 3 voters stored that entry"}},
-    {followers_down_while_idle, STALL_NO_COMMIT, RAFT_L06, "down", {"1 of 3 voters can be reached"}},
+    {followers_down_while_idle,
+     STALL_NO_COMMIT,
+     RAFT_L06,
+     "down",
+     {"The last known leader is s0", "1 of 3 voters can be reached"}},
     {full_disk, STALL_NO_COMMIT, RAFT_L07, "write", {"s1 failed to write log once (ENOSPC)"}},
     {sync_never_returns, STALL_NO_COMMIT, RAFT_L07, "sync", {"s1 wrote an entry at 1.0 s, and no sync has returned"}},
     {pending_change, STALL_NO_COMMIT, RAFT_L08, "no node", {"2 of 4 voters", "membership change at index 2"}},
@@ -509,6 +652,15 @@ static const struct {
     {member_is_silent, STALL_MEMBER, RAFT_L12, "ignored", {"s2 has not caught up", "answered none"}},
     {member_rejects, STALL_MEMBER, RAFT_L14, "gap", {"followed index 2 (term 1). The log of s2 ends at index 1"}},
     {snapshot_loop, STALL_MEMBER, RAFT_L15, "compacted", {"another snapshot instead of entries"}},
+    {handshakes_fail,
+     STALL_MEMBER,
+     RAFT_L12,
+     "reconnects",
+     {"s2 has not caught up for 17.0 s", "s0 keeps opening new connections to s2",
+      "... certificate signed by unknown authority"}},
+    {connections_are_dropped, STALL_NO_LEADER, RAFT_L01, "ignored", {"answered none", "s1 keeps opening new"}},
+    {lease_runs_out, STALL_NO_COMMIT, RAFT_L06, "not read", {"could not commit index 3 for 99 ms"}},
+    {files_were_copied, STALL_NO_LEADER, RAFT_L01, "former id", {"s2 now has the id 1. That is also the id of s1."}},
     {member_was_removed, STALL_MEMBER, RAFT_L16, "not a member", {"the membership change at index 2 removed it"}},
 };
 
@@ -528,6 +680,107 @@ static void each_class_is_found_with_its_cause(void **state)
         wrong += !is_right;
     }
     assert_int_equal(wrong, 0);
+}
+
+/* ---- two clusters ---- */
+
+static void other_cluster_id(struct stage *s)
+{
+    struct raft_model *m = s->facts.model;
+    write_entry(s, 02);
+    beat(s, 0, 1, 02, END);
+    strcpy(m->cluster[m->node[0].cluster].id, "aa");
+    strcpy(m->cluster[m->node[2].cluster].id, "bb");
+}
+
+/* s2 was a member. Another process with its name has founded a cluster. */
+static void restarted_as_founder(struct stage *s)
+{
+    struct raft_model *m = s->facts.model;
+    healthy_start(s);
+    stop(s, 2);
+    s->incident[0].until = ++s->now * MS;
+    incident(s, INCIDENT_START, 2, "");
+
+    s->facts.process[2] = NODES + 1;
+    raft_model_process(m, NODES + 1, "founder", 2, s->now * MS, 0, true);
+    is_s2_apart = true;
+    facts_tell(&s->facts, 2, &(struct raft_fact){.kind = RAFT_FACT_NODE, .peer = "7"});
+    is_s2_apart = false;
+    strcpy(m->node[NODES].name, "s2");
+    other_cluster_id(s);
+    strcpy(m->cluster[m->node[0].cluster].id, "aa");
+    strcpy(m->cluster[m->node[NODES].cluster].id, "bb");
+}
+
+static void a_member_with_another_cluster_id_is_found(void **state)
+{
+    struct finding f;
+    (void)state;
+    is_s2_apart = true;
+    find(&f, other_cluster_id, STALL_MEMBER);
+    is_s2_apart = false;
+    assert_int_equal(f.class, RAFT_L13);
+    assert_non_null(strstr(f.text, "s2 has not joined"));
+    assert_non_null(strstr(f.text, "s2 is in another cluster: its cluster id is bb, and s0 has aa."));
+
+    find(&f, restarted_as_founder, STALL_MEMBER);
+    assert_int_equal(f.class, RAFT_L13);
+    assert_non_null(strstr(f.text, "s2 has not joined"));
+}
+
+static void two_leaders(struct stage *s)
+{
+    static char program[] = "server";
+    configure(s, 1, 1, "0 1");
+    configure(s, 2, 1, "2");
+    facts_role(&s->facts, 0, 1, 2);
+    facts_role(&s->facts, 2, 1, 2);
+    s->process[1].exe = s->process[2].exe = program;
+}
+
+static void two_leaders_that_meet(struct stage *s)
+{
+    two_leaders(s);
+    incident(s, INCIDENT_CONNECTED, 1, "127.0.0.3:7001")->other = &s->process[2];
+}
+
+static void two_leaders_with_a_common_voter(struct stage *s)
+{
+    two_leaders_that_meet(s);
+    configure(s, 2, 2, "1 2");
+}
+
+static void find_split(struct finding *f, void (*scene)(struct stage *))
+{
+    struct raft_progress progress = {.until = END * MS};
+    struct stall stall = {0};
+    struct stage s;
+    is_s2_apart = true;
+    play(&s, scene, raft_progress_observer(&progress));
+    is_s2_apart = false;
+
+    const struct stall_inquiry q = {s.facts.model, s.process, NODES, 0, &s.incidents, NULL, &stall};
+    *f = (struct finding){0};
+    if (stall_explain_split(&q, &progress, END * MS))
+        finding_write(f, &stall);
+    raft_progress_fini(&progress);
+    facts_fini(&s.facts);
+}
+
+static void servers_that_each_bootstrapped_are_found(void **state)
+{
+    struct finding f;
+    (void)state;
+    find_split(&f, two_leaders_that_meet);
+    assert_int_equal(f.class, RAFT_L13);
+    assert_non_null(strstr(f.text, "s1 has not joined s2"));
+    assert_non_null(strstr(f.text, "s1 follows s0, which has led a cluster of 2 voters"));
+
+    find_split(&f, two_leaders);
+    assert_false(f.is_stall);
+    find_split(&f, two_leaders_with_a_common_voter);
+    assert_false(f.is_stall);
 }
 
 /* ---- what is no stall ---- */
@@ -586,8 +839,15 @@ static void isolated_candidate_by_marks(struct stage *s)
 
 static void a_working_cluster_has_no_stall(void **state)
 {
-    void (*const scenes[])(struct stage *) = {
-        idle, quiescent, one_follower_down, slow_teardown, leader_removes_itself, isolated_candidate_by_marks};
+    void (*const scenes[])(struct stage *) = {idle,
+                                              quiescent,
+                                              one_follower_down,
+                                              slow_teardown,
+                                              leader_removes_itself,
+                                              isolated_candidate_by_marks,
+                                              all_store_entries,
+                                              brief_silence_among_processes,
+                                              leader_is_shut_down};
     (void)state;
     for (size_t i = 0; i < sizeof scenes / sizeof *scenes; i++) {
         for (enum stall_kind kind = 0; kind < STALL_KINDS; kind++) {
@@ -633,6 +893,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_class_is_found_with_its_cause),
+        cmocka_unit_test(a_log_is_blamed_only_if_the_votes_were_asked_for),
+        cmocka_unit_test(a_member_with_another_cluster_id_is_found),
+        cmocka_unit_test(servers_that_each_bootstrapped_are_found),
         cmocka_unit_test(a_working_cluster_has_no_stall),
         cmocka_unit_test(the_phrases_in_old_fingerprints_stay),
     };
