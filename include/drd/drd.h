@@ -37,7 +37,8 @@ enum drd_mark_kind {
     DRD_MARK_DELETE,       /* a: number of the request, c: digest of its entry (0: not told), text: key */
     DRD_MARK_EXPECT,       /* a: number of the put or delete that follows, b: digest of the value it expects (0: no key) */
     DRD_MARK_MISMATCH,     /* a: number of the request, b: index (0: none) */
-    DRD_MARK_REJECTED      /* a: number of the request */
+    DRD_MARK_REJECTED,     /* a: number of the request */
+    DRD_MARK_GROUP         /* a: Raft group of this thread's next marks (0: none) */
 };
 
 enum drd_role { DRD_FOLLOWER, DRD_CANDIDATE, DRD_LEADER, DRD_LEARNER };
@@ -135,6 +136,10 @@ static inline int drd_mark_of(uint64_t node, int mark)
 {
     return node <= DRD_MARK_NODE_MOST ? (int)(node << DRD_MARK_NODE_SHIFT) | mark : mark;
 }
+
+/* Several Raft groups between the same processes: this thread's marks belong to this group, from 1 on, until the next call.
+ * Call drd_node() once in each group. */
+static inline void drd_group(uint32_t group) { drd_mark(DRD_MARK_GROUP, group, 0, 0, NULL, 0); }
 
 /* Figure 2 of the paper, "State": currentTerm; votedFor in that term; what the node is in it. */
 static inline void drd_term(uint64_t term) { drd_mark(DRD_MARK_TERM, term, 0, 0, NULL, 0); }

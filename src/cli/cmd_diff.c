@@ -215,7 +215,7 @@ static struct inputs_run inputs_run_of(const struct side *s)
 static struct inputs *read_inputs(const struct side side[2])
 {
     const struct inputs_run run[2] = {inputs_run_of(&side[0]), inputs_run_of(&side[1])};
-    const bool has_streams = !redact_is(run[0].store) && !redact_is(run[1].store);
+    const bool has_streams = store_has(run[0].store, STORE_STREAMS) && store_has(run[1].store, STORE_STREAMS);
     return has_streams && inputs_are_few(run) ? inputs_create(run, NULL) : NULL;
 }
 

@@ -72,7 +72,7 @@ static bool make_rows(struct run_view *v, struct drd_error *e)
 /* Rows can be put into the file: it is finished, ours to write, and holds what they are made of. */
 static bool can_keep_rows(struct run_view *v)
 {
-    return !store_is_unfinished(v->store) && !access(v->path, W_OK) && !redact_is(v->store);
+    return !store_is_unfinished(v->store) && !access(v->path, W_OK) && store_has(v->store, STORE_STREAMS);
 }
 
 bool run_view_index(struct run_view *v, struct drd_error *e)
@@ -81,7 +81,7 @@ bool run_view_index(struct run_view *v, struct drd_error *e)
         return true;
     if (can_keep_rows(v))
         return make_rows(v, e);
-    return !redact_is(v->store) || protocol_index_session(v->store, NULL, NULL, e);
+    return store_has(v->store, STORE_STREAMS) || protocol_index_session(v->store, NULL, NULL, e);
 }
 
 static bool pin_failure(const struct run_view *v, struct drd_error *e)
@@ -123,7 +123,7 @@ bool run_view_rows(struct run_view *v, struct drd_error *e)
     struct progress progress = { .what = "indexing" };
     if (!run_view_index(v, e))
         return false;
-    if (protocol_is_indexed(v->store) || redact_is(v->store))
+    if (protocol_is_indexed(v->store) || !store_has(v->store, STORE_STREAMS))
         return true;
     bool ok = protocol_index_session(v->store, draw_progress, &progress, e);
     progress_finish(&progress);

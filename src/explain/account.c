@@ -90,7 +90,8 @@ static void add_source(struct account *a, const struct conclusion_run *run)
     size_t found = 0;
     const struct failure_item *item = a->item;
     bool is_known = item->line && item->function[0];
-    if (!item->process || is_known || a->frames || redact_is(run->store) || is_by_shell(run, item->process))
+    if (!item->process || is_known || a->frames || !store_has(run->store, STORE_STREAMS) ||
+        is_by_shell(run, item->process))
         return;
     if (replay_frames(run->store, run->process, run->processes, item->process, item->event, frame, FRAMES_MAX, &found,
                       note, &e))
@@ -128,7 +129,7 @@ static void add_fault(struct account *a, const struct conclusion *c, const struc
     const struct store_process *p = find_crashed(c, run, &signal);
     bool is_fault = signal == SIGTERM || signal == SIGSEGV || signal == SIGBUS || signal == SIGFPE || signal == SIGILL;
     bool is_told = a->item && (a->item->line || (account_is_telling(a) && !is_fault));
-    if (!p || !p->events || is_told || (!is_fault && signal != SIGABRT) || redact_is(run->store))
+    if (!p || !p->events || is_told || (!is_fault && signal != SIGABRT) || !store_has(run->store, STORE_STREAMS))
         return;
     if (replay_frames(run->store, run->process, run->processes, p->number, is_fault ? p->events : p->events - 1, frame,
                       FRAMES_MAX, &found, note, &e))
@@ -447,7 +448,7 @@ bool account_reads_again(const struct conclusion_run *run)
     uint64_t events = 0;
     for (size_t i = 0; i < run->processes; i++)
         events += run->process[i].events;
-    return events <= EVENTS_MOST && !redact_is(run->store);
+    return events <= EVENTS_MOST && store_has(run->store, STORE_STREAMS);
 }
 
 static struct observed *observe(const struct conclusion_run *run, const struct failure_item *item)

@@ -1,5 +1,6 @@
 /* What a verdict rests on: the clusters, what was compared, and what the recording does not show. */
 #include <inttypes.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -119,6 +120,8 @@ static void print_clusters(const struct verdict *v, const size_t *order, size_t 
         verdict_label("", style, out);
         fprintf(out, "%-9s ", verdict_status_names[cluster_status(v, order[i])]);
         print_cluster(v, order[i], out);
+        if (v->model->cluster[order[i]].named_group)
+            fprintf(out, ", group %" PRIu32, v->model->cluster[order[i]].named_group);
         fputs(*id ? ", cluster id " : "", out);
         text_plain(id, out);
         fputc('\n', out);
@@ -186,6 +189,7 @@ static void json_cluster(const struct verdict *v, size_t cluster, struct json_wr
     jw_object(j);
     jw_put_string(j, "status", verdict_status_names[cluster_status(v, cluster)]);
     jw_put_text(j, "id", c->id);
+    jw_put_known(j, "group", c->named_group);
     jw_put_string(j, "protocol", c->protocol);
     jw_put_array(j, "nodes");
     for (size_t i = 0; i < count; i++)

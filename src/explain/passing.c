@@ -31,7 +31,7 @@ struct pair {
 static bool pair_open(struct pair *p, const char *path, const struct account *a, const struct conclusion_run *run)
 {
     *p = (struct pair){.store = store_open(path, STORE_READ, NULL)};
-    if (!p->store || redact_is(p->store) || !store_processes(p->store, &p->process, &p->count, NULL))
+    if (!p->store || !store_has(p->store, STORE_STREAMS) || !store_processes(p->store, &p->process, &p->count, NULL))
         return false;
 
     struct inputs_run both[2] = {{.store = p->store, .process = p->process, .processes = p->count},
@@ -177,7 +177,8 @@ void account_compare(struct account *a, const struct conclusion *c, const struct
 {
     char path[PATH_MAX], id[REFS_ID + 1];
     struct pair p;
-    if (!a->command[0] || redact_is(run->store) || !passed_find(a->command, store_path(run->store), path))
+    if (!a->command[0] || !store_has(run->store, STORE_STREAMS) ||
+        !passed_find(a->command, store_path(run->store), path))
         return;
     if (pair_open(&p, path, a, run)) {
         struct differed d = {.text = ""};

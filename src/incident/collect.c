@@ -75,7 +75,7 @@ struct incidents *incidents_read(struct store *s, const struct store_process *pr
                                  const struct flow_at *until, struct drd_error *e)
 {
     struct incidents *all = xcalloc(1, sizeof *all);
-    if (redact_is(s)) {
+    if (!store_has(s, STORE_STREAMS)) {
         all->end = INCIDENT_NEVER;
         return all;
     }

@@ -16,7 +16,6 @@
 #define ENTRY_LEAST 6         /* bytes of an entry: its count is believed so far as they are there */
 
 /* What gets a member there must be written and read here; then raise FACTS_VERSION. */
-/* `self` and `inside` are not kept: of nodes that share a process, such a run does not tell which did what. */
 _Static_assert(sizeof(struct raft_entry) == 88 && sizeof(struct raft_message) == 600 && sizeof(struct raft_fact) == 336,
                "facts.c has to know all members of a fact");
 
@@ -138,7 +137,8 @@ bool facts_writer_add(struct facts_writer *w, const struct raft_fact *f)
     const uint64_t number[] = {
         f->kind, f->process, f->sequence, f->thread, f->time,
         (uint64_t)f->written | (uint64_t)f->durable << 1 | (uint64_t)f->again << 2 | (uint64_t)f->loaded << 3 |
-            (uint64_t)f->cast << 4 | (uint64_t)f->from_database << 5 | (uint64_t)f->deferred << 6, f->term, f->index,
+            (uint64_t)f->cast << 4 | (uint64_t)f->from_database << 5 | (uint64_t)f->deferred << 6 |
+            (uint64_t)f->inside << 7, f->term, f->index,
         (uint64_t)(int64_t)f->role, f->message != NULL,
     };
     for (size_t i = 0; i < sizeof number / sizeof *number; i++)
@@ -147,6 +147,8 @@ bool facts_writer_add(struct facts_writer *w, const struct raft_fact *f)
     put_text(w, f->peer);
     put_text(w, f->text);
     put_entry(w, &f->entry);
+    put(w, f->group);
+    put_text(w, f->self);
     if (f->from_database)
         put(w, f->revision);
     if (f->message)
@@ -320,6 +322,7 @@ static bool take_fact(struct cursor *c, struct raft_fact *f, struct raft_message
     f->cast = flags >> 4 & 1;
     f->from_database = flags >> 5 & 1;
     f->deferred = flags >> 6 & 1;
+    f->inside = flags >> 7 & 1;
     f->term = take(c);
     f->index = take(c);
     f->role = (int)(int64_t)take(c);
@@ -331,6 +334,10 @@ static bool take_fact(struct cursor *c, struct raft_fact *f, struct raft_message
     if (f->kind == RAFT_FACT_FAULT && f->text)
         f->fault = fault_kind_of(f->text, strlen(f->text));
     take_entry(c, &f->entry);
+    if (c->version >= 3) {
+        f->group = (uint32_t)take(c);
+        take_into(c, f->self, sizeof f->self);
+    }
     if (f->from_database)
         f->revision = take(c);
     if (message && !take_message(c, m))

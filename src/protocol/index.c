@@ -631,7 +631,7 @@ static bool index_run(struct store *s, struct index *x, void (*progress)(void *c
 bool protocol_index(struct store *s, void (*progress)(void *context, uint64_t done, uint64_t total), void *context,
                     struct drd_error *e)
 {
-    if (protocol_is_indexed(s) || redact_is(s)) /* of a redacted run they cannot be made anew */
+    if (protocol_is_indexed(s) || !store_has(s, STORE_STREAMS)) /* of a redacted run they cannot be made anew */
         return true;
     if (!store_begin(s, e))
         return false;
@@ -667,7 +667,7 @@ bool protocol_index_session(struct store *s, void (*progress)(void *context, uin
     if (sqlite3_exec(db, "PRAGMA query_only=0", NULL, NULL, NULL) != SQLITE_OK)
         return error_set(e, DRD_EXIT_FATAL, "index the run: %s", sqlite3_errmsg(db));
     bool good;
-    if (redact_is(s)) {
+    if (!store_has(s, STORE_STREAMS)) {
         good = index_tables_old(db) || error_set(e, DRD_EXIT_FATAL, "read the rows of the run: %s", sqlite3_errmsg(db));
     } else {
         struct index *x = index_create(db, INDEX_IN_SESSION, e);

@@ -53,6 +53,19 @@ static void mark_fill(struct raft_fact *fact, uint64_t a, uint64_t b, uint64_t c
     }
 }
 
+/* Whose mark it is. */
+struct author {
+    char self[24]; /* "" unknown */
+    uint32_t group;
+};
+
+static void mark_emit(struct walk *w, const struct flow_at *at, const struct author *by, struct raft_fact *fact)
+{
+    text_copy(by->self, fact->self, sizeof fact->self);
+    fact->group = by->group;
+    walk_fact(w, &adapter_mark, at, fact);
+}
+
 /* --- clients --- */
 
 #define CONDITIONS_MAX 65536 /* that wait for their request; then all are forgotten */
@@ -81,9 +94,9 @@ static const struct client_mark *client_mark_find(int64_t kind)
     return NULL;
 }
 
-static uint64_t condition_key(const struct flow_at *at, const char *self, uint64_t request)
+static uint64_t condition_key(const struct flow_at *at, const struct author *by, uint64_t request)
 {
-    const uint64_t parts[] = {at->process, map_key(self, strlen(self)), request};
+    const uint64_t parts[] = {at->process, map_key(by->self, strlen(by->self)), by->group, request};
     return map_key(parts, sizeof parts);
 }
 
@@ -96,7 +109,7 @@ static void condition_keep(struct map *conditions, uint64_t key, uint64_t expect
 
 /* `expected` is the condition that was marked for this request, if any. */
 static void mark_client(struct walk *w, const struct flow_at *at, const struct client_mark *row, const uint64_t value[3],
-                        const char *key, const char *self, uint64_t expected)
+                        const char *key, const struct author *by, uint64_t expected)
 {
     bool is_result = row->kind == CLIENT_OTHER;
     struct raft_message m = {.type = is_result ? RAFT_CLIENT_RESULT : RAFT_CLIENT_REQUEST};
@@ -121,14 +134,13 @@ static void mark_client(struct walk *w, const struct flow_at *at, const struct c
     if (row->kind == CLIENT_PUT || row->kind == CLIENT_DELETE)
         m.client.expected = expected;
 
-    text_copy(self, told.self, sizeof told.self);
-    walk_fact(w, &adapter_mark, at, &told);
+    mark_emit(w, at, by, &told);
 }
 
 /* --- the state of a node --- */
 
 static void mark_state(struct walk *w, const struct flow_at *at, int64_t kind, const uint64_t value[3], const char *text,
-                       size_t length, const char *self)
+                       size_t length, const struct author *by)
 {
     for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
         if (kinds[i].mark != kind)
@@ -136,8 +148,7 @@ static void mark_state(struct walk *w, const struct flow_at *at, int64_t kind, c
         struct raft_fact fact = {.kind = kinds[i].fact, .text = *text ? text : NULL};
         mark_fill(&fact, value[0], value[1], value[2]);
         entry_text(fact.entry.text, sizeof fact.entry.text, text, length);
-        text_copy(self, fact.self, sizeof fact.self);
-        walk_fact(w, &adapter_mark, at, &fact);
+        mark_emit(w, at, by, &fact);
         return;
     }
 }
@@ -146,6 +157,7 @@ static void mark_state(struct walk *w, const struct flow_at *at, int64_t kind, c
 
 struct marks {
     struct map thread;     /* the number that each thread stated last, one more than it is */
+    struct map group;      /* the group that each thread stated last, one more than it is */
     struct map conditions; /* the expected values of requests that are not marked yet */
 };
 
@@ -160,12 +172,30 @@ static void thread_names(struct marks *m, const struct flow_at *at, uint64_t num
     map_put(&m->thread, thread_key(at), (void *)(uintptr_t)(number + 1));
 }
 
-/* The node that the mark names, or else its thread did; "": nobody. */
-static void mark_self(const struct marks *m, const struct flow_at *at, uint64_t number, char id[24])
+/* The node that the mark names, or else the node that its thread named. */
+static struct author author_of(const struct marks *m, const struct flow_at *at, uint64_t number)
 {
+    struct author by = {.self = ""};
     uintptr_t stated = number ? number + 1 : (uintptr_t)map_get(&m->thread, thread_key(at));
+    uintptr_t group = m->group.count ? (uintptr_t)map_get(&m->group, thread_key(at)) : 0;
     if (stated)
-        text_number((uint64_t)stated - 1, id, 24);
+        text_number((uint64_t)stated - 1, by.self, sizeof by.self);
+    if (group)
+        by.group = (uint32_t)(group - 1);
+    return by;
+}
+
+static void mark_node(struct marks *m, struct walk *w, const struct flow_at *at, struct author *by, uint64_t number)
+{
+    text_number(number, by->self, sizeof by->self);
+    thread_names(m, at, number);
+    if (!by->group) {
+        walk_node(w, &adapter_mark, at, by->self);
+        return;
+    }
+    struct raft_fact fact = {.kind = RAFT_FACT_NODE};
+    text_copy(by->self, fact.peer, sizeof fact.peer);
+    mark_emit(w, at, by, &fact);
 }
 
 static void *marks_create(void)
@@ -178,6 +208,7 @@ static void marks_destroy(void *state)
     struct marks *m = state;
     if (m) {
         map_fini(&m->thread);
+        map_fini(&m->group);
         map_fini(&m->conditions);
     }
     free(m);
@@ -185,7 +216,7 @@ static void marks_destroy(void *state)
 
 static void mark(void *state, struct walk *w, const struct trace_event *event, const struct flow_at *at)
 {
-    char text[DRD_MARK_TEXT_MAX + 1] = "", id[24] = "";
+    char text[DRD_MARK_TEXT_MAX + 1] = "";
     struct trace_bytes words = event->field_bytes[4];
     int64_t kind = event->field[0] & DRD_MARK_KINDS;
     uint64_t number = (uint64_t)event->field[0] >> DRD_MARK_NODE_SHIFT & DRD_MARK_NODE_MOST;
@@ -193,21 +224,22 @@ static void mark(void *state, struct walk *w, const struct trace_event *event, c
     size_t length = !words.data ? 0 : words.length < DRD_MARK_TEXT_MAX ? words.length : DRD_MARK_TEXT_MAX;
     if (length)
         memcpy(text, words.data, length);
-    mark_self(state, at, number, id);
 
-    struct map *conditions = &((struct marks *)state)->conditions;
+    struct marks *marks = state;
+    struct author by = author_of(marks, at, number);
+    struct map *conditions = &marks->conditions;
     const struct client_mark *client = client_mark_find(kind);
     if (kind == DRD_MARK_NODE) {
-        snprintf(id, sizeof id, "%" PRIu64, value[0]);
-        thread_names(state, at, value[0]);
-        walk_node(w, &adapter_mark, at, id);
+        mark_node(marks, w, at, &by, value[0]);
+    } else if (kind == DRD_MARK_GROUP) {
+        map_put(&marks->group, thread_key(at), (void *)((uintptr_t)(uint32_t)value[0] + 1));
     } else if (kind == DRD_MARK_EXPECT) {
-        condition_keep(conditions, condition_key(at, id, value[0]), value[1]);
+        condition_keep(conditions, condition_key(at, &by, value[0]), value[1]);
     } else if (client) {
-        uint64_t expected = conditions->count ? (uintptr_t)map_remove(conditions, condition_key(at, id, value[0])) : 0;
-        mark_client(w, at, client, value, text, id, expected);
+        uint64_t expected = conditions->count ? (uintptr_t)map_remove(conditions, condition_key(at, &by, value[0])) : 0;
+        mark_client(w, at, client, value, text, &by, expected);
     } else {
-        mark_state(w, at, kind, value, text, length, id);
+        mark_state(w, at, kind, value, text, length, &by);
     }
 }
 

@@ -142,6 +142,7 @@ struct raft_fact {
     uint32_t process;     /* of the node that shows it */
     uint64_t sequence;    /* its event */
     uint32_t thread;      /* that did it; 0 the main thread */
+    uint32_t group;       /* the Raft group, if the source names one; else 0, and raft/groups.h infers the clusters */
     uint64_t time;        /* ns */
     /* Facts that files show come at the write (`written`), and once more when they are on stable storage (`durable`, with
      * `again` if they came before): sequence and time are then those of the fsync. `loaded`: the node read it back. */

@@ -179,7 +179,7 @@ static void stored_read(struct storage_links *links, struct store *run)
 bool storage_links_read(struct storage_links *links, struct store *run, struct drd_error *e)
 {
     *links = (struct storage_links){0};
-    if (redact_is(run)) {
+    if (!store_has(run, STORE_STREAMS)) {
         stored_read(links, run);
         return true;
     }

@@ -739,7 +739,7 @@ bool protocol_walk(struct store *s, raft_fact_fn fn, void *context, struct drd_e
 
 bool protocol_walk_all(struct store *s, const struct walk_listener *listener, struct drd_error *e)
 {
-    if (redact_is(s))
+    if (store_has(s, STORE_FACTS))
         return facts_walk(s, listener->fact, listener->context, e);
     struct trace_event event;
     struct walk *w = walk_create(listener);

@@ -83,7 +83,7 @@ static void *element_add(struct raft_model *m, void **array, size_t *count, size
 static struct raft_process *process_find(struct raft_model *m, uint32_t number)
 {
     for (size_t i = m->processes; i-- > 0;) {
-        if (m->process[i].number == number && !*m->process[i].self)
+        if (m->process[i].number == number && !*m->process[i].self && !m->process[i].named_group)
             return &m->process[i];
     }
     return NULL;
@@ -136,23 +136,39 @@ static bool says_little(const struct raft_fact *fact)
            (fact->kind == RAFT_FACT_SENT && type == RAFT_TIMEOUT_NOW);
 }
 
-/* One of the nodes that share a process, as if it were a process of its own. NULL: nobody says which it is. */
+static struct raft_process *member_find(const struct raft_model *m, const struct raft_fact *fact)
+{
+    const char *self = raft_shared_is(&m->shared, fact->process) ? fact->self : "";
+    for (size_t i = 0; i < m->processes; i++) {
+        struct raft_process *p = &m->process[i];
+        if (p->number == fact->process && p->named_group == fact->group && !strcmp(p->self, self))
+            return p;
+    }
+    return NULL;
+}
+
+/* One of the nodes in a process, or its part in one Raft group, as if it were a process of its own. NULL: the fact does not
+ * say which node it is. */
 static struct raft_process *member_of(struct raft_model *m, const struct raft_process *whole, const struct raft_fact *fact)
 {
-    struct raft_process own = *whole;
-    if (!*fact->self || raft_shared_mixed(&m->shared, fact->process)) {
+    const bool is_shared = raft_shared_is(&m->shared, fact->process);
+    if (is_shared && (!*fact->self || raft_shared_mixed(&m->shared, fact->process))) {
         m->shared.nobodys += !says_little(fact);
         m->shared.nobodys_process = fact->process;
         return NULL;
     }
-    for (size_t i = 0; i < m->processes; i++) {
-        if (m->process[i].number == fact->process && !strcmp(m->process[i].self, fact->self))
-            return &m->process[i];
-    }
+    struct raft_process *p = member_find(m, fact);
+    if (p)
+        return p;
+
+    struct raft_process own = *whole;
     own.node = -1;
-    memcpy(own.self, fact->self, sizeof own.self);
-    snprintf(own.name, sizeof own.name, "%.30s/%.30s", whole->name, fact->self);
-    struct raft_process *p = element_add(m, (void **)&m->process, &m->processes, sizeof *p);
+    own.named_group = fact->group;
+    if (is_shared) {
+        memcpy(own.self, fact->self, sizeof own.self);
+        snprintf(own.name, sizeof own.name, "%.30s/%.30s", whole->name, fact->self);
+    }
+    p = element_add(m, (void **)&m->process, &m->processes, sizeof *p);
     if (p)
         *p = own;
     return p;
@@ -160,13 +176,8 @@ static struct raft_process *member_of(struct raft_model *m, const struct raft_pr
 
 int raft_model_node(const struct raft_model *m, const struct raft_fact *fact)
 {
-    bool is_shared = raft_shared_is(&m->shared, fact->process);
-    for (size_t i = 0; i < m->processes; i++) {
-        const struct raft_process *p = &m->process[i];
-        if (p->number == fact->process && !strcmp(p->self, is_shared ? fact->self : ""))
-            return p->node;
-    }
-    return -1;
+    const struct raft_process *p = member_find(m, fact);
+    return p ? p->node : -1;
 }
 
 /* The process of the fact; one that was not told of gets a name of its own. */
@@ -208,7 +219,8 @@ static size_t cluster_find(struct raft_model *m, const struct raft_process *p, c
     for (size_t i = m->clusters; i-- > 0;) {
         const char *spoken = m->cluster[i].protocol;
         bool speaks = !spoken || !protocol || !strcmp(spoken, protocol);
-        if (speaks && m->cluster[i].group == group && !cluster_ended(m, i, p))
+        bool is_its_group = m->cluster[i].group == group && m->cluster[i].named_group == p->named_group;
+        if (speaks && is_its_group && !cluster_ended(m, i, p))
             return i;
     }
     return m->clusters;
@@ -225,6 +237,7 @@ static bool node_init(struct raft_model *m, struct raft_node *n, const struct ra
         pages_init(&c->entries, sizeof(struct raft_variant *));
         settled_init(&c->settled);
         c->group = group;
+        c->named_group = p->named_group;
     }
     if (protocol)
         m->cluster[n->cluster].protocol = protocol;
@@ -276,7 +289,9 @@ static int node_named(const struct raft_model *m, const struct raft_process *p)
     uint32_t group = raft_groups_of(&m->groups, p->number, p->self);
     for (size_t i = m->nodes; i-- > 0;) {
         const struct raft_node *n = &m->node[i];
-        if (strcmp(n->name, p->name) == 0 && (!has_group || m->cluster[n->cluster].group == group))
+        const struct raft_cluster *c = &m->cluster[n->cluster];
+        bool is_its_cluster = c->named_group == p->named_group && (!has_group || c->group == group);
+        if (is_its_cluster && strcmp(n->name, p->name) == 0)
             return (int)i;
     }
     return -1;
@@ -325,7 +340,7 @@ static struct raft_node *node_of(struct raft_model *m, const struct raft_fact *f
 {
     struct raft_process *p = process_of(m, fact);
     bool is_events = fact->kind == RAFT_FACT_TEXT || is_incident(fact); /* of the whole process */
-    if (p && !is_events && raft_shared_is(&m->shared, fact->process))
+    if (p && !is_events && (fact->group || raft_shared_is(&m->shared, fact->process)))
         p = member_of(m, p, fact);
     if (!p)
         return NULL;

@@ -139,6 +139,7 @@ struct raft_cluster {
     const char *protocol;      /* of its nodes; NULL: only marks were seen */
     char id[RAFT_NODE_NAME];   /* the cluster id of the protocol; "" unknown */
     uint32_t group;            /* as raft_groups_of has it */
+    uint32_t named_group;      /* as raft_fact has it */
     char doubt[256];           /* why it may be more than one group; "" if there is no doubt */
 };
 
@@ -151,6 +152,7 @@ struct raft_process {
     int status; /* as waitpid(2) gives it; -1: unknown, or not ended */
     int node; /* -1: no fact so far */
     char self[RAFT_NODE_NAME]; /* several nodes share the process: the id of this one. "": the process itself */
+    uint32_t named_group;      /* the process is in several Raft groups: this one. 0: the process itself */
 };
 
 struct raft_finding; /* raft/properties.h */

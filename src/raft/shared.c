@@ -25,12 +25,17 @@ static void process_add(struct raft_shared *s, uint32_t process)
     *ARRAY_ADD(s->process, s->processes) = process;
 }
 
+static bool is_beside(const struct raft_member *m, const struct raft_fact *fact)
+{
+    return m->process == fact->process && m->group == fact->group;
+}
+
 static void member_add(struct raft_shared *s, const struct raft_fact *fact, const char *id)
 {
     bool has_other = false;
     for (size_t i = 0; i < s->members; i++) {
         const struct raft_member *m = &s->member[i];
-        if (m->process != fact->process || strncmp(m->protocol, fact->protocol, sizeof m->protocol - 1) != 0)
+        if (!is_beside(m, fact) || strncmp(m->protocol, fact->protocol, sizeof m->protocol - 1) != 0)
             continue;
         if (!strcmp(m->id, id))
             return;
@@ -41,7 +46,7 @@ static void member_add(struct raft_shared *s, const struct raft_fact *fact, cons
     if (s->members == MEMBERS_MOST)
         return;
     struct raft_member *m = ARRAY_ADD(s->member, s->members);
-    *m = (struct raft_member){.process = fact->process};
+    *m = (struct raft_member){.process = fact->process, .group = fact->group};
     snprintf(m->protocol, sizeof m->protocol, "%s", fact->protocol);
     snprintf(m->id, sizeof m->id, "%s", id);
 }
@@ -60,7 +65,7 @@ static void term_see(struct raft_shared *s, const struct raft_fact *fact, uint64
 {
     for (size_t i = 0; i < s->members; i++) {
         struct raft_member *m = &s->member[i];
-        if (m->process != fact->process || !text_is(m->id, fact->self))
+        if (!is_beside(m, fact) || !text_is(m->id, fact->self))
             continue;
         m->is_anew |= term < m->term;
         m->term = term > m->term ? term : m->term;

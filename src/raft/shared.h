@@ -9,6 +9,7 @@
 
 struct raft_member {
     uint32_t process;
+    uint32_t group;    /* as raft_fact has it */
     char protocol[16]; /* in which it stated its id */
     char id[RAFT_NODE_NAME];
     uint64_t term; /* the highest that it spoke of as its own */

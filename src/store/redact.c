@@ -244,3 +244,8 @@ bool redact_is(struct store *s)
 {
     return store_fact(s, "redacted", NULL, 0);
 }
+
+bool store_has(struct store *s, enum store_content content)
+{
+    return redact_is(s) == (content == STORE_FACTS);
+}

@@ -25,6 +25,13 @@ uint64_t redact_number(const struct redact_key *key, uint64_t number);
 /* Put the processes of `run` and their streams into `out`: events, results, sizes, times, addresses and names of programs stay. */
 bool redact_streams(struct store *run, struct store *out, const struct redact_key *key, struct drd_error *e);
 
+/* What a run holds. Ask this, and not redact_is, to decide how to read it. */
+enum store_content {
+    STORE_STREAMS, /* system calls with their data: it can be replayed, and adapters can read it */
+    STORE_FACTS,   /* stored Raft facts in their place (protocol/facts.h) */
+};
+bool store_has(struct store *s, enum store_content content);
+
 /* Was it redacted? Then it holds the fact "redacted", and nothing can be derived from its streams or re-driven. */
 bool redact_is(struct store *s);
 

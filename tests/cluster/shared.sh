@@ -33,6 +33,33 @@ explained mistake 1 'State Machine Safety violated at index 2: .*/3 applied "x=C
 explained nobody 2 "these nodes share a process, .* (1, 2 and 3), and some events" "docs/marks.md"
 if grep -q "violated at\|CAUSE" "$dir/said"; then fail "a correct cluster is accused"; fi
 
+# Two Raft groups between the same processes have different entries at one index. Only group 2 disagrees with itself.
+cat >"$dir/groups.c" <<'END'
+#include <drd/drd.h>
+#include <stdlib.h>
+#include <time.h>
+#include <unistd.h>
+int main(int count, char **word)
+{
+    const int node = atoi(word[1]);
+    for (unsigned group = 1; group <= 2; group++) {
+        drd_group(group);
+        drd_node((uint64_t)node);
+        drd_append(1, group, count > 2 && group == 2 ? (uint64_t)node : 100 + group);
+        drd_apply(1, group, 0);
+    }
+    sleep(1);
+    return clock_gettime(CLOCK_MONOTONIC, &(struct timespec){0});
+}
+END
+cc -I"$cluster/../../include" -o "$dir/groups" "$dir/groups.c"
+simulated groups sh -c 'for i in 1 2; do DRD_NODE=n$i "$0" $i & done; wait' "$dir/groups"
+explained groups 0 "2 separate clusters" "none  *2 nodes (n1, n2).*group 1" "none  *2 nodes (n1, n2).*group 2"
+simulated group_differs sh -c 'for i in 1 2; do DRD_NODE=n$i "$0" $i differs & done; wait' "$dir/groups"
+explained group_differs 1 "violated  *2 nodes (n1, n2).*group 2" "none  *2 nodes (n1, n2).*group 1"
+"$drd" pack --redact -o "$dir/redacted.drd" "$dir/group_differs.drd" >"$dir/said" 2>&1
+explained redacted 1 "violated  *2 nodes (n1, n2).*group 2" "none  *2 nodes (n1, n2).*group 1"
+
 # Two clusters in one process: a term of one has nothing to do with that of the other, and a majority is one of its own.
 if /usr/bin/python3 -c 'import pysyncobj' 2>/dev/null; then
     simulated clusters /usr/bin/python3 "$cluster/../nodes/pysyncobj_shared.py" "$PORT" $((PORT + 8))
