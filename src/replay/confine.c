@@ -15,8 +15,6 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "replay/root.h"
-
 /* Debian 12's headers know Landlock up to version 2. These values are from landlock(7). */
 #define ABI_REFER 2
 #define ABI_TRUNCATE 3
@@ -45,7 +43,9 @@ bool confine_proc(void)
 {
     if (faccessat(AT_FDCWD, "/proc/sys/kernel/core_pattern", W_OK, AT_EACCESS))
         return true;
-    return root_mounts_own() && !mount("proc", "/proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC, "subset=pid");
+    if (unshare(CLONE_NEWNS) || mount(NULL, "/proc", NULL, MS_REC | MS_PRIVATE, NULL))
+        return false;
+    return !mount("proc", "/proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC, "subset=pid");
 }
 
 /* ---- Landlock ---- */
