@@ -333,7 +333,8 @@ static void sync_never_returns(struct stage *s)
     stop(s, 2);
     facts_append(&s->facts, 1, true, 1, 1, "x");
     write_entry(s, 0);
-    facts_tell(&s->facts, 1, &(struct raft_fact){.kind = RAFT_FACT_APPEND, .written = true, .entry = {2, 1}});
+    facts_tell(&s->facts, 1,
+               &(struct raft_fact){.kind = RAFT_FACT_APPEND, .written = true, .entry = {.index = 2, .term = 1}});
     keep_sending(s);
 }
 

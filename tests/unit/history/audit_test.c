@@ -250,7 +250,10 @@ static void a_single_node_loses_a_write(void **state)
 {
     struct facts *f = *state;
     ask(f, 0, "w", OP(.kind = CLIENT_PUT, .value = 'A', .text = "A"));
-    facts_tell(f, 0, &(struct raft_fact){.kind = RAFT_FACT_APPEND, .written = true, .entry = {2, 1, 7, 'c'}});
+    facts_tell(f, 0,
+               &(struct raft_fact){.kind = RAFT_FACT_APPEND,
+                                   .written = true,
+                                   .entry = {.index = 2, .term = 1, .digest = 7, .type = 'c'}});
     answer(f, 0, "w", OP(.revision = 2));
     facts_tell(f, 0, &(struct raft_fact){.kind = RAFT_FACT_FAULT, .fault = FAULT_CRASH, .text = "crash", .peer = "s0"});
     facts_restart(f, 0);
