@@ -203,6 +203,11 @@ bool account_is_telling(const struct account *a)
            a->item->kind != FAILURE_LAST_LINE;
 }
 
+static bool is_failed_test(const struct account *a, const struct store_process *p)
+{
+    return a->item && a->item->test[0] && a->item->process == p->number;
+}
+
 /* The node that failed: it crashed, or it exited with an error before the command ended. A test may only see that its
  * cluster is incomplete. NULL: there is none. */
 static const struct store_process *find_failed_node(const struct account *a, const struct conclusion *c,
@@ -210,6 +215,8 @@ static const struct store_process *find_failed_node(const struct account *a, con
 {
     const struct store_process *command = store_process_find(run->process, run->processes, a->failure->command.process);
     const struct failure_endings *endings = &a->failure->endings;
+    if (c->crashed && WIFEXITED(c->crash_status) && is_failed_test(a, c->crashed))
+        return NULL; /* It holds the cluster, and exits as any failed test does. */
     if (c->crashed) {
         *status = c->crash_status;
         return c->crashed;
@@ -220,8 +227,8 @@ static const struct store_process *find_failed_node(const struct account *a, con
         return &run->process[which];
     }
     for (const struct incident *i = NULL; (i = incidents_next(a->incidents, i, INCIDENT_END, NULL));) {
-        const bool is_test = a->item && a->item->test[0] && a->item->process == i->process->number;
-        if (!i->signal && i->status > 0 && i->process != command && !is_test) { /* a server without a name */
+        if (!i->signal && i->status > 0 && i->process != command &&
+            !is_failed_test(a, i->process)) { /* a server without a name */
             *status = i->status;
             return i->process;
         }

@@ -144,11 +144,22 @@ static void gap_run(struct verdict *v, const char *state)
                              : "the run is incomplete: recording stopped before the cluster did");
 }
 
+/* Whether the id is that of a recorded node with another cluster id. */
+static bool is_stranger(const struct raft_model *m, const struct raft_cluster *c, const char *id)
+{
+    for (size_t i = 0; *c->id && i < m->nodes; i++) {
+        const char *other = m->cluster[m->node[i].cluster].id;
+        if (*other && strcmp(other, c->id) != 0 && !strcmp(m->node[i].id, id))
+            return true;
+    }
+    return false;
+}
+
 /* Members that spoke to recorded nodes and are not recorded themselves. */
 static void gap_peers(struct verdict *v, const struct raft_cluster *c)
 {
     for (size_t i = 0; i < c->peers; i++) {
-        if (c->peer[i].heard && c->peer[i].node < 0)
+        if (c->peer[i].heard && c->peer[i].node < 0 && !is_stranger(v->model, c, c->peer[i].id))
             verdict_gap_add(v, true, "the node with id \"%s\" is not recorded: only what others heard from it is known",
                     c->peer[i].id);
     }
