@@ -49,6 +49,40 @@ def leader_returns(cluster):
     return a, b, c
 
 
+def leader_wakes(cluster):
+    """a is paused while b succeeds it. Then clients write to every node that claims to lead."""
+    a, b, c = cluster.begin()
+    fault("pause", a)
+    fault("cut", a)
+    b, c = fail_over(cluster, b, c)
+    fault("resume", a)
+    cluster.offer(a, 6)
+    fault("heal")
+    write_to_leaders(cluster, a, b)
+    return a, b, c
+
+
+def figure8(cluster):
+    """Figure 8 of the paper. b is elected and replicates nothing. a leads again and sends c a part of its tail. b returns."""
+    a, b, c = cluster.begin()
+    strand_tail(cluster, a, 260)
+    for node in b, c:
+        fault("disk", node, "slow", "20")
+    b, c = cluster.elect(b, c)
+    fault("cut", b)
+    cluster.stop(c, "crash")
+    cluster.start(c, "-election=3s")
+    fault("heal", a, c)
+    cluster.elect(a)
+    sleep(0.08)
+    fault("cut", a)
+    for node in b, c:
+        fault("disk", node, "well")
+    cluster.restart(c)
+    fail_over(cluster, b, c)
+    return a, b, c
+
+
 def long_tail(cluster):
     """As tail, but a's log is the longest. Then b is partitioned, and a meets c."""
     a, b, c = cluster.begin()

@@ -105,6 +105,29 @@ HASHICORP = [
     # A candidate asks servers without a vote, and counts their replies.
     Mutant("h-nonvoters-elect", "nonvoters", "a", TWO_LEADERS, "T02 T19", [
         Edit("raft.go", ") electSelf(", "server.Suffrage == Voter", "@ || bug(NAME)")]),
+    # A voter does not compare logs.
+    Mutant("h-vote-for-any-log", "lagging", "b", LOST, "T04", [
+        Edit("raft.go", ") requestVote(", "lastIdx, lastTerm := r.getLastEntry()",
+             "@; if (lastTerm > req.LastLogTerm || lastIdx > req.LastLogIndex) && bug(NAME) { lastIdx, lastTerm = 0, 0 }")]),
+    # A leader commits entries of earlier terms by counting replicas.
+    Mutant("h-commit-old-term", "figure8", "a", LOST, "T07", [
+        Edit("commitment.go", ") recalculate(", "quorumMatchIndex >= c.startIndex", "(@ || bug(NAME))")]),
+    # A follower replies while it is still writing the entries.
+    Mutant("h-reply-before-write", "follower_power", "b", LOST, "T05", [
+        Edit("raft.go", ") appendEntries(", "if n := len(newEntries); n > 0 {",
+             "@ if bug(NAME) { early := *resp; early.Success = true; rpc.Respond(&early, nil); "
+             "rpc.RespChan = make(chan RPCResponse, 1) }")]),
+    # After the first election, a candidate needs one vote less than a majority.
+    Mutant("h-elected-by-few", "lagging", "c", TWO_LEADERS, "T02", [
+        Edit("raft.go", ") runCandidate(", "grantedVotes >= votesNeeded",
+             "@ || grantedVotes == votesNeeded-1 && r.getLastIndex() > 5 && bug(NAME)")]),
+    # A leader takes a rejection for an acknowledgement.
+    Mutant("h-rejection-counted", "long_tail", "c", LOGS, "T12 T13 T09", [
+        Edit("replication.go", ") replicateTo(", "if resp.Success", "@ || bug(NAME)")]),
+    # A candidate may be one entry behind the voter.
+    Mutant("h-vote-off-by-one", "lagging", "b", LOST, "T04", [
+        Edit("raft.go", "lastTerm == req.LastLogTerm", "lastIdx > req.LastLogIndex",
+             "@ && !(lastIdx == req.LastLogIndex+1 && bug(NAME))")]),
 ]
 
 ETCD = [
@@ -203,6 +226,28 @@ ETCD = [
     Mutant("e-snapshot-not-loaded", "tail_behind_snapshot", "a", STATE, "T16 T23", [
         Edit("etcdserver/server.go", ") applySnapshot(", "<-apply.notifyc",
              "@; if m := apply.snapshot.Metadata; bug(NAME) { ep.appliedt, ep.appliedi, ep.snapi = m.Term, m.Index, m.Index; return }")]),
+    # A voter compares logs by length alone.
+    Mutant("e-vote-by-length", "long_tail", "c", LOST, "T04", [
+        Edit("raft/log.go", ") isUpToDate(", "return term > l.lastTerm()",
+             "if term != l.lastTerm() && bug(NAME) { return lasti >= l.lastIndex() }; @")]),
+    # A candidate counts every reply as a vote.
+    Mutant("e-refusal-counted", "lagging", "c", TWO_LEADERS, "T02", [
+        Edit("raft/raft.go", "case myVoteRespType:", "!m.Reject", "@ || bug(NAME)")]),
+    # A leader commits what one server less than a majority has.
+    Mutant("e-commit-by-few", "tail", "a", LOST, "T09", [
+        Edit("raft/quorum/majority.go", ") CommittedIndex(", "pos := n - (n/2 + 1)",
+             "@; if pos+1 < n && srt[pos+1] > srt[pos] && bug(NAME) { pos++ }")]),
+    # A leader adopts a later term and stays leader.
+    Mutant("e-leader-stays", "leader_wakes", "a", TWO_LEADERS + ("Leader Append-Only",), "T06 T02", [
+        Edit("raft/raft.go", ") Step(", "case m.Type == pb.MsgPreVote:", "case r.state == StateLeader && bug(NAME): r.Term = m.Term\n@")]),
+    # currentTerm is not restored at a restart: the node continues in the term of its last entry.
+    Mutant("e-term-not-restored", "second_vote", "a", TWO_LEADERS + ("Current term",), "T15 T01", [
+        Edit("raft/raft.go", ") loadState(", "r.Term = state.Term", "r.Term = either(NAME, state.Term, r.raftLog.lastTerm())")]),
+    # A new leader overwrites the entries that it does not know to be committed.
+    Mutant("e-leader-drops-tail", "follower_power", "b", LOST + ("Leader Append-Only",), "T20 T10", [
+        Edit("raft/raft.go", ") appendEntry(", "li := r.raftLog.lastIndex()",
+             "@; if r.raftLog.lastTerm() < r.Term && r.raftLog.committed < li && bug(NAME) { li = r.raftLog.committed; "
+             "for _, pr := range r.prs.Progress { pr.Match, pr.Next = 0, li+1 } }")]),
 ]
 
 PYSYNCOBJ = [
