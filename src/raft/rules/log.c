@@ -354,6 +354,47 @@ static void check_snapshot_term(struct step *s, uint64_t index, uint64_t term)
     break_or(b, RAFT_T16, "the index may be wrong instead of the term");
 }
 
+/* Whether the candidate's log held an entry of an earlier term at `index` when it asked for votes. */
+static bool held_at_campaign(struct step *s, uint64_t index)
+{
+    const struct raft_letter *asked = &s->node->book.candidate;
+    const struct raft_slot *slot = raft_node_slot(s->node, index);
+    if (slot && slot->variant->term < asked->term)
+        return s->node->last == asked->index;
+
+    for (const struct raft_variant *v = raft_cluster_entries(s->cluster, index); v; v = v->next) {
+        if (v->replaced.order > asked->at.order && v->replaced.process == s->fact->process)
+            return true;
+    }
+    return false;
+}
+
+/* T20: the entries of a leader's own term begin after the last entry that its RequestVote named. This needs no
+ * truncation in a file: a leader may send entries before it writes them. */
+static bool check_sent_over_own_log(struct step *s, const struct raft_message *m)
+{
+    const struct raft_letter *asked = &s->node->book.candidate;
+    size_t i = 0;
+    while (i < m->entries && m->entry[i].term != m->term)
+        i++;
+    if (i == m->entries || asked->at.how == RAFT_HOW_NONE || asked->term != m->term)
+        return false;
+
+    uint64_t index = m->entry[i].index;
+    if (index > asked->index || !held_at_campaign(s, index))
+        return false;
+
+    struct raft_break *b = break_add(s, RAFT_T20, RAFT_SPOILS_LOG, m->term, index, "");
+    break_text(b, "leader",
+               "{}, leader of term {}, created a new entry at index {}, although it was elected with a log that ends "
+               "at index {}",
+               say_subject(s->node->name), say_term(m->term), say_index(index), say_index(asked->index));
+    if (b)
+        break_reason(b, &asked->at, "asks for votes with a log that ends at index {} of term {}",
+                     say_index(asked->index), say_term(asked->log_term));
+    return true;
+}
+
 static void check_sent(struct step *s)
 {
     const struct raft_message *m = s->fact->message;
@@ -363,6 +404,8 @@ static void check_sent(struct step *s)
     if (m->type != RAFT_APPEND_ENTRIES || m->term < s->node->bound)
         return;
     check_sent_gap(s, m);
+    if (check_sent_over_own_log(s, m))
+        return;
     if (m->prev_index && own_entry(slot) && slot->variant->term != m->prev_term) {
         struct raft_break *b = break_add(s, RAFT_T17, RAFT_SPOILS_LOG, m->term, m->prev_index, m->to);
         break_text(b, "previous",

@@ -133,6 +133,47 @@ static void deletes_when_it_is_elected(void **state)
     assert_string_equal(break_find(f, RAFT_T20)->shape, "leader"); /* one mistake, whether it states its role or not */
 }
 
+#define OVER_OWN_LOG                                                                                                   \
+    "s1, leader of term 3, created a new entry at index 3, although it was elected with a log that ends at index 3"
+
+static void a_new_leader_sends_over_its_log(void **state)
+{
+    struct facts *f = *state;
+    two_entries(f);
+    moves_elect(f, 1, 3, 3, 2, "2");
+    facts_sent(f, 1, 2, 3, 2, 2, ENTRIES(E(3, "z")), 1);
+    break_is_at(f, RAFT_T20, 1, f->sequence[1], OVER_OWN_LOG);
+    assert_null(break_find(f, RAFT_T11));
+}
+
+static void a_new_leader_writes_over_its_log_before_it_sends(void **state)
+{
+    struct facts *f = *state;
+    two_entries(f);
+    moves_elect(f, 1, 3, 3, 2, "2");
+    facts_append(f, 1, true, 3, 3, "z");
+    facts_sent(f, 1, 2, 3, 2, 2, ENTRIES(E(3, "z")), 1);
+    break_is_at(f, RAFT_T20, 1, f->sequence[1], OVER_OWN_LOG);
+}
+
+static void a_new_leader_sends_its_old_entries_and_a_new_one(void **state)
+{
+    struct facts *f = *state;
+    two_entries(f);
+    moves_elect(f, 1, 3, 3, 2, "2");
+    facts_sent(f, 1, 2, 3, 1, 1, ENTRIES(E(2, "a"), E(2, "b"), E(3, "z")), 1);
+    breaks_none(f);
+}
+
+static void a_candidate_that_overstated_its_log_overwrites_nothing(void **state)
+{
+    struct facts *f = *state;
+    two_entries(f);
+    moves_elect(f, 1, 3, 4, 2, "2");
+    facts_sent(f, 1, 2, 3, 3, 2, ENTRIES(E(3, "z")), 1);
+    assert_null(break_find(f, RAFT_T20));
+}
+
 /* Another leads the term of its campaign. Its request for votes waited for a connection, and is sent only now. */
 static void deletes_for_who_was_elected(void **state)
 {
@@ -338,6 +379,9 @@ int main(void)
         TEST(deleted_for_a_conflict),
         TEST(deleted_for_the_one_before), TEST(deleted_long_ago),
         TEST(a_leader_deletes), TEST(a_leaders_file_is_cut), TEST(a_leader_overwrites), TEST(deletes_when_it_is_elected), TEST(deletes_for_who_was_elected),
+        TEST(a_new_leader_sends_over_its_log), TEST(a_new_leader_writes_over_its_log_before_it_sends),
+        TEST(a_new_leader_sends_its_old_entries_and_a_new_one),
+        TEST(a_candidate_that_overstated_its_log_overwrites_nothing),
         TEST(a_leader_that_was), TEST(a_leader_that_appends_twice),
         TEST(put_at_another_index), TEST(appended_twice), TEST(not_the_leaders), TEST(the_same_command_twice), TEST(out_of_order),
         TEST(sent_as_another_index),
