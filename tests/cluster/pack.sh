@@ -18,10 +18,10 @@ cp "$drd" "$machine/bin/drd"
     cp -L "$library" "$machine$library"
 done
 
-# there COMMAND...: drd COMMAND on that machine. Its root is a mount point, as on a real machine: confinement needs that.
+# there COMMAND...: drd COMMAND on that machine.
 there() {
     unshare $own sh -c 'root=$1; shift
-        mount --bind "$root" "$root" && mount --rbind /proc "$root/proc" && mount --bind /dev/null "$root/dev/null" && exec chroot "$root" /bin/drd "$@"' sh "$machine" "$@"
+        mount --rbind /proc "$root/proc" && mount --bind /dev/null "$root/dev/null" && exec chroot "$root" /bin/drd "$@"' sh "$machine" "$@"
 }
 
 # carry NAME STATUS COMMAND...: COMMAND recorded, packed, judged there; explain ends with STATUS.
