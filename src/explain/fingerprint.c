@@ -256,15 +256,24 @@ static void name_hang(struct conclusion *c, const struct conclusion_run *run)
     fingerprint_make(phrase, "WORLD", &c->verdict.fingerprint);
 }
 
-void fingerprint_conclude(struct conclusion *c, const struct conclusion_run *run)
+static void name_violation(struct conclusion *c, const struct conclusion_run *run)
 {
     struct verdict_fingerprint alias;
+    if (fingerprint_raft_alias(&c->verdict, &alias))
+        fingerprint_alias_add(c, &alias);
+    if (conclusion_is_red(c) && fingerprint_has_only_later_findings(c->model)) {
+        name_check(c, run, fingerprint_old_rule);
+        fingerprint_alias_add(c, &c->verdict.fingerprint);
+    }
+    fingerprint_raft(&c->verdict, &c->verdict.fingerprint);
+}
+
+void fingerprint_conclude(struct conclusion *c, const struct conclusion_run *run)
+{
     switch (c->kind) {
     case CONCLUSION_VIOLATION:
     case CONCLUSION_RULE:
-        if (fingerprint_raft_alias(&c->verdict, &alias))
-            fingerprint_alias_add(c, &alias);
-        fingerprint_raft(&c->verdict, &c->verdict.fingerprint);
+        name_violation(c, run);
         break;
     case CONCLUSION_CRASH:
         name_crash(c, run);

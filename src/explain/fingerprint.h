@@ -43,6 +43,9 @@ bool fingerprint_raft_by(const struct verdict *v, const struct raft_break *b, st
 const struct raft_break *fingerprint_old_rule(const struct raft_model *m, bool harmful);
 /* The verdict's value without the later rules. False if that is the same value, or named a wrong cause. */
 bool fingerprint_raft_alias(const struct verdict *v, struct verdict_fingerprint *out);
+/* Whether there are findings, and all are of kinds that were added later. The run was then named by its failed check.
+ */
+bool fingerprint_has_only_later_findings(const struct raft_model *m);
 
 /* fingerprint_before.c: algorithm 3. `b`: the rule that the failure is named by, or NULL. */
 bool fingerprint_before_raft(const struct verdict *v, const struct raft_break *b, struct verdict_fingerprint *out);

@@ -62,6 +62,26 @@ static const struct raft_break *old_cause(const struct verdict *v)
     return first;
 }
 
+bool fingerprint_has_only_later_findings(const struct raft_model *m)
+{
+    for (size_t i = 0; i < m->findings; i++) {
+        if (!m->finding[i].lost_write && !m->finding[i].is_of_databases)
+            return false;
+    }
+    return m->findings > 0;
+}
+
+/* A write that the only voter lost was reported as two entries that it committed at one index, in two terms. */
+static bool sole_voter_alias(const struct verdict *v, struct verdict_fingerprint *out)
+{
+    char text[sizeof out->text], program[48];
+    fingerprint_program_behind(v, NULL, program, sizeof program);
+    snprintf(text, sizeof text, "%s; cause unknown; one node, two terms%s",
+             raft_property_names[RAFT_STATE_MACHINE_SAFETY].id, program);
+    fingerprint_make(text, "T00", out);
+    return true;
+}
+
 bool fingerprint_raft_alias(const struct verdict *v, struct verdict_fingerprint *out)
 {
     const struct raft_break *cause = v->cause.rule_break;
@@ -72,6 +92,8 @@ bool fingerprint_raft_alias(const struct verdict *v, struct verdict_fingerprint 
         struct raft_break as_minority = {.class = RAFT_T09, .shape = "minority", .at = cause->at};
         return fingerprint_raft_by(v, &as_minority, out);
     }
+    if (v->finding && v->finding->lost_write && cause->class == RAFT_T05 && strcmp(cause->shape, "answered") == 0)
+        return sole_voter_alias(v, out);
     if (!is_later(cause) && (!v->finding || cause_depends(v->model, v->finding, cause)))
         return false;
 

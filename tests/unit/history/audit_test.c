@@ -272,6 +272,14 @@ static void a_single_node_loses_a_write(void **state)
     for (size_t i = 0; i < cause.steps; i++)
         names_failure |= strstr(said(&cause.step[i].says), "after a power failure") != NULL;
     assert_true(names_failure);
+
+    /* Lists of known failures may hold the value that this run had before lost writes were a finding. */
+    static struct verdict v;
+    struct verdict_fingerprint alias;
+    v = (struct verdict){.model = f->model, .finding = raft_finding_first(f->model), .cause = cause};
+    assert_true(fingerprint_has_only_later_findings(f->model));
+    assert_true(fingerprint_raft_alias(&v, &alias));
+    assert_string_equal(alias.text, "state-machine-safety; cause unknown; one node, two terms");
 }
 
 #define TEST(function) cmocka_unit_test_setup_teardown(function, setup, audited_teardown)
