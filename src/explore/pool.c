@@ -50,16 +50,23 @@ static void core_take(unsigned place)
     }
 }
 
-static void nothing(int signal)
+static volatile sig_atomic_t worker_parent;
+
+/* The parent sends SIGTERM to the worker's whole process group. When the parent dies, only the worker gets it. */
+static void pass_on_if_orphaned(int signal)
 {
-    (void)signal;
+    if (!worker_parent || getppid() == worker_parent)
+        return;
+    worker_parent = 0;
+    kill(0, signal);
 }
 
-/* Inside the worker. SIGTERM ends what it waits for, not itself: that one cleans up. */
+/* Runs in the worker. SIGTERM ends the simulation, and the worker stays to clean up. */
 static void work(void *context, int place, void *result)
 {
     const struct explore_pool *p = context;
-    struct sigaction act = {.sa_handler = nothing};
+    struct sigaction act = {.sa_handler = pass_on_if_orphaned};
+    worker_parent = getppid();
     sigaction(SIGTERM, &act, NULL);
     if (workers_jobs(p->workers) > 1) /* alone, the kernel knows better which is free */
         core_take((unsigned)place);
