@@ -278,7 +278,8 @@ static bool open_file(struct store *s, struct drd_error *e)
         return error_set_errno(e, DRD_EXIT_FATAL, "%s", s->path);
     if (fstat(s->lock_fd, &st) < 0 || !S_ISREG(st.st_mode))
         return error_set(e, DRD_EXIT_FATAL, "%s: not a DRD run", s->path);
-    if (flock(s->lock_fd, LOCK_SH | LOCK_NB) < 0)
+    /* A file system without locks cannot hold a run that is being recorded (record/plain.c). */
+    if (flock(s->lock_fd, LOCK_SH | LOCK_NB) < 0 && errno == EWOULDBLOCK)
         return error_set(e, DRD_EXIT_FATAL, "%s: being recorded; it can be read when the recorded command has ended", s->path);
     return header_check(s->lock_fd, s->path, e);
 }
@@ -290,7 +291,7 @@ bool store_damage(const char *path, char *out, size_t size)
     struct stat st = {0};
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     ssize_t n = fd < 0 ? -1 : pread(fd, head, sizeof head, 0);
-    bool is_free = fd >= 0 && !fstat(fd, &st) && flock(fd, LOCK_SH | LOCK_NB) == 0;
+    bool is_free = fd >= 0 && !fstat(fd, &st) && (flock(fd, LOCK_SH | LOCK_NB) == 0 || errno != EWOULDBLOCK);
     if (fd >= 0)
         close(fd);
     if (!is_free || n < (ssize_t)sizeof magic || memcmp(head, magic, sizeof magic) != 0)

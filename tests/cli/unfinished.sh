@@ -34,4 +34,8 @@ expect 0 "$drd" fsck run.drd
 expect 0 "$drd" log run.drd --grep 'said'
 expect 0 "$drd" log run.drd --grep 'later'
 expect 0 "$drd" replay run.drd
+
+# On a file system without flock(2), a finished run is not taken for one that is being recorded.
+expect 0 strace -qq -o calls -e trace=flock -e inject=flock:error=ENOLCK "$drd" log run.drd --grep 'later'
+grep -q ENOLCK calls || wrong "flock did not fail"
 leave
