@@ -275,6 +275,18 @@ static void still_leads(struct step *s, struct hearer *p, const struct raft_mess
                say_term(g->led), say_node(step_peer(s, g->to)));
 }
 
+/* etcd applies a change when it is committed, and writes its commit index only with the next entry or vote. */
+static bool may_have_applied_change(struct raft_node *n, const struct raft_members *members)
+{
+    uint64_t first = (members->index > n->base ? members->index : n->base) + 1;
+    for (uint64_t index = first; members->deferred && index <= n->last && index <= n->book.heard_commit; index++) {
+        const struct raft_slot *slot = raft_node_slot(n, index);
+        if (slot && slot->variant->type == 'm')
+            return true;
+    }
+    return false;
+}
+
 /* A learner never stands. (Who was removed may: its vote may still be needed; dissertation, 4.2.2.) */
 static void check_standing(struct step *s, const struct raft_message *m)
 {
@@ -287,7 +299,7 @@ static void check_standing(struct step *s, const struct raft_message *m)
             return;
         learner |= strcmp(id, m->from) == 0;
     }
-    if (!learner)
+    if (!learner || may_have_applied_change(s->node, members))
         return;
     /* Its vote may be needed to commit its own demotion. hashicorp/raft lets it stand during any change. */
     if (members > s->node->book.members && members->index > s->node->commit)

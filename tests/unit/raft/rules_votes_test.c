@@ -1114,6 +1114,31 @@ static void a_pre_vote_of_a_leader(void **state)
     break_is_among(f, RAFT_T22, 0, sequence, "s0, leader of term 2, granted s2 a pre-vote");
 }
 
+/* The node has heard that its promotion is committed, but has not written that commit index yet. */
+static void a_promoted_learner_that_stands(void **state)
+{
+    struct facts *f = *state;
+    facts_append(f, 3, true, 1, 1, "a");
+    facts_tell(f, 3,
+               &(struct raft_fact){.kind = RAFT_FACT_CONFIGURATION, .index = 1, .text = "0 1 2 3*", .deferred = true});
+    facts_tell(f, 3,
+               &(struct raft_fact){.kind = RAFT_FACT_APPEND,
+                                   .written = true,
+                                   .entry = {.index = 2, .term = 1, .digest = 7, .type = 'm'}});
+
+    struct raft_message commit = facts_message(RAFT_APPEND_ENTRIES, 0, 3, 1);
+    commit.prev_index = commit.commit = 2;
+    commit.prev_term = 1;
+    pass(f, RECEIVED, &commit, 0, 3);
+
+    struct raft_message request = facts_message(RAFT_REQUEST_VOTE, 3, 0, 2);
+    request.prev_index = 2;
+    request.prev_term = 1;
+    request.pre_vote = true;
+    pass(f, SENT, &request, 3, 0);
+    assert_null(break_find(f, RAFT_T22));
+}
+
 static void a_learner_that_stands(void **state)
 {
     struct facts *f = *state;
@@ -1176,6 +1201,7 @@ int main(void)
         TEST(a_pre_vote_after_most_of_a_long_pause), TEST(a_pre_vote_between_two_heartbeats),
         TEST(a_pre_vote_when_the_leader_was_gone), TEST(a_pre_vote_when_it_stands_itself), TEST(patience_of_a_server_that_was_stopped),
         TEST(a_pre_vote_of_the_same_turn), TEST(a_pre_vote_before_the_leader_is_answered), TEST(a_request_behind_that_of_the_leader), TEST(a_learner_that_stands),
+        TEST(a_promoted_learner_that_stands),
         TEST(a_server_removed_that_stands),
         TEST(a_server_removed_that_stands_and_votes),
     };
