@@ -88,6 +88,14 @@ after_timeout_now() {
         END { exit !told }'
 }
 
+# shellcheck disable=SC2317 # called by the name in true_breaks
+# The leader logged right after EVENT that it had read the higher term.
+logs_newer_term() {
+    event=${2#*@}
+    "$drd" log --node "${2%@*}" --kind enter --from "$2" --to "${2%@*}@$((event + 20))" --json "$1" |
+        grep -q 'raft: peer has newer term'
+}
+
 # is_true PROGRAM RUN LINE: whether this line stands in true_breaks, and its check, if it has one, agrees.
 is_true() {
     while IFS='|' read -r program pattern check; do
