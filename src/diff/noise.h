@@ -38,7 +38,7 @@ void noise_see_given(struct noise_run *run, const char *text);
 
 /* A copy of the text with '*' for each such value, to free(3). It has as many lines as the text. */
 char *noise_mask(const struct noise *n, const char *text, enum noise_level level);
-/* Shells, terminals and CI services set this environment variable anew for each run. */
+/* Shells, terminals and CI services set this environment variable to a new value for each run. */
 bool noise_is_variable(const char *name);
 
 #endif

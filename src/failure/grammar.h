@@ -78,14 +78,14 @@ enum grammar_state {
 /* What a line does; several at once. */
 enum grammar_action {
     DO_FIND = 1,          /* a failure begins, with what the row captures */
-    DO_ADD = 2,           /* what is captured completes the failure that is told */
+    DO_ADD = 2,           /* the captured text completes the current failure */
     DO_JOIN = 4,          /* its message goes on */
     DO_REPLACE = 8,       /* this says it better: the message, or the place, or both */
     DO_NEAR = 16,         /* a place that will do if none better comes */
-    DO_RUN = 32,          /* this test runs, or is told of from here on */
+    DO_RUN = 32,          /* this test runs, or the following lines are about it */
     DO_PASS = 64,         /* it passed: what was seen in it is no failure */
     DO_FAIL = 128,        /* it failed: what has no test yet is its */
-    DO_LEAVE = 256,       /* no test is told of any more */
+    DO_LEAVE = 256,       /* the following lines are about no test */
     DO_AGAIN = 512,       /* only the state changes: the line is read again there */
     DO_CHAIN = 1024,      /* the failure told last was the cause of the next */
     DO_NOTHING = 2048,    /* a line of every failure: it names none */
