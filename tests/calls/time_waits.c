@@ -52,7 +52,9 @@ int main(void)
     sem_timedwait(&never, &deadline);
     say("sem_timedwait\n");
     MUST(socketpair(AF_UNIX, SOCK_STREAM, 0, sockets));
-    MUST(setsockopt(sockets[0], SOL_SOCKET, SO_RCVTIMEO, &(struct timeval){0, MS * 1000}, sizeof(struct timeval)));
+    struct timeval longer = {0,
+                             3 * MS * 1000}; /* A socket's limit counts timer ticks, and can end a few ticks early. */
+    MUST(setsockopt(sockets[0], SOL_SOCKET, SO_RCVTIMEO, &longer, sizeof longer));
     read(sockets[0], &byte, 1);
     say("read\n");
     compute();
