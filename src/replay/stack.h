@@ -3,6 +3,7 @@
 #define DRD_REPLAY_STACK_H
 
 #include "replay/frames.h"
+#include "replay/go.h"
 #include "replay/manifest.h"
 #include "replay/replay.h"
 #include "trace/spool.h"
@@ -15,13 +16,6 @@ struct stack_object {
     char *file; /* what the replay has mapped for it */
     uint64_t base;
     struct build_id id;
-};
-
-/* Whose a function of Go is. */
-enum go_library {
-    GO_PROGRAM,  /* the program's own; so is what is not Go's */
-    GO_STANDARD, /* of Go's library */
-    GO_CARRIES,  /* of that part of it which hands calls on to the system, as libc does for others */
 };
 
 struct stack_frame {
@@ -72,32 +66,6 @@ struct stack_python {
 void stack_python(struct stack *s, const struct stack_process *p, const struct stack_python *python);
 /* The line of a place in the code, from the bytes of co_linetable; `first` if they do not say. */
 unsigned python_line(const uint8_t *table, size_t length, unsigned first, uint64_t unit);
-
-/* go.c: a Go program, which has no unwind tables but its own, from the addresses of its sections. */
-struct stack_go {
-    uint64_t table, table_size, data, data_size; /* .gopclntab and .noptrdata; 0: not there */
-};
-struct go_program *go_open(const struct stack_process *p, const struct stack_go *where); /* NULL if it cannot be read */
-void go_close(struct go_program *g);                                                    /* accepts NULL */
-
-/* A place in the code, and where the stack and its frame are then. */
-struct go_place {
-    uint64_t pc, stack, base;
-    uint64_t link; /* arm64: of the innermost function, which may have its return address in x30 alone */
-    bool here; /* it stands there; else a call returns there */
-};
-/* Go on to the caller; false where no function of Go called. */
-bool go_caller(const struct go_program *g, struct go_place *at);
-
-/* The function at a place, innermost of those put inline there; `caller` is the place of which to ask for the next, 0: it is the
- * last. False if it is none of Go's. */
-struct go_scope {
-    const char *function, *file; /* file: NULL if not known */
-    unsigned line;
-    uint64_t caller;
-};
-bool go_scope(const struct go_program *g, uint64_t pc, struct go_scope *scope);
-enum go_library go_library(const char *function);
 
 /* package.c: a note of what brings the lines that are missing. */
 void stack_note_packages(struct stack *s);

@@ -27,6 +27,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct pclntab t;
     if (!pclntab_open(&t, data, size))
         return 0;
+    struct pclntab_function f;
+    seen += pclntab_lookup(&t, "main.main", &f) ? pclntab_body(&t, &f) : 0;
+    if (size < 4096) /* Every function of a larger table may have lines as long as the table. */
+        seen += pclntab_addresses(&t, "main.go", 21, NULL, 0);
     for (uint64_t offset = 0; offset < 128; offset += 8)
         ask(&t, 0x401000 + offset);
     for (size_t i = 0; i + 8 <= size && i < 4096; i += 8) {

@@ -31,7 +31,7 @@ static void put(uint8_t *at, uint64_t value, size_t width)
 
 static void put_header(uint8_t *t, enum pclntab_version version)
 {
-    static const uint32_t magic[] = { 0xfffffffa, 0xfffffff0, 0xfffffff1 };
+    static const uint32_t magic[] = { [PCLNTAB_1_16] = 0xfffffffa, 0xfffffff0, 0xfffffff1 };
     const uint64_t with_text[] = { 2, 2, TEXT, NAMES, UNITS, FILES, VALUES, INDEX }, without[] = { 2, 2, NAMES, UNITS, FILES, VALUES, INDEX };
     put(t, magic[version], 4);
     t[6] = 1;
@@ -121,12 +121,47 @@ static void inlined(void **state)
         uint64_t pc = TEXT + 20;
         make(bytes, v);
         assert_true(pclntab_open(&t, bytes, SIZE) && pclntab_find(&t, pc, &f));
-        assert_int_equal(pclntab_call(&t, &f, TEXT + 15, TREES), 0);
-        assert_int_equal(pclntab_call(&t, &f, pc, TREES), TREES + 0x40);
+        uint64_t trees = v == PCLNTAB_1_16 ? 0 : TREES;
+        assert_int_equal(pclntab_call(&t, &f, TEXT + 15, trees), 0);
+        assert_int_equal(pclntab_call(&t, &f, pc, trees), TREES + 0x40);
         put(record + (v == PCLNTAB_1_20 ? 4 : 12), 21, 4);
         put(record + (v == PCLNTAB_1_20 ? 8 : 16), 15, 4);
         assert_string_equal(pclntab_called(&t, &f, record, &pc), "os.Sync");
         assert_int_equal(pc, TEXT + 15);
+    }
+}
+
+static void lookups(void **state)
+{
+    (void)state;
+    static const unsigned expected[][3] = { { 0, 8, 20 }, { 8, 16, 21 }, { 16, 32, 7 }, { 32, 64, 22 } };
+    uint8_t bytes[SIZE];
+    struct pclntab t;
+    struct pclntab_function f;
+    uint64_t address;
+    for (enum pclntab_version v = PCLNTAB_1_16; v <= PCLNTAB_1_20; v++) {
+        make(bytes, v);
+        assert_true(pclntab_open(&t, bytes, SIZE));
+        assert_false(pclntab_lookup(&t, "main.mai", &f));
+        assert_true(pclntab_lookup(&t, "main.other", &f));
+        assert_true(f.entry == TEXT + 64 && f.end == TEXT + 128);
+        assert_false(pclntab_function_at(&t, 2, &f));
+        assert_true(pclntab_function_at(&t, 0, &f));
+        assert_int_equal(pclntab_body(&t, &f), TEXT + 4);
+
+        struct pclntab_lines l = pclntab_lines(&t, &f);
+        for (size_t i = 0; i < 4; i++) {
+            assert_true(pclntab_lines_next(&t, &l));
+            assert_true(l.start == TEXT + expected[i][0] && l.end == TEXT + expected[i][1] && l.line == expected[i][2]);
+        }
+        assert_false(pclntab_lines_next(&t, &l));
+
+        assert_int_equal(pclntab_addresses(&t, "file.go", 7, &address, 1), 1);
+        assert_int_equal(address, TEXT + 16);
+        assert_int_equal(pclntab_addresses(&t, "main.go", 20, &address, 1), 1);
+        assert_int_equal(address, TEXT + 4);
+        assert_int_equal(pclntab_addresses(&t, "ile.go", 7, &address, 1), 0);
+        assert_int_equal(pclntab_addresses(&t, "main.go", 7, &address, 1), 0);
     }
 }
 
@@ -150,7 +185,10 @@ static void ask(const uint8_t *bytes, size_t size)
         pclntab_frame(&t, &f, pc);
         pclntab_call(&t, &f, pc, TREES);
         pclntab_changes_stack(&t, &f);
+        pclntab_body(&t, &f);
     }
+    pclntab_lookup(&t, "main.other", &f);
+    pclntab_addresses(&t, "main.go", 21, NULL, 0);
 }
 
 /* Nothing is read outside: the sanitizers watch. */
@@ -180,7 +218,7 @@ static void damaged(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(places), cmocka_unit_test(inlined), cmocka_unit_test(damaged),
+        cmocka_unit_test(places), cmocka_unit_test(inlined), cmocka_unit_test(lookups), cmocka_unit_test(damaged),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
