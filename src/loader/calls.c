@@ -19,7 +19,7 @@ bool loader_trap_begin(ucontext_t *frame, bool *on_purpose)
     return delivers;
 }
 
-void loader_trap_end(ucontext_t *frame, const struct call *call, bool on_purpose)
+HOT void loader_trap_end(ucontext_t *frame, const struct call *call, bool on_purpose)
 {
     const struct call_info *info = call_info(call->nr);
     slot_here()->frame = NULL;
@@ -60,7 +60,7 @@ static bool refuses_writer(const struct call *call, long *result)
     return text_is_busy(call);
 }
 
-bool loader_answers(const struct call *call, long *result)
+HOT bool loader_answers(const struct call *call, long *result)
 {
     const long *a = call->arg;
     if (loader_has_go && call->nr == SYS_sched_getaffinity && (!a[0] || a[0] == (long)self.tid)) {

@@ -23,6 +23,7 @@ uint32_t *companion_begins(void *slot, uint32_t *clear_tid)
     s->state.companion = true; /* others may ask before it has run */
     s->state.clear_tid = clear_tid;
     __atomic_fetch_add(&companions, 1, __ATOMIC_SEQ_CST);
+    long_way_set(LONG_WAY_COMPANION);
     return &s->is_alive;
 }
 

@@ -110,7 +110,7 @@ static unsigned function_device(void *device)
 }
 
 /* Which callback waits for how long. The handle's type is not ours. */
-static int function_timer(void *handle, void *callback, uint64_t timeout, uint64_t repeat)
+static HOT int function_timer(void *handle, void *callback, uint64_t timeout, uint64_t repeat)
 {
     static int (*real)(void *, void *, uint64_t, uint64_t);
     if (!real)

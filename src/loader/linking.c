@@ -91,6 +91,7 @@ static void stream_leave(uint8_t *begin, uint8_t *end)
     stream.at = stream.mapped = begin;
     stream.limit = end;
     stream.is_linking = true;
+    long_way_set(LONG_WAY_LINKING);
 }
 
 static void stream_return(void)
@@ -100,6 +101,7 @@ static void stream_return(void)
     stream.mapped = outer.mapped;
     stream.clock = 0; /* the clock of START, from which the first read counts */
     stream.is_linking = false;
+    long_way_clear(LONG_WAY_LINKING);
 }
 
 static bool linking_map(uint8_t *at, size_t bytes)

@@ -173,7 +173,7 @@ static bool mmsg_in_next(struct pieces *it, struct piece *piece)
     return false;
 }
 
-uint8_t *put_aio_head(uint8_t *p, const struct iocb *cb, uint32_t length)
+HOT uint8_t *put_aio_head(uint8_t *p, const struct iocb *cb, uint32_t length)
 {
     uint32_t durable = cb->aio_rw_flags & (RWF_DSYNC | RWF_SYNC) ? AIO_DURABLE : 0;
     uint32_t head[AIO_HEAD / 4] = {cb->aio_fildes, cb->aio_lio_opcode | durable, 0, 0, length};
@@ -307,7 +307,7 @@ static bool pipe_brings(const struct call *call)
     return shim_world == WORLD_TRACE || (RAW(SYS_fcntl, call->arg[0], F_GETFL) & O_ACCMODE) == O_RDONLY;
 }
 
-static bool output_next(struct pieces *it, struct piece *piece)
+static HOT bool output_next(struct pieces *it, struct piece *piece)
 {
     long p = it->call->arg[it->index];
     uint16_t code = it->call->info->argument[it->index];
@@ -347,7 +347,7 @@ static size_t given_length(const struct call *call, int index)
     }
 }
 
-static bool input_next(struct pieces *it, struct piece *piece)
+static HOT bool input_next(struct pieces *it, struct piece *piece)
 {
     const struct call *call = it->call;
     long p = call->arg[it->index];
@@ -408,7 +408,7 @@ static bool mode_is_ignored(const struct call *call, int i)
     return flags > 0 && flags == i - 1 && !(call->arg[flags] & (O_CREAT | __O_TMPFILE));
 }
 
-static int64_t input_int(const struct call *call, int i)
+static HOT int64_t input_int(const struct call *call, int i)
 {
     uint16_t code = call->info->argument[i];
     if (KIND_OF(code) == KIND_LONG || code == (KIND_SPECIAL | SPECIAL_KEYCTL))
@@ -443,7 +443,7 @@ size_t inputs_bytes(const struct call *call)
     return total;
 }
 
-void inputs_each(const struct call *call, void (*take)(void *, const void *, size_t), void *context)
+HOT void inputs_each(const struct call *call, void (*take)(void *, const void *, size_t), void *context)
 {
     for (int i = 0; i < 6; i++) {
         uint16_t code = call->info->argument[i];
@@ -456,7 +456,7 @@ void inputs_each(const struct call *call, void (*take)(void *, const void *, siz
     }
 }
 
-size_t inputs_size(const struct call *call, size_t limit)
+HOT size_t inputs_size(const struct call *call, size_t limit)
 {
     size_t total = 16 + 6 * PACK_MAX;
     const struct call_shape *shape = call_shape(call->info);
@@ -530,7 +530,7 @@ static uint8_t *input_write_data(const struct call *call, int i, uint8_t *p, siz
 }
 
 /* `limit`: bytes of data that count, SIZE_MAX all; `data` false: nil in the place of data, it stands in TRACE_ENTER. */
-uint8_t *inputs_write(const struct call *call, uint8_t *p, size_t limit, bool data)
+HOT uint8_t *inputs_write(const struct call *call, uint8_t *p, size_t limit, bool data)
 {
     for (int i = 0; i < 6; i++) {
         uint16_t code = call->info->argument[i];
@@ -561,7 +561,7 @@ static bool code_sends(uint16_t code)
 }
 
 /* What a row of the table comes to, found out once. */
-const struct call_shape *call_shape(const struct call_info *info)
+HOT const struct call_shape *call_shape(const struct call_info *info)
 {
     static struct call_shape shapes[CALL_MAX];
     struct call_shape *s = &shapes[info - call_table];
@@ -580,7 +580,7 @@ const struct call_shape *call_shape(const struct call_info *info)
     return s;
 }
 
-size_t outputs_size(const struct call *call, long result)
+HOT size_t outputs_size(const struct call *call, long result)
 {
     size_t total = 16;
     for (int i = 0; i < 6; i++) {
@@ -619,7 +619,7 @@ static uint8_t *output_write(const struct call *call, int i, long result, uint8_
     return shorter + done;
 }
 
-uint8_t *outputs_write(const struct call *call, long result, uint8_t *p)
+HOT uint8_t *outputs_write(const struct call *call, long result, uint8_t *p)
 {
     for (int i = 0; i < 6; i++) {
         if (!kind_has_output(call->info->argument[i]))

@@ -122,6 +122,7 @@ void common_mapped(struct mapping *m)
     }
     entry_count(m->common, !other, m->is_writable && !elsewhere(m, true), stream.process);
     common_any = true;
+    long_way_set(LONG_WAY_COMMON);
 }
 
 void common_unmapped(const struct mapping *m)
@@ -147,7 +148,7 @@ void common_users(int change, uint32_t process)
 
 /* False where nobody else has the file of this descriptor mapped; true where that is to be found out, too. In the
  * simulated world it is not: the questions would take time of its clock. */
-bool common_may_be(int fd)
+HOT bool common_may_be(int fd)
 {
     uint32_t changes = __atomic_load_n(&stream.run->common_changes, __ATOMIC_RELAXED);
     const uint32_t *known = process_vfork_child ? NULL : descriptor_apart(fd);
@@ -156,7 +157,7 @@ bool common_may_be(int fd)
 
 /* A call of this process has written to a file. Where others have that mapped, this process takes turns with them from
  * now on, as if it had mapped it, too: as a mapping of no length. */
-void common_written(int fd, uint64_t from, uint64_t length)
+HOT void common_written(int fd, uint64_t from, uint64_t length)
 {
     uint32_t changes = __atomic_load_n(&stream.run->common_changes, __ATOMIC_RELAXED), common = 0;
     uint32_t *known = process_vfork_child ? NULL : descriptor_apart(fd);

@@ -16,7 +16,7 @@ static uint16_t sharings = 1; /* forks, and descriptors sent to others */
 
 uint32_t faults_seen OFTEN;
 
-bool descriptor_blocks(int fd)
+HOT bool descriptor_blocks(int fd)
 {
     if (fd < 0 || fd >= DESCRIPTORS)
         return true;
@@ -78,7 +78,7 @@ static bool is_cut(uint16_t port)
 
 /* The kernel lets a peer accept before our connect returns, that is before port_owner says whose port it is: it still names who
  * had the port last. */
-void descriptors_connecting(const struct call *call, int change)
+HOT void descriptors_connecting(const struct call *call, int change)
 {
     if (call->nr == SYS_connect)
         __atomic_fetch_add(&stream.run->connecting, (uint32_t)change, __ATOMIC_SEQ_CST);
@@ -119,7 +119,7 @@ void faults_apply(void)
 }
 
 /* A new connection across a cut is refused as if nobody listened. */
-long faults_refuse(const struct call *call)
+HOT long faults_refuse(const struct call *call)
 {
     uint8_t address[128] = {0};
     size_t length = (size_t)call->arg[2];
@@ -215,7 +215,7 @@ static bool message_has_control(const struct call *call)
     return !shim_copy(&first, (void *)call->arg[1], sizeof first) && first.msg_control && first.msg_controllen;
 }
 
-void descriptors_note(const struct call *call, long result)
+HOT void descriptors_note(const struct call *call, long result)
 {
     const long *a = call->arg;
     if (process_vfork_child || shim_world != WORLD_LIVE)

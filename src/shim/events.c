@@ -57,7 +57,7 @@ static inline __attribute__((flatten)) uint8_t *mark_pack(uint8_t *p, int kind, 
 
 _Static_assert(EVENT_MARK_MOST >= 7 * PACK_MAX + DRD_MARK_TEXT_MAX, "a mark has room");
 
-void event_mark_write(int kind, uint64_t a, uint64_t b, uint64_t c, const char *text, size_t length)
+HOT void event_mark_write(int kind, uint64_t a, uint64_t b, uint64_t c, const char *text, size_t length)
 {
     uint8_t *p = pack_int(pack_array_header(stream.at, 6), TRACE_MARK);
     stream_publish(mark_pack(p, kind, a, b, c, text, mark_length(text, length)));
@@ -115,7 +115,7 @@ static bool function_told(const struct call *call)
     }
 }
 
-bool event_call(const struct call *call, long *result)
+HOT bool event_call(const struct call *call, long *result)
 {
     const long *a = call->arg;
     if (function_told(call)) {
@@ -144,7 +144,7 @@ static void timer_again(uint64_t timeout, uint64_t repeat)
     interrupt_expect();
 }
 
-void event_timer(const void *callback, uint64_t timeout, uint64_t repeat)
+HOT void event_timer(const void *callback, uint64_t timeout, uint64_t repeat)
 {
     char name[32], *end = name + sizeof name;
     if (!recording())

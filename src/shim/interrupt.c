@@ -113,7 +113,7 @@ static bool is_computing(const ucontext_t *frame)
  * second is none. */
 void interrupt_turn(ucontext_t *frame)
 {
-    if (shim_world != WORLD_LIVE || !baton_asked || !is_computing(frame))
+    if (shim_world != WORLD_LIVE || !baton_is_asked() || !is_computing(frame))
         return;
     uint64_t pc = frame_pc(frame), registers = frame_registers(frame), now = processor_time();
     bool first = !self.looks;
@@ -272,9 +272,10 @@ void interrupt_rings(ucontext_t *frame)
 void interrupt_steps_end(ucontext_t *frame)
 {
     self.step_goal = 0;
+    self.long_way &= ~LONG_WAY_STEPS;
     frame_step(frame, false);
     if (shim_world == WORLD_LIVE)
-        baton_asked = true; /* it still owes a turn */
+        long_way_set(LONG_WAY_TURN_ENDS); /* it still owes a turn */
 }
 
 /* A call site may trap when it is recorded and jump when it is replayed, or the other way round. Then
@@ -305,6 +306,7 @@ bool interrupt_stepped(ucontext_t *frame)
         return true;
     uint32_t steps = self.step_goal;
     self.step_goal = 0;
+    self.long_way &= ~LONG_WAY_STEPS;
     frame_step(frame, false);
     if (shim_world == WORLD_TRACE) {
         uint8_t *p;

@@ -43,7 +43,7 @@ static bool keep(const struct lease *l, size_t behind, const void *given, size_t
     return size <= LEASE_TEXT - l->filled - behind && !shim_copy((uint8_t *)l->text + l->filled + behind, given, size);
 }
 
-static bool reads(struct lease *l, const struct call *call, uint32_t use, long *result)
+static HOT bool reads(struct lease *l, const struct call *call, uint32_t use, long *result)
 {
     struct lease_file *f = file_leased(l, call->arg[0], -1, use);
     const bool waits_not = use & LEASE_SOCKET && call->arg[3] & MSG_DONTWAIT;
@@ -78,7 +78,7 @@ static bool written(struct lease *l, struct lease_file *f, const struct call *ca
     return note(l, call, *result, (void *)call->arg[1], size);
 }
 
-static bool writes(struct lease *l, const struct call *call, uint32_t use, long *result)
+static HOT bool writes(struct lease *l, const struct call *call, uint32_t use, long *result)
 {
     struct lease_file *f = file_leased(l, call->arg[0], -1, use);
     const size_t size = (size_t)call->arg[2];
@@ -132,7 +132,7 @@ static bool is_plain(const struct call *call)
     return !call->arg[4] && !(call->arg[3] & ~(MSG_DONTWAIT | MSG_NOSIGNAL));
 }
 
-bool lease_answers(const struct call *call, long *result)
+HOT bool lease_answers(const struct call *call, long *result)
 {
     const long *a = call->arg;
     struct lease *l = simulated_lease();

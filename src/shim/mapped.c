@@ -56,7 +56,7 @@ void mapped_writer_add(uint64_t device, uint64_t inode)
 }
 
 /* The object that is open as this descriptor, if it is mapped; else 0. */
-static uint32_t object_of(int fd)
+static HOT uint32_t object_of(int fd)
 {
     struct stat st;
     uint32_t *unmapped = process_vfork_child ? NULL : descriptor_unmapped(fd); /* its descriptors are not ours */
@@ -399,7 +399,7 @@ static void written(const struct call *call, long length)
     stream_publish(t.to);
 }
 
-bool mapped_may_be(int fd)
+HOT bool mapped_may_be(int fd)
 {
     const uint32_t *unmapped = descriptor_unmapped(fd);
     return RARELY(!unmapped) || RARELY(mapping_count && *unmapped != generation) || common_may_be(fd);
@@ -482,7 +482,7 @@ static void opened(long directory, const char *path, long flags, long fd)
     generation++;
 }
 
-void mapped_changed(const struct call *call, long result)
+HOT void mapped_changed(const struct call *call, long result)
 {
     const long *a = call->arg;
     if (result < 0 || stream.unkept)

@@ -12,18 +12,9 @@
 
 #define PLACED_MOST 512 /* bytes of a pwrite: of larger ones see repeated.c */
 
-/* The kernel answers, nothing is to be done before a call, and nothing that a call does has to be looked at. */
-IN_LINE bool is_plain(void)
-{
-    const struct thread *me = &self;
-    if (RARELY((shim_world != WORLD_LIVE) | (uintptr_t)simulated))
-        return false;
-    const uint64_t is_special = stream.is_linking | sandbox_is_there | common_any | process_vfork_child;
-    const uint64_t is_asked = baton_asked | me->pending | me->step_calls | me->is_strict;
-    return USUALLY(!(is_special | is_asked | (stream.run->cut_generation ^ faults_seen)));
-}
+volatile uint32_t long_way OFTEN;
 
-OUT_OF_LINE uint8_t *quick_wide(uint8_t *p, int64_t value)
+HOT OUT_OF_LINE uint8_t *quick_wide(uint8_t *p, int64_t value)
 {
     return pack_int(p, value);
 }
@@ -40,7 +31,7 @@ IN_LINE long quick_read(struct call *call, long nr, bool waits)
     const long *a = call->arg;
     const bool receives = nr == SYS_recvfrom, is_placed = nr == SYS_pread64;
     bool is_over = false;
-    long result = waits ? quick_wait(call, STAMP_INTERVAL, &is_over) : program_call_here(nr, a);
+    long result = waits ? quick_wait(call, &is_over) : program_call_here(nr, a);
     if (RARELY(is_over))
         return result;
     if (!quick_has_room(result > 0 ? (size_t)result : 0)) {
@@ -86,36 +77,6 @@ IN_LINE bool quick_write(struct call *call, long nr, bool waits, long *result)
     return true;
 }
 
-/* The same for a thread that others run beside while it waits: they must find it begun. So its log goes to a pipe. */
-static bool quick_write_begun(struct call *call, long *result)
-{
-    const struct iovec v = {(void *)call->arg[1], (size_t)call->arg[2]};
-    bool is_over;
-    stream_stamp(STAMP_INTERVAL);
-    if (!quick_has_room(0))
-        return false;
-    uint8_t *p = quick_int(quick_int(quick_int(stream.at + 1, TRACE_ENTER), call->nr), (int32_t)call->arg[0]);
-    p = quick_gather(p, &v, 1);
-    if (RARELY(!p))
-        return false;
-    stream.at[0] = 0x90 | 4;
-    quick_publish(p);
-    call->entered = true;
-    *result = quick_wait(call, QUICK_NO_STAMP, &is_over);
-    if (RARELY(is_over))
-        return true;
-    if (quick_has_room(0)) {
-        p = quick_begin(call->nr, call->arg);
-        *p = 0xc0; /* the data stands there */
-        stream.at[0] = 0x90 | 4;
-        quick_publish(quick_int(p + 1, *result));
-    } else {
-        live_note(call, *result);
-    }
-    stream_stamp(STAMP_INTERVAL);
-    return true;
-}
-
 IN_LINE bool quick_writev(struct call *call, bool waits, long *result)
 {
     struct iovec v[VECTORS_MOST];
@@ -134,7 +95,7 @@ IN_LINE long quick_poll(struct call *call, long nr, bool only_looks)
 {
     const long *a = call->arg;
     bool is_over = false;
-    long result = RARELY(only_looks) ? program_call_here(nr, a) : quick_wait(call, STAMP_INTERVAL, &is_over);
+    long result = RARELY(only_looks) ? program_call_here(nr, a) : quick_wait(call, &is_over);
     if (RARELY(is_over))
         return result;
     const bool polls = nr == SYS_poll;
@@ -197,11 +158,11 @@ static bool has_no_address(const struct call *call)
 IN_LINE bool try_poll(struct call *call, long nr, long *result)
 {
     const bool only_looks = !call->arg[nr == SYS_poll ? 2 : 3];
-    if (RARELY(!call->arg[1] || (nr == SYS_epoll_pwait && call->arg[4]) || !quick_can_wait()))
+    if (RARELY(!call->arg[1] || (nr == SYS_epoll_pwait && call->arg[4])))
         return false;
     if (RARELY(only_looks) && baton_threads > 1) { /* others should run first: they may have what it looks for */
         baton_turn_point();
-        if (!is_plain())
+        if (!short_way_is_open())
             return false;
     }
     quick_enter(call, nr);
@@ -212,36 +173,35 @@ IN_LINE bool try_poll(struct call *call, long nr, long *result)
 IN_LINE bool try_transfer(struct call *call, long nr, enum waits how, long *result)
 {
     const bool reads = nr == SYS_read || nr == SYS_pread64 || nr == SYS_recvfrom;
-    const bool waits = how != WAITS_NEVER, begins = waits && !reads && baton_threads > 1;
-    if (RARELY(!call->arg[1]) || how == WAITS_UNKNOWN || (waits && !quick_can_wait()) || (begins && nr != SYS_write))
+    const bool waits = how != WAITS_NEVER;
+    const bool needs_enter = waits && !reads && baton_threads > 1; /* see record_enter in live.c */
+    if (RARELY(!call->arg[1]) || how == WAITS_UNKNOWN || needs_enter)
         return false;
     quick_enter(call, nr);
     if (reads) {
         *result = quick_read(call, nr, waits);
         return true;
     }
-    const bool is_done = begins             ? quick_write_begun(call, result)
-                         : nr == SYS_writev ? quick_writev(call, waits, result)
-                                            : quick_write(call, nr, waits, result);
+    const bool is_done = nr == SYS_writev ? quick_writev(call, waits, result) : quick_write(call, nr, waits, result);
     if (USUALLY(is_done) && RARELY(mapped_may_be((int)call->arg[0])))
         mapped_changed(call, *result);
     return USUALLY(is_done);
 }
 
-static OUT_OF_LINE bool try_any_transfer(struct call *call, enum waits how, long *result)
+static HOT OUT_OF_LINE bool try_any_transfer(struct call *call, enum waits how, long *result)
 {
     return try_transfer(call, call->nr, how, result);
 }
 
-static OUT_OF_LINE bool try_any_poll(struct call *call, long *result)
+static HOT OUT_OF_LINE bool try_any_poll(struct call *call, long *result)
 {
     return try_poll(call, call->nr, result);
 }
 
-OUT_OF_LINE bool quick_call(struct call *call, long *result)
+HOT OUT_OF_LINE bool quick_call(struct call *call, long *result)
 {
     const long *a = call->arg;
-    if (!is_plain())
+    if (!short_way_is_open())
         return false;
     if (stream.unkept)
         return try_unkept(call, result);
@@ -259,7 +219,7 @@ OUT_OF_LINE bool quick_call(struct call *call, long *result)
     case SYS_pwrite64: return (size_t)a[2] <= PLACED_MOST && try_any_transfer(call, WAITS_NEVER, result);
     case SYS_io_submit: return quick_submit(call, result);
     case SYS_io_getevents: return quick_getevents(call, result);
-    default: return quick_other(call, result);
+    default: return false;
     }
 }
 
@@ -276,7 +236,7 @@ IN_LINE bool is_frequent(long nr)
  * part of site_call, since behind a system call the return from each function is mispredicted. */
 IN_LINE bool quick_frequent(struct call *call, long nr, long *result)
 {
-    if (!is_plain())
+    if (!short_way_is_open())
         return false;
     if (RARELY(stream.unkept))
         return try_unkept(call, result);
@@ -305,7 +265,7 @@ static bool needs_frame(long nr)
     return info && info->disposition == CALL_EMULATE;
 }
 
-struct site_answer site_call(long nr, const long a[6])
+HOT struct site_answer site_call(long nr, const long a[6])
 {
     struct call call = {.nr = nr, .arg = {a[0], a[1], a[2], a[3], a[4], a[5]}};
     if (RARELY(sandbox_traps | !self.armed) || (RARELY(!is_frequent(nr)) && needs_frame(nr)))

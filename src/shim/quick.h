@@ -1,4 +1,4 @@
-/* What quick.c, quick_aio.c and quick_others.c share: the short way of frequent calls. */
+/* What quick.c, quick_aio.c and repeated.c share: the short way of frequent calls. */
 #ifndef DRD_SHIM_QUICK_H
 #define DRD_SHIM_QUICK_H
 
@@ -50,16 +50,9 @@ IN_LINE void quick_publish(uint8_t *end)
         stream_publish_kept(end);
 }
 
-/* May this thread wait now, with nothing to look at behind it but its answer? */
-IN_LINE bool quick_can_wait(void)
-{
-    return USUALLY(!(companions | tracee_asks | tracee_is_wanted | stream.run->tracing));
-}
-
-/* The answer of a call that may wait, and behind it the time, if `interval` has passed. One that a signal has ended
- * goes on in live.c, which knows what that means for it: then the call is recorded already, and *is_over. */
-#define QUICK_NO_STAMP UINT64_MAX
-IN_LINE long quick_wait(struct call *call, uint64_t interval, bool *is_over)
+/* The answer of a call that may wait, and behind it the time. A call that a signal has ended goes on in live.c, which
+ * knows what that means for it: then the call is recorded already, and *is_over. */
+IN_LINE long quick_wait(struct call *call, bool *is_over)
 {
     const long *a = call->arg;
     const bool is_alone = baton_threads <= 1;
@@ -73,8 +66,7 @@ IN_LINE long quick_wait(struct call *call, uint64_t interval, bool *is_over)
     *is_over = result == -EINTR && self.pending;
     if (RARELY(*is_over))
         return live_call(call);
-    if (interval != QUICK_NO_STAMP)
-        stream_stamp(interval);
+    stream_stamp(STAMP_INTERVAL);
     return result;
 }
 
@@ -121,12 +113,9 @@ IN_LINE uint8_t *quick_gather(uint8_t *p, const struct iovec *v, size_t count)
     return p;
 }
 
-/* io_submit(2) and io_getevents(2). False: as below. */
+/* io_submit(2) and io_getevents(2). False: as quick_call. */
 bool quick_submit(struct call *call, long *result);
 bool quick_getevents(struct call *call, long *result);
-
-/* A call that neither reads nor writes. False: it goes the long way, and nothing has happened yet. */
-bool quick_other(struct call *call, long *result);
 
 #pragma GCC visibility pop
 

@@ -29,10 +29,8 @@ static uint8_t *put_block(const long a[6])
     return shim_copy(p, data.iov_base, data.iov_len) ? NULL : p + data.iov_len;
 }
 
-bool quick_submit(struct call *call, long *result)
+HOT bool quick_submit(struct call *call, long *result)
 {
-    if (RARELY(!quick_can_wait()))
-        return false;
     quick_enter(call, SYS_io_submit);
     stream_stamp(STAMP_INTERVAL);
     uint8_t *start = stream.at, *p = stream.unkept ? NULL : put_block(call->arg);
@@ -75,14 +73,11 @@ static bool events_note(const long a[6], long result)
     return true;
 }
 
-bool quick_getevents(struct call *call, long *result)
+HOT bool quick_getevents(struct call *call, long *result)
 {
     bool is_over = false;
-    if (RARELY(!quick_can_wait()))
-        return false;
     quick_enter(call, SYS_io_getevents);
-    *result =
-        call->arg[1] > 0 ? quick_wait(call, STAMP_INTERVAL, &is_over) : program_call_here(SYS_io_getevents, call->arg);
+    *result = call->arg[1] > 0 ? quick_wait(call, &is_over) : program_call_here(SYS_io_getevents, call->arg);
     if (USUALLY(!is_over && events_note(call->arg, *result)))
         return true;
     if (!is_over)

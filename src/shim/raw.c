@@ -11,7 +11,7 @@
 
 typedef uint64_t word __attribute__((may_alias, aligned(1)));
 
-void *memcpy(void *to, const void *from, size_t n)
+HOT void *memcpy(void *to, const void *from, size_t n)
 {
     uint8_t *t = to;
     const uint8_t *f = from;
@@ -63,7 +63,7 @@ int memcmp(const void *a, const void *b, size_t n)
     return 0;
 }
 
-size_t strlen(const char *s)
+HOT size_t strlen(const char *s)
 {
     size_t n = 0;
     while (s[n])
@@ -71,14 +71,14 @@ size_t strlen(const char *s)
     return n;
 }
 
-bool text_equal(const char *a, const char *b)
+HOT bool text_equal(const char *a, const char *b)
 {
     while (*a && *a == *b)
         a++, b++;
     return *a == *b;
 }
 
-bool text_starts(const char *text, const char *prefix)
+HOT bool text_starts(const char *text, const char *prefix)
 {
     while (*prefix && *text == *prefix)
         text++, prefix++;
@@ -100,7 +100,7 @@ void text_copy(char *to, size_t size, const char *from)
 }
 
 /* Append, always terminated, cut at `end`. Returns where the next piece goes. */
-char *text_append(char *at, char *end, const char *from)
+HOT char *text_append(char *at, char *end, const char *from)
 {
     while (at + 1 < end && *from)
         *at++ = *from++;
@@ -130,7 +130,7 @@ char *text_append_hex(char *at, char *end, uint64_t value, int digits)
     return text_append(at, end, text);
 }
 
-uint64_t monotonic_now(void)
+HOT uint64_t monotonic_now(void)
 {
     struct timespec ts;
     if (simulated)

@@ -74,12 +74,12 @@ static uint8_t *put_difference(uint8_t *p, uint64_t back, const struct inputs *f
     return put_bytes(p, to->bytes + head, differs);
 }
 
-uint8_t *repeated_room(void)
+HOT uint8_t *repeated_room(void)
 {
     return inputs[!latest].bytes;
 }
 
-uint8_t *repeated_put(const uint8_t *end, unsigned count)
+HOT uint8_t *repeated_put(const uint8_t *end, unsigned count)
 {
     struct inputs *now = &inputs[!latest];
     const uint64_t at = (uint64_t)(stream.at - STREAM_BASE);
@@ -94,7 +94,7 @@ uint8_t *repeated_put(const uint8_t *end, unsigned count)
     return p ? p : (uint8_t *)memcpy(stream.at + 1, now->bytes, now->length) + now->length;
 }
 
-void repeated_end(const struct call *call, uint8_t *record, uint8_t *end, long result)
+HOT void repeated_end(const struct call *call, uint8_t *record, uint8_t *end, long result)
 {
     if (RARELY(!end || stream.at != record)) { /* signals were recorded where the draft stood */
         live_note(call, result);

@@ -127,17 +127,20 @@ bool sandbox_answers(const struct call *call, long *result)
     return false;
 }
 
-void sandbox_entered(const struct call *call, long result)
+HOT void sandbox_entered(const struct call *call, long result)
 {
     struct sock_fprog given;
     struct sock_filter one;
     if (result < 0 || (call->nr != SYS_seccomp && call->nr != SYS_prctl))
         return;
-    if (sets_strict(call))
+    if (sets_strict(call)) {
         self.is_strict = true;
+        long_way_set(LONG_WAY_SANDBOX);
+    }
     if (!sets_filter(call) || shim_copy(&given, (const void *)call->arg[2], sizeof given))
         return;
     sandbox_is_there = true;
+    long_way_set(LONG_WAY_SANDBOX);
     filter_asks |= call->nr == SYS_seccomp && call->arg[1] & SECCOMP_FILTER_FLAG_NEW_LISTENER;
     for (unsigned i = 0; i < given.len && !sandbox_traps; i++)
         sandbox_traps = !shim_copy(&one, given.filter + i, sizeof one) && may_trap(&one);
@@ -150,7 +153,7 @@ uint32_t sandbox_kind(void)
     return sandbox_traps ? SPOOL_SANDBOX_TRAPS : sandbox_is_there ? SPOOL_SANDBOX_FILTER : SPOOL_SANDBOX_NONE;
 }
 
-bool sandbox_makes_wait(void)
+HOT bool sandbox_makes_wait(void)
 {
     return filter_asks;
 }
@@ -159,6 +162,8 @@ void sandbox_inherited(uint32_t kind)
 {
     sandbox_is_there = kind != SPOOL_SANDBOX_NONE;
     sandbox_traps = kind == SPOOL_SANDBOX_TRAPS;
+    if (sandbox_is_there)
+        long_way_set(LONG_WAY_SANDBOX);
 }
 
 static void end_thread(int signo)

@@ -22,6 +22,7 @@ bool simulated_open(void)
     if (at != (long)MAILBOX_BASE || ((struct mailbox *)MAILBOX_BASE)->magic != MAILBOX_MAGIC)
         return false;
     simulated = MAILBOX_BASE;
+    long_way_set(LONG_WAY_NO_KERNEL);
     return true;
 }
 
@@ -52,7 +53,7 @@ static enum gate_place paused_at; /* of the thread that ran last */
 
 /* The simulator may switch threads at any question, also at one that the shim asks for itself after the record of a call.
  * Then the record says so: a replay must stop that thread in the same place, before the program goes on. */
-void simulated_turn(void)
+HOT void simulated_turn(void)
 {
     if (!simulated || stream.thread == self.number || shim_world != WORLD_LIVE)
         return;
@@ -72,7 +73,7 @@ static void signal_take(struct mail *m, ucontext_t *frame)
     (void)frame;
 }
 
-static uint64_t mask_now(const ucontext_t *frame)
+static HOT uint64_t mask_now(const ucontext_t *frame)
 {
     uint64_t mask = 0;
     if (frame) {
@@ -143,7 +144,7 @@ static void answer_apply(struct mail *m)
             m->result = -EFAULT;
 }
 
-static long mail_ask(struct mail *m, int64_t nr, const long arg[6], ucontext_t *frame)
+static HOT long mail_ask(struct mail *m, int64_t nr, const long arg[6], ucontext_t *frame)
 {
     m->nr = nr;
     for (int i = 0; i < 6; i++)
@@ -183,12 +184,12 @@ long simulated_open_for_linker(const struct call *call)
     return mail_ask(mail_here(), MAIL_LINK, call->arg, call->frame);
 }
 
-struct lease *simulated_lease(void)
+HOT struct lease *simulated_lease(void)
 {
     return stream.is_linking || process_vfork_child ? NULL : &simulated->lease[self.mail];
 }
 
-long simulated_call(const struct call *call)
+HOT long simulated_call(const struct call *call)
 {
     long known;
     if ((stream.is_linking && linker_file_answer(call, &known)) || lease_answers(call, &known))
@@ -354,7 +355,7 @@ static uint64_t day_told(uint64_t now)
 }
 
 /* Every look at the clock takes a moment, so that a program that waits for time to pass sees it pass. */
-int simulated_clock(int clock, struct timespec *ts)
+HOT int simulated_clock(int clock, struct timespec *ts)
 {
     simulated->now += simulated->tick;
     const struct mail_process *own = &simulated->process[self.home];

@@ -118,8 +118,10 @@ bool tracer_begins(const struct call *call)
         __atomic_store_n(&stream.run->tracing, 1, __ATOMIC_RELAXED);
     /* Who has called vfork waits for its child, and could not let it go on: that child is traced from its exec on,
      * where it would stop first without DRD as well. Others are, too, if they do nothing else before. */
-    if (request == PTRACE_TRACEME && (process_vfork_child || loader_can_go_native()))
+    if (request == PTRACE_TRACEME && (process_vfork_child || loader_can_go_native())) {
         tracee_asks = true;
+        long_way_set(LONG_WAY_TRACEE);
+    }
     const uint32_t pid = (uint32_t)call->arg[1];
     if (attaches && !stream.unkept)
         forked_leaves(pid);

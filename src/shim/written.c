@@ -351,7 +351,7 @@ size_t written_behind(const struct call *call, long result, void **at)
 }
 
 /* Of calls that fail: what was left of a wait (nanosleep(2), select(2)), or how much room it takes. */
-bool written_by_failure(const struct call *call, long result)
+HOT bool written_by_failure(const struct call *call, long result)
 {
     switch (call->nr) {
     case SYS_nanosleep:

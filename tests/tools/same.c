@@ -1,6 +1,7 @@
 /* Whether runs hold the same streams, byte for byte, whatever chunks they were cut into.
  *
  *   same [--nodes] A B...    --nodes: but for what drd itself wrote down
+ *   same --short A B...      only the records that the gate's short way can write; there must be some
  *
  * Says of each of B where it differs first, at which byte and event. Exit 0: all the same, 1: not, 2: a run cannot be read. */
 #include <stdio.h>
@@ -58,7 +59,7 @@ static void run_free(struct run *r)
     free(r->process);
 }
 
-static bool nodes_only;
+static bool nodes_only, short_only;
 
 /* The record of a stream that holds this byte, or the last one before it. */
 static struct trace_event event_at(const struct bytes *b, uint64_t at)
@@ -91,6 +92,46 @@ static bool streams_part(const struct bytes *x, const struct bytes *y, struct pa
     return true;
 }
 
+static bool has_short_way(int32_t code)
+{
+    static const char *const names[] = {"read",   "pread64", "recvfrom",   "write",       "pwrite64",  "writev", "sendto",
+                                        "poll",   "mark",    "epoll_wait", "epoll_pwait", "io_submit", "io_getevents"};
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+        if (!strcmp(trace_code_name(code), names[i]))
+            return true;
+    return false;
+}
+
+struct cursor {
+    const uint8_t *at, *end;
+    struct trace_state state;
+};
+
+static bool short_next(struct cursor *c, struct trace_event *event)
+{
+    while (c->at && c->at < c->end && (c->at = trace_decode(c->at, c->end, &c->state, event)))
+        if (has_short_way(event->code))
+            return true;
+    return false;
+}
+
+static size_t short_compared;
+
+static bool short_records_part(const struct bytes *x, const struct bytes *y, struct parting *p)
+{
+    struct cursor a = {.at = x->at, .end = x->at + x->size};
+    struct cursor b = {.at = y->at, .end = y->at + y->size};
+    for (;; short_compared++) {
+        p->byte = (uint64_t)(a.at - x->at);
+        const bool has_a = short_next(&a, &p->a);
+        const bool has_b = short_next(&b, &p->b);
+        if (!has_a || !has_b)
+            return has_a != has_b;
+        if (p->a.raw.length != p->b.raw.length || memcmp(p->a.raw.data, p->b.raw.data, p->a.raw.length) != 0)
+            return true;
+    }
+}
+
 static uint64_t parting_time(const struct parting *p)
 {
     return p->a.time < p->b.time ? p->a.time : p->b.time;
@@ -114,7 +155,7 @@ static bool compare(const char *path, const struct run *a, const struct run *b)
         if (nodes_only && !a->process[i].number && !b->process[i].number)
             continue;
         p.process = i;
-        if (!streams_part(&a->stream[i], &b->stream[i], &p))
+        if (!(short_only ? short_records_part : streams_part)(&a->stream[i], &b->stream[i], &p))
             continue;
         if (!found || parting_time(&p) < parting_time(&first))
             first = p;
@@ -129,7 +170,8 @@ static bool compare(const char *path, const struct run *a, const struct run *b)
 
 int main(int argc, char **argv)
 {
-    if (argc > 1 && !strcmp(argv[1], "--nodes")) {
+    short_only = argc > 1 && !strcmp(argv[1], "--short");
+    if (short_only || (argc > 1 && !strcmp(argv[1], "--nodes"))) {
         nodes_only = true;
         argc--, argv++;
     }
@@ -146,5 +188,9 @@ int main(int argc, char **argv)
         run_free(&b);
     }
     run_free(&a);
+    if (short_only && !status && !short_compared) {
+        printf("%s: no record of the short way\n", argv[1]);
+        return 1;
+    }
     return status;
 }

@@ -45,12 +45,9 @@ __asm__(".globl function_mark\n .type function_mark, @function\n function_mark:\
         " ret\n .cfi_endproc\n");
 
 /* A signal that comes meanwhile finds the program in the loader, and waits as if it had come behind the mark. */
-void mark_make(int kind, uint64_t a, uint64_t b, uint64_t c, const char *text, size_t length)
+HOT void mark_make(int kind, uint64_t a, uint64_t b, uint64_t c, const char *text, size_t length)
 {
-    const struct thread *me = &self;
-    const bool is_recorded = me->armed && !me->is_vfork_child && !stream.is_linking;
-    const bool is_watched = me->pending & PENDING_SIGNAL || me->step_goal;
-    if (is_recorded && !is_watched && stream.at + EVENT_MARK_MOST <= stream.limit)
+    if (self.armed && short_way_is_open() && stream.at + EVENT_MARK_MOST <= stream.limit)
         event_mark_write(kind, a, b, c, text, length);
     else
         function_mark_call(kind, a, b, c, text, length);

@@ -7,7 +7,7 @@
 #define SAVED 120     /* bytes that are pushed: struct site_saved */
 #define FLAGS 0x246   /* for %r11, where the kernel leaves them: the same whichever way a call comes */
 
-    .section .text.site_enter, "ax", @progbits
+    .section .text.often, "ax", @progbits
     .globl site_enter
     .hidden site_enter
     .type site_enter, @function

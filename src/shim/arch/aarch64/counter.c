@@ -124,7 +124,7 @@ bool tsc_handle(ucontext_t *frame)
         interrupt_expect();
     } else {
         self.looks = 0;
-        if (baton_asked)
+        if (baton_is_asked())
             baton_turn_point();
         value = counter_read();
         stream_put(TRACE_TSC, 2, (int64_t)value, (int64_t)0);

@@ -212,7 +212,7 @@ bool tsc_handle(ucontext_t *frame)
         if (interrupt_steps_due()) /* they are counted from the last record */
             interrupt_steps_end(frame);
         self.looks = 0;
-        if (baton_asked)
+        if (baton_is_asked())
             baton_turn_point();
         value = tsc_read(&aux);
         stream_put(TRACE_TSC, 2, (int64_t)value, (int64_t)aux);
