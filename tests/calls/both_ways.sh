@@ -1,30 +1,15 @@
 #!/bin/sh
-# both_ways.sh DRD SAME PROGRAM...
-# Records each PROGRAM with and without the gate's short way. The records must be equal, byte for byte, and both runs must replay.
-set -u
-drd=$1 same=$2
-shift 2
+# The gate's short way writes the same records as its long way, byte for byte, and both runs replay.
+#   both_ways.sh BUILD SCRATCH
+. "$(dirname "$0")/../cli/lib.sh"
 
-scratch=$(mktemp -d "${TMPDIR:-/tmp}/drd-ways.XXXXXX") || exit 1
-trap 'rm -rf "$scratch"' EXIT
-trap 'exit 1' INT TERM
-export XDG_CACHE_HOME="$scratch/cache"
-
-# record PROGRAM WAY: both words have four letters, so that the stack is at the same address.
-record() {
-    rm -rf "$scratch/w" "$scratch/$2.drd"
-    mkdir "$scratch/w"
-    (cd "$scratch/w" && DRD_GATE=$2 "$drd" record --timeout 60 -o "$scratch/$2.drd" -- "$1" </dev/null) &&
-        "$drd" replay --timeout 60 "$scratch/$2.drd"
-}
-
-status=0
-for program; do
-    if ! { record "$program" both && record "$program" long && "$same" --short "$scratch/both.drd" "$scratch/long.drd"; } \
-        >"$scratch/said" 2>&1; then
-        echo "FAILED $(basename "$program")"
-        tail -n 5 "$scratch/said"
-        status=1
-    fi
+# These programs make the same calls in every run.
+for name in epoll_level file_efault file_partial file_rw file_vectors mark_all pipe_eagain poll_basic sock_pair sock_peek \
+    sys_aio_blocks; do
+    for way in both long; do # of equal length, so that the stack is at the same address
+        rm -rf empty && mkdir empty
+        expect 0 env -C empty DRD_GATE=$way "$drd" record --timeout 60 -o "$PWD/$name-$way.drd" -- "$1/tests/calls/$name"
+        expect 0 "$drd" replay --timeout 60 "$name-$way.drd"
+    done
+    expect 0 "$1/tests/tools/same" --short "$name-both.drd" "$name-long.drd"
 done
-exit $status
