@@ -10,13 +10,14 @@
 #include "explain/fingerprint.h"
 #include "protocol/redact.h"
 #include "replay/frames.h"
+#include "store/hosts.h"
 #include "store/missing.h"
 #include "store/pack.h"
 
 /* Facts of the run that tell nothing of its contents. */
 static const char *const bare[] = {
     "started", "ended", "host", "kernel", "drd_version", "exit_status", "unrecorded", "incomplete", "addresses", "spool", "state",
-    "recover_within",
+    "recover_within", HOST_COMMAND_FACT,
 };
 
 static bool copy_facts(struct store *run, struct store *out, const struct redact_key *key, struct drd_error *e)
@@ -36,7 +37,7 @@ static bool copy_facts(struct store *run, struct store *out, const struct redact
     struct missing_list missing;
     bool ok = missing_read(run, &missing, e) && missing_write(out, &missing, e);
     missing_fini(&missing);
-    return ok;
+    return ok && hosts_copy(run, out, e);
 }
 
 static bool attach(struct store *out, const char *copy, struct drd_error *e)

@@ -11,7 +11,7 @@
 
 #include <xxhash.h>
 
-#include "store/causal.h"
+#include "store/connection.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -372,7 +372,7 @@ static void see_seek(struct reader *r)
 static unsigned port_of(struct trace_bytes address, bool *is_internet)
 {
     uint8_t key[18];
-    *is_internet = address.data && causal_address(address, key);
+    *is_internet = address.data && connection_address(address, key);
     return *is_internet ? (unsigned)address.data[2] << 8 | address.data[3] : 0;
 }
 

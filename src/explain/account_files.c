@@ -98,7 +98,7 @@ static bool describe_start(struct section *s, const struct incident *end)
 static bool names_file(const char *message, const char *path)
 {
     const char *name = text_base_name(path);
-    return strstr(message, path) ||
+    return strstr(message, flow_path_local(path)) ||
            (strlen(name) >= NAME_SHORTEST && strpbrk(name, "0123456789._-") && strstr(message, name));
 }
 

@@ -7,6 +7,8 @@
 #include <sys/wait.h>
 #include <time.h>
 
+#include "store/hosts.h"
+
 #define TIMED_OUT 124 /* of drd record --timeout, and of timeout(1) */
 #define SIGNALLED 128 /* and the signal: how a shell says that a command was killed */
 
@@ -19,13 +21,13 @@ bool endings_init(struct endings *n, const struct store_process *process, size_t
 }
 
 /* A parent may have been recorded before its child was known: then the child's status stands in the wait alone. */
-static void see_wait(struct endings *n, const struct trace_event *event)
+static void see_wait(struct endings *n, size_t parent, const struct trace_event *event)
 {
     int status;
     if (!trace_waited(event, &status))
         return;
     for (size_t i = n->count; i-- > 0;) { /* the last is what the others with its pid became */
-        if (n->process[i].pid != event->result)
+        if (n->process[i].pid != event->result || n->process[i].host != n->process[parent].host)
             continue;
         if (n->status[i] == -1)
             n->status[i] = status;
@@ -44,6 +46,8 @@ static void see_signal(struct endings *n, size_t sender, int64_t pid, int64_t si
 {
     const bool may_abort = trace_is_crash((int)signal); /* which is a process's own doing, and no kill */
     for (size_t i = 0; i < n->count; i++) {
+        if (n->process[i].host != n->process[sender].host)
+            continue;
         bool is_itself = n->process[i].pid == n->process[sender].pid;
         if ((pid <= 0 || n->process[i].pid == pid) && !(is_itself && may_abort))
             n->sent[i] |= bit(signal);
@@ -79,7 +83,7 @@ void endings_see(struct endings *n, size_t which, const struct trace_event *even
     else if (trace_signals(event, &pid, &signal))
         see_signal(n, which, pid, signal);
     else
-        see_wait(n, event);
+        see_wait(n, which, event);
 }
 
 static uint64_t last_event(const struct store_process *p)
@@ -88,13 +92,17 @@ static uint64_t last_event(const struct store_process *p)
 }
 
 /* The process that the command became: each program that it executed is one of its own. */
-static const struct store_process *find_command(const struct endings *n, const struct store_process **first)
+static const struct store_process *find_command(const struct endings *n, struct store *s,
+                                                const struct store_process **first)
 {
+    char text[16] = "1";
+    store_fact(s, HOST_COMMAND_FACT, text, sizeof text);
+    const unsigned long least = strtoul(text, NULL, 10);
     const struct store_process *found = NULL;
     for (size_t i = 0; i < n->count; i++) {
         const struct store_process *p = &n->process[i];
         bool goes_on = found && p->same_pid && p->parent == found->number;
-        if (!p->number || (found && !goes_on))
+        if (!p->number || p->number < least || (found && !goes_on))
             continue;
         if (!found)
             *first = p;
@@ -135,7 +143,7 @@ static void tell_command(const struct endings *n, struct store *s, struct failur
 {
     char text[16] = "";
     struct failure_ending *c = &f->command;
-    const struct store_process *first = NULL, *p = find_command(n, &first);
+    const struct store_process *first = NULL, *p = find_command(n, s, &first);
     if (p) {
         c->process = p->number;
         c->event = last_event(p);

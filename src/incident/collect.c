@@ -55,7 +55,7 @@ static void finish(struct collector *c, struct incidents *all)
     if (all->has_teardown)
         all->end = c->teardown.begin;
     all->sync = c->longest_sync;
-    lives_finish(c);
+    lives_finish(c, all->end);
     network_finish(c);
     files_finish(c, all);
     records_finish(c, all);

@@ -137,7 +137,7 @@ struct process_state *collector_state(const struct collector *c, const struct st
 bool collector_is_server(const struct collector *c, const struct store_process *p); /* accepts NULL */
 bool collector_is_gone(const struct collector *c, const struct store_process *p, uint64_t time);
 void lives_see(struct collector *c, const struct store_process *p, const struct trace_event *event);
-void lives_finish(struct collector *c);
+void lives_finish(struct collector *c, uint64_t end);
 
 /* faults.c */
 void faults_see(struct collector *c, const struct trace_event *event);

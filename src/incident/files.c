@@ -48,6 +48,7 @@ static bool is_below(const char *path, const char *directory)
 static bool is_system_file(const char *path)
 {
     static const char *const directories[] = {"/proc", "/sys", "/dev", "/usr/lib", "/usr/share", "/lib", "/etc"};
+    path = flow_path_local(path);
     for (size_t i = 0; i < sizeof directories / sizeof *directories; i++) {
         if (is_below(path, directories[i]))
             return !is_below(path, "/dev/shm");

@@ -63,13 +63,19 @@ void lives_init(struct collector *c)
     map_fini(&by_name);
 }
 
+/* A pid means something only on the host of the process that names it. */
+static uint64_t pid_key(const struct store_process *p, int64_t pid)
+{
+    return (uint64_t)p->host << 32 | (uint32_t)pid;
+}
+
 static void see_start(struct collector *c, const struct store_process *p, const struct trace_event *event)
 {
     struct life *life = collector_state(c, p)->life;
     struct unpack pid;
     if (trace_map_find(event->field_bytes[0], "pid", &pid) &&
         pid.type == UNPACK_INT) /* the simulator has its own pids */
-        map_put(&c->by_pid, (uint64_t)pid.value, collector_state(c, p));
+        map_put(&c->by_pid, pid_key(p, pid.value), collector_state(c, p));
     if (life->has_started)
         return;
     life->has_started = true;
@@ -114,7 +120,7 @@ static void see_signal(struct collector *c, int64_t pid, const struct sent_signa
     if (!is_pause && !asks_to_end(signal->number))
         return;
 
-    const struct process_state *target = map_get(&c->by_pid, (uint64_t)(pid < 0 ? -pid : pid));
+    const struct process_state *target = map_get(&c->by_pid, pid_key(signal->sender, pid < 0 ? -pid : pid));
     const bool is_server = target && collector_is_server(c, target->life->main);
     if (pid <= 0 && !is_server && !is_pause && c->unaddressed_count < INCIDENTS_KEPT) {
         *ARRAY_ADD(c->unaddressed, c->unaddressed_count) = *signal;
@@ -191,7 +197,7 @@ void lives_see(struct collector *c, const struct store_process *p, const struct 
             pid = pid_of_pidfd(c, event);
         see_signal(c, pid, &(struct sent_signal){(int)number, p, flow_at(event)});
     } else if (has_waited(event, &pid, &status)) {
-        struct process_state *child = map_get(&c->by_pid, (uint64_t)pid);
+        struct process_state *child = map_get(&c->by_pid, pid_key(p, pid));
         if (child && child->status == -1)
             child->status = status;
         if (child)
@@ -215,6 +221,8 @@ static void find_unaddressed(struct collector *c, struct life *life, int status)
     const uint64_t restart = next_start(c, life);
     for (size_t i = 0; i < c->unaddressed_count && !life->signal.number; i++) {
         const struct sent_signal *signal = &c->unaddressed[i];
+        if (signal->sender->host != life->main->host)
+            continue;
         const bool fits = status == -1 || (WIFSIGNALED(status) && WTERMSIG(status) == signal->number);
         const bool is_in_time = signal->at.time + CLOCK_SLACK >= life->main->end && signal->at.time <= restart;
         const bool is_certain = status != -1 || restart != INCIDENT_NEVER;
@@ -223,7 +231,13 @@ static void find_unaddressed(struct collector *c, struct life *life, int status)
     }
 }
 
-static void add_end(struct collector *c, struct life *life)
+/* In a merged run, a signal from outside can end one host while the others go on. */
+static bool was_stopped_early(const struct store_process *p, int status, uint64_t end)
+{
+    return p->host && status != -1 && WIFSIGNALED(status) && p->end + MILLISECONDS(2000) < end;
+}
+
+static void add_end(struct collector *c, struct life *life, uint64_t end)
 {
     const struct store_process *p = life->main;
     const int status = collector_state(c, p)->status;
@@ -237,7 +251,7 @@ static void add_end(struct collector *c, struct life *life)
     const uint64_t restart = next_start(c, life);
     const bool was_seen = life->is_replaced || collector_state(c, p)->has_exited || collector_state(c, p)->is_reaped ||
                           trace_is_crash(status); /* else it ended after the reading stopped */
-    if (!life->signal.number && !(was_seen && (is_own || life->is_replaced)))
+    if (!life->signal.number && !(was_seen && (is_own || life->is_replaced)) && !was_stopped_early(p, status, end))
         return;
 
     const struct flow_at last = {.process = p->number, .sequence = p->events ? p->events - 1 : 0, .time = p->end};
@@ -259,7 +273,7 @@ static bool runs_server_program(const struct collector *c, const struct map *pro
     return status > 0 && !p->forked && p->exe && map_get(programs, map_key(p->exe, strlen(p->exe)));
 }
 
-void lives_finish(struct collector *c)
+void lives_finish(struct collector *c, uint64_t end)
 {
     struct map programs = {0};
     for (struct life *life = c->life; life < c->life + c->lives; life++) {
@@ -268,7 +282,7 @@ void lives_finish(struct collector *c)
     }
     for (struct life *life = c->life; life < c->life + c->lives; life++) {
         if (life->has_started && (collector_is_server(c, life->main) || runs_server_program(c, &programs, life->main)))
-            add_end(c, life);
+            add_end(c, life, end);
     }
     map_fini(&programs);
 

@@ -10,11 +10,11 @@
 
 #include "failure/lines.h"
 #include "incident/collector.h"
+#include "store/connection.h"
 #include "trace/numbers.h"
 #include "trace/sizes.h"
 #include "util/alloc.h"
 
-#define ROLE_LISTENING 2 /* of TRACE_CONNECTION */
 #define HTTP_LOOKED_AT 2048
 
 struct connection {
@@ -65,6 +65,11 @@ static bool is_wildcard(const char *address)
     return !strncmp(address, "0.0.0.0:", 8) || !strncmp(address, "[::]:", 5);
 }
 
+static bool is_loopback(const char *address)
+{
+    return !strncmp(address, "127.", 4) || !strncmp(address, "[::1]", 5);
+}
+
 static bool overlap(const char *a, const char *b)
 {
     const char *port_a = port_of(a), *port_b = port_of(b);
@@ -90,11 +95,12 @@ static struct bound_socket *add_socket(struct collector *c, const struct store_p
     return s;
 }
 
-static const struct store_process *find_holder(struct collector *c, const char *address, uint64_t time)
+static const struct store_process *find_holder(struct collector *c, uint32_t host, const char *address, uint64_t time)
 {
     const struct bound_socket *s;
     for (uint64_t age = 0; (s = socket_at(c, age)); age++) {
-        if (!s->is_closed && overlap(s->address, address) && !collector_is_gone(c, s->process, time))
+        const bool is_bound = !s->is_closed && s->process->host == host && overlap(s->address, address);
+        if (is_bound && !collector_is_gone(c, s->process, time))
             return s->process;
     }
     return NULL;
@@ -181,7 +187,7 @@ static void see_bind(struct collector *c, const struct store_process *p, const s
     }
     struct incident *i = add_failure(c, p, SYS_bind, (int)-event->result, address);
     if (i->error == EADDRINUSE && !i->other)
-        i->other = find_holder(c, address, event->time);
+        i->other = find_holder(c, p->host, address, event->time);
 }
 
 static void see_refusal(struct collector *c, const struct store_process *p, int error, const char *address)
@@ -305,7 +311,7 @@ static void see_abandoned(struct collector *c, const struct store_process *p, in
     if (!end || !connection_of(end->connection)->has_poll_error)
         return;
     flow_address_text(&end->peer, address, sizeof address);
-    if (!strncmp(address, "127.", 4) || !strncmp(address, "[::1]", 5))
+    if (is_loopback(address))
         see_socket_error(c, p, descriptor, ECONNREFUSED);
 }
 
@@ -353,7 +359,7 @@ static void see_call(struct collector *c, const struct store_process *p, const s
 
 void network_see(struct collector *c, const struct store_process *p, const struct trace_event *event)
 {
-    if (event->code == TRACE_CONNECTION && event->field[1] == ROLE_LISTENING)
+    if (event->code == TRACE_CONNECTION && event->field[1] == CONNECTION_LISTENING)
         see_listen(c, p, event);
     else if (event->code == TRACE_FAULT)
         see_cut(c, p, event->field[1]);
@@ -477,14 +483,43 @@ void network_attach(struct flow_handler *handler)
 
 /* ---- the end of the pass ---- */
 
-/* The last server that listened at the address before that time, else the first that did later. A test that only
- * probed for a free port does not count. */
-static const struct store_process *find_listener(const struct collector *c, const char *address, uint64_t time)
+static bool is_local(const char *address)
 {
+    return !port_of(address) || is_loopback(address);
+}
+
+/* A server that accepted a connection to the address of the failed connect, at any time. NULL: there is none. */
+static const struct store_process *find_acceptor(const struct collector *c, const struct incident *failure)
+{
+    const struct incident *i;
+    for (size_t n = 0; (i = records_at(c, INCIDENT_CONNECTED, n)); n++) {
+        const bool is_same_host = i->process->host == failure->process->host;
+        if (!strcmp(i->text, failure->text) && (is_same_host || !is_local(i->text)))
+            return i->other;
+    }
+    return NULL;
+}
+
+/* All hosts of a merged run may listen at 0.0.0.0:2380, so a port alone names none of them. */
+static bool is_meant(const struct incident *listen, const struct incident *failure,
+                     const struct store_process *acceptor)
+{
+    if (acceptor)
+        return !strcmp(listen->process->node, acceptor->node);
+    if (failure->process->host && !is_local(failure->text))
+        return !strcmp(listen->text, failure->text);
+    return listen->process->host == failure->process->host && overlap(listen->text, failure->text);
+}
+
+/* The last server that listened at the address before the connect failed, else the first that did later. A test that
+ * only probed for a free port does not count. */
+static const struct store_process *find_listener(const struct collector *c, const struct incident *failure)
+{
+    const struct store_process *acceptor = failure->process->host ? find_acceptor(c, failure) : NULL;
     const struct incident *i, *found = NULL;
     for (size_t n = 0; (i = records_at(c, INCIDENT_LISTEN, n)); n++) {
         const bool is_probe = store_process_is_helper(i->process) && i->until - i->at.time < CLOCK_SLACK;
-        if (!is_probe && overlap(i->text, address) && (!found || i->at.time <= time))
+        if (!is_probe && is_meant(i, failure, acceptor) && (!found || i->at.time <= failure->at.time))
             found = i;
     }
     return found ? found->process : NULL;
@@ -511,7 +546,7 @@ void network_finish(struct collector *c)
     for (size_t n = 0; (i = records_at(c, INCIDENT_CALL_FAILED, n)); n++) {
         if (i->call != SYS_connect)
             continue;
-        i->other = find_listener(c, i->text, i->at.time);
+        i->other = find_listener(c, i);
         if (!i->other && !port_of(i->text)) /* libc looks for nscd and syslog in every process */
             i->count = 0;
     }

@@ -57,7 +57,7 @@ static void start_exec(struct flow *f, struct process *p, struct process *parent
 static void on_start(struct flow *f, struct process *p, const struct trace_event *event, const struct flow_at *at)
 {
     struct trace_bytes map = event->field_bytes[0];
-    struct unpack how, cwd;
+    struct unpack how, cwd, host;
     uint32_t number = (uint32_t)map_int(map, "parent");
     struct process *parent = number && number != p->number ? map_get(&f->processes, number) : NULL;
     bool forked = trace_map_find(map, "how", &how) && how.length == 4 && !memcmp(how.data, "fork", 4);
@@ -69,6 +69,8 @@ static void on_start(struct flow *f, struct process *p, const struct trace_event
         free(p->cwd);
         p->cwd = bytes_text(cwd.data, cwd.length);
     }
+    if (!p->host && trace_map_find(map, "host", &host) && host.type == UNPACK_STR)
+        p->host = bytes_text(host.data, host.length);
 }
 
 /* The child's table is the parent's at the moment of the fork, whatever the parent does before the child's first event. */

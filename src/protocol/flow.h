@@ -40,6 +40,7 @@ struct flow_end {
     enum flow_side side;
     struct flow_at opened;
     struct flow_address local, peer;
+    uint64_t key;       /* the same at the other end: store/connection.h */
     uint64_t offset[2]; /* bytes so far, by enum flow_way */
     uint64_t peer_key;         /* of the peer's address as text, kept by the walk; 0: not made yet */
     uint64_t local_key;        /* the same of its own address */
@@ -60,7 +61,7 @@ struct flow_connection {
 };
 
 struct flow_file {
-    char *path;              /* absolute; the newest name after a rename */
+    char *path;              /* absolute, in a merged run "HOST:/path"; the newest name after a rename */
     bool nameless;           /* O_TMPFILE: the path is its directory's with a number, until it is linked */
     uint64_t size;           /* as far as known from the calls */
     uint64_t writes;         /* number of the last write, 0 none: "durable up to" compares them */
@@ -139,6 +140,9 @@ void flow_destroy(struct flow *f);
 void flow_event(struct flow *f, const struct trace_event *event);
 /* Whether an event of this code can matter to a flow: a cheap test before anything else. */
 bool flow_wants(int32_t code);
+
+/* A path of the flow without the name of its host. */
+const char *flow_path_local(const char *path);
 
 /* "127.0.0.1:6641", "[::1]:6641", a path, "@abstract", or "" into out. */
 void flow_address_text(const struct flow_address *a, char *out, size_t size);

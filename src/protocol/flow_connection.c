@@ -7,9 +7,8 @@
 #include <sys/socket.h>
 #include <sys/un.h>
 
+#include "store/connection.h"
 #include "util/alloc.h"
-
-#define ROLE_LISTENING 2
 
 static void address_set(struct flow_address *a, struct trace_bytes bytes)
 {
@@ -69,24 +68,10 @@ void flow_address_text(const struct flow_address *a, char *out, size_t size)
         snprintf(out, size, "%s%.*s", id[1] ? "" : "@", (int)(length - (id[1] ? 1 : 2)), (char *)id + (id[1] ? 1 : 2));
 }
 
-/* Where an end looks for its other one, and is itself found: IP connections by both addresses, unix ones by the path of
- * the listener. 0: nameless, never paired. */
-static uint64_t end_key(const struct flow_end *e, enum flow_side waiting)
+/* Where an end waits for its other one, whose side is `wanted`. 0: nameless, never paired. */
+static uint64_t end_key(const struct flow_end *e, enum flow_side wanted)
 {
-    uint8_t id[2 * FLOW_ADDRESS_MAX + 1];
-    bool connected = e->side == FLOW_CONNECTED;
-    const struct flow_address *client = connected ? &e->local : &e->peer, *server = connected ? &e->peer : &e->local;
-    size_t length = address_identity(server, id);
-    if (!length)
-        return 0;
-    if (address_family(server) != AF_UNIX) {
-        size_t more = address_identity(client, id + length);
-        if (!more)
-            return 0;
-        length += more;
-    }
-    id[length++] = (uint8_t)waiting;
-    return map_key(id, length);
+    return e->key ? e->key ^ wanted : 0;
 }
 
 static void connection_free(struct flow *f, struct flow_connection *c)
@@ -180,8 +165,11 @@ static struct flow_end *end_create(struct flow *f, const struct trace_event *eve
     struct flow_end *e = xcalloc(1, sizeof *e);
     e->side = event->field[1] ? FLOW_ACCEPTED : FLOW_CONNECTED;
     e->opened = flow_at(event);
-    address_set(&e->local, event->field_bytes[2]);
-    address_set(&e->peer, event->field_bytes[3]);
+    e->key = connection_key(event);
+    /* Protocols name a node by the address that its peers dial. */
+    const bool is_translated = event->field_bytes[CONNECTION_DIALED].data != NULL;
+    address_set(&e->local, event->field_bytes[is_translated ? CONNECTION_DIALED : CONNECTION_LOCAL]);
+    address_set(&e->peer, event->field_bytes[CONNECTION_PEER]);
     if (e->side == FLOW_CONNECTED || address_family(&e->local) != AF_UNIX)
         end_attach(f, e, NULL, 0);
     return e;
@@ -203,7 +191,7 @@ void flow_connection_event(struct flow *f, struct process *p, const struct trace
 {
     int64_t fd = event->field[0];
     struct flow_at at = flow_at(event);
-    if (event->field[1] == ROLE_LISTENING || fd < 0 || fd >= DESCRIPTOR_MAX)
+    if (event->field[1] == CONNECTION_LISTENING || fd < 0 || fd >= DESCRIPTOR_MAX)
         return;
     struct description *d = table_get(p, fd);
     if (!d || d->kind != DESCRIPTION_SOCKET || d->end) {

@@ -30,6 +30,29 @@ static void path_normalize(char *path)
     *out = '\0';
 }
 
+const char *flow_path_local(const char *path)
+{
+    const char *slash = strchr(path, '/');
+    return slash && slash > path && slash[-1] == ':' ? slash : path;
+}
+
+/* The files of the kernel hold no data of a node, and readers know them by their paths. */
+static bool is_of_kernel(const char *path)
+{
+    const bool is_device = !strncmp(path, "/dev/", 5) && strncmp(path, "/dev/shm", 8) != 0;
+    return is_device || !strncmp(path, "/proc/", 6) || !strncmp(path, "/sys/", 5);
+}
+
+/* Containers of one image all have their data at the same path. Takes `path`. */
+static char *path_on_host(const struct process *p, char *path)
+{
+    if (!p->host || is_of_kernel(path))
+        return path;
+    char *named = xasprintf("%s:%s", p->host, path);
+    free(path);
+    return named;
+}
+
 static const char *path_base(const struct process *p, int64_t directory)
 {
     struct description *d = directory == AT_FDCWD ? NULL : table_get(p, directory);
@@ -43,7 +66,7 @@ char *flow_path(const struct process *p, int64_t directory, struct trace_bytes p
     size_t length = path.data ? strnlen((const char *)path.data, path.length) : 0;
     if (length > PATH_MAX)
         return NULL;
-    const char *base = length && path.data[0] == '/' ? "" : path_base(p, directory);
+    const char *base = length && path.data[0] == '/' ? "" : flow_path_local(path_base(p, directory));
     size_t base_length = strlen(base);
     char *absolute = xmalloc(base_length + length + 3);
     absolute[0] = '/'; /* also when nothing is known of the working directory */
@@ -53,7 +76,7 @@ char *flow_path(const struct process *p, int64_t directory, struct trace_bytes p
         memcpy(absolute + base_length + 2, path.data, length);
     absolute[base_length + length + 2] = '\0';
     path_normalize(absolute);
-    return absolute;
+    return path_on_host(p, absolute);
 }
 
 static uint64_t path_key(const char *path)

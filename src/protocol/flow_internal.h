@@ -77,6 +77,7 @@ struct inheritance {
 
 struct process {
     uint32_t number;
+    char *host; /* its name in a merged run, else NULL */
     struct table table;
     char *cwd;
     struct begun *begun;

@@ -141,6 +141,7 @@ void flow_process_free(struct flow *f, struct process *p, const struct flow_at *
     table_release(f, &p->table, at);
     table_release(f, &p->parent_table, at);
     free(p->cwd);
+    free(p->host);
     map_remove(&f->processes, p->number);
     free(p);
 }

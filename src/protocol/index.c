@@ -5,6 +5,7 @@
 
 #include "protocol/index_tables.h"
 #include "protocol/map.h"
+#include "store/hosts.h"
 #include "store/redact.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
@@ -30,6 +31,7 @@ struct thread_clock {
 
 struct index {
     sqlite3 *db;
+    struct store *run;                  /* NULL: the events come from elsewhere */
     sqlite3_stmt *statement[INDEX_STATEMENTS];
     struct batch *batch[INDEX_BATCHES];
     struct walk *walk;
@@ -445,8 +447,10 @@ static void on_timerfd(struct index *x, const struct trace_event *event, const s
         return;
     memcpy(value, spec.data, sizeof value);
     uint64_t ns = (uint64_t)value[2] * 1000000000u + (uint64_t)value[3];
+    const struct host *host = x->run ? host_of(x->run, at->process) : NULL;
+    const uint64_t moment = host ? host_time(&host->clock, ns) : ns;
     if (ns)
-        timer_row(x, at, event->argument[1] & 1 ? ns : at->time + ns, "timerfd", false);
+        timer_row(x, at, event->argument[1] & 1 ? moment : at->time + ns, "timerfd", false);
 }
 
 static void on_mark(struct index *x, const struct trace_event *event, const struct flow_at *at)
@@ -614,6 +618,7 @@ static bool index_run(struct store *s, struct index *x, void (*progress)(void *c
                       void *context, struct drd_error *e)
 {
     const uint64_t step = 1 << 16;
+    x->run = s;
     struct timeline *t = timeline_open(s, e);
     struct trace_event event;
     uint64_t done = 0, total = progress ? events_total(s) : 0;

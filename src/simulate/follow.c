@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "store/hosts.h"
 #include "store/mask.h"
 #include "util/alloc.h"
 
@@ -203,6 +204,8 @@ static bool is_whole(struct follow *f, struct drd_error *e)
     char command[4096] = "";
     size_t length, roots = 0;
     bool same = false;
+    if (hosts_are_merged(f->store))
+        return error_set(e, DRD_EXIT_CANNOT, "cannot resume from a merged run: the simulator has one host");
     store_fact(f->store, "command", command, sizeof command);
     const char *name = base_name(command, &length);
     for (size_t i = 0; i < f->count; i++) {

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "store/causal.h"
+#include "store/connection.h"
 #include "util/alloc.h"
 
 /* ---- pairs ---- */
@@ -15,7 +15,7 @@ void pairs_add(struct pairs *all, struct trace_bytes from, struct trace_bytes to
 {
     ARRAY_GROW(all->pair, all->count + 1, all->capacity);
     struct pair *p = &all->pair[all->count];
-    all->count += causal_address(from, p->from) && causal_address(to, p->to);
+    all->count += connection_address(from, p->from) && connection_address(to, p->to);
 }
 
 static int by_bytes(const void *left, const void *right)
@@ -32,7 +32,7 @@ void pairs_sort(struct pairs *all)
 bool pairs_have(const struct pairs *all, struct trace_bytes from, struct trace_bytes to)
 {
     struct pair p;
-    return all->count && causal_address(from, p.from) && causal_address(to, p.to) &&
+    return all->count && connection_address(from, p.from) && connection_address(to, p.to) &&
            bsearch(&p, all->pair, all->count, sizeof p, by_bytes) != NULL;
 }
 

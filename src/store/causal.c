@@ -1,26 +1,23 @@
 #include "store/causal.h"
 
-#include <netinet/in.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
 #include <xxhash.h>
 
+#include "store/connection.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
 
 #define BUCKETS 4096 /* connections and descriptors open at one time are hundreds */
 #define LEFT_MOST 4096
 
-struct ends {
-    uint8_t from[18], to[18]; /* as causal_address makes them */
-};
-
 /* One direction of a TCP connection. */
 struct way {
     struct way *next;
-    struct ends ends;
+    uint64_t key; /* of the connection; the lowest bit differs between its two ways */
     uint64_t sent, received;
+    uint64_t expected; /* bytes that a process of another host is known to send in all */
+    bool is_link;      /* between hosts, and its sender has come to its end of it */
     unsigned users;   /* descriptors */
     unsigned senders; /* those of them that send this way */
     bool unseen;      /* bytes arrived that nobody sent: the sender is not recorded */
@@ -52,20 +49,20 @@ struct causal *causal_create(void)
 
 /* ---- ways ---- */
 
-static struct way **way_place(struct causal *c, const struct ends *ends)
+static struct way **way_place(struct causal *c, uint64_t key)
 {
-    struct way **at = &c->way[XXH3_64bits(ends, sizeof *ends) % BUCKETS];
-    while (*at && memcmp(&(*at)->ends, ends, sizeof *ends))
+    struct way **at = &c->way[key % BUCKETS];
+    while (*at && (*at)->key != key)
         at = &(*at)->next;
     return at;
 }
 
-static struct way *way_use(struct causal *c, const struct ends *ends, bool sends)
+static struct way *way_use(struct causal *c, uint64_t key, bool sends)
 {
-    struct way **at = way_place(c, ends);
+    struct way **at = way_place(c, key);
     if (!*at) {
         *at = xcalloc(1, sizeof **at);
-        (*at)->ends = *ends;
+        (*at)->key = key;
     }
     if (!(*at)->users && sends) /* another connection between the same ports */
         (*at)->sent = (*at)->received = 0;
@@ -79,7 +76,7 @@ static struct way *way_use(struct causal *c, const struct ends *ends, bool sends
 
 static void way_free(struct causal *c, struct way *way)
 {
-    struct way **at = way_place(c, &way->ends);
+    struct way **at = way_place(c, way->key);
     *at = way->next;
     free(way);
 }
@@ -119,6 +116,8 @@ static void descriptor_remove(struct causal *c, struct descriptor **at)
     *at = d->next;
     if (d->unclear)
         d->out->unclear--;
+    if (d->unclear && d->out->is_link) /* The sender was killed in a send: nobody must wait for those bytes. */
+        d->out->sent = INT64_MAX;
     d->out->senders--;
     way_leave(c, d->out);
     way_leave(c, d->in);
@@ -132,17 +131,15 @@ static void descriptor_drop(struct causal *c, uint32_t process, int64_t fd)
         descriptor_remove(c, at);
 }
 
-static void descriptor_add(struct causal *c, uint32_t process, int64_t fd, const struct ends *out)
+static struct descriptor *descriptor_add(struct causal *c, uint32_t process, int64_t fd, uint64_t out)
 {
-    struct ends in;
-    memcpy(in.from, out->to, sizeof in.from);
-    memcpy(in.to, out->from, sizeof in.to);
     descriptor_drop(c, process, fd);
     struct descriptor *d = xmalloc(sizeof *d);
-    *d = (struct descriptor){.process = process, .fd = fd, .out = way_use(c, out, true), .in = way_use(c, &in, false)};
+    *d = (struct descriptor){.process = process, .fd = fd, .out = way_use(c, out, true), .in = way_use(c, out ^ 1, false)};
     struct descriptor **at = descriptor_place(c, process, fd);
     d->next = *at;
     *at = d;
+    return d;
 }
 
 static void descriptor_copy(struct causal *c, uint32_t process, int64_t from, int64_t to)
@@ -154,8 +151,7 @@ static void descriptor_copy(struct causal *c, uint32_t process, int64_t from, in
         descriptor_drop(c, process, to);
         return;
     }
-    const struct ends out = d->out->ends;
-    descriptor_add(c, process, to, &out);
+    descriptor_add(c, process, to, d->out->key);
 }
 
 void causal_forget(struct causal *c, uint32_t process)
@@ -174,9 +170,8 @@ void causal_inherit(struct causal *c, uint32_t child, uint32_t parent)
     for (unsigned i = 0; i < BUCKETS; i++)
         for (const struct descriptor *d = c->descriptor[i], *next; d; d = next) {
             next = d->next;
-            const struct ends out = d->out->ends;
             if (d->process == parent)
-                descriptor_add(c, child, d->fd, &out);
+                descriptor_add(c, child, d->fd, d->out->key);
         }
 }
 
@@ -195,41 +190,19 @@ void causal_destroy(struct causal *c)
 
 /* ---- events ---- */
 
-bool causal_address(struct trace_bytes from, uint8_t key[18])
-{
-    struct sockaddr_in v4;
-    struct sockaddr_in6 v6;
-    memset(key, 0, 18);
-    if (from.data && from.length >= sizeof v6 && (memcpy(&v6, from.data, sizeof v6), v6.sin6_family == AF_INET6)) {
-        memcpy(key, &v6.sin6_addr, 16);
-        memcpy(key + 16, &v6.sin6_port, 2);
-        return true;
-    }
-    if (!from.data || from.length < sizeof v4 || (memcpy(&v4, from.data, sizeof v4), v4.sin_family != AF_INET))
-        return false;
-    memset(key + 10, 0xff, 2);
-    memcpy(key + 12, &v4.sin_addr, 4);
-    memcpy(key + 16, &v4.sin_port, 2);
-    return true;
-}
-
-static bool is_unspecified(const uint8_t address[16])
-{
-    for (int i = 12; i < 16; i++)
-        if (address[i])
-            return false;
-    return true;
-}
-
 static void apply_connection(struct causal *c, const struct trace_event *event)
 {
-    struct ends ends;
-    if (event->fields < 4 || event->field[1] > 1 || !causal_address(event->field_bytes[2], ends.from) ||
-        !causal_address(event->field_bytes[3], ends.to))
+    uint8_t address[CONNECTION_ADDRESS];
+    const int64_t role = event->field[CONNECTION_ROLE];
+    if (role == CONNECTION_LISTENING || !connection_address(event->field_bytes[CONNECTION_LOCAL], address))
         return;
-    if (is_unspecified(ends.to)) /* whoever connects to no address in particular comes to this machine: ip(7) */
-        memcpy(ends.to, ends.from, 16);
-    descriptor_add(c, event->process, event->field[0], &ends);
+    const uint64_t key = connection_key(event);
+    if (!key)
+        return;
+
+    const struct descriptor *d = descriptor_add(c, event->process, event->field[CONNECTION_FD], key ^ (role != CONNECTION_CONNECTED));
+    d->in->expected = (uint64_t)event->field[CONNECTION_EXPECTED];
+    d->out->is_link = event->field[CONNECTION_LINK] != 0;
 }
 
 static uint32_t number_at(struct trace_bytes bytes, size_t at)
@@ -287,6 +260,9 @@ enum causal_answer causal_ask(const struct causal *c, const struct trace_event *
     const struct descriptor *d = *descriptor_place(c, event->process, source);
     if (!d || d->in->unclear || d->in->unseen || d->in->received + moved <= d->in->sent)
         return CAUSAL_READY;
+    const bool has_sender_left = d->in->is_link && !d->in->senders;
+    if (d->in->received + moved <= d->in->expected && !has_sender_left)
+        return CAUSAL_CERTAIN;
     return d->in->senders ? CAUSAL_EXPECTED : CAUSAL_UNKNOWN;
 }
 

@@ -19,14 +19,13 @@ void causal_destroy(struct causal *c);
 
 enum causal_answer {
     CAUSAL_READY,    /* this event may come next, after all those applied */
+    CAUSAL_CERTAIN,  /* what it received is not sent yet, and `drd merge` has seen another host send it */
     CAUSAL_EXPECTED, /* what it received is not sent yet, but the sender is recorded */
     CAUSAL_UNKNOWN,  /* and perhaps never will be: no sender was seen */
 };
 enum causal_answer causal_ask(const struct causal *c, const struct trace_event *event);
 /* It does. */
 void causal_apply(struct causal *c, const struct trace_event *event);
-/* IPv6 address and port, of IPv4 as ::ffff:a.b.c.d: the two ends may see it in either form. False: neither of both. */
-bool causal_address(struct trace_bytes from, uint8_t key[18]);
 /* A process begins with the descriptors of its parent, or ends. */
 void causal_inherit(struct causal *c, uint32_t child, uint32_t parent);
 void causal_forget(struct causal *c, uint32_t process);

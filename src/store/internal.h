@@ -51,6 +51,9 @@ struct store {
     struct chunk_model written, read;   /* what chunks that are being written, or read, are compressed with */
     struct recent *recent;              /* NULL: nothing was read yet */
     struct mask *mask;                  /* NULL: not needed yet */
+    struct host *host;                  /* hosts.c */
+    size_t hosts;
+    bool knows_hosts;
     uint64_t held_since;                /* store_hold, ns; 0: it is not held */
 };
 

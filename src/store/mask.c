@@ -5,12 +5,12 @@
 #include <string.h>
 #include <xxhash.h>
 
+#include "store/hosts.h"
 #include "store/internal.h"
 #include "trace/msgpack.h"
 #include "trace/record.h"
 #include "util/alloc.h"
 
-#define MASKED_FACT "masked" /* one line "LENGTH NAME" per variable */
 #define SECRETS_MOST 256
 #define VALUE_MOST (128 << 10) /* the kernel's limit for one variable */
 
@@ -19,12 +19,14 @@ struct secret {
     char *placeholder;
     char *value; /* NULL if it is neither in the run nor in our environment */
     size_t length;
+    bool is_in_run; /* the streams hold its real value */
 };
 
 struct mask {
     struct secret *secret; /* the longest first, since one value may contain another */
     size_t count;
     bool is_stored_masked;
+    bool holds_values; /* A merged run can have both placeholders and real values. */
     bool is_revealed;
 };
 
@@ -68,16 +70,31 @@ static int longest_first(const void *a, const void *b)
     return strcmp(x->name, y->name);
 }
 
+/* The hosts of a merged run often have the same secrets. */
+static bool is_known(const struct mask *m, const char *name, size_t name_length, const char *value, size_t length)
+{
+    for (const struct secret *s = m->secret; s < m->secret + m->count; s++) {
+        const bool is_alike = s->length == length && s->is_in_run == m->holds_values &&
+                              strlen(s->name) == name_length && !memcmp(s->name, name, name_length);
+        if (is_alike && (!value || (s->value && !memcmp(s->value, value, length))))
+            return true;
+    }
+    return false;
+}
+
 /* The placeholder depends on the name and the length only, so that it is equal in the runs of different jobs. */
 static void secret_add(struct mask *m, const char *name, size_t name_length, const char *value, size_t length)
 {
     if (length < MASK_VALUE_LEAST || length > VALUE_MOST || m->count == SECRETS_MOST)
+        return;
+    if (is_known(m, name, name_length, value, length))
         return;
 
     char head[MASK_VALUE_LEAST + 1];
     snprintf(head, sizeof head, "MASK%04x", (unsigned)(XXH3_64bits(name, name_length) & 0xffff));
     struct secret *s = ARRAY_ADD(m->secret, m->count);
     *s = (struct secret){.name = xstrndup(name, name_length), .placeholder = xmalloc(length), .length = length};
+    s->is_in_run = m->holds_values;
     s->value = value ? xmemdup(value, length) : NULL;
     memcpy(memset(s->placeholder, 'x', length), head, MASK_VALUE_LEAST);
     qsort(m->secret, m->count, sizeof *m->secret, longest_first);
@@ -131,12 +148,13 @@ static void listed_load(struct mask *m, char *list)
 }
 
 /* The first process got the recorder's environment. */
-static void recorded_load(struct mask *m, struct store *s)
+static void recorded_load(struct mask *m, struct store *s, uint32_t first_process)
 {
+    m->holds_values = true;
     struct drd_error ignored = {0};
     struct trace_event start;
     struct unpack all;
-    struct stream *stream = stream_open(s, 1, &ignored);
+    struct stream *stream = stream_open(s, first_process, &ignored);
     bool has_start = stream && stream_next(stream, &start, &ignored) > 0 && start.code == TRACE_START;
     if (has_start && trace_map_find(start.field_bytes[0], "env", &all) && all.type == UNPACK_ARRAY && all.data) {
         const uint8_t *end = all.data + all.length;
@@ -160,8 +178,16 @@ static struct mask *mask_of(struct store *s)
         char *list = store_fact_text(s, MASKED_FACT);
         listed_load(&loaded, list);
         free(list);
-    } else {
-        recorded_load(&loaded, s);
+    }
+
+    const struct host *host;
+    size_t hosts;
+    hosts_read(s, &host, &hosts, NULL);
+    if (!hosts && !loaded.is_stored_masked)
+        recorded_load(&loaded, s, 1);
+    for (size_t i = 0; i < hosts; i++) {
+        if (host[i].keeps_secrets)
+            recorded_load(&loaded, s, host[i].first_process);
     }
     *s->mask = loaded;
     return s->mask;
@@ -171,7 +197,7 @@ static enum mask_way reading_way(const struct mask *m)
 {
     if (m->is_revealed)
         return m->is_stored_masked ? MASK_RESTORE : MASK_KEEP;
-    return m->is_stored_masked ? MASK_KEEP : MASK_HIDE;
+    return m->holds_values ? MASK_HIDE : MASK_KEEP;
 }
 
 enum mask_way mask_way(struct store *s, bool is_writing)
@@ -184,11 +210,16 @@ enum mask_way mask_way(struct store *s, bool is_writing)
     return reading_way(m);
 }
 
+static bool is_applied(const struct secret *s, enum mask_way way)
+{
+    return s->value && !(way == MASK_RESTORE && s->is_in_run);
+}
+
 bool mask_occurs(const struct mask *m, enum mask_way way, const void *bytes, size_t length)
 {
     for (size_t i = 0; way != MASK_KEEP && length && i < m->count; i++) {
         const struct secret *s = &m->secret[i];
-        if (s->value && memmem(bytes, length, way == MASK_HIDE ? s->value : s->placeholder, s->length))
+        if (is_applied(s, way) && memmem(bytes, length, way == MASK_HIDE ? s->value : s->placeholder, s->length))
             return true;
     }
     return false;
@@ -201,7 +232,9 @@ void mask_apply(const struct mask *m, enum mask_way way, void *bytes, size_t len
         const struct secret *s = &m->secret[i];
         const char *from = way == MASK_HIDE ? s->value : s->placeholder;
         const char *to = way == MASK_HIDE ? s->placeholder : s->value;
-        for (char *at = bytes; s->value && (at = memmem(at, (size_t)(end - at), from, s->length)); at += s->length)
+        if (!is_applied(s, way))
+            continue;
+        for (char *at = bytes; (at = memmem(at, (size_t)(end - at), from, s->length)); at += s->length)
             memcpy(at, to, s->length);
     }
 }

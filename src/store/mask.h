@@ -8,6 +8,8 @@
 
 #include "store/store.h"
 
+#define MASKED_FACT "masked" /* one line "LENGTH NAME" per variable */
+
 /* A shorter value, such as "true" or "1", would match everywhere. */
 #define MASK_VALUE_LEAST 8
 

@@ -134,7 +134,7 @@ static bool event_is_bare(const struct trace_event *event)
 static bool key_is_bare(const struct unpack *key)
 {
     static const char *const bare[] = {
-        "how", "parent", "same_pid", "pid", "ppid", "tid", "monotonic", "realtime", "exe", "program", "node", "gate", "ignored",
+        "how", "host", "parent", "same_pid", "pid", "ppid", "tid", "monotonic", "realtime", "exe", "program", "node", "gate", "ignored",
         "blocked", "stack_limit", "stack", "auxv", "objects",
     };
     for (size_t i = 0; i < sizeof bare / sizeof *bare; i++)

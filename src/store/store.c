@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "store/foreign.h"
+#include "store/hosts.h"
 #include "store/internal.h"
 #include "store/page.h"
 #include "util/alloc.h"
@@ -137,6 +138,7 @@ void store_close(struct store *s)
     }
     recent_free(s->recent);
     mask_free(s->mask);
+    free(s->host);
     free(s->path);
     free(s);
 }
@@ -551,13 +553,15 @@ static struct store_process *process_grow(struct store_process **list, size_t co
 bool store_processes(struct store *s, struct store_process **out, size_t *count, struct drd_error *e)
 {
     struct store_process *list = NULL, *p;
-    size_t n = 0;
-    sqlite3_stmt *st = store_statement(s, ST_PROCESS_ALL, e);
+    const struct host *host;
+    size_t n = 0, hosts;
+    sqlite3_stmt *st = hosts_read(s, &host, &hosts, e) ? store_statement(s, ST_PROCESS_ALL, e) : NULL;
     if (!st)
         return false;
     int rc;
     while ((rc = sqlite3_step(st)) == SQLITE_ROW && (p = process_grow(&list, n))) {
         process_read(st, p);
+        p->host = hosts_number_of(host, hosts, p->number);
         n++;
         if (!p->node || !p->exe)
             break;

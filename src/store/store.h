@@ -13,8 +13,9 @@
 #include "util/error.h"
 
 #define STORE_APPLICATION_ID 0x44524431 /* "DRD1", see PRAGMA application_id */
-#define STORE_FORMAT_VERSION 3          /* raised with every change of the tables or of what they hold */
+#define STORE_FORMAT_VERSION 4          /* raised with every change of the tables or of what they hold */
 #define STORE_MIN_READER_VERSION 3      /* the oldest reader that can read what this one writes */
+#define STORE_MERGED_READER_VERSION 4   /* the same for a merged run: store/hosts.h */
 
 struct sqlite3;
 struct store;
@@ -59,7 +60,7 @@ struct store_process {
     uint32_t parent;         /* 0: none recorded */
     bool forked;             /* its stream begins in the middle of the parent's program */
     bool same_pid;           /* the parent's pid after execve */
-    int pid;
+    int pid;                 /* means something on its host only */
     char *node;              /* name shown: DRD_NODE, else program and number, "server#2" */
     uint32_t incarnation;    /* 1, 2, ... of that node */
     uint64_t event_base;     /* n2@4711 is the event with sequence 4711 - event_base of this process */
@@ -70,6 +71,7 @@ struct store_process {
     bool complete;           /* the stream reaches the end of the process */
     char *incomplete_reason; /* or NULL */
     uint64_t draft;          /* bytes at the end of the stream that are a call begun and not ended */
+    uint32_t host;           /* in a merged run its recording, from 1 (store/hosts.h); else 0 */
 };
 void store_process_fini(struct store_process *p);
 /* In a list in order of number, as store_processes gives it. NULL: there is none. */

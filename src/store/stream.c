@@ -4,6 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "store/hosts.h"
 #include "store/internal.h"
 
 struct stream {
@@ -16,6 +17,7 @@ struct stream {
     const uint8_t *p, *end;  /* what is left of the chunk */
     uint64_t chunk_end;      /* sequence number after its last record */
     enum mask_way masking;
+    struct host_clock clock; /* applied to the times of events; `state` keeps those of the host */
     bool is_copied;          /* some record of the chunk needs expanding or masking */
     bool is_once;            /* nobody will read it again */
 };
@@ -28,6 +30,9 @@ struct stream *stream_open(struct store *s, uint32_t process, struct drd_error *
     st->store = s;
     st->process = process;
     st->masking = mask_way(s, false);
+    const struct host *host = host_of(s, process);
+    if (host)
+        st->clock = host->clock;
     return st;
 }
 
@@ -144,6 +149,13 @@ static bool whole_record(struct stream *st, const uint8_t **start, const uint8_t
     return true;
 }
 
+static inline int deliver(const struct stream *st, struct trace_event *event)
+{
+    event->process = st->process;
+    event->time = host_time(&st->clock, event->time);
+    return 1;
+}
+
 int stream_next(struct stream *st, struct trace_event *event, struct drd_error *e)
 {
     int ready = advance(st, e);
@@ -151,9 +163,8 @@ int stream_next(struct stream *st, struct trace_event *event, struct drd_error *
         return ready;
     if (!st->is_copied) {
         st->p = trace_decode(st->p, st->end, &st->state, event);
-        event->process = st->process;
         if (st->p)
-            return 1;
+            return deliver(st, event);
         st->p = st->end;
         return stream_damaged(st, "not a record", e) - 1;
     }
@@ -162,8 +173,7 @@ int stream_next(struct stream *st, struct trace_event *event, struct drd_error *
         return -1;
     if (trace_decode(start, end, &st->state, event) != end)
         return stream_damaged(st, "not a record", e) - 1;
-    event->process = st->process;
-    return 1;
+    return deliver(st, event);
 }
 
 int stream_next_wanted(struct stream *st, struct trace_event *event, trace_wants wants, const void *context,

@@ -1,7 +1,8 @@
 /* All streams of a run as one sequence, by time.
  *
- * The stamps of all streams come from one clock, CLOCK_MONOTONIC of the recording machine. A stream is opened when the
- * merge reaches the start of its process and closed at its end: memory follows the processes alive at one time. */
+ * The stamps of one host come from one clock, CLOCK_MONOTONIC. Those of several hosts are converted by estimates, so a receive
+ * waits for its send on another host however long that takes. A stream is opened when the timeline reaches the start of its
+ * process and closed at its end: memory follows the processes alive at one time. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -16,6 +17,7 @@
  * than the first. A cause that is sure to come may itself be held back by that much, and is waited for longer. */
 #define HOLD_NS 20000000u
 #define HOLD_EXPECTED_NS 200000000u
+#define HOLD_TO_THE_END (UINT64_MAX - 1) /* a deadline that passes only when no other event is left */
 
 /* The child of vfork runs in its parent's stream, with descriptors of its own. They are kept under this process number. */
 #define VFORK_CHILD(parent) ((parent) | 0x80000000u)
@@ -218,10 +220,10 @@ static bool awaits_birth(const struct timeline *t, const struct store_process *p
 
 /* ---- causes first ---- */
 
-static bool pid_runs(const struct timeline *t, int64_t pid)
+static bool pid_runs(const struct timeline *t, uint32_t host, int64_t pid)
 {
     for (size_t i = 0; i < t->size; i++)
-        if (t->heap[i]->process->pid == pid)
+        if (t->heap[i]->process->pid == pid && t->heap[i]->process->host == host)
             return true;
     return false;
 }
@@ -232,12 +234,14 @@ static uint64_t deadline(const struct timeline *t, const struct lane *lane)
 {
     const struct trace_event *event = &lane->event;
     enum causal_answer answer = causal_ask(t->causal, event);
-    if (answer == CAUSAL_READY && event->call == SYS_wait4 && event->result > 0 && pid_runs(t, event->result))
+    if (answer == CAUSAL_READY && event->call == SYS_wait4 && event->result > 0 && pid_runs(t, lane->process->host, event->result))
         answer = CAUSAL_UNKNOWN;
     if (event->code == TRACE_START && awaits_birth(t, lane->process))
         answer = CAUSAL_EXPECTED;
     if (answer == CAUSAL_READY)
         return 0;
+    if (answer == CAUSAL_CERTAIN)
+        return HOLD_TO_THE_END;
     return event->time + (answer == CAUSAL_EXPECTED ? HOLD_EXPECTED_NS : HOLD_NS);
 }
 
