@@ -7,8 +7,9 @@
 #include <unistd.h>
 
 #include "cli/duration.h"
+#include "cli/keep_failure.h"
 #include "cli/plan_file.h"
-#include "explore/search.h"
+#include "explore/shard.h"
 #include "util/alloc.h"
 #include "util/json.h"
 #include "util/term.h"
@@ -17,7 +18,7 @@
 #define RUNS_STANDARD 1000
 #define RECOVERY_STANDARD 30 /* seconds: two elections with the longest default timeouts, those of Consul */
 
-static const char *known, *seeds, *duration, *keep = "failures", *model, *until;
+static const char *known, *seeds, *duration, *keep, *model, *until, *shard, *output, *merge;
 static bool faults, resume;
 static int64_t jobs, runs, first, recovery = RECOVERY_STANDARD;
 
@@ -36,6 +37,9 @@ static const struct args_option options[] = {
     {ARGS_CHOICE, 0, "keep", "failures|all",
       "keep a few runs of each failure, or all runs (default: failures)", &keep},
     {ARGS_FLAG, 'r', "resume", NULL, "continue the last search with this command and model", &resume},
+    {ARGS_STRING, 0, "shard", "I/N", "do share I of N of the search, and write its result into the directory of -o", &shard},
+    {ARGS_STRING, 'o', "output", "DIR", "with --shard, the directory for the results of all shards", &output},
+    {ARGS_STRING, 0, "merge", "DIR", "print the joint result of the shards in DIR", &merge},
     {0},
 };
 
@@ -44,12 +48,32 @@ static bool seeds_read(struct search_options *o, struct drd_error *e)
     char *end, *last;
     if (!seeds)
         return true;
+    o->has_range = true;
     o->from = strtoull(seeds, &end, 10);
     if (end == seeds || strncmp(end, "..", 2) || !end[2])
         return error_set(e, DRD_EXIT_USAGE, "--seeds %s: not FROM..TO", seeds);
     o->to = strtoull(end + 2, &last, 10);
     if (*last || *seeds == '-' || end[2] == '-' || o->to < o->from || o->to > INT64_MAX)
         return error_set(e, DRD_EXIT_USAGE, "--seeds %s: not FROM..TO", seeds);
+    return true;
+}
+
+static bool shard_read(struct search_options *o, struct drd_error *e)
+{
+    if (!shard)
+        return !output || error_set(e, DRD_EXIT_USAGE, "--output needs --shard I/N");
+
+    char *slash, *end = NULL;
+    unsigned long index = strtoul(shard, &slash, 10);
+    unsigned long count = *slash == '/' ? strtoul(slash + 1, &end, 10) : 0;
+    if (!index || index > count || count > PART_SHARDS_MOST || *end)
+        return error_set(e, DRD_EXIT_USAGE, "--shard %.64s: expected I/N, with I from 1 to N and N up to %d", shard, PART_SHARDS_MOST);
+    if (!output)
+        return error_set(e, DRD_EXIT_USAGE, "--shard needs -o DIR, the directory for the results of all shards");
+    if (resume)
+        return error_set(e, DRD_EXIT_USAGE, "--resume cannot be used with --shard: run the shard again instead");
+    o->shard_index = (unsigned)index - 1;
+    o->shards = (unsigned)count;
     return true;
 }
 
@@ -79,6 +103,8 @@ static bool model_look(struct search_options *o, struct drd_error *e)
 
 static bool options_read(struct search_options *o, struct drd_error *e)
 {
+    if (!*o->setting.command)
+        return error_set(e, DRD_EXIT_USAGE, "no command to run; or --merge DIR");
     if (jobs < 0 || runs < 0 || first < 0)
         return error_set(e, DRD_EXIT_USAGE, "--%s expects a number of at least 1", jobs < 0 ? "jobs" : runs < 0 ? "runs" : "first");
     if (recovery < 0)
@@ -90,7 +116,7 @@ static bool options_read(struct search_options *o, struct drd_error *e)
         return error_set(e, DRD_EXIT_USAGE, "--first cannot be used with --seeds, which sets the first seed");
     if (seeds && runs)
         return error_set(e, DRD_EXIT_USAGE, "--runs cannot be used with --seeds, which sets the number of runs");
-    if (!until_read(o, e))
+    if (!until_read(o, e) || !shard_read(o, e))
         return false;
     o->runs = runs ? (uint64_t)runs : duration || seeds ? 0 : RUNS_STANDARD;
     o->first = (uint64_t)first;
@@ -111,12 +137,12 @@ static void show_progress(void *context)
     struct watch *w = context;
     const struct search *s = w->search;
     const struct search_options *o = &s->options;
-    uint64_t total = o->to || o->from ? o->to - o->from + 1 : o->runs;
+    uint64_t total = search_planned_runs(o);
     size_t found = search_failures(s);
     snprintf(w->words, sizeof w->words, "%" PRIu64 " runs, %.2f simulated hours, %zu failure%s", s->done,
              (double)s->world / 3.6e12, found, found == 1 ? "" : "s");
     w->bar.what = w->words;
-    if (total)
+    if (total != UINT64_MAX)
         progress_step(&w->bar, s->done, total);
     else
         progress_step(&w->bar, (uint64_t)(s->real * 1000), o->seconds * 1000);
@@ -130,8 +156,11 @@ static void print_row(const char *label, const char *value, const char *referenc
         return;
     printf("   %-10s ", label);
     escape_terminal(value, stdout);
-    if (*reference)
-        printf("  [%s]", reference);
+    if (*reference) {
+        fputs("  [", stdout);
+        escape_terminal(reference, stdout);
+        putchar(']');
+    }
     putchar('\n');
 }
 
@@ -147,8 +176,8 @@ static void print_group(const struct cmd_context *c, const struct search *s, con
     putchar('\n');
     print_row("RUN", g->first.story, "");
     print_row("CAUSE", g->first.cause, g->first.reference);
-    if (*g->tag) {
-        printf("   %-10s %s", "KEPT", g->tag);
+    if (g->kept) {
+        printf("   %-10s %s", "KEPT", *g->tag ? g->tag : g->run[0]);
         for (size_t i = 1; i < g->kept; i++)
             printf(", %s", g->run[i]);
         putchar('\n');
@@ -217,11 +246,25 @@ static void json_group(struct json_writer *j, const struct search *s, const stru
     free(line);
 }
 
-static void print_json(const struct search *s)
+static void json_shards(struct json_writer *j, const struct merged *m)
+{
+    jw_put_object(j, "shards");
+    jw_put_uint(j, "count", m->shards);
+    jw_put_array(j, "missing");
+    for (size_t i = 0; i < m->missing_count; i++)
+        jw_uint(j, m->missing[i]);
+    jw_end(j);
+    jw_end(j);
+}
+
+/* `m` is NULL for a search without shards. */
+static void print_json(const struct search *s, const struct merged *m, int code)
 {
     struct json_writer j;
     jw_document(&j, stdout, "drd.explore/1");
-    jw_put_int(&j, "exit", search_exit(s));
+    jw_put_int(&j, "exit", code);
+    if (m)
+        json_shards(&j, m);
     jw_put_uint(&j, "runs", s->done);
     jw_put_uint(&j, "continued", s->continued);
     jw_put_uint(&j, "resumed", s->resumed);
@@ -239,38 +282,117 @@ static void print_json(const struct search *s)
     jw_end(&j);
 }
 
-static int run_explore(struct cmd_context *c)
+/* Ranges are written as sbatch --array takes them. */
+static void print_missing(const struct merged *m)
+{
+    printf("Incomplete: %zu of %u shards %s missing: ", m->missing_count, m->shards, m->missing_count == 1 ? "is" : "are");
+    for (size_t start = 0, last; start < m->missing_count; start = last + 1) {
+        last = start;
+        while (last + 1 < m->missing_count && m->missing[last + 1] == m->missing[last] + 1)
+            last++;
+        printf("%s%u", start ? "," : "", m->missing[start]);
+        if (last > start)
+            printf("-%u", m->missing[last]);
+    }
+    putchar('\n');
+}
+
+static int print_merged(const struct cmd_context *c, const struct merged *m)
+{
+    int code = search_exit(&m->search);
+    if (shard && !m->search.done)
+        code = DRD_EXIT_OK; /* The other shards left it nothing to do. */
+    if (m->missing_count && code == DRD_EXIT_OK)
+        code = DRD_EXIT_CANNOT;
+
+    if (c->json) {
+        print_json(&m->search, m, code);
+        return code;
+    }
+    print_groups(c, &m->search);
+    print_sum(c, &m->search);
+    if (m->missing_count)
+        print_missing(m);
+    return code;
+}
+
+static int run_merge(struct cmd_context *c, const struct known *baseline)
+{
+    const bool has_limits = seeds || runs || duration || until || first || jobs || recovery != RECOVERY_STANDARD;
+    const bool has_settings = faults || model || keep || resume || shard || output;
+    if (c->argc || has_limits || has_settings) {
+        error_set(&c->error, DRD_EXIT_USAGE, "--merge takes no command, and no options except --known and --json");
+        return cmd_failed(c);
+    }
+
+    struct merged m;
+    int code = merged_read_all(&m, merge, baseline, &c->error) ? print_merged(c, &m) : cmd_failed(c);
+    merged_fini(&m);
+    return code;
+}
+
+static int run_shard(struct cmd_context *c, const struct search_options *o, struct watch *w)
+{
+    struct merged m = {0};
+    bool good = shard_run(w->search, o, output, keep_self_contained, &c->error);
+    progress_finish(&w->bar);
+    good = good && merged_read_one(&m, output, o->shard_index + 1, o->known, &c->error);
+    int code = good ? print_merged(c, &m) : cmd_failed(c);
+    merged_fini(&m);
+    return code;
+}
+
+static int run_whole(struct cmd_context *c, const struct search_options *o, struct watch *w)
+{
+    struct search *s = w->search;
+    bool good = search_open(s, o, &c->error) && search_run(s, &c->error);
+    progress_finish(&w->bar);
+    if (c->json && good) {
+        print_json(s, NULL, search_exit(s));
+    } else if (good || s->groups) {
+        print_groups(c, s);
+        print_sum(c, s);
+    }
+    int code = good ? search_exit(s) : cmd_failed(c);
+    search_close(s);
+    return code;
+}
+
+static int run_search(struct cmd_context *c, const struct known *baseline)
 {
     struct search s = {0};
     struct watch w = {.search = &s};
-    struct known baseline = {0};
     struct search_options o = {
         .setting = {.command = c->argv, .model = model, .faults = faults || model},
-        .keep_all = !strcmp(keep, "all"),
-        .known = &baseline,
+        .keep_all = keep && !strcmp(keep, "all"),
+        .known = baseline,
         .resume = resume,
         .stop = cmd_catch_stop(),
         .progress = show_progress,
         .context = &w};
-    bool good = (!known || known_read(&baseline, known, &c->error)) && options_read(&o, &c->error) && search_open(&s, &o, &c->error) && search_run(&s, &c->error);
-    progress_finish(&w.bar);
-    if (c->json && good) {
-        print_json(&s);
-    } else if (good || s.groups) {
-        print_groups(c, &s);
-        print_sum(c, &s);
-    }
-    int code = good ? search_exit(&s) : cmd_failed(c);
-    search_close(&s);
-    known_fini(&baseline);
+    if (!options_read(&o, &c->error))
+        return cmd_failed(c);
+    return shard ? run_shard(c, &o, &w) : run_whole(c, &o, &w);
+}
+
+static int run_explore(struct cmd_context *c)
+{
+    struct known file = {0};
+    const struct known *baseline = known ? &file : NULL;
+    int code;
+    if (known && !known_read(&file, known, &c->error))
+        code = cmd_failed(c);
+    else
+        code = merge ? run_merge(c, baseline) : run_search(c, baseline);
+    known_fini(&file);
     return code;
 }
 
 const struct drd_command cmd_explore = {
     .name = "explore",
     .summary = "simulate a command with many seeds and group the failures",
-    .positional = "CMD [ARGUMENT...]",
-    .min = 1,
+    .positional = "[CMD [ARGUMENT...]]",
+    .min = 0,
     .max = -1,
     .flags = CMD_COMMAND | CMD_JSON | CMD_DRIVES,
     .options = options,
@@ -278,6 +400,10 @@ const struct drd_command cmd_explore = {
             "state are continued with new seeds. Ctrl-C stops the search and prints the\n"
             "results so far; --resume continues it.\n"
             "\n"
-            "Exit status: 0 no failure, 1 failures found, 125 no run could be checked.\n",
+            "To use many machines, run --shard 1/N to N/N with the same options and command,\n"
+            "then --merge. A shard may be killed or repeated: every run counts once.\n"
+            "\n"
+            "Exit status: 0 no failure, 1 failures found, 125 no run could be checked, or a\n"
+            "shard is missing.\n",
     .run = run_explore,
 };

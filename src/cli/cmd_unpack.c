@@ -51,24 +51,6 @@ static bool choose(struct store *pack, struct refs_entry *run, struct drd_error 
     return !taken || options.force || error_set(e, DRD_EXIT_FATAL, "%s: a run with this name exists; --force replaces it", run->id);
 }
 
-/* Under another name until all of it is there. */
-static bool put(struct store *pack, const struct refs_entry *run, uint64_t *objects, struct drd_error *e)
-{
-    char part[PATH_MAX + 16], journal[PATH_MAX + 32];
-    snprintf(part, sizeof part, "%s.part-%d", run->path, (int)getpid());
-    snprintf(journal, sizeof journal, "%s-journal", part);
-    struct store *copy = pack_copy(pack, part, e);
-    bool ok = copy && pack_objects_out(copy, objects, e);
-    store_close(copy);
-    if (ok && rename(part, run->path))
-        ok = error_set_errno(e, DRD_EXIT_FATAL, "%s", run->path);
-    if (!ok) {
-        unlink(part);
-        unlink(journal);
-    }
-    return ok;
-}
-
 static void say(struct cmd_context *c, const struct refs_entry *run, size_t files, uint64_t objects)
 {
     char size[TEXT_MAX];
@@ -96,7 +78,7 @@ static int run_unpack(struct cmd_context *c)
     if (ok && options.files)
         ok = root_lay_out(options.files, pack, &c->error);
     else if (ok)
-        ok = choose(pack, &run, &c->error) && put(pack, &run, &objects, &c->error);
+        ok = choose(pack, &run, &c->error) && pack_unpack(pack, run.path, &objects, &c->error);
     store_close(pack);
     if (!ok)
         return cmd_failed(c);

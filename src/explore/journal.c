@@ -1,6 +1,7 @@
 /* The journal: .drd/explore/NAME/journal, a line of JSON for each case. What a kill left of the last line is not read. */
 #include "explore/search.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <jansson.h>
@@ -43,13 +44,21 @@ static void fresh_read(struct search_case *c, const json_t *line)
     }
 }
 
+static bool is_plain_word(const char *text)
+{
+    while (isalnum((unsigned char)*text) || *text == ':' || *text == '-')
+        text++;
+    return !*text;
+}
+
 static bool case_read(struct search_case *c, const json_t *line)
 {
     const char *kind = text_of(line, "kind"), *plan = text_of(line, "plan");
     size_t k = 0;
     while (k < TRIAGE_KINDS && strcmp(triage_kinds[k].id, kind))
         k++;
-    if (k == TRIAGE_KINDS)
+    /* The fingerprint becomes a file name, and the journal of a shard comes from another machine. */
+    if (k == TRIAGE_KINDS || !is_plain_word(text_of(line, "fingerprint")) || !is_plain_word(text_of(line, "run")))
         return false;
     *c = (struct search_case){.kind = (enum triage_kind)k,
                               .number = number_of(line, "case"),
@@ -71,35 +80,45 @@ static bool case_read(struct search_case *c, const json_t *line)
     return true;
 }
 
-static void journal_read(struct search *s)
+bool journal_read(const char *directory, off_t *offset, bool (*see)(void *context, struct search_case *c), void *context)
 {
-    char *text = NULL;
-    size_t size = 0;
-    FILE *in = fopen(s->journal_path, "re");
-    while (in && getline(&text, &size, in) > 0) {
+    char *text = xasprintf("%s/journal", directory);
+    size_t size = strlen(text);
+    FILE *in = fopen(text, "re");
+    bool goes_on = true;
+    if (in)
+        fseeko(in, *offset, SEEK_SET);
+    for (ssize_t length; in && goes_on && (length = getline(&text, &size, in)) > 0;) {
         struct search_case c;
         json_t *line = json_loads(text, 0, NULL);
         if (line && case_read(&c, line)) {
-            for (size_t i = 0; i < c.fresh_count; i++)
-                search_is_new(s, c.fresh[i].hash);
-            s->started++;
-            s->continued += c.plan != NULL;
-            if (!c.plan && c.seed >= s->next_seed)
-                s->next_seed = c.seed + 1;
-            search_take(s, &c);
+            goes_on = see(context, &c);
+            search_case_fini(&c);
         }
         json_decref(line);
+        if (text[length - 1] != '\n')
+            break; /* Its writer is in the middle of this line, or was killed there. */
+        *offset += length;
     }
     free(text);
     if (in)
         fclose(in);
-    s->resumed = s->done;
+    return goes_on;
+}
+
+static bool resume_case(void *context, struct search_case *c)
+{
+    search_take_recorded(context, c);
+    return true;
 }
 
 bool journal_open(struct search *s, struct drd_error *e)
 {
+    off_t offset = 0;
     if (s->options.resume)
-        journal_read(s);
+        journal_read(s->directory, &offset, resume_case, s);
+    s->resumed = s->done;
+    snprintf(s->journal_path, PATH_MAX, "%.4000s/journal", s->directory);
     s->journal = fopen(s->journal_path, s->options.resume ? "ae" : "we");
     if (!s->journal)
         return error_set_errno(e, DRD_EXIT_CANNOT, "cannot write %s", s->journal_path);

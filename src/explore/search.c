@@ -28,6 +28,13 @@ static struct search_group *group_find(const struct search *s, const char *finge
     return NULL;
 }
 
+/* "4:fe1902-T07" without its algorithm. */
+static const char *fingerprint_value(const struct search_case *c)
+{
+    const char *colon = strchr(c->fingerprint, ':');
+    return colon ? colon + 1 : c->fingerprint;
+}
+
 static struct search_group *group_of(struct search *s, const struct search_case *c)
 {
     struct search_group *g = group_find(s, c->fingerprint);
@@ -39,7 +46,7 @@ static struct search_group *group_of(struct search *s, const struct search_case 
     return g;
 }
 
-static void case_fini(struct search_case *c)
+void search_case_fini(struct search_case *c)
 {
     free(c->plan);
     free(c->fresh);
@@ -84,8 +91,7 @@ static void group_take(struct search *s, struct search_case *c)
         memcpy(g->run[lead ? 0 : g->kept], c->run, sizeof c->run);
     g->kept += *c->run && g->kept < SEARCH_KEPT;
     if (*c->run && !*g->tag)
-        snprintf(g->tag, sizeof g->tag, "explore-%s",
-                 strchr(c->fingerprint, ':') ? strchr(c->fingerprint, ':') + 1 : c->fingerprint);
+        snprintf(g->tag, sizeof g->tag, "explore-%s", fingerprint_value(c));
 }
 
 void search_take(struct search *s, struct search_case *c)
@@ -96,45 +102,65 @@ void search_take(struct search *s, struct search_case *c)
     s->done++;
     s->count[c->kind]++;
     s->world += c->world;
-    case_fini(c);
+    search_case_fini(c);
+}
+
+void search_take_recorded(struct search *s, struct search_case *c)
+{
+    for (size_t i = 0; i < c->fresh_count; i++)
+        search_is_new(s, c->fresh[i].hash);
+    s->started++;
+    s->continued += c->plan != NULL;
+    if (!c->plan && c->seed >= s->next_seed)
+        s->next_seed = c->seed + 1;
+    search_take(s, c);
 }
 
 /* ---- one that has ended ---- */
 
-static bool to_keep(const struct search *s, const struct search_case *c)
+bool search_wants_run(const struct search *s, const struct search_case *c)
 {
+    /* A shard packs its runs, which takes time and space. Together the shards keep enough. */
+    const unsigned shards = s->options.shards ? s->options.shards : 1;
+    const size_t most = (SEARCH_KEPT + shards - 1) / shards;
     const struct search_group *g = group_find(s, c->fingerprint);
-    return s->options.keep_all || (*c->fingerprint && (leads(s, c) || g->kept < SEARCH_KEPT));
+    return s->options.keep_all || (*c->fingerprint && (leads(s, c) || g->kept < most));
+}
+
+bool search_tag_run(const struct search *s, const struct search_case *c, const char *run, struct drd_error *e)
+{
+    if (!*c->fingerprint || !leads(s, c))
+        return true;
+    char tag[64];
+    snprintf(tag, sizeof tag, "explore-%s", fingerprint_value(c));
+    return tags_set(tag, run, true, e);
 }
 
 /* Into the store, where it has a name; that by which a group is told a tag. */
 static bool keep(struct search *s, const char *path, struct search_case *c, struct drd_error *e)
 {
+    const struct search_share *share = s->options.share;
     struct refs_entry to;
-    char tag[64];
-    if (access(path, F_OK) || !to_keep(s, c))
+    if (access(path, F_OK) || !search_wants_run(s, c))
         return unlink(path), true;
+    if (share)
+        return share->keep(share->context, path, c, e);
     if (!refs_new(&to, e))
         return false;
     if (rename(path, to.path))
         return error_set_errno(e, DRD_EXIT_CANNOT, "cannot keep a run as %s", to.path);
     protocol_index_kept(to.path);
     memcpy(c->run, to.id, sizeof c->run);
-    if (!*c->fingerprint || !leads(s, c))
-        return true;
-    const char *value = strchr(c->fingerprint, ':');
-    snprintf(tag, sizeof tag, "explore-%s", value ? value + 1 : c->fingerprint);
-    return tags_set(tag, to.path, true, e);
+    return search_tag_run(s, c, to.path, e);
 }
 
-static bool plan_save(const struct search *s, const struct search_case *c)
+bool search_save_plan(const struct search *s, const struct search_case *c, struct drd_error *e)
 {
-    char path[PATH_MAX];
-    const char *value = strchr(c->fingerprint, ':');
-    if (!c->plan || !value || !leads(s, c))
+    if (!c->plan || !*c->fingerprint || !leads(s, c))
         return true;
-    snprintf(path, sizeof path, "%.4000s/%s.plan", s->directory, value + 1);
-    return textfile_write(path, c->plan);
+    char path[PATH_MAX];
+    snprintf(path, sizeof path, "%.4000s/%s.plan", s->directory, fingerprint_value(c));
+    return textfile_write(path, c->plan) || error_set_errno(e, DRD_EXIT_CANNOT, "cannot write into %s", s->directory);
 }
 
 static void fresh_note(struct search *s, struct search_case *c, const struct explore_outcome *o)
@@ -172,9 +198,9 @@ static bool ended(struct search *s, const char *path, const struct explore_outco
         snprintf(s->note, sizeof s->note, "%.399s", o->done ? o->result.note : o->why);
     if (c->kind == TRIAGE_BROKEN && s->done + 1 >= HOPELESS && s->count[TRIAGE_BROKEN] == s->done)
         return error_set(e, DRD_EXIT_CANNOT, "no run can be checked: %s", s->note);
-    if (!plan_save(s, c))
-        return error_set_errno(e, DRD_EXIT_CANNOT, "cannot write into %s", s->directory);
-    if (!keep(s, path, c, e))
+    if (s->options.share)
+        s->options.share->note(s->options.share->context, path);
+    if (!search_save_plan(s, c, e) || !keep(s, path, c, e))
         return false;
     fresh_note(s, c, o);
     if (!journal_write(s, c))
@@ -185,13 +211,14 @@ static bool ended(struct search *s, const char *path, const struct explore_outco
 
 /* ---- all of them ---- */
 
-/* What it was to go on until. */
-static bool found(const struct search *s)
+bool search_has_found(const struct search *s)
 {
     const struct search_options *o = &s->options;
     for (size_t i = 0; i < s->groups && o->until < TRIAGE_HEALTHY; i++) {
         const struct search_case *c = &s->group[i].first;
         const char *class = strrchr(c->fingerprint, '-');
+        if (s->group[i].known)
+            continue;
         if (c->kind <= o->until && (!o->until_class || (class && !strcmp(class + 1, o->until_class))))
             return true;
     }
@@ -200,7 +227,8 @@ static bool found(const struct search *s)
 
 static bool over(const struct search *s, double begun)
 {
-    if (found(s))
+    const struct search_share *share = s->options.share;
+    if (search_has_found(s) || (share && share->is_needless(share->context)))
         return true;
     return *s->options.stop || (s->options.seconds && monotonic_seconds() - begun >= (double)s->options.seconds);
 }
@@ -235,7 +263,7 @@ bool search_run(struct search *s, struct drd_error *e)
     }
     explore_pool_destroy(pool);
     for (size_t i = 0; i < EXPLORE_JOBS; i++)
-        case_fini(&running[i]);
+        search_case_fini(&running[i]);
     s->real = monotonic_seconds() - begun;
     return good;
 }
@@ -252,7 +280,7 @@ static uint64_t name_of(const struct search_options *o)
     return hash;
 }
 
-static bool directory_make(struct search *s, struct drd_error *e)
+bool search_make_directory(struct search *s, struct drd_error *e)
 {
     char store[PATH_MAX];
     struct refs_entry any;
@@ -266,14 +294,17 @@ static bool directory_make(struct search *s, struct drd_error *e)
     snprintf(s->directory, PATH_MAX, "%.4000s/explore/%08" PRIx64, store, name_of(&s->options) >> 32);
     if (mkdir(s->directory, 0700) && errno != EEXIST)
         return error_set_errno(e, DRD_EXIT_CANNOT, "cannot make %s", s->directory);
-    snprintf(s->journal_path, PATH_MAX, "%.4000s/journal", s->directory);
     return true;
 }
 
 bool search_open(struct search *s, const struct search_options *o, struct drd_error *e)
 {
-    *s = (struct search){.options = *o, .next_seed = o->to || o->from ? o->from : o->first ? o->first : 1};
-    return directory_make(s, e) && journal_open(s, e);
+    *s = (struct search){.options = *o, .next_seed = search_first_seed(o) + o->shard_index};
+    if (o->share)
+        text_copy(o->share->directory, s->directory, sizeof s->directory);
+    else if (!search_make_directory(s, e))
+        return false;
+    return journal_open(s, e);
 }
 
 void search_close(struct search *s)

@@ -5,6 +5,8 @@
 #ifndef DRD_EXPLORE_SEARCH_H
 #define DRD_EXPLORE_SEARCH_H
 
+#include <sys/types.h>
+
 #include "explore/explore.h"
 #include "triage/known.h"
 #include "store/refs.h"
@@ -51,15 +53,27 @@ struct search_entry {
     uint64_t root_tries;     /* of a root: runs that went on from any of these */
 };
 
+/* What a shard does differently from a whole search (explore/shard.c). */
+struct search_share {
+    const char *directory; /* for the journal and the plans, instead of the store */
+    void *context;
+    void (*note)(void *context, const char *run); /* called for every run */
+    bool (*keep)(void *context, const char *run, struct search_case *c, struct drd_error *e);
+    bool (*is_needless)(void *context); /* true ends the search */
+};
+
 struct search_options {
     struct explore_setting setting;
-    uint64_t from, to;       /* exactly these seeds; to 0: `runs` instead */
+    bool has_range;          /* run exactly the seeds `from` to `to`, and continue none */
+    uint64_t from, to;
     uint64_t runs;           /* 0: no limit */
     uint64_t seconds;        /* 0: no limit */
     uint64_t first;          /* the first seed, where no seeds are given */
     enum triage_kind until;  /* it ends with the first run of this kind, or a worse one; TRIAGE_HEALTHY: it goes on */
     const char *until_class; /* ... of this class of bug or stall, NULL: any */
     const struct known *known; /* NULL: no failure is known */
+    unsigned shard_index, shards; /* shards take seeds and runs in turns, from index 0; no shards: the whole search */
+    const struct search_share *share; /* NULL for the whole search */
     unsigned jobs;
     bool keep_all, resume;
     const volatile int *stop; /* becomes nonzero: come to an end */
@@ -89,18 +103,34 @@ bool search_run(struct search *s, struct drd_error *e);
 void search_close(struct search *s);
 size_t search_failures(const struct search *s); /* that are not known */
 int search_exit(const struct search *s);
+bool search_has_found(const struct search *s); /* what `until` asks for */
 /* The line that does it again; the plan it needs lies beside the journal. */
 void search_reproduce(const struct search *s, const struct search_group *g, FILE *out);
 
+/* The steps of the fold, for those who read cases from journals. A case is empty after it was taken. */
+bool search_make_directory(struct search *s, struct drd_error *e); /* .drd/explore/NAME */
+bool search_wants_run(const struct search *s, const struct search_case *c);
+/* These two do nothing unless the case is going to describe its group. */
+bool search_save_plan(const struct search *s, const struct search_case *c, struct drd_error *e);
+bool search_tag_run(const struct search *s, const struct search_case *c, const char *run, struct drd_error *e);
+void search_take(struct search *s, struct search_case *c);
+void search_take_recorded(struct search *s, struct search_case *c); /* also counts its start and its situations */
+void search_case_fini(struct search_case *c);
+
 /* ---- steer.c ---- */
+uint64_t search_first_seed(const struct search_options *o); /* of the whole search */
+uint64_t search_planned_runs(const struct search_options *o); /* of this shard; UINT64_MAX: no limit */
 bool search_is_new(struct search *s, uint64_t situation);  /* and from now on it is not */
 void search_learn(struct search *s, const struct search_case *c);
+void search_learn_foreign(struct search *s, struct search_case *c); /* a case of another shard */
 bool search_next(struct search *s, struct explore_try *t,
                  char **plan); /* false: none is left; *plan is owned by the caller */
 
 /* ---- journal.c ---- */
 bool journal_open(struct search *s, struct drd_error *e); /* reads it if it is to be resumed */
 bool journal_write(struct search *s, const struct search_case *c);
-void search_take(struct search *s, struct search_case *c); /* search.c: the fold; owns nothing of `c` after */
+/* Calls `see` for each case after `offset` in the journal of a directory, and advances `offset` over complete lines.
+ * False if `see` returned false. */
+bool journal_read(const char *directory, off_t *offset, bool (*see)(void *context, struct search_case *c), void *context);
 
 #endif

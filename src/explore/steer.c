@@ -83,6 +83,16 @@ void search_learn(struct search *s, const struct search_case *c)
     s->entries += n->moments > 0;
 }
 
+void search_learn_foreign(struct search *s, struct search_case *c)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < c->fresh_count; i++)
+        if (search_is_new(s, c->fresh[i].hash))
+            c->fresh[count++] = c->fresh[i];
+    c->fresh_count = count;
+    search_learn(s, c);
+}
+
 /* May a model strike somebody there? */
 static bool can_strike(const struct search *s, uint64_t moment)
 {
@@ -174,18 +184,39 @@ static bool go_on_from(struct search *s, struct chance *c, struct explore_try *t
     return true;
 }
 
+uint64_t search_first_seed(const struct search_options *o)
+{
+    if (o->has_range)
+        return o->from;
+    return o->first ? o->first : 1;
+}
+
+static uint64_t stride_of(const struct search_options *o)
+{
+    return o->shards ? o->shards : 1;
+}
+
+uint64_t search_planned_runs(const struct search_options *o)
+{
+    const uint64_t all = o->has_range ? o->to - o->from + 1 : o->runs;
+    if (!all)
+        return UINT64_MAX;
+    return all / stride_of(o) + (o->shard_index < all % stride_of(o));
+}
+
 bool search_next(struct search *s, struct explore_try *t, char **plan)
 {
     const struct search_options *o = &s->options;
     struct chance c;
     *t = (struct explore_try){0};
     *plan = NULL;
-    if (o->to || o->from ? s->next_seed > o->to : o->runs && s->started >= o->runs)
+    if (o->has_range ? s->next_seed > o->to : s->started >= search_planned_runs(o))
         return false;
-    chance_init(&c, s->started + o->first, 0x65);
+    chance_init(&c, s->started * stride_of(o) + o->shard_index + o->first, 0x65);
     s->started++;
-    if (!o->to && s->entries && s->started % 2 == 0 && go_on_from(s, &c, t, plan))
+    if (!o->has_range && s->entries && s->started % 2 == 0 && go_on_from(s, &c, t, plan))
         return true;
-    t->seed = s->next_seed++;
+    t->seed = s->next_seed;
+    s->next_seed += stride_of(o);
     return true;
 }

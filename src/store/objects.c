@@ -126,6 +126,24 @@ bool pack_objects_out(struct store *s, uint64_t *bytes, struct drd_error *e)
     return ok && store_execute(s, "DROP TABLE IF EXISTS packed_object; VACUUM", e);
 }
 
+/* The copy has another name until all of it is there. */
+bool pack_unpack(struct store *pack, const char *path, uint64_t *bytes, struct drd_error *e)
+{
+    char part[PATH_MAX + 16], journal[PATH_MAX + 32];
+    snprintf(part, sizeof part, "%s.part-%d", path, (int)getpid());
+    snprintf(journal, sizeof journal, "%s-journal", part);
+    struct store *copy = pack_copy(pack, part, e);
+    bool ok = copy && pack_objects_out(copy, bytes, e);
+    store_close(copy);
+    if (ok && rename(part, path))
+        ok = error_set_errno(e, DRD_EXIT_FATAL, "%s", path);
+    if (!ok) {
+        unlink(part);
+        unlink(journal);
+    }
+    return ok;
+}
+
 /* ---- out of it ---- */
 
 /* Digests that some run needs, sorted. */

@@ -51,6 +51,8 @@ int pack_extract_path(struct store *s, const char *path, const char *build_id, i
 
 /* Move the contents out of a run of the store directory, to objects/ beside its runs/. */
 bool pack_objects_out(struct store *s, uint64_t *bytes, struct drd_error *e);
+/* Copy a pack to `path` in the store directory, with its contents in objects/. `bytes` gets the size of those that are new. */
+bool pack_unpack(struct store *pack, const char *path, uint64_t *bytes, struct drd_error *e);
 /* Delete what no run of the store directory needs any more; *bytes gets what that freed. */
 bool pack_objects_sweep(uint64_t *bytes, struct drd_error *e);
 

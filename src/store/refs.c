@@ -146,24 +146,21 @@ bool refs_list(struct refs_entry **out, size_t *count, struct drd_error *e)
     return true;
 }
 
-static bool id_is_taken(const char *id)
+static bool id_is_taken(const char *runs, const char *id)
 {
-    struct refs_entry *all;
-    size_t count;
+    struct refs_entry *all = NULL;
+    size_t count = 0;
     bool taken = false;
-    if (!refs_list(&all, &count, NULL))
-        return false;
+    read_directory(runs, &all, &count, NULL);
     for (size_t i = 0; i < count; i++)
         taken |= !strcmp(all[i].id, id);
     free(all);
     return taken;
 }
 
-bool refs_new(struct refs_entry *out, struct drd_error *e)
+static bool name_new_run(const char *runs, struct refs_entry *out, struct drd_error *e)
 {
-    char runs[PATH_MAX], when[24];
-    if (!make_store(runs, e))
-        return false;
+    char when[24];
     for (int i = 0; i < TRIES; i++) {
         uint32_t random;
         struct timespec now;
@@ -175,10 +172,23 @@ bool refs_new(struct refs_entry *out, struct drd_error *e)
         snprintf(out->id, sizeof out->id, "%07x", random >> 4);
         if (snprintf(out->path, PATH_MAX, "%s/%s%03ld-%s.drd", runs, when, now.tv_nsec / 1000000, out->id) >= PATH_MAX)
             return error_set(e, DRD_EXIT_FATAL, "the path of the store is too long");
-        if (!id_is_taken(out->id))
+        if (!id_is_taken(runs, out->id))
             return true;
     }
     return error_set(e, DRD_EXIT_FATAL, "no unused name for the run in %s", runs);
+}
+
+bool refs_new(struct refs_entry *out, struct drd_error *e)
+{
+    char runs[PATH_MAX];
+    return make_store(runs, e) && name_new_run(runs, out, e);
+}
+
+bool refs_new_in(const char *store, struct refs_entry *out, struct drd_error *e)
+{
+    char runs[PATH_MAX + 8];
+    snprintf(runs, sizeof runs, "%s/runs", store);
+    return make_directory(runs, e) && name_new_run(runs, out, e);
 }
 
 bool refs_adopt(const char *name, struct refs_entry *out, bool *taken, struct drd_error *e)
@@ -194,7 +204,7 @@ bool refs_adopt(const char *name, struct refs_entry *out, bool *taken, struct dr
     if (snprintf(out->path, PATH_MAX, "%s/%s", runs, name) >= PATH_MAX)
         return error_set(e, DRD_EXIT_FATAL, "the path of the store is too long");
     *taken = !access(out->path, F_OK);
-    return *taken || !id_is_taken(out->id) || refs_new(out, e);
+    return *taken || !id_is_taken(runs, out->id) || refs_new(out, e);
 }
 
 /* A file, else a tag. */

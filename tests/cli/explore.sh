@@ -90,7 +90,7 @@ for bad in T7 T0x success; do refuse 129 "drd: --until $bad: not failure, violat
 printf 'cut 1\nexplode 2\n' >wrong.model
 refuse 129 'drd: wrong.model: line 2: explode: unknown keyword*' "$drd" explore --model wrong.model -- true
 refuse 128 'drd: cannot read none.model: *' "$drd" explore --model none.model -- true
-refuse 129 'drd explore: *' "$drd" explore
+refuse 129 'drd: no command to run*' "$drd" explore
 expect 125 "$drd" explore --runs 5 -- no-such-program
 grep -q 'no run can be checked: .*no-such-program' err || wrong "does not say why"
 leave

@@ -1,0 +1,123 @@
+#include "explore/builds.h"
+
+#include <elf.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include <xxhash.h>
+
+#include "replay/mapped.h"
+#include "store/store.h"
+
+static int open_regular(const char *path)
+{
+    struct stat file;
+    if (stat(path, &file) || !S_ISREG(file.st_mode))
+        return -1;
+    return open(path, O_RDONLY | O_CLOEXEC);
+}
+
+bool builds_digest(const char *path, char digest[BUILDS_DIGEST])
+{
+    int fd = open_regular(path);
+    FILE *in = fd < 0 ? NULL : fdopen(fd, "r");
+    if (!in)
+        return false;
+
+    char block[1 << 16];
+    uint64_t hash = 0;
+    for (size_t length; (length = fread(block, 1, sizeof block, in)) > 0;)
+        hash = XXH3_64bits_withSeed(block, length, hash);
+    bool is_read = !ferror(in);
+    fclose(in);
+    snprintf(digest, BUILDS_DIGEST, "%016" PRIx64, hash);
+    return is_read;
+}
+
+static const char *relative_path(const char *path)
+{
+    char here[PATH_MAX];
+    size_t length = getcwd(here, sizeof here) ? strlen(here) : 0;
+    bool is_below = length > 1 && !strncmp(path, here, length) && path[length] == '/';
+    return is_below ? path + length + 1 : path;
+}
+
+static void add_file(json_t *builds, const char *path)
+{
+    char digest[BUILDS_DIGEST];
+    path = relative_path(path);
+    if (!json_object_get(builds, path) && builds_digest(path, digest))
+        json_object_set_new(builds, path, json_string(digest));
+}
+
+void builds_add_command(json_t *builds, char *const *command)
+{
+    for (char *const *word = command; *word; word++)
+        add_file(builds, *word);
+}
+
+/* Programs also map data, such as ld.so.cache, that differs between machines with the same software. */
+static void add_if_library(void *context, const char *path, uint64_t base, const struct build_id *id)
+{
+    (void)base;
+    (void)id;
+    int fd = open_regular(path);
+    if (fd < 0)
+        return;
+
+    char magic[SELFMAG];
+    bool is_elf = read(fd, magic, SELFMAG) == SELFMAG && !memcmp(magic, ELFMAG, SELFMAG);
+    close(fd);
+    if (is_elf)
+        add_file(context, path);
+}
+
+static void add_libraries(json_t *builds, struct store *run, uint32_t process)
+{
+    struct trace_event event;
+    struct stream *stream = stream_open(run, process, NULL);
+    if (stream && stream_next(stream, &event, NULL) > 0) {
+        mapped_at_start(&event, add_if_library, builds);
+        while (stream_next(stream, &event, NULL) > 0)
+            mapped_later(&event, add_if_library, builds);
+    }
+    stream_close(stream);
+}
+
+void builds_add_run(json_t *builds, const char *run, bool with_libraries)
+{
+    struct store_process *process = NULL;
+    size_t count = 0;
+    struct store *store = store_open(run, STORE_READ, NULL);
+    if (store && store_processes(store, &process, &count, NULL)) {
+        for (size_t i = 0; i < count; i++) {
+            if (process[i].exe)
+                add_file(builds, process[i].exe);
+            if (with_libraries && process[i].number)
+                add_libraries(builds, store, process[i].number);
+        }
+        store_processes_free(process, count);
+    }
+    store_close(store);
+}
+
+void builds_add_same_files(json_t *builds, json_t *other)
+{
+    for (void *at = json_object_iter(other); at; at = json_object_iter_next(other, at))
+        add_file(builds, json_object_iter_key(at));
+}
+
+const char *builds_conflict(json_t *builds, const json_t *other)
+{
+    for (void *at = json_object_iter(builds); at; at = json_object_iter_next(builds, at)) {
+        const char *path = json_object_iter_key(at);
+        const json_t *digest = json_object_get(other, path);
+        if (digest && !json_equal(digest, json_object_iter_value(at)))
+            return path;
+    }
+    return NULL;
+}
