@@ -186,6 +186,13 @@ static bool must_confine(const struct replay *r)
     return r->options.is_implicit && !origin_is_local(r->store);
 }
 
+/* A run from elsewhere chooses which variables it asks for. It gets them only if the user chose to replay it. Returns
+ * the setting before. */
+static bool reveal(const struct replay *r)
+{
+    return mask_reveal(r->store, !must_confine(r) || !mask_is_stored(r->store));
+}
+
 /* The user may replay a run from elsewhere on any kernel, with a warning. Other commands then start nothing. */
 static bool confinement_check(struct replay *r, struct drd_error *e)
 {
@@ -202,7 +209,10 @@ bool session_launch(struct replay *r, struct slot *slot, struct drd_error *e)
     size_t root = slot->group->member[0];
     char stream[sizeof r->stage.path + 32], errors[sizeof r->stage.path + 32];
     struct manifest m;
-    if (!session_manifest(r, root, &m, e))
+    const bool was_revealed = reveal(r);
+    const bool has_manifest = session_manifest(r, root, &m, e);
+    mask_reveal(r->store, was_revealed);
+    if (!has_manifest)
         return false;
     if (r->options.other_build)
         manifest_other_build(&m, r->options.other_build);
@@ -214,7 +224,7 @@ bool session_launch(struct replay *r, struct slot *slot, struct drd_error *e)
         snprintf(file->root, sizeof file->root, "%s", m.root);
     }
     struct launch launch = { .manifest = &m, .stream = stream, .errors = errors,
-                             .echo = r->header[root]->echo || r->options.debugger, .root = session_root(r),
+                             .echo = r->header[root]->echo || r->options.debugger || r->options.passes_output, .root = session_root(r),
                              .stage = r->stage.path, .library = r->library, .libraries = r->libraries,
                              .is_other_build = r->options.other_build != NULL, .must_confine = must_confine(r) };
     bool ok = launch_program(&launch, &slot->leader, e);
@@ -222,12 +232,12 @@ bool session_launch(struct replay *r, struct slot *slot, struct drd_error *e)
     return ok;
 }
 
-static bool group_launch(struct replay *r, struct slot *slot, struct drd_error *e)
+static bool group_stage(struct replay *r, struct slot *slot, struct drd_error *e)
 {
     for (size_t i = 0; i < slot->group->members; i++)
         if (!stage_member(r, slot->group->member[i], e))
             return false;
-    return session_launch(r, slot, e);
+    return true;
 }
 
 /* The first line the loader wrote says why a program did not even start. */
@@ -301,7 +311,7 @@ static void group_start(struct replay *r, struct slot *slot)
 {
     struct drd_error failure = { 0 };
     *slot = (struct slot){ .group = &r->plan.group[r->next_group++] };
-    if (!group_launch(r, slot, &failure))
+    if (!group_stage(r, slot, &failure) || !session_launch(r, slot, &failure))
         group_fail(r, slot, &failure);
     else
         slot->moved = monotonic_ns();
@@ -388,9 +398,11 @@ static void kill_all(struct replay *r)
         struct slot *slot = &r->slot[k];
         if (!slot->group)
             continue;
-        kill(-slot->leader, SIGKILL);
-        while (waitpid(-slot->leader, NULL, 0) > 0)
-            ;
+        if (slot->leader > 0) {
+            kill(-slot->leader, SIGKILL);
+            while (waitpid(-slot->leader, NULL, __WALL) > 0)
+                ;
+        }
         group_end(r, slot);
     }
 }
@@ -444,9 +456,7 @@ static bool debugger_not_started(const struct replay *r, struct drd_error *e)
 
 static bool drive(struct replay *r, struct drd_error *e)
 {
-    sigset_t taken;
     uint64_t begin = monotonic_ns();
-    signals_taken(&taken);
     while (step(r)) {
         const struct timespec tick = { .tv_nsec = r->options.other_build ? TICK_OTHER_BUILD
                                                   : r->options.at_event ? TICK_TO_EVENT : TICK };
@@ -454,48 +464,81 @@ static bool drive(struct replay *r, struct drd_error *e)
             return session_debug(r, &r->slot[0], e);
         if (departed(r) || at_event(r) || took_too_long(r, begin))
             return true;
-        int signo = sigtimedwait(&taken, NULL, &tick);
+        int signo = sigtimedwait(&r->taken, NULL, &tick);
         if (signo > 0 && signo != SIGCHLD)
             return error_set(e, (enum drd_exit)(128 + signo), "interrupted by SIG%s", sigabbrev_np(signo));
     }
     return !r->options.debugger || debugger_not_started(r, e);
 }
 
-static bool run_all(struct replay *r, struct drd_error *e)
+bool session_begin(struct replay *r, struct drd_error *e)
 {
-    sigset_t taken;
     if (redact_is(r->store))
         return error_set(e, DRD_EXIT_CANNOT, "%s was redacted: the inputs of its processes were removed, so they "
                          "cannot be replayed; explain, diff, blame and triage work", store_path(r->store));
     if (!installed_drives(e) || !machine_runs(r->store, e) || !confinement_check(r, e) || !stage_init(&r->stage, e))
         return false;
-    if (!session_check(r, e)) {
+    const bool was_revealed = reveal(r);
+    const bool ok = session_check(r, e);
+    mask_reveal(r->store, was_revealed);
+    if (!ok) {
         stage_fini(&r->stage);
         return false;
     }
-    struct sigaction child = { .sa_handler = SIG_DFL }, old_child;
-    sigaction(SIGCHLD, &child, &old_child); /* where it was ignored, nobody would tell us how they ended */
-    signals_taken(&taken);
-    sigprocmask(SIG_BLOCK, &taken, &r->old_mask);
+
+    const struct sigaction child = { .sa_handler = SIG_DFL };
+    sigaction(SIGCHLD, &child, &r->old_child); /* where it was ignored, nobody would tell us how they ended */
+    signals_taken(&r->taken);
+    sigprocmask(SIG_BLOCK, &r->taken, &r->old_mask);
     prctl(PR_SET_CHILD_SUBREAPER, 1);
-    bool ok = drive(r, e);
+    r->has_begun = true;
+    return true;
+}
+
+bool session_stage(struct replay *r, struct drd_error *e)
+{
+    r->slot->group = &r->plan.group[r->next_group++];
+    const bool was_revealed = reveal(r);
+    const bool ok = group_stage(r, r->slot, e);
+    mask_reveal(r->store, was_revealed);
+    return ok;
+}
+
+bool session_explain_start(struct replay *r, struct drd_error *e)
+{
+    const struct replay_plan_group *group = r->slot->group;
+    for (size_t k = 0; k < group->members; k++) {
+        const size_t i = group->member[k];
+        replay_judge(&r->result[i], &r->process[i], r->header[i], -1, false);
+        if (r->result[i].outcome == REPLAY_IMPOSSIBLE)
+            add_loader_message(r, i);
+        mask_text(r->store, r->result[i].what);
+        if (*r->result[i].what)
+            return error_set(e, DRD_EXIT_CANNOT, "cannot replay %s: %s", r->process[i].node, r->result[i].what);
+    }
+    return error_set(e, DRD_EXIT_CANNOT, "the replay ended before the process began");
+}
+
+void session_end(struct replay *r)
+{
+    const struct timespec now = { 0 };
+    if (!r->has_begun)
+        return;
+    r->has_begun = false;
     kill_all(r);
     stage_fini(&r->stage);
     prctl(PR_SET_CHILD_SUBREAPER, 0);
-    const struct timespec now = { 0 };
-    while (sigtimedwait(&taken, NULL, &now) > 0) /* those that came meanwhile have been seen to */
+    while (sigtimedwait(&r->taken, NULL, &now) > 0) /* those that came meanwhile have been seen to */
         ;
     sigprocmask(SIG_SETMASK, &r->old_mask, NULL);
-    sigaction(SIGCHLD, &old_child, NULL);
-    return ok;
+    sigaction(SIGCHLD, &r->old_child, NULL);
 }
 
 bool replay_run(struct replay *r, struct drd_error *e)
 {
-    /* A run from elsewhere chooses which variables it asks for. It gets them only if the user chose to replay it. */
-    const bool may_reveal = !must_confine(r) || !mask_is_stored(r->store);
-    const bool was_revealed = mask_reveal(r->store, may_reveal);
-    bool ok = run_all(r, e);
+    const bool was_revealed = reveal(r);
+    const bool ok = session_begin(r, e) && drive(r, e);
+    session_end(r);
     mask_reveal(r->store, was_revealed);
 
     for (size_t i = 0; i < r->count; i++) {

@@ -56,6 +56,7 @@ struct replay_options {
     uint32_t until_process;  /* number; 0: none */
     uint64_t until;          /* sequence of the first event not to happen */
     bool echo, force;
+    bool passes_output;      /* The processes get drd's stdout and stderr even without `echo`: for the tracer. */
     bool is_implicit;        /* the user asked to read the run, not to execute it */
     unsigned jobs;           /* programs at a time; 0: one for each processor */
     unsigned patience;       /* seconds without progress before a program counts as hung; 0: 30 */

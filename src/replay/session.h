@@ -42,7 +42,9 @@ struct replay {
     uint64_t echoed;               /* the latest of theirs */
     struct slot *slot;
     size_t slots, next_group;
-    sigset_t old_mask;
+    sigset_t taken, old_mask;       /* blocked and waited for between session_begin and session_end */
+    struct sigaction old_child;
+    bool has_begun;
 };
 
 /* The replayed process reports its own pid. It must not be able to point drd or gdb at another process. */
@@ -61,6 +63,13 @@ static inline uint64_t replayable(const struct store_process *p)
 {
     return p->events - (p->draft && p->events ? 1 : 0);
 }
+
+/* For the tracer, in place of replay_run. session_stage makes the first group that of the first slot, and stages it. */
+bool session_begin(struct replay *r, struct drd_error *e);
+bool session_stage(struct replay *r, struct drd_error *e);
+void session_end(struct replay *r); /* also if session_begin failed */
+/* The group of the first slot has ended early: `e` gets the reason. Returns false. */
+bool session_explain_start(struct replay *r, struct drd_error *e);
 
 /* check.c: the first record of a stream, and all of them against this machine. */
 bool session_manifest(struct replay *r, size_t index, struct manifest *m, struct drd_error *e);

@@ -1,0 +1,178 @@
+/* Drives the tracer for tests/cli/tracer.sh and tests/bench/debugger.sh. POINT is a hexadecimal address, with "w" in
+ * front for a watchpoint of 8 bytes.
+ *   trace hits RUN EVENT POINT...    runs the event's process to its end, and prints the hits and the waiting threads
+ *   trace events RUN EVENT           stops at every event from this one on, forwards and then backwards
+ *   trace back RUN EVENT POINT...    moves on from the event by hits and steps, and checks that the way back is the
+ * same
+ */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "replay/tracer.h"
+#include "util/monotonic.h"
+
+#define POINTS_MOST 16
+#define EVENTS_MOST 150
+#define ROUNDS 6
+#define HITS_PER_ROUND 5
+#define STEPS_PER_ROUND 40
+
+static struct drd_error error;
+static struct tracer_point point[POINTS_MOST];
+static size_t points;
+static unsigned inexact;
+
+static const struct tracer_stop *must(const struct tracer_stop *stop)
+{
+    if (stop && stop->reason != TRACER_DIVERGED) {
+        inexact += stop->inexact_event != 0;
+        return stop;
+    }
+    printf("failed: %s\n", stop ? stop->what : error.message);
+    exit(1);
+}
+
+static int count_hits(struct tracer *t)
+{
+    const struct tracer_stop *stop;
+    const struct tracer_thread *thread;
+    const uint64_t began = monotonic_ns();
+    size_t hits = 0;
+    while ((stop = must(tracer_continue(t, TRACER_NO_EVENT, &error)))->reason == TRACER_HIT)
+        hits += stop->hits;
+    printf("%zu hits\nended at %" PRIu64 " after %.3f s\n", hits, stop->event, (double)(monotonic_ns() - began) / 1e9);
+
+    const size_t threads = tracer_threads(t, &thread);
+    for (size_t i = 0; i < threads; i++)
+        printf("thread %u in call %d, %" PRIx64 "\n", thread[i].number, thread[i].call, thread[i].argument[0]);
+    return 0;
+}
+
+static bool is_same(const struct tracer_stop *a, const struct tracer_stop *b)
+{
+    return a->event == b->event && a->tid == b->tid &&
+           !memcmp(a->registers.value, b->registers.value, sizeof a->registers.value);
+}
+
+static int differs(const char *move, const struct tracer_stop *wanted, const struct tracer_stop *got)
+{
+    printf("%s: wanted event %" PRIu64 " at %" PRIx64 ", got event %" PRIu64 " at %" PRIx64 " (reason %d)\n", move,
+           wanted->event, wanted->registers.value[TRACER_PC], got->event, got->registers.value[TRACER_PC], got->reason);
+    return 1;
+}
+
+static int visit_events(struct tracer *t, uint64_t first)
+{
+    static struct tracer_stop seen[EVENTS_MOST];
+    size_t count = 0;
+    for (; count < EVENTS_MOST; count++) {
+        seen[count] = *must(tracer_continue(t, first + count, &error));
+        if (seen[count].reason == TRACER_END)
+            break;
+        if (seen[count].event != first + count)
+            return printf("asked for event %" PRIu64 ", got %" PRIu64 "\n", first + count, seen[count].event), 1;
+    }
+    for (size_t i = count; i > 0; i -= i > 7 ? 7 : i) {
+        const struct tracer_stop *stop = must(tracer_goto(t, first + i - 1, &error));
+        if (!is_same(stop, &seen[i - 1]))
+            return differs("goto", &seen[i - 1], stop);
+    }
+    printf("%zu events\n", count);
+    return 0;
+}
+
+/* Backwards, a watchpoint stops one instruction earlier than forwards. */
+static int check_hits(struct tracer *t, size_t *moves)
+{
+    struct tracer_stop seen[HITS_PER_ROUND];
+    size_t count = 0;
+    while (count < HITS_PER_ROUND && must(tracer_continue(t, TRACER_NO_EVENT, &error))->reason == TRACER_HIT)
+        seen[count++] = *tracer_stopped(t);
+    const size_t end = tracer_bookmark(t);
+    const bool is_watched = point[0].kind != TRACER_BREAK;
+
+    for (size_t i = count - (count == HITS_PER_ROUND && !is_watched); i-- > 0; ++*moves) {
+        const struct tracer_stop *stop = must(tracer_reverse(t, &error));
+        const size_t before = tracer_bookmark(t);
+        if (is_watched)
+            stop = must(tracer_step(t, stop->tid, &error));
+        if (!is_same(stop, &seen[i]) && !inexact)
+            return differs("reverse", &seen[i], stop);
+        must(tracer_return(t, before, &error));
+    }
+    must(tracer_return(t, end, &error));
+    return 0;
+}
+
+static int check_steps(struct tracer *t, size_t *moves)
+{
+    struct tracer_stop seen[STEPS_PER_ROUND];
+    const uint32_t tid = tracer_stopped(t)->tid;
+    size_t count = 0;
+    tracer_set_points(t, NULL, 0, &error);
+    while (count < STEPS_PER_ROUND && must(tracer_step(t, tid, &error))->reason == TRACER_STEPPED &&
+           tracer_stopped(t)->tid == tid)
+        seen[count++] = *tracer_stopped(t);
+    const size_t end = tracer_bookmark(t);
+
+    for (size_t i = count == STEPS_PER_ROUND ? count - 1 : 0; i-- > 0; ++*moves) {
+        const struct tracer_stop *stop = must(tracer_step_back(t, tid, &error));
+        if (!is_same(stop, &seen[i]) && !inexact)
+            return differs("step back", &seen[i], stop);
+    }
+    must(tracer_return(t, end, &error));
+    tracer_set_points(t, point, points, &error);
+    return 0;
+}
+
+static int check_way_back(struct tracer *t, uint64_t event)
+{
+    size_t moves = 0;
+    must(tracer_goto(t, event, &error));
+    for (int round = 0; round < ROUNDS; round++) {
+        if (check_hits(t, &moves) || check_steps(t, &moves))
+            return 1;
+    }
+    const uint64_t end = must(tracer_goto(t, TRACER_NO_EVENT, &error))->event;
+    printf("%zu moves back, %u inexact\nended at %" PRIu64 "\n", moves, inexact, end);
+    return 0;
+}
+
+static int trace(struct tracer *t, const char *mode, uint64_t event)
+{
+    if (!tracer_set_points(t, point, points, &error))
+        must(NULL);
+    if (!strcmp(mode, "hits"))
+        return count_hits(t);
+    return strcmp(mode, "events") ? check_way_back(t, event) : visit_events(t, event);
+}
+
+int main(int argc, char **argv)
+{
+    struct store_process *process = NULL;
+    struct tracer_options options = {0};
+    size_t count = 0;
+    uint64_t event;
+    if (argc < 4 || argc > 4 + POINTS_MOST)
+        return 2;
+    for (int i = 4; i < argc; i++) {
+        const bool is_watched = argv[i][0] == 'w';
+        const uint64_t address = strtoull(argv[i] + is_watched, NULL, 16);
+        point[points++] = (struct tracer_point){is_watched ? TRACER_WRITE : TRACER_BREAK, 8, address};
+    }
+
+    options.goes_back = strcmp(argv[1], "hits") && !getenv("NO_CHECKPOINTS");
+    struct store *s = store_open(argv[2], STORE_READ, &error);
+    if (!s || !store_processes(s, &process, &count, &error) ||
+        !event_find(s, argv[3], &options.process, &event, &error))
+        must(NULL);
+    struct tracer *t = tracer_open(s, process, count, &options, &error);
+    must(t ? tracer_stopped(t) : NULL);
+    const int status = trace(t, argv[1], event);
+    tracer_close(t);
+    store_processes_free(process, count);
+    store_close(s);
+    return status;
+}
