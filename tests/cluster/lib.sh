@@ -88,12 +88,13 @@ client() {
     "$nodes/$program" "$command" "$servers" ${WITHIN:+--within "$WITHIN"} "$@"
 }
 
-# client_load CLIENT SERVERS: COMMANDS of them, WINDOW outstanding, RATE a second (0: as fast as they are answered).
+# client_load CLIENT SERVERS: COMMANDS of them, WINDOW outstanding, RATE a second (0: as fast as they are answered, for at
+# most LOAD_LASTS seconds).
 client_load() {
     if [ "$RATE" -gt 0 ]; then
         client "$1" load "$2" --rate "$RATE" --seconds $((COMMANDS / RATE)) --window "$WINDOW"
     else
-        client "$1" load "$2" --commands "$COMMANDS" --window "$WINDOW"
+        client "$1" load "$2" --commands "$COMMANDS" --window "$WINDOW" ${LOAD_LASTS:+--lasts "$LOAD_LASTS"}
     fi
 }
 

@@ -48,6 +48,7 @@ bool load_option(struct load *load, int letter, const char *value)
     case 'n': load->total = atol(value); return true;
     case 'r': load->rate = atol(value); return true;
     case 's': load->seconds = atol(value); return true;
+    case 'u': load->longest_us = (uint64_t)(atof(value) * 1e6); return true;
     case 'w': load->window = atol(value); return true;
     case 't': load->within_ms = atol(value); return true;
     default: return false;
@@ -74,6 +75,8 @@ static bool load_send(struct load *load, struct link *link, int *wait_ms)
     *wait_ms = SILENCE_MS;
     while (load->sent < load->total && load->sent - load->done < load->window) {
         uint64_t now = now_us();
+        if (load->longest_us && now - load->start_us > load->longest_us)
+            load->total = load->sent + 1;
         uint64_t due = load->rate ? load->start_us + (uint64_t)load->sent * 1000000 / (uint64_t)load->rate : now;
         if (due > now) {
             *wait_ms = (int)((due - now) / 1000) + 1;

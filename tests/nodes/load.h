@@ -11,6 +11,7 @@
 struct load {
     long total, window, rate, seconds; /* rate 0: not paced; otherwise total = rate * seconds */
     long within_ms;                    /* longest search for a server */
+    uint64_t longest_us;               /* --lasts SECONDS: then the load ends early; 0: it does not */
     long sent, done, again;
     uint64_t start_us, took_us;
     uint64_t *time_us; /* by command: when it was due; once answered, how long it took */
@@ -33,7 +34,7 @@ bool send_all(int fd, const char *text, size_t length);
 #define LOAD_OPTIONS \
     {"commands", required_argument, NULL, 'n'}, {"rate", required_argument, NULL, 'r'}, \
     {"seconds", required_argument, NULL, 's'}, {"window", required_argument, NULL, 'w'}, \
-    {"within", required_argument, NULL, 't'}
+    {"within", required_argument, NULL, 't'}, {"lasts", required_argument, NULL, 'u'}
 
 /* Take the value of one of those; false: it is none. */
 bool load_option(struct load *load, int letter, const char *value);
