@@ -32,6 +32,29 @@ static void wait_with_lock(int between)
     printf("with the lock and %d looks: done\n", between);
 }
 
+/* This thread never waits in the kernel for the lock. */
+static void *tries_lock(void *unused)
+{
+    while (pthread_mutex_trylock(&lock))
+        usleep(100);
+    done = true;
+    pthread_mutex_unlock(&lock);
+    return unused;
+}
+
+static void wait_for_trylock(void)
+{
+    done = false;
+    pthread_t t = start(tries_lock, NULL);
+    for (bool seen = false; !seen;) {
+        pthread_mutex_lock(&lock);
+        sched_yield();
+        seen = done;
+        pthread_mutex_unlock(&lock);
+    }
+    ZERO(pthread_join(t, NULL));
+}
+
 static void *sleeps(void *unused)
 {
     for (int i = 0; i < 20; i++)
@@ -74,6 +97,7 @@ int main(void)
     wait_with_lock(0);
     wait_with_lock(1);
     wait_with_lock(3);
+    wait_for_trylock();
     wait_by_clock(CLOCK_MONOTONIC);
     wait_by_clock(CLOCK_REALTIME);
     wait_by_clock(CLOCK_THREAD_CPUTIME_ID);
