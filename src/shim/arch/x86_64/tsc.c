@@ -3,12 +3,14 @@
  * then cost a system call. Known readers that need no trap are left out: libc and the loader time themselves only for
  * debug output, libcrypto is told by OPENSSL_ia32cap that there is no counter. Some hypervisors take the setting and do
  * not act on it. There the instruction itself is replaced by one that faults, where what stands around it shows that it
- * is one: see tsc_replace(). */
+ * is one: see tsc_replace(). The same is done in a Go program whose only reader is its runtime. */
 #include "shim/shim.h"
 
 #include <link.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
+
+#include "shim/door.h"
 
 extern int dl_iterate_phdr(int (*)(struct dl_phdr_info *, size_t, void *), void *) __attribute__((weak));
 
@@ -58,12 +60,39 @@ static bool code_reads_tsc(uint8_t *p, const uint8_t *end)
     return false;
 }
 
+/* runtime.cputicks, which every Go program has: the instruction follows `mfence; lfence`, or precedes `shl $32, %rdx;
+ * add %rdx, %rax`. */
+static bool tsc_is_go(const uint8_t *p)
+{
+    return !memcmp(p - 6, "\x0f\xae\xf0\x0f\xae\xe8", 6) ||
+           !memcmp(p + tsc_instruction(p), "\x48\xc1\xe2\x20\x48\x01\xd0", 7);
+}
+
+/* The same bytes end a jump over 15 bytes and begin an `xor` that clears a register, which is common. */
+static bool tsc_is_jump_and_xor(const uint8_t *p)
+{
+    const bool is_short_jump = p[-1] == 0xeb || (p[-1] & 0xf0) == 0x70;
+    return is_short_jump && p[1] == 0x31 && p[2] >= 0xc0 && (p[2] & 7) == (p[2] >> 3 & 7);
+}
+
+static bool code_reads_tsc_beside_go(uint8_t *p, const uint8_t *end)
+{
+    for (p = tsc_next(p + 6, end); p; p = tsc_next(p + 1, end)) {
+        const bool may_read = tsc_instruction(p) == 3 || p[2] == 0xc3 || tsc_is_certain(p);
+        if (may_read && !tsc_is_go(p) && !tsc_is_jump_and_xor(p))
+            return true;
+    }
+    return false;
+}
+
+static bool (*is_replaced)(const uint8_t *) = tsc_is_certain;
+
 /* Code is replaced in this process alone, and only where no chance could have made the bytes. */
 static bool code_replace_tsc(uint8_t *p, const uint8_t *end)
 {
     bool found = false;
-    for (p = tsc_next(p + 3, end); p; p = tsc_next(p + 1, end)) {
-        if (!tsc_is_certain(p))
+    for (p = tsc_next(p + 6, end); p; p = tsc_next(p + 1, end)) {
+        if (!is_replaced(p))
             continue;
         uintptr_t page = (uintptr_t)p & ~4095ul;
         size_t bytes = (uintptr_t)p + 3 - page;
@@ -162,6 +191,12 @@ static bool trap_works(void)
 
 void tsc_arm(void)
 {
+    /* Go reads the clock more often than it makes system calls, and the counter hardly ever. */
+    if (loader_has_go && !search_objects(code_reads_tsc_beside_go)) {
+        is_replaced = tsc_is_go;
+        replaced = search_objects(code_replace_tsc);
+        return;
+    }
     if (!search_objects(code_reads_tsc) || RAW(SYS_prctl, PR_SET_TSC, PR_TSC_SIGSEGV))
         return;
     tsc_trapped = true;
@@ -191,7 +226,9 @@ bool tsc_handle(ucontext_t *frame)
     uint8_t code[3] = {0};
     shim_copy(code, (const void *)frame_pc(frame),
               sizeof code); /* as much as can be read: the fault may be that it can't */
-    int length = tsc_trapped ? tsc_instruction(code) : replaced ? tsc_replaced(code) : 0;
+    int length = tsc_trapped ? tsc_instruction(code) : 0;
+    if (!length && replaced)
+        length = tsc_replaced(code);
     uint32_t aux = 0;
     uint64_t value = 0;
     if (!length || is_forbidden)
