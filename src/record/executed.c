@@ -97,12 +97,21 @@ void executed_libraries(struct executed_list *l, const struct trace_event *start
     }
 }
 
+static bool is_path_held(const struct executed_list *l, const struct trace_bytes *path)
+{
+    for (size_t i = 0; i < l->count; i++)
+        if (path->data && strlen(l->item[i].path) == path->length && !memcmp(l->item[i].path, path->data, path->length))
+            return true;
+    return false;
+}
+
 void executed_image(struct executed_list *l, const struct trace_event *image, uint64_t began)
 {
     const struct trace_bytes *name = &image->field_bytes[0], *build = &image->field_bytes[3];
     const struct unpack path = {.type = UNPACK_STR, .data = name->data, .length = (uint32_t)name->length};
     const struct unpack id = {.type = UNPACK_BIN, .data = build->data, .length = (uint32_t)build->length};
-    if (id.length) /* of a library's pieces, the first */
+    /* Only the first piece of a library has its build-id. A data file has none. */
+    if (id.length || !is_path_held(l, name))
         hold_path(l, &path, &id, began);
 }
 

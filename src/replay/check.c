@@ -192,10 +192,27 @@ static bool check_unnamed(struct replay *r, const char *path, const struct build
                      path);
 }
 
+/* The replayed process may read the file once its digest is verified. The list borrows its paths from r->library. */
+static bool data_file_check(struct replay *r, const char *path, const struct build_id *id, struct drd_error *e)
+{
+    for (size_t i = 0; i < r->data_files && !session_root(r); i++)
+        if (!strcmp(r->data_file[i], path))
+            return true;
+    if (!check_unnamed(r, path, id, e))
+        return false;
+    for (size_t i = 0; i < r->libraries && !session_root(r); i++)
+        if (!strcmp(r->library[i], path) && !is_own(path))
+            *ARRAY_ADD(r->data_file, r->data_files) = r->library[i];
+    return true;
+}
+
 static bool library_check(struct replay *r, const char *path, const struct build_id *id, struct drd_error *e)
 {
     if (session_root(r) && !root_has(&r->root, path))
         root_bring(&r->root, path, recorded_file_open(r->store, path, id));
+    char key[FILE_CACHE_KEY];
+    if (!id->length && file_cache_noted(r->store, path, key))
+        return data_file_check(r, path, id, e);
     return manifest_check_image(session_root(r), path, id, e);
 }
 

@@ -17,6 +17,8 @@ struct launch {
     bool echo;           /* what the node writes to its descriptors 1 and 2 goes to ours */
     char *const *library; /* files that its processes map after their start, beside those of the manifest */
     size_t libraries;
+    char *const *data_file; /* those of them that are no programs, and were found to have the recorded contents */
+    size_t data_files;
     bool is_other_build;  /* the program may need libraries that the recording does not name */
     bool must_confine;    /* do not start it unless it can be confined completely */
 };

@@ -24,11 +24,12 @@ bool recorded_file_is_here(struct store *s, const char *path, const struct build
     struct drd_error ignored;
     if (id->length)
         return manifest_check_image(NULL, path, id, &ignored);
-    if (strcmp(path, "/etc/ld.so.cache") != 0 && !recorded_file_is_program(path))
+    /* A run must not be able to name any file: a data file counts only if the run knows its digest. */
+    const bool is_noted = file_cache_noted(s, path, noted);
+    if (!is_noted && strcmp(path, "/etc/ld.so.cache") != 0 && !recorded_file_is_program(path))
         return false;
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    bool is_same =
-        fd >= 0 && (!file_cache_noted(s, path, noted) || (file_cache_key(fd, "", now) && !strcmp(noted, now)));
+    int fd = open(path, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
+    bool is_same = fd >= 0 && (!is_noted || (file_cache_key(fd, "", now) && !strcmp(noted, now)));
     if (fd >= 0)
         close(fd);
     return is_same;

@@ -226,6 +226,7 @@ bool session_launch(struct replay *r, struct slot *slot, struct drd_error *e)
     struct launch launch = { .manifest = &m, .stream = stream, .errors = errors,
                              .echo = r->header[root]->echo || r->options.debugger || r->options.passes_output, .root = session_root(r),
                              .stage = r->stage.path, .library = r->library, .libraries = r->libraries,
+                             .data_file = r->data_file, .data_files = r->data_files,
                              .is_other_build = r->options.other_build != NULL, .must_confine = must_confine(r) };
     bool ok = launch_program(&launch, &slot->leader, e);
     manifest_fini(&m);
@@ -584,6 +585,7 @@ void replay_destroy(struct replay *r)
         free(r->library[i]);
     free(r->library);
     free(r->library_id);
+    free(r->data_file);
     free(r->slot);
     free(r->result);
     free(r->header);

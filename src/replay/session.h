@@ -35,6 +35,8 @@ struct replay {
     char **library;                /* files that staged processes map after their start */
     struct build_id *library_id;
     size_t libraries;
+    char **data_file; /* those of them that are no programs, and were found to have the recorded contents */
+    size_t data_files;
     struct replay_result *result;  /* by index, as all below */
     struct replay_file **header;   /* NULL where not staged */
     int *wait_status;              /* -1: not seen to end */
