@@ -1,5 +1,6 @@
 #include <stdio.h>
 
+#include "cli/host_table.h"
 #include "cli/show.h"
 #include "store/missing.h"
 #include "util/json.h"
@@ -61,6 +62,7 @@ bool show_json(struct cmd_context *c, struct run_view *v, const struct census *c
     jw_put_uint(&j, "duration_ns", v->end - v->begin);
     jw_put_uint(&j, "bytes", show_file_size(v->path));
     jw_put_uint(&j, "events", census->events);
+    host_table_json(v, &j);
     jw_put_array(&j, "processes");
     for (size_t i = 0; i < v->count; i++)
         json_process(&j, v, &v->process[i]);

@@ -2,7 +2,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cli/host_table.h"
 #include "cli/show.h"
+#include "store/hosts.h"
 #include "store/missing.h"
 #include "util/term.h"
 #include "util/text.h"
@@ -151,6 +153,9 @@ bool show_text(struct cmd_context *c, struct run_view *v, const struct census *c
     if (!missing_read(v->store, &missing, &c->error))
         return false;
     print_head(v, census, c->color);
+    if (hosts_are_merged(v->store))
+        putchar('\n');
+    host_table_print(v, c->color);
     print_processes(v, c->color, helpers);
     print_missing(&missing, c->color);
     missing_fini(&missing);

@@ -38,6 +38,7 @@
 #define COMMIT_BYTES (SPOOL_POOL * SPOOL_SEGMENT / 2) /* or so many: then a node finds segments to use again */
 #define STOP_TIME (5 * SECOND)  /* from SIGTERM to SIGKILL */
 #define GRACE_TIME SECOND       /* for processes that outlive the command */
+#define INIT_GRACE_TIME (3 * SECOND) /* the same for PID 1. With STOP_TIME, less than the 10 s of `docker stop` */
 #define TICK_BUSY 2             /* ms between two looks at the spool */
 #define TICK_IDLE 20
 #define BACKLOG_MAX (128ull << 20) /* undrained bytes that make the recorder as important as its nodes */
@@ -98,6 +99,8 @@ struct recorder {
     bool world_runs, world_failed;
     uint32_t world_over;      /* release-stored by its thread */
     struct drd_error world_error;
+    bool is_init;             /* PID 1 of a container: all other processes die when it exits */
+    bool flushes;             /* in this pass: see on_pass */
     struct recorder_result *result;
 };
 
@@ -212,6 +215,8 @@ static bool visit(struct recorder *r, uint32_t process, short revents, struct dr
     enum spool_state state = spool_state(&r->spool, process);
     if (gone || (process && state != SPOOL_RUNNING && (state != SPOOL_EXECED || became_another(r, process))))
         return lane_finish(&r->lanes, process, NULL, e);
+    if (r->flushes)
+        return lane_drain(&r->lanes, process, true, e);
     if (r->portion == PACE_CHUNK)
         return lane_drain_chunk(&r->lanes, process, e);
     return r->portion == PACE_NOTHING || lane_drain(&r->lanes, process, r->starves, e);
@@ -423,7 +428,7 @@ static void signal_all(struct recorder *r, int signo)
 
 static void kill_all(struct recorder *r)
 {
-    if (r->timed_out || world_starts(r))
+    if (r->timed_out || r->is_init || world_starts(r))
         signal_all(r, SIGKILL);
     for (size_t i = 0; i < r->children; i++)
         child_signal(&r->child[i], SIGKILL);
@@ -443,7 +448,10 @@ static void stage_step(struct recorder *r)
         if (late && !r->killed)
             kill_all(r);
         if (r->command ? !r->command->running && !world_lives(r) : !nodes_run(r) && !world_lives(r)) {
-            signal_nodes(r, SIGTERM);
+            if (r->is_init) /* a shell as the entry point passes no signal on to its server */
+                signal_all(r, SIGTERM);
+            else
+                signal_nodes(r, SIGTERM);
             enter(r, STAGE_STOPPING, STOP_TIME);
         }
     }
@@ -451,9 +459,9 @@ static void stage_step(struct recorder *r)
         if (late && !r->killed)
             kill_all(r);
         if (!nodes_run(r))
-            enter(r, STAGE_GRACE, GRACE_TIME);
+            enter(r, STAGE_GRACE, r->is_init ? INIT_GRACE_TIME : GRACE_TIME);
     }
-    if (r->stage == STAGE_GRACE && late && r->timed_out && !r->killed) {
+    if (r->stage == STAGE_GRACE && late && (r->timed_out || r->is_init) && !r->killed) {
         kill_all(r);
         r->deadline = now + GRACE_TIME;
         late = false;
@@ -471,6 +479,8 @@ static uint32_t on_pass(void *context)
     uint64_t now = uv_hrtime(), before = r->lanes.drained;
     uint32_t actives = r->actives;
     r->worker_tid = (pid_t)syscall(SYS_gettid);
+    /* A container that is killed takes its spool with it, so each commit there stores all that was recorded. */
+    r->flushes = now >= r->next_commit && !r->options->world && (r->is_init || getppid() == 1);
     mind_backlog(r);
     bool ok = drain(r, &r->work_error);
     uint32_t starved = __atomic_load_n(&r->spool.run->starved, __ATOMIC_ACQUIRE);
@@ -503,6 +513,17 @@ static void hear_worker(struct recorder *r)
         give_up(r, &r->work_error);
 }
 
+/* PID 1 inherits every orphan. The recorder's own children are left to child_reap. */
+static void orphans_reap(const struct recorder *r)
+{
+    for (;;) {
+        siginfo_t ended = {.si_pid = 0};
+        if (waitid(P_ALL, 0, &ended, WEXITED | WNOHANG | WNOWAIT) || !ended.si_pid || is_child(r, ended.si_pid))
+            return;
+        waitpid(ended.si_pid, NULL, WNOHANG);
+    }
+}
+
 /* Stages go on while the worker works; it is let finish before the end. */
 static void on_tick(uv_timer_t *timer)
 {
@@ -510,6 +531,8 @@ static void on_tick(uv_timer_t *timer)
     hear_worker(r);
     for (size_t i = 0; i < r->children; i++)
         child_reap(&r->child[i]);
+    if (r->is_init)
+        orphans_reap(r);
     bool asked = r->control && control_step(r->control);
     stage_step(r);
     if (r->stage == STAGE_OVER) {
@@ -894,6 +917,7 @@ bool recorder_run(const struct recorder_options *options, struct recorder_result
 {
     struct recorder r = {.options = options, .result = result, .signal_fd = -1, .interval = TICK_BUSY, .directory = -1};
     r.spool.lock = -1;
+    r.is_init = getpid() == 1 && !options->world;
     memset(result, 0, sizeof *result);
     char other[PATH_MAX];
     if (inside_spool(other))

@@ -154,6 +154,9 @@ bool session_manifest(struct replay *r, size_t index, struct manifest *m, struct
     if (ok)
         linked_stage(&r->stage, r->store, event.raw.data, event.raw.length);
     stream_close(st);
+    root_choose(&r->root, r->store, r->process[index].number);
+    if (ok && r->root.tree)
+        session_pack(r, &(struct drd_error){0}); /* if it fails, so does the check of the files */
     m->root = session_root(r);
     r->by_loader = manifest_by_loader(m);
     if (ok && !m->root)

@@ -18,6 +18,7 @@
 #include "replay/recorded_by.h"
 #include "store/carried.h"
 #include "store/file_cache.h"
+#include "store/hosts.h"
 #include "store/mask.h"
 #include "store/pack.h"
 #include "util/alloc.h"
@@ -108,7 +109,7 @@ static int open_packed(struct packing *p, const char *path, const char *id)
     int fd = memfd_create("drd-object", MFD_CLOEXEC);
     if (fd < 0)
         return fd;
-    bool found = pack_extract_path(p->run, path, id, fd, &ignored) > 0 || carried_extract(p->run, strrchr(path, '/') + 1, fd, &ignored) > 0;
+    bool found = pack_extract_path(p->run, path, id, fd, &ignored) > 0 || carried_extract(p->run, strrchr(path, '/') + 1, id, fd, &ignored) > 0;
     if (found && !fchmod(fd, 0755))
         return fd;
     close(fd);
@@ -219,9 +220,23 @@ static bool put_symbols(struct packing *p, const struct build_id *id, struct drd
 
 /* ---- all of it ---- */
 
+/* The hosts of a merged run that have files of their own keep them. */
+static bool put_trees(struct packing *p, struct drd_error *e)
+{
+    struct pack_file *list;
+    size_t count;
+    bool ok = pack_files(p->run, &list, &count, e);
+    for (size_t i = 0; ok && i < count; i++) {
+        if (!strncmp(list[i].path, HOST_TREES, strlen(HOST_TREES)))
+            ok = pack_add_from(p->pack, list[i].path, p->run, &list[i], e);
+    }
+    pack_files_free(list, count);
+    return ok;
+}
+
 static bool put_all(struct packing *p, struct drd_error *e)
 {
-    bool ok = put_loader_files(p, e);
+    bool ok = put_loader_files(p, e) && put_trees(p, e);
     for (size_t i = 0; ok && i < p->files; i++)
         ok = put_file(p, &p->file[i], e) && (!p->options->symbols || put_symbols(p, &p->file[i].id, e));
     return ok;

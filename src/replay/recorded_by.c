@@ -63,14 +63,17 @@ bool recorded_by_lost_command(struct store *s, const struct store_process *p)
 }
 
 /* Laid out once for all processes. False: the run carries none. */
-static bool lay_out(struct store *s, const struct stage *stage, const char *name, char path[PATH_MAX],
-                    struct drd_error *e)
+static bool lay_out(struct store *s, const struct stage *stage, const char *name, const struct build_id *id,
+                    char path[PATH_MAX], struct drd_error *e)
 {
-    snprintf(path, PATH_MAX, "%.4000s/%s", stage->path, name);
+    char build[2 * BUILD_ID_MAX + 1] = "";
+    if (id->length)
+        build_id_text(id, build, sizeof build);
+    snprintf(path, PATH_MAX, "%.3800s/%s.%s", stage->path, build, name);
     int fd = *stage->path ? open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0700) : -1;
     if (fd < 0)
         return errno == EEXIST;
-    int written = carried_extract(s, name, fd, e);
+    int written = carried_extract(s, name, build, fd, e);
     close(fd);
     if (written <= 0)
         unlink(path);
@@ -89,7 +92,7 @@ bool recorded_by_find(struct manifest *m, struct store *s, const struct stage *s
             continue;
         if (manifest_check_image(m->root, o->path, &o->id, &missing))
             snprintf(path, sizeof path, "%s%s", m->root ? m->root : "", o->path);
-        else if (lay_out(s, stage, "drd_loader", path, &missing))
+        else if (lay_out(s, stage, "drd_loader", &o->id, path, &missing))
             o->id.length = 0; /* it is as it was */
         else
             continue; /* the check of all files says what is missing */

@@ -13,6 +13,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "store/hosts.h"
 #include "store/pack.h"
 
 /* ---- laying it out ---- */
@@ -179,6 +180,20 @@ static bool files_make(const char *directory, struct store *s, const struct pack
     return true;
 }
 
+static void tree_enter(struct root *root)
+{
+    root->path[root->length] = 0;
+    if (root->length && root->tree)
+        snprintf(root->path + root->length, sizeof root->path - root->length, HOST_TREE, root->tree);
+}
+
+void root_choose(struct root *root, struct store *s, uint32_t process)
+{
+    const struct host *host = host_of(s, process);
+    root->tree = host ? host->tree : 0;
+    tree_enter(root);
+}
+
 int root_make(struct root *root, const struct stage *stage, struct store *s, bool always, bool is_entered, struct drd_error *e)
 {
     struct pack_file *list;
@@ -193,8 +208,8 @@ int root_make(struct root *root, const struct stage *stage, struct store *s, boo
     for (size_t i = 0; i < count && ok; i++)
         ok = second_name_make(root->path, list[i].path, e);
     pack_files_free(list, count);
-    if (!ok)
-        root->path[0] = 0;
+    root->length = ok ? strlen(root->path) : 0;
+    tree_enter(root);
     return ok ? 1 : -1;
 }
 

@@ -12,7 +12,12 @@
 
 struct root {
     char path[PATH_MAX]; /* "": there is none, and files are where their paths say */
+    size_t length;       /* of the directory that holds all trees */
+    uint32_t tree;
 };
+
+/* From now on the root is that of this process. It matters if the hosts of a merged run packed different files. */
+void root_choose(struct root *root, struct store *s, uint32_t process);
 
 /* Lay out all packed files of the run below the stage, and where programs are to enter it, see whether this machine lets them. 1: done,
  * 0: the run is no pack, and `always` is false, -1: error. */

@@ -86,6 +86,7 @@ bool session_scan(struct replay *r, size_t index, uint64_t *fork_end, struct drd
     char path[sizeof r->stage.path + 32];
     struct scan scan = { .replay = r, .error = e };
     size_t length = REPLAY_HEADER + r->header[index]->bytes;
+    root_choose(&r->root, r->store, r->process[index].number);
     stage_file(&r->stage, r->process[index].number, "", path, sizeof path);
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     uint8_t *map = fd < 0 ? MAP_FAILED : mmap(NULL, length, PROT_READ, MAP_SHARED, fd, 0);

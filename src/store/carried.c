@@ -2,6 +2,7 @@
 
 #include <elf.h>
 #include <fcntl.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -142,16 +143,47 @@ static void *content(struct store *s, sqlite3_stmt *row, size_t *size, struct dr
     return NULL;
 }
 
-int carried_extract(struct store *s, const char *name, int fd, struct drd_error *e)
+/* 1: *row is a statement for the file, of that build if the run has several. 0: the run carries nothing. -1: error. */
+static int row_select(struct store *s, const char *name, const char *build_id, sqlite3_stmt **row, struct drd_error *e)
 {
-    size_t size;
     int there = pack_is_table(s, "carried", e);
     if (there <= 0)
         return there;
-    sqlite3_stmt *st = store_prepare(s, "SELECT size, digest, data FROM carried WHERE name = ?1", e);
-    if (!st)
+    *row = store_prepare(s, "SELECT size, digest, data FROM carried WHERE name IN (?1, ?1 || '.' || ?2)", e);
+    if (!*row)
         return -1;
-    sqlite3_bind_text(st, 1, name, -1, SQLITE_STATIC);
+    sqlite3_bind_text(*row, 1, name, -1, SQLITE_STATIC);
+    sqlite3_bind_text(*row, 2, build_id, -1, SQLITE_STATIC);
+    return 1;
+}
+
+bool carried_add_from(struct store *to, struct store *from, const char *name, const char *build_id, struct drd_error *e)
+{
+    char both[512];
+    size_t size;
+    sqlite3_stmt *st;
+    int there = row_select(from, name, build_id, &st, e);
+    if (there <= 0)
+        return there == 0;
+
+    bool ok = true;
+    if (sqlite3_step(st) == SQLITE_ROW) {
+        void *data = content(from, st, &size, e);
+        snprintf(both, sizeof both, "%s.%s", name, build_id);
+        ok = data && store_execute(to, table, e) && row_put_whole(to, both, data, size, sqlite3_column_blob(st, 1), e);
+        free(data);
+    }
+    sqlite3_finalize(st);
+    return ok;
+}
+
+int carried_extract(struct store *s, const char *name, const char *build_id, int fd, struct drd_error *e)
+{
+    size_t size;
+    sqlite3_stmt *st;
+    int there = row_select(s, name, build_id, &st, e);
+    if (there <= 0)
+        return there;
     int result = sqlite3_step(st) == SQLITE_ROW;
     void *data = result ? content(s, st, &size, e) : NULL;
     if (result && !data)

@@ -41,7 +41,8 @@ struct host {
     uint32_t tree;            /* not 0: its packed files conflict with those of another host, and are below HOST_TREE */
 };
 
-#define HOST_TREE "/.hosts/%u"
+#define HOST_TREES "/.hosts/"
+#define HOST_TREE HOST_TREES "%u"
 
 /* The list belongs to the store. A run that was not merged has no hosts. store_process.host counts them from 1. */
 bool hosts_read(struct store *s, const struct host **list, size_t *count, struct drd_error *e);

@@ -91,7 +91,7 @@ static void secret_add(struct mask *m, const char *name, size_t name_length, con
         return;
 
     char head[MASK_VALUE_LEAST + 1];
-    snprintf(head, sizeof head, "MASK%04x", (unsigned)(XXH3_64bits(name, name_length) & 0xffff));
+    snprintf(head, sizeof head, MASK_PREFIX "%04x", (unsigned)(XXH3_64bits(name, name_length) & 0xffff));
     struct secret *s = ARRAY_ADD(m->secret, m->count);
     *s = (struct secret){.name = xstrndup(name, name_length), .placeholder = xmalloc(length), .length = length};
     s->is_in_run = m->holds_values;

@@ -10,6 +10,8 @@
 
 #define MASKED_FACT "masked" /* one line "LENGTH NAME" per variable */
 
+#define MASK_PREFIX "MASK" /* of every placeholder */
+
 /* A shorter value, such as "true" or "1", would match everywhere. */
 #define MASK_VALUE_LEAST 8
 

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "store/carried.h"
+#include "store/hosts.h"
 #include "store/internal.h"
 #include "store/objects.h"
 #include "util/alloc.h"
@@ -341,13 +342,52 @@ bool pack_extract(struct store *s, const struct pack_file *f, int fd, struct drd
     return ok;
 }
 
+/* The content as it is compressed. 1: copied, 0: `from` has it in objects/, -1: error. */
+static int object_copy(struct store *s, struct store *from, const struct pack_file *f, struct drd_error *e)
+{
+    int found = pack_is_table(from, "packed_object", e);
+    if (found <= 0)
+        return found;
+    sqlite3_stmt *get = store_prepare(from, "SELECT digest, size, data FROM packed_object WHERE digest = ?1", e);
+    sqlite3_stmt *put = get ? store_prepare(s, "INSERT INTO packed_object VALUES(?1, ?2, ?3)", e) : NULL;
+    if (put)
+        sqlite3_bind_blob(get, 1, f->digest, SHA256_SIZE, SQLITE_STATIC);
+    found = put ? step(from, get, e) : -1;
+    for (int i = 0; found > 0 && i < 3; i++)
+        sqlite3_bind_value(put, 1 + i, sqlite3_column_value(get, i));
+    if (found > 0 && step(s, put, e) < 0)
+        found = -1;
+    sqlite3_finalize(put);
+    sqlite3_finalize(get);
+    return found;
+}
+
+bool pack_add_from(struct store *s, const char *path, struct store *from, const struct pack_file *f, struct drd_error *e)
+{
+    int is_there = object_exists(s, f->digest, e);
+    if (!is_there)
+        is_there = object_copy(s, from, f, e);
+    if (is_there)
+        return is_there > 0 && file_put(s, path, f->executable, f->size, f->digest, f->build_id, e);
+
+    uint64_t stored;
+    int fd = memfd_create("drd-object", MFD_CLOEXEC);
+    if (fd < 0)
+        return error_set_errno(e, DRD_EXIT_FATAL, "memfd_create");
+    fchmod(fd, f->executable ? 0755 : 0644);
+    bool ok = pack_extract(from, f, fd, e) && pack_add(s, path, fd, f->build_id, &stored, e);
+    close(fd);
+    return ok;
+}
+
 int pack_extract_path(struct store *s, const char *path, const char *build_id, int fd, struct drd_error *e)
 {
     struct pack_file f = { 0 };
     int found = pack_is_table(s, "packed_file", e);
     if (found <= 0)
         return found;
-    sqlite3_stmt *st = store_prepare(s, "SELECT " FILE_COLUMNS " FROM packed_file WHERE path = ?1 AND build_id = ?2", e);
+    sqlite3_stmt *st = store_prepare(s, "SELECT " FILE_COLUMNS " FROM packed_file WHERE build_id = ?2 AND (path = ?1 OR"
+                                        " (?2 <> '' AND path GLOB '" HOST_TREES "*' AND substr(path, -length(?1)) = ?1))", e);
     if (!st)
         return -1;
     sqlite3_bind_text(st, 1, path, -1, SQLITE_STATIC);

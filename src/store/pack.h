@@ -35,6 +35,9 @@ bool pack_tables(struct store *s, struct drd_error *e);
 /* Put the file that is open as `fd` in as `path`. `stored` gets the bytes that it takes, 0 if its content was there before. */
 bool pack_add(struct store *s, const char *path, int fd, const char *build_id, uint64_t *stored, struct drd_error *e);
 
+/* The same for a packed file of another run. */
+bool pack_add_from(struct store *s, const char *path, struct store *from, const struct pack_file *file, struct drd_error *e);
+
 /* A path has one file in a pack. Another build that stood there too goes by this name: "/kept/BUILD-ID/PATH". */
 void pack_second_path(const char *path, const char *build_id, char *out, size_t size);
 

@@ -115,6 +115,10 @@ prints notes 0 "$drd" notes --json @
 prints gc 0 "$drd" gc --json --dry-run --keep 1
 prints pack 0 "$drd" pack --json -o packed.drdpack @
 prints unpack 0 env DRD_STORE="$scratch/other" "$drd" unpack --json packed.drdpack
+expect 0 "$drd" record -o host1.drd -- true
+expect 0 "$drd" record -o host2.drd -- true
+prints merge 0 "$drd" merge --json --force -o merged.drd host1.drd host2.drd
+prints show 0 "$drd" show --json merged.drd
 prints triage 1 "$drd" triage --json --no-source "$traces"
 
 # The check can fail.

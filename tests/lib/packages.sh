@@ -36,6 +36,8 @@ PACKAGES_TESTS="$PACKAGES_TESTS libraft-dev openvswitch-common python3-minimal p
     libxml2-utils jq gdb git"
 # etcd-server starts a server of its own, which the tests leave alone: `service etcd stop` ends it.
 PACKAGES_TESTS="$PACKAGES_TESTS etcd-server etcd-client golang-etcd-server-dev"
+# Networks of namespaces, with address translation.
+PACKAGES_TESTS="$PACKAGES_TESTS iproute2 nftables"
 # Another libc, which the tiny programs are linked with once more.
 PACKAGES_TESTS="$PACKAGES_TESTS musl-tools"
 # Clusters on dqlite and on hashicorp/raft.

@@ -25,6 +25,7 @@ static const struct arrow {
     {"simulate", "record replay store trace"},
     {"protocol", "store trace"},
     {"protocol/adapters", "protocol store trace"},
+    {"merge", "protocol store trace"},
     {"raft", "protocol store trace"},
     {"raft/rules", "raft protocol store trace"},
     {"history", "raft protocol store trace"},

@@ -1,0 +1,106 @@
+/* The programs, libraries and loaders that the recordings carry. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "merge/state.h"
+#include "store/carried.h"
+#include "store/file_cache.h"
+#include "store/objects.h"
+#include "store/pack.h"
+#include "util/alloc.h"
+#include "util/text.h"
+
+struct file_list {
+    struct pack_file *file; /* in order of path */
+    size_t count;
+};
+
+/* A replay takes these from the stream and from table `carried`, so hosts may differ in them. */
+static bool is_replaceable(const char *path)
+{
+    return !strcmp(path, "/etc/ld.so.cache") || !strcmp(text_base_name(path), "drd_loader");
+}
+
+static char *path_in_tree(uint32_t tree, const char *path)
+{
+    return tree ? xasprintf(HOST_TREE "%s", tree, path) : xstrdup(path);
+}
+
+static int by_path(const void *path, const void *file)
+{
+    return strcmp(path, ((const struct pack_file *)file)->path);
+}
+
+static bool tree_conflicts(const struct file_list *merged, uint32_t tree, const struct file_list *own)
+{
+    bool conflicts = false;
+    for (size_t i = 0; i < own->count && merged->count && !conflicts; i++) {
+        char *path = path_in_tree(tree, own->file[i].path);
+        const struct pack_file *there = bsearch(path, merged->file, merged->count, sizeof *merged->file, by_path);
+        conflicts =
+            there && !is_replaceable(own->file[i].path) && memcmp(there->digest, own->file[i].digest, SHA256_SIZE) != 0;
+        free(path);
+    }
+    return conflicts;
+}
+
+/* During a rolling upgrade, hosts have different builds at one path. A host joins the first tree that it agrees with.
+ */
+static bool packed_add(struct recording *r, struct store *in, struct store *out, struct drd_error *e)
+{
+    struct file_list own = {0}, merged = {0};
+    bool ok = pack_files(in, &own.file, &own.count, e) && pack_files(out, &merged.file, &merged.count, e);
+    if (ok && own.count && !merged.count)
+        ok = pack_tables(out, e);
+    while (ok && tree_conflicts(&merged, r->host.tree, &own))
+        r->host.tree++;
+
+    for (size_t i = 0; ok && i < own.count; i++) {
+        char *path = path_in_tree(r->host.tree, own.file[i].path);
+        ok = pack_add_from(out, path, in, &own.file[i], e);
+        free(path);
+    }
+    pack_files_free(own.file, own.count);
+    pack_files_free(merged.file, merged.count);
+    return ok;
+}
+
+static bool digest_add(const struct merge *m, const struct recording *r, struct store *out, const char *path,
+                       const char *key, struct drd_error *e)
+{
+    char known[FILE_CACHE_KEY];
+    const bool is_lost = file_cache_noted(out, path, known) && strcmp(known, key) != 0 && !r->host.tree;
+    if (is_lost && !is_replaceable(path))
+        merge_warn(m, "%s ran another build of %s than an earlier run; to replay both, merge their packs (drd pack)",
+                   r->input->path, path);
+    return file_cache_note(out, path, key, e);
+}
+
+/* The digests of files that have no build-id. */
+static bool digests_add(const struct merge *m, const struct recording *r, struct store *in, struct store *out,
+                        struct drd_error *e)
+{
+    const int is_there = pack_is_table(in, "kept_file", e);
+    if (is_there <= 0)
+        return is_there == 0;
+
+    sqlite3_stmt *st = store_prepare(in, "SELECT path, key FROM kept_file", e);
+    bool ok = st != NULL;
+    while (ok && sqlite3_step(st) == SQLITE_ROW) {
+        const char *path = (const char *)sqlite3_column_text(st, 0);
+        const char *key = (const char *)sqlite3_column_text(st, 1);
+        ok = !path || !key || digest_add(m, r, out, path, key, e);
+    }
+    sqlite3_finalize(st);
+    return ok;
+}
+
+bool merged_files_add(struct merge *m, struct recording *r, struct store *in, struct store *out, struct drd_error *e)
+{
+    /* The run of a store directory has its loader outside the file. A copy of that file is still worth merging. */
+    struct drd_error lost = {0};
+    if (!carried_add_from(out, in, "drd_loader", r->loader, &lost))
+        merge_warn(m, "%s; replay needs the same build of DRD", lost.message);
+    return packed_add(r, in, out, e) && digests_add(m, r, in, out, e);
+}
