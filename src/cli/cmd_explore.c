@@ -19,6 +19,7 @@
 #define RECOVERY_STANDARD 30 /* seconds: two elections with the longest default timeouts, those of Consul */
 
 static const char *known, *seeds, *duration, *keep, *model, *until, *shard, *output, *merge;
+static const char *holds;
 static bool faults, resume;
 static int64_t jobs, runs, first, recovery = RECOVERY_STANDARD;
 
@@ -30,6 +31,8 @@ static const struct args_option options[] = {
       "stop at the first failure, violation, or cause of one class such as T07", &until},
     {ARGS_INT, 0, "first", "SEED", "start with this seed (default: 1)", &first},
     {ARGS_INT, 'j', "jobs", "N", "run N at a time (default: one per processor)", &jobs},
+    {ARGS_CHOICE, 0, "holds", "mixed|none|short|long",
+      "delay threads at random lines (default: mixed; none with --seeds)", &holds},
     {ARGS_FLAG, 'f', "faults", NULL, "inject random faults, using the built-in model", &faults},
     {ARGS_STRING, 'm', "model", "FILE", "inject random faults, using the model in FILE", &model},
     {ARGS_SECONDS, 0, "recover-within", "SECONDS", "fail if the cluster stalls this long after the last fault; 0: never (default: 30)", &recovery},
@@ -120,6 +123,7 @@ static bool options_read(struct search_options *o, struct drd_error *e)
         return false;
     o->runs = runs ? (uint64_t)runs : duration || seeds ? 0 : RUNS_STANDARD;
     o->first = (uint64_t)first;
+    o->holds = holds || seeds ? holds : "mixed";
     o->jobs = jobs ? (unsigned)(jobs < EXPLORE_JOBS ? jobs : EXPLORE_JOBS) : (unsigned)sysconf(_SC_NPROCESSORS_ONLN);
     return model_look(o, e);
 }

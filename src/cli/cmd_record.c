@@ -2,26 +2,38 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/random.h>
 #include <unistd.h>
 
 #include "cli/cmd.h"
 #include "cli/keep_failure.h"
 #include "cli/next.h"
+#include "cli/record_series.h"
 #include "cli/run_view.h"
 #include "record/plain.h"
 #include "record/recorder.h"
 #include "store/passed.h"
 #include "trace/spool.h"
 #include "util/text.h"
+#include "util/workers.h"
+
+#define RUNS_STANDARD 1000
+#define NO_NUMBER INT64_MIN
 
 static const char *output, *procfile, *keep = "always";
 static struct args_list nodes, only, masked;
 static uint64_t max_size;
 static int64_t timeout; /* ms */
-static bool strict, no_pack, no_mask;
+static bool strict, no_pack, no_mask, chaos, until_failure;
+static int64_t seed = NO_NUMBER, runs = NO_NUMBER, jobs = NO_NUMBER;
 
 static const struct args_option options[] = {
     {ARGS_STRING, 'o', "output", "FILE", "write the run to FILE (default: into .drd/, as @)", &output},
+    {ARGS_FLAG, 0, "chaos", NULL, "delay threads at random lines, to make rare failures frequent", &chaos},
+    {ARGS_INT, 0, "seed", "N", "with --chaos, repeat the delays of this seed", &seed},
+    {ARGS_FLAG, 0, "until-failure", NULL, "repeat CMD until it fails", &until_failure},
+    {ARGS_INT, 0, "runs", "N", "repeat CMD N times (default with --until-failure: 1000)", &runs},
+    {ARGS_INT, 'j', "jobs", "N", "when repeating, run N at a time (default: 1)", &jobs},
     {ARGS_LIST, 0, "node", "NAME=CMD",
       "start this node, prefix its output, and stop it at the end (repeatable)", &nodes},
     {ARGS_STRING, 0, "procfile", "FILE", "read nodes from FILE, one \"name: command\" per line", &procfile},
@@ -141,13 +153,60 @@ static void put_aside(const struct recorder_options *o, struct recorder_result *
     result->kept = false;
 }
 
-static int run(struct cmd_context *c)
+static bool is_series(void)
+{
+    return until_failure || runs != NO_NUMBER;
+}
+
+static bool series_options_fit(struct cmd_context *c)
+{
+    if (seed != NO_NUMBER && (!chaos || seed < 0))
+        return error_set(&c->error, DRD_EXIT_USAGE, "--seed needs --chaos and a number of at least 0");
+    if (runs != NO_NUMBER && runs < 1)
+        return error_set(&c->error, DRD_EXIT_USAGE, "--runs expects a number of at least 1");
+    if (jobs != NO_NUMBER && (jobs < 1 || !is_series()))
+        return error_set(&c->error, DRD_EXIT_USAGE, "--jobs needs --runs or --until-failure, and a number of at least 1");
+    if (is_series() && !c->argc)
+        return error_set(&c->error, DRD_EXIT_USAGE, "nothing to repeat: give a command after --");
+    return true;
+}
+
+static uint64_t seed_choose(void)
+{
+    uint32_t random = 0;
+    if (seed != NO_NUMBER)
+        return (uint64_t)seed;
+    return (getrandom(&random, sizeof random, 0) > 0 ? random : (uint32_t)getpid()) % 1000000;
+}
+
+static int run_series(struct cmd_context *c)
+{
+    struct refs_entry entry = {0};
+    struct record_series series = {
+        .is_in_store = !output, .until_failure = until_failure, .packs = !strcmp(keep, "failure") && !no_pack,
+        .has_chaos = chaos, .is_seed_given = seed != NO_NUMBER, .seed = seed_choose(),
+        .runs = runs == NO_NUMBER ? RUNS_STANDARD : (uint64_t)runs, .jobs = 1,
+    };
+    if (jobs != NO_NUMBER)
+        series.jobs = jobs < WORKERS_MOST ? (unsigned)jobs : WORKERS_MOST;
+    const int status = read_options(c, &series.recorder, &entry) ? record_series_run(&series, &c->error) : 0;
+    node_list_fini(&series.recorder.nodes);
+    return c->error.exit_code ? cmd_failed(c) : status;
+}
+
+static int run_once(struct cmd_context *c)
 {
     struct recorder_options o = {0};
     struct recorder_result result = {0};
     struct refs_entry entry = {0};
     char passing[PATH_MAX] = "";
-    bool ok = read_options(c, &o, &entry) && recorder_run(&o, &result, &c->error);
+    bool ok = read_options(c, &o, &entry);
+    if (chaos)
+        o.holds = record_chaos_holds(seed_choose());
+    ok = ok && recorder_run(&o, &result, &c->error);
+    if (ok && chaos)
+        fprintf(stderr, "drd: the run had %s holds; repeat them with --chaos --seed %llu\n", schedule_kind_name(o.holds.kind),
+                (unsigned long long)o.holds.seed);
     if (!ok && c->error.exit_code != DRD_EXIT_USAGE && (int)c->error.exit_code != 127 && (int)c->error.exit_code != 126)
         run_unrecorded(c, &o, result.cannot_write);
     if (ok && result.kept && !output && !strcmp(keep, "failure") && result.exit_code == 0)
@@ -164,6 +223,15 @@ static int run(struct cmd_context *c)
     return ok ? result.exit_code : cmd_failed(c);
 }
 
+static int run(struct cmd_context *c)
+{
+    if (!series_options_fit(c))
+        return cmd_failed(c);
+    if (chaos || is_series())
+        record_defeat_go_cache();
+    return is_series() ? run_series(c) : run_once(c);
+}
+
 const struct drd_command cmd_record = {
     .name = "record",
     .summary = "record a command and every process that it starts",
@@ -172,7 +240,8 @@ const struct drd_command cmd_record = {
     .max = -1,
     .flags = CMD_COMMAND | CMD_DRIVES,
     .options = options,
-    .help = "Records CMD and exits with its status.\n"
+    .help = "Records CMD and exits with its status. With --runs or --until-failure, keeps the\n"
+            "first failing run and a passing run, and exits with 1 if a run failed.\n"
             "\n"
             "Set DRD_NODE in a process's environment to name it as a node. A process that\n"
             "starts later with the same name is a restart of that node. Other processes are\n"

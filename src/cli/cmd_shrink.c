@@ -223,8 +223,8 @@ const struct drd_command cmd_shrink = {
     .max = 1,
     .flags = CMD_JSON | CMD_DRIVES,
     .options = options,
-    .help = "Ends the run soon after its failure. Then removes faults, terms, idle time,\n"
-            "client requests and overrides, as long as the run fails with the same\n"
+    .help = "Ends the run soon after its failure. Then removes holds, faults, terms, idle\n"
+            "time, client requests and overrides, as long as the run fails with the same\n"
             "fingerprint. Ctrl-C stops and keeps the smallest run so far.\n"
             "\n"
             "Exit status: 0 done, 5 RUN did not fail, 125 RUN cannot be simulated again or\n"

@@ -221,7 +221,17 @@ static void put_named(const struct trace_event *e, int quote, FILE *out)
         break;
     case TRACE_CONTENT: put_content(e, out); break;
     case TRACE_COMMON: fprintf(out, "object %" PRId64 " is shared with process %" PRId64, e->field[0], e->field[1]); break;
+    case TRACE_HOLD:
+        fputs(e->field[0] == HOLD_SPIN ? "waits in a loop; other threads run for " : "hold for ", out);
+        put_duration(e->field[1], out);
+        if (e->field_bytes[2].length)
+            put_words(e, " at ", 2, PATH_QUOTE, out);
+        break;
     case TRACE_INTERRUPTED:
+        if (e->field[5]) {
+            fprintf(out, "interrupted at 0x%" PRIx64, (uint64_t)e->field[2]);
+            break;
+        }
         if (e->field[4]) {
             fprintf(out, "interrupted after %" PRId64 " instructions", e->field[4]);
             break;

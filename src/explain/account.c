@@ -18,7 +18,7 @@
 #define OTHERS_NAMED 10
 #define EVENTS_MOST 3000000 /* what is read once more in a few seconds */
 
-static void name_event(const struct conclusion_run *run, uint32_t process, uint64_t sequence, char *out, size_t size)
+void account_name_event(const struct conclusion_run *run, uint32_t process, uint64_t sequence, char *out, size_t size)
 {
     const struct store_process *p = store_process_find(run->process, run->processes, process);
     *out = '\0';
@@ -246,14 +246,14 @@ static void tell_end(struct account *a, const struct conclusion *c, const struct
     const bool is_sudden = end.end == FAILURE_END_SIGNAL && end.status != SIGABRT;
     if (error && (!is_sudden || error->severity == INCIDENT_FATAL)) {
         text_copy(error->text, said, sizeof said);
-        name_event(run, error->last.process, error->last.sequence, event, sizeof event);
+        account_name_event(run, error->last.process, error->last.sequence, event, sizeof event);
     } else {
         error = NULL;
         if (p == c->crashed)
             text_copy(c->said, said, sizeof said);
         else
             ends_reason(run->store, p, said, sizeof said);
-        name_event(run, p->number, p->events ? p->events - 1 : 0, event, sizeof event);
+        account_name_event(run, p->number, p->events ? p->events - 1 : 0, event, sizeof event);
     }
 
     const char *message = a->item ? a->item->message : "";
@@ -277,7 +277,7 @@ static void tell_others(struct account *a, const struct conclusion_run *run)
         char event[96];
         if (item == a->item || !item->test[0] || others++ >= OTHERS_NAMED)
             continue;
-        name_event(run, item->process, item->event, event, sizeof event);
+        account_name_event(run, item->process, item->event, event, sizeof event);
         struct account_line *l = account_add_line(a, "", event);
         if (l)
             account_item(item, l->text, sizeof l->text);
@@ -296,7 +296,7 @@ static void tell_disk(struct account *a, const struct conclusion_run *run)
         char event[96];
         if (!i->is_server || !incident_is_disk_error(i->error))
             continue;
-        name_event(run, i->at.process, i->at.sequence, event, sizeof event);
+        account_name_event(run, i->at.process, i->at.sequence, event, sizeof event);
         struct account_line *l = account_add_line(a, "", event);
         if (l)
             incident_words(i, l->text, sizeof l->text);
@@ -411,7 +411,7 @@ static void choose_reason(struct account *a, const struct conclusion_run *run)
         (struct failure_item){.kind = FAILURE_LOG, .process = error->last.process, .event = error->last.sequence};
     text_copy(error->text, a->reason.message, sizeof a->reason.message);
     a->item = &a->reason;
-    name_event(run, a->item->process, a->item->event, a->event, sizeof a->event);
+    account_name_event(run, a->item->process, a->item->event, a->event, sizeof a->event);
 }
 
 /* A server's own message has a row among the incidents. The last row is then the end of the command. */
@@ -433,7 +433,7 @@ static void make_last_row(struct account *a, const struct conclusion *c, const s
                      end->end == FAILURE_END_SIGNAL ? "is killed by signal %d" : "exits with status %d", end->status);
         snprintf(a->end.text, sizeof a->end.text, "the command %s", how);
         if (end->process)
-            name_event(run, end->process, end->event, a->end.event, sizeof a->end.event);
+            account_name_event(run, end->process, end->event, a->end.event, sizeof a->end.event);
         const uint64_t finish = store_processes_begin(run->process, run->processes) + a->failure->duration;
         a->end.time = a->failure->duration ? finish : c->end;
     }
@@ -500,9 +500,9 @@ struct account *account_make(struct conclusion *c, const struct conclusion_run *
     choose_item(a, c);
     const struct failure_ending *end = &c->failure.command;
     if (a->item)
-        name_event(run, a->item->process, a->item->event, a->event, sizeof a->event);
+        account_name_event(run, a->item->process, a->item->event, a->event, sizeof a->event);
     else if (end->process)
-        name_event(run, end->process, end->event, a->event, sizeof a->event);
+        account_name_event(run, end->process, end->event, a->event, sizeof a->event);
     if (c->verdict.finding && !account_is_telling(a) && !(wanted & CONCLUSION_UNSHOWN))
         return a;
     a->incidents = conclusion_incidents(c, run);
@@ -514,6 +514,7 @@ struct account *account_make(struct conclusion *c, const struct conclusion_run *
         add_source(a, run);
     compare(a, c, run, wanted);
     tell_source(a);
+    holds_tell(a, c, run);
     tell_answers(a);
     tell_passing(a);
     return a;

@@ -6,6 +6,7 @@
 
 #include <limits.h>
 
+#include "explain/holds.h"
 #include "explain/key_events.h"
 #include "failure/failure.h"
 #include "replay/frames.h"
@@ -54,6 +55,7 @@ struct account {
     const struct incidents *incidents; /* of the conclusion; NULL: they were not read */
     struct key_events timeline;
     struct key_event end; /* the failure, as the last row of the timeline */
+    struct account_holds holds;
     char command[256];
     char event[96]; /* of the words, else the last one of who ended */
     struct replay_frame frame[ACCOUNT_FRAMES];
@@ -70,6 +72,7 @@ bool account_reads_again(const struct conclusion_run *run);
 /* `wanted`: enum conclusion_part. With CONCLUSION_SOURCE the process is re-driven to the event where its stack tells
  * more than its words. */
 struct account *account_make(struct conclusion *c, const struct conclusion_run *run, unsigned wanted);
+void account_name_event(const struct conclusion_run *run, uint32_t process, uint64_t event, char *out, size_t size);
 void account_free(struct account *a); /* accepts NULL */
 
 /* Was the command seen to end, and well? Not in a run whose recorder was killed. Accepts NULL. */

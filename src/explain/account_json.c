@@ -96,6 +96,7 @@ void account_json(const struct account *a, struct json_writer *j)
     put_passing(j, &a->passing);
     jw_key(j, "timeline");
     key_events_json(&a->timeline, j);
+    holds_json(&a->holds, j);
     jw_put_array(j, "text");
     for (size_t i = 0; i < a->lines; i++)
         jw_string(j, a->line[i].text);

@@ -9,6 +9,7 @@
 #include <unistd.h>
 #include <xxhash.h>
 
+#include "explore/hold_mix.h"
 #include "protocol/protocol.h"
 #include "store/tags.h"
 #include "util/alloc.h"
@@ -110,8 +111,8 @@ void search_take_recorded(struct search *s, struct search_case *c)
     for (size_t i = 0; i < c->fresh_count; i++)
         search_is_new(s, c->fresh[i].hash);
     s->started++;
-    s->continued += c->plan != NULL;
-    if (!c->plan && c->seed >= s->next_seed)
+    s->continued += hold_mix_is_continued(c->plan);
+    if (!hold_mix_is_continued(c->plan) && c->seed >= s->next_seed)
         s->next_seed = c->seed + 1;
     search_take(s, c);
 }

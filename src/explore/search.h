@@ -75,6 +75,7 @@ struct search_options {
     unsigned shard_index, shards; /* shards take seeds and runs in turns, from index 0; no shards: the whole search */
     const struct search_share *share; /* NULL for the whole search */
     unsigned jobs;
+    const char *holds;       /* for hold_mix_plan; NULL: none */
     bool keep_all, resume;
     const volatile int *stop; /* becomes nonzero: come to an end */
     void (*progress)(void *context);

@@ -27,7 +27,7 @@ static bool is_timer(const struct plan_step *step)
 
 static bool is_delivery(const struct plan_step *step)
 {
-    bool other = step->kind == PLAN_REST || step->kind == PLAN_CALM || step->kind == PLAN_END;
+    bool other = step->kind == PLAN_REST || step->kind == PLAN_CALM || step->kind == PLAN_END || plan_is_hold(step);
     return !other && !is_fault(step) && !is_timer(step);
 }
 
@@ -118,6 +118,7 @@ static const struct stage {
     size_t (*size)(struct shrinker *s); /* of what it counts; 0: nothing to do */
     void (*run)(struct shrinker *s);
 } stages[] = {
+    {"holds", "", shrink_holds_count, shrink_holds},
     {"faults", "", faults_now, shrink_faults},
     {"terms", "", terms_now, shrink_terms},
     {"time", " ms", time_now, shrink_gaps},
@@ -197,6 +198,7 @@ static void stages_run(struct shrinker *s)
             break;
     }
     tail_close(s);
+    shrink_holds_conclude(s);
 }
 
 /* ---- beginning and end ---- */

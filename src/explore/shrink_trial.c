@@ -145,7 +145,7 @@ static bool succeeded(const struct shrinker *s, const struct explore_outcome *ou
         return false; /* the rule is broken, and nothing came of it */
     if (s->goal == GOAL_EVENTS)
         return size + s->events / CLEARLY < s->events;
-    return s->goal == GOAL_SAME || size <= s->events + s->events / SLACK;
+    return s->goal == GOAL_SAME || s->goal == GOAL_FAILS || size <= s->events + s->events / SLACK;
 }
 
 /* ---- several ---- */

@@ -12,6 +12,7 @@
 /* What makes a run that ends with the same fingerprint a success. */
 enum shrink_goal {
     GOAL_SAME,  /* nothing else */
+    GOAL_FAILS, /* nothing else either, and a trial that passed is not repeated */
     GOAL_STEPS, /* its plan is the smaller one: it may have a little more events, since chance falls otherwise */
     GOAL_EVENTS /* clearly fewer events */
 };
@@ -78,6 +79,9 @@ bool count_is_there(char **command, const char *name); /* shrink_requests.c */
 void shrink_count(struct shrinker *s);
 size_t shrink_rests(struct shrinker *s);    /* clients that do nothing now and then; how many runs have clients at all */
 void shrink_rest_times(struct shrinker *s);  /* ... and not so long */
+size_t shrink_holds_count(struct shrinker *s); /* shrink_holds.c */
+void shrink_holds(struct shrinker *s);
+void shrink_holds_conclude(struct shrinker *s); /* notes in the best run what its holds are needed for */
 void shrink_delays(struct shrinker *s, bool (*of)(const struct plan_step *));
 
 #endif

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "explore/hold_mix.h"
 #include "simulate/chance.h"
 #include "util/alloc.h"
 
@@ -218,5 +219,6 @@ bool search_next(struct search *s, struct explore_try *t, char **plan)
         return true;
     t->seed = s->next_seed;
     s->next_seed += stride_of(o);
+    t->plan = *plan = o->holds ? hold_mix_plan(o->holds, t->seed, o->setting.faults) : NULL;
     return true;
 }

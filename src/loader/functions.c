@@ -10,6 +10,8 @@
 #include <fcntl.h>
 #include <link.h>
 
+#include "shim/holds.h"
+
 #define PRELOAD "/etc/ld.so.preload"
 #define LIBRARY "drd/functions"
 
@@ -70,6 +72,15 @@ static void *function_in(const struct link_map *l, const char *name)
         ends = found & 1;
     }
     return NULL;
+}
+
+void *loader_function(const char *name)
+{
+    void *found = NULL;
+    for (const struct link_map *l = loader_libraries(); l && !found; l = l->l_next)
+        if (text_starts(text_base_name(l->l_name), "libc.") || text_starts(text_base_name(l->l_name), "libpthread."))
+            found = function_in(l, name);
+    return found;
 }
 
 static void *next_function(const char *name)

@@ -3,6 +3,7 @@
  * kernel is told what the program believes it was told. What the tracer does and learns is recorded in its own stream.
  * ptrace(2). */
 #include "loader/loader.h"
+#include "shim/holds.h"
 
 #include <fcntl.h>
 #include <linux/futex.h>
@@ -125,6 +126,7 @@ bool loader_can_go_native(void)
 static __attribute__((noreturn)) void go_native(ucontext_t *frame)
 {
     signals_give(frame);
+    points_clear();
     sites_restore();
     memory_give();
     thread_give(frame);

@@ -63,6 +63,7 @@ struct recorder {
     struct lanes lanes;
     struct faults faults;
     struct control *control;
+    struct schedule_server *schedule;
     struct child *child;      /* the nodes, then the command if there is one */
     size_t children;
     struct child *command;    /* NULL without one */
@@ -726,6 +727,16 @@ static void watch_started(struct recorder *r)
     uv_poll_start(&r->started, UV_READABLE, on_started);
 }
 
+static bool holds_begin(struct recorder *r, struct drd_error *e)
+{
+    const struct schedule_options *holds = &r->options->holds;
+    if (holds->kind == SCHEDULE_NONE)
+        return true;
+    r->schedule = schedule_server_create(holds, r->spool.dir, e);
+    r->spool.run->has_schedule = r->schedule != NULL;
+    return r->schedule && store_fact_set(r->store, SCHEDULE_FACT, schedule_kind_name(holds->kind), e);
+}
+
 static bool open_all(struct recorder *r, struct drd_error *e)
 {
     /* Signals first: from here on there is something that must be ended properly. */
@@ -747,7 +758,7 @@ static bool open_all(struct recorder *r, struct drd_error *e)
     r->faults.leave = lanes_leave;
     r->faults.owner = r;
     r->control = r->options->world ? NULL : control_create(&r->loop, r->control_path, &r->faults, e);
-    return (r->control || r->options->world) && set_facts(r, e) && world_begin(r, e) && store_begin(r->store, e) && check_recordable(r, e) &&
+    return (r->control || r->options->world) && set_facts(r, e) && holds_begin(r, e) && world_begin(r, e) && store_begin(r->store, e) && check_recordable(r, e) &&
            start_children(r, e) && world_start(r, e);
 }
 
@@ -869,6 +880,7 @@ static void release(struct recorder *r, bool keep)
     for (size_t i = 0; i < r->children; i++)
         child_close(&r->child[i]);
     control_destroy(r->control);
+    schedule_server_destroy(r->schedule);
     uv_walk(&r->loop, on_walk, NULL);
     uv_run(&r->loop, UV_RUN_DEFAULT);
     uv_loop_close(&r->loop);

@@ -7,6 +7,7 @@
 
 #include "record/finish.h"
 #include "record/procfile.h"
+#include "record/schedule.h"
 
 /* A world in the place of this machine (drd simulate): who answers the programs' system calls. */
 struct recorder_notes {
@@ -43,6 +44,7 @@ struct recorder_options {
     char *const *environment;  /* of what is started; NULL: the caller's own */
     const char *const *masked; /* names of more variables to mask (store/mask.h) */
     size_t maskeds;
+    struct schedule_options holds; /* kind SCHEDULE_NONE: no thread is held */
     bool keeps_secrets;        /* mask nothing */
     void (*warn)(const char *text); /* one line on what the user should know */
 };

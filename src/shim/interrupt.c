@@ -11,7 +11,7 @@
  *
  * A thread may also have to give way shortly after a call (baton_turn_point). Then its instructions are counted one by
  * one, here and there: that is exact for all. timer_create(2), rt_tgsigqueueinfo(2), clock_gettime(2). */
-#include "shim/shim.h"
+#include "shim/holds.h"
 
 #include <elf.h>
 
@@ -104,7 +104,7 @@ static void note(const ucontext_t *frame, uint64_t time, bool waits, uint32_t st
 
 static bool is_computing(const ucontext_t *frame)
 {
-    return !self.depth && !process_vfork_child && !in_shim(frame_pc(frame));
+    return !self.depth && !self.passes && !process_vfork_child && !in_shim(frame_pc(frame));
 }
 
 /* Others wait. Most threads come to a call, where a replay is sure to find them: so each has its time first. Then one
@@ -162,12 +162,48 @@ static bool next_is(int code, uint8_t **fields)
 
 static uint32_t rounds; /* that the thread came through the instruction where it stood */
 
+/* A TRACE_INTERRUPTED that says how often the thread had come to its instruction: it precedes a hold. */
+struct arrivals {
+    uintptr_t pc;
+    uint64_t registers, count;
+};
+
+static bool arrivals_read(struct arrivals *a)
+{
+    uint8_t *p;
+    if (!next_is(TRACE_INTERRUPTED, &p) || trace_elements() < 7)
+        return false;
+    trace_int(&p);
+    trace_int(&p);
+    a->pc = (uintptr_t)trace_int(&p);
+    a->registers = (uint64_t)trace_int(&p);
+    trace_int(&p);
+    a->count = (uint64_t)trace_int(&p);
+    return true;
+}
+
+/* False: a debugger finds the instruction. The return from a signal handler has no record, and must not restart the
+ * count. */
+static bool arrivals_expect(const struct arrivals *a)
+{
+    static const uint8_t *counted_for;
+    if (stream.file->wait_for_debugger && debugger_is_there())
+        return false;
+    if (counted_for != stream.at)
+        rounds = 0;
+    counted_for = stream.at;
+    if (!stream.file->other_build)
+        breakpoint_set(a->pc);
+    return true;
+}
+
 /* This thread goes on with its program now: was it interrupted before its next call? */
 void interrupt_expect(void)
 {
     uint8_t *p;
+    struct arrivals arrivals;
     trace_end_traced();
-    if (!next_is(TRACE_INTERRUPTED, &p))
+    if (!next_is(TRACE_INTERRUPTED, &p) || (arrivals_read(&arrivals) && arrivals_expect(&arrivals)))
         return;
     uint64_t time = (uint64_t)trace_int(&p);
     bool waits = trace_int(&p);
@@ -188,7 +224,9 @@ static void give_way(ucontext_t *frame)
 {
     uint8_t *p;
     trace_pass();
-    if (next_is(TRACE_SIGNAL, &p))
+    if (next_is(TRACE_HOLD, &p))
+        hold_replay(frame);
+    else if (next_is(TRACE_SIGNAL, &p))
         signals_deliver(frame, 1);
     else if (next_is(TRACE_SWITCH, &p))
         trace_switch();
@@ -214,6 +252,9 @@ static void look_again(ucontext_t *frame)
         return;
     }
     if (!next_is(TRACE_INTERRUPTED, &p))
+        return;
+    if (trace_elements() > 6 &&
+        !(stream.file->wait_for_debugger && debugger_is_there())) /* a timer of an earlier record */
         return;
     uint64_t time = (uint64_t)trace_int(&p), so_far = processor_time() - self.computes_since;
     bool waits = trace_int(&p);
@@ -242,6 +283,15 @@ static bool come_through(ucontext_t *frame)
         return false;
     if (!next_is(TRACE_INTERRUPTED, &p)) {
         breakpoint_clear();
+        return true;
+    }
+    struct arrivals a;
+    if (arrivals_read(&a)) {
+        rounds = !a.registers || a.registers == frame_kept(frame) ? rounds + 1 : 0;
+        if (rounds >= a.count)
+            give_way(frame);
+        else
+            breakpoint_pass(frame);
         return true;
     }
     uint64_t time = (uint64_t)trace_int(&p), so_far = processor_time() - self.computes_since;

@@ -1,5 +1,5 @@
 /* The simulated world: the simulator answers (trace/mailbox.h), and the answer is recorded as the kernel's would be. */
-#include "shim/shim.h"
+#include "shim/holds.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -160,6 +160,11 @@ static HOT long mail_ask(struct mail *m, int64_t nr, const long arg[6], ucontext
     __atomic_store_n(&m->state, MAIL_ASKS, __ATOMIC_RELEASE);
     RAW(SYS_futex, &m->state, FUTEX_WAKE, 1, 0, 0, 0);
     mail_wait(m);
+    if (!self.kernel_tid)
+        self.kernel_tid = (uint32_t)RAW(SYS_gettid);
+    simulated->running_tid = self.kernel_tid;
+    if (nr != MAIL_HOLD)
+        spin_asked();
     if (has_run) {
         simulated_turn();
         paused_at = PLACE_BEFORE_CALL;
@@ -196,6 +201,13 @@ HOT long simulated_call(const struct call *call)
         return known;
     call_give(mail_here(), call);
     return mail_ask(mail_here(), call->nr, call->arg, call->frame);
+}
+
+long simulated_hold(uint64_t ns, bool is_spin, ucontext_t *frame)
+{
+    const long arg[6] = {(long)ns, is_spin};
+    mail_empty(mail_here());
+    return mail_ask(mail_here(), MAIL_HOLD, arg, frame);
 }
 
 long simulated_ask(int64_t nr, long a, long b, long c)

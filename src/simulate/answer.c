@@ -4,6 +4,7 @@
 #include "simulate/fault.h"
 #include "simulate/machine.h"
 #include "simulate/socket.h"
+#include "simulate/spin.h"
 #include "simulate/steps.h"
 #include "simulate/user.h"
 
@@ -92,7 +93,9 @@ long answer(struct machine *m, struct task *t)
 {
     long result;
     m->asking = t;
-    if (stands(m, t))
+    if (t->nr == MAIL_HOLD)
+        result = spin_hold_answer(m, t);
+    else if (stands(m, t))
         result = ANSWER_WAIT;
     else if (!decided(m, t, &result))
         result = answered(m, t);

@@ -76,6 +76,7 @@ static void reseed(const struct machine *m, struct chance *c)
 void chance_fresh(struct machine *m, uint64_t seed)
 {
     m->seed = seed;
+    m->box->fresh = seed;
     reseed(m, &m->turns);
     reseed(m, &m->faults);
     for (struct process *p = m->processes; p; p = p->next) {

@@ -108,19 +108,19 @@ static bool stopped(const struct machine *m)
 /* The thread has its turn: until it asks. False: it is gone, or it never does, or the world was stopped. */
 static bool mail_await(struct machine *m, struct task *t, struct drd_error *e)
 {
-    const struct timespec look = {0, t->was ? 1000 * 1000 : 200 * 1000 * 1000};
     struct process *p = t->process;
     struct mail *mail = task_mail(m, t);
     struct spin spin = {0};
     while (!mail_asks(m, t)) {
         uint32_t state = __atomic_load_n(&mail->state, __ATOMIC_ACQUIRE);
+        const struct timespec look = {0, t->was ? 1000 * 1000 : spin_pause(m, &spin)};
         if (state != MAIL_ASKS)
             word_wait(&mail->state, state, &look);
         if (mail_asks(m, t) || exec_is_refused(m, t))
             break;
         if (stopped(m) || (p->real && !real_alive(p) && !mail_asks(m, t)))
             return false;
-        if (!spin_look(m, p, &spin, e))
+        if (!spin_look(m, t, &spin, e))
             return false;
     }
     return true;
@@ -243,6 +243,8 @@ static void task_take(struct machine *m, struct task *t)
     t->word = t->word_shared = 0;
     t->done = 0;
     m->answered++;
+    if (t->nr != MAIL_HOLD)
+        t->spins_since = t->overdue = 0;
     /* What ld.so does takes no time, and so the world's course does not depend on how much that is. */
     const bool is_linking = !mail->stream && mail->nr != MAIL_ATTACH;
     if (!is_linking) {

@@ -78,6 +78,8 @@ struct task {
     uint64_t began;        /* ... and when its last record was: it has waited since then, 0: no more */
     uint8_t *entered;      /* ... record of what the call under way was given, where that is one of its own */
     size_t entered_size;
+    uint64_t spins_since;  /* it has waited in a loop since then, without a system call; 0: it has not */
+    uint32_t overdue;      /* times that it was made to yield since its last system call */
     uint64_t asked;        /* when the question under way began */
     struct lease_want want[LEASE_FILES]; /* what it asked for last, the next one at [wants % LEASE_FILES] */
     uint32_t wants;
@@ -202,6 +204,7 @@ struct machine {
     struct drd_error failure; /* something that cannot be simulated: the end of the world */
     bool waits, spins;        /* every process waits for ever; a thread goes on without a system call: its end, too */
     bool over;
+    bool has_spun;            /* some thread has waited in a loop */
     unsigned calm;                           /* no message is late: so many steps of the plan say so at this moment */
     bool cut_short;                          /* by the plan */
     bool stopped;                            /* from outside, by another thread */

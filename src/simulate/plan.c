@@ -192,6 +192,53 @@ static bool read_timed(const struct timed *t, char *rest, struct plan_step *s, s
     return !word || wrong(e, word, "expected here: the step is complete");
 }
 
+static bool read_holds(char *rest, struct plan_step *s, struct drd_error *e)
+{
+    const char *word = word_next(&rest);
+    s->kind = PLAN_HOLDS;
+    s->holds = SCHEDULE_SHORT;
+    while (word && s->holds < SCHEDULE_KINDS && strcmp(word, schedule_kind_name(s->holds)))
+        s->holds++;
+    if (!word || s->holds == SCHEDULE_KINDS)
+        return wrong(e, word, "a kind of holds; expected short, long or listed");
+    word = word_next(&rest);
+    if (!word || !number_read(word, &s->value))
+        return wrong(e, word, "a seed");
+    word = word_next(&rest);
+    return !word || wrong(e, word, "expected here: the step is complete");
+}
+
+static bool count_read(const char *word, uint32_t *count, const char *want, struct drd_error *e)
+{
+    int64_t number;
+    if (!word || !number_read(word, &number) || number < 0 || number > UINT32_MAX)
+        return wrong(e, word, want);
+    *count = (uint32_t)number;
+    return true;
+}
+
+static bool read_hold(char *rest, struct plan_step *s, struct drd_error *e)
+{
+    struct schedule_hold *h = &s->hold;
+    s->kind = PLAN_HOLD;
+    if (!count_read(word_next(&rest), &h->process, "the number of a process", e))
+        return false;
+    const char *word = word_next(&rest);
+    if (!word || strlen(word) >= SCHEDULE_PLACE)
+        return wrong(e, word, "a place, such as FILE:LINE");
+    strcpy(s->words, word);
+    h->key = schedule_key(word);
+    if (!count_read(word_next(&rest), &h->round, "the number of a round", e) ||
+        !count_read(word_next(&rest), &h->visit, "the number of a visit", e) ||
+        !count_read(word_next(&rest), &h->ns, "a time in nanoseconds", e))
+        return false;
+    word = word_next(&rest);
+    if (word && !count_read(word, &h->fence, "a number of lines", e))
+        return false;
+    word = word_next(&rest);
+    return !word || wrong(e, word, "expected here: the step is complete");
+}
+
 static bool line_read(struct plan *p, char *line, struct drd_error *e)
 {
     struct plan_step s = {0};
@@ -206,10 +253,14 @@ static bool line_read(struct plan *p, char *line, struct drd_error *e)
         ok = read_fault(line ? line : (char[1]){0}, &s, e);
     else if (!strcmp(word, "event"))
         ok = read_change(line, &s, e);
+    else if (!strcmp(word, "holds"))
+        ok = read_holds(line, &s, e);
+    else if (!strcmp(word, "hold"))
+        ok = read_hold(line, &s, e);
     else if (kind < TIMED)
         ok = read_timed(&timed[kind], line, &s, e);
     else
-        ok = wrong(e, word, "a step of a plan; expected at, event, fresh, strike, rest, calm or end");
+        ok = wrong(e, word, "a step of a plan; expected at, event, fresh, strike, rest, calm, holds, hold or end");
     return ok && plan_add(p, &s, e);
 }
 
@@ -250,6 +301,15 @@ static void moment_print(uint64_t ns, FILE *out)
     fprintf(out, " %" PRIu64 ".%09" PRIu64, (uint64_t)(ns / SECOND), (uint64_t)(ns % SECOND));
 }
 
+static void hold_print(const struct plan_step *s, FILE *out)
+{
+    const struct schedule_hold *h = &s->hold;
+    fprintf(out, "hold %u %s %u %u %u", h->process, s->words, h->round, h->visit, h->ns);
+    if (h->fence)
+        fprintf(out, " %u", h->fence);
+    fputc('\n', out);
+}
+
 static void step_print(const struct plan_step *s, FILE *out)
 {
     char fault[FAULT_TEXT];
@@ -265,6 +325,10 @@ static void step_print(const struct plan_step *s, FILE *out)
         fputs("calm", out), moment_print(s->at, out), moment_print((uint64_t)s->value, out), fputc('\n', out);
     else if (s->kind == PLAN_END)
         fputs("end", out), moment_print(s->at, out), fputc('\n', out);
+    else if (s->kind == PLAN_HOLDS)
+        fprintf(out, "holds %s %" PRIu64 "\n", schedule_kind_name(s->holds), (uint64_t)s->value);
+    else if (s->kind == PLAN_HOLD)
+        hold_print(s, out);
     else if (s->kind == PLAN_READ)
         fprintf(out, "event %u@%" PRIu64 " read%s%s\n", s->process, s->event, *s->words ? " " : "", s->words);
     else if (s->kind == PLAN_AFTER)

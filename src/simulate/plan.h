@@ -20,6 +20,9 @@
  *                                   without a name: on any node
  *   rest 1.5 1.9 12                 between these moments process 12 does nothing
  *   calm 1.5 1.9                    between these moments no message is late: the tail of the delays is cut off
+ *   holds short 7                   threads are delayed where this seed says (trace/schedule.h): short, long, or listed
+ *   hold 12 vote.c:36 1 3 128000    with `holds listed`: process 12, at this place, in round 1, at the third visit, for so many ns
+ *   hold 12 vote.c:36 1 3 128000 5  ... and meanwhile the other threads run only 4 different lines
  *   end 3.25                        the world ends here, whatever the command wants
  *
  * An event is named by the number of records that stand in the stream when the process asks: the number of the record of its call,
@@ -35,12 +38,13 @@
 #include <stdint.h>
 
 #include "store/fault.h"
+#include "trace/schedule.h"
 #include "util/error.h"
 
 #define PLAN_PATIENCE 10000000000u /* ns of the world that something waits for what may never come */
 
 enum plan_kind { PLAN_FAULT, PLAN_TIMER, PLAN_DRAW, PLAN_DROP, PLAN_DELAY, PLAN_FAIL, PLAN_CRASH, PLAN_CLOCK, PLAN_READ, PLAN_AFTER, PLAN_FRESH,
-                 PLAN_REST, PLAN_CALM, PLAN_STRIKE, PLAN_END };
+                 PLAN_REST, PLAN_CALM, PLAN_STRIKE, PLAN_END, PLAN_HOLDS, PLAN_HOLD };
 
 struct plan_step {
     enum plan_kind kind;
@@ -53,6 +57,8 @@ struct plan_step {
         struct fault fault; /* FAULT */
         char words[200];    /* READ: digits; STRIKE: the node, "" any */
     };
+    enum schedule_kind holds;  /* HOLDS; the seed is in `value` */
+    struct schedule_hold hold; /* HOLD; the place is in `words` */
     bool drawn;        /* FAULT: by a model, and no matter if it cannot be */
     bool met;          /* set by the machine: it came to pass */
     bool seen;         /* ... its moment or event was reached */
@@ -64,10 +70,16 @@ struct plan {
     size_t count;
 };
 
-/* Does the step happen at a moment? The others happen at an event. */
+/* The recorded processes carry out these steps themselves. */
+static inline bool plan_is_hold(const struct plan_step *s)
+{
+    return s->kind == PLAN_HOLDS || s->kind == PLAN_HOLD;
+}
+
+/* Does the step happen at a moment? The others are holds, or happen at an event. */
 static inline bool plan_at_moment(const struct plan_step *s)
 {
-    return s->kind == PLAN_FAULT || s->kind > PLAN_FRESH || (s->kind == PLAN_FRESH && !s->process);
+    return s->kind == PLAN_FAULT || (s->kind > PLAN_FRESH && !plan_is_hold(s)) || (s->kind == PLAN_FRESH && !s->process);
 }
 
 bool plan_read(struct plan *p, const char *text, struct drd_error *e); /* the error names line and word */

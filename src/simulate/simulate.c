@@ -8,6 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "replay/hold_lines.h"
 #include "simulate/machine.h"
 #include "util/alloc.h"
 #include "util/json.h"
@@ -156,6 +157,26 @@ static int status(void *context)
     return s->machine && s->machine->root ? s->machine->root->status : 0;
 }
 
+/* Returns the listed holds, to be freed. */
+static struct schedule_hold *holds_of(const struct plan *plan, struct schedule_options *holds)
+{
+    struct schedule_hold *listed = NULL;
+    *holds = (struct schedule_options){.list_lines = hold_lines_write};
+    for (size_t i = 0; plan && i < plan->count; i++) {
+        const struct plan_step *s = &plan->step[i];
+        if (s->kind == PLAN_HOLD)
+            *ARRAY_ADD(listed, holds->holds) = s->hold;
+        if (s->kind == PLAN_HOLDS) {
+            holds->kind = s->holds;
+            holds->seed = (uint64_t)s->value;
+        }
+    }
+    if (listed)
+        holds->kind = SCHEDULE_ONLY_LISTED;
+    holds->hold = listed;
+    return listed;
+}
+
 bool simulate_run(struct recorder_options *options, const struct simulate_options *simulate, struct recorder_result *result,
                   struct drd_error *e)
 {
@@ -172,7 +193,9 @@ bool simulate_run(struct recorder_options *options, const struct simulate_option
         sched_setaffinity(0, sizeof one, &one);
     }
     options->world = &world;
+    struct schedule_hold *listed = holds_of(simulate->follow ? NULL : simulate->plan, &options->holds);
     bool ok = recorder_run(options, result, e);
+    free(listed);
     if (processor >= 0)
         sched_setaffinity(0, sizeof before, &before);
     options->world = NULL;

@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -108,12 +109,87 @@ void process_called(const struct machine *m, const struct process *p, char *text
         snprintf(text, size, "%.16s (process %u)", p->name, p->pid);
 }
 
-bool spin_look(struct machine *m, const struct process *p, struct spin *s, struct drd_error *e)
+/* ---- waiting in a loop: shim/spin.c ---- */
+
+#define LOOK_FIRST (20 * MILLISECOND)
+#define LOOK_AGAIN (MILLISECOND / 2) /* once some thread has waited in a loop */
+#define COMPUTES_LONG (SECOND / 2)
+#define SPINS_MOST (60 * SECOND) /* simulated time; a loop that waits longer never ends */
+#define OVERDUE_MOST 100
+#define STEP_COST 40000 /* ns of computing that justify one single step */
+
+long spin_pause(const struct machine *m, const struct spin *s)
 {
+    const bool has_computed_long = s->next_probe > LOOK_FIRST;
+    return (long)(m->has_spun && !has_computed_long ? LOOK_AGAIN : LOOK_FIRST);
+}
+
+/* Can anything still end a wait of this thread? */
+static bool can_be_relieved(const struct machine *m, const struct task *t)
+{
+    if (t->spins_since && machine_now(m) - t->spins_since > SPINS_MOST)
+        return false;
+    for (const struct task *other = m->tasks; other; other = other->next)
+        if (other != t && (other->state == TASK_READY || !t->spins_since)) /* it may not have been tried yet */
+            return true;
+    return m->dues || t->pending || t->process->pending;
+}
+
+static void probe_send(struct machine *m, const struct task *t, uint64_t computes, bool is_overdue)
+{
+    siginfo_t info = {.si_signo = SIGURG, .si_code = SI_QUEUE};
+    info.si_value.sival_int = SPOOL_SPIN;
+    m->box->spin_steps = (uint32_t)(256 + computes / STEP_COST);
+    m->box->spin_is_long = computes >= COMPUTES_LONG;
+    m->box->spin_is_overdue = is_overdue;
+    syscall(SYS_rt_tgsigqueueinfo, t->process->real, m->box->running_tid, SIGURG, &info);
+}
+
+/* Asks a thread that computes whether it waits. True: it is made to yield in any case, and is not yet a failure. */
+static bool probe(struct machine *m, struct task *t, struct spin *s, uint64_t computes, uint64_t patience)
+{
+    if (t->state != TASK_RUNNING || t->vfork_parent || !m->box->running_tid || !can_be_relieved(m, t))
+        return false;
+    const uint64_t due = t->overdue ? LOOK_FIRST : patience;
+    if (computes >= due && computes < patience + SECOND && t->overdue < OVERDUE_MOST) {
+        probe_send(m, t, computes, true);
+        return true;
+    }
+    if (computes >= s->next_probe) {
+        s->next_probe = computes + (computes < 4 * LOOK_FIRST ? computes : 4 * LOOK_FIRST);
+        probe_send(m, t, computes, false);
+    }
+    return false;
+}
+
+long spin_hold_answer(struct machine *m, struct task *t)
+{
+    const bool is_spin = t->arg[1];
+    if (is_spin && m->box->spin_is_overdue)
+        t->overdue++;
+    m->box->spin_is_overdue = false;
+    if (is_spin && !t->spins_since)
+        t->spins_since = machine_now(m);
+    m->has_spun |= is_spin;
+    if (task_times_out(m, t, (uint64_t)t->arg[0])) {
+        t->has_mask = false;
+        return is_spin && !can_be_relieved(m, t);
+    }
+    /* No signal shortens a hold. */
+    t->has_mask = !is_spin;
+    t->waits_with = ~0ull;
+    return ANSWER_WAIT;
+}
+
+bool spin_look(struct machine *m, struct task *t, struct spin *s, struct drd_error *e)
+{
+    const struct process *p = t->process;
     char place[320], who[96];
     uint64_t patience = m->options.patience ? m->options.patience : SPIN_PATIENCE, now = computed(p->real);
     if (!s->began || s->pid != p->real || now < s->computed)
-        *s = (struct spin){clock_ns(CLOCK_MONOTONIC), now, p->real};
+        *s = (struct spin){clock_ns(CLOCK_MONOTONIC), now, p->real, (uint64_t)spin_pause(m, s) / 2};
+    if (now && probe(m, t, s, now - s->computed, patience))
+        return true;
     bool spins = now && now - s->computed >= patience;
     if (!spins && clock_ns(CLOCK_MONOTONIC) - s->began < STILL_MOST + 2 * patience)
         return true;

@@ -11,9 +11,13 @@
 struct spin {
     uint64_t began, computed; /* when its turn began, 0: now, and what it had computed by then: real ns */
     pid_t pid;
+    uint64_t next_probe; /* ns of computing after which the thread is asked whether it waits */
 };
 #define SPIN_PATIENCE (10 * SECOND)
 /* May it go on without asking? Not for longer than patience: then the error says who and where. */
-bool spin_look(struct machine *m, const struct process *p, struct spin *s, struct drd_error *e);
+bool spin_look(struct machine *m, struct task *t, struct spin *s, struct drd_error *e);
+/* Real ns until the next spin_look. */
+long spin_pause(const struct machine *m, const struct spin *s);
+long spin_hold_answer(struct machine *m, struct task *t); /* to MAIL_HOLD */
 
 #endif

@@ -148,7 +148,9 @@ void steps_begin(struct machine *m)
         struct plan_step *s = &p->step[i];
         s->met = s->seen = s->waits = s->done = false;
         m->afters += s->kind == PLAN_AFTER;
-        if (plan_at_moment(s))
+        if (plan_is_hold(s))
+            s->met = true;
+        else if (plan_at_moment(s))
             step_due(m, s);
         else if (s->kind == PLAN_CLOCK)
             clock_begin(m, s);

@@ -59,6 +59,8 @@ enum mail_ask {
     MAIL_SEGMENT = -15,    /* arg 0: a System V segment to map. Answer: its length, and in `text` the file of the host to map */
     MAIL_LINK = -16,       /* the arguments of an openat by ld.so. Answer: as that call's. `number` 1: it is a file of the host that nobody
                               changed, struct mail_link stands in `text`, and the descriptor was not opened */
+    MAIL_HOLD = -17,       /* arg 0: ns to stand still; arg 1: it waits in a loop, and a signal ends the wait. Answer 1: nothing
+                              can end that loop */
     MAIL_REFUSED = -13,    /* arg 0: system call that DRD does not let programs make, io_uring_setup(2) for one. No word about it */
 };
 
@@ -126,6 +128,12 @@ struct mailbox {
     struct mail_process process[MAILBOX_THREADS]; /* by the mail of its first thread */
     struct mail mail[MAILBOX_THREADS];
     struct lease lease[MAILBOX_THREADS]; /* by the mail; a loader that knows none leaves it unused */
+    uint64_t fresh;       /* the latest seed of a step `fresh`: holds follow from it too */
+    uint32_t running_tid; /* the kernel's number of the thread that was answered last; 0: the loader does not say */
+    /* With SPOOL_SPIN (shim/spin.c): */
+    uint32_t spin_steps;      /* how many instructions to look at */
+    uint32_t spin_is_long;    /* it has computed so long that a loop which counts may be taken for a wait */
+    uint32_t spin_is_overdue; /* it is to yield, whatever it does */
 };
 
 /* `drd whatif` goes on from a recording with the loader that the run carries, which may be of an earlier DRD. So nothing here

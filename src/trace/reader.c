@@ -259,7 +259,7 @@ static const char *const named[] = {
     [-TRACE_END] = "end", [-TRACE_CLOCK] = "clock", [-TRACE_IMAGE] = "image", [-TRACE_FORK] = "fork",
     [-TRACE_EXEC] = "exec", [-TRACE_EXEC_FAILED] = "exec-failed", [-TRACE_VFORK_BEGIN] = "vfork-begin",
     [-TRACE_VFORK_END] = "vfork-end", [-TRACE_INCOMPLETE] = "incomplete", [-TRACE_MAPPED] = "mapped", [-TRACE_INTERRUPTED] = "interrupted",
-    [-TRACE_CONTENT] = "content", [-TRACE_COMMON] = "common",
+    [-TRACE_CONTENT] = "content", [-TRACE_COMMON] = "common", [-TRACE_HOLD] = "hold", [-TRACE_RESUME] = "resume",
 };
 
 const char *trace_code_name(int32_t code)

@@ -62,13 +62,25 @@ enum trace_code {
     TRACE_INTERRUPTED = -25, /* time, waits, pc, registers, steps: the running thread was interrupted before its next call, after so many ns
                                 of the processor: others waited, or a signal. `waits` (0 or 1): it stood in a loop and waited for
                                 memory to change; `registers`: a digest of them; steps > 0: it had gone on for exactly so many
-                                instructions */
+                                instructions. A sixth field, arrivals: it had come to `pc` so many times since the last record
+                                (if `waits`: in a row with these registers, or with any if they are 0) */
     TRACE_CONTENT = -26,     /* object, size, offset, zeros, data: bin: a mapped object is so long now (-1: as before, or as the data makes
                                 it), and there are so many zeros from `offset` on, but for the data at their beginning. Object 0: the kernel copied
                                 the data from a file to the standard output (offset 1) or standard error (2) */
     TRACE_COMMON = -27,      /* object, process, 0 or 1: that process has the object mapped as well, and runs at the same time; 1: what others
                                 write there is recorded */
-    TRACE_CODE_MIN = -27,
+    TRACE_HOLD = -28,        /* enum trace_hold, ns, place: str, round, visit: the thread is delayed (trace/schedule.h). After a
+                                TRACE_INTERRUPTED it stands at that instruction, otherwise before its next call */
+    TRACE_RESUME = -29,      /* offset, 0 or 1: the hold is over. offset > 0: the flag there in runtime.g is set; 1: Go's handler of
+                                SIGURG runs */
+    TRACE_CODE_MIN = -29,
+};
+
+enum trace_hold {
+    HOLD_CHOSEN,    /* by the seed or the plan */
+    HOLD_CONTINUED, /* a goroutine's hold goes on */
+    HOLD_FENCED,    /* by schedule_hold.fence */
+    HOLD_SPIN,      /* the thread waits without a system call, and the simulator lets others run */
 };
 
 /* [TRACE_SHOWN_BEFORE, process], in front of an mmap in the second part of START: the file shows what the first one showed

@@ -195,8 +195,10 @@ struct spool_run {
         uint64_t device, inode, changed, size;
     } linker_cache;
     uint64_t handed[SPOOL_HANDED]; /* path and build-id, hashed, of files that the recorder has, or need not have: shim/handover.c */
+    uint32_t has_schedule; /* threads are held: trace/schedule.h */
 };
 
+#define SPOOL_SPIN 0x44524436 /* sigval of the SIGURG by which the simulator asks whether a thread waits in a loop */
 #define SPOOL_KICK 0x44524431 /* sigval of the SIGURG that tells a node to look at cut_generation */
 
 /* Replay. `drd replay` expands the stream of every wanted process into DIR/PPPPPP and starts the program with the file

@@ -45,7 +45,7 @@ DRD_NODE=n7 ends 125 'drd: node n7 (spins, process 100) has computed for 1 s wit
 ends 125 'drd: spins (process 10*) has computed for 1 s without*: in waits_for_ever (spins.c:6)' $simulate --patience 1 -- sh -c './spins child & wait'
 expect 0 "$drd" fsck new.drd
 
-# one thread waits in memory for another
+# one thread waits in memory for another: that is no failure
 cat >thread.c <<'END'
 #include <pthread.h>
 static volatile int flag;
@@ -64,7 +64,7 @@ int main(void)
 }
 END
 $cc -g -o thread thread.c -lpthread
-ends 125 'drd: thread (process 100) has computed for 1 s without a system call*: in main (thread.c:1[23])' $simulate --patience 1 -- ./thread
+expect 0 $simulate --patience 1 -- ./thread
 
 # many threads wait meanwhile, and wake now and then: none of them is taken for the one that spins
 cat >many.c <<'END'

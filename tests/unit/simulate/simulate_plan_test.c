@@ -67,7 +67,7 @@ static void is_lenient_about_form(void **state)
 static void names_what_is_wrong(void **state)
 {
     static const char *const bad[][2] = {
-        {"at 1 cut n1\nwhen 2 heal", "line 2: when: not a step of a plan; expected at, event, fresh, strike, rest, calm or end"},
+        {"at 1 cut n1\nwhen 2 heal", "line 2: when: not a step of a plan; expected at, event, fresh, strike, rest, calm, holds, hold or end"},
         {"at soon heal", "line 1: soon: not a time in seconds"},
         {"at 1.2.3 heal", "line 1: 1.2.3: not a time in seconds"},
         {"at 99999999999999999999 heal", "line 1: 99999999999999999999: not a time in seconds"},

@@ -1,0 +1,210 @@
+#include "explain/holds.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "explain/account.h"
+#include "explain/conclusion.h"
+#include "util/alloc.h"
+#include "util/text.h"
+
+static int by_time(const void *left, const void *right)
+{
+    const struct run_hold *a = left;
+    const struct run_hold *b = right;
+    if (a->time != b->time)
+        return a->time < b->time ? -1 : 1;
+    if (a->hold.process != b->hold.process)
+        return a->hold.process < b->hold.process ? -1 : 1;
+    return (a->event > b->event) - (a->event < b->event);
+}
+
+static struct run_hold hold_of(const struct trace_event *event)
+{
+    const struct trace_bytes *place = &event->field_bytes[2];
+    struct run_hold h = {.kind = (enum trace_hold)event->field[0], .event = event->sequence, .time = event->time};
+    if (place->data)
+        memcpy(h.place, place->data, place->length < sizeof h.place ? place->length : sizeof h.place - 1);
+    h.hold = (struct schedule_hold){.process = event->process,
+                                    .key = schedule_key(h.place),
+                                    .round = (uint32_t)event->field[3],
+                                    .visit = (uint32_t)event->field[4],
+                                    .ns = (uint32_t)event->field[1]};
+    return h;
+}
+
+struct run_hold *holds_read(struct store *s, size_t *count)
+{
+    struct store_process *process = NULL;
+    struct run_hold *hold = NULL;
+    size_t processes = 0;
+    *count = 0;
+    if (!store_fact(s, SCHEDULE_FACT, NULL, 0) || !store_processes(s, &process, &processes, NULL))
+        return NULL;
+
+    for (size_t i = 0; i < processes; i++) {
+        struct trace_event event;
+        struct stream *stream = stream_open(s, process[i].number, NULL);
+        while (stream && stream_next(stream, &event, NULL) > 0)
+            if (event.code == TRACE_HOLD && (event.field[0] == HOLD_CHOSEN || event.field[0] == HOLD_FENCED))
+                *ARRAY_ADD(hold, *count) = hold_of(&event);
+        stream_close(stream);
+    }
+    store_processes_free(process, processes);
+    if (hold)
+        qsort(hold, *count, sizeof *hold, by_time);
+    return hold;
+}
+
+/* ---- the holds before a failure ---- */
+
+static bool is_timeout(const struct account *a, const struct conclusion *c)
+{
+    static const char *const words[] = {"timeout", "timed out", "time-out", "deadline"};
+    for (size_t i = 0; a->item && i < sizeof words / sizeof *words; i++)
+        if (strcasestr(a->item->message, words[i]))
+            return true;
+    return c->exit_status == CONCLUSION_TIMED_OUT;
+}
+
+static void last_add(struct account_holds *h, const struct run_hold *hold)
+{
+    for (size_t i = 0; i < h->lasts; i++)
+        if (h->last[i].hold.key == hold->hold.key)
+            return;
+    if (h->lasts < HOLDS_SHOWN)
+        h->last[h->lasts++] = *hold;
+    h->places += h->places <= HOLDS_SHOWN;
+}
+
+static void summarize(struct account *a, const struct conclusion *c, const struct conclusion_run *run)
+{
+    struct account_holds *h = &a->holds;
+    size_t count;
+    struct run_hold *hold = holds_read(run->store, &count);
+    uint64_t failed = UINT64_MAX;
+    h->are_needed = count && store_fact(run->store, HOLDS_NEEDED_FACT, NULL, 0);
+    if (count && a->item && a->item->message[0] && !h->are_needed)
+        stream_time(run->store, a->item->process, a->item->event, &failed, NULL);
+
+    for (size_t i = count; i--;) {
+        const bool is_later =
+            hold[i].time > failed ||
+            (failed != UINT64_MAX && hold[i].hold.process == a->item->process && hold[i].event > a->item->event);
+        if (is_later)
+            continue;
+        h->count++;
+        if (hold[i].hold.ns > h->longest)
+            h->longest = hold[i].hold.ns;
+        last_add(h, &hold[i]);
+    }
+    free(hold);
+
+    for (size_t i = 0; i < h->lasts; i++)
+        account_name_event(run, h->last[i].hold.process, h->last[i].event, h->event[i], sizeof h->event[i]);
+    store_fact(run->store, HOLDS_OTHER_FACT, h->other, sizeof h->other);
+    h->may_cause_timeout = h->longest > SCHEDULE_SHORT_MOST && is_timeout(a, c);
+}
+
+/* ---- words ---- */
+
+#define SAY(a, label, event, ...)                                                                                      \
+    do {                                                                                                               \
+        struct account_line *said = line_add(a, label, event);                                                         \
+        snprintf(said->text, sizeof said->text, __VA_ARGS__);                                                          \
+    } while (0)
+
+/* If the account is full, its last line is replaced. */
+static struct account_line *line_add(struct account *a, const char *label, const char *event)
+{
+    a->lines += a->lines < ACCOUNT_LINES;
+    struct account_line *l = &a->line[a->lines - 1];
+    l->label = label;
+    snprintf(l->event, sizeof l->event, "%s", event);
+    return l;
+}
+
+/* A place is FILE:LINE, a system call, or a lock function with its caller after '<'. */
+static void place_print(const char *place, FILE *out)
+{
+    if (strchr(place, ':'))
+        fprintf(out, "at %s", place);
+    else
+        fprintf(out, "before %.*s()", (int)strcspn(place, "<"), place);
+}
+
+static char *places_text(const struct run_hold *hold, size_t count)
+{
+    char *text = NULL;
+    size_t size;
+    FILE *out = xopen_memstream(&text, &size);
+    for (size_t i = count; i--;) {
+        place_print(hold[i].place, out);
+        fputs(i ? " and " : "", out);
+    }
+    fclose(out);
+    return text;
+}
+
+static void needed_tell(struct account *a)
+{
+    const struct account_holds *h = &a->holds;
+    char *places = places_text(h->last, h->lasts);
+    SAY(a, "HOLDS", h->event[0], "Fails when %s delayed %s%s%s.", h->count == 1 ? "a thread is" : "threads are", places,
+        *h->other ? ", while another runs " : "", h->other);
+    free(places);
+}
+
+static void last_tell(struct account *a)
+{
+    const struct account_holds *h = &a->holds;
+    char length[TEXT_MAX];
+    if (h->count == 1)
+        SAY(a, "HOLDS", "", "DRD delayed a thread once before the failure:");
+    else
+        SAY(a, "HOLDS", "", "DRD delayed threads %zu times before the failure. The last places:", h->count);
+    for (size_t i = h->lasts; i--;) {
+        char *place = places_text(&h->last[i], 1);
+        SAY(a, "", h->event[i], "%s, for %s", place, text_duration(h->last[i].hold.ns, length, sizeof length));
+        free(place);
+    }
+}
+
+void holds_tell(struct account *a, const struct conclusion *c, const struct conclusion_run *run)
+{
+    const struct account_holds *h = &a->holds;
+    char length[TEXT_MAX];
+    summarize(a, c, run);
+    if (!h->count)
+        return;
+
+    if (h->are_needed && h->places <= HOLDS_SHOWN)
+        needed_tell(a);
+    else
+        last_tell(a);
+    if (h->may_cause_timeout)
+        SAY(a, "", "", "The time-out came under long holds, of up to %s. They may be its only cause.",
+            text_duration(h->longest, length, sizeof length));
+}
+
+void holds_json(const struct account_holds *h, struct json_writer *j)
+{
+    if (!h->count)
+        return;
+    jw_put_object(j, "holds");
+    jw_put_uint(j, "count", h->count);
+    jw_put_uint(j, "longest_ns", h->longest);
+    jw_put_bool(j, "needed", h->are_needed);
+    jw_put_bool(j, "may_cause_timeout", h->may_cause_timeout);
+    jw_put_text(j, "other", h->other);
+    jw_put_array(j, "last");
+    for (size_t i = h->lasts; i--;) {
+        jw_object(j);
+        jw_put_string(j, "place", h->last[i].place);
+        jw_put_uint(j, "ns", h->last[i].hold.ns);
+        jw_put_string(j, "event", h->event[i]);
+        jw_end(j);
+    }
+    jw_end(j);
+    jw_end(j);
+}

@@ -1,0 +1,44 @@
+/* The holds of a run (trace/schedule.h), and what `drd explain` says about them. */
+#ifndef DRD_EXPLAIN_HOLDS_H
+#define DRD_EXPLAIN_HOLDS_H
+
+#include "store/store.h"
+#include "trace/record.h"
+#include "trace/schedule.h"
+#include "util/json.h"
+
+/* Facts that `drd shrink` leaves in its run. */
+#define HOLDS_NEEDED_FACT "holds_needed" /* without any one of the holds, the run did not fail */
+#define HOLDS_OTHER_FACT "holds_other"   /* the line that another thread has to run during the last hold */
+
+#define HOLDS_SHOWN 3
+
+struct run_hold {
+    enum trace_hold kind;
+    struct schedule_hold hold;
+    char place[SCHEDULE_PLACE];
+    uint64_t event, time;
+};
+
+/* The chosen and the fenced holds, in the order of time. The result is to be freed. */
+struct run_hold *holds_read(struct store *s, size_t *count);
+
+struct account_holds {
+    size_t count; /* up to the failure; 0: there is nothing to tell */
+    uint64_t longest;
+    struct run_hold last[HOLDS_SHOWN]; /* at different places, the latest first */
+    char event[HOLDS_SHOWN][96];
+    size_t lasts, places; /* `places` counts up to HOLDS_SHOWN + 1 */
+    bool are_needed;
+    bool may_cause_timeout;
+    char other[SCHEDULE_PLACE];
+};
+
+struct account;
+struct conclusion;
+struct conclusion_run;
+/* Fills a->holds, and adds the section HOLDS to the account's lines. */
+void holds_tell(struct account *a, const struct conclusion *c, const struct conclusion_run *run);
+void holds_json(const struct account_holds *h, struct json_writer *j);
+
+#endif

@@ -1,0 +1,185 @@
+/* Threads that wait without a system call. In the simulator one thread runs at a time, so such a loop would never end.
+ *
+ * A loop that reads the clock yields after a fixed number of reads. For other loops the simulator sends a signal, and
+ * the thread is single-stepped. If its states repeat, it waits. It then stops at a point of the cycle that does not
+ * depend on when the signal came, so the same seed still gives the same run. */
+#include "shim/holds.h"
+
+#include "shim/door.h"
+
+#define READS_AT_FIRST 500000 /* A program that merely measures 50 ms in a loop is left alone. */
+#define READS_LATER 1000
+#define STEPS_MOST 4096
+#define STEPS_LEAST 16
+#define REPEATS 4
+#define ARRIVALS_EXACT 8 /* with equal registers, after which a replay takes the loop for the one that waits */
+#define ARRIVALS_LOOSE 256
+#define WAIT_MOST 1000000u /* ns */
+#define WAITS_SHORT 100
+#define STACK_WORDS 16
+
+static uint32_t reads;
+static uint32_t waits; /* since the last system call */
+static uint64_t all_waits;
+static uintptr_t counting_loop; /* where a loop that counts its iterations was stopped last */
+
+static struct {
+    uint32_t steps, most;
+    uint32_t stop_at; /* the step at which the thread waits; 0: not decided yet */
+    bool is_exact;
+} probe;
+static uint64_t exact[STEPS_MOST] LARGE;  /* all registers, and the top of the stack */
+static uint64_t branch[STEPS_MOST] LARGE; /* the instruction, and the flags if it is a conditional branch */
+static uint64_t place[STEPS_MOST] LARGE;
+
+/* Returns whether to look at the loop again at once. A loop that reads the clock may be doing work, so its waits stay
+ * short. */
+static bool thread_wait(ucontext_t *frame, bool is_exact)
+{
+    const uint64_t longest = frame && waits > WAITS_SHORT ? 16 * WAIT_MOST : WAIT_MOST;
+    const uint64_t ns = waits < 8 ? (uint64_t)SCHEDULE_SHORTEST << waits : longest;
+    struct hold h = {.kind = HOLD_SPIN, .ns = ns, .place = "", .frame = frame};
+    h.arrivals = is_exact ? ARRIVALS_EXACT : ARRIVALS_LOOSE;
+    h.registers = is_exact ? frame_kept(frame) : 0;
+    all_waits++;
+    const uint32_t before = waits;
+    const bool is_over = hold_make(&h);
+    waits = before + 1;
+    return !is_over;
+}
+
+void spin_asked(void)
+{
+    reads = waits = 0;
+}
+
+void spin_clock_read(void)
+{
+    if (++reads < (all_waits || schedule ? READS_LATER : READS_AT_FIRST) || process_vfork_child)
+        return;
+    reads = 0;
+    thread_wait(NULL, false);
+}
+
+#ifdef __x86_64__
+static uint64_t words_mix(uint64_t mixed, const void *from, size_t count)
+{
+    uint64_t word[32] = {0};
+    shim_copy(word, from, count * sizeof *word);
+    for (size_t i = 0; i < count; i++)
+        mixed = (mixed ^ word[i]) * 0x9e3779b97f4a7c15u + (mixed >> 32);
+    return mixed;
+}
+
+/* False: the instruction must not run with the trap flag set (syscall, pushf). */
+static bool state_note(const ucontext_t *frame, uint32_t step)
+{
+    const uint64_t pc = frame_pc(frame);
+    const uint64_t flags = (uint64_t)frame->uc_mcontext.gregs[REG_EFL] & 0x8d5;
+    uint8_t code[2] = {0};
+    shim_copy(code, (void *)pc, sizeof code);
+    const bool is_branch = (code[0] & 0xf0) == 0x70 || (code[0] == 0x0f && (code[1] & 0xf0) == 0x80);
+    place[step] = pc;
+    branch[step] = pc << 16 | (is_branch ? flags : 0);
+
+    uint64_t mixed = frame_registers(frame) ^ pc << 16 ^ flags;
+    mixed = words_mix(mixed, frame->uc_mcontext.fpregs->_xmm, 32);
+    exact[step] = words_mix(mixed, (void *)(frame_stack(frame) - STACK_WORDS * 8), (size_t)2 * STACK_WORDS);
+    return !(code[0] == 0x0f && code[1] == 0x05) && code[0] != 0x9c;
+}
+#else
+static bool state_note(const ucontext_t *frame, uint32_t step)
+{
+    (void)frame;
+    (void)step;
+    return false;
+}
+#endif
+
+static uint32_t period_of(const uint64_t *state, uint32_t count)
+{
+    for (uint32_t period = 1; period * REPEATS <= count; period++)
+        if (!memcmp(state, state + period, (count - period) * sizeof *state))
+            return period;
+    return 0;
+}
+
+/* The cycle begins at its lowest address. Later waits stop elsewhere in it: the thread may hold a lock there. */
+static uint32_t cycle_begin(uint32_t period)
+{
+    uint32_t lowest = 0;
+    for (uint32_t i = 1; i < period; i++)
+        if (place[i] < place[lowest] || (place[i] == place[lowest] && exact[i] < exact[lowest]))
+            lowest = i;
+    return lowest;
+}
+
+/* A loop whose registers change also waits if no branch depends on them. That is less certain, so the thread must have
+ * computed for long, or have waited there before. */
+static void probe_decide(void)
+{
+    uint32_t period = period_of(exact, probe.steps);
+    probe.is_exact = period;
+    if (!period && probe.steps >= 4 * STEPS_LEAST)
+        period = period_of(branch, probe.steps);
+    if (!period)
+        return;
+    const uint32_t begin = cycle_begin(period);
+    if (!probe.is_exact && !simulated->spin_is_long && place[begin] != counting_loop)
+        return;
+
+    if (!probe.is_exact)
+        counting_loop = place[begin];
+    const uint32_t stop = (begin + (uint32_t)(schedule_draw(0, all_waits, 0) % period)) % period;
+    probe.stop_at = (probe.steps / period + 1) * period + stop;
+}
+
+void spin_give_up(ucontext_t *frame)
+{
+    if (!probe.most)
+        return;
+    probe.most = 0;
+    frame_step(frame, false);
+}
+
+static void probe_begin(ucontext_t *frame, uint32_t steps)
+{
+    if (!state_note(frame, 0))
+        return;
+    probe.steps = probe.stop_at = 0;
+    probe.most = steps < STEPS_MOST ? steps : STEPS_MOST - 1;
+    frame_step(frame, true);
+}
+
+void spin_suspected(ucontext_t *frame)
+{
+    const bool is_busy = self.depth || self.passes || probe.most || process_vfork_child;
+    if (!simulated || shim_world != WORLD_LIVE || is_busy || loader_has(frame_pc(frame)))
+        return;
+    if (simulated->spin_is_overdue)
+        thread_wait(frame, false);
+    else
+        probe_begin(frame, simulated->spin_steps);
+}
+
+bool spin_stepped(ucontext_t *frame)
+{
+    if (!probe.most)
+        return false;
+    probe.steps++;
+    const bool is_decided = probe.stop_at;
+    if (!is_decided && (loader_has(frame_pc(frame)) || probe.steps > probe.most || !state_note(frame, probe.steps))) {
+        spin_give_up(frame);
+        return true;
+    }
+    if (!is_decided && probe.steps >= STEPS_LEAST && !(probe.steps & (probe.steps - 1)))
+        probe_decide();
+    if (probe.steps != probe.stop_at)
+        return true;
+
+    const uint32_t steps = probe.steps;
+    spin_give_up(frame);
+    if (thread_wait(frame, probe.is_exact))
+        probe_begin(frame, steps);
+    return true;
+}

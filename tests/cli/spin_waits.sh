@@ -1,0 +1,24 @@
+#!/bin/sh
+# In the simulator, a thread that waits without a system call lets the others run. The run repeats, and it replays.
+#   spin_waits.sh BUILD SCRATCH
+# long: two of the loops are recognized only after seconds
+nodes=$(cd "$(dirname "$0")/../nodes" && pwd)
+spins=$(cd "$1" && pwd)/tests/nodes/spin_waits
+. "$(dirname "$0")/lib.sh"
+[ "$(uname -m)" = x86_64 ] || exit 77
+
+for way in plain lock clock count signal branch; do
+    expect 0 "$drd" simulate --patience 1 -o "$way.drd" -- "$spins" "$way"
+    mv out first
+    expect 0 "$drd" replay "$way.drd"
+    [ "$way" != branch ] || continue # Its branch depends on how often it has looped.
+    expect 0 "$drd" simulate --patience 1 -o again.drd -- "$spins" "$way"
+    cmp -s first out || wrong "$way: the same seed gives another time"
+done
+
+if command -v go >/dev/null; then
+    GOCACHE="$scratch/../go-cache" GOFLAGS= GOTOOLCHAIN=local go build -o processors "$nodes/processors.go"
+    expect 0 "$drd" simulate -o go.drd -- ./processors
+    expect 0 "$drd" replay go.drd
+fi
+leave

@@ -1,0 +1,67 @@
+/* A thread waits for another one without a system call, in the way that the argument names. */
+#include <pthread.h>
+#include <signal.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+static atomic_int flag;
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static volatile long iterations;
+
+static void *flag_set(void *nothing)
+{
+    usleep(3000);
+    pthread_mutex_lock(&lock);
+    flag = 1;
+    pthread_mutex_unlock(&lock);
+    return nothing;
+}
+
+static void on_alarm(int signo)
+{
+    flag = signo;
+}
+
+static int flag_read_locked(void)
+{
+    pthread_mutex_lock(&lock);
+    const int value = flag;
+    pthread_mutex_unlock(&lock);
+    return value;
+}
+
+int main(int argc, char **argv)
+{
+    const char *way = argc > 1 ? argv[1] : "";
+    pthread_t thread;
+    struct timespec now;
+    if (!strcmp(way, "signal")) {
+        signal(SIGALRM, on_alarm);
+        ualarm(3000, 0);
+    } else {
+        pthread_create(&thread, NULL, flag_set, NULL);
+    }
+
+    if (!strcmp(way, "lock")) {
+        while (!flag_read_locked()) {
+        }
+    } else if (!strcmp(way, "clock")) {
+        while (!flag)
+            clock_gettime(CLOCK_MONOTONIC, &now);
+    } else if (!strcmp(way, "count")) {
+        while (!flag)
+            iterations++;
+    } else if (!strcmp(way, "branch")) {
+        while (!flag && ++iterations < 1000000000000) {
+        }
+    } else {
+        while (!flag) {
+        }
+    }
+    clock_gettime(CLOCK_MONOTONIC, &now);
+    printf("%ld.%09ld\n", (long)now.tv_sec, now.tv_nsec);
+    return 0;
+}
