@@ -10,6 +10,7 @@
 #include "explain/fingerprint.h"
 #include "protocol/redact.h"
 #include "replay/frames.h"
+#include "replay/waits.h"
 #include "store/hosts.h"
 #include "store/missing.h"
 #include "store/pack.h"
@@ -53,7 +54,7 @@ static bool fill(struct store *copy, struct store *out, struct drd_error *e)
     struct redact_key key;
     return redact_key_make(&key, copy, e) && protocol_redact_tables(out, e) && attach(out, store_path(copy), e) && store_begin(out, e) &&
            redact_streams(copy, out, &key, e) && protocol_redact(copy, out, &key, e) && replay_frames_copy(out, e) &&
-           copy_facts(copy, out, &key, e) && store_commit(out, e);
+           waits_copy(out, e) && copy_facts(copy, out, &key, e) && store_commit(out, e);
 }
 
 bool pack_redact(struct store *run, const char *copy, const char *out, struct drd_error *e)

@@ -185,6 +185,10 @@ void account_title(const struct account *a, char *out, size_t size)
         snprintf(out, size, "%s: did not finish", a->item->test);
         return;
     }
+    if (a->is_stuck && !account_is_telling(a)) {
+        snprintf(out, size, "`%s` did not finish", a->command);
+        return;
+    }
     if (a->item) {
         account_item(a->item, out, size);
         return;
@@ -310,7 +314,7 @@ static void tell_failure(struct account *a, const struct conclusion *c, const st
     struct account_line *l = account_add_line(a, "FAILED", a->event);
     account_title(a, l->text, sizeof l->text);
     describe_end(&a->failure->command, a->failure->duration, end, sizeof end);
-    if (a->item) {
+    if (a->item && !a->is_stuck) {
         l = account_add_line(a, "", "");
         snprintf(l->text, sizeof l->text, "`%s` %s", a->command, end);
     }
@@ -426,7 +430,9 @@ static void make_last_row(struct account *a, const struct conclusion *c, const s
         snprintf(a->end.text, sizeof a->end.text, "%s fails", a->item->test[0] ? a->item->test : "the check");
         text_copy(a->event, a->end.event, sizeof a->end.event);
     } else {
-        if (end->end == FAILURE_END_TIMEOUT)
+        if (a->is_stuck)
+            snprintf(how, sizeof how, "cannot go on");
+        else if (end->end == FAILURE_END_TIMEOUT)
             snprintf(how, sizeof how, "times out");
         else
             snprintf(how, sizeof how,
@@ -494,6 +500,7 @@ struct account *account_make(struct conclusion *c, const struct conclusion_run *
     struct account *a = xcalloc(1, sizeof *a);
     a->failure = &c->failure;
     a->failed = c->failure.failed || c->crashed;
+    a->is_stuck = *c->world_end;
     if (!a->failed)
         return a;
     store_fact(run->store, "command", a->command, sizeof a->command);

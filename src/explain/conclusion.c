@@ -142,6 +142,7 @@ bool conclusion_read(struct conclusion *c, const struct conclusion_run *run, uns
     if (is_held && !store_commit(s, good ? e : NULL))
         good = false;
     /* Not while the file is held: nodes are re-driven, and what they say is kept in it. */
+    good = good && hangs_conclude(c, run, wanted & CONCLUSION_SOURCE, e);
     if (good && (wanted & CONCLUSION_SOURCE))
         good = verdict_source(&c->verdict, s, e);
     is_held = good && store_hold(s);

@@ -35,7 +35,7 @@ struct conclusion_run {
 enum conclusion_kind {
     CONCLUSION_VIOLATION, /* a property of Raft broke */
     CONCLUSION_CRASH,     /* a node died, and nobody recorded killed it */
-    CONCLUSION_HANG,      /* a stall explains the failure (verdict.stalls), or the simulation could not go on */
+    CONCLUSION_HANG,      /* a stall or a deadlock explains the failure, or the simulation could not go on */
     CONCLUSION_CHECK,     /* the command failed, and Raft looks well */
     CONCLUSION_RULE,      /* the command passed, and a node did for certain what Raft forbids */
     CONCLUSION_HEALTHY,

@@ -388,6 +388,8 @@ void verdict_fini(struct verdict *v)
     missing_fini(&v->missing);
     free(v->stalls);
     v->stalls = NULL;
+    hangs_free(v->hangs);
+    v->hangs = NULL;
     account_free(v->account);
     v->account = NULL;
 }

@@ -9,6 +9,7 @@
 #include "explain/cause.h"
 #include "explain/evidence.h"
 #include "explain/fingerprint.h"
+#include "explain/hang.h"
 #include "explain/proof.h"
 #include "explain/stall.h"
 #include "history/audit.h"
@@ -68,6 +69,7 @@ struct verdict {
     struct missing_list missing; /* what the run lacks; owned */
     struct account *account; /* owned: what is told of a command that failed (conclusion_read); NULL: not asked for */
     struct stalls *stalls; /* owned (conclusion_read); NULL: there is none */
+    struct hangs *hangs; /* owned (conclusion_read); NULL: nothing hung */
     bool is_unread; /* nothing is known because the nodes' messages could not be read */
 };
 
@@ -133,6 +135,7 @@ void verdict_event(const struct verdict *v, const struct raft_witness *w, char *
 const char *verdict_node(const struct verdict *v, const struct raft_side *side, const struct raft_witness *w);
 const char *verdict_how(const struct raft_witness *w); /* "leaderCommit of the AppendEntries it sent covers it" */
 size_t verdict_frame_first(const struct verdict *v); /* the first frame to show: the Raft library's, at a socket or disk call */
+const char *verdict_function_name(const struct replay_frame *f); /* without Go's import path */
 const char *verdict_site_id(const struct verdict *v);    /* "socket_write"; NULL unless the stack is that of I/O */
 const char *verdict_site_words(const struct verdict *v); /* "socket write"; the same */
 void verdict_fold(const char *text, size_t width, FILE *out); /* fold.c: wraps long lines */

@@ -42,7 +42,7 @@ static bool is_plumbing(const struct replay_frame *f)
 }
 
 /* Go names a function by its import path: "github.com/hashicorp/raft.(*Raft).run" is "raft.(*Raft).run" to people. */
-static const char *function_name(const struct replay_frame *f)
+const char *verdict_function_name(const struct replay_frame *f)
 {
     const char *name = f->function;
     size_t file = strlen(f->file);
@@ -59,7 +59,7 @@ static const char *function_name(const struct replay_frame *f)
  * of the program. */
 static int relevance(const struct replay_frame *f)
 {
-    const char *name = function_name(f);
+    const char *name = verdict_function_name(f);
     if (is_plumbing(f))
         return 0;
     if (!strncmp(name, "raft.", 5) || strstr(name, "raft::"))
@@ -86,7 +86,7 @@ size_t verdict_frame_first(const struct verdict *v)
 
 static void print_frame(const struct replay_frame *f, bool with_place, FILE *out)
 {
-    text_plain(*f->function ? function_name(f) : f->object, out);
+    text_plain(*f->function ? verdict_function_name(f) : f->object, out);
     if (!*f->function) {
         fprintf(out, "+0x%" PRIx64, f->offset);
         return;

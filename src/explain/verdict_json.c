@@ -261,6 +261,7 @@ void verdict_json(const struct verdict *v, const char *run, struct json_writer *
     jw_key(j, "failure");
     account_json(v->account, j);
     stalls_json(v->stalls, j);
+    hangs_json(v->hangs, j);
     json_cause(j, v);
     if (v->proof) {
         jw_key(j, "proof");

@@ -279,15 +279,15 @@ static void print_account(const struct account *a, size_t first, size_t end, con
     }
 }
 
-static void print_reproduce_failure(const struct account *a, const char *run, const struct verdict_style *style, FILE *out)
+static void print_reproduce_failure(const char *event, const char *run, const struct verdict_style *style, FILE *out)
 {
-    if (!a->event[0] || style->redacted)
+    if (!*event || style->redacted)
         return;
     verdict_label("REPRODUCE", style, out);
     fputs("drd replay ", out);
     text_shell(run, out);
     fputs(" --until ", out);
-    text_shell(a->event, out);
+    text_shell(event, out);
     fputs(" --gdb\n", out);
 }
 
@@ -352,8 +352,10 @@ static void print_failure(const struct verdict *v, const char *run, const struct
         failed++;
     print_account(v->account, 0, failed, style, out);
     stalls_print(v->stalls, style, out);
+    hangs_print(v->hangs, "DEADLOCK", style, out);
     print_account(v->account, failed, details, style, out);
-    print_reproduce_failure(v->account, run, style, out);
+    print_reproduce_failure(hangs_event(v->hangs) ?: v->account->event, run, style, out);
+    hangs_print(v->hangs, "WAITING", style, out);
 
     print_rule(v, run, style, out);
     key_events_print(&v->account->timeline, style->strong, style->plain, out);
@@ -366,6 +368,8 @@ static void print_pass(const struct verdict *v, const char *run, const struct ve
     const char *color = v->model->nodes || v->is_unread ? style->warn : "";
     const bool is_stuck = stalls_failure(v->stalls) != NULL;
     stalls_print(is_stuck ? v->stalls : NULL, style, out);
+    hangs_print(v->hangs, "DEADLOCK", style, out);
+    hangs_print(v->hangs, "WAITING", style, out);
     print_verdict(v, v->status == VERDICT_NONE ? style->good : color, style, out);
     stalls_print(is_stuck ? NULL : v->stalls, style, out);
     print_rule(v, run, style, out);
@@ -384,7 +388,7 @@ static void print_all(const struct verdict *v, const char *run, const struct ver
 
     verdict_checked_print(v, style, out);
     print_gaps(v, style, out);
-    if (v->finding)
+    if (v->finding || (v->hangs && v->hangs->names_failure))
         print_fingerprint(v, style, out);
 }
 

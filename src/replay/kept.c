@@ -11,7 +11,7 @@
     " build_id TEXT NOT NULL, note TEXT NOT NULL, PRIMARY KEY(process, sequence, depth)) WITHOUT ROWID"
 
 /* NULL if it cannot be prepared: where no stack was ever kept there is no such table. */
-static sqlite3_stmt *prepare(struct stack *s, const char *sql)
+static sqlite3_stmt *prepare(const struct stack *s, const char *sql)
 {
     sqlite3_stmt *st = NULL;
     if (sqlite3_prepare_v2(store_database(s->store), sql, -1, &st, NULL) != SQLITE_OK)
@@ -21,16 +21,16 @@ static sqlite3_stmt *prepare(struct stack *s, const char *sql)
     return st;
 }
 
-static bool execute(struct stack *s, const char *sql)
+static bool execute(struct store *s, const char *sql)
 {
-    return sqlite3_exec(store_database(s->store), sql, NULL, NULL, NULL) == SQLITE_OK;
+    return sqlite3_exec(store_database(s), sql, NULL, NULL, NULL) == SQLITE_OK;
 }
 
-static int64_t number(struct stack *s, const char *sql)
+static int64_t number(struct store *s, const char *sql)
 {
     sqlite3_stmt *st = NULL;
     int64_t value = 0;
-    if (sqlite3_prepare_v2(store_database(s->store), sql, -1, &st, NULL) == SQLITE_OK && sqlite3_step(st) == SQLITE_ROW)
+    if (sqlite3_prepare_v2(store_database(s), sql, -1, &st, NULL) == SQLITE_OK && sqlite3_step(st) == SQLITE_ROW)
         value = sqlite3_column_int64(st, 0);
     sqlite3_finalize(st);
     return value;
@@ -79,7 +79,7 @@ bool kept_read(struct stack *s)
     return s->frames > 0;
 }
 
-static bool row_write(struct stack *s, size_t depth)
+static bool row_write(const struct stack *s, size_t depth)
 {
     const struct stack_frame *f = &s->frame[depth];
     char id[2 * BUILD_ID_MAX + 1] = "";
@@ -101,9 +101,10 @@ static bool row_write(struct stack *s, size_t depth)
     return ok;
 }
 
-static bool rows_write(struct stack *s)
+static bool rows_write(struct store *store, const void *stack)
 {
-    if (!execute(s, TABLE))
+    const struct stack *s = stack;
+    if (!execute(store, TABLE))
         return false;
     sqlite3_stmt *st = prepare(s, "DELETE FROM frame WHERE process = ?1 AND sequence = ?2");
     bool ok = st && sqlite3_step(st) == SQLITE_DONE;
@@ -123,19 +124,24 @@ bool replay_frames_copy(struct store *s, struct drd_error *e)
 
 /* A run is opened for reading by setting query_only, where its file can be written: that is lifted for so long. A file that
  * cannot be written, or is in use, stays as it is; the stack can be read again. */
-void kept_write(struct stack *s)
+void kept_change(struct store *s, bool (*write)(struct store *s, const void *context), const void *context)
 {
-    if (sqlite3_db_readonly(store_database(s->store), "main"))
+    if (sqlite3_db_readonly(store_database(s), "main"))
         return;
     bool reading = number(s, "PRAGMA query_only") != 0;
     if (reading)
         execute(s, "PRAGMA query_only=0");
     if (execute(s, "SAVEPOINT frame")) {
-        if (!rows_write(s))
+        if (!write(s, context))
             execute(s, "ROLLBACK TO frame");
         if (!execute(s, "RELEASE frame"))
             execute(s, "ROLLBACK");
     }
     if (reading)
         execute(s, "PRAGMA query_only=1");
+}
+
+void kept_write(struct stack *s)
+{
+    kept_change(s->store, rows_write, s);
 }

@@ -58,6 +58,21 @@ void stack_objects_fini(struct stack *s);
 /* unwind.c: fill in `frame`, from the registers and the memory. */
 void stack_unwind(struct stack *s, const struct stack_process *p);
 
+/* The same file: many stacks of one process. Its files are opened once, and names are looked up only on request. */
+#define STACK_TRACE_DEPTH 48
+struct stack_trace {
+    uint64_t pc[STACK_TRACE_DEPTH]; /* innermost first; an address inside each call instruction */
+    size_t depth;
+};
+struct unwinder;
+struct unwinder *unwinder_create(const struct stack_object *object, size_t objects, const char *root); /* may be NULL */
+void unwinder_destroy(struct unwinder *w);                      /* accepts NULL */
+const struct go_program *unwinder_go(const struct unwinder *w); /* NULL: it is no Go program */
+void unwinder_trace(struct unwinder *w, int memory, const uint64_t registers[REPLAY_REGISTERS], struct stack_trace *out);
+/* These return all frames, those of libraries included. The frames are valid until the next call. */
+size_t unwinder_name(struct unwinder *w, const struct stack_trace *trace, const struct stack_frame **frames);
+size_t unwinder_python(struct unwinder *w, int memory, uint64_t thread_pointer, const struct stack_frame **frames);
+
 /* python.c: the same for a CPython, from the addresses of its symbols; 0: not there. Leaves no frames where it cannot. */
 struct stack_python {
     uint64_t runtime, version, code_type, unicode_type, bytes_type;
@@ -73,5 +88,7 @@ void stack_note_packages(struct stack *s);
 /* kept.c: table `frame` of the run. */
 bool kept_read(struct stack *s);
 void kept_write(struct stack *s);
+/* Calls `write` in a transaction, although the run was opened for reading. Does nothing if the file cannot be written. */
+void kept_change(struct store *s, bool (*write)(struct store *s, const void *context), const void *context);
 
 #endif

@@ -79,6 +79,28 @@ static void put_stall(const struct stall *s, FILE *out)
     fputs(s->causes ? "</ul></div>\n" : "</div>\n", out);
 }
 
+/* A card for each heading, an item for each thread, and a line for each of its details. */
+static void put_hangs(const struct hangs *all, FILE *out)
+{
+    for (size_t i = 0; all && i < all->lines; i++) {
+        const struct hang_line *line = &all->line[i];
+        const struct hang_line *next = i + 1 < all->lines ? line + 1 : NULL;
+        if (*line->label)
+            fprintf(out, "<div class=\"card\"><h3>%s ", strcmp(line->label, "DEADLOCK") ? "Waiting." : "Deadlock.");
+        else
+            fputs(line->indent ? "<br><code>" : "<li>", out);
+        html_put(out, line->text);
+        put_event(line->event, out);
+        fputs(line->indent ? "</code>" : "", out);
+        if (*line->label)
+            fputs("</h3>\n<ul>\n", out);
+        else if (!next || !next->indent)
+            fputs("</li>\n", out);
+        if (!next || *next->label)
+            fputs("</ul></div>\n", out);
+    }
+}
+
 static const char *title_of(const char *label)
 {
     static const char *const titles[][2] = {{"FILES", "What happened to the files"},
@@ -98,6 +120,7 @@ void report_findings(const struct report *r, size_t run, FILE *out)
     const struct account *a = v->account;
     for (size_t i = 0; v->stalls && i < v->stalls->count; i++)
         put_stall(&v->stalls->item[i], out);
+    put_hangs(v->hangs, out);
     if (!shows_account(v))
         return;
 

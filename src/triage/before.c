@@ -113,7 +113,7 @@ bool triage_before(const struct conclusion *c, const struct conclusion_run *run,
     *out = (struct verdict_fingerprint){0};
     if (c->kind == CONCLUSION_VIOLATION)
         return fingerprint_before_raft(&c->verdict, c->verdict.cause.rule_break, out);
-    if (c->kind == CONCLUSION_CRASH) {
+    if (c->crashed) {
         name_crash(&b);
     } else if (conclusion_is_red(c)) {
         if (!name_hang(&b))

@@ -235,12 +235,25 @@ static void tell_stall(struct judged *j, const struct stall *s)
         snprintf(out->reference, sizeof out->reference, "%s, %s", raft_classes[s->class].id, raft_classes[s->class].reference);
 }
 
+static void tell_deadlock(struct judged *j, const struct hangs *all)
+{
+    struct triage_result *out = j->out;
+    hang_title(all->deadlock, out->title, sizeof out->title);
+    text_copy(all->line[0].text, out->story, sizeof out->story);
+    text_copy(all->deadlock->process->node, out->node, sizeof out->node);
+    text_copy(all->line[0].event, out->event, sizeof out->event);
+}
+
 static void tell_hang(struct judged *j)
 {
     const struct conclusion *c = j->conclusion;
     const struct stall *stall = stalls_failure(c->verdict.stalls);
     struct triage_result *out = j->out;
     char phrase[PHRASE_MAX];
+    if (c->verdict.hangs && c->verdict.hangs->names_failure) {
+        tell_deadlock(j, c->verdict.hangs);
+        return;
+    }
     if (*c->world_end) {
         phrase_make(NULL, 0, c->world_end, phrase, sizeof phrase);
         snprintf(out->title, sizeof out->title, "%.40s: %.200s", stall_title(stall), phrase);

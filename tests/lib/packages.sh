@@ -42,6 +42,7 @@ PACKAGES_TESTS="$PACKAGES_TESTS iproute2 nftables"
 PACKAGES_TESTS="$PACKAGES_TESTS musl-tools"
 # Clusters on dqlite and on hashicorp/raft.
 PACKAGES_TESTS="$PACKAGES_TESTS libdqlite-dev golang-go golang-github-hashicorp-raft-dev golang-github-hashicorp-raft-boltdb-dev"
+PACKAGES_TESTS="$PACKAGES_TESTS rustc"
 # What reads the man pages, the completions and the package.
 PACKAGES_TESTS="$PACKAGES_TESTS mandoc bash fish zsh file dpkg-dev lintian"
 # What renders the summaries for a job as GitHub does, and reads the recipes.

@@ -1,0 +1,76 @@
+/* Who waited for whom when a command hung or a cluster was stuck, and which waits are a deadlock: docs/hangs.md. */
+#ifndef DRD_EXPLAIN_HANG_H
+#define DRD_EXPLAIN_HANG_H
+
+#include <stdio.h>
+
+#include "replay/waits.h"
+#include "util/json.h"
+
+#define HANG_PROCESSES 8
+#define DEADLOCK_MEMBERS 16
+
+struct conclusion;
+struct conclusion_run;
+struct verdict_style;
+
+enum deadlock_kind {
+    DEADLOCK_NONE,
+    DEADLOCK_CYCLE,
+    DEADLOCK_CHANNEL_CYCLE, /* a cycle through a channel, which a goroutine that was not seen could still break */
+    DEADLOCK_ABANDONED,     /* the holder of a lock has ended */
+    DEADLOCK_ALL_WAIT,
+};
+
+struct deadlock {
+    enum deadlock_kind kind;
+    const struct waiter *member[DEADLOCK_MEMBERS]; /* each member of a cycle waits for the next */
+    size_t members;
+};
+
+struct hang {
+    const struct store_process *process;
+    struct waits waits;
+    struct deadlock deadlock;
+    bool is_awaited; /* The command waited for it, so all its waits matter. Of others, only long waits for locks do. */
+};
+
+struct hang_line {
+    const char *label; /* "DEADLOCK", "WAITING", or "" */
+    unsigned indent;
+    char *text;
+    char event[96]; /* "" if it has none */
+};
+
+struct hangs {
+    struct hang item[HANG_PROCESSES];
+    size_t count;
+    uint64_t time;               /* ns: the moment that is shown */
+    const struct hang *deadlock; /* the first with a deadlock, or NULL */
+    bool names_failure;          /* That deadlock decides the kind and the fingerprint of the run. */
+    struct hang_line *line;
+    size_t lines;
+};
+
+/* Sets c->verdict.hangs if the run hung, after conclusion_judge. It replays processes unless the run has the results.
+ * A deadlock changes the kind and the fingerprint. `is_thorough`: also look at failures that are no timeouts, for
+ * display only. False if it was interrupted. */
+bool hangs_conclude(struct conclusion *c, const struct conclusion_run *run, bool is_thorough, struct drd_error *e);
+void hangs_free(struct hangs *all); /* accepts NULL */
+
+/* deadlock.c. `time`: ns of the moment. `is_final`: no thread of the process can run again. */
+void deadlock_find(struct deadlock *d, const struct waits *w, uint64_t time, bool is_final);
+bool waiter_has_waited_long(const struct waiter *w, uint64_t time);
+const struct waiter *waiter_find(const struct waits *w, uint64_t id);
+/* The link by which a member waits for the next one, or for a holder that has ended. NULL if there is none. */
+const struct wait_link *deadlock_link(const struct deadlock *d, size_t member);
+
+/* hang_words.c. The functions that take `all` accept NULL, except the first. */
+void hangs_say(struct hangs *all);
+const char *wait_kind_id(enum wait_kind kind);
+void hang_title(const struct hang *h, char *out, size_t size); /* "deadlock in append and snapshot" */
+const char *hangs_event(const struct hangs *all); /* where the deadlock was complete; NULL if there is none */
+void hangs_print(const struct hangs *all, const char *label, const struct verdict_style *style, FILE *out);
+void hangs_json(const struct hangs *all, struct json_writer *j); /* the key "hangs" of an open object */
+
+#endif

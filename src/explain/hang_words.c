@@ -1,0 +1,291 @@
+/* DEADLOCK and WAITING, as lines for the terminal and the page, and as JSON. */
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "explain/explain.h"
+#include "explain/hang.h"
+#include "explain/stall_inquiry.h"
+#include "util/alloc.h"
+#include "util/text.h"
+
+#define WAITING_SHOWN 6 /* stacks for each process */
+#define PLACE_MAX 420
+
+static const struct {
+    const char *id, *words;
+} kinds[WAIT_KINDS] = {
+    [WAIT_RUNS] = {"running", ""},
+    [WAIT_OTHER] = {"other", ""},
+    [WAIT_SLEEP] = {"sleep", " in a sleep"},
+    [WAIT_IO] = {"io", " for I/O"},
+    [WAIT_SELECT] = {"select", " in a select"},
+    [WAIT_RECEIVE] = {"receive", " to receive from a channel"},
+    [WAIT_CONDITION] = {"condition", " on a condition variable"},
+    [WAIT_GROUP] = {"wait_group", " for a WaitGroup"},
+    [WAIT_JOIN] = {"join", " for a thread to end"},
+    [WAIT_SEND] = {"send", " to send on a channel"},
+    [WAIT_MUTEX] = {"mutex", " for a mutex"},
+    [WAIT_READ_LOCK] = {"read_lock", " for a read lock"},
+    [WAIT_WRITE_LOCK] = {"write_lock", " for a write lock"},
+};
+
+static const struct {
+    const char *id, *words, *place;
+} roles[WAIT_ROLES] = {
+    [ROLE_HOLDS] = {"holds", "holds it", ", locked in "},
+    [ROLE_READS] = {"reads", "holds a read lock", ", taken in "},
+    [ROLE_WANTS_TO_WRITE] = {"wants_to_write", "is ahead of it and wants to write", ", in "},
+    [ROLE_IS_JOINED] = {"joined", "has not ended", ""},
+    [ROLE_SENT] = {"sent", "sent on it before", ", in "},
+    [ROLE_RECEIVED] = {"received", "received from it before", ", in "},
+};
+
+static const char *const deadlock_ids[] = {NULL, "cycle", "channel_cycle", "abandoned_lock", "all_wait"};
+
+const char *wait_kind_id(enum wait_kind kind)
+{
+    return kinds[kind].id;
+}
+
+static const char *noun_of(const struct hang *h)
+{
+    return h->waits.is_go ? "goroutine" : "thread";
+}
+
+static const char *place_text(const struct replay_frame *f, char out[PLACE_MAX])
+{
+    if (f->line)
+        snprintf(out, PLACE_MAX, "%s  %s:%u", verdict_function_name(f), text_base_name(f->file), f->line);
+    else
+        snprintf(out, PLACE_MAX, "%s%s%s+0x%" PRIx64, f->function, *f->function ? "  " : "", f->object, f->offset);
+    return out;
+}
+
+void hang_title(const struct hang *h, char *out, size_t size)
+{
+    const struct deadlock *d = &h->deadlock;
+    const char *first = verdict_function_name(&d->member[0]->frame[0]);
+    const char *second = verdict_function_name(&d->member[d->members > 1]->frame[0]);
+    if (strcmp(first, second) > 0) {
+        const char *earlier = second;
+        second = first;
+        first = earlier;
+    }
+    bool has_two = *first && strcmp(first, second) != 0;
+    snprintf(out, size, "deadlock%s%s%s%s", *first ? " in " : "", first, has_two ? " and " : "", has_two ? second : "");
+}
+
+/* ---- lines ---- */
+
+/* Takes `text` over. */
+static struct hang_line *line_add(struct hangs *all, const char *label, unsigned indent, char *text)
+{
+    struct hang_line *line = ARRAY_ADD(all->line, all->lines);
+    *line = (struct hang_line){.label = label, .indent = indent};
+    line->text = text;
+    return line;
+}
+
+static void say_waiter(struct hangs *all, const struct hang *h, const struct waiter *w, size_t frames)
+{
+    char more[48] = "", verb[STALL_WORD + 32], span[STALL_WORD], place[PLACE_MAX];
+    bool is_plural = w->count > 1;
+    if (is_plural)
+        snprintf(more, sizeof more, " and %" PRIu64 " more", w->count - 1);
+    if (w->kind == WAIT_RUNS)
+        snprintf(verb, sizeof verb, "%s running", is_plural ? "are" : "is");
+    else if (w->since && w->since_time + 1000000 <= all->time)
+        snprintf(verb, sizeof verb, "%s waited %s%s", is_plural ? "have" : "has", w->is_at_least ? "at least " : "",
+                 stall_span_text(all->time - w->since_time, span));
+    else
+        snprintf(verb, sizeof verb, "%s", is_plural ? "wait" : "waits");
+    line_add(all, "", 0,
+             xasprintf("%s %" PRIu64 "%s %s%s%s", noun_of(h), w->id, more, verb, kinds[w->kind].words,
+                       w->is_timed ? ", with a timeout" : ""));
+
+    for (size_t i = 0; i < w->frames && i < frames; i++)
+        line_add(all, "", 2, xasprintf("%s %s", i ? "called by" : "in", place_text(&w->frame[i], place)));
+    for (const struct wait_link *link = w->link; link < w->link + w->links; link++) {
+        bool has_place = *link->frame.object;
+        line_add(all, "", 2,
+                 xasprintf("%s %" PRIu64 " %s%s%s%s", noun_of(h), link->who, link->has_ended ? "(ended) " : "",
+                           roles[link->role].words, has_place ? roles[link->role].place : "",
+                           has_place ? place_text(&link->frame, place) : ""));
+    }
+}
+
+static char *deadlock_headline(const struct hang *h)
+{
+    const struct deadlock *d = &h->deadlock;
+    const char *node = h->process->node, *noun = noun_of(h);
+    if (d->kind == DEADLOCK_ABANDONED)
+        return xasprintf("A %s of %s ended without releasing a lock.", noun, node);
+    if (d->kind == DEADLOCK_ALL_WAIT)
+        return xasprintf("Every %s of %s waits, and none is left to wake the others.", noun, node);
+    const char *unless = d->kind == DEADLOCK_CHANNEL_CYCLE ? " Another goroutine could still use the channel." : "";
+    if (d->members == 1)
+        return xasprintf("A %s of %s waits for a lock that it holds itself.%s", noun, node, unless);
+    return xasprintf("%zu %ss of %s wait for each other.%s", d->members, noun, node, unless);
+}
+
+static void say_deadlock(struct hangs *all, const struct hang *h)
+{
+    const struct deadlock *d = &h->deadlock;
+    uint64_t last = 0;
+    for (size_t i = 0; i < d->members; i++)
+        last = d->member[i]->since > last ? d->member[i]->since : last;
+    struct hang_line *line = line_add(all, "DEADLOCK", 0, deadlock_headline(h));
+    if (last)
+        event_name(h->process, last, line->event, sizeof line->event);
+    for (size_t i = 0; i < d->members; i++)
+        say_waiter(all, h, d->member[i], 3);
+}
+
+static bool is_blocked_by(const struct hangs *all, const struct waiter *w, const struct waiter *holder)
+{
+    for (size_t i = 0; i < w->links; i++)
+        if (w->link[i].who == holder->id)
+            return wait_is_for_lock(w->kind) && waiter_has_waited_long(w, all->time);
+    return false;
+}
+
+/* Higher is shown first, and 0 is not shown. */
+static unsigned rank_of(const struct hangs *all, const struct hang *h, const struct waiter *w)
+{
+    for (size_t i = 0; i < h->deadlock.members; i++)
+        if (h->deadlock.member[i] == w)
+            return 0;
+    if (wait_is_for_lock(w->kind) && (h->deadlock.kind || waiter_has_waited_long(w, all->time)))
+        return WAIT_KINDS + 3;
+    for (size_t i = 0; i < h->waits.waiters; i++)
+        if (is_blocked_by(all, &h->waits.waiter[i], w))
+            return WAIT_KINDS + 2;
+    for (size_t i = 0; i < w->frames && h->is_awaited; i++)
+        if (strstr(w->frame[i].function, ".Test"))
+            return WAIT_KINDS + 1;
+    return h->is_awaited && w->frames ? 1 + w->kind : 0;
+}
+
+static void say_waiting(struct hangs *all, const struct hang *h)
+{
+    unsigned *rank = xcalloc(h->waits.waiters + 1, sizeof *rank);
+    for (size_t i = 0; i < h->waits.waiters; i++)
+        rank[i] = rank_of(all, h, &h->waits.waiter[i]);
+
+    size_t shown = 0;
+    uint64_t more = 0;
+    for (unsigned wanted = WAIT_KINDS + 3; wanted > 0; wanted--) {
+        for (size_t i = 0; i < h->waits.waiters; i++) {
+            if (rank[i] != wanted)
+                continue;
+            if (!shown)
+                line_add(all, "WAITING", 0, xasprintf("In %s:", h->process->node));
+            if (shown++ < WAITING_SHOWN)
+                say_waiter(all, h, &h->waits.waiter[i], 2);
+            else
+                more += h->waits.waiter[i].count;
+        }
+    }
+    free(rank);
+    if (more)
+        line_add(all, "", 0, xasprintf("and %" PRIu64 " more (drd explain --json)", more));
+    if (*h->waits.note && (shown || h->is_awaited))
+        line_add(all, shown ? "" : "WAITING", 0, xasprintf("%s: %s", h->process->node, h->waits.note));
+}
+
+void hangs_say(struct hangs *all)
+{
+    for (size_t i = 0; i < all->count; i++)
+        if (all->item[i].deadlock.kind)
+            say_deadlock(all, &all->item[i]);
+    for (size_t i = 0; i < all->count; i++)
+        say_waiting(all, &all->item[i]);
+}
+
+const char *hangs_event(const struct hangs *all)
+{
+    return all && all->names_failure && *all->line[0].event ? all->line[0].event : NULL;
+}
+
+void hangs_print(const struct hangs *all, const char *label, const struct verdict_style *style, FILE *out)
+{
+    bool is_wanted = false;
+    for (size_t i = 0; all && i < all->lines; i++) {
+        const struct hang_line *line = &all->line[i];
+        if (*line->label)
+            is_wanted = !strcmp(line->label, label);
+        if (!is_wanted)
+            continue;
+        verdict_label(line->label, style, out);
+        fprintf(out, "%*s", (int)line->indent, "");
+        text_plain(line->text, out);
+        if (*line->event) {
+            fprintf(out, "  %s", style->faint);
+            text_plain(line->event, out);
+            fputs(style->plain, out);
+        }
+        fputc('\n', out);
+    }
+}
+
+/* ---- JSON ---- */
+
+static void json_place(struct json_writer *j, const struct replay_frame *f)
+{
+    jw_put_text(j, "function", f->function);
+    jw_put_text(j, "file", f->file);
+    jw_put_known(j, "line", f->line);
+}
+
+static void json_waiter(struct json_writer *j, const struct hangs *all, const struct waiter *w)
+{
+    jw_object(j);
+    jw_put_uint(j, "id", w->id);
+    jw_put_uint(j, "count", w->count);
+    jw_put_string(j, "wait", kinds[w->kind].id);
+    jw_put_bool(j, "timed", w->is_timed);
+    jw_put_known(j, "waited_ns", w->since && all->time > w->since_time ? all->time - w->since_time : 0);
+    jw_put_array(j, "stack");
+    for (size_t i = 0; i < w->frames; i++) {
+        jw_object(j);
+        json_place(j, &w->frame[i]);
+        jw_end(j);
+    }
+    jw_end(j);
+    jw_put_array(j, "waits_for");
+    for (const struct wait_link *link = w->link; link < w->link + w->links; link++) {
+        jw_object(j);
+        jw_put_uint(j, "id", link->who);
+        jw_put_string(j, "role", roles[link->role].id);
+        jw_put_bool(j, "ended", link->has_ended);
+        json_place(j, &link->frame);
+        jw_end(j);
+    }
+    jw_end(j);
+    jw_end(j);
+}
+
+void hangs_json(const struct hangs *all, struct json_writer *j)
+{
+    if (!all || !all->count)
+        return;
+    jw_put_array(j, "hangs");
+    for (const struct hang *h = all->item; h < all->item + all->count; h++) {
+        jw_object(j);
+        jw_put_string(j, "node", h->process->node);
+        jw_put_string(j, "unit", noun_of(h));
+        jw_put_string(j, "deadlock", deadlock_ids[h->deadlock.kind]);
+        jw_put_array(j, "deadlocked");
+        for (size_t i = 0; i < h->deadlock.members; i++)
+            jw_uint(j, h->deadlock.member[i]->id);
+        jw_end(j);
+        jw_put_array(j, "waiters");
+        for (size_t i = 0; i < h->waits.waiters; i++)
+            json_waiter(j, all, &h->waits.waiter[i]);
+        jw_end(j);
+        jw_put_text(j, "note", h->waits.note);
+        jw_end(j);
+    }
+    jw_end(j);
+}

@@ -1,0 +1,226 @@
+/* Replays a process to an event, and collects who waits there and since when. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "replay/session.h"
+#include "replay/waits_inspection.h"
+#include "util/alloc.h"
+
+#define SAMPLES_MOST 64
+#define SAMPLES_EVEN 16
+
+static bool unwinder_open(struct inspection *in, struct drd_error *e)
+{
+    const struct tracer_object *mapped;
+    size_t count = tracer_objects(in->tracer, &mapped);
+    struct stack_object *object = xcalloc(count + 1, sizeof *object);
+    for (size_t i = 0; i < count; i++)
+        object[i] =
+            (struct stack_object){xstrdup(mapped[i].path), xstrdup(mapped[i].file), mapped[i].base, mapped[i].id};
+    in->unwinder = unwinder_create(object, count, session_root(tracer_replay(in->tracer)));
+    for (size_t i = 0; i < count; i++) {
+        free(object[i].path);
+        free(object[i].file);
+    }
+    free(object);
+    if (!in->unwinder)
+        return error_set(e, DRD_EXIT_CANNOT, "its program cannot be read");
+
+    const struct go_program *go = unwinder_go(in->unwinder);
+    in->out->is_go = go != NULL;
+    return !go || go_runtime_init(&in->go, go) || error_set(e, DRD_EXIT_CANNOT, "this version of Go is not supported");
+}
+
+static bool go_to(struct inspection *in, uint64_t event, struct drd_error *e)
+{
+    const struct tracer_stop *stop = tracer_goto(in->tracer, event, e);
+    return stop && (stop->reason != TRACER_DIVERGED || error_set(e, DRD_EXIT_CANNOT, "the replay diverged"));
+}
+
+/* ---- goroutines ---- */
+
+struct sample {
+    struct goroutine *goroutine;
+    uint64_t *since; /* the first sample in which each was as it is now */
+    size_t count;
+};
+
+static int by_id(const void *a, const void *b)
+{
+    const struct goroutine *x = a, *y = b;
+    return (x->id > y->id) - (x->id < y->id);
+}
+
+static void sample_take(struct inspection *in, struct sample *last, uint64_t event)
+{
+    struct sample now;
+    now.count = goroutines_read(&in->go, tracer_memory(in->tracer), &now.goroutine);
+    now.since = xcalloc(now.count + 1, sizeof *now.since);
+    if (now.count)
+        qsort(now.goroutine, now.count, sizeof *now.goroutine, by_id);
+    for (size_t i = 0; i < now.count; i++) {
+        const struct goroutine *g = &now.goroutine[i];
+        const struct goroutine *was = last->count ? bsearch(g, last->goroutine, last->count, sizeof *g, by_id) : NULL;
+        bool is_unchanged = was && was->state == g->state && was->runs == g->runs && was->place.pc == g->place.pc;
+        now.since[i] = is_unchanged ? last->since[was - last->goroutine] : event;
+    }
+    free(last->goroutine);
+    free(last->since);
+    *last = now;
+}
+
+/* Go does not note when a wait begins. So the replay stops on its way, more often towards the end. */
+static bool goroutines_inspect(struct inspection *in, struct drd_error *e)
+{
+    struct sample sample = {0};
+    const uint64_t end = in->out->event;
+    bool ok = true;
+    uint64_t at = 0;
+    for (int i = 0; ok && at < end; i++) {
+        uint64_t even = end / SAMPLES_EVEN, near = (end - at) / 4;
+        at = i == SAMPLES_MOST ? end : at + (even < near ? even : near) + 1;
+        ok = go_to(in, at, e);
+        if (ok)
+            sample_take(in, &sample, at);
+    }
+
+    if (ok)
+        tasks_read_goroutines(in, sample.goroutine, sample.count);
+    for (size_t i = 0; i < in->tasks && in->go.g.runs; i++) {
+        struct waiter *w = &in->task[i].waiter;
+        w->since = sample.goroutine[i].state == GOROUTINE_WAITING ? sample.since[i] - 1 : 0;
+        w->is_at_least = true;
+    }
+    free(sample.goroutine);
+    free(sample.since);
+    return ok;
+}
+
+/* ---- times ---- */
+
+/* A thread has waited since its last event. A goroutine has its event already, and needs the time. */
+static void times_read(struct inspection *in, struct store *s)
+{
+    struct trace_event event;
+    struct stream *st = in->out->is_go ? NULL : stream_open(s, in->out->process, NULL);
+    struct wait_task *t = NULL;
+    while (st && stream_next(st, &event, NULL) == 1 && event.sequence < in->out->event) {
+        if (!t || t->waiter.id != event.thread)
+            t = inspection_task(in, event.thread);
+        if (t && t->waiter.kind != WAIT_RUNS) {
+            t->waiter.since = event.sequence;
+            t->waiter.since_time = event.time;
+        }
+    }
+    stream_close(st);
+
+    for (size_t i = 0; in->out->is_go && i < in->tasks; i++) {
+        struct waiter *w = &in->task[i].waiter;
+        for (size_t k = i; k-- > 0 && w->since && !w->since_time;)
+            if (in->task[k].waiter.since == w->since)
+                w->since_time = in->task[k].waiter.since_time;
+        if (w->since && !w->since_time && !stream_time(s, in->out->process, w->since, &w->since_time, NULL))
+            w->since = 0;
+    }
+}
+
+/* ---- folding ---- */
+
+static bool is_alike(const struct waiter *a, const struct waiter *b)
+{
+    if (a->kind != b->kind || a->frames != b->frames || a->links != b->links || a->is_timed != b->is_timed)
+        return false;
+    for (size_t i = 0; i < a->frames; i++) {
+        const struct replay_frame *x = &a->frame[i], *y = &b->frame[i];
+        if (x->line != y->line || x->offset != y->offset || strcmp(x->file, y->file) != 0)
+            return false;
+    }
+    for (size_t i = 0; i < a->links; i++)
+        if (a->link[i].who != b->link[i].who)
+            return false;
+    return true;
+}
+
+static bool is_awaited(const struct inspection *in, uint64_t id)
+{
+    for (const struct wait_task *t = in->task; t < in->task + in->tasks; t++)
+        for (size_t i = 0; i < t->waiter.links; i++)
+            if (t->waiter.link[i].who == id)
+                return true;
+    return false;
+}
+
+/* One who is waited for stays apart, so that links lead to it. */
+static void tasks_fold(const struct inspection *in)
+{
+    struct waits *out = in->out;
+    for (size_t i = 0; i < in->tasks; i++)
+        if (is_awaited(in, in->task[i].waiter.id))
+            *ARRAY_ADD(out->waiter, out->waiters) = in->task[i].waiter;
+
+    const size_t apart = out->waiters;
+    for (const struct wait_task *t = in->task; t < in->task + in->tasks; t++) {
+        if (!t->is_own || is_awaited(in, t->waiter.id))
+            continue;
+        size_t i = apart;
+        while (i < out->waiters && !is_alike(&out->waiter[i], &t->waiter))
+            i++;
+        if (i == out->waiters)
+            *ARRAY_ADD(out->waiter, out->waiters) = t->waiter;
+        else
+            out->waiter[i].count++;
+    }
+}
+
+/* ---- all ---- */
+
+static bool tasks_inspect(struct inspection *in, struct drd_error *e)
+{
+    if (!tracer_hides_shim(in->tracer))
+        return error_set(e, DRD_EXIT_CANNOT, "that needs x86-64 and a run of format 3");
+    if (!unwinder_open(in, e))
+        return false;
+    if (in->out->is_go)
+        return goroutines_inspect(in, e);
+    if (!go_to(in, in->out->event, e))
+        return false;
+    tasks_read_threads(in);
+    return true;
+}
+
+bool waits_inspect(struct waits *w, struct store *s, const struct store_process *processes, size_t count,
+                   unsigned seconds, struct drd_error *e)
+{
+    struct drd_error failure = {0};
+    const struct tracer_options options = {.process = w->process, .is_implicit = true, .longest = seconds};
+    struct inspection in = {.out = w, .tracer = tracer_open(s, processes, count, &options, &failure)};
+    bool is_listed = in.tracer && tasks_inspect(&in, &failure);
+    bool is_complete = is_listed && watches_scan(&in, &failure);
+    if (is_listed) {
+        watches_link(&in);
+        times_read(&in, s);
+        tasks_fold(&in);
+    }
+    if (!is_complete)
+        snprintf(w->note, sizeof w->note, "%s: %.200s",
+                 is_listed ? "not all holders of its locks were found" : "its threads were not read", failure.message);
+
+    unwinder_destroy(in.unwinder);
+    tracer_close(in.tracer);
+    free(in.task);
+    free(in.watch);
+    if (failure.exit_code > 128) { /* interrupted by a signal */
+        if (e)
+            *e = failure;
+        return false;
+    }
+    if (is_listed)
+        waits_store(w, s);
+    return true;
+}
+
+void waits_fini(struct waits *w)
+{
+    free(w->waiter);
+    *w = (struct waits){0};
+}

@@ -1,0 +1,80 @@
+/* What the files waits*.c share while they inspect one process. */
+#ifndef DRD_REPLAY_WAITS_INSPECTION_H
+#define DRD_REPLAY_WAITS_INSPECTION_H
+
+#include "replay/goroutines.h"
+#include "replay/stack.h"
+#include "replay/tracer.h"
+#include "replay/waits.h"
+
+#define WATCH_USERS 32
+#define TASK_WATCHES 6
+
+/* How the 32 bits of a watched word say who holds it. */
+enum watch_kind {
+    WATCH_FUTEX_MUTEX, /* glibc, musl, Rust: 0 is free */
+    WATCH_GO_MUTEX,
+    WATCH_GO_READERS,
+    WATCH_GLIBC_RWLOCK,
+    WATCH_RUST_RWLOCK,
+    WATCH_CHANNEL,
+};
+
+struct watch_user {
+    uint64_t who;
+    enum wait_role role;
+    struct stack_trace trace;
+};
+
+/* A lock or channel that somebody waits for. */
+struct watch {
+    enum watch_kind kind;
+    uint64_t address;
+    uint32_t value, final_value;
+    bool is_known; /* `user` has all holders: the lock was seen free, and no write was skipped since */
+    bool is_handed_over;
+    struct watch_user user[WATCH_USERS]; /* its holders; for a channel, its latest senders and receivers */
+    size_t users;
+    uint64_t free_at;   /* the event at which it was last seen free */
+    uint64_t gap_end;   /* the end of the last part of the run in which writes were skipped */
+    unsigned hits_left; /* in this part of the run */
+};
+
+/* A thread or goroutine. */
+struct wait_task {
+    struct waiter waiter;
+    struct stack_trace trace;
+    struct task_watch {
+        size_t watch;
+        enum wait_role wanted; /* the users that it waits for; ROLE_HOLDS includes a pending writer */
+        bool also_readers;
+    } watch[TASK_WATCHES];
+    size_t watches;
+    bool is_own; /* it is in the program's own code */
+};
+
+struct inspection {
+    struct tracer *tracer;
+    struct unwinder *unwinder;
+    struct go_runtime go;
+    struct waits *out;
+    struct wait_task *task;
+    size_t tasks;
+    struct watch *watch;
+    size_t watches;
+};
+
+/* waits_tasks.c: lists the tasks of the stopped process, and the watches that they need. */
+void tasks_read_threads(struct inspection *in);
+void tasks_read_goroutines(struct inspection *in, const struct goroutine *g, size_t count);
+void goroutine_trace(const struct inspection *in, struct go_place at, struct stack_trace *out);
+enum wait_kind goroutine_wait_kind(const struct inspection *in, const struct stack_trace *trace);
+struct wait_task *inspection_task(const struct inspection *in, uint64_t id);
+/* Copies frames from the first one that is the program's own. Returns how many. */
+size_t frames_own(const struct stack_frame *frame, size_t frames, struct replay_frame *out, size_t most);
+
+/* waits_watch.c: replays with watchpoints, and gives the tasks their links. False if a replay failed. */
+bool watches_scan(struct inspection *in, struct drd_error *e);
+void watches_link(struct inspection *in);
+
+#endif

@@ -1,0 +1,82 @@
+#!/bin/sh
+# drd explain names who waits for whom, with the lines of the waits and of the locks. drd triage tells deadlocks apart.
+#   deadlocks.sh BUILD SCRATCH
+sources=$(cd "$(dirname "$0")/deadlocks" && pwd)
+. "$(dirname "$0")/lib.sh"
+[ "$(uname -m)" = x86_64 ] || exit 77
+export GOCACHE="$scratch/../go-cache" GOTOOLCHAIN=local CGO_ENABLED=0 DEBUGINFOD_URLS=
+mkdir runs
+
+explain() {
+    "$drd" explain --no-passing "$1" >out 2>err || true
+}
+
+# shows RUN SOURCE CASE HEADLINE: the lines that SOURCE marks with CASE:wait and CASE:took.
+shows() {
+    explain "$1"
+    grep -q "^DEADLOCK .*$4" out || wrong "$1: no deadlock: $4"
+    for line in $(grep -n "$3:wait" "$sources/$2" | cut -d : -f 1); do
+        grep -q "^  *in .* $2:$line\$" out || wrong "$1: nobody waits at line $line"
+    done
+    for line in $(grep -n "$3:took" "$sources/$2" | cut -d : -f 1); do
+        grep -q " holds .* $2:$line\$" out || wrong "$1: no lock was taken at line $line"
+    done
+}
+
+simulate() {
+    run=runs/$1.drd
+    shift
+    "$drd" simulate -o "$run" "$@" >out 2>err && wrong "$run passed"
+    return 0
+}
+
+cc -g -pthread -o threads "$sources/threads.c"
+for mode in order rwlock wakeup abandoned; do
+    simulate $mode -- ./threads $mode
+done
+expect 124 "$drd" record --timeout 1500ms -o runs/recorded.drd -- ./threads order
+shows runs/order.drd threads.c order "2 threads .* wait for each other"
+grep -q "^FAILED .* did not finish" out || wrong "the simulator's own kill is reported"
+shows runs/recorded.drd threads.c order "2 threads .* wait for each other"
+grep -q "has waited .* for a mutex" out || wrong "no duration"
+shows runs/rwlock.drd threads.c rwlock "2 threads .* wait for each other"
+shows runs/wakeup.drd threads.c wakeup "Every thread"
+shows runs/abandoned.drd threads.c abandoned "ended without releasing"
+
+expect 1 "$drd" triage --no-source --json runs
+[ "$(jq -c '[.groups[] | .count] | sort' out)" = '[1,1,1,2]' ] || wrong "not one group for each deadlock"
+
+# The result is in the run, and in its redacted copy.
+expect 0 "$drd" pack --redact -o redacted.drd runs/order.drd
+rm threads
+shows runs/order.drd threads.c order "2 threads"
+shows redacted.drd threads.c order "2 threads"
+"$drd" explain --json runs/order.drd >out || true
+[ "$(jq -c '.hangs[0] | [.deadlock, (.deadlocked | sort)]' out)" = '["cycle",[0,1]]' ] || wrong "no cycle in JSON"
+expect 0 "$drd" report -o page.html runs/order.drd
+grep -q "<h3>Deadlock" page.html || wrong "no deadlock in the page"
+
+if command -v go >/dev/null; then
+    go build -ldflags '-s -w' -o goroutines "$sources/goroutines.go"
+    for mode in twice send idle; do
+        simulate $mode -- ./goroutines $mode
+    done
+    shows runs/twice.drd goroutines.go twice "2 goroutines .* wait for each other"
+    shows runs/send.drd goroutines.go send "2 goroutines .* wait for each other"
+    grep -q "goroutine [0-9]* and 4 more have waited at least .* for a mutex" out || wrong "equal stacks are not folded"
+    explain runs/idle.drd
+    grep -q "^WAITING" out && ! grep -q "^DEADLOCK" out || wrong "a holder that sleeps is no deadlock"
+fi
+
+if command -v rustc >/dev/null; then
+    rustc -g -o rust "$sources/threads.rs"
+    simulate rust -- ./rust
+    shows runs/rust.drd threads.rs rust "2 threads .* wait for each other"
+fi
+
+case $(/usr/bin/python3 --version) in "Python 3.1"[1-4].*)
+    simulate python -- /usr/bin/python3 "$sources/threads.py"
+    shows runs/python.drd threads.py python "Every thread"
+    ;;
+esac
+leave
