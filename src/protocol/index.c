@@ -636,7 +636,7 @@ static bool index_run(struct store *s, struct index *x, void (*progress)(void *c
 bool protocol_index(struct store *s, void (*progress)(void *context, uint64_t done, uint64_t total), void *context,
                     struct drd_error *e)
 {
-    if (protocol_is_indexed(s) || !store_has(s, STORE_STREAMS)) /* of a redacted run they cannot be made anew */
+    if (protocol_is_indexed(s) || !store_has(s, STORE_STREAMS)) /* a redacted run has no bytes to index */
         return true;
     if (!store_begin(s, e))
         return false;

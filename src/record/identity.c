@@ -46,9 +46,15 @@ uint64_t identity_began(pid_t pid)
         sscanf(behind + 1, " %*c %*d %*d %*d %*d %*d %*u %*u %*u %*u %*u %*u %*u %*d %*d %*d %*d %*d %*d %llu",
                &ticks) != 1)
         return 0;
-    uint64_t asleep = now(CLOCK_BOOTTIME) - now(CLOCK_MONOTONIC);
-    uint64_t began = ticks * (SECOND / (uint64_t)sysconf(_SC_CLK_TCK));
-    return began > asleep ? began - asleep : 1;
+    return ticks * (SECOND / (uint64_t)sysconf(_SC_CLK_TCK)) + 1; /* never 0 */
+}
+
+bool identity_is_traced(pid_t pid)
+{
+    static const char label[] = "\nTracerPid:";
+    char text[4096];
+    const char *line = read_file(pid, "status", text, sizeof text) ? strstr(text, label) : NULL;
+    return line && atol(line + strlen(label)) != 0;
 }
 
 static uint64_t namespace_of(const char *process)
@@ -93,7 +99,12 @@ static pid_t find_in_namespace(const struct spool_process *slot)
 static bool was_there(pid_t pid, const struct spool_process *slot)
 {
     uint64_t began = identity_began(pid);
-    return began && began <= slot->reported;
+
+    /* The clocks are read in this order so that a delay between them makes the process older, never younger. The
+     * difference is negative in some time namespaces. */
+    uint64_t monotonic = now(CLOCK_MONOTONIC);
+    int64_t asleep = (int64_t)(now(CLOCK_BOOTTIME) - monotonic);
+    return began && (int64_t)began - asleep <= (int64_t)slot->reported;
 }
 
 pid_t identity_find(const struct spool_process *slot)

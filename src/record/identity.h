@@ -15,7 +15,9 @@ int identity_open(const struct spool_process *slot, pid_t *pid);
 /* Send a signal to it alone; `value` 0: as kill(2) does, else as sigqueue(3). Signal 0 asks whether it is there. */
 bool identity_signal(const struct spool_process *slot, int signo, int value);
 
-/* When a process began, ns CLOCK_MONOTONIC, up to 10 ms too early; 0: there is none. */
+/* When a process began, ns CLOCK_BOOTTIME, up to 10 ms too early. Every call gives the same value; 0: no such process.
+ */
 uint64_t identity_began(pid_t pid);
+bool identity_is_traced(pid_t pid);
 
 #endif

@@ -2,6 +2,7 @@
 
 #include <ctype.h>
 #include <dirent.h>
+#include <elf.h>
 #include <fnmatch.h>
 #include <limits.h>
 #include <stdio.h>
@@ -121,11 +122,30 @@ static enum spool_reason reason_for_silence(pid_t pid)
     char path[64];
     struct stat owner;
     snprintf(path, sizeof path, "/proc/%d", (int)pid);
+    if (identity_is_traced(pid))
+        return SPOOL_REASON_TRACED;
     if (!stat(path, &owner) && owner.st_uid != geteuid())
         return SPOOL_REASON_USER;
     if (!same_link(pid, "ns/mnt") || !same_link(pid, "root"))
         return SPOOL_REASON_NAMESPACE;
     return SPOOL_REASON_PARENT;
+}
+
+/* Only ld.so can bring a program back into the recording, by LD_PRELOAD. During execve(2) the vector is still empty. */
+static bool is_static(pid_t pid)
+{
+    char path[64];
+    snprintf(path, sizeof path, "/proc/%d/auxv", (int)pid);
+    FILE *f = fopen(path, "re");
+    if (!f)
+        return false;
+
+    bool found = false;
+    Elf64_auxv_t entry;
+    while (!found && fread(&entry, sizeof entry, 1, f) == 1)
+        found = entry.a_type == AT_BASE && !entry.a_un.a_val;
+    fclose(f);
+    return found;
 }
 
 /* A program that was not looked at yet. False: it may still report. */
@@ -144,7 +164,10 @@ static bool judge(struct stranger *one, const struct spool *spool, struct missin
         return true;
     if (state != SPOOL_FREE)
         return one->is_recorded = true;
-    if (!reason && monotonic_ns() - one->began < REPORT_TIME)
+    if (!one->silent_since)
+        one->silent_since = monotonic_ns();
+    bool may_report = !reason && !is_static(one->pid);
+    if (may_report && monotonic_ns() - one->silent_since < REPORT_TIME)
         return false;
     char *node = environment_of(one->pid, SPOOL_ENV_NODE);
     if (is_wanted(spool, program, node))
@@ -223,6 +246,7 @@ void strangers_look(struct strangers *s, const struct spool *spool, struct missi
         if (is_new && judge(one, spool, missing)) {
             one->device = program.st_dev;
             one->inode = program.st_ino;
+            one->silent_since = 0;
         }
         if (!one->is_recorded)
             look_at_children(s, one);

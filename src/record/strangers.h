@@ -14,7 +14,8 @@
 
 struct stranger {
     pid_t pid;
-    uint64_t began;         /* ns CLOCK_MONOTONIC: whoever has this number later is another */
+    uint64_t began;         /* identity_began: tells it from a later process with the same pid */
+    uint64_t silent_since;  /* ns CLOCK_MONOTONIC: when its present program was first seen unrecorded; 0: not yet */
     uint64_t device, inode; /* of its program, when it was judged */
     bool is_recorded;       /* its shim has reported: it is watched no more, and says itself what it starts */
 };
