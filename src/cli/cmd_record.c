@@ -12,6 +12,7 @@
 #include "cli/run_view.h"
 #include "record/plain.h"
 #include "record/recorder.h"
+#include "store/cpu.h"
 #include "store/passed.h"
 #include "trace/spool.h"
 #include "util/text.h"
@@ -24,7 +25,7 @@ static const char *output, *procfile, *keep = "always";
 static struct args_list nodes, only, masked;
 static uint64_t max_size;
 static int64_t timeout; /* ms */
-static bool strict, no_pack, no_mask, chaos, until_failure;
+static bool strict, no_pack, no_mask, chaos, until_failure, all_cpu_features;
 static int64_t seed = NO_NUMBER, runs = NO_NUMBER, jobs = NO_NUMBER;
 
 static const struct args_option options[] = {
@@ -43,6 +44,7 @@ static const struct args_option options[] = {
     {ARGS_LIST, 0, "mask", "NAME", "mask this environment variable too, like those named TOKEN or SECRET (repeatable)", &masked},
     {ARGS_FLAG, 0, "no-mask", NULL, "store the real values of secret environment variables", &no_mask},
     {ARGS_FLAG, 0, "no-pack", NULL, "with --keep failure, do not store programs and libraries in a failed run", &no_pack},
+    {ARGS_FLAG, 0, "all-cpu-features", NULL, "do not hide AVX-512 and other features that many processors lack", &all_cpu_features},
     {ARGS_SIZE, 0, "max-size", "BYTES", "stop recording when the run file reaches this size (K, M, G)", &max_size},
     {ARGS_FLAG, 0, "strict", NULL, "exit with 125 if something cannot be recorded", &strict},
     {ARGS_MILLISECONDS, 0, "timeout", "SECONDS",
@@ -225,6 +227,8 @@ static int run_once(struct cmd_context *c)
 
 static int run(struct cmd_context *c)
 {
+    if (all_cpu_features)
+        setenv(CPU_ENV_FEATURES, "all", 1);
     if (!series_options_fit(c))
         return cmd_failed(c);
     if (chaos || is_series())

@@ -11,7 +11,7 @@
 #include <sys/mman.h>
 
 #define SCRIPTS_MOST 5 /* a script whose interpreter is a script: as deep as execve(2) goes */
-#define FIRST_LINE 256 /* of a script */
+#define FIRST_LINE 255 /* bytes of a #! line that the kernel keeps */
 #define STACK_BEGUN (32 * PAGE)
 #define STACK_USED (3 * PAGE) /* by ld.so, before the program begins */
 

@@ -1,5 +1,6 @@
 #include "record/spool.h"
 #include "record/sweep.h"
+#include "store/cpu.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -112,6 +113,10 @@ bool spool_create(struct spool *s, const char *run_file, struct drd_error *e)
     s->run->began = (uint64_t)now.tv_sec * 1000000000u + (uint64_t)now.tv_nsec;
     snprintf(s->run->run_file, sizeof s->run->run_file, "%s", run_file);
     snprintf(s->run->overflow, sizeof s->run->overflow, "%.*s-spool", (int)sizeof s->run->overflow - 8, run_file);
+    cpu_table_read(&s->run->cpuid);
+    const char *features = getenv(CPU_ENV_FEATURES);
+    if (!features || strcmp(features, "all"))
+        cpu_table_restrict(&s->run->cpuid);
     s->run->magic = SPOOL_MAGIC;
     return true;
 }

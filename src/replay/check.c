@@ -278,7 +278,7 @@ static bool check_files(struct replay *r, struct manifest *m, struct drd_error *
 static bool check_one(struct replay *r, size_t index, bool *cpu_told, struct drd_error *e)
 {
     struct manifest m;
-    char line[256];
+    char line[512];
     if (!session_manifest(r, index, &m, e))
         return false;
     bool ok = manifest_check_machine(&m, e) && check_files(r, &m, e);

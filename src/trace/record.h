@@ -125,5 +125,6 @@ enum trace_output {
  *   "stack" int                 address of argc: the same in every replay
  *   "random" bin 16             the bytes of AT_RANDOM
  *   "auxv" bin                  the auxiliary vector
+ *   "cpuid" bin                 the program's answers to cpuid, as struct cpuid_leaf (trace/cpuid.h). Not in older runs
  *   "objects" array of [path str, base int, build_id bin]   what the loader had mapped, in its order */
 #endif

@@ -17,6 +17,8 @@
 
 #include <stdint.h>
 
+#include "trace/cpuid.h"
+
 #define SPOOL_ABI 2u
 /* The loader holds this text, by which drd doctor knows whether it was made with drd. Behind the colon stands what has to fit. */
 #define SPOOL_STAMP "drd_loader of drd " DRD_VERSION ": spool " SPOOL_WORDS(SPOOL_ABI) ", format " SPOOL_WORDS(TRACE_FORMAT_VERSION)
@@ -196,6 +198,7 @@ struct spool_run {
     } linker_cache;
     uint64_t handed[SPOOL_HANDED]; /* path and build-id, hashed, of files that the recorder has, or need not have: shim/handover.c */
     uint32_t has_schedule; /* threads are held: trace/schedule.h */
+    struct cpuid_table cpuid;
 };
 
 #define SPOOL_SPIN 0x44524436 /* sigval of the SIGURG by which the simulator asks whether a thread waits in a loop */

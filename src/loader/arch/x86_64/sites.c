@@ -389,6 +389,7 @@ void sites_restore(void)
 {
     area_restore(&for_images);
     area_restore(&for_program);
+    cpuid_disarm();
     enter_plainly();
 }
 
