@@ -7,6 +7,6 @@
 expect 0 strace -f -qq -o calls -e trace=prctl "$drd" record -o run.drd -- /usr/bin/etcdctl --help
 if grep -q PR_SET_TSC calls; then wrong "the counter was made to trap"; fi
 expect 0 "$drd" log --kind tsc run.drd
-grep -q tsc out || wrong "no read of the counter was recorded"
+grep -q 'time stamp counter' out || wrong "no read of the counter was recorded"
 expect 0 "$drd" replay run.drd
 leave
