@@ -95,12 +95,14 @@ static bool until_read(struct search_options *o, struct drd_error *e)
 /* A wrong word in it is told now, and not by each run. */
 static bool model_look(struct search_options *o, struct drd_error *e)
 {
-    struct model m = model_default;
+    static struct model m;
+    m = model_default;
     if (model && access(model, R_OK))
         return error_set_errno(e, DRD_EXIT_FATAL, "cannot read %s", model);
     if (model && !model_file_read(&m, model, e))
         return false;
     o->setting.strikes = m.until;
+    o->model = o->setting.faults ? &m : NULL;
     return true;
 }
 
@@ -323,7 +325,7 @@ static int print_merged(const struct cmd_context *c, const struct merged *m)
 static int run_merge(struct cmd_context *c, const struct known *baseline)
 {
     const bool has_limits = seeds || runs || duration || until || first || jobs || recovery != RECOVERY_STANDARD;
-    const bool has_settings = faults || model || keep || resume || shard || output;
+    const bool has_settings = faults || model || holds || keep || resume || shard || output;
     if (c->argc || has_limits || has_settings) {
         error_set(&c->error, DRD_EXIT_USAGE, "--merge takes no command, and no options except --known and --json");
         return cmd_failed(c);
@@ -401,8 +403,9 @@ const struct drd_command cmd_explore = {
     .flags = CMD_COMMAND | CMD_JSON | CMD_DRIVES,
     .options = options,
     .help = "Simulates CMD many times and explains each run. Runs that reach a new cluster\n"
-            "state are continued with new seeds. Ctrl-C stops the search and prints the\n"
-            "results so far; --resume continues it.\n"
+            "state are continued with new seeds. Half of the runs with faults aim them by\n"
+            "the nodes' roles and logs. Ctrl-C stops the search and prints the results so\n"
+            "far; --resume continues it.\n"
             "\n"
             "To use many machines, run --shard 1/N to N/N with the same options and command,\n"
             "then --merge. A shard may be killed or repeated: every run counts once.\n"

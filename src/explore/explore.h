@@ -12,6 +12,7 @@
 #include <stdint.h>
 #include <stdio.h>
 
+#include "explore/opening.h"
 #include "triage/triage.h"
 #include "util/error.h"
 #include "util/workers.h"
@@ -66,6 +67,8 @@ struct explore_try {
     char *const *command;    /* NULL: the setting's */
     uint32_t from_process;   /* where a recording is followed: up to this event of this process */
     uint64_t from_event;
+    const char *tactic;      /* of an aimed run, which gets no faults from the model; NULL for other runs */
+    uint64_t aimed_at;       /* its openings come after this time */
 };
 
 struct explore_outcome {
@@ -84,6 +87,7 @@ struct explore_outcome {
     uint64_t events, messages; /* records of all processes, and messages of Raft sent, up to `failed`; without it: all */
     uint64_t term[EXPLORE_TERMS]; /* when somebody first spoke of a higher term than all before, ns since the run began */
     size_t terms;
+    struct openings openings;
     size_t features;
     struct explore_feature feature[EXPLORE_FEATURES];
 };

@@ -44,6 +44,24 @@ static void fresh_read(struct search_case *c, const json_t *line)
     }
 }
 
+/* Each opening is a list: time, traits, and the names of the three sides. */
+static void aim_read(struct search_case *c, const json_t *line)
+{
+    const json_t *list = json_object_get(line, "openings");
+    snprintf(c->tactic, sizeof c->tactic, "%s", text_of(line, "tactic"));
+    c->election_timeout = number_of(line, "election_timeout");
+    for (size_t i = 0; i < json_array_size(list) && i < OPENINGS_MOST; i++) {
+        const json_t *item = json_array_get(list, i);
+        struct opening *o = ARRAY_ADD(c->opening, c->openings);
+        o->time = number_in(json_array_get(item, 0));
+        o->traits = (unsigned)number_in(json_array_get(item, 1));
+        for (size_t side = 0; side < SIDES; side++) {
+            const char *names = json_string_value(json_array_get(item, 2 + side));
+            snprintf(o->side[side], sizeof o->side[side], "%s", names ? names : "");
+        }
+    }
+}
+
 static bool is_plain_word(const char *text)
 {
     while (isalnum((unsigned char)*text) || *text == ':' || *text == '-')
@@ -77,6 +95,7 @@ static bool case_read(struct search_case *c, const json_t *line)
     snprintf(c->run, sizeof c->run, "%s", text_of(line, "run"));
     c->plan = *plan ? xstrdup(plan) : NULL;
     fresh_read(c, line);
+    aim_read(c, line);
     return true;
 }
 
@@ -133,6 +152,25 @@ static void put_known(struct json_writer *j, const char *key, const char *text)
         jw_put_string(j, key, text);
 }
 
+static void aim_write(struct json_writer *j, const struct search_case *c)
+{
+    put_known(j, "tactic", c->tactic);
+    if (c->election_timeout)
+        jw_put_uint(j, "election_timeout", c->election_timeout);
+    if (!c->openings)
+        return;
+    jw_put_array(j, "openings");
+    for (size_t i = 0; i < c->openings; i++) {
+        jw_array(j);
+        jw_uint(j, c->opening[i].time);
+        jw_uint(j, c->opening[i].traits);
+        for (size_t side = 0; side < SIDES; side++)
+            jw_string(j, c->opening[i].side[side]);
+        jw_end(j);
+    }
+    jw_end(j);
+}
+
 bool journal_write(struct search *s, const struct search_case *c)
 {
     struct json_writer j;
@@ -153,6 +191,7 @@ bool journal_write(struct search *s, const struct search_case *c)
     put_known(&j, "run", c->run);
     jw_put_uint(&j, "events", c->events);
     jw_put_uint(&j, "world", c->world);
+    aim_write(&j, c);
     jw_put_array(&j, "new");
     for (size_t i = 0; i < c->fresh_count; i++) {
         snprintf(hash, sizeof hash, "%016" PRIx64, c->fresh[i].hash);

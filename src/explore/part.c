@@ -26,6 +26,7 @@ static const struct {
     {"until_class", "--until"},
     {"recover_within", "--recover-within"},
     {"keep_all", "--keep"},
+    {"holds", "--holds"},
 };
 
 static bool name_read(struct part *p, const char *name)
@@ -112,6 +113,7 @@ static void put_search(struct json_writer *j, const struct search_options *o)
     jw_put_string(j, "until_class", o->until_class);
     jw_put_uint(j, "recover_within", o->setting.recovery);
     jw_put_bool(j, "keep_all", o->keep_all);
+    jw_put_string(j, "holds", o->holds);
     jw_end(j);
 }
 

@@ -51,6 +51,9 @@ void search_case_fini(struct search_case *c)
 {
     free(c->plan);
     free(c->fresh);
+    free(c->opening);
+    c->opening = NULL;
+    c->openings = 0;
     c->plan = NULL;
     c->fresh = NULL;
     c->fresh_count = 0;
@@ -86,6 +89,7 @@ static void group_take(struct search *s, struct search_case *c)
         g->least.plan = NULL;
     }
     g->first.fresh = g->least.fresh = NULL;
+    g->first.opening = g->least.opening = NULL;
     if (*c->run && lead)
         memmove(g->run[1], g->run[0], (SEARCH_KEPT - 1) * sizeof g->run[0]);
     if (*c->run && (lead || g->kept < SEARCH_KEPT))
@@ -111,6 +115,7 @@ void search_take_recorded(struct search *s, struct search_case *c)
     for (size_t i = 0; i < c->fresh_count; i++)
         search_is_new(s, c->fresh[i].hash);
     s->started++;
+    s->aimed += *c->tactic != 0;
     s->continued += hold_mix_is_continued(c->plan);
     if (!hold_mix_is_continued(c->plan) && c->seed >= s->next_seed)
         s->next_seed = c->seed + 1;
@@ -166,6 +171,13 @@ bool search_save_plan(const struct search *s, const struct search_case *c, struc
 
 static void fresh_note(struct search *s, struct search_case *c, const struct explore_outcome *o)
 {
+    c->election_timeout = o->openings.election_timeout;
+    if (*c->tactic) {
+        /* Random faults cannot continue an aimed run, so its situations must stay new for the other runs. */
+        c->openings = c->kind < TRIAGE_RULE ? 0 : o->openings.count;
+        c->opening = xmemdup(o->openings.opening, sizeof o->openings.opening);
+        return;
+    }
     c->fresh = xmalloc(o->features * sizeof *c->fresh);
     for (size_t i = 0; i < o->features; i++)
         if (search_is_new(s, o->feature[i].hash))
@@ -241,6 +253,7 @@ static bool start(struct search *s, struct explore_pool *pool, struct search_cas
         char *plan;
         *more = search_next(s, &t, &plan);
         running[place] = (struct search_case){.seed = t.seed, .plan = plan};
+        text_copy(t.tactic ? t.tactic : "", running[place].tactic, sizeof running[place].tactic);
         if (*more && !explore_pool_start(pool, place, &t, e))
             return false;
     }
@@ -317,6 +330,7 @@ void search_close(struct search *s)
     free(s->group);
     free(s->entry);
     free(s->seen);
+    aim_fini(&s->aim);
     if (s->journal)
         fclose(s->journal);
     *s = (struct search){0};
@@ -342,9 +356,9 @@ void search_reproduce(const struct search *s, const struct search_group *g, FILE
     const struct explore_setting *set = &s->options.setting;
     const char *value = strchr(g->first.fingerprint, ':');
     fprintf(out, "drd simulate --seed %" PRIu64, g->first.seed);
-    if (set->faults)
+    if (set->faults && !*g->first.tactic)
         fputs(" --faults", out);
-    if (set->model) {
+    if (set->model && !*g->first.tactic) {
         fputs(" --model ", out);
         text_shell(set->model, out);
     }

@@ -7,6 +7,7 @@
 
 #include <sys/types.h>
 
+#include "explore/aim.h"
 #include "explore/explore.h"
 #include "triage/known.h"
 #include "store/refs.h"
@@ -26,6 +27,10 @@ struct search_case {
     uint64_t events, world;
     struct explore_feature *fresh; /* situations nobody was in before; owned */
     size_t fresh_count;
+    char tactic[32];         /* of an aimed run; "" for other runs */
+    struct opening *opening; /* of an aimed run; owned */
+    size_t openings;
+    uint64_t election_timeout; /* 0: not seen */
 };
 
 /* Cases with one fingerprint. */
@@ -64,6 +69,7 @@ struct search_share {
 
 struct search_options {
     struct explore_setting setting;
+    const struct model *model; /* that the setting names; NULL: no run is aimed */
     bool has_range;          /* run exactly the seeds `from` to `to`, and continue none */
     uint64_t from, to;
     uint64_t runs;           /* 0: no limit */
@@ -93,6 +99,8 @@ struct search {
     struct search_seen *seen; /* situations: a hash table of `seen_size` */
     size_t seen_count, seen_size;
     uint64_t done, started, next_seed, continued, resumed; /* `resumed`: of `done`, those of the journal */
+    struct aim aim;
+    uint64_t aimed;          /* of `started` */
     size_t count[TRIAGE_KINDS];
     uint64_t world;          /* ns that passed in all worlds */
     double real;             /* seconds, of this start */

@@ -69,6 +69,8 @@ static void moments_take(struct search_entry *n, const struct search_case *c, bo
 
 void search_learn(struct search *s, const struct search_case *c)
 {
+    aim_learn_timeout(&s->aim, c->election_timeout);
+    aim_learn(&s->aim, c->tactic, c->seed, c->plan, c->opening, c->openings);
     if (!c->fresh_count || s->entries == ENTRIES_MOST)
         return;
     struct search_entry *more = xrealloc(s->entry, (s->entries + 1) * sizeof *more);
@@ -205,6 +207,18 @@ uint64_t search_planned_runs(const struct search_options *o)
     return all / stride_of(o) + (o->shard_index < all % stride_of(o));
 }
 
+static bool aim_at(struct search *s, struct chance *c, struct explore_try *t, char **plan)
+{
+    struct aim_run run;
+    if (!s->options.model || !aim_next(&s->aim, s->options.model, s->started, c, &run))
+        return false;
+    *t = (struct explore_try){.seed = run.seed, .plan = run.plan, .tactic = run.tactic, .aimed_at = run.after};
+    *plan = run.plan;
+    s->aimed++;
+    s->continued++;
+    return true;
+}
+
 bool search_next(struct search *s, struct explore_try *t, char **plan)
 {
     const struct search_options *o = &s->options;
@@ -215,7 +229,9 @@ bool search_next(struct search *s, struct explore_try *t, char **plan)
         return false;
     chance_init(&c, s->started * stride_of(o) + o->shard_index + o->first, 0x65);
     s->started++;
-    if (!o->has_range && s->entries && s->started % 2 == 0 && go_on_from(s, &c, t, plan))
+    if (!o->has_range && aim_at(s, &c, t, plan))
+        return true;
+    if (!o->has_range && s->entries && (s->started - s->aimed) % 2 == 0 && go_on_from(s, &c, t, plan))
         return true;
     t->seed = s->next_seed;
     s->next_seed += stride_of(o);

@@ -31,9 +31,9 @@ static bool words_make(const struct explore_setting *s, const struct explore_try
     const char *const start[] = {"drd", "simulate", "--no-rows", "--seed", seed, "--output", path};
     for (; n < sizeof start / sizeof *start; n++)
         word[n] = start[n];
-    if (s->faults)
+    if (s->faults && !t->tactic)
         word[n++] = "--faults";
-    if (s->model) {
+    if (s->model && !t->tactic) {
         word[n++] = "--model";
         word[n++] = s->model;
     }
@@ -122,6 +122,7 @@ static void last_line(const char *path, char *out, size_t size)
 
 struct look {
     struct coverage *coverage;
+    struct opening_finder *finder;
     struct explore_outcome *out;
     uint64_t begin; /* ns: its first process started */
     struct raft_witness violation, broken[EXPLORE_BREAKS];
@@ -144,6 +145,7 @@ static void look_begin(void *context, const struct store_process *process, size_
     l->term = 0;
     l->messages = l->out->terms = 0;
     coverage_begin(l->coverage, process, count);
+    opening_finder_begin(l->finder, process, count);
 }
 
 static void look_sent(struct look *l, const struct raft_fact *fact)
@@ -162,6 +164,7 @@ static void look_fact(void *context, const struct raft_fact *fact)
 {
     struct look *l = context;
     coverage_fact(l->coverage, fact);
+    opening_finder_see(l->finder, fact);
     if (fact->kind == RAFT_FACT_SENT && fact->message)
         look_sent(l, fact);
 }
@@ -262,12 +265,14 @@ static void look_times(struct look *l, const char *path)
     store_close(s);
 }
 
-static void judge(const char *path, struct explore_outcome *out)
+static void judge(const char *path, const struct explore_try *t, struct explore_outcome *out)
 {
     struct look l = {.coverage = coverage_create(out->feature, &out->features), .out = out};
+    l.finder = opening_finder_create(&out->openings, t->tactic ? t->aimed_at : UINT64_MAX);
     const struct triage_watch watch = {&l, look_begin, look_fact, look_end, &out->world};
     triage_judge_watch(path, l.coverage ? &watch : NULL, &out->result);
     coverage_destroy(l.coverage);
+    opening_finder_destroy(l.finder);
     look_times(&l, path);
     free(l.sent);
     out->done = true;
@@ -307,5 +312,5 @@ void explore_try(const struct explore_setting *s, const struct explore_try *t, c
     unlink(errors);
     unlink(plan);
     if (has_run && end != SIMULATE_UNFIT)
-        judge(path, out);
+        judge(path, t, out);
 }

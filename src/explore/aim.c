@@ -1,0 +1,127 @@
+#include "explore/aim.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "util/alloc.h"
+
+#define ALIKE_MOST 6  /* targets with the same traits */
+#define CALM_EVERY 40 /* runs; a new seed brings other timers and another leader */
+#define KINDS (OPENING_ENTRY | OPENING_VOTE | OPENING_REPAIR)
+
+static void add_target(struct aim *a, const struct opening *opening, uint64_t seed, const char *plan)
+{
+    size_t alike = 0, oldest = 0;
+    for (size_t i = 0; i < a->targets; i++)
+        if (a->target[i].opening.traits == opening->traits && !alike++)
+            oldest = i;
+
+    if (alike < ALIKE_MOST) {
+        a->target = xrealloc(a->target, ++a->targets * sizeof *a->target);
+    } else {
+        free(a->target[oldest].plan);
+        memmove(&a->target[oldest], &a->target[oldest + 1], (a->targets - oldest - 1) * sizeof *a->target);
+    }
+    a->target[a->targets - 1] = (struct aim_target){*opening, seed, xstrdup(plan)};
+}
+
+void aim_learn(struct aim *a, const char *tactic, uint64_t seed, const char *plan, const struct opening *opening,
+               size_t openings)
+{
+    if (!*tactic || !plan)
+        return;
+    for (size_t i = 0; i < TACTICS; i++)
+        if (!strcmp(tactics[i].name, tactic) && ++a->ended[i] > a->started[i])
+            a->started[i] = a->ended[i]; /* Another shard, or the search before --resume, started it. */
+    for (size_t i = 0; i < openings; i++)
+        add_target(a, &opening[i], seed, plan);
+}
+
+void aim_learn_timeout(struct aim *a, uint64_t timeout)
+{
+    if (timeout)
+        a->timeout[a->timeouts++ % AIM_TIMEOUTS] = timeout;
+}
+
+static int by_value(const void *a, const void *b)
+{
+    const uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
+    return (x > y) - (x < y);
+}
+
+/* The median, because faults distort single samples. Until there is one, the model's partitions are the only hint. */
+static uint64_t election_timeout(const struct aim *a, const struct model *model)
+{
+    const size_t count = a->timeouts < AIM_TIMEOUTS ? a->timeouts : AIM_TIMEOUTS;
+    if (!count)
+        return model->kind[MODEL_CUT].lasts / 4;
+
+    uint64_t sorted[AIM_TIMEOUTS];
+    memcpy(sorted, a->timeout, sizeof sorted);
+    qsort(sorted, count, sizeof *sorted, by_value);
+    return sorted[count / 2];
+}
+
+static const struct aim_target *draw_target(const struct aim *a, const struct tactic *t, unsigned traits,
+                                            const struct model *model, struct chance *chance)
+{
+    const uint64_t timeout = election_timeout(a, model);
+    const struct aim_target *drawn = NULL;
+    size_t count = 0;
+    for (size_t i = 0; i < a->targets; i++) {
+        const struct opening *o = &a->target[i].opening;
+        if ((o->traits & traits) == traits && tactic_fits(t, o, model, timeout) && !chance_below(chance, ++count))
+            drawn = &a->target[i];
+    }
+    return drawn;
+}
+
+/* Chooses the tactic that was played least often. Once all have been played, one time in four its opening only has to
+ * be of the right kind. That chains tactics in ways that the table does not foresee. */
+static const struct aim_target *choose(const struct aim *a, const struct model *model, struct chance *chance,
+                                       size_t *tactic)
+{
+    const struct aim_target *best = NULL;
+    const bool is_loose = !chance_below(chance, 4);
+    for (size_t i = 0; i < TACTICS; i++) {
+        if (best && a->started[i] >= a->started[*tactic])
+            continue;
+        const unsigned traits = is_loose && a->started[i] ? tactics[i].traits & KINDS : tactics[i].traits;
+        const struct aim_target *target = draw_target(a, &tactics[i], traits, model, chance);
+        if (target) {
+            best = target;
+            *tactic = i;
+        }
+    }
+    return best;
+}
+
+bool aim_next(struct aim *a, const struct model *model, uint64_t number, struct chance *chance, struct aim_run *run)
+{
+    const bool is_turn = number % 2 == 0;
+    if (is_turn && number >= a->next_calm) {
+        a->next_calm = number + CALM_EVERY;
+        *run = (struct aim_run){AIM_CALM, chance_next(chance) >> 40, tactic_calm_plan(model), model->from};
+        return true;
+    }
+
+    /* Half of all runs are aimed. A tactic finds most at its first try, so new tactics get more. */
+    size_t tactic = 0;
+    const struct aim_target *target = choose(a, model, chance, &tactic);
+    if (!target || !(is_turn || (!a->started[tactic] && number % 8 != 1)))
+        return false;
+
+    const struct opening *o = &target->opening;
+    char *plan = tactic_plan(&tactics[tactic], o, target->plan, model, election_timeout(a, model), chance);
+    *run = (struct aim_run){tactics[tactic].name, target->seed, plan, o->time};
+    a->started[tactic]++;
+    return plan != NULL;
+}
+
+void aim_fini(struct aim *a)
+{
+    for (size_t i = 0; i < a->targets; i++)
+        free(a->target[i].plan);
+    free(a->target);
+    *a = (struct aim){0};
+}

@@ -1,0 +1,45 @@
+/* Aimed runs: faults that are chosen by the roles and logs of the nodes.
+ *
+ * The simulator does not read Raft messages, but it is deterministic. So a run without faults shows openings, and
+ * another run repeats it up to one of them and plays a tactic there. That run shows further openings. Aimed runs have
+ * only the faults of their plan. */
+#ifndef DRD_EXPLORE_AIM_H
+#define DRD_EXPLORE_AIM_H
+
+#include "explore/tactic.h"
+
+#define AIM_CALM "calm" /* in place of a tactic's name: the run without faults */
+#define AIM_TIMEOUTS 15
+
+/* An opening, and the run that showed it. */
+struct aim_target {
+    struct opening opening;
+    uint64_t seed;
+    char *plan;
+};
+
+struct aim {
+    struct aim_target *target; /* the oldest first */
+    size_t targets;
+    uint64_t started[TACTICS], ended[TACTICS];
+    uint64_t next_calm;             /* the search makes another calm run when it has started this many runs */
+    uint64_t timeout[AIM_TIMEOUTS]; /* the latest election timeouts that runs showed */
+    size_t timeouts;
+};
+
+struct aim_run {
+    const char *tactic;
+    uint64_t seed;
+    char *plan;     /* the caller frees it */
+    uint64_t after; /* its own openings come after this time */
+};
+
+/* Decides whether run `number` of the search, counted from 1, is an aimed run, and which. */
+bool aim_next(struct aim *a, const struct model *model, uint64_t number, struct chance *chance, struct aim_run *run);
+/* Takes in a run that has ended. `tactic` is "" if it was not aimed. */
+void aim_learn(struct aim *a, const char *tactic, uint64_t seed, const char *plan, const struct opening *opening,
+               size_t openings);
+void aim_learn_timeout(struct aim *a, uint64_t timeout);
+void aim_fini(struct aim *a);
+
+#endif

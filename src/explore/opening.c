@@ -1,0 +1,286 @@
+#include "explore/opening.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "protocol/protocol.h"
+#include "util/alloc.h"
+#include "util/text.h"
+
+#define MEMBERS_MOST 9
+#define ALIKE_MOST 3 /* openings of a run with the same traits; early ones leave the most time for faults */
+
+/* A node, as its messages and writes show it. */
+struct member {
+    const struct store_process *process; /* its latest incarnation */
+    char id[RAFT_NODE_NAME];
+    uint64_t term, last, last_term;
+    bool conflicts; /* its log has an entry that a later leader does not have */
+    uint64_t heard; /* when it last received AppendEntries; 0: it has campaigned or restarted since */
+};
+
+struct opening_finder {
+    struct openings *out;
+    uint64_t after, begun;
+    const struct store_process *process;
+    size_t processes;
+    struct member member[MEMBERS_MOST];
+    size_t members;
+    const struct member *leader, *candidate;
+    uint64_t leader_term, candidate_term;
+    uint64_t entry_term, entry_index; /* the latest AppendEntries that brought a follower something new */
+    uint64_t vote_term;               /* of the latest RequestVote that was received */
+    uint64_t heard;                   /* when any node last received AppendEntries */
+    bool has_faults;
+    char configuration[512];
+};
+
+struct opening_finder *opening_finder_create(struct openings *out, uint64_t after)
+{
+    struct opening_finder *f = xcalloc(1, sizeof *f);
+    f->out = out;
+    f->after = after;
+    return f;
+}
+
+void opening_finder_destroy(struct opening_finder *f)
+{
+    free(f);
+}
+
+void opening_finder_begin(struct opening_finder *f, const struct store_process *process, size_t count)
+{
+    *f = (struct opening_finder){.out = f->out,
+                                 .after = f->after,
+                                 .begun = store_processes_begin(process, count),
+                                 .process = process,
+                                 .processes = count};
+    f->out->count = 0;
+    f->out->election_timeout = 0;
+}
+
+/* A node becomes a member with its first Raft message. Faults can only name nodes that have a DRD_NODE. */
+static struct member *member_of(struct opening_finder *f, const struct raft_fact *fact, bool speaks_raft)
+{
+    const struct store_process *p = store_process_find(f->process, f->processes, fact->process);
+    if (!p || store_process_is_helper(p))
+        return NULL;
+
+    size_t i = 0;
+    while (i < f->members && strcmp(f->member[i].process->node, p->node) != 0)
+        i++;
+    if (i == f->members && (!speaks_raft || i == MEMBERS_MOST))
+        return NULL;
+    if (i == f->members)
+        f->members++;
+    if (f->member[i].process != p)
+        f->member[i].heard = 0;
+    f->member[i].process = p;
+    return &f->member[i];
+}
+
+/* ---- sides ---- */
+
+static bool is_running(const struct member *m, uint64_t time)
+{
+    return !m->process->end || m->process->end > time;
+}
+
+static bool is_learner(const struct opening_finder *f, const struct member *m)
+{
+    char marked[RAFT_NODE_NAME + 1];
+    snprintf(marked, sizeof marked, "%s*", m->id);
+    return *m->id && fault_has_name(f->configuration, marked);
+}
+
+static bool join(struct opening *o, enum opening_side side, const struct member *m)
+{
+    size_t used = strlen(o->side[side]), room = OPENING_NAMES - used;
+    return (size_t)snprintf(o->side[side] + used, room, "%s%s", used ? " " : "", m->process->node) < room;
+}
+
+static bool is_up_to_date(const struct member *m, const struct member *other)
+{
+    return m->last_term == other->last_term ? m->last >= other->last : m->last_term > other->last_term;
+}
+
+static unsigned traits_of_rest(const struct member *m, const struct member *pivot, const struct raft_fact *fact)
+{
+    const struct raft_message *message = fact->message;
+    if (message && message->type == RAFT_REQUEST_VOTE)
+        return m->term + 1 == message->term && is_up_to_date(m, pivot) ? OPENING_REST_RIVALS : 0;
+
+    unsigned traits = 0;
+    if (m->conflicts)
+        traits |= OPENING_REST_CONFLICTS;
+    if (m->conflicts && m->last > pivot->last + 1)
+        traits |= OPENING_REST_LONGER;
+    if (message && message->entries && m->last_term > message->entry[message->entries - 1].term)
+        traits |= OPENING_OLD_ENTRY;
+    return traits;
+}
+
+static bool divide(const struct opening_finder *f, struct opening *o, const struct member *lead,
+                   const struct member *pivot, const struct raft_fact *fact)
+{
+    size_t voters = 0;
+    for (size_t i = 0; i < f->members; i++)
+        voters += !is_learner(f, &f->member[i]);
+
+    size_t leading = 1;
+    bool fits = join(o, SIDE_LEAD, lead) && join(o, SIDE_PIVOT, pivot);
+    for (size_t i = 0; fits && i < f->members; i++) {
+        const struct member *m = &f->member[i];
+        if (m == lead || m == pivot || !is_running(m, fact->time))
+            continue;
+        if (is_learner(f, m)) {
+            fits = join(o, SIDE_LEAD, m);
+        } else if (leading < voters / 2 && !m->conflicts) {
+            fits = join(o, SIDE_LEAD, m);
+            leading++;
+        } else {
+            fits = join(o, SIDE_REST, m);
+            o->traits |= traits_of_rest(m, pivot, fact);
+        }
+    }
+    return fits && *o->side[SIDE_REST];
+}
+
+static void add(struct opening_finder *f, unsigned kind, const struct member *lead, const struct member *pivot,
+                const struct raft_fact *fact)
+{
+    struct openings *out = f->out;
+    struct opening o = {.time = fact->time - f->begun, .traits = f->has_faults ? kind : kind | OPENING_CALM};
+    if (o.time <= f->after || out->count == OPENINGS_MOST)
+        return;
+    bool has_roles = lead && lead != pivot && is_running(lead, fact->time) && !is_learner(f, pivot);
+    if (!has_roles || !divide(f, &o, lead, pivot, fact))
+        return;
+
+    size_t alike = 0;
+    for (size_t i = 0; i < out->count; i++)
+        alike += out->opening[i].traits == o.traits;
+    if (alike < ALIKE_MOST)
+        out->opening[out->count++] = o;
+}
+
+/* ---- facts ---- */
+
+static void note_configuration(struct opening_finder *f, const char *members)
+{
+    if (members)
+        text_copy(members, f->configuration, sizeof f->configuration);
+}
+
+/* A node that lost contact while the others still hear the leader may have waited much longer than its timeout. */
+static void note_campaign(struct opening_finder *f, struct member *m, uint64_t time)
+{
+    bool is_leader_gone = m->heard && time > f->heard && 2 * (time - f->heard) > time - m->heard;
+    if (is_leader_gone && !f->out->election_timeout)
+        f->out->election_timeout = time - m->heard;
+    m->heard = 0;
+}
+
+static void note_leader_entry(struct opening_finder *f, struct member *leader, const struct raft_entry *entry)
+{
+    note_configuration(f, entry->members);
+    for (size_t i = 0; i < f->members; i++) {
+        struct member *m = &f->member[i];
+        if (m != leader && m->last >= entry->index && m->last_term < entry->term)
+            m->conflicts = true;
+    }
+    if (entry->index > leader->last) {
+        leader->last = entry->index;
+        leader->last_term = entry->term;
+    }
+}
+
+static void sent(struct opening_finder *f, struct member *m, const struct raft_fact *fact)
+{
+    const struct raft_message *message = fact->message;
+    if (*message->from)
+        text_copy(message->from, m->id, sizeof m->id);
+    if (message->type == RAFT_REQUEST_VOTE)
+        note_campaign(f, m, fact->time);
+    if (message->pre_vote)
+        return;
+
+    if (message->term > m->term)
+        m->term = message->term;
+    if (message->type == RAFT_REQUEST_VOTE && message->term > f->candidate_term) {
+        f->candidate = m;
+        f->candidate_term = message->term;
+    }
+    if (message->type != RAFT_APPEND_ENTRIES || message->term < f->leader_term)
+        return;
+    f->leader = m;
+    f->leader_term = message->term;
+    m->conflicts = false;
+    for (size_t i = 0; i < message->entries; i++)
+        note_leader_entry(f, m, &message->entry[i]);
+}
+
+static void received_entries(struct opening_finder *f, struct member *m, const struct raft_fact *fact)
+{
+    const struct raft_message *message = fact->message;
+    if (message->term != f->leader_term)
+        return;
+    m->heard = f->heard = fact->time;
+
+    const uint64_t index = message->prev_index + message->entries;
+    const bool is_new = message->term > f->entry_term || index > f->entry_index;
+    const bool leaves_gap = m->last && message->prev_index > m->last;
+    if (!message->entries || !is_new || leaves_gap)
+        return;
+    f->entry_term = message->term;
+    f->entry_index = index;
+    add(f, OPENING_ENTRY, f->leader, m, fact);
+}
+
+static void received(struct opening_finder *f, struct member *m, const struct raft_fact *fact)
+{
+    const struct raft_message *message = fact->message;
+    const bool is_new_election = message->term == f->candidate_term && message->term > f->vote_term;
+    if (message->type == RAFT_APPEND_ENTRIES) {
+        received_entries(f, m, fact);
+    } else if (message->type == RAFT_INSTALL_SNAPSHOT) {
+        add(f, OPENING_REPAIR, f->leader, m, fact);
+    } else if (message->type == RAFT_TIMEOUT_NOW) {
+        m->heard = 0;
+    } else if (message->type == RAFT_REQUEST_VOTE && !message->pre_vote && is_new_election) {
+        f->vote_term = message->term;
+        add(f, OPENING_VOTE, f->candidate, m, fact);
+    }
+}
+
+static void appended(struct opening_finder *f, struct member *m, const struct raft_fact *fact)
+{
+    if (m->conflicts && fact->entry.term > m->last_term) {
+        m->conflicts = false;
+        add(f, OPENING_REPAIR, f->leader, m, fact);
+    }
+    m->last = fact->entry.index;
+    m->last_term = fact->entry.term;
+}
+
+void opening_finder_see(struct opening_finder *f, const struct raft_fact *fact)
+{
+    const struct raft_message *message = fact->message;
+    const bool is_raft = message && message->type != RAFT_NONE && message->type <= RAFT_TIMEOUT_NOW;
+    if (fact->kind == RAFT_FACT_FAULT && fact->fault != FAULT_DELAY && fact->fault != FAULT_LATE)
+        f->has_faults = true;
+    struct member *m = member_of(f, fact, is_raft);
+    if (!m)
+        return;
+
+    if (is_raft && fact->kind == RAFT_FACT_SENT)
+        sent(f, m, fact);
+    else if (is_raft && fact->kind == RAFT_FACT_RECEIVED)
+        received(f, m, fact);
+    else if (fact->kind == RAFT_FACT_APPEND && !fact->again && !fact->loaded)
+        appended(f, m, fact);
+    else if (fact->kind == RAFT_FACT_TERM && fact->term > m->term)
+        m->term = fact->term;
+    else if (fact->kind == RAFT_FACT_CONFIGURATION && !fact->loaded)
+        note_configuration(f, fact->text);
+}

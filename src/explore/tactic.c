@@ -1,0 +1,200 @@
+/* Turns a tactic into a plan of ordinary faults, which drd simulate repeats and drd shrink can reduce. */
+#include "explore/tactic.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "simulate/plan.h"
+#include "util/alloc.h"
+
+#define SIXTEENTHS 16
+#define RESETS 5
+#define STEP_NS 1000 /* between two steps, so that their order is that of their times */
+
+struct writer {
+    struct plan plan;
+    const struct opening *opening;
+    const struct model *model;
+    uint64_t now, unit;
+};
+
+static bool has(const struct model *model, enum model_kind kind)
+{
+    return model->kind[kind].weight > 0;
+}
+
+static bool is_allowed(enum move_kind kind, const struct model *model)
+{
+    switch (kind) {
+    case MOVE_LINK: return has(model, MODEL_CUT);
+    case MOVE_HOLD: return has(model, MODEL_CUT_ONE_WAY);
+    case MOVE_RESET: return has(model, MODEL_RESET);
+    case MOVE_CRASH: return has(model, MODEL_CRASH) || has(model, MODEL_KILL);
+    case MOVE_PAUSE: return has(model, MODEL_PAUSE);
+    case MOVE_SLOW_DISK: return has(model, MODEL_SLOW);
+    case MOVE_FAIL_DISK: return has(model, MODEL_FAIL);
+    default: return true;
+    }
+}
+
+/* A wait is a quarter shorter to a quarter longer than the table says. */
+static uint64_t longest(uint64_t wait)
+{
+    return wait + wait / 4;
+}
+
+bool tactic_fits(const struct tactic *t, const struct opening *o, const struct model *model, uint64_t timeout)
+{
+    uint64_t last = o->time;
+    for (const struct move *m = t->move; m->kind != MOVE_REPAIR; m++) {
+        if (!is_allowed(m->kind, model))
+            return false;
+        last += longest(m->wait * (timeout / SIXTEENTHS));
+        if (m->kind == MOVE_RESET)
+            last += RESETS * timeout / 4;
+    }
+    return o->time >= model->from && last < model->until;
+}
+
+/* ---- steps ---- */
+
+static void put(struct writer *w, struct fault fault)
+{
+    w->now += STEP_NS;
+    plan_add(&w->plan, &(struct plan_step){.kind = PLAN_FAULT, .at = w->now, .fault = fault}, NULL);
+}
+
+static void put_each(struct writer *w, enum fault_kind kind, enum opening_side side, enum fault_disk disk,
+                     int64_t value)
+{
+    char name[FAULT_NAME];
+    for (const char *rest = w->opening->side[side]; fault_next_name(&rest, name, sizeof name);) {
+        struct fault fault = fault_of(kind, name, NULL);
+        fault.disk = disk;
+        fault.value = value;
+        put(w, fault);
+    }
+}
+
+static void put_pairs(struct writer *w, enum fault_kind kind, enum opening_side side, enum opening_side other)
+{
+    char a[FAULT_NAME], b[FAULT_NAME];
+    for (const char *first = w->opening->side[side]; fault_next_name(&first, a, sizeof a);)
+        for (const char *second = w->opening->side[other]; fault_next_name(&second, b, sizeof b);)
+            put(w, fault_of(kind, a, b));
+}
+
+static void put_link(struct writer *w, enum opening_side side, enum opening_side other)
+{
+    const enum opening_side third = SIDE_LEAD + SIDE_PIVOT + SIDE_REST - side - other;
+    put_pairs(w, FAULT_CUT, third, side);
+    put_pairs(w, FAULT_CUT, third, other);
+    put_pairs(w, FAULT_HEAL, side, other);
+}
+
+/* Whether a later step of the plan ends the fault at `index`. */
+static bool is_ended(const struct plan *plan, size_t index, enum fault_kind ending)
+{
+    for (size_t i = index + 1; i < plan->count; i++) {
+        const struct plan_step *s = &plan->step[i];
+        if (s->kind == PLAN_FAULT && s->fault.kind == ending && !strcmp(s->fault.names, plan->step[index].fault.names))
+            return true;
+    }
+    return false;
+}
+
+static enum fault_kind ending_of(const struct plan_step *s)
+{
+    if (s->kind != PLAN_FAULT)
+        return FAULT_KINDS;
+    switch (s->fault.kind) {
+    case FAULT_KILL:
+    case FAULT_CRASH: return FAULT_RESTART;
+    case FAULT_PAUSE: return FAULT_RESUME;
+    case FAULT_DISK: return s->fault.disk == FAULT_DISK_WELL ? FAULT_KINDS : FAULT_DISK;
+    default: return FAULT_KINDS;
+    }
+}
+
+static void repair_nodes(struct writer *w)
+{
+    for (size_t i = 0, count = w->plan.count; i < count; i++) {
+        const enum fault_kind ending = ending_of(&w->plan.step[i]);
+        if (ending != FAULT_KINDS && !is_ended(&w->plan, i, ending))
+            put(w, fault_of(ending, w->plan.step[i].fault.names, NULL));
+    }
+}
+
+static void play(struct writer *w, const struct move *m)
+{
+    const enum fault_kind crash = has(w->model, MODEL_CRASH) ? FAULT_CRASH : FAULT_KILL;
+    const int64_t sync_delay = (int64_t)(4 * w->unit / 1000000 + 1) * 1000000;
+    switch (m->kind) {
+    case MOVE_LINK: put_link(w, m->side, m->other); break;
+    case MOVE_LINK_ALL: put(w, fault_of(FAULT_HEAL, NULL, NULL)); break;
+    case MOVE_HOLD: put_pairs(w, FAULT_CUT_ONE_WAY, m->side, m->other); break;
+    case MOVE_CRASH: put_each(w, crash, m->side, FAULT_DISK_WELL, 0); break;
+    case MOVE_RESTART: put_each(w, FAULT_RESTART, m->side, FAULT_DISK_WELL, 0); break;
+    case MOVE_PAUSE: put_each(w, FAULT_PAUSE, m->side, FAULT_DISK_WELL, 0); break;
+    case MOVE_RESUME: put_each(w, FAULT_RESUME, m->side, FAULT_DISK_WELL, 0); break;
+    case MOVE_SLOW_DISK: put_each(w, FAULT_DISK, m->side, FAULT_DISK_SLOW, sync_delay); break;
+    case MOVE_FAIL_DISK: put_each(w, FAULT_DISK, m->side, FAULT_DISK_FAIL, EIO); break;
+    case MOVE_MEND_DISK: put_each(w, FAULT_DISK, m->side, FAULT_DISK_WELL, 0); break;
+    case MOVE_RESET:
+        for (int i = 0; i < RESETS; i++, w->now += 4 * w->unit)
+            put_pairs(w, FAULT_RESET, m->side, m->other);
+        break;
+    case MOVE_REPAIR:
+        put(w, fault_of(FAULT_HEAL, NULL, NULL));
+        repair_nodes(w);
+        break;
+    }
+}
+
+/* ---- plans ---- */
+
+static char *finish(struct plan *plan)
+{
+    char *text = plan->count ? plan_text(plan) : xstrdup("# no faults\n");
+    plan_fini(plan);
+    return text;
+}
+
+char *tactic_calm_plan(const struct model *model)
+{
+    const struct model_network *n = &model->network, *usual = &model_default.network;
+    struct writer w = {0};
+    if (n->least != usual->least || n->most != usual->most)
+        put(&w, (struct fault){.kind = FAULT_DELAY, .value = (int64_t)n->least, .most = (int64_t)n->most});
+    if (n->late != usual->late || n->later != usual->later)
+        put(&w, (struct fault){.kind = FAULT_LATE, .value = n->late, .most = (int64_t)n->later});
+    return finish(&w.plan);
+}
+
+char *tactic_plan(const struct tactic *t, const struct opening *o, const char *before, const struct model *model,
+                  uint64_t timeout, struct chance *chance)
+{
+    struct writer w = {.opening = o, .model = model, .now = o->time, .unit = timeout / SIXTEENTHS};
+    if (!plan_read(&w.plan, before, NULL))
+        return NULL;
+    while (w.plan.count && w.plan.step[w.plan.count - 1].at > o->time)
+        w.plan.count--;
+
+    const struct plan_step fresh = {
+        .kind = PLAN_FRESH, .at = o->time + 1, .value = (int64_t)(chance_next(chance) >> 40)};
+    plan_add(&w.plan, &fresh, NULL);
+    repair_nodes(&w);
+
+    /* A test waits for the model's last repair, and no longer. */
+    const uint64_t deadline = model->until + model->kind[MODEL_CUT].lasts;
+    for (const struct move *m = t->move;; m++) {
+        const uint64_t wait = m->wait * w.unit;
+        const uint64_t due = w.now + longest(wait) - chance_below(chance, wait / 2);
+        if (w.now < deadline)
+            w.now = due < deadline ? due : deadline;
+        play(&w, m);
+        if (m->kind == MOVE_REPAIR)
+            return finish(&w.plan);
+    }
+}

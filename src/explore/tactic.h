@@ -1,0 +1,53 @@
+/* Tactics: short sequences of faults that start at an opening and name sides, not nodes. Each tests a duty that Raft
+ * gives a node, such as keeping what it acknowledged. A correct cluster survives all of them. */
+#ifndef DRD_EXPLORE_TACTIC_H
+#define DRD_EXPLORE_TACTIC_H
+
+#include "explore/opening.h"
+#include "simulate/chance.h"
+#include "simulate/model.h"
+
+#define TACTICS 20
+#define TACTIC_MOVES 8
+
+enum move_kind {
+    MOVE_REPAIR, /* ends the tactic and all faults */
+    MOVE_LINK,   /* only `side` and `other` reach each other */
+    MOVE_LINK_ALL,
+    MOVE_HOLD,  /* messages from `side` to `other` wait until the two are linked again */
+    MOVE_RESET, /* the connections between `side` and `other`, several times */
+    MOVE_CRASH,
+    MOVE_RESTART,
+    MOVE_PAUSE,
+    MOVE_RESUME,
+    MOVE_SLOW_DISK,
+    MOVE_FAIL_DISK,
+    MOVE_MEND_DISK,
+};
+
+struct move {
+    unsigned wait; /* before the move, in sixteenths of the election timeout */
+    enum move_kind kind;
+    enum opening_side side, other;
+};
+
+struct tactic {
+    const char *name;
+    unsigned traits; /* that its opening must have */
+    struct move move[TACTIC_MOVES];
+};
+
+/* The most productive come first. */
+extern const struct tactic tactics[TACTICS];
+
+/* Whether the model has all the tactic's faults, and still injects faults when the last of them is due. */
+bool tactic_fits(const struct tactic *t, const struct opening *o, const struct model *model, uint64_t timeout);
+
+/* Returns the plan of a run with the model's network and no faults. */
+char *tactic_calm_plan(const struct model *model);
+/* Returns a plan that follows the plan `before` up to the opening, and then plays the tactic. NULL if `before` is
+ * invalid. */
+char *tactic_plan(const struct tactic *t, const struct opening *o, const char *before, const struct model *model,
+                  uint64_t timeout, struct chance *chance);
+
+#endif

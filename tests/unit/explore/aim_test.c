@@ -1,0 +1,147 @@
+/* Aimed runs: which openings a run shows, and what the plans made from them may contain. */
+#include "explore/aim.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "lib/check.h"
+#include "protocol/protocol.h"
+#include "simulate/plan.h"
+
+#define MS 1000000ull
+#define TIMEOUT (300 * MS)
+
+static const struct store_process nodes[] = {{.number = 1, .node = (char[]){"n1"}},
+                                             {.number = 2, .node = (char[]){"n2"}},
+                                             {.number = 3, .node = (char[]){"n3"}}};
+
+/* The leader sends the entry, and `to` receives it unless it is 0. */
+static void replicate(struct opening_finder *f, uint64_t ms, uint32_t from, uint32_t to, uint64_t index, uint64_t term)
+{
+    const struct raft_entry entry = {.index = index, .term = term};
+    const struct raft_message message = {
+        .type = RAFT_APPEND_ENTRIES, .term = term, .prev_index = index - 1, .entries = 1, .entry = &entry};
+    struct raft_fact fact = {.kind = RAFT_FACT_SENT, .process = from, .time = ms * MS, .message = &message};
+    opening_finder_see(f, &fact);
+    fact.kind = RAFT_FACT_RECEIVED;
+    fact.process = to;
+    opening_finder_see(f, &fact);
+    fact = (struct raft_fact){.kind = RAFT_FACT_APPEND, .process = to, .time = ms * MS, .entry = entry};
+    opening_finder_see(f, &fact);
+}
+
+static void assert_sides(const struct opening *o, const char *lead, const char *pivot, const char *rest)
+{
+    assert_string_equal(o->side[SIDE_LEAD], lead);
+    assert_string_equal(o->side[SIDE_PIVOT], pivot);
+    assert_string_equal(o->side[SIDE_REST], rest);
+}
+
+static void openings_follow_roles_and_logs(void **state)
+{
+    (void)state;
+    struct openings found;
+    struct opening_finder *f = opening_finder_create(&found, 15 * MS);
+    opening_finder_begin(f, nodes, 3);
+    replicate(f, 10, 1, 2, 1, 1);
+    replicate(f, 11, 1, 3, 1, 1);
+    replicate(f, 20, 1, 3, 2, 1);
+    replicate(f, 21, 1, 2, 2, 1);
+    assert_int_equal(found.count, 1);
+    assert_int_equal(found.opening[0].time, 20 * MS);
+    assert_int_equal(found.opening[0].traits, OPENING_ENTRY | OPENING_CALM);
+    assert_sides(&found.opening[0], "n1", "n3", "n2");
+
+    opening_finder_see(f, &(struct raft_fact){.kind = RAFT_FACT_FAULT, .fault = FAULT_CUT});
+    for (uint64_t index = 3; index <= 8; index++)
+        replicate(f, 30, 1, 0, index, 1);
+    const struct raft_message vote = {.type = RAFT_REQUEST_VOTE, .term = 2};
+    opening_finder_see(f,
+                       &(struct raft_fact){.kind = RAFT_FACT_SENT, .process = 2, .time = 321 * MS, .message = &vote});
+    opening_finder_see(
+        f, &(struct raft_fact){.kind = RAFT_FACT_RECEIVED, .process = 3, .time = 322 * MS, .message = &vote});
+    replicate(f, 330, 2, 3, 3, 2);
+    replicate(f, 400, 2, 1, 3, 2);
+
+    assert_int_equal(found.count, 4);
+    assert_int_equal(found.election_timeout, TIMEOUT);
+    assert_int_equal(found.opening[1].traits, OPENING_VOTE | OPENING_REST_RIVALS);
+    assert_int_equal(found.opening[2].traits, OPENING_ENTRY | OPENING_REST_CONFLICTS | OPENING_REST_LONGER);
+    assert_sides(&found.opening[2], "n2", "n3", "n1");
+    assert_int_equal(found.opening[3].traits, OPENING_REPAIR);
+    assert_sides(&found.opening[3], "n2", "n1", "n3");
+    opening_finder_destroy(f);
+}
+
+static void assert_repaired_in_time(const char *text, const struct model *model)
+{
+    struct plan plan;
+    assert_true(plan_read(&plan, text, NULL));
+    int down[3] = {0};
+    bool is_cut = false;
+    for (size_t i = 0; i < plan.count; i++) {
+        const struct plan_step *s = &plan.step[i];
+        if (s->kind != PLAN_FAULT)
+            continue;
+        const enum fault_kind kind = s->fault.kind;
+        const bool is_repair =
+            kind == FAULT_HEAL || kind == FAULT_RESTART || kind == FAULT_RESUME || kind == FAULT_DISK;
+        assert_true(s->at < model->until + (is_repair ? model->kind[MODEL_CUT].lasts + MS : 0));
+        if (kind == FAULT_CUT || kind == FAULT_CUT_ONE_WAY || (kind == FAULT_HEAL && !s->fault.nodes))
+            is_cut = kind != FAULT_HEAL;
+        if (kind == FAULT_CRASH || kind == FAULT_PAUSE || kind == FAULT_RESTART || kind == FAULT_RESUME)
+            down[s->fault.names[1] - '1'] += is_repair ? -1 : 1;
+    }
+    assert_true(!is_cut && !down[0] && !down[1] && !down[2]);
+    plan_fini(&plan);
+}
+
+/* Every aimed run shows an opening with all traits a little later, so tactics interrupt each other. */
+static void search_with(const struct model *model, const char *forbidden, size_t tactics_played)
+{
+    struct aim aim = {0};
+    size_t aimed = 0;
+    aim_learn_timeout(&aim, TIMEOUT);
+    for (uint64_t number = 1; number <= 400; number++) {
+        struct chance chance;
+        struct aim_run run;
+        chance_init(&chance, number, 0);
+        if (!aim_next(&aim, model, number, &chance, &run))
+            continue;
+        aimed++;
+        assert_null(strstr(run.plan, forbidden));
+        assert_repaired_in_time(run.plan, model);
+        const struct opening o = {run.after + chance_below(&chance, 2 * TIMEOUT), ~0u, {"n1", "n2", "n3"}};
+        aim_learn(&aim, run.tactic, run.seed, run.plan, &o, 1);
+        free(run.plan);
+    }
+
+    size_t played = 0;
+    for (size_t i = 0; i < TACTICS; i++)
+        played += aim.started[i] > 0;
+    assert_int_equal(played, tactics_played);
+    assert_in_range(aimed, 200, 200 + TACTICS);
+    aim_fini(&aim);
+}
+
+static void plans_keep_to_the_model(void **state)
+{
+    (void)state;
+    struct model model;
+    assert_true(model_read(&model, "until 20s\n", NULL));
+    search_with(&model, "fail", TACTICS - 1);
+    assert_true(model_read(&model, "until 20s\nkill 0\ncrash 0\n", NULL));
+    search_with(&model, "restart", 10);
+
+    const struct opening late = {model.until - TIMEOUT, ~0u, {"n1", "n2", "n3"}};
+    assert_true(tactic_fits(&tactics[0], &late, &model, TIMEOUT));
+    assert_string_equal(tactics[2].name, "pause-leader");
+    assert_false(tactic_fits(&tactics[2], &late, &model, TIMEOUT));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(openings_follow_roles_and_logs),
+                                       cmocka_unit_test(plans_keep_to_the_model)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
