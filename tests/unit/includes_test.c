@@ -35,7 +35,7 @@ static const struct arrow {
     {"diff", "raft protocol store trace"},
     {"triage", "explain incident failure diff history raft protocol store trace"},
     {"report", "explain incident failure diff history raft protocol store trace"},
-    {"explore", "triage simulate explain incident failure history raft protocol store trace"},
+    {"explore", "triage simulate replay explain incident failure history raft protocol store trace"},
     {"prove", "explore triage simulate explain incident failure history raft protocol store trace"},
     {"export", "explain incident failure history raft protocol store trace"},
     {"cli", "*"},
