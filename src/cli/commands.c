@@ -3,7 +3,7 @@
 
 #define EVERYDAY(_) _(record) _(explain) _(replay) _(diff) _(triage)
 #define SEARCH(_) _(simulate) _(explore) _(shrink) _(whatif) _(fault)
-#define INSPECT(_) _(show) _(log) _(sql) _(blame) _(bisect)
+#define INSPECT(_) _(show) _(log) _(probe) _(sql) _(blame) _(bisect)
 #define SHARE(_) _(report) _(export) _(pack) _(unpack) _(merge)
 #define MANAGE(_) _(ls) _(tag) _(notes) _(gc) _(fsck) _(doctor) _(help)
 #define COMMANDS(_) EVERYDAY(_) SEARCH(_) INSPECT(_) SHARE(_) MANAGE(_)

@@ -254,7 +254,12 @@ bool mask_is_stored(struct store *s)
 
 void mask_text(struct store *s, char *text)
 {
-    mask_apply(mask_of(s), MASK_HIDE, text, strlen(text));
+    mask_bytes(s, text, strlen(text));
+}
+
+void mask_bytes(struct store *s, void *bytes, size_t length)
+{
+    mask_apply(mask_of(s), MASK_HIDE, bytes, length);
 }
 
 size_t mask_missing(struct store *s, char *out, size_t size)

@@ -28,6 +28,7 @@ bool mask_is_stored(struct store *s); /* whether the file holds placeholders */
 
 /* Replaces the real values in a text that was read while they were revealed. */
 void mask_text(struct store *s, char *text);
+void mask_bytes(struct store *s, void *bytes, size_t length);
 
 /* Writes the names of the masked variables that this process cannot supply, separated by commas. Returns their number.
  */

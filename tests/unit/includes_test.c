@@ -29,6 +29,7 @@ static const struct arrow {
     {"raft", "protocol store trace"},
     {"raft/rules", "raft protocol store trace"},
     {"history", "raft protocol store trace"},
+    {"probe", "replay protocol store trace"},
     {"failure", "replay store trace"},
     {"incident", "failure protocol store trace"},
     {"explain", "diff history raft protocol incident failure replay simulate store trace"},

@@ -1,0 +1,152 @@
+/* drd probe: values that are read in a replay. */
+#include "cli/cmd.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "cli/probe_print.h"
+#include "util/alloc.h"
+#include "util/term.h"
+
+static struct {
+    struct args_list nodes;
+    const char *from, *to;
+    int64_t limit;
+    bool csv;
+} options = {.limit = 1000};
+
+static const struct args_option rows[] = {
+    {ARGS_LIST, 'n', "node", "NAME", "probe only this node (repeatable)", &options.nodes},
+    {ARGS_STRING, 0, "from", "WHEN", "start at an event (n2@4711) or a time in seconds", &options.from},
+    {ARGS_STRING, 0, "to", "WHEN", "stop at an event or a time", &options.to},
+    {ARGS_INT, 0, "limit", "N", "print at most N rows; 0 prints all (default: 1000)", &options.limit},
+    {ARGS_FLAG, 0, "csv", NULL, "print CSV", &options.csv},
+    {0},
+};
+
+static struct progress bar = {.what = "probing"};
+
+static void bar_step(uint64_t done, uint64_t total)
+{
+    progress_step(&bar, done, total);
+}
+
+static bool bound_parse(const struct run_view *v, const char *option, const char *text, struct probe_bound *out,
+                        struct drd_error *e)
+{
+    double seconds;
+    if (!text)
+        return true;
+    if (strchr(text, '@'))
+        return event_find(v->store, text, &out->process, &out->sequence, e);
+    if (!args_duration(text, &seconds) || seconds > 1e9)
+        return error_set(e, DRD_EXIT_USAGE, "--%s expects an event such as n2@4711 or seconds such as 12.5, not '%s'",
+                         option, text);
+    out->time = v->begin + (uint64_t)(seconds * 1e9);
+    return true;
+}
+
+static bool ranges_choose(const struct run_view *v, uint64_t *first, uint64_t *end, struct drd_error *e)
+{
+    struct probe_bound from = {0}, to = {.time = UINT64_MAX};
+    const bool is_bounded = options.from || options.to;
+    if (!bound_parse(v, "from", options.from, &from, e) || !bound_parse(v, "to", options.to, &to, e) ||
+        (is_bounded && !probe_range(v, from, to, first, end, e)))
+        return false;
+    for (size_t k = 0; k < options.nodes.count; k++) {
+        if (!run_view_has_node(v, options.nodes.item[k], e))
+            return false;
+    }
+    for (size_t i = 0; i < v->count; i++) {
+        bool is_chosen = !options.nodes.count;
+        for (size_t k = 0; k < options.nodes.count; k++)
+            is_chosen |= !strcmp(options.nodes.item[k], v->process[i].node);
+        if (!is_chosen || !is_bounded)
+            end[i] = is_chosen ? v->process[i].events : 0;
+    }
+    return true;
+}
+
+static bool rows_show(struct cmd_context *c, const struct run_view *v, const struct print_probe *probe, size_t probes)
+{
+    uint64_t *range = xcalloc(2 * v->count + 1, sizeof *range);
+    struct rows *found = xcalloc(v->count + 1, sizeof *found);
+    const struct probe_run run = {v->store, v->process, v->count, .progress = bar_step};
+    const struct rows_request request = {probe, probes, range, range + v->count, (size_t)options.limit};
+    struct probe_printing printing = {v, &request, found, options.csv ? PROBE_CSV : PROBE_TEXT, .color = c->color};
+    if (c->json)
+        printing.format = PROBE_JSON;
+
+    bool is_shown = ranges_choose(v, range, range + v->count, &c->error) && rows_read(&run, &request, found, &c->error);
+    progress_finish(&bar);
+    is_shown = is_shown && probe_print(&printing, &c->error);
+    if (is_shown && !printing.printed)
+        is_shown = error_set(&c->error, DRD_EXIT_NOTHING,
+                             "no hits: the place was not reached, or the condition was "
+                             "never true");
+    if (is_shown && printing.is_cut)
+        cmd_warn("stopped after %zu rows; --limit 0 prints all", printing.printed);
+    for (size_t i = 0; i < v->count; i++)
+        rows_fini(&found[i], probe);
+    free(found);
+    free(range);
+    return is_shown;
+}
+
+/* A probe has a blank, a colon or a parenthesis. A bare function name is a probe only if nothing follows it. */
+static bool is_run(const char *word, int count)
+{
+    return count > 1 && (!strpbrk(word, " :(") || !access(word, F_OK));
+}
+
+static bool print_statements(struct cmd_context *c)
+{
+    const int skipped = is_run(c->argv[0], c->argc);
+    const size_t probes = (size_t)(c->argc - skipped);
+    struct print_probe *probe = xcalloc(probes, sizeof *probe);
+    struct run_view v;
+    bool is_done = true;
+    for (size_t i = 0; is_done && i < probes; i++)
+        is_done = print_probe_parse(&probe[i], c->argv[(size_t)skipped + i], &c->error);
+    is_done = is_done && run_view_open(&v, skipped ? c->argv[0] : NULL, &c->error);
+    if (is_done) {
+        is_done = rows_show(c, &v, probe, probes);
+        run_view_close(&v);
+    }
+    for (size_t i = 0; i < probes; i++)
+        print_probe_fini(&probe[i]);
+    free(probe);
+    return is_done;
+}
+
+static bool usage_check(const struct cmd_context *c, struct drd_error *e)
+{
+    if (options.csv && c->json)
+        return error_set(e, DRD_EXIT_USAGE, "--csv cannot be used with --json");
+    if (options.limit < 0)
+        return error_set(e, DRD_EXIT_USAGE, "--limit expects a number from 0 up");
+    return c->argc || error_set(e, DRD_EXIT_USAGE, "expected a probe, such as 'raft.go:812 r.currentTerm'");
+}
+
+static int run_probe(struct cmd_context *c)
+{
+    return usage_check(c, &c->error) && print_statements(c) ? DRD_EXIT_OK : cmd_failed(c);
+}
+
+const struct drd_command cmd_probe = {
+    .name = "probe",
+    .summary = "print values from inside the recorded programs",
+    .positional = "[RUN] [PROBE...]",
+    .max = -1,
+    .flags = CMD_JSON | CMD_DRIVES,
+    .options = rows,
+    .help = "Replays the run and prints one row each time a node passes a line or calls a\n"
+            "function. The programs are not changed or built again.\n"
+            "\n"
+            "  drd probe 'raft.go:812 r.currentTerm, args.Term if args.Term < r.currentTerm'\n"
+            "  drd probe 'after (*Raft).persistVote term, candidate, result'\n"
+            "\n"
+            "Needs Go, or C, C++ or Rust with debug information, on x86-64.\n",
+    .run = run_probe,
+};

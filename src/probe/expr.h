@@ -1,0 +1,28 @@
+/* Expressions of probes, in the syntax that C, Go and Rust share. They can only read: there is no assignment, and no
+ * call into the program. `A | B` is A, or B if the program lacks a name in A. */
+#ifndef DRD_PROBE_EXPR_H
+#define DRD_PROBE_EXPR_H
+
+#include "probe/value.h"
+#include "util/error.h"
+
+struct expr;
+
+/* Where names come from. `find` returns false with the reader's problem set. */
+struct expr_scope {
+    bool (*find)(void *context, struct reader *r, const char *name, struct value *out);
+    void *context;
+};
+
+/* Parses one expression and moves *text past it and the blanks after it. */
+struct expr *expr_parse(const char **text, struct drd_error *e);
+void expr_free(struct expr *x); /* accepts NULL */
+/* If *text begins with this word, moves past it. */
+bool expr_word(const char **text, const char *word);
+size_t expr_name_length(const char *text);
+
+bool expr_eval(const struct expr *x, struct reader *r, const struct expr_scope *scope, struct value *out);
+bool expr_number(const struct expr *x, struct reader *r, const struct expr_scope *scope, uint64_t *number);
+bool value_equal(struct reader *r, struct value a, struct value b, bool *is_equal);
+
+#endif

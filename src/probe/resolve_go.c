@@ -1,0 +1,230 @@
+/* Places in a Go program, from its function table and its machine code. Neither needs DWARF. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "probe/resolve.h"
+#include "util/alloc.h"
+#include "util/bytes.h"
+
+#define CALL 0xe8
+#define JUMP 0xe9
+#define CALL_SIZE 5
+#define ARGUMENT_SIZE_AT 4   /* in a function's record */
+#define ALLOCATION_WINDOW 32 /* bytes from loading a type to the call that allocates it */
+
+/* A star is a wildcard, except in "(*". */
+static bool glob(const char *pattern, const char *name, char previous)
+{
+    for (; *pattern != '*' || previous == '('; previous = *pattern++, name++) {
+        if (*pattern != *name)
+            return false;
+        if (!*name)
+            return true;
+    }
+    do {
+        if (glob(pattern + 1, name, '*'))
+            return true;
+    } while (*name++);
+    return false;
+}
+
+bool go_name_matches(const char *name, const char *pattern, const char *package)
+{
+    if (glob(pattern, name, 0))
+        return true;
+    if (package) {
+        const size_t length = strlen(package);
+        return !strncmp(name, package, length) && name[length] == '.' && glob(pattern, name + length + 1, 0);
+    }
+    for (const char *at = name; (at = strpbrk(at, "./")) != NULL;) {
+        if (glob(pattern, ++at, 0))
+            return true;
+    }
+    return false;
+}
+
+static char *package_of(const char *function)
+{
+    const char *start = function;
+    for (const char *at = function; *at && *at != '(' && *at != '['; at++)
+        start = *at == '/' ? at : start;
+    return xstrndup(function, (size_t)(start - function) + strcspn(start, "."));
+}
+
+static bool size_fits(const struct program *p, const struct pclntab_function *f, uint64_t size)
+{
+    const struct pclntab *t = &p->go->table;
+    return f->record + ARGUMENT_SIZE_AT + 4 <= t->size && le32(t->bytes + f->record + ARGUMENT_SIZE_AT) == size;
+}
+
+static void variables_drop(struct site *site)
+{
+    while (site->variables)
+        free(site->variable[--site->variables].name);
+}
+
+/* The signature is the user's, or DWARF's, or the source file's. The size of the arguments must confirm it. */
+static bool variables_find(struct program *p, const struct pclntab_function *f, const char *signature,
+                           const char *package, struct site *site)
+{
+    bool is_open = false;
+    if (signature) {
+        bool is_read = go_signature_read(p, signature, package, site, &is_open);
+        return is_read && (size_fits(p, f, go_abi_assign(site)) || is_open);
+    }
+    program_read_dwarf(p);
+    if (dwarf_go_signature(p, f->entry, site) && size_fits(p, f, go_abi_assign(site)))
+        return true;
+    variables_drop(site);
+    if (p->objects)
+        return false;
+
+    char *written = go_signature_of_source(p, f);
+    const bool is_whole = written && go_signature_read(p, written, package, site, &is_open);
+    if (!size_fits(p, f, go_abi_assign(site)) && is_whole)
+        variables_drop(site);
+    site->is_opaque = !is_whole || !site->variables;
+    free(written);
+    return true;
+}
+
+static void site_place(struct program *p, const struct pclntab_function *f, uint64_t call, const char *signature,
+                       const char *package, struct sites *out)
+{
+    char *own = package ? NULL : package_of(pclntab_name(&p->go->table, f));
+    struct site *site = site_add(out, call ? call : pclntab_body(&p->go->table, f));
+    site->is_call = call != 0;
+    site->can_return = true;
+    site->base_offset = call ? 0 : pclntab_frame(&p->go->table, f, site->address) + 8;
+    if (!variables_find(p, f, signature, package ? package : own, site)) {
+        variables_drop(site);
+        free(site->variable);
+        out->count--;
+    }
+    free(own);
+}
+
+/* Finds a call or jump to the very start of a function. Other bytes are most unlikely to look like one. */
+static bool callee_at(const struct program *p, const uint8_t *code, uint64_t address, struct pclntab_function *callee)
+{
+    if (*code != CALL && *code != JUMP)
+        return false;
+    const uint64_t target = address + CALL_SIZE + (uint64_t)(int64_t)(int32_t)le32(code + 1);
+    return pclntab_find(&p->go->table, target, callee) && callee->entry == target;
+}
+
+/* The code of the next function from *i on that matches; NULL after the last. */
+static const uint8_t *function_next(const struct program *p, uint64_t *i, const char *pattern, const char *package,
+                                    struct pclntab_function *f)
+{
+    while (pclntab_function_at(&p->go->table, (*i)++, f)) {
+        const char *name = pclntab_name(&p->go->table, f);
+        const size_t length = package ? strlen(package) : 0;
+        const bool is_inside = !package || (!strncmp(name, package, length) && name[length] == '.');
+        const uint8_t *code =
+            is_inside && go_name_matches(name, pattern, package) ? go_bytes(p->go, f->entry, f->end - f->entry) : NULL;
+        if (code)
+            return code;
+    }
+    return NULL;
+}
+
+static bool is_wrapper(const struct program *p, const struct pclntab_function *f)
+{
+    unsigned line;
+    const char *file = pclntab_line(&p->go->table, f, f->entry, &line);
+    return file && !strcmp(file, "<autogenerated>");
+}
+
+void resolve_go_function(struct program *p, const char *name, const char *signature, const char *package,
+                         const char *caller, struct sites *out)
+{
+    const struct pclntab *table = &p->go->table;
+    struct pclntab_function f, callee;
+    const uint8_t *code;
+    for (uint64_t i = 0; !caller && pclntab_function_at(table, i, &f); i++) {
+        /* A probe file may mean a wrapper: it is the method that an interface calls. */
+        if (go_name_matches(pclntab_name(table, &f), name, package) && (package || !is_wrapper(p, &f)))
+            site_place(p, &f, 0, signature, package, out);
+    }
+    for (uint64_t i = 0; caller && (code = function_next(p, &i, caller, package, &f)) != NULL;) {
+        for (uint64_t at = 0; at + CALL_SIZE <= f.end - f.entry; at++) {
+            if (code[at] == CALL && callee_at(p, code + at, f.entry + at, &callee) &&
+                go_name_matches(pclntab_name(table, &callee), name, package))
+                site_place(p, &callee, f.entry + at, signature, package, out);
+        }
+    }
+}
+
+static void pointer_site_add(struct sites *out, uint64_t address, const char *name, struct type *type, unsigned reg,
+                             int64_t offset)
+{
+    struct variable *v = site_variable_add(site_add(out, address), name, strlen(name), type);
+    v->piece[v->pieces++] = (struct variable_piece){(uint8_t)reg, 8, 0};
+    v->offset = offset;
+}
+
+static bool is_unlock(const char *name)
+{
+    return go_name_matches(name, "sync.(*Mutex).Unlock", NULL) || !strcmp(name, "sync.(*RWMutex).Unlock");
+}
+
+/* Mutex.Unlock is mostly inlined. What remains is `lock xadd`, whose operand is the mutex. */
+static void inlined_unlock_add(struct program *p, const uint8_t *code, uint64_t address, struct sites *out)
+{
+    static const uint8_t by_encoding[16] = {RAX, RCX, RDX, RBX, RSP, RBP, RSI, RDI, 8, 9, 10, 11, 12, 13, 14, 15};
+    const bool has_rex = (code[1] & 0xf8) == 0x40;
+    const uint8_t *op = code + 1 + has_rex;
+    struct go_scope scope;
+    if (op[0] != 0x0f || op[1] != 0xc1 || !go_scope(p->go, address, &scope) || !is_unlock(scope.function))
+        return;
+
+    const unsigned mode = op[2] >> 6, low = op[2] & 7;
+    const uint8_t *displacement = op + 3 + (low == 4);
+    const bool is_global = mode == 0 && low == 5;
+    if (is_global || (low == 4 && op[3] != 0x24))
+        return;
+    int64_t offset = mode == 2 ? (int32_t)le32(displacement) : 0;
+    if (mode == 1)
+        offset = (int8_t)*displacement;
+    pointer_site_add(out, address, "lock", &type_uint, by_encoding[low + (has_rex && code[1] & 1 ? 8 : 0)], offset);
+}
+
+void resolve_go_unlocks(struct program *p, const char *package, const char *caller, struct sites *out)
+{
+    struct pclntab_function f, callee;
+    const uint8_t *code;
+    for (uint64_t i = 0; (code = function_next(p, &i, caller ? caller : "*", package, &f)) != NULL;) {
+        for (uint64_t at = 0, size = f.end - f.entry; at + CALL_SIZE <= size; at++) {
+            if (callee_at(p, code + at, f.entry + at, &callee) && is_unlock(pclntab_name(&p->go->table, &callee)))
+                pointer_site_add(out, f.entry + at, "lock", &type_uint, RAX, 0);
+            else if (code[at] == 0xf0 && at + 10 <= size)
+                inlined_unlock_add(p, code + at, f.entry + at, out);
+        }
+    }
+}
+
+static bool is_allocator(const char *name)
+{
+    return !strcmp(name, "runtime.newobject") || !strncmp(name, "runtime.mallocgc", 16);
+}
+
+void resolve_go_allocations(struct program *p, const char *package, struct type *type, const char *name,
+                            struct sites *out)
+{
+    struct pclntab_function f, callee;
+    const uint8_t *code;
+    for (uint64_t i = 0; (code = function_next(p, &i, "*", package, &f)) != NULL;) {
+        uint64_t until = 0;
+        for (uint64_t at = 0; at + 7 <= f.end - f.entry; at++) {
+            const bool is_lea = code[at] == 0x48 && code[at + 1] == 0x8d && (code[at + 2] & 0xc7) == 5;
+            if (is_lea && f.entry + at + 7 + (uint64_t)(int64_t)(int32_t)le32(code + at + 3) == type->address)
+                until = at + ALLOCATION_WINDOW;
+            if (at >= until || !callee_at(p, code + at, f.entry + at, &callee))
+                continue;
+            if (is_allocator(pclntab_name(&p->go->table, &callee)))
+                pointer_site_add(out, f.entry + at + CALL_SIZE, name, type_pointer_to(&p->types, type), RAX, 0);
+            until = 0;
+        }
+    }
+}

@@ -1,0 +1,366 @@
+#include "probe/session.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "util/alloc.h"
+
+#define CALL_SIZE 5
+#define KEPT_MOST 4096 /* bytes of an argument that is kept until the return */
+
+struct point {
+    struct site *site; /* NULL: a return address, or a watchpoint */
+    bool is_after;
+    void *cookie; /* NULL: a return address */
+};
+
+/* A call whose return is awaited. Go moves stacks, so its depth is counted from the top of the stack. */
+struct call {
+    struct call *next; /* of the same task, the innermost first */
+    struct point point;
+    uint64_t returns_to, depth;
+    uint64_t stack[2]; /* the goroutine's, at the call */
+    struct kept_value argument[];
+};
+
+struct session {
+    const struct probe_run *run;
+    const struct session_client *client;
+    struct tracer *tracer;
+    struct program *program;
+    uint64_t program_key;
+    struct map barren; /* programs without sites, by path */
+    uint64_t done, total;
+
+    struct point *point;
+    struct tracer_point *place; /* of each point */
+    size_t points, places;
+    bool has_changed;
+    uint64_t until;
+    struct map returns; /* addresses that have a point */
+    struct map calls;   /* by task */
+    struct reader reader;
+};
+
+void kept_value_set(struct kept_value *k, struct reader *r, struct value v)
+{
+    uint8_t *bytes = v.type && v.type->size <= KEPT_MOST && !v.is_local ? xcalloc(v.type->size + 1, 1) : NULL;
+    if (bytes && !value_copy(r, v, 0, bytes, v.type->size)) {
+        free(bytes);
+        bytes = NULL;
+    }
+    free(k->bytes);
+    *k = (struct kept_value){v.type, bytes};
+}
+
+static void point_add(struct session *s, struct point point, struct tracer_point place)
+{
+    *ARRAY_ADD(s->point, s->points) = point;
+    *ARRAY_ADD(s->place, s->places) = place;
+    s->has_changed = true;
+}
+
+void session_add(struct session *s, struct site *site, bool is_after, void *cookie)
+{
+    point_add(s, (struct point){site, is_after, cookie}, (struct tracer_point){.address = site->address});
+}
+
+void session_watch(struct session *s, struct value v, void *cookie)
+{
+    const uint64_t size = v.type->size < 8 ? v.type->size : 8;
+    const struct tracer_point place = {TRACER_WRITE, (unsigned)size, v.address};
+    if (v.bytes || !size || size & (size - 1) || v.address % size)
+        return;
+    for (size_t i = 0; i < s->points; i++) {
+        if (s->point[i].cookie == cookie && s->place[i].kind == TRACER_WRITE) {
+            s->has_changed |= s->place[i].address != v.address;
+            s->place[i] = place;
+            return;
+        }
+    }
+    point_add(s, (struct point){.cookie = cookie}, place);
+}
+
+void session_until(struct session *s, uint64_t event)
+{
+    s->until = event;
+}
+
+/* ---- variables ---- */
+
+static bool variable_get(struct hit *h, size_t i, struct reader *r, struct value *out)
+{
+    const struct variable *v = &h->site->variable[i];
+    if (!h->call || v->is_result)
+        return variable_read(h->site, v, h->machine.stop ? &h->machine : NULL, r, out);
+    *out = (struct value){h->call->argument[i].type, .bytes = h->call->argument[i].bytes};
+    return out->bytes || reader_fails(r, PROBLEM_OPTIMIZED, NULL);
+}
+
+static size_t variable_index(const struct hit *h, const char *name)
+{
+    for (size_t i = h->site ? h->site->variables : 0; i-- > 0;) {
+        const struct variable *v = &h->site->variable[i];
+        if ((h->is_after || !v->is_result) && !strcmp(v->name, name))
+            return i;
+    }
+    return SIZE_MAX;
+}
+
+bool hit_find(void *hit, struct reader *r, const char *name, struct value *out)
+{
+    struct hit *h = hit;
+    size_t i = variable_index(h, name);
+    if (i != SIZE_MAX)
+        return variable_get(h, i, r, out);
+
+    uint64_t offset;
+    const size_t self = variable_index(h, "this");
+    if (self != SIZE_MAX && type_field_find(type_ready(h->site->variable[self].type)->element, name, &offset))
+        return variable_get(h, self, r, out) && value_field(r, *out, name, out);
+    /* Globals are looked up once, by the dry run that precedes the replay. */
+    if (h->site && !h->machine.stop && dwarf_global_find(h->program, h->site, name))
+        return variable_get(h, h->site->variables - 1, r, out);
+    r->problem_name = name;
+    return reader_fails(r, PROBLEM_NAME, NULL);
+}
+
+/* ---- calls and returns ---- */
+
+static void call_free(struct call *c)
+{
+    for (size_t i = 0; i < c->point.site->variables; i++)
+        free(c->argument[i].bytes);
+    free(c);
+}
+
+static void calls_set(struct session *s, uint64_t task, struct call *first)
+{
+    if (first)
+        map_put(&s->calls, task, first);
+    else
+        map_remove(&s->calls, task);
+}
+
+static uint64_t depth_of(struct hit *h, uint64_t base, uint64_t stack[2])
+{
+    if (!h->program->go || !reader_read(h->reader, h->task, stack, 2 * sizeof *stack))
+        stack[0] = stack[1] = 0;
+    return stack[1] - base;
+}
+
+/* Calls that are deeper than the current one were left by a panic or an exception. */
+static struct call *calls_unwind(struct session *s, uint64_t task, uint64_t depth)
+{
+    struct call *c = map_get(&s->calls, task);
+    while (c && c->depth > depth) {
+        struct call *next = c->next;
+        call_free(c);
+        c = next;
+    }
+    calls_set(s, task, c);
+    return c;
+}
+
+static void call_begin(struct session *s, struct point point, struct hit *h)
+{
+    struct call *c = xcalloc(1, sizeof *c + point.site->variables * sizeof *c->argument);
+    c->point = point;
+    c->depth = depth_of(h, h->machine.base, c->stack);
+    c->returns_to = point.site->address + CALL_SIZE;
+    if (!point.site->is_call && !reader_word(h->reader, h->machine.base - 8, &c->returns_to))
+        c->returns_to = 0;
+    for (size_t i = 0; i < point.site->variables; i++) {
+        struct value v;
+        if (!point.site->variable[i].is_result && variable_get(h, i, h->reader, &v))
+            kept_value_set(&c->argument[i], h->reader, v);
+    }
+    c->next = calls_unwind(s, h->task, c->depth);
+    calls_set(s, h->task, c);
+    if (c->returns_to && !map_get(&s->returns, c->returns_to)) {
+        map_put(&s->returns, c->returns_to, s);
+        point_add(s, (struct point){0}, (struct tracer_point){.address = c->returns_to});
+    }
+}
+
+/* An argument that pointed into the old stack must point into the new one. */
+static void arguments_move(struct call *c, uint64_t top)
+{
+    for (size_t i = 0; top != c->stack[1] && i < c->point.site->variables; i++) {
+        const struct kept_value *k = &c->argument[i];
+        for (uint64_t at = 0, word; k->bytes && k->type->kind > TYPE_FLOAT && at + 8 <= k->type->size; at += 8) {
+            memcpy(&word, k->bytes + at, 8);
+            word += word >= c->stack[0] && word < c->stack[1] ? top - c->stack[1] : 0;
+            memcpy(k->bytes + at, &word, 8);
+        }
+    }
+}
+
+static enum session_next call_end(struct session *s, struct hit *h, struct drd_error *e)
+{
+    uint64_t stack[2];
+    const uint64_t *registers = h->machine.stop->registers.value;
+    enum session_next next = SESSION_GO_ON;
+    if (!map_get(&s->calls, h->task))
+        return next;
+    const uint64_t depth = depth_of(h, registers[RSP], stack);
+    struct call *c;
+    while (!next && (c = calls_unwind(s, h->task, depth)) && c->depth == depth && c->returns_to == registers[RIP]) {
+        struct hit after = *h;
+        calls_set(s, h->task, c->next);
+        arguments_move(c, stack[1]);
+        after.site = c->point.site;
+        after.is_after = true;
+        after.call = c;
+        after.machine.base = registers[RSP];
+        next = s->client->hit(s->client->context, c->point.cookie, &after, e);
+        call_free(c);
+    }
+    return next;
+}
+
+/* ---- processes ---- */
+
+static enum session_next stop_handle(struct session *s, const struct store_process *p, const struct tracer_stop *stop,
+                                     struct drd_error *e)
+{
+    const uint64_t *registers = stop->registers.value;
+    const bool has_goroutines = s->program->go && s->program->go->table.version >= PCLNTAB_1_18;
+    struct hit h = {s,
+                    p,
+                    stop->event < p->events ? stop->event : p->events - 1,
+                    stop->thread,
+                    has_goroutines ? registers[R14] : stop->thread + 1,
+                    &s->reader,
+                    s->program,
+                    .machine = {s->tracer, stop, 0}};
+    reader_reset(&s->reader);
+    enum session_next next = map_get(&s->returns, registers[RIP]) ? call_end(s, &h, e) : SESSION_GO_ON;
+    for (size_t i = 0; !next && i < stop->hits; i++) {
+        const struct point point = s->point[stop->hit[i]];
+        h.site = point.site;
+        if (h.site)
+            h.machine.base = h.site->base_register < REPLAY_REGISTERS
+                                 ? registers[h.site->base_register] + (uint64_t)h.site->base_offset
+                                 : 0;
+        if (point.is_after)
+            call_begin(s, point, &h);
+        else if (point.cookie)
+            next = s->client->hit(s->client->context, point.cookie, &h, e);
+    }
+    return next;
+}
+
+static bool trace(struct session *s, const struct store_process *p, struct drd_error *e)
+{
+    for (enum session_next next = SESSION_GO_ON;;) {
+        if (s->has_changed && !tracer_set_points(s->tracer, s->place, s->places, e))
+            return false;
+        s->has_changed = false;
+        const struct tracer_stop *stop = tracer_continue(s->tracer, s->until, e);
+        if (!stop)
+            return false;
+        if (stop->reason == TRACER_DIVERGED)
+            return error_set(e, DRD_EXIT_CANNOT, "the replay diverged at event %llu: %s",
+                             (unsigned long long)(p->event_base + stop->event), stop->what);
+        if (stop->reason != TRACER_HIT)
+            return true;
+        next = stop_handle(s, p, stop, e);
+        if (next)
+            return next == SESSION_LEAVE;
+    }
+}
+
+static size_t memory_read(void *tracer, uint64_t address, void *to, size_t size)
+{
+    return tracer_read(tracer, address, to, size);
+}
+
+static void progress_pass(void *context, uint64_t events)
+{
+    const struct session *s = context;
+    if (s->run->progress)
+        s->run->progress(s->done + events, s->total);
+}
+
+/* The nodes of a cluster mostly have one program at the same addresses. */
+static void program_choose(struct session *s)
+{
+    const struct tracer_object *file;
+    const size_t count = tracer_objects(s->tracer, &file);
+    uint64_t key = 1;
+    for (size_t i = 0; i < count; i++)
+        key = key * 31 + map_key(file[i].path, strlen(file[i].path)) + file[i].base +
+              map_key(file[i].id.byte, file[i].id.length);
+    if (key != s->program_key) {
+        program_close(s->program);
+        s->program = program_open(file, count);
+    }
+    s->program_key = key;
+    s->program->file = file;
+}
+
+static void process_forget(struct session *s)
+{
+    for (size_t i = 0; i < s->calls.capacity; i++) {
+        for (struct call *c = s->calls.slot[i].value, *next; c; c = next) {
+            next = c->next;
+            call_free(c);
+        }
+    }
+    map_fini(&s->calls);
+    map_fini(&s->returns);
+    reader_reset(&s->reader);
+    free(s->point);
+    free(s->place);
+    s->point = NULL;
+    s->place = NULL;
+    s->points = s->places = 0;
+}
+
+static bool process_probe(struct session *s, const struct store_process *p, struct drd_error *e)
+{
+    const uint64_t key = map_key(p->exe, strlen(p->exe));
+    const struct tracer_options options = {p->number, s->run->is_implicit, .progress = progress_pass, .context = s};
+    if (!p->events || map_get(&s->barren, key))
+        return true;
+    s->tracer = tracer_open(s->run->store, s->run->process, s->run->processes, &options, e);
+    if (!s->tracer)
+        return false;
+
+    program_choose(s);
+    s->reader = (struct reader){&s->program->types, memory_read, s->tracer, .store = s->run->store};
+    s->until = TRACER_NO_EVENT;
+    bool is_done = s->client->begin(s->client->context, s, s->program, p, e);
+    if (is_done && !s->points)
+        map_put(&s->barren, key, s);
+    else if (is_done && !trace(s, p, e))
+        is_done = error_wrap(e, "%s", p->node);
+    process_forget(s);
+    s->client->end(s->client->context);
+    tracer_close(s->tracer);
+    return is_done;
+}
+
+bool session_run(const struct probe_run *run, const bool *wanted, const struct session_client *client,
+                 struct drd_error *e)
+{
+#ifndef __x86_64__
+    if (run)
+        return error_set(e, DRD_EXIT_CANNOT, "probes work only on x86-64");
+#endif
+    struct session *s = xcalloc(1, sizeof *s);
+    bool is_done = true;
+    s->run = run;
+    s->client = client;
+    for (size_t i = 0; i < run->processes; i++)
+        s->total += wanted[i] ? run->process[i].events : 0;
+    for (size_t i = 0; is_done && i < run->processes; i++) {
+        is_done = !wanted[i] || process_probe(s, &run->process[i], e);
+        s->done += wanted[i] ? run->process[i].events : 0;
+    }
+    program_close(s->program);
+    map_fini(&s->barren);
+    free(s);
+    return is_done;
+}

@@ -1,0 +1,65 @@
+/* Replays the processes of a run one after the other under the tracer, and calls back at the sites that a client
+ * sets. */
+#ifndef DRD_PROBE_SESSION_H
+#define DRD_PROBE_SESSION_H
+
+#include "probe/expr.h"
+#include "probe/resolve.h"
+
+struct probe_run {
+    struct store *store;
+    const struct store_process *process;
+    size_t processes;
+    bool is_implicit;                                /* as in replay_options */
+    void (*progress)(uint64_t done, uint64_t total); /* in events; may be NULL */
+};
+
+struct session;
+struct call;
+
+/* A value that outlives its hit. */
+struct kept_value {
+    struct type *type;
+    uint8_t *bytes; /* NULL: it was not readable */
+};
+void kept_value_set(struct kept_value *k, struct reader *r, struct value v);
+
+struct hit {
+    struct session *session;
+    const struct store_process *process;
+    uint64_t event; /* the next one, or the last one at the end of the process */
+    uint32_t thread;
+    uint64_t task; /* the goroutine, or else the thread */
+    struct reader *reader;
+    struct program *program;
+    struct site *site;       /* NULL at a watchpoint */
+    bool is_after;           /* The function has returned, and its results can be read. */
+    const struct call *call; /* the arguments, after the return */
+    struct machine machine;  /* machine.stop is NULL in a dry run */
+};
+
+/* An expr_scope's function, with a struct hit as its context. */
+bool hit_find(void *hit, struct reader *r, const char *name, struct value *out);
+
+enum session_next { SESSION_GO_ON, SESSION_LEAVE, SESSION_FAIL };
+
+struct session_client {
+    void *context;
+    /* Adds sites. A program that gets none is not started again. */
+    bool (*begin)(void *context, struct session *s, struct program *p, const struct store_process *process,
+                  struct drd_error *e);
+    enum session_next (*hit)(void *context, void *cookie, struct hit *hit, struct drd_error *e);
+    void (*end)(void *context); /* after each begin, while the program is still open */
+};
+
+/* `wanted` is by index into the processes. Fails with DRD_EXIT_CANNOT if a process with sites does not replay. */
+bool session_run(const struct probe_run *run, const bool *wanted, const struct session_client *client,
+                 struct drd_error *e);
+/* The site must last until `end`. With `is_after`, the hit comes when the function returns. */
+void session_add(struct session *s, struct site *site, bool is_after, void *cookie);
+/* Watches writes to a value of at most 8 bytes, instead of what this cookie watched before. */
+void session_watch(struct session *s, struct value v, void *cookie);
+/* Leaves the process at this event. */
+void session_until(struct session *s, uint64_t event);
+
+#endif

@@ -1,0 +1,263 @@
+/* Types from DWARF. The strings, vectors and smart pointers of C++, Rust and Go are recognized by name and field. */
+#include <dwarf.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "probe/type.h"
+#include "util/alloc.h"
+
+#define DEPTH_MOST 32
+
+/* Go's own attributes: src/cmd/internal/dwarf/dwarf.go */
+enum { AT_GO_KIND = 0x2900, AT_GO_KEY = 0x2901, AT_GO_ELEMENT = 0x2902, AT_GO_EMBEDDED = 0x2903 };
+
+static struct type *type_at(struct types *all, Dwarf_Die *die, unsigned attribute);
+
+static uint64_t number(Dwarf_Die *die, unsigned code)
+{
+    Dwarf_Attribute attribute;
+    Dwarf_Word value = 0;
+    dwarf_formudata(dwarf_attr_integrate(die, code, &attribute), &value);
+    return value;
+}
+
+static bool flag(Dwarf_Die *die, unsigned code)
+{
+    Dwarf_Attribute attribute;
+    bool is_set = false;
+    dwarf_formflag(dwarf_attr(die, code, &attribute), &is_set);
+    return is_set;
+}
+
+static bool begins(const char *name, const char *start)
+{
+    return !strncmp(name, start, strlen(start));
+}
+
+static struct type_field field_of(struct types *all, Dwarf_Die *member)
+{
+    const char *name = dwarf_diename(member);
+    struct type_field f = {xstrdup(name ? name : ""), number(member, DW_AT_data_member_location),
+                           .type = type_of_dwarf(all, member), .bits = (unsigned)number(member, DW_AT_bit_size)};
+    f.is_embedded = !name || flag(member, AT_GO_EMBEDDED);
+    uint64_t bit = number(member, DW_AT_data_bit_offset);
+    if (dwarf_hasattr(member, DW_AT_bit_offset)) /* before DWARF 5, counted from the highest bit */
+        bit = 8 * number(member, DW_AT_byte_size) - number(member, DW_AT_bit_offset) - f.bits;
+    f.offset += bit / 8;
+    f.bit = bit % 8;
+    return f;
+}
+
+static void variants_read(struct type *t, Dwarf_Die *part)
+{
+    Dwarf_Die child, member;
+    t->kind = TYPE_VARIANT;
+    for (int end = dwarf_child(part, &child); !end; end = dwarf_siblingof(&child, &child)) {
+        if (dwarf_tag(&child) == DW_TAG_member) {
+            t->data_at = number(&child, DW_AT_data_member_location);
+            t->count = type_of_dwarf(t->owner, &child)->size;
+        } else if (!dwarf_child(&child, &member)) {
+            struct type_field f = field_of(t->owner, &member);
+            f.offset = number(&child, DW_AT_discr_value);
+            f.is_embedded = !dwarf_hasattr(&child, DW_AT_discr_value);
+            *ARRAY_ADD(t->field, t->fields) = f;
+        }
+    }
+}
+
+/* The first pointer in a type, by a search in depth. With `name`, the first field of that name. */
+static struct type *inner_find(struct type *t, const char *name, uint64_t *offset, int depth)
+{
+    for (size_t i = 0; depth < DEPTH_MOST && i < t->fields; i++) {
+        struct type *inner = type_ready(t->field[i].type);
+        bool is_it = name ? !strcmp(t->field[i].name, name) : inner->kind == TYPE_POINTER;
+        *offset = 0;
+        struct type *found = is_it ? inner : NULL;
+        if (!is_it && inner->kind == TYPE_STRUCT)
+            found = inner_find(inner, name, offset, depth + 1);
+        if (found) {
+            *offset += t->field[i].offset;
+            return found;
+        }
+    }
+    return NULL;
+}
+
+static void sequence_recognize(struct type *t, struct type *parameter)
+{
+    static const struct {
+        const char *name, *data, *length;
+    } rows[] = {
+        {"string", "str", "len"},
+        {"[]", "array", "len"},
+        {"&", "data_ptr", "length"},
+        {"alloc::boxed::Box<", "data_ptr", "length"},
+        {"Vec<", NULL, "len"},
+        {"basic_string<", "_M_p", "_M_string_length"},
+        {"vector<", "_M_start", "_M_finish"},
+        {"basic_string_view<", "_M_str", "_M_len"},
+    };
+    const bool is_go_slice = number(&t->die, AT_GO_KIND) == GO_SLICE;
+    const bool is_go_string = number(&t->die, AT_GO_KIND) == GO_STRING;
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        uint64_t data_at, length_at;
+        bool fits = begins(t->name, rows[i].name) || (i == 0 && is_go_string) || (i == 1 && is_go_slice);
+        struct type *data = fits ? inner_find(t, rows[i].data, &data_at, 0) : NULL;
+        struct type *length = data ? inner_find(t, rows[i].length, &length_at, 0) : NULL;
+        if (!length || data->kind != TYPE_POINTER)
+            continue;
+        t->kind = TYPE_SEQUENCE;
+        t->element = rows[i].data ? data->element : parameter;
+        t->data_at = data_at;
+        t->length_at = length_at;
+        t->has_end = length->kind == TYPE_POINTER;
+        return;
+    }
+}
+
+/* These stand for what they hold. */
+static void wrapper_recognize(struct type *t)
+{
+    uint64_t at = 0, data_at = 0;
+    const bool is_counted = begins(t->name, "Arc<") || begins(t->name, "Rc<");
+    const bool is_smart = is_counted || begins(t->name, "unique_ptr<") || begins(t->name, "shared_ptr<");
+    struct type *pointer = is_smart ? inner_find(t, NULL, &at, 0) : NULL;
+    struct type *vector = !strcmp(t->name, "String") ? inner_find(t, "vec", &at, 0) : NULL;
+    if (vector && vector->kind == TYPE_SEQUENCE) {
+        t->kind = TYPE_SEQUENCE;
+        t->element = vector->element;
+        t->data_at = at + vector->data_at;
+        t->length_at = at + vector->length_at;
+    } else if (pointer) {
+        const struct type_field *data = is_counted ? type_field_find(pointer->element, "data", &data_at) : NULL;
+        if (is_counted && !data)
+            data = type_field_find(pointer->element, "value", &data_at);
+        t->kind = TYPE_POINTER;
+        t->element = data ? data->type : pointer->element;
+        t->data_at = at;
+        t->length_at = data_at;
+    }
+    const bool is_cell = strstr(t->name, "Cell<") || begins(t->name, "Mutex<") || begins(t->name, "RwLock<");
+    for (size_t i = 0; is_cell && i < t->fields; i++)
+        t->field[i].is_embedded |= !strcmp(t->field[i].name, "data") || !strcmp(t->field[i].name, "value");
+}
+
+static void struct_complete(struct type *t)
+{
+    struct type *parameter = NULL;
+    Dwarf_Die child;
+    for (int end = dwarf_child(&t->die, &child); !end; end = dwarf_siblingof(&child, &child)) {
+        const int tag = dwarf_tag(&child);
+        if (tag == DW_TAG_variant_part) {
+            variants_read(t, &child);
+            return;
+        }
+        if (tag == DW_TAG_template_type_parameter && !parameter)
+            parameter = type_of_dwarf(t->owner, &child);
+        if (tag == DW_TAG_inheritance || (tag == DW_TAG_member && !flag(&child, DW_AT_declaration))) {
+            struct type_field f = field_of(t->owner, &child);
+            *ARRAY_ADD(t->field, t->fields) = f;
+        }
+    }
+    sequence_recognize(t, parameter);
+    wrapper_recognize(t);
+}
+
+/* Each further dimension is an array of the next. */
+static void array_complete(struct type *t)
+{
+    struct type *level = t;
+    Dwarf_Die range;
+    for (int end = dwarf_child(&t->die, &range); !end;) {
+        bool has_bound = dwarf_hasattr(&range, DW_AT_upper_bound);
+        level->count = has_bound ? number(&range, DW_AT_upper_bound) + 1 : number(&range, DW_AT_count);
+        end = dwarf_siblingof(&range, &range);
+        if (!end)
+            level = level->element = type_make(t->owner, TYPE_ARRAY, "", level->count ? level->size / level->count : 0);
+    }
+    level->element = type_of_dwarf(t->owner, &t->die);
+}
+
+static void complete(struct type *t)
+{
+    Dwarf_Die child;
+    if (t->kind == TYPE_STRUCT) {
+        struct_complete(t);
+    } else if (t->kind == TYPE_ARRAY) {
+        array_complete(t);
+    } else if (t->kind == TYPE_MAP) {
+        t->key = type_at(t->owner, &t->die, AT_GO_KEY);
+        t->element = type_at(t->owner, &t->die, AT_GO_ELEMENT);
+    } else if (t->kind == TYPE_POINTER) {
+        t->element = type_of_dwarf(t->owner, &t->die);
+    } else if (dwarf_tag(&t->die) == DW_TAG_enumeration_type) {
+        for (int end = dwarf_child(&t->die, &child); !end; end = dwarf_siblingof(&child, &child)) {
+            if (dwarf_diename(&child))
+                *ARRAY_ADD(t->field, t->fields) =
+                    (struct type_field){xstrdup(dwarf_diename(&child)), .offset = number(&child, DW_AT_const_value)};
+        }
+    }
+}
+
+static enum type_kind kind_of(Dwarf_Die *die, const char *name)
+{
+    const uint64_t encoding = number(die, DW_AT_encoding);
+    switch (dwarf_tag(die)) {
+    case DW_TAG_base_type:
+    case DW_TAG_enumeration_type:
+        if (encoding == DW_ATE_boolean)
+            return TYPE_BOOL;
+        if (encoding == DW_ATE_float)
+            return TYPE_FLOAT;
+        return encoding == DW_ATE_signed || encoding == DW_ATE_signed_char ? TYPE_INT : TYPE_UINT;
+    case DW_TAG_pointer_type:
+    case DW_TAG_reference_type:
+    case DW_TAG_rvalue_reference_type:
+    case DW_TAG_subroutine_type: return TYPE_POINTER;
+    case DW_TAG_array_type: return TYPE_ARRAY;
+    case DW_TAG_typedef: return TYPE_MAP;
+    case DW_TAG_structure_type:
+    case DW_TAG_class_type:
+    case DW_TAG_union_type:
+        return !strcmp(name, "runtime.iface") || !strcmp(name, "runtime.eface") ? TYPE_INTERFACE : TYPE_STRUCT;
+    default: return TYPE_OPAQUE;
+    }
+}
+
+static bool is_alias(Dwarf_Die *die)
+{
+    const int tag = dwarf_tag(die);
+    return (tag == DW_TAG_typedef && number(die, AT_GO_KIND) != GO_MAP) || tag == DW_TAG_const_type ||
+           tag == DW_TAG_volatile_type || tag == DW_TAG_restrict_type || tag == DW_TAG_atomic_type;
+}
+
+static struct type *type_at(struct types *all, Dwarf_Die *of, unsigned code)
+{
+    Dwarf_Attribute attribute;
+    Dwarf_Die die = *of;
+    for (int depth = 0; depth == 0 || is_alias(&die); depth++, code = DW_AT_type) {
+        if (depth == DEPTH_MOST || !dwarf_formref_die(dwarf_attr_integrate(&die, code, &attribute), &die))
+            return &type_opaque;
+    }
+    const uint64_t key = ~(uint64_t)(uintptr_t)die.addr;
+    struct type *t = map_get(&all->known, key);
+    if (t)
+        return t;
+
+    const char *name = dwarf_diename(&die) ? dwarf_diename(&die) : "";
+    Dwarf_Word size;
+    if (dwarf_aggregate_size(&die, &size))
+        size = dwarf_tag(&die) == DW_TAG_array_type ? 0 : 8;
+    t = type_make(all, kind_of(&die, name), name, size);
+    t->is_char = !strcmp(name, "char") && size == 1;
+    t->has_methods = !strcmp(name, "runtime.iface");
+    t->die = die;
+    t->complete = complete;
+    map_put(&all->known, key, t);
+    return t;
+}
+
+struct type *type_of_dwarf(struct types *all, Dwarf_Die *die)
+{
+    return type_at(all, die, DW_AT_type);
+}

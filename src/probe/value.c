@@ -1,0 +1,384 @@
+#include "probe/value.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "store/mask.h"
+#include "util/alloc.h"
+
+#define TEXT_MOST (16u << 20)
+#define C_STRING_MOST 4096
+#define CHAIN_MOST 16 /* pointers to pointers */
+
+void reader_reset(struct reader *r)
+{
+    for (size_t i = 0; i < r->blocks; i++)
+        free(r->block[i]);
+    free(r->block);
+    r->block = NULL;
+    r->blocks = 0;
+    r->problem = PROBLEM_NONE;
+    memset(r->line_at, 0, sizeof r->line_at);
+}
+
+void *reader_allocate(struct reader *r, size_t size)
+{
+    void *block = xcalloc(size + 1, 1);
+    *ARRAY_ADD(r->block, r->blocks) = block;
+    return block;
+}
+
+bool reader_fails(struct reader *r, enum problem problem, struct type *type)
+{
+    r->problem = problem;
+    r->problem_type = type;
+    return false;
+}
+
+bool reader_read(struct reader *r, uint64_t address, void *to, size_t size)
+{
+    const uint64_t start = address - address % READER_LINE;
+    const size_t i = start / READER_LINE % READER_LINES;
+    if (!r->read || !size) {
+        memset(to, 0, size);
+        return true;
+    }
+    if (address < 4096)
+        return reader_fails(r, PROBLEM_NIL, NULL);
+    if (size > READER_LINE - (address - start))
+        return r->read(r->context, address, to, size) == size || reader_fails(r, PROBLEM_UNREADABLE, NULL);
+
+    if (r->line_at[i] != start)
+        r->line_at[i] = r->read(r->context, start, r->line[i], READER_LINE) == READER_LINE ? start : 0;
+    memcpy(to, r->line[i] + (address - start), size);
+    return r->line_at[i] || reader_fails(r, PROBLEM_UNREADABLE, NULL);
+}
+
+bool reader_word(struct reader *r, uint64_t address, uint64_t *word)
+{
+    return reader_read(r, address, word, sizeof *word);
+}
+
+struct value value_at(struct type *type, uint64_t address)
+{
+    return (struct value){.type = type_ready(type), .address = address};
+}
+
+struct value value_number(struct reader *r, struct type *type, uint64_t number)
+{
+    return (struct value){type, .bytes = memcpy(reader_allocate(r, 8), &number, 8)};
+}
+
+struct value value_string(struct reader *r, const char *text, size_t length)
+{
+    const uint64_t words[2] = {(uintptr_t)text, length};
+    return (struct value){&type_text, .bytes = memcpy(reader_allocate(r, 16), words, 16), .is_local = true};
+}
+
+struct value value_part(struct value v, struct type *type, uint64_t offset)
+{
+    type = type_ready(type);
+    if (!v.bytes)
+        return value_at(type, v.address + offset);
+    if (offset > v.type->size || type->size > v.type->size - offset)
+        return value_at(&type_opaque, 0);
+    return (struct value){type, 0, v.bytes + offset, v.is_missing ? v.is_missing + offset : NULL, false};
+}
+
+bool value_copy(struct reader *r, struct value v, uint64_t offset, void *to, size_t size)
+{
+    if (!v.bytes)
+        return reader_read(r, v.address + offset, to, size);
+    if (offset > v.type->size || size > v.type->size - offset)
+        return reader_fails(r, PROBLEM_UNREADABLE, NULL);
+    if (v.is_missing && memchr(v.is_missing + offset, 1, size))
+        return reader_fails(r, PROBLEM_OPTIMIZED, NULL);
+    memcpy(to, v.bytes + offset, size);
+    return true;
+}
+
+static bool is_one_pointer(struct type *t)
+{
+    for (int i = 0; i < CHAIN_MOST && t->size == 8 && (t->kind == TYPE_STRUCT || t->kind == TYPE_ARRAY); i++)
+        t = type_ready(t->fields ? t->field[t->fields - 1].type : t->element);
+    return t->kind == TYPE_POINTER || t->kind == TYPE_MAP;
+}
+
+static bool interface_open(struct reader *r, struct value v, struct value *out)
+{
+    uint64_t word[2];
+    if (!value_copy(r, v, 0, word, sizeof word))
+        return false;
+    if (!word[0])
+        return reader_fails(r, PROBLEM_NIL, NULL);
+    if (v.type->has_methods && !reader_word(r, word[0] + 8, &word[0]))
+        return false;
+    struct type *held = type_ready(type_of_go(r->types, word[0]));
+    *out = is_one_pointer(held) ? value_number(r, held, word[1]) : value_at(held, word[1]);
+    return true;
+}
+
+static bool variant_open(struct reader *r, struct value v, struct value *out)
+{
+    const struct type *t = v.type;
+    const struct type_field *chosen = NULL;
+    const uint64_t mask = t->count < 8 ? (UINT64_C(1) << 8 * t->count) - 1 : UINT64_MAX;
+    uint64_t tag = 0;
+    if (!value_copy(r, v, t->data_at, &tag, t->count < 8 ? t->count : 8))
+        return false;
+    for (size_t i = 0; i < t->fields; i++) {
+        if (t->field[i].is_embedded ? !chosen : (t->field[i].offset & mask) == tag)
+            chosen = &t->field[i];
+    }
+    if (chosen)
+        *out = value_part(v, chosen->type, 0);
+    return chosen || reader_fails(r, PROBLEM_UNREADABLE, NULL);
+}
+
+bool value_deref(struct reader *r, struct value v, struct value *out)
+{
+    uint64_t address;
+    if (!v.type || (!r->read && (v.type->kind == TYPE_INTERFACE || v.type->kind == TYPE_VARIANT))) {
+        *out = (struct value){0};
+        return true;
+    }
+    if (v.type->kind == TYPE_INTERFACE)
+        return interface_open(r, v, out);
+    if (v.type->kind == TYPE_VARIANT)
+        return variant_open(r, v, out);
+    if (v.type->kind != TYPE_POINTER)
+        return reader_fails(r, PROBLEM_TYPE, v.type);
+    if (!value_copy(r, v, v.type->data_at, &address, 8))
+        return false;
+    *out = value_at(v.type->element, address + v.type->length_at);
+    return address || !r->read || reader_fails(r, PROBLEM_NIL, NULL);
+}
+
+bool value_settle(struct reader *r, struct value v, struct value *out)
+{
+    for (int i = 0; i < CHAIN_MOST && v.type; i++) {
+        enum type_kind kind = v.type->kind;
+        if (kind != TYPE_POINTER && kind != TYPE_INTERFACE && kind != TYPE_VARIANT)
+            break;
+        if (!value_deref(r, v, &v))
+            return false;
+        if (kind == TYPE_VARIANT && v.type && !strcmp(v.type->name, "None"))
+            return reader_fails(r, PROBLEM_NIL, NULL);
+        if (kind == TYPE_VARIANT && v.type && !strcmp(v.type->name, "Some") && v.type->fields)
+            v = value_part(v, v.type->field[0].type, v.type->field[0].offset);
+    }
+    *out = v;
+    return true;
+}
+
+static bool bits_read(struct reader *r, struct value v, const struct type_field *f, uint64_t offset, struct value *out)
+{
+    uint64_t word = 0;
+    const unsigned end = f->bit + f->bits;
+    if (end > 64 || !value_copy(r, v, offset, &word, (end + 7) / 8))
+        return reader_fails(r, PROBLEM_UNREADABLE, NULL);
+    word <<= 64 - end;
+    if (type_ready(f->type)->kind == TYPE_INT)
+        *out = value_number(r, &type_int, (uint64_t)((int64_t)word >> (64 - f->bits)));
+    else
+        *out = value_number(r, &type_uint, word >> (64 - f->bits));
+    return true;
+}
+
+static bool field_read(struct reader *r, struct value v, const char *name, struct value *out, int depth)
+{
+    uint64_t offset;
+    if (!value_settle(r, v, &v))
+        return false;
+    if (!v.type) {
+        *out = v;
+        return true;
+    }
+    const struct type_field *f = type_field_find(v.type, name, &offset);
+    if (f && f->bits)
+        return bits_read(r, v, f, offset, out);
+    if (f) {
+        *out = value_part(v, f->type, offset);
+        return true;
+    }
+    for (size_t i = 0; v.type->kind == TYPE_STRUCT && depth < 3 && i < v.type->fields; i++) {
+        f = &v.type->field[i];
+        bool is_pointer = f->is_embedded && type_ready(f->type)->kind == TYPE_POINTER;
+        if (is_pointer && field_read(r, value_part(v, f->type, f->offset), name, out, depth + 1))
+            return true;
+    }
+    r->problem_name = name;
+    return reader_fails(r, PROBLEM_FIELD, v.type);
+}
+
+bool value_field(struct reader *r, struct value v, const char *name, struct value *out)
+{
+    return field_read(r, v, name, out, 0);
+}
+
+/* A struct with one field that has a size, such as an atomic, stands for that field. */
+static struct value unwrapped(struct value v)
+{
+    for (int depth = 0; depth < CHAIN_MOST && v.type->kind == TYPE_STRUCT; depth++) {
+        const struct type_field *only = NULL;
+        for (size_t i = 0; i < v.type->fields; i++) {
+            if (type_ready(v.type->field[i].type)->size == v.type->size)
+                only = &v.type->field[i];
+        }
+        if (!only)
+            break;
+        v = value_part(v, only->type, only->offset);
+    }
+    return v;
+}
+
+bool value_integer(struct reader *r, struct value v, uint64_t *number, bool *is_signed)
+{
+    *number = 0;
+    *is_signed = false;
+    if (!v.type)
+        return true;
+    v = unwrapped(v);
+    const struct type *t = v.type;
+    switch (t->kind) {
+    case TYPE_POINTER:
+    case TYPE_MAP:
+    case TYPE_INTERFACE:
+    case TYPE_SEQUENCE: return value_copy(r, v, t->data_at, number, 8);
+    case TYPE_BOOL:
+    case TYPE_UINT:
+    case TYPE_INT: break;
+    default: return reader_fails(r, PROBLEM_TYPE, v.type);
+    }
+    if (!value_copy(r, v, 0, number, t->size < 8 ? t->size : 8))
+        return false;
+    *is_signed = t->kind == TYPE_INT;
+    if (*is_signed && t->size && t->size < 8)
+        *number = (uint64_t)((int64_t)(*number << (64 - 8 * t->size)) >> (64 - 8 * t->size));
+    return true;
+}
+
+bool value_identity(struct reader *r, struct value v, uint64_t *address)
+{
+    *address = v.address;
+    if (v.type && v.type->kind == TYPE_INTERFACE)
+        return value_copy(r, v, 8, address, 8);
+    if (v.type && (v.type->kind == TYPE_POINTER || v.type->kind == TYPE_MAP))
+        return value_copy(r, v, v.type->data_at, address, 8);
+    return true;
+}
+
+bool value_length(struct reader *r, struct value v, uint64_t *length)
+{
+    uint64_t start;
+    *length = 0;
+    if (!value_settle(r, v, &v))
+        return false;
+    if (!v.type)
+        return true;
+    if (v.type->kind == TYPE_ARRAY) {
+        *length = v.type->count;
+        return true;
+    }
+    if (v.type->kind == TYPE_MAP) /* Both kinds of map begin with their count. */
+        return value_copy(r, v, 0, &start, 8) && (!start || reader_word(r, start, length));
+    if (v.type->kind != TYPE_SEQUENCE)
+        return reader_fails(r, PROBLEM_TYPE, v.type);
+    if (!value_copy(r, v, v.type->length_at, length, 8))
+        return false;
+    if (!v.type->has_end)
+        return true;
+    const uint64_t size = type_ready(v.type->element)->size;
+    if (!value_copy(r, v, v.type->data_at, &start, 8))
+        return false;
+    *length = size ? (*length - start) / size : 0;
+    return true;
+}
+
+/* C indexes a pointer without knowing the length. */
+static bool is_bare_pointer(struct value v)
+{
+    if (v.type->kind != TYPE_POINTER)
+        return false;
+    enum type_kind kind = type_ready(v.type->element)->kind;
+    return kind != TYPE_SEQUENCE && kind != TYPE_ARRAY && kind != TYPE_MAP;
+}
+
+bool value_element(struct reader *r, struct value v, int64_t index, struct value *out)
+{
+    uint64_t length = UINT64_MAX, start;
+    if (v.type && !is_bare_pointer(v) && (!value_settle(r, v, &v) || !value_length(r, v, &length)))
+        return false;
+    if (!v.type) {
+        *out = v;
+        return true;
+    }
+    if (v.type->kind == TYPE_MAP || v.is_local)
+        return reader_fails(r, PROBLEM_TYPE, v.type);
+    uint64_t at = (uint64_t)index + (index < 0 && length != UINT64_MAX ? length : 0);
+    if (!r->read)
+        at = 0;
+    else if (at >= length && length != UINT64_MAX)
+        return reader_fails(r, PROBLEM_RANGE, NULL);
+
+    struct type *element = type_ready(v.type->element);
+    if (v.type->kind == TYPE_ARRAY)
+        *out = value_part(v, element, at * element->size);
+    else if (value_copy(r, v, v.type->data_at, &start, 8))
+        *out = value_at(element, start + at * element->size);
+    else
+        return false;
+    return true;
+}
+
+bool value_is_text(struct value v)
+{
+    const struct type *element = v.type && v.type->element ? type_ready(v.type->element) : NULL;
+    if (!element || element->size != 1 || (element->kind != TYPE_UINT && element->kind != TYPE_INT))
+        return false;
+    if (v.type->kind == TYPE_POINTER || v.type->kind == TYPE_ARRAY)
+        return element->is_char;
+    return v.type->kind == TYPE_SEQUENCE;
+}
+
+static bool c_string_read(struct reader *r, uint64_t start, char *text, size_t *length)
+{
+    for (*length = 0; *length < C_STRING_MOST; ++*length) {
+        if (!reader_read(r, start + *length, &text[*length], 1))
+            return false;
+        if (!text[*length])
+            break;
+    }
+    return true;
+}
+
+bool value_bytes(struct reader *r, struct value v, const char **text, size_t *length)
+{
+    uint64_t start = 0, count = C_STRING_MOST;
+    *text = "";
+    *length = 0;
+    if (!value_is_text(v))
+        return !v.type || reader_fails(r, PROBLEM_TYPE, v.type);
+    if (v.type->kind != TYPE_POINTER && !value_length(r, v, &count))
+        return false;
+    if (v.type->kind != TYPE_ARRAY && !value_copy(r, v, v.type->data_at, &start, 8))
+        return false;
+
+    *length = count < TEXT_MOST ? count : TEXT_MOST;
+    char *copy = reader_allocate(r, *length);
+    bool is_read = true;
+    if (v.is_local)
+        memcpy(copy, (const char *)(uintptr_t)start, *length);
+    else if (v.type->kind == TYPE_POINTER)
+        is_read = c_string_read(r, start, copy, length);
+    else if (v.type->kind == TYPE_ARRAY)
+        is_read = value_copy(r, v, 0, copy, *length);
+    else
+        is_read = reader_read(r, start, copy, *length);
+    if (v.type->kind == TYPE_ARRAY)
+        *length = strlen(copy);
+    if (r->store)
+        mask_bytes(r->store, copy, *length);
+    *text = copy;
+    return is_read;
+}
