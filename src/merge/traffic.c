@@ -129,7 +129,7 @@ int64_t traffic_compare(const struct traffic *a, const struct traffic *b)
     const uint64_t size = UINT64_C(1) << bits;
     const uint64_t common = a->length == b->length ? a->length : least(a->length, b->length) / size * size;
     uint64_t equal = 0;
-    for (size_t i = 0; i * size < common; i++) {
+    for (size_t i = 0; i < TRAFFIC_SEGMENTS && i * size < common; i++) {
         const struct traffic_segment x = segment_joined(a, i, bits);
         const struct traffic_segment y = segment_joined(b, i, bits);
         if (x.is_unknown || y.is_unknown)
@@ -155,7 +155,7 @@ size_t traffic_deliveries(const struct traffic *sent, const struct traffic *rece
     const unsigned bits = common_bits(sent, received);
     const uint64_t common = least(sent->length, received->length);
     size_t count = 0;
-    for (uint64_t i = 0; i << bits < common; i++) {
+    for (uint64_t i = 0; i < TRAFFIC_SEGMENTS && i << bits < common; i++) {
         out[count].sent = segment_joined(sent, i, bits).time;
         out[count].received = segment_joined(received, i, bits).time;
         count += out[count].sent && out[count].received;
