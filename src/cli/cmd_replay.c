@@ -18,9 +18,9 @@
 
 static struct {
     struct args_list nodes;
-    const char *until, *gdb_args;
+    const char *until, *gdb_args, *dlv_args, *listen;
     int64_t jobs, timeout;
-    bool gdb, echo, force, verbose;
+    bool gdb, dlv, serve, echo, force, verbose;
 } option;
 
 static const struct args_option options[] = {
@@ -28,6 +28,10 @@ static const struct args_option options[] = {
     { ARGS_STRING, 'u', "until", "EVENT", "stop the event's node just before the event", &option.until },
     { ARGS_FLAG, 'g', "gdb", NULL, "start gdb at that event, or at the start of the node", &option.gdb },
     { ARGS_STRING, 0, "gdb-args", "WORDS", "pass more arguments to gdb", &option.gdb_args },
+    { ARGS_FLAG, 0, "dlv", NULL, "start delve instead of gdb", &option.dlv },
+    { ARGS_STRING, 0, "dlv-args", "WORDS", "pass more arguments to delve", &option.dlv_args },
+    { ARGS_FLAG, 0, "serve", NULL, "offer the GDB remote protocol to another debugger", &option.serve },
+    { ARGS_STRING, 0, "listen", "ADDRESS", "serve on a loopback port, a socket's path, or - for a pipe", &option.listen },
     { ARGS_INT, 'j', "jobs", "N", "replay N programs at a time (default: processors + 1)", &option.jobs },
     { ARGS_SECONDS, 0, "timeout", "SECONDS",
       "treat a program as hung after this long without progress (default: 30)", &option.timeout },
@@ -49,6 +53,11 @@ struct job {
     wordexp_t words; /* of --gdb-args */
     struct gdb_answers *answers;
 };
+
+static bool debugs(void)
+{
+    return option.gdb || option.dlv || option.serve || option.listen;
+}
 
 static bool want_node(struct job *job, const char *node, struct drd_error *e)
 {
@@ -77,7 +86,7 @@ static bool want_start(struct job *job, struct drd_error *e)
         if (job->wanted[i] && job->process[i].events && ++found)
             job->replay.until_process = job->process[i].number;
     job->replay.until = 1; /* 0 is the record of the start itself */
-    return found == 1 || error_set(e, DRD_EXIT_USAGE, "--gdb needs one process: name an event with --until, as in RUN:n1@317");
+    return found == 1 || error_set(e, DRD_EXIT_USAGE, "a debugger needs one process: name an event with --until, as in RUN:n1@317");
 }
 
 static bool choose(struct job *job, const char *event, struct drd_error *e)
@@ -91,10 +100,10 @@ static bool choose(struct job *job, const char *event, struct drd_error *e)
             return false;
     if (*event && !want_event(job, event, e))
         return false;
-    if (option.gdb && *event)
+    if (debugs() && *event)
         for (size_t i = 0; i < job->count; i++)
             job->wanted[i] = job->process[i].number == job->replay.until_process;
-    return !option.gdb || *event || want_start(job, e);
+    return !debugs() || *event || want_start(job, e);
 }
 
 static void show_progress(void *context, uint64_t events)
@@ -109,20 +118,29 @@ static void show_notice(void *context, const char *line)
     cmd_warn("%s", line);
 }
 
-static void answer(void *context, struct replay_debugged *d, const char *request, FILE *out)
+static void answer(void *context, struct debugger *d, const char *request, FILE *out)
 {
     gdb_answers_give(((struct job *)context)->answers, d, request, out);
 }
 
-static bool gdb_prepare(struct job *job, struct drd_error *e)
+static bool debug(struct job *job, struct drd_error *e)
 {
     static char *none[] = { NULL };
-    if (option.gdb_args && wordexp(option.gdb_args, &job->words, WRDE_NOCMD))
-        return error_set(e, DRD_EXIT_USAGE, "--gdb-args cannot be split into words");
+    const char *words = option.dlv ? option.dlv_args : option.gdb_args;
+    if ((option.gdb || option.dlv) && (option.serve || option.listen))
+        return error_set(e, DRD_EXIT_USAGE, "--serve cannot be combined with --gdb or --dlv");
+    if (words && wordexp(words, &job->words, WRDE_NOCMD))
+        return error_set(e, DRD_EXIT_USAGE, "--%s-args cannot be split into words", option.dlv ? "dlv" : "gdb");
+    struct debugger_options debugger = {
+        .client = option.gdb ? DEBUGGER_GDB : DEBUGGER_SERVER, .words = job->words.we_wordv ? job->words.we_wordv : none,
+        .address = option.listen ? option.listen : "0", .process = job->replay.until_process, .event = job->replay.until,
+        .echo = option.echo, .force = option.force, .patience = (unsigned)option.timeout,
+        .notice = show_notice, .answer = answer, .context = job,
+    };
+    if (option.dlv) /* also after --gdb, so that it can be added to a command that drd explain printed */
+        debugger.client = DEBUGGER_DELVE;
     job->answers = gdb_answers_create(job->store, job->process, job->count, job->replay.until_process);
-    job->replay.debugger = job->words.we_wordv ? job->words.we_wordv : none;
-    job->replay.answer = answer;
-    return true;
+    return debugger_run(job->store, job->process, job->count, &debugger, e);
 }
 
 static bool prepare(struct job *job, const char *path, const char *event, struct drd_error *e)
@@ -145,11 +163,11 @@ static bool prepare(struct job *job, const char *path, const char *event, struct
     job->replay.force = option.force;
     job->replay.jobs = (unsigned)option.jobs;
     job->replay.patience = (unsigned)option.timeout;
-    job->replay.progress = option.gdb ? NULL : show_progress;
+    job->replay.progress = show_progress;
     job->replay.notice = show_notice;
     job->replay.context = job;
     job->progress.what = "replaying";
-    return !option.gdb || gdb_prepare(job, e);
+    return true;
 }
 
 static void warn_of_masked(struct store *s)
@@ -173,11 +191,11 @@ static bool drive(struct job *job, struct cmd_context *c, const char *path, int 
         .process = job->process, .count = job->count, .replay = r, .run = refs_name(path, id),
         .duration = monotonic_ns() - start, .verbose = option.verbose, .unrecorded = unrecorded,
     };
-    if (ok && option.echo && !option.gdb && replay_echo_is_open(r))
+    if (ok && option.echo && replay_echo_is_open(r))
         putchar('\n');
-    if (ok && !option.gdb)
+    if (ok)
         (c->json ? replay_print_json : replay_print_text)(&print);
-    *code = ok && !option.gdb ? replay_verdict(r) : DRD_EXIT_OK;
+    *code = ok ? replay_verdict(r) : DRD_EXIT_OK;
     if (!ok || *code != DRD_EXIT_OK)
         warn_of_masked(job->store);
     replay_destroy(r);
@@ -220,14 +238,14 @@ static int run(struct cmd_context *c)
         return cmd_failed(c);
     if (option.until)
         snprintf(event, sizeof event, "%s", option.until);
-    bool ok = prepare(&job, path, event, &c->error) && drive(&job, c, path, &code);
+    bool ok = prepare(&job, path, event, &c->error) && (debugs() ? debug(&job, &c->error) : drive(&job, c, path, &code));
     job_fini(&job);
     return ok ? code : cmd_failed(c);
 }
 
 const struct drd_command cmd_replay = {
     .name = "replay",
-    .summary = "replay a run, and check it or debug it with gdb",
+    .summary = "replay a run, and check it or debug it",
     .positional = "[RUN[:NODE][@EVENT]]",
     .max = 1,
     .flags = CMD_JSON | CMD_DRIVES,
@@ -237,7 +255,8 @@ const struct drd_command cmd_replay = {
             "with the recording, and stops at the first difference.\n"
             "\n"
             "In gdb: drd-event, drd-next [KIND], drd-back [KIND], drd-goto EVENT,\n"
-            "drd-message, drd-chain, drd-finish.\n"
+            "drd-message, drd-chain, drd-watch, drd-finish. reverse-continue, reverse-next\n"
+            "and watchpoints work too.\n"
             "\n"
             "Exit status: 0 identical, 1 diverged, 125 cannot be replayed, 128 no such run,\n"
             "node or event.\n",

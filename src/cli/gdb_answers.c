@@ -25,7 +25,6 @@ struct gdb_answers {
     size_t count;
     const struct store_process *own; /* that gdb is on */
     uint64_t begin;                  /* of the run, ns */
-    uint64_t target;                 /* sequence of the event that was asked for last */
     struct fact_index *facts;
     struct symbols *symbols;
     char *chain;                     /* words of explain, once they were asked for */
@@ -34,8 +33,9 @@ struct gdb_answers {
 /* One question. */
 struct ask {
     struct gdb_answers *a;
-    struct replay_debugged *d;
+    struct debugger *d;
     const struct replay_file *file;
+    const struct tracer_stop *stop;
     const char *argument;
     FILE *out;              /* words of the answer, as text */
     struct json_writer json; /* or its members */
@@ -70,13 +70,13 @@ static struct gdb_find finder(struct gdb_answers *a, const char *kind)
 
 static uint64_t events_done(const struct ask *q)
 {
-    return __atomic_load_n(&q->file->events, __ATOMIC_ACQUIRE);
+    return q->stop->event;
 }
 
 /* In the middle of the call that is the event, and not of the program between two of them. */
 static bool at_event(const struct ask *q)
 {
-    return q->file->state == REPLAY_STOPPED || q->file->state == REPLAY_DIVERGED;
+    return q->stop->is_at_event;
 }
 
 /* The event that it is about to make; between two of them the last. */
@@ -203,68 +203,72 @@ static void answer_python(struct ask *q)
     size_t found = 0;
     if (strncmp(text_base_name(q->a->own->exe), "python", 6) != 0)
         return;
-    replay_frames_live(q->file, frame, sizeof frame / sizeof *frame, &found, note);
+    struct replay_file file = *q->file; /* The shim notes these only where it stops by itself. */
+    memcpy(file.registers, q->stop->registers.value, sizeof file.registers);
+    file.thread_pointer = q->stop->registers.thread_pointer;
+    replay_frames_live(&file, frame, sizeof frame / sizeof *frame, &found, note);
     for (size_t i = 0; i < found; i++)
         if (!frame[i].offset && *frame[i].file)
             fprintf(q->out, "  %s  %s  %s:%u\n", i ? "            " : "Python stack", frame[i].function, frame[i].file, frame[i].line);
 }
 
-static bool answer_arrived(struct ask *q, struct drd_error *e)
+static bool answer_stack(struct ask *q, struct drd_error *e)
 {
-    char name[128], signal[TEXT_MAX];
-    switch (q->file->state) {
-    case REPLAY_FINISHED: answer_end(q); return true;
-    case REPLAY_DIVERGED: answer_difference(q, "diverges from the recording"); return true;
-    case REPLAY_FAILED: answer_difference(q, "cannot be replayed further"); return true;
-    case REPLAY_FAULT:
-        fprintf(q->out, "%s is killed by %s here, after %s\n", q->a->own->node, text_signal(q->file->signal, signal, sizeof signal),
-                name_of(q, present(q), name));
-        return true;
-    default:
-        if (events_done(q) < q->a->own->events)
-            return print_event(q, events_done(q), false, e) && facts_print(q, events_done(q), e) &&
-                   (answer_python(q), true);
-        answer_end(q);
-        return true;
-    }
-}
-
-/* Something else stopped it first: a breakpoint, a signal. */
-static bool answer_astray(struct ask *q, struct drd_error *e)
-{
-    char target[128], before[128];
     (void)e;
-    replay_debugged_until(q->d, UINT64_MAX);
-    fprintf(q->out, "stopped on the way to %s, before %s\n", name_of(q, q->a->target, target),
-            name_of(q, events_done(q), before));
+    if (q->d->lacks_go_symbols)
+        go_stack_print(q->d, q->out);
     return true;
 }
 
-static bool answer_exited(struct ask *q, struct drd_error *e)
+static bool answer_arrived(struct ask *q, struct drd_error *e)
 {
-    char name[128];
+    char name[128], signal[TEXT_MAX];
+    const char *node = q->a->own->node;
+    if (q->d->is_at_failure) {
+        fprintf(q->out, "%s fails here, and prints that at %s\n", node, name_of(q, q->d->options.event, name));
+    } else if (q->stop->reason == TRACER_DIVERGED) {
+        answer_difference(q, q->file->state == REPLAY_DIVERGED ? "diverges from the recording" : "cannot be replayed further");
+    } else if (q->stop->signal) {
+        fprintf(q->out, "%s is killed by %s here, after %s\n", node, text_signal(q->stop->signal, signal, sizeof signal),
+                name_of(q, present(q), name));
+    } else if (q->stop->reason == TRACER_END) {
+        answer_end(q);
+    } else {
+        if (!print_event(q, present(q), false, e) || !facts_print(q, present(q), e))
+            return false;
+        answer_python(q);
+    }
+    return answer_stack(q, e);
+}
+
+/* Ends a move. There is text if a breakpoint or Ctrl-C stopped it first. */
+static bool answer_astray(struct ask *q, struct drd_error *e)
+{
+    char target[128], before[128];
+    const bool is_short = q->stop->reason == TRACER_HIT || q->stop->reason == TRACER_PAUSED || q->stop->reason == TRACER_STEPPED;
     (void)e;
-    if (q->file->state == REPLAY_FINISHED)
-        fprintf(q->out, "%s has come to the end of its recording, %s", q->a->own->node, name_of(q, present(q), name));
-    else
-        fprintf(q->out, "%s has ended after %s", q->a->own->node, name_of(q, present(q), name));
-    fputs("; drd-goto EVENT replays it\n", q->out);
+    if (q->d->until != TRACER_NO_EVENT && is_short)
+        fprintf(q->out, "stopped on the way to %s, before %s\n", name_of(q, q->d->until, target),
+                name_of(q, events_done(q), before));
+    q->d->until = TRACER_NO_EVENT;
+    q->d->has_moved = false;
     return true;
 }
 
 /* ---- the way to an event ---- */
 
-static void put_way(struct ask *q, uint64_t sequence)
+static bool put_way(struct ask *q, uint64_t sequence, struct drd_error *e)
 {
-    uint64_t done = events_done(q);
-    char name[128];
-    bool here = q->file->state == REPLAY_STOPPED && done == sequence;
-    bool on = (q->file->state == REPLAY_STOPPED || q->file->state == REPLAY_RUNNING) && sequence >= done;
-    q->a->target = sequence;
-    if (on && !here)
-        replay_debugged_until(q->d, sequence);
-    jw_put_string(&q->json, "way", here ? "here" : on ? "on" : "restart");
-    jw_put_string(&q->json, "event", name_of(q, sequence, name));
+    const bool is_here = at_event(q) && events_done(q) == sequence && q->stop->reason != TRACER_DIVERGED;
+    const bool is_ahead = sequence >= events_done(q) + at_event(q) && q->stop->reason != TRACER_DIVERGED;
+    if (is_ahead)
+        q->d->until = sequence;
+    else if (!is_here && !tracer_goto(q->d->tracer, sequence, e))
+        return false;
+    q->d->has_moved = !is_ahead && !is_here;
+    const char *way = is_ahead ? "on" : "back";
+    jw_put_string(&q->json, "way", is_here ? "here" : way);
+    return true;
 }
 
 static bool put_goto(struct ask *q, struct drd_error *e)
@@ -272,22 +276,21 @@ static bool put_goto(struct ask *q, struct drd_error *e)
     uint64_t sequence;
     if (!sequence_parse(q, q->argument, &sequence, e))
         return false;
-    put_way(q, sequence);
-    return true;
+    return put_way(q, sequence, e);
 }
 
 static bool put_found(struct ask *q, bool back, struct drd_error *e)
 {
     struct gdb_find f = finder(q->a, q->argument);
-    uint64_t done = events_done(q), from = done + (!back && q->file->state == REPLAY_STOPPED), found = 0;
+    uint64_t done = events_done(q), from = done + (!back && at_event(q)), found = 0;
     char name[128];
     int any = gdb_find_event(&f, from, back, &found, e);
     if (any > 0)
-        put_way(q, found);
-    else if (any == 0)
+        return put_way(q, found, e);
+    if (any == 0)
         error_set(e, DRD_EXIT_NOTHING, "%s has no %s%s%s %s", q->a->own->node, q->argument, *q->argument ? " " : "event",
                   back ? "before" : "from here on, at", name_of(q, done, name));
-    return any > 0;
+    return false;
 }
 
 static bool put_next(struct ask *q, struct drd_error *e)
@@ -300,26 +303,30 @@ static bool put_back(struct ask *q, struct drd_error *e)
     return put_found(q, true, e);
 }
 
-static bool put_process(struct ask *q, struct drd_error *e)
+static bool put_state(struct ask *q, struct drd_error *e)
 {
     (void)e;
-    jw_put_uint(&q->json, "pid", q->file->pid);
-    jw_put_uint(&q->json, "stop", q->file->stop_here);
+    jw_put_bool(&q->json, "go", q->d->go != NULL);
+    jw_put_bool(&q->json, "bare", q->d->lacks_go_symbols);
+    jw_put_bool(&q->json, "hidden", tracer_hides_shim(q->d->tracer));
+    jw_put_bool(&q->json, "at_event", at_event(q));
+    jw_put_bool(&q->json, "over", q->stop->reason == TRACER_END || q->stop->reason == TRACER_DIVERGED);
+    jw_put_uint(&q->json, "frame", q->d->is_at_failure ? q->d->failure_frame : 0);
     return true;
 }
 
-static bool put_restart(struct ask *q, struct drd_error *e)
+/* Is this Go function the program's own? */
+static bool put_own(struct ask *q, struct drd_error *e)
 {
-    return replay_debugged_restart(q->d, q->a->target, e) && put_process(q, e);
+    (void)e;
+    jw_put_bool(&q->json, "own", strchr(q->argument, '.') && go_library(q->argument) == GO_PROGRAM);
+    return true;
 }
 
-/* For the prompt. Ctrl-C at the prompt is not for the process. */
 static bool put_prompt(struct ask *q, struct drd_error *e)
 {
     char name[128];
     (void)e;
-    if (!q->file->until)
-        replay_debugged_until(q->d, UINT64_MAX);
     jw_put_string(&q->json, "event", name_of(q, present(q), name));
     return true;
 }
@@ -377,10 +384,10 @@ static const struct {
     bool (*say)(struct ask *q, struct drd_error *e); /* a member "text" */
     bool (*put)(struct ask *q, struct drd_error *e); /* members of its own */
 } questions[] = {
-    {"process", NULL, put_process},    {"arrived", answer_arrived, NULL}, {"astray", answer_astray, NULL},
-    {"exited", answer_exited, NULL},   {"prompt", NULL, put_prompt},      {"event", answer_event, NULL},
+    {"state", NULL, put_state},        {"arrived", answer_arrived, NULL}, {"astray", answer_astray, NULL},
+    {"stack", answer_stack, NULL},     {"prompt", NULL, put_prompt},      {"event", answer_event, NULL},
     {"message", answer_message, NULL}, {"chain", answer_chain, NULL},     {"goto", NULL, put_goto},
-    {"next", NULL, put_next},          {"back", NULL, put_back},          {"restart", NULL, put_restart},
+    {"next", NULL, put_next},          {"back", NULL, put_back},          {"own", NULL, put_own},
 };
 
 /* Words come out of the run too: nothing in them may steer the terminal. The last newline is print's. */
@@ -409,10 +416,10 @@ static bool answer(struct ask *q, size_t which, struct drd_error *e)
     return good;
 }
 
-void gdb_answers_give(void *context, struct replay_debugged *d, const char *request, FILE *out)
+void gdb_answers_give(void *context, struct debugger *d, const char *request, FILE *out)
 {
     struct drd_error error = { 0 };
-    struct ask q = { .a = context, .d = d, .file = replay_debugged_file(d) };
+    struct ask q = { .a = context, .d = d, .file = tracer_file(d->tracer), .stop = tracer_stopped(d->tracer) };
     size_t length = strcspn(request, " "), which = 0;
     const size_t count = sizeof questions / sizeof *questions;
     while (which < count && (strncmp(request, questions[which].word, length) || questions[which].word[length]))

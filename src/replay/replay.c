@@ -113,7 +113,7 @@ static int by_length(const void *a, const void *b, void *r)
 /* What takes longest begins first, or it would run alone in the end. Those whose output is shown begin as they did. */
 static void order_groups(struct replay *r)
 {
-    if (r->slots > 1 && !r->options.echo && !r->options.debugger)
+    if (r->slots > 1 && !r->options.echo)
         qsort_r(r->plan.group, r->plan.groups, sizeof *r->plan.group, by_length, r);
 }
 
@@ -140,19 +140,11 @@ static bool is_wanted(const struct replay *r, size_t i)
     return !r->options.wanted || r->options.wanted[i];
 }
 
-void session_echo(const struct replay *r, size_t i, struct replay_file *file)
-{
-    if (!r->options.debugger)
-        return;
-    snprintf(file->echo_name, sizeof file->echo_name, "%s", r->process[i].node);
-    file->echo_base = r->process[i].event_base;
-}
-
 /* Of processes that were asked for by name, all that they print; else what whoever ran the command saw, and the logs of its
  * nodes. */
 static enum replay_echo echo_of(const struct replay *r, const struct store_process *p)
 {
-    bool is_chosen = r->options.debugger;
+    bool is_chosen = false;
     for (size_t i = 0; i < r->count && !is_chosen; i++)
         is_chosen = !is_wanted(r, i);
     if (is_chosen)
@@ -173,10 +165,7 @@ static bool stage_member(struct replay *r, size_t i, struct drd_error *e)
         r->header[i]->until = fork_end;
     if (is_target && r->options.at_event)
         r->header[i]->wait_for_debugger = REPLAY_WAITS_FOR_READER;
-    else
-        r->header[i]->wait_for_debugger = is_target && r->options.debugger;
     r->header[i]->echo = r->options.echo && is_wanted(r, i) ? echo_of(r, p) : REPLAY_ECHO_NONE;
-    session_echo(r, i, r->header[i]);
     r->header[i]->other_build = r->options.other_build != NULL;
     return true;
 }
@@ -224,7 +213,7 @@ bool session_launch(struct replay *r, struct slot *slot, struct drd_error *e)
         snprintf(file->root, sizeof file->root, "%s", m.root);
     }
     struct launch launch = { .manifest = &m, .stream = stream, .errors = errors,
-                             .echo = r->header[root]->echo || r->options.debugger || r->options.passes_output, .root = session_root(r),
+                             .echo = r->header[root]->echo || r->options.passes_output, .root = session_root(r),
                              .stage = r->stage.path, .library = r->library, .libraries = r->libraries,
                              .data_file = r->data_file, .data_files = r->data_files,
                              .is_other_build = r->options.other_build != NULL, .must_confine = must_confine(r) };
@@ -285,6 +274,10 @@ static void group_end(struct replay *r, struct slot *slot)
         /* what stands between a wanted process and its program is told only where it failed */
         replay_judge(&r->result[i], &r->process[i], file, r->wait_status[i], slot->hung);
         add_common(r, i, file);
+        /* The shim passes interruptions and thread switches without looking at `until`. Neither has an effect outside. */
+        if (r->result[i].outcome == REPLAY_AT_EVENT && r->process[i].number == r->options.until_process &&
+            r->result[i].events > r->options.until)
+            r->result[i].events = r->options.until;
         if (r->result[i].outcome == REPLAY_IMPOSSIBLE)
             add_loader_message(r, i);
         if (!is_wanted(r, i) && (r->result[i].outcome == REPLAY_AT_EVENT || r->result[i].outcome == REPLAY_IDENTICAL))
@@ -445,31 +438,19 @@ static bool took_too_long(struct replay *r, uint64_t begin)
     return true;
 }
 
-/* The process to debug ended, or could not be started, before gdb was. */
-static bool debugger_not_started(const struct replay *r, struct drd_error *e)
-{
-    for (size_t i = 0; i < r->count; i++) {
-        if (*r->result[i].what)
-            return error_set(e, DRD_EXIT_CANNOT, "cannot start gdb on %s: %s", r->process[i].node, r->result[i].what);
-    }
-    return error_set(e, DRD_EXIT_CANNOT, "cannot start gdb: the process ended before the event");
-}
-
 static bool drive(struct replay *r, struct drd_error *e)
 {
     uint64_t begin = monotonic_ns();
     while (step(r)) {
         const struct timespec tick = { .tv_nsec = r->options.other_build ? TICK_OTHER_BUILD
                                                   : r->options.at_event ? TICK_TO_EVENT : TICK };
-        if (r->options.debugger && r->slot[0].group)
-            return session_debug(r, &r->slot[0], e);
         if (departed(r) || at_event(r) || took_too_long(r, begin))
             return true;
         int signo = sigtimedwait(&r->taken, NULL, &tick);
         if (signo > 0 && signo != SIGCHLD)
             return error_set(e, (enum drd_exit)(128 + signo), "interrupted by SIG%s", sigabbrev_np(signo));
     }
-    return !r->options.debugger || debugger_not_started(r, e);
+    return true;
 }
 
 bool session_begin(struct replay *r, struct drd_error *e)

@@ -6,10 +6,10 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ptrace.h>
-#include <sys/syscall.h>
 #include <sys/uio.h>
 
 #include "replay/tracee.h"
+#include "trace/numbers.h"
 #include "util/alloc.h"
 
 #define CHECKPOINTS_MOST 48

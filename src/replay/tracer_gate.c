@@ -10,11 +10,11 @@
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/ptrace.h>
-#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <ucontext.h>
 
 #include "replay/tracee.h"
+#include "trace/numbers.h"
 #include "util/alloc.h"
 
 bool gate_has_code(const struct gate *g, uint64_t pc)

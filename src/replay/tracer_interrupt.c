@@ -1,6 +1,9 @@
 /* Finds the place where the recorded thread was interrupted (TRACE_INTERRUPTED). Under a tracer the shim only sets a
  * timer for that. The tracer skips the timer, searches by the rules of shim/interrupt.c, and then makes the shim give
  * way. So the shim's traps never mix with the tracer's, and the time that stops take does not count. */
+#include <elf.h>
+#include <sys/ptrace.h>
+#include <sys/uio.h>
 #include <xxhash.h>
 
 #include "replay/tracee.h"
@@ -95,7 +98,7 @@ static bool is_counted_place(struct search *s, uint64_t pc)
     return s->count >= goal + STEPS_APART || (s->count + STEPS_APART >= goal && pc == s->record->pc);
 }
 
-/* A thread that spins changes nothing, so every round of its loop is the place, and no checkpoint is needed. */
+/* Any round of the loop will do. It may still count in memory, so the place is pinned like any other found by time. */
 static bool is_spinning_place(struct tracer *t, const union cpu_registers *registers)
 {
     struct search *s = &t->search;
@@ -109,10 +112,8 @@ static bool is_spinning_place(struct tracer *t, const union cpu_registers *regis
         phase_set(t, SEARCH_SAMPLES);
     }
 
-    if (pc == r->pc && cpu_digest(registers, true) == r->digest) {
-        s->is_by_time = r->outcome != INTERRUPTION_UNSEEN;
+    if (pc == r->pc && cpu_digest(registers, true) == r->digest)
         return true;
-    }
     if (++s->count <= SAMPLE_STEPS)
         return false;
 
@@ -169,10 +170,12 @@ static uint64_t fingerprint(struct tracer *t)
 {
     struct {
         struct tracer_registers registers;
+        uint8_t floats[TRACER_FLOAT_BYTES];
         uint8_t stack[2 * FINGERPRINT_STACK];
     } state = {0};
     const struct task *task = task_find(t, t->current);
     cpu_export(task->pid, &task->registers, &state.registers);
+    ptrace(PTRACE_GETREGSET, task->pid, NT_PRFPREG, &(struct iovec){state.floats, sizeof state.floats});
     tracer_read(t, state.registers.value[TRACER_SP] - FINGERPRINT_STACK / 2, state.stack, sizeof state.stack);
     return XXH3_64bits(&state, sizeof state);
 }

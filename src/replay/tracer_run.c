@@ -304,7 +304,7 @@ static bool in_repetition(struct run *r, struct task *task, unsigned length)
 static void deliver(struct run *r, struct task *task, int signo, bool was_stepping)
 {
     struct tracer *t = r->t;
-    if (t->search.phase == SEARCH_COUNTS)
+    if (t->search.phase == SEARCH_COUNTS && signo == SIGSYS) /* The call came first. */
         search_end(t);
     if (was_stepping && r->goal->steps && !t->gate.is_known) { /* The step ends when the shim's handler returns. */
         task_get(task->pid, &task->registers);

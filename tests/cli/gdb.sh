@@ -5,41 +5,7 @@ here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 source=$here/../nodes/gdb_node.c
 node=$1/tests/nodes/gdb_node
-command -v gdb >/dev/null || { echo "no gdb: see tests/lib/packages.sh"; exit 77; }
-gdb -batch -ex 'python 1' 2>&1 | grep -q . && { echo "this gdb has no Python"; exit 77; }
-
-# line COMMENT: where it stands.
-line() {
-    grep -n -e "/[*] $1 [*]/\$" "$source" | cut -d : -f 1
-}
-
-# debug RUN COMMAND...: gdb's commands; leaves all that was said in `out`.
-debug() {
-    run=$1 words=-batch
-    shift
-    for command; do words="$words -ex '$command'"; done
-    timeout 120 "$drd" replay "$run" --gdb --gdb-args "$words" >out 2>&1 </dev/null || wrong "drd replay --gdb: status $?"
-    run="gdb $*"
-}
-
-# says WORDS...: lines that fit these regular expressions, in this order, others between them.
-says() {
-    cp out rest
-    for words; do
-        at=$(grep -n -m 1 -e "$words" rest | cut -d : -f 1)
-        if [ -z "$at" ]; then
-            wrong "$run: nobody said '$words' there"
-            cat out
-            return
-        fi
-        tail -n +$((at + 1)) rest >next
-        mv next rest
-    done
-}
-
-never() {
-    ! grep -q -e "$1" out || wrong "$run: '$1' was said"
-}
+. "$here/gdb.inc"
 
 # numbered RUN: its events have the numbers that stand below. On a busy machine a stamp of the time may have one, too.
 numbered() {
@@ -58,9 +24,9 @@ done
 # at an event: the line, the meaning, the frame of the node, of a mark that of its caller; the shim is on no stack, and nothing is said of signals
 debug exit.drd@node@18 drd-event 'up 0' 'bt 4' 'bt -no-filters 1'
 says '^node@18  mark term 1' 'currentTerm is 1' '^#.* step (number=.*7) at' '^node@18 .*mark term' 's after the run began' 'currentTerm is 1' \
-    'in drd_mark' '^#.* step (number=.*7) at' '^#.* main (' '^#0  drd_stop_here'
+    'in drd_mark' '^#.* step (number=.*7) at' '^#.* main (' '^#0 .* in drd_mark'
 never SIG
-[ "$(grep -c 'shim\|drd_stop_here' out)" -eq 1 ] || wrong "frames of the shim are shown"
+never 'shim\|drd_stop_here'
 
 # forward and back, by number and by name; what it prints has its event in front; variables are those of that moment
 debug exit.drd:node@11 'print counter' 'drd-goto 22' 'print counter' 'drd-goto node@4' 'print counter' 'drd-goto 4' 'drd-goto node@5'
@@ -97,14 +63,14 @@ says '^node@22  write' '#0 .* in tell (step=step@entry=9)' '^node@26  getrandom'
 
 # the end: of a process that exits, of one that was killed; and back from there
 debug exit.drd:node@40 continue 'print 1' 'drd-goto 40' 'print counter'
-says '^node@51| fourth$' 'exited normally' 'node has come to the end of its recording, node@53; drd-goto EVENT' '= 1$' '^node@40' '= 16$'
+says '^node@51| fourth$' '^the recording of node ends here, after node@53$' '= 1$' '^node@40' '= 16$'
 debug kill.drd:node@40 continue 'print counter' continue 'drd-back draw' 'print counter'
-says '^the recording of node ends here, after node@53: it was killed by SIGKILL' ' in end (how=.*"kill")' '= 20$' 'exited' \
-    'has come to the end of its recording' '^node@52  getrandom' '= 20$'
+says '^the recording of node ends here, after node@53: it was killed by SIGKILL' ' in end (how=.*"kill")' '= 20$' \
+    '^the recording of node ends here' '^node@52  getrandom' '= 20$'
 # a fault of its own
 debug crash.drd:node@40 continue 'print counter' drd-event continue 'drd-goto 40'
-says '^node is killed by SIGSEGV here, after node@52' "in end .*gdb_node.c:$(line crashes)\$" '= 20$' '^node@52  getrandom' 'terminated with signal SIGSEGV' \
-    'node has ended after node@52' '^node@40'
+says '^node is killed by SIGSEGV here, after node@52' "in end .*gdb_node.c:$(line crashes)\$" '= 20$' '^node@52  getrandom' \
+    '^node is killed by SIGSEGV here' '^node@40'
 
 # another way taken, here by hand
 debug exit.drd:node@22 'break tell' continue 'set var step = 77' 'delete' continue 'up' 'drd-goto 30' 'print counter'
@@ -123,10 +89,13 @@ done
 says '^node@22' '^node@36  mark' '^node@36  mark'
 never Traceback
 
-# Ctrl-C, of which this node feels nothing: it blocks all signals. It stops at its next event
-debug exit.drd:node@22 'break tell' continue 'python import os, signal; os.kill(os.getppid(), signal.SIGINT)' drd-event continue \
-    'delete' 'drd-next mark'
-says '^Breakpoint 1.*tell' '^node@23' '^node@24  write' '^node@36  mark'
+# a run of format 2: DRD's frames are filtered from the stack, events are reached in both directions, and reverse-* says what it needs
+cp "$here/../compat/threads.drd" old.drd
+if "$drd" replay old.drd >/dev/null 2>&1; then # It needs the recorded libraries.
+    old=$("$drd" log old.drd --kind write | sed -n '$s/ .*//p')
+    debug "old.drd@$old" bt 'drd-goto 2' "drd-goto $old" drd-finish stepi reverse-stepi
+    says "^$old  " '^#' '@2  ' "^$old  " 'running backwards needs x86-64 and a run of format 3'
+fi
 
 # threads, signals and forked children, as they come
 cp "$1/tests/nodes/stack_node" "$1/tests/nodes/libstack_library.so" .

@@ -73,7 +73,7 @@ if command -v gdb >/dev/null; then
     says 0 "^$event  write 1, 6 bytes" "$drd" replay run.drd --until "$event" --gdb --gdb-args '-batch -ex bt'
     says 0 "^$event  write 1, 6 bytes" "$drd" replay run.drd:"$event" --gdb --gdb-args '-batch -ex bt'
     says 0 "^#[0-9]* *0x" "$drd" replay run.drd --until "$event" --gdb --gdb-args '-batch -ex bt'
-    says 0 "exited normally\|exited with code" "$drd" replay run.drd --until "$event" --gdb --gdb-args '-batch -ex continue'
+    says 0 "^the recording of sh#1 ends here" "$drd" replay run.drd --until "$event" --gdb --gdb-args '-batch -ex continue'
     says 0 "^echo#1@1  " "$drd" replay run.drd --node echo#1 --gdb --gdb-args '-batch -ex bt'
     says 0 "^echo#1@1  " "$drd" replay run.drd:echo#1 --gdb --gdb-args '-batch -ex bt'
 fi

@@ -38,6 +38,8 @@ PACKAGES_TESTS="$PACKAGES_TESTS libraft-dev openvswitch-common python3-minimal p
 PACKAGES_TESTS="$PACKAGES_TESTS etcd-server etcd-client golang-etcd-server-dev"
 # Networks of namespaces, with address translation.
 PACKAGES_TESTS="$PACKAGES_TESTS iproute2 nftables"
+# What debugs a replay of Go, and what builds the tests in Rust.
+PACKAGES_TESTS="$PACKAGES_TESTS delve rustc"
 # Another libc, which the tiny programs are linked with once more.
 PACKAGES_TESTS="$PACKAGES_TESTS musl-tools"
 # Clusters on dqlite and on hashicorp/raft.

@@ -26,7 +26,7 @@ __attribute__((noinline)) static void visit(long who, long round)
     visited = (unsigned long)(who << 32 | round);
 }
 
-static long fee(long who, long round)
+__attribute__((noinline)) static long fee(long who, long round)
 {
     long amount = who * 10;
     if (who == 2 && round == 17)
@@ -62,7 +62,7 @@ static void *turns(void *who)
 static void *computes(void *who)
 {
     for (long round = 0; round < 40; round++) {
-        const double end = who ? 0 : 1.5e6;
+        const double end = who || round ? 0 : 4e7;
         for (volatile double x = 0; x < end;)
             x = x + 1;
         visit((long)who, round);

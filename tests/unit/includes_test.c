@@ -31,6 +31,7 @@ static const struct arrow {
     {"history", "raft protocol store trace"},
     {"probe", "replay protocol store trace"},
     {"failure", "replay store trace"},
+    {"debugger", "failure replay store trace"},
     {"incident", "failure protocol store trace"},
     {"explain", "diff history raft protocol incident failure replay simulate store trace"},
     {"diff", "raft protocol store trace"},

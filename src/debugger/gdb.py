@@ -1,16 +1,14 @@
-"""What drd replay --gdb adds to gdb: docs/drd-replay.md. Of the run nothing is known here. drd, which waits at the other end
-of a socket, says what happened where and re-drives the process; here gdb is told to go on, and what to show. A question is
-a line of words, an answer an object of JSON on a line."""
+"""What drd replay --gdb adds to gdb: docs/drd-replay.md. Only drd knows the run. A request is a line of words in
+the packet qDrd, and the answer is a JSON object."""
 
 import json
 import os
-import socket
 
 import gdb
 
 SHIM = "libdrd_shim.so"
 LOADER = (0x7E8000000000, 0x7E8010000000)  # where drd_loader lies in programs that it started: src/loader/loader.h
-# Where the library lies that takes the place of the shim in a run of the first release: src/replay/debugger.c
+# Where the library lies that takes the place of the shim in a run of the first release: src/debugger/gdb.c
 COMPAT = tuple(int(gdb.convenience_variable(name) or 0) for name in ("drd_shim_from", "drd_shim_to"))
 # What carries the calls of the node, as src/explain/cause_text.c has it: nobody looks for the mistake there.
 PLUMBING = ("libc.", "libc-2", "ld-linux", "libpthread", "librt.", "libuv.", "libev.", "libevent", "libstdc++",
@@ -20,38 +18,16 @@ KINDS = ["message", "send", "receive", "timer", "draw", "write", "sync", "mark",
          "AppendEntriesResult", "InstallSnapshot", "InstallSnapshotResult", "TimeoutNow", "ClientRequest", "ClientResult"]
 
 
-class Channel:
-    """The socket to drd."""
-
-    def __init__(self):
-        self.socket = socket.socket(fileno=int(os.environ["DRD_GDB_CHANNEL"]))
-        self.socket.set_inheritable(False)
-        self.rest = b""
-
-    def ask(self, *words):
-        """The answer. What drd cannot do is an error of the command that asked."""
-        self.socket.sendall(" ".join(words).replace("\n", " ").encode() + b"\n")
-        while b"\n" not in self.rest:
-            try:
-                more = self.socket.recv(65536)
-            except KeyboardInterrupt:  # drd has seen it too: it stops on its way, and answers
-                continue
-            if not more:
-                raise gdb.GdbError("drd has exited")
-            self.rest += more
-        line, self.rest = self.rest.split(b"\n", 1)
-        answer = json.loads(line)
-        if "error" in answer:
-            raise gdb.GdbError("drd: " + answer["error"])
-        return answer
-
-
-class StopHere(gdb.Breakpoint):
-    """Where the shim lets a debugger look: at the event that was asked for, at the end, at a fault."""
-
-    def __init__(self, address):
-        super().__init__("*%d" % address, internal=True)
-        self.silent = True
+def ask(*words: str) -> dict:
+    """drd's answer. What drd cannot do is an error of the command that asked."""
+    connection = gdb.selected_inferior().connection
+    if connection is None:
+        raise gdb.GdbError("drd: the replay has ended")
+    reply = connection.send_packet("qDrd:" + " ".join(words).encode().hex())
+    answer = json.loads(bytes.fromhex(reply.decode()))
+    if "error" in answer:
+        raise gdb.GdbError("drd: " + answer["error"])
+    return answer
 
 
 # ---- frames ----
@@ -69,11 +45,13 @@ def is_shim(frame):
 
 
 def carries(frame):
-    """Of drd.h, where a mark is made, or of Rust's library: what matters is who called it."""
+    """Of drd.h, where a mark is made, or of Rust's or Go's library: what matters is who called it."""
     name, source = frame.name() or "", frame.find_sal().symtab
     if source is not None and os.path.basename(source.filename) in ("drd.h", "drd.go", "drd.rs"):
         return True
-    return name.lstrip("<&").startswith(("std::", "core::", "alloc::"))
+    if session.is_go:
+        return not ask("own", name)["own"]
+    return name == "_start" or name.lstrip("<&").startswith(("std::", "core::", "alloc::"))
 
 
 def own_frame():
@@ -105,95 +83,73 @@ class HideShim:
 
 # ---- the process ----
 
-def notices(suppressed):
-    """Older gdbs cannot do without them."""
-    try:
-        gdb.execute("set suppress-cli-notifications " + suppressed)
-    except gdb.error:
-        pass
-
-
 class Session:
-    def __init__(self):
-        self.channel = Channel()
-        self.stop_here = None
-        self.target = None      # the event on the way to which it is, as it is called
-        self.quiet = False      # what stops and ends is ours
+    def __init__(self) -> None:
+        self.is_go = False
+        self.quiet = False  # A command of drd's is moving the process, and reports the stop itself.
         self.prompt = self.shown = None
 
-    def alive(self):
+    def alive(self) -> bool:
         return gdb.selected_inferior().pid != 0
 
-    def attach(self, where):
-        """It waits at its event until it is traced. Let it come to the place where it always stops."""
+    def quietly(self, command: str, shows_stop: bool = False) -> str:
         self.quiet = True
+        gdb.execute("set suppress-cli-notifications " + ("off" if shows_stop else "on"))
         try:
-            if self.stop_here is not None:
-                self.stop_here.delete()
-                self.stop_here = None
-            notices("on")  # where it waits is of no interest
-            gdb.execute("attach %d" % where["pid"], to_string=True)
-            self.stop_here = StopHere(where["stop"])
-            gdb.execute("continue", to_string=True)
+            return gdb.execute(command, to_string=True)
         finally:
-            notices("off")
+            gdb.execute("set suppress-cli-notifications off")
             self.quiet = False
+
+    def connect(self) -> None:
+        self.quietly("drd-connect")
+        self.is_go = ask("state")["go"]
         self.arrived()
 
-    def kill(self):
-        self.quiet = True
-        try:
-            gdb.execute("kill", to_string=True)
-        finally:
-            self.quiet = False
-
-    def leave(self, event):
-        """Left alone it would run on to its end."""
+    def leave(self, event: gdb.Event) -> None:
         if self.alive():
-            self.kill()
+            self.quietly("kill")
 
-    def arrived(self):
-        """At its event, its end or a fault: say which, and show the node's own code."""
-        self.target = None
-        print(self.channel.ask("arrived")["text"])
+    def arrived(self) -> None:
+        """Say where the process is, and select the program's own frame."""
+        print(ask("arrived")["text"])
+        state = ask("state")
         frame = own_frame()
-        if frame is not None:
+        if state["frame"] and not state["bare"]:
+            gdb.execute("select-frame level %d" % state["frame"])
+        elif frame is not None:
             frame.select()
-            gdb.execute("frame")
+        gdb.execute("frame")
 
-    def stopped(self, event):
+    def stopped(self, event: gdb.Event) -> None:
         if self.quiet:
             return
-        if isinstance(event, gdb.BreakpointEvent) and self.stop_here in event.breakpoints:
+        state = ask("state")
+        if state["over"]:
             self.arrived()
-            return
-        if self.target is not None:
-            self.target = None
-            print(self.channel.ask("astray")["text"])
+        elif state["bare"]:
+            print(ask("stack")["text"])
 
-    def exited(self, event):
-        if not self.quiet:
-            self.target = None
-            print(self.channel.ask("exited")["text"])
-
-    def go(self, way):
-        """Follow the answer to goto, next or back."""
-        if way["way"] == "here":
-            self.arrived()
-        elif way["way"] == "on" and self.alive():
-            self.target = way["event"]
-            gdb.execute("continue")
+    def go(self, way: dict) -> None:
+        """drd has moved the process, or will at the next continue. Either way, gdb has to see a stop."""
+        output = ""
+        try:
+            if way["way"] != "here":
+                output = self.quietly("continue", way["way"] == "on" and bool(gdb.breakpoints()))
+        finally:
+            astray = ask("astray")["text"]
+        if astray:
+            print(output + astray)
         else:
-            if self.alive():
-                self.kill()
-            self.attach(self.channel.ask("restart"))
+            print("".join(line for line in output.splitlines(True) if line.startswith("drd: ")), end="")
+            self.arrived()
 
     def prompted(self, prompt):
         """The event in front of the prompt."""
         if prompt != self.shown:
             self.prompt = prompt
         try:
-            event = self.channel.ask("prompt")["event"] if self.alive() else None
+            event = ask("prompt")["event"] if self.alive() else None
         except (gdb.GdbError, OSError, ValueError):
             event = None
         self.shown = "%s %s" % (event, self.prompt) if event else self.prompt
@@ -224,7 +180,7 @@ recorded. Between events, the current event is the most recent one."""
     verb = "event"
 
     def do(self, argument):
-        print(session.channel.ask(self.verb, argument)["text"])
+        print(ask(self.verb, argument)["text"])
 
 
 class Message(Event):
@@ -242,14 +198,13 @@ class Chain(Event):
 
 
 class Goto(Command):
-    """drd-goto EVENT: go to an event: n1@317, or 317. To go back, the process is replayed from its start; breakpoints
-are kept."""
+    """drd-goto EVENT: go to an event: n1@317, or 317. Breakpoints are kept."""
 
     name = "drd-goto"
     verb = "goto"
 
     def do(self, argument):
-        session.go(session.channel.ask(self.verb, argument))
+        session.go(ask(self.verb, argument))
 
 
 class Next(Goto):
@@ -269,6 +224,25 @@ class Back(Goto):
     completion = KINDS
 
 
+class Watch(Command):
+    """drd-watch EXPRESSION: watch the memory that the expression names now. This is watch -l, which gdb cannot do
+in Go."""
+
+    name = "drd-watch"
+
+    def do(self, argument: str) -> None:
+        value = gdb.parse_and_eval(argument)
+        if value.address is None:
+            raise gdb.GdbError("drd: %s is not in memory" % argument)
+        kind = value.type.strip_typedefs()
+        word = {1: "char", 2: "short", 4: "int", 8: "long"}.get(kind.sizeof)
+        if word is None:
+            pointer = "unsigned char (*)[%d]" % kind.sizeof
+        else:
+            pointer = "%s %s *" % ("signed" if kind.code == gdb.TYPE_CODE_INT and kind.is_signed else "unsigned", word)
+        gdb.execute("with language c -- watch -l *(%s)%#x" % (pointer, int(value.address)))
+
+
 class Finish(Command):
     """drd-finish: complete the current event, and stop in the code of the node. next and step do this
 automatically."""
@@ -277,7 +251,14 @@ automatically."""
 
     def do(self, argument):
         own = own_frame()
-        if own is None or not is_shim(gdb.newest_frame()) or own.newer() is None:
+        state = ask("state")
+        if state["hidden"] and state["at_event"] and own is not None and own.newer() is None:
+            session.quietly("stepi")
+            if argument != "quiet":
+                gdb.execute("frame")
+            return
+        in_call = is_shim(gdb.newest_frame()) or state["at_event"]
+        if own is None or not in_call or own.newer() is None:
             if argument != "quiet":
                 raise gdb.GdbError("drd: it is in the node's own code")
             return
@@ -290,18 +271,16 @@ automatically."""
             gdb.execute("frame")
 
 
-gdb.execute("handle SIGSEGV SIGBUS nostop noprint pass", to_string=True)  # the shim stops at those that are the node's own
 session = Session()
-for command in (Event, Message, Chain, Goto, Next, Back, Finish):
+for command in (Event, Message, Chain, Goto, Next, Back, Watch, Finish):
     command()
 gdb.execute("skip -gfile */src/shim/*", to_string=True)
 gdb.execute("skip -gfile */src/compat/*", to_string=True)
-for command in ("next", "step"):  # gdb would take the lines of the shim
+for command in ("next", "step"):  # At an event they start from the program's own line.
     gdb.execute("define hook-%s\ndrd-finish quiet\nend" % command)
 gdb.frame_filters[HideShim.name] = HideShim()
 gdb.events.stop.connect(session.stopped)
-gdb.events.exited.connect(session.exited)
 gdb.events.gdb_exiting.connect(session.leave)
 gdb.prompt_hook = session.prompted
 gdb.set_convenience_variable("drd", 1)
-session.attach(session.channel.ask("process"))
+session.connect()

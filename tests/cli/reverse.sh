@@ -1,0 +1,52 @@
+#!/bin/sh
+# gdb finds the write that corrupted a value by a watchpoint and reverse-continue, in C and Rust; --serve.
+#   reverse.sh BUILD SCRATCH
+here=$(cd "$(dirname "$0")" && pwd)
+. "$here/lib.sh"
+. "$here/gdb.inc"
+[ "$(uname -m)" = x86_64 ] || { echo "only x86-64 goes back"; exit 77; }
+
+# printed RUN WORD: the event that prints it.
+printed() {
+    "$drd" log "$1" --kind write --grep "$2" | sed -n '$s/ .*//p'
+}
+
+source=$here/../nodes/traced_node.c
+node=$1/tests/nodes/traced_node
+expect 0 "$drd" record -o c.drd -- "$node" locks
+event=$(printed c.drd balance)
+debug "c.drd@$event" 'watch -l state.term' reverse-continue 'print state.term' delete reverse-finish reverse-next reverse-step \
+    'watch -l state.term' reverse-continue reverse-continue continue continue
+says '^Old value = -1' '^New value = 7' "^$(line corrupts)" '= 7$' "^$(line pays)" '^New value = 0' "^$(line begins)" \
+    '^No more reverse-execution history' '^New value = 7' '^New value = -1'
+never 'not exact'
+
+# A thread that was interrupted by time cannot be followed exactly, and that is said.
+expect 0 "$drd" record -o computes.drd -- "$node" computes
+interrupted=$("$drd" log computes.drd --kind interrupted | grep -v instructions | sed -n '1s/ .*//p')
+if [ -n "$interrupted" ]; then # A fast machine may finish before the others' turn is due.
+    debug "computes.drd@$interrupted" reverse-stepi
+    says "^drd: going back is not exact before $interrupted"
+fi
+
+# --serve, on a pipe and on a port
+run='--serve'
+timeout 120 gdb -q -batch -ex 'set sysroot /' -ex "target remote | '$drd' replay c.drd --until '$event' --listen -" \
+    -ex 'print state.balance' -ex 'break fee' -ex reverse-continue "$node" >out 2>&1 </dev/null || wrong "$run: $?"
+says '= 1200$' 'Breakpoint 1.* fee ('
+timeout 120 "$drd" replay c.drd --until "$event" --serve 2>served &
+wait_for grep -q 'listening on' served
+timeout 120 gdb -q -batch -ex 'set sysroot /' -ex "target remote $(grep -o '127.0.0.1:[0-9]*' served)" -ex 'print state.term' \
+    "$node" >out 2>&1 </dev/null || wrong "$run: $?"
+says '= -1$'
+wait $! || wrong "--serve: status $?"
+refuse 129 '*--serve cannot be combined*' "$drd" replay c.drd --until "$event" --serve --gdb
+refuse 125 '*is not a Go program*' "$drd" replay c.drd --until "$event" --dlv
+
+command -v rustc >/dev/null || { echo "no rustc: see tests/lib/packages.sh"; [ $failed -ne 0 ] || exit 77; leave; }
+source=$here/../nodes/debugged.rs
+rustc -g -o debugged "$source"
+expect 0 "$drd" record -o rust.drd -- ./debugged
+debug "rust.drd@$(printed rust.drd term)" 'set language c' 'watch -l *(long *)&TERM' reverse-continue 'print who' 'print round'
+says '^Old value = -1' '^New value = 7' "^$(line corrupts)" '= 2$' '= 13$'
+leave
