@@ -58,6 +58,7 @@ static bool work_begin(struct work *w, struct drd_error *e)
                                           .directory = *o->directory ? o->directory : NULL,
                                           .environment = *o->environment ? o->environment : NULL,
                                           .recovery = o->recovery,
+                                          .is_confined = o->is_foreign,
                                           .follow = *o->recording ? o->recording : NULL,
                                           .patience = *o->recording ? PATIENCE : 0,
                                           .limit = *o->recording ? LONGER + 10 * o->world / 1000000000u : 0};

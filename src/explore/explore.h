@@ -59,6 +59,7 @@ struct explore_setting {
     const char *directory;   /* where the command runs, NULL: here */
     const char *follow;      /* recording that the runs go on from, in place of a command; NULL: none */
     const char *environment; /* run whose command had the environment that this one gets, NULL: the caller's own */
+    bool is_confined;        /* a run from elsewhere has chosen the command */
 };
 
 struct explore_try {

@@ -11,6 +11,7 @@
 #include "simulate/simulate.h"
 #include "store/machine.h"
 #include "store/mask.h"
+#include "store/origin.h"
 #include "store/store.h"
 #include "util/alloc.h"
 
@@ -94,6 +95,7 @@ static bool origin_read(struct shrink_origin *o, const char *path, bool recorded
     struct store *s = store_open(path, STORE_READ, e);
     if (s) /* The command is going to run again. */
         mask_reveal(s, true);
+    o->is_foreign = s && !origin_is_local(s);
     recorded = recorded && s && !store_fact(s, "seed", NULL, 0);
     bool good = s && machine_runs(s, e);
     good = s && ((good && (recorded ? recording_read(o, s, path, e) : facts_read(o, s, e))) || error_wrap(e, "%.200s", path));

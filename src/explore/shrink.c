@@ -260,6 +260,7 @@ bool shrink(const struct shrink_origin *from, const struct shrink_options *o, co
     struct shrinker *s = xcalloc(1, sizeof *s);
     *s = (struct shrinker){.from = from, .o = o, .setting = o->setting, .path = path, .begun = monotonic_seconds(), .e = e,
                            .command = command_copy(from->command), .events = UINT64_MAX, .late = SHRINK_LATE};
+    s->setting.is_confined = from->is_foreign;
     s->setting.limit = 2 * (from->world / SECOND_NS + 1); /* a smaller run takes no longer: what goes on and on is none */
     *r = (struct shrink_result){.steps_before = from->plan.count};
     bool wrong = !s->command || count_is_wrong(s, e);

@@ -18,6 +18,7 @@ struct shrink_origin {
     uint64_t recovery;       /* as explore_setting.recovery */
     struct triage_result result;
     uint64_t world;          /* ns that passed in it */
+    bool is_foreign;         /* the file is a copy or a download */
 };
 
 struct shrink_stage {

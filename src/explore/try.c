@@ -3,11 +3,14 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <ftw.h>
+#include <libgen.h>
 #include <inttypes.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -15,6 +18,7 @@
 
 #include "explain/conclusion.h"
 #include "raft/properties.h"
+#include "replay/confine.h"
 #include "simulate/simulate.h"
 #include "util/alloc.h"
 #include "util/textfile.h"
@@ -71,8 +75,32 @@ static bool words_make(const struct explore_setting *s, const struct explore_try
     return true;
 }
 
+/* Nobody knows which files the command needs, so it may read all. It writes only beside `path`, in a temporary directory. */
+static bool simulator_confine(const char *path, const char *spool)
+{
+    char directory[PATH_MAX];
+    snprintf(directory, sizeof directory, "%s", path);
+    const char *everything = "/";
+    const struct confinement confinement = {
+        .directory = dirname(directory), .spool = spool, .readable = &everything, .readables = 1};
+    if (mkdir(spool, 0700) || setenv("DRD_SPOOL_BASE", spool, 1) || setenv("TMPDIR", spool, 1))
+        return false;
+
+    const bool is_available = confine_is_available();
+    const bool hides_settings = confine_proc();
+    return (confine_self(&confinement) && hides_settings) || !is_available;
+}
+
+static int entry_remove(const char *path, const struct stat *st, int kind, struct FTW *walk)
+{
+    (void)st;
+    (void)kind;
+    (void)walk;
+    return remove(path);
+}
+
 /* The child becomes drd itself. */
-static void become(const struct explore_setting *s, const char *const *word, const char *errors)
+static void become(const struct explore_setting *s, const char *const *word, const char *errors, const char *spool)
 {
     char self[PATH_MAX] = "";
     int nothing = open("/dev/null", O_RDWR), said = open(errors, O_CREAT | O_TRUNC | O_WRONLY | O_CLOEXEC, 0600);
@@ -82,6 +110,10 @@ static void become(const struct explore_setting *s, const char *const *word, con
     dup2(nothing, STDIN_FILENO);
     dup2(nothing, STDOUT_FILENO);
     dup2(said, STDERR_FILENO);
+    if (s->is_confined && !simulator_confine(errors, spool)) {
+        dprintf(STDERR_FILENO, "drd: cannot confine a run from elsewhere on this machine\n");
+        _exit(DRD_EXIT_CANNOT);
+    }
     if (readlink("/proc/self/exe", self, sizeof self - 1) > 0)
         execv(self, (char *const *)(uintptr_t)word);
     execv("/proc/self/exe", (char *const *)(uintptr_t)word); /* that file is another one by now, or gone */
@@ -290,9 +322,10 @@ static int await(pid_t pid)
 void explore_try(const struct explore_setting *s, const struct explore_try *t, const char *path, struct explore_outcome *out)
 {
     static const char *word[WORDS_MOST];
-    char seed[32], plan[PATH_MAX], errors[PATH_MAX];
+    char seed[32], plan[PATH_MAX], errors[PATH_MAX], spool[PATH_MAX];
     snprintf(seed, sizeof seed, "%" PRId64, (int64_t)t->seed);
     if (snprintf(plan, sizeof plan, "%s.plan", path) >= PATH_MAX ||
+        snprintf(spool, sizeof spool, "%s.tmp", path) >= PATH_MAX ||
         snprintf(errors, sizeof errors, "%s.said", path) >= PATH_MAX)
         return;
     out->status = DRD_EXIT_CANNOT;
@@ -303,8 +336,10 @@ void explore_try(const struct explore_setting *s, const struct explore_try *t, c
     }
     pid_t pid = fork();
     if (pid == 0)
-        become(s, word, errors);
+        become(s, word, errors, spool);
     out->status = pid < 0 ? DRD_EXIT_CANNOT : await(pid);
+    if (s->is_confined)
+        nftw(spool, entry_remove, 16, FTW_DEPTH | FTW_PHYS);
     const bool has_run = !access(path, R_OK);
     const enum simulate_end end = has_run ? end_read(path, out->why, sizeof out->why) : SIMULATE_FAILS;
     if (!*out->why)

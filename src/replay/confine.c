@@ -9,8 +9,10 @@
 #include <linux/seccomp.h>
 #include <sched.h>
 #include <stdint.h>
+#include <sys/ioctl.h>
 #include <sys/mount.h>
 #include <sys/prctl.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -79,6 +81,11 @@ static bool files_restrict(const struct confinement *c)
         allow(rules, c->readable[i], ACCESS_READ);
     /* No links: drd writes in this directory too, and must not be led out of it. */
     allow(rules, c->directory, ACCESS_READ | writes | LANDLOCK_ACCESS_FS_MAKE_REG);
+    if (c->spool) {
+        allow(rules, c->spool, handled.files);
+        allow(rules, c->directory, LANDLOCK_ACCESS_FS_REMOVE_FILE);
+        allow(rules, "/dev/null", writes);
+    }
     /* The loader writes to its own memory there. Landlock keeps it from the memory and environment of others. */
     allow(rules, "/proc", LANDLOCK_ACCESS_FS_READ_FILE | writes);
 
@@ -128,9 +135,30 @@ static const uint32_t own_only[] = {SYS_prlimit64, SYS_sched_setaffinity};
 #define SKIP_UNLESS(test, value, count) (struct sock_filter) BPF_JUMP(BPF_JMP | test | BPF_K, value, 0, count)
 #define SKIP_IF(test, value, count) (struct sock_filter) BPF_JUMP(BPF_JMP | test | BPF_K, value, count, 0)
 
-static bool calls_restrict(void)
+/* The simulator listens on a local socket, and puts its processes into groups. */
+static struct sock_filter *simulator_calls_allow(struct sock_filter *at)
 {
-    struct sock_filter code[16 + 2 * COUNT(refused) + 5 * COUNT(own_only)];
+    *at++ = SKIP_IF(BPF_JEQ, SYS_bind, 1);
+    *at++ = SKIP_UNLESS(BPF_JEQ, SYS_setpgid, 1);
+    *at++ = RETURN(SECCOMP_RET_ALLOW);
+
+    *at++ = SKIP_UNLESS(BPF_JEQ, SYS_socket, 4);
+    *at++ = LOAD(args[0]);
+    *at++ = SKIP_IF(BPF_JEQ, AF_UNIX, 1);
+    *at++ = RETURN(SECCOMP_RET_ERRNO | EPERM);
+    *at++ = RETURN(SECCOMP_RET_ALLOW);
+
+    *at++ = SKIP_UNLESS(BPF_JEQ, SYS_ioctl, 4);
+    *at++ = LOAD(args[1]);
+    *at++ = SKIP_IF(BPF_JEQ, FIONBIO, 1);
+    *at++ = RETURN(SECCOMP_RET_ERRNO | EPERM);
+    *at++ = RETURN(SECCOMP_RET_ALLOW);
+    return at;
+}
+
+static bool calls_restrict(bool is_simulator)
+{
+    struct sock_filter code[32 + 2 * COUNT(refused) + 5 * COUNT(own_only)];
     struct sock_filter *at = code;
     *at++ = LOAD(arch);
     *at++ = SKIP_IF(BPF_JEQ, OWN_ARCH, 1);
@@ -141,6 +169,8 @@ static bool calls_restrict(void)
     *at++ = SKIP_IF(BPF_JEQ, SYS_MSEAL, 2);
     *at++ = SKIP_UNLESS(BPF_JGT, LAST_REVIEWED, 1);
     *at++ = RETURN(SECCOMP_RET_ERRNO | ENOSYS);
+    if (is_simulator)
+        at = simulator_calls_allow(at);
     for (size_t i = 0; i < COUNT(refused); i++) {
         *at++ = SKIP_UNLESS(BPF_JEQ, refused[i], 1);
         *at++ = RETURN(SECCOMP_RET_ERRNO | EPERM);
@@ -183,6 +213,6 @@ bool confine_self(const struct confinement *confinement)
     bool is_complete = !prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
     is_complete &= files_restrict(confinement);
     is_complete &= capabilities_drop();
-    is_complete &= calls_restrict();
+    is_complete &= calls_restrict(confinement->spool != NULL);
     return is_complete;
 }

@@ -13,6 +13,7 @@
 
 struct confinement {
     const char *directory; /* The process may read, create and write regular files here. */
+    const char *spool; /* NULL, or a directory in which a simulator may do anything; its calls are then allowed too */
     const char **readable; /* files and directories that it may read and execute; missing ones are skipped */
     size_t readables;
 };

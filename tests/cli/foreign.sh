@@ -41,6 +41,18 @@ grep -q 'node.c:4' out || wrong "the user's own run has no stack"
 expect 0 strace -f -qq -o calls -e trace=landlock_create_ruleset,seccomp "$drd" replay own.drd
 grep -q 'seccomp(SECCOMP_SET_MODE_FILTER' calls && grep -q 'landlock_create_ruleset({' calls || wrong "a replay is not confined"
 
+# A copy that is simulated again runs under Landlock, and still fails in the same way. The user's own run is not confined.
+confinements() {
+    expect 0 strace -f -qq -o calls -e trace=landlock_restrict_self "$drd" shrink -o "small-$1" "$1"
+    confined=$(grep -c 'landlock_restrict_self(' calls || true)
+}
+expect 1 "$drd" simulate -o world.drd -- sh -c './node >file; grep down file'
+cp world.drd world-copy.drd
+confinements world.drd
+own=$confined
+confinements world-copy.drd
+[ "$confined" -gt "$own" ] || wrong "a copy is shrunk unconfined"
+
 # A program without a build id is known by its contents.
 cc -g -Wl,--build-id=none -o unnamed node.c
 expect 0 "$drd" record -o unnamed.drd -- ./unnamed
