@@ -127,6 +127,13 @@ void deadlock_find(struct deadlock *d, const struct waits *w, uint64_t time, boo
                     d->member[d->members++] = &w->waiter[i];
         }
     }
+
+    for (size_t i = 0; i < d->members; i++) {
+        if (d->member[i]->since > d->since) {
+            d->since = d->member[i]->since;
+            d->since_time = d->member[i]->since_time;
+        }
+    }
 }
 
 const struct wait_link *deadlock_link(const struct deadlock *d, size_t member)

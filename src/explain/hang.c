@@ -19,7 +19,8 @@
 
 #define SECONDS_MOST 30 /* for all replays of one run */
 #define SECOND 1000000000u
-#define STREAMS_MOST 64 /* that are read to choose the processes */
+#define TEARDOWN_MOST (3ull * SECOND) /* from the signal of a timeout to the end of the command */
+#define STREAMS_MOST 64               /* that are read to choose the processes */
 
 struct search {
     struct conclusion *c;
@@ -30,6 +31,7 @@ struct search {
     bool is_asleep;  /* Go's runtime reported that the process of `item` cannot go on */
     bool is_timeout; /* one of these, or the error message names a timeout */
     struct stall *stall;
+    uint64_t time; /* ns: the moment that is shown */
 };
 
 /* ---- which processes, and when ---- */
@@ -61,21 +63,32 @@ static bool is_runner(const struct store_process *p)
 static bool was_alive(const struct search *s, size_t index)
 {
     const struct store_process *p = &s->run->process[index];
-    if (!p->number || !p->events || p->start > s->all->time)
+    if (!p->number || !p->events || p->start > s->time)
         return false;
     for (const struct store_process *q = p + 1; q < s->run->process + s->run->processes; q++) {
-        bool is_restart = !strcmp(q->node, p->node) && q->incarnation > p->incarnation && q->start <= s->all->time;
+        bool is_restart = !strcmp(q->node, p->node) && q->incarnation > p->incarnation && q->start <= s->time;
         if (is_restart || (q->same_pid && q->parent == p->number))
             return false;
     }
+
+    /* A server that was stopped earlier has not waited since then. */
+    const struct incidents *incidents = conclusion_incidents(s->c, s->run);
+    const struct incident *trouble = incidents_trouble(incidents, p->node, s->time);
+    uint64_t teardown = s->has_hung ? TEARDOWN_MOST : 0;
+    bool is_paused = trouble && (trouble->kind == INCIDENT_PAUSE ||
+                                 (trouble->kind == INCIDENT_FAULT && trouble->fault == FAULT_PAUSE));
+    if (is_paused || (trouble && incident_is_down(trouble) && trouble->at.time + teardown < s->time))
+        return false;
+
     int status = s->c->failure.endings.status[index];
-    return p->end >= s->all->time || status == -1 || (WIFSIGNALED(status) && !trace_is_crash(status)) ||
+    return p->end >= s->time || status == -1 || (WIFSIGNALED(status) && !trace_is_crash(status)) ||
            (s->has_hung && s->c->failure.endings.sent[index]);
 }
 
-/* The event to stop at: the moment, or the signal that ends the process. 0: it is not worth a replay. */
-static uint64_t event_of(const struct search *s, const struct store_process *p, bool is_reporter)
+/* Where to stop: at the moment, or at the signal that ends the process. False: it is not worth a replay. */
+static bool stop_choose(const struct search *s, const struct store_process *p, bool is_reporter, struct waits *w)
 {
+    *w = (struct waits){.process = p->number, .time = s->time};
     struct trace_event event;
     struct stream *st = stream_open(s->run->store, p->number, NULL);
     bool has_threads = false;
@@ -83,14 +96,17 @@ static uint64_t event_of(const struct search *s, const struct store_process *p, 
     uint64_t end = is_reporter && !s->has_hung ? s->item->event : p->events;
     while (st && stream_next(st, &event, NULL) == 1 && event.sequence < end) {
         bool is_ending = event.code == TRACE_SIGNAL && (event.field[0] == SIGTERM || event.field[0] == SIGQUIT);
-        if (is_ending || event.time > s->all->time)
+        if (is_ending || event.time > s->time)
             end = event.sequence;
+        if (is_ending)
+            w->time = MIN(w->time, event.time);
         has_threads |= event.thread != 0;
         last_call = event.call >= 0 ? event.call : last_call;
     }
     stream_close(st);
-    bool is_only_hint = *s->c->world_end && strncmp(p->exe ? p->exe : "", "/usr/bin/", 9) != 0;
-    return has_threads || last_call == SYS_futex || is_only_hint ? end : 0;
+    w->event = end;
+    bool may_be_the_hang = *s->c->world_end && strncmp(p->exe ? p->exe : "", "/usr/bin/", 9) != 0;
+    return end && (has_threads || last_call == SYS_futex || may_be_the_hang);
 }
 
 static bool hang_add(struct search *s, const struct store_process *p, bool may_replay, uint64_t deadline,
@@ -101,10 +117,8 @@ static bool hang_add(struct search *s, const struct store_process *p, bool may_r
     struct hang *h = &s->all->item[s->all->count];
     *h = (struct hang){.process = p};
     if (!waits_load(&h->waits, run->store, p->number)) {
-        uint64_t event = may_replay && monotonic_ns() < deadline ? event_of(s, p, is_reporter) : 0;
-        if (!event)
+        if (!may_replay || monotonic_ns() >= deadline || !stop_choose(s, p, is_reporter, &h->waits))
             return true;
-        h->waits = (struct waits){.process = p->number, .event = event, .time = s->all->time};
         unsigned seconds = (unsigned)((deadline - MIN(deadline, monotonic_ns())) / SECOND) + 1;
         if (!waits_inspect(&h->waits, run->store, run->process, run->processes, seconds, e)) {
             waits_fini(&h->waits);
@@ -112,14 +126,11 @@ static bool hang_add(struct search *s, const struct store_process *p, bool may_r
         }
     }
 
-    s->all->time = h->waits.time; /* A redacted run has it only there. */
     bool is_command = p->number == s->c->failure.command.process;
     h->is_awaited =
         s->is_timeout && (is_reporter || is_command || *s->c->world_end || (s->has_hung && store_process_is_helper(p)));
     bool is_final = (is_reporter && s->is_asleep) || (h->waits.is_all_blocked && s->has_hung && h->is_awaited);
-    deadlock_find(&h->deadlock, &h->waits, s->all->time, is_final);
-    if (h->deadlock.kind && !s->all->deadlock)
-        s->all->deadlock = h;
+    deadlock_find(&h->deadlock, &h->waits, h->waits.time, is_final);
     s->all->count++;
     return true;
 }
@@ -218,6 +229,16 @@ static void stall_blame(const struct search *s, const struct hang *h)
 
 /* ---- all ---- */
 
+static bool names_a_hang(const char *message)
+{
+    static const char *const words[] = {" within ",   "deadlock",    "stuck",     " hung",
+                                        "not finish", "not respond", "no answer", "no response"};
+    for (size_t i = 0; i < sizeof words / sizeof *words; i++)
+        if (strcasestr(message, words[i]))
+            return true;
+    return phrase_is_timeout(message);
+}
+
 static void triggers_read(struct search *s)
 {
     const struct conclusion *c = s->c;
@@ -231,7 +252,15 @@ static void triggers_read(struct search *s)
     if (!store_has(s->run->store, STORE_STREAMS)) /* A redacted run has lost its words, but keeps its fingerprint. */
         s->has_hung |= strstr(c->verdict.fingerprint.value, "-DEADLOCK") != NULL;
     s->is_asleep = s->item && strstr(s->item->message, "all goroutines are asleep");
-    s->is_timeout = s->has_hung || s->is_asleep || (s->item && phrase_is_timeout(s->item->message));
+    s->is_timeout = s->has_hung || s->is_asleep || (s->item && names_a_hang(s->item->message));
+}
+
+/* A process in which everything waits may only follow a deadlock elsewhere. So may a later deadlock. */
+static bool is_more_telling(const struct deadlock *a, const struct deadlock *b)
+{
+    if ((a->kind == DEADLOCK_ALL_WAIT) != (b->kind == DEADLOCK_ALL_WAIT))
+        return b->kind == DEADLOCK_ALL_WAIT;
+    return a->since_time < b->since_time;
 }
 
 bool hangs_conclude(struct conclusion *c, const struct conclusion_run *run, bool is_thorough, struct drd_error *e)
@@ -244,20 +273,28 @@ bool hangs_conclude(struct conclusion *c, const struct conclusion_run *run, bool
         return true;
 
     struct hangs *all = s.all = c->verdict.hangs = xcalloc(1, sizeof *all);
-    all->time = moment_of(&s);
+    s.time = moment_of(&s);
     if (!hangs_collect(&s, e))
         return false;
+    for (struct hang *h = all->item; h < all->item + all->count; h++) {
+        if (!h->deadlock.kind)
+            continue;
+        deadlock_name(&h->deadlock, &h->deadlock.name);
+        if (!all->deadlock || is_more_telling(&h->deadlock, &all->deadlock->deadlock))
+            all->deadlock = h;
+    }
     hangs_say(all);
 
     const struct hang *h = all->deadlock;
     all->names_failure = h && is_hang && (!c->crashed || c->crashed == h->process);
     if (!all->names_failure)
         return true;
-    if (s.stall && is_of_stall(&s, h))
-        stall_blame(&s, h);
+    for (size_t i = all->count; s.stall && i-- > 0;)
+        if (all->item[i].deadlock.kind && is_of_stall(&s, &all->item[i]))
+            stall_blame(&s, &all->item[i]);
     c->kind = CONCLUSION_HANG;
     fingerprint_alias_add(c, &c->verdict.fingerprint);
-    deadlock_name(&h->deadlock, &c->verdict.fingerprint);
+    c->verdict.fingerprint = h->deadlock.name;
     fingerprint_restore(c, run->store);
     return true;
 }

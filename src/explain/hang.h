@@ -4,6 +4,7 @@
 
 #include <stdio.h>
 
+#include "explain/fingerprint.h"
 #include "replay/waits.h"
 #include "util/json.h"
 
@@ -26,6 +27,8 @@ struct deadlock {
     enum deadlock_kind kind;
     const struct waiter *member[DEADLOCK_MEMBERS]; /* each member of a cycle waits for the next */
     size_t members;
+    uint64_t since, since_time; /* the event at which its last member began to wait; 0: not known */
+    struct verdict_fingerprint name;
 };
 
 struct hang {
@@ -45,8 +48,7 @@ struct hang_line {
 struct hangs {
     struct hang item[HANG_PROCESSES];
     size_t count;
-    uint64_t time;               /* ns: the moment that is shown */
-    const struct hang *deadlock; /* the first with a deadlock, or NULL */
+    const struct hang *deadlock; /* the one with the earliest deadlock, or NULL */
     bool names_failure;          /* That deadlock decides the kind and the fingerprint of the run. */
     struct hang_line *line;
     size_t lines;

@@ -9,7 +9,7 @@
 #include "util/alloc.h"
 #include "util/text.h"
 
-#define WAITING_SHOWN 6 /* stacks for each process */
+#define WAITING_SHOWN 6 /* stacks for each process; half as many beside a deadlock */
 #define PLACE_MAX 420
 
 static const struct {
@@ -95,9 +95,9 @@ static void say_waiter(struct hangs *all, const struct hang *h, const struct wai
         snprintf(more, sizeof more, " and %" PRIu64 " more", w->count - 1);
     if (w->kind == WAIT_RUNS)
         snprintf(verb, sizeof verb, "%s running", is_plural ? "are" : "is");
-    else if (w->since && w->since_time + 1000000 <= all->time)
+    else if (w->since && w->since_time + 1000000 <= h->waits.time)
         snprintf(verb, sizeof verb, "%s waited %s%s", is_plural ? "have" : "has", w->is_at_least ? "at least " : "",
-                 stall_span_text(all->time - w->since_time, span));
+                 stall_span_text(h->waits.time - w->since_time, span));
     else
         snprintf(verb, sizeof verb, "%s", is_plural ? "wait" : "waits");
     line_add(all, "", 0,
@@ -132,34 +132,31 @@ static char *deadlock_headline(const struct hang *h)
 static void say_deadlock(struct hangs *all, const struct hang *h)
 {
     const struct deadlock *d = &h->deadlock;
-    uint64_t last = 0;
-    for (size_t i = 0; i < d->members; i++)
-        last = d->member[i]->since > last ? d->member[i]->since : last;
     struct hang_line *line = line_add(all, "DEADLOCK", 0, deadlock_headline(h));
-    if (last)
-        event_name(h->process, last, line->event, sizeof line->event);
+    if (d->since)
+        event_name(h->process, d->since, line->event, sizeof line->event);
     for (size_t i = 0; i < d->members; i++)
         say_waiter(all, h, d->member[i], 3);
 }
 
-static bool is_blocked_by(const struct hangs *all, const struct waiter *w, const struct waiter *holder)
+static bool is_blocked_by(const struct hang *h, const struct waiter *w, const struct waiter *holder)
 {
     for (size_t i = 0; i < w->links; i++)
         if (w->link[i].who == holder->id)
-            return wait_is_for_lock(w->kind) && waiter_has_waited_long(w, all->time);
+            return wait_is_for_lock(w->kind) && waiter_has_waited_long(w, h->waits.time);
     return false;
 }
 
 /* Higher is shown first, and 0 is not shown. */
-static unsigned rank_of(const struct hangs *all, const struct hang *h, const struct waiter *w)
+static unsigned rank_of(const struct hang *h, const struct waiter *w)
 {
     for (size_t i = 0; i < h->deadlock.members; i++)
         if (h->deadlock.member[i] == w)
             return 0;
-    if (wait_is_for_lock(w->kind) && (h->deadlock.kind || waiter_has_waited_long(w, all->time)))
+    if (wait_is_for_lock(w->kind) && (h->deadlock.kind || waiter_has_waited_long(w, h->waits.time)))
         return WAIT_KINDS + 3;
     for (size_t i = 0; i < h->waits.waiters; i++)
-        if (is_blocked_by(all, &h->waits.waiter[i], w))
+        if (is_blocked_by(h, &h->waits.waiter[i], w))
             return WAIT_KINDS + 2;
     for (size_t i = 0; i < w->frames && h->is_awaited; i++)
         if (strstr(w->frame[i].function, ".Test"))
@@ -171,7 +168,7 @@ static void say_waiting(struct hangs *all, const struct hang *h)
 {
     unsigned *rank = xcalloc(h->waits.waiters + 1, sizeof *rank);
     for (size_t i = 0; i < h->waits.waiters; i++)
-        rank[i] = rank_of(all, h, &h->waits.waiter[i]);
+        rank[i] = rank_of(h, &h->waits.waiter[i]);
 
     size_t shown = 0;
     uint64_t more = 0;
@@ -181,7 +178,7 @@ static void say_waiting(struct hangs *all, const struct hang *h)
                 continue;
             if (!shown)
                 line_add(all, "WAITING", 0, xasprintf("In %s:", h->process->node));
-            if (shown++ < WAITING_SHOWN)
+            if (shown++ < (all->deadlock ? WAITING_SHOWN / 2 : WAITING_SHOWN))
                 say_waiter(all, h, &h->waits.waiter[i], 2);
             else
                 more += h->waits.waiter[i].count;
@@ -194,13 +191,26 @@ static void say_waiting(struct hangs *all, const struct hang *h)
         line_add(all, shown ? "" : "WAITING", 0, xasprintf("%s: %s", h->process->node, h->waits.note));
 }
 
+/* Whether it has the same deadlock as the process that is shown first. */
+static bool is_repeat(const struct hangs *all, const struct hang *h)
+{
+    return h->deadlock.kind && h != all->deadlock && !strcmp(h->deadlock.name.text, all->deadlock->deadlock.name.text);
+}
+
 void hangs_say(struct hangs *all)
 {
-    for (size_t i = 0; i < all->count; i++)
-        if (all->item[i].deadlock.kind)
-            say_deadlock(all, &all->item[i]);
-    for (size_t i = 0; i < all->count; i++)
-        say_waiting(all, &all->item[i]);
+    const struct hang *end = all->item + all->count;
+    if (all->deadlock)
+        say_deadlock(all, all->deadlock);
+    for (const struct hang *h = all->item; h < end; h++)
+        if (is_repeat(all, h))
+            line_add(all, "", 0, xasprintf("%s has the same deadlock.", h->process->node));
+    for (const struct hang *h = all->item; h < end; h++)
+        if (h->deadlock.kind && h != all->deadlock && !is_repeat(all, h))
+            say_deadlock(all, h);
+    for (const struct hang *h = all->item; h < end; h++)
+        if (!is_repeat(all, h))
+            say_waiting(all, h);
 }
 
 const char *hangs_event(const struct hangs *all)
@@ -238,14 +248,14 @@ static void json_place(struct json_writer *j, const struct replay_frame *f)
     jw_put_known(j, "line", f->line);
 }
 
-static void json_waiter(struct json_writer *j, const struct hangs *all, const struct waiter *w)
+static void json_waiter(struct json_writer *j, const struct hang *h, const struct waiter *w)
 {
     jw_object(j);
     jw_put_uint(j, "id", w->id);
     jw_put_uint(j, "count", w->count);
     jw_put_string(j, "wait", kinds[w->kind].id);
     jw_put_bool(j, "timed", w->is_timed);
-    jw_put_known(j, "waited_ns", w->since && all->time > w->since_time ? all->time - w->since_time : 0);
+    jw_put_known(j, "waited_ns", w->since && h->waits.time > w->since_time ? h->waits.time - w->since_time : 0);
     jw_put_array(j, "stack");
     for (size_t i = 0; i < w->frames; i++) {
         jw_object(j);
@@ -282,7 +292,7 @@ void hangs_json(const struct hangs *all, struct json_writer *j)
         jw_end(j);
         jw_put_array(j, "waiters");
         for (size_t i = 0; i < h->waits.waiters; i++)
-            json_waiter(j, all, &h->waits.waiter[i]);
+            json_waiter(j, h, &h->waits.waiter[i]);
         jw_end(j);
         jw_put_text(j, "note", h->waits.note);
         jw_end(j);

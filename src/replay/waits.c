@@ -6,8 +6,7 @@
 #include "replay/waits_inspection.h"
 #include "util/alloc.h"
 
-#define SAMPLES_MOST 64
-#define SAMPLES_EVEN 16
+#define SAMPLE_NEAREST 20000000u /* ns before the end */
 
 static bool unwinder_open(struct inspection *in, struct drd_error *e)
 {
@@ -39,9 +38,13 @@ static bool go_to(struct inspection *in, uint64_t event, struct drd_error *e)
 
 /* ---- goroutines ---- */
 
+struct moment {
+    uint64_t event, time;
+};
+
 struct sample {
     struct goroutine *goroutine;
-    uint64_t *since; /* the first sample in which each was as it is now */
+    struct moment *since; /* the first sample in which each was as it is now */
     size_t count;
 };
 
@@ -51,7 +54,7 @@ static int by_id(const void *a, const void *b)
     return (x->id > y->id) - (x->id < y->id);
 }
 
-static void sample_take(struct inspection *in, struct sample *last, uint64_t event)
+static void sample_take(struct inspection *in, struct sample *last, struct moment at)
 {
     struct sample now;
     now.count = goroutines_read(&in->go, tracer_memory(in->tracer), &now.goroutine);
@@ -62,47 +65,71 @@ static void sample_take(struct inspection *in, struct sample *last, uint64_t eve
         const struct goroutine *g = &now.goroutine[i];
         const struct goroutine *was = last->count ? bsearch(g, last->goroutine, last->count, sizeof *g, by_id) : NULL;
         bool is_unchanged = was && was->state == g->state && was->runs == g->runs && was->place.pc == g->place.pc;
-        now.since[i] = is_unchanged ? last->since[was - last->goroutine] : event;
+        now.since[i] = is_unchanged ? last->since[was - last->goroutine] : at;
     }
     free(last->goroutine);
     free(last->since);
     *last = now;
 }
 
-/* Go does not note when a wait begins. So the replay stops on its way, more often towards the end. */
-static bool goroutines_inspect(struct inspection *in, struct drd_error *e)
+/* The last events before times that come ever closer to the end, and the last event of all. */
+static size_t moments_choose(const struct waits *w, struct store *s, struct moment **out)
+{
+    size_t count = 0;
+    struct trace_event event;
+    struct moment last = {0};
+    uint64_t due = 0;
+    struct stream *st = stream_open(s, w->process, NULL);
+    while (st && stream_next(st, &event, NULL) == 1 && event.sequence < w->event) {
+        if (event.time > due) {
+            if (due)
+                *ARRAY_ADD(*out, count) = last;
+            uint64_t left = w->time > event.time ? w->time - event.time : 0;
+            due = left > SAMPLE_NEAREST ? event.time + left / 5 : UINT64_MAX;
+        }
+        last = (struct moment){event.sequence, event.time};
+    }
+    stream_close(st);
+    *ARRAY_ADD(*out, count) = (struct moment){w->event - 1, last.time};
+    return count;
+}
+
+/* Go does not note when a wait begins. So the replay stops on its way, and compares the goroutines. */
+static bool goroutines_inspect(struct inspection *in, struct store *s, struct drd_error *e)
 {
     struct sample sample = {0};
-    const uint64_t end = in->out->event;
+    struct moment *moment = NULL;
+    size_t moments = moments_choose(in->out, s, &moment);
     bool ok = true;
-    uint64_t at = 0;
-    for (int i = 0; ok && at < end; i++) {
-        uint64_t even = end / SAMPLES_EVEN, near = (end - at) / 4;
-        at = i == SAMPLES_MOST ? end : at + (even < near ? even : near) + 1;
-        ok = go_to(in, at, e);
+    for (size_t i = 0; ok && i < moments; i++) {
+        ok = go_to(in, moment[i].event + 1, e);
         if (ok)
-            sample_take(in, &sample, at);
+            sample_take(in, &sample, moment[i]);
     }
 
     if (ok)
         tasks_read_goroutines(in, sample.goroutine, sample.count);
-    for (size_t i = 0; i < in->tasks && in->go.g.runs; i++) {
+    for (size_t i = 0; ok && i < sample.count && in->go.g.runs; i++) {
         struct waiter *w = &in->task[i].waiter;
-        w->since = sample.goroutine[i].state == GOROUTINE_WAITING ? sample.since[i] - 1 : 0;
+        if (sample.goroutine[i].state != GOROUTINE_WAITING)
+            continue;
+        w->since = sample.since[i].event;
+        w->since_time = sample.since[i].time;
         w->is_at_least = true;
     }
+    free(moment);
     free(sample.goroutine);
     free(sample.since);
     return ok;
 }
 
-/* ---- times ---- */
+/* ---- threads ---- */
 
-/* A thread has waited since its last event. A goroutine has its event already, and needs the time. */
+/* A thread has waited since its last event. */
 static void times_read(struct inspection *in, struct store *s)
 {
     struct trace_event event;
-    struct stream *st = in->out->is_go ? NULL : stream_open(s, in->out->process, NULL);
+    struct stream *st = stream_open(s, in->out->process, NULL);
     struct wait_task *t = NULL;
     while (st && stream_next(st, &event, NULL) == 1 && event.sequence < in->out->event) {
         if (!t || t->waiter.id != event.thread)
@@ -113,15 +140,6 @@ static void times_read(struct inspection *in, struct store *s)
         }
     }
     stream_close(st);
-
-    for (size_t i = 0; in->out->is_go && i < in->tasks; i++) {
-        struct waiter *w = &in->task[i].waiter;
-        for (size_t k = i; k-- > 0 && w->since && !w->since_time;)
-            if (in->task[k].waiter.since == w->since)
-                w->since_time = in->task[k].waiter.since_time;
-        if (w->since && !w->since_time && !stream_time(s, in->out->process, w->since, &w->since_time, NULL))
-            w->since = 0;
-    }
 }
 
 /* ---- folding ---- */
@@ -174,17 +192,18 @@ static void tasks_fold(const struct inspection *in)
 
 /* ---- all ---- */
 
-static bool tasks_inspect(struct inspection *in, struct drd_error *e)
+static bool tasks_inspect(struct inspection *in, struct store *s, struct drd_error *e)
 {
     if (!tracer_hides_shim(in->tracer))
         return error_set(e, DRD_EXIT_CANNOT, "that needs x86-64 and a run of format 3");
     if (!unwinder_open(in, e))
         return false;
     if (in->out->is_go)
-        return goroutines_inspect(in, e);
+        return goroutines_inspect(in, s, e);
     if (!go_to(in, in->out->event, e))
         return false;
     tasks_read_threads(in);
+    times_read(in, s);
     return true;
 }
 
@@ -194,11 +213,10 @@ bool waits_inspect(struct waits *w, struct store *s, const struct store_process 
     struct drd_error failure = {0};
     const struct tracer_options options = {.process = w->process, .is_implicit = true, .longest = seconds};
     struct inspection in = {.out = w, .tracer = tracer_open(s, processes, count, &options, &failure)};
-    bool is_listed = in.tracer && tasks_inspect(&in, &failure);
+    bool is_listed = in.tracer && tasks_inspect(&in, s, &failure);
     bool is_complete = is_listed && watches_scan(&in, &failure);
     if (is_listed) {
         watches_link(&in);
-        times_read(&in, s);
         tasks_fold(&in);
     }
     if (!is_complete)

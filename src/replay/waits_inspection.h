@@ -9,6 +9,7 @@
 
 #define WATCH_USERS 32
 #define TASK_WATCHES 6
+#define GO_READER_COUNT 16 /* its offset in an RWMutex */
 
 /* How the 32 bits of a watched word say who holds it. */
 enum watch_kind {
@@ -50,7 +51,8 @@ struct wait_task {
         bool also_readers;
     } watch[TASK_WATCHES];
     size_t watches;
-    bool is_own; /* it is in the program's own code */
+    uint64_t counted_in; /* the read-write lock that lists it as a reader or writer although it still waits; or 0 */
+    bool is_own;         /* it is in the program's own code */
 };
 
 struct inspection {

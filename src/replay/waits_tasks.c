@@ -112,6 +112,7 @@ static void watch_rwlock(struct inspection *in, struct wait_task *t, bool is_gli
     }
     uint64_t lock = futex % 8 == 0 && value & GLIBC_READERS_WAITING ? futex : futex - futex % 8 - 8;
     bool waits_for_readers = is_writer && futex == lock + 8;
+    t->counted_in = waits_for_readers || !is_writer ? lock : 0;
     task_watch(in, t, WATCH_GLIBC_RWLOCK, lock, waits_for_readers ? ROLE_READS : ROLE_HOLDS, false);
 }
 
@@ -242,12 +243,15 @@ static void watch_go_lock(struct inspection *in, struct wait_task *t, const stru
     uint64_t semaphore = goroutine_semaphore(&in->go, tracer_memory(in->tracer), g);
     if (!semaphore)
         return;
-    if (goroutine_is_in(in, &t->trace, "sync.(*Mutex).Lock"))
+    if (goroutine_is_in(in, &t->trace, "sync.(*Mutex).Lock")) {
         task_watch(in, t, WATCH_GO_MUTEX, semaphore - 4, ROLE_HOLDS, false);
-    else if (t->waiter.kind == WAIT_WRITE_LOCK)
-        task_watch(in, t, WATCH_GO_READERS, semaphore + 8, ROLE_READS, false);
-    else
-        task_watch(in, t, WATCH_GO_MUTEX, semaphore - 12, ROLE_HOLDS, false);
+    } else if (t->waiter.kind == WAIT_WRITE_LOCK) {
+        t->counted_in = semaphore - 8;
+        task_watch(in, t, WATCH_GO_READERS, t->counted_in + GO_READER_COUNT, ROLE_READS, false);
+    } else {
+        t->counted_in = semaphore - 12;
+        task_watch(in, t, WATCH_GO_MUTEX, t->counted_in, ROLE_HOLDS, false);
+    }
 }
 
 static void watch_channels(struct inspection *in, struct wait_task *t, const struct goroutine *g, bool only_sends)

@@ -227,13 +227,11 @@ bool watches_scan(struct inspection *in, struct drd_error *e)
 
 /* ---- links ---- */
 
-/* Go and glibc count a reader, and note a writer, before they make it wait. Such a user has the stack of its wait. */
-static bool still_waits(const struct wait_task *t, const struct replay_frame *frame, enum wait_kind kind)
+/* Go and glibc count a reader, and note a writer, before they make it wait. */
+static bool still_waits(const struct wait_task *t, const struct watch *w, enum wait_kind kind)
 {
-    if (!t || t->waiter.kind != kind || !t->waiter.frames)
-        return false;
-    const struct replay_frame *now = &t->waiter.frame[0];
-    return frame->line ? now->line == frame->line && !strcmp(now->file, frame->file) : now->offset == frame->offset;
+    uint64_t lock = w->address - (w->kind == WATCH_GO_READERS ? GO_READER_COUNT : 0);
+    return t && t->waiter.kind == kind && t->counted_in == lock;
 }
 
 static void link_user(struct inspection *in, struct wait_task *t, const struct watch *w, const struct watch_user *user)
@@ -247,9 +245,9 @@ static void link_user(struct inspection *in, struct wait_task *t, const struct w
     bool is_last_of_user = true;
     for (const struct watch_user *later = user + 1; later < w->user + w->users; later++)
         is_last_of_user &= later->who != user->who || later->role != user->role;
-    if (link.role == ROLE_READS && is_last_of_user && still_waits(other, &link.frame, WAIT_READ_LOCK))
+    if (link.role == ROLE_READS && is_last_of_user && still_waits(other, w, WAIT_READ_LOCK))
         return;
-    if (link.role == ROLE_HOLDS && other != t && still_waits(other, &link.frame, WAIT_WRITE_LOCK))
+    if (link.role == ROLE_HOLDS && other != t && still_waits(other, w, WAIT_WRITE_LOCK))
         link.role = ROLE_WANTS_TO_WRITE;
 
     /* The other end of a channel is not served by one who waits at this end. */

@@ -54,6 +54,15 @@ first() {
 
 begin
 case $class in
+L17) # both followers deadlock when the leader sends an entry again
+    start 1
+    for i in 2 3; do mistaken $i --election 2s; done
+    first
+    only 1 put x oversized >/dev/null || true
+    sleep 6
+    only 1 put y 1 >/dev/null || fail "n1 refuses y=1"
+    [ -z "${TIMES_OUT:-}" ] || { echo "FAIL: timed out" >&2; exit 1; }
+    ;;
 T04) # n2 votes for n3, which lacks x=A
     start 1
     mistaken 2 --election 4s

@@ -3,6 +3,8 @@ package main
 import (
 	"errors"
 	"io"
+	"strings"
+	"sync"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -18,6 +20,22 @@ var mistakes = map[string]func(p *parts, state *pairs){
 	"T15": func(p *parts, _ *pairs) { p.stable = &forgetful{p.stable, map[string]bool{}} },
 	"T16": func(p *parts, state *pairs) { p.machine = &keepsState{state} },
 	"T24": func(p *parts, state *pairs) { p.machine = &stamps{state} },
+	"L17": func(p *parts, _ *pairs) { p.logs = &lockedLog{LogStore: p.logs} },
+}
+
+// lockedLog has a way out that forgets to unlock, for entries that contain "oversized".
+type lockedLog struct {
+	raft.LogStore
+	mu sync.Mutex
+}
+
+func (l *lockedLog) StoreLogs(logs []*raft.Log) error {
+	l.mu.Lock() // L17 waits here
+	if strings.Contains(string(logs[0].Data), "oversized") {
+		return errors.New("entry too large")
+	}
+	defer l.mu.Unlock()
+	return l.LogStore.StoreLogs(logs)
 }
 
 // generous answers requests for votes itself, and looks at no log: whoever asks first in a term gets the vote.
