@@ -118,6 +118,14 @@ static void show_notice(void *context, const char *line)
     cmd_warn("%s", line);
 }
 
+static void show_listening(void *context, const char *address, const char *program)
+{
+    (void)context;
+    fprintf(stderr, "drd: listening on %s; the program is ", address);
+    text_plain(program, stderr);
+    fputc('\n', stderr);
+}
+
 static void answer(void *context, struct debugger *d, const char *request, FILE *out)
 {
     gdb_answers_give(((struct job *)context)->answers, d, request, out);
@@ -135,7 +143,7 @@ static bool debug(struct job *job, struct drd_error *e)
         .client = option.gdb ? DEBUGGER_GDB : DEBUGGER_SERVER, .words = job->words.we_wordv ? job->words.we_wordv : none,
         .address = option.listen ? option.listen : "0", .process = job->replay.until_process, .event = job->replay.until,
         .echo = option.echo, .force = option.force, .patience = (unsigned)option.timeout,
-        .notice = show_notice, .answer = answer, .context = job,
+        .notice = show_notice, .listening = show_listening, .answer = answer, .context = job,
     };
     if (option.dlv) /* also after --gdb, so that it can be added to a command that drd explain printed */
         debugger.client = DEBUGGER_DELVE;

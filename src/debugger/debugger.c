@@ -139,10 +139,9 @@ static bool serve(struct debugger *d, struct drd_error *e)
     const int listener = is_port ? listen_on_port(&port, e) : listen_on_path(address, e);
     if (listener < 0)
         return false;
-    if (is_port)
-        debugger_notice(d, "listening on 127.0.0.1:%u; the program is %s", port, d->program);
-    else
-        debugger_notice(d, "listening on %s; the program is %s", address, d->program);
+    char loopback[32];
+    snprintf(loopback, sizeof loopback, "127.0.0.1:%u", port);
+    d->options.listening(d->options.context, is_port ? loopback : address, d->program);
     listen_serve(d, listener);
     if (!is_port)
         unlink(address);

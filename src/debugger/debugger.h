@@ -24,6 +24,7 @@ struct debugger_options {
     bool echo, force;
     unsigned patience;
     void (*notice)(void *context, const char *line);
+    void (*listening)(void *context, const char *address, const char *program); /* of DEBUGGER_SERVER */
     /* Answers a request of gdb.py with a JSON object. */
     void (*answer)(void *context, struct debugger *d, const char *request, FILE *out);
     void *context;

@@ -192,6 +192,40 @@ static unsigned move_emulate(const struct task *task, union cpu_registers *r, un
     return ok ? 1 + o.length : 0;
 }
 
+/* Returns a - b, and sets the flags as sub and cmp do. */
+static uint64_t subtract(union cpu_registers *r, uint64_t a, uint64_t b)
+{
+    enum { CARRY = 0x1, PARITY = 0x4, ADJUST = 0x10, ZERO = 0x40, SIGN = 0x80, OVERFLOW = 0x800 };
+    const uint64_t result = a - b;
+    uint64_t flags = r->named.eflags & ~(uint64_t)(CARRY | PARITY | ADJUST | ZERO | SIGN | OVERFLOW);
+    flags |= (a < b ? CARRY : 0) | (__builtin_parity(result & 0xff) ? 0 : PARITY) | ((a ^ b ^ result) & ADJUST);
+    flags |= (result ? 0 : ZERO) | (result >> 63 ? SIGN : 0) | (((a ^ b) & (a ^ result)) >> 63 ? OVERFLOW : 0);
+    r->named.eflags = flags;
+    return result;
+}
+
+/* sub $N, %rsp begins most functions, and in Go the cmp of the stack check comes before it. The operands have 8 bytes.
+ */
+static unsigned prologue_emulate(const struct task *task, union cpu_registers *r, unsigned rex, const uint8_t *code)
+{
+    const struct operands o = operands_decode(r, rex, code + 1, r->named.rip + 2);
+    uint64_t value;
+    if (code[0] == 0x3b) {
+        if (o.other || !load(task, o.address, &value, 8))
+            return 0;
+        subtract(r, *o.reg, value);
+        return 1 + o.length;
+    }
+    if (rex != 0x48 || code[1] != 0xec)
+        return 0;
+
+    int32_t size = (int8_t)code[2];
+    if (code[0] == 0x81)
+        memcpy(&size, code + 2, sizeof size);
+    r->named.rsp = subtract(r, r->named.rsp, (uint64_t)(int64_t)size);
+    return code[0] == 0x81 ? 6 : 3;
+}
+
 bool cpu_emulate(struct tracer *t, struct task *task)
 {
     uint8_t bytes[8];
@@ -216,6 +250,8 @@ bool cpu_emulate(struct tracer *t, struct task *task)
         r.named.rsp += 8;
     } else if (code[0] == 0x89 || code[0] == 0x8b || code[0] == 0x8d) {
         length = move_emulate(task, &r, rex, code);
+    } else if (rex & 8 && (code[0] == 0x3b || code[0] == 0x81 || code[0] == 0x83)) {
+        length = prologue_emulate(task, &r, rex, code);
     }
     if (!length)
         return false;

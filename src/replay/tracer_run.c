@@ -387,7 +387,8 @@ static bool at_shim_call(struct run *r, struct task *task)
 
     search_expect(t);
     const bool sees_stretch = t->armeds || r->goal->steps || r->goal->enters || t->is_changed;
-    struct checkpoint *pinned = sees_stretch ? NULL : checkpoint_pinned(t, tracee_events(t));
+    const bool stops_before = tracee_events(t) > r->until;
+    struct checkpoint *pinned = sees_stretch || stops_before ? NULL : checkpoint_pinned(t, tracee_events(t));
     return pinned && checkpoint_restore(t, pinned) && at_event(r);
 }
 

@@ -40,6 +40,20 @@ timeout 120 gdb -q -batch -ex 'set sysroot /' -ex "target remote $(grep -o '127.
     "$node" >out 2>&1 </dev/null || wrong "$run: $?"
 says '= -1$'
 wait $! || wrong "--serve: status $?"
+# Random packets get answers, and do no harm to drd.
+awk 'BEGIN {
+    srand(1)
+    kinds = split("m M g G Z0, Z2, z2, Hg T qXfer:features:read: qXfer:auxv:read:: vRun; qRRCmd: qDrd: qC vCont;s: X", kind, " ")
+    for (i = 0; i < 600; i++) {
+        printf "$%s", kind[1 + int(rand() * kinds)]
+        for (n = int(rand() * 24); n > 0; n--)
+            printf "%s", substr("0123456789abcdeffff,,:;-p.", 1 + int(rand() * 26), 1)
+        printf "#00"
+    }
+}' >packets
+timeout 120 "$drd" replay c.drd --until "$event" --listen - <packets >out 2>err || wrong "random packets: status $?"
+[ "$(tr -cd + <out | wc -c)" -ge 600 ] || wrong "random packets: not all were read"
+
 refuse 129 '*--serve cannot be combined*' "$drd" replay c.drd --until "$event" --serve --gdb
 refuse 125 '*is not a Go program*' "$drd" replay c.drd --until "$event" --dlv
 

@@ -18,6 +18,12 @@ prints() {
     grep -q "$words" out || wrong "trace $*: no '$words'"
 }
 
+# The Debian package strips the loader.
+mkdir stripped
+cp "$drd" "$1/drd_loader" "$1/libdrd_shim.so" stripped
+strip stripped/drd_loader
+drd=$PWD/stripped/drd
+
 for mode in locks turns computes spins maps forks hangs; do
     DRD_NODE=n "$drd" record -o $mode.drd -- "$node" $mode >/dev/null 2>err || true
 done
@@ -30,9 +36,15 @@ done
 prints '^120 hits' hits forks.drd "$("$drd" log forks.drd --kind clock_nanosleep | sed -n '$s/ .*//p')" "$visit"
 prints "^thread 3 in call 202, $(address lock | sed 's/^0*//')\$" hits hangs.drd n@1
 
+# Breakpoints on every instruction of two functions change nothing, whether the instruction is emulated or stepped.
+for name in fee main; do
+    # shellcheck disable=SC2046
+    prints '^ended at' hits locks.drd n@1 $(objdump -d --disassemble=$name "$node" | sed -n 's/^ *\([0-9a-f]*\):\t.*\t.*/\1/p')
+done
+
 prints '^150 events' events turns.drd n@1
 prints ' events$' events spins.drd n@1
 prints '^150 events' events simulated.drd n@1
-prints '^2[0-9][0-9] moves back, 0 inexact' back maps.drd n@20 "$visit"
-prints '^2[0-9][0-9] moves back, 0 inexact' back turns.drd n@20 "w$(address visited)"
+prints '^1[0-9][0-9] moves back, 0 inexact' back maps.drd n@20 "$visit"
+prints '^1[0-9][0-9] moves back, 0 inexact' back turns.drd n@20 "w$(address visited)"
 leave

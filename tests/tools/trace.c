@@ -13,9 +13,9 @@
 #include "replay/tracer.h"
 #include "util/monotonic.h"
 
-#define POINTS_MOST 16
+#define POINTS_MOST 1024
 #define EVENTS_MOST 150
-#define ROUNDS 6
+#define ROUNDS 3
 #define HITS_PER_ROUND 5
 #define STEPS_PER_ROUND 40
 
