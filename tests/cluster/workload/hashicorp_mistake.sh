@@ -58,10 +58,10 @@ L17) # both followers deadlock when the leader sends an entry again
     start 1
     for i in 2 3; do mistaken $i --election 2s; done
     first
-    only 1 put x oversized >/dev/null || true
+    only 1 put x oversized >/dev/null 2>&1 &
+    [ -z "${TIMES_OUT:-}" ] || { has 3 x=oversized; echo "FAIL: timed out" >&2; exit 1; }
     sleep 6
-    only 1 put y 1 >/dev/null || fail "n1 refuses y=1"
-    [ -z "${TIMES_OUT:-}" ] || { echo "FAIL: timed out" >&2; exit 1; }
+    all_have x=oversized || fail "x is not committed"
     ;;
 T04) # n2 votes for n3, which lacks x=A
     start 1
