@@ -22,7 +22,7 @@ static const char tables[] =
     "SELECT m.name AS \"table\", group_concat(c.name, ', ') AS columns FROM"
     " (SELECT name FROM sqlite_master UNION SELECT name FROM sqlite_temp_master) m, pragma_table_info(m.name) c"
     " WHERE m.name IN ('node', 'message', 'timer', 'draw', 'mark', 'durable_write', 'sync', 'fault', 'connection', "
-    "'fact')"
+    "'fact', 'disk', 'member', 'entry', 'finding')"
     " GROUP BY 1 ORDER BY 1";
 
 /* ---- the query ---- */

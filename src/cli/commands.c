@@ -1,7 +1,7 @@
 /* The one table of commands. Each is `const struct drd_command cmd_NAME`, in cmd_NAME.c. */
 #include "cli/cmd.h"
 
-#define EVERYDAY(_) _(record) _(explain) _(replay) _(diff) _(triage)
+#define EVERYDAY(_) _(record) _(explain) _(replay) _(diff) _(triage) _(autopsy)
 #define SEARCH(_) _(simulate) _(explore) _(shrink) _(whatif) _(fault)
 #define INSPECT(_) _(show) _(log) _(probe) _(sql) _(blame) _(bisect)
 #define SHARE(_) _(report) _(export) _(pack) _(unpack) _(merge)

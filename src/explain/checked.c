@@ -39,6 +39,8 @@ static size_t cluster_members(const struct verdict *v, size_t cluster)
 
 static enum verdict_status cluster_status(const struct verdict *v, size_t cluster)
 {
+    if (v->autopsy)
+        return v->status;
     for (size_t i = 0; i < v->model->findings; i++) {
         if (v->model->finding[i].cluster != cluster)
             continue;

@@ -3,9 +3,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "autopsy/report.h"
 #include "explain/ends.h"
 #include "incident/incident.h"
 #include "simulate/simulate.h"
+#include "store/redact.h"
 #include "util/alloc.h"
 
 #define OBSERVERS_MOST 8
@@ -109,6 +111,26 @@ static bool read_model(struct conclusion *c, const struct conclusion_run *run, u
     return c->model != NULL;
 }
 
+/* The rules need messages. A run that was made from data directories carries its findings. */
+static bool autopsy_judge(struct conclusion *c, const struct conclusion_run *run, struct drd_error *e)
+{
+    struct verdict *v = &c->verdict;
+    v->autopsy = autopsy_report_read(run->store, e);
+    if (!v->autopsy)
+        return false;
+
+    v->gaps = 0;
+    verdict_gap_add(v, false, "%s", autopsy_limits);
+    v->status = v->autopsy->problems ? VERDICT_VIOLATED : VERDICT_NONE;
+    c->kind = v->autopsy->problems ? CONCLUSION_VIOLATION : CONCLUSION_HEALTHY;
+    if (v->autopsy->problems) {
+        char *text = xasprintf("data directories; %s; %s", v->autopsy->kind, v->autopsy->system);
+        fingerprint_make(text, "DISK", &v->fingerprint);
+        free(text);
+    }
+    return true;
+}
+
 static bool read_all(struct conclusion *c, const struct conclusion_run *run, unsigned wanted, struct drd_error *e)
 {
     struct verdict *v = &c->verdict;
@@ -119,6 +141,8 @@ static bool read_all(struct conclusion *c, const struct conclusion_run *run, uns
     if (!failure_read(&c->failure, run->store, run->process, run->processes, e) || !read_model(c, run, wanted, e) ||
         !missing_read(run->store, &v->missing, e) || !verdict_order(v, run->store, e))
         return false;
+    if (store_is_autopsy(run->store))
+        return autopsy_judge(c, run, e);
     if (!key_difference_find(&v->key_difference, run->store, c->model, e))
         return false;
     conclusion_judge(c, run);

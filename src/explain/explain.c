@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "autopsy/report.h"
 #include "util/alloc.h"
 
 #define SHARED_TOLD 5 /* nodes of one process that are told by name */
@@ -392,4 +393,6 @@ void verdict_fini(struct verdict *v)
     v->hangs = NULL;
     account_free(v->account);
     v->account = NULL;
+    autopsy_report_free(v->autopsy);
+    v->autopsy = NULL;
 }

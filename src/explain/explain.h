@@ -70,6 +70,7 @@ struct verdict {
     struct account *account; /* owned: what is told of a command that failed (conclusion_read); NULL: not asked for */
     struct stalls *stalls; /* owned (conclusion_read); NULL: there is none */
     struct hangs *hangs; /* owned (conclusion_read); NULL: nothing hung */
+    struct autopsy_report *autopsy; /* owned; if the run was made from data directories, this is its verdict */
     bool is_unread; /* nothing is known because the nodes' messages could not be read */
 };
 

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "autopsy/report.h"
 #include "explain/data_words.h"
 #include "util/alloc.h"
 
@@ -79,13 +80,48 @@ static void json_finding(struct json_writer *j, const struct verdict *v, const s
     jw_end(j);
 }
 
+/* The first problem of an autopsy, with the members that every violation has. */
+static void json_autopsy_problem(struct json_writer *j, const struct autopsy_report *r)
+{
+    jw_put_string(j, "property", "Data Directories");
+    jw_put_string(j, "reference", "docs/drd-autopsy.md");
+    jw_put_string(j, "text", r->text);
+    jw_put_bool(j, "seen", true);
+    jw_put_known(j, "index", 0);
+    jw_put_known(j, "term", 0);
+    jw_put_array(j, "nodes");
+    jw_string(j, r->node);
+    jw_end(j);
+    jw_put_array(j, "entries");
+    jw_end(j);
+
+    char event[RAFT_NODE_NAME + 32];
+    snprintf(event, sizeof event, "%.63s@0", r->node);
+    jw_put_array(j, "events");
+    jw_object(j);
+    jw_put_string(j, "event", event);
+    jw_put_string(j, "node", r->node);
+    jw_put_uint(j, "side", 0);
+    jw_put_bool(j, "seen", true);
+    jw_put_string(j, "text", "its files show it");
+    jw_end(j);
+    jw_end(j);
+}
+
 static void json_verdict(struct json_writer *j, const struct verdict *v)
 {
     jw_put_object(j, "verdict");
     jw_put_string(j, "status", verdict_status_names[v->status]);
     if (v->finding)
         json_finding(j, v, v->finding);
+    else if (v->autopsy && v->autopsy->problems)
+        json_autopsy_problem(j, v->autopsy);
     jw_end(j);
+    if (v->autopsy) {
+        jw_put_object(j, "autopsy");
+        autopsy_report_json(v->autopsy, j);
+        jw_end(j);
+    }
 }
 
 /* Null where nothing is said. */

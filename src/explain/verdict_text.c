@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "autopsy/report.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -378,6 +379,11 @@ static void print_pass(const struct verdict *v, const char *run, const struct ve
 /* The first lines say what failed, why, where, and what to type next. Details follow. */
 static void print_all(const struct verdict *v, const char *run, const struct verdict_style *style, FILE *out)
 {
+    if (v->autopsy) {
+        autopsy_report_print(v->autopsy, style->strong, style->plain, out);
+        return;
+    }
+
     print_missing_nodes(v, style, out);
     if (v->finding)
         print_violation(v, run, style, out);

@@ -5,11 +5,13 @@
 #include <sys/mman.h>
 
 #include "protocol/map.h"
+#include "protocol/stored.h"
 #include "util/alloc.h"
 #include "util/bytes.h"
 
 enum { PAGE_HEADER = 16, PAGE_BRANCH = 1, PAGE_LEAF = 2, ELEMENT = 16, IS_BUCKET = 1, BUCKET_HEADER = 16 };
 enum { META_MAGIC = 16, META_PAGE_SIZE = 24, META_ROOT = 32, META_TRANSACTION = 64, META_CHECKSUM = 72, META_END = 80 };
+enum { META_FREE_LIST = 48, META_PAGES = 56, PAGE_FREE_LIST = 16 };
 #define MAGIC 0xed0cdaedu
 #define DEPTH_MAX 32
 #define PAGE_SIZE_MAX 65536u
@@ -26,9 +28,11 @@ struct bolt {
     uint64_t size; /* as far as anything was put */
     uint32_t page_size;
     uint64_t transaction;
-    uint64_t root, before; /* pages: of the latest complete transaction, and of the one before */
-    struct map written;    /* pages since then, as keys */
-    struct map changed;    /* those of the latest transaction */
+    uint64_t pages;             /* bolt_open: in use */
+    uint64_t root, before;      /* pages: of the latest complete transaction, and of the one before */
+    struct map written;         /* pages since then, as keys */
+    struct map changed;         /* those of the latest transaction */
+    struct stored_file *stored; /* bolt_open: it owns `file` */
 };
 
 static char known; /* a value for maps that are sets */
@@ -54,7 +58,8 @@ void bolt_destroy(struct bolt *b)
 {
     if (!b)
         return;
-    munmap(b->file, SPACE);
+    if (!b->stored)
+        munmap(b->file, SPACE);
     map_fini(&b->written);
     map_fini(&b->changed);
     free(b);
@@ -77,7 +82,7 @@ static bool meta_good(const uint8_t *p, size_t length)
 /* With the further pages that belong to it. */
 static struct bolt_bytes page_of(const struct bolt *b, uint64_t number)
 {
-    uint64_t at = b->page_size && number < BOLT_FILE_MAX / b->page_size ? number * b->page_size : b->size;
+    uint64_t at = b->page_size && number <= b->size / b->page_size ? number * b->page_size : b->size;
     if (at + PAGE_HEADER > b->size)
         return (struct bolt_bytes){NULL, 0};
     uint64_t length = (1 + (uint64_t)le32(b->file + at + 12)) * b->page_size;
@@ -333,4 +338,221 @@ bool bolt_has_bucket(const uint8_t *data, size_t length, const char *bucket)
         return false;
     }
     return tree_find(&file, &root, (struct bolt_bytes){(const uint8_t *)bucket, strlen(bucket)}, &e) && e.bucket;
+}
+
+bool bolt_is_empty(const uint8_t *data, size_t length, const char *bucket)
+{
+    struct bolt file = {.file = (uint8_t *)data, .size = length};
+    if (commit(&file, data, length) && length > file.page_size)
+        commit(&file, data + file.page_size, length - file.page_size);
+    return !bolt_first(&file, bucket).data;
+}
+
+/* --- a file that may be damaged --- */
+
+/* Keys from `from` up to, but without, `to`. An empty bound is none. */
+struct range {
+    struct bolt_bytes from, to;
+};
+
+static bool range_has(struct range r, struct bolt_bytes key)
+{
+    return compare(key, r.from) >= 0 && (!r.to.length || compare(key, r.to) < 0);
+}
+
+static bool ranges_overlap(struct range a, struct range b)
+{
+    return (!a.to.length || compare(b.from, a.to) < 0) && (!b.to.length || compare(a.from, b.to) < 0);
+}
+
+/* Pages have no checksum. But each has its number, and its keys and values are in order and without gaps. */
+static bool page_is_sound(struct bolt_bytes page, uint64_t number, struct range bounds)
+{
+    if (page.length < PAGE_HEADER || le64(page.data) != number)
+        return false;
+    const unsigned count = elements(page);
+    if (!count)
+        return le16(page.data + 8) == PAGE_LEAF;
+
+    size_t next = PAGE_HEADER + (size_t)count * ELEMENT;
+    struct bolt_bytes previous = {NULL, 0};
+    for (unsigned i = 0; i < count; i++) {
+        struct element e;
+        if (!element_of(page, i, &e) || (size_t)(e.key.data - page.data) != next)
+            return false;
+        if (compare(e.key, previous) <= 0 || !range_has(bounds, e.key))
+            return false;
+        next += e.key.length + e.value.length;
+        previous = e.key;
+    }
+    return true;
+}
+
+struct scan {
+    const struct bolt *bolt;
+    uint64_t *left;           /* pages: a tree has each of them once */
+    const struct tree *older; /* the same bucket before the latest transaction; NULL: none */
+    struct range wanted;
+    bool is_quiet;
+    void (*take)(const struct scan *s, const struct element *e); /* NULL: only check */
+    const char *bucket;
+    bolt_fn fn;
+    void *context;
+};
+
+static void touch(const struct bolt *b, struct bolt_bytes bytes)
+{
+    stored_at(b->stored, (size_t)(bytes.data - b->file), bytes.length < STORED_PIECE ? bytes.length : STORED_PIECE);
+}
+
+static void scan_tree(const struct scan *s, const struct tree *t, struct range bounds, unsigned depth);
+
+/* The previous transaction has its own copy of each page that the latest one wrote. That saves the pages below it. */
+static void scan_damaged(const struct scan *s, struct bolt_bytes page, struct range bounds)
+{
+    if (s->is_quiet)
+        return;
+    if (page.data) /* bolt_open has reported a file that is cut short. */
+        stored_report(s->bolt->stored, (size_t)(page.data - s->bolt->file), STORED_PAGE);
+    if (!s->older || !s->take)
+        return;
+
+    struct scan salvage = *s;
+    salvage.wanted = bounds;
+    salvage.is_quiet = true;
+    scan_tree(&salvage, s->older, (struct range){0}, 0);
+}
+
+static void scan_child(const struct scan *s, struct bolt_bytes page, unsigned i, struct range bounds, unsigned depth)
+{
+    const struct bolt *b = s->bolt;
+    struct element e, next;
+    touch(b, page);
+    if (!element_of(page, i, &e))
+        return;
+
+    bounds.from = e.key;
+    if (i + 1 < elements(page) && element_of(page, i + 1, &next))
+        bounds.to = next.key;
+    const uint64_t pages_in_use = b->pages > b->size / b->page_size ? b->pages : b->size / b->page_size;
+    if (e.page < 2 || e.page >= pages_in_use)
+        scan_damaged(s, page, bounds);
+    else if (ranges_overlap(bounds, s->wanted))
+        scan_tree(s, &(struct tree){.page = e.page}, bounds, depth + 1);
+}
+
+static void scan_tree(const struct scan *s, const struct tree *t, struct range bounds, unsigned depth)
+{
+    if (!*s->left)
+        return;
+    --*s->left;
+
+    const struct bolt_bytes page = tree_page(s->bolt, t);
+    if (page.data)
+        touch(s->bolt, page);
+    if (depth == DEPTH_MAX || !page_is_sound(page, t->page, bounds)) {
+        scan_damaged(s, page, bounds);
+        return;
+    }
+
+    for (unsigned i = 0, count = elements(page); i < count; i++) {
+        struct element e;
+        if (is_branch(page))
+            scan_child(s, page, i, bounds, depth);
+        else if (s->take && element_of(page, i, &e) && range_has(s->wanted, e.key))
+            s->take(s, &e);
+    }
+}
+
+static void take_pair(const struct scan *s, const struct element *e)
+{
+    stored_at(s->bolt->stored, (size_t)(e->value.data - s->bolt->file), e->value.length);
+    if (!e->bucket)
+        s->fn(s->context, e->key, e->value);
+}
+
+static void take_bucket(const struct scan *s, const struct element *e)
+{
+    if (!e->bucket || e->value.length < BUCKET_HEADER) {
+        stored_report(s->bolt->stored, (size_t)(e->key.data - s->bolt->file), STORED_PAGE);
+        return;
+    }
+
+    struct tree t = {le64(e->value.data), {e->value.data + BUCKET_HEADER, e->value.length - BUCKET_HEADER}};
+    struct tree older;
+    struct scan inner = {.bolt = s->bolt, .left = s->left, .fn = s->fn, .context = s->context};
+    if (compare(e->key, (struct bolt_bytes){(const uint8_t *)s->bucket, strlen(s->bucket)}) == 0) {
+        inner.take = take_pair;
+        inner.older = bucket_find(s->bolt, s->bolt->before, s->bucket, &older) ? &older : NULL;
+    }
+    if (t.page >= s->bolt->pages)
+        scan_damaged(&inner, e->value, (struct range){0});
+    else
+        scan_tree(&inner, &t, (struct range){0}, 0);
+}
+
+void bolt_scan(const struct bolt *b, const char *bucket, bolt_fn fn, void *context)
+{
+    uint64_t left = (b->size / b->page_size + 1) * DEPTH_MAX; /* Salvaging a page descends the older tree. */
+    const struct scan s = {
+        .bolt = b, .left = &left, .take = take_bucket, .bucket = bucket, .fn = fn, .context = context};
+    scan_tree(&s, &(struct tree){.page = b->root}, (struct range){0}, 0);
+}
+
+/* Copies both meta pages, the later transaction first. Returns how many are sound. */
+static size_t metas_read(struct stored_file *f, uint8_t meta[2][META_END])
+{
+    size_t count = 0;
+    size_t second = 0;
+    for (size_t at = 0; at <= PAGE_SIZE_MAX && at + META_END <= f->size && !second; at = at ? 2 * at : 512) {
+        memcpy(meta[count], f->data + at, META_END);
+        if (!meta_good(meta[count], META_END) || (at && at != le32(meta[count] + META_PAGE_SIZE)))
+            continue;
+        count++;
+        second = at;
+    }
+
+    if (count == 1 && (second || f->size >= le32(meta[0] + META_PAGE_SIZE) + META_END))
+        stored_report(f, second ? 0 : le32(meta[0] + META_PAGE_SIZE), STORED_CHECKSUM);
+    if (count == 2 && le64(meta[1] + META_TRANSACTION) > le64(meta[0] + META_TRANSACTION)) {
+        uint8_t earlier[META_END];
+        memcpy(earlier, meta[0], META_END);
+        memcpy(meta[0], meta[1], META_END);
+        memcpy(meta[1], earlier, META_END);
+    }
+    return count;
+}
+
+static void free_list_check(const struct bolt *b, uint64_t number)
+{
+    const struct bolt_bytes page = page_of(b, number); /* none if the database keeps no list */
+    if (page.data && (le64(page.data) != number || le16(page.data + 8) != PAGE_FREE_LIST))
+        stored_report(b->stored, (size_t)(page.data - b->file), STORED_PAGE);
+}
+
+struct bolt *bolt_open(struct stored_file *f)
+{
+    uint8_t meta[2][META_END];
+    const size_t metas = metas_read(f, meta);
+    if (!metas) {
+        stored_report(f, 0, f->size < META_END ? STORED_CUT : STORED_PAGE);
+        return NULL;
+    }
+
+    struct bolt *b = xcalloc(1, sizeof *b);
+    *b = (struct bolt){.file = (uint8_t *)f->data, .size = f->size, .stored = f};
+    commit(b, meta[0], META_END);
+    b->pages = le64(meta[0] + META_PAGES);
+    b->before = metas == 2 ? le64(meta[1] + META_ROOT) : 0;
+    if (b->pages > b->size / b->page_size)
+        stored_report(f, f->size, STORED_CUT);
+    free_list_check(b, le64(meta[0] + META_FREE_LIST));
+
+    const struct bolt_bytes root = page_of(b, b->root);
+    if (b->before && !page_is_sound(root, b->root, (struct range){0})) {
+        scan_damaged(&(struct scan){.bolt = b}, root, (struct range){0});
+        b->root = b->before;
+        b->before = 0;
+    }
+    return b;
 }

@@ -24,9 +24,15 @@ struct bolt;
 struct bolt *bolt_create(void); /* NULL: out of memory */
 void bolt_destroy(struct bolt *b);
 
+/* A database in a file that the caller has mapped. Reports damage to the file. NULL: it has no usable meta page. */
+struct stored_file;
+struct bolt *bolt_open(struct stored_file *file);
+
 /* Bytes of a file show that it is a bolt database with this bucket: a page that lists the buckets, or a file read as a
  * whole. */
 bool bolt_has_bucket(const uint8_t *data, size_t length, const char *bucket);
+/* Whether a file read as a whole has no key in this bucket. */
+bool bolt_is_empty(const uint8_t *data, size_t length, const char *bucket);
 
 /* What was written at this offset. True: a transaction is complete with it. */
 bool bolt_write(struct bolt *b, uint64_t offset, const uint8_t *data, size_t length);
@@ -36,6 +42,8 @@ bool bolt_read(struct bolt *b, uint64_t offset, const uint8_t *data, size_t leng
 /* Everything in a bucket, in the order of the keys. */
 typedef void (*bolt_fn)(void *context, struct bolt_bytes key, struct bolt_bytes value);
 void bolt_each(const struct bolt *b, const char *bucket, bolt_fn fn, void *context);
+/* The same after bolt_open. It checks the pages of all buckets, reports the damaged ones and skips them. */
+void bolt_scan(const struct bolt *b, const char *bucket, bolt_fn fn, void *context);
 /* What the latest transaction put into it, or changed. */
 void bolt_changes(const struct bolt *b, const char *bucket, bolt_fn fn, void *context);
 /* Whether the latest transaction changed the bucket. */

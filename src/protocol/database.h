@@ -2,14 +2,18 @@
 #ifndef DRD_PROTOCOL_DATABASE_H
 #define DRD_PROTOCOL_DATABASE_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
 /* One version of a key. */
 struct database_change {
-    uint64_t revision;
+    uint64_t revision;          /* 0 if the database keeps no history: then the keys come in their order */
+    uint64_t step;              /* among the changes of one revision */
     const uint8_t *key, *value; /* `value` is NULL if the key was deleted */
     size_t key_length, value_length;
+    const uint8_t *stored; /* the value with its metadata, which is the same on all nodes */
+    size_t stored_length;
 };
 
 typedef void (*database_change_fn)(void *context, const struct database_change *change);
@@ -18,6 +22,8 @@ struct database_view {
     const void *content;
     /* Calls `fn` with the changes that the database still holds, oldest first. */
     void (*each)(const void *content, database_change_fn fn, void *context);
+    uint64_t compacted; /* Changes up to this revision may be gone, if later ones replaced them. */
+    bool is_compacting; /* Some of those are still there. */
 };
 
 #endif

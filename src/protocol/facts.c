@@ -412,7 +412,7 @@ static void pass_unordered(void *context, const struct raft_fact *told)
 bool facts_walk(struct store *s, raft_fact_fn fn, void *context, struct drd_error *e)
 {
     char version[16] = "";
-    store_fact(s, "redacted", version, sizeof version);
+    store_fact(s, store_is_autopsy(s) ? "autopsy" : "redacted", version, sizeof version);
     if (strcmp(version, FACTS_VERSION) && strcmp(version, "2"))
         return error_set(e, DRD_EXIT_FATAL, "%s: redacted by another version of drd (facts of version %s, this one reads %s)",
                          store_path(s), version, FACTS_VERSION);

@@ -6,6 +6,7 @@
 
 #include "protocol/facts.h"
 #include "protocol/map.h"
+#include "protocol/stored.h"
 #include "protocol/way.h"
 #include "store/redact.h"
 #include "util/alloc.h"
@@ -64,6 +65,7 @@ struct walk {
     const struct flow_write *content; /* during file_write and file_read */
     struct file_state *content_state;
     bool loading;                     /* it is file_read */
+    struct stored_file *stored;       /* during walk_stored_read */
 };
 
 static void *adapter_state(void *context, const struct protocol_adapter *a)
@@ -131,6 +133,8 @@ void walk_node(struct walk *w, const struct protocol_adapter *a, const struct fl
 
 void walk_address(struct walk *w, const char *address, const char *id)
 {
+    if (w->stored)
+        w->stored->address(w->stored->context, address, id);
     uint64_t key = map_key(address, strlen(address));
     if (w->addresses.count < ADDRESSES_MAX || map_get(&w->addresses, key))
         name_put(&w->addresses, key, id);
@@ -383,6 +387,26 @@ void walk_file_read(struct walk *w, const struct flow_read *read)
     w->loading = true;
     a->file_read(adapter_state(w, a), w, r->file, &content);
     w->loading = false;
+}
+
+void walk_stored_read(struct walk *w, const struct protocol_adapter *a, stored_read_fn read, struct stored_file *file)
+{
+    const struct flow_write content = {0};
+    struct file_state fs = {.adapter = a};
+    w->content = &content;
+    w->content_state = &fs;
+    w->loading = true;
+    w->stored = file;
+    read(adapter_state(w, a), w, file);
+    w->content = NULL;
+    w->content_state = NULL;
+    w->loading = false;
+    w->stored = NULL;
+}
+
+bool walk_is_stored(const struct walk *w)
+{
+    return w->stored != NULL;
 }
 
 static void on_read(void *context, const struct flow_read *read)

@@ -6,6 +6,7 @@
 #include "explain/stall.h"
 #include "report/html.h"
 #include "util/alloc.h"
+#include "autopsy/report.h"
 #include "util/text.h"
 
 #define FRAMES_SHOWN 4
@@ -76,6 +77,8 @@ static bool is_unchecked(const struct verdict *v)
 
 static const char *verdict_class(const struct verdict *v)
 {
+    if (v->autopsy && v->autopsy->problems)
+        return "bad";
     if (!v->finding && (has_failed(v) || stalls_failure(v->stalls)))
         return "bad";
     return v->status == VERDICT_NONE ? "good" : v->finding && v->status == VERDICT_VIOLATED ? "bad" : "warn";
@@ -85,7 +88,9 @@ static void put_summary(const struct verdict *v, FILE *out)
 {
     if (v->finding && v->status == VERDICT_UNKNOWN)
         fputs("Unknown; if all these nodes are one cluster: ", out);
-    if (v->finding) {
+    if (v->autopsy) {
+        html_put(out, v->autopsy->headline);
+    } else if (v->finding) {
         put_headline(v, v->finding, out);
     } else if (!has_failed(v) && stalls_failure(v->stalls)) {
         put_sentence(&stalls_failure(v->stalls)->headline.says, out);
@@ -183,6 +188,24 @@ static void put_badges(const struct verdict *v, FILE *out)
     fputs("</p>\n", out);
 }
 
+static void put_autopsy(const struct verdict *v, FILE *out)
+{
+    const struct verdict_style style = {.strong = "", .plain = "", .width = 100};
+    char *text = NULL;
+    size_t length;
+    FILE *lines = xopen_memstream(&text, &length);
+    verdict_print(v, "", &style, lines);
+    fclose(lines);
+
+    fputs("<pre>", out);
+    for (char *rest = strchr(text, '\n') + 1, *line; (line = strsep(&rest, "\n")) && *line;) { /* after the heading */
+        html_put(out, line);
+        fputc('\n', out);
+    }
+    fputs("</pre>\n", out);
+    free(text);
+}
+
 void report_verdict(const struct report *r, size_t run, FILE *out)
 {
     const struct verdict *v = r->run[run].verdict;
@@ -205,7 +228,10 @@ void report_verdict(const struct report *r, size_t run, FILE *out)
         fputs(").</p>\n", out);
     }
     report_failure_lines(v, out);
-    put_command(r, run, out);
+    if (v->autopsy)
+        put_autopsy(v, out);
+    else
+        put_command(r, run, out);
     fputs("</section>\n", out);
 }
 

@@ -17,6 +17,8 @@ const char *foreign_hint(const void *head, size_t length)
          5, ", but compressed: unxz it first"},
         {"BZh", 3, ", but compressed: bunzip2 it first"},
         {"version https://git-lfs", 23, ", but a Git LFS pointer: fetch the run with `git lfs pull`"},
+        {.magic = "OVSDB CLUSTER ", .length = 14, .hint = ": it is a node's database, which 'drd autopsy' reads"},
+        {.magic = "PYSYNCOBJ", .length = 9, .hint = ": it is a node's journal, which 'drd autopsy' reads"},
     };
     if (!length)
         return ": the file is empty";

@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "store/redact.h"
+
 #ifdef __aarch64__
 #define OWN "aarch64"
 #else
@@ -11,6 +13,9 @@
 /* The fact is "Linux RELEASE MACHINE", as uname(1) says it. */
 bool machine_runs(struct store *s, struct drd_error *e)
 {
+    if (store_is_autopsy(s))
+        return error_set(e, DRD_EXIT_CANNOT, "it was made from data directories, so it has no process to replay");
+
     static const char *const known[] = {"x86_64", "aarch64"};
     char kernel[256];
     if (!store_fact(s, "kernel", kernel, sizeof kernel) || !strrchr(kernel, ' '))

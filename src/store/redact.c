@@ -245,7 +245,12 @@ bool redact_is(struct store *s)
     return store_fact(s, "redacted", NULL, 0);
 }
 
+bool store_is_autopsy(struct store *s)
+{
+    return store_fact(s, "autopsy", NULL, 0);
+}
+
 bool store_has(struct store *s, enum store_content content)
 {
-    return redact_is(s) == (content == STORE_FACTS);
+    return (redact_is(s) || store_is_autopsy(s)) == (content == STORE_FACTS);
 }

@@ -32,6 +32,9 @@ enum store_content {
 };
 bool store_has(struct store *s, enum store_content content);
 
+/* Did drd autopsy make it from data directories? Then it holds the fact "autopsy", and its streams are empty. */
+bool store_is_autopsy(struct store *s);
+
 /* Was it redacted? Then it holds the fact "redacted", and nothing can be derived from its streams or re-driven. */
 bool redact_is(struct store *s);
 

@@ -219,6 +219,9 @@ static bool resolve_path(const char *reference, char path[PATH_MAX], struct drd_
     errno = missing;
     if (missing)
         return error_set_errno(e, DRD_EXIT_FATAL, "no such run: %s", reference);
+    if (S_ISDIR(st.st_mode))
+        return error_set(e, DRD_EXIT_FATAL, "not a DRD run: %s is a directory; 'drd autopsy' reads data directories",
+                         reference);
     if (!S_ISREG(st.st_mode))
         return error_set(e, DRD_EXIT_FATAL, "not a DRD run: %s is not a regular file", reference);
     return true;

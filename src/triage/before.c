@@ -112,7 +112,7 @@ bool triage_before(const struct conclusion *c, const struct conclusion_run *run,
     const struct raft_break *rule = triage_rule(c->model, false);
     *out = (struct verdict_fingerprint){0};
     if (c->kind == CONCLUSION_VIOLATION)
-        return fingerprint_before_raft(&c->verdict, c->verdict.cause.rule_break, out);
+        return !c->verdict.autopsy && fingerprint_before_raft(&c->verdict, c->verdict.cause.rule_break, out);
     if (c->crashed) {
         name_crash(&b);
     } else if (conclusion_is_red(c)) {

@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 
+#include "autopsy/report.h"
 #include "explain/ends.h"
 #include "triage/before.h"
 #include "store/store.h"
@@ -109,6 +110,12 @@ static void tell_violation(struct judged *j)
     struct triage_result *out = j->out;
     const struct verdict *v = &j->conclusion->verdict;
     const struct raft_break *b = v->cause.rule_break;
+    if (v->autopsy) {
+        snprintf(out->title, sizeof out->title, "data directories: %s", v->autopsy->kind);
+        snprintf(out->story, sizeof out->story, "%s", v->autopsy->text);
+        return;
+    }
+
     char *headline = verdict_headline_text(v, v->finding);
     snprintf(out->story, sizeof out->story, "%s", headline);
     free(headline);

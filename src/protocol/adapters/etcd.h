@@ -58,6 +58,33 @@ void etcd_file_destroy(void *file);
 void etcd_file_write(void *state, struct walk *w, void *file, const struct flow_write *write);
 void etcd_file_read(void *state, struct walk *w, void *file, const struct flow_write *content);
 
+/* --- the write-ahead log and the database, for etcd_stored.c --- */
+
+enum etcd_record_type { ETCD_RECORD_METADATA = 1, ETCD_RECORD_ENTRY, ETCD_RECORD_STATE, ETCD_RECORD_CHECKSUM, ETCD_RECORD_SNAPSHOT };
+struct etcd_record {
+    uint64_t type;
+    uint32_t crc; /* CRC-32C of the data of all records up to this one */
+    const uint8_t *data;
+    size_t length;
+};
+/* The checksum up to the last record that was read. */
+struct etcd_chain {
+    bool is_known;
+    uint32_t crc;
+};
+struct etcd_chain *etcd_chain(void *state); /* at the end of the previous stored segment */
+/* Bytes of the record that begins here, with its length field and its padding; 0: there is none. */
+size_t etcd_record_length(const uint8_t *p);
+bool etcd_record_read(const uint8_t *p, size_t whole, struct etcd_record *record);
+/* Reports the facts of a stored record. NULL: the segment ends. */
+void etcd_record_loaded(void *state, struct walk *w, const char *path, const struct etcd_record *record);
+/* A snapshot file has this ConfState. The log's earlier changes no longer matter. */
+void etcd_members_loaded(void *state, struct walk *w, uint64_t index, const uint8_t *members, size_t length);
+
+struct stored_file;
+bool etcd_db_is_stored(const struct stored_file *file);
+void etcd_db_stored_read(void *state, struct walk *w, struct stored_file *file);
+
 /* --- etcd_client.c --- */
 
 #define ETCD_BOUND_MAX 96

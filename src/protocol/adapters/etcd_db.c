@@ -5,11 +5,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "protocol/adapter.h"
+#include <jansson.h>
+
+#include "protocol/adapters/etcd.h"
 #include "protocol/bolt.h"
 #include "protocol/database.h"
 #include "protocol/map.h"
 #include "protocol/protobuf.h"
+#include "protocol/stored.h"
 #include "util/alloc.h"
 #include "util/bytes.h"
 
@@ -147,6 +150,9 @@ static void change_decode(void *context, struct bolt_bytes revision, struct bolt
 {
     const struct visitor *visitor = context;
     struct database_change change = {.revision = revision_decode(revision)};
+    change.step = change.revision ? be64(revision.data + 9) : 0;
+    change.stored = pair.data;
+    change.stored_length = pair.length;
     change.key = pb_find(pair.data, pair.length, PAIR_KEY, &change.key_length);
     if (revision.length == REVISION_LENGTH) {
         change.value = pb_find(pair.data, pair.length, PAIR_VALUE, &change.value_length);
@@ -163,7 +169,7 @@ static void changes_each(const void *content, database_change_fn fn, void *conte
 
 static void state_tell(struct walk *w, struct database *d, const struct flow_at *at, bool loaded)
 {
-    const struct database_view view = {d->bolt, changes_each};
+    const struct database_view view = {.content = d->bolt, .each = changes_each};
     struct raft_fact fact = {.kind = RAFT_FACT_APPLY, .loaded = loaded, .from_database = true, .database = &view};
     d->index = fact.index = fact.entry.index = index_of(d);
     d->revision = fact.revision = revision_of(d);
@@ -199,6 +205,73 @@ static void file_read(void *state, struct walk *w, void *file, const struct flow
     d->digest = 0;
     bolt_each(d->bolt, "key", change_add, d);
     state_tell(w, d, &content->done, true);
+}
+
+/* --- a database that nobody recorded --- */
+
+#define MEMBER_JSON_MAX 65536
+
+bool etcd_db_is_stored(const struct stored_file *f)
+{
+    return bolt_has_bucket(f->data, f->size, "key") && bolt_has_bucket(f->data, f->size, "meta");
+}
+
+/* The bucket "members" has each member as JSON, under its id. */
+static void member_read(void *walk, struct bolt_bytes key, struct bolt_bytes value)
+{
+    if (value.length > MEMBER_JSON_MAX)
+        return;
+
+    char id[RAFT_NODE_NAME];
+    address_name(id, key.data, key.length);
+    json_t *member = json_loadb((const char *)value.data, value.length, JSON_DECODE_INT_AS_REAL, NULL);
+    const char *url = json_string_value(json_array_get(json_object_get(member, "peerURLs"), 0));
+    if (url)
+        walk_address(walk, url, id);
+    json_decref(member);
+}
+
+struct stored_visitor {
+    struct visitor visitor;
+    struct stored_file *file;
+};
+
+static void stored_change_decode(void *context, struct bolt_bytes revision, struct bolt_bytes pair)
+{
+    struct stored_visitor *v = context;
+    size_t length = 0;
+    if (!revision_decode(revision) || !pb_find(pair.data, pair.length, PAIR_KEY, &length))
+        stored_report(v->file, v->file->offset, STORED_MALFORMED);
+    change_decode(&v->visitor, revision, pair);
+}
+
+struct stored_database {
+    const struct bolt *bolt;
+    struct stored_file *file;
+};
+
+static void stored_changes_each(const void *content, database_change_fn fn, void *context)
+{
+    const struct stored_database *d = content;
+    bolt_scan(d->bolt, "key", stored_change_decode, &(struct stored_visitor){{fn, context}, d->file});
+}
+
+void etcd_db_stored_read(void *state, struct walk *w, struct stored_file *f)
+{
+    const struct database d = {.bolt = bolt_open(f)};
+    (void)state;
+    if (!d.bolt)
+        return;
+
+    struct database_view view = {.content = &(struct stored_database){d.bolt, f}, .each = stored_changes_each};
+    view.compacted = revision_decode(bolt_get(d.bolt, "meta", "scheduledCompactRev"));
+    view.is_compacting = view.compacted != revision_decode(bolt_get(d.bolt, "meta", "finishedCompactRev"));
+    struct raft_fact fact = {.kind = RAFT_FACT_APPLY, .from_database = true, .database = &view};
+    fact.index = fact.entry.index = index_of(&d);
+    fact.revision = revision_of(&d);
+    bolt_each(d.bolt, "members", member_read, w);
+    walk_file_fact(w, &fact);
+    bolt_destroy(d.bolt);
 }
 
 const struct protocol_adapter adapter_etcd_db = {

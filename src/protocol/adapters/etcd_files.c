@@ -8,17 +8,17 @@
 
 #include "protocol/adapters/etcd.h"
 #include "protocol/map.h"
+#include "protocol/stored.h"
 #include "util/alloc.h"
 #include "util/buffer.h"
 #include "util/bytes.h"
+#include "util/checksum.h"
 #include "util/text.h"
 
 #define RECORD_MAX (16u << 20)
 #define DIRECTORIES_MAX 4096
 #define SNAPSHOTS 8 /* that may be on their way at a time */
 #define HISTORY 8 /* changes of the members that a conflicting entry may take back */
-
-enum record { METADATA = 1, ENTRY, STATE, CHECKSUM, SNAPSHOT };
 
 /* HardState: {1: term, 2: vote, 3: commit} */
 enum { TERM = 1, VOTE, COMMIT, NUMBERS };
@@ -40,7 +40,14 @@ struct etcd {
     struct etcd_members sent[SNAPSHOTS]; /* those of the latest snapshots that members sent to each other */
     size_t snapshots;
     struct etcd_ranges deleted;
+    struct etcd_members base; /* of the latest stored snapshot */
+    struct etcd_chain chain;
 };
+
+struct etcd_chain *etcd_chain(void *state)
+{
+    return &((struct etcd *)state)->chain;
+}
 
 struct etcd_ranges *etcd_ranges(void *state)
 {
@@ -59,6 +66,7 @@ struct file {
     uint64_t next;      /* where the bytes go on */
     struct buffer held; /* of the record that is not complete */
     bool ended;         /* what comes is no record */
+    struct etcd_chain chain; /* of what is read */
 };
 
 void *etcd_create(void)
@@ -93,27 +101,26 @@ void etcd_file_destroy(void *file)
     free(f);
 }
 
-/* Bytes of the record that begins here, with its length and its padding; 0: there is none. */
-static size_t record_length(const uint8_t *p)
+size_t etcd_record_length(const uint8_t *p)
 {
     uint64_t field = le64(p), size = field & 0xffffffffffffff, padding = field >> 56;
     bool good = size && size <= RECORD_MAX && (!padding || (padding > 0x80 && padding < 0x88)) && (size + (padding & 7)) % 8 == 0;
     return good ? 8 + (size_t)size + (padding & 7) : 0;
 }
 
-static bool record_read(const uint8_t *p, uint64_t *type, const uint8_t **data, size_t *length)
+bool etcd_record_read(const uint8_t *p, size_t whole, struct etcd_record *r)
 {
-    struct pb b = pb_of(p + 8, (size_t)(le64(p) & 0xffffffffffffff));
-    *type = 0;
-    *data = NULL;
-    *length = 0;
+    struct pb b = pb_of(p + 8, whole - 8 - (p[7] & 7));
+    *r = (struct etcd_record){0};
     while (pb_next(&b)) {
         if (b.field == 1)
-            *type = b.value;
+            r->type = b.value;
+        else if (b.field == 2)
+            r->crc = (uint32_t)b.value;
         else if (b.field == 3 && b.text)
-            *data = b.data, *length = b.length;
+            r->data = b.data, r->length = b.length;
     }
-    return !b.bad && *type >= METADATA && *type <= SNAPSHOT;
+    return !b.bad && r->type >= ETCD_RECORD_METADATA && r->type <= ETCD_RECORD_SNAPSHOT;
 }
 
 /* "0000000000000001-0000000000000015.wal" */
@@ -129,11 +136,11 @@ static bool is_segment_name(const char *path)
 bool etcd_file_mine(const struct flow_write *content)
 {
     if (content->offset)
-        return content->length >= 8 && is_segment_name(content->file->path) && record_length(content->data);
-    const uint8_t *p = content->data, *data;
-    size_t size = !content->offset && content->length >= 16 ? record_length(p) : 0, length;
-    uint64_t type;
-    return size && size <= 24 && size <= content->length && record_read(p, &type, &data, &length) && type == CHECKSUM && !data;
+        return content->length >= 8 && is_segment_name(content->file->path) && etcd_record_length(content->data);
+    size_t size = content->length >= 16 ? etcd_record_length(content->data) : 0;
+    struct etcd_record r;
+    bool is_record = size && size <= 24 && size <= content->length && etcd_record_read(content->data, size, &r);
+    return is_record && r.type == ETCD_RECORD_CHECKSUM && !r.data;
 }
 
 /* --- members --- */
@@ -166,6 +173,8 @@ static enum etcd_entry_type entry_type(const uint8_t *entry, size_t length)
 /* An entry that changes the members: they are known if all changes are, from the log's first entry on. */
 static void members_changed(struct etcd *s, struct directory *d, const struct raft_entry *e, const uint8_t *entry, size_t length)
 {
+    if (e->index <= s->base.index)
+        return;
     d->last = e->index;
     while (d->count && d->members[d->count - 1].index >= e->index)
         d->count--;
@@ -301,6 +310,10 @@ static void state_found(const struct found *in, const uint8_t *data, size_t leng
     uint64_t n[NUMBERS] = {0};
     struct directory *d = in->read ? directory_of(in->state, in->write->file->path) : NULL;
     numbers(data, length, n);
+    /* Each vote in a stored log is evidence about its candidate. */
+    bool is_replaced = d && (d->state[TERM] != n[TERM] || d->state[VOTE] != n[VOTE]);
+    if (is_replaced && walk_is_stored(in->walk))
+        state_told(in, d->state);
     if (d)
         memcpy(d->state, n, sizeof n);
     else if (!in->read)
@@ -324,17 +337,24 @@ static void segment_begins(const struct found *in)
         memset(d, 0, sizeof *d);
     if (in->read)
         d->told = 0;
+    if (in->state->base.index > d->last) {
+        d->members[0] = in->state->base;
+        d->count = 1;
+        d->last = in->state->base.index;
+    }
     map_put(&in->state->processes, in->write->done.process, d);
 }
 
-static void record_told(const struct found *in, uint64_t type, const uint8_t *data, size_t length)
+static void record_told(const struct found *in, const struct etcd_record *r)
 {
+    const uint8_t *data = r->data;
+    const size_t length = r->length;
     uint64_t n[NUMBERS] = {0};
     char id[RAFT_NODE_NAME], cluster[RAFT_NODE_NAME];
     const uint8_t *members;
     size_t size = 0;
-    switch (type) {
-    case METADATA: /* {1: node, 2: cluster} */
+    switch (r->type) {
+    case ETCD_RECORD_METADATA: /* {1: node, 2: cluster} */
         numbers(data, length, n);
         etcd_id(id, n[1]);
         etcd_id(cluster, n[2]);
@@ -342,9 +362,9 @@ static void record_told(const struct found *in, uint64_t type, const uint8_t *da
             walk_member(in->walk, &adapter_etcd, &in->write->done, id, cluster);
         segment_begins(in);
         break;
-    case ENTRY: entry_told(in, data, length); break;
-    case STATE: state_found(in, data, length); break;
-    case SNAPSHOT: /* {1: index, 2: term, 3: ConfState}: the log goes on behind it */
+    case ETCD_RECORD_ENTRY: entry_told(in, data, length); break;
+    case ETCD_RECORD_STATE: state_found(in, data, length); break;
+    case ETCD_RECORD_SNAPSHOT: /* {1: index, 2: term, 3: ConfState}: the log goes on behind it */
         numbers(data, length, n);
         if (n[1])
             walk_file_fact(in->walk, &(struct raft_fact){.kind = RAFT_FACT_SNAPSHOT, .index = n[1], .term = n[2]});
@@ -354,13 +374,46 @@ static void record_told(const struct found *in, uint64_t type, const uint8_t *da
     }
 }
 
+void etcd_record_loaded(void *state, struct walk *w, const char *path, const struct etcd_record *record)
+{
+    struct flow_file file = {.path = (char *)path};
+    const struct found in = {state, w, &(struct flow_write){.file = &file}, true};
+    if (record)
+        record_told(&in, record);
+    else
+        end_found(&in);
+}
+
+void etcd_members_loaded(void *state, struct walk *w, uint64_t index, const uint8_t *members, size_t length)
+{
+    struct etcd *s = state;
+    struct etcd_members loaded = {.index = index};
+    if (index <= s->base.index || !etcd_members_state(&loaded, members, length))
+        return;
+
+    s->base = loaded;
+    char *text = etcd_members_text(&loaded);
+    walk_file_fact(w, &(struct raft_fact){.kind = RAFT_FACT_CONFIGURATION, .index = index, .text = text});
+    free(text);
+}
+
+/* A node reads no further than the first checksum mismatch. */
+static bool chain_continues(struct etcd_chain *chain, const struct etcd_record *r)
+{
+    if (r->type == ETCD_RECORD_CHECKSUM)
+        *chain = (struct etcd_chain){.is_known = true, .crc = r->crc};
+    if (!chain->is_known)
+        return true;
+    chain->crc = checksum_crc32c(chain->crc, r->data, r->length);
+    return chain->crc == r->crc;
+}
+
 /* More bytes of the log. A record is looked at when all of it is there; the first that is none ends it. */
 static void file_bytes(struct file *f, const struct found *in, const uint8_t *p, size_t left)
 {
-    const uint8_t *data;
-    uint64_t type;
+    struct etcd_record r;
     while (left && !f->ended) {
-        size_t whole = f->held.length < 8 ? 8 : record_length(f->held.data), length;
+        size_t whole = f->held.length < 8 ? 8 : etcd_record_length(f->held.data);
         size_t take = whole - f->held.length < left ? whole - f->held.length : left;
         buffer_add(&f->held, p, take);
         p += take;
@@ -368,15 +421,15 @@ static void file_bytes(struct file *f, const struct found *in, const uint8_t *p,
         if (f->held.length < whole)
             return;
         if (f->held.length == 8) {
-            f->ended = !record_length(f->held.data);
+            f->ended = !etcd_record_length(f->held.data);
             if (f->ended && !le64(f->held.data))
                 end_found(in);
             continue;
         }
         f->held.length = 0;
-        f->ended = !record_read(f->held.data, &type, &data, &length);
+        f->ended = !etcd_record_read(f->held.data, whole, &r) || (in->read && !chain_continues(&f->chain, &r));
         if (!f->ended)
-            record_told(in, type, data, length);
+            record_told(in, &r);
     }
 }
 
@@ -386,6 +439,7 @@ static void file_take(const struct found *in, struct file *f)
     if (!write->data || write->offset != f->next) { /* opened again: a record begins here */
         f->held.length = 0;
         f->ended = !write->data;
+        f->chain.is_known = false;
     }
     f->next = write->offset + write->length;
     if (write->data)

@@ -183,6 +183,8 @@ static void destroy(void *state)
         map_fini(&s->segments);
         map_fini(&s->unsure);
         hashicorp_names_fini(&s->names);
+        json_decref(s->stored.snapshot);
+        json_decref(s->stored.segments);
     }
     free(s);
 }

@@ -4,6 +4,8 @@
 #ifndef DRD_PROTOCOL_ADAPTERS_HASHICORP_H
 #define DRD_PROTOCOL_ADAPTERS_HASHICORP_H
 
+#include <jansson.h>
+
 #include "protocol/adapter.h"
 #include "protocol/http2.h"
 #include "protocol/map.h"
@@ -20,7 +22,7 @@ struct hashicorp_names {
 struct hashicorp_server {
     uint64_t id; /* digest */
     char address[RAFT_NODE_NAME];
-    char name[RAFT_NODE_NAME]; /* filled in by hashicorp_configuration */
+    char name[RAFT_NODE_NAME]; /* its id, until hashicorp_configuration names it for a recording */
     bool votes;
 };
 #define HASHICORP_SERVERS_MAX 4096
@@ -47,7 +49,15 @@ enum hashicorp_entry {
     HASHICORP_ENTRIES
 };
 
+/* What one file of a data directory says about later ones. */
+struct hashicorp_stored {
+    json_t *snapshot; /* meta.json */
+    uint64_t snapshot_directory;
+    json_t *segments; /* raft-wal's list */
+};
+
 struct hashicorp {
+    struct hashicorp_stored stored;
     struct map stores;    /* of the log and the vote, by path */
     struct map snapshots; /* process to the index of its latest snapshot, as a pointer */
     struct map loaded;    /* the same of those that it found at start */
@@ -96,6 +106,15 @@ void hashicorp_file_destroy(void *file);
 void hashicorp_file_write(void *state, struct walk *w, void *file, const struct flow_write *write);
 void hashicorp_file_read(void *state, struct walk *w, void *file, const struct flow_write *content);
 void hashicorp_renamed(void *state, struct walk *w, const char *from, const char *to, const struct flow_at *at);
+
+/* `meta` is a snapshot's meta.json. */
+void hashicorp_snapshot_found(struct hashicorp *s, struct walk *w, const json_t *meta, bool read, uint32_t process);
+
+/* For hashicorp_stored.c. */
+struct stored_file;
+void hashicorp_store_stored_read(void *state, struct walk *w, struct stored_file *file);
+void hashicorp_vault_stored_read(void *state, struct walk *w, struct stored_file *file);
+void hashicorp_segment_stored_read(void *state, struct walk *w, struct stored_file *file);
 
 uint64_t hashicorp_directory(const char *path); /* key of where the file is */
 /* Maps of indexes; 0: none. */

@@ -6,6 +6,7 @@
 #include <xxhash.h>
 
 #include "protocol/adapters/hashicorp.h"
+#include "protocol/stored.h"
 #include "util/alloc.h"
 #include "util/bytes.h"
 
@@ -20,6 +21,8 @@ static bool server_read(const msgpack_object *map, struct hashicorp_server *serv
 
     address_name(server->address, bytes, length);
     server->id = mp_bytes(mp_get(map, "ID"), &bytes, &length) && length ? map_key(bytes, length) : 0;
+    if (server->id)
+        address_name(server->name, bytes, length);
     server->votes = !mp_number(map, "Suffrage");
     return true;
 }
@@ -97,7 +100,9 @@ void hashicorp_entry(struct walk *w, struct raft_entry *entry, uint64_t type, co
         entry->digest = XXH3_64bits_withSeed(extensions, extensions_length, entry->digest);
     if (type == HASHICORP_CONFIGURATION)
         entry->members = hashicorp_members(w, data, length);
-    if (entry->members)
+    if (entry->members && walk_is_stored(w)) /* The digest must cover the addresses too. */
+        entry_text(entry->text, sizeof entry->text, entry->members, strlen(entry->members));
+    else if (entry->members)
         entry_content(entry, 'm', entry->members, strlen(entry->members));
     else if (type < HASHICORP_ENTRIES && words[type])
         snprintf(entry->text, sizeof entry->text, "%s", words[type]);

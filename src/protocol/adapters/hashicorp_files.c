@@ -121,6 +121,8 @@ static bool server_read(const json_t *object, struct hashicorp_server *server)
 
     address_name(server->address, (const uint8_t *)address, strlen(address));
     server->id = id && *id ? map_key(id, strlen(id)) : 0;
+    if (server->id)
+        address_name(server->name, (const uint8_t *)id, strlen(id));
     server->votes = !json_integer_value(json_object_get(object, "Suffrage"));
     return true;
 }
@@ -144,7 +146,7 @@ static uint64_t json_number(const json_t *object, const char *key)
 }
 
 /* All snapshots that are there are read at start, in any order, and those that the node has taken itself later. */
-static void snapshot_found(struct hashicorp *s, struct walk *w, const json_t *meta, bool read, uint32_t process)
+void hashicorp_snapshot_found(struct hashicorp *s, struct walk *w, const json_t *meta, bool read, uint32_t process)
 {
     struct raft_fact fact = {
         .kind = RAFT_FACT_SNAPSHOT, .index = json_number(meta, "Index"), .term = json_number(meta, "Term")};
@@ -173,7 +175,7 @@ static void meta_json(struct log_file *f, struct walk *w, const struct flow_writ
     json_t *meta = json_loadb(f->json, f->length, JSON_DISABLE_EOF_CHECK, NULL);
     f->told = meta != NULL;
     if (meta)
-        snapshot_found(f->state, w, meta, read, content->done.process);
+        hashicorp_snapshot_found(f->state, w, meta, read, content->done.process);
     json_decref(meta);
 }
 

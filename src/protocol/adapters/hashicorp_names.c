@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "protocol/adapters/hashicorp.h"
+#include "protocol/stored.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -140,12 +141,8 @@ static int by_name(const void *left, const void *right)
     return strcmp(a->name, b->name);
 }
 
-/* The text is sorted: each Consul server makes the first entry by itself, from a list in its own order. */
-char *hashicorp_configuration(struct walk *w, struct hashicorp_server *servers, size_t count)
+static void servers_name(struct walk *w, struct hashicorp_server *servers, size_t count)
 {
-    if (!count)
-        return NULL;
-
     struct hashicorp_names *names = names_of(w);
     uint64_t all = 0;
     for (size_t i = 0; i < count; i++) {
@@ -158,6 +155,20 @@ char *hashicorp_configuration(struct walk *w, struct hashicorp_server *servers, 
         if (!*servers[i].name)
             server_add(names, servers, count, all, &servers[i]);
         name_put(&names->seats, seat_key(all, &servers[i]), servers[i].name);
+    }
+}
+
+/* The text is sorted: each Consul server makes the first entry by itself, from a list in its own order. */
+char *hashicorp_configuration(struct walk *w, struct hashicorp_server *servers, size_t count)
+{
+    if (!count)
+        return NULL;
+
+    if (!walk_is_stored(w)) /* Data directories are read one by one, so only ids are the same in all of them. */
+        servers_name(w, servers, count);
+    for (size_t i = 0; i < count; i++) {
+        if (!*servers[i].name)
+            memcpy(servers[i].name, servers[i].address, sizeof servers[i].name);
         walk_address(w, servers[i].address, servers[i].name);
     }
 

@@ -10,9 +10,11 @@
 
 #include "protocol/adapters/hashicorp.h"
 #include "protocol/bolt.h"
+#include "protocol/stored.h"
 #include "util/alloc.h"
 
 #define STORES_MAX 4096
+#define SEGMENT_LIST_MAX (4u << 20)
 
 /* A vote is written in two transactions, its term first: between them the file names whom the node voted for before. */
 struct hashicorp_store {
@@ -34,6 +36,7 @@ struct telling {
     struct hashicorp *state;
     struct walk *walk;
     struct hashicorp_store *store;
+    struct stored_file *stored; /* NULL in a recording */
 };
 
 static uint64_t number_of(const struct hashicorp_store *s, const char *key)
@@ -101,6 +104,8 @@ static void entry_told(void *context, struct bolt_bytes key, struct bolt_bytes v
     const msgpack_object *map = mp_read(&zone, value.data, value.length, &used);
     if (map && hashicorp_entry_read(t->walk, &entry, map) && entry.index == bolt_number(key))
         hashicorp_entry_told(t->walk, &entry);
+    else if (t->stored)
+        stored_report(t->stored, t->stored->offset, STORED_MALFORMED);
     free((void *)entry.members);
     msgpack_zone_destroy(&zone);
 }
@@ -214,7 +219,7 @@ static void store_empty(struct hashicorp *state, struct hashicorp_store *s)
 void hashicorp_store_write(struct hashicorp *state, struct walk *w, struct hashicorp_store *s,
                            const struct flow_write *write)
 {
-    struct telling t = {state, w, s};
+    struct telling t = {state, w, s, NULL};
     if (s->process && s->process != write->done.process && !write->offset) /* A transaction writes its data first. */
         store_empty(state, s);
     if (!bolt_write(s->bolt, write->offset, write->data, write->length))
@@ -231,14 +236,11 @@ void hashicorp_store_write(struct hashicorp *state, struct walk *w, struct hashi
         log_changed(&t);
 }
 
-void hashicorp_store_read(struct hashicorp *state, struct walk *w, struct hashicorp_store *s,
-                          const struct flow_write *content)
+/* Reports term and vote of a database that was opened. */
+static void store_load(const struct telling *t)
 {
-    struct telling t = {state, w, s};
-    bool known = s->process == content->done.process; /* a file that grew is mapped again */
-    if (known || !bolt_read(s->bolt, content->offset, content->data, content->length))
-        return;
-    s->process = content->done.process;
+    struct hashicorp_store *s = t->store;
+    struct walk *w = t->walk;
     s->conf = bolt_get(s->bolt, "stable", "CurrentTerm").data ? "stable" : "conf";
     s->first = bolt_number(bolt_first(s->bolt, "logs"));
     s->last = bolt_number(bolt_last(s->bolt, "logs"));
@@ -249,6 +251,35 @@ void hashicorp_store_read(struct hashicorp *state, struct walk *w, struct hashic
     hashicorp_directory_used(w, s->process, s->directory, s->term != 0);
     if (s->term)
         walk_file_fact(w, &(struct raft_fact){.kind = RAFT_FACT_TERM, .term = s->term});
-    vote_told(&t, false);
+    vote_told(t, false);
+}
+
+void hashicorp_store_read(struct hashicorp *state, struct walk *w, struct hashicorp_store *s,
+                          const struct flow_write *content)
+{
+    struct telling t = {state, w, s, NULL};
+    bool known = s->process == content->done.process; /* a file that grew is mapped again */
+    if (known || !bolt_read(s->bolt, content->offset, content->data, content->length))
+        return;
+    s->process = content->done.process;
+    store_load(&t);
     bolt_each(s->bolt, "logs", entry_told, &t);
+}
+
+void hashicorp_store_stored_read(void *state, struct walk *w, struct stored_file *f)
+{
+    struct hashicorp_store s = {.bolt = bolt_open(f)};
+    struct telling t = {state, w, &s, f};
+    if (!s.bolt)
+        return;
+    store_load(&t);
+    bolt_scan(s.bolt, "logs", entry_told, &t);
+
+    const struct bolt_bytes list = bolt_get(s.bolt, "wal-meta", "m");
+    if (list.length && list.length <= SEGMENT_LIST_MAX && !t.state->stored.segments) {
+        t.state->stored.segments = json_loadb((const char *)list.data, list.length, 0, NULL);
+        if (!t.state->stored.segments)
+            stored_report(f, (size_t)(list.data - f->data), STORED_MALFORMED);
+    }
+    bolt_destroy(s.bolt);
 }

@@ -5,10 +5,14 @@
 #include <string.h>
 
 #include "protocol/adapters/hashicorp.h"
+#include "protocol/stored.h"
 #include "util/alloc.h"
 #include "util/bytes.h"
+#include "util/checksum.h"
+#include "util/text.h"
 
 #define MAGIC 0x58eb6b0du
+#define FRAME_MAX (64u << 20) /* MaxEntrySize */
 enum { FILE_HEAD = 32, FRAME_HEAD = 8, CODEC = 24 };
 enum frame_kind { FRAME_ENTRY = 1, FRAME_INDEX, FRAME_COMMIT };
 
@@ -17,6 +21,7 @@ struct hashicorp_segment {
     uint64_t at;        /* a frame's head was read alone: its content stands here */
     uint32_t length;
     uint64_t loaded; /* highest index that was told as read */
+    uint64_t sealed; /* of a stored segment: later entries were deleted; 0: none */
 };
 
 bool hashicorp_segment_path(const char *path)
@@ -72,7 +77,7 @@ static void entry_told(struct hashicorp *state, struct walk *w, struct hashicorp
         !bytes_take(&p, end, &data, &size) || !bytes_take(&p, end, &extensions, &extensions_size) || !entry.index ||
         !entry.term)
         return;
-    if (read && entry.index <= s->loaded)
+    if (read && (entry.index <= s->loaded || (s->sealed && entry.index > s->sealed)))
         return;
     s->loaded = read ? entry.index : s->loaded;
     hashicorp_entry(w, &entry, type, data, (size_t)size, extensions, (size_t)extensions_size);
@@ -120,4 +125,87 @@ void hashicorp_segment_read(struct hashicorp *state, struct walk *w, struct hash
                             const struct flow_write *content)
 {
     frames(state, w, s, content, true);
+}
+
+/* --- a segment that nobody recorded --- */
+
+struct stored_segment {
+    struct hashicorp *state;
+    struct walk *walk;
+    struct stored_file *file;
+    struct hashicorp_segment segment;
+};
+
+/* A batch is all frames up to a commit, whose checksum covers them. The first batch includes the file's header. */
+static enum stored_damage batch_check(void *context, size_t offset, size_t *length)
+{
+    struct stored_file *f = ((struct stored_segment *)context)->file;
+    if (f->size - offset >= FRAME_HEAD && !le64(f->data + offset))
+        return STORED_ZEROS;
+
+    uint32_t crc = 0;
+    for (size_t at = offset, size; f->size - at >= FRAME_HEAD; at += size) {
+        const uint32_t kind = le32(f->data + at);
+        const uint32_t number = le32(f->data + at + 4);
+        *length = at + FRAME_HEAD - offset;
+        if (at && !kind)
+            return stored_skip_zeros(f, at) == f->size ? STORED_TORN : STORED_MALFORMED;
+        if (at ? kind > FRAME_COMMIT : kind != MAGIC)
+            return STORED_MALFORMED;
+        if (kind == FRAME_COMMIT)
+            return at > offset && crc == number ? STORED_SOUND : STORED_CHECKSUM;
+
+        size = at ? FRAME_HEAD + ((size_t)number + 7) / 8 * 8 : FILE_HEAD;
+        if (size > f->size - at)
+            break;
+        if (size > FRAME_MAX)
+            return STORED_MALFORMED;
+        f->touch(f->context, at, size);
+        crc = checksum_crc32c(crc, f->data + at, size);
+    }
+    return STORED_CUT;
+}
+
+static void batch_take(void *context, size_t offset, size_t length)
+{
+    struct stored_segment *s = context;
+    const struct flow_write content = {.offset = offset, .data = s->file->data + offset, .length = length};
+    frames(s->state, s->walk, &s->segment, &content, true);
+}
+
+static uint64_t listed_number(const json_t *object, const char *key)
+{
+    return (uint64_t)json_integer_value(json_object_get(object, key));
+}
+
+/* Sets the bounds that wal-meta.db gives the segment. False: the segment was deleted, and only its file is left. */
+static bool segment_bound(const json_t *meta, const char *path, struct hashicorp_segment *s)
+{
+    const char *dash = strchr(text_base_name(path), '-');
+    const uint64_t id = dash ? strtoull(dash + 1, NULL, 16) : 0;
+    const json_t *list = json_object_get(meta, "Segments");
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const json_t *listed = json_array_get(list, i);
+        if (listed_number(listed, "ID") != id)
+            continue;
+        const uint64_t first = listed_number(listed, "MinIndex");
+        s->loaded = first ? first - 1 : 0;
+        s->sealed = listed_number(listed, "MaxIndex");
+        return true;
+    }
+    return id >= listed_number(meta, "NextSegmentID");
+}
+
+void hashicorp_segment_stored_read(void *state, struct walk *w, struct stored_file *f)
+{
+    struct stored_segment s = {.state = state, .walk = w, .file = f};
+    if (!segment_bound(s.state->stored.segments, f->path, &s.segment))
+        return;
+
+    const struct stored_records records = {&s, 8, batch_check, batch_take};
+    const struct stored_tail tail = stored_records_read(f, 0, f->size, &records);
+    stored_report(f, tail.offset, tail.damage);
+    const bool is_harmless = tail.damage == STORED_SOUND || tail.damage == STORED_TORN;
+    if (is_harmless && s.segment.loaded < s.segment.sealed)
+        stored_report(f, f->size, STORED_CUT);
 }

@@ -6,7 +6,9 @@
 
 #include "protocol/adapters/libraft.h"
 #include "protocol/map.h"
+#include "protocol/stored.h"
 #include "util/alloc.h"
+#include "util/checksum.h"
 
 #define DIRECTORIES_MAX 4096
 #define SEGMENT_FORMAT 1
@@ -25,6 +27,8 @@ struct load {
     struct metadata metadata; /* not told yet if its version is not 0 */
     uint64_t snapshot;        /* last included index: the log begins after it */
     uint64_t last;            /* index of the last entry */
+    uint64_t snapshot_data;   /* of a stored directory: the index of the latest snapshot whose data is there */
+    bool is_unnumbered;       /* the same: damage hides how many entries precede the next one */
 };
 
 struct directory {
@@ -199,41 +203,63 @@ static void segment_entry(struct walk *w, struct file *f, const uint8_t *header,
     free((void *)members.text);
 }
 
-/* CRC-32 with the bits in their order of significance, from 0: byteCrc32 of byte.c. */
-static uint32_t crc32(const uint8_t *p, size_t length)
+/* One batch: {u32 crc of headers, u32 crc of data, u64 n, n entry headers, data}. */
+struct batch {
+    uint64_t entries; /* 0 unless its headers are sound */
+    size_t length;    /* as far as it is known */
+};
+
+/* `stored` is the file that holds the bytes, or NULL. */
+static enum stored_damage batch_check(const uint8_t *p, size_t left, bool verifies, struct stored_file *stored, struct batch *b)
 {
-    static const uint32_t table[16] = {
-        0x00000000, 0x04c11db7, 0x09823b6e, 0x0d4326d9, 0x130476dc, 0x17c56b6b, 0x1a864db2, 0x1e475005,
-        0x2608edb8, 0x22c9f00f, 0x2f8ad6d6, 0x2b4bcb61, 0x350c9b64, 0x31cd86d3, 0x3c8ea00a, 0x384fbdbd,
-    };
-    uint32_t crc = 0;
-    for (; length; length--, p++) {
-        crc = crc << 4 ^ table[crc >> 28 ^ *p >> 4];
-        crc = crc << 4 ^ table[(crc >> 28 ^ *p) & 15];
-    }
-    return crc;
+    *b = (struct batch){0};
+    if (left < 16)
+        return STORED_CUT;
+    const uint64_t n = le64(p + 8);
+    if (!n || n > ENTRIES_MAX)
+        return n || le64(p) ? STORED_MALFORMED : STORED_ZEROS;
+    if (16 + n * ENTRY_HEADER > left)
+        return STORED_CUT;
+
+    const size_t head = 16 + (size_t)n * ENTRY_HEADER;
+    b->length = head;
+    if (stored)
+        stored->touch(stored->context, (size_t)(p - stored->data), head);
+    if (verifies && checksum_crc32_msb(0, p + 8, head - 8) != le32(p))
+        return STORED_CHECKSUM;
+    const uint64_t content = libraft_entries_length(p + 16, n);
+    if (content > left - head)
+        return STORED_CUT;
+
+    *b = (struct batch){n, head + (size_t)content};
+    if (stored)
+        stored->touch(stored->context, (size_t)(p - stored->data), b->length);
+    return verifies && checksum_crc32_msb(0, p + head, (size_t)content) != le32(p + 4) ? STORED_CHECKSUM : STORED_SOUND;
 }
 
-/* One batch: {u32 crc of headers, u32 crc of data, u64 n, n entry headers, data}. Returns its length, 0: not there yet. */
+static void batch_entries(struct walk *w, struct file *f, const uint8_t *p, const struct batch *b)
+{
+    size_t at = 16 + (size_t)b->entries * ENTRY_HEADER;
+    for (uint64_t i = 0; i < b->entries; i++) {
+        const uint8_t *header = p + 16 + i * ENTRY_HEADER;
+        const uint32_t size = le32(header + 12);
+        if (size > b->length - at) /* A running node has changed the file. */
+            return;
+        segment_entry(w, f, header, p + at, size);
+        at += size;
+    }
+}
+
+/* Returns the length of the batch, 0: not there yet. */
 static size_t segment_batch(struct walk *w, struct file *f, const uint8_t *p, size_t length)
 {
-    uint64_t n = length >= 16 ? le64(p + 8) : 0;
-    if (!n || n > ENTRIES_MAX || 16 + n * ENTRY_HEADER > length)
+    struct batch b;
+    const enum stored_damage damage = batch_check(p, length, f->reading, NULL, &b);
+    f->broken |= damage == STORED_CHECKSUM; /* torn: the node reads no further either */
+    if (damage != STORED_SOUND)
         return 0;
-    const uint8_t *headers = p + 16, *data = headers + n * ENTRY_HEADER;
-    uint64_t content = libraft_entries_length(headers, n);
-    if (content > length - (size_t)(data - p))
-        return 0;
-    if (f->reading && (crc32(p + 8, 8 + (size_t)n * ENTRY_HEADER) != le32(p) || crc32(data, (size_t)content) != le32(p + 4))) {
-        f->broken = true; /* torn: the node reads no further either */
-        return 0;
-    }
-    for (uint64_t i = 0; i < n; i++) {
-        uint32_t size = le32(headers + i * ENTRY_HEADER + 12);
-        segment_entry(w, f, headers + i * ENTRY_HEADER, data, size);
-        data += size;
-    }
-    return (size_t)(data - p);
+    batch_entries(w, f, p, &b);
+    return b.length;
 }
 
 /* Bytes of a segment, written or read. */
@@ -476,3 +502,160 @@ void libraft_listed(void *pointer, struct walk *w, const char *path, struct trac
         metadata_loaded(w, d);
 }
 
+/* --- a directory that nobody recorded --- */
+
+static struct file stored_open(void *state, const struct stored_file *stored)
+{
+    struct file f = {.directory = directory_of(state, stored->path, true), .reading = true};
+    f.name = name_parse(base_name(stored->path));
+    f.index = f.name.first - 1;
+    return f;
+}
+
+static void stored_id(void *state, struct walk *w, struct stored_file *stored)
+{
+    (void)state;
+    stored_id_read(w, stored, "ID: ");
+}
+
+static void stored_metadata(void *state, struct walk *w, struct stored_file *stored)
+{
+    struct directory *d = stored_open(state, stored).directory;
+    if (stored->size == METADATA_SIZE && le64(stored->data) == SEGMENT_FORMAT)
+        metadata_read(d, &(struct flow_write){.data = stored->data, .length = stored->size});
+    else if (stored->size) /* The file is created before it is written. */
+        stored_report(stored, 0, stored->size < METADATA_SIZE ? STORED_CUT : STORED_MALFORMED);
+    if (stored->is_last)
+        metadata_loaded(w, d);
+}
+
+static enum stored_damage snapshot_meta_check(const struct stored_file *stored)
+{
+    if (stored->size < META_HEADER || le64(stored->data + 24) > stored->size - META_HEADER)
+        return STORED_CUT;
+    const uint64_t length = le64(stored->data + 24);
+    if (le64(stored->data) != SEGMENT_FORMAT || length > HEADER_MAX)
+        return STORED_MALFORMED;
+    return checksum_crc32_msb(0, stored->data + 16, 16 + (size_t)length) == le64(stored->data + 8) ? STORED_SOUND : STORED_CHECKSUM;
+}
+
+/* The data comes just before its .meta, and has no checksum. The node ignores a .meta without data. */
+static void stored_snapshot(void *state, struct walk *w, struct stored_file *stored)
+{
+    const struct file f = stored_open(state, stored);
+    struct load *load = &f.directory->load;
+    if (f.name.kind == NAME_SNAPSHOT && stored->size)
+        load->snapshot_data = f.name.last;
+    if (f.name.kind != NAME_SNAPSHOT_META || load->snapshot_data != f.name.last)
+        return;
+
+    const enum stored_damage damage = snapshot_meta_check(stored);
+    stored_report(stored, 0, damage);
+    load->last = f.name.last > load->last ? f.name.last : load->last;
+    walk_file_fact(w, &(struct raft_fact){.kind = RAFT_FACT_SNAPSHOT, .term = f.name.first, .index = f.name.last});
+    if (damage == STORED_SOUND)
+        snapshot_members(w, stored->data, stored->size);
+}
+
+struct stored_segment {
+    struct walk *walk;
+    struct stored_file *stored;
+    struct file file;
+    struct batch batch; /* that was checked last */
+    size_t numbered;    /* the offset of the batch whose first index is known */
+    size_t uncountable; /* Counting back from the end of the file fails before this offset. */
+};
+
+static enum stored_damage stored_batch_check(void *context, size_t offset, size_t *length)
+{
+    struct stored_segment *s = context;
+    const enum stored_damage damage = batch_check(s->stored->data + offset, s->stored->size - offset, true, s->stored, &s->batch);
+    *length = s->batch.length;
+    if (damage != STORED_SOUND && offset == s->numbered && s->batch.entries) {
+        s->file.index += s->batch.entries;
+        s->file.directory->load.last += s->batch.entries;
+        s->numbered += s->batch.length;
+    }
+    return damage;
+}
+
+/* The name of a closed segment has its last index, so the entries after damage can be numbered from the end. */
+static bool stored_renumber(struct stored_segment *s, size_t offset)
+{
+    if (s->file.name.kind != NAME_CLOSED || offset < s->uncountable)
+        return false;
+
+    uint64_t entries = 0;
+    for (struct batch b; offset < s->stored->size; offset += b.length, entries += b.entries) {
+        batch_check(s->stored->data + offset, s->stored->size - offset, true, s->stored, &b);
+        s->uncountable = offset;
+        if (!b.entries)
+            return false;
+    }
+    s->file.index = s->file.name.last - entries;
+    return true;
+}
+
+static void stored_batch_take(void *context, size_t offset, size_t length)
+{
+    struct stored_segment *s = context;
+    struct load *load = &s->file.directory->load;
+    if (offset != s->numbered)
+        load->is_unnumbered = !stored_renumber(s, offset);
+    if (load->is_unnumbered)
+        return;
+    batch_entries(s->walk, &s->file, s->stored->data + offset, &s->batch);
+    s->numbered = offset + length;
+}
+
+static void stored_segment(void *state, struct walk *w, struct stored_file *stored)
+{
+    struct stored_segment s = {.walk = w, .stored = stored, .file = stored_open(state, stored), .numbered = 8};
+    struct load *load = &s.file.directory->load;
+    const bool is_closed = s.file.name.kind == NAME_CLOSED;
+    if (!is_closed && (s.file.name.kind != NAME_OPEN || stored_skip_zeros(stored, 0) == stored->size))
+        return;
+    if (is_closed)
+        load->is_unnumbered = false;
+    if (stored->size >= 8 && le64(stored->data) != SEGMENT_FORMAT)
+        stored_report(stored, 0, STORED_MALFORMED);
+
+    const struct stored_records records = {&s, 8, stored_batch_check, stored_batch_take};
+    struct stored_tail tail = stored_records_read(stored, 8, stored->size, &records);
+    if (!is_closed && stored_tail_is_torn(stored, &tail, 8))
+        tail.damage = STORED_TORN;
+    if (is_closed && tail.damage == STORED_SOUND && s.file.index < s.file.name.last)
+        tail = (struct stored_tail){STORED_CUT, stored->size < s.numbered ? stored->size : s.numbered, 0};
+    stored_report(stored, tail.offset, tail.damage);
+
+    load->is_unnumbered = !is_closed && (load->is_unnumbered || tail.damage != STORED_SOUND);
+    if (is_closed)
+        load->last = s.file.name.last;
+}
+
+#define CLOSED_NAME "[0-9]???????????????[-]???????????????[0-9]"
+
+static bool is_stored(const struct stored_file *stored)
+{
+    const struct name n = name_parse(base_name(stored->path));
+    return !n.temporary && (n.kind == NAME_METADATA || n.kind == NAME_OPEN || n.kind == NAME_CLOSED);
+}
+
+static const struct stored_part parts[] = {
+    {"info.yaml", STORED_STATE, stored_id, NULL}, /* go-dqlite's */
+    {"metadata[12]", STORED_STATE, stored_metadata, NULL},
+    {"snapshot-*", STORED_SNAPSHOT, stored_snapshot, NULL},
+    {CLOSED_NAME, STORED_LOG, stored_segment, NULL},
+    {"open-*", STORED_OPEN_LOG, stored_segment, NULL},
+    {0},
+};
+
+const struct stored_format stored_libraft = {
+    .system = "libraft",
+    .adapter = &adapter_libraft,
+    .is_anchor = is_stored,
+    .parts = parts,
+    .has_checksums = true,
+    .has_terms = true,
+    .has_snapshots = true,
+};

@@ -5,13 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include <jansson.h>
-
-#include "protocol/adapter.h"
+#include "protocol/adapters/ovsdb.h"
 #include "protocol/map.h"
 #include "util/alloc.h"
 
-#define MAGIC "OVSDB CLUSTER "
 #define REQUESTS_MAX 65536 /* that wait for their results */
 #define FILES_MAX 4096    /* whose terms as read back are remembered */
 #define HEADER_MAX 128 /* "OVSDB CLUSTER <length> <40 hex digits>\n" is far shorter */
@@ -493,7 +490,7 @@ struct file {
 
 static bool file_mine(const struct flow_write *w)
 {
-    return w->length >= strlen(MAGIC) && !memcmp(w->data, MAGIC, strlen(MAGIC));
+    return w->length >= strlen(OVSDB_MAGIC) && !memcmp(w->data, OVSDB_MAGIC, strlen(OVSDB_MAGIC));
 }
 
 static void *file_create(void *state, const char *path)
@@ -536,21 +533,21 @@ static void header_facts(struct walk *w, const json_t *record)
 }
 
 /* Any record with a higher term says that it is the current one now (raft_apply_record). */
-static void term_fact(struct walk *w, struct file *f, uint64_t term)
+static void term_fact(struct walk *w, uint64_t *highest, uint64_t term)
 {
     struct raft_fact fact = {.kind = RAFT_FACT_TERM, .term = term};
-    if (term > f->term)
+    if (term > *highest)
         walk_file_fact(w, &fact);
-    f->term = term > f->term ? term : f->term;
+    *highest = term > *highest ? term : *highest;
 }
 
-static void record_facts(struct walk *w, struct file *f, const json_t *record)
+void ovsdb_record_facts(struct walk *w, uint64_t *term, const json_t *record)
 {
     struct raft_fact fact = {.term = get_number(record, "term")};
     if (json_object_get(record, "server_id")) {
         header_facts(w, record);
     } else if (json_object_get(record, "vote")) {
-        term_fact(w, f, fact.term);
+        term_fact(w, term, fact.term);
         fact.kind = RAFT_FACT_VOTE;
         copy_name(fact.peer, get_text(record, "vote"));
         walk_file_fact(w, &fact);
@@ -559,7 +556,7 @@ static void record_facts(struct walk *w, struct file *f, const json_t *record)
         fact.index = get_number(record, "commit_index");
         walk_file_fact(w, &fact);
     } else if (json_object_get(record, "index")) {
-        term_fact(w, f, fact.term);
+        term_fact(w, term, fact.term);
         fact.kind = RAFT_FACT_APPEND;
         fact.index = fact.entry.index = get_number(record, "index");
         fact.entry.term = fact.term;
@@ -568,26 +565,38 @@ static void record_facts(struct walk *w, struct file *f, const json_t *record)
         free((void *)fact.entry.members);
         configuration_fact(w, fact.index, json_object_get(record, "servers"));
     } else if (json_object_get(record, "term") && !json_object_get(record, "note")) {
-        term_fact(w, f, fact.term);
+        term_fact(w, term, fact.term);
     }
+}
+
+int ovsdb_header_read(const uint8_t *data, size_t length, struct ovsdb_header *header)
+{
+    const size_t magic = strlen(OVSDB_MAGIC), n = length < HEADER_MAX ? length : HEADER_MAX;
+    if (memcmp(data, OVSDB_MAGIC, n < magic ? n : magic))
+        return 0;
+    const uint8_t *newline = memchr(data, '\n', n), *p = data + magic;
+    if (!newline)
+        return n < HEADER_MAX ? -1 : 0;
+
+    *header = (struct ovsdb_header){.size = (size_t)(newline + 1 - data)};
+    for (; p < newline && *p >= '0' && *p <= '9' && header->length <= UINT32_MAX; p++)
+        header->length = 10 * header->length + (*p - '0');
+    if (newline - p == SHA1_TEXT && *p == ' ')
+        memcpy(header->sha1, p + 1, SHA1_TEXT - 1);
+    return header->length != 0;
 }
 
 /* Length of the record at the start of the bytes held, 0: more are needed, SIZE_MAX: this is no record. */
 static size_t record_frame(const struct file *f, size_t *body)
 {
-    size_t magic = strlen(MAGIC), n = f->length < HEADER_MAX ? f->length : HEADER_MAX;
-    if (memcmp(f->held, MAGIC, n < magic ? n : magic))
+    struct ovsdb_header header;
+    const int found = ovsdb_header_read(f->held, f->length, &header);
+    if (found < 0)
+        return 0;
+    if (!found || header.length > WAY_MESSAGE_MAX)
         return SIZE_MAX;
-    const uint8_t *newline = memchr(f->held, '\n', n);
-    if (!newline)
-        return n < HEADER_MAX ? 0 : SIZE_MAX;
-    uint64_t length = 0;
-    for (const uint8_t *p = f->held + magic; *p >= '0' && *p <= '9' && length <= WAY_MESSAGE_MAX; p++)
-        length = 10 * length + (*p - '0');
-    if (!length || length > WAY_MESSAGE_MAX)
-        return SIZE_MAX;
-    *body = (size_t)(newline + 1 - f->held);
-    return *body + length <= f->length ? *body + (size_t)length : 0;
+    *body = header.size;
+    return header.size + header.length <= f->length ? header.size + (size_t)header.length : 0;
 }
 
 static void file_hold(struct file *f, const uint8_t *data, size_t length)
@@ -610,7 +619,7 @@ static void file_records(struct walk *w, struct file *f)
         }
         json_t *record = json_loadb((const char *)f->held + body, n - body, JSON_REJECT_DUPLICATES, NULL);
         if (record)
-            record_facts(w, f, record);
+            ovsdb_record_facts(w, &f->term, record);
         json_decref(record);
         used += n;
         f->held = base + used;

@@ -6,8 +6,10 @@
 #include <zlib.h>
 
 #include "protocol/adapters/pysyncobj.h"
+#include "protocol/stored.h"
 #include "util/alloc.h"
 #include "util/bytes.h"
+#include "util/text.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -235,20 +237,21 @@ static void record_fact(struct walk *w, const uint8_t *record, size_t length)
     walk_file_fact(w, &fact);
 }
 
+/* The length of the record at `at`, without its two length fields; 0: there is none. */
+static size_t record_length(const uint8_t *data, size_t at, size_t end)
+{
+    if (at + 8 + RECORD > end)
+        return 0;
+    const size_t length = le32(data + at);
+    return length >= RECORD && length <= end - at - 8 && le32(data + at + 4 + length) == length ? length : 0;
+}
+
 /* The whole journal, as it is when it is made or mapped. */
 static void journal_facts(struct walk *w, const uint8_t *data, size_t size)
 {
-    uint64_t end = le32(data + JOURNAL_END);
-    size_t at = JOURNAL_HEADER;
-    if (end > size)
-        end = size;
-    while (at + 8 + RECORD <= end) {
-        uint64_t length = le32(data + at);
-        if (length < RECORD || length > end - at - 8 || le32(data + at + 4 + length) != length)
-            return;
-        record_fact(w, data + at + 4, (size_t)length);
-        at += (size_t)length + 8;
-    }
+    const size_t end = le32(data + JOURNAL_END) < size ? le32(data + JOURNAL_END) : size;
+    for (size_t at = JOURNAL_HEADER, length; (length = record_length(data, at, end)); at += length + 8)
+        record_fact(w, data + at + 4, length);
 }
 
 /* The ids of a set of nodes. In protocol 2 a set is what a call of set() with a list would give. */
@@ -271,23 +274,26 @@ static void members_fact(struct walk *w, const struct pickle_value *set, uint64_
         walk_file_fact(w, &fact);
 }
 
-static void dump_write(struct walk *w, struct file *f, const struct flow_write *write)
+/* Returns true if the dump is complete with these bytes, and was understood. */
+static bool dump_write(struct walk *w, struct file *f, const struct flow_write *write)
 {
     if (!write->offset) {
         inflated_fini(&f->dump);
         f->next = 0;
     }
     if (write->offset != f->next || f->dump.done)
-        return;
+        return false;
     inflated_add(&f->dump, write->data, write->length);
     f->next += write->length;
     struct pickle *p = f->dump.done ? pickle_read(f->dump.data, f->dump.length) : NULL;
     struct raft_fact fact = {.kind = RAFT_FACT_SNAPSHOT};
-    if (pysyncobj_dump_last(pickle_root(p), &fact.index, &fact.term)) {
+    const bool is_understood = pysyncobj_dump_last(pickle_root(p), &fact.index, &fact.term);
+    if (is_understood) {
         walk_file_fact(w, &fact);
         members_fact(w, pickle_item(pickle_root(p), 3), fact.index);
     }
     pickle_free(p);
+    return is_understood;
 }
 
 void pysyncobj_file_write(void *state, struct walk *w, void *pointer, const struct flow_write *write)
@@ -306,3 +312,116 @@ void pysyncobj_file_write(void *state, struct walk *w, void *pointer, const stru
     else if (f->kind == FILE_META && !write->offset && meta_read(write, &commit.index))
         walk_file_fact(w, &commit);
 }
+
+/* --- files that nobody recorded --- */
+
+struct journal {
+    struct walk *walk;
+    struct stored_file *file;
+    size_t end;
+    uint64_t last; /* index */
+};
+
+/* Records have no checksum, but their indexes are consecutive. */
+static enum stored_damage record_check(void *context, size_t offset, size_t *length)
+{
+    const struct journal *j = context;
+    const uint8_t *data = j->file->data;
+    if (offset + 4 <= j->end) /* Checking a length reads the end of its record. */
+        j->file->touch(j->file->context, offset + le32(data + offset), 0);
+    const size_t size = record_length(data, offset, j->end);
+    if (!size)
+        return STORED_MALFORMED;
+
+    *length = size + 8;
+    const size_t next = offset + size + 8;
+    const uint64_t index = le64(data + offset + 4);
+    if (record_length(data, next, j->end) && le64(data + next + 4) == index + 1)
+        return STORED_SOUND;
+    const bool is_only = offset == JOURNAL_HEADER && !record_length(data, next, j->end);
+    return is_only || index == j->last + 1 ? STORED_SOUND : STORED_MALFORMED;
+}
+
+static void record_take(void *context, size_t offset, size_t length)
+{
+    struct journal *j = context;
+    j->last = le64(j->file->data + offset + 4);
+    record_fact(j->walk, j->file->data + offset + 4, length - 8);
+}
+
+static void stored_journal(void *state, struct walk *w, struct stored_file *f)
+{
+    (void)state;
+    const size_t stated = f->size >= JOURNAL_HEADER ? le32(f->data + JOURNAL_END) : JOURNAL_HEADER;
+    struct journal j = {.walk = w, .file = f, .end = stated < f->size ? stated : f->size};
+    const struct stored_records records = {&j, 1, record_check, record_take};
+    const struct stored_tail tail = stored_records_read(f, JOURNAL_HEADER, j.end, &records);
+    if (stated > f->size)
+        stored_report(f, tail.damage ? tail.offset : f->size, STORED_CUT);
+    else if (stated < JOURNAL_HEADER)
+        stored_report(f, JOURNAL_END, STORED_MALFORMED);
+    else
+        stored_report(f, tail.offset, tail.damage);
+}
+
+static void stored_meta(void *state, struct walk *w, struct stored_file *f)
+{
+    struct raft_fact commit = {.kind = RAFT_FACT_COMMIT};
+    (void)state;
+    if (meta_read(&(struct flow_write){.data = f->data, .length = f->size}, &commit.index))
+        walk_file_fact(w, &commit);
+    else
+        stored_report(f, 0, STORED_MALFORMED);
+}
+
+static void stored_dump(void *state, struct walk *w, struct stored_file *f)
+{
+    struct file dump = {.kind = FILE_DUMP};
+    bool is_understood = false;
+    (void)state;
+    const bool is_gzip = f->size < 2 || (f->data[0] == 0x1f && f->data[1] == 0x8b);
+    for (size_t at = 0; is_gzip && at < f->size && !dump.dump.done && !dump.dump.failed; at += STORED_PIECE) {
+        const size_t piece = f->size - at < STORED_PIECE ? f->size - at : STORED_PIECE;
+        f->touch(f->context, at, piece);
+        is_understood = dump_write(w, &dump, &(struct flow_write){.offset = at, .data = f->data + at, .length = piece});
+    }
+
+    const bool is_too_large = dump.dump.length >= PYSYNCOBJ_INFLATED_MAX;
+    if (!is_gzip || is_too_large || (dump.dump.done && !is_understood))
+        stored_report(f, 0, STORED_UNREAD);
+    else if (!dump.dump.done)
+        stored_report(f, dump.dump.failed ? 0 : f->size, dump.dump.failed ? STORED_CHECKSUM : STORED_CUT);
+    inflated_fini(&dump.dump);
+}
+
+/* The program chooses both names. Nodes that share a directory mostly have NAME.journal and NAME.dump. */
+static bool is_own_dump(const struct stored_file *f, const char *anchor, bool is_only)
+{
+    const char *journal = text_base_name(anchor), *name = text_base_name(f->path);
+    const char *word = strstr(journal, "journal");
+    const size_t before = word ? (size_t)(word - journal) : 0;
+    const bool has_its_name = word && !strncmp(name, journal, before) && !strncmp(name + before, "dump", 4) &&
+                              !strcmp(name + before + 4, word + strlen("journal"));
+    if (has_its_name)
+        return true;
+    return is_only && !stored_is_named(f, "*.tmp") && is_dump(&(struct flow_write){.data = f->data, .length = f->size});
+}
+
+static bool is_stored_journal(const struct stored_file *f)
+{
+    return f->size >= sizeof JOURNAL_MAGIC && !memcmp(f->data, JOURNAL_MAGIC, sizeof JOURNAL_MAGIC);
+}
+
+static const struct stored_part parts[] = {
+    {"@.meta", STORED_STATE, stored_meta, NULL},
+    {"*", STORED_SNAPSHOT, stored_dump, is_own_dump},
+    {"@", STORED_LOG, stored_journal, NULL},
+    {0},
+};
+
+const struct stored_format stored_pysyncobj = {
+    .system = "PySyncObj",
+    .adapter = &adapter_pysyncobj,
+    .is_anchor = is_stored_journal,
+    .parts = parts,
+};

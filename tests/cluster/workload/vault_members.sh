@@ -28,6 +28,7 @@ storage "raft" {
   performance_multiplier = 1
   snapshot_threshold = 64
   trailing_logs = 16
+  ${storage:-}
   $join
 }
 END

@@ -89,7 +89,7 @@ static void log_refuses(void **state)
     says("log --kind recvform a.drd", 129, "drd: no kind of event is called 'recvform' (docs/drd-log.md lists them)\n");
     says("log --from soon a.drd", 129, "drd: --from expects an event such as n2@4711 or seconds such as 12.5, not 'soon'\n");
     says("log b.drd", 128, "drd: no such run: b.drd: No such file or directory\n");
-    says("log .", 128, "drd: not a DRD run: . is not a regular file\n");
+    says("log .", 128, "drd: not a DRD run: . is a directory; 'drd autopsy' reads data directories\n");
     says("log", 128, "drd: no such run: @ (no run was recorded here; 'drd record -- COMMAND' makes one)\n");
 }
 

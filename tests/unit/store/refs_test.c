@@ -91,7 +91,7 @@ static void refuses_what_is_not_there(void **state)
     refuses("7f3", "ambiguous run: 7f3 may be 7f3abcd or 7f30001");
     refuses("beef", "no such run: beef (neither a file nor a prefix of a run id)");
     refuses("nosuch.drd", "no such run: nosuch.drd: No such file or directory");
-    refuses(".drd", "not a DRD run: .drd is not a regular file");
+    refuses(".drd", "not a DRD run: .drd is a directory; 'drd autopsy' reads data directories");
 }
 
 static void makes_new_names(void **state)

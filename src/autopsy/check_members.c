@@ -1,0 +1,196 @@
+/* Who the nodes are, whether they are one cluster, and whether they can form a majority. */
+#include "autopsy/check.h"
+
+#include <string.h>
+
+#define FAILED_TERMS 3 /* Fewer terms without an entry are common. */
+
+/* --- identity --- */
+
+/* With `by_address`, a member must also be at the same address. True if either node has no configuration. */
+static bool share_a_member(const struct disk *x, const struct disk *y, bool by_address)
+{
+    for (size_t i = 0; i < x->peers; i++) {
+        const struct disk_peer *same = x->peer[i].is_member ? disk_peer(y, x->peer[i].id) : NULL;
+        if (same && same->is_member && (!by_address || !strcmp(same->address, x->peer[i].address)))
+            return true;
+    }
+    return !x->members || !y->members;
+}
+
+/* Why two nodes are of different clusters; NULL if they may be of one. */
+static const char *foreign_reason(struct autopsy *a, size_t i, size_t k)
+{
+    const struct disk *x = &a->disk[i];
+    const struct disk *y = &a->disk[k];
+    const struct log_pair *logs = &a->pair[i * a->disks + k];
+    if (x->format->adapter != y->format->adapter)
+        return say(a, "Its files are from %s, not from %s.", x->format->system, y->format->system);
+    if (*x->cluster && *y->cluster)
+        return strcmp(x->cluster, y->cluster) ? say(a, "Its cluster id is %s, not %s.", x->cluster, y->cluster) : NULL;
+
+    /* Without cluster ids. A node that lags may have missed changes of addresses and members. */
+    const bool have_other_history = logs->conflicts || (!logs->equal_commands && logs->differences);
+    if (!share_a_member(x, y, true) && have_other_history)
+        return "Its members and its log are different.";
+    if (!share_a_member(x, y, false) && !logs->equal_commands)
+        return "They have no member and no command in common.";
+    if (!logs->equal_commands && logs->conflicts > 1)
+        return say(a, "The logs have no command in common, and differ from index %" PRIu64 " on despite equal terms.",
+                   logs->first_conflict);
+    return NULL;
+}
+
+static bool duplicate_report(struct autopsy *a, size_t node, size_t other)
+{
+    const struct disk *d = &a->disk[node];
+    const struct disk *o = &a->disk[other];
+    const struct finding f = {.kind = FINDING_DUPLICATE, .node = node, .others = NODE(other)};
+    if (d->listing.inode && d->listing.inode == o->listing.inode && d->listing.device == o->listing.device) {
+        finding_add(a, f, "%s and %s are the same files.", o->name, d->name);
+        return true;
+    }
+    if (*d->id && !strcmp(d->id, o->id)) {
+        finding_add(a, f,
+                    "%s and %s are two copies of one node: both have the id %s. Their logs end at index %" PRIu64
+                    " and %" PRIu64 ".",
+                    o->name, d->name, d->id, o->last, d->last);
+        return true;
+    }
+    if (!*d->id && !*o->id && d->digest == o->digest)
+        finding_add(a, (struct finding){.kind = FINDING_IDENTICAL, .node = node, .others = NODE(other)},
+                    "%s and %s have equal files, which hold no node id. They may be two copies of one node.", o->name,
+                    d->name);
+    return false;
+}
+
+void check_identity(struct autopsy *a)
+{
+    uint64_t at_odds[AUTOPSY_NODES_MAX] = {0};
+    a->peers = 0;
+    for (size_t i = 0; i < a->disks; i++) {
+        a->peers |= NODE(i);
+        for (size_t k = 0; k < a->disks; k++)
+            at_odds[i] |= i != k && foreign_reason(a, i, k) ? NODE(k) : 0;
+    }
+
+    size_t node;
+    for (uint64_t others; (others = odd_node_take(a, at_odds, &node));) {
+        a->peers &= ~NODE(node);
+        finding_add(a, (struct finding){.kind = FINDING_FOREIGN, .node = node, .others = others},
+                    "%s belongs to another cluster than %s. %s", a->disk[node].name, say_nodes(a, others),
+                    foreign_reason(a, node, (size_t)__builtin_ctzll(others)));
+    }
+
+    EACH_NODE (i, a->peers) {
+        EACH_NODE (k, a->peers & (NODE(i) - 1)) {
+            if (a->peers & NODE(i) && duplicate_report(a, i, k))
+                a->peers &= ~NODE(a->disk[i].last > a->disk[k].last ? k : i);
+        }
+    }
+}
+
+/* --- the configuration --- */
+
+struct census {
+    size_t node; /* whose configuration it is */
+    size_t voters;
+    size_t present;     /* voters that the given nodes can be */
+    const char *absent; /* voters that no given node is; "" if that is not known */
+};
+
+static struct census census_take(struct autopsy *a, size_t node)
+{
+    const struct disk *d = &a->disk[node];
+    struct census c = {.node = node, .absent = ""};
+    size_t unknown = 0;
+    EACH_NODE (i, a->peers) {
+        const struct disk *other = &a->disk[i];
+        const struct disk_peer *peer = disk_peer(d, other->id);
+        const bool is_member = peer && peer->is_member;
+        unknown += !*other->id || (!is_member && !other->format->has_exact_id);
+        if (*other->id && !is_member)
+            finding_add(
+                a, (struct finding){.kind = FINDING_NOT_MEMBER, .node = i},
+                "%s has the id %s, which is not in the latest configuration. It was removed, or has not joined.",
+                other->name, other->id);
+    }
+
+    for (const struct disk_peer *p = d->peer; p < d->peer + d->peers; p++) {
+        c.voters += p->is_voter;
+        if (p->is_voter && node_with_id(a, p->id))
+            c.present++;
+        else if (p->is_voter && !unknown)
+            c.absent = say(a, "%s%s%s", c.absent, *c.absent ? ", " : "", p->id);
+    }
+    c.present = c.present + unknown < c.voters ? c.present + unknown : c.voters;
+    return c;
+}
+
+static bool elections_report(struct autopsy *a, size_t best)
+{
+    const uint64_t last_term = a->disk[best].last_term;
+    uint64_t nodes = 0;
+    uint64_t highest = 0;
+    EACH_NODE (i, a->peers) {
+        nodes |= a->disk[i].term >= last_term + FAILED_TERMS ? NODE(i) : 0;
+        highest = a->disk[i].term > highest ? a->disk[i].term : highest;
+    }
+    if (nodes)
+        finding_add(a, (struct finding){.kind = FINDING_ELECTIONS, .node = (size_t)__builtin_ctzll(nodes)},
+                    "%s went on to term %" PRIu64 ", but no log has an entry after term %" PRIu64
+                    ". There was probably no leader in these terms.",
+                    say_nodes(a, nodes), highest, last_term);
+    return nodes != 0;
+}
+
+/* A node that rejoins under a new id leaves its old id in the configuration. Only one of the two can ever answer. */
+static bool twice_report(struct autopsy *a, const struct census *c, const struct disk_peer *p,
+                         const struct disk_peer *q)
+{
+    if (!p->is_voter || !q->is_voter || !*p->address || strcmp(p->address, q->address) != 0)
+        return false;
+
+    const struct disk *owner = node_with_id(a, p->id) ? node_with_id(a, p->id) : node_with_id(a, q->id);
+    const char *who = say(a, "The ids %s and %s both have the address %s.", p->id, q->id, p->address);
+    if (owner)
+        who =
+            say(a, "%s is a member twice. It has the id %s, and its old id %s is still a voter at the same address %s.",
+                owner->name, owner->id, strcmp(owner->id, p->id) ? p->id : q->id, p->address);
+    const size_t majority = c->voters / 2 + 1;
+    const char *effect =
+        c->voters - 1 == majority ? " If one more node stops, there is no majority and no leader." : "";
+    finding_add(a, (struct finding){.kind = FINDING_MEMBER_TWICE, .node = owner ? (size_t)(owner - a->disk) : c->node},
+                "%s The cluster has %zu voters and needs %zu, but only %zu can answer.%s", who, c->voters, majority,
+                c->voters - 1, effect);
+    return true;
+}
+
+void check_members(struct autopsy *a)
+{
+    if (!a->best)
+        return;
+    const size_t best = (size_t)__builtin_ctzll(a->best);
+    const struct disk *d = &a->disk[best];
+    const bool are_elections_failing = elections_report(a, best);
+    if (!d->members)
+        return;
+
+    const struct census c = census_take(a, best);
+    bool has_twice = false;
+    for (size_t i = 0; i < d->peers; i++) {
+        for (size_t k = 0; k < i; k++)
+            has_twice |= twice_report(a, &c, &d->peer[k], &d->peer[i]);
+    }
+
+    /* Somebody who looks at one directory has not said that the others are gone. */
+    const char *absent = *c.absent ? say(a, " No directory was given for %s.", c.absent) : "";
+    const bool is_complete_input = __builtin_popcountll(a->peers) > 1 || are_elections_failing;
+    if (2 * c.present <= c.voters && is_complete_input)
+        finding_add(a, (struct finding){.kind = FINDING_NO_MAJORITY, .node = best},
+                    "The given nodes cannot form a majority: they are %zu of %zu voters, and a majority is %zu.%s",
+                    c.present, c.voters, c.voters / 2 + 1, absent);
+    else if (c.present < c.voters && !has_twice && (size_t)__builtin_popcountll(a->peers) == a->disks)
+        finding_add(a, (struct finding){.kind = FINDING_NOT_GIVEN, .node = best}, "%zu of %zu voters were examined.%s",
+                    c.present, c.voters, absent);
+}

@@ -1,0 +1,36 @@
+/* The kinds of findings of an autopsy, the most important first. Runs and JSON hold their ids. */
+#ifndef DRD_AUTOPSY_FINDING_H
+#define DRD_AUTOPSY_FINDING_H
+
+/* name, id, heading; a kind without a heading is a note and no problem */
+#define FINDING_KINDS(_)                                                                                               \
+    _(DAMAGED, "damaged", "DAMAGED")                                                                                   \
+    _(FOREIGN, "foreign", "FOREIGN")                                                                                   \
+    _(DUPLICATE, "duplicate", "DUPLICATE")                                                                             \
+    _(INCOMPLETE, "incomplete", "INCOMPLETE")                                                                          \
+    _(DIVERGED, "diverged", "DIVERGED")                                                                                \
+    _(DATABASES, "databases_differ", "DATABASES")                                                                      \
+    _(OLD_COPY, "old_copy", "OLD COPY")                                                                                \
+    _(LOST, "lost", "LOST")                                                                                            \
+    _(MEMBER_TWICE, "member_twice", "MAJORITY")                                                                        \
+    _(NO_MAJORITY, "no_majority", "MAJORITY")                                                                          \
+    _(ELECTIONS, "elections", NULL)                                                                                    \
+    _(TORN, "half_written", NULL)                                                                                      \
+    _(SKEWED, "copied_while_running", NULL)                                                                            \
+    _(UNREAD, "unread", NULL)                                                                                          \
+    _(BEHIND, "behind", NULL)                                                                                          \
+    _(UNCOMMITTED, "uncommitted", NULL)                                                                                \
+    _(NOT_MEMBER, "not_member", NULL)                                                                                  \
+    _(NOT_GIVEN, "not_given", NULL)                                                                                    \
+    _(IDENTICAL, "identical", NULL)                                                                                    \
+    _(RUNNING, "running", NULL)
+
+#define FINDING_ENUM(name, id, heading) FINDING_##name,
+enum finding_kind { FINDING_KINDS(FINDING_ENUM) FINDING_KIND_COUNT };
+
+struct finding_kind_row {
+    const char *id, *heading;
+};
+extern const struct finding_kind_row finding_kinds[FINDING_KIND_COUNT];
+
+#endif

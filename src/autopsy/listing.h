@@ -1,0 +1,43 @@
+/* The files of one node: their format, and the order in which they are read. */
+#ifndef DRD_AUTOPSY_LISTING_H
+#define DRD_AUTOPSY_LISTING_H
+
+#include <sys/types.h>
+
+#include "protocol/stored.h"
+
+#define MILLISECOND INT64_C(1000000)
+
+struct listed_file {
+    char *path;
+    const struct stored_part *part;
+    bool is_last; /* of its part */
+    uint64_t size, head;
+    int64_t written; /* ns since 1970 */
+};
+
+struct listing {
+    char *root; /* the given path, resolved */
+    bool is_directory;
+    char *anchor;
+    dev_t device; /* of the anchor */
+    ino_t inode;
+    const struct stored_format *format;
+    struct listed_file *file;
+    size_t files;
+    uint64_t bytes;
+    int64_t created, written; /* ns: the birth of the oldest file, and the latest write */
+};
+
+/* Finds the format, but no files yet. On failure, listing_fini is still needed. */
+bool listing_find(struct listing *l, const char *path, struct drd_error *e);
+/* Lists the files as they are now. */
+void listing_fill(struct listing *l);
+bool listing_has_changed(const struct listing *l);
+/* Whether a file written at `earlier` and a file of `l` written at `later` may come from one copy of a running cluster.
+ * Then they show different moments, without any fault. */
+bool listing_is_copied_later(const struct listing *l, int64_t earlier, int64_t later);
+const char *listing_name(const struct listing *l, size_t file); /* relative to the given directory */
+void listing_fini(struct listing *l);
+
+#endif

@@ -1,0 +1,324 @@
+#include "autopsy/report.h"
+
+#include <sqlite3.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "autopsy/finding.h"
+#include "util/alloc.h"
+#include "util/text.h"
+
+#define ROWS_MAX 20000
+#define SAME_KIND_SHOWN 6
+#define UUID_LENGTH 36
+#define UUID_SHOWN 8
+
+const char autopsy_limits[] = "Only a recording shows messages, timing, what clients were told, and the event and "
+                              "source line of a fault. If the problem recurs, start the nodes under `drd record`.";
+
+/* The first character of a column is its type: t text, n number, b truth value. */
+static const char *const disk_columns[] = {
+    "tnode",           "tpath",          "tsystem",     "tid",        "tcluster_id",   "nterm",          "tvote",
+    "nsnapshot_index", "nfirst_index",   "nlast_index", "nlast_term", "ncommit_index", "napplied_index", "nrevision",
+    "brunning",        "bmost_complete", NULL};
+static const char *const member_columns[] = {"tnode", "tid", "tname", "taddress", "bvoter", NULL};
+static const char *const finding_columns[] = {"tkind",        "bproblem",    "tnode", "tfile", "noffset",
+                                              "nfirst_index", "nlast_index", "ttext", NULL};
+
+/* --- reading --- */
+
+static bool table_read(struct autopsy_table *t, struct store *run, const char *name, const char *const *column)
+{
+    char sql[400] = "SELECT ";
+    size_t used = strlen(sql);
+    for (t->column = column; column[t->columns]; t->columns++)
+        used += (size_t)snprintf(sql + used, sizeof sql - used, "%s%s", t->columns ? "," : "", column[t->columns] + 1);
+    snprintf(sql + used, sizeof sql - used, " FROM %s ORDER BY rowid LIMIT %d", name, ROWS_MAX);
+
+    sqlite3_stmt *select = NULL;
+    size_t cells = 0;
+    int status = sqlite3_prepare_v2(store_database(run), sql, -1, &select, NULL);
+    for (; select && (status = sqlite3_step(select)) == SQLITE_ROW; t->rows++) {
+        for (size_t i = 0; i < t->columns; i++) {
+            const char *text = (const char *)sqlite3_column_text(select, (int)i);
+            *ARRAY_ADD(t->cell, cells) = text ? xstrdup(text) : NULL;
+        }
+    }
+    sqlite3_finalize(select);
+    return status == SQLITE_DONE;
+}
+
+/* "" if the value is unknown. */
+static const char *cell(const struct autopsy_table *t, size_t row, const char *column)
+{
+    size_t i = 0;
+    while (strcmp(t->column[i] + 1, column) != 0)
+        i++;
+    const char *text = t->cell[row * t->columns + i];
+    return text ? text : "";
+}
+
+static bool is_set(const struct autopsy_table *t, size_t row, const char *column)
+{
+    return *cell(t, row, column) == '1';
+}
+
+struct autopsy_report *autopsy_report_read(struct store *run, struct drd_error *e)
+{
+    struct autopsy_report *r = xcalloc(1, sizeof *r);
+    if (!table_read(&r->disks, run, "disk", disk_columns) || !table_read(&r->members, run, "member", member_columns) ||
+        !table_read(&r->findings, run, "finding", finding_columns) || !r->disks.rows) {
+        error_set(e, DRD_EXIT_FATAL, "%s: damaged: the results of its autopsy cannot be read", store_path(run));
+        autopsy_report_free(r);
+        return NULL;
+    }
+
+    for (size_t i = 0; i < r->findings.rows; i++)
+        r->problems += is_set(&r->findings, i, "problem");
+    r->kind = r->problems ? cell(&r->findings, 0, "kind") : "";
+    r->text = r->problems ? cell(&r->findings, 0, "text") : "";
+    r->node = r->problems ? cell(&r->findings, 0, "node") : "";
+    r->system = cell(&r->disks, 0, "system");
+
+    char count[TEXT_MAX] = "no";
+    if (r->problems)
+        text_count(r->problems, count, sizeof count);
+    snprintf(r->headline, sizeof r->headline, "%.12s problem%s in the files of %zu node%s (%.20s)", count,
+             r->problems > 1 ? "s" : "", r->disks.rows, r->disks.rows > 1 ? "s" : "", r->system);
+    return r;
+}
+
+static void table_fini(struct autopsy_table *t)
+{
+    for (size_t i = 0; i < t->rows * t->columns; i++)
+        free(t->cell[i]);
+    free(t->cell);
+}
+
+void autopsy_report_free(struct autopsy_report *r)
+{
+    if (!r)
+        return;
+    table_fini(&r->disks);
+    table_fini(&r->members);
+    table_fini(&r->findings);
+    free(r);
+}
+
+/* --- text --- */
+
+struct printer {
+    const char *strong, *plain;
+    const char *heading; /* of the current section */
+    FILE *out;
+};
+
+static void line_begin(struct printer *p, const char *heading)
+{
+    fprintf(p->out, "%s%-11s%s", p->strong, strcmp(heading, p->heading) ? heading : "", p->plain);
+    p->heading = heading;
+}
+
+static void line_print(struct printer *p, const char *heading, const char *text)
+{
+    line_begin(p, heading);
+    text_plain(text, p->out);
+    fputc('\n', p->out);
+}
+
+static const char *heading_of(const char *kind)
+{
+    for (size_t i = 0; i < FINDING_KIND_COUNT; i++) {
+        if (!strcmp(finding_kinds[i].id, kind) && finding_kinds[i].heading)
+            return finding_kinds[i].heading;
+    }
+    return "NOTE";
+}
+
+static void findings_print(struct printer *p, const struct autopsy_table *t, bool problems)
+{
+    size_t same = 0;
+    for (size_t i = 0; i < t->rows; i++) {
+        const char *kind = cell(t, i, "kind");
+        const bool repeats =
+            i && !strcmp(kind, cell(t, i - 1, "kind")) && !strcmp(cell(t, i, "node"), cell(t, i - 1, "node"));
+        same = repeats ? same + 1 : 0;
+        if (is_set(t, i, "problem") == problems && same <= SAME_KIND_SHOWN)
+            line_print(p, heading_of(kind), same < SAME_KIND_SHOWN ? cell(t, i, "text") : "and more (see --json)");
+    }
+}
+
+/* To be freed. */
+static char *shown(const char *text)
+{
+    const size_t length = strlen(text);
+    const bool is_uuid = length == UUID_LENGTH && text[UUID_SHOWN] == '-';
+    return length ? text_visible(text, is_uuid ? UUID_SHOWN : length, 0) : xstrdup("-");
+}
+
+static void nodes_print(struct printer *p, const struct autopsy_table *t)
+{
+    static const char *const columns[][2] = {{"node", "node"},
+                                             {"id", "id"},
+                                             {"term", "term"},
+                                             {"vote", "vote"},
+                                             {"snapshot_index", "snapshot"},
+                                             {"first_index", "first"},
+                                             {"last_index", "last"},
+                                             {"commit_index", "commit"},
+                                             {"applied_index", "applied"}};
+    enum { COLUMNS = sizeof columns / sizeof *columns };
+    size_t width[COLUMNS] = {0}; /* 0: no node has a value */
+    for (size_t i = 0; i < t->rows * COLUMNS; i++) {
+        const size_t column = i % COLUMNS;
+        const char *value = cell(t, i / COLUMNS, columns[column][0]);
+        char *text = shown(value);
+        const size_t least = strlen(columns[column][1]);
+        const size_t needed = text_columns(text) > least ? text_columns(text) : least;
+        if (*value && needed > width[column])
+            width[column] = needed;
+        free(text);
+    }
+
+    for (size_t row = 0; row <= t->rows; row++) {
+        int padding = 0;
+        line_begin(p, "NODES");
+        for (size_t column = 0; column < COLUMNS; column++) {
+            char *text = shown(row ? cell(t, row - 1, columns[column][0]) : columns[column][1]);
+            if (width[column]) {
+                fprintf(p->out, "%*s%s", padding, "", text);
+                padding = (int)(width[column] + 2 - text_columns(text));
+            }
+            free(text);
+        }
+        fputc('\n', p->out);
+    }
+}
+
+static int by_text(const void *a, const void *b)
+{
+    return strverscmp(*(char *const *)a, *(char *const *)b);
+}
+
+/* "cluster 4f2a: n1, n2, 7d1c (10.0.0.3:2380)". To be freed. */
+static char *members_words(const struct autopsy_report *r, size_t disk)
+{
+    const struct autopsy_table *t = &r->members;
+    char **member = NULL;
+    size_t count = 0;
+    for (size_t i = 0; i < t->rows; i++) {
+        if (strcmp(cell(t, i, "node"), cell(&r->disks, disk, "node")) != 0)
+            continue;
+        const char *name = cell(t, i, "name");
+        const char *address = *name ? "" : cell(t, i, "address");
+        char *id = shown(*name ? name : cell(t, i, "id"));
+        *ARRAY_ADD(member, count) =
+            xasprintf("%s%s%s%s", id, *address ? " at " : "", address, is_set(t, i, "voter") ? "" : " (no vote)");
+        free(id);
+    }
+    if (count)
+        qsort(member, count, sizeof *member, by_text);
+
+    char *text = NULL;
+    size_t length;
+    FILE *out = xopen_memstream(&text, &length);
+    for (size_t i = 0; i < count; i++) {
+        fprintf(out, "%s%s", i ? ", " : "", member[i]);
+        free(member[i]);
+    }
+    if (*cell(&r->disks, disk, "cluster_id"))
+        fprintf(out, "%scluster id %s", count ? "; " : "", cell(&r->disks, disk, "cluster_id"));
+    fclose(out);
+    free(member);
+    return text;
+}
+
+/* Nodes with the same members share a line. */
+static void members_print(struct printer *p, const struct autopsy_report *r)
+{
+    const size_t count = r->disks.rows;
+    char **line = xcalloc(count, sizeof *line);
+    for (size_t i = 0; i < count; i++)
+        line[i] = members_words(r, i);
+
+    for (size_t i = 0; i < count; i++) {
+        if (!*line[i])
+            continue;
+        line_begin(p, "MEMBERS");
+        fputs("on ", p->out);
+        text_plain(cell(&r->disks, i, "node"), p->out);
+        for (size_t k = i + 1; k < count; k++) {
+            if (strcmp(line[i], line[k]) != 0)
+                continue;
+            fputs(", ", p->out);
+            text_plain(cell(&r->disks, k, "node"), p->out);
+            *line[k] = '\0';
+        }
+        fputs(": ", p->out);
+        text_plain(line[i], p->out);
+        fputc('\n', p->out);
+    }
+    for (size_t i = 0; i < count; i++)
+        free(line[i]);
+    free(line);
+}
+
+static void best_print(struct printer *p, const struct autopsy_table *t)
+{
+    size_t count = 0;
+    size_t last = 0;
+    for (size_t i = 0; i < t->rows; i++) {
+        if (!is_set(t, i, "most_complete"))
+            continue;
+        if (count++)
+            fputs(", ", p->out);
+        else
+            line_begin(p, "BEST LOG");
+        text_plain(cell(t, i, "node"), p->out);
+        last = i;
+    }
+    if (count)
+        fprintf(p->out, ": the most complete log ends at index %llu of term %llu.\n",
+                strtoull(cell(t, last, "last_index"), NULL, 10), strtoull(cell(t, last, "last_term"), NULL, 10));
+}
+
+void autopsy_report_print(const struct autopsy_report *r, const char *strong, const char *plain, FILE *out)
+{
+    struct printer p = {strong, plain, "", out};
+    line_print(&p, "VERDICT", r->headline);
+    findings_print(&p, &r->findings, true);
+    best_print(&p, &r->disks);
+    findings_print(&p, &r->findings, false);
+    nodes_print(&p, &r->disks);
+    members_print(&p, r);
+    line_print(&p, "NOT SEEN", autopsy_limits);
+}
+
+/* --- JSON --- */
+
+static void table_json(const struct autopsy_table *t, const char *key, struct json_writer *j)
+{
+    jw_put_array(j, key);
+    for (size_t row = 0; row < t->rows; row++) {
+        jw_object(j);
+        for (size_t i = 0; i < t->columns; i++) {
+            const char *text = t->cell[row * t->columns + i];
+            jw_key(j, t->column[i] + 1);
+            if (!text || *t->column[i] == 't')
+                jw_string(j, text);
+            else if (*t->column[i] == 'b')
+                jw_bool(j, *text == '1');
+            else
+                jw_uint(j, strtoull(text, NULL, 10));
+        }
+        jw_end(j);
+    }
+    jw_end(j);
+}
+
+void autopsy_report_json(const struct autopsy_report *r, struct json_writer *j)
+{
+    table_json(&r->findings, "findings", j);
+    table_json(&r->disks, "nodes", j);
+    table_json(&r->members, "members", j);
+}

@@ -1,0 +1,35 @@
+/* The result of an autopsy, as its run stores it: for `drd autopsy`, `drd explain`, triage and the HTML page. */
+#ifndef DRD_AUTOPSY_REPORT_H
+#define DRD_AUTOPSY_REPORT_H
+
+#include "store/store.h"
+#include "util/json.h"
+
+/* All rows of a table. */
+struct autopsy_table {
+    const char *const *column;
+    size_t columns, rows;
+    char **cell; /* row by row; NULL: unknown */
+};
+
+struct autopsy_report {
+    struct autopsy_table disks, members, findings;
+    size_t problems;
+    char headline[96];
+    const char *kind, *text, *node; /* of the first problem; "" if there is none */
+    const char *system;
+};
+
+/* What no autopsy can show. */
+extern const char autopsy_limits[];
+
+/* Returns NULL if the run is damaged. */
+struct autopsy_report *autopsy_report_read(struct store *run, struct drd_error *e);
+void autopsy_report_free(struct autopsy_report *r); /* accepts NULL */
+
+/* Sections with headings in column 0. `strong` and `plain` are escape sequences, or "". */
+void autopsy_report_print(const struct autopsy_report *r, const char *strong, const char *plain, FILE *out);
+/* The members "nodes", "members" and "findings" of an open object. */
+void autopsy_report_json(const struct autopsy_report *r, struct json_writer *j);
+
+#endif

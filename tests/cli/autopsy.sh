@@ -1,0 +1,146 @@
+#!/bin/sh
+# drd autopsy on data directories of real clusters, as they are and with damage.
+#   autopsy.sh BUILD SCRATCH
+# autopsy/samples.tar.gz comes from tests/bench/autopsy.sh: n1 to n3 at the end, old1 to old3 early on, and `other` of
+# a second cluster. In etcd-skipped, etcd 3.4.3 skipped a write on n1. In ovsdb-twice, n3 rejoined under a new id.
+here=$(cd "$(dirname "$0")" && pwd)
+. "$here/lib.sh"
+export DRD_STORE="$scratch/store"
+mkdir samples
+tar -xzf "$here/autopsy/samples.tar.gz" -C samples
+
+use() {
+    system=$1
+    rm -rf n1 n2 n3
+    cp -a "samples/$1/n1" "samples/$1/n2" "samples/$1/n3" .
+}
+
+replace() { rm -rf "$1" && cp -a "samples/$system/$2" "$1"; }
+
+# finds STATUS PATTERN...
+finds() {
+    expect "$1" "$drd" autopsy n1 n2 n3
+    shift
+    for pattern; do grep -qE "$pattern" out || wrong "$system: no '$pattern'"; done
+}
+
+# put FILE OFFSET: overwrites it with standard input.
+put() { dd of="$1" bs=4096 seek="$2" oflag=seek_bytes conv=notrunc status=none; }
+
+flip() {
+    byte=$(od -A n -t u1 -j "$2" -N 1 "$1")
+    printf '%b' "\\0$(printf %o $((byte ^ 1)))" | put "$1" "$2"
+}
+
+offsets() { head -c 1000000 "$1" | LC_ALL=C grep -obUa "$2" | cut -d : -f 1; }
+
+# Old pages of a bolt file hold the same text.
+flip_all() { for at in $(offsets "$1" "$2"); do flip "$1" $((at + 1)); done; }
+
+listing() { find samples -printf '%p %s %T@\n'; }
+listing >before
+for system in etcd hashicorp consul vault-wal libraft dqlite ovsdb pysyncobj; do
+    expect 0 "$drd" autopsy "samples/$system/n1" "samples/$system/n2" "samples/$system/n3"
+    grep -q '^BEST LOG   n1, n2, n3:' out && ! grep -q '^NOTE.* lacks' out || wrong "$system is not healthy"
+done
+listing | cmp -s - before || wrong "the directories were changed"
+
+for system in etcd hashicorp libraft dqlite ovsdb; do
+    use $system && replace n3 other && finds 1 '^VERDICT    1 problem' '^FOREIGN    n3 belongs to another cluster than n1 and n2'
+done
+use etcd && replace n3 n1 && finds 1 '^DUPLICATE  n1 and n3 are two copies of one node'
+use libraft && replace n3 n1 && finds 0 'n1 and n3 have equal files'
+rm -r n3 && ln -s n1 n3 && finds 1 '^DUPLICATE  n1 and n3 are the same files'
+
+wal=n2/member/wal/0000000000000000-0000000000000000.wal
+use etcd && replace n2 old2 && finds 0 '^NOTE       n2 lacks indexes [0-9]+ to 72, which n1 and n3 have'
+use etcd && replace n1 old1 && finds 1 '^OLD COPY   n1 .* term 2, but n2 voted for it in term 4'
+use etcd && flip_all $wal 'value 5$' && flip $wal "$(offsets $wal 'value 7' | head -n 1)" &&
+    finds 1 '^DAMAGED    n2: member/wal/.* checksum mismatch at offset [0-9]+\. The log lacks index [0-9]+\.' '^ *n2 .* 72 '
+use etcd && head -c 512 /dev/zero | put $wal 2048 && finds 1 '^DAMAGED    n2: .* The log lacks indexes' '^ *n2 .* 72 '
+use etcd && truncate -s 3004 $wal && finds 1 '^DAMAGED    n2: member/wal/.* is truncated at offset' '^BEST LOG   n1, n3:'
+use etcd && cp -a samples/etcd/old2/member/wal n2/member && finds 1 '^INCOMPLETE The log of n2 ends at index 63, but its database has applied index 72'
+touch n2/member/wal/* && touch n2/member/snap/db && finds 0 '^NOTE       The log of n2 ends at index 63, .* copy of a running node'
+use etcd && rm n2/member/snap/db && finds 1 '^INCOMPLETE n2 has a snapshot at index 63, but no database'
+use etcd && rm -r n2/member/wal && finds 1 '^INCOMPLETE n2 has a database, but no write-ahead log'
+use etcd && flip n2/member/snap/*3f.snap 500 && finds 1 '^DAMAGED    n2: member/snap/.*snap has a checksum mismatch'
+use etcd && flip_all n2/member/snap/db "value 15" && finds 1 '^DATABASES  The database of n2 differs from n1 and n3.* first key that differs is "key'
+use etcd-skipped && finds 1 '^DATABASES  The database of n1 differs from n2 and n3, although the logs agree.*"key": n1 has "old" .* n2 has "new"'
+
+use hashicorp && replace n2 old2 && finds 1 '^OLD COPY   n2 .* n1 voted for it in term 10'
+use hashicorp && replace n1 old1 && replace n3 old3 && finds 1 '^LOST       A majority held indexes .* n1 and n3 of the 3 voters lack them'
+use hashicorp && flip_all n2/raft.db value5012 && finds 1 '^DIVERGED   The log of n2 differs from n1 and n3 at index .* in raft.db at offset'
+use hashicorp && truncate -s 12000 n2/raft.db && finds 1 '^DAMAGED    n2: raft.db is truncated at offset 12000'
+use hashicorp && flip n2/raft.db 40 && finds 1 '^DAMAGED    n2: raft.db has a checksum mismatch at offset 0'
+use hashicorp && flip n2/snapshots/*/state.bin 9 && finds 1 '^DAMAGED    n2: snapshots/.*state.bin has a checksum mismatch'
+use hashicorp && rm -r n2/snapshots/* && finds 1 '^INCOMPLETE n2 lacks indexes 1 to 21'
+use consul && page=$("$drd" autopsy n2 >out && "$drd" sql --csv @ 'SELECT offset / 4096 FROM entry WHERE log_index = 30' | tail -n 1 | tr -d '\r') &&
+    head -c 4096 /dev/zero | put n2/raft/raft.db $((page * 4096)) &&
+    finds 1 "^DAMAGED    n2: raft/raft.db has a corrupt page at offset $((page * 4096))\\. The log lacks" '^ *n2 .* 76$'
+
+segment=n2/raft/wal/00000000000000000001-0000000000000000.wal
+use vault-wal && flip $segment 20000 && finds 1 '^DAMAGED    n2: raft/wal/.* has a (checksum mismatch|corrupt record)'
+use vault-wal && truncate -s 20004 $segment && finds 1 '^DAMAGED    n2: raft/wal/.* is truncated'
+
+segment=n2/0000000000000002-0000000000000025
+use libraft && flip $segment 500 && finds 1 '^DAMAGED    n2: 0+2-0+25 has a (checksum mismatch|corrupt record) at offset [0-9]+\. The log lacks index' '^VERDICT    1 '
+use libraft && rm n2/*26-*32 n2/snapshot* && finds 1 '^INCOMPLETE n2 lacks index 1:'
+# Without ids, only the file system shows that a follower is a copy: the other nodes have written their files in place.
+use libraft && rm -r n3 && cp -r samples/libraft/old3 n3 && sleep 1.1 && touch n1/open-* n2/open-* &&
+    finds 0 '^NOTE       n3 lacks' && replace n3 old3
+[ "$(stat -c %W n1/metadata1)" = 0 ] || finds 1 '^OLD COPY   n3 was probably restored from an old copy'
+use libraft && rm n2/metadata? && finds 1 '^INCOMPLETE n2 has entries of term [0-9]+, but no current term'
+use libraft && flip n2/snapshot*.meta 60 && finds 1 '^DAMAGED    n2: snapshot-.*meta has a checksum mismatch'
+use libraft && printf 'checksum\1\0\0\0\0\0\0\0\4' | put n2/open-3 8 && printf '\1' | put n2/open-3 0 && finds 0 '^NOTE       n2: open-3 ends with a half-written record'
+use dqlite && truncate -s -6000 n2/0*1-0*29 && finds 1 '^DAMAGED    n2: 0+1-0+29 is truncated'
+
+use ovsdb && replace n1 old1 && finds 1 '^OLD COPY   n1 .* n2 followed it in term 3'
+use ovsdb && flip n3 9000 && finds 1 '^DAMAGED    n3: n3 has a (checksum mismatch|corrupt record)' '^ *n3 .* 67 '
+use ovsdb && truncate -s 9000 n3 && finds 1 '^DAMAGED    n3: n3 is truncated'
+use ovsdb && printf 'OVSDB CLUSTER 120 ' >>n3 && finds 0 '^NOTE       n3: n3 ends with a half-written record'
+use ovsdb && text="{\"term\":3,\"index\":68,\"data\":[null,{\"kv\":\"$(head -c 300000 /dev/zero | tr '\0' x)\"}]}" &&
+    printf 'OVSDB CLUSTER %d %s\n%s\n' $((${#text} + 1)) "$(printf '%s\n' "$text" | sha1sum | cut -c 1-40)" "$text" >>n3 &&
+    finds 0 '^BEST LOG   n3: .* index 68 of term 3'
+use ovsdb-twice && finds 1 '^MAJORITY   n3 is a member twice.* 4 voters and needs 3' 'probably no leader'
+expect 1 "$drd" autopsy n2 n3
+grep -q 'they are 2 of 4 voters, and a majority is 3' out || wrong "no majority"
+
+use pysyncobj && truncate -s 9000 n2/journal && finds 1 '^DAMAGED    n2: journal is truncated'
+use pysyncobj && flip n2/dump 100 && finds 1 '^DAMAGED    n2: dump has a checksum mismatch'
+use pysyncobj && flip_all n2/journal value10040 && finds 1 '^DIVERGED   The log of n2 differs from n1 and n3 .* flipped bit'
+
+# The result is a run.
+use hashicorp && flip_all n2/raft.db value5012
+expect 1 "$drd" autopsy -o a.drd n1 n2 n3
+sed '$d' out >said
+expect 1 "$drd" explain a.drd
+cmp -s out said || wrong "explain says something else"
+expect 0 "$drd" sql --csv a.drd "SELECT first_index FROM finding WHERE kind = 'diverged'"
+index=$(tail -n 1 out | tr -d '\r')
+expect 0 "$drd" blame a.drd "$index"
+grep -q "2 different entries" out || wrong "blame"
+expect 1 "$drd" diff a.drd:n1 a.drd:n2
+expect 0 "$drd" diff a.drd a.drd
+expect 0 "$drd" report a.drd -o a.html
+grep -q 'The log of n2 differs' a.html || wrong "report"
+expect 1 "$drd" triage a.drd
+expect 0 "$drd" fsck a.drd
+refuse 128 '*cannot be redacted*' "$drd" pack --redact a.drd -o new.drd
+if /usr/bin/python3 -c 'import jsonschema' 2>/dev/null; then
+    "$drd" autopsy --json n1 n2 n3 >autopsy.json || true
+    "$drd" explain --json a.drd >explain.json || true
+    /usr/bin/python3 -c 'import json, sys, jsonschema
+for schema in sys.argv[1:]:
+    jsonschema.validate(json.load(open(schema.split("/")[-1].replace(".schema", ""))), json.load(open(schema)))' \
+        "$here/../../docs/autopsy.schema.json" "$here/../../docs/explain.schema.json" || wrong "JSON"
+fi
+
+mkdir empty
+refuse 128 'drd: empty: no Raft data found; expected *' "$drd" autopsy -o new.drd n1 empty
+refuse 128 '*holds several Raft logs*' "$drd" autopsy -o new.drd samples/hashicorp
+refuse 128 '*nowhere: No such file*' "$drd" autopsy -o new.drd a=nowhere
+refuse 129 '*two nodes are named*' "$drd" autopsy -o new.drd n1 n1=n2
+refuse 129 '*would be written inside n1*' "$drd" autopsy -o n1/new.drd n1
+refuse 128 "*'drd autopsy' reads data directories*" "$drd" explain n1
+rm -rf samples n1 n2 n3
+leave
