@@ -1,11 +1,15 @@
 /* Starts gdb with the commands of gdb.py, and serves it on a private socket. */
+#include <fcntl.h>
+#include <gelf.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "debugger/debugger.h"
 #include "replay/compat.h"
 #include "replay/session.h"
 #include "util/alloc.h"
+#include "util/text.h"
 
 extern const char gdb_script[];
 __asm__(".pushsection .rodata\n"
@@ -14,16 +18,48 @@ __asm__(".pushsection .rodata\n"
         ".byte 0\n"
         ".popsection");
 
-/* A pack has a library under the path of its file, while the program knows it by a link. gdb finds it by its name. */
-static void directories_write(FILE *out, const char *root, const struct manifest *m)
+/* Valid as long as `elf`. NULL: it has none. */
+static const char *soname_find(Elf *elf)
 {
-    fputs("set solib-search-path ", out);
-    for (size_t i = 0; i < m->objects; i++) {
-        const char *path = m->object[i].path, *slash = strrchr(path, '/');
-        if (slash && slash != path)
-            fprintf(out, "%s%.*s:", root, (int)(slash - path), path);
+    GElf_Shdr header;
+    GElf_Dyn entry;
+    for (Elf_Scn *s = NULL; elf && (s = elf_nextscn(elf, s));) {
+        Elf_Data *data = gelf_getshdr(s, &header) && header.sh_type == SHT_DYNAMIC ? elf_getdata(s, NULL) : NULL;
+        for (int i = 0; data && gelf_getdyn(data, i, &entry); i++) {
+            if (entry.d_tag == DT_SONAME)
+                return elf_strptr(elf, header.sh_link, entry.d_un.d_val);
+        }
     }
-    fputs("\n", out);
+    return NULL;
+}
+
+static bool link_add(const char *directory, const char *name, const char *file)
+{
+    char path[2 * PATH_MAX];
+    if (!name || strchr(name, '/'))
+        return false;
+    snprintf(path, sizeof path, "%s/%s", directory, name);
+    return !symlink(file, path);
+}
+
+/* A pack has libuv.so.1.0.0, while the program knows it by the link libuv.so.1. gdb searches for it by that name. */
+static void libraries_write(FILE *out, const struct debugger *d)
+{
+    char directory[PATH_MAX];
+    const struct tracer_object *object;
+    snprintf(directory, sizeof directory, "%s/libraries", d->directory.path);
+    mkdir(directory, 0700);
+    elf_version(EV_CURRENT);
+    for (size_t i = tracer_objects(d->tracer, &object); i-- > 0;) {
+        const int fd = open(object[i].file, O_RDONLY | O_CLOEXEC);
+        Elf *elf = fd < 0 ? NULL : elf_begin(fd, ELF_C_READ_MMAP, NULL);
+        link_add(directory, text_base_name(object[i].path), object[i].file);
+        link_add(directory, soname_find(elf), object[i].file);
+        elf_end(elf);
+        if (fd >= 0)
+            close(fd);
+    }
+    fprintf(out, "set solib-search-path %s\n", directory);
 }
 
 /* gdb needs the unwind tables of DRD's code, for the places where the tracer does not hide it. */
@@ -62,7 +98,7 @@ static char *setup_text(const struct debugger *d)
             root ?: "/");
     if (root) {
         fprintf(out, "set debug-file-directory %s%s:%s\n", root, BUILD_ID_DEBUG, build_id_debug_directory());
-        directories_write(out, root, m);
+        libraries_write(out, d);
     }
     fputs("file \"", out);
     for (const char *p = d->program; *p; p++)

@@ -29,6 +29,19 @@ if [ -n "$interrupted" ]; then # A fast machine may finish before the others' tu
     says "^drd: going back is not exact before $interrupted"
 fi
 
+# A pack has a library under the name of its file, and the program knows it by a link.
+printf '#include <unistd.h>\nint tell(void) { return write(1, "told", 4) != 4; }\n' >tell.c
+printf 'int tell(void);\nint main(void) { return tell(); }\n' >teller.c
+mkdir lib
+cc -g -shared -fPIC -Wl,-soname,libtell.so.1 -o lib/libtell.so.1.2.3 tell.c
+ln -s libtell.so.1.2.3 lib/libtell.so.1
+cc -o lib/teller teller.c lib/libtell.so.1 -Wl,-rpath,"$PWD/lib"
+expect 0 "$drd" record -o teller.drd -- lib/teller
+expect 0 "$drd" pack -o packed.drd teller.drd
+rm -r lib
+debug "packed.drd@$(printed packed.drd told)" bt
+says ' in tell () at tell.c:2'
+
 # --serve, on a pipe and on a port
 run='--serve'
 timeout 120 gdb -q -batch -ex 'set sysroot /' -ex "target remote | '$drd' replay c.drd --until '$event' --listen -" \
