@@ -51,6 +51,8 @@ static void wait_for_trylock(void)
         sched_yield();
         seen = done;
         pthread_mutex_unlock(&lock);
+        for (volatile int i = 0; i < 1000; i++) /* the lock is free, but no call is made */
+            ;
     }
     ZERO(pthread_join(t, NULL));
 }
