@@ -14,6 +14,7 @@
 #include "replay/recorded_file.h"
 #include "replay/session.h"
 #include "store/file_cache.h"
+#include "store/origin.h"
 #include "store/pack.h"
 #include "util/alloc.h"
 
@@ -195,13 +196,22 @@ static bool check_unnamed(struct replay *r, const char *path, const struct build
                      path);
 }
 
-/* The replayed process may read the file once its digest is verified. The list borrows its paths from r->library. */
-static bool data_file_check(struct replay *r, const char *path, const struct build_id *id, struct drd_error *e)
+/* A run whose recorder was killed has no digests. Only the user's own recordings are trusted then. */
+static bool check_undigested(struct replay *r, const char *path, struct drd_error *e)
 {
+    return origin_is_local(r->store) ||
+           error_set(e, DRD_EXIT_CANNOT, "%s cannot be verified, since the recording was not finished; replay the original "
+                     "run file, not a copy", path);
+}
+
+/* The replayed process may read the file once it is verified. The list borrows its paths from r->library. */
+static bool data_file_check(struct replay *r, const char *path, bool has_digest, struct drd_error *e)
+{
+    static const struct build_id none;
     for (size_t i = 0; i < r->data_files && !session_root(r); i++)
         if (!strcmp(r->data_file[i], path))
             return true;
-    if (!check_unnamed(r, path, id, e))
+    if (has_digest ? !check_unnamed(r, path, &none, e) : !check_undigested(r, path, e))
         return false;
     for (size_t i = 0; i < r->libraries && !session_root(r); i++)
         if (!strcmp(r->library[i], path) && !is_own(path))
@@ -214,8 +224,10 @@ static bool library_check(struct replay *r, const char *path, const struct build
     if (session_root(r) && !root_has(&r->root, path))
         root_bring(&r->root, path, recorded_file_open(r->store, path, id));
     char key[FILE_CACHE_KEY];
-    if (!id->length && file_cache_noted(r->store, path, key))
-        return data_file_check(r, path, id, e);
+    const bool has_digest = !id->length && file_cache_noted(r->store, path, key);
+    const bool is_data_here = !id->length && !session_root(r) && !access(path, R_OK) && !recorded_file_is_program(path);
+    if (has_digest || is_data_here)
+        return data_file_check(r, path, has_digest, e);
     return manifest_check_image(session_root(r), path, id, e);
 }
 

@@ -40,6 +40,21 @@ for run in shared.drd private.drd; do
 done
 [ "$(find cache -size 3000000c | wc -l)" -eq 1 ] || wrong "the cache does not hold the file once"
 
+# A recorder that is killed leaves no digest. Then the file is trusted only for the original run.
+"$drd" record -o killed.drd -- sh -c 'app/bin/sum app/lib/modules; echo $$ >sleeper; exec sleep 120' >/dev/null 2>&1 &
+recorder=$!
+is_stored() { # the recorder deletes the spool of sum, process 2 or 3, when its records are in the run
+    [ -s sleeper ] && [ -z "$(find spool -name '00000[23].*' 2>/dev/null)" ]
+}
+wait_for is_stored
+kill -9 $recorder "$(cat sleeper)"
+wait $recorder 2>/dev/null || true
+"$drd" fsck --repair killed.drd >/dev/null 2>&1 || true
+expect 0 "$drd" replay killed.drd
+cp killed.drd copy.drd
+expect 125 "$drd" replay copy.drd
+grep -q 'modules cannot be verified' out err || wrong "a copy may name any file"
+
 # After an upgrade, the cache has the old file, for a replay and for a pack.
 head -c 3000000 /dev/urandom >app/lib/modules
 expect 0 "$drd" replay shared.drd
