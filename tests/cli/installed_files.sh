@@ -43,8 +43,8 @@ done
 # A recorder that is killed leaves no digest. Then the file is trusted only for the original run.
 "$drd" record -o killed.drd -- sh -c 'app/bin/sum app/lib/modules; echo $$ >sleeper; exec sleep 120' >/dev/null 2>&1 &
 recorder=$!
-is_stored() { # the recorder deletes the spool of sum, process 2 or 3, when its records are in the run
-    [ -s sleeper ] && [ -z "$(find spool -name '00000[23].*' 2>/dev/null)" ]
+is_stored() { # the recorder deletes the spool of sum, process 2, when its records are in the run
+    [ -s sleeper ] && [ -z "$(find spool -name '000002.*' 2>/dev/null)" ]
 }
 wait_for is_stored
 kill -9 $recorder "$(cat sleeper)"
