@@ -54,7 +54,7 @@ static int confined_child(void)
 {
     const char *readable[] = {"library", "missing"};
     EXPECT(confine_proc());
-    EXPECT(confine_self(&(struct confinement){"stage", readable, 2}));
+    EXPECT(confine_self(&(struct confinement){.directory = "stage", .readable = readable, .readables = 2}));
     int line = allowed_actions();
     return line ? line : refused_actions();
 }
