@@ -27,9 +27,10 @@ struct search {
     const struct conclusion_run *run;
     struct hangs *all;
     const struct failure_item *item;
-    bool has_hung;   /* the command was ended from outside */
-    bool is_asleep;  /* Go's runtime reported that the process of `item` cannot go on */
-    bool is_timeout; /* one of these, or the error message names a timeout */
+    bool has_hung;     /* the command was ended from outside */
+    bool is_asleep;    /* Go's runtime reported that the process of `item` cannot go on */
+    bool is_timeout;   /* one of these, or the error message names a timeout */
+    bool is_explained; /* A stall with another cause explains the failure. */
     struct stall *stall;
     uint64_t time; /* ns: the moment that is shown */
 };
@@ -140,6 +141,7 @@ static bool hangs_collect(struct search *s, struct drd_error *e)
 {
     const uint64_t deadline = monotonic_ns() + (uint64_t)SECONDS_MOST * SECOND;
     const bool has_streams = store_has(s->run->store, STORE_STREAMS);
+    const bool looks_at_all = s->stall || (s->is_timeout && !s->is_explained);
     size_t read = 0;
     for (int rank = 0; rank < 3; rank++) {
         for (size_t i = 0; i < s->run->processes && s->all->count < HANG_PROCESSES && read < STREAMS_MOST; i++) {
@@ -147,7 +149,7 @@ static bool hangs_collect(struct search *s, struct drd_error *e)
             bool is_reporter = s->item && s->item->process == p->number;
             if (rank != (is_reporter ? 0 : 1 + store_process_is_helper(p)) || is_runner(p))
                 continue;
-            if (!s->is_timeout && !s->stall && !is_reporter)
+            if (!looks_at_all && !is_reporter)
                 continue;
             if (has_streams && !is_reporter && !was_alive(s, i))
                 continue;
@@ -239,12 +241,26 @@ static bool names_a_hang(const char *message)
     return phrase_is_timeout(message);
 }
 
+/* A deadlocked node falls silent. Other causes need no replay, which takes seconds for a large server. */
+static bool has_other_cause(const struct stall *stall)
+{
+    static const enum raft_class classes[] = {RAFT_L02, RAFT_L03, RAFT_L13, RAFT_L14, RAFT_L15, RAFT_L16};
+    static const char *const shapes[] = {"address", "bind", "former id", "no node", "other cluster", "write"};
+    for (size_t i = 0; i < sizeof classes / sizeof *classes; i++)
+        if (stall->class == classes[i])
+            return true;
+    for (size_t i = 0; stall->class && stall->shape && i < sizeof shapes / sizeof *shapes; i++)
+        if (!strcmp(stall->shape, shapes[i]))
+            return true;
+    return stall->is_injected;
+}
+
 static void triggers_read(struct search *s)
 {
     const struct conclusion *c = s->c;
     struct stalls *stalls = c->verdict.stalls;
     struct stall *first = stalls && stalls->count && !stalls->is_brief ? &stalls->item[0] : NULL;
-    bool is_unexplained = first && first->period.kind != STALL_SIMULATION && !first->is_injected;
+    bool is_unexplained = first && first->period.kind != STALL_SIMULATION && !has_other_cause(first);
     s->stall = is_unexplained && (first->is_failure || first->period.is_open) ? first : NULL;
 
     s->item = conclusion_is_red(c) && c->failure.items ? &c->failure.item[0] : NULL;
@@ -252,6 +268,7 @@ static void triggers_read(struct search *s)
     if (!store_has(s->run->store, STORE_STREAMS)) /* A redacted run has lost its words, but keeps its fingerprint. */
         s->has_hung |= strstr(c->verdict.fingerprint.value, "-DEADLOCK") != NULL;
     s->is_asleep = s->item && strstr(s->item->message, "all goroutines are asleep");
+    s->is_explained = first && first->is_failure && has_other_cause(first);
     s->is_timeout = s->has_hung || s->is_asleep || (s->item && names_a_hang(s->item->message));
 }
 

@@ -133,8 +133,10 @@ static void say_deadlock(struct hangs *all, const struct hang *h)
 {
     const struct deadlock *d = &h->deadlock;
     struct hang_line *line = line_add(all, "DEADLOCK", 0, deadlock_headline(h));
+    /* Goroutines were seen to wait after that event. A thread is in its wait at that event. */
+    bool is_after = h->waits.is_go && d->since + 1 < h->waits.event;
     if (d->since)
-        event_name(h->process, d->since, line->event, sizeof line->event);
+        event_name(h->process, d->since + is_after, line->event, sizeof line->event);
     for (size_t i = 0; i < d->members; i++)
         say_waiter(all, h, d->member[i], 3);
 }
