@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <inttypes.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -277,7 +278,8 @@ int record_series_run(const struct record_series *series, struct drd_error *e)
         keep_self_contained(kept);
     if (ok)
         result_print(s);
-    const int status = s->failures ? DRD_EXIT_DIFFERS : DRD_EXIT_OK;
+    const int otherwise = *stop ? 128 + SIGINT : DRD_EXIT_OK;
+    const int status = s->failures ? DRD_EXIT_DIFFERS : otherwise;
     free(s);
     return status;
 }

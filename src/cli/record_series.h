@@ -16,7 +16,8 @@ struct record_series {
     unsigned jobs;
 };
 
-/* Returns the exit status: 0 if all runs passed, 1 if one failed. If `e` is set, the series could not be made. */
+/* Returns the exit status: 0 if all runs passed, 1 if one failed, 130 if it was stopped before a failure. If `e` is
+ * set, the series could not be made. */
 int record_series_run(const struct record_series *series, struct drd_error *e);
 
 struct schedule_options record_chaos_holds(uint64_t seed);

@@ -8,6 +8,8 @@
 #include "util/alloc.h"
 
 #define FENCE_MOST 1024
+#define FEW_HOLDS 4
+#define FIRST_VISITS 4
 
 static bool is_hold(const struct plan_step *step)
 {
@@ -87,6 +89,31 @@ static void holds_select(struct shrinker *s, bool by_place)
     free(element);
 }
 
+/* A hold may be needed only to shift the visit at which another one strikes. So each of a few holds is tried alone, at
+ * each of the first visits. */
+static void holds_try_singly(struct shrinker *s)
+{
+    struct trial trial[FEW_HOLDS * FIRST_VISITS] = {0};
+    size_t holds = 0;
+    size_t count = 0;
+    for (size_t i = 0; i < s->best.count; i++)
+        holds += is_hold(&s->best.step[i]);
+    if (holds < 2 || holds > FEW_HOLDS)
+        return;
+
+    for (size_t i = s->best.count; i--;) {
+        struct plan_step alone = s->best.step[i];
+        for (uint32_t visit = 1; is_hold(&alone) && visit <= FIRST_VISITS; visit++, count++) {
+            for (size_t k = 0; k < s->best.count; k++)
+                if (!is_hold(&s->best.step[k]))
+                    shrinker_add(s, &trial[count].plan, &s->best.step[k]);
+            alone.hold.visit = visit;
+            shrinker_add(s, &trial[count].plan, &alone);
+        }
+    }
+    trials_run(s, trial, count);
+}
+
 void shrink_holds(struct shrinker *s)
 {
     s->goal = GOAL_FAILS;
@@ -94,6 +121,7 @@ void shrink_holds(struct shrinker *s)
         holds_list(s);
     holds_select(s, true);
     holds_select(s, false);
+    holds_try_singly(s);
 }
 
 /* ---- what another thread does meanwhile ---- */

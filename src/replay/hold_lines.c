@@ -182,6 +182,48 @@ static uint64_t discarded_end(Dwarf_Lines *rows, size_t count, Dwarf_Die *unit, 
     return lowest;
 }
 
+/* An instruction with a ModRM byte, of the few kinds that make up `count++` or `total += x`. */
+struct simple_instruction {
+    size_t length;      /* 0: it is none of them */
+    bool loads, stores; /* memory other than the stack frame */
+};
+
+static struct simple_instruction simple_decode(const uint8_t *code)
+{
+    const size_t prefix = (code[0] & 0xf0) == 0x40;
+    const uint8_t opcode = code[prefix];
+    const bool is_arithmetic = opcode < 0x38 && (opcode & 5) == 1;
+    const bool is_move = opcode == 0x89 || opcode == 0x8b || opcode == 0x63;
+    if (!is_arithmetic && !is_move && opcode != 0x8d && opcode != 0x83)
+        return (struct simple_instruction){0};
+
+    const unsigned mode = code[prefix + 1] >> 6;
+    const bool has_index = mode != 3 && (code[prefix + 1] & 7) == 4;
+    const unsigned base = code[prefix + 1 + has_index] & 7;
+    const bool is_absolute = mode == 0 && base == 5;
+    const bool is_extended = prefix && code[0] & 1;
+    const bool is_frame = !is_absolute && !is_extended && (base == 4 || base == 5);
+    const bool is_shared = mode != 3 && !is_frame;
+    size_t length = prefix + 2 + has_index + (mode == 1) + (opcode == 0x83);
+    length += mode == 2 || is_absolute ? 4 : 0;
+    return (struct simple_instruction){length, is_shared && opcode == 0x8b, is_shared && opcode == 0x89};
+}
+
+/* A statement that loads and then stores can lose another thread's update. It gets a point before its store. */
+static void store_list(struct listing *l, uint64_t address, uint64_t end, const char *path, unsigned line)
+{
+    bool has_loaded = false;
+    while (address >= l->low && address < end && address < l->high - CALL_REACH) {
+        const struct simple_instruction in = simple_decode(l->code + (address - l->low));
+        if (in.stores && has_loaded)
+            point_add(l, address, path, line);
+        if (!in.length || in.stores)
+            return;
+        has_loaded |= in.loads;
+        address += in.length;
+    }
+}
+
 static void unit_list(struct listing *l, Dwarf_Die *unit)
 {
     Dwarf_Lines *rows;
@@ -202,8 +244,14 @@ static void unit_list(struct listing *l, Dwarf_Die *unit)
         int line = 0;
         dwarf_linebeginstatement(row, &is_statement);
         dwarf_lineendsequence(row, &is_end);
-        if (is_statement && !is_end && !dwarf_lineaddr(row, &address) && !dwarf_lineno(row, &line) && address >= least)
-            point_add(l, address, dwarf_linesrc(row, NULL, NULL), (unsigned)line);
+        if (!is_statement || is_end || dwarf_lineaddr(row, &address) || dwarf_lineno(row, &line) || address < least)
+            continue;
+
+        const char *path = dwarf_linesrc(row, NULL, NULL);
+        Dwarf_Addr next = 0;
+        point_add(l, address, path, (unsigned)line);
+        if (i + 1 < count && !dwarf_lineaddr(dwarf_onesrcline(rows, i + 1), &next))
+            store_list(l, address, next, path, (unsigned)line);
     }
 }
 

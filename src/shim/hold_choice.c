@@ -204,7 +204,8 @@ static struct decision decide(uint32_t key)
     if (is_listed)
         return decide_by_list(key, c->count);
 
-    const struct schedule_choice choice = schedule_choose(schedule->kind, now.seed, now.round, key, c->count);
+    const struct schedule_choice choice =
+        schedule_choose(schedule->kind, now.seed, now.round, key, c->count, baton_threads + parked_count);
     c->is_done = choice.is_last || has_trapped_enough();
     return (struct decision){.ns = choice.ns ? budget_take(choice.ns) : 0, .visit = c->count, .is_last = c->is_done};
 }

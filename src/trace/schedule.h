@@ -139,15 +139,18 @@ struct schedule_choice {
     bool is_last; /* no later visit in this round is held */
 };
 
-/* Visits count from 1. A selected place holds all early visitors, one visitor, or some of them. */
+/* Visits count from 1. A selected place holds all early visitors, one visitor, or some of them. "All" is at least as
+ * many as there are threads: some races need every thread to be late. */
 static inline struct schedule_choice schedule_choose(enum schedule_kind kind, uint64_t seed, uint32_t round,
-                                                     uint32_t key, uint32_t visit)
+                                                     uint32_t key, uint32_t visit, uint32_t threads)
 {
     const uint64_t place = schedule_draw(seed, 1 + round, (uint64_t)1 << 32 | key);
     const uint64_t luck = schedule_draw(place, visit, 0);
     const uint32_t span = 1u << (place >> 8) % 8;
     switch (place % 4) {
-    case 0: return (struct schedule_choice){schedule_length(kind, seed, place >> 16), visit >= 2 * span};
+    case 0:
+        return (struct schedule_choice){schedule_length(kind, seed, place >> 16),
+                                        visit >= 2 * span && visit >= threads};
     case 1: {
         const uint32_t chosen = 1 + (place >> 16) % span;
         return (struct schedule_choice){visit == chosen ? schedule_length(kind, seed, luck) : 0, visit >= chosen};

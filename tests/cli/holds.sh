@@ -29,6 +29,22 @@ event=$(sed -n 's/^HOLDS.* \([^ ]*@[0-9]*\)$/\1/p' out)
 expect 0 "$drd" show --frames "$event"
 says out 'ticket_take.*races.c:20'
 
+# An update is lost inside one statement.
+cat >count.c <<'END'
+#include <pthread.h>
+static int count;
+static void *counts(void *nothing) { count++; return nothing; }
+int main(void)
+{
+    pthread_t thread;
+    pthread_create(&thread, NULL, counts, NULL), counts(NULL), pthread_join(thread, NULL);
+    return count != 2;
+}
+END
+cc -g -O0 -pthread -o count_up count.c
+expect 1 "$drd" explore --runs 40 --jobs 1 --until failure -- ./count_up
+expect 0 "$drd" replay @
+
 # Without lines, threads are held at lock functions.
 strip -o stripped "$races"
 expect 1 "$drd" explore --runs 40 --jobs 1 --until failure -- ./stripped
