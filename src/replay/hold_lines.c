@@ -96,7 +96,49 @@ static void point_add(struct listing *l, uint64_t address, const char *path, uns
         (struct schedule_point){(uint32_t)address, order, f->name, line, l->code[address - l->low]};
 }
 
+/* An instruction with a ModRM byte, of the few kinds that make up `count++` or `total += x`. */
+struct simple_instruction {
+    size_t length;      /* 0: it is none of them */
+    bool loads, stores; /* memory other than the stack frame */
+    bool reloads;       /* a register from the stack frame */
+};
+
+static struct simple_instruction simple_decode(const uint8_t *code)
+{
+    const size_t prefix = (code[0] & 0xf0) == 0x40;
+    const uint8_t opcode = code[prefix];
+    const bool is_arithmetic = opcode < 0x38 && (opcode & 5) == 1;
+    const bool is_move = opcode == 0x89 || opcode == 0x8b || opcode == 0x63;
+    if (!is_arithmetic && !is_move && opcode != 0x8d && opcode != 0x83)
+        return (struct simple_instruction){0};
+
+    const unsigned mode = code[prefix + 1] >> 6;
+    const bool has_index = mode != 3 && (code[prefix + 1] & 7) == 4;
+    const unsigned base = code[prefix + 1 + has_index] & 7;
+    const bool is_absolute = mode == 0 && base == 5;
+    const bool is_extended = prefix && code[0] & 1;
+    const bool is_frame = !is_absolute && !is_extended && (base == 4 || base == 5);
+    const bool is_shared = mode != 3 && !is_frame;
+    size_t length = prefix + 2 + has_index + (mode == 1) + (opcode == 0x83);
+    length += mode == 2 || is_absolute ? 4 : 0;
+    return (struct simple_instruction){length, is_shared && opcode == 0x8b, is_shared && opcode == 0x89,
+                                       mode != 3 && is_frame && opcode == 0x8b};
+}
+
 /* ---- Go ---- */
+
+/* After the slow path of an inlined call, such as Unlock, the next line begins by reloading registers. The fast path
+ * jumps over these instructions, so a point there would be missed. */
+static uint64_t reloads_skip(const struct listing *l, uint64_t start, uint64_t end)
+{
+    for (uint64_t at = start; at >= l->low && at < end && at < l->high - CALL_REACH;) {
+        const struct simple_instruction in = simple_decode(l->code + (at - l->low));
+        if (!in.reloads)
+            return at;
+        at += in.length;
+    }
+    return start;
+}
 
 /* `root` is GOROOT/src/, or "" with -trimpath. Then the directory's name tells. */
 static bool is_go_distribution(const char *path, const char *root, size_t root_length)
@@ -134,7 +176,7 @@ static void go_list(struct listing *l, const struct go_program *g)
             continue;
         for (struct pclntab_lines row = pclntab_lines(t, &f); pclntab_lines_next(t, &row);)
             if (row.file && (row.file == home || !is_go_distribution(row.file, root, root_length)))
-                point_add(l, row.start, row.file, row.line);
+                point_add(l, reloads_skip(l, row.start, row.end), row.file, row.line);
     }
     l->head->is_go = true;
     l->head->go_preempt = l->points ? go_preempt_offset(g) : 0;
@@ -180,33 +222,6 @@ static uint64_t discarded_end(Dwarf_Lines *rows, size_t count, Dwarf_Die *unit, 
         if (start >= text && start < lowest)
             lowest = start;
     return lowest;
-}
-
-/* An instruction with a ModRM byte, of the few kinds that make up `count++` or `total += x`. */
-struct simple_instruction {
-    size_t length;      /* 0: it is none of them */
-    bool loads, stores; /* memory other than the stack frame */
-};
-
-static struct simple_instruction simple_decode(const uint8_t *code)
-{
-    const size_t prefix = (code[0] & 0xf0) == 0x40;
-    const uint8_t opcode = code[prefix];
-    const bool is_arithmetic = opcode < 0x38 && (opcode & 5) == 1;
-    const bool is_move = opcode == 0x89 || opcode == 0x8b || opcode == 0x63;
-    if (!is_arithmetic && !is_move && opcode != 0x8d && opcode != 0x83)
-        return (struct simple_instruction){0};
-
-    const unsigned mode = code[prefix + 1] >> 6;
-    const bool has_index = mode != 3 && (code[prefix + 1] & 7) == 4;
-    const unsigned base = code[prefix + 1 + has_index] & 7;
-    const bool is_absolute = mode == 0 && base == 5;
-    const bool is_extended = prefix && code[0] & 1;
-    const bool is_frame = !is_absolute && !is_extended && (base == 4 || base == 5);
-    const bool is_shared = mode != 3 && !is_frame;
-    size_t length = prefix + 2 + has_index + (mode == 1) + (opcode == 0x83);
-    length += mode == 2 || is_absolute ? 4 : 0;
-    return (struct simple_instruction){length, is_shared && opcode == 0x8b, is_shared && opcode == 0x89};
 }
 
 /* A statement that loads and then stores can lose another thread's update. It gets a point before its store. */

@@ -168,6 +168,8 @@ struct arrivals {
     uint64_t registers, count;
 };
 
+static const uint8_t *counted_for; /* the record whose arrivals a breakpoint of ours counts */
+
 static bool arrivals_read(struct arrivals *a)
 {
     uint8_t *p;
@@ -186,7 +188,6 @@ static bool arrivals_read(struct arrivals *a)
  * count. */
 static bool arrivals_expect(const struct arrivals *a)
 {
-    static const uint8_t *counted_for;
     if (stream.file->wait_for_debugger && debugger_is_there())
         return false;
     if (counted_for != stream.at)
@@ -253,8 +254,7 @@ static void look_again(ucontext_t *frame)
     }
     if (!next_is(TRACE_INTERRUPTED, &p))
         return;
-    if (trace_elements() > 6 &&
-        !(stream.file->wait_for_debugger && debugger_is_there())) /* a timer of an earlier record */
+    if (counted_for == stream.at) /* This is the timer of an earlier record. */
         return;
     uint64_t time = (uint64_t)trace_int(&p), so_far = processor_time() - self.computes_since;
     bool waits = trace_int(&p);

@@ -29,6 +29,32 @@ event=$(sed -n 's/^HOLDS.* \([^ ]*@[0-9]*\)$/\1/p' out)
 expect 0 "$drd" show --frames "$event"
 says out 'ticket_take.*races.c:20'
 
+# A debugger finds a hold in a later iteration, with a breakpoint of its own on the same instruction.
+cat >third.c <<'END'
+#include <pthread.h>
+static volatile int count, seen;
+static void *looks(void *nothing) { seen = count; return nothing; }
+int main(void)
+{
+    pthread_t thread;
+    pthread_create(&thread, NULL, looks, NULL);
+    for (int i = 0; i < 5; i++)
+        count = i + 1;
+    pthread_join(thread, NULL);
+    return seen;
+}
+END
+cc -g -O0 -pthread -o third third.c
+printf 'hold 1 third.c:9 1 3 100000\n' >plan
+seen=0
+"$drd" simulate --plan plan -o third.drd -- ./third 2>err || seen=$?
+[ "$seen" -eq 1 ] || [ "$seen" -eq 2 ] || wrong "the other thread saw $seen" # The line has one or two points.
+expect 0 "$drd" replay third.drd
+if command -v gdb >/dev/null; then
+    "$drd" replay third.drd --gdb --gdb-args '-batch -ex "break third.c:9" -ex "ignore 1 9" -ex "break third.c:11" -ex c -ex "p seen"' >out 2>err || true
+    says out "^.1 = $seen\$"
+fi
+
 # An update is lost inside one statement.
 cat >count.c <<'END'
 #include <pthread.h>
