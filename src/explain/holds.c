@@ -185,6 +185,9 @@ void holds_tell(struct account *a, const struct conclusion *c, const struct conc
     if (h->may_cause_timeout)
         SAY(a, "", "", "The time-out came under long holds, of up to %s. They may be its only cause.",
             text_duration(h->longest, length, sizeof length));
+    else if (h->longest > SCHEDULE_SHORT_MOST)
+        SAY(a, "", "", "The longest hold took %s. That alone can fail a test with a tight deadline.",
+            text_duration(h->longest, length, sizeof length));
 }
 
 void holds_json(const struct account_holds *h, struct json_writer *j)

@@ -114,6 +114,25 @@ static void holds_try_singly(struct shrinker *s)
     trials_run(s, trial, count);
 }
 
+/* If the failure remains with short holds, it is not a missed deadline. */
+static void holds_shorten(struct shrinker *s)
+{
+    struct trial trial = {0};
+    bool has_long = false;
+    for (size_t i = 0; i < s->best.count; i++) {
+        struct plan_step step = s->best.step[i];
+        if (is_hold(&step) && step.hold.ns > SCHEDULE_SHORT_MOST) {
+            step.hold.ns = SCHEDULE_SHORT_MOST / 4;
+            has_long = true;
+        }
+        shrinker_add(s, &trial.plan, &step);
+    }
+    if (has_long)
+        trials_run(s, &trial, 1);
+    else
+        plan_fini(&trial.plan);
+}
+
 void shrink_holds(struct shrinker *s)
 {
     s->goal = GOAL_FAILS;
@@ -122,6 +141,7 @@ void shrink_holds(struct shrinker *s)
     holds_select(s, true);
     holds_select(s, false);
     holds_try_singly(s);
+    holds_shorten(s);
 }
 
 /* ---- what another thread does meanwhile ---- */
