@@ -230,6 +230,7 @@ void gate_give_way(struct tracer *t, struct task *task)
     task->place = TASK_IN_GATE;
     task->has_arrived = false;
 
+    union cpu_registers r = {0};
     for (int stops = 0; stops < 2;) { /* at the entry of clock_gettime, and at its return */
         task_resume(t, task, PTRACE_SYSCALL);
         t->is_dead |= !task_await(task->pid, &task->status);
@@ -242,13 +243,13 @@ void gate_give_way(struct tracer *t, struct task *task)
             task->has_status = true;
             return;
         }
-        stops++;
-    }
 
-    union cpu_registers r;
-    task_get(task->pid, &r);
-    if (r.named.orig_rax == SYS_clock_gettime)
-        tracee_poke(t, r.named.rsi, &long_after, sizeof long_after);
+        task_get(task->pid, &r);
+        if (r.named.orig_rax == SYS_rt_sigreturn) /* The shim has declined. */
+            return;
+        stops += r.named.orig_rax == SYS_clock_gettime;
+    }
+    tracee_poke(t, r.named.rsi, &long_after, sizeof long_after);
 }
 
 /* Without Syscall User Dispatch the shim uses a seccomp filter, which is inherited. */

@@ -67,6 +67,10 @@ static void note(struct stream_index *x, const struct trace_event *event)
     case TRACE_SWITCH:
         *ARRAY_ADD(x->switched, x->switches) = (struct indexed_switch){event->sequence, (uint32_t)event->field[0]};
         break;
+    case TRACE_HOLD: /* The shim passes these like switches. */
+    case TRACE_RESUME:
+        *ARRAY_ADD(x->switched, x->switches) = (struct indexed_switch){event->sequence, event->thread};
+        break;
     case TRACE_END:
     case TRACE_INCOMPLETE:
         if (event->sequence < x->end)

@@ -28,9 +28,10 @@ for mode in locks turns computes spins maps forks hangs; do
     DRD_NODE=n "$drd" record -o $mode.drd -- "$node" $mode >/dev/null 2>err || true
 done
 "$drd" simulate -o simulated.drd -- env DRD_NODE=n "$node" locks >/dev/null 2>err
+DRD_NODE=n "$drd" record --chaos --seed 1 -o held.drd -- "$node" locks >/dev/null 2>err
 visit=$(address visit)
 
-for pair in locks:120 simulated:120 turns:1500 computes:120 spins:9 maps:204; do
+for pair in locks:120 simulated:120 held:120 turns:1500 computes:120 spins:9 maps:204; do
     prints "^${pair#*:} hits" hits "${pair%:*}.drd" n@1 "$visit"
 done
 prints '^120 hits' hits forks.drd "$("$drd" log forks.drd --kind clock_nanosleep | sed -n '$s/ .*//p')" "$visit"
@@ -45,6 +46,7 @@ done
 prints '^150 events' events turns.drd n@1
 prints ' events$' events spins.drd n@1
 prints '^150 events' events simulated.drd n@1
+prints '^150 events' events held.drd n@1
 prints '^1[0-9][0-9] moves back, 0 inexact' back maps.drd n@20 "$visit"
 prints '^1[0-9][0-9] moves back, 0 inexact' back turns.drd n@20 "w$(address visited)"
 leave
