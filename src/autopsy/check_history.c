@@ -14,7 +14,7 @@ static bool is_read_earlier(const struct disk *d, const struct disk *witness)
 {
     const struct listing *l = &witness->listing;
     const bool is_witness_a_copy = l->created + COPY_OVERLAP >= d->listing.written;
-    return d->is_running || (is_witness_a_copy && listing_is_copied_later(l, d->listing.written, l->written));
+    return d->is_running || (is_witness_a_copy && listing_is_copied_later(&d->listing, d->listing.written, l->written));
 }
 
 /* The last index up to which the log of `node` agrees with that of `other`. */
@@ -118,8 +118,8 @@ static void majority_check(struct autopsy *a, size_t witness)
 
     const size_t node = (size_t)__builtin_ctzll(lacking);
     finding_add(a, (struct finding){FINDING_LOST, node, lacking | NODE(witness), .first = held + 1, .last = committed},
-                "A majority held %s, because %s has committed up to there. Now %s of the %zu voters %s them. An old "
-                "copy was restored, or writes were lost. An election without %s would lose these entries.",
+                "A majority held %s, because %s has committed up to there. Now %s of the %zu voters %s that. An old "
+                "copy was restored, or writes were lost. An election without %s would lose committed data.",
                 say_indexes(a, held + 1, committed), w->name, say_nodes(a, lacking), voters,
                 say_verb(lacking, "lacks", "lack"), w->name);
     a->explained |= lacking;

@@ -271,8 +271,8 @@ bool listing_is_copied_later(const struct listing *l, int64_t earlier, int64_t l
 {
     if (earlier > l->created + COPY_OVERLAP && later - earlier < 0) /* It was changed after the copy. */
         return false;
-    /* Files that were at rest when they were copied here can only be a copy of such a copy. */
-    const bool was_at_rest = l->written + COPY_OVERLAP < l->created;
+    /* If nothing was written after the copying began, these files can only be a copy of such a copy. */
+    const bool was_at_rest = later + COPY_OVERLAP < l->created;
     return later - earlier >= -COPY_OVERLAP && later - earlier <= (was_at_rest ? RECOPY_SPREAD : COPY_SPREAD);
 }
 

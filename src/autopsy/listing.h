@@ -34,8 +34,8 @@ bool listing_find(struct listing *l, const char *path, struct drd_error *e);
 /* Lists the files as they are now. */
 void listing_fill(struct listing *l);
 bool listing_has_changed(const struct listing *l);
-/* Whether a file written at `earlier` and a file of `l` written at `later` may come from one copy of a running cluster.
- * Then they show different moments, without any fault. */
+/* Whether a file of `l` written at `earlier` and another file written at `later` may come from one copy of a running
+ * cluster. Then they show different moments, without any fault. */
 bool listing_is_copied_later(const struct listing *l, int64_t earlier, int64_t later);
 const char *listing_name(const struct listing *l, size_t file); /* relative to the given directory */
 void listing_fini(struct listing *l);

@@ -8,6 +8,7 @@
 #include "cli/cmd.h"
 #include "cli/gdb_answers.h"
 #include "cli/replay_print.h"
+#include "store/machine.h"
 #include "store/mask.h"
 #include "store/refs.h"
 #include "store/store.h"
@@ -163,6 +164,8 @@ static bool prepare(struct job *job, const char *path, const char *event, struct
     for (size_t i = 0; i < job->count; i++)
         job->total += job->wanted[i] && job->process[i].number ? job->process[i].events : 0;
     char word[PATH_MAX];
+    if (!job->total && !machine_runs(job->store, e))
+        return error_wrap(e, "%s", path);
     if (!job->total)
         return error_set(e, DRD_EXIT_NOTHING, "%s: no event of a process to replay; if its recorder was killed: drd fsck --repair %s",
                          path, text_shell_word(path, word, sizeof word));

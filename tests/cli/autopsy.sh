@@ -18,7 +18,9 @@ use() {
 replace() { rm -rf "$1" && cp -a "samples/$system/$2" "$1"; }
 
 # finds STATUS PATTERN...
+checks=0
 finds() {
+    checks=$((checks + 1))
     expect "$1" "$drd" autopsy n1 n2 n3
     shift
     for pattern; do grep -qE "$pattern" out || wrong "$system: no '$pattern'"; done
@@ -68,7 +70,7 @@ use etcd && flip_all n2/member/snap/db "value 15" && finds 1 '^DATABASES  The da
 use etcd-skipped && finds 1 '^DATABASES  The database of n1 differs from n2 and n3, although the logs agree.*"key": n1 has "old" .* n2 has "new"'
 
 use hashicorp && replace n2 old2 && finds 1 '^OLD COPY   n2 .* n1 voted for it in term 10'
-use hashicorp && replace n1 old1 && replace n3 old3 && finds 1 '^LOST       A majority held indexes .* n1 and n3 of the 3 voters lack them'
+use hashicorp && replace n1 old1 && replace n3 old3 && finds 1 '^LOST       A majority held indexes .* n1 and n3 of the 3 voters lack that'
 use hashicorp && flip_all n2/raft.db value5012 && finds 1 '^DIVERGED   The log of n2 differs from n1 and n3 at index .* in raft.db at offset'
 use hashicorp && truncate -s 12000 n2/raft.db && finds 1 '^DAMAGED    n2: raft.db is truncated at offset 12000'
 use hashicorp && flip n2/raft.db 40 && finds 1 '^DAMAGED    n2: raft.db has a checksum mismatch at offset 0'
@@ -109,6 +111,9 @@ use pysyncobj && truncate -s 9000 n2/journal && finds 1 '^DAMAGED    n2: journal
 use pysyncobj && flip n2/dump 100 && finds 1 '^DAMAGED    n2: dump has a checksum mismatch'
 use pysyncobj && flip_all n2/journal value10040 && finds 1 '^DIVERGED   The log of n2 differs from n1 and n3 .* flipped bit'
 
+# A loop repeats one check four times, and one depends on the file system. Any other that did not run had a failed setup.
+[ $checks -ge $(($(grep -o ' finds [01] ' "$here/autopsy.sh" | wc -l) + 4 - 1)) ] || wrong "only $checks checks ran"
+
 # The result is a run.
 use hashicorp && flip_all n2/raft.db value5012
 expect 1 "$drd" autopsy -o a.drd n1 n2 n3
@@ -125,6 +130,7 @@ expect 0 "$drd" report a.drd -o a.html
 grep -q 'The log of n2 differs' a.html || wrong "report"
 expect 1 "$drd" triage a.drd
 expect 0 "$drd" fsck a.drd
+refuse 125 '*made from data directories*' "$drd" replay a.drd
 refuse 128 '*cannot be redacted*' "$drd" pack --redact a.drd -o new.drd
 if /usr/bin/python3 -c 'import jsonschema' 2>/dev/null; then
     "$drd" autopsy --json n1 n2 n3 >autopsy.json || true
