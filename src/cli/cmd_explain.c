@@ -25,7 +25,7 @@
 #define TIMES_STANDARD 5
 #define WIDTH_LEAST 50 /* columns: a narrower terminal breaks lines itself */
 
-static bool no_source, no_passing, any_failure, ascii, bisect, prove_it;
+static bool no_source, no_probes, no_passing, any_failure, ascii, bisect, prove_it;
 static const char *lanes = "auto", *same;
 static int64_t times, jobs;
 static volatile int stop;
@@ -41,6 +41,7 @@ static const struct args_option rows[] = {
       "exit with 1 for any failure, including the command's, and otherwise with 0", &any_failure },
     { ARGS_FLAG, 0, "no-passing", NULL, "do not compare with the last passing run", &no_passing },
     { ARGS_FLAG, 0, "no-source", NULL, "do not replay the node to find the source line", &no_source },
+    { ARGS_FLAG, 0, "no-probes", NULL, "do not replay the nodes to complete the verdict", &no_probes },
     { ARGS_CHOICE, 0, "lanes", "auto|always|never",
       "draw the nodes beside the chain (default: auto, on terminals of 100 columns or more)", &lanes },
     { ARGS_FLAG, 0, "ascii", NULL, "draw lanes with ASCII characters", &ascii },
@@ -108,6 +109,7 @@ static bool judged_read(struct judged *j, const char *name, unsigned wanted, str
     if (!run_view_open(&j->v, name, e))
         return false;
     struct conclusion_run run = { .store = j->v.store, .process = j->v.process, .processes = j->v.count };
+    wanted |= no_probes ? 0 : CONCLUSION_PROBES;
     bool good = (!prove_it || run_view_index(&j->v, e)) && conclusion_read(&j->conclusion, &run, wanted, e);
     if (!good)
         run_view_close(&j->v);

@@ -163,7 +163,7 @@ static void add_meaning(struct log *l, const char *meaning)
 static void show_event(struct log *l, struct trace_event *e, const char *meaning)
 {
     const struct store_process *p = run_view_process(&l->view, e->process);
-    if (!p || !node_selected(p) || !kind_selected(e->code))
+    if (!p || !node_selected(p) || (!kind_selected(e->code) && (options.kinds.count || !*meaning)))
         return;
     symbols_name_callback(l->symbols, e);
     if (options.grep || !l->c->json)
@@ -260,7 +260,7 @@ static int run_log(struct cmd_context *c)
     l.line = xopen_memstream(&l.text, &l.size);
     l.width = name_width(&l.view);
     l.symbols = symbols_create(l.view.store);
-    l.facts = log_facts_create(l.view.process, l.view.count);
+    l.facts = log_facts_create(l.view.store, l.view.process, l.view.count);
     bool ok = check_filters(&l) && (options.graph ? walk_graph(&l) : walk(&l));
     fclose(l.line);
     free(l.text);

@@ -6,14 +6,16 @@
 #include <unistd.h>
 
 #include "cli/probe_print.h"
+#include "probe/probe.h"
 #include "util/alloc.h"
 #include "util/term.h"
+#include "util/textfile.h"
 
 static struct {
     struct args_list nodes;
-    const char *from, *to;
+    const char *from, *to, *file;
     int64_t limit;
-    bool csv;
+    bool csv, guess;
 } options = {.limit = 1000};
 
 static const struct args_option rows[] = {
@@ -22,6 +24,8 @@ static const struct args_option rows[] = {
     {ARGS_STRING, 0, "to", "WHEN", "stop at an event or a time", &options.to},
     {ARGS_INT, 0, "limit", "N", "print at most N rows; 0 prints all (default: 1000)", &options.limit},
     {ARGS_FLAG, 0, "csv", NULL, "print CSV", &options.csv},
+    {ARGS_STRING, 0, "file", "FILE", "read Raft facts with a probe file, and store them in the run", &options.file},
+    {ARGS_FLAG, 0, "guess", NULL, "print a guessed probe file for your own Raft in Go, and use it", &options.guess},
     {0},
 };
 
@@ -120,8 +124,42 @@ static bool print_statements(struct cmd_context *c)
     return is_done;
 }
 
+static bool facts_read(struct probe_request *r, struct drd_error *e)
+{
+    struct probe_summary s;
+    char *text = options.guess ? probe_guess(r, e) : textfile_read(options.file, DRD_EXIT_USAGE, e);
+    r->name = options.guess ? "the guess" : options.file;
+    r->text = text;
+    if (text && options.guess)
+        fputs(text, stdout);
+    const bool is_read = text && probe_apply(r, &s, e);
+    progress_finish(&bar);
+    free(text);
+    if (is_read && !s.nodes)
+        return error_set(e, DRD_EXIT_NOTHING, "%s fits the program, but no node was seen", r->name);
+    if (is_read)
+        fprintf(stderr, "drd: stored %zu facts of %zu node%s in %zu cluster%s; next: drd explain\n", s.facts, s.nodes,
+                s.nodes == 1 ? "" : "s", s.clusters, s.clusters == 1 ? "" : "s");
+    return is_read;
+}
+
+static bool file_apply(struct cmd_context *c)
+{
+    struct run_view v;
+    if (!run_view_open(&v, c->argc ? c->argv[0] : NULL, &c->error))
+        return false;
+    const bool is_read =
+        facts_read(&(struct probe_request){v.store, v.process, v.count, .progress = bar_step}, &c->error);
+    run_view_close(&v);
+    return is_read;
+}
+
 static bool usage_check(const struct cmd_context *c, struct drd_error *e)
 {
+    const bool has_row_options = options.csv || c->json || options.from || options.to || options.nodes.count;
+    if (options.file || options.guess)
+        return (!has_row_options && c->argc <= 1 && !(options.file && options.guess)) ||
+               error_set(e, DRD_EXIT_USAGE, "--%s takes only a run", options.file ? "file" : "guess");
     if (options.csv && c->json)
         return error_set(e, DRD_EXIT_USAGE, "--csv cannot be used with --json");
     if (options.limit < 0)
@@ -131,7 +169,10 @@ static bool usage_check(const struct cmd_context *c, struct drd_error *e)
 
 static int run_probe(struct cmd_context *c)
 {
-    return usage_check(c, &c->error) && print_statements(c) ? DRD_EXIT_OK : cmd_failed(c);
+    if (!usage_check(c, &c->error))
+        return cmd_failed(c);
+    const bool is_done = options.file || options.guess ? file_apply(c) : print_statements(c);
+    return is_done ? DRD_EXIT_OK : cmd_failed(c);
 }
 
 const struct drd_command cmd_probe = {

@@ -22,7 +22,7 @@ bool keep_stacks(struct store *run, struct verdict_fingerprint *fingerprint, str
 
     struct conclusion c;
     const struct conclusion_run judged = {.store = run, .process = process, .processes = count};
-    bool is_read = conclusion_read(&c, &judged, CONCLUSION_SOURCE | CONCLUSION_ACCOUNT, e);
+    bool is_read = conclusion_read(&c, &judged, CONCLUSION_PROBES | CONCLUSION_SOURCE | CONCLUSION_ACCOUNT, e);
     if (is_read) {
         *fingerprint = c.verdict.fingerprint;
         conclusion_fini(&c);

@@ -39,12 +39,13 @@ static void on_fact(void *context, const struct raft_fact *fact)
     add(f, sentence_text(&says, text, sizeof text));
 }
 
-struct log_facts *log_facts_create(const struct store_process *process, size_t count)
+struct log_facts *log_facts_create(struct store *s, const struct store_process *process, size_t count)
 {
     struct log_facts *f = xcalloc(1, sizeof *f);
     const struct walk_listener listener = {.context = f, .fact = on_fact};
     f->peers = (struct peers){.process = process, .processes = count};
     f->walk = walk_create(&listener);
+    walk_attach(f->walk, s);
     return f;
 }
 
@@ -60,7 +61,6 @@ void log_facts_destroy(struct log_facts *f)
 const char *log_facts_event(struct log_facts *f, const struct trace_event *event)
 {
     f->length = 0;
-    if (walk_wants(event->code))
-        walk_event(f->walk, event);
+    walk_step(f->walk, event);
     return f->length ? f->text : "";
 }

@@ -122,9 +122,11 @@ static void print_clusters(const struct verdict *v, const size_t *order, size_t 
         verdict_label("", style, out);
         fprintf(out, "%-9s ", verdict_status_names[cluster_status(v, order[i])]);
         print_cluster(v, order[i], out);
-        if (v->model->cluster[order[i]].named_group)
-            fprintf(out, ", group %" PRIu32, v->model->cluster[order[i]].named_group);
-        fputs(*id ? ", cluster id " : "", out);
+        const uint32_t group = v->model->cluster[order[i]].named_group;
+        if (group && !*id)
+            fprintf(out, ", group %" PRIu32, group);
+        if (*id)
+            fputs(group ? ", group " : ", cluster id ", out);
         text_plain(id, out);
         fputc('\n', out);
     }

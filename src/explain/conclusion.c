@@ -5,6 +5,7 @@
 
 #include "autopsy/report.h"
 #include "explain/ends.h"
+#include "explain/probing.h"
 #include "incident/incident.h"
 #include "simulate/simulate.h"
 #include "store/redact.h"
@@ -145,6 +146,7 @@ static bool read_all(struct conclusion *c, const struct conclusion_run *run, uns
         return autopsy_judge(c, run, e);
     if (!key_difference_find(&v->key_difference, run->store, c->model, e))
         return false;
+    probing_doubt(c, run->store);
     conclusion_judge(c, run);
     return !(wanted & CONCLUSION_INPUTS) || inputs_add(&v->cause, run->store, run->process, run->processes, e);
 }
@@ -166,6 +168,10 @@ bool conclusion_read(struct conclusion *c, const struct conclusion_run *run, uns
     if (is_held && !store_commit(s, good ? e : NULL))
         good = false;
     /* Not while the file is held: nodes are re-driven, and what they say is kept in it. */
+    if (good && (wanted & CONCLUSION_PROBES) && probing_extend(c, run)) {
+        conclusion_fini(c);
+        return conclusion_read(c, run, wanted & ~(unsigned)CONCLUSION_PROBES, e);
+    }
     good = good && hangs_conclude(c, run, wanted & CONCLUSION_SOURCE, e);
     if (good && (wanted & CONCLUSION_SOURCE))
         good = verdict_source(&c->verdict, s, e);

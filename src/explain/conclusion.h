@@ -21,6 +21,7 @@ enum conclusion_part {
     CONCLUSION_ACCOUNT = 1 << 2, /* what is told of a command that failed: verdict.account */
     CONCLUSION_PASSING = 1 << 3, /* and the latest run of the same command that passed, compared */
     CONCLUSION_UNSHOWN = 1 << 4, /* and what no page shows of it beside a violation of Raft: for JSON */
+    CONCLUSION_PROBES = 1 << 5,  /* an incomplete verdict is completed by a replay with a shipped probe file */
 };
 
 /* What is judged. All of it stays the caller's, and has to outlive the conclusion. */

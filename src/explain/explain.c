@@ -5,6 +5,8 @@
 #include <string.h>
 
 #include "autopsy/report.h"
+#include "explain/probing.h"
+#include "protocol/probed.h"
 #include "util/alloc.h"
 
 #define SHARED_TOLD 5 /* nodes of one process that are told by name */
@@ -15,7 +17,8 @@ const char *const verdict_status_names[3] = {
 static bool has_marks(const struct raft_shared *shared, uint32_t process)
 {
     for (size_t i = 0; i < shared->members; i++) {
-        if (shared->member[i].process == process && !strcmp(shared->member[i].protocol, "mark"))
+        const char *protocol = shared->member[i].protocol;
+        if (shared->member[i].process == process && (!strcmp(protocol, "mark") || !strcmp(protocol, PROBED_PROTOCOL)))
             return true;
     }
     return false;
@@ -339,6 +342,9 @@ bool verdict_order(struct verdict *v, struct store *s, struct drd_error *e)
 {
     if (!v->finding || v->model->breaks < 2)
         return true;
+    const char *protocol = v->model->cluster[v->finding->cluster].protocol;
+    if (protocol && !strcmp(protocol, PROBED_PROTOCOL)) /* Probed messages are not paired, so order alone decides. */
+        return true;
     bool *precedes = xcalloc(v->model->breaks, sizeof *precedes);
     bool good = cause_order(s, v->model, v->finding, precedes, e);
     if (good) {
@@ -352,7 +358,7 @@ bool verdict_order(struct verdict *v, struct store *s, struct drd_error *e)
 bool verdict_source(struct verdict *v, struct store *s, struct drd_error *e)
 {
     const struct raft_break *b = v->cause.rule_break;
-    if (!b || b->unrecorded)
+    if (!b || b->unrecorded || probing_source(v, s))
         return true;
     return replay_frames_acting(s, b->at.process, b->at.sequence, &v->acting, e) &&
            replay_site_of(s, b->at.process, v->acting, &v->site, e) &&

@@ -315,7 +315,9 @@ static void print_violation(const struct verdict *v, const char *run, const stru
     verdict_label("VERDICT", style, out);
     fputs(style->bad, out);
     if (v->status == VERDICT_UNKNOWN)
-        fprintf(out, "unknown; if all these nodes are one cluster: ");
+        fprintf(out, "unknown; if %s: ",
+                *v->model->cluster[v->finding->cluster].doubt || v->model->late ? "all these nodes are one cluster"
+                                                                                : "the guessed probe file is right");
     verdict_headline(v, v->finding, out);
     fprintf(out, "%s%s\n", v->finding->seen ? "" : " (inferred)", style->plain);
     verdict_cause_print(v, style, out);

@@ -235,8 +235,7 @@ static void feed_event(struct feed *f, const struct trace_event *event)
 {
     if (f->on->event)
         f->on->event(f->on->context, event);
-    if (walk_wants(event->code))
-        walk_event(f->walk, event);
+    walk_step(f->walk, event);
     if (f->on->after)
         f->on->after(f->on->context, event);
 }
@@ -255,6 +254,7 @@ bool feed_run(struct store *s, const struct run_nodes *nodes, const struct feed_
     };
     struct trace_event event;
     f.walk = walk_create(&walk);
+    walk_attach(f.walk, s);
     struct timeline *t = timeline_open(s, e);
     int more = t ? 1 : -1;
     while (more > 0 && !feed_enough(listener) && (more = timeline_next(t, &event, e)) > 0)

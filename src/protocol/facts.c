@@ -132,7 +132,7 @@ static void put_message(struct facts_writer *w, const struct raft_message *m)
         put_entry(w, &m->entry[i]);
 }
 
-bool facts_writer_add(struct facts_writer *w, const struct raft_fact *f)
+static void put_fact(struct facts_writer *w, const struct raft_fact *f)
 {
     const uint64_t number[] = {
         f->kind, f->process, f->sequence, f->thread, f->time,
@@ -153,6 +153,18 @@ bool facts_writer_add(struct facts_writer *w, const struct raft_fact *f)
         put(w, f->revision);
     if (f->message)
         put_message(w, f->message);
+}
+
+void facts_encode(const struct raft_fact *fact, struct buffer *out)
+{
+    struct facts_writer w = {0};
+    msgpack_packer_init(&w.packer, out, put_bytes);
+    put_fact(&w, fact);
+}
+
+bool facts_writer_add(struct facts_writer *w, const struct raft_fact *f)
+{
+    put_fact(w, f);
     if (w->block.length >= BLOCK)
         w->failed |= !flush(w);
     return !w->failed;
@@ -360,6 +372,11 @@ static bool walk_block(const char *data, size_t length, int version, raft_fact_f
         fn(context, &fact);
     free(c.entry);
     return ok;
+}
+
+bool facts_decode(const void *data, size_t length, int version, raft_fact_fn fn, void *context)
+{
+    return walk_block(data, length, version, fn, context);
 }
 
 static bool expand_block(sqlite3_stmt *st, int version, raft_fact_fn fn, void *context)

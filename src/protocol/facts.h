@@ -21,6 +21,11 @@ void facts_writer_destroy(struct facts_writer *w); /* accepts NULL */
 /* Hand every kept fact to `fn`. False on a damaged run, or one of another version. */
 bool facts_walk(struct store *s, raft_fact_fn fn, void *context, struct drd_error *e);
 
+/* One fact in the form of these blocks, for derived records. `version` is the FACTS_VERSION that wrote it. */
+struct buffer;
+void facts_encode(const struct raft_fact *fact, struct buffer *out);
+bool facts_decode(const void *data, size_t length, int version, raft_fact_fn fn, void *context);
+
 /* walk.c: the name of an adapter, as long as the program runs; "" if there is none of that name. */
 const char *protocol_name(const char *name);
 

@@ -6,6 +6,7 @@
 
 #include "protocol/facts.h"
 #include "protocol/map.h"
+#include "protocol/probed.h"
 #include "protocol/stored.h"
 #include "protocol/way.h"
 #include "store/redact.h"
@@ -57,6 +58,7 @@ struct file_state {
 struct walk {
     struct walk_listener on;
     struct flow *flow;
+    struct probed *probed; /* NULL: the run has no probed facts */
     void *state[ADAPTERS];
     struct map nodes;     /* process number to struct name */
     struct map clusters;  /* process number to struct name */
@@ -91,7 +93,9 @@ void walk_fact(struct walk *w, const struct protocol_adapter *a, const struct fl
     fact->sequence = at->sequence;
     fact->time = at->time;
     fact->protocol = a->name;
-    if (w->on.fact)
+    bool is_replaced = w->probed && fact->kind != RAFT_FACT_START && fact->kind != RAFT_FACT_FAULT &&
+                       probed_replaces(w->probed, at->process);
+    if (w->on.fact && !is_replaced)
         w->on.fact(w->on.context, fact);
 }
 
@@ -706,6 +710,20 @@ void walk_event(struct walk *w, const struct trace_event *event)
     flow_event(w->flow, event);
 }
 
+void walk_attach(struct walk *w, struct store *s)
+{
+    w->probed = probed_open(s);
+}
+
+bool walk_step(struct walk *w, const struct trace_event *event)
+{
+    if (w->probed && !probed_tell(w->probed, event, w->on.fact, w->on.context))
+        return false;
+    if (walk_wants(event->code))
+        walk_event(w, event);
+    return true;
+}
+
 struct walk *walk_create(const struct walk_listener *listener)
 {
     struct walk *w = xcalloc(1, sizeof *w);
@@ -735,6 +753,7 @@ void walk_destroy(struct walk *w)
     if (!w)
         return;
     flow_destroy(w->flow);
+    probed_close(w->probed);
     for (size_t i = 0; i < ADAPTERS; i++)
         if (protocol_adapters[i]->destroy)
             protocol_adapters[i]->destroy(w->state[i]);
@@ -752,6 +771,8 @@ const char *protocol_name(const char *name)
     for (size_t i = 0; i < ADAPTERS; i++)
         if (!strcmp(protocol_adapters[i]->name, name))
             return protocol_adapters[i]->name;
+    if (!strcmp(name, PROBED_PROTOCOL))
+        return PROBED_PROTOCOL;
     return strcmp(process.name, name) ? "" : process.name;
 }
 
@@ -769,9 +790,10 @@ bool protocol_walk_all(struct store *s, const struct walk_listener *listener, st
     struct walk *w = walk_create(listener);
     struct timeline *t = timeline_open(s, e);
     int more = t ? 1 : -1;
+    walk_attach(w, s);
     while (more > 0 && (more = timeline_next(t, &event, e)) > 0)
-        if (walk_wants(event.code))
-            walk_event(w, &event);
+        if (!walk_step(w, &event))
+            more = error_set(e, DRD_EXIT_FATAL, "%s: damaged: its probed facts cannot be read", store_path(s)) - 1;
     timeline_close(t);
     walk_destroy(w);
     return more == 0;

@@ -29,6 +29,10 @@ struct walk *walk_create(const struct walk_listener *listener);
 void walk_destroy(struct walk *w);
 void walk_event(struct walk *w, const struct trace_event *event);
 bool walk_wants(int32_t code);
+/* Adds the run's derived records to the walk. Every event must then go to walk_step, which reports the records that
+ * precede it and calls walk_event if that wants it. False: the records are damaged. */
+void walk_attach(struct walk *w, struct store *s);
+bool walk_step(struct walk *w, const struct trace_event *event);
 
 /* protocol_walk for one who listens to more than facts. A run without contents (drd pack --redact) has nothing else. */
 bool protocol_walk_all(struct store *s, const struct walk_listener *listener, struct drd_error *e);

@@ -12,6 +12,7 @@ static const struct raft_dialect dialects[] = {
      .acknowledges_commit = true,
      .write_truncates = true},
     {.protocol = "hashicorp", .serial_votes = true, .needs_truncate = true},
+    {.protocol = "probe", .serial_votes = true, .acknowledges_commit = true},
     {.protocol = "nuraft", .serial_votes = true, .commits_configuration = true, .custom_quorums = true},
 };
 

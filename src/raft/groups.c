@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "protocol/probed.h"
 #include "raft/model.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -149,7 +150,7 @@ static bool is_of_a_node(const struct raft_fact *fact)
 
 void raft_groups_see(struct raft_groups *g, const struct raft_fact *fact)
 {
-    if (!is_of_a_node(fact))
+    if (!is_of_a_node(fact) || fact_is_probed(fact)) /* Probes name the cluster themselves. */
         return;
     if (fact->message)
         message_see(g, fact);

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "protocol/probed.h"
 #include "raft/parts.h"
 #include "raft/rule.h"
 #include "util/alloc.h"
@@ -152,7 +153,7 @@ static struct raft_process *member_find(const struct raft_model *m, const struct
 static struct raft_process *member_of(struct raft_model *m, const struct raft_process *whole, const struct raft_fact *fact)
 {
     const bool is_shared = raft_shared_is(&m->shared, fact->process);
-    if (is_shared && (!*fact->self || raft_shared_mixed(&m->shared, fact->process))) {
+    if (is_shared && (!*fact->self || (!fact_is_probed(fact) && raft_shared_mixed(&m->shared, fact->process)))) {
         m->shared.nobodys += !says_little(fact);
         m->shared.nobodys_process = fact->process;
         return NULL;
@@ -339,7 +340,8 @@ static bool is_clients(const struct raft_fact *fact)
 static struct raft_node *node_of(struct raft_model *m, const struct raft_fact *fact)
 {
     struct raft_process *p = process_of(m, fact);
-    bool is_events = fact->kind == RAFT_FACT_TEXT || is_incident(fact); /* of the whole process */
+    bool is_birth = fact->kind == RAFT_FACT_START && fact_is_probed(fact); /* of one node, inside its process */
+    bool is_events = fact->kind == RAFT_FACT_TEXT || (is_incident(fact) && !is_birth); /* of the whole process */
     if (p && !is_events && (fact->group || raft_shared_is(&m->shared, fact->process)))
         p = member_of(m, p, fact);
     if (!p)
@@ -350,6 +352,9 @@ static struct raft_node *node_of(struct raft_model *m, const struct raft_fact *f
     if (p->node < 0)
         return NULL;
     struct raft_node *n = &m->node[p->node];
+    bool is_reborn = is_birth && (n->process != p->number ? p->incarnation <= n->incarnation : n->term || n->last);
+    if (is_reborn)
+        p->incarnation = n->incarnation + 1;
     if (p->incarnation < n->incarnation) {
         m->late++;
         return NULL;

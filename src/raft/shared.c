@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "protocol/probed.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -75,6 +76,8 @@ static void term_see(struct raft_shared *s, const struct raft_fact *fact, uint64
 
 void raft_shared_see(struct raft_shared *s, const struct raft_fact *fact)
 {
+    if (fact_is_probed(fact) && fact->kind != RAFT_FACT_NODE) /* Probes report each node, and each restart. */
+        return;
     uint64_t term = *fact->self ? own_term(fact) : 0;
     if (term)
         term_see(s, fact, term);

@@ -34,7 +34,7 @@ static const struct arrow {
     {"failure", "replay store trace"},
     {"debugger", "failure replay store trace"},
     {"incident", "failure protocol store trace"},
-    {"explain", "autopsy diff history raft protocol incident failure replay simulate store trace"},
+    {"explain", "probe autopsy diff history raft protocol incident failure replay simulate store trace"},
     {"diff", "raft protocol store trace"},
     {"triage", "autopsy explain incident failure diff history raft protocol store trace"},
     {"report", "autopsy explain incident failure diff history raft protocol store trace"},

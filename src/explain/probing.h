@@ -1,0 +1,15 @@
+/* Where a conclusion needs probes: for facts that adapters cannot see, and for the line of a decision. */
+#ifndef DRD_EXPLAIN_PROBING_H
+#define DRD_EXPLAIN_PROBING_H
+
+#include "explain/conclusion.h"
+
+/* Applies a shipped probe file if the verdict is incomplete without it. True: the run has new facts, and must be read
+ * again. Otherwise the verdict may get a gap that says why not. */
+bool probing_extend(struct conclusion *c, const struct conclusion_run *run);
+/* If the run's facts come from a guessed file, nothing in the verdict stays certain. */
+void probing_doubt(struct conclusion *c, struct store *s);
+/* Fills in the frames of the cause's decision. False if no probe file finds it. */
+bool probing_source(struct verdict *v, struct store *s);
+
+#endif

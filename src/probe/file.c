@@ -1,0 +1,265 @@
+#include "probe/file.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "probe/resolve.h"
+#include "util/alloc.h"
+
+#define COUNT(array) (sizeof(array) / sizeof *(array))
+
+#define ROW(name, least, most, in_node, in_place) {#name, least, most, in_node, in_place},
+static const struct {
+    const char *name;
+    size_t least, most;
+    bool in_node, in_place;
+} words[WORDS] = {PROBE_WORDS(ROW)};
+
+static const char *const parts[PARTS] = {"peer", "term", "index", "log_term", "commit", "success", "asked", "entries"};
+static const char *const decisions[DECISIONS] = {"vote", "lead", "commit", "log", "apply"};
+
+static const struct probe_message_kind messages[] = {
+    {"RequestVote", RAFT_REQUEST_VOTE, false, false},
+    {"RequestVoteResult", RAFT_REQUEST_VOTE_RESULT, false, false},
+    {"PreVote", RAFT_REQUEST_VOTE, true, false},
+    {"PreVoteResult", RAFT_REQUEST_VOTE_RESULT, true, false},
+    {"AppendEntries", RAFT_APPEND_ENTRIES, false, false},
+    {"AppendEntriesResult", RAFT_APPEND_ENTRIES_RESULT, false, false},
+    {"Heartbeat", RAFT_APPEND_ENTRIES, false, true},
+    {"HeartbeatResult", RAFT_OTHER, false, false},
+    {"InstallSnapshot", RAFT_INSTALL_SNAPSHOT, false, false},
+    {"InstallSnapshotResult", RAFT_INSTALL_SNAPSHOT_RESULT, false, false},
+    {"TimeoutNow", RAFT_TIMEOUT_NOW, false, false},
+};
+
+static char *name_take(const char **at)
+{
+    char *name = xstrndup(*at, expr_name_length(*at));
+    expr_word(at, name);
+    return name;
+}
+
+/* Returns the index of the word at *at, or -1. */
+static int choice_take(const char **at, const char *const *names, size_t count, const char *what, struct drd_error *e)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (expr_word(at, names[i]))
+            return (int)i;
+    }
+    char hint[200] = "";
+    char *word = name_take(at);
+    names_suggest(word, names, count, hint, sizeof hint);
+    error_set(e, DRD_EXIT_USAGE, "unknown %s '%.40s'%s", what, word, hint);
+    free(word);
+    return -1;
+}
+
+static bool has_values(const char *at)
+{
+    return *at && !expr_word(&at, "if") && !expr_word(&at, "for");
+}
+
+static bool message_parse(struct statement *s, const char **at, struct drd_error *e)
+{
+    const char *names[COUNT(messages)];
+    for (size_t i = 0; i < COUNT(messages); i++)
+        names[i] = messages[i].name;
+    const int kind = choice_take(at, names, COUNT(messages), "message", e);
+    if (kind < 0)
+        return false;
+    s->message = &messages[kind];
+    do {
+        const int part = choice_take(at, parts, PARTS, "part of a message", e);
+        if (part < 0)
+            return false;
+        if (s->value[part] || !expr_word(at, "="))
+            return error_set(e, DRD_EXIT_USAGE, "expected %s=VALUE, once", parts[part]);
+        if (!(s->value[part] = expr_parse(at, e)))
+            return false;
+    } while (expr_word(at, ","));
+    return (s->value[PART_PEER] && s->value[PART_TERM]) ||
+           error_set(e, DRD_EXIT_USAGE, "a message needs peer= and term=");
+}
+
+static bool values_parse(struct statement *s, const char **at, struct drd_error *e)
+{
+    if (s->word == WORD_send || s->word == WORD_receive)
+        return message_parse(s, at, e);
+    if (s->word == WORD_decides || s->word == WORD_watch) {
+        const int decision = choice_take(at, decisions, DECISIONS, "decision", e);
+        if (decision < 0)
+            return false;
+        s->decision = (enum decision)decision;
+    }
+    if (s->word == WORD_let && (!*(s->name = name_take(at)) || !expr_word(at, "=")))
+        return error_set(e, DRD_EXIT_USAGE, "expected let NAME = VALUE");
+    for (bool has_more = has_values(*at); has_more && s->values < PARTS; has_more = expr_word(at, ",")) {
+        if (!(s->value[s->values++] = expr_parse(at, e)))
+            return false;
+    }
+    return (s->values >= words[s->word].least && s->values <= words[s->word].most) ||
+           error_set(e, DRD_EXIT_USAGE, "%s takes %zu to %zu values", words[s->word].name, words[s->word].least,
+                     words[s->word].most);
+}
+
+static bool statement_parse(struct statement *s, const char *at, bool is_in_node, struct drd_error *e)
+{
+    const char *names[WORDS];
+    for (size_t i = 0; i < WORDS; i++)
+        names[i] = words[i].name;
+    const int word = choice_take(&at, names, WORDS, "statement", e);
+    if (word < 0)
+        return false;
+    s->word = (enum probe_word)word;
+    if (is_in_node ? !words[word].in_node : !words[word].in_place)
+        return error_set(e, DRD_EXIT_USAGE, "%s belongs under %s", names[word], is_in_node ? "a place" : "`node`");
+    if (!values_parse(s, &at, e))
+        return false;
+    if (expr_word(&at, "for")) {
+        s->element = name_take(&at);
+        if (expr_word(&at, ",")) {
+            s->key = s->element;
+            s->element = name_take(&at);
+        }
+        if (!expr_word(&at, "in"))
+            return error_set(e, DRD_EXIT_USAGE, "expected for NAME in LIST");
+        if (!(s->list = expr_parse(&at, e)))
+            return false;
+    }
+    if (expr_word(&at, "if") && !(s->condition = expr_parse(&at, e)))
+        return false;
+    return !*at || error_set(e, DRD_EXIT_USAGE, "unexpected '%.30s'", at);
+}
+
+static const char *forms_take(const char *at, char ***form, size_t *count)
+{
+    do {
+        const size_t length = place_length(at);
+        *ARRAY_ADD(*form, *count) = xstrndup(at, length);
+        at += length;
+    } while (expr_word(&at, "|"));
+    return at;
+}
+
+static bool heading_parse(struct probe_file *f, const char *at, unsigned line, struct probe_block **block,
+                          struct drd_error *e)
+{
+    static const char *const headings[] = {"guessed", "package", "node", "at", "after"};
+    enum { GUESSED, PACKAGE, NODE, AT, AFTER };
+    const bool is_optional = expr_word(&at, "optional");
+    const int heading = choice_take(&at, headings, COUNT(headings), "heading", e);
+    *block = NULL;
+    if (heading == GUESSED) {
+        f->is_guessed = true;
+    } else if (heading == PACKAGE) {
+        at = forms_take(at, &f->package, &f->packages);
+    } else if (heading == NODE && !f->node_name) {
+        f->node_name = name_take(&at);
+        f->node_type = *at ? xstrdup(at) : NULL;
+        f->node.line = line;
+        *block = &f->node;
+        return true;
+    } else if (heading >= AT) {
+        *block = ARRAY_ADD(f->place, f->places);
+        **block = (struct probe_block){.line = line, .is_after = heading == AFTER, .is_optional = is_optional};
+        at = forms_take(at, &(*block)->form, &(*block)->forms);
+        (*block)->caller = expr_word(&at, "in") ? xstrdup(at) : NULL;
+        at = (*block)->caller ? "" : at;
+    } else {
+        return heading == NODE && error_set(e, DRD_EXIT_USAGE, "a file has only one `node`");
+    }
+    return !*at || error_set(e, DRD_EXIT_USAGE, "unexpected '%.30s'", at);
+}
+
+/* Cuts the comment and the blanks at the end. */
+static void line_trim(char *line)
+{
+    size_t length = 0;
+    for (bool is_quoted = false; line[length] && (is_quoted || line[length] != '#'); length++)
+        is_quoted ^= line[length] == '"';
+    while (length && strchr(" \t\r", line[length - 1]))
+        length--;
+    line[length] = 0;
+}
+
+static bool lines_parse(struct probe_file *f, char *text, struct drd_error *e)
+{
+    struct probe_block *block = NULL;
+    unsigned number = 0;
+    for (char *line; (line = strsep(&text, "\n")) != NULL;) {
+        bool is_read = true;
+        number++;
+        line_trim(line);
+        const size_t indent = strspn(line, " \t");
+        if (indent && block) {
+            struct statement *s = ARRAY_ADD(block->statement, block->statements);
+            *s = (struct statement){.line = number};
+            is_read = statement_parse(s, line + indent, block == &f->node, e);
+        } else if (*line) {
+            is_read = heading_parse(f, line + indent, number, &block, e);
+        }
+        if (!is_read)
+            return error_wrap(e, "%s:%u", f->name, number);
+    }
+    const bool has_term = block_find(&f->node, WORD_term) || block_find(&f->node, WORD_highest_term);
+    return (block_find(&f->node, WORD_id) && has_term && f->places) ||
+           error_set(e, DRD_EXIT_USAGE, "%s: a probe file needs a `node` with `id` and `term`, and a place", f->name);
+}
+
+struct probe_file *probe_file_parse(const char *name, const char *text, struct drd_error *e)
+{
+    struct probe_file *f = xcalloc(1, sizeof *f);
+    char *copy = xstrdup(text);
+    f->name = xstrdup(name);
+    const bool is_read = lines_parse(f, copy, e);
+    free(copy);
+    if (is_read)
+        return f;
+    probe_file_free(f);
+    return NULL;
+}
+
+const struct statement *block_find(const struct probe_block *b, enum probe_word word)
+{
+    for (size_t i = 0; i < b->statements; i++) {
+        if (b->statement[i].word == word)
+            return &b->statement[i];
+    }
+    return NULL;
+}
+
+static void block_fini(struct probe_block *b)
+{
+    for (size_t i = 0; i < b->statements; i++) {
+        struct statement *s = &b->statement[i];
+        for (size_t k = 0; k < PARTS; k++)
+            expr_free(s->value[k]);
+        expr_free(s->list);
+        expr_free(s->condition);
+        free(s->name);
+        free(s->key);
+        free(s->element);
+    }
+    for (size_t i = 0; i < b->forms; i++)
+        free(b->form[i]);
+    free(b->form);
+    free(b->caller);
+    free(b->statement);
+}
+
+void probe_file_free(struct probe_file *f)
+{
+    if (!f)
+        return;
+    block_fini(&f->node);
+    for (size_t i = 0; i < f->places; i++)
+        block_fini(&f->place[i]);
+    for (size_t i = 0; i < f->packages; i++)
+        free(f->package[i]);
+    free(f->package);
+    free(f->place);
+    free(f->node_name);
+    free(f->node_type);
+    free(f->name);
+    free(f);
+}

@@ -1,0 +1,103 @@
+/* Probe files: which functions and fields of a Raft implementation show which facts. docs/probe-files.md */
+#ifndef DRD_PROBE_FILE_H
+#define DRD_PROBE_FILE_H
+
+#include "probe/expr.h"
+#include "protocol/protocol.h"
+
+/* WORD(name, least values, most values, may stand under `node`, may stand under a place) */
+#define PROBE_WORDS(WORD)                                                                                              \
+    WORD(id, 1, 1, true, false)                                                                                        \
+    WORD(group, 1, 1, true, false)                                                                                     \
+    WORD(owns, 1, 4, true, false)                                                                                      \
+    WORD(lock, 1, 1, true, false)                                                                                      \
+    WORD(term, 1, 1, true, false)                                                                                      \
+    WORD(highest_term, 1, 1, true, false)                                                                              \
+    WORD(vote, 1, 2, true, true)                                                                                       \
+    WORD(role, 1, 1, true, false)                                                                                      \
+    WORD(candidate, 1, 4, true, false)                                                                                 \
+    WORD(leader, 1, 4, true, false)                                                                                    \
+    WORD(commit, 1, 1, true, false)                                                                                    \
+    WORD(snapshot, 2, 2, true, true)                                                                                   \
+    WORD(members, 1, 2, true, false)                                                                                   \
+    WORD(since, 1, 1, true, false)                                                                                     \
+    WORD(log, 2, 2, true, false)                                                                                       \
+    WORD(entry, 3, 4, true, false)                                                                                     \
+    WORD(gone, 0, 0, true, true)                                                                                       \
+    WORD(born, 1, 1, false, true)                                                                                      \
+    WORD(of, 1, 1, false, true)                                                                                        \
+    WORD(let, 1, 1, false, true)                                                                                       \
+    WORD(sample, 0, 0, false, true)                                                                                    \
+    WORD(append, 1, 1, false, true)                                                                                    \
+    WORD(truncate, 1, 1, false, true)                                                                                  \
+    WORD(apply, 2, 2, false, true)                                                                                     \
+    WORD(send, 0, 0, false, true)                                                                                      \
+    WORD(receive, 0, 0, false, true)                                                                                   \
+    WORD(decides, 0, 2, false, true)                                                                                   \
+    WORD(watch, 1, 1, false, true)
+
+#define PROBE_WORD_NAMED(name, least, most, in_node, in_place) WORD_##name,
+enum probe_word { PROBE_WORDS(PROBE_WORD_NAMED) WORDS };
+
+/* The named values of `send` and `receive`. */
+enum probe_part {
+    PART_PEER,
+    PART_TERM,
+    PART_INDEX,
+    PART_LOG_TERM,
+    PART_COMMIT,
+    PART_SUCCESS,
+    PART_ASKED,
+    PART_ENTRIES,
+    PARTS
+};
+
+struct probe_message_kind {
+    const char *name;
+    enum raft_type type;
+    bool is_pre_vote, is_heartbeat;
+};
+
+enum decision { DECISION_VOTE, DECISION_LEAD, DECISION_COMMIT, DECISION_LOG, DECISION_APPLY, DECISIONS };
+
+struct statement {
+    enum probe_word word;
+    unsigned line;
+    struct expr *value[PARTS];
+    size_t values;
+    char *name;                               /* let */
+    const struct probe_message_kind *message; /* send, receive */
+    enum decision decision;                   /* decides, watch */
+    char *key, *element;                      /* for KEY, ELEMENT in LIST; `key` may be NULL */
+    struct expr *list, *condition;
+};
+
+struct probe_block {
+    unsigned line;
+    bool is_after, is_optional;
+    char **form; /* alternative places */
+    size_t forms;
+    char *caller; /* in CALLER; may be NULL */
+    struct statement *statement;
+    size_t statements;
+};
+
+struct probe_file {
+    char *name;
+    bool is_guessed;
+    char **package;
+    size_t packages;
+    char *node_name, *node_type; /* Without a type, the node is a global variable. */
+    struct probe_block node;
+    struct probe_block *place;
+    size_t places;
+};
+
+struct probe_file *probe_file_parse(const char *name, const char *text, struct drd_error *e);
+void probe_file_free(struct probe_file *f); /* accepts NULL */
+const struct statement *block_find(const struct probe_block *b, enum probe_word word);
+
+/* shipped.c: the files that come with DRD. NULL after the last. */
+struct probe_file *probe_file_shipped(size_t i);
+
+#endif

@@ -1,0 +1,146 @@
+/* The stack at which a node made a decision: a probe file says where to stop, and which fields to watch. The stack is
+ * kept in the run's table of frames, under a negative event number. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "probe/apply.h"
+#include "protocol/probed.h"
+#include "replay/stack.h"
+#include "store/redact.h"
+#include "util/alloc.h"
+#include "util/text.h"
+
+_Static_assert((int)PROBE_APPLIED == (int)DECISION_APPLY, "both enums have the same order");
+
+struct search {
+    const struct probe_decision *wanted;
+    const struct life *life; /* of the stack that was found */
+    struct stack *stack;
+};
+
+static void frame_add(struct stack *s, const struct go_scope *scope, const struct hit *h, uint64_t pc)
+{
+    if (s->frames == FRAMES_MAX || go_library(scope->function) == GO_CARRIES || !strncmp(scope->function, "sync", 4))
+        return;
+    struct replay_frame *f = &s->frame[s->frames++].frame;
+    *f = (struct replay_frame){.line = scope->line, .offset = pc - h->program->go->bias};
+    text_copy(scope->function, f->function, sizeof f->function);
+    text_copy(scope->file ? scope->file : "", f->file, sizeof f->file);
+    text_copy(text_base_name(h->process->exe), f->object, sizeof f->object);
+}
+
+/* A watchpoint and a return both stop after the instruction that matters. */
+static void stack_take(struct stack *s, const struct hit *h)
+{
+    const uint64_t *registers = h->machine.stop->registers.value;
+    const struct go_program *go = h->program->go;
+    struct go_place at = {registers[RIP], registers[RSP], registers[RBP], .here = h->site && !h->is_after};
+    struct go_scope scope;
+    s->frames = 0;
+    if (!go) {
+        struct replay_file *file = xmemdup(tracer_file(h->machine.tracer), sizeof *file);
+        struct replay_frame *frame = xcalloc(FRAMES_MAX, sizeof *frame);
+        memcpy(file->registers, registers, sizeof file->registers);
+        file->pid = (uint32_t)tracer_pid(h->machine.tracer);
+        replay_frames_live(file, frame, FRAMES_MAX, &s->frames, s->note);
+        for (size_t i = 0; i < s->frames; i++)
+            s->frame[i].frame = frame[i];
+        free(frame);
+        free(file);
+        return;
+    }
+    for (int depth = 0; depth < FRAMES_MAX; depth++) {
+        uint64_t pc = at.pc - !at.here;
+        for (int inlined = 0; pc && inlined < FRAMES_MAX && go_scope(go, pc, &scope); inlined++, pc = scope.caller)
+            frame_add(s, &scope, h, pc);
+        if (!go_caller(go, tracer_memory(h->machine.tracer), &at))
+            break;
+    }
+}
+
+static bool is_watched(void *context, const struct life *l)
+{
+    const struct probe_decision *d = ((const struct search *)context)->wanted;
+    return (!*d->id || text_is(d->id, l->id)) && (!*d->group_name || text_is(d->group_name, l->group_name));
+}
+
+static bool is_match(const struct probe_decision *d, const struct life *l, uint64_t value)
+{
+    switch (d->kind) {
+    case PROBE_VOTED: return value == d->value && (!*d->candidate || !*l->vote || text_is(d->candidate, l->vote));
+    case PROBE_LED: return value == d->value;
+    case PROBE_COMMITTED: return value >= d->value && value <= INT64_MAX;
+    case PROBE_APPLIED: return value + 1 == d->value;
+    default: return true;
+    }
+}
+
+/* A log changes after the message that asks for it, and before anything shows the change. For the other decisions the
+ * first match in a life is the one: a later one only repeats it. */
+static bool decided(void *context, struct life *l, enum decision kind, uint64_t value, struct hit *h)
+{
+    struct search *s = context;
+    const struct probe_decision *d = s->wanted;
+    const bool is_log = kind == DECISION_LOG;
+    const bool is_past = h->event > d->event || (is_log && d->is_request && h->event == d->event);
+    if (is_past && s->life)
+        return false;
+    if (!is_match(d, l, value) || (is_log && d->is_request && !is_past))
+        return true;
+    if (l != s->life || is_log || (kind == DECISION_VOTE && !*d->candidate && !h->site))
+        stack_take(s->stack, h);
+    s->life = l;
+    return !is_past;
+}
+
+static void replay_for(const struct probe_request *r, struct search *s)
+{
+    struct probe_file *file[FILES_MOST];
+    const struct store_process *p = store_process_find(r->process, r->processes, s->wanted->process);
+    char *text = store_fact_text(r->store, PROBE_TEXT_FACT);
+    const struct probe_request own = {r->store, p, 1, "the probe file", .text = *text ? text : NULL};
+    const struct probe_run run = {r->store, r->process, r->processes, true, r->progress};
+    enum probe_mode *mode = xcalloc(r->processes + 1, sizeof *mode);
+    bool *wanted = xcalloc(r->processes + 1, sizeof *wanted);
+    struct nodes n = {&run, file, probe_files_load(&own, file, NULL), mode, decided, is_watched, .context = s};
+    n.watched = (enum decision)s->wanted->kind;
+    char applied[64] = "";
+    store_fact(r->store, PROBED_FACT, applied, sizeof applied);
+    for (size_t i = 1; i < n.files; i++) { /* The program may have a second library that it does not use. */
+        if (text_is(file[i]->name, applied)) {
+            struct probe_file *first = file[0];
+            file[0] = file[i];
+            file[i] = first;
+        }
+    }
+    if (p && n.files && (*text || probe_has_shipped(&own, false))) {
+        wanted[p - r->process] = true;
+        mode[p - r->process] = PROBE_DECISIONS;
+        struct drd_error ignored = {0};
+        nodes_read(&n, wanted, &ignored);
+    }
+    nodes_fini(&n);
+    probe_files_free(file);
+    free(wanted);
+    free(mode);
+    free(text);
+}
+
+size_t probe_decision_frames(const struct probe_request *r, const struct probe_decision *d, struct replay_frame *out)
+{
+    struct search s = {d, .stack = xcalloc(1, sizeof *s.stack)};
+    s.stack->store = r->store;
+    s.stack->number = d->process;
+    s.stack->sequence = ~(d->event * DECISIONS + d->kind);
+    if (!kept_read(s.stack) && store_has(r->store, STORE_STREAMS)) {
+        replay_for(r, &s);
+        if (s.stack->frames)
+            kept_write(s.stack);
+    }
+    const size_t frames = s.stack->frames;
+    for (size_t i = 0; i < frames; i++)
+        out[i] = s.stack->frame[i].frame;
+    free(s.stack);
+    return frames;
+}

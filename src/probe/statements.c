@@ -1,0 +1,527 @@
+/* The statements of a probe file that report facts. A sample reports what differs from the previous sample. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "probe/nodes.h"
+#include "protocol/adapter.h"
+#include "protocol/facts.h"
+#include "util/alloc.h"
+#include "util/search.h"
+#include "util/text.h"
+
+enum { FOLLOWER, CANDIDATE, LEADER };
+
+#define LIST_MOST (1u << 20)
+#define PEERS_MOST 256
+#define UUID_LENGTH 36
+#define UUID_SHOWN 8
+
+void action_local(struct action *a, const char *name, struct value v)
+{
+    if (a->locals < sizeof a->local / sizeof *a->local)
+        a->local[a->locals++] = (struct local){name, v};
+}
+
+static bool number(struct action *a, const struct expr *x, uint64_t *out)
+{
+    *out = 0;
+    return !x || expr_number(x, a->hit->reader, &a->scope, out);
+}
+
+/* Implementations that count from 0 write -1 for "none". */
+static bool index_read(struct action *a, const struct expr *x, uint64_t *out)
+{
+    const bool is_read = number(a, x, out);
+    *out = *out > INT64_MAX ? 0 : *out;
+    return is_read;
+}
+
+/* A dry run executes the statement once, whatever its list and its condition say. */
+static bool once(struct action *a, const struct statement *s, statement_fn fn, void *context)
+{
+    uint64_t holds = 1;
+    if (s->condition && !number(a, s->condition, &holds))
+        return false;
+    return (!holds && a->hit->reader->read) || fn(a, s, context);
+}
+
+static bool loop(struct action *a, const struct statement *s, statement_fn fn, void *context)
+{
+    struct reader *r = a->hit->reader;
+    struct value list;
+    struct value_pair *pair = NULL;
+    size_t count = 1;
+    if (!expr_eval(s->list, r, &a->scope, &list) || !value_settle(r, list, &list))
+        return false;
+    const bool is_map = list.type && list.type->kind == TYPE_MAP;
+    if (r->read && (is_map ? !value_map_read(r, list, &pair, &count) : !value_length(r, list, &count)))
+        return false;
+
+    const size_t outer = a->locals;
+    for (size_t i = 0; i < count && i < LIST_MOST; i++) {
+        struct value_pair p = {value_number(r, &type_int, i), {0}};
+        if (is_map)
+            p = pair ? pair[i] : (struct value_pair){value_at(list.type->key, 0), value_at(list.type->element, 0)};
+        else if (!value_element(r, list, (int64_t)i, &p.element))
+            return false;
+        action_local(a, s->key ? s->key : "", p.key);
+        action_local(a, s->element, p.element);
+        const bool is_done = once(a, s, fn, context);
+        a->locals = outer;
+        if (!is_done)
+            return false;
+    }
+    return true;
+}
+
+bool statement_each(struct action *a, const struct statement *s, statement_fn fn, void *context)
+{
+    const bool is_done = s->list ? loop(a, s, fn, context) : once(a, s, fn, context);
+    if (!is_done && !a->line)
+        a->line = s->line;
+    return is_done;
+}
+
+bool node_each(struct action *a, enum probe_word word, statement_fn fn, void *context)
+{
+    for (size_t i = 0; i < a->file->node.statements; i++) {
+        const struct statement *s = &a->file->node.statement[i];
+        if (s->word == word && !statement_each(a, s, fn, context))
+            return false;
+    }
+    return true;
+}
+
+static bool content_read(struct action *a, const struct expr *x, const char **text, size_t *length)
+{
+    struct reader *r = a->hit->reader;
+    struct buffer printed = {0};
+    struct value v, held;
+    if (!expr_eval(x, r, &a->scope, &v))
+        return false;
+    if (v.type && v.type->kind == TYPE_INTERFACE && value_deref(r, v, &held))
+        v = held;
+    if (value_is_text(v))
+        return value_bytes(r, v, text, length);
+    value_text(r, v, LIST_MOST, &printed);
+    *length = printed.length;
+    char *copy = reader_allocate(r, *length);
+    if (*length)
+        memcpy(copy, printed.data, *length);
+    *text = copy;
+    free(printed.data);
+    return true;
+}
+
+bool action_name(struct action *a, const struct expr *x, char out[RAFT_NODE_NAME])
+{
+    const char *text;
+    size_t length;
+    if (!content_read(a, x, &text, &length))
+        return false;
+    const bool is_uuid = length == UUID_LENGTH && text[UUID_SHOWN] == '-' && text[13] == '-';
+    *out = 0;
+    if (length)
+        address_name(out, (const uint8_t *)text, is_uuid ? UUID_SHOWN : length);
+    for (char *at = out; (at = strpbrk(at, " *|")) != NULL;) /* They separate members. */
+        *at = '_';
+    return true;
+}
+
+/* ---- facts ---- */
+
+static void encode(struct action *a, struct raft_fact f)
+{
+    struct nodes *n = a->nodes;
+    const size_t at = n->encoded.length;
+    f.thread = a->hit->thread;
+    facts_encode(&f, &n->encoded);
+    *ARRAY_ADD(n->fact, n->facts) = (struct probed_fact){a->life, a->hit->event, at, n->encoded.length - at};
+}
+
+static void report(struct action *a, struct raft_fact f)
+{
+    struct life *l = a->life;
+    const bool is_jump = f.kind == RAFT_FACT_SNAPSHOT && f.index > l->applied;
+    if (!a->hit->reader->read || a->mode == PROBE_DECISIONS)
+        return;
+    if (a->mode == PROBE_APPLIES && f.kind != RAFT_FACT_APPLY && !is_jump)
+        return;
+    if (!l->is_announced && a->mode == PROBE_ALL) {
+        l->born = a->nodes->facts;
+        encode(a, (struct raft_fact){.kind = RAFT_FACT_START, .text = ""});
+        encode(a, (struct raft_fact){.kind = RAFT_FACT_NODE});
+    }
+    l->is_announced = true;
+    l->last = a->nodes->facts;
+    encode(a, f);
+}
+
+static void peer_add(struct life *l, const char *id)
+{
+    for (size_t i = 0; i < l->peers; i++) {
+        if (text_is(l->peer[i], id))
+            return;
+    }
+    if (l->peers < PEERS_MOST)
+        text_copy(id, *ARRAY_ADD(l->peer, l->peers), RAFT_NODE_NAME);
+}
+
+static void vote_report(struct action *a, const char *candidate, uint64_t term)
+{
+    struct life *l = a->life;
+    struct raft_fact f = {.kind = RAFT_FACT_VOTE, .term = term};
+    if (!term || !*candidate || (term == l->vote_term && text_is(l->vote, candidate)))
+        return;
+    text_copy(candidate, l->vote, sizeof l->vote);
+    text_copy(candidate, f.peer, sizeof f.peer);
+    l->vote_term = term;
+    l->stood = text_is(candidate, l->id) ? term : l->stood;
+    l->first_vote = l->first_vote ? l->first_vote : a->nodes->facts + 1;
+    report(a, f);
+}
+
+static size_t log_place(const struct life *l, uint64_t index)
+{
+    return COUNT_BEFORE(i, l->entries, l->log[i].index < index);
+}
+
+static void truncate_report(struct action *a, uint64_t last)
+{
+    struct life *l = a->life;
+    const size_t kept = log_place(l, last + 1);
+    if (kept < l->entries)
+        report(a, (struct raft_fact){.kind = RAFT_FACT_TRUNCATE, .index = last});
+    l->entries = kept;
+}
+
+static void snapshot_report(struct action *a, uint64_t index, uint64_t term)
+{
+    struct life *l = a->life;
+    const size_t at = log_place(l, index);
+    if (index <= l->snapshot || !term)
+        return;
+    l->snapshot = index;
+    if (at == l->entries || l->log[at].index != index || l->log[at].term != term)
+        l->entries = 0;
+    report(a, (struct raft_fact){.kind = RAFT_FACT_SNAPSHOT,
+                                 .index = index,
+                                 .term = term,
+                                 .entry = {.index = index, .term = term, .type = '?'}});
+}
+
+static bool entry_fill(struct action *a, const struct statement *s, void *context)
+{
+    struct raft_entry *e = context;
+    const char *text;
+    size_t length;
+    uint64_t is_membership;
+    if (!index_read(a, s->value[0], &e->index) || !index_read(a, s->value[1], &e->term) ||
+        !content_read(a, s->value[2], &text, &length) || !number(a, s->value[3], &is_membership))
+        return false;
+    const char type = length ? 'c' : 'n';
+    entry_content(e, is_membership ? 'm' : type, text, length);
+    if (is_membership || !length)
+        text_copy(is_membership ? "configuration" : "no-op", e->text, sizeof e->text);
+    if (is_membership && e->term == 1) /* Each server makes the first configuration by itself. */
+        e->digest = 0;
+    return true;
+}
+
+static bool entry_read(struct action *a, struct value element, uint64_t index, struct raft_entry *e)
+{
+    const size_t outer = a->locals;
+    *e = (struct raft_entry){0};
+    action_local(a, "e", element);
+    action_local(a, "i", value_number(a->hit->reader, &type_int, index));
+    const bool is_read = node_each(a, WORD_entry, entry_fill, e);
+    a->locals = outer;
+    return is_read;
+}
+
+static void append_report(struct action *a, const struct raft_entry *e)
+{
+    struct life *l = a->life;
+    const size_t at = log_place(l, e->index);
+    const bool is_held = at < l->entries && l->log[at].index == e->index;
+    if (!e->term || e->index <= l->snapshot ||
+        (is_held && l->log[at].term == e->term && l->log[at].digest == e->digest))
+        return;
+    truncate_report(a, e->index - 1);
+    ARRAY_GROW(l->log, l->entries + 1, l->room);
+    l->log[l->entries++] = (struct known_entry){e->index, e->term, e->digest};
+    report(a, (struct raft_fact){.kind = RAFT_FACT_APPEND, .index = e->index, .term = e->term, .entry = *e});
+}
+
+/* The value is a list of entries, one entry, or nil. */
+static bool entries_read(struct action *a, const struct expr *x, struct raft_entry **entry, size_t *count)
+{
+    struct reader *r = a->hit->reader;
+    struct value list, element;
+    *count = 0;
+    if (!x || !expr_eval(x, r, &a->scope, &list))
+        return !x;
+    if (!list.type || list.type == &type_int)
+        return true;
+    const bool is_list = list.type->kind == TYPE_SEQUENCE || list.type->kind == TYPE_ARRAY;
+    *count = 1;
+    if (is_list && r->read && !value_length(r, list, count))
+        return false;
+    if (*count > LIST_MOST)
+        return reader_fails(r, PROBLEM_UNREADABLE, NULL);
+    *entry = reader_allocate(r, *count * sizeof **entry);
+    for (size_t i = 0; i < *count; i++) {
+        element = list;
+        if ((is_list && !value_element(r, list, (int64_t)i, &element)) || !entry_read(a, element, 0, *entry + i))
+            return false;
+    }
+    return true;
+}
+
+static bool message_report(struct action *a, const struct statement *s)
+{
+    const bool is_sent = s->word == WORD_send;
+    struct raft_message m = {.type = s->message->type, .pre_vote = s->message->is_pre_vote};
+    struct raft_entry *entry = NULL;
+    uint64_t part[PARTS];
+    for (size_t i = PART_TERM; i < PART_ENTRIES; i++) {
+        if (!index_read(a, s->value[i], &part[i]))
+            return false;
+    }
+    char *peer = is_sent ? m.to : m.from;
+    if (!action_name(a, s->value[PART_PEER], peer) || !entries_read(a, s->value[PART_ENTRIES], &entry, &m.entries))
+        return false;
+
+    const bool is_result = m.type == RAFT_APPEND_ENTRIES_RESULT || m.type == RAFT_INSTALL_SNAPSHOT_RESULT;
+    text_copy(a->life->id, is_sent ? m.from : m.to, RAFT_NODE_NAME);
+    text_copy(s->message->name, m.name, sizeof m.name);
+    *(is_result ? &m.match : &m.prev_index) = part[PART_INDEX];
+    m.commit_only = s->message->is_heartbeat;
+    m.term = part[PART_TERM];
+    m.prev_term = part[PART_LOG_TERM];
+    m.commit = part[PART_COMMIT];
+    m.success = part[PART_SUCCESS];
+    m.asked = part[PART_ASKED];
+    m.entry = entry;
+    peer_add(a->life, peer);
+    report(a, (struct raft_fact){.kind = is_sent ? RAFT_FACT_SENT : RAFT_FACT_RECEIVED, .term = m.term, .message = &m});
+    return true;
+}
+
+bool action_report(struct action *a, const struct statement *s, void *context)
+{
+    char candidate[RAFT_NODE_NAME];
+    struct raft_entry *entry;
+    uint64_t first = 0, second = a->life->term;
+    size_t count;
+    (void)context;
+    if (s->message)
+        return message_report(a, s);
+    if (s->word == WORD_append) {
+        const bool is_read = entries_read(a, s->value[0], &entry, &count);
+        for (size_t i = 0; is_read && i < count; i++)
+            append_report(a, &entry[i]);
+        return is_read;
+    }
+    if (s->word == WORD_vote ? !action_name(a, s->value[0], candidate) : !index_read(a, s->value[0], &first))
+        return false;
+    if (s->value[1] && !index_read(a, s->value[1], &second))
+        return false;
+
+    if (s->word == WORD_vote)
+        vote_report(a, candidate, second);
+    if (s->word == WORD_truncate)
+        truncate_report(a, first);
+    if (s->word == WORD_snapshot)
+        snapshot_report(a, first, second);
+    if (s->word == WORD_apply) {
+        report(a, (struct raft_fact){.kind = RAFT_FACT_APPLY,
+                                     .index = first,
+                                     .term = second,
+                                     .entry = {.index = first, .term = second, .type = '?'}});
+        a->life->applied = first;
+    }
+    return true;
+}
+
+/* ---- samples ---- */
+
+struct sample {
+    uint64_t term, commit, since, vote_term, entries;
+    char vote[RAFT_NODE_NAME], role_text[RAFT_NODE_NAME];
+    int role;
+    bool is_gone;
+    char (*member)[RAFT_NODE_NAME + 1];
+    size_t members;
+};
+
+static bool sample_fill(struct action *a, const struct statement *s, void *context)
+{
+    struct sample *now = context;
+    char name[RAFT_NODE_NAME];
+    uint64_t votes = 1;
+    switch (s->word) {
+    case WORD_gone: now->is_gone = true; return true;
+    case WORD_term:
+    case WORD_highest_term: return index_read(a, s->value[0], &now->term);
+    case WORD_commit: return number(a, s->value[0], &now->commit);
+    case WORD_since: return index_read(a, s->value[0], &now->since);
+    case WORD_vote: return action_name(a, s->value[0], now->vote) && index_read(a, s->value[1], &now->vote_term);
+    case WORD_role: return action_name(a, s->value[0], now->role_text);
+    case WORD_members:
+        if (!action_name(a, s->value[0], name) || (s->value[1] && !number(a, s->value[1], &votes)))
+            return false;
+        snprintf(*ARRAY_ADD(now->member, now->members), sizeof *now->member, "%s%s", name, votes ? "" : "*");
+        peer_add(a->life, name);
+        return true;
+    default:
+        for (size_t i = 0; i < s->values; i++) {
+            if (!action_name(a, s->value[i], name))
+                return false;
+            if (text_is(name, now->role_text))
+                now->role = s->word == WORD_leader ? LEADER : CANDIDATE;
+        }
+        return true;
+    }
+}
+
+static const struct life *neighbour(const struct action *a, const char *id)
+{
+    for (size_t i = a->nodes->lives; i-- > 0;) {
+        const struct life *other = a->nodes->life[i];
+        if (other->process == a->life->process && text_is(other->id, id) &&
+            text_is(other->group_name, a->life->group_name))
+            return other;
+    }
+    return NULL;
+}
+
+/* A field without a term of its own may still hold the vote of an earlier term, or may be set to the leader. */
+static bool is_vote(const struct action *a, const struct sample *now)
+{
+    const struct life *l = a->life, *candidate = neighbour(a, now->vote);
+    const bool is_unchanged = text_is(l->vote, now->vote);
+    if (candidate == l)
+        return !is_unchanged || now->role != FOLLOWER || !*now->role_text;
+    if (candidate && candidate->led == now->term)
+        return false;
+    return !is_unchanged || (candidate && candidate->stood == now->term && l->term < now->term);
+}
+
+/* A leader may adopt a higher term a moment before it steps down. It does not lead that term. */
+static void role_report(struct action *a, const struct sample *now, bool has_new_term)
+{
+    struct life *l = a->life;
+    const bool is_stale_leader = now->role == LEADER && l->had_leader_value && l->led != now->term;
+    const bool is_stale = is_stale_leader || now->role == CANDIDATE;
+    const int role = is_stale && l->stood != now->term ? FOLLOWER : now->role;
+    l->had_leader_value = now->role == LEADER;
+    if (!now->term || (role == l->role && !has_new_term))
+        return;
+    l->role = role;
+    l->led = role == LEADER ? now->term : l->led;
+    report(a, (struct raft_fact){.kind = RAFT_FACT_ROLE, .term = now->term, .role = role});
+}
+
+static int by_name(const void *a, const void *b)
+{
+    return strcmp(a, b);
+}
+
+static void members_report(struct action *a, struct sample *now)
+{
+    struct life *l = a->life;
+    char *text = xmalloc(now->members * (sizeof *now->member + 1)), *end = text;
+    qsort(now->member, now->members, sizeof *now->member, by_name);
+    for (size_t i = 0; i < now->members; i++)
+        end += sprintf(end, "%s%s", i ? " " : "", now->member[i]);
+    if (!l->members || strcmp(l->members, text) != 0 || now->since != l->since)
+        report(a, (struct raft_fact){.kind = RAFT_FACT_CONFIGURATION, .index = now->since, .text = text});
+    free(l->members);
+    l->members = text;
+    l->since = now->since;
+}
+
+/* Reads the list in one piece, and looks only at the elements from the first one whose bytes differ. */
+static bool log_sample(struct action *a, const struct statement *s, void *context)
+{
+    struct life *l = a->life;
+    struct reader *r = a->hit->reader;
+    struct value list, element = {0};
+    struct raft_entry entry;
+    uint64_t first, count;
+    if (!expr_eval(s->value[0], r, &a->scope, &list) || !value_length(r, list, &count) ||
+        !index_read(a, s->value[1], &first) || ((count || !r->read) && !value_element(r, list, 0, &element)))
+        return false;
+    if (!r->read)
+        return entry_read(a, element, 0, &entry);
+    const size_t size = count ? element.type->size : 1;
+    uint8_t *raw = count <= LIST_MOST ? reader_allocate(r, count * size) : NULL;
+    if (!raw || !reader_read(r, element.address, raw, count * size))
+        return reader_fails(r, PROBLEM_UNREADABLE, NULL);
+
+    size_t same = 0;
+    while (first == l->raw_first && same < count && (same + 1) * size <= l->raw_log.length &&
+           !memcmp(raw + same * size, l->raw_log.data + same * size, size))
+        same++;
+    for (size_t i = same; i < count; i++) {
+        if (!entry_read(a, value_at(element.type, element.address + i * size), first + i, &entry))
+            return false;
+        append_report(a, &entry);
+    }
+    if (first + count > l->snapshot)
+        truncate_report(a, first + count - 1);
+    ((struct sample *)context)->entries = count;
+    l->raw_first = first;
+    l->raw_log.length = 0;
+    if (count)
+        buffer_add(&l->raw_log, raw, count * size);
+    return true;
+}
+
+/* In the order in which the changes can have happened. */
+static bool changes_report(struct action *a, struct sample *now)
+{
+    struct life *l = a->life;
+    if (block_find(&a->file->node, WORD_highest_term) && now->term < l->term)
+        now->term = l->term;
+    const bool has_new_term = now->term != l->term;
+    const bool has_vote = *now->vote && (now->vote_term || is_vote(a, now));
+    l->first_term = l->first_term ? l->first_term : now->term + 1;
+    l->term = now->term;
+    if (has_new_term)
+        report(a, (struct raft_fact){.kind = RAFT_FACT_TERM, .term = now->term});
+    if (!l->is_announced && a->mode == PROBE_ALL)
+        report(a, (struct raft_fact){.kind = RAFT_FACT_TERM, .term = 0});
+    if (has_vote)
+        vote_report(a, now->vote, now->vote_term ? now->vote_term : now->term);
+    else if (!*now->vote && block_find(&a->file->node, WORD_vote))
+        *l->vote = 0;
+    role_report(a, now, has_new_term);
+    if (!node_each(a, WORD_snapshot, action_report, NULL) || !node_each(a, WORD_log, log_sample, now))
+        return false;
+    if (now->members)
+        members_report(a, now);
+    if (now->commit != l->commit && now->commit <= INT64_MAX)
+        report(a, (struct raft_fact){.kind = RAFT_FACT_COMMIT, .index = now->commit});
+    l->commit = now->commit <= INT64_MAX ? now->commit : 0;
+    if (a->nodes->sampled && a->hit->reader->read)
+        a->nodes->sampled(a->nodes->context, l, now->role_text, now->vote, (int64_t)now->commit, now->entries);
+    return true;
+}
+
+bool action_sample(struct action *a)
+{
+    static const enum probe_word order[] = {WORD_gone,      WORD_term,   WORD_highest_term, WORD_vote,  WORD_role,
+                                            WORD_candidate, WORD_leader, WORD_commit,       WORD_since, WORD_members};
+    struct sample now = {0};
+    bool is_read = true;
+    for (size_t i = 0; is_read && i < sizeof order / sizeof *order; i++)
+        is_read = node_each(a, order[i], sample_fill, &now);
+    a->life->is_gone = now.is_gone && a->hit->reader->read;
+    is_read = is_read && (a->life->is_gone || changes_report(a, &now));
+    free(now.member);
+    return is_read;
+}

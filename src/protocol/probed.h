@@ -1,0 +1,35 @@
+/* Facts that probes read in a replay, as a walk gets them from the run's derived records.
+ *
+ * Where an adapter reads a node's messages, probes only add what no message shows, under the name "mark". Otherwise
+ * they replace all that adapters see of the process, under the name "probe". So the two never disagree about an entry
+ * or about the identity of a node. */
+#ifndef DRD_PROTOCOL_PROBED_H
+#define DRD_PROTOCOL_PROBED_H
+
+#include <string.h>
+
+#include "protocol/protocol.h"
+
+#define PROBED_PROTOCOL "probe"
+#define PROBED_FACT "probes"      /* of the run: the names of the files that were applied */
+#define PROBED_GUESSED "guessed " /* begins that fact if nobody has checked the file */
+
+/* The channel of a record. A fact's `position` is the version of its encoding. */
+enum probed_channel {
+    PROBED_STATED,
+    PROBED_REPLACES, /* has no data: adapters are ignored for this process */
+};
+
+static inline bool fact_is_probed(const struct raft_fact *f)
+{
+    return f->protocol && *f->protocol == *PROBED_PROTOCOL && !strcmp(f->protocol, PROBED_PROTOCOL);
+}
+
+struct probed;
+struct probed *probed_open(struct store *s); /* NULL if the run has no such facts */
+void probed_close(struct probed *p);         /* accepts NULL */
+/* Reports the facts that precede this event. False if they are damaged. */
+bool probed_tell(struct probed *p, const struct trace_event *event, raft_fact_fn fn, void *context);
+bool probed_replaces(const struct probed *p, uint32_t process);
+
+#endif

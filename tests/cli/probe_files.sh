@@ -1,0 +1,63 @@
+#!/bin/sh
+# Probe files: a Raft without marks is guessed, checked, and its deciding line is found. Shipped files apply by themselves.
+sources=$(cd "$(dirname "$0")/../nodes/probed" && pwd)
+[ "$(uname -m)" = x86_64 ] && command -v go >/dev/null || exit 77
+GOCACHE=$(go env GOCACHE)
+export GOCACHE
+. "$(dirname "$0")/lib.sh"
+
+# says STATUS RUN FILTER WANTED
+says() {
+    expect "$1" "$drd" explain --json --no-passing "$2"
+    got=$(jq -r "[$3] | map(tostring) | join(\" \")" out)
+    [ "$got" = "$4" ] || wrong "$2: $got; wanted $4"
+}
+cause='.verdict.status, .cause.class, .cause.certainty, .cause.frames[0].function, .cause.frames[0].line'
+vote="main.(*Raft).RequestVote $(grep -n '// VOTE' "$sources/lab.go" | cut -d : -f 1)"
+
+go build -ldflags='-s -w' -o lab "$sources/lab.go"
+expect 0 "$drd" record -o good.drd -- ./lab
+expect 0 "$drd" record -o bad.drd -- env BUG=vote ./lab
+expect 2 "$drd" explain good.drd
+grep -q 'drd probe --guess' out || wrong "no hint at --guess"
+
+expect 0 "$drd" probe --guess good.drd
+sed '/^guessed$/d' out >lab.probes
+grep -q '^ *leader  *3$' lab.probes || wrong "the leader's role was not learned"
+says 0 good.drd '.verdict.status, .cause.class, (.clusters | map(.nodes | length))' 'none null [3,3]'
+expect 0 "$drd" probe --guess bad.drd
+says 2 bad.drd "$cause" "unknown T01 likely $vote"
+expect 0 "$drd" probe --file lab.probes bad.drd
+says 1 bad.drd "$cause" "violated T01 known $vote"
+expect 0 "$drd" log good.drd
+grep -q 'commit' out || wrong "drd log shows no probed fact"
+
+# The facts and the line are in the run, and a redacted run has no derived records.
+rm lab
+expect 0 "$drd" pack --redact -o redacted.drd bad.drd
+says 1 redacted.drd "$cause" "violated T01 known $vote"
+expect 0 "$drd" sql redacted.drd "SELECT 'tables', count(*) FROM sqlite_schema WHERE name = 'derived'"
+grep -q '^ *tables  *0' out || wrong "derived records in a redacted run"
+
+# A file applies wholly or not at all.
+sed 's/n.commitIndex/n.commitIdx/' lab.probes >wrong.probes
+refuse 125 '*wrong.probes:* does not fit: main.Raft has no field commitIdx; did you mean commitIndex?' \
+    "$drd" probe --file wrong.probes bad.drd
+{ cat lab.probes && echo 'at (*Raft).missing(n *Raft)'; } >wrong.probes
+refuse 125 '*does not fit: the program has no*' "$drd" probe --file wrong.probes bad.drd
+sed 's/^    commit /    comit /' lab.probes >wrong.probes
+refuse 129 "*wrong.probes:*: unknown statement 'comit'; did you mean commit?" "$drd" probe --file wrong.probes bad.drd
+says 1 bad.drd .verdict.status violated
+
+if [ -d /usr/share/gocode/src/github.com/hashicorp/raft ] && [ -d /usr/share/gocode/src/go.etcd.io/etcd ]; then
+    GO111MODULE=off GOPATH=/usr/share/gocode CGO_ENABLED=0 GOFLAGS='' go build -ldflags='-s -w' -o library "$sources/library.go"
+    for scene in hashicorp etcd forgets; do
+        expect 0 "$drd" simulate -o $scene.drd -- ./library $scene
+    done
+    expect 2 "$drd" explain --no-probes hashicorp.drd
+    says 0 hashicorp.drd '.verdict.status, .cause.class, .checked.nodes, .checked.applies > 9' 'none null 3 true'
+    says 0 etcd.drd '.verdict.status, .cause.class, .checked.nodes, .checked.messages > 9' 'none null 3 true'
+    says 1 forgets.drd '.verdict.status, .cause.class, .cause.node, .cause.frames[0].function' \
+        'violated T15 library#1/2 go.etcd.io/etcd/raft.(*raft).Step'
+fi
+leave

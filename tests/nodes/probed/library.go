@@ -1,0 +1,96 @@
+// Three nodes of hashicorp/raft or of etcd's library in one process, which talk without a system call.
+package main
+
+import (
+	"fmt"
+	"io"
+	"log"
+	"os"
+	"time"
+
+	hashicorp "github.com/hashicorp/raft"
+	etcd "go.etcd.io/etcd/raft"
+	"go.etcd.io/etcd/raft/raftpb"
+)
+
+func runHashicorp() {
+	var members hashicorp.Configuration
+	var transports []*hashicorp.InmemTransport
+	var nodes []*hashicorp.Raft
+	for _, name := range []string{"a", "b", "c"} {
+		address, t := hashicorp.NewInmemTransport(hashicorp.ServerAddress(name))
+		members.Servers = append(members.Servers, hashicorp.Server{ID: hashicorp.ServerID(name), Address: address})
+		for _, other := range transports {
+			t.Connect(other.LocalAddr(), other)
+			other.Connect(address, t)
+		}
+		transports = append(transports, t)
+	}
+	for i, t := range transports {
+		c := hashicorp.DefaultConfig()
+		c.LocalID, c.LogOutput = members.Servers[i].ID, io.Discard
+		store, snapshots := hashicorp.NewInmemStore(), hashicorp.NewInmemSnapshotStore()
+		hashicorp.BootstrapCluster(c, store, store, snapshots, t, members)
+		node, _ := hashicorp.NewRaft(c, &hashicorp.MockFSM{}, store, store, snapshots, t)
+		nodes = append(nodes, node)
+	}
+	for done := 0; done < 3; time.Sleep(200 * time.Millisecond) {
+		for _, node := range nodes {
+			if node.Apply([]byte(fmt.Sprint("x=", done)), time.Second).Error() == nil {
+				done++
+			}
+		}
+	}
+}
+
+// With `forgets`, node 2 is restarted without its vote, and then votes for node 3 as well.
+func runEtcd(forgets bool) {
+	var nodes [4]*etcd.RawNode
+	var disks [4]*etcd.MemoryStorage
+	start := func(id uint64) {
+		nodes[id], _ = etcd.NewRawNode(&etcd.Config{ID: id, ElectionTick: 10, HeartbeatTick: 1, Storage: disks[id],
+			MaxInflightMsgs: 4, Logger: &etcd.DefaultLogger{Logger: log.New(io.Discard, "", 0)}})
+	}
+	deliver := func(cut uint64, allowed func(raftpb.Message) bool) {
+		for round := 0; round < 30; round++ {
+			id := round%3 + 1
+			ready := nodes[id].Ready()
+			if !etcd.IsEmptyHardState(ready.HardState) {
+				disks[id].SetHardState(ready.HardState)
+			}
+			disks[id].Append(ready.Entries)
+			nodes[id].Advance(ready)
+			for _, m := range ready.Messages {
+				if m.To != cut && m.From != cut && allowed(m) {
+					nodes[m.To].Step(m)
+				}
+			}
+		}
+	}
+	votes := func(m raftpb.Message) bool { return m.Type != raftpb.MsgApp }
+	for id := uint64(1); id <= 3; id++ {
+		disks[id] = etcd.NewMemoryStorage()
+		disks[id].ApplySnapshot(raftpb.Snapshot{Metadata: raftpb.SnapshotMetadata{Index: 1, Term: 1,
+			ConfState: raftpb.ConfState{Voters: []uint64{1, 2, 3}}}})
+		disks[id].SetHardState(raftpb.HardState{Term: 1, Commit: 1})
+		start(id)
+	}
+	nodes[1].Campaign()
+	deliver(3, votes)
+	if forgets {
+		disks[2].SetHardState(raftpb.HardState{Term: 2, Commit: 1})
+	}
+	start(2)
+	nodes[3].Campaign()
+	deliver(1, votes)
+	nodes[1].Tick()
+	deliver(0, func(raftpb.Message) bool { return true })
+}
+
+func main() {
+	if os.Args[1] == "hashicorp" {
+		runHashicorp()
+	} else {
+		runEtcd(os.Args[1] == "forgets")
+	}
+}
