@@ -51,7 +51,7 @@ bool probing_extend(struct conclusion *c, const struct conclusion_run *run)
     struct probe_request r = {run->store, run->process, run->processes, .progress = bar_step};
     const bool is_unseen = !m->messages && !has_led(m);
     const bool is_blind = v->status == VERDICT_UNKNOWN && (is_unseen || m->shared.processes);
-    const bool lacks_applies = conclusion_is_red(c) && !v->evidence.applies && !v->cause.rule_break && !v->stalls;
+    const bool lacks_applies = conclusion_is_red(c) && !v->evidence.applies && !v->cause.rule_break;
     if (v->finding || (!is_blind && !lacks_applies) || !store_has(run->store, STORE_STREAMS) ||
         store_fact(run->store, PROBED_FACT, NULL, 0))
         return false;

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "explain/explain.h"
+#include "protocol/probed.h"
 #include "raft/rule.h"
 #include "util/text.h"
 
@@ -168,7 +169,9 @@ static bool leader_is_known(const struct raft_model *m)
 
 void verdict_unread(struct verdict *v, const struct protocol_unread *u)
 {
-    struct unread_sum sum = u->understood ? (struct unread_sum){0} : sum_of(v, u);
+    const char *protocol = v->model->clusters ? v->model->cluster[0].protocol : NULL;
+    const bool is_probed = protocol && !strcmp(protocol, PROBED_PROTOCOL);
+    struct unread_sum sum = u->understood || is_probed ? (struct unread_sum){0} : sum_of(v, u);
     char count[TEXT_MAX];
     rest_told(v, u);
     if (!sum.messages)

@@ -19,7 +19,7 @@
     WORD(leader, 1, 4, true, false)                                                                                    \
     WORD(commit, 1, 1, true, false)                                                                                    \
     WORD(snapshot, 2, 2, true, true)                                                                                   \
-    WORD(members, 1, 2, true, false)                                                                                   \
+    WORD(members, 1, 3, true, false)                                                                                   \
     WORD(since, 1, 1, true, false)                                                                                     \
     WORD(log, 2, 2, true, false)                                                                                       \
     WORD(entry, 3, 4, true, false)                                                                                     \

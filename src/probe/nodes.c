@@ -200,15 +200,6 @@ static bool execute(struct action *a, const struct statement *s, void *context)
     }
 }
 
-static bool has_messages(const struct probe_file *f)
-{
-    for (size_t i = 0; i < f->places; i++) {
-        if (block_find(&f->place[i], WORD_send) || block_find(&f->place[i], WORD_receive))
-            return true;
-    }
-    return false;
-}
-
 static bool is_active(const struct nodes *n, enum probe_mode mode, const struct statement *s)
 {
     if (s->word == WORD_decides || s->word == WORD_watch)
@@ -216,7 +207,7 @@ static bool is_active(const struct nodes *n, enum probe_mode mode, const struct 
     if (s->word == WORD_born || s->word == WORD_gone)
         return true;
     if (s->word == WORD_let)
-        return mode == PROBE_DECISIONS || (mode == PROBE_ALL && has_messages(n->now->file));
+        return mode != PROBE_APPLIES;
     return mode == PROBE_ALL || (mode == PROBE_APPLIES && s->word == WORD_apply);
 }
 

@@ -19,7 +19,7 @@ struct life {
     bool is_announced, is_gone;
 
     /* What was reported last. */
-    uint64_t term, commit, snapshot, applied, vote_term, stood, led, since;
+    uint64_t term, commit, snapshot, applied, vote_term, stood, led;
     char vote[RAFT_NODE_NAME];
     int role;
     bool had_leader_value;

@@ -1,7 +1,7 @@
 /* The probe files in shipped/ are part of the program. */
 #include "probe/file.h"
 
-#define SHIPPED(FILE) FILE(hashicorp) FILE(etcd)
+#define SHIPPED(FILE) FILE(hashicorp) FILE(etcd) FILE(nats)
 
 #define INCLUDED(name)                                                                                                 \
     __asm__(".pushsection .rodata\nshipped_" #name ": .incbin \"probe/shipped/" #name ".probes\"\n"                    \

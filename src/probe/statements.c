@@ -105,6 +105,10 @@ static bool content_read(struct action *a, const struct expr *x, const char **te
         v = held;
     if (value_is_text(v))
         return value_bytes(r, v, text, length);
+    uint64_t wrapped;
+    bool is_signed;
+    if (v.type && !strncmp(v.type->name, "atomic.", 7) && value_integer(r, v, &wrapped, &is_signed))
+        v = value_number(r, &type_int, wrapped);
     value_text(r, v, LIST_MOST, &printed);
     *length = printed.length;
     char *copy = reader_allocate(r, *length);
@@ -353,7 +357,8 @@ struct sample {
     char vote[RAFT_NODE_NAME], role_text[RAFT_NODE_NAME];
     int role;
     bool is_gone;
-    char (*member)[RAFT_NODE_NAME + 1];
+    char (
+        *member)[RAFT_NODE_NAME + 2]; /* each after a digit, which sorts the old half of a joint configuration first */
     size_t members;
 };
 
@@ -361,7 +366,7 @@ static bool sample_fill(struct action *a, const struct statement *s, void *conte
 {
     struct sample *now = context;
     char name[RAFT_NODE_NAME];
-    uint64_t votes = 1;
+    uint64_t votes = 1, is_old;
     switch (s->word) {
     case WORD_gone: now->is_gone = true; return true;
     case WORD_term:
@@ -373,7 +378,9 @@ static bool sample_fill(struct action *a, const struct statement *s, void *conte
     case WORD_members:
         if (!action_name(a, s->value[0], name) || (s->value[1] && !number(a, s->value[1], &votes)))
             return false;
-        snprintf(*ARRAY_ADD(now->member, now->members), sizeof *now->member, "%s%s", name, votes ? "" : "*");
+        if (!number(a, s->value[2], &is_old))
+            return false;
+        snprintf(*ARRAY_ADD(now->member, now->members), sizeof *now->member, "%d%s%s", !is_old, name, votes ? "" : "*");
         peer_add(a->life, name);
         return true;
     default:
@@ -434,14 +441,19 @@ static void members_report(struct action *a, struct sample *now)
 {
     struct life *l = a->life;
     char *text = xmalloc(now->members * (sizeof *now->member + 1)), *end = text;
+    const bool is_applied = !block_find(&a->file->node, WORD_since); /* It holds from when it is applied. */
+    now->since = is_applied ? now->commit : now->since;
     qsort(now->member, now->members, sizeof *now->member, by_name);
-    for (size_t i = 0; i < now->members; i++)
-        end += sprintf(end, "%s%s", i ? " " : "", now->member[i]);
-    if (!l->members || strcmp(l->members, text) != 0 || now->since != l->since)
-        report(a, (struct raft_fact){.kind = RAFT_FACT_CONFIGURATION, .index = now->since, .text = text});
+    for (size_t i = 0; i < now->members; i++) {
+        if (i)
+            *end++ = *now->member[i] == *now->member[i - 1] ? ' ' : '|';
+        end += sprintf(end, "%s", now->member[i] + 1);
+    }
+    if (!l->members || strcmp(l->members, text) != 0)
+        report(a, (struct raft_fact){
+                      .kind = RAFT_FACT_CONFIGURATION, .index = now->since, .text = text, .deferred = is_applied});
     free(l->members);
     l->members = text;
-    l->since = now->since;
 }
 
 /* Reads the list in one piece, and looks only at the elements from the first one whose bytes differ. */
