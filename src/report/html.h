@@ -55,8 +55,11 @@ void report_data(const struct report *r, FILE *out);
 void report_diff_data(const struct report *r, struct json_writer *j);
 /* The parts of the page that are markup. A part that has nothing to show writes nothing, and its section is left out. */
 void report_failure_lines(const struct verdict *v, FILE *out);
-void report_findings(const struct report *r, size_t run, FILE *out);
+void report_causes(const struct report *r, size_t run, FILE *out);  /* stalls, hangs and files, if Raft was not violated */
+void report_details(const struct report *r, size_t run, FILE *out); /* the rest of such a failure */
+void report_effects(const struct report *r, size_t run, FILE *out); /* both, if Raft was violated */
 void report_timeline(const struct report *r, size_t run, FILE *out);
+void report_moments(const struct report *r, size_t run, FILE *out); /* the numbered rows of the timeline */
 void report_connections(const struct report *r, size_t run, FILE *out);
 void report_verdict(const struct report *r, size_t run, FILE *out);
 void report_words(const struct report *r, size_t run, FILE *out);

@@ -46,14 +46,14 @@ void report_shown(const struct report *r, size_t run, FILE *out)
     char drawn[TEXT_MAX], seen[TEXT_MAX], all[TEXT_MAX], late[TEXT_MAX];
     if (!s->drawn || !s->lanes)
         return;
-    html_printf(out, "Showing %s of %s events of Raft and of processes (%s events were recorded). ",
+    html_printf(out, "Showing %s of %s events about Raft and processes (%s were recorded in all). ",
                 text_count(s->drawn, drawn, sizeof drawn), text_count(s->seen > s->drawn ? s->seen : s->drawn, seen,
                                                                       sizeof seen),
                 text_count(one->recorded, all, sizeof all));
     if (nodes_left_out(s))
         html_printf(out, "%zu nodes have no lane. ", nodes_left_out(s));
     if (s->verdict->finding && s->in_cone < s->drawn)
-        html_printf(out, "Faint: the %s that cannot have led to the violation.",
+        html_printf(out, "%s events cannot have led to the violation, and are faint.",
                     text_count(s->drawn - s->in_cone, late, sizeof late));
 }
 

@@ -62,11 +62,15 @@ void report_failure_lines(const struct verdict *v, FILE *out)
     fputs("</ul>\n", out);
 }
 
-static void put_stall(const struct stall *s, FILE *out)
+static void put_stall(const struct verdict *v, const struct stall *s, FILE *out)
 {
     char text[SENTENCE_MAX];
+    const bool is_page_heading = !v->finding && !shows_account(v) && s == stalls_failure(v->stalls);
+    if (is_page_heading && !s->class && !s->causes)
+        return;
+
     fputs("<div class=\"card stall\"><h3>", out);
-    html_put(out, sentence_text(&s->headline.says, text, sizeof text));
+    html_put(out, is_page_heading ? "Cause" : sentence_text(&s->headline.says, text, sizeof text));
     fputs("</h3>\n", out);
     if (s->class) {
         fputs("<p class=\"hint\">", out);
@@ -114,20 +118,49 @@ static const char *title_of(const char *label)
     return label;
 }
 
-void report_findings(const struct report *r, size_t run, FILE *out)
+/* A card for each section of the account after the first: for those that name a cause, or for the others. */
+static void put_sections(const struct verdict *v, bool wants_causes, FILE *out)
 {
-    const struct verdict *v = r->run[run].verdict;
     const struct account *a = v->account;
-    for (size_t i = 0; v->stalls && i < v->stalls->count; i++)
-        put_stall(&v->stalls->item[i], out);
-    put_hangs(v->hangs, out);
     if (!shows_account(v))
         return;
 
     for (size_t first = section_end(a, 0); first < a->lines; first = section_end(a, first)) {
+        const bool is_cause = !strcmp(a->line[first].label, "FILES");
+        if (is_cause != wants_causes)
+            continue;
         fprintf(out, "<div class=\"card\"><h3>%s</h3>\n<ul>\n", title_of(a->line[first].label));
         for (size_t i = first; i < section_end(a, first); i++)
             put_item(a->line[i].text, a->line[i].event, out);
         fputs("</ul></div>\n", out);
     }
+}
+
+static void put_causes(const struct verdict *v, FILE *out)
+{
+    for (size_t i = 0; v->stalls && i < v->stalls->count; i++)
+        put_stall(v, &v->stalls->item[i], out);
+    put_hangs(v->hangs, out);
+    put_sections(v, true, out);
+}
+
+void report_causes(const struct report *r, size_t run, FILE *out)
+{
+    if (!r->run[run].verdict->finding)
+        put_causes(r->run[run].verdict, out);
+}
+
+void report_details(const struct report *r, size_t run, FILE *out)
+{
+    if (!r->run[run].verdict->finding)
+        put_sections(r->run[run].verdict, false, out);
+}
+
+void report_effects(const struct report *r, size_t run, FILE *out)
+{
+    const struct verdict *v = r->run[run].verdict;
+    if (!v->finding)
+        return;
+    put_causes(v, out);
+    put_sections(v, false, out);
 }

@@ -2,6 +2,7 @@
  * is plain SVG, so it needs no JavaScript. */
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "explain/stall.h"
 #include "report/html.h"
@@ -9,13 +10,25 @@
 
 #define LANES_MOST 16
 #define TICKS_MOST 300 /* small marks for the incidents that have no row */
-#define WIDTH 1200
-#define LEFT 110
-#define RIGHT (WIDTH - 40)
-#define TOP 46
-#define LANE_HEIGHT 44
 #define MARK_RADIUS 10
-#define NAME_COLUMNS 13
+#define MARK_PITCH (2 * MARK_RADIUS + 1)
+#define CHARACTER_WIDTH 8 /* of bold text, with some reserve */
+#define CAPTION_HEIGHT 18 /* of a stall */
+#define CAPTION_ROWS 2
+
+/* The page has the chart in two sizes, and its style sheet shows the one that fits the window. */
+struct chart_size {
+    const char *class;
+    const char *test_lane;
+    int width, lane_height;
+    unsigned name_columns, axis_steps;
+    bool has_ticks; /* Ticks are read by pointing at them, which a phone cannot do. */
+};
+
+static const struct chart_size sizes[] = {
+    {"chart", "test, clients", 1200, 44, 28, 12, true},
+    {"chart compact", "test", 400, 30, 12, 5, false},
+};
 
 struct chart {
     FILE *out;
@@ -25,24 +38,25 @@ struct chart {
     uint64_t begin, end;
     const char *lane[LANES_MOST + 1]; /* the servers' node names, and NULL for the lane of the test */
     size_t lanes;
-    double last_mark[LANES_MOST + 1]; /* x */
+    const struct chart_size *size;
+    int left, right, top; /* of the lanes */
 };
 
 static double x_of(const struct chart *c, uint64_t time)
 {
     const uint64_t bounded = time < c->end ? time : c->end;
     const double share = bounded > c->begin ? (double)(bounded - c->begin) / (double)(c->end - c->begin) : 0;
-    return LEFT + share * (RIGHT - LEFT);
+    return c->left + share * (c->right - c->left);
 }
 
-static int y_of(size_t lane)
+static int y_of(const struct chart *c, size_t lane)
 {
-    return TOP + (int)lane * LANE_HEIGHT + LANE_HEIGHT / 2;
+    return c->top + (int)lane * c->size->lane_height + c->size->lane_height / 2;
 }
 
 static int bottom_of(const struct chart *c)
 {
-    return TOP + (int)c->lanes * LANE_HEIGHT;
+    return c->top + (int)c->lanes * c->size->lane_height;
 }
 
 static bool is_in_lane(const struct chart *c, const struct incident *i, size_t lane)
@@ -94,34 +108,45 @@ static void put_axis(const struct chart *c)
     static const unsigned factors[] = {1, 2, 5};
     const uint64_t span = c->end - c->begin;
     uint64_t step = 1000000;
-    for (uint64_t n = 0, power = step; span / step > 12; n++) {
+    for (uint64_t n = 0, power = step; span / step > c->size->axis_steps; n++) {
         power *= n && n % 3 == 0 ? 10 : 1;
         step = power * factors[n % 3];
     }
     for (uint64_t time = 0; time <= span; time += step) {
         const double x = x_of(c, c->begin + time);
-        fprintf(c->out, "<path class=\"gapline\" d=\"M%.1f %dV%d\"/>", x, TOP, bottom_of(c));
+        fprintf(c->out, "<path class=\"gapline\" d=\"M%.1f %dV%d\"/>", x, c->top, bottom_of(c));
         fprintf(c->out, "<text class=\"time middle\" x=\"%.1f\" y=\"%d\">%g s</text>\n", x, bottom_of(c) + 16,
                 (double)time / 1e9);
     }
 }
 
+/* The caption of a stall is only its kind, since its card has the cause. A caption that finds no free row is left to
+ * the tooltip. */
 static void put_stalls(const struct chart *c)
 {
     char text[SENTENCE_MAX];
+    struct {
+        double from, to;
+    } taken[CAPTION_ROWS] = {0};
     const struct stalls *stalls = c->run->verdict->stalls;
     for (size_t n = 0; stalls && n < stalls->count; n++) {
         const struct stall *s = &stalls->item[n];
         const uint64_t from = s->period.kind == STALL_LEADER_LOST ? s->period.to : s->period.from;
-        const int y = TOP - 20 - (n % 2 ? 18 : 0);
+        const char *caption = stall_title(&(struct stall){.period = s->period});
+        const double width = (double)strlen(caption) * CHARACTER_WIDTH;
+        const double x = MIN(x_of(c, from) + 6, c->size->width - width);
+        int row = 0;
+        while (row < CAPTION_ROWS && x < taken[row].to && x + width > taken[row].from)
+            row++;
+
+        const int y = c->top - (row % CAPTION_ROWS + 1) * CAPTION_HEIGHT;
         open_band(c, "stalled", from, s->period.to, y, bottom_of(c) - y);
         close_with_title(c, "rect", from, sentence_text(&s->headline.says, text, sizeof text));
-
-        const bool is_late = x_of(c, from) > RIGHT - 300;
-        fprintf(c->out, "<text class=\"stalltext%s\" x=\"%.1f\" y=\"%d\">", is_late ? " end" : "",
-                x_of(c, from) + (is_late ? -6 : 6), y + 14);
-        html_put(c->out, stall_title(s));
-        fputs("</text>\n", c->out);
+        if (row == CAPTION_ROWS)
+            continue;
+        taken[row].from = taken[row].to > 0 ? MIN(taken[row].from, x) : x;
+        taken[row].to = MAX(taken[row].to, x + width);
+        fprintf(c->out, "<text class=\"stalltext\" x=\"%.1f\" y=\"%d\">%s</text>\n", x, y + 14, caption);
     }
 }
 
@@ -135,7 +160,7 @@ static void put_lives(const struct chart *c, size_t lane)
         if (!is_last && !incident_is_of(i, c->lane[lane]))
             continue;
         if (running && (is_last || incident_is_down(i))) {
-            open_band(c, "life", since, is_last ? c->all->end : i->last.time, y_of(lane) - 4, 8);
+            open_band(c, "life", since, is_last ? c->all->end : i->last.time, y_of(c, lane) - 4, 8);
             fputs("/>\n", c->out);
             running = NULL;
         } else if (!is_last && !running && (i->kind == INCIDENT_START || (i->kind == INCIDENT_LISTEN && !since))) {
@@ -155,9 +180,9 @@ static void put_periods(const struct chart *c, size_t lane)
         const uint64_t from = lasts ? i->at.time : i->longest.time - i->duration;
         incident_words(i, text, sizeof text);
         if (lasts)
-            open_band(c, "faulted", from, i->until, y_of(lane) - 13, 26);
+            open_band(c, "faulted", from, i->until, y_of(c, lane) - 13, 26);
         else
-            open_band(c, "syncing", from, i->longest.time, y_of(lane) - 4, 8);
+            open_band(c, "syncing", from, i->longest.time, y_of(c, lane) - 4, 8);
         close_with_title(c, "rect", from, text);
     }
 }
@@ -184,7 +209,8 @@ static void put_ticks(const struct chart *c)
         for (size_t lane = 0; lane < c->lanes; lane++) {
             if (!is_in_lane(c, i, lane))
                 continue;
-            open_band(c, incident_is_external(i) ? "tick action" : "tick", i->at.time, i->at.time, y_of(lane) + 7, 9);
+            open_band(c, incident_is_external(i) ? "tick action" : "tick", i->at.time, i->at.time,
+                      y_of(c, lane) + MARK_RADIUS + 2, 8);
             close_with_title(c, "rect", i->at.time, text);
         }
     }
@@ -197,78 +223,98 @@ static const char *class_of(const struct key_event *row)
     return incident_is_external(row->incident[0]) ? "action" : "symptom";
 }
 
-/* Marks that would overlap are moved to the right, so their order stays true. */
-static void put_mark(struct chart *c, size_t number, size_t lane)
+static bool has_mark(const struct chart *c, const struct key_event *row, size_t lane)
 {
-    const struct key_event *row = &c->rows->row[number];
-    const double exact = x_of(c, c->begin + row->time), free = c->last_mark[lane] + 2 * MARK_RADIUS + 1;
-    const double x = exact > free ? exact : free;
-    c->last_mark[lane] = x;
-    fprintf(c->out, "<g class=\"mark %s\"><circle cx=\"%.1f\" cy=\"%d\" r=\"%d\"/><text x=\"%.1f\" y=\"%d\">%zu</text",
-            class_of(row), x, y_of(lane), MARK_RADIUS, x, y_of(lane) + 4, number + 1);
-    close_with_title(c, "g", c->begin + row->time, row->text);
+    bool is_here = row->is_failure && !c->lane[lane];
+    for (size_t n = 0; n < row->incidents; n++)
+        is_here |= is_in_lane(c, row->incident[n], lane);
+    return is_here;
 }
 
-static void put_marks(struct chart *c)
+/* Marks that would overlap keep their order. They move to the right, or to the left at the end of the lane. */
+static void put_marks(const struct chart *c, size_t lane)
 {
-    for (size_t number = 0; c->rows && number < c->rows->rows; number++) {
-        const struct key_event *row = &c->rows->row[number];
-        if (row->is_failure)
-            fprintf(c->out, "<path class=\"fault\" d=\"M%.1f %dV%d\"/>", x_of(c, c->begin + row->time), TOP,
-                    bottom_of(c));
-        for (size_t lane = 0; lane < c->lanes; lane++) {
-            bool is_here = row->is_failure && !c->lane[lane];
-            for (size_t n = 0; n < row->incidents; n++)
-                is_here |= is_in_lane(c, row->incident[n], lane);
-            if (is_here)
-                put_mark(c, number, lane);
-        }
+    size_t remaining = 0;
+    for (size_t n = 0; n < c->rows->rows; n++)
+        remaining += has_mark(c, &c->rows->row[n], lane);
+
+    double x = 0;
+    for (size_t n = 0; n < c->rows->rows; n++) {
+        const struct key_event *row = &c->rows->row[n];
+        if (!has_mark(c, row, lane))
+            continue;
+        remaining--;
+        x = MAX(x_of(c, c->begin + row->time), x + MARK_PITCH);
+        x = MIN(x, c->right - (double)remaining * MARK_PITCH);
+        fprintf(c->out, "<g class=\"mark %s\"><circle cx=\"%.1f\" cy=\"%d\" r=\"%d\"/>", class_of(row), x,
+                y_of(c, lane), MARK_RADIUS);
+        fprintf(c->out, "<text x=\"%.1f\" y=\"%d\">%zu</text", x, y_of(c, lane) + 4, n + 1);
+        close_with_title(c, "g", c->begin + row->time, row->text);
     }
+}
+
+static void put_rows(const struct chart *c)
+{
+    for (const struct key_event *row = c->rows->row; row < c->rows->row + c->rows->rows; row++) {
+        if (row->is_failure)
+            fprintf(c->out, "<path class=\"fault\" d=\"M%.1f %dV%d\"/>", x_of(c, c->begin + row->time), c->top,
+                    bottom_of(c));
+    }
+    for (size_t lane = 0; lane < c->lanes; lane++)
+        put_marks(c, lane);
+}
+
+static const char *name_of(const struct chart *c, size_t lane)
+{
+    return c->lane[lane] ? c->lane[lane] : c->size->test_lane;
 }
 
 static void put_lane(const struct chart *c, size_t lane)
 {
-    const char *name = c->lane[lane] ? c->lane[lane] : "test, clients";
-    char *shown = text_visible(name, strlen(name), NAME_COLUMNS);
-    fprintf(c->out, "<text class=\"strong end\" x=\"%d\" y=\"%d\">", LEFT - 16, y_of(lane) + 4);
+    const char *name = name_of(c, lane);
+    char *shown = text_visible(name, strlen(name), c->size->name_columns);
+    fprintf(c->out, "<text class=\"strong end\" x=\"%d\" y=\"%d\">", c->left - MARK_RADIUS - 4, y_of(c, lane) + 4);
     html_put(c->out, shown);
-    fprintf(c->out, "</text><path class=\"lane %s\" d=\"M%d %dH%d\"/>\n", c->lane[lane] ? "down" : "client", LEFT,
-            y_of(lane), RIGHT);
+    fprintf(c->out, "</text><path class=\"lane %s\" d=\"M%d %dH%d\"/>\n", c->lane[lane] ? "down" : "client", c->left,
+            y_of(c, lane), c->right);
     free(shown);
     if (c->lane[lane])
         put_lives(c, lane);
     put_periods(c, lane);
 }
 
-/* Marks that were moved to the right may need more room. */
-static int width_of(const struct chart *c)
+static void put_chart(struct chart *c, const struct chart_size *size)
 {
-    int late = 0;
-    for (size_t n = 0; c->rows && n < c->rows->rows; n++)
-        late += !c->rows->row[n].is_failure && x_of(c, c->begin + c->rows->row[n].time) > RIGHT - 4 * MARK_RADIUS;
-    return WIDTH + (late > 1 ? (late - 1) * (2 * MARK_RADIUS + 1) : 0);
-}
+    const struct stalls *stalls = c->run->verdict->stalls;
+    size_t columns = 0;
+    c->size = size;
+    for (size_t lane = 0; lane < c->lanes; lane++)
+        columns = MAX(columns, strlen(name_of(c, lane)));
+    c->left = (int)MIN(columns, size->name_columns) * CHARACTER_WIDTH + MARK_PITCH;
+    c->right = size->width - MARK_PITCH;
+    c->top = stalls ? (int)MIN(stalls->count, CAPTION_ROWS) * CAPTION_HEIGHT : 0;
 
-static void put_chart(struct chart *c)
-{
     fprintf(c->out,
-            "<div class=\"wide\" tabindex=\"0\" role=\"group\" aria-label=\"Timeline chart\"><svg class=\"chart\" "
-            "viewBox=\"0 0 %d %d\" role=\"img\" aria-label=\"One lane per server, over time\">\n",
-            width_of(c), bottom_of(c) + 24);
+            "<svg class=\"%s\" viewBox=\"0 0 %d %d\" role=\"img\" aria-label=\"One lane per server, over time\">\n",
+            size->class, size->width, bottom_of(c) + 24);
     put_stalls(c);
     put_axis(c);
     for (size_t lane = 0; lane < c->lanes; lane++)
         put_lane(c, lane);
-    put_ticks(c);
-    put_marks(c);
-    fputs(
-        "</svg></div>\n<p class=\"hint\">A solid lane is a running server. Yellow is a fault or a pause, orange a slow "
-        "sync. Point at a small mark to read it.</p>\n",
-        c->out);
+    if (size->has_ticks)
+        put_ticks(c);
+    if (c->rows)
+        put_rows(c);
+    fputs("</svg>\n", c->out);
 }
 
-static void put_list(const struct key_events *k, FILE *out)
+void report_moments(const struct report *r, size_t run, FILE *out)
 {
+    const struct account *a = r->run[run].verdict->account;
+    if (!r->run[run].incidents || !a || !a->timeline.rows)
+        return;
+
+    const struct key_events *k = &a->timeline;
     fputs("<ol class=\"moments\">\n", out);
     for (size_t n = 0; n < k->rows; n++) {
         const struct key_event *row = &k->row[n];
@@ -297,8 +343,12 @@ void report_timeline(const struct report *r, size_t run, FILE *out)
     if (c.end <= c.begin)
         c.end = c.begin + 1;
     find_lanes(&c);
-    if (c.lanes > 1)
-        put_chart(&c);
-    if (c.rows)
-        put_list(c.rows, out);
+    if (c.lanes < 2)
+        return;
+
+    for (size_t i = 0; i < sizeof sizes / sizeof *sizes; i++)
+        put_chart(&c, &sizes[i]);
+    fputs("<p class=\"hint\">A solid lane is a running server. Yellow is a fault or a pause, orange a slow sync."
+          "<span class=\"pointing\"> Point at a small mark to read it.</span></p>\n",
+          out);
 }

@@ -144,9 +144,12 @@ static void put_command(const struct report *r, size_t run, FILE *out)
 {
     const struct verdict *v = r->run[run].verdict;
     struct raft_witness at, *w = verdict_stop(v, &at) ? &at : NULL;
+    const char *stop = has_failed(v) && v->account->event[0] ? v->account->event : NULL;
+    if (hangs_event(v->hangs))
+        stop = hangs_event(v->hangs);
     char event[RAFT_NODE_NAME + 64];
     fprintf(out, "<div class=\"reproduce\"><span class=\"label\" id=\"reproduce%zu\">%s</span><code id=\"command%zu\">", run,
-            w ? "Reproduce" : "Replay", run);
+            w || stop ? "Reproduce" : "Replay", run);
     if (w) {
         event_of(r, run, w->process, w->sequence, event, sizeof event);
         fputs("drd replay ", out);
@@ -156,11 +159,11 @@ static void put_command(const struct report *r, size_t run, FILE *out)
         fputs(" --until ", out);
         put_word(event, out);
         fputs(" --gdb", out);
-    } else if (has_failed(v) && v->account->event[0]) {
+    } else if (stop) {
         fputs("drd replay ", out);
         put_word(r->run[run].name, out);
         fputs(" --until ", out);
-        put_word(v->account->event, out);
+        put_word(stop, out);
         fputs(" --gdb", out);
     } else {
         fputs("drd replay ", out);
@@ -176,10 +179,8 @@ static void put_badges(const struct verdict *v, FILE *out)
     struct verdict_fingerprint f;
     const char *word = v->finding ? status[v->status] : has_failed(v) || stalls_failure(v->stalls) ? "Failed" : is_unchecked(v) ? "Passed" : status[v->status];
     fprintf(out, "<p class=\"badges\"><span class=\"badge status\">%s</span>", word);
-    if (v->finding)
-        fprintf(out, "<span class=\"badge\">%s</span>", raft_property_names[v->finding->property].name);
     if (v->cause.rule_break)
-        fprintf(out, "<span class=\"badge\">%s</span>", raft_classes[v->cause.rule_break->class].id);
+        fprintf(out, "<span class=\"badge\">rule %s</span>", raft_classes[v->cause.rule_break->class].id);
     if (verdict_fingerprint(v, &f)) {
         fputs("<span class=\"badge\" title=\"the same bug has the same fingerprint in every run\">fingerprint ", out);
         html_printf(out, "%d:%s", f.algorithm, f.value);
@@ -247,24 +248,16 @@ static void put_property(const struct verdict *v, FILE *out)
     fputs("</p>\n", out);
 }
 
-static void put_cause(const struct report *r, size_t run, FILE *out)
+/* The rule alone: the verdict at the top of the page says who broke it, and how. */
+static void put_rule(const struct verdict *v, FILE *out)
 {
-    const struct verdict *v = r->run[run].verdict;
     const struct raft_break *b = v->cause.rule_break;
-    if (!b && !v->finding)
-        return;
-    fprintf(out, "<p><strong>%s</strong> ", v->finding ? "Why."
-            : "A rule was broken, with no visible effect.");
     if (!b) {
-        fputs("Unknown: DRD found no broken rule that led to this violation.</p>\n", out);
+        fputs(v->finding ? "<p><strong>Cause unknown.</strong> DRD found no broken rule that led to this violation.</p>\n" : "", out);
         return;
     }
-    fputs(v->cause.certainty == CERTAINTY_LIKELY ? "Likely, " : "At ", out);
-    report_link(r, run, &b->at, out);
-    fputs(" ", out);
-    put_sentence(&b->says, out);
-    html_printf(out, " [%s, %s]. ", raft_classes[b->class].id, raft_classes[b->class].reference);
-    fputs("</p>\n<blockquote><p>", out);
+    fprintf(out, "<p><strong>Rule %s</strong>%s:</p>\n<blockquote><p>", raft_classes[b->class].id,
+            v->finding ? "" : ", broken without a violation");
     html_put(out, raft_classes[b->class].rule);
     html_printf(out, " — the Raft paper, %s", raft_classes[b->class].reference);
     fputs("</p></blockquote>\n", out);
@@ -421,19 +414,21 @@ static void put_breaks(const struct report *r, size_t run, FILE *out)
 
 static void put_gaps(const struct verdict *v, FILE *out)
 {
-    for (size_t i = 0; i < v->gaps; i++) {
-        fputs(i ? "<li>" : "<p><strong>Not seen.</strong></p>\n<ul class=\"gaps\"><li>", out);
+    /* Without any Raft, the first gap only says so, as in drd explain. */
+    const size_t first = !v->model->nodes && !v->is_unread && !v->model->shared.nobodys;
+    for (size_t i = first; i < v->gaps; i++) {
+        fputs(i > first ? "<li>" : "<p><strong>Not checked.</strong></p>\n<ul class=\"gaps\"><li>", out);
         html_put(out, v->gap[i].text);
         fputs("</li>\n", out);
     }
-    fputs(v->gaps ? "</ul>\n" : "", out);
+    fputs(v->gaps > first ? "</ul>\n" : "", out);
 }
 
 void report_words(const struct report *r, size_t run, FILE *out)
 {
     const struct verdict *v = r->run[run].verdict;
     put_property(v, out);
-    put_cause(r, run, out);
+    put_rule(v, out);
     put_proof(v, out);
     put_source(v, out);
     put_checked(v, out);

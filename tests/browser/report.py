@@ -79,7 +79,7 @@ def every_trace(b, pages):
 def without_raft(b, pages):
     """A failed test has a timeline and connections, and no empty part about Raft."""
     opened(b, url(pages, "plain.html"), "plain.html")
-    marks = b.js("return [...document.querySelectorAll('.chart .mark text')].map((e) => e.textContent)")
+    marks = b.js("return [...document.querySelectorAll('.chart:not(.compact) .mark text')].map((e) => e.textContent)")
     rows = b.js("return [...document.querySelectorAll('.moments .number')].map((e) => e.textContent)")
     check(len(rows) >= 3 and marks == rows, "the chart marks", marks, "and the list has", rows)
     check(b.js("return document.querySelectorAll('.graph .link').length") == 1, "the connection is not drawn")
@@ -100,6 +100,34 @@ def words_apart(b):
             p.left < q.right - 1 && q.left < p.right - 1 && p.top < q.bottom - 4 && q.top < p.bottom - 4).map(([t]) => s + " | " + t))""")
 
 
+def covered_markers(b):
+    """Markers in the diagram that touch the badge of a term or of a step."""
+    return b.js("""const boxes = (selector) => [...document.querySelectorAll(selector)].map((e) => [e, e.getBoundingClientRect()]);
+        const badges = boxes('.rows svg .pill, .rows svg .stepdot');
+        return boxes('.rows svg .dot').filter(([, p]) => badges.some(([, q]) =>
+            p.left < q.right && q.left < p.right && p.top < q.bottom && q.top < p.bottom)).map(([e]) => e.parentNode.textContent)""")
+
+
+def cut_labels(b):
+    """Labels that end in an ellipsis, or reach beyond their picture."""
+    return b.js("""return [...document.querySelectorAll('.rows svg .words, .chart text')].filter((e) => {
+            const p = e.getBoundingClientRect(), svg = e.closest('svg').getBoundingClientRect();
+            return e.textContent.endsWith('…') || p.left < svg.left - 1 || p.right > svg.right + 1;
+        }).map((e) => e.textContent)""")
+
+
+def evidence_is_on_the_first_screen(b, pages):
+    for name, selector in (("T07.html", ".grid tr.divergent"), ("plain.html", ".chart .mark.failure")):
+        for width in (1280, 420):
+            b.size(width, 800)
+            opened(b, url(pages, name), name)
+            seen = b.js("""return [...document.querySelectorAll(arguments[0])].map((e) => e.getBoundingClientRect())
+                .filter((p) => p.width && p.right <= innerWidth && p.bottom <= innerHeight - 80).length""", selector)
+            check(seen == 1, name, "at", width, "shows", seen, "of", selector, "on the first screen")
+            check(not cut_labels(b), name, "at", width, "has cut labels:", cut_labels(b))
+    b.size(1400, 1000)
+
+
 def the_chain_is_one_picture(b, pages):
     """At first the diagram has the steps and what joins them, all of it in view; then whatever is asked for."""
     for name in sorted(os.listdir(pages)):
@@ -112,6 +140,8 @@ def the_chain_is_one_picture(b, pages):
             drawn = b.js("return document.querySelectorAll('.rows svg .steptext').length")
             check(drawn == steps, name, "has", steps, "steps and draws", drawn)
             check(not words_apart(b), name, "at", width, "has words upon words:", words_apart(b))
+            check(not covered_markers(b), name, "at", width, "has badges on markers:", covered_markers(b))
+            check(not cut_labels(b), name, "at", width, "has cut labels:", cut_labels(b))
     b.size(1400, 1000)
     opened(b, url(pages, "T07.html"), "T07")
     few = in_view(b)
@@ -324,7 +354,8 @@ def main():
     try:
         b.size(1400, 1000)
         b.dark(False)
-        for test in (every_trace, without_raft, the_chain_is_one_picture, steps_lead_everywhere, keys_work, search_and_filter_work, links_work, pointer_works):
+        for test in (every_trace, without_raft, evidence_is_on_the_first_screen, the_chain_is_one_picture, steps_lead_everywhere,
+                     keys_work, search_and_filter_work, links_work, pointer_works):
             test(b, pages)
         for test in (two_runs, looks, without_scripts, hostile):
             test(b, pages, shots)

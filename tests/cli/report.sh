@@ -17,6 +17,7 @@ nothing_new() { # no file, whole or half, is left by what failed
 expect 0 "$drd" record -o none.drd -- true
 expect 0 "$drd" report -o none.page none.drd
 grep -q '<h1>Passed, and nothing was checked' none.page || wrong "no page for a run without Raft"
+[ "$(sed -n 's/.*<section id="\([a-z]*\)".*/\1/p' none.page | xargs)" = environment ] || wrong "an empty section"
 rm none.page
 refuse 128 "drd: no such run: no-such.drd: *" "$drd" report no-such.drd
 refuse 128 "drd: cannot write no/such/dir.html: No such file or directory" "$drd" report -o no/such/dir.html "$root/traces/T05.drd"
@@ -42,6 +43,10 @@ has run.html 'persistent state is updated on stable storage before responding to
 grep -q 'Showing \([0-9]*\) of \1 events' run.html || wrong "how much it shows"
 [ "$(grep -c '<li class="step' run.html)" -eq 10 ] || wrong "the chain"
 grep -q '<a class="event" href="#n3@168">n3@168</a>.*<span class="tag">cause</span>' run.html || wrong "the cause in the chain"
+[ "$(sed '/<ol class="chain"/,/<\/ol>/d' run.html | grep -c 'before it was on stable storage')" -eq 1 ] ||
+    wrong "outside the chain, the cause is not stated once"
+[ "$(sed -n 's/.*<section id="\([a-z]*\)".*/\1/p' run.html | xargs)" = "logs space chain words environment" ] ||
+    wrong "the logs do not come first"
 
 # ---- nothing from outside, and nothing but its own script and style: the hashes are those of what stands there ----
 /usr/bin/python3 - run.html >hashes <<'PYTHON' || wrong "the hashes"

@@ -141,9 +141,9 @@ EOT
 
 expect 0 "$drd" report --no-source symptoms.drd
 sed '/<script/,$d' symptoms.html >text
-[ "$(sed -n 's/.*<section id="\([a-z]*\)".*/\1/p' text | xargs)" = "timeline connections words environment" ] ||
+[ "$(sed -n 's/.*<section id="\([a-z]*\)".*/\1/p' text | xargs)" = "timeline moments connections words environment" ] ||
     wrong "the page has other sections"
-[ "$(grep -c '<g class="mark' text)" -eq 5 ] || wrong "the chart does not mark the five rows"
+[ "$(grep -c '<g class="mark' text)" -eq 10 ] || wrong "the two sizes of the chart do not mark the five rows"
 says '<li class="symptom">.*n1 answers n2 with HTTP 412 &quot;wrong cluster&quot;, 3 times'
 says '<rect class="faulted".*the disk of n2 is slow'
 says '<tr class="failing"><td>n2</td><td>n1</td><td class="right">3</td>'

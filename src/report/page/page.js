@@ -3,9 +3,10 @@
 (() => {
 const $ = (id) => document.getElementById(id);
 const SVG = "http://www.w3.org/2000/svg";
-const ROW = 20;             /* px of a row */
+const ROW = 24;             /* px of a row */
 const PAPER = 690;          /* px of a page's width */
 const MARGIN = 8;           /* rows drawn beyond what is in view */
+const LABELS = 210;         /* px that the labels get, however many lanes there are */
 const FATE = { arrived: 0, lost: 1, unseen: 2, ended: 3 };
 const ROLES = ["follower", "candidate", "leader", "learner"];
 
@@ -106,6 +107,7 @@ class Run {
   name(e) { const lane = this.events.lane[e]; return (lane < 0 ? "drd" : this.lanes[lane].name) + "@" + this.events.number[e]; }
   text(e) { return this.texts[this.events.text[e]]; }
   kind(e) { return this.kinds[this.events.kind[e]]; }
+  termAt(e) { const s = this.events.state[e]; return s < 0 || this.lanes[this.events.lane[e]].client ? 0 : this.states.term[s]; }
   /* What is known of a node after event `cursor`; -1: nothing yet. */
   stateAt(lane, cursor) {
     const i = lastUpTo(this.laneEvents[lane], cursor);
@@ -171,35 +173,40 @@ class Layout {
     this.shown = shown;
     this.messageShown = messageShown;
   }
-  /* Events keep their order; those of different lanes share a row where nothing passes between them. */
+  /* Each event has a row of its own. A pause gets an empty row, and so does the badge of a new term if it needs one. */
   place() {
-    const { run } = this, { events, messages } = run;
+    const { run } = this, { events } = run;
     this.row = new Int32Array(run.count).fill(-1);
+    this.laneOfRow = [];
     this.gaps = [];
-    const used = new Set();
-    let row = 0, last = -1, tick = [];
+    const terms = [];
+    let row = 0, last = -1;
     for (const e of this.list) {
-      const lane = events.lane[e];
-      const pause = last >= 0 ? events.time[e] - events.time[last] : 0;
-      const left = lane >= 0 && tick[lane] !== undefined ? events.tick[e] - tick[lane] - 1 : 0;
-      const receives = run.byEvent[e].some((m) => messages.to[m] === e && messages.from[m] >= 0 && this.row[messages.from[m]] === row);
-      const missing = left > 0 && this.missing(lane, e) > 0;
-      if (missing || pause > 300000) {
-        row += 1 + (used.size > 0);
-        this.gaps.push({ row: row - 1, text: (missing ? count(this.missing(lane, e)) + " events of " + run.lanes[lane].name + " not in this file" : "") +
-          (missing && pause > 300000 ? ", " : "") + (pause > 300000 ? duration(pause) + " pass" : "") });
-        used.clear();
-      } else if (used.has(lane) || used.has(-1) || lane < 0 || receives || used.size >= 2) {
-        row++;
-        used.clear();
-      }
-      this.row[e] = row;
-      used.add(lane);
-      if (lane >= 0) tick[lane] = events.tick[e];
+      const lane = events.lane[e], pause = last >= 0 ? events.time[e] - events.time[last] : 0;
+      const missing = lane >= 0 && terms[lane] !== undefined ? this.missing(lane, e) : 0;
+      const term = lane >= 0 ? run.termAt(e) : 0, notes = [];
+      if (pause > 300000) notes.push(duration(pause) + " later");
+      if (missing) notes.push(count(missing) + " events of " + run.lanes[lane].name + " left out");
+      if (notes.length) this.gaps.push({ row, text: notes.join(", ") });
+      if (notes.length || (term && term !== terms[lane] && !this.isFree(lane, row - 1))) row++;
+      if (lane >= 0) terms[lane] = term;
+      this.laneOfRow[row] = lane;
+      this.row[e] = row++;
       last = e;
     }
-    this.rows = row + 2;
+    this.rows = row;
     this.rowsOfList = this.list.map((e) => this.row[e]);
+  }
+  /* Whether the lane has no marker in this row. An injected fault is drawn across all lanes. */
+  isFree(lane, row) { return row >= 0 && this.laneOfRow[row] !== lane && !(this.laneOfRow[row] < 0); }
+  /* The row of each term's badge: where the term begins, or just above the marker there. Later terms get a row first. */
+  badges(lane, segments) {
+    const terms = new Map();
+    for (const s of segments.filter((s) => s.newTerm && s.term).reverse()) {
+      const row = this.isFree(lane, s.row) ? s.row : s.row - 1;
+      if (this.isFree(lane, row) && !terms.has(row)) terms.set(row, s.term);
+    }
+    return terms;
   }
   /* Events of the lane between this one and the one before it in the file that the file does not have. */
   missing(lane, e) {
@@ -215,8 +222,7 @@ class Layout {
     for (let i = own.length - 1, row = Infinity; i >= 0; i--) next[i] = row = this.row[own[i]] >= 0 ? this.row[own[i]] : row;
     let last = "", term = -1;
     for (const [n, e] of own.entries()) {
-      const role = run.role(lane, e), s = run.events.state[e];
-      const now = s < 0 || run.lanes[lane].client ? 0 : run.states.term[s];
+      const role = run.role(lane, e), now = run.termAt(e);
       if (role === last && now === term) continue;
       const i = lastUpTo(this.list, e); /* what is not drawn: below what came before it, above what its node did next */
       const row = Math.min(next[n], i < 0 ? 0 : this.rowsOfList[i] + 1);
@@ -247,6 +253,7 @@ const GLYPHS = {
 };
 function glyph(parent, kind, x, y) {
   const [shape, style] = GLYPHS[kind] || GLYPHS.note;
+  if (["plus", "minus", "cut", "cross"].includes(shape)) draw(parent, "circle", { cx: x, cy: y, r: 8, class: "backing" }); /* thin lines vanish on a wide lane */
   return draw(parent, "path", { d: SHAPES[shape], transform: `translate(${x} ${y})`, class: "dot " + style });
 }
 
@@ -263,17 +270,17 @@ class View {
     this.rows = el("div", "rows");
     this.rows.tabIndex = 0;
     this.rows.setAttribute("role", "group");
-    this.rows.setAttribute("aria-label", "Space-time diagram" + (run.prefix ? " of " + run.prefix.slice(0, 1) : "") + ": left and right move by event, shift by message; what is there is said");
+    this.rows.setAttribute("aria-label", "Space-time diagram" + (run.prefix ? " of " + run.prefix.slice(0, 1) : "") + ": arrow keys move by event, with shift by message");
     this.spacer = el("div", "spacer");
     this.svg = draw(this.spacer, "svg", { "aria-hidden": "true" });
     this.rows.append(this.spacer);
     this.overview = el("div", "overview");
     this.overview.setAttribute("aria-hidden", "true");
-    this.overview.title = "The whole of what is in this file: click or drag to move";
+    this.overview.title = "Overview: click or drag to scroll";
     this.mini = draw(this.overview, "svg", { preserveAspectRatio: "none" });
     body.append(this.rows, this.overview);
     this.root.append(this.heads, body);
-    this.rows.addEventListener("scroll", () => this.later(), { passive: true });
+    this.rows.addEventListener("scroll", () => { this.heads.scrollLeft = this.rows.scrollLeft; this.later(); }, { passive: true });
     this.rows.addEventListener("click", (event) => this.clicked(event));
     let held = false;
     this.overview.addEventListener("pointerdown", (e) => { held = true; this.overview.setPointerCapture(e.pointerId); this.overviewTo(e); });
@@ -288,44 +295,46 @@ class View {
   layOut() {
     this.layout = new Layout(this.run, this.app.wanted, this.app.past, this.app.story && this.run.story);
     this.segments = this.run.lanes.map((_, lane) => this.layout.segments(lane));
+    this.badges = this.segments.map((segments, lane) => this.layout.badges(lane, segments));
     this.height = this.layout.rows * ROW + ROW;
-    this.overview.hidden = this.height <= Math.min(innerHeight * .7, 736); /* as high as .body may be: all is in view */
+    this.overview.hidden = this.layout.rows <= 60;
     this.spacer.style.height = this.height + "px";
     this.measure();
     this.renderOverview();
     this.render();
   }
+  /* From the left: the times, the lanes, and one column of labels, so that no arrow or badge can cover a label. */
   measure(width) {
-    this.width = width || Math.max(this.rows.clientWidth, 200);
+    const lanes = this.run.lanes.length, available = width || this.rows.clientWidth;
     this.font = getComputedStyle(this.rows).fontFamily;
-    const lanes = this.run.lanes.length;
-    this.narrow = this.width < 130 * (lanes + 1);
-    this.gutter = this.narrow ? 44 : 70;
-    /* Words stand at both sides of a lane, in little room all at the right. */
-    const left = this.narrow ? 20 : Math.min(190, this.width / (lanes + 1.2));
-    const room = this.width - this.gutter - left;
-    this.pitch = lanes < 2 ? room / 2 : this.narrow ? room / lanes : (room - left) / (lanes - 1);
-    this.x = this.run.lanes.map((_, i) => Math.round(this.gutter + left + this.pitch * i));
+    this.narrow = available < 640;
+    this.gutter = this.narrow ? 40 : 66;
+    this.pitch = Math.floor(Math.min(Math.max((available - this.gutter) * (this.narrow ? .32 : .42) / lanes, 36), 120));
+    this.x = this.run.lanes.map((_, i) => Math.round(this.gutter + this.pitch * (i + .5)));
+    this.column = this.gutter + this.pitch * lanes;
+    this.width = Math.max(available, this.column + LABELS);
+    this.spacer.style.minWidth = this.column + LABELS + "px";
   }
-  y(row) { return row * ROW + ROW; }
+  y(row) { return row * ROW + ROW * .75; }
   renderHeads() {
     this.heads.textContent = "";
+    this.heads.style.paddingLeft = this.gutter + "px";
+    this.heads.style.gridTemplateColumns = `repeat(${this.x.length}, ${this.pitch}px) ${LABELS + 100}px`;
     this.run.lanes.forEach((lane, i) => {
-      const head = el("div", "head");
-      head.style.left = this.x[i] + "px";
-      head.style.maxWidth = Math.max(this.pitch, 60) + "px";
-      head.append(el("strong", "", lane.name));
+      const head = el("div", "head"), span = el("span");
       const role = this.run.role(i, this.cursor), s = this.run.stateAt(i, this.cursor);
-      const words = lane.client ? "client" : (this.narrow ? role.slice(0, 4) : role) + (s >= 0 ? " t" + this.run.states.term[s] : "");
-      const span = el("span");
-      span.append(el("i", "key " + role), document.createTextNode(words));
-      head.append(span);
+      const term = s >= 0 && !lane.client ? " t" + this.run.states.term[s] : "";
+      span.append(el("i", "key " + role), this.pitch >= 110 ? role + term : this.pitch >= 50 ? term : "");
+      head.title = lane.name + ": " + role + term;
+      head.append(el("strong", "", lane.name), span);
       this.heads.append(head);
     });
+    this.heads.scrollLeft = this.rows.scrollLeft;
   }
   render() {
-    const top = Math.max(0, Math.floor(this.rows.scrollTop / ROW) - MARGIN);
-    const bottom = Math.ceil((this.rows.scrollTop + this.rows.clientHeight) / ROW) + MARGIN;
+    const isShort = this.overview.hidden;
+    const top = isShort ? 0 : Math.max(0, Math.floor(this.rows.scrollTop / ROW) - MARGIN);
+    const bottom = isShort ? this.layout.rows : Math.ceil((this.rows.scrollTop + this.rows.clientHeight) / ROW) + MARGIN;
     this.paint(top, bottom);
     this.renderThumb();
   }
@@ -339,6 +348,7 @@ class View {
     const g = draw(svg, "g", { transform: `translate(0 ${-y0})` });
     const cursorRow = layout.row[this.cursor];
     if (cursorRow >= 0) draw(g, "rect", { x: 0, y: this.y(cursorRow) - ROW / 2, width: this.width, height: ROW, class: "band" });
+    this.paintGuides(g, top, bottom);
     this.paintGaps(g, top, bottom);
     this.paintLanes(g, top, bottom);
     this.paintMessages(g, top, bottom);
@@ -346,11 +356,20 @@ class View {
     this.paintEvents(g, top, bottom);
     this.painted = [top, bottom];
   }
+  /* A faint line from each marker to its label. */
+  paintGuides(g, top, bottom) {
+    let d = "";
+    for (let row = top; row <= bottom; row++) {
+      const lane = this.layout.laneOfRow[row];
+      if (lane >= 0) d += `M${this.x[lane]} ${this.y(row)}H${this.column + 20}`;
+    }
+    draw(g, "path", { d, class: "guide" });
+  }
   paintGaps(g, top, bottom) {
     for (const gap of this.layout.gaps) {
       if (gap.row < top || gap.row > bottom) continue;
-      draw(g, "line", { x1: this.gutter, x2: this.width - 8, y1: this.y(gap.row), y2: this.y(gap.row), class: "gapline" });
-      draw(g, "text", { x: this.x.length > 1 ? (this.x[0] + this.x[1]) / 2 : this.gutter + 60, y: this.y(gap.row) + 4, class: "gaptext words" }, gap.text);
+      draw(g, "line", { x1: this.gutter, x2: this.column + 20, y1: this.y(gap.row), y2: this.y(gap.row), class: "gapline" });
+      this.paintLabel(g, [gap.text], this.y(gap.row), "gaptext");
     }
   }
   paintLanes(g, top, bottom) {
@@ -365,19 +384,16 @@ class View {
   }
   paintMessages(g, top, bottom) {
     const { run, layout } = this, m = run.messages;
-    this.lines = [];
     for (let i = 0; i < m.from.length; i++) {
       if (!layout.messageShown[i]) continue;
       const from = m.from[i], to = m.to[i];
       const r1 = from >= 0 ? layout.row[from] : layout.row[to] - .4, r2 = to >= 0 ? layout.row[to] : layout.row[from] + .4;
       if (Math.max(r1, r2) < top || Math.min(r1, r2) > bottom) continue;
-      const a = m.from_lane[i], b = m.to_lane[i];
-      this.lines.push([a < 0 ? b + this.outward(b) : a, b < 0 ? a + this.outward(a) : b, r1, r2]);
       this.paintMessage(g, i, r1, r2);
     }
   }
   /* To which side a message goes whose other end has no lane. */
-  outward(lane) { return this.x[lane] > (this.gutter + this.width) / 2 ? 1 : -1; }
+  outward(lane) { return lane >= this.x.length / 2 ? 1 : -1; }
   paintMessage(g, i, r1, r2) {
     const { run } = this, m = run.messages, from = m.from[i], to = m.to[i];
     const a = m.from_lane[i], b = m.to_lane[i];
@@ -403,56 +419,50 @@ class View {
       draw(g, "path", { d: `M${tx.toFixed(1)} ${ty.toFixed(1)}l${(-8 * ux - 3.4 * uy).toFixed(1)} ${(-8 * uy + 3.4 * ux).toFixed(1)}l${(6.8 * uy).toFixed(1)} ${(-6.8 * ux).toFixed(1)}Z`,
         class: "tip " + cls[0] + faded });
   }
-  /* How much arrows cover words between this lane and the next one on that side: the more, the nearer to the lane. */
-  inTheWay(lane, side, row) {
-    let sum = 0;
-    for (const [a, b, r1, r2] of this.lines) {
-      const near = (lane - a) / (b - a), far = (lane + side - a) / (b - a);
-      if (!(Math.min(near, far) > -.01 && Math.max(near, far) < 1.01)) continue;
-      const y = r1 + (r2 - r1) * near, fall = (r2 - r1) * (far - near) || 1e-9;
-      const [from, to] = [(row - .45 - y) / fall, (row + .45 - y) / fall].sort((p, q) => p - q).map((part) => Math.min(Math.max(part, 0), 1));
-      sum += to - from - (to * to - from * from) / 2;
-    }
-    return sum;
+  /* Labels for an event, from the most complete to the shortest. */
+  labels(e) {
+    const { run } = this, m = run.messages;
+    const text = run.kind(e) === "candidate" && run.termAt(e) ? "is candidate of term " + run.termAt(e) : run.text(e);
+    const sent = run.byEvent[e].find((i) => this.layout.messageShown[i] && m.from[i] === e);
+    const brief = text.replace(/ (?:in|of) term (\d+)/g, " t$1").replace(/\(term (\d+)\)/g, "t$1").replace(/, leaderCommit \d+/, "");
+    const labels = [text, brief, brief.replace(/; .*/, ""), brief.replace(/[;,:] .*/, "")];
+    if (["send", "receive"].includes(run.kind(e))) labels.push(text.split(" ", 2).join(" "));
+    let fate = "";
+    if (sent !== undefined && m.fate[sent] === FATE.lost) fate = " (lost)";
+    else if (sent !== undefined && m.delayed[sent]) fate = " (took " + duration(m.took[sent]) + ")";
+    const prefix = run.events.lane[e] < 0 ? "drd fault: " : run.marks.get(e) === "cause" ? "cause: " : "";
+    return labels.map((label) => prefix + label + fate);
   }
-  /* Which side of its lane an event's words go: where there are fewer arrows. */
-  wordsSide(e) {
-    const lane = this.run.events.lane[e], row = this.layout.row[e], last = this.run.lanes.length - 1;
-    if (last <= 0 || this.narrow) return 1;
-    const left = this.inTheWay(lane, -1, row), right = this.inTheWay(lane, 1, row);
-    return left === right ? (lane === 0 ? -1 : 1) : left < right ? -1 : 1;
-  }
-  shortWords(e) {
-    const { run } = this, messages = run.byEvent[e].filter((m) => this.layout.messageShown[m]);
-    const kind = run.kind(e);
-    if (kind !== "send" && kind !== "receive") return run.text(e).replace(/ in term (\d+)/g, " t$1").replace(/\(term (\d+)\)/g, "t$1").replace(/, writes its vote for itself|, votes for itself/, "");
-    const own = messages.filter((m) => run.messages.from[m] === e);
-    if (own.length) {
-      const first = own[0], lost = run.messages.fate[first] === FATE.lost;
-      return run.texts[run.messages.label[first]] + (lost ? " — lost" : run.messages.delayed[first] ? " — took " + duration(run.messages.took[first]) : "");
+  /* The lines of a text that is wrapped between words. A word that is wider than a line is split. */
+  wrap(text, room, font) {
+    const { ruler } = this.app, lines = [""], fits = (line) => ruler.measureText(line).width <= room;
+    ruler.font = font;
+    for (const word of text.split(" ")) {
+      const last = lines.length - 1, joined = lines[last] ? lines[last] + " " + word : word;
+      if (fits(joined)) lines[last] = joined;
+      else if (fits(word)) lines.push(word);
+      else for (const c of " " + word) if (fits(lines.at(-1) + c)) lines[lines.length - 1] += c; else lines.push(c);
+      if (lines.length > 2) break;
     }
-    if (!messages.length) return run.text(e);
-    return run.messages.from[messages[0]] >= 0 ? "" : run.texts[run.messages.label[messages[0]]]; /* else it stands where it was sent */
+    return lines;
   }
-  /* Words that fit: the less important of them go first, the end of them last. */
-  fit(words, room, strong) {
-    const width = (text) => { this.app.ruler.font = (strong ? "650 " : "") + (this.narrow ? "11px " : "12px ") + this.font; return this.app.ruler.measureText(text).width; };
-    const shorter = [[/; .*/, ""], [/ of term /, " t"], [/a configuration/, "config"], [/ its log after index/, " log after"], [/is cut off/, "cut"], [/ t\d+$/, ""], [/: (an entry|a no-op|"no-op")$/, ""]];
-    for (const [from, to] of shorter) {
-      if (width(words) <= room) return words;
-      words = words.replace(from, to);
-    }
-    while (words.length > 2 && width(words) > room) words = words.replace(/…?$/, "").slice(0, -1) + "…";
-    return words.length > 4 || width(words) <= room ? words : "";
+  /* A row has room for one line, or for two smaller ones. Only the labels after the second leave out a clause. */
+  paintLabel(parent, labels, y, className) {
+    const x = this.column + 26, room = this.width - x - 4, weight = className.includes("strong") ? "650 " : "";
+    const wrap = (label, size) => this.wrap(label, room, weight + size + "px " + this.font);
+    const single = labels.slice(0, 2).find((label) => wrap(label, this.narrow ? 11 : 12).length === 1);
+    const isSmall = this.narrow || single === undefined;
+    let lines = single !== undefined ? [single] : wrap(labels.find((label) => wrap(label, 11).length <= 2) ?? labels.at(-1), 11);
+    if (lines.length > 2) lines = [lines[0], lines[1].slice(0, -2) + "…"];
+    lines.forEach((line, i) => draw(parent, "text", { x, y: y + (lines.length > 1 ? 11 * i - 2 : 4), class: "words " + className + (isSmall ? " small" : "") }, line));
   }
   paintTerms(g, top, bottom) {
-    const { run } = this;
-    this.segments.forEach((segments, lane) => {
-      for (const s of segments) {
-        if (!s.newTerm || !s.term || s.row < top || s.row > bottom) continue;
-        const x = this.x[lane], w = 20 + 6 * String(s.term).length;
-        draw(g, "rect", { x: x - w / 2, y: this.y(s.row) - ROW / 2 - 7, width: w, height: 13, rx: 6.5, class: "pill " + run.termClass(s.term) });
-        draw(g, "text", { x, y: this.y(s.row) - ROW / 2 + 3, class: "pilltext" }, "t" + s.term);
+    this.badges.forEach((terms, lane) => {
+      for (const [row, term] of terms) {
+        if (row < top || row > bottom) continue;
+        const x = this.x[lane], w = 16 + 6.5 * String(term).length;
+        draw(g, "rect", { x: x - w / 2, y: this.y(row) - 7, width: w, height: 14, rx: 7, class: "pill " + this.run.termClass(term) });
+        draw(g, "text", { x, y: this.y(row) + 3.5, class: "pilltext" }, "t" + term);
       }
     });
   }
@@ -477,32 +487,17 @@ class View {
     const step = run.stepOf.get(e), mark = run.marks.get(e) || "";
     const faded = run.events.cone[e] || step !== undefined || mark ? "" : " faded";
     const node = draw(g, "g", { class: "event-mark" + faded });
-    if (lane < 0) {
-      const words = "drd fault: " + run.text(e);
-      draw(node, "path", { d: `M${this.gutter} ${y}h10M${this.gutter + 18 + 7.4 * words.length} ${y}H${this.width - 4}`, class: "fault" });
-      draw(node, "text", { x: this.gutter + 14, y: y + 4, class: "words strong" }, words);
-      if (e === this.cursor) draw(node, "circle", { cx: this.gutter + 5, cy: y, r: 7, class: "ring" });
-      return;
-    }
-    const x = this.x[lane];
+    const x = lane < 0 ? this.gutter + 10 : this.x[lane];
     draw(node, "title", {}, run.name(e) + "  " + duration(run.events.time[e]) + "\n" + run.text(e));
-    glyph(node, kind, x, y);
+    if (lane < 0) draw(node, "path", { d: `M${this.gutter} ${y}H${this.column + 20}`, class: "fault" });
+    else glyph(node, kind, x, y);
     if (this.app.isApart(run.number, e)) draw(node, "path", { d: "M-9 -8H-12V8H-9M9 -8H12V8H9", transform: `translate(${x} ${y})`, class: "apart" });
     if (e === this.cursor) draw(node, "circle", { cx: x, cy: y, r: 10, class: "ring" });
-    const side = this.wordsSide(e);
-    let offset = 12;
     if (step !== undefined) {
-      const cx = this.narrow ? x : x + side * 20;
-      draw(node, "circle", { cx, cy: y, r: 9, class: "stepdot " + mark });
-      draw(node, "text", { x: cx, y: y + 4, class: "steptext" }, step + 1);
-      offset = this.narrow ? 13 : 33;
+      draw(node, "circle", { cx: this.column + 12, cy: y, r: 9.5, class: "stepdot " + mark });
+      draw(node, "text", { x: this.column + 12, y: y + 4, class: "steptext" }, step + 1);
     }
-    const strong = step !== undefined || mark !== "", outside = side < 0 ? lane === 0 : lane === run.lanes.length - 1;
-    const room = (outside && !this.narrow ? (side < 0 ? x - this.gutter : this.width - x - 6) : this.pitch - 14) - offset;
-    let words = this.shortWords(e);
-    if (mark === "cause") words = words && !["disk", "write", "receive", "note"].includes(kind) ? "cause: " + words : "the cause";
-    words = this.fit(words, room, strong);
-    if (words) draw(node, "text", { x: x + side * offset, y: y + 4, "text-anchor": side < 0 ? "end" : "start", class: "words" + (strong ? " strong " + mark : "") }, words);
+    this.paintLabel(node, this.labels(e), y, step !== undefined || mark || lane < 0 ? "strong " + mark : "");
   }
   renderOverview() {
     const { mini, run, layout } = this;
@@ -546,16 +541,9 @@ class View {
     this.rows.scrollTop = part * this.height - this.rows.clientHeight / 2;
   }
   clicked(event) {
-    const box = this.spacer.getBoundingClientRect(), x = event.clientX - box.left, y = event.clientY - box.top;
-    const row = Math.round(y / ROW - 1);
-    let best = -1, distance = 1e9;
-    const first = lastUpTo(this.layout.rowsOfList, row - 1) + 1;
-    for (let i = first; i < this.layout.list.length && this.layout.rowsOfList[i] === row; i++) {
-      const lane = this.run.events.lane[this.layout.list[i]];
-      const d = lane < 0 ? 1 : Math.abs(this.x[lane] - x);
-      if (d < distance) { distance = d; best = this.layout.list[i]; }
-    }
-    if (best >= 0) this.app.go(this.run.number, best, { keep: true });
+    const row = Math.round((event.clientY - this.spacer.getBoundingClientRect().top - this.y(0)) / ROW);
+    const i = lastUpTo(this.layout.rowsOfList, row);
+    if (this.layout.rowsOfList[i] === row) this.app.go(this.run.number, this.layout.list[i], { keep: true });
   }
   reveal() {
     const row = this.layout.row[this.cursor];
@@ -660,7 +648,7 @@ class Grid {
       return;
     }
     const [, term, type, text, digest] = run.log.entries[entry];
-    const words = type === "m" ? "configuration" : type === "n" ? "no-op" : run.texts[text] || (digest ? "#" + digest : "entry");
+    const words = type === "m" ? "members" : type === "n" ? "no-op" : run.texts[text] || (digest ? "#" + digest : "entry");
     td.className = run.termClass(term) + (flags & 1 ? " committed" : "") + (flags & 2 ? " applied" : "") + (run.log.event[change] === cursor ? " fresh" : "");
     const mark = flags & 2 ? "●" : flags & 1 ? "✓" : "";
     if (mark) {
@@ -704,8 +692,8 @@ class Grid {
   hint() {
     const [run] = this.runs, { log } = run;
     const all = log.highest > log.last || log.first > 1;
-    return (log.divergent ? "Index " + log.divergent + (run.findings.some((f) => f.first && f.index === log.divergent) ? " is where the logs must agree and do not (✗, hatched)." : " is the first at which two logs differ (✗, hatched).") : this.columns.length > 1 ? "The logs agree at every index." : "") +
-      " Colours are terms; the bar at the left and ✓ mean committed, ● applied." + (all ? " Showing index " + count(this.first) + " to " + count(this.last) + " of " + count(log.highest) + "." : "");
+    return (log.divergent ? (run.findings.some((f) => f.first && f.index === log.divergent) ? "The violation is" : "The logs first differ") + " at index " + log.divergent + " (✗)." : this.columns.length > 1 ? "The logs agree at every index." : "") +
+      " Each cell has the term and the entry: ✓\u00a0committed, ●\u00a0applied." + (all ? " Showing index " + count(this.first) + " to " + count(this.last) + " of " + count(log.highest) + "." : "");
   }
 }
 
@@ -1034,7 +1022,7 @@ class App {
   buildHelp() {
     const keys = [["←  →", "previous, next event"], ["Shift + ←  →", "previous, next message"], ["[  ]", "previous, next step of the chain"], ["d  D", "next, previous divergence"],
       ["Home  End", "first, last event"], ["/", "search; Enter for the next hit"], ["?", "this help"]];
-    if (this.runs.length > 1) keys.push(["t", "change between A and B"]);
+    if (this.runs.length > 1) keys.push(["t", "switch between A and B"]);
     const list = el("dl"), title = el("h2", "", "Keys"), close = el("button", "", "Close");
     title.id = "help-title";
     for (const [key, words] of keys) {
@@ -1044,7 +1032,7 @@ class App {
     }
     close.type = "button";
     close.addEventListener("click", () => $("help").close());
-    $("help").append(title, list, el("p", "", "Click an event to move there, a step of the chain to see it in the diagram; drag the overview at the right of the diagram. The address of this page names the event at the cursor: send it along."), close);
+    $("help").append(title, list, el("p", "", "Click an event or a step of the chain to move the cursor there. The URL of this page links to the event at the cursor."), close);
   }
   buildLegend() {
     const seen = new Set(this.views.flatMap((v) => v.layout.list.map((e) => v.run.kind(e)))), legend = $("legend");
@@ -1063,8 +1051,8 @@ class App {
     add("message", (svg) => { draw(svg, "path", { d: "M2 7H26", class: "arrow" }); draw(svg, "path", { d: "M32 7l-8 -3.4v6.8Z", class: "tip" }); });
     add("lost", (svg) => { draw(svg, "path", { d: "M2 7H24", class: "arrow lost" }); draw(svg, "path", { d: SHAPES.cross, transform: "translate(26 7)", class: "cross" }); });
     add("delayed", (svg) => draw(svg, "path", { d: "M2 7H32", class: "arrow delayed" }));
-    const names = { candidate: "becomes candidate", leader: "becomes leader", vote: "votes", append: "appends", truncate: "cuts its log", commit: "commits", apply: "applies",
-      disk: "on disk", timer: "timer fires", draw: "draws at random", cut: "cut", heal: "healed", crash: "crashes", start: "starts" };
+    const names = { candidate: "becomes candidate", leader: "becomes leader", vote: "votes", append: "appends", truncate: "truncates its log", commit: "commits", apply: "applies",
+      disk: "on disk", timer: "timer fires", draw: "random number", cut: "partitioned", heal: "healed", crash: "crashes", start: "starts" };
     for (const kind in names) if (seen.has(kind)) add(names[kind], (svg) => glyph(svg, kind, 17, 7));
   }
 
@@ -1095,6 +1083,12 @@ class App {
     });
     document.addEventListener("keydown", (event) => this.key(event));
     addEventListener("resize", () => this.views.forEach((v) => { v.measure(); v.render(); v.renderHeads(); }));
+    /* The bar moves the cursor, so it is shown only with a section that follows the cursor. */
+    const visible = new Set(), observer = new IntersectionObserver((entries) => {
+      for (const e of entries) if (e.isIntersecting) visible.add(e.target); else visible.delete(e.target);
+      $("bar").classList.toggle("away", !visible.size);
+    });
+    document.querySelectorAll("#logs, #space, #chain").forEach((section) => observer.observe(section));
     addEventListener("beforeprint", () => this.print(true));
     addEventListener("afterprint", () => this.print(false));
   }
@@ -1163,7 +1157,7 @@ async function begin() {
   } catch (error) {
     const trouble = $("trouble");
     trouble.hidden = false;
-    trouble.textContent = "The diagram cannot be drawn by this browser (" + error.message + "). What is above is complete.";
+    trouble.textContent = "The diagram cannot be drawn by this browser (" + error.message + "). The rest of the page is complete.";
     document.body.dataset.ready = "failed";
     throw error;
   }
