@@ -39,6 +39,7 @@ struct listed_run {
     const char *path, *name;
     char *command, *notes, *tags; /* "" for none; tags separated by ", " */
     const char *verdict;          /* a word of static storage; "?": nobody asked */
+    char word[16];                /* the verdict as drd explain words it; "": the same */
     char fingerprint[TRIAGE_FINGERPRINT];
     char started[40];     /* RFC 3339 */
     char exit_status[16]; /* of the command; "" unknown */
@@ -103,6 +104,7 @@ static const char *verdict_known(struct listed_run *r, struct store *s, const ch
     if (!found)
         return "?";
     snprintf(r->fingerprint, sizeof r->fingerprint, "%s", result.fingerprint);
+    snprintf(r->word, sizeof r->word, "%.15s", result.word);
     return triage_kinds[result.kind].id;
 }
 
@@ -139,9 +141,23 @@ static void run_look(struct listed_run *r, const char *directory)
 
 /* ---- which of them, and in what order ---- */
 
+static const char *word_of(const struct listed_run *r)
+{
+    return *r->word ? r->word : r->verdict;
+}
+
+/* --verdict takes the value in JSON, the text in the table, or the first word of that text. */
+static bool has_verdict(const struct listed_run *r, const char *wanted)
+{
+    const char *word = word_of(r);
+    const size_t length = strlen(wanted);
+    const bool is_in_table = !strncmp(word, wanted, length) && (!word[length] || word[length] == ' ');
+    return is_in_table || !strcmp(wanted, r->verdict);
+}
+
 static bool is_wanted(const struct listed_run *r)
 {
-    if (verdict && strcmp(verdict, r->verdict) != 0)
+    if (verdict && !has_verdict(r, verdict))
         return false;
     return !grep || strcasestr(r->name, grep) || strcasestr(r->command, grep) || strcasestr(r->notes, grep) ||
            strcasestr(r->tags, grep);
@@ -161,7 +177,7 @@ static int by_choice(const void *a, const void *b)
     else if (!strcmp(sort, "nodes"))
         order = by_number(x->nodes, y->nodes);
     else if (!strcmp(sort, "verdict"))
-        order = strcmp(x->verdict, y->verdict);
+        order = strcmp(word_of(x), word_of(y));
     else if (!strcmp(sort, "command"))
         order = strcmp(x->command, y->command);
     if (!order)
@@ -205,7 +221,7 @@ static void row_print(struct text_table *t, const struct listed_run *r, time_t n
     put(t, text_size(r->bytes, size, sizeof size), true);
     put(t, nodes, true);
     put(t, r->exit_status, true);
-    put(t, r->verdict, false);
+    put(t, word_of(r), false);
     put(t, r->command, false);
     text_table_put(t, r->notes, (size_t)(end_of_line - r->notes), false);
 }

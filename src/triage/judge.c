@@ -10,6 +10,7 @@
 #include "autopsy/report.h"
 #include "explain/ends.h"
 #include "triage/before.h"
+#include "triage/word.h"
 #include "store/store.h"
 #include "util/text.h"
 
@@ -368,6 +369,7 @@ static void judge(struct judged *j, const struct conclusion_run *run, bool where
     if (is_cut_short(j))
         return;
     out->kind = kinds[c->kind].kind;
+    snprintf(out->word, sizeof out->word, "%s", triage_word(c));
     snprintf(out->title, sizeof out->title, "%s", triage_kinds[out->kind].title);
     if (c->item)
         snprintf(out->test, sizeof out->test, "%.159s", c->item->test);

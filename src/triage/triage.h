@@ -38,6 +38,7 @@ extern const struct triage_kind_row triage_kinds[TRIAGE_KINDS];
 /* What is known of one run. */
 struct triage_result {
     enum triage_kind kind;
+    char word[16];                        /* triage_word; "" for a broken run */
     char fingerprint[TRIAGE_FINGERPRINT]; /* "2:0917eb-T01"; "" for a run that is healthy or broken */
     char fingerprint_text[256];           /* what it is made of */
     char before[TRIAGE_FINGERPRINT];      /* by the algorithm before, as old lists of known failures have it; "" none */

@@ -1,6 +1,7 @@
 #!/bin/sh
 # The list of runs; and that a run steps aside for a new one of its name.
 #   ls.sh BUILD SCRATCH
+traces=$(cd "$(dirname "$0")/../../traces" && pwd)
 . "$(dirname "$0")/lib.sh"
 export DRD_STORE="$scratch/store" XDG_CACHE_HOME="$scratch/cache"
 
@@ -36,6 +37,24 @@ expect 0 "$drd" ls --verdict check
 grep -q "two" out || wrong "the verdict of triage"
 expect 5 "$drd" ls --verdict violation
 expect 5 "$drd" ls --verdict '?'
+
+# The table has the word of drd explain. JSON keeps the kind of the run, and --verdict takes both.
+same_word() { # same_word RUN WORD KIND
+    "$drd" explain --no-source "$1" >explained 2>err || true
+    grep -qi "^$2 \|^VERDICT .*$2" explained || wrong "drd explain does not say $2: $(head -n 1 explained)"
+    for wanted in "$2" "$3"; do
+        expect 0 "$drd" ls --verdict "$wanted" "$1"
+        grep -q "  $2  " out || wrong "drd ls --verdict $wanted does not say $2"
+    done
+    expect 0 "$drd" ls --json "$1"
+    grep -q "\"verdict\": *\"$3\"" out || wrong "JSON does not say $3"
+}
+cp "$traces/T05.drd" "$traces/T13.drd" .
+same_word @ passed healthy
+same_word @~1 failed check
+same_word T05.drd violated violation
+same_word T13.drd rule rule
+expect 5 "$drd" ls --verdict fail
 
 # Files, where they lie; one that is damaged is a line, too.
 mkdir files
