@@ -51,6 +51,7 @@ bool loader_has(uintptr_t pc); /* code of the loader's own */
 
 /* linking.c: what ld.so does is a part of START. Live, and again: */
 bool loader_has_linker(void); /* glibc's ld.so */
+bool loader_called_by_linker(const struct call *call);
 void linking_begin(void);
 bool linking_grow(size_t bytes);
 bool linking_includes(const struct call *call);

@@ -60,6 +60,22 @@ cmp -s out native || wrong "--all-cpu-features hides features"
 expect 0 "$drd" replay all.drd
 ! grep -q processor err || wrong "a replay on the same processor warns about it"
 
+# A program that maps a library by itself, as an emulator does, finds the bytes of the file.
+cat >maps.c <<'END'
+#include <fcntl.h>
+#include <sys/mman.h>
+#include <unistd.h>
+int main(void)
+{
+    void *text = mmap(0, 4096, PROT_READ | PROT_EXEC, MAP_PRIVATE, open("separate.so", O_RDONLY), 4096);
+    return write(1, text, 4096) != 4096;
+}
+END
+cc -o maps maps.c
+expect 0 "$drd" record -o maps.drd -- ./maps
+./maps | cmp -s - out || wrong "a mapping that is not ld.so's was changed"
+expect 0 "$drd" replay maps.drd
+
 # Lazy binding saves the vector registers. Arguments in them survive it.
 cat >lazy.c <<'END'
 #include <math.h>

@@ -1,6 +1,7 @@
 /* Which processor features recorded programs see, and which of them a replaying machine lacks. */
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stddef.h>
 #include <stdint.h>
 
 #include <cmocka.h>
