@@ -169,6 +169,7 @@ class Command(gdb.Command):
         return [kind for kind in self.completion if kind.lower().startswith(word.lower())]
 
     def invoke(self, argument, from_tty):
+        gdb.flush()  # The node writes to the same output, so earlier results have to be out first.
         self.do(argument.strip())
 
 
