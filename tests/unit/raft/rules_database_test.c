@@ -191,13 +191,18 @@ static void changes_each(const void *content, database_change_fn fn, void *conte
 {
     const uint8_t *pair = content;
     for (uint64_t revision = 2; *pair; revision++, pair += 2)
-        fn(context, &(struct database_change){revision, pair, pair[1] == '-' ? NULL : pair + 1, 1, 1});
+        fn(context, &(struct database_change){.revision = revision,
+                                              .key = pair,
+                                              .value = pair[1] == '-' ? NULL : pair + 1,
+                                              .key_length = 1,
+                                              .value_length = 1});
 }
 
 static struct key_difference difference_of(const char *first, const char *second)
 {
     static const struct raft_finding finding = {.side = {{.witness = {{.process = 1}}}, {.witness = {{.process = 2}}}}};
-    const struct database_view views[] = {{first, changes_each}, {second, changes_each}};
+    const struct database_view views[] = {{.content = first, .each = changes_each},
+                                          {.content = second, .each = changes_each}};
     struct key_search *search = key_search_begin(&finding);
     for (uint32_t i = 0; i < 2; i++)
         key_search_see(search, &(struct raft_fact){.process = i + 1, .database = &views[i]});
