@@ -212,7 +212,8 @@ static void print_reproduce(const struct verdict *v, const char *run, const stru
     if (style->redacted) {
         fputs("from the original run: a redacted run cannot be replayed\n", out);
     } else {
-        const char *const words[] = {run, v->model->node[w->node].name, event};
+        const struct store_process *p = store_process_find(v->process, v->processes, w->process); /* It may hold several nodes. */
+        const char *const words[] = {run, p ? p->node : v->model->node[w->node].name, event};
         static const char *const before[] = {"drd replay ", " --node ", " --until "};
         for (size_t i = 0; i < 3; i++) {
             fputs(before[i], out);

@@ -114,6 +114,7 @@ static bool life_identify(struct action *a)
     for (size_t i = 0; a->hit->reader->read && i < n->lives; i++) {
         struct life *l = n->life[i];
         const bool is_same = text_is(l->id, a->life->id) && text_is(l->group_name, a->life->group_name);
+        l->is_replaced |= l != a->life && l->process == a->life->process && is_same && !l->is_gone;
         l->is_gone |= l != a->life && l->process == a->life->process && (is_same || l->address == a->life->address);
     }
     return own_field_watch(a);
@@ -287,6 +288,18 @@ static void watch_hit(struct action *a, const struct bound_place *w)
         decision_report(a, kind, a->life->term);
 }
 
+/* A node that goes on receiving after another one took its id was not restarted: the file lacks a `group`. */
+static bool has_twin(const struct nodes *n, const struct bound_place *p, struct hit *h)
+{
+    struct value v;
+    uint64_t address;
+    if (!block_find(p->block, WORD_receive) || !h->site->variables ||
+        !hit_find(h, h->reader, h->site->variable[0].name, &v) || !value_identity(h->reader, v, &address))
+        return false;
+    const struct life *l = map_get(&n->now->owners, address);
+    return l && l->is_replaced;
+}
+
 static enum session_next hit(void *context, void *cookie, struct hit *h, struct drd_error *e)
 {
     struct nodes *n = context;
@@ -296,11 +309,15 @@ static enum session_next hit(void *context, void *cookie, struct hit *h, struct 
     if (p->kind == PLACE_TEST) {
         test_begin(n->now, h);
     } else if (p->kind == PLACE_REUSE) { /* A node that is being made may lie where a dead one lay. */
-        struct life *dead = owner_of(&a, h->machine.stop->registers.value[RAX]);
+        struct life *dead = map_remove(&n->now->owners, h->machine.stop->registers.value[RAX]);
         if (dead)
             dead->is_gone = true;
     } else if (p->kind == PLACE_WATCH) {
         watch_hit(&a, p);
+    } else if (has_twin(n, p, h)) {
+        error_set(e, DRD_EXIT_CANNOT, "two nodes have the same id at the same time, and %s does not name their groups",
+                  n->now->file->name);
+        return SESSION_FAIL;
     } else if (!place_execute(&a, p)) {
         action_failed(&a, p->block->line, "could not be read", e);
         return SESSION_FAIL;

@@ -17,6 +17,7 @@ struct life {
     char group_name[RAFT_NODE_NAME]; /* from the file's `group`, or the Go test that made the node */
     uint64_t creator;                /* Until another task samples it, this one may still be setting it up. */
     bool is_announced, is_gone;
+    bool is_replaced; /* by a later life with the same id, before it was seen to end */
 
     /* What was reported last. */
     uint64_t term, commit, snapshot, applied, vote_term, stood, led;

@@ -17,6 +17,9 @@ struct raft_dialect {
     bool write_truncates;
     /* The log is a table: entries stay until the node deletes them, even if an earlier index is overwritten. */
     bool needs_truncate;
+    /* A follower bounds leaderCommit by the end of its log, not of the message. That is harmless if the entries match.
+     */
+    bool commits_to_log_end;
     /* A configuration takes effect when it is committed, not when it is appended. */
     bool commits_configuration;
     /* The application can set quorum sizes other than a majority. */

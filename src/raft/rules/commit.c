@@ -250,6 +250,7 @@ static struct raft_break *check_follower(struct step *s, uint64_t index)
     struct raft_break *b = break_add(s, RAFT_T08, RAFT_SPOILS_COMMIT, s->node->term, index, "");
     if (!b)
         return NULL;
+    b->harmless = step_dialect(s)->commits_to_log_end && index <= book->heard_commit;
     break_text(b, "beyond", "{} committed up to index {}; what its leader sent allows {}", say_subject(s->node->name),
                say_index(index), say_index(book->may_commit));
     break_reason(b, &book->verified,

@@ -1,0 +1,119 @@
+/* The parsers of expressions and probe files. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "lib/check.h"
+#include "probe/file.h"
+#include "probe/rows.h"
+#include "util/textfile.h"
+
+static bool no_names(void *context, struct reader *r, const char *name, struct value *out)
+{
+    (void)context, (void)name, (void)out;
+    return reader_fails(r, PROBLEM_NAME, NULL);
+}
+
+static size_t no_memory(void *context, uint64_t address, void *to, size_t size)
+{
+    (void)context, (void)address, (void)to, (void)size;
+    return 0;
+}
+
+static void expressions_have_their_values(void **state)
+{
+    static const char *const rows[][2] = {
+        {"1 + 2 * 3 - 10", "-3"},
+        {"(1 + 2) * 3 % 5", "4"},
+        {"-7 / 2", "-3"},
+        {"0xffffffffffffffff > -1", "true"},
+        {"1 < 2 && not (2 <= 1) or missing", "true"},
+        {"missing.field | 5", "5"},
+        {"0 ? missing : min(4, max(1, 2))", "2"},
+        {"\"abcdef\"[1:3]", "\"bc\""},
+        {"\"ab\"[:8] == \"ab\" && len(\"a\\\"\") == 2", "true"},
+        {"1 / 0", "division by zero"},
+        {"missing", "no variable missing"},
+        {"(1).field", "int has no field field"},
+    };
+    struct reader *r = calloc(1, sizeof *r);
+    (void)state;
+    r->read = no_memory;
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        const char *at = rows[i][0];
+        struct expr *x = expr_parse(&at, NULL);
+        struct buffer text = {0};
+        struct value v;
+        char got[100];
+        assert_non_null(x);
+        assert_string_equal(at, "");
+        if (expr_eval(x, r, &(struct expr_scope){no_names, NULL}, &v)) {
+            value_text(r, v, 16, &text);
+            snprintf(got, sizeof got, "%.*s", (int)text.length, (char *)text.data);
+        } else {
+            problem_text(r, got, sizeof got);
+        }
+        assert_string_equal(got, rows[i][1]);
+        free(text.data);
+        expr_free(x);
+        reader_reset(r);
+    }
+    free(r);
+}
+
+static void deep_nesting_is_refused(void **state)
+{
+    (void)state;
+    for (const char *c = "(-!*"; *c; c++) {
+        char *text = calloc(200001, 1);
+        const char *at = memset(text, *c, 200000);
+        struct drd_error e = {0};
+        assert_null(expr_parse(&at, &e));
+        assert_non_null(strstr(e.message, "a shorter expression"));
+        free(text);
+    }
+}
+
+static void shipped_files_parse(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < 3; i++) {
+        struct probe_file *f = probe_file_shipped(i);
+        assert_non_null(f);
+        assert_true(f->packages && !f->is_guessed);
+        probe_file_free(f);
+    }
+}
+
+static void damaged_files_parse_or_get_a_message(void **state)
+{
+    static const char noise[] = " \n()[]|,=\"#:?.*x1\\";
+    char *whole = textfile_read(DRD_SOURCE_DIR "/src/probe/shipped/etcd.probes", DRD_EXIT_FATAL, NULL);
+    unsigned seed = 1;
+    (void)state;
+    for (int round = 0; round < 500; round++) {
+        char *text = strdup(whole);
+        struct drd_error e = {0};
+        struct print_probe line;
+        for (int k = 0; k < 2; k++)
+            text[(size_t)rand_r(&seed) % strlen(whole)] = noise[(size_t)rand_r(&seed) % sizeof noise];
+        struct probe_file *f = probe_file_parse("f", text, &e);
+        assert_true(f || (e.exit_code == DRD_EXIT_USAGE && !strncmp(e.message, "f:", 2)));
+        print_probe_parse(&line, text + (size_t)rand_r(&seed) % strlen(whole), &e);
+        print_probe_fini(&line);
+        probe_file_free(f);
+        free(text);
+    }
+    free(whole);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(expressions_have_their_values),
+        cmocka_unit_test(deep_nesting_is_refused),
+        cmocka_unit_test(shipped_files_parse),
+        cmocka_unit_test(damaged_files_parse_or_get_a_message),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
