@@ -13,7 +13,7 @@ export PATH="$build:$PATH:/usr/sbin" SLURM_CONF="$scratch/slurm.conf" DRD_STORE=
 cd "$scratch"
 chmod 755 .
 daemons=
-trap 'scancel --user=root; kill $daemons 2>/dev/null; wait; rm -rf "$scratch"' EXIT
+trap 'set +e; scancel --user=root; kill $daemons 2>/dev/null; wait; rm -rf "$scratch"' EXIT
 
 # await COMMAND...: ten minutes at most.
 await() {
@@ -111,3 +111,7 @@ echo "overhead: 20 shards of one passing run each, then 20 plain searches of tha
 bash -c 'TIMEFORMAT="%U %S"
 time for i in $(seq 20); do drd explore --shard 1/1 -o "overhead$i" --runs 1 -- true >/dev/null; done
 time for i in $(seq 20); do drd explore --runs 1 -- true >/dev/null; done'
+echo "the same for one failing run, which the shard packs"
+bash -c 'TIMEFORMAT="%U %S"
+time drd explore --shard 1/1 -o overhead --runs 1 -- false >/dev/null
+time drd explore --runs 1 -- false >/dev/null' || [ $? -eq 1 ]
