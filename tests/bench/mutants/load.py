@@ -11,6 +11,14 @@ from cluster import CLUSTERS, PEER_PORT, SceneError
 PAUSE = {"hashicorp": 0.02, "etcd": 0.04, "pysyncobj": 0.05}  # seconds between two puts
 
 
+def elect(cluster, nodes):
+    """After a fault during its start, etcd may serve no client for longer than Cluster.elect waits."""
+    try:
+        return cluster.elect(*nodes)
+    except SceneError:
+        return cluster.elect(*nodes)
+
+
 def begin(cluster, library, shape):
     cluster.options = {"hashicorp": ["-snapshot=24", "-kept=16"], "etcd": ["--snapshot-count=24"], "pysyncobj": []}[library]
     cluster.size = {"four": 4, "nonvoters": 5}.get(shape, 3)
@@ -18,11 +26,11 @@ def begin(cluster, library, shape):
     for node in nodes:
         cluster.start(node)
     if shape == "nonvoters":
-        leader, *followers = cluster.elect(*nodes)
+        leader, *followers = elect(cluster, nodes)
         for node in followers[2:]:
             cluster.ask(leader, f"demote n{node}")
     if shape == "learner":
-        cluster.ask(cluster.elect(*nodes)[0], "cluster/member/add", peerURLs=[f"http://127.0.0.1:{PEER_PORT + 4}"], isLearner=True)
+        cluster.ask(elect(cluster, nodes)[0], "cluster/member/add", peerURLs=[f"http://127.0.0.1:{PEER_PORT + 4}"], isLearner=True)
         cluster.start(4, "--initial-cluster-state=existing")
     return nodes
 
@@ -54,7 +62,7 @@ def apply_load(cluster, library, nodes, end):
 def settle(cluster, nodes):
     """Returns the states of the nodes once all have a final put."""
     for _ in range(12):
-        key = cluster.put(cluster.elect(*nodes)[0])
+        key = cluster.put(elect(cluster, nodes)[0])
         time.sleep(0.25)
         states = [cluster.dump(node) for node in nodes]
         if all(key in state for state in states):
