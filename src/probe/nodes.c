@@ -52,6 +52,10 @@ static bool name_find(void *context, struct reader *r, const char *name, struct 
         *out = value_number(r, a->node_type, a->life->address);
         return true;
     }
+    if (a->life && a->life->type && text_is(a->file->node_name, name)) {
+        *out = value_at(a->life->type, a->life->address);
+        return true;
+    }
     if (hit_find(a->hit, r, name, out))
         return true;
     const struct kept_value *k = map_get(&a->nodes->now->lets, let_key(a->hit->task, name));
@@ -230,7 +234,12 @@ static bool owner_find(struct action *a, const struct bound_place *p)
     if (p->kind == PLACE_NEW)
         return life_begin(a, address, false);
     a->life = owner_of(a, address);
-    return a->life || b->has_births || p->kind == PLACE_UNLOCK || life_begin(a, address, true);
+    if (a->life || b->has_births || p->kind == PLACE_UNLOCK)
+        return true;
+    if (!life_begin(a, address, true))
+        return false;
+    a->life->type = v.type->kind == TYPE_POINTER ? v.type->element : v.type;
+    return true;
 }
 
 static bool place_execute(struct action *a, const struct bound_place *p)

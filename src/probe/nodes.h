@@ -13,6 +13,7 @@ struct known_entry {
 struct life {
     const struct store_process *process;
     uint64_t address, lock;
+    struct type *type; /* outside Go, where a file cannot name it */
     char id[RAFT_NODE_NAME];
     char group_name[RAFT_NODE_NAME]; /* from the file's `group`, or the Go test that made the node */
     uint64_t creator;                /* Until another task samples it, this one may still be setting it up. */

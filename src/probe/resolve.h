@@ -33,7 +33,7 @@ struct variable {
     char *name;
     struct type *type;
     enum { IN_REGISTERS, ON_STACK, BY_DWARF } where;
-    bool is_result;
+    bool is_result, is_global;
     bool is_escaped; /* Go moved it to the heap: the location holds its address. */
     int64_t offset;  /* ON_STACK: from the caller's stack pointer. IN_REGISTERS: added to the first word */
     struct variable_piece {

@@ -317,7 +317,7 @@ static void see_global(struct search *s, Dwarf_Die *die, const char *name)
     if (dot && (!function || strncmp(function, name, (size_t)(dot - name) + 1) != 0))
         return;
     if (!has_variable(s->site, 0, s->wanted) || die->cu == s->site->function.cu)
-        variable_add(s->program, s->site, die, s->wanted);
+        variable_add(s->program, s->site, die, s->wanted)->is_global = true;
 }
 
 bool dwarf_global_find(struct program *p, struct site *site, const char *name)

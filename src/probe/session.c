@@ -91,7 +91,7 @@ void session_until(struct session *s, uint64_t event)
 static bool variable_get(struct hit *h, size_t i, struct reader *r, struct value *out)
 {
     const struct variable *v = &h->site->variable[i];
-    if (!h->call || v->is_result)
+    if (!h->call || v->is_result || v->is_global)
         return variable_read(h->site, v, h->machine.stop ? &h->machine : NULL, r, out);
     *out = (struct value){h->call->argument[i].type, .bytes = h->call->argument[i].bytes};
     return out->bytes || reader_fails(r, PROBLEM_OPTIMIZED, NULL);
@@ -172,7 +172,8 @@ static void call_begin(struct session *s, struct point point, struct hit *h)
         c->returns_to = 0;
     for (size_t i = 0; i < point.site->variables; i++) {
         struct value v;
-        if (!point.site->variable[i].is_result && variable_get(h, i, h->reader, &v))
+        const struct variable *variable = &point.site->variable[i];
+        if (!variable->is_result && !variable->is_global && variable_get(h, i, h->reader, &v))
             kept_value_set(&c->argument[i], h->reader, v);
     }
     c->next = calls_unwind(s, h->task, c->depth);

@@ -42,6 +42,7 @@ static void stack_take(struct stack *s, const struct hit *h)
         struct replay_file *file = xmemdup(tracer_file(h->machine.tracer), sizeof *file);
         struct replay_frame *frame = xcalloc(FRAMES_MAX, sizeof *frame);
         memcpy(file->registers, registers, sizeof file->registers);
+        file->registers[RIP] -= !at.here;
         file->pid = (uint32_t)tracer_pid(h->machine.tracer);
         replay_frames_live(file, frame, FRAMES_MAX, &s->frames, s->note);
         for (size_t i = 0; i < s->frames; i++)

@@ -125,6 +125,11 @@ bool action_name(struct action *a, const struct expr *x, char out[RAFT_NODE_NAME
     size_t length;
     if (!content_read(a, x, &text, &length))
         return false;
+    const uint64_t large = length && !text[strspn(text, "0123456789")] ? strtoull(text, NULL, 10) : 0;
+    if (large > UINT32_MAX && large < UINT64_MAX) { /* a hash, which etcd and its adapter write in hex */
+        snprintf(out, RAFT_NODE_NAME, "%" PRIx64, large);
+        return true;
+    }
     const bool is_uuid = length == UUID_LENGTH && text[UUID_SHOWN] == '-' && text[13] == '-';
     *out = 0;
     if (length)

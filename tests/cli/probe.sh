@@ -58,7 +58,7 @@ for level in 0 2; do
     expect 0 "$drd" record -o cc$level.drd -- ./cc$level
     rows 'term=2  role=LEADER  flag=5  name="n1"  log=[{term:1 command:"x=1"}]  last->command="x=1"  rounds=1' \
         cc$level.drd 'Node::step term, role, flag, name, log, last->command, rounds if term == 2'
-    rows 'term=1  result=-1;term=2  result=-2' cc$level.drd 'after step term, result'
+    rows 'term=1  result=-1  rounds=1;term=2  result=-2  rounds=2' cc$level.drd 'after step term, result, rounds'
     rows 'log[-1].term=1;log[-1].term=2' cc$level.drd "values.cc:$(line values.cc) log[-1].term"
 done
 rows 'unused=<optimized out>' --limit 1 cc2.drd 'step unused'

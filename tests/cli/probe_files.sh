@@ -49,6 +49,13 @@ sed 's/^    commit /    comit /' lab.probes >wrong.probes
 refuse 129 "*wrong.probes:*: unknown statement 'comit'; did you mean commit?" "$drd" probe --file wrong.probes bad.drd
 says 1 bad.drd .verdict.status violated
 
+cc -g -o voter "$sources/voter.c"
+printf '%s\r\n' 'node node' ' id node.id' ' term node.term' ' vote node.vote, node.term if node.vote' \
+    'at request_vote' ' sample' 'after request_vote' ' sample' >voter.probes
+expect 0 "$drd" record -o voter.drd -- ./voter
+expect 0 "$drd" probe --file voter.probes voter.drd
+says 2 voter.drd "$cause" "unknown T01 known request_vote $(grep -n VOTE "$sources/voter.c" | cut -d : -f 1)"
+
 if [ -d /usr/share/gocode/src/github.com/hashicorp/raft ] && [ -d /usr/share/gocode/src/go.etcd.io/etcd ]; then
     GO111MODULE=off GOPATH=/usr/share/gocode CGO_ENABLED=0 GOFLAGS='' go build -ldflags='-s -w' -o library "$sources/library.go"
     for scene in hashicorp etcd forgets; do
