@@ -27,7 +27,7 @@ try() {
 }
 
 say "Packages and build (in $build)"
-packages_need $PACKAGES_BUILD golang-go # Go is for examples/flaky
+packages_need $PACKAGES_BUILD golang-go # Go is for docs/examples/flaky
 { cmake -S . -B "$build" &&
     cmake --build "$build" -j"$(nproc)" --target drd raftkv kv_client; } >"$runs/build.log" 2>&1 ||
     { cat "$runs/build.log"; exit 1; }

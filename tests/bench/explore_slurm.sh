@@ -1,5 +1,5 @@
 #!/bin/sh
-# examples/explore-slurm.sh on three Slurm workers, one of which is killed, compared with one drd explore.
+# docs/examples/explore-slurm.sh on three Slurm workers, one of which is killed, compared with one drd explore.
 #   explore_slurm.sh [BUILD]    SEEDS (default: 3000), SHARDS (default: 12)
 # Needs root, and slurmctld, slurmd, slurm-client and munge. They run in a network namespace with only a loopback.
 set -eu
@@ -89,7 +89,7 @@ descendants() {
 }
 
 machine
-sh "$bench/../../examples/explore-slurm.sh" "$shards" out --seeds "1..$seeds" -- ./lottery >slurm.txt &
+sh "$bench/../../docs/examples/explore-slurm.sh" "$shards" out --seeds "1..$seeds" -- ./lottery >slurm.txt &
 search=$!
 await is_victim_busy
 # slurmstepd leaves its slurmd, so it is found by the script that it runs from this cluster's spool.

@@ -32,5 +32,5 @@ recipe GitLab >gitlab.yml
 play gitlab.yml 'recipe["explore"]["script"] + recipe["merge"]["script"]'
 
 ! command -v actionlint >/dev/null || expect 0 actionlint github.yml
-! command -v shellcheck >/dev/null || expect 0 shellcheck "$root/examples/explore-slurm.sh"
+! command -v shellcheck >/dev/null || expect 0 shellcheck "$root/docs/examples/explore-slurm.sh"
 leave

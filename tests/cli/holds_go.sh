@@ -6,7 +6,7 @@ root=$(cd "$(dirname "$0")/../.." && pwd)
 . "$(dirname "$0")/lib.sh"
 { command -v go >/dev/null && [ "$(uname -m)" = x86_64 ]; } || exit 77
 export DRD_STORE="$scratch/store" DRD_PAGER= DEBUGINFOD_URLS= GOCACHE="$scratch/../go-cache" GOFLAGS= GOTOOLCHAIN=local
-cp "$root"/examples/flaky/*.go "$root/examples/flaky/go.mod" .
+cp "$root"/docs/examples/flaky/*.go "$root/docs/examples/flaky/go.mod" .
 go test -c -ldflags=-s
 
 expect 1 "$drd" explore --runs 200 --jobs 1 --until failure -- ./flaky.test
