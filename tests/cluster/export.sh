@@ -46,15 +46,17 @@ grep -q '^is killed by signal 9$' "$dir/killed.shiviz" || fail "shiviz: nobody i
 [ "$(grep -c '"name":"InitState"' "$dir/killed.tla")" -ge 4 ] || fail "tla: no restart"
 
 # A message has its memory until it is received; what is kept of a run is the cluster's state.
+# The larger run also fills a chunk of each node and the cache of SQLite: 4 to 6 MiB, and 2 more if a huge page is used.
+buffers=9216
 record "$dir/small.drd" 500 no
 record "$dir/large.drd" 5000 no
 for format in shiviz chrome pcapng tla jepsen; do
     small=$(peak $format "$dir/small.drd") bytes=$(wc -c <"$dir/$format")
     large=$(peak $format "$dir/large.drd")
     [ "$(wc -c <"$dir/$format")" -gt $((4 * bytes)) ] || fail "$format: the large run is no larger"
-    [ "$large" -le $((small + 6144)) ] || fail "$format: $small KiB for a small run, $large for one ten times as large"
+    [ "$large" -le $((small + buffers)) ] || fail "$format: $small KiB for a small run, $large for one ten times as large"
     echo "$format: $small and $large KiB"
 done
 rm -f "$dir/measured"
 "$build/tests/tools/measure" "$dir/measured" "$drd" log --graph "$dir/large.drd" >"$dir/graph"
-[ "$(sed -n 's/.*peak_kb=\([0-9]*\).*/\1/p' "$dir/measured")" -le $((small + 6144)) ] || fail "log --graph: $(cat "$dir/measured")"
+[ "$(sed -n 's/.*peak_kb=\([0-9]*\).*/\1/p' "$dir/measured")" -le $((small + buffers)) ] || fail "log --graph: $(cat "$dir/measured")"
