@@ -1,5 +1,6 @@
 #!/bin/sh
 # Probe files: a Raft without marks is guessed, checked, and its deciding line is found. Shipped files apply by themselves.
+# long: builds a program with hashicorp/raft and etcd's library
 sources=$(cd "$(dirname "$0")/../nodes/probed" && pwd)
 [ "$(uname -m)" = x86_64 ] && command -v go >/dev/null || exit 77
 GOCACHE=$(go env GOCACHE)

@@ -40,6 +40,8 @@ PACKAGES_TESTS="$PACKAGES_TESTS etcd-server etcd-client golang-etcd-server-dev"
 PACKAGES_TESTS="$PACKAGES_TESTS iproute2 nftables"
 # What debugs a replay of Go, and what builds the tests in Rust.
 PACKAGES_TESTS="$PACKAGES_TESTS delve rustc"
+# Programs that are probed.
+PACKAGES_TESTS="$PACKAGES_TESTS g++ nats-server"
 # Another libc, which the tiny programs are linked with once more.
 PACKAGES_TESTS="$PACKAGES_TESTS musl-tools"
 # Clusters on dqlite and on hashicorp/raft.
