@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "replay/recorded_by.h"
 #include "util/alloc.h"
 
 #define CALL_SIZE 5
@@ -323,7 +324,8 @@ static bool process_probe(struct session *s, const struct store_process *p, stru
 {
     const uint64_t key = map_key(p->exe, strlen(p->exe));
     const struct tracer_options options = {p->number, s->run->is_implicit, .progress = progress_pass, .context = s};
-    if (!p->events || map_get(&s->barren, key))
+    const bool is_drd = !p->number || recorded_by_lost_command(s->run->store, p); /* Process 0 holds the faults. */
+    if (is_drd || !p->events || map_get(&s->barren, key))
         return true;
     s->tracer = tracer_open(s->run->store, s->run->process, s->run->processes, &options, e);
     if (!s->tracer)

@@ -43,6 +43,9 @@ rows 'round=1;round=2' --to "$second" --node n1 full.drd '(*node).step round'
 expect 0 "$drd" probe --csv full.drd '(*node).step round, note if round == 3'
 [ "$(cut -d , -f 4- out | paste -sd ';')" = 'place,round,note;(*node).step,3,c' ] || wrong "CSV"
 
+expect 0 "$drd" simulate -o faults.drd -- sh -c 'DRD_NODE=n1 ./full; "$0" fault heal' "$drd"
+rows 'round=3' faults.drd '(*node).step round if round == 3'
+
 refuse 129 '*main.node has no field mach; did you mean match?' "$drd" probe full.drd '(*node).step n.mach'
 refuse 129 '*no variable rund; did you mean round?' "$drd" probe full.drd '(*node).step rund'
 refuse 129 '*no function (\*node).stop*did you mean (\*node).step*' "$drd" probe full.drd '(*node).stop round'
