@@ -154,7 +154,7 @@ int main(int argc, char **argv)
     struct store_process *process = NULL;
     struct tracer_options options = {0};
     size_t count = 0;
-    uint64_t event;
+    uint64_t event = 0;
     if (argc < 4 || argc > 4 + POINTS_MOST)
         return 2;
     for (int i = 4; i < argc; i++) {
