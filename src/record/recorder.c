@@ -449,8 +449,10 @@ static void stage_step(struct recorder *r)
         if (late && !r->killed)
             kill_all(r);
         if (r->command ? !r->command->running && !world_lives(r) : !nodes_run(r) && !world_lives(r)) {
-            if (r->is_init) /* a shell as the entry point passes no signal on to its server */
-                signal_all(r, SIGTERM);
+            /* A shell as the entry point passes no signal on to its server. The recorder may not have seen the server yet,
+             * so it signals its whole PID namespace, which ends with it in any case. */
+            if (r->is_init)
+                kill(-1, SIGTERM);
             else
                 signal_nodes(r, SIGTERM);
             enter(r, STAGE_STOPPING, STOP_TIME);
