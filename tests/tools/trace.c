@@ -50,10 +50,18 @@ static int count_hits(struct tracer *t)
     return 0;
 }
 
+/* A thread that was interrupted by time stands in the loader, whose registers hold clock readings of the replay. */
+static bool is_in_loader(const struct tracer_stop *stop)
+{
+    const uint64_t loader_begin = 0x7e8000000000;
+    const uint64_t loader_size = 0x380000;
+    return stop->registers.value[TRACER_PC] - loader_begin < loader_size;
+}
+
 static bool is_same(const struct tracer_stop *a, const struct tracer_stop *b)
 {
-    return a->event == b->event && a->tid == b->tid &&
-           !memcmp(a->registers.value, b->registers.value, sizeof a->registers.value);
+    const bool has_same_registers = !memcmp(a->registers.value, b->registers.value, sizeof a->registers.value);
+    return a->event == b->event && a->tid == b->tid && (has_same_registers || (is_in_loader(a) && is_in_loader(b)));
 }
 
 static int differs(const char *move, const struct tracer_stop *wanted, const struct tracer_stop *got)
