@@ -64,7 +64,7 @@ size_t frames_own(const struct stack_frame *frame, size_t frames, struct replay_
 /* ---- threads ---- */
 
 /* The outermost library function that says what the wait is for. Parts of names fit libc's aliases and all versions of
- * Rust. A condition variable that takes its mutex again is told by the futex. */
+ * Rust. A condition variable that locks its mutex again is found by its futex. */
 static const struct wait_function *thread_function(const struct stack_frame *frame, size_t frames)
 {
     static const struct wait_function functions[] = {

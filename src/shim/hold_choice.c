@@ -118,7 +118,7 @@ static void points_select(void)
     points_set_locks();
 }
 
-/* Processes with threads are told apart by name, since their numbers vary between recordings. */
+/* Processes with threads are identified by name, since their numbers vary between recordings. */
 static void round_begin(uint32_t round, uint64_t ends)
 {
     const char *name = stream.slot->node ? stream.run->node[stream.slot->node] : stream.slot->name;
