@@ -5,10 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <sys/un.h>
 #include <unistd.h>
 
 #include "record/inside.h"
+#include "util/unix_socket.h"
 
 #define WAIT_NS 2000000000ull /* for nodes to see a cut; a node in a long computation may need longer */
 #define WORDS 300
@@ -139,7 +139,8 @@ struct control *control_create(uv_loop_t *loop, const char *path, struct faults 
     c->faults = faults;
     uv_pipe_init(loop, &c->server, 0);
     c->server.data = c;
-    int problem = uv_pipe_bind(&c->server, path);
+    const int fd = unix_socket_bind(path, SOCK_STREAM | SOCK_CLOEXEC);
+    int problem = fd < 0 ? uv_translate_sys_error(errno) : uv_pipe_open(&c->server, fd);
     if (!problem)
         problem = uv_listen((uv_stream_t *)&c->server, 16, on_connection);
     if (!problem)
@@ -189,23 +190,6 @@ void control_destroy(struct control *c)
 
 /* ---- the command's end ---- */
 
-static int control_connect(const char *path, struct drd_error *e)
-{
-    struct sockaddr_un address = {.sun_family = AF_UNIX};
-    if (strlen(path) >= sizeof address.sun_path) {
-        error_set(e, DRD_EXIT_FATAL, SPOOL_ENV_CONTROL "=%.60s...: too long for a socket", path);
-        return -1;
-    }
-    memcpy(address.sun_path, path, strlen(path));
-    int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    if (fd >= 0 && connect(fd, (struct sockaddr *)&address, sizeof address) == 0)
-        return fd;
-    error_set_errno(e, DRD_EXIT_FATAL, "the recorder does not answer at %s", path);
-    if (fd >= 0)
-        close(fd);
-    return -1;
-}
-
 static bool send_words(int fd, int count, char *const *word, struct drd_error *e)
 {
     char line[CONTROL_LINE];
@@ -254,9 +238,9 @@ bool control_ask(int count, char *const *word, char *warning, size_t size, struc
     char path[PATH_MAX];
     if (!inside_control(path))
         return error_set(e, DRD_EXIT_FATAL, "nothing is recorded here: faults work only under `drd record`");
-    int fd = control_connect(path, e);
+    int fd = unix_socket_connect(path, SOCK_STREAM | SOCK_CLOEXEC);
     if (fd < 0)
-        return false;
+        return error_set_errno(e, DRD_EXIT_FATAL, "the recorder does not answer at %s", path);
     bool ok = send_words(fd, count, word, e) && read_answer(fd, text, sizeof text, e) &&
               take_answer(text, warning, size, e);
     close(fd);

@@ -7,11 +7,11 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/un.h>
 #include <unistd.h>
 
 #include "store/file_cache.h"
 #include "store/pack.h"
+#include "util/unix_socket.h"
 
 #define HELD_MOST 1000
 #define TEMPORARY_MOST (64 << 20) /* bytes of a program that is kept although it is still there */
@@ -117,11 +117,10 @@ void executed_image(struct executed_list *l, const struct trace_event *image, ui
 
 bool executed_begin(struct executed_list *l, const struct spool *spool)
 {
-    struct sockaddr_un here = {.sun_family = AF_UNIX};
-    int length = snprintf(here.sun_path, sizeof here.sun_path, "%s" SPOOL_PROGRAMS, spool->dir);
-    l->socket = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    return l->socket >= 0 && length < (int)sizeof here.sun_path &&
-           !bind(l->socket, (struct sockaddr *)&here, sizeof here);
+    char path[PATH_MAX];
+    snprintf(path, sizeof path, "%s" SPOOL_PROGRAMS, spool->dir);
+    l->socket = unix_socket_bind(path, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK);
+    return l->socket >= 0;
 }
 
 void executed_look(struct executed_list *l)

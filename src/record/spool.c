@@ -14,7 +14,6 @@
 #include <sys/file.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
-#include <sys/un.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -22,14 +21,11 @@
 
 static bool make_directory(struct spool *s, const char *base)
 {
-    struct stat st;
     int n = snprintf(s->dir, sizeof s->dir, "%s/" SPOOL_PREFIX "XXXXXX", base);
-    if (n < 0 || n + sizeof SPOOL_PROGRAMS > sizeof((struct sockaddr_un *)NULL)->sun_path) { /* it has sockets in it: unix(7) */
+    if (n < 0 || n >= (int)sizeof s->dir) {
         errno = ENAMETOOLONG;
         return false;
     }
-    if ( stat(base, &st) < 0 || !S_ISDIR(st.st_mode))
-        return false;
     if (!mkdtemp(s->dir)) /* 0700 */
         return false;
     chmod(s->dir, 0711); /* a process that becomes another user gets a directory in it. The files here are 0600 */
@@ -45,14 +41,14 @@ static bool choose_directory(struct spool *s, const char *run_file, struct drd_e
         char absolute[4096];
         if (realpath(base, absolute) && make_directory(s, absolute))
             return true;
-        return error_set_errno(e, DRD_EXIT_CANNOT, "DRD_SPOOL_BASE=%s: cannot make a spool there", base);
+        return error_set_errno(e, DRD_EXIT_CANNOT, "DRD_SPOOL_BASE=%s: cannot create a temporary directory there", base);
     }
     if (make_directory(s, "/dev/shm") || (temporary && *temporary == '/' && make_directory(s, temporary)))
         return true;
     snprintf(copy, sizeof copy, "%s", run_file);
     if (make_directory(s, dirname(copy)))
         return true;
-    return error_set_errno(e, DRD_EXIT_CANNOT, "no place for the spool: /dev/shm, $TMPDIR and the run's directory are not writable");
+    return error_set(e, DRD_EXIT_CANNOT, "/dev/shm, $TMPDIR and the run's directory are not writable; set DRD_SPOOL_BASE to a directory that is");
 }
 
 static bool map_run(struct spool *s, int flags, struct drd_error *e)
@@ -68,7 +64,7 @@ static bool map_run(struct spool *s, int flags, struct drd_error *e)
     if ((flags & O_CREAT) && ftruncate(s->lock, sizeof *s->run) < 0)
         return error_set_errno(e, DRD_EXIT_CANNOT, "%s", path);
     if (fstat(s->lock, &st) < 0 || st.st_size != (off_t)sizeof *s->run)
-        return error_set(e, DRD_EXIT_CANNOT, "%s: not a spool of this version of drd", path);
+        return error_set(e, DRD_EXIT_CANNOT, "%s: this unfinished recording is from another version of DRD", path);
     void *at = mmap(NULL, sizeof *s->run, PROT_READ | PROT_WRITE, MAP_SHARED, s->lock, 0);
     if (at == MAP_FAILED)
         return error_set_errno(e, DRD_EXIT_CANNOT, "%s", path);
@@ -129,7 +125,7 @@ bool spool_open(struct spool *s, const char *dir, struct drd_error *e)
     if (map_run(s, 0, e)) {
         if (s->run->magic == SPOOL_MAGIC && s->run->abi == SPOOL_ABI)
             return true;
-        error_set(e, DRD_EXIT_CANNOT, "%s: not a spool of this version of drd", dir);
+        error_set(e, DRD_EXIT_CANNOT, "%s: this unfinished recording is from another version of DRD", dir);
     }
     spool_close(s);
     return false;

@@ -12,9 +12,26 @@
 
 #include "shim/door.h"
 
-static long recorder_open(void)
+static long connect_to(long fd, const char *path)
 {
     struct sockaddr_un to = {.sun_family = AF_UNIX};
+    long directory = -1;
+    if (strlen(path) < sizeof to.sun_path) {
+        text_copy(to.sun_path, sizeof to.sun_path, path);
+    } else { /* too long for an address */
+        char *end = to.sun_path + sizeof to.sun_path;
+        directory = RAW(SYS_open, environment_kept(SPOOL_ENV_DIR), O_PATH | O_CLOEXEC, 0);
+        text_append(text_append_int(text_append(to.sun_path, end, "/proc/self/fd/"), end, directory), end,
+                    SPOOL_PROGRAMS);
+    }
+    const long error = RAW(SYS_connect, fd, &to, sizeof to);
+    if (directory >= 0)
+        RAW(SYS_close, directory);
+    return error;
+}
+
+static long recorder_open(void)
+{
     const struct timeval patience = {1, 0}; /* a recorder that hangs holds nobody up */
     char path[600], *end = path + sizeof path;
     text_append(text_append(path, end, environment_kept(SPOOL_ENV_DIR)), end, SPOOL_PROGRAMS);
@@ -23,11 +40,8 @@ static long recorder_open(void)
         return fd;
     RAW(SYS_setsockopt, fd, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience);
     const char *name = path;
-    long before = reach_enter(&name), error = -ENAMETOOLONG;
-    if (strlen(name) < sizeof to.sun_path) {
-        text_copy(to.sun_path, sizeof to.sun_path, name);
-        error = RAW(SYS_connect, fd, &to, sizeof to);
-    }
+    const long before = reach_enter(&name);
+    const long error = connect_to(fd, name);
     reach_leave(before);
     if (error)
         RAW(SYS_close, fd);
