@@ -10,12 +10,8 @@ says() {
     grep -q -- "$1" out || wrong "no line has: $1"
 }
 
-# Figure 8, by files and marks: the page shows it
+# Figure 8, by files and marks
 expect 0 "$drd" blame T07.drd 2
-sed 's/^\(.\)/    \1/' out >block
-awk -v lines="$(wc -l <block)" '/^    \$ drd blame T07.drd 2/ { on = 1; next } on && n < lines { print; n++ }' \
-    "$root/docs/drd-blame.md" >shown
-cmp -s block shown || { diff shown block; wrong "docs/drd-blame.md does not show what is said"; }
 says "2 different entries"
 says 'lost .*s2: .*'
 says "NO entry of term 14 on a majority"

@@ -1,14 +1,9 @@
 #!/bin/sh
-# The three tests of docs/first-test.md, as they stand there: each fails, and is explained in the words of the page.
+# The three tests of docs/first-test.md, in docs/examples/kv: each fails, and is explained in the words of the page.
 #   first_test.sh BUILD SCRATCH
 page=$(cd "$(dirname "$0")/../.." && pwd)/docs/first-test.md
 . "$(dirname "$0")/lib.sh"
 export DRD_PAGER= DEBUGINFOD_URLS= GOCACHE="$scratch/../go-cache" GOFLAGS= GOTOOLCHAIN=local PORT=$((20000 + $$ % 10000))
-
-# listing LANGUAGE: the first block of code in it.
-listing() {
-    awk -v begin="\`\`\`$1" '$0 == begin && !n++ { inside = 1; next } /^```/ { inside = 0 } inside' "$page"
-}
 
 # same: without the numbers and times of a run, and what a terminal or a folder adds.
 same() {
@@ -29,19 +24,15 @@ explains() {
     done <shown
 }
 
-listing c >kv_test.c
+cp -R "${page%/*}"/examples/kv/* .
 if cc -g -o kv_test kv_test.c 2>err; then explains 'FAILED     kv_test.c:' ./kv_test; fi
-listing python >test_kv.py
 if /usr/bin/python3 -c 'import sys; sys.exit(sys.version_info[:2] != (3, 11))'; then
     mkdir bin
     ln -s /usr/bin/python3 bin/python3
     PATH=$scratch/bin:$PATH
     explains 'FAILED     test_kv.py:' python3 test_kv.py
 fi
-mkdir go
 cd go
-listing go >kv_test.go
-printf 'module kv\n\ngo 1.19\n' >go.mod
 if command -v go >/dev/null && go test -c -o kv.test . 2>err; then explains 'FAILED     TestBoth' ./kv.test; fi
 cd ..
 leave

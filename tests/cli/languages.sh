@@ -151,14 +151,10 @@ int main(int argc, char **argv)
     return 0;
 }
 END
-# sample LANGUAGE: the file that docs/marks.md has people copy.
-sample() {
-    awk -v begin="\`\`\`$1" '$0 == begin && !n++ { inside = 1; next } /^```/ { inside = 0 } inside' "$root/docs/marks.md"
-}
 mkdir -p go/drd
-sample go >go/drd/drd.go
-sample rust >drd.rs
-sample python | sed -n '/^import ctypes/,$p' >drd.py
+samples=$root/docs/examples/marks
+cp "$samples/drd.go" go/drd/
+cp "$samples/drd.rs" "$samples/drd.py" .
 cat >go/go.mod <<'END'
 module example.org/marked
 END

@@ -4,7 +4,7 @@
 #   <!-- traces -->           followed by the table of the runs in traces/
 #   <!-- traces/T07.txt -->   followed by a block with that file
 #   <!-- traces/T07.txt: VERDICT CAUSE -->   only these parts of it
-PAGES="README.md docs/drd-explain.md traces/README.md"
+PAGES="docs/classes.md docs/drd-explain.md traces/README.md"
 
 # traces_table: a row for each run of traces.list.
 traces_table() {

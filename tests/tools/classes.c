@@ -1,14 +1,14 @@
-/* The classes of root causes as the table of docs/drd-explain.md: raft_classes[] is where they stand. */
+/* The classes of root causes as the table of docs/classes.md, from raft_classes[]. */
 #include <stdio.h>
 
 #include "raft/rule.h"
 
 int main(void)
 {
-    puts("| class | what went wrong | the rule | the paper |\n| --- | --- | --- | --- |");
+    puts("| class | what went wrong | the paper |\n| --- | --- | --- |");
     for (int i = RAFT_T01; i < RAFT_CLASS_COUNT; i++) {
         const struct raft_class_row *row = &raft_classes[i];
-        printf("| %s | %s | %s | %s |\n", row->id, row->title, row->rule, row->reference);
+        printf("| %s | %s | %s |\n", row->id, row->title, row->reference);
     }
     return 0;
 }

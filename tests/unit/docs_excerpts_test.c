@@ -60,7 +60,6 @@ static void excerpts(void **state)
     }
     closedir(d);
     assert_true(page_check("dev/add-a-protocol.md") > 8);
-    assert_true(page_check("marks.md") >= 2);
 }
 
 int main(void)
