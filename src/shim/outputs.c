@@ -113,7 +113,7 @@ static enum trace_output output_named(const char *path)
     static const char *const directory[] = {"/dev/fd/", "/proc/self/fd/"};
     char name[32];
     long length = shim_string(path, sizeof name);
-    if (length < 0 || shim_copy(name, path, (size_t)length + 1))
+    if (length < 0 || length == sizeof name || shim_copy(name, path, (size_t)length + 1))
         return OUTPUT_FILE;
     if (text_equal(name, "/dev/tty"))
         return OUTPUT_STANDARD;
