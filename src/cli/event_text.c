@@ -179,7 +179,7 @@ static void put_content(const struct trace_event *e, FILE *out)
     if (e->field_bytes[4].length)
         fprintf(out, " at %" PRId64 ": %zu bytes", e->field[2], e->field_bytes[4].length);
     else if (e->field[3])
-        fprintf(out, " at %" PRId64 ": %" PRId64 " zeros", e->field[2], e->field[3]);
+        fprintf(out, " at %" PRId64 ": %" PRId64 " %s", e->field[2], e->field[3], e->field_bytes[4].data ? "zeros" : "bytes");
 }
 
 static void put_named(const struct trace_event *e, int quote, FILE *out)

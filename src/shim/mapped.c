@@ -71,22 +71,14 @@ static HOT uint32_t object_of(int fd)
 
 /* ---- what it holds ---- */
 
-/* `hole`: so many bytes from `offset` on are zeros now, but for `length` bytes of data that the caller writes at what
- * is returned. */
-static uint8_t *content_begin(uint32_t object, int64_t size, uint64_t offset, uint64_t hole, size_t length)
+/* `hole`: so many bytes from `offset` on are zeros now, except for `length` bytes of data. */
+static void content_note(uint32_t object, int64_t size, uint64_t offset, uint64_t hole, const void *data, size_t length)
 {
     uint8_t *p = stream_event(TRACE_CONTENT, 5, length);
     if (!p)
-        return NULL;
-    p = pack_int(pack_int(p, object), size);
-    return pack_bin_header(pack_int(pack_int(p, (int64_t)offset), (int64_t)hole), (uint32_t)length);
-}
-
-static void content_note(uint32_t object, int64_t size, uint64_t offset, uint64_t hole, const void *data, size_t length)
-{
-    uint8_t *p = content_begin(object, size, offset, hole, length);
-    if (!p)
         return;
+    p = pack_int(pack_int(p, object), size);
+    p = pack_bin_header(pack_int(pack_int(p, (int64_t)offset), (int64_t)hole), (uint32_t)length);
     memcpy(p, data, length);
     stream_publish(p + length);
 }
@@ -389,14 +381,15 @@ static void written(const struct call *call, long length)
             own_memory_written(call, offset, (size_t)length);
         return;
     }
-    uint8_t *p = is_shown(object, offset, offset + (uint64_t)length)
-                     ? content_begin(object, -1, offset, 0, (size_t)length)
-                     : NULL;
+    if (!is_shown(object, offset, offset + (uint64_t)length))
+        return;
+    uint8_t *p = stream_event(TRACE_CONTENT, 5, 0); /* the call's own record has the data */
     if (!p)
         return;
-    struct taking t = {p, (size_t)length};
-    inputs_each(call, take, &t);
-    stream_publish(t.to);
+    p = pack_int(pack_int(p, object), -1);
+    p = pack_int(pack_int(p, (int64_t)offset), length);
+    *p = 0xc0; /* nil */
+    stream_publish(p + 1);
 }
 
 HOT bool mapped_may_be(int fd)

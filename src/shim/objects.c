@@ -206,7 +206,21 @@ struct object_next object_take(uint8_t *fields, uint64_t from, uint64_t length)
     return (struct object_next){o->fd, size, flags & TRACE_OBJECT_ANONYMOUS, flags & TRACE_OBJECT_WRITABLE};
 }
 
-void object_change(uint8_t *fields)
+struct writing {
+    int fd;
+    uint64_t offset, left;
+};
+
+static void piece_write(void *context, const void *data, size_t length)
+{
+    struct writing *w = context;
+    const size_t n = length < w->left ? length : w->left;
+    object_write(w->fd, data, n, w->offset);
+    w->offset += n;
+    w->left -= n;
+}
+
+void object_change(uint8_t *fields, const struct call *write)
 {
     struct object *o = object_find((uint32_t)trace_int(&fields));
     int64_t size = trace_int(&fields);
@@ -219,10 +233,15 @@ void object_change(uint8_t *fields)
         must_own(o);
     if (size >= 0)
         RAW(SYS_ftruncate, o->fd, size);
+    if (!data) {
+        if (!write)
+            trace_failed("a change of a mapped file follows no write", 0, stream.events);
+        inputs_each(write, piece_write, &(struct writing){o->fd, offset, zeros});
+        return;
+    }
     if (zeros)
         empty(o->fd, offset, zeros);
-    if (data)
-        object_write(o->fd, data, length, offset);
+    object_write(o->fd, data, length, offset);
 }
 
 /* Through a descriptor like the program's: of one for reading alone, a shared mapping can never be made writable. */

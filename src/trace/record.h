@@ -65,7 +65,8 @@ enum trace_code {
                                 instructions. A sixth field, arrivals: it had come to `pc` so many times since the last record
                                 (if `waits`: in a row with these registers, or with any if they are 0) */
     TRACE_CONTENT = -26,     /* object, size, offset, zeros, data: bin: a mapped object is so long now (-1: as before, or as the data makes
-                                it), and there are so many zeros from `offset` on, but for the data at their beginning. Object 0: the kernel copied
+                                it), and there are so many zeros from `offset` on, but for the data at their beginning. Data nil: instead
+                                of zeros, the bytes that the call just before wrote. Object 0: the kernel copied
                                 the data from a file to the standard output (offset 1) or standard error (2) */
     TRACE_COMMON = -27,      /* object, process, 0 or 1: that process has the object mapped as well, and runs at the same time; 1: what others
                                 write there is recorded */
