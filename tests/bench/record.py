@@ -42,6 +42,7 @@ class Result:
     rate: float
     p99_us: float
     wall: float
+    test_wall: float  # without the recorder's work after the test
     processor: float
     switches: int
 
@@ -103,6 +104,7 @@ class Bench:
     def command(self, row: Row, mode: str) -> list[str]:
         has_workload = row.program in ("libraft", "ovsdb")
         words = ["sh", str(HERE / (f"../cluster/workload/{row.program}.sh" if has_workload else "record/load.sh"))]
+        words = ["sh", "-c", '"$@" && date +ended=%s.%N', "-", *words]
         if mode in self.drds:
             words = [str(self.drds[mode]), "record", "-o", str(self.left / "run.drd"), "--only", row.recorded, "--", *words]
         if mode == "strace":
@@ -124,6 +126,7 @@ class Bench:
         done = subprocess.run(["timeout", "-k", "5", str(60 + 10 * self.args.seconds), *self.command(row, mode)], text=True,
                               env=self.environment(row, commands, seconds), stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         wall, after = time.monotonic() - begin, resource.getrusage(resource.RUSAGE_CHILDREN)
+        now = time.time()
         if dumper:
             dumper.terminate()
             dumper.wait()
@@ -132,7 +135,8 @@ class Bench:
         if done.returncode or not said or "no process was recorded" in done.stdout:
             print(f"{row.name} {mode} failed:", *done.stdout.splitlines()[-8:], sep="\n  ", file=sys.stderr)
             return None
-        result = Result(int(said[1]), float(said[2]), float(said[3]), wall,
+        ended = float(re.findall(r"ended=([\d.]+)", done.stdout)[-1])
+        result = Result(int(said[1]), float(said[2]), float(said[3]), wall, wall - (now - ended),
                         after.ru_utime + after.ru_stime - before.ru_utime - before.ru_stime,
                         after.ru_nvcsw + after.ru_nivcsw - before.ru_nvcsw - before.ru_nivcsw)
         print(f"{row.name:14} {mode[-12:]:12} {result.rate:7.0f}/s  p99 {result.p99_us / 1000:6.2f} ms  {wall:5.1f} s; a command: "
@@ -168,7 +172,7 @@ def ratio(results: Results, mode: str, figure: str) -> str:
 
 
 def print_table(bench: Bench, rows: list[Row], results: dict[str, Results]) -> None:
-    figures = {"rate": "rate", "p99_us": "p99", "wall": "command"}
+    figures = {"rate": "rate", "p99_us": "p99", "test_wall": "test", "wall": "command"}
     columns = [(mode, figure) for mode in bench.drds for figure in figures]
     columns += [(tool, figure) for tool in bench.tools for figure in ("rate", "p99_us")]
     print("| | native, per second | " + " | ".join(f"{mode}: {figures[figure]}" for mode, figure in columns) + " |")
