@@ -224,6 +224,7 @@ static int run_bisect(struct cmd_context *c)
     }
     if (!run_view_open(&b.view, c->argv[0], &c->error))
         return cmd_failed(c);
+    run_view_probe(&b.view);
     b.run = refs_name(b.view.path, id);
     enum answer answer = limits(&b, &good, &bad) ? search(&b, &good, &bad) : BROKEN;
     if (answer != BROKEN)

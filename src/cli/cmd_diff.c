@@ -104,6 +104,8 @@ static void *side_read(void *context)
 static bool sides_read(struct side side[2], struct drd_error *e)
 {
     pthread_t thread;
+    run_view_probe(&side[0].view);
+    run_view_probe(&side[1].view);
     bool apart = pthread_create(&thread, NULL, side_read, &side[1]) == 0;
     side_read(&side[0]);
     if (apart)

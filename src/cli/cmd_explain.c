@@ -13,6 +13,7 @@
 #include "explain/conclusion.h"
 #include "prove/prove.h"
 #include "triage/triage.h"
+#include "store/derived.h"
 #include "store/machine.h"
 #include "store/redact.h"
 #include "util/installed.h"
@@ -41,7 +42,7 @@ static const struct args_option rows[] = {
       "exit with 1 for any failure, including the command's, and otherwise with 0", &any_failure },
     { ARGS_FLAG, 0, "no-passing", NULL, "do not compare with the last passing run", &no_passing },
     { ARGS_FLAG, 0, "no-source", NULL, "do not replay the node to find the source line", &no_source },
-    { ARGS_FLAG, 0, "no-probes", NULL, "do not replay the nodes to complete the verdict", &no_probes },
+    { ARGS_FLAG, 0, "no-probes", NULL, "use only what the recording shows, without probes", &no_probes },
     { ARGS_CHOICE, 0, "lanes", "auto|always|never",
       "draw the nodes beside the chain (default: auto, on terminals of 100 columns or more)", &lanes },
     { ARGS_FLAG, 0, "ascii", NULL, "draw lanes with ASCII characters", &ascii },
@@ -109,8 +110,11 @@ static bool judged_read(struct judged *j, const char *name, unsigned wanted, str
     if (!run_view_open(&j->v, name, e))
         return false;
     struct conclusion_run run = { .store = j->v.store, .process = j->v.process, .processes = j->v.count };
-    wanted |= no_probes ? 0 : CONCLUSION_PROBES;
-    bool good = (!prove_it || run_view_index(&j->v, e)) && conclusion_read(&j->conclusion, &run, wanted, e);
+    bool good = !prove_it || run_view_index(&j->v, e);
+    run.store = j->v.store; /* Indexing opens the run again. */
+    if (good)
+        derived_hide(run.store, no_probes);
+    good = good && conclusion_read(&j->conclusion, &run, wanted, e);
     if (!good)
         run_view_close(&j->v);
     return good;
@@ -244,7 +248,7 @@ static void verdict_keep(struct judged *j, const struct triage_result *result)
 {
     char cache[PATH_MAX], path[PATH_MAX];
     struct triage_key key;
-    bool is_known = triage_key_store(&key, j->v.store);
+    bool is_known = !no_probes && triage_key_store(&key, j->v.store);
     snprintf(path, sizeof path, "%s", j->v.path);
     judged_fini(j); /* which may still write to the run */
     if (!is_known || !triage_cache_default(cache))

@@ -7,6 +7,7 @@
 
 #include "cli/probe_print.h"
 #include "probe/probe.h"
+#include "store/derived.h"
 #include "util/alloc.h"
 #include "util/term.h"
 #include "util/textfile.h"
@@ -132,7 +133,10 @@ static bool facts_read(struct probe_request *r, struct drd_error *e)
     r->text = text;
     if (text && options.guess)
         fputs(text, stdout);
-    const bool is_read = text && probe_apply(r, &s, e);
+    bool is_read = text && probe_apply(r, &s, e);
+    if (is_read && derived_is_temporary(r->store))
+        is_read =
+            error_set(e, DRD_EXIT_CANNOT, "%s is not writable, so it cannot keep the facts", store_path(r->store));
     progress_finish(&bar);
     free(text);
     if (is_read && !s.nodes)

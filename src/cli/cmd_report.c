@@ -53,7 +53,7 @@ static bool side_judge(struct side *s, struct drd_error *e)
 {
     const struct run_view *v = &s->view;
     const struct conclusion_run run = {.store = v->store, .process = v->process, .processes = v->count};
-    unsigned wanted = CONCLUSION_PROBES | CONCLUSION_INPUTS | CONCLUSION_ACCOUNT | CONCLUSION_PASSING | (options.no_source ? 0 : CONCLUSION_SOURCE);
+    unsigned wanted = CONCLUSION_INPUTS | CONCLUSION_ACCOUNT | CONCLUSION_PASSING | (options.no_source ? 0 : CONCLUSION_SOURCE);
     if (!conclusion_read(&s->conclusion, &run, wanted, e))
         return false;
     if (strcmp(s->conclusion.state, "recording") != 0) /* a page for every run, also where there is no Raft */

@@ -13,7 +13,7 @@
 #include "store/origin.h"
 #include "store/pack.h"
 
-bool keep_stacks(struct store *run, struct verdict_fingerprint *fingerprint, struct drd_error *e)
+bool keep_stacks(struct store *run, char *names, struct drd_error *e)
 {
     struct store_process *process = NULL;
     size_t count = 0;
@@ -22,11 +22,15 @@ bool keep_stacks(struct store *run, struct verdict_fingerprint *fingerprint, str
 
     struct conclusion c;
     const struct conclusion_run judged = {.store = run, .process = process, .processes = count};
-    bool is_read = conclusion_read(&c, &judged, CONCLUSION_PROBES | CONCLUSION_SOURCE | CONCLUSION_ACCOUNT, e);
-    if (is_read) {
-        *fingerprint = c.verdict.fingerprint;
-        conclusion_fini(&c);
+    bool is_read = conclusion_read(&c, &judged, CONCLUSION_SOURCE | CONCLUSION_ACCOUNT, e);
+    if (is_read && names) {
+        struct conclusion unprobed;
+        if (conclusion_read_unprobed(&unprobed, &c, &judged))
+            conclusion_fini(&unprobed);
+        fingerprint_names(&c, names);
     }
+    if (is_read)
+        conclusion_fini(&c);
     store_processes_free(process, count);
     return is_read;
 }
@@ -55,8 +59,7 @@ static bool pack_in_place(const char *path, const char *part, struct drd_error *
         return false;
 
     struct drd_error no_stacks = {0};
-    struct verdict_fingerprint fingerprint;
-    if (!keep_stacks(run, &fingerprint, &no_stacks))
+    if (!keep_stacks(run, NULL, &no_stacks))
         cmd_warn("source lines are not stored in the run: %s", no_stacks.message);
     bool is_packed = pack_to(run, part, e);
     store_close(run);

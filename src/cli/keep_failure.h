@@ -6,10 +6,9 @@
 
 #include "store/store.h"
 
-struct verdict_fingerprint;
-
-/* Reads the stacks that `drd explain` shows, which stores them in the run. `fingerprint` receives that of the run. */
-bool keep_stacks(struct store *run, struct verdict_fingerprint *fingerprint, struct drd_error *e);
+/* Reads the stacks that `drd explain` shows, which stores them in the run. `names` may be NULL, or receives
+ * fingerprint_names. */
+bool keep_stacks(struct store *run, char *names, struct drd_error *e);
 
 /* Stores the stacks, programs, libraries and symbols in the finished run. A problem is only a warning, and leaves the
  * run as it was. Returns the size of the file. */

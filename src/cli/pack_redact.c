@@ -59,11 +59,11 @@ static bool fill(struct store *copy, struct store *out, struct drd_error *e)
 
 bool pack_redact(struct store *run, const char *copy, const char *out, struct drd_error *e)
 {
-    struct verdict_fingerprint fingerprint;
+    char names[FINGERPRINT_NAMES];
     struct store *from = pack_copy(run, copy, e);
-    bool ok = from && protocol_index(from, NULL, NULL, e) && keep_stacks(from, &fingerprint, e);
+    bool ok = from && protocol_index(from, NULL, NULL, e) && keep_stacks(from, names, e);
     struct store *to = ok ? store_create(out, e) : NULL;
-    ok = to && fill(from, to, e) && fingerprint_store(to, &fingerprint, e);
+    ok = to && fill(from, to, e) && fingerprint_store(to, names, e);
     store_close(to);
     store_close(from);
     return ok;

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "cli/cmd.h"
+#include "explain/conclusion.h"
 #include "failure/failure.h"
 #include "protocol/protocol.h"
 #include "replay/recorded_by.h"
@@ -128,6 +129,11 @@ bool run_view_rows(struct run_view *v, struct drd_error *e)
     bool ok = protocol_index_session(v->store, draw_progress, &progress, e);
     progress_finish(&progress);
     return ok;
+}
+
+void run_view_probe(const struct run_view *v)
+{
+    conclusion_prepare(&(struct conclusion_run){.store = v->store, .process = v->process, .processes = v->count});
 }
 
 /* The process whose first record says what this one runs: a forked child began in the middle of its parent's program. */

@@ -28,6 +28,9 @@ uint64_t run_view_finish(const char *path);
 /* The same, and for a run that cannot be written: rows that last as long as it is open. */
 bool run_view_rows(struct run_view *v, struct drd_error *e);
 
+/* Adds the probed facts that `drd explain` would add, so that all commands see the same Raft. */
+void run_view_probe(const struct run_view *v);
+
 /* Are the files here that a replay of this process needs? If not, `e` says which is missing, or is another one now. */
 bool run_view_replays(const struct run_view *v, uint32_t process, struct drd_error *e);
 

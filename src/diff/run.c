@@ -8,6 +8,7 @@
 #include <xxhash.h>
 
 #include "diff/gather.h"
+#include "protocol/probed.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -249,6 +250,14 @@ static void feed(void *context, const struct raft_fact *fact)
     diff_run_fact(context, fact);
 }
 
+/* Where adapters read the nodes, only runs that failed get applies and reads from probes. That is no difference. */
+static void feed_probed(void *context, const struct raft_fact *fact)
+{
+    const bool may_be_added = fact->kind == RAFT_FACT_APPLY || fact->kind == RAFT_FACT_SNAPSHOT || fact->message;
+    if (!may_be_added || strcmp(fact->protocol, "mark") != 0)
+        diff_run_fact(context, fact);
+}
+
 void diff_run_drop(const struct diff_run *r)
 {
     spill_drop(&r->all);
@@ -264,7 +273,7 @@ bool diff_run_read(struct diff_run *r, struct store *s, const struct store_proce
     if (!diff_run_init(r, process, processes))
         return error_set(e, DRD_EXIT_FATAL, "%s: damaged: no run has such numbers of processes, or so many nodes",
                          store_path(s));
-    if (!protocol_walk(s, feed, r, e)) {
+    if (!protocol_walk(s, store_fact(s, PROBED_FACT, NULL, 0) ? feed_probed : feed, r, e)) {
         diff_run_fini(r);
         return false;
     }

@@ -8,6 +8,7 @@
 #include "explain/probing.h"
 #include "incident/incident.h"
 #include "simulate/simulate.h"
+#include "store/derived.h"
 #include "store/redact.h"
 #include "util/alloc.h"
 
@@ -159,23 +160,59 @@ static void add_parts(struct conclusion *c, const struct conclusion_run *run, un
     verdict_proof(v, proof_read(run->store, v)); /* what drd explain --prove has kept in the run */
 }
 
+static bool read_held(struct conclusion *c, const struct conclusion_run *run, unsigned wanted, struct drd_error *e)
+{
+    *c = (struct conclusion){0};
+    const bool is_held = store_hold(run->store);
+    const bool good = read_all(c, run, wanted, e);
+    return (!is_held || store_commit(run->store, good ? e : NULL)) && good;
+}
+
+/* The file is not held during a replay, which stores its results in it. */
+static bool read_probed(struct conclusion *c, const struct conclusion_run *run, unsigned wanted, struct drd_error *e)
+{
+    while (read_held(c, run, wanted, e)) {
+        if (!probing_extend(c, run, wanted))
+            return true;
+        conclusion_fini(c);
+    }
+    return false;
+}
+
+void conclusion_prepare(const struct conclusion_run *run)
+{
+    struct conclusion c;
+    if (!probing_may_extend(run))
+        return;
+    read_probed(&c, run, 0, NULL); /* The caller meets any damage itself. */
+    conclusion_fini(&c);
+}
+
+bool conclusion_read_unprobed(struct conclusion *unprobed, struct conclusion *c, const struct conclusion_run *run)
+{
+    const struct conclusion_run unobserved = {run->store, run->process, run->processes, NULL};
+    if (!derived_any(run->store))
+        return false;
+
+    derived_hide(run->store, true);
+    const bool is_read = read_held(unprobed, &unobserved, 0, NULL);
+    derived_hide(run->store, false);
+    if (!is_read) {
+        conclusion_fini(unprobed);
+        return false;
+    }
+    fingerprint_alias_add(c, &unprobed->verdict.fingerprint);
+    fingerprint_aliases_add(c, unprobed->aliases);
+    return true;
+}
+
 bool conclusion_read(struct conclusion *c, const struct conclusion_run *run, unsigned wanted, struct drd_error *e)
 {
     struct store *s = run->store;
-    *c = (struct conclusion){0};
-    bool is_held = store_hold(s);
-    bool good = read_all(c, run, wanted, e);
-    if (is_held && !store_commit(s, good ? e : NULL))
-        good = false;
-    /* Not while the file is held: nodes are re-driven, and what they say is kept in it. */
-    if (good && (wanted & CONCLUSION_PROBES) && probing_extend(c, run)) {
-        conclusion_fini(c);
-        return conclusion_read(c, run, wanted & ~(unsigned)CONCLUSION_PROBES, e);
-    }
-    good = good && hangs_conclude(c, run, wanted & CONCLUSION_SOURCE, e);
+    bool good = read_probed(c, run, wanted, e) && hangs_conclude(c, run, wanted & CONCLUSION_SOURCE, e);
     if (good && (wanted & CONCLUSION_SOURCE))
         good = verdict_source(&c->verdict, s, e);
-    is_held = good && store_hold(s);
+    const bool is_held = good && store_hold(s);
     if (good)
         add_parts(c, run, wanted);
     if (is_held && !store_commit(s, e))

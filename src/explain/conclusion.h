@@ -21,7 +21,7 @@ enum conclusion_part {
     CONCLUSION_ACCOUNT = 1 << 2, /* what is told of a command that failed: verdict.account */
     CONCLUSION_PASSING = 1 << 3, /* and the latest run of the same command that passed, compared */
     CONCLUSION_UNSHOWN = 1 << 4, /* and what no page shows of it beside a violation of Raft: for JSON */
-    CONCLUSION_PROBES = 1 << 5,  /* an incomplete verdict is completed by a replay with a shipped probe file */
+    CONCLUSION_QUIET = 1 << 5,   /* no progress bar: several runs are judged at a time */
 };
 
 /* What is judged. All of it stays the caller's, and has to outlive the conclusion. */
@@ -63,9 +63,15 @@ struct conclusion {
     struct incidents *incidents; /* NULL until conclusion_incidents has read them */
 };
 
-/* False: the run is damaged. Then nothing needs to be closed. */
+/* An incomplete verdict is completed by a replay with probes (probing.h), unless derived_hide was called. False: the
+ * run is damaged. Then nothing needs to be closed. */
 bool conclusion_read(struct conclusion *c, const struct conclusion_run *run, unsigned wanted, struct drd_error *e);
 void conclusion_fini(struct conclusion *c);
+/* For a command that reads the facts itself: gives the run the facts that conclusion_read would add. */
+void conclusion_prepare(const struct conclusion_run *run);
+/* What the run of `c` is without probed facts. Its fingerprints become aliases of `c`, since lists of known failures
+ * may hold them. False if there is no such fact: then nothing needs to be closed. */
+bool conclusion_read_unprobed(struct conclusion *unprobed, struct conclusion *c, const struct conclusion_run *run);
 
 /* What happened to processes, connections and files, up to the failure or the test's teardown. The first call reads
  * the run once more. Never NULL: a run that cannot be read has no incidents. */

@@ -49,8 +49,26 @@ void fingerprint_program(const char *exe, char *out, size_t size)
 void fingerprint_alias_add(struct conclusion *c, const struct verdict_fingerprint *alias)
 {
     const size_t used = strlen(c->aliases);
-    if (alias->algorithm && used + sizeof alias->value + 4 < sizeof c->aliases)
-        snprintf(c->aliases + used, sizeof c->aliases - used, "%s%d:%s", used ? " " : "", alias->algorithm, alias->value);
+    char word[sizeof alias->value + 16];
+    const size_t length = (size_t)snprintf(word, sizeof word, "%d:%s", alias->algorithm, alias->value);
+    if (alias->algorithm && used + 1 + length < sizeof c->aliases && !strstr(c->aliases, word))
+        snprintf(c->aliases + used, sizeof c->aliases - used, "%s%s", used ? " " : "", word);
+}
+
+/* Reads one fingerprint of a list, and moves past it. */
+static bool name_take(const char **list, struct verdict_fingerprint *out)
+{
+    int length = 0;
+    const bool is_read = sscanf(*list, "%2d:%23[0-9A-Za-z-]%n", &out->algorithm, out->value, &length) == 2;
+    *list += length;
+    return is_read;
+}
+
+void fingerprint_aliases_add(struct conclusion *c, const char *list)
+{
+    struct verdict_fingerprint alias;
+    while (name_take(&list, &alias))
+        fingerprint_alias_add(c, &alias);
 }
 
 /* --- Raft --- */
@@ -302,27 +320,34 @@ bool verdict_fingerprint(const struct verdict *v, struct verdict_fingerprint *ou
 
 #define STORED_FINGERPRINT "fingerprint"
 
-bool fingerprint_store(struct store *redacted, const struct verdict_fingerprint *f, struct drd_error *e)
+void fingerprint_names(const struct conclusion *c, char out[FINGERPRINT_NAMES])
 {
-    char text[sizeof f->value + 16];
-    snprintf(text, sizeof text, "%d:%s", f->algorithm, f->value);
-    return !f->algorithm || store_fact_set(redacted, STORED_FINGERPRINT, text, e);
+    const struct verdict_fingerprint *f = &c->verdict.fingerprint;
+    *out = '\0';
+    if (f->algorithm)
+        snprintf(out, FINGERPRINT_NAMES, "%d:%s%s%s", f->algorithm % 100, f->value, *c->aliases ? " " : "", c->aliases);
+}
+
+bool fingerprint_store(struct store *redacted, const char *names, struct drd_error *e)
+{
+    return !*names || store_fact_set(redacted, STORED_FINGERPRINT, names, e);
 }
 
 void fingerprint_restore(struct conclusion *c, struct store *run)
 {
     struct verdict_fingerprint *own = &c->verdict.fingerprint;
-    char text[sizeof own->value + 16];
-    char value[sizeof own->value];
-    int algorithm;
+    struct verdict_fingerprint stored;
+    char text[FINGERPRINT_NAMES];
+    const char *rest = text;
     if (!own->algorithm || !store_fact(run, STORED_FINGERPRINT, text, sizeof text))
         return;
-    if (sscanf(text, "%2d:%23[0-9A-Za-z-]", &algorithm, value) != 2 || algorithm != own->algorithm)
+    if (!name_take(&rest, &stored) || stored.algorithm != own->algorithm)
         return;
-    if (!strcmp(value, own->value))
+    fingerprint_aliases_add(c, rest);
+    if (!strcmp(stored.value, own->value))
         return;
 
     fingerprint_alias_add(c, own);
-    strcpy(own->value, value);
+    strcpy(own->value, stored.value);
     strcpy(own->text, "the failure of the run before it was redacted");
 }

@@ -25,11 +25,14 @@ struct verdict_fingerprint {
 
 /* Fill in c->verdict.fingerprint. */
 void fingerprint_conclude(struct conclusion *c, const struct conclusion_run *run);
-/* A redacted run lacks the words that a fingerprint may be made of, so it carries the value of the whole run. */
-bool fingerprint_store(struct store *redacted, const struct verdict_fingerprint *f, struct drd_error *e);
+/* A redacted run lacks the words that a fingerprint may be made of, so it carries the values of the whole run. */
+#define FINGERPRINT_NAMES (FINGERPRINT_ALIASES + 32)
+void fingerprint_names(const struct conclusion *c, char out[FINGERPRINT_NAMES]); /* its value, then its aliases */
+bool fingerprint_store(struct store *redacted, const char *names, struct drd_error *e);
 void fingerprint_restore(struct conclusion *c, struct store *run);
 /* Notes a value that an earlier DRD gave this run, before it saw the cause. Lists of known failures may hold it. */
 void fingerprint_alias_add(struct conclusion *c, const struct verdict_fingerprint *alias);
+void fingerprint_aliases_add(struct conclusion *c, const char *list);
 /* The name of what broke in Raft, which rests on the verdict alone. False: nothing did. */
 bool fingerprint_raft(const struct verdict *v, struct verdict_fingerprint *out);
 /* A value for any other kind of failure. `text` should hold nothing that is of this one run. */

@@ -9,6 +9,7 @@
 #include "diff/inputs.h"
 #include "explain/conclusion.h"
 #include "explain/differed.h"
+#include "store/derived.h"
 #include "store/passed.h"
 #include "store/redact.h"
 #include "store/refs.h"
@@ -98,6 +99,8 @@ static void compare_raft(struct pair *p, const struct conclusion_run *run, uint6
 {
     const struct diff_options options = {.nodes = 0};
     char problem[300];
+    if (derived_any(run->store))
+        conclusion_prepare(&(struct conclusion_run){.store = p->store, .process = p->process, .processes = p->count});
     p->is_read[0] = diff_run_read(&p->run[0], p->store, p->process, p->count, NULL);
     p->is_read[1] = p->is_read[0] && diff_run_read(&p->run[1], run->store, run->process, run->processes, NULL);
     if (!p->is_read[1] || diff_check(&p->run[0], &p->run[1], problem, sizeof problem) != DIFF_COMPARABLE)

@@ -5,6 +5,7 @@
 
 #include "probe/probe.h"
 #include "protocol/probed.h"
+#include "store/derived.h"
 #include "store/redact.h"
 #include "util/alloc.h"
 #include "util/term.h"
@@ -44,19 +45,24 @@ static void guess_suggest(struct verdict *v, const struct probe_request *r)
         verdict_gap_add(v, false, "the state of %s, which looks like a Raft node: `drd probe --guess` reads it", name);
 }
 
-bool probing_extend(struct conclusion *c, const struct conclusion_run *run)
+static bool can_replay(struct store *s)
+{
+    return !derived_is_hidden(s) && store_has(s, STORE_STREAMS) && !store_is_unfinished(s);
+}
+
+static bool files_extend(struct conclusion *c, const struct conclusion_run *run, unsigned wanted)
 {
     struct verdict *v = &c->verdict;
     const struct raft_model *m = c->model;
-    struct probe_request r = {run->store, run->process, run->processes, .progress = bar_step};
+    struct probe_request r = {run->store, run->process, run->processes,
+                              .progress = wanted & CONCLUSION_QUIET ? NULL : bar_step};
     const bool is_unseen = !m->messages && !has_led(m);
     const bool is_blind = v->status == VERDICT_UNKNOWN && (is_unseen || m->shared.processes);
     const bool lacks_applies = conclusion_is_red(c) && !v->evidence.applies && !v->cause.rule_break;
-    if (v->finding || (!is_blind && !lacks_applies) || !store_has(run->store, STORE_STREAMS) ||
-        store_fact(run->store, PROBED_FACT, NULL, 0))
+    if (v->finding || (!is_blind && !lacks_applies) || store_fact(run->store, PROBED_FACT, NULL, 0))
         return false;
     if (!probe_has_shipped(&r, !is_blind)) {
-        if (!m->nodes)
+        if (!m->nodes && (wanted & CONCLUSION_ACCOUNT))
             guess_suggest(v, &r);
         return false;
     }
@@ -75,11 +81,24 @@ bool probing_extend(struct conclusion *c, const struct conclusion_run *run)
     return is_applied && summary.facts;
 }
 
+bool probing_extend(struct conclusion *c, const struct conclusion_run *run, unsigned wanted)
+{
+    return can_replay(run->store) && files_extend(c, run, wanted);
+}
+
+bool probing_may_extend(const struct conclusion_run *run)
+{
+    const struct probe_request r = {.store = run->store, .process = run->process, .processes = run->processes};
+    if (!can_replay(run->store))
+        return false;
+    return !store_fact(run->store, PROBED_FACT, NULL, 0) && probe_has_shipped(&r, false);
+}
+
 void probing_doubt(struct conclusion *c, struct store *s)
 {
     struct verdict *v = &c->verdict;
     char label[sizeof PROBED_GUESSED] = "";
-    if (!store_fact(s, PROBED_FACT, label, sizeof label) || strcmp(label, PROBED_GUESSED) != 0)
+    if (derived_is_hidden(s) || !store_fact(s, PROBED_FACT, label, sizeof label) || strcmp(label, PROBED_GUESSED) != 0)
         return;
     for (size_t i = 0; i < c->model->breaks; i++) {
         if (!c->model->rule_break[i].likely)

@@ -4,9 +4,12 @@
 
 #include "explain/conclusion.h"
 
-/* Applies a shipped probe file if the verdict is incomplete without it. True: the run has new facts, and must be read
- * again. Otherwise the verdict may get a gap that says why not. */
-bool probing_extend(struct conclusion *c, const struct conclusion_run *run);
+/* The one place that decides whether a run is replayed for more facts. It applies a shipped probe file if the verdict
+ * is incomplete without it. True: the run has new facts, and must be read again. Otherwise the verdict may get a gap
+ * that says why not. `wanted` (enum conclusion_part) affects only hints and the progress bar. */
+bool probing_extend(struct conclusion *c, const struct conclusion_run *run, unsigned wanted);
+/* False if probing_extend would add nothing, whatever the verdict. This reads no events. */
+bool probing_may_extend(const struct conclusion_run *run);
 /* If the run's facts come from a guessed file, nothing in the verdict stays certain. */
 void probing_doubt(struct conclusion *c, struct store *s);
 /* Fills in the frames of the cause's decision. False if no probe file finds it. */

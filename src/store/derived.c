@@ -16,8 +16,9 @@ struct record_head {
     uint32_t channel, length;
 };
 
-static const char table[] = "CREATE TABLE IF NOT EXISTS derived(kind INTEGER NOT NULL, process INTEGER NOT NULL,"
-                            " block INTEGER NOT NULL, data BLOB NOT NULL, PRIMARY KEY(kind, process, block))";
+#define TABLE                                                                                                          \
+    "derived(kind INTEGER NOT NULL, process INTEGER NOT NULL, block INTEGER NOT NULL, data BLOB NOT NULL,"             \
+    " PRIMARY KEY(kind, process, block))"
 
 static bool block_write(struct store *s, enum derived_kind kind, uint32_t process, size_t number, struct buffer *block,
                         struct drd_error *e)
@@ -48,7 +49,7 @@ static bool records_write(struct store *s, enum derived_kind kind, const struct 
 {
     struct buffer block = {0};
     char *removal = xasprintf("DELETE FROM derived WHERE kind = %d", kind);
-    bool is_written = store_execute(s, table, e) && store_execute(s, removal, e);
+    bool is_written = store_execute(s, removal, e);
     for (size_t i = 0; is_written && i < count; i++) {
         const struct derived_record *r = &record[i];
         const struct record_head head = {r->sequence, r->position, r->channel, (uint32_t)r->length};
@@ -72,22 +73,73 @@ static bool is_query_only(struct store *s)
     return is_set;
 }
 
+static bool has_table(struct store *s, const char *database)
+{
+    return sqlite3_table_column_metadata(s->db, database, "derived", NULL, NULL, NULL, NULL, NULL, NULL) == SQLITE_OK;
+}
+
+/* SQLite looks for a table among the temporary ones first, so all readers get these copies. */
+static bool tables_shadow(struct store *s, struct drd_error *e)
+{
+    static const char copies[] = "CREATE TEMP TABLE fact(key TEXT PRIMARY KEY, value TEXT NOT NULL) WITHOUT ROWID;"
+                                 "INSERT OR IGNORE INTO temp.fact SELECT key, value FROM main.fact;"
+                                 "CREATE TEMP TABLE " TABLE;
+    return store_execute(s, copies, e) &&
+           (!has_table(s, "main") || store_execute(s, "INSERT INTO temp.derived SELECT * FROM main.derived", e));
+}
+
+struct replacement {
+    enum derived_kind kind;
+    const struct derived_record *record;
+    size_t count;
+    const char *key, *value;
+};
+
+/* `begin` starts the transaction, and makes sure that there is a table. */
+static bool replacement_write(struct store *s, const char *begin, const struct replacement *r, struct drd_error *e)
+{
+    const bool is_written = store_execute(s, begin, e) && records_write(s, r->kind, r->record, r->count, e) &&
+                            store_fact_set(s, r->key, r->value, e) && store_execute(s, "COMMIT", e);
+    if (!is_written)
+        store_execute(s, "ROLLBACK", NULL);
+    return is_written;
+}
+
 bool derived_replace(struct store *s, enum derived_kind kind, const struct derived_record *record, size_t count,
                      const char *key, const char *value, struct drd_error *e)
 {
-    if (sqlite3_db_readonly(s->db, "main"))
-        return error_set(e, DRD_EXIT_CANNOT, "%s is not writable, so it cannot keep what was read", s->path);
+    const struct replacement r = {kind, record, count, key, value};
     const bool was_query_only = is_query_only(s);
-    bool is_written = store_execute(s, "PRAGMA query_only=0; BEGIN IMMEDIATE", e);
-    if (is_written) {
-        is_written = records_write(s, kind, record, count, e) && store_fact_set(s, key, value, e) &&
-                     store_execute(s, "COMMIT", e);
-        if (!is_written)
-            store_execute(s, "ROLLBACK", NULL);
-    }
+    store_execute(s, "PRAGMA query_only=0", NULL);
+
+    const bool is_shadowed = derived_is_temporary(s);
+    bool is_written = !is_shadowed && !sqlite3_db_readonly(s->db, "main") &&
+                      replacement_write(s, "BEGIN IMMEDIATE; CREATE TABLE IF NOT EXISTS " TABLE, &r, NULL);
+    if (!is_written)
+        is_written = (is_shadowed || tables_shadow(s, e)) && replacement_write(s, "BEGIN", &r, e);
     if (was_query_only)
         store_execute(s, "PRAGMA query_only=1", NULL);
     return is_written;
+}
+
+bool derived_is_temporary(struct store *s)
+{
+    return has_table(s, "temp");
+}
+
+void derived_hide(struct store *s, bool is_hidden)
+{
+    s->hides_derived = is_hidden;
+}
+
+bool derived_is_hidden(const struct store *s)
+{
+    return s->hides_derived;
+}
+
+bool derived_any(struct store *s)
+{
+    return !s->hides_derived && has_table(s, NULL);
 }
 
 /* ---- reading ---- */
@@ -111,8 +163,7 @@ struct derived *derived_open(struct store *s, enum derived_kind kind)
                                " ORDER BY block LIMIT 1";
     struct store_process *process;
     size_t count;
-    if (sqlite3_table_column_metadata(s->db, "main", "derived", NULL, NULL, NULL, NULL, NULL, NULL) != SQLITE_OK ||
-        !store_processes(s, &process, &count, NULL))
+    if (!derived_any(s) || !store_processes(s, &process, &count, NULL))
         return NULL;
     struct derived *d = xcalloc(1, sizeof *d);
     const size_t last = count ? process[count - 1].number : 0;

@@ -22,9 +22,16 @@ struct derived_record {
 };
 
 /* Replaces all records of a kind, and sets the run's fact `key` to `value`, in one transaction. The records of a
- * process stand together, in its order. This works on a store that was opened for reading, if its file is writable. */
+ * process stand together, in its order. This works on a store that was opened for reading. If its file cannot be
+ * written, records and fact last until the store is closed. */
 bool derived_replace(struct store *s, enum derived_kind kind, const struct derived_record *record, size_t count,
                      const char *key, const char *value, struct drd_error *e);
+bool derived_is_temporary(struct store *s); /* the file could not be written */
+
+/* While the records are hidden, the run reads as it did before it had any. */
+void derived_hide(struct store *s, bool is_hidden);
+bool derived_is_hidden(const struct store *s);
+bool derived_any(struct store *s); /* false while they are hidden */
 
 struct derived;
 struct derived *derived_open(struct store *s, enum derived_kind kind); /* NULL if the run has none */

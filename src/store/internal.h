@@ -54,6 +54,7 @@ struct store {
     struct host *host;                  /* hosts.c */
     size_t hosts;
     bool knows_hosts;
+    bool hides_derived;                 /* derived.c */
     uint64_t held_since;                /* store_hold, ns; 0: it is not held */
 };
 

@@ -73,14 +73,18 @@ static bool known_before(struct triage *t, const char *word)
     return true;
 }
 
-/* A cause may group runs that had different fingerprints before. It is known if all of them were. */
+/* A cause may group runs that had different fingerprints before. It is known if all of them were. A run that looked
+ * healthy without probes had none. */
 static bool known_formerly(const struct triage_group *g, const struct known *k)
 {
+    bool is_any_known = false;
     for (size_t i = 0; i < g->runs; i++) {
-        if (!known_has_alias(k, g->run[i]->result.aliases))
+        const struct triage_result *r = &g->run[i]->result;
+        if (!r->needs_probes && !known_has_alias(k, r->aliases))
             return false;
+        is_any_known |= !r->needs_probes;
     }
-    return true;
+    return is_any_known;
 }
 
 static void known_word(struct triage *t, const char *word)

@@ -75,14 +75,19 @@ static void fingerprint_tell(struct judged *j, const struct conclusion_run *run)
 {
     const struct verdict_fingerprint *f = &j->conclusion->verdict.fingerprint;
     struct verdict_fingerprint before;
+    struct conclusion unprobed;
     struct triage_result *out = j->out;
     if (!f->algorithm)
         return;
+    const bool is_probed = conclusion_read_unprobed(&unprobed, j->conclusion, run);
+    out->needs_probes = is_probed && !unprobed.verdict.fingerprint.algorithm;
     snprintf(out->fingerprint, sizeof out->fingerprint, "%d:%s", f->algorithm, f->value);
     snprintf(out->fingerprint_text, sizeof out->fingerprint_text, "%s", f->text);
     snprintf(out->aliases, sizeof out->aliases, "%s", j->conclusion->aliases);
-    if (triage_before(j->conclusion, run, &before))
+    if (triage_before(is_probed ? &unprobed : j->conclusion, run, &before))
         snprintf(out->before, sizeof out->before, "%d:%s", before.algorithm, before.value);
+    if (is_probed)
+        conclusion_fini(&unprobed);
 }
 
 static void stop_at(struct judged *j, const struct raft_witness *w)
@@ -425,7 +430,7 @@ static void judge_store(const char *path, struct store *store, bool where, const
         read_facts(&j);
         run.process = j.process;
         run.processes = j.count;
-        good = conclusion_read(&conclusion, &run, 0, &e);
+        good = conclusion_read(&conclusion, &run, CONCLUSION_QUIET, &e);
     }
     if (good && watcher)
         see_end(&j);

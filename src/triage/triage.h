@@ -61,6 +61,7 @@ struct triage_result {
     bool red;                             /* the recorded command failed */
     bool judged;                          /* the verdict is not "unknown" */
     bool idle;                            /* it is, but only because nothing was committed that could be compared */
+    bool needs_probes;                    /* without probed facts the run has no fingerprint */
     int exit_status;                      /* of the command; -1: not recorded */
     uint64_t events, bytes;
 };

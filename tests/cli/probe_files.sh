@@ -67,5 +67,32 @@ if [ -d /usr/share/gocode/src/github.com/hashicorp/raft ] && [ -d /usr/share/goc
     says 0 etcd.drd '.verdict.status, .cause.class, .checked.nodes, .checked.messages > 9' 'none null 3 true'
     says 1 forgets.drd '.verdict.status, .cause.class, .cause.node, .cause.frames[0].function' \
         'violated T15 library#1/2 go.etcd.io/etcd/raft.(*raft).Step'
+
+    # Every command probes by itself, so their order does not matter.
+    expect 1 "$drd" simulate -o fresh.drd -- sh -c './library forgets; echo "test failed"; exit 1'
+    for copy in triaged explained blamed locked; do cp fresh.drd $copy.drd; done
+    expect 1 "$drd" triage --json --no-source triaged.drd
+    name=$(jq -r '.groups[0].fingerprint.value' out)
+    case $name in *-T15) ;; *) wrong "triage names the run $name" ;; esac
+    says 1 explained.drd '.fingerprint.value' "${name#4:}"
+    expect 2 "$drd" explain --no-probes explained.drd
+    expect 1 "$drd" triage --no-source --fingerprint "$name" explained.drd
+    expect 0 "$drd" blame blamed.drd 2
+
+    # A run that cannot be written gets the same verdict, and stays as it is.
+    chmod 400 locked.drd
+    reader=
+    [ "$(id -u)" -ne 0 ] || reader='setpriv --bounding-set -dac_override'
+    expect 1 $reader "$drd" explain --no-passing locked.drd
+    grep -q "$name" out || wrong "a read-only run has another fingerprint"
+    refuse 125 '*locked.drd is not writable*' $reader "$drd" probe --file "$sources/../../../src/probe/shipped/etcd.probes" locked.drd
+    cmp -s fresh.drd locked.drd || wrong "a read-only run was changed"
+
+    # Before DRD had probes it gave the failed run this fingerprint. The run that passed has the same bug, and had none.
+    echo 4:59ac39-CHECK >known.txt
+    expect 0 "$drd" pack --redact -o hidden.drd fresh.drd
+    expect 0 "$drd" triage --no-source --known known.txt fresh.drd explained.drd forgets.drd
+    expect 0 "$drd" triage --no-source --known known.txt hidden.drd
+    expect 1 "$drd" triage --no-source --known known.txt forgets.drd
 fi
 leave
