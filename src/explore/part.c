@@ -7,6 +7,7 @@
 #include "explore/builds.h"
 #include "util/alloc.h"
 #include "util/json.h"
+#include "util/text.h"
 
 #define SCHEMA "drd.part/1"
 
@@ -155,10 +156,12 @@ void part_head_finish(json_t *head, const struct search *s)
 
 bool part_head_write(const json_t *head, const char *directory, struct drd_error *e)
 {
-    char *path = xasprintf("%s/part.json", directory);
-    bool is_written = !json_dump_file(head, path, JSON_INDENT(1));
+    /* Other shards read the file, and a kill must not leave half of it. */
+    char *path = xasprintf("%s/part.json", directory), *draft = xasprintf("%s.new", path);
+    bool is_written = !json_dump_file(head, draft, JSON_INDENT(1)) && !rename(draft, path);
     if (!is_written)
         error_set_errno(e, DRD_EXIT_CANNOT, "cannot write %s", path);
+    free(draft);
     free(path);
     return is_written;
 }
@@ -199,4 +202,23 @@ const char *part_difference(const json_t *head, const json_t *other)
         if (!json_equal(json_object_get(a, settings[i].key), json_object_get(b, settings[i].key)))
             return settings[i].words;
     return NULL;
+}
+
+bool part_find_run(const struct part *p, const char *id, char name[NAME_MAX + 1])
+{
+    char *directory = xasprintf("%s/runs", p->path), ending[REFS_ID + 8];
+    snprintf(ending, sizeof ending, "-%s.drd", id);
+    DIR *d = opendir(directory);
+    free(directory);
+    if (!d)
+        return false;
+
+    *name = '\0';
+    for (const struct dirent *entry; !*name && (entry = readdir(d));) {
+        const char *dash = strrchr(entry->d_name, '-');
+        if (dash && !strcmp(dash, ending))
+            text_copy(entry->d_name, name, NAME_MAX + 1);
+    }
+    closedir(d);
+    return *name;
 }

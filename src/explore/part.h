@@ -42,4 +42,7 @@ bool part_read_head(struct part *p, struct drd_error *e);
 /* Returns in what the searches of two heads differ, such as "command", or NULL. */
 const char *part_difference(const json_t *head, const json_t *other);
 
+/* Finds the file name of a kept run in the part's runs/. */
+bool part_find_run(const struct part *p, const char *id, char name[NAME_MAX + 1]);
+
 #endif

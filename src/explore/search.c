@@ -110,6 +110,18 @@ void search_take(struct search *s, struct search_case *c)
     search_case_fini(c);
 }
 
+static void note_seed(struct search *s, uint64_t seed)
+{
+    if (!s->options.has_range) {
+        s->next_seed = seed >= s->next_seed ? seed + search_stride(&s->options) : s->next_seed;
+        return;
+    }
+    uint64_t *place = ARRAY_ADD(s->finished, s->finished_count);
+    for (; place > s->finished && place[-1] > seed; place--)
+        *place = place[-1];
+    *place = seed;
+}
+
 void search_take_recorded(struct search *s, struct search_case *c)
 {
     for (size_t i = 0; i < c->fresh_count; i++)
@@ -117,8 +129,8 @@ void search_take_recorded(struct search *s, struct search_case *c)
     s->started++;
     s->aimed += *c->tactic != 0;
     s->continued += hold_mix_is_continued(c->plan);
-    if (!hold_mix_is_continued(c->plan) && c->seed >= s->next_seed)
-        s->next_seed = c->seed + 1;
+    if (!hold_mix_is_continued(c->plan))
+        note_seed(s, c->seed);
     search_take(s, c);
 }
 
@@ -211,8 +223,8 @@ static bool ended(struct search *s, const char *path, const struct explore_outco
         snprintf(s->note, sizeof s->note, "%.399s", o->done ? o->result.note : o->why);
     if (c->kind == TRIAGE_BROKEN && s->done + 1 >= HOPELESS && s->count[TRIAGE_BROKEN] == s->done)
         return error_set(e, DRD_EXIT_CANNOT, "no run can be checked: %s", s->note);
-    if (s->options.share)
-        s->options.share->note(s->options.share->context, path);
+    if (s->options.share && !s->options.share->note(s->options.share->context, path, e))
+        return false;
     if (!search_save_plan(s, c, e) || !keep(s, path, c, e))
         return false;
     fresh_note(s, c, o);
@@ -269,7 +281,7 @@ bool search_run(struct search *s, struct drd_error *e)
     while (good && !over(s, begun) && (more || explore_pool_running(pool))) {
         good = start(s, pool, running, &more, e);
         int place = good ? explore_pool_wait(pool, 500) : -1;
-        if (place >= 0)
+        if (place >= 0 && !*s->options.stop) /* The signal that stops the search may have ended the run too. */
             good = ended(s, explore_pool_path(pool, place), explore_pool_outcome(pool, place), &running[place], e);
         s->real = monotonic_seconds() - begun;
         if (good && s->options.progress)
@@ -330,6 +342,7 @@ void search_close(struct search *s)
     free(s->group);
     free(s->entry);
     free(s->seen);
+    free(s->finished);
     aim_fini(&s->aim);
     if (s->journal)
         fclose(s->journal);

@@ -62,7 +62,7 @@ struct search_entry {
 struct search_share {
     const char *directory; /* for the journal and the plans, instead of the store */
     void *context;
-    void (*note)(void *context, const char *run); /* called for every run */
+    bool (*note)(void *context, const char *run, struct drd_error *e); /* called for every run */
     bool (*keep)(void *context, const char *run, struct search_case *c, struct drd_error *e);
     bool (*is_needless)(void *context); /* true ends the search */
 };
@@ -99,6 +99,8 @@ struct search {
     struct search_seen *seen; /* situations: a hash table of `seen_size` */
     size_t seen_count, seen_size;
     uint64_t done, started, next_seed, continued, resumed; /* `resumed`: of `done`, those of the journal */
+    uint64_t *finished;      /* with a range: the seeds of the journal, sorted. Parallel jobs leave gaps. */
+    size_t finished_count;
     struct aim aim;
     uint64_t aimed;          /* of `started` */
     size_t count[TRIAGE_KINDS];
@@ -128,6 +130,7 @@ void search_case_fini(struct search_case *c);
 
 /* ---- steer.c ---- */
 uint64_t search_first_seed(const struct search_options *o); /* of the whole search */
+uint64_t search_stride(const struct search_options *o);     /* between two seeds of one shard */
 uint64_t search_planned_runs(const struct search_options *o); /* of this shard; UINT64_MAX: no limit */
 bool search_is_new(struct search *s, uint64_t situation);  /* and from now on it is not */
 void search_learn(struct search *s, const struct search_case *c);

@@ -110,12 +110,16 @@ static bool check_directory(const struct shard *shard, struct drd_error *e)
 
 /* ---- this shard's runs ---- */
 
-static void note_run(void *context, const char *path)
+/* The head names every build before the journal has a run of it, so that a later attempt can check them. */
+static bool note_run(void *context, const char *path, struct drd_error *e)
 {
     struct shard *shard = context;
     uint64_t number = shard->search->done + 1;
     bool is_power_of_two = !(number & (number - 1)); /* Runs seldom differ in their libraries. */
-    builds_add_run(json_object_get(shard->head, "builds"), path, is_power_of_two);
+    json_t *builds = json_object_get(shard->head, "builds");
+    const size_t before = json_object_size(builds);
+    builds_add_run(builds, path, is_power_of_two);
+    return json_object_size(builds) == before || part_head_write(shard->head, shard->attempt, e);
 }
 
 static bool keep_run(void *context, const char *path, struct search_case *c, struct drd_error *e)
@@ -208,10 +212,13 @@ static bool run_attempt(struct shard *shard, const struct search_options *option
     builds_add_command(json_object_get(shard->head, "builds"), options->setting.command);
 
     bool is_done = part_head_write(shard->head, shard->attempt, e) && search_open(shard->search, &own, e) &&
-                   search_run(shard->search, e) && publish(shard, e);
+                   shard_resume(shard->search, shard->directory, shard->head, e) && search_run(shard->search, e) &&
+                   publish(shard, e);
     search_close(shard->search);
     if (is_done)
         return true;
+    if (*options->stop && !is_published(shard))
+        return false; /* The next attempt continues from this one. */
 
     /* Another attempt of this shard may have won. Also, NFS can report an error for a rename that it has done. */
     remove_tree(shard->attempt);

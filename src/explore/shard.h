@@ -11,6 +11,12 @@
 bool shard_run(struct search *s, const struct search_options *options, const char *directory,
                uint64_t (*pack)(const char *run), struct drd_error *e);
 
+/* ---- shard_resume.c ---- */
+
+/* Copies the finished runs of this shard's longest earlier attempt into the search, which must be empty, and adds the
+ * builds of that attempt to `head`. Attempts of another search or build are ignored. */
+bool shard_resume(struct search *s, const char *directory, json_t *head, struct drd_error *e);
+
 /* ---- shard_merge.c ---- */
 
 /* A search that was read from parts. */

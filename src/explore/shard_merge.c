@@ -1,7 +1,6 @@
 /* Folds the journals of finished shards into one search, as if a single drd explore had made all the runs. */
 #include "explore/shard.h"
 
-#include <dirent.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -116,29 +115,10 @@ static void restore_options(struct merged *m, const struct known *known)
 
 /* ---- kept runs ---- */
 
-static bool find_run(const struct part *p, const char *id, char name[NAME_MAX + 1])
-{
-    char *directory = xasprintf("%s/runs", p->path), ending[REFS_ID + 8];
-    snprintf(ending, sizeof ending, "-%s.drd", id);
-    DIR *d = opendir(directory);
-    free(directory);
-    if (!d)
-        return false;
-
-    *name = '\0';
-    for (const struct dirent *entry; !*name && (entry = readdir(d));) {
-        const char *dash = strrchr(entry->d_name, '-');
-        if (dash && !strcmp(dash, ending))
-            text_copy(entry->d_name, name, NAME_MAX + 1);
-    }
-    closedir(d);
-    return *name;
-}
-
 static bool copy_run(const struct part *p, const char *id, struct refs_entry *run, struct drd_error *e)
 {
     char name[NAME_MAX + 1];
-    if (!find_run(p, id, name))
+    if (!part_find_run(p, id, name))
         return error_set(e, DRD_EXIT_FATAL, "%s: run %s is missing; delete the part and run its shard again", p->path,
                          id);
     bool was_merged_before;

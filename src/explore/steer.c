@@ -194,7 +194,7 @@ uint64_t search_first_seed(const struct search_options *o)
     return o->first ? o->first : 1;
 }
 
-static uint64_t stride_of(const struct search_options *o)
+uint64_t search_stride(const struct search_options *o)
 {
     return o->shards ? o->shards : 1;
 }
@@ -204,7 +204,7 @@ uint64_t search_planned_runs(const struct search_options *o)
     const uint64_t all = o->has_range ? o->to - o->from + 1 : o->runs;
     if (!all)
         return UINT64_MAX;
-    return all / stride_of(o) + (o->shard_index < all % stride_of(o));
+    return all / search_stride(o) + (o->shard_index < all % search_stride(o));
 }
 
 static bool aim_at(struct search *s, struct chance *c, struct explore_try *t, char **plan)
@@ -219,22 +219,30 @@ static bool aim_at(struct search *s, struct chance *c, struct explore_try *t, ch
     return true;
 }
 
+static int by_value(const void *a, const void *b)
+{
+    const uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
+    return (x > y) - (x < y);
+}
+
 bool search_next(struct search *s, struct explore_try *t, char **plan)
 {
     const struct search_options *o = &s->options;
     struct chance c;
     *t = (struct explore_try){0};
     *plan = NULL;
+    while (s->finished && bsearch(&s->next_seed, s->finished, s->finished_count, sizeof *s->finished, by_value))
+        s->next_seed += search_stride(o);
     if (o->has_range ? s->next_seed > o->to : s->started >= search_planned_runs(o))
         return false;
-    chance_init(&c, s->started * stride_of(o) + o->shard_index + o->first, 0x65);
+    chance_init(&c, s->started * search_stride(o) + o->shard_index + o->first, 0x65);
     s->started++;
     if (!o->has_range && aim_at(s, &c, t, plan))
         return true;
     if (!o->has_range && s->entries && (s->started - s->aimed) % 2 == 0 && go_on_from(s, &c, t, plan))
         return true;
     t->seed = s->next_seed;
-    s->next_seed += stride_of(o);
+    s->next_seed += search_stride(o);
     t->plan = *plan = o->holds ? hold_mix_plan(o->holds, t->seed, o->setting.faults) : NULL;
     return true;
 }

@@ -13,6 +13,7 @@ while [ -e gate ]; do sleep 0.0001; done
 case $(($(./random -An -N1 -tu1 /dev/urandom) % 4)) in
 0) echo "the leader is lost" >&2 && exit 1 ;;
 3) echo "the logs differ" >&2 && exit 1 ;;
+*) while [ -e late-gate ]; do sleep 0.0001; done ;;
 esac
 EOF
 
@@ -90,6 +91,21 @@ jq -r '.groups[].fingerprint' out >known.txt
 expect 0 "$drd" explore --merge parts --known known.txt
 says '^KNOWN'
 
+# A restarted shard keeps its finished runs. With two jobs, a later seed finishes while an earlier seed still runs.
+touch late-gate
+"$drd" explore --shard 1/1 -o again --jobs 2 --seeds 3..6 -- sh test.sh >out 2>err &
+pid=$!
+wait_for sh -c 'grep -q "\"seed\":6" again/.1-of-1.*/journal'
+kill -KILL $pid
+wait $pid 2>/dev/null || true
+rm late-gate
+cat again/.1-of-1.*/journal | jq -c '[.seed, .run]' >finished
+cp -r again stale
+expect 1 shard 1/1 again --seeds 3..6
+jq -c '[.seed, .run]' again/1-of-1/journal | head -n "$(wc -l <finished)" | diff finished - || wrong "finished runs were repeated"
+[ "$(jq .seed again/1-of-1/journal | sort -n | xargs)" = "3 4 5 6" ] || wrong "not every seed once after a restart"
+expect 1 env DRD_STORE="$scratch/restarted" "$drd" explore --merge again
+
 # Known failures do not end a search, and stay known in the merge. A missing shard is never a success.
 expect 0 shard 1/2 known --seeds 1..4 --known known.txt --until failure
 says '^2 runs'
@@ -113,6 +129,8 @@ grep -q 'cannot merge other/2-of-2 with other/1-of-2: .* different command' err 
 echo >>random
 expect 128 shard 1/3 parts --seeds 1..11
 grep -q 'ran a different build of random' err || wrong "a stale part is reported"
+expect 1 shard 1/1 stale --seeds 3..6
+jq -c '[.seed, .run]' stale/1-of-1/journal | grep -qxFf finished && wrong "the runs of another build were kept"
 shard 2/2 rebuilt --seeds 1..4 --known known.txt --until failure >/dev/null
 cp -r rebuilt/2-of-2 known/
 expect 128 "$drd" explore --merge known
