@@ -403,7 +403,7 @@ const struct drd_command cmd_explore = {
     .flags = CMD_COMMAND | CMD_JSON | CMD_DRIVES,
     .options = options,
     .help = "Simulates CMD many times and explains each run. Runs that reach a new cluster\n"
-            "state are continued with new seeds. Half of the runs with faults aim them by\n"
+            "state are continued with new seeds. Most early runs with faults aim them by\n"
             "the nodes' roles and logs. Ctrl-C stops the search and prints the results so\n"
             "far; --resume continues it.\n"
             "\n"

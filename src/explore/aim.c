@@ -5,9 +5,9 @@
 
 #include "util/alloc.h"
 
-#define ALIKE_MOST 6  /* targets with the same traits */
+#define ALIKE_MOST 12 /* targets with the same traits */
+#define EARLY_PLAYS 5
 #define CALM_EVERY 40 /* runs; a new seed brings other timers and another leader */
-#define KINDS (OPENING_ENTRY | OPENING_VOTE | OPENING_REPAIR)
 
 static void add_target(struct aim *a, const struct opening *opening, uint64_t seed, const char *plan)
 {
@@ -25,16 +25,22 @@ static void add_target(struct aim *a, const struct opening *opening, uint64_t se
     a->target[a->targets - 1] = (struct aim_target){*opening, seed, xstrdup(plan)};
 }
 
-void aim_learn(struct aim *a, const char *tactic, uint64_t seed, const char *plan, const struct opening *opening,
-               size_t openings)
+void aim_learn(struct aim *a, const struct model *model, const char *tactic, uint64_t seed, const char *plan,
+               const struct opening *opening, size_t openings)
 {
-    if (!*tactic || !plan)
+    if (!model || !*tactic || !plan)
         return;
     for (size_t i = 0; i < TACTICS; i++)
         if (!strcmp(tactics[i].name, tactic) && ++a->ended[i] > a->started[i])
             a->started[i] = a->ended[i]; /* Another shard, or the search before --resume, started it. */
     for (size_t i = 0; i < openings; i++)
-        add_target(a, &opening[i], seed, plan);
+        if (opening[i].time < model->until)
+            add_target(a, &opening[i], seed, plan);
+}
+
+void aim_note_calm(struct aim *a, uint64_t number)
+{
+    a->next_calm = number + CALM_EVERY;
 }
 
 void aim_learn_timeout(struct aim *a, uint64_t timeout)
@@ -59,18 +65,22 @@ static uint64_t election_timeout(const struct aim *a, const struct model *model)
     uint64_t sorted[AIM_TIMEOUTS];
     memcpy(sorted, a->timeout, sizeof sorted);
     qsort(sorted, count, sizeof *sorted, by_value);
-    return sorted[count / 2];
+    return sorted[(count - 1) / 2];
 }
 
+/* A tactic's first target is the earliest, which leaves the most time for other tactics to follow. */
 static const struct aim_target *draw_target(const struct aim *a, const struct tactic *t, unsigned traits,
                                             const struct model *model, struct chance *chance)
 {
     const uint64_t timeout = election_timeout(a, model);
+    const bool is_first = !a->started[t - tactics];
     const struct aim_target *drawn = NULL;
     size_t count = 0;
     for (size_t i = 0; i < a->targets; i++) {
         const struct opening *o = &a->target[i].opening;
-        if ((o->traits & traits) == traits && tactic_fits(t, o, model, timeout) && !chance_below(chance, ++count))
+        if ((o->traits & traits) != traits || !tactic_fits(t, o, model, timeout))
+            continue;
+        if (is_first ? !drawn || o->time < drawn->opening.time : !chance_below(chance, ++count))
             drawn = &a->target[i];
     }
     return drawn;
@@ -86,7 +96,7 @@ static const struct aim_target *choose(const struct aim *a, const struct model *
     for (size_t i = 0; i < TACTICS; i++) {
         if (best && a->started[i] >= a->started[*tactic])
             continue;
-        const unsigned traits = is_loose && a->started[i] ? tactics[i].traits & KINDS : tactics[i].traits;
+        const unsigned traits = is_loose && a->started[i] ? tactics[i].traits & OPENING_KINDS : tactics[i].traits;
         const struct aim_target *target = draw_target(a, &tactics[i], traits, model, chance);
         if (target) {
             best = target;
@@ -96,19 +106,25 @@ static const struct aim_target *choose(const struct aim *a, const struct model *
     return best;
 }
 
+/* Half of all runs are aimed. A tactic finds most in its first plays, so those get more runs. */
+static bool is_aimed(uint64_t number, uint64_t plays)
+{
+    if (!plays)
+        return number % 8 != 1;
+    return plays < EARLY_PLAYS ? number % 4 != 1 : number % 2 == 0;
+}
+
 bool aim_next(struct aim *a, const struct model *model, uint64_t number, struct chance *chance, struct aim_run *run)
 {
-    const bool is_turn = number % 2 == 0;
-    if (is_turn && number >= a->next_calm) {
-        a->next_calm = number + CALM_EVERY;
+    if (number % 2 == 0 && number >= a->next_calm) {
+        aim_note_calm(a, number);
         *run = (struct aim_run){AIM_CALM, chance_next(chance) >> 40, tactic_calm_plan(model), model->from};
         return true;
     }
 
-    /* Half of all runs are aimed. A tactic finds most at its first try, so new tactics get more. */
     size_t tactic = 0;
     const struct aim_target *target = choose(a, model, chance, &tactic);
-    if (!target || !(is_turn || (!a->started[tactic] && number % 8 != 1)))
+    if (!target || !is_aimed(number, a->started[tactic]))
         return false;
 
     const struct opening *o = &target->opening;

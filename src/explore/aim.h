@@ -37,8 +37,10 @@ struct aim_run {
 /* Decides whether run `number` of the search, counted from 1, is an aimed run, and which. */
 bool aim_next(struct aim *a, const struct model *model, uint64_t number, struct chance *chance, struct aim_run *run);
 /* Takes in a run that has ended. `tactic` is "" if it was not aimed. */
-void aim_learn(struct aim *a, const char *tactic, uint64_t seed, const char *plan, const struct opening *opening,
-               size_t openings);
+void aim_learn(struct aim *a, const struct model *model, const char *tactic, uint64_t seed, const char *plan,
+               const struct opening *opening, size_t openings);
+/* Notes that run `number` of this search was a calm run. */
+void aim_note_calm(struct aim *a, uint64_t number);
 void aim_learn_timeout(struct aim *a, uint64_t timeout);
 void aim_fini(struct aim *a);
 

@@ -9,14 +9,24 @@
 
 #define MEMBERS_MOST 9
 #define ALIKE_MOST 3 /* openings of a run with the same traits; early ones leave the most time for faults */
+#define CALM_MOST 6
+#define BREAKS_MOST 4 /* of OPENINGS_MOST, these are left for broken rules */
+#define STARTUP_NS 200000000u
+#define LONG_TAIL 5 /* entries */
 
 /* A node, as its messages and writes show it. */
 struct member {
     const struct store_process *process; /* its latest incarnation */
     char id[RAFT_NODE_NAME];
     uint64_t term, last, last_term;
-    bool conflicts; /* its log has an entry that a later leader does not have */
-    uint64_t heard; /* when it last received AppendEntries; 0: it has campaigned or restarted since */
+    bool conflicts;       /* its log has an entry that a later leader does not have */
+    uint64_t heard;       /* when it last received AppendEntries; 0: it has campaigned or restarted since */
+    struct opening asked; /* the RequestVote that it has not answered yet; time 0: none */
+};
+
+struct moment {
+    uint64_t time;
+    const struct member *leader;
 };
 
 struct opening_finder {
@@ -29,10 +39,14 @@ struct opening_finder {
     const struct member *leader, *candidate;
     uint64_t leader_term, candidate_term;
     uint64_t entry_term, entry_index; /* the latest AppendEntries that brought a follower something new */
-    uint64_t vote_term;               /* of the latest RequestVote that was received */
+    uint64_t vote_term;               /* of the latest vote that was granted */
     uint64_t heard;                   /* when any node last received AppendEntries */
+    uint64_t first_entry;             /* when a follower first received an entry */
     bool has_faults;
+    bool has_distorted_timers; /* a node was paused, or its disk was slow */
     char configuration[512];
+    struct moment *moment; /* of each fact */
+    size_t moments;
 };
 
 struct opening_finder *opening_finder_create(struct openings *out, uint64_t after)
@@ -45,11 +59,14 @@ struct opening_finder *opening_finder_create(struct openings *out, uint64_t afte
 
 void opening_finder_destroy(struct opening_finder *f)
 {
+    if (f)
+        free(f->moment);
     free(f);
 }
 
 void opening_finder_begin(struct opening_finder *f, const struct store_process *process, size_t count)
 {
+    free(f->moment);
     *f = (struct opening_finder){.out = f->out,
                                  .after = f->after,
                                  .begun = store_processes_begin(process, count),
@@ -107,10 +124,10 @@ static bool is_up_to_date(const struct member *m, const struct member *other)
 static unsigned traits_of_rest(const struct member *m, const struct member *pivot, const struct raft_fact *fact)
 {
     const struct raft_message *message = fact->message;
+    unsigned traits = m->last >= pivot->last + LONG_TAIL ? OPENING_LONG_TAIL : 0;
     if (message && message->type == RAFT_REQUEST_VOTE)
-        return m->term + 1 == message->term && is_up_to_date(m, pivot) ? OPENING_REST_RIVALS : 0;
+        return m->term + 1 == message->term && is_up_to_date(m, pivot) ? traits | OPENING_REST_RIVALS : traits;
 
-    unsigned traits = 0;
     if (m->conflicts)
         traits |= OPENING_REST_CONFLICTS;
     if (m->conflicts && m->last > pivot->last + 1)
@@ -146,21 +163,49 @@ static bool divide(const struct opening_finder *f, struct opening *o, const stru
     return fits && *o->side[SIDE_REST];
 }
 
-static void add(struct opening_finder *f, unsigned kind, const struct member *lead, const struct member *pivot,
-                const struct raft_fact *fact)
+/* Servers register themselves with their first entries. If those are lost, etcd serves no client for seconds, and the
+ * tactic meets no writes. So an opening of that time is kept only until there is a later one. The later ones are ever
+ * farther apart, so that some come after a snapshot. */
+static void add_calm_entry(struct opening_finder *f, const struct opening *o, size_t alike)
 {
     struct openings *out = f->out;
+    struct opening *last = alike ? &out->opening[out->count - 1] : NULL;
+    while (last && last->traits != o->traits)
+        last--;
+
+    const uint64_t started = f->first_entry - f->begun + STARTUP_NS;
+    if (!last)
+        out->opening[out->count++] = *o;
+    else if (last->time < started && o->time >= started)
+        *last = *o;
+    else if (last->time >= started && alike < CALM_MOST && o->time >= last->time + (STARTUP_NS / 4 << alike))
+        out->opening[out->count++] = *o;
+}
+
+/* Returns an opening with time 0 if the nodes cannot be divided. */
+static struct opening describe(const struct opening_finder *f, unsigned kind, const struct member *lead,
+                               const struct member *pivot, const struct raft_fact *fact)
+{
     struct opening o = {.time = fact->time - f->begun, .traits = f->has_faults ? kind : kind | OPENING_CALM};
-    if (o.time <= f->after || out->count == OPENINGS_MOST)
-        return;
-    bool has_roles = lead && lead != pivot && is_running(lead, fact->time) && !is_learner(f, pivot);
+    const bool has_roles = lead && lead != pivot && is_running(lead, fact->time) && !is_learner(f, pivot);
     if (!has_roles || !divide(f, &o, lead, pivot, fact))
+        o.time = 0;
+    return o;
+}
+
+static void add(struct opening_finder *f, struct opening o)
+{
+    struct openings *out = f->out;
+    const bool is_break = o.traits & (OPENING_LEAD_ERRS | OPENING_PIVOT_ERRS);
+    if (o.time <= f->after || out->count >= OPENINGS_MOST - (is_break ? 0 : BREAKS_MOST))
         return;
 
     size_t alike = 0;
     for (size_t i = 0; i < out->count; i++)
         alike += out->opening[i].traits == o.traits;
-    if (alike < ALIKE_MOST)
+    if (o.traits == (OPENING_ENTRY | OPENING_CALM))
+        add_calm_entry(f, &o, alike);
+    else if (alike < ALIKE_MOST)
         out->opening[out->count++] = o;
 }
 
@@ -176,7 +221,7 @@ static void note_configuration(struct opening_finder *f, const char *members)
 static void note_campaign(struct opening_finder *f, struct member *m, uint64_t time)
 {
     bool is_leader_gone = m->heard && time > f->heard && 2 * (time - f->heard) > time - m->heard;
-    if (is_leader_gone && !f->out->election_timeout)
+    if (is_leader_gone && !f->has_distorted_timers && !f->out->election_timeout)
         f->out->election_timeout = time - m->heard;
     m->heard = 0;
 }
@@ -195,6 +240,16 @@ static void note_leader_entry(struct opening_finder *f, struct member *leader, c
     }
 }
 
+/* Many requests are refused, for example by a voter that still trusts its leader. */
+static void note_answer(struct opening_finder *f, struct member *voter, const struct raft_message *answer)
+{
+    if (answer->success && voter->asked.time && f->candidate_term > f->vote_term) {
+        f->vote_term = f->candidate_term;
+        add(f, voter->asked);
+    }
+    voter->asked.time = 0;
+}
+
 static void sent(struct opening_finder *f, struct member *m, const struct raft_fact *fact)
 {
     const struct raft_message *message = fact->message;
@@ -205,9 +260,11 @@ static void sent(struct opening_finder *f, struct member *m, const struct raft_f
     if (message->pre_vote)
         return;
 
+    if (message->type == RAFT_REQUEST_VOTE_RESULT)
+        note_answer(f, m, message);
     if (message->term > m->term)
         m->term = message->term;
-    if (message->type == RAFT_REQUEST_VOTE && message->term > f->candidate_term) {
+    if (message->type == RAFT_REQUEST_VOTE && message->term >= f->candidate_term) {
         f->candidate = m;
         f->candidate_term = message->term;
     }
@@ -232,9 +289,11 @@ static void received_entries(struct opening_finder *f, struct member *m, const s
     const bool leaves_gap = m->last && message->prev_index > m->last;
     if (!message->entries || !is_new || leaves_gap)
         return;
+    if (!f->entry_term)
+        f->first_entry = fact->time;
     f->entry_term = message->term;
     f->entry_index = index;
-    add(f, OPENING_ENTRY, f->leader, m, fact);
+    add(f, describe(f, OPENING_ENTRY, f->leader, m, fact));
 }
 
 static void received(struct opening_finder *f, struct member *m, const struct raft_fact *fact)
@@ -244,20 +303,20 @@ static void received(struct opening_finder *f, struct member *m, const struct ra
     if (message->type == RAFT_APPEND_ENTRIES) {
         received_entries(f, m, fact);
     } else if (message->type == RAFT_INSTALL_SNAPSHOT) {
-        add(f, OPENING_REPAIR, f->leader, m, fact);
+        add(f, describe(f, OPENING_REPAIR, f->leader, m, fact));
     } else if (message->type == RAFT_TIMEOUT_NOW) {
         m->heard = 0;
     } else if (message->type == RAFT_REQUEST_VOTE && !message->pre_vote && is_new_election) {
-        f->vote_term = message->term;
-        add(f, OPENING_VOTE, f->candidate, m, fact);
+        m->asked = describe(f, OPENING_VOTE, f->candidate, m, fact);
     }
 }
 
 static void appended(struct opening_finder *f, struct member *m, const struct raft_fact *fact)
 {
     if (m->conflicts && fact->entry.term > m->last_term) {
+        const bool is_long = m->last >= fact->entry.index + LONG_TAIL;
         m->conflicts = false;
-        add(f, OPENING_REPAIR, f->leader, m, fact);
+        add(f, describe(f, is_long ? OPENING_REPAIR | OPENING_LONG_TAIL : OPENING_REPAIR, f->leader, m, fact));
     }
     m->last = fact->entry.index;
     m->last_term = fact->entry.term;
@@ -269,6 +328,9 @@ void opening_finder_see(struct opening_finder *f, const struct raft_fact *fact)
     const bool is_raft = message && message->type != RAFT_NONE && message->type <= RAFT_TIMEOUT_NOW;
     if (fact->kind == RAFT_FACT_FAULT && fact->fault != FAULT_DELAY && fact->fault != FAULT_LATE)
         f->has_faults = true;
+    if (fact->kind == RAFT_FACT_FAULT && (fact->fault == FAULT_PAUSE || fact->fault == FAULT_DISK))
+        f->has_distorted_timers = true;
+    *ARRAY_ADD(f->moment, f->moments) = (struct moment){fact->time, f->leader};
     struct member *m = member_of(f, fact, is_raft);
     if (!m)
         return;
@@ -283,4 +345,27 @@ void opening_finder_see(struct opening_finder *f, const struct raft_fact *fact)
         m->term = fact->term;
     else if (fact->kind == RAFT_FACT_CONFIGURATION && !fact->loaded)
         note_configuration(f, fact->text);
+}
+
+void opening_finder_see_break(struct opening_finder *f, uint32_t process, uint64_t order)
+{
+    const struct store_process *p = store_process_find(f->process, f->processes, process);
+    if (!p || order >= f->moments)
+        return;
+
+    const struct member *leader = f->moment[order].leader;
+    const bool is_leader = leader && !strcmp(leader->process->node, p->node);
+    const struct raft_fact fact = {.time = f->moment[order].time};
+    for (size_t i = 0; i < f->members; i++) {
+        const struct member *m = &f->member[i];
+        if (!is_leader && strcmp(m->process->node, p->node) != 0)
+            continue;
+        /* With the leader as the culprit, any voter can be the pivot. The logs are no longer known. */
+        struct opening o = describe(f, 0, leader, m, &fact);
+        o.traits = is_leader ? OPENING_LEAD_ERRS : OPENING_PIVOT_ERRS;
+        if (o.time) {
+            add(f, o);
+            return;
+        }
+    }
 }

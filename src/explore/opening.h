@@ -9,7 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define OPENINGS_MOST 24  /* of one run */
+#define OPENINGS_MOST 32  /* of one run */
 #define OPENING_NAMES 128 /* bytes for the names of one side */
 
 enum opening_side {
@@ -19,17 +19,22 @@ enum opening_side {
     SIDES
 };
 
-/* What is true at an opening. Exactly one of the first three bits is set. Journals hold these numbers. */
+/* What is true at an opening. Exactly one of OPENING_KINDS is set. Journals hold these numbers. */
 enum opening_trait {
     OPENING_ENTRY = 1,           /* the pivot is the first to receive a new entry */
-    OPENING_VOTE = 2,            /* the pivot is the first to receive a RequestVote of a new term */
+    OPENING_VOTE = 2,            /* the pivot receives the first RequestVote that is granted in a term */
     OPENING_REPAIR = 4,          /* the pivot replaces conflicting entries, or receives a snapshot */
     OPENING_CALM = 8,            /* the run has had no fault */
     OPENING_REST_CONFLICTS = 16, /* a log of the rest conflicts with the leader's */
     OPENING_REST_LONGER = 32,    /* that log is longer than the pivot's */
     OPENING_OLD_ENTRY = 64,      /* the entry is of an earlier term, and the rest has an entry of a later term */
     OPENING_REST_RIVALS = 128,   /* a node of the rest could win the pivot's vote in the same term */
+    OPENING_LONG_TAIL = 256,     /* the rest, or a pivot that is repaired, has many entries that the other side lacks */
+    OPENING_LEAD_ERRS = 512,     /* the leader breaks a rule of Raft */
+    OPENING_PIVOT_ERRS = 1024,   /* the pivot breaks a rule of Raft */
 };
+
+#define OPENING_KINDS (OPENING_ENTRY | OPENING_VOTE | OPENING_REPAIR | OPENING_LEAD_ERRS | OPENING_PIVOT_ERRS)
 
 struct opening {
     uint64_t time; /* ns since the run began */
@@ -52,5 +57,7 @@ struct opening_finder *opening_finder_create(struct openings *out, uint64_t afte
 void opening_finder_destroy(struct opening_finder *f);
 void opening_finder_begin(struct opening_finder *f, const struct store_process *process, size_t count);
 void opening_finder_see(struct opening_finder *f, const struct raft_fact *fact);
+/* After the last fact: the process broke a rule at the fact with this index. */
+void opening_finder_see_break(struct opening_finder *f, uint32_t process, uint64_t order);
 
 #endif

@@ -128,6 +128,8 @@ void search_take_recorded(struct search *s, struct search_case *c)
         search_is_new(s, c->fresh[i].hash);
     s->started++;
     s->aimed += *c->tactic != 0;
+    if (!strcmp(c->tactic, AIM_CALM))
+        aim_note_calm(&s->aim, s->started);
     s->continued += hold_mix_is_continued(c->plan);
     if (!hold_mix_is_continued(c->plan))
         note_seed(s, c->seed);
@@ -183,8 +185,8 @@ bool search_save_plan(const struct search *s, const struct search_case *c, struc
 
 static void fresh_note(struct search *s, struct search_case *c, const struct explore_outcome *o)
 {
-    c->election_timeout = o->openings.election_timeout;
     if (*c->tactic) {
+        c->election_timeout = o->openings.election_timeout; /* Random faults distort it too much. */
         /* Random faults cannot continue an aimed run, so its situations must stay new for the other runs. */
         c->openings = c->kind < TRIAGE_RULE ? 0 : o->openings.count;
         c->opening = xmemdup(o->openings.opening, sizeof o->openings.opening);

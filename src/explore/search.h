@@ -30,7 +30,7 @@ struct search_case {
     char tactic[32];         /* of an aimed run; "" for other runs */
     struct opening *opening; /* of an aimed run; owned */
     size_t openings;
-    uint64_t election_timeout; /* 0: not seen */
+    uint64_t election_timeout; /* of an aimed run; 0: not seen */
 };
 
 /* Cases with one fingerprint. */

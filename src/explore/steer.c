@@ -70,7 +70,7 @@ static void moments_take(struct search_entry *n, const struct search_case *c, bo
 void search_learn(struct search *s, const struct search_case *c)
 {
     aim_learn_timeout(&s->aim, c->election_timeout);
-    aim_learn(&s->aim, c->tactic, c->seed, c->plan, c->opening, c->openings);
+    aim_learn(&s->aim, s->options.model, c->tactic, c->seed, c->plan, c->opening, c->openings);
     if (!c->fresh_count || s->entries == ENTRIES_MOST)
         return;
     struct search_entry *more = xrealloc(s->entry, (s->entries + 1) * sizeof *more);

@@ -129,7 +129,7 @@ static void repair_nodes(struct writer *w)
 static void play(struct writer *w, const struct move *m)
 {
     const enum fault_kind crash = has(w->model, MODEL_CRASH) ? FAULT_CRASH : FAULT_KILL;
-    const int64_t sync_delay = (int64_t)(4 * w->unit / 1000000 + 1) * 1000000;
+    const int64_t sync_delay = (int64_t)(m->sync * w->unit / 1000000 + 1) * 1000000;
     switch (m->kind) {
     case MOVE_LINK: put_link(w, m->side, m->other); break;
     case MOVE_LINK_ALL: put(w, fault_of(FAULT_HEAL, NULL, NULL)); break;

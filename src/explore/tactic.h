@@ -7,8 +7,8 @@
 #include "simulate/chance.h"
 #include "simulate/model.h"
 
-#define TACTICS 20
-#define TACTIC_MOVES 8
+#define TACTICS 29
+#define TACTIC_MOVES 10
 
 enum move_kind {
     MOVE_REPAIR, /* ends the tactic and all faults */
@@ -29,6 +29,7 @@ struct move {
     unsigned wait; /* before the move, in sixteenths of the election timeout */
     enum move_kind kind;
     enum opening_side side, other;
+    unsigned sync; /* how long a slow disk syncs, in the unit of `wait` */
 };
 
 struct tactic {

@@ -229,8 +229,11 @@ static void look_end(void *context, const struct raft_model *model, uint64_t end
 {
     struct look *l = context;
     look_violation(l, raft_finding_first(model));
-    for (size_t i = 0; i < model->breaks; i++)
-        look_break(l, model, &model->rule_break[i]);
+    for (size_t i = 0; i < model->breaks; i++) {
+        const struct raft_break *b = &model->rule_break[i];
+        look_break(l, model, b);
+        opening_finder_see_break(l->finder, b->at.process, b->at.order);
+    }
     coverage_end(l->coverage, model, end);
 }
 

@@ -16,9 +16,9 @@ sys.dont_write_bytecode = True
 from build import HERE, build
 from table import MUTANTS
 
-SECONDS = 5
-MODEL = "from 1200ms\nuntil 4s\nevery 700ms\n"
-MODELS = {"pysyncobj": MODEL + "kill 0\ncrash 0\n"}  # PySyncObj forgets its term at a restart.
+# The load lasts about ten election timeouts after the first election. etcd takes two seconds to start.
+SECONDS = {"hashicorp": 6, "etcd": 7, "pysyncobj": 7}
+EXCLUDED = {"pysyncobj": "kill 0\ncrash 0\n"}  # PySyncObj forgets its term at a restart.
 SHAPES = {"halves": "four", "nonvoters": "nonvoters", "learner": "learner"}  # These bugs need other members.
 
 
@@ -31,9 +31,11 @@ class Search:
         self.known = self.store / "known.txt"
         self.known.touch()
         self.model = self.store / "model"
-        self.model.write_text(MODELS.get(library, MODEL) + ("disk-fail 1\n" if scene == "failing_disk" else ""))
+        self.model.write_text(f"from 1s\nuntil {SECONDS[library] - 1}s\nevery 700ms\n" + EXCLUDED.get(library, "")
+                              + ("disk-fail 1\n" if scene == "failing_disk" else ""))
         programs = options.programs.resolve() if options.programs else self.work / "bin"
-        self.command = ["/usr/bin/python3", "-BS", HERE / "load.py", library, SHAPES.get(scene, "three"), programs, str(SECONDS)]
+        self.command = ["/usr/bin/python3", "-BS", HERE / "load.py", library, SHAPES.get(scene, "three"), programs,
+                        str(SECONDS[library])]
 
     def call(self, mutant, *words):
         environment = {"PATH": "/usr/bin:/bin", "MUTANT": mutant, "DRD_STORE": str(self.store)}

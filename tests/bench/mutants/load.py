@@ -8,7 +8,7 @@ import time
 
 from cluster import CLUSTERS, PEER_PORT, SceneError
 
-PAUSE = {"hashicorp": 0.02, "etcd": 0.04, "pysyncobj": 0.05}  # seconds between two puts
+PAUSE = {"hashicorp": 0.02, "etcd": 0.06, "pysyncobj": 0.05}  # seconds between two puts
 
 
 def elect(cluster, nodes):
@@ -20,7 +20,7 @@ def elect(cluster, nodes):
 
 
 def begin(cluster, library, shape):
-    cluster.options = {"hashicorp": ["-snapshot=24", "-kept=16"], "etcd": ["--snapshot-count=24"], "pysyncobj": []}[library]
+    cluster.options = {"hashicorp": ["-snapshot=24", "-kept=16"], "etcd": ["--snapshot-count=16"], "pysyncobj": []}[library]
     cluster.size = {"four": 4, "nonvoters": 5}.get(shape, 3)
     nodes = list(range(1, cluster.size + 1))
     for node in nodes:

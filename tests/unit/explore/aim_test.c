@@ -30,6 +30,22 @@ static void replicate(struct opening_finder *f, uint64_t ms, uint32_t from, uint
     opening_finder_see(f, &fact);
 }
 
+static void ask_vote(struct opening_finder *f, uint64_t ms, uint32_t from, uint32_t to, uint64_t term)
+{
+    const struct raft_message message = {.type = RAFT_REQUEST_VOTE, .term = term};
+    struct raft_fact fact = {.kind = RAFT_FACT_SENT, .process = from, .time = ms * MS, .message = &message};
+    opening_finder_see(f, &fact);
+    fact.kind = RAFT_FACT_RECEIVED;
+    fact.process = to;
+    opening_finder_see(f, &fact);
+}
+
+static void answer_vote(struct opening_finder *f, uint32_t voter, uint64_t term, bool is_granted)
+{
+    const struct raft_message message = {.type = RAFT_REQUEST_VOTE_RESULT, .term = term, .success = is_granted};
+    opening_finder_see(f, &(struct raft_fact){.kind = RAFT_FACT_SENT, .process = voter, .message = &message});
+}
+
 static void assert_sides(const struct opening *o, const char *lead, const char *pivot, const char *rest)
 {
     assert_string_equal(o->side[SIDE_LEAD], lead);
@@ -55,21 +71,64 @@ static void openings_follow_roles_and_logs(void **state)
     opening_finder_see(f, &(struct raft_fact){.kind = RAFT_FACT_FAULT, .fault = FAULT_CUT});
     for (uint64_t index = 3; index <= 8; index++)
         replicate(f, 30, 1, 0, index, 1);
-    const struct raft_message vote = {.type = RAFT_REQUEST_VOTE, .term = 2};
-    opening_finder_see(f,
-                       &(struct raft_fact){.kind = RAFT_FACT_SENT, .process = 2, .time = 321 * MS, .message = &vote});
-    opening_finder_see(
-        f, &(struct raft_fact){.kind = RAFT_FACT_RECEIVED, .process = 3, .time = 322 * MS, .message = &vote});
+    ask_vote(f, 321, 2, 3, 2);
+    answer_vote(f, 3, 2, false);
+    ask_vote(f, 325, 2, 3, 2);
+    answer_vote(f, 3, 2, true);
     replicate(f, 330, 2, 3, 3, 2);
     replicate(f, 400, 2, 1, 3, 2);
 
     assert_int_equal(found.count, 4);
     assert_int_equal(found.election_timeout, TIMEOUT);
-    assert_int_equal(found.opening[1].traits, OPENING_VOTE | OPENING_REST_RIVALS);
-    assert_int_equal(found.opening[2].traits, OPENING_ENTRY | OPENING_REST_CONFLICTS | OPENING_REST_LONGER);
+    assert_int_equal(found.opening[1].time, 325 * MS);
+    assert_int_equal(found.opening[1].traits, OPENING_VOTE | OPENING_REST_RIVALS | OPENING_LONG_TAIL);
+    assert_int_equal(found.opening[2].traits,
+                     OPENING_ENTRY | OPENING_REST_CONFLICTS | OPENING_REST_LONGER | OPENING_LONG_TAIL);
     assert_sides(&found.opening[2], "n2", "n3", "n1");
-    assert_int_equal(found.opening[3].traits, OPENING_REPAIR);
+    assert_int_equal(found.opening[3].traits, OPENING_REPAIR | OPENING_LONG_TAIL);
     assert_sides(&found.opening[3], "n2", "n1", "n3");
+    opening_finder_destroy(f);
+}
+
+static void calm_openings_skip_the_startup_and_spread(void **state)
+{
+    (void)state;
+    struct openings found;
+    struct opening_finder *f = opening_finder_create(&found, 0);
+    opening_finder_begin(f, nodes, 3);
+    replicate(f, 950, 1, 3, 1, 1);
+    replicate(f, 1000, 1, 2, 2, 1);
+    assert_int_equal(found.count, 1); /* A test that writes no more still has an opening. */
+
+    for (uint64_t index = 3; index < 200; index++)
+        replicate(f, 900 + 50 * index, 1, 2, index, 1);
+    const uint64_t expected[] = {1150, 1250, 1450, 1850, 2650, 4250};
+    assert_int_equal(found.count, 6);
+    for (size_t i = 0; i < found.count; i++)
+        assert_int_equal(found.opening[i].time, expected[i] * MS);
+    opening_finder_destroy(f);
+}
+
+static void broken_rules_are_openings(void **state)
+{
+    (void)state;
+    struct openings found;
+    struct opening_finder *f = opening_finder_create(&found, 15 * MS);
+    opening_finder_begin(f, nodes, 3);
+    replicate(f, 10, 1, 2, 1, 1);
+    replicate(f, 20, 1, 3, 1, 1);
+    replicate(f, 30, 2, 0, 2, 2);
+    opening_finder_see_break(f, 2, 2); /* before the time of interest */
+    opening_finder_see_break(f, 3, 5);
+    opening_finder_see_break(f, 2, 8);
+    opening_finder_see_break(f, 2, 9); /* no such fact */
+
+    assert_int_equal(found.count, 2);
+    assert_int_equal(found.opening[0].traits, OPENING_PIVOT_ERRS);
+    assert_int_equal(found.opening[0].time, 20 * MS);
+    assert_sides(&found.opening[0], "n1", "n3", "n2");
+    assert_int_equal(found.opening[1].traits, OPENING_LEAD_ERRS);
+    assert_sides(&found.opening[1], "n2", "n1", "n3");
     opening_finder_destroy(f);
 }
 
@@ -112,7 +171,7 @@ static void search_with(const struct model *model, const char *forbidden, size_t
         assert_null(strstr(run.plan, forbidden));
         assert_repaired_in_time(run.plan, model);
         const struct opening o = {run.after + chance_below(&chance, 2 * TIMEOUT), ~0u, {"n1", "n2", "n3"}};
-        aim_learn(&aim, run.tactic, run.seed, run.plan, &o, 1);
+        aim_learn(&aim, model, run.tactic, run.seed, run.plan, &o, 1);
         free(run.plan);
     }
 
@@ -120,7 +179,7 @@ static void search_with(const struct model *model, const char *forbidden, size_t
     for (size_t i = 0; i < TACTICS; i++)
         played += aim.started[i] > 0;
     assert_int_equal(played, tactics_played);
-    assert_in_range(aimed, 200, 200 + TACTICS);
+    assert_in_range(aimed, 200 + tactics_played, 200 + 2 * TACTICS);
     aim_fini(&aim);
 }
 
@@ -131,17 +190,18 @@ static void plans_keep_to_the_model(void **state)
     assert_true(model_read(&model, "until 20s\n", NULL));
     search_with(&model, "fail", TACTICS - 1);
     assert_true(model_read(&model, "until 20s\nkill 0\ncrash 0\n", NULL));
-    search_with(&model, "restart", 10);
+    search_with(&model, "restart", 16);
 
     const struct opening late = {model.until - TIMEOUT, ~0u, {"n1", "n2", "n3"}};
     assert_true(tactic_fits(&tactics[0], &late, &model, TIMEOUT));
-    assert_string_equal(tactics[2].name, "pause-leader");
-    assert_false(tactic_fits(&tactics[2], &late, &model, TIMEOUT));
+    assert_string_equal(tactics[5].name, "pause-leader");
+    assert_false(tactic_fits(&tactics[5], &late, &model, TIMEOUT));
 }
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(openings_follow_roles_and_logs),
-                                       cmocka_unit_test(plans_keep_to_the_model)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(openings_follow_roles_and_logs), cmocka_unit_test(calm_openings_skip_the_startup_and_spread),
+        cmocka_unit_test(broken_rules_are_openings), cmocka_unit_test(plans_keep_to_the_model)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
