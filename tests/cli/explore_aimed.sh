@@ -19,9 +19,9 @@ seed=$(jq 'select(.tactic == "calm") | .seed' parts/1-of-2/journal)
     wrong "the first shard played: $(jq -r .tactic parts/1-of-2/journal | xargs)"
 jq -se "any(.seed == $seed)" parts/2-of-2/journal >/dev/null || wrong "the second shard continued no run of the first"
 
-# Followers acknowledge entries that they have not synced.
+# Followers acknowledge entries that they have not synced. A power failure loses such an entry one time in three.
 export RAFTKV_BUG=T05b
-expect 1 explore --shard 1/1 -o bug --runs 12 --until violation
+expect 1 explore --shard 1/1 -o bug --first 2 --runs 40 --until violation
 jq -se 'last | .tactic and .kind == "violation"' bug/1-of-1/journal >/dev/null || wrong "no aimed run found the bug"
 expect 1 "$drd" explore --merge bug --json
 reproduce=$(jq -r '.groups[] | select(.kind == "violation") | .reproduce' out)
