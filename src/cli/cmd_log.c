@@ -257,6 +257,7 @@ static int run_log(struct cmd_context *c)
         return cmd_failed(c);
     if (*l.view.event && !options.from)
         options.from = l.view.event;
+    run_view_decrypt(&l.view);
     l.line = xopen_memstream(&l.text, &l.size);
     l.width = name_width(&l.view);
     l.symbols = symbols_create(l.view.store);

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "cli/pack_redact.h"
+#include "cli/run_view.h"
 #include "cli/show.h"
 #include "replay/packing.h"
 #include "store/pack.h"
@@ -173,6 +174,15 @@ static bool make(struct store *run, const char *path, const char *out, struct pa
     return ok;
 }
 
+/* The original is decrypted, because the replay of a copy gets no masked secrets. */
+static void decrypt(struct store *run)
+{
+    struct run_view v = {.store = run};
+    if (store_processes(run, &v.process, &v.count, NULL))
+        run_view_decrypt(&v);
+    store_processes_free(v.process, v.count);
+}
+
 static int run_pack(struct cmd_context *c)
 {
     char path[PATH_MAX], out[PATH_MAX];
@@ -182,6 +192,7 @@ static int run_pack(struct cmd_context *c)
     struct store *run = store_open(path, STORE_READ, &c->error);
     bool ok = run && check_run(run, &c->error) && choose_output(path, out, &c->error);
     if (ok) {
+        decrypt(run);
         watch_signals();
         ok = make(run, path, out, &totals, &c->error);
     }

@@ -100,6 +100,7 @@ static int run(struct cmd_context *c)
         free(input);
         return cmd_failed(c);
     }
+    run_view_decrypt(&v);
     bool ok = run_view_rows(&v, &c->error);
     if (ok && !query)
         ok = run_statements(c, store_database(v.store), tables);

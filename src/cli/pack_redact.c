@@ -61,7 +61,7 @@ bool pack_redact(struct store *run, const char *copy, const char *out, struct dr
 {
     char names[FINGERPRINT_NAMES];
     struct store *from = pack_copy(run, copy, e);
-    bool ok = from && protocol_index(from, NULL, NULL, e) && keep_stacks(from, names, e);
+    bool ok = from && keep_stacks(from, names, e) && protocol_index(from, NULL, NULL, e); /* rows of plain text */
     struct store *to = ok ? store_create(out, e) : NULL;
     ok = to && fill(from, to, e) && fingerprint_store(to, names, e);
     store_close(to);

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "cli/cmd.h"
-#include "explain/conclusion.h"
+#include "explain/probing.h"
 #include "failure/failure.h"
 #include "protocol/protocol.h"
 #include "replay/recorded_by.h"
@@ -134,6 +134,13 @@ bool run_view_rows(struct run_view *v, struct drd_error *e)
 void run_view_probe(const struct run_view *v)
 {
     conclusion_prepare(&(struct conclusion_run){.store = v->store, .process = v->process, .processes = v->count});
+}
+
+void run_view_decrypt(const struct run_view *v)
+{
+    struct drd_error why = {0};
+    if (!probing_decrypt(&(struct conclusion_run){.store = v->store, .process = v->process, .processes = v->count}, &why))
+        cmd_warn("TLS was not decrypted: %s", why.message);
 }
 
 /* The process whose first record says what this one runs: a forked child began in the middle of its parent's program. */

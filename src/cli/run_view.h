@@ -30,6 +30,8 @@ bool run_view_rows(struct run_view *v, struct drd_error *e);
 
 /* Adds the probed facts that `drd explain` would add, so that all commands see the same Raft. */
 void run_view_probe(const struct run_view *v);
+/* Adds only the plain text of TLS, or warns that it cannot. */
+void run_view_decrypt(const struct run_view *v);
 
 /* Are the files here that a replay of this process needs? If not, `e` says which is missing, or is another one now. */
 bool run_view_replays(const struct run_view *v, uint32_t process, struct drd_error *e);

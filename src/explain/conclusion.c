@@ -106,6 +106,7 @@ static bool read_model(struct conclusion *c, const struct conclusion_run *run, u
         c->end = end_of(c, run);
         verdict_init(&c->verdict, c->model, run->process, run->processes, c->state);
         c->verdict.history = history;
+        c->has_tls = unread.has_tls;
         verdict_unread(&c->verdict, &unread);
         verdict_evidence(&c->verdict, &evidence);
     }

@@ -3,7 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "probe/decrypt.h"
 #include "probe/probe.h"
+#include "protocol/plain_text.h"
 #include "protocol/probed.h"
 #include "store/derived.h"
 #include "store/redact.h"
@@ -81,9 +83,41 @@ static bool files_extend(struct conclusion *c, const struct conclusion_run *run,
     return is_applied && summary.facts;
 }
 
+static bool needs_decryption(struct store *s)
+{
+    return !store_fact(s, PLAIN_TEXT_FACT, NULL, 0) && plain_text_is_needed(s);
+}
+
+static bool decrypt(const struct conclusion_run *run, unsigned wanted, struct drd_error *e)
+{
+    const struct probe_request r = {run->store, run->process, run->processes,
+                                    .progress = wanted & CONCLUSION_QUIET ? NULL : bar_step};
+    bar = (struct progress){.what = "decrypting TLS"};
+    const bool is_stored = probe_decrypt(&r, e);
+    progress_finish(&bar);
+    bar = (struct progress){.what = "probing"};
+    return is_stored;
+}
+
+static bool tls_extend(struct conclusion *c, const struct conclusion_run *run, unsigned wanted)
+{
+    struct drd_error why = {0};
+    const bool was_decrypted = store_fact(run->store, PLAIN_TEXT_FACT, why.message, sizeof why.message);
+    if (!was_decrypted && c->has_tls && decrypt(run, wanted, &why))
+        return true;
+    if (*why.message)
+        verdict_gap_add(&c->verdict, false, "TLS traffic that could not be decrypted: %.260s", why.message);
+    return false;
+}
+
+bool probing_decrypt(const struct conclusion_run *run, struct drd_error *e)
+{
+    return !can_replay(run->store) || !needs_decryption(run->store) || decrypt(run, 0, e);
+}
+
 bool probing_extend(struct conclusion *c, const struct conclusion_run *run, unsigned wanted)
 {
-    return can_replay(run->store) && files_extend(c, run, wanted);
+    return can_replay(run->store) && (tls_extend(c, run, wanted) || files_extend(c, run, wanted));
 }
 
 bool probing_may_extend(const struct conclusion_run *run)
@@ -91,7 +125,8 @@ bool probing_may_extend(const struct conclusion_run *run)
     const struct probe_request r = {.store = run->store, .process = run->process, .processes = run->processes};
     if (!can_replay(run->store))
         return false;
-    return !store_fact(run->store, PROBED_FACT, NULL, 0) && probe_has_shipped(&r, false);
+    return (!store_fact(run->store, PROBED_FACT, NULL, 0) && probe_has_shipped(&r, false)) ||
+           needs_decryption(run->store);
 }
 
 void probing_doubt(struct conclusion *c, struct store *s)

@@ -28,6 +28,7 @@ struct way {
     void *memory;          /* what does not fit in there; `forget` lets it go */
     char sender[RAFT_NODE_NAME]; /* the sending node's id, where the connection itself tells it */
     bool relayed;          /* inside of a process, but on the way to or from a node in another one */
+    bool is_decrypted;     /* the bytes are the plain text of TLS */
     unsigned messages;     /* decoded so far */
     bool given_up;
     struct buffer held;    /* the message that is not complete */

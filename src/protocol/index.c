@@ -5,6 +5,7 @@
 
 #include "protocol/index_tables.h"
 #include "protocol/map.h"
+#include "protocol/plain_text.h"
 #include "store/hosts.h"
 #include "store/redact.h"
 #include "trace/numbers.h"
@@ -44,6 +45,7 @@ struct index {
     size_t saids;
     int64_t synced;                     /* path that the event at hand made durable; -1: none, or many */
     size_t synceds;
+    bool has_tls;
     bool failed;
 };
 
@@ -178,6 +180,14 @@ static void on_opened(void *context, struct flow_connection *c, struct flow_end 
     bind_text(x, put, 5, peer, strlen(peer));
     bind_moment(x, put, 6, end->opened.time);
     index_step(x, put);
+}
+
+static void on_bytes(void *context, struct flow_end *end, enum flow_way way, const uint8_t *data, size_t length,
+                     const struct flow_at *at)
+{
+    struct index *x = context;
+    (void)at;
+    x->has_tls |= plain_text_is_hello(end, way, data, length);
 }
 
 static void on_closed(void *context, struct flow_end *end, const struct flow_at *at)
@@ -554,7 +564,7 @@ struct index *index_create(sqlite3 *db, enum index_place place, struct drd_error
     struct index *x = xcalloc(1, sizeof *x);
     const struct walk_listener listener = {
         .context = x, .fact = on_fact, .message = on_message, .opened = on_opened, .closed = on_closed, .freed = on_freed,
-        .written = on_written, .synced = on_synced, .file_freed = on_file_freed, .file_read = on_file_read,
+        .written = on_written, .synced = on_synced, .file_freed = on_file_freed, .file_read = on_file_read, .bytes = on_bytes,
     };
     x->db = db;
     x->begin = run_begin(db);
@@ -619,6 +629,7 @@ static bool index_run(struct store *s, struct index *x, void (*progress)(void *c
 {
     const uint64_t step = 1 << 16;
     x->run = s;
+    walk_attach_plain_text(x->walk, s);
     struct timeline *t = timeline_open(s, e);
     struct trace_event event;
     uint64_t done = 0, total = progress ? events_total(s) : 0;
@@ -641,7 +652,8 @@ bool protocol_index(struct store *s, void (*progress)(void *context, uint64_t do
     if (!store_begin(s, e))
         return false;
     struct index *x = index_create(store_database(s), INDEX_IN_RUN, e);
-    bool good = x && index_run(s, x, progress, context, e);
+    bool good = x && index_run(s, x, progress, context, e) &&
+                store_fact_set(s, PLAIN_TEXT_SEEN_FACT, x->has_tls ? "1" : "0", e);
     index_destroy(x);
     if (good && store_fact_set(s, "index_version", INDEX_VERSION, e))
         return store_commit(s, e);

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "protocol/plain_text.h"
 #include "protocol/walk.h"
 #include "trace/msgpack.h"
 #include "util/alloc.h"
@@ -97,6 +98,7 @@ struct direction {
     uint32_t speaker, hearer; /* the processes that sent and received last; 0: none was seen */
     uint64_t messages, bytes; /* that passed between these two */
     bool understood;
+    bool is_hidden;           /* the content of some received bytes is not known */
     struct unread_rest doubt; /* the first that was not read, until more was: then it was a greeting. `to` 0: none */
 };
 
@@ -180,15 +182,17 @@ static void direction_settle(struct listener *l, struct direction *d)
     d->messages = d->bytes = 0;
 }
 
-static void on_bytes(void *context, struct flow_end *end, enum flow_way way, const uint8_t *data, size_t length,
-                     const struct flow_at *at)
+static void on_content(void *context, struct flow_end *end, enum flow_way way, uint64_t offset, const uint8_t *data,
+                       size_t length, const struct flow_at *at)
 {
     struct listener *l = context;
     struct talk *t = talk_of(end->connection);
     if (!t)
         return;
     struct direction *d = &t->by[way == FLOW_SENT ? end->side : !end->side];
-    first_keep(d, end->offset[way], data, length);
+    first_keep(d, offset, data, length);
+    d->is_hidden |= !data && way == FLOW_RECEIVED;
+    l->unread->has_tls |= plain_text_is_hello(end, way, data, length);
     uint32_t *who = way == FLOW_SENT ? &d->speaker : &d->hearer;
     if (*who != at->process) {
         direction_settle(l, d);
@@ -225,10 +229,11 @@ static void on_message(void *context, struct flow_end *end, enum flow_way way, u
     if (!t)
         return;
     struct direction *d = &t->by[way == FLOW_SENT ? end->side : !end->side];
+    const bool may_be_raft = t->by[0].understood || t->by[1].understood || d->is_hidden;
     if (!is_data) {
         d->understood = true;
         d->doubt.to = 0;
-    } else if (way == FLOW_RECEIVED && d->speaker && !d->doubt.to && (t->by[0].understood || t->by[1].understood)) {
+    } else if (way == FLOW_RECEIVED && d->speaker && !d->doubt.to && may_be_raft) {
         d->doubt = (struct unread_rest){d->speaker, at->process, at->sequence};
     }
 }
@@ -281,7 +286,7 @@ bool protocol_walk_unread(struct store *s, raft_fact_fn fn, void *context, struc
     const struct walk_listener listener = {.context = &l,
                                            .fact = on_fact,
                                            .opened = on_opened,
-                                           .bytes = on_bytes,
+                                           .content = on_content,
                                            .message = on_message,
                                            .freed = on_freed};
     *u = (struct protocol_unread){0};

@@ -44,6 +44,7 @@ struct protocol_unread {
     uint32_t *server; /* processes that accepted a connection */
     size_t servers;
     bool understood;          /* an RPC of Raft was read somewhere */
+    bool has_tls;             /* plain_text_is_hello held for bytes that are not decrypted */
     struct unread_rest *rest; /* the first from one process to another */
     size_t rests;
 };

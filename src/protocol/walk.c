@@ -9,6 +9,7 @@
 #include "protocol/probed.h"
 #include "protocol/stored.h"
 #include "protocol/way.h"
+#include "store/derived.h"
 #include "store/redact.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -59,6 +60,8 @@ struct walk {
     struct walk_listener on;
     struct flow *flow;
     struct probed *probed; /* NULL: the run has no probed facts */
+    struct derived *plain_text; /* protocol/plain_text.h; may be NULL */
+    bool is_damaged;            /* the plain text is */
     void *state[ADAPTERS];
     struct map nodes;     /* process number to struct name */
     struct map clusters;  /* process number to struct name */
@@ -589,6 +592,27 @@ void walk_way_bytes(struct walk *w, struct way *way, const uint8_t *data, size_t
     way_bytes(&in, way, data, length);
 }
 
+static void content_pass(struct walk *w, struct way *way, const uint8_t *data, size_t length, const struct flow_at *at)
+{
+    if (!length)
+        return;
+    if (w->on.content)
+        w->on.content(w->on.context, way->end, way->direction, way->total, data, length, at);
+    walk_way_bytes(w, way, data, length, at);
+}
+
+/* A walk may leave out events, so records of earlier events are skipped. */
+static bool plain_text_find(struct walk *w, const struct flow_at *at, struct derived_record *out)
+{
+    int found = 0;
+    while (w->plain_text && (found = derived_next(w->plain_text, at->process, at->sequence, out)) > 0) {
+        if (out->sequence == at->sequence)
+            return true;
+    }
+    w->is_damaged |= found < 0;
+    return false;
+}
+
 static void on_bytes(void *context, struct flow_end *end, enum flow_way way, const uint8_t *data, size_t length,
                      const struct flow_at *at)
 {
@@ -596,15 +620,25 @@ static void on_bytes(void *context, struct flow_end *end, enum flow_way way, con
     struct connection_state *cs = end->connection->user;
     if (w->on.bytes)
         w->on.bytes(w->on.context, end, way, data, length, at);
-    if (cs)
-        walk_way_bytes(w, &cs->way[end->side][way], data, length, at);
+    if (!cs)
+        return;
+
+    struct way *to = &cs->way[end->side][way];
+    struct derived_record plain;
+    if (!plain_text_find(w, at, &plain)) {
+        content_pass(w, to, data, length, at);
+        return;
+    }
+    to->is_decrypted = true;
+    content_pass(w, to, plain.data, plain.length, at);
+    content_pass(w, to, NULL, plain.channel, at);
 }
 
 static void on_unsent(void *context, struct flow_end *end, size_t length)
 {
     struct walk *w = context;
     struct connection_state *cs = end->connection->user;
-    if (cs)
+    if (cs && !cs->way[end->side][FLOW_SENT].is_decrypted) /* TLS goes on with the same record, or not at all */
         way_unsent(&cs->way[end->side][FLOW_SENT], length);
     if (w->on.unsent)
         w->on.unsent(w->on.context, end);
@@ -710,8 +744,14 @@ void walk_event(struct walk *w, const struct trace_event *event)
     flow_event(w->flow, event);
 }
 
+void walk_attach_plain_text(struct walk *w, struct store *s)
+{
+    w->plain_text = derived_open(s, DERIVED_PLAIN_TEXT);
+}
+
 void walk_attach(struct walk *w, struct store *s)
 {
+    walk_attach_plain_text(w, s);
     w->probed = probed_open(s);
 }
 
@@ -721,7 +761,7 @@ bool walk_step(struct walk *w, const struct trace_event *event)
         return false;
     if (walk_wants(event->code))
         walk_event(w, event);
-    return true;
+    return !w->is_damaged;
 }
 
 struct walk *walk_create(const struct walk_listener *listener)
@@ -754,6 +794,7 @@ void walk_destroy(struct walk *w)
         return;
     flow_destroy(w->flow);
     probed_close(w->probed);
+    derived_close(w->plain_text);
     for (size_t i = 0; i < ADAPTERS; i++)
         if (protocol_adapters[i]->destroy)
             protocol_adapters[i]->destroy(w->state[i]);
@@ -793,7 +834,7 @@ bool protocol_walk_all(struct store *s, const struct walk_listener *listener, st
     walk_attach(w, s);
     while (more > 0 && (more = timeline_next(t, &event, e)) > 0)
         if (!walk_step(w, &event))
-            more = error_set(e, DRD_EXIT_FATAL, "%s: damaged: its probed facts cannot be read", store_path(s)) - 1;
+            more = error_set(e, DRD_EXIT_FATAL, "%s: damaged: its probed facts or plain text cannot be read", store_path(s)) - 1;
     timeline_close(t);
     walk_destroy(w);
     return more == 0;

@@ -15,6 +15,9 @@ struct walk_listener {
     /* Bytes passed an end, before the messages that end in them; and as flow_handler.unsent, after end->offset went back. */
     void (*bytes)(void *context, struct flow_end *end, enum flow_way way, const uint8_t *data, size_t length,
                   const struct flow_at *at);
+    /* What the adapters get of these bytes: the same, or their plain text. `offset` counts that. NULL: not known. */
+    void (*content)(void *context, struct flow_end *end, enum flow_way way, uint64_t offset, const uint8_t *data,
+                    size_t length, const struct flow_at *at);
     void (*unsent)(void *context, struct flow_end *end);
     void (*opened)(void *context, struct flow_connection *c, struct flow_end *end);
     void (*closed)(void *context, struct flow_end *end, const struct flow_at *at);
@@ -32,6 +35,7 @@ bool walk_wants(int32_t code);
 /* Adds the run's derived records to the walk. Every event must then go to walk_step, which reports the records that
  * precede it and calls walk_event if that wants it. False: the records are damaged. */
 void walk_attach(struct walk *w, struct store *s);
+void walk_attach_plain_text(struct walk *w, struct store *s); /* only that of TLS, for which walk_event is enough */
 bool walk_step(struct walk *w, const struct trace_event *event);
 
 /* protocol_walk for one who listens to more than facts. A run without contents (drd pack --redact) has nothing else. */

@@ -170,6 +170,18 @@ static const char *find_symbol(const struct object *o, uint64_t offset, uint64_t
     return found ? elf_strptr(o->named, o->names, best.st_name) : NULL;
 }
 
+uint64_t object_function(const struct object *o, const char *name)
+{
+    GElf_Sym s;
+    for (size_t i = 0; o->table && i < o->symbols && gelf_getsym(o->table, (int)i, &s); i++) {
+        const bool is_defined = GELF_ST_TYPE(s.st_info) == STT_FUNC && s.st_shndx != SHN_UNDEF;
+        const char *found = is_defined ? elf_strptr(o->named, o->names, s.st_name) : NULL;
+        if (found && !strcmp(found, name))
+            return s.st_value;
+    }
+    return 0;
+}
+
 void object_name_at(const struct object *o, uint64_t offset, char *out, size_t size)
 {
     uint64_t inside;

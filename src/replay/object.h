@@ -19,6 +19,9 @@ void object_close(struct object *o); /* accepts NULL */
 /* Does it have something at this distance from where it was loaded? */
 bool object_covers(const struct object *o, uint64_t offset);
 
+/* Where it defines this function; 0 if it does not. */
+uint64_t object_function(const struct object *o, const char *name);
+
 /* "on_tick", "on_tick+0x12", or "server+0x4711" where the file does not say what stands there. */
 void object_name_at(const struct object *o, uint64_t offset, char *out, size_t size);
 

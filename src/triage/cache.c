@@ -98,7 +98,8 @@ bool triage_key_store(struct triage_key *key, struct store *s)
     if (good) {
         struct sqlite3 *db = store_database(s);
         XXH3_128bits_reset(state);
-        good = hash_rows(db, "SELECT key, value FROM fact WHERE key != 'index_version' ORDER BY key", state) &&
+        good = hash_rows(db, "SELECT key, value FROM fact WHERE key NOT IN ('index_version', 'tls_seen') ORDER BY key",
+                         state) &&
                hash_rows(db, "SELECT number, pid, node, incarnation, start_time, end_time, status, events, complete"
                              " FROM process ORDER BY number", state) &&
                hash_rows(db, "SELECT process, first, records, checksum FROM chunk ORDER BY process, first", state);

@@ -28,7 +28,7 @@ packages_need() {
 }
 
 PACKAGES_BUILD="cmake make gcc libc6-dev pkg-config libsqlite3-dev libzstd-dev libxxhash-dev libuv1-dev libjansson-dev libexpat1-dev
-    libdw-dev libelf-dev zlib1g-dev libcmocka-dev libmsgpack-dev libnghttp2-dev libiberty-dev"
+    libdw-dev libelf-dev zlib1g-dev libcmocka-dev libmsgpack-dev libnghttp2-dev libssl-dev libiberty-dev"
 # What builds the tests quickly.
 PACKAGES_TESTS="ninja-build"
 # The programs that the tests record, and what watches a replay.
@@ -41,7 +41,7 @@ PACKAGES_TESTS="$PACKAGES_TESTS iproute2 nftables"
 # What debugs a replay of Go, and what builds the tests in Rust.
 PACKAGES_TESTS="$PACKAGES_TESTS delve rustc"
 # Programs that are probed.
-PACKAGES_TESTS="$PACKAGES_TESTS g++ nats-server"
+PACKAGES_TESTS="$PACKAGES_TESTS g++ nats-server openssl"
 # Another libc, which the tiny programs are linked with once more.
 PACKAGES_TESTS="$PACKAGES_TESTS musl-tools"
 # Clusters on dqlite and on hashicorp/raft.

@@ -310,6 +310,12 @@ static bool message(void *state, struct walk *w, struct way *way, const uint8_t 
         [INSTALL_SNAPSHOT] = {RAFT_INSTALL_SNAPSHOT, "InstallSnapshot"}, [TIMEOUT_NOW] = {RAFT_TIMEOUT_NOW, "TimeoutNow"},
     };
     (void)state;
+    /* Only a relay adds TLS, and the messages were read where it got them. */
+    if (!way->messages && way->is_decrypted) {
+        way->kept[PASSES_ON] = true;
+        snprintf(name, 32, "handshake");
+        return true;
+    }
     if (!way->messages)
         return handshake(w, way, bytes, length, at, name), true;
     uint8_t type = message_type(bytes);

@@ -1,19 +1,21 @@
 # shellcheck shell=sh
 # Three etcd members, numbers 1 to 3, for workloads. Sourced by those.
+#   TLS=yes: between the members and to clients, with certificates that etcd makes
 command -v etcd >/dev/null || skip "etcd is not installed"
 command -v etcdctl >/dev/null || skip "etcdctl is not installed"
 export ETCDCTL_API=3
+scheme=http${TLS:+s}
 
 peer() {
-    echo "http://127.0.0.1:$((PORT + $1))"
+    echo "$scheme://127.0.0.1:$((PORT + $1))"
 }
 
 client_url() {
-    echo "http://127.0.0.1:$((PORT + 4 + $1))"
+    echo "$scheme://127.0.0.1:$((PORT + 4 + $1))"
 }
 
 start() {
-    node_start "n$1" etcd --name "n$1" --data-dir "$dir/n$1" --logger zap --log-outputs stderr \
+    node_start "n$1" etcd --name "n$1" --data-dir "$dir/n$1" --logger zap --log-outputs stderr ${TLS:+--auto-tls --peer-auto-tls} \
         --listen-peer-urls "$(peer "$1")" --initial-advertise-peer-urls "$(peer "$1")" \
         --listen-client-urls "$(client_url "$1")" --advertise-client-urls "$(client_url "$1")" \
         --initial-cluster "n1=$(peer 1),n2=$(peer 2),n3=$(peer 3)" --initial-cluster-state new --snapshot-count "${SNAPSHOT:-100}"
@@ -33,7 +35,7 @@ stop() {
 ctl() {
     urls=
     for member in ${members:-1 2 3}; do urls=$urls${urls:+,}$(client_url "$member"); done
-    etcdctl --endpoints "$urls" --command-timeout 5s --dial-timeout 2s "$@" 2>>"$dir/ctl.out"
+    etcdctl --endpoints "$urls" --command-timeout 5s --dial-timeout 2s ${TLS:+--insecure-skip-tls-verify --insecure-transport=false} "$@" 2>>"$dir/ctl.out"
 }
 
 # again COMMAND...: until it succeeds, for a minute at most.
