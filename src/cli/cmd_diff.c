@@ -298,6 +298,10 @@ static int compare_logs(struct cmd_context *c, struct side side[2])
             {&side[1].run, diff_run_node(&side[1].run, side[1].node), "B"},
     };
     for (int i = 0; i < 2; i++) {
+        if (column[i].node == side[i].run.nodes) {
+            error_set(&c->error, DRD_EXIT_USAGE, "%s holds several Raft nodes: compare the whole runs", side[i].node);
+            return cmd_failed(c);
+        }
         if (!side[i].run.node[column[i].node].raft) {
             error_set(&c->error, DRD_EXIT_UNKNOWN, "no Raft at %s: DRD recognized no Raft message, file or mark",
                       side[i].node);

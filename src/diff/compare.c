@@ -361,7 +361,7 @@ static bool event_wanted(const struct diff *d, const struct diff_run *r, const s
     const struct diff_node *n = &r->node[event->node];
     bool named = d->options.nodes == 0;
     for (size_t i = 0; i < d->options.nodes; i++)
-        named |= !strcmp(d->options.node[i], n->name);
+        named |= diff_node_is(n, d->options.node[i]);
     return n->raft && named && !(d->options.ignored >> event->kind & 1);
 }
 

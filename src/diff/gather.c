@@ -7,6 +7,8 @@
 
 #include <xxhash.h>
 
+#include "protocol/probed.h"
+
 struct diff_event *gather_emit(const struct gather *at, enum diff_kind kind)
 {
     return run_emit(at->run, at->index, kind, at->fact->process, at->fact->sequence, at->fact->time);
@@ -558,6 +560,9 @@ static bool is_outside(enum raft_fact_kind kind)
 void diff_run_fact(struct diff_run *r, const struct raft_fact *fact)
 {
     size_t node = fact->process <= r->highest ? r->node_of[fact->process] : UINT16_MAX;
+    r->group = fact_is_probed(fact) ? fact->group : 0;
+    if (node < r->nodes && fact_is_probed(fact) && *fact->self)
+        node = inner_node(r, node, fact);
     if (node >= r->nodes)
         return;
     struct gather at = {r, node, &r->node[node], fact};
@@ -609,6 +614,7 @@ void diff_run_finish(struct diff_run *r)
 {
     exits_until(r, UINT64_MAX);
     contents_find(r);
+    inner_name_all(r);
     for (size_t i = 0; i < r->peers; i++) {
         size_t node = r->peer[i].node < 0 ? diff_run_node(r, r->peer[i].id) : r->nodes;
         if (node < r->nodes)

@@ -4,6 +4,7 @@
 
 #include "diff/run.h"
 
+void run_node_init(struct diff_node *n, const char *name, const char *program);
 /* Offset of the text, stored once. */
 uint32_t run_text(struct diff_run *r, const char *text, size_t length);
 /* What the node's log holds at an index, as far as was told; NULL: nothing near it. */
@@ -14,6 +15,10 @@ uint16_t run_peer(struct diff_run *r, const char *id);
 /* One more event; its memory may move with the next. Never NULL. */
 struct diff_event *run_emit(struct diff_run *r, size_t node, enum diff_kind kind, uint32_t process, uint64_t sequence,
                             uint64_t time);
+
+/* inner.c: the node of a probed fact, whose process is node `host`. It may move r->node. SIZE_MAX: there are too many. */
+size_t inner_node(struct diff_run *r, size_t host, const struct raft_fact *fact);
+void inner_name_all(struct diff_run *r); /* after the last fact */
 
 /* messages.c */
 struct gather {

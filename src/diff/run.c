@@ -33,19 +33,22 @@ size_t diff_run_node(const struct diff_run *r, const char *name)
     return i;
 }
 
+void run_node_init(struct diff_node *n, const char *name, const char *program)
+{
+    *n = (struct diff_node){.role = -1};
+    text_copy(name, n->name, sizeof n->name);
+    text_copy(program, n->program, sizeof n->program);
+    n->trigger.sequence = UINT64_MAX;
+    n->trigger.peer = DIFF_NO_PEER;
+    n->log = (struct spill)SPILL_INIT;
+    pages_init(&n->sparse, sizeof(struct diff_entry));
+}
+
 static bool node_add(struct diff_run *r, const struct store_process *p)
 {
     size_t i = diff_run_node(r, p->node ? p->node : "");
-    if (i == r->nodes && i < UINT16_MAX) {
-        struct diff_node *n = &r->node[r->nodes++];
-        *n = (struct diff_node){.role = -1};
-        snprintf(n->name, sizeof n->name, "%s", p->node ? p->node : "");
-        snprintf(n->program, sizeof n->program, "%s", text_base_name(p->exe));
-        n->trigger.sequence = UINT64_MAX;
-        n->trigger.peer = DIFF_NO_PEER;
-        n->log = (struct spill)SPILL_INIT;
-        pages_init(&n->sparse, sizeof(struct diff_entry));
-    }
+    if (i == r->nodes && i < UINT16_MAX)
+        run_node_init(&r->node[r->nodes++], p->node ? p->node : "", text_base_name(p->exe));
     r->node_of[p->number] = (uint16_t)i;
     return i < UINT16_MAX;
 }
@@ -157,13 +160,14 @@ uint16_t run_peer(struct diff_run *r, const char *id)
     if (!*id)
         return DIFF_NO_PEER;
     for (size_t i = 0; i < r->peers; i++) {
-        if (!strcmp(r->peer[i].id, id))
+        if (r->peer[i].group == r->group && !strcmp(r->peer[i].id, id))
             return (uint16_t)i;
     }
     if (r->peers == 1024) /* ids come out of hostile bytes */
         return DIFF_NO_PEER;
     (void)ARRAY_ADD(r->peer, r->peers);
     r->peer[r->peers - 1].node = -1;
+    r->peer[r->peers - 1].group = r->group;
     snprintf(r->peer[r->peers - 1].id, sizeof r->peer->id, "%s", id);
     return (uint16_t)(r->peers - 1);
 }

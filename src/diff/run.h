@@ -71,6 +71,10 @@ struct diff_node {
     char name[RAFT_NODE_NAME], program[RAFT_NODE_NAME];
     bool raft;                 /* it shows facts of Raft */
     bool disk;                 /* by files, too */
+    /* Probes tell several nodes of a process apart (inner.c). The first of them is the process's own diff_node. */
+    char self[RAFT_NODE_NAME]; /* "": no probed fact was seen */
+    uint32_t group;
+    size_t host;               /* that first node */
     uint32_t incarnation;
     uint64_t term, role_term, candidate_term, leader_term, heard_term, position_term;
     int role;
@@ -99,8 +103,9 @@ struct diff_node {
 struct diff_run {
     struct diff_node *node;
     size_t nodes;
-    struct { char id[RAFT_NODE_NAME]; int node; } *peer; /* ids of the protocol, and DRD's names of peers of faults */
+    struct { char id[RAFT_NODE_NAME]; uint32_t group; int node; } *peer; /* ids of the protocol, and DRD's names of peers of faults */
     size_t peers;
+    uint32_t group;            /* of the fact at hand, if it is probed */
     struct diff_event *event;  /* in `all` */
     size_t events;
     struct spill all;
@@ -141,6 +146,8 @@ void diff_run_event_name(const struct diff_run *r, uint32_t process, uint64_t se
 const struct diff_event *diff_run_entry(struct diff_run *r, size_t node, uint64_t index);
 /* What was looked at of it may go from memory: to be called now and then by who goes through it. */
 void diff_run_drop(const struct diff_run *r);
+/* Whether this is the name of the node, or of the process that it is in. */
+bool diff_node_is(const struct diff_node *n, const char *name);
 /* The node of this name, or nodes. */
 size_t diff_run_node(const struct diff_run *r, const char *name);
 

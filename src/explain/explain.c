@@ -343,7 +343,7 @@ bool verdict_order(struct verdict *v, struct store *s, struct drd_error *e)
     if (!v->finding || v->model->breaks < 2)
         return true;
     const char *protocol = v->model->cluster[v->finding->cluster].protocol;
-    if (protocol && !strcmp(protocol, PROBED_PROTOCOL)) /* Probed messages are not paired, so order alone decides. */
+    if (protocol && !strcmp(protocol, PROBED_PROTOCOL)) /* Probed nodes may share their events, so order alone decides. */
         return true;
     bool *precedes = xcalloc(v->model->breaks, sizeof *precedes);
     bool good = cause_order(s, v->model, v->finding, precedes, e);

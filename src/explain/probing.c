@@ -163,6 +163,8 @@ static bool decision_of(const struct raft_break *b, struct probe_decision *d)
         d->kind = PROBE_COMMITTED;
     else if (b->class == RAFT_T23)
         d->kind = PROBE_APPLIED;
+    else if (b->class == RAFT_T21)
+        d->kind = PROBE_CONFIRMED_READ;
     else if (is_of_log)
         d->kind = PROBE_CHANGED_LOG;
     else

@@ -162,6 +162,20 @@ static void fact_finish(void *context, const struct raft_fact *read)
     facts_encode(&fact, &f->out);
 }
 
+/* The process has no facts, but another process of its node has. What adapters saw of it must be ignored too, or the
+ * node would be in two clusters. */
+static bool has_ended_early(const struct nodes *n, const struct store_process *p)
+{
+    bool is_node = false;
+    for (size_t i = 0; i < n->lives; i++) {
+        const struct life *l = n->life[i];
+        if (l->is_announced && l->process == p)
+            return false;
+        is_node |= l->is_announced && text_is(l->process->node, p->node) && text_is(l->process->exe, p->exe);
+    }
+    return is_node;
+}
+
 static bool facts_store(const struct probe_request *r, const struct nodes *n, bool has_groups, struct drd_error *e)
 {
     struct derived_record *record = xcalloc(n->facts + r->processes + 1, sizeof *record);
@@ -179,6 +193,10 @@ static bool facts_store(const struct probe_request *r, const struct nodes *n, bo
         facts_decode(n->encoded.data + fact->at, fact->length, version, fact_finish, &f);
         record[count++] =
             (struct derived_record){p->number, fact->event, PROBED_STATED, (uint64_t)version, NULL, f.out.length - at};
+    }
+    for (size_t i = 0; i < r->processes; i++) {
+        if (n->mode[i] == PROBE_ALL && has_ended_early(n, &r->process[i]))
+            record[count++] = (struct derived_record){r->process[i].number, .channel = PROBED_REPLACES};
     }
     for (size_t i = 0, at = 0; i < count; at += record[i++].length)
         record[i].data = f.out.data + at;

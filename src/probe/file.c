@@ -15,8 +15,9 @@ static const struct {
     bool in_node, in_place;
 } words[WORDS] = {PROBE_WORDS(ROW)};
 
-static const char *const parts[PARTS] = {"peer", "term", "index", "log_term", "commit", "success", "asked", "entries"};
-static const char *const decisions[DECISIONS] = {"vote", "lead", "commit", "log", "apply"};
+static const char *const parts[PARTS] = {"peer",    "term",  "index",     "log_term", "commit",
+                                         "success", "asked", "ignorable", "queued",   "entries"};
+static const char *const decisions[DECISIONS] = {"vote", "lead", "commit", "log", "apply", "read"};
 
 static const struct probe_message_kind messages[] = {
     {"RequestVote", RAFT_REQUEST_VOTE, false, false},
@@ -30,6 +31,7 @@ static const struct probe_message_kind messages[] = {
     {"InstallSnapshot", RAFT_INSTALL_SNAPSHOT, false, false},
     {"InstallSnapshotResult", RAFT_INSTALL_SNAPSHOT_RESULT, false, false},
     {"TimeoutNow", RAFT_TIMEOUT_NOW, false, false},
+    {"Other", RAFT_OTHER, false, false},
 };
 
 static char *name_take(const char **at)

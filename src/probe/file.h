@@ -33,6 +33,9 @@
     WORD(apply, 2, 2, false, true)                                                                                     \
     WORD(send, 0, 0, false, true)                                                                                      \
     WORD(receive, 0, 0, false, true)                                                                                   \
+    WORD(read, 1, 2, false, true)                                                                                      \
+    WORD(write, 1, 2, false, true)                                                                                     \
+    WORD(done, 2, 2, false, true)                                                                                      \
     WORD(decides, 0, 2, false, true)                                                                                   \
     WORD(watch, 1, 1, false, true)
 
@@ -48,6 +51,8 @@ enum probe_part {
     PART_COMMIT,
     PART_SUCCESS,
     PART_ASKED,
+    PART_IGNORABLE,
+    PART_QUEUED,
     PART_ENTRIES,
     PARTS
 };
@@ -58,7 +63,7 @@ struct probe_message_kind {
     bool is_pre_vote, is_heartbeat;
 };
 
-enum decision { DECISION_VOTE, DECISION_LEAD, DECISION_COMMIT, DECISION_LOG, DECISION_APPLY, DECISIONS };
+enum decision { DECISION_VOTE, DECISION_LEAD, DECISION_COMMIT, DECISION_LOG, DECISION_APPLY, DECISION_READ, DECISIONS };
 
 struct statement {
     enum probe_word word;

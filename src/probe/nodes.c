@@ -13,7 +13,8 @@ struct bound_place {
     enum place_kind kind;
     const struct probe_block *block;
     struct sites sites;
-    struct life *life; /* PLACE_WATCH: whose field it is */
+    const char *caller; /* of a method that is called through an interface: it is known only at the hit */
+    struct life *life;  /* PLACE_WATCH: whose field it is */
     struct value field;
 };
 
@@ -28,6 +29,7 @@ struct binding {
     struct bound_place watch[2]; /* for the node's own field, and for that of a `watch` statement */
     struct map owners;           /* an address to its life */
     struct map lets;             /* task and name to struct kept_value */
+    struct map requests;         /* an address to its struct open_request */
     struct map test_names;       /* by task */
     char latest_test[RAFT_NODE_NAME];
     bool is_leaving;
@@ -100,7 +102,7 @@ static void watch_set(struct action *a, struct bound_place *w, struct value fiel
 
 static bool own_field_watch(struct action *a)
 {
-    static const enum probe_word fields[DECISIONS] = {WORD_vote, WORD_role, WORD_commit, WORDS, WORDS};
+    static const enum probe_word fields[DECISIONS] = {WORD_vote, WORD_role, WORD_commit, WORDS, WORDS, WORDS};
     const struct statement *s = block_find(&a->file->node, fields[a->nodes->watched]);
     struct value field;
     if (s && a->mode == PROBE_DECISIONS && expr_eval(s->value[0], a->hit->reader, &a->scope, &field))
@@ -190,6 +192,9 @@ static bool execute(struct action *a, const struct statement *s, void *context)
             map_put(lets, let_key(a->hit->task, s->name), xcalloc(1, sizeof(struct kept_value)));
         kept_value_set(map_get(lets, let_key(a->hit->task, s->name)), r, v);
         return true;
+    case WORD_read:
+    case WORD_write:
+    case WORD_done: return action_request(a, s, &a->nodes->now->requests);
     case WORD_sample: return action_sample(a);
     case WORD_gone: a->life->is_gone = true; return true;
     case WORD_decides:
@@ -213,10 +218,11 @@ static bool is_active(const struct nodes *n, enum probe_mode mode, const struct 
         return true;
     if (s->word == WORD_let)
         return mode != PROBE_APPLIES;
-    return mode == PROBE_ALL || (mode == PROBE_APPLIES && s->word == WORD_apply);
+    const bool is_of_client = s->word == WORD_read || s->word == WORD_write || s->word == WORD_done;
+    return mode == PROBE_ALL || (mode == PROBE_APPLIES && (s->word == WORD_apply || is_of_client));
 }
 
-/* The place's first variable is the node, or something that it owns. */
+/* The place's first variable is the node, something that it owns, or an open request. */
 static bool owner_find(struct action *a, const struct bound_place *p)
 {
     struct binding *b = a->nodes->now;
@@ -233,7 +239,8 @@ static bool owner_find(struct action *a, const struct bound_place *p)
         return true;
     if (p->kind == PLACE_NEW)
         return life_begin(a, address, false);
-    a->life = owner_of(a, address);
+    const struct open_request *request = block_find(p->block, WORD_done) ? map_get(&b->requests, address) : NULL;
+    a->life = request ? request->life : owner_of(a, address);
     if (a->life || b->has_births || p->kind == PLACE_UNLOCK)
         return true;
     if (!life_begin(a, address, true))
@@ -309,12 +316,24 @@ static bool has_twin(const struct nodes *n, const struct bound_place *p, struct 
     return l && l->is_replaced;
 }
 
+static bool is_called_from(const struct binding *b, struct hit *h, const char *caller)
+{
+    const struct pclntab *table = &h->program->go->table;
+    struct pclntab_function f;
+    uint64_t address = h->machine.stop->registers.value[RIP];
+    if (!h->is_after && !reader_word(h->reader, h->machine.base - 8, &address))
+        return false;
+    return pclntab_find(table, address, &f) && go_name_matches(pclntab_name(table, &f), caller, b->package);
+}
+
 static enum session_next hit(void *context, void *cookie, struct hit *h, struct drd_error *e)
 {
     struct nodes *n = context;
     const struct bound_place *p = cookie;
     struct action a = action_of(n, h);
     a.scope.context = &a;
+    if (p->caller && !is_called_from(n->now, h, p->caller))
+        return SESSION_GO_ON;
     if (p->kind == PLACE_TEST) {
         test_begin(n->now, h);
     } else if (p->kind == PLACE_REUSE) { /* A node that is being made may lie where a dead one lay. */
@@ -347,7 +366,8 @@ static bool place_bind(struct binding *b, struct program *program, struct bound_
             p->kind = PLACE_NEW;
             resolve_go_allocations(program, b->package, b->node_type->element, b->file->node_name, &p->sites);
         } else {
-            resolve_place(program, block->form[i], b->package, block->caller, &p->sites);
+            p->caller = program->go && !strncmp(block->form[i], "*.", 2) ? block->caller : NULL;
+            resolve_place(program, block->form[i], b->package, p->caller ? NULL : block->caller, &p->sites);
         }
     }
     b->has_births |= p->kind == PLACE_NEW || block_find(block, WORD_born);
@@ -467,6 +487,9 @@ static void end(void *context)
     }
     for (size_t i = 0; i < b->test_names.capacity; i++)
         free(b->test_names.slot[i].value);
+    for (size_t i = 0; i < b->requests.capacity; i++)
+        free(b->requests.slot[i].value);
+    map_fini(&b->requests);
     sites_fini(&b->tests.sites);
     sites_fini(&b->reuse.sites);
     map_fini(&b->owners);

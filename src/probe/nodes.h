@@ -50,6 +50,13 @@ struct probed_fact {
     size_t at, length; /* in `encoded` */
 };
 
+/* A read or write of a client, from `read` or `write` to `done`. */
+struct open_request {
+    struct life *life;
+    uint64_t number;
+    bool is_read;
+};
+
 struct binding;
 struct bound_place;
 
@@ -73,6 +80,7 @@ struct nodes {
     struct probed_fact *fact;
     size_t facts;
     struct buffer encoded;
+    uint64_t requests;
     const struct probe_file *applied; /* the latest that fitted */
 
     struct binding *now; /* of the current process */
@@ -107,6 +115,8 @@ bool action_name(struct action *a, const struct expr *x, char out[RAFT_NODE_NAME
 bool action_sample(struct action *a);
 /* vote, append, truncate, snapshot, apply, send and receive */
 bool action_report(struct action *a, const struct statement *s, void *context);
+/* read, write and done. `open` maps the address that identifies a request to its struct open_request. */
+bool action_request(struct action *a, const struct statement *s, struct map *open);
 void action_local(struct action *a, const char *name, struct value v);
 
 /* clusters.c: sets each life's `group`, from 1. Returns how many there are. */

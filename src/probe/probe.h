@@ -33,7 +33,7 @@ char *probe_guess(const struct probe_request *r, struct drd_error *e);
 
 /* source.c. A decision of a node that broke a rule. */
 struct probe_decision {
-    enum { PROBE_VOTED, PROBE_LED, PROBE_COMMITTED, PROBE_CHANGED_LOG, PROBE_APPLIED } kind;
+    enum { PROBE_VOTED, PROBE_LED, PROBE_COMMITTED, PROBE_CHANGED_LOG, PROBE_APPLIED, PROBE_CONFIRMED_READ } kind;
     uint32_t process;
     uint64_t event;
     const char *id, *group_name; /* of the node, if it shares its process; else "" */

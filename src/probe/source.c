@@ -89,7 +89,7 @@ static bool decided(void *context, struct life *l, enum decision kind, uint64_t 
         return false;
     if (!is_match(d, l, value) || (is_log && d->is_request && !is_past))
         return true;
-    if (l != s->life || is_log || (kind == DECISION_VOTE && !*d->candidate && !h->site))
+    if (l != s->life || is_log || kind == DECISION_READ || (kind == DECISION_VOTE && !*d->candidate && !h->site))
         stack_take(s->stack, h);
     s->life = l;
     return !is_past;

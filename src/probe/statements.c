@@ -6,6 +6,7 @@
 
 #include "probe/nodes.h"
 #include "protocol/adapter.h"
+#include "protocol/client.h"
 #include "protocol/facts.h"
 #include "util/alloc.h"
 #include "util/search.h"
@@ -154,9 +155,10 @@ static void report(struct action *a, struct raft_fact f)
 {
     struct life *l = a->life;
     const bool is_jump = f.kind == RAFT_FACT_SNAPSHOT && f.index > l->applied;
+    const bool is_of_client = f.message && f.message->type >= RAFT_CLIENT_REQUEST;
     if (!a->hit->reader->read || a->mode == PROBE_DECISIONS)
         return;
-    if (a->mode == PROBE_APPLIES && f.kind != RAFT_FACT_APPLY && !is_jump)
+    if (a->mode == PROBE_APPLIES && f.kind != RAFT_FACT_APPLY && !is_jump && !is_of_client)
         return;
     if (!l->is_announced && a->mode == PROBE_ALL) {
         l->born = a->nodes->facts;
@@ -313,9 +315,52 @@ static bool message_report(struct action *a, const struct statement *s)
     m.commit = part[PART_COMMIT];
     m.success = part[PART_SUCCESS];
     m.asked = part[PART_ASKED];
+    m.may_disregard = part[PART_IGNORABLE];
+    m.queued = part[PART_QUEUED];
     m.entry = entry;
-    peer_add(a->life, peer);
+    if (*peer)
+        peer_add(a->life, peer);
     report(a, (struct raft_fact){.kind = is_sent ? RAFT_FACT_SENT : RAFT_FACT_RECEIVED, .term = m.term, .message = &m});
+    return true;
+}
+
+static void request_report(struct action *a, const struct open_request *open, struct raft_message *m)
+{
+    const bool is_result = m->type == RAFT_CLIENT_RESULT;
+    text_copy(open->is_read ? "read" : "write", m->name, sizeof m->name);
+    snprintf(m->client.request, sizeof m->client.request, "%" PRIu64, open->number);
+    m->client.read = open->is_read;
+    if (!is_result)
+        m->client.kind = open->is_read ? CLIENT_GET : CLIENT_PUT;
+    report(a, (struct raft_fact){.kind = is_result ? RAFT_FACT_SENT : RAFT_FACT_RECEIVED, .message = m});
+}
+
+bool action_request(struct action *a, const struct statement *s, struct map *open)
+{
+    struct reader *r = a->hit->reader;
+    const bool is_result = s->word == WORD_done;
+    struct raft_message m = {.type = is_result ? RAFT_CLIENT_RESULT : RAFT_CLIENT_REQUEST, .success = is_result};
+    const char *key = "";
+    size_t length = 0;
+    struct value v;
+    uint64_t address;
+    if (!expr_eval(s->value[0], r, &a->scope, &v) || !value_identity(r, v, &address))
+        return false;
+    if (is_result ? !index_read(a, s->value[1], &m.match) : s->value[1] && !content_read(a, s->value[1], &key, &length))
+        return false;
+    if (!r->read)
+        return true;
+
+    struct open_request *earlier = map_remove(open, address);
+    if (!is_result) {
+        const struct open_request request = {a->life, ++a->nodes->requests, s->word == WORD_read};
+        map_put(open, address, xmemdup(&request, sizeof request));
+        client_key_set(&m.client, key, length);
+        request_report(a, &request, &m);
+    } else if (earlier && earlier->life == a->life) {
+        request_report(a, earlier, &m);
+    }
+    free(earlier);
     return true;
 }
 

@@ -4,12 +4,24 @@
 
 #include "protocol/facts.h"
 #include "protocol/map.h"
+#include "protocol/transit.h"
 #include "store/derived.h"
 #include "util/alloc.h"
 
+#define COPIES 8
+#define FIRST_ID UINT64_C(0x70726f6265000000)
+
+/* The ids of equal messages that are on their way, the oldest first. */
+struct copies {
+    uint64_t id[COPIES];
+    size_t count;
+};
+
 struct probed {
     struct derived *records;
-    struct map replaced; /* by process */
+    struct map replaced;   /* by process */
+    struct transit flying; /* by content: struct copies */
+    uint64_t messages;
     const struct trace_event *event;
     raft_fact_fn fn;
     void *context;
@@ -27,13 +39,59 @@ void probed_close(struct probed *p)
         return;
     derived_close(p->records);
     map_fini(&p->replaced);
+    transit_fini(&p->flying);
     free(p);
+}
+
+static uint64_t content_key(const struct raft_fact *f)
+{
+    const struct raft_message *m = f->message;
+    const uint64_t part[] = {f->group,
+                             map_key(m->from, strlen(m->from)),
+                             map_key(m->to, strlen(m->to)),
+                             m->type,
+                             m->pre_vote,
+                             m->success,
+                             m->term,
+                             m->prev_index,
+                             m->match,
+                             m->commit,
+                             m->entries};
+    return map_key(part, sizeof part);
+}
+
+/* A probe sees no connection, so the two ends of a message are paired by content. Of equal messages the latest is
+ * taken, since the earlier ones may be lost. Returns 0 for a message that was not seen to be sent. */
+static uint64_t message_id(struct probed *p, const struct raft_fact *f)
+{
+    const uint64_t key = content_key(f);
+    struct copies *c = transit_take(&p->flying, key);
+    uint64_t id = 0;
+    if (f->kind == RAFT_FACT_SENT) {
+        c = c ? c : xcalloc(1, sizeof *c);
+        if (c->count == COPIES)
+            memmove(c->id, c->id + 1, --c->count * sizeof *c->id);
+        id = c->id[c->count++] = FIRST_ID + p->messages++;
+    } else if (c) {
+        id = c->id[--c->count];
+    }
+    if (c && c->count)
+        transit_put(&p->flying, key, c);
+    else
+        free(c);
+    return id;
 }
 
 static void fact_place(void *context, const struct raft_fact *stored)
 {
-    const struct probed *p = context;
+    struct probed *p = context;
     struct raft_fact fact = *stored;
+    struct raft_message message;
+    if (fact.message && fact.message->type < RAFT_CLIENT_REQUEST) {
+        message = *fact.message;
+        message.id = message_id(p, &fact);
+        fact.message = &message;
+    }
     fact.process = p->event->process;
     fact.sequence = p->event->sequence;
     fact.time = p->event->time;

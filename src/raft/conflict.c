@@ -13,6 +13,10 @@ static void value_say(struct sentence *s, uint64_t value, const char *text)
 static void read_say(struct sentence *s, const struct conflict_side *side)
 {
     const struct client_operation *result = &side->result;
+    if (!*side->request.key && !result->value) { /* of the whole state, by a probe file */
+        sentence_say(s, "confirmed a read");
+        return;
+    }
     sentence_say(s, "returned ");
     value_say(s, result->value ? result->value : CLIENT_VALUE_ABSENT, result->text);
     sentence_say(s, " for \"{}\"", say_text(side->request.key));
@@ -48,6 +52,8 @@ static void write_say(struct sentence *s, const struct conflict_side *side)
         sentence_say(s, "delete of the range from \"{}\"", say_text(request->key));
     else if (request->kind == CLIENT_DELETE)
         sentence_say(s, "delete \"{}\"", say_text(request->key));
+    else if (!*request->key)
+        sentence_say(s, "a write");
     else
         sentence_say(s, "put \"{}\"", say_text(request->key));
 

@@ -12,7 +12,7 @@ static const struct raft_dialect dialects[] = {
      .acknowledges_commit = true,
      .write_truncates = true},
     {.protocol = "hashicorp", .serial_votes = true, .needs_truncate = true, .commits_to_log_end = true},
-    {.protocol = "probe", .serial_votes = true, .acknowledges_commit = true},
+    {.protocol = "probe", .serial_votes = true, .acknowledges_commit = true, .commits_to_log_end = true},
     {.protocol = "nuraft", .serial_votes = true, .commits_configuration = true, .custom_quorums = true},
 };
 

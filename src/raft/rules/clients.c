@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "protocol/map.h"
+#include "protocol/probed.h"
 #include "raft/conflict.h"
 #include "raft/rules/families.h"
 #include "util/alloc.h"
@@ -375,7 +376,8 @@ static bool check_read(struct step *s, const struct clients *c, const struct rea
     bool stale = missed != NULL;
     struct raft_node *n = s->node;
     bool leads = node_leads(n);
-    if (!stale && (r->via_leader || !leads || !n->book.exchanges || !strcmp(s->fact->protocol, "mark")))
+    bool is_stated = !strcmp(s->fact->protocol, "mark") || fact_is_probed(s->fact);
+    if (!stale && (r->via_leader || !leads || !n->book.exchanges || is_stated))
         return true;
 
     const struct raft_members *members = members_at(&n->book, n->last);
@@ -385,22 +387,27 @@ static bool check_read(struct step *s, const struct clients *c, const struct rea
         return true;
 
     struct raft_break *b = break_add(s, RAFT_T21, RAFT_SPOILS_READ, n->leading, 0, "");
+    struct sentence read = {0};
+    if (*r->key)
+        sentence_say(&read, "a read of \"{}\"", say_text(r->key));
+    else
+        sentence_say(&read, "a read");
     if (!leads && r->read_index)
         break_text(b, "follower", "{} answered a read of \"{}\" before it had applied its read index {}",
                    say_subject(n->name), say_text(r->key), say_index(r->read_index));
     else if (!leads)
-        break_text(b, "follower", "{} answered a read of \"{}\" without being leader", say_subject(n->name),
-                   say_text(r->key));
+        break_text(b, "follower", "{} answered {} without being leader", say_subject(n->name), say_sentence(&read));
     else if (!majority)
-        break_text(
-            b, "unconfirmed",
-            "{}, leader of term {}, answered a read of \"{}\" without having heard from a majority since it was asked",
-            say_subject(n->name), say_term(n->leading), say_text(r->key));
+        break_text(b, "unconfirmed",
+                   "{}, leader of term {}, answered {} without having heard from a majority since it was asked",
+                   say_subject(n->name), say_term(n->leading), say_sentence(&read));
     else
-        break_text(b, "own-term",
-                   "{}, leader of term {}, answered a read of \"{}\" before an entry of its term was committed",
-                   say_subject(n->name), say_term(n->leading), say_text(r->key));
-    break_reason(b, &r->asked.at, "is asked to read \"{}\"", say_text(r->key));
+        break_text(b, "own-term", "{}, leader of term {}, answered {} before an entry of its term was committed",
+                   say_subject(n->name), say_term(n->leading), say_sentence(&read));
+    if (*r->key)
+        break_reason(b, &r->asked.at, "is asked to read \"{}\"", say_text(r->key));
+    else
+        break_reason(b, &r->asked.at, "is asked for a read");
     if (!stale && !members)
         break_likely(b, "the members of the cluster were not seen, so the majority is not known");
     if (stale && r->read_index && r->read_index < missed->log_end)
