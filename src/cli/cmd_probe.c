@@ -128,12 +128,13 @@ static bool print_statements(struct cmd_context *c)
 static bool facts_read(struct probe_request *r, struct drd_error *e)
 {
     struct probe_summary s;
-    char *text = options.guess ? probe_guess(r, e) : textfile_read(options.file, DRD_EXIT_USAGE, e);
+    char *text = options.guess ? NULL : textfile_read(options.file, DRD_EXIT_USAGE, e);
+    const bool is_usable = options.guess ? probe_guess(r, &text, e) : text != NULL;
     r->name = options.guess ? "the guess" : options.file;
     r->text = text;
     if (text && options.guess)
         fputs(text, stdout);
-    bool is_read = text && probe_apply(r, &s, e);
+    bool is_read = is_usable && probe_apply(r, &s, e);
     if (is_read && derived_is_temporary(r->store))
         is_read =
             error_set(e, DRD_EXIT_CANNOT, "%s is not writable, so it cannot keep the facts", store_path(r->store));

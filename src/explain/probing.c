@@ -157,9 +157,14 @@ static bool decision_of(const struct raft_break *b, struct probe_decision *d)
                            b->class == RAFT_T20 || !strcmp(b->shape, "heartbeat");
     d->value = b->spoils == RAFT_SPOILS_ELECTION ? b->term : b->index;
     d->is_request = b->at.how == RAFT_HOW_HEARD;
+    d->peer = b->peer;
+    d->term = b->term;
+    d->is_second = b->class == RAFT_T01 || b->class == RAFT_T18;
+    d->is_lowered = !strcmp(b->shape, "lowered");
+    d->is_in_memory = b->class != RAFT_T05;
     if (b->spoils == RAFT_SPOILS_ELECTION && b->class != RAFT_T03)
         d->kind = is_election ? PROBE_LED : PROBE_VOTED;
-    else if (b->spoils == RAFT_SPOILS_COMMIT && strcmp(b->shape, "lowered") != 0)
+    else if (b->spoils == RAFT_SPOILS_COMMIT)
         d->kind = PROBE_COMMITTED;
     else if (b->class == RAFT_T23)
         d->kind = PROBE_APPLIED;

@@ -278,6 +278,12 @@ void expr_free(struct expr *x)
     free(x);
 }
 
+const struct expr *expr_subject(const struct expr *x)
+{
+    const bool is_shifted = (x->op == OP_ADD || x->op == OP_SUBTRACT) && x->operand[1]->op == OP_NUMBER;
+    return is_shifted || x->op == OP_DEREF ? x->operand[0] : x;
+}
+
 /* ---- evaluation ---- */
 
 bool expr_number(const struct expr *x, struct reader *r, const struct expr_scope *scope, uint64_t *number)

@@ -102,11 +102,15 @@ static void watch_set(struct action *a, struct bound_place *w, struct value fiel
 
 static bool own_field_watch(struct action *a)
 {
-    static const enum probe_word fields[DECISIONS] = {WORD_vote, WORD_role, WORD_commit, WORDS, WORDS, WORDS};
+    static const enum probe_word fields[DECISIONS] = {WORD_vote, WORD_role, WORD_commit, WORD_log, WORDS, WORDS};
     const struct statement *s = block_find(&a->file->node, fields[a->nodes->watched]);
     struct value field;
-    if (s && a->mode == PROBE_DECISIONS && expr_eval(s->value[0], a->hit->reader, &a->scope, &field))
+    if (!s || a->mode != PROBE_DECISIONS || !expr_eval(expr_subject(s->value[0]), a->hit->reader, &a->scope, &field))
+        return true;
+    if (s->word != WORD_log)
         watch_set(a, &a->nodes->now->watch[0], field);
+    else if (field.type && field.type->kind == TYPE_SEQUENCE)
+        watch_set(a, &a->nodes->now->watch[0], value_part(field, &type_uint, field.type->length_at));
     return true;
 }
 
@@ -138,6 +142,7 @@ static bool life_begin(struct action *a, uint64_t address, bool is_set_up)
     a->life->process = a->hit->process;
     a->life->address = address;
     a->life->creator = is_set_up ? 0 : a->hit->task;
+    a->life->is_constructed = a->hit->is_after;
     return node_each(a, WORD_lock, birth_fill, NULL) && (!is_set_up || life_identify(a));
 }
 
@@ -241,12 +246,26 @@ static bool owner_find(struct action *a, const struct bound_place *p)
         return life_begin(a, address, false);
     const struct open_request *request = block_find(p->block, WORD_done) ? map_get(&b->requests, address) : NULL;
     a->life = request ? request->life : owner_of(a, address);
+    if (a->life && p->kind == PLACE_UNLOCK && a->life->lock != address) /* the lock of something that it owns */
+        a->life = NULL;
     if (a->life || b->has_births || p->kind == PLACE_UNLOCK)
         return true;
     if (!life_begin(a, address, true))
         return false;
     a->life->type = v.type->kind == TYPE_POINTER ? v.type->element : v.type;
     return true;
+}
+
+/* After the constructor, the creator may still load the node's state. A node with a term is past that. */
+static bool is_being_set_up(struct action *a)
+{
+    const struct statement *s = block_find(&a->file->node, WORD_term);
+    uint64_t term = 0;
+    if (a->life->creator != a->hit->task)
+        return false;
+    if (!a->life->is_constructed || !s)
+        return a->life->lock != 0;
+    return !expr_number(s->value[0], a->hit->reader, &a->scope, &term) || (int64_t)term <= 0;
 }
 
 static bool place_execute(struct action *a, const struct bound_place *p)
@@ -257,7 +276,7 @@ static bool place_execute(struct action *a, const struct bound_place *p)
     if (p->kind == PLACE_NEW)
         return !is_dry || life_begin(a, 0, true);
     if (a->life && a->life->creator) {
-        if (a->life->creator == a->hit->task && a->life->lock)
+        if (is_being_set_up(a))
             return true;
         a->life->creator = 0;
         if (!life_identify(a))
@@ -297,6 +316,10 @@ static void watch_hit(struct action *a, const struct bound_place *w)
     bool is_signed;
     a->life = w->life;
     if (w->life->is_gone || !value_integer(a->hit->reader, w->field, &value, &is_signed))
+        return;
+    const bool is_own_commit = kind == DECISION_COMMIT && w == a->nodes->now->watch;
+    if (is_own_commit &&
+        !expr_number(block_find(&a->file->node, WORD_commit)->value[0], a->hit->reader, &a->scope, &value))
         return;
     if (kind > DECISION_LEAD)
         decision_report(a, kind, value);
@@ -364,7 +387,7 @@ static bool place_bind(struct binding *b, struct program *program, struct bound_
             resolve_go_unlocks(program, b->package, block->caller, &p->sites);
         } else if (program->go && b->node_type && !strcmp(block->form[i], "new")) {
             p->kind = PLACE_NEW;
-            resolve_go_allocations(program, b->package, b->node_type->element, b->file->node_name, &p->sites);
+            resolve_go_allocations(program, b->node_type->element, b->file->node_name, &p->sites);
         } else {
             p->caller = program->go && !strncmp(block->form[i], "*.", 2) ? block->caller : NULL;
             resolve_place(program, block->form[i], b->package, p->caller ? NULL : block->caller, &p->sites);
@@ -458,7 +481,7 @@ static bool begin(void *context, struct session *s, struct program *program, con
 
     b->reuse.kind = PLACE_REUSE;
     if (b->node_type)
-        resolve_go_allocations(program, b->package, b->node_type->element, "", &b->reuse.sites);
+        resolve_go_allocations(program, b->node_type->element, "", &b->reuse.sites);
     for (size_t i = 0; i < b->reuse.sites.count; i++)
         session_add(s, &b->reuse.sites.site[i], false, &b->reuse);
     for (struct bound_place *p = b->place; p < b->place + b->file->places; p++) {
@@ -500,9 +523,24 @@ static void end(void *context)
     n->now = NULL;
 }
 
+/* A test may leave a crashed node running, cut off from the others. Its successor does not know the terms in which
+ * it then stood for election, and has not lost them. */
+static void last_campaigns_drop(struct nodes *n)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < n->facts; i++) {
+        const struct life *l = n->fact[i].life;
+        if (!l->is_replaced || !l->campaign || i < l->campaign)
+            n->fact[kept++] = n->fact[i];
+    }
+    n->facts = kept;
+}
+
 bool nodes_read(struct nodes *n, const bool *wanted, struct drd_error *e)
 {
-    return session_run(n->run, wanted, &(struct session_client){n, begin, hit, end}, e);
+    const bool is_read = session_run(n->run, wanted, &(struct session_client){n, begin, hit, end}, e);
+    last_campaigns_drop(n);
+    return is_read;
 }
 
 void nodes_fini(struct nodes *n)

@@ -17,6 +17,7 @@ struct life {
     char id[RAFT_NODE_NAME];
     char group_name[RAFT_NODE_NAME]; /* from the file's `group`, or the Go test that made the node */
     uint64_t creator;                /* Until another task samples it, this one may still be setting it up. */
+    bool is_constructed;             /* Its constructor has returned. */
     bool is_announced, is_gone;
     bool is_replaced; /* by a later life with the same id, before it was seen to end */
 
@@ -30,6 +31,7 @@ struct life {
     size_t entries, room;
     struct buffer raw_log; /* the bytes of `log` at the last sample */
     uint64_t raw_first;
+    size_t campaign; /* the number of the fact from which it has only stood for elections; 0: it has done more */
 
     /* For clusters.c. Moments are numbers of facts. */
     uint64_t first_term, born, first_vote, last;
@@ -57,6 +59,7 @@ struct open_request {
     bool is_read;
 };
 
+struct action;
 struct binding;
 struct bound_place;
 
@@ -69,8 +72,7 @@ struct nodes {
     /* Optional. `decided` may end the replay of the process by returning false. */
     bool (*decided)(void *context, struct life *l, enum decision kind, uint64_t value, struct hit *h);
     bool (*is_watched)(void *context, const struct life *l);
-    void (*sampled)(void *context, const struct life *l, const char *role, const char *vote, int64_t commit,
-                    uint64_t entries);
+    void (*sampled)(void *context, struct action *a);
     void *context;
     enum decision watched;
 

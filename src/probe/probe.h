@@ -28,8 +28,8 @@ bool probe_apply(const struct probe_request *r, struct probe_summary *summary, s
 /* guess.c. The name of a struct in one of the run's Go programs that looks like the state of a Raft node. This does not
  * replay. */
 bool probe_guess_struct(const struct probe_request *r, char *out, size_t size);
-/* A probe file for that struct, to be freed. */
-char *probe_guess(const struct probe_request *r, struct drd_error *e);
+/* Writes a probe file for that struct, to be freed. There may be one even if this fails: the user must complete it. */
+bool probe_guess(const struct probe_request *r, char **text, struct drd_error *e);
 
 /* source.c. A decision of a node that broke a rule. */
 struct probe_decision {
@@ -40,8 +40,14 @@ struct probe_decision {
     uint64_t value;              /* the term of a vote or an election; otherwise the index */
     bool is_request;             /* The event is the arrival of the message that led to it. */
     const char *candidate;       /* of a vote; "" if not known */
+    const char *peer;            /* the same as messages or marks name it, which the program may not */
+    uint64_t term;               /* the node's, when it decided */
+    bool is_second;              /* It had voted for another candidate in that term. */
+    bool is_lowered;             /* It lowered its commit index to `value`. */
+    bool is_in_memory;           /* The decision is the change of a field, not what was sent or saved. */
 };
-/* The stack at which the node made it. Returns the number of frames; 0 if no probe file finds it. */
+/* The stack at which the node made it. Returns the number of frames; 0 if neither a probe file nor a
+ * watchpoint finds it. */
 size_t probe_decision_frames(const struct probe_request *r, const struct probe_decision *d, struct replay_frame *out);
 
 #endif

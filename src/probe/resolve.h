@@ -86,9 +86,8 @@ void resolve_go_function(struct program *p, const char *name, const char *signat
                          const char *caller, struct sites *out);
 /* Where functions that match `caller` unlock a mutex. The variable `lock` is its address. */
 void resolve_go_unlocks(struct program *p, const char *package, const char *caller, struct sites *out);
-/* Where the package has just allocated a struct. The variable `name` points to it. */
-void resolve_go_allocations(struct program *p, const char *package, struct type *type, const char *name,
-                            struct sites *out);
+/* Where a struct has just been allocated. The variable `name` points to it. Sites in constructors can return. */
+void resolve_go_allocations(struct program *p, struct type *type, const char *name, struct sites *out);
 struct site *site_add(struct sites *s, uint64_t address);
 struct variable *site_variable_add(struct site *s, const char *name, size_t length, struct type *type);
 
@@ -105,6 +104,10 @@ uint64_t go_abi_assign(struct site *site);
 
 void resolve_dwarf_line(struct program *p, const char *file, unsigned line, struct sites *out);
 void resolve_dwarf_function(struct program *p, const char *pattern, struct sites *out);
+/* The functions that have a parameter of a type that fits. A global variable of such a type gets a site of its own,
+ * which is no place in the code. */
+void resolve_dwarf_holders(struct program *p, bool (*fits)(void *context, struct type *t), void *context,
+                           struct sites *out);
 /* Adds the parameters and results of the Go function at this entry, without their locations. */
 bool dwarf_go_signature(struct program *p, uint64_t entry, struct site *site);
 bool dwarf_global_find(struct program *p, struct site *site, const char *name); /* adds it to the site */

@@ -175,6 +175,8 @@ struct search {
     struct site *site;
     const char ***names;
     size_t *count;
+    bool (*fits)(void *context, struct type *t);
+    void *context;
 };
 
 static void search_below(struct search *s, Dwarf_Die *parent, int depth)
@@ -258,13 +260,11 @@ static uint64_t prologue_end(Dwarf_Die *unit, Dwarf_Die *function, uint64_t entr
     return second ? second : entry;
 }
 
-static void see_function(struct search *s, Dwarf_Die *die, const char *name)
+static void function_add(struct search *s, Dwarf_Die *die)
 {
     Dwarf_Die scope[SCOPES_MOST];
     Dwarf_Addr pc = 0, base, end;
     const bool is_inlined = dwarf_tag(die) == DW_TAG_inlined_subroutine;
-    if (dwarf_tag(die) == DW_TAG_variable || !is_named(die, name, s->wanted))
-        return;
     if ((dwarf_entrypc(die, &pc) && dwarf_ranges(die, 0, &base, &pc, &end) <= 0) || !pc)
         return;
     if (!is_inlined && (s->program->go || needs_prologue(die, pc)))
@@ -290,9 +290,51 @@ static void see_function(struct search *s, Dwarf_Die *die, const char *name)
     }
 }
 
+static void see_function(struct search *s, Dwarf_Die *die, const char *name)
+{
+    if (dwarf_tag(die) != DW_TAG_variable && is_named(die, name, s->wanted))
+        function_add(s, die);
+}
+
 void resolve_dwarf_function(struct program *p, const char *pattern, struct sites *out)
 {
     search_all(&(struct search){.program = p, .wanted = pattern, .see = see_function, .out = out});
+}
+
+static bool is_static(Dwarf_Die *variable)
+{
+    Dwarf_Attribute attribute;
+    Dwarf_Op *op;
+    size_t count;
+    return dwarf_attr(variable, DW_AT_location, &attribute) && !dwarf_getlocation(&attribute, &op, &count) &&
+           count == 1 && (op->atom == DW_OP_addr || op->atom == DW_OP_addrx);
+}
+
+static void see_holder(struct search *s, Dwarf_Die *die, const char *name)
+{
+    struct types *types = &s->program->types;
+    Dwarf_Die child;
+    if (dwarf_tag(die) == DW_TAG_variable) {
+        if (!is_static(die) || !s->fits(s->context, type_of_dwarf(types, die)))
+            return;
+        struct site *site = site_add(s->out, s->object->base);
+        site->object = s->object;
+        variable_add(s->program, site, die, name)->is_global = true;
+        return;
+    }
+    for (int end = dwarf_child(die, &child); !end; end = dwarf_siblingof(&child, &child)) {
+        const bool has_place = dwarf_tag(&child) == DW_TAG_formal_parameter && dwarf_hasattr(&child, DW_AT_location);
+        if (has_place && s->fits(s->context, type_of_dwarf(types, &child))) {
+            function_add(s, die);
+            return;
+        }
+    }
+}
+
+void resolve_dwarf_holders(struct program *p, bool (*fits)(void *context, struct type *t), void *context,
+                           struct sites *out)
+{
+    search_all(&(struct search){.program = p, .see = see_holder, .out = out, .fits = fits, .context = context});
 }
 
 static void see_name(struct search *s, Dwarf_Die *die, const char *name)

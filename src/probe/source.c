@@ -1,12 +1,13 @@
-/* The stack at which a node made a decision: a probe file says where to stop, and which fields to watch. The stack is
- * kept in the run's table of frames, under a negative event number. */
+/* The stack at which a node made a decision: a probe file says where to stop, and which fields to watch; without one,
+ * watch.c guesses. The stack is kept in the run's table of frames, under a negative event number. */
+#include "probe/source.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "probe/apply.h"
 #include "protocol/probed.h"
-#include "replay/stack.h"
 #include "store/redact.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -17,6 +18,8 @@ struct search {
     const struct probe_decision *wanted;
     const struct life *life; /* of the stack that was found */
     struct stack *stack;
+    uint64_t previous;  /* the value of the previous decision */
+    uint64_t shrunk_at; /* the event, plus 1, before which the log's length last fell */
 };
 
 static void frame_add(struct stack *s, const struct go_scope *scope, const struct hit *h, uint64_t pc)
@@ -31,7 +34,7 @@ static void frame_add(struct stack *s, const struct go_scope *scope, const struc
 }
 
 /* A watchpoint and a return both stop after the instruction that matters. */
-static void stack_take(struct stack *s, const struct hit *h)
+void source_stack_take(struct stack *s, const struct hit *h)
 {
     const uint64_t *registers = h->machine.stop->registers.value;
     const struct go_program *go = h->program->go;
@@ -66,8 +69,10 @@ static bool is_watched(void *context, const struct life *l)
     return (!*d->id || text_is(d->id, l->id)) && (!*d->group_name || text_is(d->group_name, l->group_name));
 }
 
-static bool is_match(const struct probe_decision *d, const struct life *l, uint64_t value)
+static bool is_match(const struct probe_decision *d, const struct life *l, uint64_t value, uint64_t previous)
 {
+    if (d->is_lowered)
+        return value == d->value && previous > value && previous <= INT64_MAX;
     switch (d->kind) {
     case PROBE_VOTED: return value == d->value && (!*d->candidate || !*l->vote || text_is(d->candidate, l->vote));
     case PROBE_LED: return value == d->value;
@@ -85,14 +90,33 @@ static bool decided(void *context, struct life *l, enum decision kind, uint64_t 
     const struct probe_decision *d = s->wanted;
     const bool is_log = kind == DECISION_LOG;
     const bool is_past = h->event > d->event || (is_log && d->is_request && h->event == d->event);
+    const uint64_t previous = s->previous;
+    s->previous = value;
     if (is_past && s->life)
         return false;
-    if (!is_match(d, l, value) || (is_log && d->is_request && !is_past))
+    if (!is_match(d, l, value, previous) || (is_log && d->is_request && !is_past))
         return true;
-    if (l != s->life || is_log || kind == DECISION_READ || (kind == DECISION_VOTE && !*d->candidate && !h->site))
-        stack_take(s->stack, h);
+    const bool is_length = is_log && !h->site;
+    if (is_length && s->shrunk_at == h->event + 1) /* The append after a truncation is not the decision. */
+        return !is_past;
+    s->shrunk_at = is_length && value < previous ? h->event + 1 : 0;
+    const bool takes_latest = is_log || kind == DECISION_READ || d->is_lowered;
+    if (l != s->life || takes_latest || (kind == DECISION_VOTE && !*d->candidate && !h->site))
+        source_stack_take(s->stack, h);
     s->life = l;
     return !is_past;
+}
+
+/* A run keeps the SOURCE that it was given before, unless there are debug symbols now. */
+static bool has_stack_at_event(struct store *store, const struct probe_decision *d)
+{
+    struct stack *s = xcalloc(1, sizeof *s);
+    s->store = store;
+    s->number = d->process;
+    s->sequence = d->event;
+    const bool has_one = kept_read(s) && !s->improvable;
+    free(s);
+    return has_one;
 }
 
 static void replay_for(const struct probe_request *r, struct search *s)
@@ -115,7 +139,10 @@ static void replay_for(const struct probe_request *r, struct search *s)
             file[i] = first;
         }
     }
-    if (p && n.files && (*text || probe_has_shipped(&own, false))) {
+    const bool has_file = p && n.files && (*text || probe_has_shipped(&own, false));
+    if (p && !has_file && s->wanted->is_in_memory && !has_stack_at_event(r->store, s->wanted))
+        source_watch(r, s->wanted, s->stack);
+    if (has_file) {
         wanted[p - r->process] = true;
         mode[p - r->process] = PROBE_DECISIONS;
         struct drd_error ignored = {0};

@@ -165,8 +165,15 @@ static void report(struct action *a, struct raft_fact f)
         encode(a, (struct raft_fact){.kind = RAFT_FACT_START, .text = ""});
         encode(a, (struct raft_fact){.kind = RAFT_FACT_NODE});
     }
+    const bool is_campaign = f.kind == RAFT_FACT_TERM || (f.kind == RAFT_FACT_VOTE && text_is(f.peer, l->id)) ||
+                             (f.kind == RAFT_FACT_ROLE && f.role == CANDIDATE);
+    if (!is_campaign || !l->is_announced) {
+        l->campaign = 0;
+        l->last = a->nodes->facts;
+    } else if (!l->campaign) {
+        l->campaign = a->nodes->facts;
+    }
     l->is_announced = true;
-    l->last = a->nodes->facts;
     encode(a, f);
 }
 
@@ -403,7 +410,7 @@ bool action_report(struct action *a, const struct statement *s, void *context)
 /* ---- samples ---- */
 
 struct sample {
-    uint64_t term, commit, since, vote_term, entries;
+    uint64_t term, commit, since, vote_term;
     char vote[RAFT_NODE_NAME], role_text[RAFT_NODE_NAME];
     int role;
     bool is_gone;
@@ -514,6 +521,7 @@ static bool log_sample(struct action *a, const struct statement *s, void *contex
     struct value list, element = {0};
     struct raft_entry entry;
     uint64_t first, count;
+    (void)context;
     if (!expr_eval(s->value[0], r, &a->scope, &list) || !value_length(r, list, &count) ||
         !index_read(a, s->value[1], &first) || ((count || !r->read) && !value_element(r, list, 0, &element)))
         return false;
@@ -535,11 +543,31 @@ static bool log_sample(struct action *a, const struct statement *s, void *contex
     }
     if (first + count > l->snapshot)
         truncate_report(a, first + count - 1);
-    ((struct sample *)context)->entries = count;
     l->raw_first = first;
     l->raw_log.length = 0;
     if (count)
         buffer_add(&l->raw_log, raw, count * size);
+    return true;
+}
+
+/* A follower may have changed its log since its last sample: under another lock, or before it waited on a condition.
+ * The leader's commit would then seem to lack a majority. */
+static bool followers_sample(struct action *a)
+{
+    const struct life *leader = a->life;
+    for (size_t i = 0; a->hit->reader->read && i < a->nodes->lives; i++) {
+        struct action other = *a;
+        uint32_t mutex = 0;
+        other.life = a->nodes->life[i];
+        other.scope.context = &other;
+        const struct life *l = other.life;
+        if (l == leader || l->process != leader->process || !l->is_announced || l->is_gone || l->role == LEADER ||
+            !text_is(l->group_name, leader->group_name))
+            continue;
+        const bool is_locked = l->lock && (!reader_read(a->hit->reader, l->lock, &mutex, sizeof mutex) || mutex & 1);
+        if (!is_locked && !action_sample(&other))
+            return false;
+    }
     return true;
 }
 
@@ -562,15 +590,18 @@ static bool changes_report(struct action *a, struct sample *now)
     else if (!*now->vote && block_find(&a->file->node, WORD_vote))
         *l->vote = 0;
     role_report(a, now, has_new_term);
-    if (!node_each(a, WORD_snapshot, action_report, NULL) || !node_each(a, WORD_log, log_sample, now))
+    if (!node_each(a, WORD_snapshot, action_report, NULL) || !node_each(a, WORD_log, log_sample, NULL))
         return false;
     if (now->members)
         members_report(a, now);
-    if (now->commit != l->commit && now->commit <= INT64_MAX)
+    const bool has_new_commit = now->commit != l->commit && now->commit <= INT64_MAX;
+    if (has_new_commit && l->role == LEADER && block_find(&a->file->node, WORD_log) && !followers_sample(a))
+        return false;
+    if (has_new_commit)
         report(a, (struct raft_fact){.kind = RAFT_FACT_COMMIT, .index = now->commit});
     l->commit = now->commit <= INT64_MAX ? now->commit : 0;
     if (a->nodes->sampled && a->hit->reader->read)
-        a->nodes->sampled(a->nodes->context, l, now->role_text, now->vote, (int64_t)now->commit, now->entries);
+        a->nodes->sampled(a->nodes->context, a);
     return true;
 }
 

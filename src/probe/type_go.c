@@ -134,6 +134,19 @@ static void package_name(const char *path, char out[GO_NAME])
         memmove(out, last + 1, strlen(last + 1) + 1);
 }
 
+/* A package may have another name than its directory, as `raft` in "6.5840/raft1". */
+static uint64_t struct_in_package(struct types *all, const char *text, const char *package)
+{
+    struct go_type read;
+    char path[GO_NAME];
+    for (uint64_t at = 0; (at = go_struct_find(&all->go, NULL, at)) != 0;) {
+        const char *dot = go_type_read(&all->go, at, &read) ? strchr(read.name, '.') : NULL;
+        if (dot && !strcmp(dot + 1, text) && type_go_package(all, at, path) && !strcmp(path, package))
+            return at;
+    }
+    return 0;
+}
+
 /* Several packages may have a type of this name: the one from `package`, or from below it, is meant. */
 static struct type *struct_named(struct types *all, const char *text, const char *package)
 {
@@ -155,6 +168,8 @@ static struct type *struct_named(struct types *all, const char *text, const char
         if (is_own)
             break;
     }
+    if (!chosen && !strchr(text, '.'))
+        chosen = struct_in_package(all, text, package);
     if (chosen)
         map_put(&all->known, key, type_of_go(all, chosen));
     return map_get(&all->known, key);

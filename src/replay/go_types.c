@@ -64,7 +64,8 @@ uint64_t go_struct_find(const struct go_types *types, const char *name, uint64_t
             continue;
 
         char found[GO_NAME];
-        if (number_of(type + TYPE_COUNT, 8) < FIELDS_MOST && type_name_read(types, type, found) && !strcmp(found, name))
+        const bool is_struct = number_of(type + TYPE_COUNT, 8) < FIELDS_MOST && type_name_read(types, type, found);
+        if (is_struct && (!name || !strcmp(found, name)))
             return range.start + at;
     }
     return 0;

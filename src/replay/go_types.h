@@ -62,7 +62,7 @@ struct go_field {
 bool go_types_init(struct go_types *types, const struct go_program *g);
 
 /* The first struct type of this name, such as "runtime.g", at an address above `after`; 0 if there is none. Packages
- * with the same last name have types of the same name. Takes some milliseconds in a large program. */
+ * with the same last name have types of the same name. NULL is any name. Takes some milliseconds in a large program. */
 uint64_t go_struct_find(const struct go_types *types, const char *name, uint64_t after);
 bool go_type_read(const struct go_types *types, uint64_t type, struct go_type *out);
 bool go_field_at(const struct go_types *types, uint64_t type, uint64_t i, struct go_field *out);

@@ -1,0 +1,39 @@
+/* What the fields of a guessed Raft node mean, learned from their values in a replay. */
+#ifndef DRD_PROBE_LEARN_H
+#define DRD_PROBE_LEARN_H
+
+#include "probe/layout.h"
+#include "probe/nodes.h"
+
+#define LEARNED_VALUE 80 /* a number, or a string with its quotes */
+
+/* The values of all fields, each time that one of them had changed. */
+struct samples;
+struct samples *samples_create(const struct layout *l);
+void samples_destroy(struct samples *s);
+/* For `sampled` in struct nodes. */
+void samples_add(void *samples, struct action *a);
+
+/* How much of Raft the samples show. */
+enum evidence { SAW_NOTHING, SAW_NODES, SAW_TERMS, SAW_LEADER, SAW_ELECTION };
+
+/* A field is NULL, and a value is "", if the samples do not confirm one. */
+struct learned {
+    enum evidence evidence;
+    const struct layout_field *id, *group, *vote, *role, *stopped, *running;
+    bool has_twins; /* Nodes with the same id ran at the same time. */
+    char no_vote[LEARNED_VALUE];
+    char candidate[LEARNED_VALUE], leader[LEARNED_VALUE], dead[LEARNED_VALUE];
+
+    /* Shifts are added to the program's numbers, since Raft counts entries from 1. */
+    int64_t commit_shift;
+    bool has_log;
+    bool has_index; /* Entries know their index. */
+    int64_t index_shift;
+    const struct layout_field *base, *base_term;
+    int64_t first_shift; /* from `base`, or from 0, to the index of element 0 */
+    bool has_dummy;      /* Element 0 is no entry, or the last one of the snapshot. */
+};
+void learn(const struct samples *s, struct learned *out);
+
+#endif

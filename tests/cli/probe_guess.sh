@@ -1,0 +1,47 @@
+#!/bin/sh
+# drd probe --guess on Rafts that look little like the paper's. probe_files.sh has a usual one.
+sources=$(cd "$(dirname "$0")/../nodes/probed" && pwd)
+[ "$(uname -m)" = x86_64 ] && command -v go >/dev/null || exit 77
+GOCACHE=$(go env GOCACHE)
+export GOCACHE
+. "$(dirname "$0")/lib.sh"
+
+# says RUN WANTED: after --guess.
+says() {
+    expect 0 "$drd" probe --guess "$1"
+    sed 's/  */ /g' out >guessed
+    "$drd" explain --json --no-passing "$1" >out 2>err || true
+    got=$(jq -r '[.verdict.status, .cause.class, .cause.certainty, .cause.frames[0].line] | map(tostring) | join(" ")' out)
+    [ "$got" = "$2" ] || wrong "$1: $got; wanted $2"
+}
+has() { grep -qxF " $1" guessed || wrong "no line '$1' in: $(cat guessed)"; }
+line() { grep -n "// $1" "$sources/$2" | cut -d : -f 1; }
+
+# The package has another name than its directory, as in MIT's labs since 2025.
+mkdir -p odd/raft1
+cp "$sources/odd.go" odd/raft1/
+echo 'module 6.5840' >odd/go.mod
+printf 'package main\nimport "6.5840/raft1"\nfunc main() { raft.Scene() }\n' >odd/main.go
+(cd odd && go build -ldflags='-s -w' -o ../peers .)
+expect 0 "$drd" record -o good.drd -- ./peers
+expect 0 "$drd" record -o bad.drd -- env BUG=commit ./peers
+expect 2 "$drd" explain good.drd
+grep -q 'raft1.Peer' out || wrong "no hint at --guess"
+says good.drd 'none null unknown null'
+has 'id n.label'
+has 'vote *n.durable.votee if n.durable.votee != nil'
+has 'leader "boss"'
+has 'snapshot n.durable.journal.dropped, n.durable.journal.droppedEpoch'
+has 'log n.durable.journal.items, n.durable.journal.dropped + 1'
+has 'commit n.commitPos + 1'
+says bad.drd "unknown T09 likely $(line COMMIT odd.go)"
+
+go build -ldflags='-s -w' -o actor "$sources/actor.go"
+expect 0 "$drd" record -o actor.drd -- ./actor
+says actor.drd "unknown T01 likely $(line VOTE actor.go)"
+has 'vote n.votedFor if n.votedFor > 0'
+
+expect 0 "$drd" record -o twins.drd -- ./actor twins
+expect 125 "$drd" probe --guess twins.drd
+grep -q 'several Raft groups' err && grep -q '^node n' out || wrong "two groups with the same ids"
+leave
