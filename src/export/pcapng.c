@@ -19,6 +19,7 @@
 #include "export/pcapng_block.h"
 #include "export/words.h"
 #include "protocol/map.h"
+#include "store/derived.h"
 #include "util/alloc.h"
 
 #define FIRST_ADDRESS 0x0a000001u /* 10.0.0.1 */
@@ -393,7 +394,11 @@ static bool pcapng_write(const struct export_run *run, FILE *out, struct export_
     store_fact(run->store, "started", started, sizeof started);
     x.epoch = parse_started(started);
     run_nodes_init(&x.nodes, run->process, run->processes);
+    /* A capture holds the bytes of the wire. Messages in the plain text of TLS have other offsets. */
+    const bool was_hidden = derived_is_hidden(run->store);
+    derived_hide(run->store, true);
     bool good = feed_run(run->store, &x.nodes, &listener, e);
+    derived_hide(run->store, was_hidden);
     result->events = x.packets;
     if (x.cut)
         snprintf(result->note, sizeof result->note,

@@ -84,10 +84,14 @@ static bool round_run(struct decryption *d, bool with_clients, struct drd_error 
         if (!is_wanted(d, i, with_clients))
             continue;
         d->is_replayed[i] = true;
-        d->party[i].has_failed = !tls_keys_read(&run, i, &d->party[i], &d->failure[i]);
+        const bool is_read = tls_keys_read(&run, i, &d->party[i], &d->failure[i]);
         d->done += r->process[i].events;
         has_news |= d->party[i].keys || d->party[i].has_failed;
-        if (d->failure[i].exit_code > DRD_EXIT_FATAL) /* a signal */
+
+        /* A partial result would stay in the run after the server's program is back. */
+        const bool is_missing = !is_read && !d->party[i].has_failed && d->party[i].serves;
+        const bool is_interrupted = d->failure[i].exit_code > DRD_EXIT_FATAL;
+        if (is_missing || is_interrupted)
             return error_set(e, (enum drd_exit)d->failure[i].exit_code, "%s", d->failure[i].message);
     }
     return !has_news || text_make(d, e);

@@ -32,8 +32,8 @@ static const struct door {
 #define DOORS (sizeof doors / sizeof *doors)
 
 struct reading {
-    struct store *store;
     struct tls_party *party;
+    bool has_begun;
     struct sites sites;
     struct map latest; /* by thread: struct tls_key with what OpenSSL derived last, if that has a key's length */
 };
@@ -155,13 +155,14 @@ static bool on_begin(void *context, struct session *s, struct program *p, const 
     const struct door **door = NULL;
     struct pclntab_function f;
     (void)process, (void)e;
+    r->has_begun = true;
     for (const struct door *d = doors; p->go && d < doors + DOORS; d++) {
         if (d->kind == DOOR_GO && pclntab_lookup(&p->go->table, d->function, &f))
             door_site_add(r, d, f.entry, &door);
     }
     for (size_t i = 0; i < p->files; i++) {
-        struct object *o = object_open(r->store, p->file[i].file, &p->file[i].id);
-        for (const struct door *d = doors; o && d < doors + DOORS; d++) {
+        struct object *o = object_open_file(p->file[i].file, &p->file[i].id);
+        for (const struct door *d = doors; d < doors + DOORS; d++) {
             const uint64_t offset = d->kind == DOOR_GO ? 0 : object_function(o, d->function);
             if (offset)
                 door_site_add(r, d, p->file[i].base + offset, &door);
@@ -197,10 +198,11 @@ static void on_end(void *context)
 
 bool tls_keys_read(const struct probe_run *run, size_t index, struct tls_party *party, struct drd_error *e)
 {
-    struct reading r = {.store = run->store, .party = party};
+    struct reading r = {.party = party};
     bool *wanted = xcalloc(run->processes, sizeof *wanted);
     wanted[index] = true;
     const bool is_read = session_run(run, wanted, &(struct session_client){&r, on_begin, on_hit, on_end}, e);
+    party->has_failed = !is_read && r.has_begun;
     free(wanted);
     return is_read;
 }

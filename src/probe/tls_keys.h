@@ -5,7 +5,8 @@
 #include "probe/session.h"
 #include "protocol/plain_text.h"
 
-/* Adds the keys of the process with this index to `party`. After an error, those that it made until then are there. */
+/* Adds the keys of the process with this index to `party`. If the replay started and then failed, this sets
+ * `has_failed`, and the keys up to that point are there. */
 bool tls_keys_read(const struct probe_run *run, size_t index, struct tls_party *party, struct drd_error *e);
 
 #endif

@@ -2,7 +2,9 @@
 #include "protocol/tls.h"
 
 #include <endian.h>
-#include <openssl/evp.h>
+#include <nettle/chacha-poly1305.h>
+#include <nettle/gcm.h>
+#include <nettle/nettle-meta.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -20,10 +22,15 @@ enum { CLIENT_HELLO = 1, SERVER_HELLO };
 #define EXPLICIT 8 /* the rest of that nonce, which each record carries */
 
 struct tls_cipher {
-    EVP_CIPHER_CTX *context;
+    const struct nettle_aead *algorithm;
+    union {
+        struct gcm_aes128_ctx aes128;
+        struct gcm_aes256_ctx aes256;
+        struct chacha_poly1305_ctx chacha;
+    } state;
     struct tls_key key;
     bool is_13;
-    uint64_t counter;
+    uint64_t counter; /* records that the key has opened */
 };
 
 static size_t body_length(const uint8_t *record)
@@ -63,53 +70,49 @@ static int cipher_open(struct tls_cipher *c, const uint8_t *record, uint8_t *out
     const uint64_t counter = htobe64(c->counter);
     uint8_t old_header[13] = {[8] = record[0], record[1], record[2], (uint8_t)(length >> 8), (uint8_t)length};
     uint8_t nonce[TLS_IV_MAX];
-    uint8_t tag[TAG];
     memcpy(old_header, &counter, sizeof counter);
     memcpy(nonce, c->key.iv, sizeof nonce);
     for (size_t i = 0; i < sizeof counter; i++)
         nonce[SALT + i] = explicit ? record[HEADER + i] : nonce[SALT + i] ^ old_header[i];
-    memcpy(tag, text + length, TAG);
 
-    int ignored;
-    const bool is_authentic = EVP_DecryptInit_ex(c->context, NULL, NULL, NULL, nonce) > 0 &&
-                              EVP_DecryptUpdate(c->context, NULL, &ignored, c->is_13 ? record : old_header,
-                                                c->is_13 ? HEADER : (int)sizeof old_header) > 0 &&
-                              EVP_DecryptUpdate(c->context, out, &ignored, text, length) > 0 &&
-                              EVP_CIPHER_CTX_ctrl(c->context, EVP_CTRL_AEAD_SET_TAG, TAG, tag) > 0 &&
-                              EVP_DecryptFinal_ex(c->context, out + length, &ignored) > 0;
-    c->counter += is_authentic;
-    return is_authentic ? length : -1;
+    uint8_t tag[TAG];
+    c->algorithm->set_nonce(&c->state, nonce);
+    c->algorithm->update(&c->state, c->is_13 ? HEADER : sizeof old_header, c->is_13 ? record : old_header);
+    c->algorithm->decrypt(&c->state, (size_t)length, out, text);
+    c->algorithm->digest(&c->state, TAG, tag);
+    if (memcmp(tag, text + length, TAG) != 0)
+        return -1;
+    c->counter++;
+    return length;
 }
 
-static int cipher_try(struct tls_cipher *c, const EVP_CIPHER *algorithm, const uint8_t *record, uint8_t *out)
+static int cipher_try(struct tls_cipher *c, const struct nettle_aead *algorithm, const uint8_t *record, uint8_t *out)
 {
-    return EVP_DecryptInit_ex(c->context, algorithm, NULL, c->key.key, NULL) > 0 ? cipher_open(c, record, out) : -1;
+    c->algorithm = algorithm;
+    algorithm->set_decrypt_key(&c->state, c->key.key);
+    return cipher_open(c, record, out);
 }
 
 /* The first record under a key of TLS 1.2 is a handshake record. TLS 1.3 calls all records application data. */
 static int key_search(struct tls_stream *s, const uint8_t *record, uint8_t *out, tls_key_fn keys, void *context)
 {
-    if (!s->cipher) {
+    if (!s->cipher)
         s->cipher = xcalloc(1, sizeof *s->cipher);
-        s->cipher->context = EVP_CIPHER_CTX_new();
-        if (!s->cipher->context)
-            out_of_memory(sizeof *s->cipher);
-    }
     struct tls_cipher *c = s->cipher;
-    const bool is_13 = record[0] == APPLICATION_DATA;
+    c->is_13 = record[0] == APPLICATION_DATA;
+    c->counter = 0;
+
     const struct tls_key *key;
     int length = -1;
     for (size_t i = 0; length < 0 && (key = keys(context, i)) != NULL; i++) {
         const bool is_long = key->key_length == TLS_KEY_MAX;
         const bool has_salt = key->iv_length == SALT;
-        *c = (struct tls_cipher){c->context, *key, is_13, 0};
-        if (has_salt != is_13)
-            length = cipher_try(c, is_long ? EVP_aes_256_gcm() : EVP_aes_128_gcm(), record, out);
+        c->key = *key;
+        if (has_salt != c->is_13)
+            length = cipher_try(c, is_long ? &nettle_gcm_aes256 : &nettle_gcm_aes128, record, out);
         if (length < 0 && is_long && !has_salt)
-            length = cipher_try(c, EVP_chacha20_poly1305(), record, out);
+            length = cipher_try(c, &nettle_chacha_poly1305, record, out);
     }
-    if (length < 0)
-        c->counter = 0;
     return length;
 }
 
@@ -206,8 +209,6 @@ uint64_t tls_stream_plain_at(const struct tls_stream *s, uint64_t wire)
 
 void tls_stream_fini(struct tls_stream *s)
 {
-    if (s->cipher)
-        EVP_CIPHER_CTX_free(s->cipher->context);
     free(s->cipher);
     free(s->held.data);
     free(s->plain.data);

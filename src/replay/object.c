@@ -11,6 +11,7 @@
 
 #include "store/pack.h"
 #include "util/alloc.h"
+#include "util/text.h"
 
 /* An ELF file that is open. */
 struct image {
@@ -91,18 +92,31 @@ static void find_names(struct object *o, struct store *s, const struct build_id 
         find_table(o, o->program.elf, SHT_DYNSYM);
 }
 
-struct object *object_open(struct store *s, const char *path, const struct build_id *recorded)
+static struct object *object_create(const char *path)
 {
-    struct drd_error ignored = { 0 };
-    const char *slash = strrchr(path, '/');
-    const char *file = slash ? slash + 1 : path;
-    if (!recorded->length || !slash)
-        return NULL;
+    const char *file = text_base_name(path);
     struct object *o = xcalloc(1, sizeof *o + strlen(file) + 1);
     strcpy(o->file, file);
     elf_version(EV_CURRENT);
     o->debug.fd = -1;
     o->program.fd = -1;
+    return o;
+}
+
+struct object *object_open_file(const char *path, const struct build_id *id)
+{
+    struct object *o = object_create(path);
+    image_open(&o->program, path);
+    find_names(o, NULL, id);
+    return o;
+}
+
+struct object *object_open(struct store *s, const char *path, const struct build_id *recorded)
+{
+    struct drd_error ignored = { 0 };
+    if (!recorded->length || !strchr(path, '/'))
+        return NULL;
+    struct object *o = object_create(path);
     if (manifest_check_image(NULL, path, recorded, &ignored))
         image_open(&o->program, path);
     else if (!image_unpack(&o->program, s, path, recorded)) {

@@ -26,4 +26,6 @@ expect 1 "$search" run.drd clearword
 expect 0 "$search" run.drd firsthalf secondhalf
 expect 0 "$drd" log --node n2 run.drd
 grep -q 'n2@.* recvfrom .*AppendEntries' out || wrong "the log shows no message at the socket event"
+expect 0 "$drd" export --format pcapng run.drd
+[ ! -s err ] && ! grep -q clearword out || wrong "the capture is not that of the wire"
 leave

@@ -1,6 +1,6 @@
 #!/bin/sh
 # TLS in a stripped Go program and in forked children, and what is reported if it cannot be decrypted.
-# long: builds a Go program, and records three more runs than cli/tls
+# long: builds a Go program, and records four more runs than cli/tls
 sources=$(cd "$(dirname "$0")/../nodes/tls" && pwd)
 [ "$(uname -m)" = x86_64 ] && command -v go >/dev/null && command -v openssl >/dev/null || exit 77
 /usr/bin/python3 -c 'import ssl, asyncio' || exit 77
@@ -25,8 +25,16 @@ is_read fork.drd
 CIPHERS=ECDHE-ECDSA-AES128-SHA talk cbc.drd ./server 2
 not_decrypted cbc.drd 'n2 uses a library or cipher that DRD does not read'
 
-# The stored plain text needs no program. Without it, the client's keys are enough.
-rm server
+# The client's keys are enough if DRD does not know the server's functions.
+LC_ALL=C sed 's/tls\.aead/tls.AEAD/g' server >unknown && chmod +x unknown
+CIPHERS=ECDHE-ECDSA-AES128-GCM-SHA256 talk unknown.drd ./unknown 2
+rows unknown.drd "SELECT count(*) FROM message WHERE name = 'AppendEntries'" 2
+
+# Stored plain text needs no program. Otherwise a missing program is reported until it is back.
+mv server elsewhere
+rm -rf cache
 "$drd" log go.drd | grep -q AppendEntries || wrong "the plain text was not stored"
+not_decrypted gone.drd 'n2: .*server is missing'
+mv elsewhere server
 is_read gone.drd
 leave

@@ -28,7 +28,7 @@ packages_need() {
 }
 
 PACKAGES_BUILD="cmake make gcc libc6-dev pkg-config libsqlite3-dev libzstd-dev libxxhash-dev libuv1-dev libjansson-dev libexpat1-dev
-    libdw-dev libelf-dev zlib1g-dev libcmocka-dev libmsgpack-dev libnghttp2-dev libssl-dev libiberty-dev"
+    libdw-dev libelf-dev zlib1g-dev libcmocka-dev libmsgpack-dev libnghttp2-dev nettle-dev libiberty-dev"
 # What builds the tests quickly.
 PACKAGES_TESTS="ninja-build"
 # The programs that the tests record, and what watches a replay.

@@ -360,6 +360,14 @@ static void libraft_inside_of_tls(void **state)
     expect(r, "2@5/0 received 20:7\n");
     assert_string_equal(r->message.from, "1");
     assert_string_equal(r->message.to, "2");
+
+    struct way *outside = walk_test_way(r->walk, FLOW_SENT); /* the same message again, once TLS is decrypted */
+    outside->is_decrypted = true;
+    walk_way_bytes(r->walk, outside, (const uint8_t *)handshake, sizeof handshake, &(struct flow_at){.process = 1});
+    walk_way_bytes(r->walk, outside, (const uint8_t *)vote, sizeof vote, &(struct flow_at){.process = 1});
+    assert_int_equal(outside->messages, 2);
+    expect(r, "");
+    walk_test_way_free(outside);
 }
 
 static void count_data(void *context, struct flow_end *end, enum flow_way way, uint64_t end_offset, size_t length, const char *name,

@@ -1,7 +1,7 @@
 /* TLS records: cut anywhere, with padding and key updates, and damaged at random. tests/cli/tls.sh has real ones. */
 #include "protocol/tls.h"
 
-#include <openssl/evp.h>
+#include <nettle/gcm.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -26,21 +26,19 @@ static const struct tls_key *candidate(void *count, size_t i)
 }
 
 /* `inner` ends with the type and the padding. */
-static void seal(struct buffer *wire, size_t key, uint8_t number, const char *inner, int length)
+static void seal(struct buffer *wire, size_t key, uint8_t number, const char *inner, size_t length)
 {
     uint8_t record[100] = {23, 3, 3, 0, (uint8_t)(length + 16)};
     uint8_t nonce[12];
-    int written;
+    struct gcm_aes128_ctx c;
     memcpy(nonce, keys[key].iv, sizeof nonce);
     nonce[11] ^= number;
-    EVP_CIPHER_CTX *c = EVP_CIPHER_CTX_new();
-    assert_true(EVP_EncryptInit_ex(c, EVP_aes_128_gcm(), NULL, keys[key].key, nonce));
-    assert_true(EVP_EncryptUpdate(c, NULL, &written, record, 5));
-    assert_true(EVP_EncryptUpdate(c, record + 5, &written, (const uint8_t *)inner, length));
-    assert_true(EVP_EncryptFinal_ex(c, record + 5 + length, &written));
-    assert_true(EVP_CIPHER_CTX_ctrl(c, EVP_CTRL_AEAD_GET_TAG, 16, record + 5 + length));
-    EVP_CIPHER_CTX_free(c);
-    buffer_add(wire, record, 5 + (size_t)length + 16);
+    gcm_aes128_set_key(&c, keys[key].key);
+    gcm_aes128_set_iv(&c, sizeof nonce, nonce);
+    gcm_aes128_update(&c, 5, record);
+    gcm_aes128_encrypt(&c, length, record + 5, (const uint8_t *)inner);
+    gcm_aes128_digest(&c, 16, record + 5 + length);
+    buffer_add(wire, record, 5 + length + 16);
 }
 
 /* The second hello answers a HelloRetryRequest. *updated is where the last key begins. */
