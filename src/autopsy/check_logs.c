@@ -101,7 +101,8 @@ static const char *divergence_reason(const struct autopsy *a, size_t node, size_
         return "A committed entry was replaced.";
     if (p->conflicts == 1 && !a->disk[node].format->has_checksums)
         return "This format has no checksums, so a flipped bit is the likely cause.";
-    return "Raft excludes this: a term had two leaders, a file was changed or deleted, or these are two clusters.";
+    return "Raft does not allow this: a term had two leaders, a file was changed or deleted, or these are two "
+           "clusters.";
 }
 
 static void divergence_report(struct autopsy *a, size_t node, uint64_t others)

@@ -78,7 +78,7 @@ void check_identity(struct autopsy *a)
     for (uint64_t others; (others = odd_node_take(a, at_odds, &node));) {
         a->peers &= ~NODE(node);
         finding_add(a, (struct finding){.kind = FINDING_FOREIGN, .node = node, .others = others},
-                    "%s belongs to another cluster than %s. %s", a->disk[node].name, say_nodes(a, others),
+                    "%s belongs to a different cluster than %s. %s", a->disk[node].name, say_nodes(a, others),
                     foreign_reason(a, node, (size_t)__builtin_ctzll(others)));
     }
 
@@ -138,7 +138,7 @@ static bool elections_report(struct autopsy *a, size_t best)
     }
     if (nodes)
         finding_add(a, (struct finding){.kind = FINDING_ELECTIONS, .node = (size_t)__builtin_ctzll(nodes)},
-                    "%s went on to term %" PRIu64 ", but no log has an entry after term %" PRIu64
+                    "%s reached term %" PRIu64 ", but no log has an entry after term %" PRIu64
                     ". There was probably no leader in these terms.",
                     say_nodes(a, nodes), highest, last_term);
     return nodes != 0;

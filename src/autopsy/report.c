@@ -13,7 +13,7 @@
 #define UUID_LENGTH 36
 #define UUID_SHOWN 8
 
-const char autopsy_limits[] = "Only a recording shows messages, timing, what clients were told, and the event and "
+const char autopsy_limits[] = "Only a recording shows messages, timing, responses to clients, and the event and "
                               "source line of a fault. If the problem recurs, start the nodes under `drd record`.";
 
 /* The first character of a column is its type: t text, n number, b truth value. */
@@ -48,8 +48,7 @@ static bool table_read(struct autopsy_table *t, struct store *run, const char *n
     return status == SQLITE_DONE;
 }
 
-/* "" if the value is unknown. */
-static const char *cell(const struct autopsy_table *t, size_t row, const char *column)
+const char *autopsy_cell(const struct autopsy_table *t, size_t row, const char *column)
 {
     size_t i = 0;
     while (strcmp(t->column[i] + 1, column) != 0)
@@ -58,9 +57,9 @@ static const char *cell(const struct autopsy_table *t, size_t row, const char *c
     return text ? text : "";
 }
 
-static bool is_set(const struct autopsy_table *t, size_t row, const char *column)
+bool autopsy_is_set(const struct autopsy_table *t, size_t row, const char *column)
 {
-    return *cell(t, row, column) == '1';
+    return *autopsy_cell(t, row, column) == '1';
 }
 
 struct autopsy_report *autopsy_report_read(struct store *run, struct drd_error *e)
@@ -74,11 +73,11 @@ struct autopsy_report *autopsy_report_read(struct store *run, struct drd_error *
     }
 
     for (size_t i = 0; i < r->findings.rows; i++)
-        r->problems += is_set(&r->findings, i, "problem");
-    r->kind = r->problems ? cell(&r->findings, 0, "kind") : "";
-    r->text = r->problems ? cell(&r->findings, 0, "text") : "";
-    r->node = r->problems ? cell(&r->findings, 0, "node") : "";
-    r->system = cell(&r->disks, 0, "system");
+        r->problems += autopsy_is_set(&r->findings, i, "problem");
+    r->kind = r->problems ? autopsy_cell(&r->findings, 0, "kind") : "";
+    r->text = r->problems ? autopsy_cell(&r->findings, 0, "text") : "";
+    r->node = r->problems ? autopsy_cell(&r->findings, 0, "node") : "";
+    r->system = autopsy_cell(&r->disks, 0, "system");
 
     char count[TEXT_MAX] = "no";
     if (r->problems)
@@ -139,12 +138,13 @@ static void findings_print(struct printer *p, const struct autopsy_table *t, boo
 {
     size_t same = 0;
     for (size_t i = 0; i < t->rows; i++) {
-        const char *kind = cell(t, i, "kind");
-        const bool repeats =
-            i && !strcmp(kind, cell(t, i - 1, "kind")) && !strcmp(cell(t, i, "node"), cell(t, i - 1, "node"));
+        const char *kind = autopsy_cell(t, i, "kind");
+        const bool repeats = i && !strcmp(kind, autopsy_cell(t, i - 1, "kind")) &&
+                             !strcmp(autopsy_cell(t, i, "node"), autopsy_cell(t, i - 1, "node"));
         same = repeats ? same + 1 : 0;
-        if (is_set(t, i, "problem") == problems && same <= SAME_KIND_SHOWN)
-            line_print(p, heading_of(kind), same < SAME_KIND_SHOWN ? cell(t, i, "text") : "and more (see --json)");
+        if (autopsy_is_set(t, i, "problem") == problems && same <= SAME_KIND_SHOWN)
+            line_print(p, heading_of(kind),
+                       same < SAME_KIND_SHOWN ? autopsy_cell(t, i, "text") : "and more (see --json)");
     }
 }
 
@@ -171,7 +171,7 @@ static void nodes_print(struct printer *p, const struct autopsy_table *t)
     size_t width[COLUMNS] = {0}; /* 0: no node has a value */
     for (size_t i = 0; i < t->rows * COLUMNS; i++) {
         const size_t column = i % COLUMNS;
-        const char *value = cell(t, i / COLUMNS, columns[column][0]);
+        const char *value = autopsy_cell(t, i / COLUMNS, columns[column][0]);
         char *text = shown(value);
         const size_t least = strlen(columns[column][1]);
         const size_t needed = text_columns(text) > least ? text_columns(text) : least;
@@ -184,7 +184,7 @@ static void nodes_print(struct printer *p, const struct autopsy_table *t)
         int padding = 0;
         line_begin(p, "NODES");
         for (size_t column = 0; column < COLUMNS; column++) {
-            char *text = shown(row ? cell(t, row - 1, columns[column][0]) : columns[column][1]);
+            char *text = shown(row ? autopsy_cell(t, row - 1, columns[column][0]) : columns[column][1]);
             if (width[column]) {
                 fprintf(p->out, "%*s%s", padding, "", text);
                 padding = (int)(width[column] + 2 - text_columns(text));
@@ -200,20 +200,19 @@ static int by_text(const void *a, const void *b)
     return strverscmp(*(char *const *)a, *(char *const *)b);
 }
 
-/* "cluster 4f2a: n1, n2, 7d1c (10.0.0.3:2380)". To be freed. */
-static char *members_words(const struct autopsy_report *r, size_t disk)
+char *autopsy_members(const struct autopsy_report *r, size_t disk)
 {
     const struct autopsy_table *t = &r->members;
     char **member = NULL;
     size_t count = 0;
     for (size_t i = 0; i < t->rows; i++) {
-        if (strcmp(cell(t, i, "node"), cell(&r->disks, disk, "node")) != 0)
+        if (strcmp(autopsy_cell(t, i, "node"), autopsy_cell(&r->disks, disk, "node")) != 0)
             continue;
-        const char *name = cell(t, i, "name");
-        const char *address = *name ? "" : cell(t, i, "address");
-        char *id = shown(*name ? name : cell(t, i, "id"));
-        *ARRAY_ADD(member, count) =
-            xasprintf("%s%s%s%s", id, *address ? " at " : "", address, is_set(t, i, "voter") ? "" : " (no vote)");
+        const char *name = autopsy_cell(t, i, "name");
+        const char *address = *name ? "" : autopsy_cell(t, i, "address");
+        char *id = shown(*name ? name : autopsy_cell(t, i, "id"));
+        *ARRAY_ADD(member, count) = xasprintf("%s%s%s%s", id, *address ? " at " : "", address,
+                                              autopsy_is_set(t, i, "voter") ? "" : " (no vote)");
         free(id);
     }
     if (count)
@@ -226,10 +225,21 @@ static char *members_words(const struct autopsy_report *r, size_t disk)
         fprintf(out, "%s%s", i ? ", " : "", member[i]);
         free(member[i]);
     }
-    if (*cell(&r->disks, disk, "cluster_id"))
-        fprintf(out, "%scluster id %s", count ? "; " : "", cell(&r->disks, disk, "cluster_id"));
     fclose(out);
     free(member);
+    return text;
+}
+
+/* "n1, n2, n3; cluster id 4f2a". To be freed. */
+static char *members_words(const struct autopsy_report *r, size_t disk)
+{
+    const char *cluster = autopsy_cell(&r->disks, disk, "cluster_id");
+    char *members = autopsy_members(r, disk);
+    if (!*cluster)
+        return members;
+
+    char *text = xasprintf("%s%scluster id %s", members, *members ? "; " : "", cluster);
+    free(members);
     return text;
 }
 
@@ -246,12 +256,12 @@ static void members_print(struct printer *p, const struct autopsy_report *r)
             continue;
         line_begin(p, "MEMBERS");
         fputs("on ", p->out);
-        text_plain(cell(&r->disks, i, "node"), p->out);
+        text_plain(autopsy_cell(&r->disks, i, "node"), p->out);
         for (size_t k = i + 1; k < count; k++) {
             if (strcmp(line[i], line[k]) != 0)
                 continue;
             fputs(", ", p->out);
-            text_plain(cell(&r->disks, k, "node"), p->out);
+            text_plain(autopsy_cell(&r->disks, k, "node"), p->out);
             *line[k] = '\0';
         }
         fputs(": ", p->out);
@@ -268,18 +278,19 @@ static void best_print(struct printer *p, const struct autopsy_table *t)
     size_t count = 0;
     size_t last = 0;
     for (size_t i = 0; i < t->rows; i++) {
-        if (!is_set(t, i, "most_complete"))
+        if (!autopsy_is_set(t, i, "most_complete"))
             continue;
         if (count++)
             fputs(", ", p->out);
         else
             line_begin(p, "BEST LOG");
-        text_plain(cell(t, i, "node"), p->out);
+        text_plain(autopsy_cell(t, i, "node"), p->out);
         last = i;
     }
     if (count)
         fprintf(p->out, ": the most complete log ends at index %llu of term %llu.\n",
-                strtoull(cell(t, last, "last_index"), NULL, 10), strtoull(cell(t, last, "last_term"), NULL, 10));
+                strtoull(autopsy_cell(t, last, "last_index"), NULL, 10),
+                strtoull(autopsy_cell(t, last, "last_term"), NULL, 10));
 }
 
 void autopsy_report_print(const struct autopsy_report *r, const char *strong, const char *plain, FILE *out)

@@ -27,6 +27,12 @@ extern const char autopsy_limits[];
 struct autopsy_report *autopsy_report_read(struct store *run, struct drd_error *e);
 void autopsy_report_free(struct autopsy_report *r); /* accepts NULL */
 
+/* A value of a row, by the name of its column in JSON. "" if the value is unknown. */
+const char *autopsy_cell(const struct autopsy_table *t, size_t row, const char *column);
+bool autopsy_is_set(const struct autopsy_table *t, size_t row, const char *column);
+/* The members in the configuration of one node: "n1, n2, 7d1c at 10.0.0.3:2380". To be freed. */
+char *autopsy_members(const struct autopsy_report *r, size_t disk);
+
 /* Sections with headings in column 0. `strong` and `plain` are escape sequences, or "". */
 void autopsy_report_print(const struct autopsy_report *r, const char *strong, const char *plain, FILE *out);
 /* The members "nodes", "members" and "findings" of an open object. */

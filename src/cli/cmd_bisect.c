@@ -84,9 +84,11 @@ static enum answer answer_of(int status, const struct bisect *b, struct drd_erro
     if (code >= 0 && code <= 127)
         return code == 0 ? GOOD : code == 125 ? SKIP : BAD;
     if (code < 0)
-        error_set(e, DRD_EXIT_CANNOT, "%s was killed by signal %d: the search ends", b->check[0], WTERMSIG(status));
+        error_set(e, DRD_EXIT_CANNOT, "%s was killed by signal %d, so the search stopped", b->check[0], WTERMSIG(status));
     else
-        error_set(e, DRD_EXIT_CANNOT, "%s exited with status %d: the search ends (0 good, 125 skip, 1 to 127 bad)", b->check[0], code);
+        error_set(e, DRD_EXIT_CANNOT,
+                  "%s exited with status %d, so the search stopped (0 good, 125 skip, 1 to 127 bad)", b->check[0],
+                  code);
     return BROKEN;
 }
 
@@ -162,10 +164,11 @@ static bool limits(struct bisect *b, struct place *good, struct place *bad)
     if (at_end == BROKEN)
         return false;
     if (!b->whole.model->nodes)
-        return error_set(e, DRD_EXIT_NOTHING, "no Raft in this run: DRD recognized no message, file or mark");
+        return error_set(e, DRD_EXIT_NOTHING,
+                         "no Raft in this run: DRD recognized no Raft message, log file or instrumentation");
     if (at_end != BAD)
         return error_set(e, DRD_EXIT_NOTHING, "the check does not fail at the end of the run%s",
-                         at_end == SKIP ? ": it skips" : "");
+                         at_end == SKIP ? ": it exits with 125 (skip)" : "");
     enum answer at_begin = judge(b, 0, good);
     if (at_begin == BROKEN)
         return false;
@@ -208,7 +211,7 @@ static void say(const struct bisect *b, enum answer answer, const struct place *
         printf("the %" PRIu64 " events between could not be checked\n", bad->events - good->events - 1);
     char both[2 * PATH_MAX], word[2 * PATH_MAX];
     snprintf(both, sizeof both, "%s@%s", b->run, bad->name);
-    printf("%" PRIu64 " checks; the event in full: drd show %s\n", b->checks, text_shell_word(both, word, sizeof word));
+    printf("%" PRIu64 " checks; to see the event: drd show %s\n", b->checks, text_shell_word(both, word, sizeof word));
 }
 
 static int run_bisect(struct cmd_context *c)

@@ -44,10 +44,11 @@ static bool report(struct cmd_context *c, const struct run_view *v, const struct
     if (seen)
         say(c, &r);
     else if (!b->model->nodes)
-        error_set(&c->error, DRD_EXIT_NOTHING, "no Raft in this run: DRD recognized no message, file or mark");
+        error_set(&c->error, DRD_EXIT_NOTHING,
+                  "no Raft in this run: DRD recognized no Raft message, log file or instrumentation");
     else
-        error_set(&c->error, DRD_EXIT_NOTHING, "no entry was seen at index %" PRIu64 " (the logs reach %" PRIu64 ")", b->index,
-                  b->last);
+        error_set(&c->error, DRD_EXIT_NOTHING,
+                  "no entry was seen at index %" PRIu64 " (the highest index is %" PRIu64 ")", b->index, b->last);
     return seen;
 }
 

@@ -75,7 +75,7 @@ static bool check_state(struct side *s, struct drd_error *e)
         return error_set(e, DRD_EXIT_CANNOT, "%s is not finished: wait for the recording to end, or run 'drd fsck --repair'",
                          s->view.path);
     if (strcmp(s->state, "complete") != 0)
-        cmd_warn("%s is incomplete: recording stopped before the cluster did", s->view.path);
+        cmd_warn("%s is incomplete: recording stopped while processes were still running", s->view.path);
     return true;
 }
 
@@ -158,7 +158,7 @@ static bool check_options(struct diff_options *o, struct drd_error *e)
     for (size_t i = 0; i < options.kinds.count; i++) {
         int kind = kind_of(options.kinds.item[i]);
         if (kind < 0)
-            return error_set(e, DRD_EXIT_USAGE, "no kind of event is called '%s' (docs/drd-diff.md lists them)",
+            return error_set(e, DRD_EXIT_USAGE, "unknown event kind '%s' (docs/drd-diff.md lists them)",
                              options.kinds.item[i]);
         wanted |= 1u << kind;
     }
@@ -167,7 +167,7 @@ static bool check_options(struct diff_options *o, struct drd_error *e)
         int kind = kind_of(options.ignored.item[i]);
         bool field = fields_of(options.ignored.item[i], &o->fields);
         if (kind < 0 && !field)
-            return error_set(e, DRD_EXIT_USAGE, "neither a kind nor a field is called '%s' (docs/drd-diff.md lists them)",
+            return error_set(e, DRD_EXIT_USAGE, "unknown event kind or field '%s' (docs/drd-diff.md lists them)",
                              options.ignored.item[i]);
         if (kind >= 0)
             o->ignored |= 1u << kind;
@@ -303,8 +303,8 @@ static int compare_logs(struct cmd_context *c, struct side side[2])
             return cmd_failed(c);
         }
         if (!side[i].run.node[column[i].node].raft) {
-            error_set(&c->error, DRD_EXIT_UNKNOWN, "no Raft at %s: DRD recognized no Raft message, file or mark",
-                      side[i].node);
+            error_set(&c->error, DRD_EXIT_UNKNOWN,
+                      "no Raft at %s: DRD recognized no Raft message, log file or instrumentation", side[i].node);
             return cmd_failed(c);
         }
     }
@@ -317,7 +317,7 @@ static int compare_logs(struct cmd_context *c, struct side side[2])
 static bool check_words(struct cmd_context *c, const struct side side[2])
 {
     if (!*side[0].node != !*side[1].node)
-        return error_set(&c->error, DRD_EXIT_USAGE, "name a node on both sides, RUN:n1 RUN:n2, or on none");
+        return error_set(&c->error, DRD_EXIT_USAGE, "name a node in both arguments (RUN:n1 RUN:n2) or in neither");
     if (*side[0].node && (c->json || options.stat))
         return error_set(&c->error, DRD_EXIT_USAGE, "--json and --stat are for two runs, not for the logs of two nodes");
     return true;
@@ -343,11 +343,11 @@ static bool check_count(struct cmd_context *c)
 {
     bool narrowed = options.stat || options.context >= 0 || options.nodes.count || options.kinds.count || options.ignored.count;
     if (options.with && narrowed)
-        return error_set(&c->error, DRD_EXIT_USAGE, "--with takes RUN or RUN:NODE and --json, no other option of diff");
+        return error_set(&c->error, DRD_EXIT_USAGE, "--with cannot be used with any option except --json");
     if (c->argc == (options.with ? 1 : 2))
         return true;
     return error_set(&c->error, DRD_EXIT_USAGE, options.with ? "--with BINARY takes one run, RUN or RUN:NODE" :
-                     "drd diff takes two runs, A B (drd diff --help)");
+                     "expected two runs, A B (see 'drd diff --help')");
 }
 
 static int run_with(struct cmd_context *c)

@@ -155,7 +155,7 @@ static void check_trap(struct finding *f)
 
 static void check_layout(struct finding *f)
 {
-    found(f, FINE, "DRD's own loader chooses them: they are the same in every run");
+    found(f, FINE, "chosen by DRD's loader, the same in every run");
 }
 
 static void check_tsc(struct finding *f)
@@ -174,7 +174,7 @@ static void check_spool(struct finding *f)
     struct statvfs v;
     char text[TEXT_MAX];
     if (access("/dev/shm", W_OK | X_OK) || statvfs("/dev/shm", &v)) {
-        found(f, POORER, "/dev/shm cannot be written: the spool goes to $TMPDIR, on a disk that nodes may share");
+        found(f, POORER, "/dev/shm is not writable: the recording buffer goes to $TMPDIR, which may slow the nodes' disk");
         return;
     }
     unsigned long long room = (unsigned long long)v.f_bavail * v.f_frsize;
@@ -212,11 +212,13 @@ static void check_loader(struct finding *f)
     char path[PATH_MAX], stamp[128];
     f->level = BROKEN;
     if (!installed_find("drd_loader", path)) {
-        snprintf(f->text, sizeof f->text, "drd_loader is not beside drd, nor in ../lib/*/drd: nothing can be recorded. %s", remedy);
+        snprintf(f->text, sizeof f->text,
+                 "drd_loader is not in drd's directory or in ../lib/*/drd, so nothing can be recorded. %s", remedy);
         return;
     }
     if (access(path, X_OK)) {
-        snprintf(f->text, sizeof f->text, "%.300s: %s: nothing can be recorded. chmod +x it", path, strerror(errno));
+        snprintf(f->text, sizeof f->text, "%.300s: %s: nothing can be recorded. Make it executable with chmod +x", path,
+                 strerror(errno));
         return;
     }
     read_stamp(path, stamp, sizeof stamp);
@@ -293,10 +295,10 @@ static const struct {
     enum call_disposition disposition;
     const char *word, *meaning;
 } dispositions[] = {
-    { CALL_RECORD, "recorded", "the kernel answers; in a replay the recording does" },
-    { CALL_AGAIN, "executed again", "in a replay as well: its effect inside the process is wanted" },
-    { CALL_EMULATE, "emulated", "DRD's shim does it in both: threads, processes, signal masks" },
-    { CALL_REFUSE, "refused", "answered ENOSYS, and programs fall back: its effects could not be recorded" },
+    { CALL_RECORD, "recorded", "executed when recording; a replay returns the recorded result" },
+    { CALL_AGAIN, "executed again", "executed in a replay too, because it changes the process" },
+    { CALL_EMULATE, "emulated", "handled by DRD when recording and replaying: threads, processes, signal masks" },
+    { CALL_REFUSE, "refused", "fails with ENOSYS, because its effects cannot be recorded; programs fall back" },
 };
 #define DISPOSITIONS (sizeof dispositions / sizeof *dispositions)
 

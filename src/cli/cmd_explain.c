@@ -150,7 +150,7 @@ static bool judged_prove(struct judged *j, struct drd_error *e)
     if (!p)
         return false;
     if (!p->stopped && !proof_keep(j->v.store, p))
-        cmd_warn("%s cannot be written: the results are not saved in it", j->v.path);
+        cmd_warn("%s is not writable, so the results are not saved in it", j->v.path);
     verdict_proof(&j->conclusion.verdict, p);
     return true;
 }

@@ -54,10 +54,10 @@ static bool seeds_read(struct search_options *o, struct drd_error *e)
     o->has_range = true;
     o->from = strtoull(seeds, &end, 10);
     if (end == seeds || strncmp(end, "..", 2) || !end[2])
-        return error_set(e, DRD_EXIT_USAGE, "--seeds %s: not FROM..TO", seeds);
+        return error_set(e, DRD_EXIT_USAGE, "--seeds %s: expected FROM..TO", seeds);
     o->to = strtoull(end + 2, &last, 10);
     if (*last || *seeds == '-' || end[2] == '-' || o->to < o->from || o->to > INT64_MAX)
-        return error_set(e, DRD_EXIT_USAGE, "--seeds %s: not FROM..TO", seeds);
+        return error_set(e, DRD_EXIT_USAGE, "--seeds %s: expected FROM..TO", seeds);
     return true;
 }
 
@@ -84,7 +84,7 @@ static bool until_read(struct search_options *o, struct drd_error *e)
 {
     bool class = until && (until[0] == 'T' || until[0] == 'L') && strlen(until) == 3 && strspn(until + 1, "0123456789") == 2;
     if (until && !class && strcmp(until, "failure") && strcmp(until, "violation"))
-        return error_set(e, DRD_EXIT_USAGE, "--until %.64s: not failure, violation or a bug class such as T07", until);
+        return error_set(e, DRD_EXIT_USAGE, "--until %.64s: expected failure, violation or a bug class such as T07", until);
     o->until = !until ? TRIAGE_HEALTHY : strcmp(until, "failure") ? TRIAGE_VIOLATION : TRIAGE_CHECK;
     if (class && until[0] == 'L')
         o->until = TRIAGE_HANG;
@@ -109,7 +109,7 @@ static bool model_look(struct search_options *o, struct drd_error *e)
 static bool options_read(struct search_options *o, struct drd_error *e)
 {
     if (!*o->setting.command)
-        return error_set(e, DRD_EXIT_USAGE, "no command to run; or --merge DIR");
+        return error_set(e, DRD_EXIT_USAGE, "no command to run: give one after --, or use --merge DIR");
     if (jobs < 0 || runs < 0 || first < 0)
         return error_set(e, DRD_EXIT_USAGE, "--%s expects a number of at least 1", jobs < 0 ? "jobs" : runs < 0 ? "runs" : "first");
     if (recovery < 0)
@@ -215,7 +215,7 @@ static void print_sum(const struct cmd_context *c, const struct search *s)
     printf("%s; %s of simulated time in %s, %zu cluster states", s->done ? ")" : "",
            text_duration(s->world, world, sizeof world), text_duration((uint64_t)(s->real * 1e9), length, sizeof length),
            s->seen_count);
-    printf(s->resumed ? ", %" PRIu64 " of the runs from before\n" : "\n", s->resumed);
+    printf(s->resumed ? ", %" PRIu64 " runs from the earlier search\n" : "\n", s->resumed);
     if (*s->note) {
         printf("Not judged: ");
         escape_terminal(s->note, stdout);

@@ -69,7 +69,8 @@ static int run_export(struct cmd_context *c)
     struct run_view v;
     const struct export_format *format = format_name ? export_find(format_name) : NULL;
     if (!format) {
-        error_set(&c->error, DRD_EXIT_USAGE, "which format? --format %s (see 'drd export --help')", rows[0].argument);
+        error_set(&c->error, DRD_EXIT_USAGE, "no format given; --format takes %s (see 'drd export --help')",
+                  rows[0].argument);
         return cmd_failed(c);
     }
     if (!run_view_open(&v, c->argc ? c->argv[0] : NULL, &c->error))

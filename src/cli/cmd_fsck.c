@@ -70,9 +70,9 @@ static bool repair(struct cmd_context *c, const char *path)
         fprintf(stderr, "drd: %s needed no repair\n", path);
         return true;
     }
-    fprintf(stderr, "drd: %s finished: %s events of %u processes, %s of stream recovered%s\n", path,
+    fprintf(stderr, "drd: repaired %s: %s events of %u processes, %s recovered%s\n", path,
             text_count(r.summary.events, events, sizeof events), r.summary.processes,
-            text_size(r.recovered, bytes, sizeof bytes), r.spool_found ? "" : "; its spool is gone");
+            text_size(r.recovered, bytes, sizeof bytes), r.spool_found ? "" : "; its recording buffer was lost");
     if (!r.summary.complete && *r.summary.incomplete)
         fprintf(stderr, "drd: it is incomplete: %s\n", r.summary.incomplete);
     return true;
@@ -111,7 +111,7 @@ static void print_verdict(const struct checked *k, const char *path, int finding
     char journal[PATH_MAX + 16];
     snprintf(journal, sizeof journal, "%s-journal", path);
     if (k->unfinished && findings && access(journal, F_OK))
-        printf("%s is not here: a run whose recorder was killed needs that file beside it\n", journal);
+        printf("%s is missing: a run whose recorder was killed needs this file in the same directory\n", journal);
 }
 
 static int run_fsck(struct cmd_context *c)

@@ -53,7 +53,7 @@ static bool unfinished_handle(const char *path, struct drd_error *e)
 
     struct repair_report report;
     cmd_warn("%s: its recorder was killed; %s", path,
-             has_spool ? "repairing it from its spool" : "merging what the file holds");
+             has_spool ? "recovering its buffered events" : "merging only the events that are in the file");
     return !has_spool || record_repair(path, &report, e);
 }
 

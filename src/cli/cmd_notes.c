@@ -29,7 +29,7 @@ static bool add(struct store *s, char *notes, struct drd_error *e)
     if (!more)
         return error_set(e, DRD_EXIT_USAGE, "--message has no text");
     if (used + more + 2 >= NOTES_MAX)
-        return error_set(e, DRD_EXIT_FATAL, "the notes of a run have at most %d bytes", NOTES_MAX - 1);
+        return error_set(e, DRD_EXIT_FATAL, "the notes are too long: the limit is %d bytes per run", NOTES_MAX - 1);
     snprintf(notes + used, NOTES_MAX - used, "%s%s", used ? "\n\n" : "", options.message);
     return store_fact_set(s, "notes", notes, e);
 }
@@ -62,7 +62,7 @@ static int run_notes(struct cmd_context *c)
 {
     char path[PATH_MAX];
     if (options.message && options.delete) {
-        error_set(&c->error, DRD_EXIT_USAGE, "--message adds and --delete deletes: not both");
+        error_set(&c->error, DRD_EXIT_USAGE, "--message cannot be used with --delete");
         return cmd_failed(c);
     }
     if (!refs_resolve(c->argc ? c->argv[0] : "@", path, &c->error))

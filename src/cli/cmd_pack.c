@@ -92,7 +92,8 @@ static bool check_run(struct store *run, struct drd_error *e)
         return error_set(e, DRD_EXIT_FATAL, "%s: it was made from data directories, so it needs no pack and cannot be redacted",
                          store_path(run));
     if (redact_is(run))
-        return error_set(e, DRD_EXIT_FATAL, "%s: it is redacted already, so it cannot be replayed and needs no pack", store_path(run));
+        return error_set(e, DRD_EXIT_FATAL, "%s: it is already redacted, so it cannot be replayed and needs no pack",
+                         store_path(run));
     return !store_is_unfinished(run) || error_set(e, DRD_EXIT_FATAL, "%s: unfinished: its recorder was killed; `drd fsck --repair` "
                                                    "finishes the run", store_path(run));
 }

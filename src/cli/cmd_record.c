@@ -64,7 +64,7 @@ static bool join_only(char *out, size_t size, struct drd_error *e)
     for (size_t i = 0; i < only.count; i++) {
         size_t length = strlen(only.item[i]);
         if (used + length + 2 > size)
-            return error_set(e, DRD_EXIT_USAGE, "--only: the names are longer than %zu characters together", size - 2);
+            return error_set(e, DRD_EXIT_USAGE, "--only: the names are longer than %zu characters in total", size - 2);
         used += (size_t)snprintf(out + used, size - used, "%s%s", used ? "\n" : "", only.item[i]);
     }
     return true;
@@ -207,8 +207,8 @@ static int run_once(struct cmd_context *c)
         o.holds = record_chaos_holds(seed_choose());
     ok = ok && recorder_run(&o, &result, &c->error);
     if (ok && chaos)
-        fprintf(stderr, "drd: the run had %s holds; repeat them with --chaos --seed %llu\n", schedule_kind_name(o.holds.kind),
-                (unsigned long long)o.holds.seed);
+        fprintf(stderr, "drd: threads were delayed (%s holds); repeat the same delays with --chaos --seed %llu\n",
+                schedule_kind_name(o.holds.kind), (unsigned long long)o.holds.seed);
     if (!ok && c->error.exit_code != DRD_EXIT_USAGE && (int)c->error.exit_code != 127 && (int)c->error.exit_code != 126)
         run_unrecorded(c, &o, result.cannot_write);
     if (ok && result.kept && !output && !strcmp(keep, "failure") && result.exit_code == 0)

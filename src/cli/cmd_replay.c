@@ -155,7 +155,7 @@ static bool debug(struct job *job, struct drd_error *e)
 static bool prepare(struct job *job, const char *path, const char *event, struct drd_error *e)
 {
     if (option.jobs < 0 || option.jobs > 1024 || option.timeout < 0 || option.timeout > 86400)
-        return error_set(e, DRD_EXIT_USAGE, "--jobs takes 1 to 1024, --timeout 1 to 86400");
+        return error_set(e, DRD_EXIT_USAGE, "--jobs must be from 1 to 1024, and --timeout from 1 to 86400");
     job->store = store_open(path, STORE_READ, e);
     if (!job->store || !store_processes(job->store, &job->process, &job->count, e) || !choose(job, event, e))
         return false;
@@ -167,8 +167,9 @@ static bool prepare(struct job *job, const char *path, const char *event, struct
     if (!job->total && !machine_runs(job->store, e))
         return error_wrap(e, "%s", path);
     if (!job->total)
-        return error_set(e, DRD_EXIT_NOTHING, "%s: no event of a process to replay; if its recorder was killed: drd fsck --repair %s",
-                         path, text_shell_word(path, word, sizeof word));
+        return error_set(e, DRD_EXIT_NOTHING,
+                         "%s: no events to replay; if its recorder was killed, run drd fsck --repair %s", path,
+                         text_shell_word(path, word, sizeof word));
     job->replay.wanted = job->wanted;
     job->replay.echo = option.echo;
     job->replay.force = option.force;

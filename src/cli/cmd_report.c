@@ -107,7 +107,7 @@ static void say_written(const struct report *r, const char *path)
     struct stat st;
     uint64_t shown = 0, all = 0;
     for (size_t i = 0; i < r->runs; i++) {
-        if (!r->run[i].scene.lanes)
+        if (!r->run[i].scene.lanes || r->run[i].verdict->autopsy)
             continue;
         shown += r->run[i].scene.drawn;
         all += r->run[i].scene.seen > r->run[i].scene.drawn ? r->run[i].scene.seen : r->run[i].scene.drawn;

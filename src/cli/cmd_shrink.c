@@ -47,15 +47,16 @@ static void tell_stage(void *context, const struct shrink_stage *s)
     progress_finish(&t->bar);
     if (t->json)
         return;
-    printf("%-10s %7zu -> %zu%s, %s -> %s events, %" PRIu64 " tries\n", s->name, s->before, s->after, unit,
-           text_count(s->events_before, before, sizeof before), text_count(s->events_after, after, sizeof after), s->tries);
+    printf("%-10s %7zu -> %zu%s, %s -> %s events, %" PRIu64 " run%s\n", s->name, s->before, s->after, unit,
+           text_count(s->events_before, before, sizeof before), text_count(s->events_after, after, sizeof after), s->tries,
+           s->tries == 1 ? "" : "s");
     fflush(stdout);
 }
 
 static void tell_trial(void *context, uint64_t tries, size_t steps)
 {
     struct telling *t = context;
-    snprintf(t->words, sizeof t->words, "shrinking: %" PRIu64 " tries, %zu steps are left", tries, steps);
+    snprintf(t->words, sizeof t->words, "shrinking: %" PRIu64 " runs, %zu steps left", tries, steps);
     t->bar.what = t->words;
     progress_step(&t->bar, tries, tries + 2 * steps + 1);
 }
@@ -64,7 +65,7 @@ static void tell_parting(void *context, const char *where)
 {
     struct telling *t = context;
     progress_finish(&t->bar);
-    cmd_warn("the run diverges here (another build? other files?), though it fails the same way; first difference %s", where);
+    cmd_warn("the rerun fails in the same way, but a program or file may have changed; first difference %s", where);
 }
 
 static void print_end(const struct shrink_origin *from, const struct shrink_result *r, const char *path)
@@ -72,10 +73,11 @@ static void print_end(const struct shrink_origin *from, const struct shrink_resu
     char before[TEXT_MAX], after[TEXT_MAX], id[REFS_ID + 1], *text = plan_text(&r->plan);
     const struct shrink_size *b = &r->before, *a = &r->after;
     printf("\n%s  %s\n", from->result.fingerprint, from->result.title);
-    printf("%s -> %s events, %" PRIu64 " -> %" PRIu64 " faults, %" PRIu64 " -> %" PRIu64 " messages of Raft before it, %" PRIu64
-           " runs in %.1f s%s\n\n",
-           text_count(b->events, before, sizeof before), text_count(a->events, after, sizeof after), b->faults, a->faults,
-           b->messages, a->messages, r->tries, r->seconds, r->stopped ? "; stopped early, it may shrink further" : "");
+    printf("%s -> %s events, %" PRIu64 " -> %" PRIu64 " faults, %" PRIu64 " -> %" PRIu64
+           " Raft messages before the failure, %" PRIu64 " runs in %.1f s%s\n\n",
+           text_count(b->events, before, sizeof before), text_count(a->events, after, sizeof after), b->faults,
+           a->faults, b->messages, a->messages, r->tries, r->seconds,
+           r->stopped ? "; stopped early, it may shrink further" : "");
     for (char *rest = text, *line; rest && (line = strsep(&rest, "\n")) && *line;) {
         escape_terminal(line, stdout);
         putchar('\n');
@@ -149,7 +151,7 @@ static bool scratch_make(const char *path, char scratch[PATH_MAX], struct drd_er
     snprintf(relative, PATH_MAX, "%.4000s-XXXXXX", path);
     if (mkdtemp(relative) && realpath(relative, scratch)) /* the runs are made in the directory of the first one */
         return true;
-    return *scratch = 0, error_set_errno(e, DRD_EXIT_CANNOT, "cannot make %s", relative);
+    return *scratch = 0, error_set_errno(e, DRD_EXIT_CANNOT, "cannot create %s", relative);
 }
 
 static bool shrink_in(struct cmd_context *c, const struct shrink_origin *from, const char *path, const char *scratch)

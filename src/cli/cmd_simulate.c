@@ -99,7 +99,7 @@ static void print_end(const struct recorder_options *o, const struct recorder_re
 static bool arguments_fit(struct cmd_context *c)
 {
     if (!follow_run && !c->argc)
-        return error_set(&c->error, DRD_EXIT_USAGE, "no command to run; or --follow RUN");
+        return error_set(&c->error, DRD_EXIT_USAGE, "no command to run: give one after --, or use --follow RUN");
     if (follow_run && c->argc)
         return error_set(&c->error, DRD_EXIT_USAGE, "--follow resumes the recorded command: it takes no command");
     if (follow_event && !follow_run)

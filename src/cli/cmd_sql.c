@@ -50,7 +50,8 @@ static bool is_blank(const char *text)
 
 static bool refused(struct drd_error *e)
 {
-    return error_set(e, DRD_EXIT_USAGE, "only reads; to make changes, copy the run and open the copy with sqlite3");
+    return error_set(e, DRD_EXIT_USAGE,
+                     "the run is read-only; to make changes, copy the run and open the copy with sqlite3");
 }
 
 /* SQLite's words, and where they do not help, ours. */
@@ -60,7 +61,7 @@ static bool query_error(sqlite3 *db, struct drd_error *e)
     if (sqlite3_errcode(db) == SQLITE_AUTH)
         return refused(e);
     if (!strncmp(said, "no such table", 13) || !strncmp(said, "no such column", 14))
-        return error_set(e, DRD_EXIT_USAGE, "%s; 'drd sql' alone lists them", said);
+        return error_set(e, DRD_EXIT_USAGE, "%s; run 'drd sql' without a query to list them", said);
     return error_set(e, DRD_EXIT_USAGE, "%s", said);
 }
 
@@ -88,7 +89,7 @@ static int run(struct cmd_context *c)
     bool has_run = c->argc == 2 || (c->argc == 1 && !is_query(c->argv[0]));
     const char *query = c->argc == 2 ? c->argv[1] : c->argc == 1 && !has_run ? c->argv[0] : NULL;
     if (csv && c->json) {
-        error_set(&c->error, DRD_EXIT_USAGE, "--json and --csv exclude each other");
+        error_set(&c->error, DRD_EXIT_USAGE, "--csv cannot be used with --json");
         return cmd_failed(c);
     }
     char *input = query ? NULL : input_read(&c->error);

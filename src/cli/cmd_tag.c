@@ -43,7 +43,7 @@ static void list_json(struct json_writer *j, const struct tags_entry *t, const c
 static void list_line(const struct tags_entry *t, const char *name, const char *started, const char *command)
 {
     if (access(t->path, F_OK))
-        printf("%-20s its run is gone: %s\n", t->name, t->path);
+        printf("%-20s its run no longer exists: %s\n", t->name, t->path);
     else
         printf("%-20s %-8s %-26s %s\n", t->name, name, started, command);
 }

@@ -34,7 +34,7 @@ static struct store *open_pack(const char *path, size_t *files, struct drd_error
     if (ok)
         pack_files_free(list, *files);
     if (ok && !*files && !store_fact(s, "redacted", redacted, sizeof redacted))
-        ok = error_set(e, DRD_EXIT_FATAL, "%s: not a pack: drd pack makes one of a run", path);
+        ok = error_set(e, DRD_EXIT_FATAL, "%s: not a pack; create one with drd pack", path);
     if (ok)
         return s;
     store_close(s);

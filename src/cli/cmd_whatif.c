@@ -256,7 +256,7 @@ static bool changes_read(struct whatif *w, struct drd_error *e)
     if (from_event && (!event_find(w->view.store, from_event, &process, &event, e) || !from_set(w, process, event, e)))
         return false;
     return w->process || !*w->origin.recording ||
-           error_set(e, DRD_EXIT_USAGE, "from which event on? A recorded run needs a change, or --from EVENT");
+           error_set(e, DRD_EXIT_USAGE, "a recorded run needs a change or --from EVENT, to say where the simulation starts");
 }
 
 /* ---- running ---- */
@@ -349,8 +349,9 @@ static void tally_print(const char *name, const struct tally *t)
         printf("; %u could not be checked: %s", t->broken, t->why);
     printf("; %s\n", t->title);
     if (t->missed)
-        printf("           in %u of them a change could not be made: no such event there, or it cannot be changed in "
-               "this way\n", t->missed);
+        printf("           in %u of them the change was not applied: the event did not occur, or cannot be changed in "
+               "this way\n",
+               t->missed);
 }
 
 static void tally_json(struct json_writer *j, const char *key, const struct tally *t)

@@ -111,10 +111,11 @@ static bool choose(struct with *w, struct drd_error *e)
     if (choose_by_name(w, w->base) || (other && choose_by_name(w, other)))
         return true;
     if (*w->node)
-        return error_set(e, DRD_EXIT_CANNOT, "%s ran more than one program, and none called %s: give the new build "
+        return error_set(e, DRD_EXIT_CANNOT, "%s ran more than one program, and none is named %s: give the new build "
                          "the name of the program that it replaces", w->node, w->base);
-    return error_set(e, DRD_EXIT_CANNOT, "the nodes of this run ran more than one program, and none called %s: name a node,"
-                     " RUN:NODE", w->base);
+    return error_set(
+        e, DRD_EXIT_CANNOT,
+        "the nodes of this run ran more than one program, and none is named %s: choose a node with RUN:NODE", w->base);
 }
 
 static bool check_binary(struct with *w, const char *binary, struct drd_error *e)
@@ -316,7 +317,7 @@ static void print_source(const struct departure *d)
     if (d->frames)
         putchar('\n');
     else if (*d->note)
-        printf("SOURCE not known: %s\n", d->note);
+        printf("SOURCE unknown: %s\n", d->note);
 }
 
 static void print_departure(const struct with *w, const char *run)

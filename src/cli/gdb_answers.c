@@ -107,7 +107,9 @@ static bool sequence_parse(const struct ask *q, const char *text, uint64_t *sequ
         return false;
     char first[128], last[128];
     return process == own->number ||
-           error_set(e, DRD_EXIT_USAGE, "%s belongs to another process; this process has %s to %s. drd replay %s@%s --gdb goes there",
+           error_set(e, DRD_EXIT_USAGE,
+                     "%s belongs to another process; this process has the events %s to %s. To debug it, run drd replay "
+                     "%s@%s --gdb",
                      name, name_of(q, 0, first), name_of(q, own->events - 1, last), store_path(q->a->store), name);
 }
 
@@ -156,7 +158,7 @@ static bool answer_event(struct ask *q, struct drd_error *e)
     if (!print_event(q, sequence, false, e) || !facts_print(q, sequence, e))
         return false;
     if (!*q->argument && !at_event(q) && events_done(q) < q->a->own->events)
-        fprintf(q->out, "  it has happened; the next is %s\n", name_of(q, events_done(q), name));
+        fprintf(q->out, "  this event is complete; the next event is %s\n", name_of(q, events_done(q), name));
     return true;
 }
 
@@ -168,8 +170,10 @@ static bool answer_message(struct ask *q, struct drd_error *e)
     if ((*q->argument && !sequence_parse(q, q->argument, &sequence, e)) || !gdb_find_facts(&f, e))
         return false;
     if (!fact_index_print(q->a->facts, sequence, true, q->out))
-        return error_set(e, DRD_EXIT_NOTHING, "%s is not a message of a protocol that DRD knows; drd-next message "
-                         "goes to the next", name_of(q, sequence, name));
+        return error_set(
+            e, DRD_EXIT_NOTHING,
+            "%s is not a message of a protocol that DRD knows; 'drd-next message' goes to the next message",
+            name_of(q, sequence, name));
     return print_event(q, sequence, true, e);
 }
 
@@ -344,7 +348,9 @@ static void chain_print(const struct ask *q, const struct verdict *v, FILE *out)
         fprintf(out, "%c %-2zu  %-12s %s\n", step->at.process == q->a->own->number ? '*' : ' ', i + 1, event,
                 sentence_text(&step->says, text, sizeof text));
     }
-    fprintf(out, v->cause.steps ? "* events of %s, for drd-goto\n" : "drd explain finds no violation in this run\n",
+    fprintf(out,
+            v->cause.steps ? "* an event of %s, which drd-goto accepts\n"
+                           : "drd explain finds no violation in this run\n",
             q->a->own->node);
 }
 
@@ -427,7 +433,8 @@ void gdb_answers_give(void *context, struct debugger *d, const char *request, FI
     q.argument = request[length] ? request + length + 1 : "";
     jw_init(&q.json, out);
     jw_object(&q.json);
-    bool good = which < count ? answer(&q, which, &error) : error_set(&error, DRD_EXIT_USAGE, "not a question: %s", request);
+    bool good =
+        which < count ? answer(&q, which, &error) : error_set(&error, DRD_EXIT_USAGE, "unknown request: %s", request);
     if (!good)
         jw_put_string(&q.json, "error", error.message);
     jw_end(&q.json);

@@ -76,7 +76,7 @@ int gdb_find_event(const struct gdb_find *f, uint64_t from, bool back, uint64_t 
         return back ? scan_back(f, from, found, e) : scan(f, from, UINT64_MAX, false, found, e);
     if (fact_kind_exists(*f->facts, f->kind))
         return fact_index_find(*f->facts, f->kind, from, back, found);
-    error_set(e, DRD_EXIT_USAGE, "no kind of event is called '%s': expected message, send, receive, timer, draw, "
+    error_set(e, DRD_EXIT_USAGE, "unknown event kind '%s': expected message, send, receive, timer, draw, "
               "write, sync, mark, fault, term, vote, role, append, truncate, commit, apply, types of Raft messages "
               "such as AppendEntries, or a kind of drd log", f->kind);
     return -1;

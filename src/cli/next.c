@@ -22,7 +22,7 @@ void aside_print(const struct recorder_result *result, const char *path)
         return;
     fputs("drd: ", stderr);
     text_plain(path, stderr);
-    fputs(" held another run; that one is now ", stderr);
+    fputs(" already held a run, which was renamed to ", stderr);
     fprintf(stderr, "%.*s", slash ? (int)(slash + 1 - path) : 0, path);
     text_plain(name + 1, stderr);
     putc('\n', stderr);

@@ -225,7 +225,8 @@ static void repeat_print(const struct state *s)
     if (!has_holds(series, &s->failed))
         return;
     const uint64_t seed = series->seed + s->failed.number;
-    fprintf(stderr, "drd: run %" PRIu64 " had %s holds; repeat them with --chaos --seed %" PRIu64 "\n",
+    fprintf(stderr,
+            "drd: run %" PRIu64 " delayed threads (%s holds); repeat the same delays with --chaos --seed %" PRIu64 "\n",
             s->failed.number + 1, schedule_kind_name(schedule_kind_of(seed)), seed);
 }
 
@@ -239,7 +240,9 @@ static void result_print(const struct state *s)
         return;
     }
     if (s->status == DRD_EXIT_TIMEOUT && s->failed.timeout && !series->recorder.timeout)
-        fprintf(stderr, "drd: run %" PRIu64 " was stopped after %" PRIu64 " s as hanging; --timeout sets this limit\n",
+        fprintf(stderr,
+                "drd: run %" PRIu64 " was stopped after %" PRIu64
+                " s and counts as a hang; --timeout sets this limit\n",
                 s->failed.number + 1, s->failed.timeout / 1000);
     repeat_print(s);
     fprintf(stderr, "drd: failed in %" PRIu64 " of %" PRIu64 " run%s; ", s->failures, s->done, plural);
@@ -265,7 +268,8 @@ int record_series_run(const struct record_series *series, struct drd_error *e)
     struct state *s = xcalloc(1, sizeof *s);
     s->series = series;
     snprintf(s->scratch, sizeof s->scratch, "%.4000s-XXXXXX", kept); /* beside it, for rename(2) */
-    bool ok = mkdtemp(s->scratch) || error_set_errno(e, DRD_EXIT_FATAL, "cannot write beside %s", kept);
+    bool ok =
+        mkdtemp(s->scratch) || error_set_errno(e, DRD_EXIT_FATAL, "cannot create a file in the directory of %s", kept);
     s->workers = ok ? workers_create(series->jobs, sizeof(struct outcome), e) : NULL;
     ok = s->workers && jobs_run(s, stop, e);
     progress_finish(&s->bar);

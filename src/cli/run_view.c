@@ -103,9 +103,9 @@ uint64_t run_view_finish(const char *path)
     pid_t pid = fork();
     if (pid <= 0) {
         if (!run_view_open(&v, path, &e) || !run_view_index(&v, &e))
-            cmd_warn("no index was made: %s", e.message);
+            cmd_warn("cannot build the run's SQL tables: %s", e.message);
         else if (can_keep_rows(&v) && !pin_failure(&v, &e))
-            cmd_warn("the failure may read differently on other machines: %s", e.message);
+            cmd_warn("cannot store the test's source lines, so the fingerprint may differ on other machines: %s", e.message);
         run_view_close(&v);
     }
     if (pid == 0)
@@ -113,9 +113,9 @@ uint64_t run_view_finish(const char *path)
     while (pid > 0 && waitpid(pid, &status, 0) < 0 && errno == EINTR)
         ;
     if (WIFSIGNALED(status))
-        cmd_warn("no index was made: drd crashed with signal %d: please report this bug", WTERMSIG(status));
+        cmd_warn("cannot build the run's SQL tables: drd crashed with signal %d: please report this bug", WTERMSIG(status));
     else if (status) /* util/alloc.h has said why */
-        cmd_warn("no index was made");
+        cmd_warn("cannot build the run's SQL tables");
     return stat(path, &st) ? 0 : (uint64_t)st.st_size;
 }
 

@@ -113,7 +113,7 @@ static bool name_types(sqlite3 *db, const uint64_t count[TYPES_MAX], struct tall
         const char *text = (const char *)sqlite3_column_text(statement, 1);
         if (id < 0 || id >= TYPES_MAX || !count[id])
             continue;
-        type_add(type, types, text && *text ? text : "not recognised", count[id]);
+        type_add(type, types, text && *text ? text : "not recognized", count[id]);
     }
     sqlite3_finalize(statement);
     return step == SQLITE_DONE;

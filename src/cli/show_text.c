@@ -116,8 +116,8 @@ static void print_completeness(const struct run_view *v, bool color)
             continue;
         shown++;
         event_name(p, p->event_base + p->events, name, sizeof name);
-        printf("      %s (process %" PRIu32 ") is known up to %s: %s\n", p->node, p->number, name,
-               p->incomplete_reason ? p->incomplete_reason : "the stream ends there");
+        printf("      %s (process %" PRIu32 ") is recorded only up to %s: %s\n", p->node, p->number, name,
+               p->incomplete_reason ? p->incomplete_reason : "its recording ends there");
     }
     if (!shown)
         puts("      none");

@@ -129,7 +129,7 @@ void go_symbols_find(struct debugger *d)
     binary_close(recorded);
 
     if (d->lacks_go_symbols && is_test)
-        debugger_notice(d, "no variables: the test has no debug information, and its unchanged source is not here; "
+        debugger_notice(d, "no variables: the test has no debug information, and its source is missing or has changed; "
                            "build it with `go test -c` and record that");
     else if (d->lacks_go_symbols)
         debugger_notice(d, "no variables: the program has no debug information; record a build without -ldflags=-w");

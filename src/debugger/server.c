@@ -224,8 +224,8 @@ static void warn_of_stop(struct server *s, const struct tracer_stop *stop)
     event_name(s->d->process, stop->inexact_event ?: stop->event, event, sizeof event);
     if (stop->inexact_event) {
         snprintf(text, sizeof text,
-                 "going back is not exact before %s, where the thread computed for long or was changed: "
-                 "values may differ, and hits may be missed",
+                 "reverse execution is approximate before %s, where the thread ran long without a system call or was "
+                 "modified: values may differ, and breakpoints may be missed",
                  event);
         warn(s, text);
     } else if (stop->reason == TRACER_DIVERGED && s->d->options.client != DEBUGGER_GDB) {

@@ -780,7 +780,7 @@ enum diff_problem diff_check(const struct diff_run *a, const struct diff_run *b,
         }
     }
     snprintf(words, size, in_a && in_b ? "they have no node name in common"
-                                       : "no Raft in %s: DRD recognized no Raft message, file or mark",
+                                       : "no Raft in %s: DRD recognized no Raft message, log file or instrumentation",
              in_a ? "the second run" : in_b ? "the first run" : "both runs");
     return !in_a || !in_b ? DIFF_NO_RAFT : common ? DIFF_COMPARABLE : DIFF_NO_COMMON_NODE;
 }

@@ -341,7 +341,7 @@ static void why(struct diff *d, struct diff_first *first, int side)
         if (!first->event[0] || !first->event[1])
             break;
         snprintf(first->why, sizeof first->why,
-                 "the earlier entries are equal, so the state machine had another input or its state already differed");
+                 "the earlier entries are equal, so the state machine had a different input or its state already differed");
         return;
     case DIFF_WRITE_FAILED:
         snprintf(first->why, sizeof first->why, "the write failed in only one run");

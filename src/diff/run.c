@@ -275,7 +275,7 @@ bool diff_run_read(struct diff_run *r, struct store *s, const struct store_proce
                    struct drd_error *e)
 {
     if (!diff_run_init(r, process, processes))
-        return error_set(e, DRD_EXIT_FATAL, "%s: damaged: no run has such numbers of processes, or so many nodes",
+        return error_set(e, DRD_EXIT_FATAL, "%s: damaged: invalid process numbers, or too many nodes",
                          store_path(s));
     if (!protocol_walk(s, store_fact(s, PROBED_FACT, NULL, 0) ? feed_probed : feed, r, e)) {
         diff_run_fini(r);

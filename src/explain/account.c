@@ -308,30 +308,6 @@ static void tell_disk(struct account *a, const struct conclusion_run *run)
     }
 }
 
-static void tell_failure(struct account *a, const struct conclusion *c, const struct conclusion_run *run)
-{
-    char end[160];
-    struct account_line *l = account_add_line(a, "FAILED", a->event);
-    account_title(a, l->text, sizeof l->text);
-    describe_end(&a->failure->command, a->failure->duration, end, sizeof end);
-    if (a->item && !a->is_stuck) {
-        l = account_add_line(a, "", "");
-        snprintf(l->text, sizeof l->text, "`%s` %s", a->command, end);
-    }
-    int status = 0;
-    const struct store_process *node = find_failed_node(a, c, run, &status);
-    if (node)
-        tell_end(a, c, run, node, status);
-    tell_others(a, run);
-    tell_disk(a, run);
-
-    if (!node)
-        node = store_process_find(run->process, run->processes, a->failure->command.process);
-    const struct incident *node_end = node ? incidents_end_of(a->incidents, node) : NULL;
-    if (!c->verdict.finding)
-        account_add_files(a, run, node_end);
-}
-
 static void tell_source(struct account *a)
 {
     struct account_line *l = a->frames || (a->item && a->item->line) ? account_add_line(a, "SOURCE", "") : NULL;
@@ -353,6 +329,31 @@ static void tell_source(struct account *a)
     }
 }
 
+static void tell_failure(struct account *a, const struct conclusion *c, const struct conclusion_run *run)
+{
+    char end[160];
+    struct account_line *l = account_add_line(a, "FAILED", a->event);
+    account_title(a, l->text, sizeof l->text);
+    describe_end(&a->failure->command, a->failure->duration, end, sizeof end);
+    if (a->item && !a->is_stuck) {
+        l = account_add_line(a, "", "");
+        snprintf(l->text, sizeof l->text, "`%s` %s", a->command, end);
+    }
+    int status = 0;
+    const struct store_process *node = find_failed_node(a, c, run, &status);
+    if (node)
+        tell_end(a, c, run, node, status);
+    tell_others(a, run);
+    tell_disk(a, run);
+    tell_source(a);
+
+    if (!node)
+        node = store_process_find(run->process, run->processes, a->failure->command.process);
+    const struct incident *node_end = node ? incidents_end_of(a->incidents, node) : NULL;
+    if (!c->verdict.finding || !c->verdict.cause.rule_break)
+        account_add_files(a, run, node_end);
+}
+
 static void tell_answers(struct account *a)
 {
     for (size_t i = 0; i < a->answers; i++) {
@@ -366,14 +367,15 @@ static void tell_answers(struct account *a)
                                        answer->state, answer->state[0] ? "," : "");
         char *rest = l->text + used;
         const size_t room = sizeof l->text - used;
-        const char *request = answer->request[0] ? answer->request : "a message";
+        const char *request = answer->request[0] ? answer->request : "a request";
+        const char *when = i ? "before" : "before the failure";
         if (answer->is_answered)
-            snprintf(rest, room, " had answered %s%s%s, %s before", answer->request, answer->request[0] ? " with " : "",
-                     answer->answer, before);
+            snprintf(rest, room, " had answered %s%swith %s, %s %s", answer->request, answer->request[0] ? " " : "",
+                     answer->answer, before, when);
         else if (answer->is_refused)
-            snprintf(rest, room, " had refused the connection %s before", before);
+            snprintf(rest, room, " had refused the connection %s %s", before, when);
         else
-            snprintf(rest, room, " had not answered %s, sent %s before", request, before);
+            snprintf(rest, room, " had not answered %s, sent %s %s", request, before, when);
     }
 }
 
@@ -431,7 +433,7 @@ static void make_last_row(struct account *a, const struct conclusion *c, const s
         text_copy(a->event, a->end.event, sizeof a->end.event);
     } else {
         if (a->is_stuck)
-            snprintf(how, sizeof how, "cannot go on");
+            snprintf(how, sizeof how, "cannot continue");
         else if (end->end == FAILURE_END_TIMEOUT)
             snprintf(how, sizeof how, "times out");
         else
@@ -514,13 +516,13 @@ struct account *account_make(struct conclusion *c, const struct conclusion_run *
         return a;
     a->incidents = conclusion_incidents(c, run);
     choose_reason(a, run);
+    a->is_by_shell = is_by_shell(run, a->item ? a->item->process : end->process);
     make_last_row(a, c, run);
     if (wanted & CONCLUSION_SOURCE)
         add_fault(a, c, run);
     if (a->item && wanted & CONCLUSION_SOURCE)
         add_source(a, run);
     compare(a, c, run, wanted);
-    tell_source(a);
     holds_tell(a, c, run);
     tell_answers(a);
     tell_passing(a);

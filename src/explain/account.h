@@ -50,6 +50,7 @@ struct account_line {
 struct account {
     bool failed;                       /* else there is nothing to tell */
     bool is_stuck;                     /* the simulator ended the command, because it could not go on */
+    bool is_by_shell;                  /* a shell script reported the failure */
     const struct failure *failure;     /* of the conclusion */
     const struct failure_item *item;   /* the words to tell first; NULL: there are none */
     struct failure_item reason;        /* `item` points here if a server gave a better reason than its last line */

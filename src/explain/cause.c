@@ -244,7 +244,7 @@ static void judge(struct cause *c, const struct raft_model *m, const struct raft
     c->certainty = CERTAINTY_KNOWN;
     if (b->other) {
         struct sentence other = {0};
-        sentence_say(&other, "{} fits too: {}", say_text(raft_classes[b->other].id), say_text(b->other_why));
+        sentence_say(&other, "{} is also possible: {}", say_text(raft_classes[b->other].id), say_text(b->other_why));
         doubt_add(c, &other);
     }
 
@@ -253,7 +253,8 @@ static void judge(struct cause *c, const struct raft_model *m, const struct raft
     else if (f && b->other != RAFT_T24 && link_of(m, f, b) != LINK_TRACED)
         sentence_say(&why, "this broken rule came before the violation, but no link between them was observed");
     else if (f && !f->seen)
-        sentence_say(&why, "one side of the violation is inferred, not seen: marks of the commit index would show it");
+        sentence_say(
+            &why, "one side of the violation is inferred, not seen; instrumenting the commit index would confirm it");
     if (!sentence_is_empty(&why))
         doubt_add(c, &why);
 }

@@ -219,7 +219,7 @@ static void say_cut(const struct raft_model *m, const struct raft_incident *last
                  !is_joined(heal, heals, name, i->peer))
             peers = peer_add(peer, peers, i->peer);
     }
-    sentence_say(out, peers ? "is cut off from " : "is cut off from its peers");
+    sentence_say(out, peers ? "is partitioned from " : "is partitioned from its peers");
     sentence_list(out, peer, peers);
 }
 

@@ -1,6 +1,5 @@
 /* What a verdict rests on: the clusters, what was compared, and what the recording does not show. */
 #include <inttypes.h>
-#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -76,20 +75,22 @@ void verdict_evidence(struct verdict *v, const struct evidence *evidence)
         return;
 
     if (!evidence->applies)
-        verdict_gap_add(v, false, "what the nodes applied, so their state machines were not compared (docs/marks.md)");
+        verdict_gap_add(v, false,
+                        "no applied entries were seen, so the state machines were not compared (docs/marks.md)");
     else if (!evidence->states)
-        verdict_gap_add(v, false, "the state after each apply, so only the order of applies was checked");
+        verdict_gap_add(v, false, "the state after each apply was not seen, so only the order of applies was checked");
     if (!evidence->responses)
-        verdict_gap_add(v, false, "what clients were told, so lost writes and stale reads were not checked");
+        verdict_gap_add(v, false, "no responses to clients were seen, so lost writes and stale reads were not checked");
     else if (!v->history.operations)
-        verdict_gap_add(v, false, "the keys and values of clients, so lost writes and stale reads were not checked");
+        verdict_gap_add(v, false,
+                        "the clients' keys and values were not seen, so lost writes and stale reads were not checked");
     if (v->history.unknown_keys)
         verdict_gap_add(v, false,
-                        "whether the history of %" PRIu64 " of %" PRIu64 " keys is linearizable: "
+                        "linearizability is unknown for %" PRIu64 " of %" PRIu64 " keys: "
                         "writes are missing from the recording, or the search reached its limit",
                         v->history.unknown_keys, v->history.keys);
     if (!evidence->writes)
-        verdict_gap_add(v, false, "what the nodes wrote to disk, so durability was not checked");
+        verdict_gap_add(v, false, "no writes of Raft state to disk were seen, so durability was not checked");
 }
 
 /* ---- Text ---- */
@@ -150,7 +151,8 @@ static void print_compared(const struct verdict *v, FILE *out)
     char compared[TEXT_MAX];
     fputs("Compared: leaders, votes and logs; ", out);
     print_count(v->model->committed, "commit", out);
-    fprintf(out, " (%s against another node's)", text_count(v->model->compared, compared, sizeof compared));
+    if (v->model->compared)
+        fprintf(out, " (%s against another node's)", text_count(v->model->compared, compared, sizeof compared));
     print_part(v->evidence.applies, "applied position", v->evidence.states ? " with state digests" : "", out);
     if (v->history.operations)
         print_part(v->history.operations, "client operation", " for linearizability", out);
@@ -170,13 +172,16 @@ void verdict_checked_print(const struct verdict *v, const struct verdict_style *
             print_cluster(v, order[0], out);
         else
             print_count(count, "separate cluster", out);
-        fputs(", ", out);
-        print_count(v->model->messages, "Raft message", out);
+        if (v->model->messages) {
+            fputs(", ", out);
+            print_count(v->model->messages, "Raft message", out);
+        }
         fputc('\n', out);
     }
     if (count > 1)
         print_clusters(v, order, count, style, out);
-    if (count && !v->finding) {
+    const bool has_compared = v->model->messages || v->model->committed || v->evidence.writes;
+    if (count && !v->finding && has_compared) {
         verdict_label("", style, out);
         print_compared(v, out);
     }

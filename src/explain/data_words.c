@@ -70,7 +70,7 @@ static void version_print(const char *node, const struct key_version *version, F
 
 void data_headline_databases(const struct verdict *v, const struct raft_finding *f, FILE *out)
 {
-    fputs(f->is_from_start ? "databases differ from the start of the recording: " : "databases differ: ", out);
+    fputs(f->is_from_start ? "databases differ, and already did when recording began: " : "databases differ: ", out);
     for (size_t i = 0; i < 2; i++) {
         const struct raft_side *side = &f->side[i];
         fprintf(out, "%s%s has ", i ? ", " : "", side_node(v, f, i));

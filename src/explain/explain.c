@@ -141,11 +141,11 @@ static void gap_run(struct verdict *v, const char *state)
     if (v->model->nodes == 0 && v->model->shared.nobodys)
         verdict_gap_add(v, true, "no Raft in this run that can be attributed to a node");
     else if (v->model->nodes == 0)
-        verdict_gap_add(v, true, "no Raft in this run: DRD recognized no message, file or mark");
+        verdict_gap_add(v, true, "no Raft in this run: DRD recognized no Raft message, log file or instrumentation");
     if (*state && strcmp(state, "complete") != 0)
         verdict_gap_add(v, true, strcmp(state, "recording") == 0
                              ? "the run is not finished: it is being recorded, or its recorder was killed"
-                             : "the run is incomplete: recording stopped before the cluster did");
+                             : "the run is incomplete: recording stopped while processes were still running");
 }
 
 /* Whether the id is that of a recorded node with another cluster id. */
@@ -164,8 +164,9 @@ static void gap_peers(struct verdict *v, const struct raft_cluster *c)
 {
     for (size_t i = 0; i < c->peers; i++) {
         if (c->peer[i].heard && c->peer[i].node < 0 && !is_stranger(v->model, c, c->peer[i].id))
-            verdict_gap_add(v, true, "the node with id \"%s\" is not recorded: only what others heard from it is known",
-                    c->peer[i].id);
+            verdict_gap_add(v, true,
+                            "the node with id \"%s\" is not recorded: only its messages to the other nodes are known",
+                            c->peer[i].id);
     }
     if (c->doubt[0])
         verdict_gap_add(v, true, "%s: this may be more than one cluster; record them separately", c->doubt);
@@ -175,7 +176,7 @@ static void gap_peers(struct verdict *v, const struct raft_cluster *c)
 static void gap_node(struct verdict *v, const struct raft_node *n)
 {
     if (!n->complete)
-        verdict_gap_add(v, true, "%s is not recorded to its end", n->name);
+        verdict_gap_add(v, true, "the recording of %s ends early", n->name);
     if (n->commit > n->last)
         verdict_gap_add(v, false, "%s committed up to index %lu; its log is known up to %lu only", n->name, (unsigned long)n->commit,
                 (unsigned long)n->last);
@@ -207,8 +208,10 @@ static void gap_late(struct verdict *v)
 {
     const char *shared = v->model->late ? name_shared(v->model) : NULL;
     if (shared)
-        verdict_gap_add(v, true, "two nodes were called %s at the same time, and only the one that started last is "
-                "known from then on: give them different names with DRD_NODE, or record them separately", shared);
+        verdict_gap_add(v, true,
+                        "two running nodes were both named %s, so only the later one was checked: give them different "
+                        "names with DRD_NODE, or record them separately",
+                        shared);
     else if (v->model->late)
         verdict_gap_add(v, true, "%lu events arrived after their node had restarted and were not used",
                 (unsigned long)v->model->late);
@@ -243,8 +246,10 @@ static void gap_shared(struct verdict *v)
     const struct store_process *p = store_process_find(v->process, v->processes, process);
     const char *name = p && p->node ? p->node : "one process";
     members_write(shared, process, members, sizeof members);
-    verdict_gap_add(v, true, "these nodes share a process, %.40s%s%s%s, and %s: start each node as a process of its own, or let it name itself "
-                     "with each mark (docs/marks.md)", name, *members ? " (" : "", members, *members ? ")" : "", why);
+    verdict_gap_add(v, true,
+                    "these nodes share a process, %.40s%s%s%s, and %s: run each node in its own process, or name the "
+                    "node in each mark (docs/marks.md)",
+                    name, *members ? " (" : "", members, *members ? ")" : "", why);
 }
 
 static void gap_comparison(struct verdict *v)
@@ -257,7 +262,7 @@ static void gap_comparison(struct verdict *v)
             name = m->node[i].name;
     }
     if (members == 1)
-        verdict_gap_add(v, true, "%s is the only node of which anything is known", name);
+        verdict_gap_add(v, true, "only one node (%s) was seen, so there was nothing to compare", name);
     else if (members && !m->compared)
         verdict_gap_add(v, true, "no index was seen to be committed on two nodes: there was nothing to compare");
 }
@@ -311,7 +316,7 @@ static void cause_bound(struct verdict *v)
     v->cause.certainty = CERTAINTY_LIKELY;
     v->cause.settle = (struct sentence){0};
     sentence_say(&v->cause.settle,
-                 partly ? "{} is not recorded to its end: it may have broken a rule after that"
+                 partly ? "the recording of {} ends early: it may have broken a rule after that"
                         : "the node with id \"{}\" is not recorded: it may have broken a rule before that",
                  say_node(unseen));
 }

@@ -134,7 +134,7 @@ void verdict_entry(const struct raft_variant *entry, char *out, size_t size); /*
 bool verdict_stop(const struct verdict *v, struct raft_witness *at);
 void verdict_event(const struct verdict *v, const struct raft_witness *w, char *out, size_t size); /* s0@1873 */
 const char *verdict_node(const struct verdict *v, const struct raft_side *side, const struct raft_witness *w);
-const char *verdict_how(const struct raft_witness *w); /* "leaderCommit of the AppendEntries it sent covers it" */
+const char *verdict_how(const struct raft_witness *w); /* "its commit index reached this index" */
 size_t verdict_frame_first(const struct verdict *v); /* the first frame to show: the Raft library's, at a socket or disk call */
 const char *verdict_function_name(const struct replay_frame *f); /* without Go's import path */
 const char *verdict_site_id(const struct verdict *v);    /* "socket_write"; NULL unless the stack is that of I/O */

@@ -23,6 +23,7 @@
 #include "explain/conclusion.h"
 #include "explain/ends.h"
 #include "explain/waited.h"
+#include "simulate/simulate.h"
 #include "util/text.h"
 
 void fingerprint_make(const char *text, const char *suffix, struct verdict_fingerprint *out)
@@ -258,6 +259,16 @@ static void name_stall(struct conclusion *c, const struct conclusion_run *run, c
     parts_write(&p, class, class, &c->verdict.fingerprint);
 }
 
+/* Known fingerprints were made from this text, so it stays when the message changes. */
+#define ALL_WAIT_ID "every process waits for ever at N of the world's time"
+
+static bool all_processes_wait(struct store *s)
+{
+    char end[16] = "";
+    store_fact(s, "world_end", end, sizeof end);
+    return !strcmp(end, simulate_end_names[SIMULATE_WAITS]);
+}
+
 static void name_hang(struct conclusion *c, const struct conclusion_run *run)
 {
     char phrase[PHRASE_MAX];
@@ -271,7 +282,7 @@ static void name_hang(struct conclusion *c, const struct conclusion_run *run)
         return;
     }
     phrase_make(NULL, 0, c->world_end, phrase, sizeof phrase);
-    fingerprint_make(phrase, "WORLD", &c->verdict.fingerprint);
+    fingerprint_make(all_processes_wait(run->store) ? ALL_WAIT_ID : phrase, "WORLD", &c->verdict.fingerprint);
 }
 
 static void name_violation(struct conclusion *c, const struct conclusion_run *run)

@@ -1,4 +1,5 @@
 /* Wraps an explanation between words, for a terminal. A wrapped line continues under its text, not under its label. */
+#include <ctype.h>
 #include <string.h>
 
 #include "explain/explain.h"
@@ -52,16 +53,40 @@ static size_t hanging_indent(const char *heading, const char *line, const char *
     return last_cell(line, end);
 }
 
-/* Returns the end of the piece that fits: the last blank after the indent, or the end of the line. */
+static bool ends_with(const char *line, const char *end, const char *suffix)
+{
+    const size_t length = strlen(suffix);
+    return (size_t)(end - line) >= length && !memcmp(end - length, suffix, length);
+}
+
+/* Whether the blank joins a number to its unit or its noun, as in "1.5 s" and "term 4". */
+static bool is_tie(const char *line, const char *blank)
+{
+    static const char *const units[] = {"s", "ms", "us", "ns"};
+    if (isdigit((unsigned char)blank[1]))
+        return ends_with(line, blank, "term") || ends_with(line, blank, "index");
+
+    for (size_t i = 0; i < sizeof units / sizeof *units && isdigit((unsigned char)blank[-1]); i++) {
+        if (begins_with(blank + 1, units[i]) && !isalnum((unsigned char)blank[1 + strlen(units[i])]))
+            return true;
+    }
+    return false;
+}
+
+/* Returns the end of the piece that fits: the last blank after the indent, or the end of the line. A word that is
+ * longer than a whole line, such as quoted JSON, is split after a comma. */
 static const char *piece_end(const char *line, const char *end, size_t column, size_t width, size_t indent)
 {
     const char *blank = NULL;
+    const char *comma = NULL;
     for (const char *p = line; (p = skip_escapes(p, end)) < end; p++) {
-        if (*p == ' ' && column > indent && p[-1] != ' ')
+        if (*p == ' ' && column > indent && p[-1] != ' ' && !is_tie(line, p))
             blank = p;
         column += takes_column(*p);
-        if (column > width && blank)
-            return blank;
+        if (column > width && (blank || comma))
+            return blank ? blank : comma;
+        if (*p == ',' && column > indent)
+            comma = p + 1;
     }
     return end;
 }

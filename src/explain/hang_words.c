@@ -35,7 +35,7 @@ static const struct {
 } roles[WAIT_ROLES] = {
     [ROLE_HOLDS] = {"holds", "holds it", ", locked in "},
     [ROLE_READS] = {"reads", "holds a read lock", ", taken in "},
-    [ROLE_WANTS_TO_WRITE] = {"wants_to_write", "is ahead of it and wants to write", ", in "},
+    [ROLE_WANTS_TO_WRITE] = {"wants_to_write", "waits ahead of it for the write lock", ", in "},
     [ROLE_IS_JOINED] = {"joined", "has not ended", ""},
     [ROLE_SENT] = {"sent", "sent on it before", ", in "},
     [ROLE_RECEIVED] = {"received", "received from it before", ", in "},

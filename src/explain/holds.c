@@ -183,10 +183,11 @@ void holds_tell(struct account *a, const struct conclusion *c, const struct conc
     else
         last_tell(a);
     if (h->may_cause_timeout)
-        SAY(a, "", "", "The time-out came under long holds, of up to %s. They may be its only cause.",
+        SAY(a, "", "",
+            "The timeout occurred while DRD delayed threads for up to %s. These delays may be its only cause.",
             text_duration(h->longest, length, sizeof length));
     else if (h->longest > SCHEDULE_SHORT_MOST)
-        SAY(a, "", "", "The longest hold took %s. That alone can fail a test with a tight deadline.",
+        SAY(a, "", "", "The longest delay was %s. That alone can fail a test with a tight deadline.",
             text_duration(h->longest, length, sizeof length));
 }
 

@@ -75,7 +75,7 @@ static bool timer_add(struct chain_step *step, struct store *s, const struct sto
     if (t.drawn == UINT64_MAX)
         return true;
     event_name(p, t.drawn, name, sizeof name);
-    sentence_say(&step->says, " (drawn at {}, {})", say_event(name), say_text(t.source));
+    sentence_say(&step->says, " (timeout chosen at {} with {})", say_event(name), say_text(t.source));
     return true;
 }
 

@@ -60,6 +60,17 @@ static void put_line(const char *text, size_t length, char *out, size_t size)
     out[used] = '\0';
 }
 
+/* A chunked body starts with the size of its first chunk, which is not part of the content. */
+static void put_body(const char *head, const char *body, char *out, size_t size)
+{
+    const char *encoding = strcasestr(head, "\r\nTransfer-Encoding: chunked");
+    const char *chunk = encoding && encoding < body ? strstr(body, "\r\n") : NULL;
+    if (chunk)
+        put_line(chunk + 2, strnlen(chunk + 2, strtoul(body, NULL, 16)), out, size);
+    else
+        put_line(body, strlen(body), out, size);
+}
+
 void observed_words(const char *text, size_t length, bool is_answer, char *out, size_t size)
 {
     size_t printable = 0;
@@ -69,7 +80,8 @@ void observed_words(const char *text, size_t length, bool is_answer, char *out, 
         const char *status = strchr(text, ' ');
         if (status && strncmp(status, " 200", 4) != 0)
             snprintf(out, size, "%.*s ", (int)strcspn(status + 1, "\r\n"), status + 1);
-        put_line(body ? body + 4 : "", body ? strlen(body + 4) : 0, out, size);
+        if (body)
+            put_body(text, body + 4, out, size);
         if (!*out && status) /* the body was not read */
             snprintf(out, size, "%.*s", (int)strcspn(status + 1, "\r\n"), status + 1);
         return;

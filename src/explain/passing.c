@@ -165,7 +165,7 @@ static void compare_all(const struct account *a, const struct conclusion *c, con
         compare_inputs(p->inputs, INPUTS_INDIRECT, d);
 
     if (!*d->text && p->diverges_at_first_election)
-        text_copy("no input differed; the runs diverge by chance at the first election", d->text, sizeof d->text);
+        text_copy("no input differed; the runs diverge randomly at the first election", d->text, sizeof d->text);
 
     const struct inputs_difference *rest;
     for (size_t i = 0; !*d->text && (rest = inputs_difference(p->inputs, i)); i++) {

@@ -43,7 +43,7 @@ void proof_print_count(const struct proof_count *c, FILE *out)
 {
     fprintf(out, "gone in %u of %u", c->gone, c->runs);
     if (c->same)
-        fprintf(out, ", there in %u", c->same);
+        fprintf(out, ", still there in %u", c->same);
     if (c->other)
         fprintf(out, ", another violation in %u", c->other);
     if (c->open)

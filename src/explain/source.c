@@ -117,7 +117,7 @@ void verdict_source_print(const struct verdict *v, const struct verdict_style *s
     }
     if (verdict_site_words(v)) {
         verdict_label(label, style, out);
-        fprintf(out, "%sThis is the stack of the %s. The decision may be elsewhere.%s\n", style->faint,
+        fprintf(out, "%sThis is the stack of the %s. The bug may be elsewhere.%s\n", style->faint,
                 verdict_site_words(v), style->plain);
     }
     if (*v->frames_note && !(v->frames && v->frame[first].line)) {

@@ -371,7 +371,7 @@ static void report_simulation(struct stalls *all, const struct conclusion *c)
                                   .is_failure = true};
     char why[SENTENCE_NAMES];
     text_copy(c->world_end, why, sizeof why);
-    sentence_say(&all->item[0].headline.says, "The simulation cannot go on: {}", say_text(why));
+    sentence_say(&all->item[0].headline.says, "The simulation cannot continue: {}", say_text(why));
 }
 
 struct stalls *stalls_find(struct conclusion *c, const struct conclusion_run *run)

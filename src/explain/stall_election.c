@@ -100,7 +100,7 @@ static void say_arithmetic(const struct stall_inquiry *q, const struct reach *r)
         sentence_list(s, name, names);
         sentence_say(s, " reach each other, but they are ");
     } else if (names && r->is_voter && !strcmp(name[0], stall_short_name(q->model->node[r->node].name))) {
-        sentence_say(s, "{} reaches no other voter, and alone it is ", say_model_node(q, r->node));
+        sentence_say(s, "{} cannot reach any other voter, and is only ", say_model_node(q, r->node));
     } else {
         sentence_say(s, "{} reaches only ", say_model_node(q, r->node));
     }
@@ -155,7 +155,7 @@ static void say_non_voters(const struct stall_inquiry *q, const struct reach *r)
         if (is_listed || !*id || !is_running(q, n))
             continue;
         struct sentence *s = stall_cause(q, (struct flow_at){0});
-        sentence_say(s, "{} is running, but it is no voter", say_model_node(q, (int)n));
+        sentence_say(s, "{} is running, but it is not a voter", say_model_node(q, (int)n));
         if (state->members && !members_has(state->members, id))
             sentence_say(s, " in the configuration of index {}", say_index(state->members_index));
         sentence_say(s, ".");
@@ -196,7 +196,7 @@ static void say_refusal(const struct stall_inquiry *q, const struct stall_link *
                  say_text(t->is_pre_vote ? "pre-vote" : "vote"), say_times(t->count));
     switch (why) {
     case REFUSAL_TERM: sentence_say(s, ": it is in a higher term, {}.", say_term(t->term)); break;
-    case REFUSAL_NOT_A_VOTER: sentence_say(s, ": {} is no voter in its configuration.", name); break;
+    case REFUSAL_NOT_A_VOTER: sentence_say(s, ": {} is not a voter in its configuration.", name); break;
     case REFUSAL_VOTED: sentence_say(s, ": it had already voted in that term."); break;
     case REFUSAL_LEASE: sentence_say(s, ": it still believed in a leader (lease)."); break;
     case REFUSAL_LOG:
@@ -234,7 +234,8 @@ static void say_non_candidates(const struct stall_inquiry *q)
             continue;
         if (state->members && *state->id && !members_has(state->members, state->id))
             sentence_say(stall_cause(q, (struct flow_at){0}),
-                         "{} cannot stand: it is no voter in its own configuration.", say_model_node(q, (int)i));
+                         "{} cannot be a candidate: it is not a voter in its own configuration.",
+                         say_model_node(q, (int)i));
         else
             voter[voters++] = stall_short_name(q->model->node[i].name);
 
@@ -418,7 +419,7 @@ static void say_stored_votes(const struct stall_inquiry *q, const struct reach *
     struct sentence *s = stall_cause(q, stall_evidence_node(q->evidence, r->node)->candidacies.first);
     if (has_votes && !has_granted)
         sentence_say(s, "No node voted for another one. ");
-    sentence_say(s, "The cause is not visible: no message between the nodes could be read.");
+    sentence_say(s, "The cause is unknown: no message between the nodes could be read.");
 }
 
 /* If connections do not last, the votes may never have been asked for. The logs and timers then prove nothing. */
@@ -482,8 +483,8 @@ static bool explain_no_candidate(const struct stall_inquiry *q, const struct rea
     }
 
     sentence_say(stall_cause(q, (struct flow_at){0}),
-                 "{} of {} voters are running, and nothing was seen to keep them apart.", say_number(idle->reached),
-                 say_number(idle->roster.voters));
+                 "{} of {} voters are running, and DRD saw nothing that blocks their messages.",
+                 say_number(idle->reached), say_number(idle->roster.voters));
     say_non_candidates(q);
     say_unreached(q, candidate->node >= 0 ? candidate : idle);
     stall_classify(q, RAFT_L05, candidate->node >= 0 ? "silent" : "idle");
@@ -497,7 +498,7 @@ static bool explain_no_voter(const struct stall_inquiry *q)
             continue;
         if (!q->stall->period.reign.term || !*stall_evidence_node(q->evidence, (int)i)->id)
             return false;
-        sentence_say(stall_cause(q, (struct flow_at){0}), "No node that is running is a voter.");
+        sentence_say(stall_cause(q, (struct flow_at){0}), "No running node is a voter.");
         say_non_candidates(q);
         stall_classify(q, RAFT_L05, "no voter");
         return true;

@@ -132,7 +132,7 @@ static void say_challenge(const struct stall_inquiry *q, const struct loss *l)
     else if (state->heard.count)
         sentence_say(s, ", after {} without a heartbeat", say_span(l->challenge.silence));
     else if (l->period->reign.spoke)
-        sentence_say(s, ", without ever having heard this leader");
+        sentence_say(s, ", without having received any message from this leader");
     if (state->candidacies.count > 1)
         sentence_say(s, ", and raised its term to {}", say_term(state->term));
     sentence_say(s, ".");
@@ -150,7 +150,7 @@ static void say_deposal(const struct stall_inquiry *q, const struct loss *l)
                  say_server(sender.name), say_text(*type ? type : "an answer to a heartbeat"));
     if (l->challenger >= 0 && !stall_evidence_node(q->evidence, l->challenger)->asks_pre_votes &&
         !ignored_heartbeat(q, l))
-        sentence_say(s, " {} did not ask for pre-votes, which would have kept its term down.",
+        sentence_say(s, " {} did not ask for pre-votes, which would have prevented the higher term.",
                      say_model_node(q, l->challenger));
 }
 
@@ -162,7 +162,7 @@ static const char *say_heartbeats(const struct stall_inquiry *q, const struct lo
     const char *members = stall_evidence_node(q->evidence, l->leader)->members;
     const struct said leader = say_model_node(q, l->leader);
     if (members && *m.id && !members_has(members, m.id)) {
-        sentence_say(stall_cause(q, sent->last), "{} is no voter in the configuration of {}.", say_server(m.name),
+        sentence_say(stall_cause(q, sent->last), "{} is not a voter in the configuration of {}.", say_server(m.name),
                      leader);
         return "not a member";
     }
@@ -284,7 +284,7 @@ static void explain_silence(const struct stall_inquiry *q, const struct loss *l,
         shape = say_unanswered(q, l);
     if (!shape && !p->reign.spoke)
         sentence_say(stall_cause(q, (struct flow_at){0}),
-                     "The cause is not visible: no message between the nodes could be read.");
+                     "The cause is unknown: no message between the nodes could be read.");
     else
         stall_classify(q, RAFT_L09, shape ? shape : "not sent");
 }

@@ -12,7 +12,7 @@ static const struct {
     [STALL_UNSTABLE] = {"unstable", "no leader stays in office"},
     [STALL_MEMBER] = {"member", "a member is left behind"},
     [STALL_LEADER_LOST] = {"leader_lost", "a leader was lost"},
-    [STALL_SIMULATION] = {"simulation", "the simulation cannot go on"},
+    [STALL_SIMULATION] = {"simulation", "the simulation cannot continue"},
 };
 
 const char *stall_kind_id(const struct stall *s)

@@ -119,7 +119,7 @@ static struct lag say_unseen_lag(const struct stall_inquiry *q, const struct sta
     }
     if (stall_say_reconnects(q, q->stall->period.reign.leader, m->node))
         return (struct lag){RAFT_L12, "reconnects", false};
-    sentence_say(s, " Why it gets no entries is not visible: no message between the nodes could be read.");
+    sentence_say(s, " The reason is unknown: no message between the nodes could be read.");
     return (struct lag){RAFT_L12, "unseen", false};
 }
 
@@ -175,7 +175,7 @@ static void explain_missing_majority(const struct stall_inquiry *q, const struct
                  say_number(roster->majority));
     if (is_changing)
         sentence_say(stall_cause(q, (struct flow_at){0}),
-                     "The membership change at index {} is not committed, and already decides the majority.",
+                     "The membership change at index {} is not committed, but already determines the majority.",
                      say_index(leader->members_index));
 
     for (size_t i = 0; i < roster->voters; i++) {
@@ -227,7 +227,7 @@ bool stall_explain_no_commit(const struct stall_inquiry *q)
                      say_number(supporters), say_number(roster.voters));
     } else {
         sentence_say(stall_cause(q, (struct flow_at){0}),
-                     "The cause is not visible: no message between the nodes could be read.");
+                     "The cause is unknown: no message between the nodes could be read.");
     }
     return true;
 }

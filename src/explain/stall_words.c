@@ -166,12 +166,12 @@ static void say_partition(const struct stall_inquiry *q, struct sentence *s, con
     const char *rest = i->text;
     fault_next_name(&rest, first, sizeof first);
     if (i->fault == FAULT_CUT_ONE_WAY)
-        sentence_say(s, "Messages from {} to {} were cut off by a partition", say_server(first),
+        sentence_say(s, "Messages from {} to {} were blocked by a partition", say_server(first),
                      say_server(rest + strspn(rest, " ")));
     else if (!strchr(i->text, ' '))
         sentence_say(s, "{} was isolated by a partition", say_server(first));
     else
-        sentence_say(s, "{} was cut off from {} by a partition", say_server(o->member.name),
+        sentence_say(s, "{} was isolated from {} by a partition", say_server(o->member.name),
                      say_model_node(q, o->viewer));
     say_interval(q, s, o);
 }
@@ -463,7 +463,7 @@ const char *stall_say_silence(const struct stall_inquiry *q, int viewer, const s
     sentence_say(s, "{} received {} from {} and answered none.", to,
                  say_count(back->received[request].count, one, many), from);
     if (state->members && !members_has(state->members, stall_evidence_node(e, viewer)->id))
-        sentence_say(s, " {} is no voter in the configuration of {}.", from, to);
+        sentence_say(s, " {} is not a voter in the configuration of {}.", from, to);
     else if (state->term > sent->term)
         sentence_say(s, " {} is in term {}, and {} is in term {}.", to, say_term(state->term), from,
                      say_term(sent->term));

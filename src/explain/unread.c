@@ -21,6 +21,7 @@ static const struct {
                              "record the test without it, or instrument the nodes with marks: docs/marks.md"},
     [UNREAD_LOOKS_HTTP2] = {"HTTP/2", "instrument the nodes with marks: drd/drd.h, docs/marks.md"},
     [UNREAD_LOOKS_HTTP] = {"HTTP", "instrument the nodes with marks: drd/drd.h, docs/marks.md"},
+    [UNREAD_LOOKS_WEB] = {"HTTP", "instrument the nodes with marks: drd/drd.h, docs/marks.md"},
     [UNREAD_LOOKS_MSGPACK] = {"msgpack", "instrument the nodes with marks: drd/drd.h, docs/marks.md"},
     [UNREAD_LOOKS_JSON] = {"JSON", "instrument the nodes with marks: drd/drd.h, docs/marks.md"},
     [UNREAD_LOOKS_TEXT] = {"text", "instrument the nodes with marks: drd/drd.h, docs/marks.md"},
@@ -55,6 +56,7 @@ struct unread_sum {
     uint64_t messages;
     uint64_t most; /* messages of the pair that `look` is of */
     enum unread_look look;
+    bool may_be_raft; /* not all of it is ordinary HTTP */
     const char *name[NAMES_MOST];
     size_t names, more;
 };
@@ -86,6 +88,7 @@ static struct unread_sum sum_of(const struct verdict *v, const struct protocol_u
         if (any_named && (!has_name(from) || !has_name(to)))
             continue;
         sum.messages += pair->messages;
+        sum.may_be_raft |= pair->look != UNREAD_LOOKS_WEB;
         sum_name(&sum, from->node);
         sum_name(&sum, to->node);
         if (pair->messages > sum.most && pair->look != UNREAD_LOOKS_UNKNOWN) {
@@ -174,7 +177,7 @@ void verdict_unread(struct verdict *v, const struct protocol_unread *u)
     struct unread_sum sum = u->understood || is_probed ? (struct unread_sum){0} : sum_of(v, u);
     char count[TEXT_MAX];
     rest_told(v, u);
-    if (!sum.messages)
+    if (!sum.messages || (!sum.may_be_raft && !v->model->nodes))
         return;
 
     qsort(sum.name, sum.names, sizeof *sum.name, by_name);
@@ -191,7 +194,7 @@ void verdict_unread(struct verdict *v, const struct protocol_unread *u)
         return;
     fprintf(out, "%s message%s between ", text_count(sum.messages, count, sizeof count), sum.messages == 1 ? "" : "s");
     names_write(&sum, out);
-    fputs(" in no protocol that DRD reads", out);
+    fputs(" in a protocol that DRD cannot read", out);
     if (looks[sum.look].words)
         fprintf(out, ": the first bytes look like %s", looks[sum.look].words);
     fprintf(out, "; %s", looks[sum.look].help);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "autopsy/report.h"
+#include "explain/reproduce.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -222,9 +223,9 @@ static void print_reproduce(const struct verdict *v, const char *run, const stru
         fputs(" --gdb\n", out);
         if (style->obstacle && *style->obstacle) {
             verdict_label("", style, out);
-            fputs("not here: ", out);
+            fputs("cannot replay here: ", out);
             text_plain(style->obstacle, out);
-            fputs(style->never_here ? "\n" : "; or pack the run where it was recorded (drd pack)\n", out);
+            fputs(style->never_here ? "\n" : ". Or pack the run where it was recorded (drd pack)\n", out);
         }
     }
 }
@@ -300,9 +301,9 @@ const char *verdict_summary(const struct verdict *v)
     if (v->is_unread)
         return "unknown: DRD could not read the messages between the nodes";
     if (v->model->nodes)
-        return "unknown: no violation was found, but the recording has gaps";
+        return "unknown: no violation was found, but Raft was not fully checked";
     return account_has_passed(v->account) ? "passed, and nothing was checked: no Raft in this run"
-                                          : "unknown: no Raft in this run, so nothing was checked";
+                                          : "unknown: no Raft in this run, so no Raft property was checked";
 }
 
 static void print_verdict(const struct verdict *v, const char *color, const struct verdict_style *style, FILE *out)
@@ -327,8 +328,13 @@ static void print_violation(const struct verdict *v, const char *run, const stru
 
     proof_print(v, run, style, out);
     verdict_chain_print(v, style, out);
-    if (v->account && v->account->failed && account_is_telling(v->account))
-        print_account(v->account, 0, v->account->lines, style, out);
+    if (v->account && v->account->failed && account_is_telling(v->account)) {
+        const size_t details = account_details(v->account);
+        print_account(v->account, 0, details, style, out);
+        if (!v->cause.rule_break) /* Without a cause, the faults and restarts are the best hint. */
+            key_events_print(&v->account->timeline, style->strong, style->plain, out);
+        print_account(v->account, details, v->account->lines, style, out);
+    }
     print_events(v, style, out);
     print_leaders(v, style, out);
     print_grid(v, style, out);
@@ -342,6 +348,8 @@ static void print_rule(const struct verdict *v, const char *run, const struct ve
     if (v->model->breaks) {
         verdict_cause_print(v, style, out);
         verdict_source_print(v, style, out);
+        if (!v->account || !v->account->failed) /* A failed command has its own REPRODUCE. */
+            print_reproduce(v, run, style, out);
         verdict_chain_print(v, style, out);
     }
     proof_print(v, run, style, out);
@@ -351,14 +359,14 @@ static void print_rule(const struct verdict *v, const char *run, const struct ve
 static void print_failure(const struct verdict *v, const char *run, const struct verdict_style *style, FILE *out)
 {
     const size_t details = account_details(v->account);
-    size_t failed = 1; /* the lines of FAILED */
-    while (failed < details && !*v->account->line[failed].label)
+    size_t failed = 1; /* the lines of FAILED, and its SOURCE */
+    while (failed < details && (!*v->account->line[failed].label || !strcmp(v->account->line[failed].label, "SOURCE")))
         failed++;
     print_account(v->account, 0, failed, style, out);
     stalls_print(v->stalls, style, out);
     hangs_print(v->hangs, "DEADLOCK", style, out);
     print_account(v->account, failed, details, style, out);
-    print_reproduce_failure(hangs_event(v->hangs) ?: v->account->event, run, style, out);
+    print_reproduce_failure(reproduce_event(v), run, style, out);
     hangs_print(v->hangs, "WAITING", style, out);
 
     print_rule(v, run, style, out);

@@ -36,18 +36,18 @@ const char *verdict_how(const struct raft_witness *w)
     static const char *const texts[RAFT_HOW_COUNT] = {
         [RAFT_HOW_NONE] = "",
         [RAFT_HOW_APPLIED] = "it reported applying the entry",
-        [RAFT_HOW_COMMITTED] = "its commit index covers it",
-        [RAFT_HOW_LEADER_COMMIT] = "leaderCommit of the AppendEntries it sent covers it",
+        [RAFT_HOW_COMMITTED] = "its commit index reached this index",
+        [RAFT_HOW_LEADER_COMMIT] = "it sent AppendEntries whose leaderCommit includes this index",
         [RAFT_HOW_ANSWERED] = "it acknowledged the entry to a client",
         [RAFT_HOW_READ] = "it answered a client's read",
         [RAFT_HOW_ASKED] = "it received a client's request",
-        [RAFT_HOW_SENT] = "it sent AppendEntries that say so",
-        [RAFT_HOW_WRITTEN] = "it wrote it to disk",
+        [RAFT_HOW_SENT] = "it sent AppendEntries that show this",
+        [RAFT_HOW_WRITTEN] = "it wrote this to disk",
         [RAFT_HOW_LOADED] = "it loaded the entry from disk at startup",
         [RAFT_HOW_STATED] = "it reported this",
         [RAFT_HOW_SNAPSHOT] = "its snapshot ends with it",
         [RAFT_HOW_ACKNOWLEDGED] = "it acknowledged the AppendEntries that carried it",
-        [RAFT_HOW_FOLLOWED] = "it acknowledged AppendEntries whose leaderCommit covers it",
+        [RAFT_HOW_FOLLOWED] = "it acknowledged AppendEntries whose leaderCommit includes this index",
         [RAFT_HOW_HEARD] = "another node received AppendEntries from it",
     };
     return texts[w->how < RAFT_HOW_COUNT ? w->how : 0];
@@ -117,11 +117,18 @@ static void print_holding(const struct verdict *v, const struct raft_finding *f,
     fprintf(out, " %s %s", verb, entry);
 }
 
+/* A comma alone would run into the list of nodes that follows it. */
+static const char *side_separator(size_t side)
+{
+    static const char *const separators[] = {"", ", but ", ", and "};
+    return separators[side < 2 ? side : 2];
+}
+
 static void headline_state_machine_safety(const struct verdict *v, const struct raft_finding *f, FILE *out)
 {
     fprintf(out, "State Machine Safety violated at index %" PRIu64 ": ", f->index);
     for (size_t i = 0; i < f->sides; i++) {
-        fprintf(out, "%s", i ? ", " : "");
+        fputs(side_separator(i), out);
         print_holding(v, f, &f->side[i], side_applied(&f->side[i]) ? "applied" : "committed", out);
     }
 }
@@ -132,7 +139,7 @@ static void headline_leader_completeness(const struct verdict *v, const struct r
     fprintf(out, "Leader Completeness violated at index %" PRIu64 ": ", f->index);
     snprintf(verb, sizeof verb, "as leader of term %" PRIu64 " held", f->term);
     for (size_t i = 0; i < f->sides; i++) {
-        fprintf(out, "%s", i ? ", " : "");
+        fputs(side_separator(i), out);
         print_holding(v, f, &f->side[i], i ? verb : "had committed", out);
     }
 }
@@ -144,7 +151,7 @@ static void headline_election_safety(const struct verdict *v, const struct raft_
         fprintf(out, "%s", i == 0 ? "" : i + 1 == f->sides ? " and " : ", ");
         print_nodes(v, f, &f->side[i], out);
     }
-    fprintf(out, " led it");
+    fprintf(out, " were leaders");
 }
 
 /* Only one node, and the same, on both sides. */
@@ -204,14 +211,14 @@ static void headline_state_determinism(const struct verdict *v, const struct raf
 
 static void headline_commit(const struct verdict *v, const struct raft_finding *f, FILE *out)
 {
-    fprintf(out, "commit index went back on ");
+    fprintf(out, "commit index decreased on ");
     print_nodes(v, f, &f->side[0], out);
     fprintf(out, ": from %" PRIu64 " to %" PRIu64, f->side[0].value, f->index);
 }
 
 static void headline_term(const struct verdict *v, const struct raft_finding *f, FILE *out)
 {
-    fprintf(out, "current term went back on ");
+    fprintf(out, "current term decreased on ");
     print_nodes(v, f, &f->side[0], out);
     fprintf(out, ": from %" PRIu64 " to %" PRIu64, f->side[0].value, f->term);
 }

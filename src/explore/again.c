@@ -42,7 +42,7 @@ static bool scratch_make(struct work *w, struct drd_error *e)
     snprintf(w->scratch, sizeof w->scratch, "%.4000s/drd-again.XXXXXX", directory && *directory ? directory : P_tmpdir);
     if (mkdtemp(w->scratch))
         return true;
-    error_set_errno(e, DRD_EXIT_CANNOT, "cannot make %s", w->scratch);
+    error_set_errno(e, DRD_EXIT_CANNOT, "cannot create %s", w->scratch);
     *w->scratch = 0;
     return false;
 }

@@ -106,7 +106,7 @@ static bool origin_read(struct shrink_origin *o, const char *path, bool recorded
     if (good)
         triage_judge_watch(path, &watch, &o->result);
     if (good && !*o->result.fingerprint)
-        good = error_set(e, DRD_EXIT_NOTHING, "%.200s: %s: there is no failure to preserve while shrinking", path,
+        good = error_set(e, DRD_EXIT_NOTHING, "%.200s: %s: there is no failure to shrink", path,
                          o->result.kind == TRIAGE_BROKEN ? o->result.note : "nothing went wrong in this run");
     return good;
 }

@@ -34,7 +34,7 @@ static void side_close(struct side *s)
 static void event_words(const struct trace_event *e, char *out, size_t size)
 {
     if (!e)
-        snprintf(out, size, "nothing any more");
+        snprintf(out, size, "no further event");
     else if (e->code == TRACE_START)
         snprintf(out, size, "start");
     else if (e->code >= 0 && e->complete)
@@ -63,9 +63,9 @@ static void note(struct parting *p, const struct store_process *process, const s
     event_words(b, again, sizeof again);
     bool start = a && b && a->code == TRACE_START && b->code == TRACE_START;
     if (start)
-        snprintf(p->words, p->size, "%s: it is started with another program, other arguments or another environment", name);
+        snprintf(p->words, p->size, "%s: it is started with a different program, arguments or environment", name);
     else if (is_alike(a, b))
-        snprintf(p->words, p->size, "%s: %s, with other contents", name, first);
+        snprintf(p->words, p->size, "%s: %s, with different contents", name, first);
     else
         snprintf(p->words, p->size, "%s: %s, again: %s", name, first, again);
 }

@@ -180,7 +180,7 @@ bool search_save_plan(const struct search *s, const struct search_case *c, struc
         return true;
     char path[PATH_MAX];
     snprintf(path, sizeof path, "%.4000s/%s.plan", s->directory, fingerprint_value(c));
-    return textfile_write(path, c->plan) || error_set_errno(e, DRD_EXIT_CANNOT, "cannot write into %s", s->directory);
+    return textfile_write(path, c->plan) || error_set_errno(e, DRD_EXIT_CANNOT, "cannot write to %s", s->directory);
 }
 
 static void fresh_note(struct search *s, struct search_case *c, const struct explore_outcome *o)
@@ -318,10 +318,10 @@ bool search_make_directory(struct search *s, struct drd_error *e)
         return error_set(e, DRD_EXIT_CANNOT, "no store directory");
     snprintf(s->directory, PATH_MAX, "%.4000s/explore", store);
     if (mkdir(s->directory, 0700) && errno != EEXIST)
-        return error_set_errno(e, DRD_EXIT_CANNOT, "cannot make %s", s->directory);
+        return error_set_errno(e, DRD_EXIT_CANNOT, "cannot create %s", s->directory);
     snprintf(s->directory, PATH_MAX, "%.4000s/explore/%08" PRIx64, store, name_of(&s->options) >> 32);
     if (mkdir(s->directory, 0700) && errno != EEXIST)
-        return error_set_errno(e, DRD_EXIT_CANNOT, "cannot make %s", s->directory);
+        return error_set_errno(e, DRD_EXIT_CANNOT, "cannot create %s", s->directory);
     return true;
 }
 

@@ -202,7 +202,7 @@ static bool publish(const struct shard *shard, struct drd_error *e)
 static bool run_attempt(struct shard *shard, const struct search_options *options, struct drd_error *e)
 {
     if (!mkdtemp(shard->attempt))
-        return error_set_errno(e, DRD_EXIT_CANNOT, "cannot write into %s", shard->directory);
+        return error_set_errno(e, DRD_EXIT_CANNOT, "cannot write to %s", shard->directory);
 
     const struct search_share share = {
         .directory = shard->attempt, .context = shard, .note = note_run, .keep = keep_run, .is_needless = is_needless};
@@ -232,7 +232,7 @@ bool shard_run(struct search *s, const struct search_options *options, const cha
                uint64_t (*pack)(const char *run), struct drd_error *e)
 {
     if (mkdir(directory, 0777) && errno != EEXIST)
-        return error_set_errno(e, DRD_EXIT_FATAL, "cannot make %s", directory);
+        return error_set_errno(e, DRD_EXIT_FATAL, "cannot create %s", directory);
 
     const unsigned index = options->shard_index + 1;
     struct shard shard = {

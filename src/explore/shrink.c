@@ -206,11 +206,12 @@ static void stages_run(struct shrinker *s)
 static void refuse_origin(struct shrinker *s, const char *parting)
 {
     const struct explore_outcome *out = explore_pool_outcome(s->pool, 0);
-    error_set(s->e, DRD_EXIT_CANNOT, "the rerun does not end with %s but with %.200s%s%s", s->from->result.fingerprint,
+    error_set(s->e, DRD_EXIT_CANNOT, "the failure %s did not recur; the rerun's result is: %.200s%s%s",
+              s->from->result.fingerprint,
               *out->result.fingerprint ? out->result.fingerprint
-              : out->done              ? "nothing"
+              : out->done              ? "no failure"
                                        : out->why,
-              *parting ? "; first difference " : ": was it another build, or do files differ?", parting);
+              *parting ? "; first difference " : "; check that the programs and input files have not changed", parting);
 }
 
 /* What is to be made smaller must come out again as it is; where only its failure does, that is said. */
@@ -229,7 +230,7 @@ static bool origin_try(struct shrinker *s, char *parting, size_t size)
     if (!s->failed && !shrinker_over(s))
         refuse_origin(s, parting);
     else if (!s->failed)
-        error_set(s->e, DRD_EXIT_CANNOT, "stopped before it was run once");
+        error_set(s->e, DRD_EXIT_CANNOT, "stopped before the first rerun had finished");
     s->failed = true;
     return false;
 }

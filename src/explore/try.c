@@ -111,7 +111,7 @@ static void become(const struct explore_setting *s, const char *const *word, con
     dup2(nothing, STDOUT_FILENO);
     dup2(said, STDERR_FILENO);
     if (s->is_confined && !simulator_confine(errors, spool)) {
-        dprintf(STDERR_FILENO, "drd: cannot confine a run from elsewhere on this machine\n");
+        dprintf(STDERR_FILENO, "drd: this machine cannot sandbox a run that was recorded elsewhere\n");
         _exit(DRD_EXIT_CANNOT);
     }
     if (readlink("/proc/self/exe", self, sizeof self - 1) > 0)

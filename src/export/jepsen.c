@@ -420,7 +420,7 @@ static void jepsen_fini(struct jepsen *x)
 static void make_note(const struct jepsen *x, char *out, size_t size)
 {
     if (x->given_up)
-        snprintf(out, size, "%" PRIu64 " requests are left out: their operation was not known in time", x->given_up);
+        snprintf(out, size, "%" PRIu64 " requests are left out: their operation could not be identified", x->given_up);
     else if (x->unseen)
         snprintf(out, size, "%" PRIu64 " requests of clients that were not recorded are left out: the history is "
                  "incomplete", x->unseen);
@@ -448,6 +448,6 @@ static bool jepsen_write(const struct export_run *run, FILE *out, struct export_
 
 const struct export_format export_jepsen = {
     .name = "jepsen",
-    .nothing = "no client was recorded whose requests DRD understands (record them too: without --only)",
+    .nothing = "no recorded client sent requests that DRD can read; if you used --only, record without it",
     .write = jepsen_write,
 };

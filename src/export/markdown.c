@@ -103,7 +103,7 @@ static void put_source(FILE *out, const struct verdict *v)
     }
     putc('\n', out);
     if (verdict_site_words(v))
-        fprintf(out, "\nThis is the stack of the %s. The decision may be elsewhere.\n", verdict_site_words(v));
+        fprintf(out, "\nThis is the stack of the %s. The bug may be elsewhere.\n", verdict_site_words(v));
 }
 
 static void put_cause(FILE *out, const struct verdict *v)
@@ -245,7 +245,7 @@ static bool markdown_write(const struct export_run *run, FILE *out, struct expor
 
 const struct export_format export_markdown = {
     .name = "markdown",
-    .nothing = "no Raft in this run: DRD recognized no message, file or mark",
+    .nothing = "no Raft in this run: DRD recognized no Raft message, log file or instrumentation",
     .verdict = true,
     .write = markdown_write,
 };

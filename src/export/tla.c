@@ -215,7 +215,8 @@ static bool tla_write(const struct export_run *run, FILE *out, struct export_res
     result->events = x.events;
     if (x.left_out)
         snprintf(result->note, sizeof result->note,
-                 "%" PRIu64 " ends of messages are left out: pre-votes and others that etcd's trace format cannot express",
+                 "%" PRIu64
+                 " send and receive events are left out: pre-votes and others that etcd's trace format cannot express",
                  x.left_out);
     free(x.members);
     raft_view_fini(&x.view);
@@ -225,6 +226,6 @@ static bool tla_write(const struct export_run *run, FILE *out, struct export_res
 
 const struct export_format export_tla = {
     .name = "tla",
-    .nothing = "no Raft in this run: DRD recognized no message, file or mark",
+    .nothing = "no Raft in this run: DRD recognized no Raft message, log file or instrumentation",
     .write = tla_write,
 };

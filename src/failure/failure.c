@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 
 #define DESCRIPTORS 256 /* copies of the outputs are known below that */
 
@@ -18,7 +19,7 @@ const char *const failure_kind_names[FAILURE_KINDS] = {
 };
 
 /* What stands behind a process's descriptors: its standard output or error (1, 2, and what was copied from them), or
- * nothing at all. What a shell throws away nobody saw. */
+ * nothing at all. Nobody saw what went to /dev/null or into a network socket. */
 enum { NOWHERE = 3 };
 struct outputs {
     unsigned char of[DESCRIPTORS];
@@ -55,6 +56,11 @@ static int output_opened(const struct outputs *o, struct trace_bytes path, int64
     return 0;
 }
 
+static bool opens_socket(int32_t call)
+{
+    return call == SYS_socket || call == SYS_accept || call == SYS_accept4;
+}
+
 static void see_descriptors(struct outputs *o, const struct trace_event *event)
 {
     const int64_t to = event->result, from = event->argument[0];
@@ -67,6 +73,11 @@ static void see_descriptors(struct outputs *o, const struct trace_event *event)
     }
     if ((event->call == SYS_open || event->call == SYS_openat) && to >= 0 && to < DESCRIPTORS)
         o->of[to] = (unsigned char)output_opened(o, event->input[event->call == SYS_openat], to);
+    if (opens_socket(event->call) && to >= 0 && to < DESCRIPTORS) {
+        /* Its number may have been a copy of an output before an exec. A Unix socket may lead to a log daemon. */
+        const bool is_local = event->call == SYS_socket && event->argument[0] == AF_UNIX;
+        o->of[to] = is_local ? 0 : NOWHERE;
+    }
     if (event->call == SYS_close && from > 2 && from < DESCRIPTORS)
         o->of[from] = 0;
 }
@@ -121,7 +132,7 @@ static bool is_of_interest(const void *go, int32_t call)
     case SYS_close:
     case SYS_lseek: return true;
     case SYS_read: return go_source_is_open(go);
-    default: return is_of_endings(NULL, call);
+    default: return opens_socket(call) || is_of_endings(NULL, call);
     }
 }
 

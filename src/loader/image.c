@@ -37,7 +37,7 @@ static uintptr_t headers_read(long fd, const Elf64_Ehdr *e, const Elf64_Phdr *ph
 
 static const char *failure_of(long result, const char *other)
 {
-    return result == -EEXIST ? "its place in memory is taken" : has_failed(result) ? other : NULL;
+    return result == -EEXIST ? "its address range is already in use" : has_failed(result) ? other : NULL;
 }
 
 /* Segments before this one reach up to `taken`: it may have a page in common with them, and none with anything else. */
@@ -62,7 +62,7 @@ static const char *segment_map(long fd, const Elf64_Phdr *ph, uintptr_t base, ui
     }
     if (end <= mapped)
         return NULL;
-    return failure_of(RAW(SYS_mmap, mapped, end - mapped, prot, flags | MAP_ANONYMOUS, -1, 0), "no memory for it");
+    return failure_of(RAW(SYS_mmap, mapped, end - mapped, prot, flags | MAP_ANONYMOUS, -1, 0), "out of memory");
 }
 
 const char *image_map(long fd, uintptr_t place, struct image *image)

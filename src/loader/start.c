@@ -535,7 +535,7 @@ void loader_main(long *sp)
         RAW(SYS_execveat, EXECUTABLE_FD, "", argv, env, AT_EMPTY_PATH);
     }
     if (argc < 3)
-        die("drd_loader", "started by drd, not by hand");
+        die("drd_loader", "this program is internal to DRD; use drd record");
     char *room[2 * SCRIPTS_MOST + argc], **first = room + 2 * SCRIPTS_MOST;
     struct words w = {.first = first, .descriptor = number(argv[1]), .name = argv[2]};
     spool_take(argv[1]);

@@ -72,7 +72,8 @@ static bool digest_add(const struct merge *m, const struct recording *r, struct 
     char known[FILE_CACHE_KEY];
     const bool is_lost = file_cache_noted(out, path, known) && strcmp(known, key) != 0 && !r->host.tree;
     if (is_lost && !is_replaceable(path))
-        merge_warn(m, "%s ran another build of %s than an earlier run; to replay both, merge their packs (drd pack)",
+        merge_warn(m,
+                   "%s ran a different build of %s than an earlier run; to replay both, merge their packs (drd pack)",
                    r->input->path, path);
     return file_cache_note(out, path, key, e);
 }

@@ -55,7 +55,7 @@ static bool kind_check(struct store *s, struct drd_error *e)
     else if (store_fact(s, "seed", NULL, 0))
         why = "it is a simulation, which already holds all its nodes";
     else if (hosts_are_merged(s))
-        why = "it is merged already; merge the original runs";
+        why = "it is already merged; merge the original runs";
     return !why || error_set(e, DRD_EXIT_FATAL, "cannot merge %s: %s", store_path(s), why);
 }
 

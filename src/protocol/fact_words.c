@@ -111,7 +111,7 @@ static void say_append(const struct raft_message *m, enum fact_length length, st
     } else if (length == FACT_LINE) {
         say_append_line(m, out);
     } else if (length == FACT_FULL) {
-        sentence_say(out, " of term {}: after index {} of term {} ", say_term(m->term), say_index(m->prev_index),
+        sentence_say(out, " of term {}: after index {} of term {}, ", say_term(m->term), say_index(m->prev_index),
                      say_term(m->prev_term));
         say_entries(m, out);
         sentence_say(out, ", leaderCommit {}", say_index(m->commit));
@@ -282,8 +282,8 @@ static void say_fault(const struct raft_fact *f, const char *peer, struct senten
         return;
     }
     switch (f->fault) {
-    case FAULT_CUT: sentence_say(out, "is cut off from {}", *peer ? other : say_text("others")); break;
-    case FAULT_HEAL: sentence_say(out, *peer ? "is connected again with {}" : "is connected again", other); break;
+    case FAULT_CUT: sentence_say(out, "is partitioned from {}", *peer ? other : say_text("others")); break;
+    case FAULT_HEAL: sentence_say(out, *peer ? "is reconnected to {}" : "is reconnected", other); break;
     case FAULT_REFUSE: sentence_say(out, *peer ? "cannot connect to {}" : "cannot connect", other); break;
     default: sentence_say(out, *peer ? "fault {} {}" : "fault {}", say_text(f->text ? f->text : ""), other);
     }
@@ -294,7 +294,7 @@ static void say_incident(const struct raft_fact *f, const char *peer, enum fact_
     const bool is_full = length == FACT_FULL;
     const char *text = f->text ? f->text : "";
     switch (f->kind) {
-    case RAFT_FACT_NODE: sentence_say(out, "calls itself {}", say_node(f->peer)); break;
+    case RAFT_FACT_NODE: sentence_say(out, "has the id {}", say_node(f->peer)); break;
     case RAFT_FACT_START: sentence_say(out, *text ? "starts: {}" : "starts", say_text(text)); break;
     case RAFT_FACT_FAULT: say_fault(f, peer, out); break;
     case RAFT_FACT_WRITE_FAILED: sentence_say(out, is_full ? "a write failed: {}" : "fails: {}", say_text(text)); break;

@@ -43,6 +43,20 @@ static bool looks_http(const uint8_t *bytes, size_t length)
     return false;
 }
 
+static bool hints_at_raft(const uint8_t *bytes, size_t length)
+{
+    static const char *const words[] = {"raft",   "vote",     "append",    "entries", "heartbeat", "elect",
+                                        "leader", "replicat", "consensus", "peer",    "rpc",       "term"};
+    char text[UNREAD_FIRST + 1] = "";
+    memcpy(text, bytes, length < UNREAD_FIRST ? length : UNREAD_FIRST);
+    text[strcspn(text, "\r\n")] = '\0';
+    for (size_t i = 0; i < sizeof words / sizeof *words; i++) {
+        if (strcasestr(text, words[i]))
+            return true;
+    }
+    return false;
+}
+
 /* A map whose first key is a word, or an array that holds one near its beginning: many protocols put a byte for the
  * kind of the message, or its length, before that. */
 static bool looks_msgpack(const uint8_t *bytes, size_t length)
@@ -81,7 +95,7 @@ enum unread_look unread_look(const uint8_t *bytes, size_t length)
     if (begins(bytes, length, "PRI * HTTP/2"))
         return UNREAD_LOOKS_HTTP2;
     if (looks_http(bytes, length))
-        return UNREAD_LOOKS_HTTP;
+        return hints_at_raft(bytes, length) ? UNREAD_LOOKS_HTTP : UNREAD_LOOKS_WEB;
     if (looks_msgpack(bytes, length))
         return UNREAD_LOOKS_MSGPACK;
     if (!looks_text(bytes, length))

@@ -16,7 +16,8 @@ enum unread_look {
     UNREAD_LOOKS_TLS,
     UNREAD_LOOKS_FERNET, /* encrypted by Python's `cryptography` */
     UNREAD_LOOKS_HTTP2,  /* gRPC, too */
-    UNREAD_LOOKS_HTTP,
+    UNREAD_LOOKS_HTTP,   /* a request whose first bytes hint at Raft, as in "POST /vote" */
+    UNREAD_LOOKS_WEB,    /* any other HTTP */
     UNREAD_LOOKS_MSGPACK,
     UNREAD_LOOKS_JSON,
     UNREAD_LOOKS_TEXT,

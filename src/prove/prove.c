@@ -216,7 +216,8 @@ static bool target_init(struct proving *p, struct drd_error *e)
     struct proof *proof = p->proof;
     if (!v->cause.rule_break || !fingerprint_raft(v, &f))
         return error_set(e, DRD_EXIT_NOTHING, "%s: %s", p->options->path,
-                         v->finding ? "no cause is known that could be proved" : "no violation in this run: there is nothing to prove");
+                         v->finding ? "the cause is unknown, so there is nothing to prove"
+                                    : "no violation in this run: there is nothing to prove");
     verdict_event(v, &v->cause.rule_break->at, proof->cause, sizeof proof->cause);
     snprintf(proof->fingerprint, sizeof proof->fingerprint, "%d:%s", f.algorithm, f.value);
     p->target = (struct prove_target){.violated = v->finding != NULL, .fingerprint = p->origin.result.fingerprint,
@@ -237,8 +238,10 @@ static bool come_again(struct proving *p, struct drd_error *e)
         return error_set(e, DRD_EXIT_CANNOT, "%s: resumed from %s, it %s", p->options->path, p->proof->cause,
                          *p->why ? p->why : "does not fail in the same way");
     if (!is_stopped(p) && p->run[0].end != PROVE_SAME)
-        return error_set(e, DRD_EXIT_CANNOT, "%s: run again, it does not fail in the same way: has the program or its environment changed?",
-                         p->options->path);
+        return error_set(
+            e, DRD_EXIT_CANNOT,
+            "%s: the rerun does not fail in the same way; check that the program and its environment have not changed",
+            p->options->path);
     p->target.moment = p->run[0].moment;
     return true;
 }

@@ -123,7 +123,8 @@ void raft_model_processes(struct raft_model *m, const struct store_process *proc
 
 bool raft_model_is_whole(const struct raft_model *m, struct drd_error *e)
 {
-    return !m->is_full || error_set(e, DRD_EXIT_CANNOT, "more than %u nodes or processes: too many to tell apart", UINT16_MAX);
+    return !m->is_full || error_set(e, DRD_EXIT_CANNOT,
+                                    "more than %u nodes or processes, which is the most that DRD supports", UINT16_MAX);
 }
 
 /* What is on disk may be of any of them, and so may what clients are told: both are left out. Who asks another one to stand for election

@@ -163,7 +163,8 @@ bool control_step(struct control *c)
             answer(client);
         } else if (uv_hrtime() > client->deadline) {
             snprintf(client->answer, sizeof client->answer,
-                     "warning not every process has seen it after 2 s; each will at its next system call\n");
+                     "warning the fault has not reached every process after 2 s; it takes effect at their next system "
+                     "call\n");
             answer(client);
         } else {
             waiting = true;
@@ -196,12 +197,12 @@ static bool send_words(int fd, int count, char *const *word, struct drd_error *e
     size_t used = 0;
     for (int i = 0; i < count; i++) {
         if (strpbrk(word[i], " \n") || used + strlen(word[i]) + 2 > sizeof line)
-            return error_set(e, DRD_EXIT_USAGE, "%.60s: not the name of a node", word[i]);
+            return error_set(e, DRD_EXIT_USAGE, "%.60s: not a node name", word[i]);
         used += (size_t)snprintf(line + used, sizeof line - used, "%s%s", i ? " " : "", word[i]);
     }
     line[used++] = '\n';
     return send(fd, line, used, MSG_NOSIGNAL) == (ssize_t)used ||
-           error_set_errno(e, DRD_EXIT_FATAL, "asking the recorder");
+           error_set_errno(e, DRD_EXIT_FATAL, "cannot send the request to the recorder");
 }
 
 static bool read_answer(int fd, char *out, size_t size, struct drd_error *e)
@@ -237,7 +238,7 @@ bool control_ask(int count, char *const *word, char *warning, size_t size, struc
     char text[700];
     char path[PATH_MAX];
     if (!inside_control(path))
-        return error_set(e, DRD_EXIT_FATAL, "nothing is recorded here: faults work only under `drd record`");
+        return error_set(e, DRD_EXIT_FATAL, "no recording is running: use drd fault inside `drd record` or `drd simulate`");
     int fd = unix_socket_connect(path, SOCK_STREAM | SOCK_CLOEXEC);
     if (fd < 0)
         return error_set_errno(e, DRD_EXIT_FATAL, "the recorder does not answer at %s", path);

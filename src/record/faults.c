@@ -83,7 +83,8 @@ static bool unknown_node(const struct spool *s, const char *name, struct drd_err
     size_t used = 0;
     for (uint32_t i = 1; i < spool_node_count(s) && used < sizeof known; i++)
         used += (size_t)snprintf(known + used, sizeof known - used, "%s%.*s", i > 1 ? ", " : "", SPOOL_NAME, s->run->node[i]);
-    return error_set(e, DRD_EXIT_FATAL, "no node %.64s; %s%s", name, *known ? "known are " : "no process has a DRD_NODE yet", known);
+    return error_set(e, DRD_EXIT_FATAL, "no node %.64s; %s%s", name,
+                     *known ? "the nodes are " : "no process has a DRD_NODE yet", known);
 }
 
 static void set_bit(uint64_t *bits, uint32_t bit, bool on)
@@ -219,7 +220,7 @@ bool faults_execute(struct faults *f, int count, char **word, struct fault_wait 
     if (!cut && !heal && !signo)
         return error_set(e, DRD_EXIT_USAGE, "%s: not a fault; expected cut, heal, kill, pause or resume", count ? word[0] : "nothing");
     if (names >= SPOOL_NODES || (!heal && !names))
-        return error_set(e, DRD_EXIT_USAGE, "%s takes the name of a node", word[0]);
+        return error_set(e, DRD_EXIT_USAGE, "%s takes a node name", word[0]);
     for (int i = 0; i < names; i++)
         if (!(node[i] = spool_node(f->lanes->spool, word[i + 1])))
             return unknown_node(f->lanes->spool, word[i + 1], e);

@@ -136,7 +136,7 @@ static void count_process(const struct store_process *p, struct run_summary *out
     out->complete = false;
     snprintf(out->incomplete, sizeof out->incomplete, "%s@%llu: %s", p->node,
              (unsigned long long)(p->event_base + (p->events ? p->events - 1 : 0)),
-             p->incomplete_reason ? p->incomplete_reason : "cut off");
+             p->incomplete_reason ? p->incomplete_reason : "its recording ends early");
 }
 
 static void summarize(const struct lanes *l, struct run_summary *out)

@@ -276,7 +276,7 @@ static bool drain_chunk(struct lanes *l, struct lane *lane, uint64_t available, 
         if (!reserve(l, length, e))
             return false;
         if (!spool_read(l->spool, lane->row.number, lane->offset, l->buffer, length, NULL)) {
-            cut_off(lane, "a segment of its spool is missing");
+            cut_off(lane, "a part of its recording buffer is missing");
             return true;
         }
         if (!store_records(l, lane, length, &used, e))
@@ -286,7 +286,7 @@ static bool drain_chunk(struct lanes *l, struct lane *lane, uint64_t available, 
         if (length == available)
             break;
     }
-    cut_off(lane, "its stream holds something that is no record");
+    cut_off(lane, "its recording contains invalid data");
     return true;
 }
 
@@ -350,7 +350,7 @@ bool lane_drain_chunk(struct lanes *l, uint32_t process, struct drd_error *e)
 static const char *reason_text(const struct spool_process *slot, char *out, size_t size)
 {
     static const char *const text[] = {
-        [SPOOL_REASON_NONE] = "recording ended", [SPOOL_REASON_NO_SPACE] = "no space left for the spool",
+        [SPOOL_REASON_NONE] = "recording ended", [SPOOL_REASON_NO_SPACE] = "no space left for the recording buffer",
         [SPOOL_REASON_MAX_SIZE] = "--max-size was reached", [SPOOL_REASON_STOPPED] = "the recorder closed the run",
         [SPOOL_REASON_STATIC] = "statically linked", [SPOOL_REASON_SETUID] = "set-user-ID or set-group-ID",
         [SPOOL_REASON_FORMAT] = "not a 64-bit program for this kind of processor",

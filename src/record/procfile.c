@@ -44,8 +44,9 @@ bool node_list_add(struct node_list *l, const char *text, char separator, struct
     size_t length = at ? (size_t)(at - text) : 0;
     const char *command = at ? at + 1 + strspn(at + 1, " \t") : "";
     if (!at || !*command || !name_is_good(text, length))
-        return error_set(e, DRD_EXIT_USAGE, "%.60s: not a node; write NAME%c%sCOMMAND, NAME of letters, digits, _ - .", text,
-                         separator, separator == ':' ? " " : "");
+        return error_set(e, DRD_EXIT_USAGE,
+                         "%.60s: invalid node; expected NAME%c%sCOMMAND, where NAME has only letters, digits and _ - .",
+                         text, separator, separator == ':' ? " " : "");
     if (name_is_taken(l, text, length))
         return error_set(e, DRD_EXIT_USAGE, "%.*s: duplicate node name", (int)length, text);
     if (l->count + 1 >= SPOOL_NODES)

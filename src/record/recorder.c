@@ -826,7 +826,7 @@ static bool close_run(struct recorder *r, struct recorder_result *result, struct
                 spool_state(&r->spool, r->active[i]) == SPOOL_RUNNING;
     note_statuses(r);
     snprintf(text, sizeof text, "%d", result->exit_code);
-    if (!finish_run(&r->lanes, lane_alive, "it went on after the recorded command had ended", &result->summary, e) ||
+    if (!finish_run(&r->lanes, lane_alive, "it was still running when the recorded command ended", &result->summary, e) ||
         !store_fact_set(r->store, "exit_status", text, e))
         return false;
     carry(r);
@@ -834,8 +834,8 @@ static bool close_run(struct recorder *r, struct recorder_result *result, struct
         return false;
     if (left) {
         char line[120];
-        snprintf(line, sizeof line, "%u %s the command and %s on unrecorded", left,
-                 left == 1 ? "process outlived" : "processes outlived", left == 1 ? "goes" : "go");
+        snprintf(line, sizeof line, "%u %s the command and %s unrecorded", left,
+                 left == 1 ? "process outlived" : "processes outlived", left == 1 ? "continues" : "continue");
         warn(r, line);
     }
     return true;
@@ -935,7 +935,7 @@ bool recorder_run(const struct recorder_options *options, struct recorder_result
     memset(result, 0, sizeof *result);
     char other[PATH_MAX];
     if (inside_spool(other))
-        return error_set(e, DRD_EXIT_CANNOT, "a recording is running already (%.200s): cannot record inside it", other);
+        return error_set(e, DRD_EXIT_CANNOT, "cannot record inside another recording (%.200s)", other);
     if (!absolute_path(options->output, r.path, e) || !launch_find_shim(r.shim, e) || !launch_check_loader(r.shim, e))
         return false;
     /* Without this each thread keeps a heap of its own, mostly free. */

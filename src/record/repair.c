@@ -49,7 +49,7 @@ static uint64_t resume_offset(const struct lanes *l, const struct store_process 
 static bool resume_lane(struct lanes *l, struct store_process *row, struct drd_error *e)
 {
     if (row->number >= l->count)
-        return error_set(e, DRD_EXIT_CANNOT, "%s: has more processes than its spool", store_path(l->store));
+        return error_set(e, DRD_EXIT_CANNOT, "%s: has more processes than its recording buffer", store_path(l->store));
     struct lane *lane = &l->lane[row->number];
     if (!lane_adopt(l, row->number, e)) /* also counts its name */
         return false;
@@ -81,7 +81,7 @@ static bool repair_from_spool(struct store *s, struct spool *spool, struct repai
 {
     struct lanes lanes;
     bool ok = lanes_init(&lanes, s, spool, e) && resume(&lanes, e) && store_begin(s, e) &&
-              finish_run(&lanes, pid_alive, "it went on after its recorder was killed", &report->summary, e) &&
+              finish_run(&lanes, pid_alive, "it kept running after its recorder was killed", &report->summary, e) &&
               finish_fact_time(s, "repaired", e) && store_commit(s, e);
     report->recovered = lanes.drained;
     lanes_fini(&lanes);
@@ -91,7 +91,7 @@ static bool repair_from_spool(struct store *s, struct spool *spool, struct repai
 /* The spool is lost (the machine was restarted): what the run file holds is all there is. */
 static bool repair_without_spool(struct store *s, struct repair_report *report, struct drd_error *e)
 {
-    static const char why[] = "the recorder was killed and its spool is gone";
+    static const char why[] = "the recorder was killed and its recording buffer was lost";
     struct store_process *list;
     size_t count;
     if (!store_processes(s, &list, &count, e) || !store_begin(s, e))

@@ -150,7 +150,7 @@ bool session_manifest(struct replay *r, size_t index, struct manifest *m, struct
     struct trace_event event;
     int got = stream_next(st, &event, e);
     if (got == 0)
-        error_set(e, DRD_EXIT_FATAL, "the stream is empty");
+        error_set(e, DRD_EXIT_FATAL, "its recording is empty");
     bool ok = got == 1 && manifest_parse(m, event.raw.data, event.raw.length, e);
     if (ok)
         linked_stage(&r->stage, r->store, event.raw.data, event.raw.length);
@@ -192,7 +192,7 @@ static bool check_unnamed(struct replay *r, const char *path, const struct build
         return true;
     if (session_root(r) ? root_has(&r->root, path) : recorded_file_is_here(r->store, path, id))
         return true;
-    return error_set(e, DRD_EXIT_CANNOT, "%s is missing or has changed since the recording; put it back, or try --force",
+    return error_set(e, DRD_EXIT_CANNOT, "%s is missing or has changed since the recording; restore it, or try --force",
                      path);
 }
 
@@ -279,7 +279,7 @@ static bool check_files(struct replay *r, struct manifest *m, struct drd_error *
     if (r->options.other_build)
         return manifest_check_libraries(m, e);
     if (has_other_cache(r, m))
-        error_set(e, DRD_EXIT_CANNOT, LINKER_CACHE " is longer or shorter than it was, and moves the libraries");
+        error_set(e, DRD_EXIT_CANNOT, LINKER_CACHE " has changed in size, which moves the libraries");
     else if (check_objects(r, m, e))
         return true;
     r->is_kept = recorded_files_are_kept(r->store, m);

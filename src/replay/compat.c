@@ -82,7 +82,7 @@ bool compat_find(struct manifest *m, struct drd_error *e)
     size_t shim = shim_index(m);
     if (!installed_find(LIBRARY, path))
         return error_set(e, DRD_EXIT_CANNOT,
-                         LIBRARY " is not beside drd, nor where it is installed: runs of the first release need it");
+                         LIBRARY " is missing from drd's installation: runs of the first release need it");
     free(m->shim);
     m->shim = xstrdup(path);
     m->object[shim].id.length = 0; /* its file is not needed */

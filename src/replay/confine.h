@@ -9,7 +9,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#define CONFINE_LACKING "this kernel cannot fully confine a run from elsewhere (that needs Landlock of Linux 6.12)"
+#define CONFINE_LACKING                                                                                                \
+    "this kernel cannot fully sandbox a run that was recorded elsewhere (that needs Landlock of Linux 6.12)"
 
 struct confinement {
     const char *directory; /* The process may read, create and write regular files here. */

@@ -44,7 +44,7 @@ static void on_event(void *context, const struct replay_file *file)
     manifest_fini(&s->started);
     close(p.memory);
     if (!s->frames)
-        snprintf(s->note, sizeof s->note, "nothing of the program is on the stack there");
+        snprintf(s->note, sizeof s->note, "the stack has no frame of the program at that event");
     else if (!*s->note)
         stack_note_packages(s);
 }
@@ -57,7 +57,8 @@ static void note_outcome(struct stack *s, const struct replay_result *result)
     case REPLAY_AT_EVENT:
         break;
     case REPLAY_HUNG:
-        snprintf(s->note, sizeof s->note, "the replay did not get there in %d s: it is at event %llu", LONGEST, events);
+        snprintf(s->note, sizeof s->note, "the replay did not reach the event within %d s: it is at event %llu",
+                 LONGEST, events);
         break;
     case REPLAY_DIFFERS: case REPLAY_DIED:
         snprintf(s->note, sizeof s->note, "the replay diverged at event %llu: %.160s", events,
@@ -101,7 +102,7 @@ static bool drive(struct stack *s, struct drd_error *e)
 static bool read_stack(struct stack *s, struct drd_error *e)
 {
     if (s->sequence == 0) {
-        snprintf(s->note, sizeof s->note, "the process begins here: it has done nothing yet");
+        snprintf(s->note, sizeof s->note, "the process starts here and has no stack yet");
         return true;
     }
     if (!drive(s, e))

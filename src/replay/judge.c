@@ -61,5 +61,5 @@ void replay_judge(struct replay_result *out, const struct store_process *p, cons
     text_copy(out->expected, sizeof out->expected, file->expected, sizeof file->expected);
     text_copy(out->got, sizeof out->got, file->got, sizeof file->got);
     if (out->outcome == REPLAY_IMPOSSIBLE && !out->what[0])
-        snprintf(out->what, sizeof out->what, "the program ended before the shim took over");
+        snprintf(out->what, sizeof out->what, "the program ended before DRD could start its replay");
 }

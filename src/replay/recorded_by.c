@@ -101,5 +101,5 @@ bool recorded_by_find(struct manifest *m, struct store *s, const struct stage *s
     if (manifest_by_loader(m) && !m->loader && installed_find("drd_loader", path))
         m->loader = xstrdup(path);
     return !manifest_by_loader(m) || m->loader ||
-           error_set(e, DRD_EXIT_CANNOT, "drd_loader, which recorded this, is not there");
+           error_set(e, DRD_EXIT_CANNOT, "the drd_loader that recorded this run is missing");
 }

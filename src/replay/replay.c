@@ -89,7 +89,8 @@ static void leave_out_lost_commands(struct replay *r, bool *wanted)
         }
     if (!lost)
         return;
-    snprintf(line, sizeof line, "%zu %s left out: that build of drd is not here", lost, lost == 1 ? "call of drd itself is" : "calls of drd itself are");
+    snprintf(line, sizeof line, "%zu %s not replayed: that build of drd is not installed", lost,
+             lost == 1 ? "call of drd itself is" : "calls of drd itself are");
     session_notice(r, line);
 }
 
@@ -259,7 +260,7 @@ static void add_common(const struct replay *r, size_t i, const struct replay_fil
         used = strcspn(result->what, ";");
     snprintf(result->what + used, sizeof result->what - used, "; since event %llu it shares memory with %.60s, %s",
              (unsigned long long)(r->process[i].event_base + file->common_event), r->process[other].node,
-             file->common_is_told ? "and both may have run at once" : "too much to record what is written there");
+             file->common_is_told ? "and both may have run at once" : "which is too large for its writes to be recorded");
 }
 
 static void group_end(struct replay *r, struct slot *slot)

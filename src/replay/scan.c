@@ -78,7 +78,7 @@ static bool walk(struct scan *scan, const uint8_t *p, const uint8_t *end)
             return false;
         p = unpack_skip(p, end);
     }
-    return p || error_set(scan->error, DRD_EXIT_FATAL, "the stream holds something that is no record");
+    return p || error_set(scan->error, DRD_EXIT_FATAL, "its recording contains invalid data");
 }
 
 bool session_scan(struct replay *r, size_t index, uint64_t *fork_end, struct drd_error *e)

@@ -91,10 +91,10 @@ bool stage_init(struct stage *stage, struct drd_error *e)
     char path[sizeof stage->path];
     int n = snprintf(path, sizeof path, "%s/" PREFIX "XXXXXX", parent);
     if (n < 0 || (size_t)n + 16 > sizeof path)
-        return error_set(e, DRD_EXIT_CANNOT, "TMPDIR is too long a path");
+        return error_set(e, DRD_EXIT_CANNOT, "the path in TMPDIR is too long");
     sweep(parent);
     if (!mkdtemp(path)) /* 0700 */
-        return error_set_errno(e, DRD_EXIT_CANNOT, "cannot make a directory under %s", parent);
+        return error_set_errno(e, DRD_EXIT_CANNOT, "cannot create a directory in %s", parent);
     memcpy(stage->path, path, sizeof path);
     return own(stage, e);
 }

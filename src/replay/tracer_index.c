@@ -127,7 +127,7 @@ bool stream_index_read(struct stream_index *x, const char *staged_file, uint64_t
 
     const bool ok = walk(x, map + REPLAY_HEADER, map + length);
     munmap(map, length);
-    return ok || error_set(e, DRD_EXIT_FATAL, "the stream is damaged at event %llu", (unsigned long long)x->records);
+    return ok || error_set(e, DRD_EXIT_FATAL, "the recording is damaged at event %llu", (unsigned long long)x->records);
 }
 
 void stream_index_fini(struct stream_index *x)

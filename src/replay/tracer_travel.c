@@ -40,7 +40,7 @@ static bool lost(struct trip *trip)
 {
     char event[128];
     event_name(trip->t->process, tracee_events(trip->t), event, sizeof event);
-    error_set(trip->error, DRD_EXIT_CANNOT, "cannot find that place again: near %s the replay took another path",
+    error_set(trip->error, DRD_EXIT_CANNOT, "cannot return to that position: near %s the replay took a different path",
               event);
     return fail(trip);
 }

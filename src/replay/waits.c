@@ -195,7 +195,7 @@ static void tasks_fold(const struct inspection *in)
 static bool tasks_inspect(struct inspection *in, struct store *s, struct drd_error *e)
 {
     if (!tracer_hides_shim(in->tracer))
-        return error_set(e, DRD_EXIT_CANNOT, "that needs x86-64 and a run of format 3");
+        return error_set(e, DRD_EXIT_CANNOT, "reading its threads needs x86-64 and a run of format 3 or later");
     if (!unwinder_open(in, e))
         return false;
     if (in->out->is_go)

@@ -132,7 +132,7 @@ static void print_kind(const struct blame_report *r, const struct raft_variant *
         first = false;
     }
     if (first && kind != BLAME_LOST && kind != BLAME_APPLIED)
-        fprintf(out, "  %-14s%s\n", labels[kind], "by no node, as far as was seen");
+        fprintf(out, "  %-14s%s\n", labels[kind], "no node was seen to do so");
 }
 
 static void print_origin(const struct blame_report *r, const struct raft_variant *v, size_t cluster, FILE *out)
@@ -156,7 +156,8 @@ static void print_request(const struct blame_report *r, const struct raft_varian
     const struct blame_request *q = blame_request(r->blame, v);
     char event[128], when[TEXT_MAX];
     if (!q) {
-        fprintf(out, "  %-14s%s\n", "request", v->type == 'n' || v->type == 'm' ? "none: it is not a client's" : "none was seen");
+        fprintf(out, "  %-14s%s\n", "request",
+                v->type == 'n' || v->type == 'm' ? "none: no client created this entry" : "none was seen");
         return;
     }
     verdict_event(&r->names, &q->received, event, sizeof event);

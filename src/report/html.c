@@ -121,6 +121,7 @@ static const struct slot {
     {"details", .part = report_details},
     {"effects", .part = report_effects},
     {"connections", .part = report_connections},
+    {"disks", .part = report_disks},
     {"words", .part = report_words},
     {"chain", .part = report_chain},
     {"logs", .part = report_logs},

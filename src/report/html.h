@@ -53,6 +53,7 @@ void html_base64(const uint8_t *data, size_t length, FILE *out);
 /* html_data.c, html_diff.c. */
 void report_data(const struct report *r, FILE *out);
 void report_diff_data(const struct report *r, struct json_writer *j);
+void report_text(const char *text, FILE *out); /* as html_put; what is in backticks becomes code */
 /* The parts of the page that are markup. A part that has nothing to show writes nothing, and its section is left out. */
 void report_failure_lines(const struct verdict *v, FILE *out);
 void report_causes(const struct report *r, size_t run, FILE *out);  /* stalls, hangs and files, if Raft was not violated */
@@ -61,6 +62,8 @@ void report_effects(const struct report *r, size_t run, FILE *out); /* both, if 
 void report_timeline(const struct report *r, size_t run, FILE *out);
 void report_moments(const struct report *r, size_t run, FILE *out); /* the numbered rows of the timeline */
 void report_connections(const struct report *r, size_t run, FILE *out);
+void report_autopsy_findings(const struct autopsy_report *a, FILE *out);
+void report_disks(const struct report *r, size_t run, FILE *out); /* the nodes of an autopsy */
 void report_verdict(const struct report *r, size_t run, FILE *out);
 void report_words(const struct report *r, size_t run, FILE *out);
 void report_chain(const struct report *r, size_t run, FILE *out);

@@ -44,7 +44,7 @@ void report_shown(const struct report *r, size_t run, FILE *out)
     const struct report_run *one = &r->run[run];
     const struct scene *s = &one->scene;
     char drawn[TEXT_MAX], seen[TEXT_MAX], all[TEXT_MAX], late[TEXT_MAX];
-    if (!s->drawn || !s->lanes)
+    if (!s->drawn || !s->lanes || s->verdict->autopsy) /* Files have no order of events to draw. */
         return;
     html_printf(out, "Showing %s of %s events about Raft and processes (%s were recorded in all). ",
                 text_count(s->drawn, drawn, sizeof drawn), text_count(s->seen > s->drawn ? s->seen : s->drawn, seen,
@@ -169,20 +169,24 @@ static void put_unrecorded(const struct report_run *r, FILE *out)
 void report_environment(const struct report *r, size_t run, FILE *out)
 {
     const struct report_run *one = &r->run[run];
+    const bool is_autopsy = one->verdict->autopsy != NULL;
     char text[TEXT_MAX];
     fputs("<dl>\n", out);
     put_line("run", one->name, out);
     put_fact(one->store, "command", "command", out);
-    put_fact(one->store, "started", "recorded", out);
-    put_line("duration", text_duration(one->duration, text, sizeof text), out);
+    put_fact(one->store, "started", is_autopsy ? "examined" : "recorded", out);
+    if (!is_autopsy)
+        put_line("duration", text_duration(one->duration, text, sizeof text), out);
     put_fact(one->store, "exit_status", "exit status", out);
     put_fact(one->store, "state", "state", out);
     put_fact(one->store, "host", "host", out);
     put_fact(one->store, "kernel", "kernel", out);
-    put_fact(one->store, "drd_version", "recorded by drd", out);
+    put_fact(one->store, "drd_version", is_autopsy ? "examined by drd" : "recorded by drd", out);
     put_line("reported by drd", DRD_VERSION, out);
     put_fact(one->store, "notes", "notes", out);
     fputs("</dl>\n", out);
+    if (is_autopsy)
+        return;
     put_processes(one, out);
     put_unrecorded(one, out);
 }

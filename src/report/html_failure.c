@@ -13,8 +13,7 @@ static void put_event(const char *event, FILE *out)
     fputs("</code>", out);
 }
 
-/* The terminal's text quotes commands and values in backticks. */
-static void put_text(const char *text, FILE *out)
+void report_text(const char *text, FILE *out)
 {
     const char *open, *close;
     while ((open = strchr(text, '`')) && (close = strchr(open + 1, '`'))) {
@@ -30,7 +29,7 @@ static void put_text(const char *text, FILE *out)
 static void put_item(const char *text, const char *event, FILE *out)
 {
     fputs("<li>", out);
-    put_text(text, out);
+    report_text(text, out);
     put_event(event, out);
     fputs("</li>\n", out);
 }
@@ -146,8 +145,11 @@ static void put_causes(const struct verdict *v, FILE *out)
 
 void report_causes(const struct report *r, size_t run, FILE *out)
 {
-    if (!r->run[run].verdict->finding)
-        put_causes(r->run[run].verdict, out);
+    const struct verdict *v = r->run[run].verdict;
+    if (v->autopsy)
+        report_autopsy_findings(v->autopsy, out);
+    else if (!v->finding)
+        put_causes(v, out);
 }
 
 void report_details(const struct report *r, size_t run, FILE *out)

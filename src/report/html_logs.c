@@ -60,7 +60,8 @@ static void put_row(const struct table *t, uint64_t row, FILE *out)
 void report_logs(const struct report *r, size_t run, FILE *out)
 {
     const struct scene *s = &r->run[run].scene;
-    const struct raft_finding *f = s->verdict->finding;
+    const struct raft_finding *f = s->verdict->autopsy ? NULL : s->verdict->finding;
+    const char *end = s->verdict->autopsy ? "as stored on disk" : "at the end of the run";
     if (!s->log.highest || !s->drawn)
         return;
     struct table *t = xcalloc(1, sizeof *t);
@@ -69,8 +70,9 @@ void report_logs(const struct report *r, size_t run, FILE *out)
     t->first = middle > ROWS_BEFORE + s->log.first ? middle - ROWS_BEFORE : s->log.first;
     t->rows = s->log.last - t->first + 1 < ROWS_SHOWN ? s->log.last - t->first + 1 : ROWS_SHOWN;
     table_fill(t, f ? f->order : UINT64_MAX);
+    fputs("<div class=\"wide\" tabindex=\"0\" role=\"group\" aria-label=\"Logs\">", out);
     fprintf(out, "<table class=\"logs\"><caption>Term and entry at each index, %s</caption>\n"
-            "<thead><tr><th scope=\"col\">index</th>", f ? "when the violation was complete" : "at the end of the run");
+            "<thead><tr><th scope=\"col\">index</th>", f ? "at the time of the violation" : end);
     for (size_t i = 0; i < s->lanes; i++) {
         if (s->lane[i].node < 0)
             continue;
@@ -81,6 +83,6 @@ void report_logs(const struct report *r, size_t run, FILE *out)
     fputs("</tr></thead>\n<tbody>\n", out);
     for (uint64_t i = 0; i < t->rows; i++)
         put_row(t, i, out);
-    fputs("</tbody></table>\n", out);
+    fputs("</tbody></table></div>\n", out);
     free(t);
 }

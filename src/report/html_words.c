@@ -3,10 +3,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "autopsy/report.h"
+#include "explain/reproduce.h"
 #include "explain/stall.h"
 #include "report/html.h"
-#include "util/alloc.h"
-#include "autopsy/report.h"
 #include "util/text.h"
 
 #define FRAMES_SHOWN 4
@@ -86,11 +86,13 @@ static const char *verdict_class(const struct verdict *v)
 
 static void put_summary(const struct verdict *v, FILE *out)
 {
-    if (v->finding && v->status == VERDICT_UNKNOWN)
-        fputs("Unknown; if all these nodes are one cluster: ", out);
     if (v->autopsy) {
         html_put(out, v->autopsy->headline);
-    } else if (v->finding) {
+        return;
+    }
+    if (v->finding && v->status == VERDICT_UNKNOWN)
+        fputs("Unknown; if all these nodes are one cluster: ", out);
+    if (v->finding) {
         put_headline(v, v->finding, out);
     } else if (!has_failed(v) && stalls_failure(v->stalls)) {
         put_sentence(&stalls_failure(v->stalls)->headline.says, out);
@@ -144,9 +146,7 @@ static void put_command(const struct report *r, size_t run, FILE *out)
 {
     const struct verdict *v = r->run[run].verdict;
     struct raft_witness at, *w = verdict_stop(v, &at) ? &at : NULL;
-    const char *stop = has_failed(v) && v->account->event[0] ? v->account->event : NULL;
-    if (hangs_event(v->hangs))
-        stop = hangs_event(v->hangs);
+    const char *stop = *reproduce_event(v) ? reproduce_event(v) : NULL;
     char event[RAFT_NODE_NAME + 64];
     fprintf(out, "<div class=\"reproduce\"><span class=\"label\" id=\"reproduce%zu\">%s</span><code id=\"command%zu\">", run,
             w || stop ? "Reproduce" : "Replay", run);
@@ -178,8 +178,10 @@ static void put_badges(const struct verdict *v, FILE *out)
         [VERDICT_NONE] = "No violation", [VERDICT_VIOLATED] = "Violated", [VERDICT_UNKNOWN] = "Unknown"};
     struct verdict_fingerprint f;
     const char *word = v->finding ? status[v->status] : has_failed(v) || stalls_failure(v->stalls) ? "Failed" : is_unchecked(v) ? "Passed" : status[v->status];
+    if (v->autopsy)
+        word = v->autopsy->problems ? "Problems" : "No problem";
     fprintf(out, "<p class=\"badges\"><span class=\"badge status\">%s</span>", word);
-    if (v->cause.rule_break)
+    if (v->cause.rule_break && !v->autopsy)
         fprintf(out, "<span class=\"badge\">rule %s</span>", raft_classes[v->cause.rule_break->class].id);
     if (verdict_fingerprint(v, &f)) {
         fputs("<span class=\"badge\" title=\"the same bug has the same fingerprint in every run\">fingerprint ", out);
@@ -187,24 +189,6 @@ static void put_badges(const struct verdict *v, FILE *out)
         fputs("</span>", out);
     }
     fputs("</p>\n", out);
-}
-
-static void put_autopsy(const struct verdict *v, FILE *out)
-{
-    const struct verdict_style style = {.strong = "", .plain = "", .width = 100};
-    char *text = NULL;
-    size_t length;
-    FILE *lines = xopen_memstream(&text, &length);
-    verdict_print(v, "", &style, lines);
-    fclose(lines);
-
-    fputs("<pre>", out);
-    for (char *rest = strchr(text, '\n') + 1, *line; (line = strsep(&rest, "\n")) && *line;) { /* after the heading */
-        html_put(out, line);
-        fputc('\n', out);
-    }
-    fputs("</pre>\n", out);
-    free(text);
 }
 
 void report_verdict(const struct report *r, size_t run, FILE *out)
@@ -220,7 +204,7 @@ void report_verdict(const struct report *r, size_t run, FILE *out)
     fputs(r->runs > 1 ? "<h2>" : "<h1>", out);
     put_summary(v, out);
     fputs(r->runs > 1 ? "</h2>\n" : "</h1>\n", out);
-    if (v->cause.rule_break) {
+    if (v->cause.rule_break && !v->autopsy) {
         fprintf(out, "<p class=\"because\">%s ", v->cause.certainty == CERTAINTY_LIKELY ? "Likely because"
                 : v->cause.certainty == CERTAINTY_PROVED && v->finding ? "Proved: because" : v->finding ? "Because" : "A rule was broken:");
         put_sentence(&v->cause.rule_break->says, out);
@@ -229,10 +213,13 @@ void report_verdict(const struct report *r, size_t run, FILE *out)
         fputs(").</p>\n", out);
     }
     report_failure_lines(v, out);
-    if (v->autopsy)
-        put_autopsy(v, out);
-    else
+    if (v->autopsy) {
+        fputs("<p class=\"because\">", out);
+        report_text(autopsy_limits, out);
+        fputs("</p>\n", out);
+    } else {
         put_command(r, run, out);
+    }
     fputs("</section>\n", out);
 }
 
@@ -308,7 +295,7 @@ static void put_point(const struct proof_point *point, FILE *out)
     if (c->other)
         fprintf(out, ", another violation in %u", c->other);
     if (c->open)
-        fprintf(out, ", %u not judged", c->open);
+        fprintf(out, ", %u could not be checked", c->open);
     fputs("</td></tr>\n", out);
 }
 
@@ -361,7 +348,7 @@ static void put_source(const struct verdict *v, FILE *out)
     if (!v->frames || !v->frame[first].line)
         html_put(out, v->frames_note);
     if (verdict_site_words(v))
-        html_printf(out, " This is the stack of the %s. The decision may be elsewhere.", verdict_site_words(v));
+        html_printf(out, " This is the stack of the %s. The bug may be elsewhere.", verdict_site_words(v));
     fputs("</p>\n", out);
 }
 
@@ -427,6 +414,8 @@ static void put_gaps(const struct verdict *v, FILE *out)
 void report_words(const struct report *r, size_t run, FILE *out)
 {
     const struct verdict *v = r->run[run].verdict;
+    if (v->autopsy)
+        return;
     put_property(v, out);
     put_rule(v, out);
     put_proof(v, out);
@@ -486,6 +475,8 @@ static void put_time(const struct report_run *r, const struct raft_witness *at, 
 void report_chain(const struct report *r, size_t run, FILE *out)
 {
     const struct verdict *v = r->run[run].verdict;
+    if (v->autopsy)
+        return;
     fputs(v->cause.steps ? "<ol class=\"chain\">\n" : "", out);
     for (size_t i = 0; i < v->cause.steps; i++) {
         const struct chain_step *step = &v->cause.step[i];

@@ -121,7 +121,7 @@ static void timer_add(struct scene *s, size_t facts, const struct scene_event *c
         return;
     if (d->any) {
         event_name(p, d->sequence, name, sizeof name);
-        snprintf(words, sizeof words, "election timer fires, %s after its length was drawn at %s (%s)",
+        snprintf(words, sizeof words, "election timer fires, %s after its timeout was chosen at %s (%s)",
                  text_duration(found->wait.time > d->time ? found->wait.time - d->time : 0, took,
                                sizeof took), name, d->source);
     } else {
@@ -130,7 +130,7 @@ static void timer_add(struct scene *s, size_t facts, const struct scene_event *c
     input_add(s, facts, candidacy, found->wait.sequence, found->wait.time, SCENE_TIMER, words);
     if (!d->any)
         return;
-    snprintf(words, sizeof words, "draws from %s: the length of its election timer", d->source);
+    snprintf(words, sizeof words, "reads %s to choose its election timeout", d->source);
     input_add(s, facts, candidacy, d->sequence, d->time, SCENE_DRAW, words);
 }
 
@@ -162,7 +162,7 @@ static uint8_t end_words(const struct store_process *p, char *out, size_t size)
     }
     if (p->status != -1 && WIFSIGNALED(p->status)) {
         char signal[TEXT_MAX];
-        snprintf(out, size, "is ended by %s", text_signal(WTERMSIG(p->status), signal, sizeof signal));
+        snprintf(out, size, "is killed by %s", text_signal(WTERMSIG(p->status), signal, sizeof signal));
         return SCENE_CRASH;
     }
     if (p->status != -1)

@@ -17,7 +17,7 @@ void event_draw(const char *source, int64_t value)
         return;
     if (departure_watches())
         departure_compare(TRACE_DRAW, pack_int(put_text(departure_event(TRACE_DRAW, 2), source), value),
-                          "another value is drawn");
+                          "a different random value is reported");
     if (shim_world == WORLD_TRACE && trace_goes_on()) {
         uint8_t *p = trace_take(TRACE_DRAW);
         size_t length;
@@ -68,7 +68,7 @@ static void mark_again(int kind, uint64_t a, uint64_t b, uint64_t c, const char 
     if (departure_watches())
         departure_compare(TRACE_MARK,
                           mark_pack(departure_event(TRACE_MARK, 5), kind, a, b, c, text, mark_length(text, length)),
-                          "another fact is stated");
+                          "a different mark is reported");
     trace_take(TRACE_MARK);
     trace_done((uint8_t *)(uintptr_t)unpack_skip(stream.at, stream.limit));
     interrupt_expect();
@@ -98,7 +98,8 @@ static void timer_compare(uint8_t *p, uint64_t timeout, uint64_t repeat)
     text_append(text_append_int(expected, end, recorded[!first] / 1000000), end, " ms");
     end = got + sizeof got;
     text_append(text_append_int(got, end, (int64_t)(first ? timeout : repeat)), end, " ms");
-    trace_diverged(TRACE_TIMER, 8, first ? "a timer is set otherwise" : "a timer is repeated otherwise", expected, got);
+    trace_diverged(TRACE_TIMER, 8, first ? "a timer is set differently" : "a timer is repeated differently", expected,
+                   got);
 }
 
 /* See door.h. */

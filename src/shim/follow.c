@@ -15,7 +15,7 @@ void follow_begin(void)
     struct replay_file *f = stream.file;
     uint64_t stamp = f->follow_stamp;
     if (!start_follow())
-        trace_failed("the simulated world is not there", 0, 0);
+        trace_failed("the simulator is not running", 0, 0);
     follow_has_begun = true;
     shim_world = WORLD_LIVE;
     if (!stream_follow_on(stamp))

@@ -185,7 +185,7 @@ static bool own(struct object *o)
 static void must_own(struct object *o)
 {
     if (!own(o))
-        trace_failed("memory that was shared could not be copied", o->number, stream.events);
+        trace_failed("cannot copy shared memory", o->number, stream.events);
 }
 
 /* ---- the calls ---- */
@@ -198,7 +198,7 @@ struct object_next object_take(uint8_t *fields, uint64_t from, uint64_t length)
     if (!number)
         return (struct object_next){.fd = -1, .size = size, .is_anonymous = true};
     if (!o && !(o = object_add(number)))
-        trace_failed("there is no room for another mapped file", number, object_count);
+        trace_failed("too many mapped files", number, object_count);
     if (o->is_common)
         must_own(o);
     RAW(SYS_ftruncate, o->fd, size);

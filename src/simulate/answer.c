@@ -20,7 +20,7 @@ static long nobody(struct machine *m, const struct task *t)
     const struct call_info *info = call_info(t->nr);
     if (t->nr >= 0 && t->nr < (int64_t)sizeof m->told && !m->told[t->nr] && m->options.warn) {
         m->told[t->nr] = 1;
-        snprintf(text, sizeof text, "%s (system call %d) is not simulated: answered \"not implemented\"", info ? info->name : "?",
+        snprintf(text, sizeof text, "%s (system call %d) is not simulated: it failed with ENOSYS", info ? info->name : "?",
                  (int)t->nr);
         m->options.warn(text);
     }

@@ -59,7 +59,8 @@ char **environment_of(const char *path, struct drd_error *e)
     struct store *s = store_open(path, STORE_READ, e);
     char **word = NULL;
     if (s && store_fact(s, "redacted", NULL, 0))
-        error_set(e, DRD_EXIT_CANNOT, "%.200s: redacted: the environment of its command is not in it", path);
+        error_set(e, DRD_EXIT_CANNOT,
+                  "%.200s: the run is redacted, so it does not contain the environment of its command", path);
     else if (s)
         word = words_of(s, e);
     store_close(s);

@@ -89,7 +89,9 @@ static long made_here(struct machine *m, const struct process *p, struct inode *
     size_t n = tree_peek(file, line, LINE_MOST);
     line[n] = 0;
     if (n > 4 && !memcmp(line, "\177ELF", 4) && m->options.warn) {
-        snprintf(text, sizeof text, "%.100s was made by the run itself: a program, unlike a script, cannot be started then", tree_path(m, file));
+        snprintf(text, sizeof text,
+                 "%.100s was created during the simulation, so it cannot be started; build it before drd simulate",
+                 tree_path(m, file));
         m->options.warn(text);
     }
     if (!script_line(line, s))

@@ -144,7 +144,7 @@ static bool nodes_find(const struct machine *m, const struct fault *f, uint32_t 
         node[i] = node_find(m, name);
         known(m, names, sizeof names);
         if (!node[i])
-            return error_set(e, DRD_EXIT_FATAL, "no node %s; known are %s", name, names);
+            return error_set(e, DRD_EXIT_FATAL, "no node %s; the nodes are %s", name, names);
         const bool is_running = runs(m, node[i]);
         if (wants_running && !is_running)
             return error_set(e, DRD_EXIT_FATAL, "node %s is not running", name);

@@ -176,12 +176,12 @@ static bool write_apply(struct follow *f, struct lane *l, struct task *t, const 
     if (!file || !file->kind->write || !n)
         return true;
     if (!data.data || data.length < n)
-        return follow_fail(f, l, event, "what it wrote is not in the recording");
+        return follow_fail(f, l, event, "the data that it wrote is not in the recording");
     f->m->deaf = t->process;
     long done = file->kind->write(f->m, t, file, data.data, n, placed ? event->argument[3] : -1);
     f->m->deaf = NULL;
     if (done != (long)n && pipe_has(file, &(size_t){0}))
-        return follow_fail(f, l, event, "the pipe holds more than a pipe can");
+        return follow_fail(f, l, event, "the pipe holds more data than a simulated pipe can");
     return true;
 }
 
@@ -199,7 +199,7 @@ static bool copy_apply(struct follow *f, struct lane *l, struct task *t, const s
     long got = in->kind->read(f->m, t, in, data, n, -1);
     long put = got == (long)n ? out->kind->write(f->m, t, out, data, n, -1) : -1;
     free(data);
-    return put == (long)n || follow_fail(f, l, event, "what it copied is not here any more");
+    return put == (long)n || follow_fail(f, l, event, "the file that it copied no longer exists");
 }
 
 /* io_submit(2): what is written is written at once, that it is done is told when the recording says so. */
@@ -210,7 +210,7 @@ static bool submit_apply(struct follow *f, struct lane *l, struct task *t, const
     for (int64_t i = 0; i < event->result; i++) {
         struct __attribute__((packed)) { uint32_t fd, opcode; uint64_t offset; uint32_t length; } c;
         if (all.length - at < sizeof c)
-            return follow_fail(f, l, event, "what it wrote is not in the recording");
+            return follow_fail(f, l, event, "the data that it wrote is not in the recording");
         memcpy(&c, all.data + at, sizeof c);
         at += sizeof c;
         struct file *file = file_of(t, (int32_t)c.fd);
@@ -218,7 +218,7 @@ static bool submit_apply(struct follow *f, struct lane *l, struct task *t, const
         c.opcode &= ~AIO_DURABLE;
         bool writes = c.opcode == IOCB_CMD_PWRITE || c.opcode == IOCB_CMD_PWRITEV;
         if (c.length > all.length - at)
-            return follow_fail(f, l, event, "what it wrote is not in the recording");
+            return follow_fail(f, l, event, "the data that it wrote is not in the recording");
         if (writes && file && file->kind->write)
             file->kind->write(f->m, t, file, all.data + at, c.length, (int64_t)c.offset);
         if (file && file->inode && (is_durable || file->flags & (O_DSYNC | O_SYNC) || !writes))
@@ -402,7 +402,7 @@ static bool call_do(struct follow *f, struct lane *l, struct task *t, const stru
         return write_apply(f, l, t, event);
     case SYS_sendfile: case SYS_copy_file_range: return copy_apply(f, l, t, event);
     case SYS_splice: case SYS_tee: case SYS_sendmmsg: case SYS_recvmmsg:
-        return !event->result || follow_fail(f, l, event, "a call that cannot be followed yet");
+        return !event->result || follow_fail(f, l, event, "the simulator cannot resume after this system call");
     case SYS_mmap:
         if (event->argument[3] & MAP_SHARED && !(event->argument[3] & MAP_ANONYMOUS) && event->argument[2] & PROT_WRITE)
             l->maps = true; /* what is written there is in no record */

@@ -91,7 +91,7 @@ static bool choose_alive(struct birth *b)
             return false;
     }
     if (f->target && !lives(f->target))
-        return follow_fail(f, f->target, &f->target->next, "its process has ended by then");
+        return follow_fail(f, f->target, &f->target->next, "its process has already ended at that point");
     return replay_plan_make(&b->plan, f->row, f->count, b->alive, &f->error);
 }
 
@@ -113,7 +113,7 @@ static bool segment_write(struct follow *f, uint32_t process, uint64_t segment, 
     bool ok = fd >= 0 && !ftruncate(fd, SPOOL_SEGMENT) && all_write(fd, data, size, 0);
     if (fd >= 0)
         close(fd);
-    return ok || error_set_errno(&f->error, DRD_EXIT_CANNOT, "the spool of the run");
+    return ok || error_set_errno(&f->error, DRD_EXIT_CANNOT, "cannot open the recording buffer");
 }
 
 static bool stream_write(struct follow *f, const struct lane *l)
@@ -145,7 +145,7 @@ static bool spool_open(struct birth *b)
     if (fd >= 0)
         close(fd);
     if (map == MAP_FAILED)
-        return error_set_errno(&f->error, DRD_EXIT_CANNOT, "the spool of the run");
+        return error_set_errno(&f->error, DRD_EXIT_CANNOT, "cannot open the recording buffer");
     b->run = map;
     for (size_t i = 0; i < f->count; i++) {
         struct lane *l = &f->lane[i];
@@ -324,8 +324,10 @@ static bool went_wrong(struct birth *b, size_t i)
     const struct trace_event event = {.sequence = h->events, .call = -1, .code = h->call};
     char name[100];
     event_name(&f->row[i], event.sequence, name, sizeof name);
-    return error_set(&f->error, DRD_EXIT_CANNOT, "cannot resume from this recording: at %s the program did something "
-                     "else: %.200s: recorded %.100s, now %.100s", name, h->what, h->expected, h->got);
+    return error_set(
+        &f->error, DRD_EXIT_CANNOT,
+        "cannot resume from this recording: at %s the program diverged: %.200s: recorded %.100s, now %.100s", name,
+        h->what, h->expected, h->got);
 }
 
 /* 1: all are where they should be, 0: not yet, -1: never. */

@@ -127,7 +127,9 @@ static bool stranger_ends(struct follow *f, struct process *p)
         if (f->stranger[i].process == p)
             s = &f->stranger[i];
     if (s && !s->fault)
-        return error_set(&f->error, DRD_EXIT_CANNOT, "cannot resume from this recording there: %.200s runs, which was not recorded", s->program);
+        return error_set(&f->error, DRD_EXIT_CANNOT,
+                         "cannot resume from this recording at that event: %.200s is running, and was not recorded",
+                         s->program);
     struct last_word *w = xcalloc(1, sizeof *w);
     w->process = p;
     for (struct task *t = f->m->tasks; t; t = t->next)

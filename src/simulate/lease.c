@@ -145,8 +145,8 @@ static void settle(struct machine *m, struct task *t, const struct lease_call *c
         return;
     const struct call_info *info = call_info(c->nr);
     error_set(&m->failure, DRD_EXIT_CANNOT,
-              "a fault of DRD: %s was answered %" PRId64 " in the process, and %ld in the world",
-              info ? info->name : "?", c->result, result);
+              "bug in DRD: %s returned %" PRId64 " in the process, and %ld in the simulator", info ? info->name : "?",
+              c->result, result);
 }
 
 void lease_settle(struct machine *m, struct task *t)

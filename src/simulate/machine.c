@@ -341,14 +341,15 @@ static void ending_step(struct machine *m)
 static bool limit_is_over(const struct machine *m, struct drd_error *e)
 {
     return m->options.time_limit && m->box->now - m->beginning >= m->options.time_limit &&
-           !error_set(e, DRD_EXIT_TIMEOUT, "the limit of %.3f s of the world's time is over", (double)m->options.time_limit / (double)SECOND);
+           !error_set(e, DRD_EXIT_TIMEOUT, "the limit of %.3f s of simulated time was reached",
+                      (double)m->options.time_limit / (double)SECOND);
 }
 
 static bool clock_step(struct machine *m, struct drd_error *e)
 {
     m->waits = !m->dues;
     if (m->waits)
-        return error_set(e, DRD_EXIT_CANNOT, "every process waits for ever at %.3f s of the world's time",
+        return error_set(e, DRD_EXIT_CANNOT, "all processes are blocked forever at %.3f s of simulated time",
                          (double)(m->box->now - m->beginning) / (double)SECOND);
     if (m->due[0].time > m->box->now)
         m->box->now = m->due[0].time;
@@ -471,10 +472,10 @@ static bool box_create(struct machine *m, int directory, struct drd_error *e)
 {
     const int fd = m->box_file = shared_file_create(directory, "world");
     if (fd < 0 || ftruncate(fd, sizeof *m->box) < 0)
-        return error_set_errno(e, DRD_EXIT_CANNOT, "the simulated world's memory");
+        return error_set_errno(e, DRD_EXIT_CANNOT, "cannot allocate the simulator's shared memory");
     m->box = mmap(NULL, sizeof *m->box, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
     if (m->box == MAP_FAILED)
-        return m->box = NULL, error_set_errno(e, DRD_EXIT_CANNOT, "the simulated world's memory");
+        return m->box = NULL, error_set_errno(e, DRD_EXIT_CANNOT, "cannot allocate the simulator's shared memory");
     m->box->abi = MAILBOX_ABI;
     m->box->now = m->beginning = BEGINNING;
     m->box->epoch = EPOCH;

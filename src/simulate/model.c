@@ -35,7 +35,7 @@ static void bare_note(struct model *m, const char *name, const char *word)
 {
     bool is_bare = word && word[strspn(word, "0123456789.+")] == '\0' && strtod(word, NULL) > 0;
     if (is_bare && !*m->bare)
-        snprintf(m->bare, sizeof m->bare, "%.40s %.40s is taken for %.40s ms", name, word, word);
+        snprintf(m->bare, sizeof m->bare, "%.40s %.40s is read as %.40s ms", name, word, word);
 }
 
 static bool time_word(struct model *m, char *const word[4], size_t at, uint64_t *ns, struct drd_error *e)

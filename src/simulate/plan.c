@@ -133,14 +133,14 @@ static bool read_change(char *rest, struct plan_step *s, struct drd_error *e)
         if (!value || !number_read(value, &s->value))
             return wrong(e, value, "a number");
         if (s->kind == PLAN_FAIL && (s->value <= 0 || s->value > 4095))
-            return wrong(e, value, "the number of an error");
+            return wrong(e, value, "an error number");
         value = word_next(&rest);
     } else if (s->kind == PLAN_READ) {
         if (!read_bytes(value, s))
             return wrong(e, value, "up to 99 bytes in hexadecimal digits");
         value = word_next(&rest);
     }
-    return !value || wrong(e, value, "expected here: the step is complete");
+    return !value || wrong(e, value, "expected here, after the end of the step");
 }
 
 /* Steps that are a moment, and what each of them has behind it, in this order. */
@@ -173,7 +173,7 @@ static bool read_timed(const struct timed *t, char *rest, struct plan_step *s, s
     }
     if (t->may_name && word) {
         if (strlen(word) >= sizeof s->words)
-            return wrong(e, word, "the name of a node");
+            return wrong(e, word, "a node name");
         strcpy(s->words, word);
         word = word_next(&rest);
     }
@@ -185,11 +185,11 @@ static bool read_timed(const struct timed *t, char *rest, struct plan_step *s, s
     }
     if (t->has_process) {
         if (!word || !number_read(word, &number) || number < 1 || number > UINT32_MAX)
-            return wrong(e, word, "the number of a process");
+            return wrong(e, word, "a process number");
         s->process = (uint32_t)number;
         word = word_next(&rest);
     }
-    return !word || wrong(e, word, "expected here: the step is complete");
+    return !word || wrong(e, word, "expected here, after the end of the step");
 }
 
 static bool read_holds(char *rest, struct plan_step *s, struct drd_error *e)
@@ -205,7 +205,7 @@ static bool read_holds(char *rest, struct plan_step *s, struct drd_error *e)
     if (!word || !number_read(word, &s->value))
         return wrong(e, word, "a seed");
     word = word_next(&rest);
-    return !word || wrong(e, word, "expected here: the step is complete");
+    return !word || wrong(e, word, "expected here, after the end of the step");
 }
 
 static bool count_read(const char *word, uint32_t *count, const char *want, struct drd_error *e)
@@ -221,22 +221,22 @@ static bool read_hold(char *rest, struct plan_step *s, struct drd_error *e)
 {
     struct schedule_hold *h = &s->hold;
     s->kind = PLAN_HOLD;
-    if (!count_read(word_next(&rest), &h->process, "the number of a process", e))
+    if (!count_read(word_next(&rest), &h->process, "a process number", e))
         return false;
     const char *word = word_next(&rest);
     if (!word || strlen(word) >= SCHEDULE_PLACE)
         return wrong(e, word, "a place, such as FILE:LINE");
     strcpy(s->words, word);
     h->key = schedule_key(word);
-    if (!count_read(word_next(&rest), &h->round, "the number of a round", e) ||
-        !count_read(word_next(&rest), &h->visit, "the number of a visit", e) ||
+    if (!count_read(word_next(&rest), &h->round, "a round number", e) ||
+        !count_read(word_next(&rest), &h->visit, "a visit number", e) ||
         !count_read(word_next(&rest), &h->ns, "a time in nanoseconds", e))
         return false;
     word = word_next(&rest);
     if (word && !count_read(word, &h->fence, "a number of lines", e))
         return false;
     word = word_next(&rest);
-    return !word || wrong(e, word, "expected here: the step is complete");
+    return !word || wrong(e, word, "expected here, after the end of the step");
 }
 
 static bool line_read(struct plan *p, char *line, struct drd_error *e)
@@ -283,7 +283,7 @@ bool plan_read(struct plan *p, const char *text, struct drd_error *e)
 bool plan_add(struct plan *p, const struct plan_step *step, struct drd_error *e)
 {
     if (p->count == STEPS_MOST)
-        return error_set(e, DRD_EXIT_USAGE, "a plan of more than %u steps", STEPS_MOST);
+        return error_set(e, DRD_EXIT_USAGE, "the plan has more than %u steps", STEPS_MOST);
     *ARRAY_ADD(p->step, p->count) = *step;
     return true;
 }

@@ -193,7 +193,7 @@ bool spin_look(struct machine *m, struct task *t, struct spin *s, struct drd_err
     bool spins = now && now - s->computed >= patience;
     if (!spins && clock_ns(CLOCK_MONOTONIC) - s->began < STILL_MOST + 2 * patience)
         return true;
-    m->spins = true;
+    m->spins = true; /* The two messages below are part of a fingerprint: do not reword them. */
     where(m, p->real, place, sizeof place);
     process_called(m, p, who, sizeof who);
     if (!spins)

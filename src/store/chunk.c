@@ -46,7 +46,7 @@ static bool expand_like(struct store *s, const struct buffer *like, const void *
     size_t n = ZSTD_decompress_usingDict(s->decompressor, out->data + out->length, length, data, size,
                                          like ? like->data : NULL, like ? like->length : 0);
     if (ZSTD_isError(n) || n != length)
-        return error_set(e, DRD_EXIT_FATAL, "%s: damaged: a piece does not decompress", s->path);
+        return error_set(e, DRD_EXIT_FATAL, "%s: damaged: a chunk cannot be decompressed", s->path);
     out->length += length;
     return true;
 }
@@ -221,7 +221,7 @@ static bool move_payloads(struct store *s, const uint8_t *p, const uint8_t *end,
         struct unpack u;
         const uint8_t *next = unpack_next(p, end, &u);
         if (!next)
-            return error_set(e, DRD_EXIT_FATAL, "%s: the piece to store is not a sequence of records", s->path);
+            return error_set(e, DRD_EXIT_FATAL, "%s: the chunk to store is not a sequence of records", s->path);
         if (u.type == UNPACK_BIN && u.length >= TRACE_PAYLOAD_MIN) {
             if (!buffer_append(out, pending, (size_t)(p - pending), e) || !payload_replace(s, u.data, u.length, out, e))
                 return false;
@@ -360,7 +360,7 @@ static void chunk_columns(sqlite3_stmt *st, struct chunk_row *row)
 
 static bool chunk_damaged(struct store *s, const struct chunk_row *row, const char *how, struct drd_error *e)
 {
-    return error_set(e, DRD_EXIT_FATAL, "%s: damaged: the piece of process %u from event %llu on %s", s->path, row->process,
+    return error_set(e, DRD_EXIT_FATAL, "%s: damaged: the chunk of process %u from event %llu on %s", s->path, row->process,
                      (unsigned long long)row->state.sequence, how);
 }
 
@@ -371,7 +371,7 @@ static bool expand_frame(struct store *s, const struct buffer *like, const uint8
     size_t frame = ZSTD_findFrameCompressedSize(*data, *size);
     unsigned long long length = ZSTD_getFrameContentSize(*data, *size);
     if (ZSTD_isError(frame) || length > max) /* unknown and wrong are large numbers */
-        return error_set(e, DRD_EXIT_FATAL, "%s: damaged: a piece does not decompress", s->path);
+        return error_set(e, DRD_EXIT_FATAL, "%s: damaged: a chunk cannot be decompressed", s->path);
     out->length = 0;
     if (!expand_like(s, like, *data, frame, (size_t)length, out, e))
         return false;
@@ -391,7 +391,8 @@ static bool model_expand(struct store *s, sqlite3_stmt *st, uint32_t process, st
 {
     struct chunk_row row;
     if (sqlite3_step(st) != SQLITE_ROW)
-        return error_set(e, DRD_EXIT_FATAL, "%s: damaged: process %u, which others are compressed with, is missing", s->path,
+        return error_set(e, DRD_EXIT_FATAL,
+                         "%s: damaged: process %u, which is needed to decompress other processes, is missing", s->path,
                          process);
     chunk_columns(st, &row);
     if (!row_is_whole(st, &row) || row.length > CHUNK_MAX || model_is_named(row.data, row.size))
@@ -445,7 +446,8 @@ static bool chunk_expand(struct store *s, sqlite3_stmt *st, struct chunk_row *ro
     if (!row_is_whole(st, row))
         return chunk_damaged(s, row, "has a checksum mismatch", e);
     if (row->length > CHUNK_MAX)
-        return error_set(e, DRD_EXIT_FATAL, "%s: damaged: a piece of %llu bytes", s->path, (unsigned long long)row->length);
+        return error_set(e, DRD_EXIT_FATAL, "%s: damaged: invalid chunk size of %llu bytes", s->path,
+                         (unsigned long long)row->length);
     return expand_columns(s, row, out, e);
 }
 

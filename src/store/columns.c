@@ -104,7 +104,7 @@ bool columns_split(struct buffer *column, const uint8_t *p, const uint8_t *end, 
     }
     for (const uint8_t *next; p < end; p = next) {
         if (!(next = unpack_next(p, end, &u)))
-            return error_set(e, DRD_EXIT_FATAL, "a piece to store is not a sequence of records");
+            return error_set(e, DRD_EXIT_FATAL, "a chunk to store is not a sequence of records");
         if (!inside && is_read(p, next, &u)) {
             put(&s, COLUMN_RECORDS, s.pending, (size_t)(p - s.pending));
             put_read(&s, (uint64_t)u.value);

@@ -71,7 +71,7 @@ bool event_find(struct store *s, const char *name, uint32_t *process, uint64_t *
     uint64_t number;
     const char *at = strrchr(name, '@');
     if (!at || at == name || !parse_number(at + 1, &number))
-        return error_set(e, DRD_EXIT_FATAL, "%s: not an event; events are written NODE@NUMBER, as n2@4711", name);
+        return error_set(e, DRD_EXIT_FATAL, "%s: not an event; expected NODE@NUMBER, such as n2@4711", name);
     if (!store_processes(s, &list, &count, e))
         return false;
     bool found = find_in(list, count, name, (size_t)(at - name), number, process, sequence, e);

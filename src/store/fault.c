@@ -223,7 +223,7 @@ bool fault_read(struct fault *f, const char *words, struct drd_error *e)
     if (!words_take(f, rest, &r, e))
         return false;
     if (f->nodes < kind->least)
-        return wrong(e, first, kind->least == 1 ? "takes the name of a node" : "takes the names of two nodes");
+        return wrong(e, first, kind->least == 1 ? "takes a node name" : "takes two node names");
     if (kind->more && !r.count)
         return error_set(e, DRD_EXIT_USAGE, "%s takes %s%s", first, f->nodes ? "a node and " : "", kind->more);
     return !kind->more || value_read(f, &r, e);

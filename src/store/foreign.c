@@ -10,12 +10,12 @@ const char *foreign_hint(const void *head, size_t length)
         const char *hint;
     } known[] = {
         {"PK\3\4", 4, ", but a zip archive: unpack it first"},
-        {"\x1f\x8b", 2, ", but compressed: gunzip it first"},
-        {"\x28\xb5\x2f\xfd", 4, ", but compressed: unzstd it first"},
+        {"\x1f\x8b", 2, ", but a compressed file: gunzip it first"},
+        {"\x28\xb5\x2f\xfd", 4, ", but a compressed file: unzstd it first"},
         {"\xfd"
          "7zXZ",
-         5, ", but compressed: unxz it first"},
-        {"BZh", 3, ", but compressed: bunzip2 it first"},
+         5, ", but a compressed file: unxz it first"},
+        {"BZh", 3, ", but a compressed file: bunzip2 it first"},
         {"version https://git-lfs", 23, ", but a Git LFS pointer: fetch the run with `git lfs pull`"},
         {.magic = "OVSDB CLUSTER ", .length = 14, .hint = ": it is a node's database, which 'drd autopsy' reads"},
         {.magic = "PYSYNCOBJ", .length = 9, .hint = ": it is a node's journal, which 'drd autopsy' reads"},

@@ -14,7 +14,8 @@
 bool machine_runs(struct store *s, struct drd_error *e)
 {
     if (store_is_autopsy(s))
-        return error_set(e, DRD_EXIT_CANNOT, "it was made from data directories, so it has no process to replay");
+        return error_set(e, DRD_EXIT_CANNOT,
+                         "it was made by drd autopsy from data directories, so it has no process to replay");
 
     static const char *const known[] = {"x86_64", "aarch64"};
     char kernel[256];

@@ -14,7 +14,7 @@ struct words {
 
 static const struct words known[] = {
     [SPOOL_REASON_NONE] = {"unknown", "it cannot be recorded", ""},
-    [SPOOL_REASON_NO_SPACE] = {"space", "no space is left for the spool",
+    [SPOOL_REASON_NO_SPACE] = {"space", "no space is left for the recording buffer",
                                "set DRD_SPOOL_BASE to a directory with more space"},
     [SPOOL_REASON_STATIC] = {"static", "it is statically linked",
                              "link it dynamically (Go: with cgo, and -ldflags=-linkmode=external)"},
@@ -22,7 +22,7 @@ static const struct words known[] = {
                                  "it needs no library, not even libc, so it is in effect statically linked",
                                  "link it with libc (Go: with cgo, and -ldflags=-linkmode=external)"},
     [SPOOL_REASON_MUSL] = {"musl", "it is linked with musl, not with glibc", "build it for glibc"},
-    [SPOOL_REASON_SANITIZER] = {"sanitizer", "it is built with a sanitizer", "build it without"},
+    [SPOOL_REASON_SANITIZER] = {"sanitizer", "it is built with a sanitizer", "build it without the sanitizer"},
     [SPOOL_REASON_SETUID] = {"rights", "it is set-user-ID or set-group-ID, or has capabilities",
                              "start the node without these privileges"},
     [SPOOL_REASON_FORMAT] = {"format", "it is not a 64-bit program for this kind of processor",
@@ -31,7 +31,7 @@ static const struct words known[] = {
                            "run drd record as that user, or run the node as your user"},
     [SPOOL_REASON_NAMESPACE] = {"namespace",
                                 "the recording's files are not visible in its mount namespace or root directory",
-                                "run drd record inside, or make DRD_SPOOL_BASE a shared directory"},
+                                "run drd record inside that namespace, or make DRD_SPOOL_BASE a shared directory"},
     [SPOOL_REASON_PRELOAD] = {"preload", "an unrecorded program started it without DRD in LD_PRELOAD",
                               "leave LD_PRELOAD and DRD_SPOOL as they are"},
     [SPOOL_REASON_UNREPORTED] = {"unreported", "recording never started in it",
@@ -81,7 +81,7 @@ void missing_text(const struct missing *m, char *out, size_t size)
 {
     char node[SPOOL_NAME + 16] = "", times[40] = "";
     const struct words *w = words_of(m->reason);
-    const char *what = m->reason == SPOOL_REASON_UNHANDLED ? "is executed unhandled"
+    const char *what = m->reason == SPOOL_REASON_UNHANDLED ? "is executed, but its effects are not recorded"
                        : m->reason == SPOOL_REASON_NODES   ? "is recorded without its name"
                                                            : "runs unrecorded";
     if (*m->node)

@@ -52,7 +52,7 @@ static bool make_directories(const char *objects, const char *path, struct drd_e
     snprintf(directory, sizeof directory, "%s", path);
     *strrchr(directory, '/') = 0;
     if ((mkdir(objects, 0700) && errno != EEXIST) || (mkdir(directory, 0700) && errno != EEXIST))
-        return error_set_errno(e, DRD_EXIT_FATAL, "cannot make %s", directory);
+        return error_set_errno(e, DRD_EXIT_FATAL, "cannot create %s", directory);
     return true;
 }
 

@@ -64,7 +64,7 @@ static bool make_directory(const char *path, struct drd_error *e)
 {
     if (!mkdir(path, 0700) || errno == EEXIST)
         return true;
-    return error_set_errno(e, DRD_EXIT_FATAL, "cannot make %s", path);
+    return error_set_errno(e, DRD_EXIT_FATAL, "cannot create %s", path);
 }
 
 /* The directory that holds the files of runs, made if missing. */

@@ -159,7 +159,7 @@ static bool header_check(int fd, const char *path, struct drd_error *e)
         header_number(page + HEADER_APPLICATION) != STORE_APPLICATION_ID)
         return error_set(e, DRD_EXIT_FATAL, "%s: not a DRD run%s", path, foreign_hint(page, (size_t)n));
     if (n < PAGE_SIZE)
-        return error_set(e, DRD_EXIT_FATAL, "%s: damaged: cut short after %zd bytes", path, n);
+        return error_set(e, DRD_EXIT_FATAL, "%s: damaged: truncated after %zd bytes", path, n);
     uint32_t version = header_number(page + HEADER_USER_VERSION);
     if (version >> 16 > STORE_FORMAT_VERSION)
         return error_set(e, DRD_EXIT_FATAL, "%s: written by a newer drd (format %u, this one reads up to %d)", path,
@@ -170,7 +170,7 @@ static bool header_check(int fd, const char *path, struct drd_error *e)
 static bool store_attach(struct store *s, int flags, struct drd_error *e)
 {
     if (!page_register())
-        return error_set(e, DRD_EXIT_FATAL, "cannot initialise SQLite");
+        return error_set(e, DRD_EXIT_FATAL, "cannot initialize SQLite");
     if (sqlite3_open_v2(s->path, &s->db, flags | SQLITE_OPEN_NOMUTEX, PAGE_VFS) != SQLITE_OK)
         return store_failed(s, e);
     sqlite3_extended_result_codes(s->db, 1);
@@ -304,9 +304,9 @@ bool store_damage(const char *path, char *out, size_t size)
         return false;
     uint64_t wanted = (uint64_t)header_number(head + HEADER_PAGES) * PAGE_SIZE, have = (uint64_t)st.st_size;
     if (!is_whole)
-        snprintf(out, size, "cut short: only %" PRIu64 " bytes are there", have);
+        snprintf(out, size, "truncated: it has only %" PRIu64 " bytes", have);
     else if (have < wanted)
-        snprintf(out, size, "cut short: %" PRIu64 " bytes are there, of %" PRIu64, have, wanted);
+        snprintf(out, size, "truncated: %" PRIu64 " bytes out of %" PRIu64, have, wanted);
     else
         snprintf(out, size, "checksum mismatch in the header or schema of the file");
     return true;

@@ -96,16 +96,16 @@ static int advance(struct stream *st, struct drd_error *e)
     while (st->p == st->end) {
         uint64_t expected = st->state.sequence;
         if (st->chunk.data && expected != st->chunk_end)
-            return stream_damaged(st, "a piece holds fewer records than it says", e) - 1;
+            return stream_damaged(st, "a chunk has fewer records than its header says", e) - 1;
         int found = load(st, expected, false, e);
         if (found != 1)
             return found;
         if (st->state.sequence != expected) {
             st->state.sequence = expected;
-            return stream_damaged(st, "a piece is missing", e) - 1;
+            return stream_damaged(st, "a chunk is missing", e) - 1;
         }
         if (st->chunk_end <= expected)
-            return stream_damaged(st, "an empty piece", e) - 1;
+            return stream_damaged(st, "an empty chunk", e) - 1;
     }
     return 1;
 }
@@ -231,7 +231,7 @@ static bool write_all(int fd, const uint8_t *p, size_t length, struct drd_error 
         if (n < 0 && errno == EINTR)
             continue;
         if (n <= 0)
-            return error_set_errno(e, DRD_EXIT_FATAL, "writing a stream");
+            return error_set_errno(e, DRD_EXIT_FATAL, "cannot write the recording");
         p += n;
         length -= (size_t)n;
     }

@@ -98,7 +98,7 @@ bool tags_set(const char *name, const char *path, bool force, struct drd_error *
     if (!run || !tag_path("", folder, e) || !tag_path(name, file, e))
         return false;
     if (mkdir(folder, 0700) && errno != EEXIST)
-        return error_set_errno(e, DRD_EXIT_FATAL, "cannot make %s", folder);
+        return error_set_errno(e, DRD_EXIT_FATAL, "cannot create %s", folder);
     if (!force && access(file, F_OK) == 0)
         return error_set(e, DRD_EXIT_FATAL, "the tag '%s' already exists; --force moves it", name);
     return tag_write(file, run, e);

@@ -40,7 +40,7 @@ static void put_group(const struct triage *t, const struct triage_group *g, FILE
     const char *rest = r->also;
     char other[600];
     while (triage_also(&rest, other, sizeof other)) {
-        fputs("%0AFailed, too: ", out);
+        fputs("%0AAlso failed: ", out);
         escape_annotation(other, out);
     }
     if (*r->cause) {

@@ -151,7 +151,7 @@ void triage_reproduce(const struct triage_run *r, char *out, size_t size)
     FILE *f = fmemopen(out, size, "w");
     if (!f)
         return;
-    fputs("drd replay ", f);
+    fputs(r->result.is_autopsy ? "drd explain " : "drd replay ", f);
     text_shell(r->name, f);
     if (*r->result.event) {
         fputs(" --node ", f);

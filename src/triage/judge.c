@@ -118,6 +118,9 @@ static void tell_violation(struct judged *j)
     const struct raft_break *b = v->cause.rule_break;
     if (v->autopsy) {
         snprintf(out->title, sizeof out->title, "data directories: %s", v->autopsy->kind);
+        for (char *underscore; (underscore = strchr(out->title, '_'));)
+            *underscore = ' ';
+        out->is_autopsy = true;
         snprintf(out->story, sizeof out->story, "%s", v->autopsy->text);
         return;
     }
@@ -304,7 +307,7 @@ static bool is_cut_short(struct judged *j)
         return true;
     }
     store_fact(j->store, "incomplete", why, sizeof why);
-    snprintf(text, sizeof text, "incomplete: %s", *why ? why : "recording stopped before the cluster did");
+    snprintf(text, sizeof text, "incomplete: %s", *why ? why : "recording stopped while processes were still running");
     broken(j->out, text);
     return true;
 }

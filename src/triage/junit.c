@@ -48,13 +48,13 @@ static void content(const struct triage *t, const struct triage_group *g, FILE *
     line("Run", r->story, out);
     const char *rest = r->also;
     while (triage_also(&rest, text, sizeof text))
-        line("Failed, too", text, out);
+        line("Also failed", text, out);
     line("Cause", r->cause, out);
     line("Rule", r->reference, out);
     line("Source", r->location, out);
     line("Proof", triage_group_proof(g), out);
     triage_share(t, g, text, sizeof text);
-    fprintf(out, "Seen: %s%s\n", text, g->flaky ? ", flaky: the same test passes too" : "");
+    fprintf(out, "Seen: %s%s\n", text, g->flaky ? ", flaky: the same test also passes" : "");
     triage_reproduce(g->least, text, sizeof text);
     line("Reproduce", text, out);
     line("Fingerprint", r->fingerprint, out);

@@ -73,7 +73,7 @@ static void put_group(const struct triage *t, const struct triage_group *g, FILE
     item("Run", r->story, false, out);
     const char *rest = r->also;
     while (triage_also(&rest, text, sizeof text))
-        item("Failed, too", text, false, out);
+        item("Also failed", text, false, out);
     item("Cause", r->cause, false, out);
     item("Rule", r->reference, false, out);
     item("Source", r->location, true, out);
@@ -83,7 +83,7 @@ static void put_group(const struct triage *t, const struct triage_group *g, FILE
     item("First", g->run[0]->result.started, false, out);
     item("Last", g->run[g->runs - 1]->result.started, false, out);
     if (g->flaky)
-        item("Flaky", "the same test of the same commit passes too", false, out);
+        item("Flaky", "the same test also passes at the same commit", false, out);
     item("Smallest run", g->least->name, true, out);
     triage_reproduce(g->least, text, sizeof text);
     item("Reproduce", text, true, out);

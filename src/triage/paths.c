@@ -73,7 +73,7 @@ static bool collect(struct triage *t, const char *word, struct drd_error *e)
     if (!stat(word, &st) && S_ISDIR(st.st_mode)) {
         if (!walk(t, word, 0, e))
             return false;
-        return t->runs > before || error_set(e, DRD_EXIT_CANNOT, "no run in %s: no file there ends in .drd", word);
+        return t->runs > before || error_set(e, DRD_EXIT_CANNOT, "no run in %s: it has no .drd files", word);
     }
     return refs_resolve(word, path, e) && add(t, path, e);
 }

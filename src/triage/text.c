@@ -114,7 +114,7 @@ static void print_group(const struct triage *t, const struct triage_group *g, co
         if (!strcmp(label[i].state, state))
             fprintf(out, "%s%s%s  ", i ? style->warn : style->bad, label[i].label, style->plain);
     fprintf(out, "%s%s%s  %s%s\n", style->strong, g->least->result.fingerprint, style->plain, share,
-            g->flaky ? ", flaky: the same test passes too" : "");
+            g->flaky ? ", flaky: the same test also passes" : "");
     print_what(g, out);
     print_seen(g, out);
     print_runs(g, t->all_runs ? g->runs : RUNS_SHOWN, out);

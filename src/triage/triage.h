@@ -60,6 +60,7 @@ struct triage_result {
     char command[256], commit[96];        /* the recorded command; the commit that the CI system named, or "" */
     bool red;                             /* the recorded command failed */
     bool judged;                          /* the verdict is not "unknown" */
+    bool is_autopsy;                      /* it was made from data directories, and cannot be replayed */
     bool idle;                            /* it is, but only because nothing was committed that could be compared */
     bool needs_probes;                    /* without probed facts the run has no fingerprint */
     int exit_status;                      /* of the command; -1: not recorded */

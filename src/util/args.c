@@ -185,7 +185,7 @@ static bool option_store(const struct args_option *o, const char *value, struct 
     case ARGS_END:
         break;
     }
-    return error_set(e, DRD_EXIT_USAGE, "--%s is not usable", o->name);
+    return error_set(e, DRD_EXIT_USAGE, "--%s cannot be used", o->name);
 }
 
 static bool takes_two(const struct args_option *o)

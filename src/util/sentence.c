@@ -147,8 +147,6 @@ char *sentence_predicate(const struct sentence *s, const char *node, char *out, 
 {
     if (!sentence_is_of(s, node) || s->parts < 2 || s->part[1].kind != SENTENCE_WORDS)
         return sentence_text(s, out, size);
-    size_t joint = 0; /* the comma and the blank between them */
-    while (joint < s->part[1].length && strchr(", ", s->part[1].words[joint]))
-        joint++;
-    return text_from(s, 1, joint, out, size);
+    const bool starts_with_blank = s->part[1].length && *s->part[1].words == ' ';
+    return starts_with_blank ? text_from(s, 1, 1, out, size) : sentence_text(s, out, size);
 }

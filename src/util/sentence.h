@@ -140,8 +140,8 @@ const char *sentence_words(const struct sentence *s, size_t part, char number[24
 char *sentence_text(const struct sentence *s, char *out, size_t size);
 /* Is this node its subject? */
 bool sentence_is_of(const struct sentence *s, const char *node);
-/* The same without that subject, for those who have said who it is: of "s0, leader of term 2, committed" the words
- * "leader of term 2, committed" are left. */
+/* The same without that subject, for those who have said who it is: "s0 committed" becomes "committed".
+ * "s0, leader of term 2, committed" stays whole, since the rest is no sentence. */
 char *sentence_predicate(const struct sentence *s, const char *node, char *out, size_t size);
 
 #endif

@@ -73,7 +73,7 @@ fi
 
 export XDG_CACHE_HOME="$scratch/cache"
 run recorded 60 "$drd" record -o "$scratch/run.drd" -- "$@"
-sed -i '/^drd: recorded /d;/^drd: warning: .* is executed unhandled/d; /^drd: warning: .* another program traces it/d' "$scratch/recorded.err" # DRD's own last word
+sed -i '/^drd: recorded /d;/^drd: warning: .* is executed, but its effects are not recorded/d; /^drd: warning: .* another program traces it/d' "$scratch/recorded.err" # DRD's own last word
 for what in status out err; do same $what recorded; done
 run replay 90 "$drd" replay --timeout 60 "$scratch/run.drd"
 if [ "$(cat "$scratch/replay.status")" != 0 ]; then

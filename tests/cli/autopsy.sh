@@ -48,7 +48,7 @@ done
 listing | cmp -s - before || wrong "the directories were changed"
 
 for system in etcd hashicorp libraft dqlite ovsdb; do
-    use $system && replace n3 other && finds 1 '^VERDICT    1 problem' '^FOREIGN    n3 belongs to another cluster than n1 and n2'
+    use $system && replace n3 other && finds 1 '^VERDICT    1 problem' '^FOREIGN    n3 belongs to a different cluster than n1 and n2'
 done
 use etcd && replace n3 n1 && finds 1 '^DUPLICATE  n1 and n3 are two copies of one node'
 use libraft && replace n3 n1 && finds 0 'n1 and n3 have equal files'
@@ -127,10 +127,14 @@ grep -q "2 different entries" out || wrong "blame"
 expect 1 "$drd" diff a.drd:n1 a.drd:n2
 expect 0 "$drd" diff a.drd a.drd
 expect 0 "$drd" report a.drd -o a.html
-grep -q 'The log of n2 differs' a.html || wrong "report"
+grep -A 1 '<h3>The logs diverge</h3>' a.html | grep -q '^<p>The log of n2 differs' || wrong "the report has no card for the problem"
+grep -q '<th scope="row">last index</th>' a.html || wrong "the report has no table of the nodes"
+grep -q '<tr class="divergent"><th scope="row">✗ '"$index" a.html || wrong "the report does not mark index $index"
+! grep -q '<section id="\(space\|words\|chain\)"\|drd replay' a.html || wrong "the report treats files as a recording"
 expect 1 "$drd" triage a.drd
+grep -q 'REPRODUCE  drd explain a.drd$' out || wrong "triage suggests a command that cannot work"
 expect 0 "$drd" fsck a.drd
-refuse 125 '*made from data directories*' "$drd" replay a.drd
+refuse 125 '*from data directories*' "$drd" replay a.drd
 refuse 128 '*cannot be redacted*' "$drd" pack --redact a.drd -o new.drd
 if /usr/bin/python3 -c 'import jsonschema' 2>/dev/null; then
     "$drd" autopsy --json n1 n2 n3 >autopsy.json || true

@@ -14,7 +14,7 @@ refuse_all 128 "drd: *not a DRD run*" ./noise.drd
 "$drd" record -o run.drd -- /bin/echo hello >said 2>&1 || { cat said; echo "cannot record"; exit 1; }
 size=$(wc -c <run.drd)
 gzip -c run.drd >packed.drd
-refuse_all 128 "drd: *not a DRD run, but compressed: gunzip it first" ./packed.drd
+refuse_all 128 "drd: *not a DRD run, but a compressed file: gunzip it first" ./packed.drd
 
 # user_version stands at offset 60 of the file, big endian: oldest reader that can read it, and format
 cp run.drd newer.drd
@@ -29,7 +29,7 @@ head -c $((size / 2)) run.drd >half.drd
 cp half.drd before.drd
 refuse_all 128 "drd: *damaged*" ./half.drd ""
 expect 1 "$drd" fsck ./half.drd
-grep -q "^cut short: $((size / 2)) bytes are there, of $size" out || wrong "drd fsck does not say how much is there"
+grep -q "^truncated: $((size / 2)) bytes out of $size" out || wrong "drd fsck does not say how much is there"
 refuse 128 "drd: *damaged*" "$drd" fsck --repair ./half.drd
 cmp half.drd before.drd || wrong "a damaged run was changed"
 refuse 128 "drd: *damaged*" "$drd" record -o half.drd -- true
@@ -46,7 +46,7 @@ refuse 128 "drd: *99999999*" "$drd" replay run.drd --until "echo#1@99999999"
 refuse 128 "drd: *99999999*" "$drd" show "run.drd@echo#1@99999999"
 refuse 128 "drd: *99999999*" "$drd" log run.drd --to "echo#1@99999999"
 refuse 5 "drd: no event matches" "$drd" log run.drd --grep 'no line has this'
-refuse 129 "drd: no kind of event is called 'nosuch'*" "$drd" log run.drd --kind nosuch
+refuse 129 "drd: unknown event kind 'nosuch'*" "$drd" log run.drd --kind nosuch
 refuse 129 "drd replay: *" "$drd" replay run.drd --jobs many
 refuse 129 "drd replay: *" "$drd" replay run.drd extra
 refuse 129 "drd*" "$drd" replay run.drd --jobs -1

@@ -42,10 +42,10 @@ expect 2 "$drd" bisect --json T01.drd -- sh -c 'case $DRD_EVENT in n1@25[0-2]) e
 jq -e '(.exact | not) and .skipped == 2' out >said || wrong "skipped events"
 
 refuse 5 "drd: the check does not fail at the end of the run" "$drd" bisect T01.drd -- true
-refuse 5 "drd: the check does not fail at the end of the run: it skips" "$drd" bisect T01.drd -- sh -c 'exit 125'
+refuse 5 "drd: the check does not fail at the end of the run: it exits with 125 (skip)" "$drd" bisect T01.drd -- sh -c 'exit 125'
 refuse 5 "drd: the check fails before the first event" "$drd" bisect T01.drd -- false
-refuse 125 "drd: sh exited with status 200: the search ends*" "$drd" bisect T01.drd -- sh -c 'exit 200'
-refuse 125 "drd: sh was killed by signal 9: the search ends" "$drd" bisect T01.drd -- sh -c 'kill -9 $$'
+refuse 125 "drd: sh exited with status 200, so the search stopped*" "$drd" bisect T01.drd -- sh -c 'exit 200'
+refuse 125 "drd: sh was killed by signal 9, so the search stopped" "$drd" bisect T01.drd -- sh -c 'kill -9 $$'
 refuse 125 "drd: cannot start ./nowhere: No such file or directory" "$drd" bisect T01.drd -- ./nowhere
 refuse 129 "drd: no check given*" "$drd" bisect T01.drd
 refuse 129 "drd: no check given*" "$drd" bisect T01.drd --

@@ -50,7 +50,7 @@ for index in 0 -1 x 2x 99999999999999999999999 ''; do
 done
 refuse 129 "drd*" "$drd" blame
 refuse 129 "drd*" "$drd" blame run.drd 2 3
-refuse 5 "drd: no entry was seen at index 99 (the logs reach 3)" "$drd" blame run.drd 99
+refuse 5 "drd: no entry was seen at index 99 (the highest index is 3)" "$drd" blame run.drd 99
 refuse 5 "drd: no entry was seen at index 18446744073709551615 *" "$drd" blame run.drd 18446744073709551615
 refuse 128 "drd: *nowhere.drd*" "$drd" blame ./nowhere.drd 2
 head -c $(($(wc -c <run.drd) / 2)) run.drd >half.drd

@@ -88,11 +88,11 @@ refuse 128 "drd: *damaged*" "$drd" diff a.drd cut.drd
 refuse 128 "drd: *written by a newer drd*" "$drd" diff newer.drd a.drd
 refuse 128 "drd: no such node: n9*" "$drd" diff --node n9 a.drd b.drd
 refuse 128 "drd: no such node: n9*" "$drd" diff a.drd:n9 b.drd:n1
-refuse 129 "drd: drd diff takes two runs, A B*" "$drd" diff a.drd
+refuse 129 "drd: expected two runs, A B*" "$drd" diff a.drd
 refuse 129 "drd diff: *" "$drd" diff a.drd b.drd a.drd
-refuse 129 "drd: name a node on both sides*" "$drd" diff a.drd:n1 b.drd
-refuse 129 "drd: no kind of event is called 'nosuch'*" "$drd" diff --kind nosuch a.drd b.drd
-refuse 129 "drd: neither a kind nor a field is called 'nosuch'*" "$drd" diff --ignore nosuch a.drd b.drd
+refuse 129 "drd: name a node in both arguments*" "$drd" diff a.drd:n1 b.drd
+refuse 129 "drd: unknown event kind 'nosuch'*" "$drd" diff --kind nosuch a.drd b.drd
+refuse 129 "drd: unknown event kind or field 'nosuch'*" "$drd" diff --ignore nosuch a.drd b.drd
 refuse 129 "drd*" "$drd" diff -U -3 a.drd b.drd
 expect 128 sh -c "'$drd' diff a.drd b.drd >/dev/full"
 grep -q "cannot write to stdout" err || wrong "a full disk"
@@ -102,7 +102,7 @@ cp one/server one/copy
 expect 0 "$drd" diff --with one/copy a.drd:n1
 grep -q ': 1 process with .*/one/copy, [0-9]* events: follows the recording to the end$' out || wrong "the same program"
 expect 1 "$drd" diff --with two/server a.drd
-grep -q '^DEPARTS n1@[0-9]*  mark: another fact is stated' out || wrong "another entry"
+grep -q '^DEPARTS n1@[0-9]*  mark: a different mark is reported' out || wrong "another entry"
 grep -q '^  A  mark: appends "x=A" at index 1 (term 2)$' out || wrong "what the trace has"
 grep -q '^  B  mark: appends "x=B" at index 1 (term 2)$' out || wrong "what the build states"
 expect 1 "$drd" diff --with two/server --json a.drd
@@ -122,7 +122,7 @@ refuse 125 "drd: --with expects a program, not a script*" "$drd" diff --with ./s
 refuse 128 "drd: node.c: Permission denied*" "$drd" diff --with node.c a.drd
 refuse 128 "drd: no such node: n9*" "$drd" diff --with one/server a.drd:n9
 refuse 129 "drd: --with BINARY takes one run*" "$drd" diff --with one/server a.drd b.drd
-refuse 129 "drd: --with takes RUN or RUN:NODE and --json*" "$drd" diff --with one/server --stat a.drd
+refuse 129 "drd: --with cannot be used with any option except --json*" "$drd" diff --with one/server --stat a.drd
 
 # an unfinished run
 "$drd" record -o half.drd -- sh -c 'echo $$ >node; exec sleep 60' >said 2>&1 &

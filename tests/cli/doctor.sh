@@ -19,6 +19,6 @@ says 125 fail "/.*/drd_loader is from a different build than drd (drd_loader of 
 : >"parts of drd/drd_loader"
 says 125 fail "/.*/drd_loader is from a different build than drd. Build all of drd"
 rm "parts of drd/drd_loader"
-says 125 fail "drd_loader is not beside drd, .*: nothing can be recorded. Build all of drd"
+says 125 fail "drd_loader is not in drd's directory .*, so nothing can be recorded. Build all of drd"
 
 leave

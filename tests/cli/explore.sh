@@ -25,7 +25,7 @@ expect 0 "$drd" replay "$tag"
 
 # It goes on where it was: the runs of before count, and are not run again.
 expect 1 "$drd" explore --resume --seeds 1..4 --jobs 1 -- sh "$scenario" "$build"
-says '^4 runs, 1 failure  (violation 4).*3 of the runs from before'
+says '^4 runs, 1 failure  (violation 4).*3 runs from the earlier search'
 [ "$(wc -l <"$(find store/explore -name journal)")" -le 5 ] || wrong "the journal has more than was run"
 
 # A line that a kill cut short is not read.
@@ -43,7 +43,7 @@ says 'WHAT       the test failed: .*out of luck'
 
 # The world comes to an end: everybody waits for ever.
 expect 1 "$drd" explore --runs 1 -- /usr/bin/python3 -c 'import os; os.read(os.pipe()[0], 1)'
-says 'WHAT       hang: the simulation cannot go on: every process waits for ever'
+says 'WHAT       hang: the simulation cannot continue: all processes are blocked forever'
 
 # What did no harm at first is told by the first run in which it does.
 cat >scene.sh <<EOF
@@ -86,7 +86,7 @@ for bad in "--seeds 5" "--seeds 5..3" "--seeds 5..x" "--seeds -1..2" "--for soon
     # shellcheck disable=SC2086
     refuse 129 'drd: --*' "$drd" explore $bad -- true
 done
-for bad in T7 T0x success; do refuse 129 "drd: --until $bad: not failure, violation or a bug class*" "$drd" explore --until $bad -- true; done
+for bad in T7 T0x success; do refuse 129 "drd: --until $bad: expected failure, violation or a bug class*" "$drd" explore --until $bad -- true; done
 printf 'cut 1\nexplode 2\n' >wrong.model
 refuse 129 'drd: wrong.model: line 2: explode: unknown keyword*' "$drd" explore --model wrong.model -- true
 refuse 128 'drd: cannot read none.model: *' "$drd" explore --model none.model -- true

@@ -109,7 +109,7 @@ fi
 # ---- what is refused: one line, nothing on stdout, no file ----
 rm -f new.drd talk.* T0[2-9]* T1* T2* client server spoken* followed broken
 refuse 129 "drd export: *nosuch*" "$drd" export -f nosuch T01.drd
-refuse 129 "drd: which format*" "$drd" export T01.drd
+refuse 129 "drd: no format given*" "$drd" export T01.drd
 refuse 129 "drd export: *" "$drd" export -f shiviz T01.drd T01.drd
 refuse 128 "drd: *nowhere.drd*" "$drd" export -f shiviz ./nowhere.drd
 refuse 128 "drd: cannot write no/such/dir: *" "$drd" export -f chrome -o no/such/dir T01.drd

@@ -23,7 +23,7 @@ expect 2 "$drd" explain --no-source red.drd
 says 'FAILED     test_removal: test_peers.py:6: 3 != 2 : too many peers  python3'
 says '           `/usr/bin/python3 test_peers.py` exited with status 1 after '
 says 'SOURCE     test_removal  .*test_peers.py:6$'
-says 'VERDICT    unknown: no Raft in this run, so nothing was checked'
+says 'VERDICT    unknown: no Raft in this run, so no Raft property was checked'
 expect 1 "$drd" explain --exit-code --no-source red.drd
 expect 125 "$drd" explain --bisect red.drd
 expect 2 "$drd" explain --json --no-source red.drd
@@ -45,7 +45,26 @@ expect 1 "$drd" record -o left.drd -- sh left.sh
 expect 2 "$drd" explain --no-source left.drd
 says 'FAILED     2 of 2 nodes expected'
 says '           n2 exited with status 70: cluster id differs  n2@'
+says 'REPRODUCE  drd replay left.drd --until n2@' # not at the echo of the script
 grep -q 'n1 ' out && wrong "n1 was asked to end"
+
+# Bytes that went into a socket are no error message, even if its number was once a copy of stdout or stderr.
+cat >sockets.py <<'EOT'
+import os, socket, sys
+if len(sys.argv) == 1:
+    os.dup(2), os.dup(2), os.dup(2)  # closed by the exec
+    os.execv(sys.executable, [sys.executable, sys.argv[0], "again"])
+server = socket.create_server(("127.0.0.1", 0))
+client = socket.create_connection(server.getsockname())
+os.write(client.fileno(), b"\x01\x92\xa4term\xcd\x01\xff failed\x03\n")
+accepted = server.accept()[0]
+os.dup2(accepted.fileno(), 1)
+os.write(1, b"\x02\x92\xa4vote\xcd\x01\xff refused\x03\n")
+os._exit(3)
+EOT
+expect 3 "$drd" record -o socket.drd -- /usr/bin/python3 sockets.py
+expect 2 "$drd" explain --no-source socket.drd
+says 'FAILED     .* exited with status 3 .*and printed no error message'
 
 # Every test that failed is named, wherever the run is told of.
 mkdir several
@@ -76,9 +95,9 @@ grep -q '"others":\[{"test":"test_weight","message":"7 != 9 : weight of n2"' out
 expect 0 "$drd" report --no-source -o two.page two.drd
 grep -q 'test_weight: test_ring.py:12' two.page || wrong "the page lacks the second"
 expect 1 "$drd" triage --no-cache --github --junit two.xml two.drd
-grep -q '^::error file=test_ring.py,line=6,title=.*test_owner.*%0AFailed, too: test_weight: test_ring.py:12: 7 != 9' out ||
+grep -q '^::error file=test_ring.py,line=6,title=.*test_owner.*%0AAlso failed: test_weight: test_ring.py:12: 7 != 9' out ||
     wrong "the annotation lacks a test, or its line"
-grep -q '^Failed, too: test_weight: test_ring.py:12: ' two.xml || wrong "JUnit lacks the second"
+grep -q '^Also failed: test_weight: test_ring.py:12: ' two.xml || wrong "JUnit lacks the second"
 expect 1 "$drd" triage --no-cache --json two.drd
 grep -q '"also_failed":\["test_weight: test_ring.py:12: ' out || wrong "JSON of triage lacks the second"
 cd ..

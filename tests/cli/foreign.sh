@@ -30,10 +30,10 @@ expect 0 "$drd" log --kind write own.drd
 event=$(awk '{ print $1; exit }' out)
 
 ./no_landlock "$drd" show --frames "copy.drd@$event" >out 2>err || true
-grep -q 'cannot fully confine' out err || wrong "it does not say what it left out"
+grep -q 'cannot fully sandbox' out err || wrong "it does not say what it left out"
 ! grep -q 'node.c:4' out || wrong "an unconfined copy was executed"
 expect 0 ./no_landlock "$drd" replay copy.drd
-grep -q 'warning: .*cannot fully confine' err || wrong "replay does not warn"
+grep -q 'warning: .*cannot fully sandbox' err || wrong "replay does not warn"
 expect 0 ./no_landlock "$drd" show --frames "own.drd@$event"
 grep -q 'node.c:4' out || wrong "the user's own run has no stack"
 

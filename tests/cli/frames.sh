@@ -74,7 +74,7 @@ fi
 
 # before anything happened, and after the last thing
 stack run.drd stack_node#1@0
-wants "the process begins here: it has done nothing yet"
+wants "the process starts here and has no stack yet"
 expect 129 "$drd" show run.drd --frames
 expect 128 "$drd" show run.drd@stack_node#1@999999 --frames
 
@@ -93,7 +93,7 @@ stack fresh.drd "$raw"
 grep -q '^no replay: .*No such file' stack || wrong "no note of a program that is gone"
 cp /bin/true stack_node
 stack fresh.drd "$raw"
-grep -q '^no replay: .*another build' stack || wrong "no note of another build"
+grep -q '^no replay: .*a different build' stack || wrong "no note of another build"
 
 # a file that cannot be written is no error, and nothing is kept in it. Root may write all, so nobody does it; and nobody has no
 # privilege of any kind.

@@ -48,7 +48,7 @@ sed -n 's/^node@\([0-9]*\) .*/\1/p' out >seen
 # a breakpoint of the user's on the way, with a condition; it stays when going back, and so does its number of hits
 debug exit.drd:node@2 'break step if number == 6' 'drd-goto 40' drd-event 'print number' 'drd-goto 40' 'drd-goto 3' continue \
     'info breakpoints' 'delete' 'drd-goto 40'
-says '^Breakpoint 1.*step (number=' '^stopped on the way to node@40, before node@14' '^node@13  getrandom' 'it has happened; the next is node@14' \
+says '^Breakpoint 1.*step (number=' '^stopped on the way to node@40, before node@14' '^node@13  getrandom' 'this event is complete; the next event is node@14' \
     '= 6$' '^node@40  write' '^node@3  writev' '^Breakpoint 1.*step' 'already hit 2 times' '^node@40  write'
 # and one where it is going
 debug exit.drd:node@2 "break $(line crashes)" 'tbreak tell' 'drd-next mark' 'drd-next mark'
@@ -57,7 +57,7 @@ says 'Temporary breakpoint 2.*tell (step=' '^stopped on the way to node@18, befo
 # on from an event in the lines of the node
 drawn=$(printf '%d' "0x$("$drd" show exit.drd@node@26 --json | sed -n 's/.*"hex":"\(..\)".*/\1/p')")
 debug exit.drd:node@22 drd-finish 'drd-goto 26' next 'print (unsigned char)drawn + 0' 'drd-finish' 'drd-goto 22' step 'print counter' next 'print counter'
-says '^node@22  write' '#0 .* in tell (step=step@entry=9)' '^node@26  getrandom' "^$(line states)" "= $drawn\$" 'drd: it is in the node' '^node@22  write' \
+says '^node@22  write' '#0 .* in tell (step=step@entry=9)' '^node@26  getrandom' "^$(line states)" "= $drawn\$" 'drd: nothing to finish: the process is already in the node' '^node@22  write' \
     '^[0-9]' '= 9$' '^step (number=\|^[0-9]' '= \(9\|10\)$'
 ! grep 'src/shim' out | grep -v '^#' || wrong "$run: stepped into the shim"
 
@@ -80,7 +80,7 @@ says '^node diverges from the recording at node@25: the data differs' 'recorded 
 # what cannot be done is one line, and changes nothing
 debug exit.drd:node@22 'drd-next nonsense' 'drd-goto 4711' 'drd-goto other@1' 'drd-goto' 'drd-goto x' 'drd-goto 1@' 'drd-next fault' 'drd-message' \
     'drd-goto -1' 'drd-back AppendEntries' 'drd-event 99' 'drd-next mark' 'drd-next mark' 'drd-message 3' drd-event
-for words in "no kind of event is called 'nonsense'" 'no event 4711 in node node: it has 54' 'no node other in the run; it has node' \
+for words in "unknown event kind 'nonsense'" 'no event 4711 in node node: it has 54' 'no node other in the run; it has node' \
     'expected an event, such as node@317 or 317' 'x: not an event' '1@: not an event' 'node has no fault from here on, at node@22' \
     'node@22 is not a message' '-1: not an event' 'node has no AppendEntries before node@22' 'no event 99 in node' \
     'node has no mark from here on, at node@36'; do
@@ -131,7 +131,7 @@ n3@*) ;;
 esac
 chain=$(sed -n 's/^\(CHAIN\)* *[0-9]*  *\(n3@[0-9]*\) .*/\2/p' explained | head -n 1)
 debug cluster.drd@"$cause" drd-chain "drd-goto $chain" 'drd-next AppendEntries' drd-message "drd-goto $cause" 'up' 'print raft.voted_for' 'print raft.term' 'drd-back message'
-says "^$cause  pwrite64" 'votedFor is n2 in term 2' ' in vote_write' "^[*] [0-9] *$chain " "^[*] [0-9] *$cause " '^[*] events of n3' \
+says "^$cause  pwrite64" 'votedFor is n2 in term 2' ' in vote_write' "^[*] [0-9] *$chain " "^[*] [0-9] *$cause " '^[*] an event of n3' \
     "^$chain  " 'receives AppendEntries from n[12] of term 2' '^  type *AppendEntries' '^  term *2$' '^  prevLogIndex *1$' '^  leaderCommit *[01]$' \
     '^    000000 ' "^$cause  pwrite64" 'vote_save' ' = 2$' ' = 2$' '^n3@.* read' 'receives RequestVote from n2 of term 2'
 debug cluster.drd:n1 'drd-next RequestVote' 'drd-next requestvote*' 'drd-next send' 'drd-next receive' 'drd-next write' 'drd-next apply'

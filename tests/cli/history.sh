@@ -92,9 +92,9 @@ expect 0 "$drd" fsck @~1
 expect 0 "$drd" notes -d @~1
 expect 0 "$drd" notes @~1
 [ ! -s out ] || wrong "the notes are still there"
-refuse 129 "drd: --message adds*" "$drd" notes -d -m x
+refuse 129 "drd: --message cannot be used with --delete" "$drd" notes -d -m x
 refuse 129 "drd: --message has no text" "$drd" notes -m ""
-refuse 128 "drd: the notes of a run*" "$drd" notes -m "$(head -c 65536 /dev/zero | tr '\0' x)"
+refuse 128 "drd: the notes are too long*" "$drd" notes -m "$(head -c 65536 /dev/zero | tr '\0' x)"
 refuse 128 "drd: *nowhere.drd*" "$drd" notes ./nowhere.drd -m x
 head -c 4096 /dev/urandom >noise.drd
 refuse 128 "drd: *not a DRD run*" "$drd" notes noise.drd
@@ -143,7 +143,7 @@ jq -e '.runs[0].result == "unfinished"' out >said || wrong "a run whose recorder
 expect 0 "$drd" fsck --repair @
 rm ".drd/runs/20210101T000000000-$two.drd"
 expect 0 "$drd" tag
-grep -q "^second  *its run is gone: " out || wrong "a tag without its run"
+grep -q "^second  *its run no longer exists: " out || wrong "a tag without its run"
 refuse 128 "drd: no such run: second*" "$drd" show second
 expect 0 "$drd" tag -d second
 leave

@@ -61,7 +61,7 @@ mkdir files
 expect 0 "$drd" record -o files/run.drd -- echo first
 first=$(cksum <files/run.drd)
 expect 0 "$drd" record -o files/run.drd -- echo second
-grep -qx "drd: files/run.drd held another run; that one is now files/run.1.drd" err || wrong "nothing is said of the first run"
+grep -qx "drd: files/run.drd already held a run, which was renamed to files/run.1.drd" err || wrong "nothing is said of the first run"
 [ "$(cksum <files/run.1.drd)" = "$first" ] || wrong "the first run is not as it was"
 expect 0 "$drd" record -o files/run.drd -- echo third
 [ -e files/run.2.drd ] || wrong "no second name"

@@ -88,7 +88,7 @@ rm new.drd
 refuse 1 'drd: old.drd does not belong with the other runs: they share no TCP connection*apart; --force*' \
     "$drd" merge -o new.drd a.drd b.drd old.drd
 refuse 128 'drd: a.drd and a.drd are the same recording' "$drd" merge -o new.drd a.drd a.drd
-refuse 128 'drd: cannot merge all.drd: it is merged already*' "$drd" merge -o new.drd a.drd all.drd
+refuse 128 'drd: cannot merge all.drd: it is already merged*' "$drd" merge -o new.drd a.drd all.drd
 refuse 128 'drd: cannot merge redacted.drd: it has no recorded bytes*' "$drd" merge -o new.drd a.drd redacted.drd
 refuse 129 'drd merge: too few arguments*' "$drd" merge -o new.drd a.drd
 [ -z "$(find . -name '*.part-*')" ] || wrong "an unfinished file is left"

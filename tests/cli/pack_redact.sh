@@ -46,8 +46,8 @@ expect 0 "$drd" log T07.r.drd
 expect 1 "$drd" explain T07.r.drd
 grep -q '^REPRODUCE  *from the original run' out || wrong "a line that cannot work is given to reproduce it"
 refuse 125 "drd: T07.r.drd was redacted: the inputs of its processes were removed*" "$drd" replay T07.r.drd
-refuse 128 "drd: T07.r.drd: it is redacted already*" "$drd" pack --redact -o new.drd T07.r.drd
-refuse 128 "drd: T07.r.drd: it is redacted already*" "$drd" pack -o new.drd T07.r.drd
+refuse 128 "drd: T07.r.drd: it is already redacted*" "$drd" pack --redact -o new.drd T07.r.drd
+refuse 128 "drd: T07.r.drd: it is already redacted*" "$drd" pack -o new.drd T07.r.drd
 export DRD_STORE="$scratch/store"
 expect 0 "$drd" unpack T07.r.drd
 expect 1 "$drd" explain @

@@ -75,5 +75,5 @@ grep -q '^RULE *proved: ' out || wrong "a rule: $(grep '^RULE' out)"
 printf 'exec sh "%s/T01a.sh" "$@"\n' "$scenes" >moved.sh
 expect 1 "$drd" simulate --seed 1 -o moved.drd -- sh moved.sh "$build"
 rm moved.sh
-refuse 125 'drd: *moved.drd: run again, it does not fail in the same way*' "$drd" explain --prove --times 1 --no-source moved.drd
+refuse 125 'drd: *moved.drd: the rerun does not fail in the same way*' "$drd" explain --prove --times 1 --no-source moved.drd
 leave

@@ -38,18 +38,18 @@ refuse 126 "drd: ./spool: Permission denied" "$drd" record -o new.drd -- ./spool
 refuse 126 "drd: ./plain: Permission denied" "$drd" record -o new.drd -- ./plain
 refuse 127 "drd: node a: nosuch: command not found" "$drd" record -o new.drd --node a=nosuch -- true
 refuse 129 "drd: *nothing to record*" "$drd" record -o new.drd
-refuse 129 "drd: *not a node*" "$drd" record -o new.drd --node a -- true
+refuse 129 "drd: *invalid node*" "$drd" record -o new.drd --node a -- true
 refuse 129 "drd: *duplicate node name*" "$drd" record -o new.drd --node a=true --node a=true -- true
 refuse 128 "drd: *nosuch: No such file or directory" "$drd" record -o new.drd --procfile nosuch -- true
 refuse 128 "drd: *nosuch/new.drd: No such file or directory" "$drd" record -o nosuch/new.drd -- true
 echo text >text
 refuse 128 "drd: *text: not a DRD run" "$drd" record -o text -- true
-refuse 125 "drd: *already*" env DRD_SPOOL=/dev/shm/x "$drd" record -o new.drd -- true
+refuse 125 "drd: cannot record inside*" env DRD_SPOOL=/dev/shm/x "$drd" record -o new.drd -- true
 refuse 125 "drd: DRD_SPOOL_BASE=*" env DRD_SPOOL_BASE="$scratch/nosuch" "$drd" record -o new.drd -- true
 refuse 125 "drd: DRD_SHIM=*" env DRD_SHIM=/nosuch.so "$drd" record -o new.drd -- true
 cp "$1/libdrd_shim.so" alone.so
-refuse 125 "drd: */drd_loader, without which nothing is recorded: No such file or directory" env DRD_SHIM=alone.so "$drd" record -o new.drd -- true
-refuse 128 "drd: nothing is recorded here: faults work only *" "$drd" fault cut a
+refuse 125 "drd: */drd_loader, which recording needs: No such file or directory" env DRD_SHIM=alone.so "$drd" record -o new.drd -- true
+refuse 128 "drd: no recording is running: use drd fault inside *" "$drd" fault cut a
 refuse 128 "drd: the recorder does not answer *" env DRD_CONTROL=/nosuch "$drd" fault heal
 
 # Another drd than the one that records finds the recorder, too.
@@ -70,10 +70,10 @@ expect 0 "$drd" record -o run.drd -- sh -c 'n=0; while [ $n -lt 100 ]; do ./shor
 
 # Recording inside a recording, which no environment hides. Two recorders on one file: unfinished.sh.
 expect 125 "$drd" record -o run.drd -- "$drd" record -o new.drd -- true
-grep -q "inside it" err || wrong "recording inside a recording"
+grep -q "inside another recording" err || wrong "recording inside a recording"
 [ ! -e new.drd ] || wrong "recording inside a recording left a run file"
 expect 125 "$drd" record -o run.drd -- env -u DRD_SPOOL -u LD_PRELOAD "$drd" record -o run.drd -- true
-grep -q "inside it" err || wrong "a program that forgets its recording"
+grep -q "inside another recording" err || wrong "a program that forgets its recording"
 
 # --keep
 rm -f run.drd

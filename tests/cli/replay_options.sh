@@ -87,8 +87,8 @@ at=$(LC_ALL=C grep -obUaP '\x14\x00\x00\x00\x03\x00\x00\x00GNU\x00' program | he
 "$tools/flip" program $((at + 12)) >/dev/null
 says 0 "identical to the end" "$drd" replay changed.drd # a copy of the recorded one is kept
 rm -r cache/drd/files
-says 125 "^drd: program#1: .*another build: recorded build-id [0-9a-f]*, present [0-9a-f]*;" "$drd" replay changed.drd
-says 0 "^drd: warning: program#1: .*another build" "$drd" replay --force changed.drd
+says 125 "^drd: program#1: .*a different build: recorded build-id [0-9a-f]*, present [0-9a-f]*;" "$drd" replay changed.drd
+says 0 "^drd: warning: program#1: .*a different build" "$drd" replay --force changed.drd
 rm program
 says 125 "No such file" "$drd" replay changed.drd
 

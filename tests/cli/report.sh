@@ -37,7 +37,7 @@ cp run.html first.html
 expect 0 "$drd" report run.drd
 cmp -s run.html first.html || wrong "the same run gave another file"
 "$drd" report -o - run.drd | cmp -s - first.html || wrong "stdout is another file"
-has run.html '<h1>State Machine Safety violated at index 3: n1 applied &quot;x=A&quot; (term 2), n2 and n3 applied a no-op (term 3)</h1>'
+has run.html '<h1>State Machine Safety violated at index 3: n1 applied &quot;x=A&quot; (term 2), but n2 and n3 applied a no-op (term 3)</h1>'
 has run.html 'drd replay run.drd --node n3 --until n3@168 --gdb'
 has run.html 'persistent state is updated on stable storage before responding to RPCs'
 grep -q 'Showing \([0-9]*\) of \1 events' run.html || wrong "how much it shows"

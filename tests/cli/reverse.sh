@@ -19,14 +19,14 @@ debug "c.drd@$event" 'watch -l state.term' reverse-continue 'print state.term' d
     'watch -l state.term' reverse-continue reverse-continue continue continue
 says '^Old value = -1' '^New value = 7' "^$(line corrupts)" '= 7$' "^$(line pays)" '^New value = 0' "^$(line begins)" \
     '^No more reverse-execution history' '^New value = 7' '^New value = -1'
-never 'not exact'
+never 'is approximate'
 
 # A thread that was interrupted by time cannot be followed exactly, and that is said.
 expect 0 "$drd" record -o computes.drd -- "$node" computes
 interrupted=$("$drd" log computes.drd --kind interrupted | grep -v instructions | sed -n '1s/ .*//p')
 if [ -n "$interrupted" ]; then # A fast machine may finish before the others' turn is due.
     debug "computes.drd@$interrupted" reverse-stepi
-    says "^drd: going back is not exact before $interrupted"
+    says "^drd: reverse execution is approximate before $interrupted"
 fi
 
 # A pack has a library under the name of its file, and the program knows it by a link.

@@ -85,7 +85,7 @@ exec sh "$workload" "$build"
 END
 COMMANDS=200 "$drd" simulate --seed 5 --plan ten.plan -o knob.drd -- sh knob.sh >out 2>err </dev/null || true
 echo 'RAFTKV_BUG=none; export RAFTKV_BUG' >knob
-refuse 125 "drd: the rerun does not end with $print but with *; first difference sh#1@*: read = *" "$drd" shrink -o other.drd knob.drd
+refuse 125 "drd: the failure $print did not recur; the rerun's result is: *; first difference sh#1@*: read = *" "$drd" shrink -o other.drd knob.drd
 
 # Nothing went wrong; a number that is not there; a file that is.
 expect 0 "$drd" simulate -o well.drd -- true

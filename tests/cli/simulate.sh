@@ -55,7 +55,7 @@ wrong 129 'line 2: explode: unknown keyword' model
 
 printf 'at 0.4 crash n1\nat 0.9 restart n1\nat 1.0 kill nobody\nevent 7@99999999 drop\n' >../plan
 simulate c.drd --plan ../plan
-grep -q 'at 1.000000000 kill nobody: no node nobody; known are ' ../said
+grep -q 'at 1.000000000 kill nobody: no node nobody; the nodes are ' ../said
 grep -q 'event 7@99999999 drop: the process has no such event in this run' ../said
 simulate d.drd --plan ../plan
 "$build/tests/tools/same" ../c.drd ../d.drd

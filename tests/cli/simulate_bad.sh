@@ -132,8 +132,8 @@ else
 fi
 
 # ---- every process waits for ever
-ends 125 'drd: every process waits for ever at 0.0* s of the world*' $simulate -- sleep infinity
-ends 124 'drd: the limit of 5.000 s of the world* is over' $simulate --limit 5 -- sleep 1000
+ends 125 'drd: all processes are blocked forever at 0.0* s of simulated time' $simulate -- sleep infinity
+ends 124 'drd: the limit of 5.000 s of simulated time was reached' $simulate --limit 5 -- sleep 1000
 
 # ---- nobody outlives the world
 for file in spins thread many fixed ring; do

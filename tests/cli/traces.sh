@@ -27,8 +27,8 @@ while read -r name _; do
         if [ $form = txt ]; then option=--no-pager; else option=--json; fi
         expect "$(status "$name")" "$drd" explain $option "traces/$name.drd"
         # whether and why it cannot be replayed here depends on the programs that this machine has
-        sed '/^ *not here: /d' out >said
-        sed '/^ *not here: /d' "$root/traces/$name.$form" >wanted
+        sed '/^ *cannot replay here: /d' out >said
+        sed '/^ *cannot replay here: /d' "$root/traces/$name.$form" >wanted
         cmp -s said wanted || {
             diff wanted said | cut -c 1-300
             wrong "$name.$form is not what is said now: see tests/tools/traces_update.sh"

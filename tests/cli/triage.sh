@@ -104,7 +104,7 @@ refuse 5 "drd: no run has the fingerprint 2:nothing" "$drd" triage --fingerprint
 head -c 1000 runs/green.drd >runs/cut.drd
 echo noise >runs/noise.drd
 triage 0 --known known runs
-grep -q '^NOT JUDGED  runs/cut.drd: damaged: cut short' out || wrong "a damaged run is not listed"
+grep -q '^NOT JUDGED  runs/cut.drd: damaged: truncated' out || wrong "a damaged run is not listed"
 grep -q '^NOT JUDGED  runs/noise.drd: not a DRD run' out || wrong "noise is not listed"
 
 # A recording that stopped before the nodes did: nothing can be said for a test that passed; one that failed, failed. The

@@ -83,7 +83,7 @@ expect 0 "$drd" record --strict -o run.drd -- ./ask 'POST /v1.43/containers/raft
 printf '#include <unistd.h>\nint main(void) { return syscall(999) != -1; }\n' >unknown.c
 cc -o unknown unknown.c
 expect 0 "$drd" record --strict -o run.drd -- ./unknown
-grep -q "is executed unhandled" err && wrong "a call that did nothing is named"
+grep -q "is executed, but its effects are not recorded" err && wrong "a call that did nothing is named"
 expect 0 "$drd" replay run.drd
 
 # A program that may write no file of 128 KiB, and has no right to change that, writes what it may.

@@ -49,7 +49,7 @@ done
 # the run without a change is the run, byte for byte; one whose change cannot be made is told of
 sync=$("$drd" log base.drd --no-pager --node n1 --kind fdatasync | awk '{ print $1; exit }')
 expect 125 "$drd" whatif --drop "$sync" -o . base.drd # no message is sent or arrives there
-grep -q 'a change could not be made' out || wrong "a change that cannot be made is not told of"
+grep -q 'the change was not applied' out || wrong "a change that cannot be made is not told of"
 expect 0 "$build/tests/tools/same" base.drd same-0.drd
 
 # the acknowledgement waits until n1 has told a client how far it is: it commits later, and wrongly all the same
@@ -68,10 +68,10 @@ expect 0 "$drd" whatif --before "$over" "$cause" --json base.drd
 grep -q '"changes": *\["'"$over before $cause"'"\]' out || wrong "before: $(cat out)"
 saved=$("$drd" log base.drd --no-pager --node n3 --to "$ack" | awk '/ fdatasync / { event = $1 } END { print event }')
 expect 1 "$drd" whatif --before "$over" "$saved" base.drd
-if grep -q 'could not be made' out; then wrong "what n3 does does not wait: $(cat out)"; fi
+if grep -q 'was not applied' out; then wrong "what n3 does does not wait: $(cat out)"; fi
 # ... and where it had happened before, there is no change
 expect 125 "$drd" whatif --before n2@5 "$cause" base.drd
-grep -q 'a change could not be made' out || wrong "before what was before: $(cat out)"
+grep -q 'the change was not applied' out || wrong "before what was before: $(cat out)"
 refuse 125 "drd: --before n1@5 n1@9: the events are already in this order" "$drd" whatif --before n1@5 n1@9 base.drd
 refuse 125 'drd: --before n1@99 n1@5: both events are in one process*' "$drd" whatif --before n1@99 n1@5 base.drd
 refuse 128 'drd: no node n9 *' "$drd" whatif --before n1@9 n9@1 base.drd

@@ -26,7 +26,7 @@ whatif() {
     shift 2
     expect "$violated" "$drd" whatif "$run" "$@"
     grep -q '^UNCHANGED  1 of 1 violated' out && grep -q "^CHANGED    $violated of 1 violated" out &&
-        ! grep -q 'could not be made' out || wrong "$run $*"
+        ! grep -q 'was not applied' out || wrong "$run $*"
 }
 
 expect 0 "$drd" simulate -o simulated.drd -- sh election.sh

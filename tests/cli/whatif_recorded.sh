@@ -76,7 +76,7 @@ refuse 128 'drd: *' "$drd" simulate --follow base.drd --from n1@99999999 -o new.
 refuse 129 'drd: no command to run*' "$drd" simulate -o new.drd
 refuse 129 'drd: --follow resumes*' "$drd" simulate --follow base.drd -o new.drd -- true
 refuse 129 'drd: --from needs --follow*' "$drd" simulate --from n1@1 -o new.drd -- true
-refuse 129 'drd: from which event on?*' "$drd" whatif --seeds 2 base.drd
+refuse 129 'drd: a recorded run needs a change or --from*' "$drd" whatif --seeds 2 base.drd
 forked=$("$drd" log base.drd --all --no-pager --kind vfork-end | awk '{ print $1; exit }')
 refuse 125 'drd: cannot resume from this recording: *between a vfork and its exec' "$drd" simulate --follow base.drd --from "$forked" -o new.drd
 drd record --only raftkv -o only.drd -- sh "$scene" "$build" >out 2>err </dev/null || true # however it ended

@@ -96,12 +96,12 @@ small_recording() {
     [ "$recorded" -eq 0 ] || { cat "$dir/said" >&2; fail "spool of $1, store of $2: the nodes did not go on: $recorded"; }
     "$drd" show "$dir/space.drd" >"$dir/shown" 2>&1 || { cat "$dir/shown" >&2; fail "show after the disk was full"; }
     if [ "${3:-}" = whole ]; then
-        if grep 'is known up to' "$dir/shown"; then fail "spool of $1: nodes did not wait for room"; fi
+        if grep 'is recorded only up to' "$dir/shown"; then fail "spool of $1: nodes did not wait for room"; fi
         replay "$dir/space.drd"
         echo "spool of $1: whole, $(tail -n 1 "$dir/space.drd.replayed")"
         return 0
     fi
-    grep 'is known up to' "$dir/shown" >"$dir/known" || { cat "$dir/shown" >&2; fail "the run does not say where it ends"; }
+    grep 'is recorded only up to' "$dir/shown" >"$dir/known" || { cat "$dir/shown" >&2; fail "the run does not say where it ends"; }
     head -n 3 "$dir/known"
     if ! grep -qv '@0: ' "$dir/known"; then
         echo "spool of $1, store of $2: full before the first commit, $(wc -l <"$dir/known") processes named"

@@ -85,7 +85,7 @@ agree() {
 network_make
 both stuck "$cluster/workload/lost_majority.sh"
 agree stuck '.stalls[0] | [.class, .causes[0].text]' \
-    '["L01","s2 reaches no other voter, and alone it is 1 of 3 voters. A majority is 2."]'
+    '["L01","s2 cannot reach any other voter, and is only 1 of 3 voters. A majority is 2."]'
 if both figure8 "$cluster/figure8.sh"; then # It skips with a libraft that does not have the bug.
     agree figure8 '.cause | [.class, .node, .certainty]' '["T07","s0","known"]'
 fi

@@ -131,5 +131,5 @@ jq -e '[.groups[] | select(.flaky)] | length == 1 and .[0].kind == "violation"' 
     fail "the test with both colours is not flaky"
 "$drd" triage "$dir/runs" >"$dir/text" || true
 "$drd" fsck --repair "$dir/runs/killed.drd" >"$dir/repaired" 2>&1 || fail "fsck --repair: $(cat "$dir/repaired")"
-if grep -q 'went on' "$dir/repaired"; then fail "a process that was killed is taken for alive: $(cat "$dir/repaired")"; fi
+if grep -q 'kept running' "$dir/repaired"; then fail "a process that was killed is taken for alive: $(cat "$dir/repaired")"; fi
 sed -n '/^[0-9]* runs/p' "$dir/text"

@@ -80,7 +80,7 @@ static void report_old_term(struct step *s, const struct raft_pending *p)
                say_subject(s->node->name), say_text(p->snapshot ? "a snapshot" : "AppendEntries"), say_term(p->term),
                say_node(step_peer(s, p->leader)), say_term(s->node->term));
     if (s->node->fell_from)
-        break_or(b, RAFT_T15, "its stored term went back at the same time");
+        break_or(b, RAFT_T15, "its stored term decreased at the same time");
     if (b && s->node->fell_from) /* It gave up a candidacy that came to nothing, as in term_is_given_up. */
         b->harmless = term_is_idle(s, s->node->fell_from);
 }

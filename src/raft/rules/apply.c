@@ -218,12 +218,12 @@ static bool check_base(struct step *s, const struct machine *m, const struct raf
     if (now->state == m->base_state)
         break_text(
             b, "base",
-            "{} applied index {} twice: its snapshot says that it ends at index {}, and holds the state after index {}",
+            "{} applied index {} twice: its snapshot is labelled with index {}, but holds the state after index {}",
             say_subject(s->node->name), say_index(now->index), say_index(m->base), say_index(now->index));
     else
         break_text(b, "base",
-                   "{} applied index {} on a snapshot that says that it ends at index {}, and holds a state that "
-                   "differs from other nodes at that index",
+                   "{} applied index {} after loading a snapshot of index {} whose state differs from the other nodes "
+                   "at that index",
                    say_subject(s->node->name), say_index(now->index), say_index(m->base));
     break_reason(b, &m->base_at, "starts from its snapshot up to index {}, with state {}", say_index(m->base),
                  say_digest(m->base_state));
@@ -254,8 +254,8 @@ static bool check_late(struct step *s, struct apply *a, const struct raft_varian
         break_reason(b, &m->at, "applies index {}", say_index(m->applied));
     }
     break_likely(b,
-                 "this is inferred from its state after index {}, which differs from the state of {}; a state digest "
-                 "in each apply mark would show it",
+                 "this is inferred from its state after index {}, which differs from the state of {}; instrumenting "
+                 "each apply with a state digest would confirm it",
                  say_index(v->index), say_node(s->model->node[of.node == s->node ? other : node].name));
     m->late = 0;
     return true;
@@ -278,7 +278,7 @@ static bool check_tempted(struct step *s, const struct raft_variant *v)
         b->at = t->at;
     break_likely(b,
                  "the applies are inferred from its state, which differs from the state of {} after the same log; "
-                 "marks would show it",
+                 "instrumenting the applies would confirm it",
                  say_node(s->model->node[v->applied.node].name));
     return true;
 }
@@ -305,8 +305,8 @@ static void check_repeated(struct step *s, const struct raft_variant *v, uint64_
         break_reason(b, &v->applied, "applies index {}: its state becomes {}", say_index(v->index),
                      say_digest(v->state));
     break_at_apply(s, b, v->index);
-    break_likely(b, "the command is assumed to be a retry because it was sent twice; a mark of the client's request "
-                    "would show it");
+    break_likely(b, "the command is assumed to be a retry because it was sent twice; instrumenting the client's "
+                    "request would confirm it");
 }
 
 /* T23, not seen itself: the others agree, so chance or clock did not part them; this one's state began with a snapshot that
@@ -327,7 +327,7 @@ static bool check_after_snapshot(struct step *s, const struct apply *a, const st
                      say_digest(v->state));
     break_at_apply(s, b, m->installed + 1);
     break_likely(
-        b, "single applies after the snapshot were not seen; marks would show which entry it skipped");
+        b, "individual applies after the snapshot were not seen; instrumenting them would show which entry it skipped");
     return true;
 }
 
@@ -382,8 +382,8 @@ static void check_outcome(struct step *s, struct apply *a)
                      say_digest(v->state));
     break_at_apply(s, b, v->index);
     if (b && (!equal_before(s, v) || !is_each(s->fact)))
-        break_likely(b, "the states may have differed earlier, or a node may have applied the entry twice; marks of "
-                        "every apply would show it");
+        break_likely(b, "the states may have differed earlier, or a node may have applied the entry twice; "
+                        "instrumenting every apply would show which");
 }
 
 /* --- the facts --- */

@@ -186,8 +186,8 @@ static void answered_otherwise(struct step *s, const struct once *o, const struc
     break_reason(b, &o->at, "answers the command for the first time");
     break_reason(b, &o->again, "is sent the command again");
     if (!certain)
-        break_likely(b, "its log was not seen, so it may have lost the first copy of the command; its log on disk, "
-                        "or marks, would show it");
+        break_likely(b, "its log was not seen, so it may have lost the first copy of the command; its log on disk, or "
+                        "instrumentation, would show it");
     twice_finding(s, &o->at, o->index, m->match, certain);
 }
 
@@ -226,12 +226,12 @@ static void check_effect(struct step *s, const struct clients *c)
     if (!w || !raft_variant_shows(w, v->digest, v->protocol) || !had_effect(s, w))
         return;
     struct raft_break *b = break_add(s, RAFT_T23, RAFT_SPOILS_STATE, v->term, index, "once");
-    break_text(b, "once", "{} applied index {}, a repetition of index {}, and its state changed once more",
+    break_text(b, "once", "{} applied index {}, a repetition of index {}, and its state changed again",
                say_subject(s->node->name), say_index(index), say_index(earlier));
     if (b)
         break_reason(b, &w->applied, "applies index {}: its state becomes {}", say_index(earlier),
                      say_digest(w->state));
-    break_likely(b, "the change may only be in its client session data; answers would show it");
+    break_likely(b, "the change may only be in its client session data; its answers to clients would show it");
     twice_finding(s, &w->applied, earlier, index, true);
 }
 
@@ -361,8 +361,8 @@ static bool read_shows_repetition(struct step *s, const struct clients *c, const
                say_subject(s->node->name), say_index(again), say_index(due->index));
     break_reason(b, &due->at, "answers the command for the first time");
     break_reason(b, &o->again, "is sent the command again");
-    break_likely(b, "something other than the repetition may have corrupted the state; marks of the state would show "
-                    "it");
+    break_likely(
+        b, "something other than the repetition may have corrupted the state; instrumenting the state would show it");
     twice_finding(s, &due->at, due->index, again, true);
     return true;
 }

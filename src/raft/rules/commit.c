@@ -251,7 +251,7 @@ static struct raft_break *check_follower(struct step *s, uint64_t index)
     if (!b)
         return NULL;
     b->harmless = step_dialect(s)->commits_to_log_end && index <= book->heard_commit;
-    break_text(b, "beyond", "{} committed up to index {}; what its leader sent allows {}", say_subject(s->node->name),
+    break_text(b, "beyond", "{} committed up to index {}; its leader's messages allow only {}", say_subject(s->node->name),
                say_index(index), say_index(book->may_commit));
     break_reason(b, &book->verified,
                  "may commit up to index {}: the smaller of leaderCommit and the last entry verified",

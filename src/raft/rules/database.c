@@ -192,7 +192,8 @@ static void blame_resume(struct step *s, const struct database *d)
     break_text(b, shape, "{} skipped or repeated entries after {} at index {}: its database has differed since then",
                say_subject(s->node->name), say_text(d->is_installed ? "it installed a snapshot" : "its restart"),
                say_index(d->resumed.index));
-    break_likely(b, "single applies were not seen; an entry may also have had a different outcome on this node (T24)");
+    break_likely(b,
+                 "individual applies were not seen; an entry may also have had a different outcome on this node (T24)");
     if (b)
         b->at = d->resumed.at;
 }
@@ -203,7 +204,7 @@ static void blame_outcome(struct step *s, const struct point *p, const struct po
     struct raft_break *b = break_add(s, RAFT_T24, RAFT_SPOILS_STATE, s->node->term, index, "");
     break_text(b, "outcome", "{} and {} have different states after the same entries, up to index {}",
                say_node(s->model->node[other->at.node].name), say_node(s->node->name), say_index(index));
-    break_likely(b, "single applies were not seen; a node may also have skipped or repeated an entry (T23)");
+    break_likely(b, "individual applies were not seen; a node may also have skipped or repeated an entry (T23)");
     const struct raft_witness *learnt = commit_learnt(s->node, p->index);
     if (b && learnt)
         b->at = *learnt;
@@ -243,7 +244,7 @@ static bool skips_snapshot(const struct raft_node *n, const struct database *d, 
 static void blame_snapshot(struct step *s, const struct database *d)
 {
     struct raft_break *b = break_add(s, RAFT_T16, RAFT_SPOILS_STATE, s->node->term, d->snapshot, "not loaded");
-    break_text(b, "not-loaded", "{} installed a snapshot up to index {}, but went on with its old database",
+    break_text(b, "not-loaded", "{} installed a snapshot up to index {}, but kept using its old database",
                say_subject(s->node->name), say_index(d->snapshot));
     break_likely(b, "it was not seen to open the database of the snapshot; it may also have skipped entries (T23)");
     if (b)
@@ -272,7 +273,8 @@ static void blame_count(struct step *s, const struct databases *all, const struc
                "{} {} an entry up to index {}: the same entries made {} changes than on {}", say_subject(of.node->name),
                say_text(repeats ? "repeated" : "skipped"), say_index(fewer->index),
                say_text(repeats ? "more" : "fewer"), say_node(s->model->node[other->at.node].name));
-    break_or(b, RAFT_T24, "single applies were not seen, and a conditional write may have succeeded on only one node");
+    break_or(b, RAFT_T24,
+             "individual applies were not seen, and a conditional write may have succeeded on only one node");
     if (b)
         b->at = p->at;
 }

@@ -245,7 +245,7 @@ static void vote_carried(struct step *s, const struct ballot *v, const struct ra
 {
     bool own = strcmp(v->vote, s->node->id) == 0;
     struct raft_break *b = break_add(s, RAFT_T15, RAFT_SPOILS_TERM, v->term, 0, "carried");
-    break_text(b, "carried", "{} wrote a vote for {} in term {}, which nobody had asked for in that term",
+    break_text(b, "carried", "{} wrote a vote for {} in term {}, although no node had asked for it in that term",
                say_subject(s->node->name), own ? say_text("itself") : say_node(step_peer(s, v->vote)),
                say_term(v->term));
     break_reason(b, heard, "hears of term {}", say_term(v->term));

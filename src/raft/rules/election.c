@@ -112,7 +112,7 @@ static void reason_ballot(struct raft_break *b, const struct step *s, const stru
     switch (wrong) {
     case PRE_VOTE: break_reason(b, &ballot->at, "gets a pre-vote of {}", say_node(from)); break;
     case TWICE:
-        break_reason(b, &ballot->at, "gets the vote of {} for term {} once more", say_node(from),
+        break_reason(b, &ballot->at, "gets the vote of {} for term {} again", say_node(from),
                      say_term(ballot->term));
         break;
     case NO_VOTER:
@@ -178,7 +178,7 @@ static void elected_before_snapshot(struct election *e, const struct raft_member
     reason_members(s, b, other);
     reasons_ballots(b, e, members, RIGHT);
     break_reason(b, &leads, "leads term {}", say_term(e->term));
-    break_or(b, RAFT_T02, "a candidate that needs too few votes would do the same");
+    break_or(b, RAFT_T02, "a candidate with too small a quorum would behave the same");
     quorum_doubt(s, b);
 }
 
@@ -196,7 +196,7 @@ static void elected_by_other(struct election *e, const struct raft_members *memb
         b->at = v->cut_at;
     reasons_ballots(b, e, members, RIGHT);
     break_reason(b, &leads, "leads term {}", say_term(e->term));
-    break_or(b, RAFT_T02, "a candidate that needs too few votes would do the same");
+    break_or(b, RAFT_T02, "a candidate with too small a quorum would behave the same");
     quorum_doubt(s, b);
     if (v->cut == other->index)
         break_text(b, "deleted",
@@ -233,14 +233,13 @@ static void elected_without(struct election *e, const struct raft_members *membe
     reasons_ballots(b, e, members, wrong);
     break_reason(b, &leads, "leads term {}", say_term(e->term));
     break_text(b, wrong_shapes[wrong], "{} became leader of term {} {}{}{}", say_subject(s->node->name),
-               say_term(e->term), say_text(wrong_words[wrong]), say_text(ballot ? ": that of " : ""),
+               say_term(e->term), say_text(wrong_words[wrong]), say_text(ballot ? ", sent by " : ""),
                say_node(ballot ? step_peer(s, ballot->from) : ""));
     if (!members)
         break_likely(b, "the configuration of the cluster was not seen: all known servers were assumed to be voters; "
-                        "a recording from the start of the cluster, or a mark, would show it");
+                        "record the cluster from its start, or instrument its configuration");
     else if (!ballot)
-        break_likely(b, "no vote was seen that it could have counted by mistake: decoding all messages, or marks, "
-                        "would show it");
+        break_likely(b, "no vote was seen that it could have counted by mistake: some messages may not have been decoded");
     if (other)
         break_or(b, RAFT_T19, "its votes are a majority of an older configuration");
     quorum_doubt(s, b);
@@ -264,7 +263,7 @@ static bool stayed_leader(struct election *e)
     break_reason(b, &v->heard_at, "leads term {} and hears of term {}", say_term(v->led), say_term(v->heard));
     break_reason(b, &leads, "leads term {}", say_term(e->term));
     break_text(b, "stayed",
-               "{}, leader of term {}, adopted term {}{}{} and stayed leader, without having been a candidate in it",
+               "{}, leader of term {}, adopted term {}{}{} and stayed leader, without having been a candidate in that term",
                say_subject(s->node->name), say_term(v->led), say_term(e->term),
                say_text(given ? " with a vote for " : ""), say_node(given ? step_peer(s, given->candidate) : ""));
     return true;
@@ -315,7 +314,7 @@ static void claim_check(struct step *s, struct votes *votes, const struct raft_w
                say_term(term));
     break_likely(
         b,
-        "its votes were not seen, only what the voters report: an adapter for its messages would show what it counted");
+        "its votes were not seen, only what the voters report, because DRD cannot read its messages");
 }
 
 void elections_finish(struct raft_model *m, struct votes *votes)

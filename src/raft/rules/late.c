@@ -46,7 +46,8 @@ static void check_still_appends(struct step *s, struct voter *v)
     struct raft_break *b = break_add(s, RAFT_T06, RAFT_SPOILS_LOG, e->term, e->index, "appended");
     if (!b)
         return;
-    break_text(b, "appended", "{}, leader of term {}, adopted term {} and appended index {} in it without an election",
+    break_text(b, "appended",
+               "{}, leader of term {}, adopted term {} and appended index {} in that term without an election",
                say_subject(n->name), say_term(n->leading), say_term(e->term), say_index(e->index));
     break_reason(b, &v->adopted_at, "adopts term {}", say_term(v->adopted));
     break_or(b, RAFT_T18, "it may have stepped down in another thread while it was appending");

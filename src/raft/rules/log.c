@@ -439,11 +439,11 @@ static void check_acknowledged(struct step *s)
         return;
     struct raft_break *b =
         break_add(s, RAFT_T12, RAFT_SPOILS_ACK, m->term, x->append_got.index + x->append_got.count + 1, m->to);
-    break_text(
-        b, "beyond",
-        "{} acknowledged index {} to {} in term {}; what it was sent ends at index {}, and {} does not hold its entry",
-        say_subject(s->node->name), say_index(m->match), say_node(step_peer(s, m->to)), say_term(m->term),
-        say_index(x->append_got.index + x->append_got.count), say_node(step_peer(s, m->to)));
+    break_text(b, "beyond",
+               "{} acknowledged index {} to {} in term {}; the entries that it received end at index {}, and {} does "
+               "not hold its entry",
+               say_subject(s->node->name), say_index(m->match), say_node(step_peer(s, m->to)), say_term(m->term),
+               say_index(x->append_got.index + x->append_got.count), say_node(step_peer(s, m->to)));
     if (b)
         break_reason(b, &slot->witness, "has index {} of term {} in its log", say_index(m->match),
                      say_term(slot->variant->term));

@@ -53,8 +53,9 @@ static void check_request_vote(struct step *s, struct log_end *end, const struct
     break_reason(b, &slot->witness, "has index {} of term {} in its log", say_index(m->prev_index),
                  say_term(slot->variant->term));
     if (!is_seen)
-        break_likely(b, "the log of {} is inferred from its acknowledgements; its files or marks would show it",
-                     say_node(n->name));
+        break_likely(
+            b, "the log of {} is inferred from its acknowledgements; its files, or instrumentation, would confirm it",
+            say_node(n->name));
 }
 
 static bool would_have_voted(struct raft_node *voter, const struct log_end *end)

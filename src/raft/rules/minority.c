@@ -17,7 +17,7 @@ static bool is_majority(struct step *s, struct count c)
 
 static void or_too_few(struct raft_break *b)
 {
-    break_or(b, RAFT_T09, "a leader that needs too few copies would do the same; matchIndex was not seen");
+    break_or(b, RAFT_T09, "a leader with too small a quorum would behave the same; matchIndex was not seen");
 }
 
 /* --- another configuration (T19, T16) --- */
@@ -153,7 +153,7 @@ static struct sentence who_acknowledged(const struct step *s, uint64_t index)
         sentence_say(&few, sentence_is_empty(&few) ? "only " : " and ");
         sentence_say(&few, "{}", say_node(step_peer(s, id)));
     }
-    sentence_say(&few, sentence_is_empty(&few) ? "nobody had acknowledged it" : " acknowledged it");
+    sentence_say(&few, sentence_is_empty(&few) ? "no follower had acknowledged it" : " acknowledged it");
     return few;
 }
 
@@ -212,6 +212,6 @@ void minority_report(struct step *s, struct commits *all, uint64_t index)
         return;
 
     doubt_keep(s, &all->doubts, index, count_includes, &c);
-    break_likely(b, "the configuration of the cluster was not seen: all known servers were assumed to be voters; a "
-                    "recording from the start of the cluster, or a mark, would show it");
+    break_likely(b, "the configuration of the cluster was not seen: all known servers were assumed to be voters; "
+                    "record the cluster from its start, or instrument its configuration");
 }

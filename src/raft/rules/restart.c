@@ -19,14 +19,14 @@ bool restart_brought_back(struct step *s, const struct disk *d, const struct raf
         return false;
     struct raft_break *b = break_add(s, RAFT_T14, RAFT_SPOILS_LOG, m->term, 1, "resurrected");
     break_text(b, "resurrected",
-               "{}, after a restart, has index {} in its log; what it read back ends at index {}, and nobody sent it "
-               "that entry since",
+               "{}, after a restart, has index {} in its log; the log that it loaded ends at index {}, and it has not "
+               "received that entry since",
                say_subject(s->node->name), say_index(index), say_index(last->index));
     break_reason(b, &d->start, "is restarted");
     if (b) {
         struct raft_witness said = b->at;
         b->at = d->loaded_at;
-        break_reason(b, &said, "names index {} in term {}", say_index(index), say_term(m->term));
+        break_reason(b, &said, "reports index {} in term {}", say_index(index), say_term(m->term));
     }
     return true;
 }
@@ -179,7 +179,7 @@ void restart_announces(struct step *s, struct disk *d, const struct raft_message
         return; /* what it read back: that this is less than it had is not its doing (T25) */
     struct raft_break *b = break_add(s, RAFT_T14, RAFT_SPOILS_LOG, m->term, m->prev_index + 1, "");
     break_text(b, "shorter",
-               "{}, after a restart, names index {} of term {} as the end of its log; index {} of term {} was on its "
+               "{}, after a restart, reports index {} of term {} as the end of its log; index {} of term {} was on its "
                "stable storage before",
                say_subject(s->node->name), say_index(m->prev_index), say_term(m->prev_term), say_index(had->index),
                say_term(had->term));
@@ -193,7 +193,7 @@ void restart_announces(struct step *s, struct disk *d, const struct raft_message
     if (b && read) { /* what it read was right: it went wrong when it began, and shows now */
         struct raft_witness said = b->at;
         b->at = d->loaded_at;
-        break_reason(b, &said, "names index {} of term {} as the end of its log", say_index(m->prev_index),
+        break_reason(b, &said, "reports index {} of term {} as the end of its log", say_index(m->prev_index),
                      say_term(m->prev_term));
     }
 }
@@ -318,7 +318,7 @@ void restart_vote(struct step *s, struct disk *d, uint64_t term, const char *can
     if (d->loaded.term == term && strcmp(d->loaded.vote, had->vote) == 0)
         return; /* it has not forgotten it: that is a second vote (T01) */
     struct raft_break *b = break_add(s, RAFT_T15, RAFT_SPOILS_ELECTION, term, 0, candidate);
-    break_text(b, "vote", "{}, after a restart, voted for {} in term {}; it had voted for {} in it",
+    break_text(b, "vote", "{}, after a restart, voted for {} in term {}; it had voted for {} in that term",
                say_subject(s->node->name), say_node(step_peer(s, candidate)), say_term(term),
                say_node(step_peer(s, had->vote)));
     if (b)

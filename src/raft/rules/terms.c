@@ -81,7 +81,7 @@ static void leader_goes_on(struct step *s, const struct higher *h)
         return;
     struct raft_witness now = b->at;
     b->at = h->at;
-    break_reason(b, &h->told, "hears of term {} once more", say_term(h->term));
+    break_reason(b, &h->told, "hears of term {} again", say_term(h->term));
     break_reason(b, &h->committed, "keeps committing as leader of term {}", say_term(h->old));
     break_reason(b, &now, "continues as leader of term {}", say_term(h->old));
     break_text(b, "led-on", "{}, leader of term {}, heard of term {} from {} and stayed leader",
@@ -202,7 +202,7 @@ static void check_candidate(struct step *s, struct speaker *p, const struct raft
                      say_term(l->log_term));
     break_reason(b, &l->at, "hears from {} as leader of term {}{}", say_node(step_peer(s, m->to)), say_term(l->term),
                  say_sentence(&previous));
-    break_text(b, "refused", "{}, a candidate of term {}, refused what {} sent as leader of that term",
+    break_text(b, "refused", "{}, a candidate of term {}, rejected a message from {}, the leader of that term",
                say_subject(s->node->name), say_term(m->term), say_node(step_peer(s, m->to)));
 }
 
@@ -226,8 +226,9 @@ static void check_fall(struct step *s, struct speaker *p)
     break_text(b, "back", "{} went back from term {} to term {}", say_subject(s->node->name), say_term(p->stated),
                say_term(f->term));
     if (p->stated_thread != f->thread)
-        break_likely(b, "two threads reported the term, and either mark may be right: marks made while the state is "
-                        "locked would show it");
+        break_likely(
+            b,
+            "two threads reported the term, and either mark may be right: report the term while the state is locked");
 }
 
 /* --- facts --- */

@@ -190,7 +190,7 @@ static void voted_behind(struct step *s, const struct vote_asked *asked, uint64_
     if (n->pending_count)
         break_likely(b,
                      "{} may have replaced its last entries already for AppendEntries that it had not answered: its "
-                     "log on disk, or marks, would show it",
+                     "log on disk, or instrumentation, would show it",
                      say_node(s->node->name));
 }
 
@@ -222,8 +222,8 @@ static bool check_up_to_date(struct step *s, struct votes *votes, struct voter *
     voted_behind(s, asked, term, candidate, &its);
     struct raft_break *b = asked ? NULL : break_open(s, RAFT_T04, RAFT_SPOILS_ELECTION, candidate);
     if (b && b->at.order == s->model->facts)
-        break_likely(b, "the candidate's request was not seen: its log was taken from the candidate's own marks; an "
-                        "adapter for its messages would show it");
+        break_likely(b, "the candidate's request was not seen: its log was taken from the candidate's own marks, "
+                        "because DRD cannot read its messages");
     return true;
 }
 

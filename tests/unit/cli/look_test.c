@@ -29,7 +29,7 @@ static int make_run(void **state)
         { .node = (char *)"n1", .exe = (char *)"/usr/sbin/server", .incarnation = 1, .pid = 100, .start = 10 * SECOND,
           .end = 12 * SECOND, .status = 0, .complete = true },
         { .node = (char *)"n2", .exe = (char *)"/usr/sbin/server", .incarnation = 1, .pid = 101, .start = 10 * SECOND,
-          .end = 13 * SECOND, .status = SIGKILL, .incomplete_reason = (char *)"no space left for the spool" },
+          .end = 13 * SECOND, .status = SIGKILL, .incomplete_reason = (char *)"no space left for the recording buffer" },
     };
     memset(stream, 0, sizeof stream);
     maker_record(&stream[0], "ii", I(TRACE_TIME), I(10 * SECOND));
@@ -86,7 +86,7 @@ static void log_refuses(void **state)
     (void)state;
     says("log --grep nothing a.drd", 5, "drd: no event matches\n");
     says("log --node n3 a.drd", 128, "drd: no such node: n3 (the run has n1, n2)\n");
-    says("log --kind recvform a.drd", 129, "drd: no kind of event is called 'recvform' (docs/drd-log.md lists them)\n");
+    says("log --kind recvform a.drd", 129, "drd: unknown event kind 'recvform' (docs/drd-log.md lists them)\n");
     says("log --from soon a.drd", 129, "drd: --from expects an event such as n2@4711 or seconds such as 12.5, not 'soon'\n");
     says("log b.drd", 128, "drd: no such run: b.drd: No such file or directory\n");
     says("log .", 128, "drd: not a DRD run: . is a directory; 'drd autopsy' reads data directories\n");
@@ -116,7 +116,7 @@ static void show_prints_a_run(void **state)
     static const char *const wanted[] = {
         "run        a.drd\n", "command    sh test.sh\n", "state      complete\n", "duration   3.000 s\n", "6 events\n",
         "killed by SIGKILL", "exit 0", "         1  recvfrom", "         1  system call 450\n",
-        "n2 (process 2) is known up to n2@3: no space left for the spool\n",
+        "n2 (process 2) is recorded only up to n2@3: no space left for the recording buffer\n",
     };
     for (size_t i = 0; i < sizeof wanted / sizeof *wanted; i++)
         if (!strstr(out, wanted[i]))

@@ -120,7 +120,7 @@ static void counted_an_earlier_term(void **state)
     assert_cause(&v, RAFT_T07, 0, told, CERTAINTY_KNOWN);
     assert_true(step_says(&v.cause, "s0", f->model, "\"A\" at index 2 (term 2)"));
     assert_true(step_says(&v.cause, "s1", f->model, "\"B\" at index 2 (term 3)"));
-    assert_true(step_says(&v.cause, "s0", f->model, "is cut off from s2"));
+    assert_true(step_says(&v.cause, "s0", f->model, "is partitioned from s2"));
     assert_true(step_says(&v.cause, "s1", f->model, "becomes candidate of term 5"));
 }
 
@@ -298,7 +298,7 @@ static void two_classes_fit(void **state)
     moves_heartbeat(f, 1, 2, 3, 2, 3, 2);
     explain(f, &v);
     assert_cause(&v, RAFT_T12, 0, rejected, CERTAINTY_LIKELY);
-    assert_non_null(strstr(said(&v.cause.settle), "T09 fits too: "));
+    assert_non_null(strstr(said(&v.cause.settle), "T09 is also possible: "));
 }
 
 /* Before the rule for old terms existed, this run had no cause. A list of known failures may hold that fingerprint. */

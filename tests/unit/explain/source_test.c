@@ -35,7 +35,7 @@ static void a_disk_write_begins_at_the_raft_library(void **state)
     (void)state;
     char *text = source_text(SITE_DISK_WRITE, stack, 4);
     assert_string_equal(text, "SOURCE     raft.(*Raft).appendEntries  a.go:3  <- raft.(*Raft).run\n"
-                              "           This is the stack of the disk write. The decision may be elsewhere.\n");
+                              "           This is the stack of the disk write. The bug may be elsewhere.\n");
     free(text);
 }
 

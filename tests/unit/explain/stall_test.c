@@ -542,7 +542,7 @@ static void a_log_is_blamed_only_if_the_votes_were_asked_for(void **state)
     assert_non_null(strstr(f.text, "s1 keeps opening new connections to s2"));
 
     find(&f, stale_candidate_is_not_heard, STALL_NO_LEADER);
-    assert_non_null(strstr(f.text, "The cause is not visible"));
+    assert_non_null(strstr(f.text, "The cause is unknown"));
 }
 
 /* ---- a cluster in one process ---- */

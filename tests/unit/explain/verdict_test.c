@@ -57,7 +57,7 @@ static void two_state_machines(void **state)
     }
     char *text = text_of(f, "complete", VERDICT_VIOLATED);
     assert_string_equal(text,
-        "VERDICT    State Machine Safety violated at index 2: s0 applied \"A\" (term 2), s1 and s2 applied \"B\" (term 4)\n"
+        "VERDICT    State Machine Safety violated at index 2: s0 applied \"A\" (term 2), but s1 and s2 applied \"B\" (term 4)\n"
         "CAUSE      unknown: DRD saw no rule violation that leads to this\n"
         "REPRODUCE  drd replay 7f3a9c1 --node s0 --until s0@2 --gdb\n"
         "EVENTS     s0@2         \"A\" (term 2): it reported applying the entry\n"
@@ -78,13 +78,13 @@ static void each_property_has_its_words(void **state)
     assert_says(f, "", VERDICT_VIOLATED, "Log Matching violated at index 4: s0 held \"a\" (term 2), s1 held \"b\" (term 2)\n");
     facts_state(f, 2, RAFT_FACT_TERM, 0, 9);
     facts_state(f, 2, RAFT_FACT_TERM, 0, 8);
-    assert_says(f, "", VERDICT_VIOLATED, "ALSO       current term went back on s2: from 9 to 8\n");
+    assert_says(f, "", VERDICT_VIOLATED, "ALSO       current term decreased on s2: from 9 to 8\n");
     facts_state(f, 2, RAFT_FACT_COMMIT, 7, 0);
     facts_state(f, 2, RAFT_FACT_COMMIT, 6, 0);
-    assert_says(f, "", VERDICT_VIOLATED, "commit index went back on s2: from 7 to 6\n");
+    assert_says(f, "", VERDICT_VIOLATED, "commit index decreased on s2: from 7 to 6\n");
     facts_sent(f, 0, 2, 11, 0, 0, HEARTBEAT, 0);
     facts_sent(f, 1, 2, 11, 0, 0, HEARTBEAT, 0);
-    assert_says(f, "", VERDICT_VIOLATED, "VERDICT    Election Safety violated in term 11: s0 and s1 led it\n");
+    assert_says(f, "", VERDICT_VIOLATED, "VERDICT    Election Safety violated in term 11: s0 and s1 were leaders\n");
     facts_sent(f, 0, 2, 12, 0, 0, ENTRIES({12, "x"}), 0);
     facts_sent(f, 0, 2, 12, 0, 0, ENTRIES({12, "y"}), 0);
     assert_says(f, "", VERDICT_VIOLATED,
@@ -99,7 +99,7 @@ static void node_against_its_earlier_life(void **state)
     facts_restart(f, 0);
     facts_append(f, 0, true, 1, 2, "b");
     facts_state(f, 0, RAFT_FACT_COMMIT, 1, 0);
-    assert_says(f, "", VERDICT_VIOLATED, "s0 (incarnation 1) committed \"a\" (term 1), s0 (incarnation 2) committed \"b\" (term 2)");
+    assert_says(f, "", VERDICT_VIOLATED, "s0 (incarnation 1) committed \"a\" (term 1), but s0 (incarnation 2) committed \"b\" (term 2)");
 }
 
 /* Both lives committed the one. */
@@ -114,7 +114,7 @@ static void node_of_two_lives_on_one_side(void **state)
     facts_append(f, 0, true, 1, 1, "a");
     facts_state(f, 0, RAFT_FACT_COMMIT, 1, 0);
     assert_says(f, "", VERDICT_VIOLATED,
-                "s0 (incarnation 1) and s0 (incarnation 2) committed \"a\" (term 1), s1 committed \"b\" (term 2)");
+                "s0 (incarnation 1) and s0 (incarnation 2) committed \"a\" (term 1), but s1 committed \"b\" (term 2)");
 }
 
 static void nothing_broke(void **state)
@@ -129,7 +129,7 @@ static void what_was_not_seen(void **state)
     struct facts *f = *state;
     assert_says(f, "complete", VERDICT_UNKNOWN, "no Raft in this run");
     facts_append(f, 0, true, 1, 1, "a");
-    assert_says(f, "complete", VERDICT_UNKNOWN, "s0 is the only node of which anything is known");
+    assert_says(f, "complete", VERDICT_UNKNOWN, "only one node (s0) was seen, so there was nothing to compare");
     agree(f);
     assert_says(f, "incomplete", VERDICT_UNKNOWN, "the run is incomplete");
     facts_received(f, 7, 1, 1, 0, 0, HEARTBEAT, 0);
@@ -141,7 +141,7 @@ static void process_not_recorded_to_its_end(void **state)
     struct facts *f = *state;
     raft_model_process(f->model, 2, "s1", 1, 0, 0, false);
     agree(f);
-    assert_says(f, "complete", VERDICT_UNKNOWN, "s1 is not recorded to its end");
+    assert_says(f, "complete", VERDICT_UNKNOWN, "the recording of s1 ends early");
 }
 
 /* The earlier of two lives that goes on beside the later one is another node. */
@@ -156,7 +156,7 @@ static void two_nodes_of_one_name(void **state)
     raft_model_step(f->model, &fact);
     fact.process = 2;
     raft_model_step(f->model, &fact);
-    assert_says(f, "complete", VERDICT_UNKNOWN, "two nodes were called s1 at the same time");
+    assert_says(f, "complete", VERDICT_UNKNOWN, "two running nodes were both named s1");
 }
 
 static void two_clusters_in_doubt(void **state)
@@ -257,6 +257,9 @@ static void long_lines_on_a_terminal(void **state)
                  "           six\n"
                  "CHAIN      1   n1@194       one two three four\n"
                  "           2 > n1@195       five\n"
+                 "ASKED      one two three four 5 ms in term 4 {\"key\":\"value\",\"revision\":\"3\"}\n"
+                 "           one two three (term 4)\n"
+                 "           one two three, 1 (term 14)\n"
                  "LOGS          index  n1                  n2\n"
                  "REPRODUCE  drd replay traces/T01.drd --node n3 --until n3@180 --gdb\n", 33, out);
     fclose(out);
@@ -268,6 +271,13 @@ static void long_lines_on_a_terminal(void **state)
                               "                            three\n"
                               "                            four\n"
                               "           2 > n1@195       five\n"
+                              "ASKED      one two three four\n"
+                              "           5 ms in term 4\n"
+                              "           {\"key\":\"value\",\n"
+                              "           \"revision\":\"3\"}\n"
+                              "           one two three (term 4)\n"
+                              "           one two three, 1\n"
+                              "           (term 14)\n"
                               "LOGS          index  n1                  n2\n"
                               "REPRODUCE  drd replay traces/T01.drd --node n3 --until n3@180 --gdb\n");
     free(text);
@@ -301,13 +311,20 @@ static void unread_messages_are_said_first(void **state)
     assert_int_equal(v.status, VERDICT_UNKNOWN);
     assert_true(v.is_unread);
     assert_int_equal(v.gaps, 1);
-    assert_ptr_equal(strstr(v.gap[0].text, "1,501 messages between n1 and n2 in no protocol that DRD reads: "
+    assert_ptr_equal(strstr(v.gap[0].text, "1,501 messages between n1 and n2 in a protocol that DRD cannot read: "
                                            "the first bytes look like TLS; record the test without TLS"), v.gap[0].text);
     /* a client and its server are no cluster, nor is a node that speaks with itself */
     struct unread_pair client[] = {{5, 6, 9, 0, UNREAD_LOOKS_HTTP}, {6, 5, 9, 0, UNREAD_LOOKS_HTTP}, {3, 4, 9, 0, UNREAD_LOOKS_HTTP}};
     v = unread(&none, client, 3, false);
     assert_false(v.is_unread);
     assert_non_null(strstr(v.gap[0].text, "no Raft in this run"));
+    /* Servers that exchange ordinary HTTP get no advice about marks, unless a request hints at Raft. */
+    struct unread_pair http[] = {{2, 3, 9, 0, UNREAD_LOOKS_WEB}, {3, 2, 9, 0, UNREAD_LOOKS_WEB}, {2, 3, 1, 0, UNREAD_LOOKS_HTTP}};
+    v = unread(&none, http, 2, false);
+    assert_false(v.is_unread);
+    assert_null(strstr(v.gap[0].text, "marks"));
+    v = unread(&none, http, 3, false);
+    assert_non_null(strstr(v.gap[0].text, "19 messages between n1 and n2"));
     raft_model_destroy(none.model);
 }
 
@@ -318,7 +335,7 @@ static void unread_messages_beside_marks(void **state)
     agree(f);
     struct verdict v = unread(f, pair, 1, false);
     assert_int_equal(v.status, VERDICT_NONE);
-    assert_non_null(strstr(v.gap[0].text, "1 message between n1 and n2 in no protocol that DRD reads; instrument the nodes"));
+    assert_non_null(strstr(v.gap[0].text, "1 message between n1 and n2 in a protocol that DRD cannot read; instrument the nodes"));
     size_t gaps = v.gaps;
     v = unread(f, pair, 1, true); /* Raft was read: what else they speak about does not matter */
     assert_int_equal(v.gaps, gaps - 1);

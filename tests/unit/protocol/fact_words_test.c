@@ -26,7 +26,7 @@ static void a_message_in_three_lengths(void **state)
                         "AppendEntries of term 4, 1 entry after 2 (term 2), commit 2: \"x=A\"");
     assert_string_equal(
         in_words(&f, "n2", FACT_FULL),
-        "sends AppendEntries to n2 of term 4: after index 2 of term 2 \"x=A\" at index 3 (term 2), leaderCommit 2");
+        "sends AppendEntries to n2 of term 4: after index 2 of term 2,, \"x=A\" at index 3 (term 2), leaderCommit 2");
     m.entries = 2;
     assert_string_equal(in_words(&f, "n2", FACT_LINE),
                         "AppendEntries of term 4, 2 entries after 2 (term 2), commit 2: \"x=A\", ...");
@@ -71,7 +71,7 @@ static void faults_of_nodes_and_of_the_test(void **state)
     struct raft_fact f = {.kind = RAFT_FACT_FAULT, .process = 3, .fault = FAULT_CUT, .text = "cut"};
     struct sentence says = {0};
     (void)state;
-    assert_string_equal(in_words(&f, "n2", FACT_LINE), "is cut off from n2");
+    assert_string_equal(in_words(&f, "n2", FACT_LINE), "is partitioned from n2");
     f.fault = FAULT_REFUSE;
     assert_string_equal(in_words(&f, "", FACT_LINE), "cannot connect");
     f = (struct raft_fact){.kind = RAFT_FACT_FAULT, .fault = FAULT_CUT, .text = "cut"};

@@ -769,6 +769,8 @@ static void looks(void **state)
         {"\0\0\1\x64gAAAAABk", 12, UNREAD_LOOKS_FERNET}, {"gAAAAABk", 8, UNREAD_LOOKS_FERNET},
         {"\x16\x03\x01\x02\x00\x01", 6, UNREAD_LOOKS_TLS}, {"\x17\x03\x03\x00\x20xyz", 8, UNREAD_LOOKS_TLS},
         {"PRI * HTTP/2.0\r\n\r\nSM", 20, UNREAD_LOOKS_HTTP2}, {"POST /raft HTTP/1.1\r\n", 21, UNREAD_LOOKS_HTTP},
+        {"GET /orders HTTP/1.1\r\nHost: peer", 32, UNREAD_LOOKS_WEB}, {"HTTP/1.1 200 OK\r\n", 17, UNREAD_LOOKS_WEB},
+        {"POST /RequestVote HTTP/1.1", 26, UNREAD_LOOKS_HTTP},
         {"\x00\x8b\xa9RPCHeader\x81", 13, UNREAD_LOOKS_MSGPACK}, {"\x93\xa4vote\x05\x01", 8, UNREAD_LOOKS_MSGPACK},
         {"{\"term\": 4}", 11, UNREAD_LOOKS_JSON}, {"VOTE 4 n1\n", 10, UNREAD_LOOKS_TEXT},
         {"\x00\x00\x00\x10\x08\x04\x12\x01", 8, UNREAD_LOOKS_UNKNOWN}, {"", 0, UNREAD_LOOKS_UNKNOWN}, {"\x16", 1, UNREAD_LOOKS_UNKNOWN},

@@ -107,7 +107,7 @@ static void deposed_leader_appends(void **state)
     write_entry(f, 0, 4, 3);
     const struct raft_break *b =
         break_is_at(f, RAFT_T06, 0, f->sequence[0],
-                    "s0, leader of term 2, adopted term 3 and appended index 4 in it without an election");
+                    "s0, leader of term 2, adopted term 3 and appended index 4 in that term without an election");
     assert_int_equal(b->other, RAFT_T18);
 }
 

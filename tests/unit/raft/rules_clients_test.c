@@ -152,7 +152,7 @@ static void the_state_changes_again(void **state)
     assert_null(facts_finding(f, RAFT_EXACTLY_ONCE)); /* until index 4 it may have been of the index, too */
     apply_all(f, 0, (const uint64_t[]){10, 11, 12, 0});
     const struct raft_break *b = break_is_at(f, RAFT_T23, 0, f->sequence[0],
-                                             "s0 applied index 3, a repetition of index 2, and its state changed once more");
+                                             "s0 applied index 3, a repetition of index 2, and its state changed again");
     assert_true(b->likely);
     assert_int_equal(facts_finding(f, RAFT_EXACTLY_ONCE)->first, 2);
     answer_once(f, 0, "r1", 5, 2);

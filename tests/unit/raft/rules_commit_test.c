@@ -121,7 +121,7 @@ static void nobody_acknowledged(void **state)
     moves_heartbeat(f, 0, 1, 2, 1, 1, 2);
     const struct raft_break *b =
         break_is_at(f, RAFT_T09, 0, written, "s0, leader of term 2, committed index 2 without acknowledgements of a majority: "
-                                             "nobody had acknowledged it");
+                                             "no follower had acknowledged it");
     assert_false(b->likely);
     assert_int_equal(b->spoils, RAFT_SPOILS_COMMIT);
 }
@@ -203,7 +203,7 @@ static void nobody_knows_the_members(void **state)
     assert_string_equal(
         said(&b->settle),
         "the configuration of the cluster was not seen: all known servers were assumed to be voters; "
-        "a recording from the start of the cluster, or a mark, would show it");
+        "record the cluster from its start, or instrument its configuration");
     facts_fini(&f);
 }
 
@@ -343,7 +343,7 @@ static void beyond_what_was_verified(void **state)
     moves_state(f, 1, RAFT_FACT_COMMIT, false, 2, 0);
     const struct raft_break *b = break_find(f, RAFT_T08);
     assert_non_null(b);
-    assert_string_equal(said(&b->says), "s1 committed up to index 2; what its leader sent allows 1");
+    assert_string_equal(said(&b->says), "s1 committed up to index 2; its leader's messages allow only 1");
     assert_int_equal(b->at.process, f->process[1]);
     assert_int_equal(b->at.sequence, at);
     assert_int_equal(b->spoils, RAFT_SPOILS_COMMIT);

@@ -119,7 +119,7 @@ static void a_snapshot_is_not_loaded(void **state)
     moves_state(f, 2, RAFT_FACT_SNAPSHOT, true, 6, 2);
     written(f, 0, 8, 7, 70);
     written(f, 2, 8, 3, 30);
-    break_is_at(f, RAFT_T16, 2, at, "s2 installed a snapshot up to index 6, but went on with its old database");
+    break_is_at(f, RAFT_T16, 2, at, "s2 installed a snapshot up to index 6, but kept using its old database");
 }
 
 static void they_differ_when_they_are_opened(void **state)

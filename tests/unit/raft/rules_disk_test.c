@@ -488,7 +488,7 @@ static void vote_carried_over(void **state)
     facts_received(f, 0, 1, 3, 0, 0, HEARTBEAT, 0);
     ballot(f, WRITTEN, 3, NULL);
     ballot(f, WRITTEN, 3, "2");
-    assert_break(f, RAFT_T15, f->sequence[1], "s1 wrote a vote for s2 in term 3, which nobody had asked for in that term");
+    assert_break(f, RAFT_T15, f->sequence[1], "s1 wrote a vote for s2 in term 3, although no node had asked for it in that term");
 }
 
 /* Files that hold all three write term and vote again with each commit index. */
@@ -542,7 +542,7 @@ static void announces_less(void **state)
     loaded(f, 1, 3, 1);
     uint64_t last = f->sequence[1];
     ask_for_votes(f, 2, 2, 1);
-    assert_break(f, RAFT_T14, last, "s1, after a restart, names index 2 of term 1 as the end of its log; index 3 of term 1"
+    assert_break(f, RAFT_T14, last, "s1, after a restart, reports index 2 of term 1 as the end of its log; index 3 of term 1"
                  " was on its stable storage before");
 }
 
@@ -583,8 +583,8 @@ static void tail_back(void **state)
     uint64_t last = f->sequence[1];
     facts_received(f, 0, 1, 3, 3, 1, HEARTBEAT, 0);
     facts_answer(f, 1, 0, 3, true, 3);
-    assert_break(f, RAFT_T14, last, "s1, after a restart, has index 3 in its log; what it read back ends at index 2, and"
-                 " nobody sent it that entry since");
+    assert_break(f, RAFT_T14, last, "s1, after a restart, has index 3 in its log; the log that it loaded ends at index 2, and"
+                 " it has not received that entry since");
 }
 
 /* It lost its power before it had read its log, again: that the entries it had cut off are there is no news of the second start. */

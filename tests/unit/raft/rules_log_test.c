@@ -353,7 +353,7 @@ static void acknowledged_its_own(void **state)
     assert_non_null(b);
     assert_string_equal(
         said(&b->says),
-        "s1 acknowledged index 2 to s0 in term 2; what it was sent ends at index 1, and s0 does not hold its entry");
+        "s1 acknowledged index 2 to s0 in term 2; the entries that it received end at index 1, and s0 does not hold its entry");
     assert_int_equal(b->at.sequence, f->sequence[1]);
     assert_int_equal(b->spoils, RAFT_SPOILS_ACK);
     assert_int_equal(b->index, 2);

@@ -450,7 +450,7 @@ static void a_vote_for_an_earlier_term(void **state)
     ask(f, SENT, 0, 1, 3, 0, 0);
     result(f, RECEIVED, 1, 0, 2, true);
     heartbeat(f, SENT, 0, 2, 3);
-    const struct raft_break *b = break_is_among(f, RAFT_T02, 0, 4, "s0 became leader of term 3 counting a vote for another term: that of s1");
+    const struct raft_break *b = break_is_among(f, RAFT_T02, 0, 4, "s0 became leader of term 3 counting a vote for another term, sent by s1");
     assert_int_equal(b->spoils, RAFT_SPOILS_ELECTION);
     assert_int_equal(b->term, 3);
     assert_false(b->likely);
@@ -466,7 +466,7 @@ static void a_pre_vote_counted(void **state)
     struct raft_fact own = vote_fact(2, 0);
     facts_tell(f, 0, &own);
     facts_role(f, 0, 2, 2);
-    break_is_among(f, RAFT_T02, 0, 3, "s0 became leader of term 2 counting a pre-vote as a vote: that of s1");
+    break_is_among(f, RAFT_T02, 0, 3, "s0 became leader of term 2 counting a pre-vote as a vote, sent by s1");
 }
 
 static void a_vote_counted_twice(void **state)
@@ -476,7 +476,7 @@ static void a_vote_counted_twice(void **state)
     facts_vote(f, 1, 0, 2);
     result(f, RECEIVED, 1, 0, 2, true);
     heartbeat(f, SENT, 0, 2, 2);
-    const struct raft_break *b = break_is_among(f, RAFT_T02, 0, 4, "s0 became leader of term 2 counting a vote twice: that of s1");
+    const struct raft_break *b = break_is_among(f, RAFT_T02, 0, 4, "s0 became leader of term 2 counting a vote twice, sent by s1");
     assert_int_equal(b->reasons, 2);
     assert_string_equal(said(&b->reason[0].says), "gets the vote of s1 for term 2");
 }
@@ -488,7 +488,7 @@ static void the_vote_of_a_learner(void **state)
     ask(f, BOTH, 0, 3, 2, 0, 0);
     result(f, BOTH, 3, 0, 2, true);
     heartbeat(f, SENT, 0, 3, 2);
-    break_is_among(f, RAFT_T02, 0, 3, "s0 became leader of term 2 counting the vote of a non-voter: that of s3");
+    break_is_among(f, RAFT_T02, 0, 3, "s0 became leader of term 2 counting the vote of a non-voter, sent by s3");
 }
 
 static void elections_that_are_right(void **state)
@@ -726,7 +726,7 @@ static void a_leader_that_votes_and_stays(void **state)
     heartbeat(f, SENT, 0, 1, 3);
     const struct raft_break *b =
         break_is_among(f, RAFT_T06, 0, 6, "s0, leader of term 2, adopted term 3 with a vote for s2 and stayed leader, without having "
-                                        "been a candidate in it");
+                                        "been a candidate in that term");
     assert_int_equal(b->spoils, RAFT_SPOILS_ELECTION);
     assert_null(break_find(f, RAFT_T02));
 }
@@ -739,7 +739,7 @@ static void a_candidate_that_stays(void **state)
     ask(f, SENT, 0, 1, 2, 1, 1);
     facts_received(f, 2, 0, 2, 1, 1, HEARTBEAT, 0);
     facts_answer(f, 0, 2, 2, false, 1);
-    break_is_among(f, RAFT_T06, 0, 5, "s0, a candidate of term 2, refused what s2 sent as leader of that term");
+    break_is_among(f, RAFT_T06, 0, 5, "s0, a candidate of term 2, rejected a message from s2, the leader of that term");
 }
 
 /* What it refuses is of an earlier term, and was on its way when it followed the leader of its own. */

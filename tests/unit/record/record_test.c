@@ -305,7 +305,7 @@ static void processes_that_are_not_recorded_are_told(void **unused)
     assert_int_equal(lanes.lane[n].phase, LANE_SKIPPED);
     finish(&summary);
     assert_false(summary.complete);
-    assert_string_equal(summary.incomplete, "n1@0: no space left for the spool");
+    assert_string_equal(summary.incomplete, "n1@0: no space left for the recording buffer");
     end();
 }
 

@@ -44,8 +44,11 @@ static void the_subject_can_be_left_out(void **state)
     char text[80];
     (void)state;
     sentence_say(&s, "{}, leader of term {}, committed", say_subject("s0"), say_term(2));
-    assert_string_equal(sentence_predicate(&s, "s0", text, sizeof text), "leader of term 2, committed");
-    assert_string_equal(sentence_predicate(&s, "s1", text, sizeof text), "s0, leader of term 2, committed");
+    assert_string_equal(sentence_predicate(&s, "s0", text, sizeof text), "s0, leader of term 2, committed");
+    s = (struct sentence){0};
+    sentence_say(&s, "{} committed", say_subject("s0"));
+    assert_string_equal(sentence_predicate(&s, "s0", text, sizeof text), "committed");
+    assert_string_equal(sentence_predicate(&s, "s1", text, sizeof text), "s0 committed");
     sentence_say(&other, "{} and {} differ", say_node("s0"), say_node("s1"));
     assert_string_equal(sentence_predicate(&other, "s0", text, sizeof text), "s0 and s1 differ");
 }
