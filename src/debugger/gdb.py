@@ -1,10 +1,16 @@
 """What drd replay --gdb adds to gdb: docs/drd-replay.md. Only drd knows the run. A request is a line of words in
 the packet qDrd, and the answer is a JSON object."""
 
+from __future__ import annotations
+
 import json
 import os
+from typing import Any, Dict, Iterable, Iterator, Protocol, Sequence
 
 import gdb
+
+# Each "type: ignore" below is for an attribute of gdb 13 that the stubs of Debian 12 lack.
+Answer = Dict[str, Any]
 
 SHIM = "libdrd_shim.so"
 LOADER = (0x7E8000000000, 0x7E8010000000)  # where drd_loader lies in programs that it started: src/loader/loader.h
@@ -18,13 +24,13 @@ KINDS = ["message", "send", "receive", "timer", "draw", "write", "sync", "mark",
          "AppendEntriesResult", "InstallSnapshot", "InstallSnapshotResult", "TimeoutNow", "ClientRequest", "ClientResult"]
 
 
-def ask(*words: str) -> dict:
+def ask(*words: str) -> Answer:
     """drd's answer. What drd cannot do is an error of the command that asked."""
-    connection = gdb.selected_inferior().connection
+    connection = gdb.selected_inferior().connection  # type: ignore[attr-defined]
     if connection is None:
         raise gdb.GdbError("drd: the replay has ended")
     reply = connection.send_packet("qDrd:" + " ".join(words).encode().hex())
-    answer = json.loads(bytes.fromhex(reply.decode()))
+    answer: Answer = json.loads(bytes.fromhex(reply.decode()))
     if "error" in answer:
         raise gdb.GdbError("drd: " + answer["error"])
     return answer
@@ -32,19 +38,22 @@ def ask(*words: str) -> dict:
 
 # ---- frames ----
 
-def object_of(pc):
+def object_of(frame: gdb.Frame) -> str:
+    pc = int(frame.pc())
     if LOADER[0] <= pc < LOADER[1] or COMPAT[0] <= pc < COMPAT[1]:
         return SHIM
     return os.path.basename(gdb.solib_name(pc) or "")
 
 
-def is_shim(frame):
-    """Of the shim, or of the signal by which it sees a call."""
-    return object_of(frame.pc()).startswith(SHIM) or (
-        frame.type() == gdb.SIGTRAMP_FRAME and frame.newer() is not None and is_shim(frame.newer()))
+def is_shim(frame: gdb.Frame) -> bool:
+    """Whether the frame belongs to the shim, or to the signal by which the shim sees a call."""
+    if object_of(frame).startswith(SHIM):
+        return True
+    newer = frame.newer() if frame.type() == gdb.SIGTRAMP_FRAME else None
+    return newer is not None and is_shim(newer)
 
 
-def carries(frame):
+def carries(frame: gdb.Frame) -> bool:
     """Of drd.h, where a mark is made, or of Rust's or Go's library: what matters is who called it."""
     name, source = frame.name() or "", frame.find_sal().symtab
     if source is not None and os.path.basename(source.filename) in ("drd.h", "drd.go", "drd.rs"):
@@ -54,20 +63,24 @@ def carries(frame):
     return name == "_start" or name.lstrip("<&").startswith(("std::", "core::", "alloc::"))
 
 
-def own_frame():
+def own_frame() -> gdb.Frame | None:
     """The innermost frame of the node's own code; where all is plumbing, of that."""
-    first = None
+    first: gdb.Frame | None = None
     try:
-        frame = gdb.newest_frame()
+        frame: gdb.Frame | None = gdb.newest_frame()
         while frame is not None:
             if not is_shim(frame):
                 first = first or frame
-                if not object_of(frame.pc()).startswith(PLUMBING) and not carries(frame):
+                if not object_of(frame).startswith(PLUMBING) and not carries(frame):
                     return frame
             frame = frame.older()
     except gdb.error:  # the stack cannot be followed further
         pass
     return first
+
+
+class FrameDecorator(Protocol):
+    def inferior_frame(self) -> gdb.Frame: ...
 
 
 class HideShim:
@@ -77,7 +90,7 @@ class HideShim:
     priority = 100
     enabled = True
 
-    def filter(self, frames):
+    def filter(self, frames: Iterable[FrameDecorator]) -> Iterator[FrameDecorator]:
         return (frame for frame in frames if not is_shim(frame.inferior_frame()))
 
 
@@ -87,7 +100,8 @@ class Session:
     def __init__(self) -> None:
         self.is_go = False
         self.quiet = False  # A command of drd's is moving the process, and reports the stop itself.
-        self.prompt = self.shown = None
+        self.prompt = ""  # gdb's own
+        self.shown: str | None = None  # the same with the event in front
 
     def alive(self) -> bool:
         return gdb.selected_inferior().pid != 0
@@ -96,7 +110,7 @@ class Session:
         self.quiet = True
         gdb.execute("set suppress-cli-notifications " + ("off" if shows_stop else "on"))
         try:
-            return gdb.execute(command, to_string=True)
+            return gdb.execute(command, to_string=True) or ""
         finally:
             gdb.execute("set suppress-cli-notifications off")
             self.quiet = False
@@ -106,7 +120,7 @@ class Session:
         self.is_go = ask("state")["go"]
         self.arrived()
 
-    def leave(self, event: gdb.Event) -> None:
+    def leave(self, event: object) -> None:
         if self.alive():
             self.quietly("kill")
 
@@ -121,7 +135,7 @@ class Session:
             frame.select()
         gdb.execute("frame")
 
-    def stopped(self, event: gdb.Event) -> None:
+    def stopped(self, event: object) -> None:
         if self.quiet:
             return
         state = ask("state")
@@ -130,7 +144,7 @@ class Session:
         elif state["bare"]:
             print(ask("stack")["text"])
 
-    def go(self, way: dict) -> None:
+    def go(self, way: Answer) -> None:
         """drd has moved the process, or will at the next continue. Either way, gdb has to see a stop."""
         output = ""
         try:
@@ -144,10 +158,10 @@ class Session:
             print("".join(line for line in output.splitlines(True) if line.startswith("drd: ")), end="")
             self.arrived()
 
-    def prompted(self, prompt):
+    def prompted(self, current_prompt: str) -> str:
         """The event in front of the prompt."""
-        if prompt != self.shown:
-            self.prompt = prompt
+        if current_prompt != self.shown:
+            self.prompt = current_prompt
         try:
             event = ask("prompt")["event"] if self.alive() else None
         except (gdb.GdbError, OSError, ValueError):
@@ -159,18 +173,23 @@ class Session:
 # ---- commands ----
 
 class Command(gdb.Command):
-    verb = ""           # what is asked of drd
-    completion = ()
+    name = ""
+    verb = ""  # what is asked of drd
+    completion: Sequence[str] = ()
 
-    def __init__(self):
+    def __init__(self) -> None:
         super().__init__(self.name, gdb.COMMAND_RUNNING)
 
-    def complete(self, text, word):
-        return [kind for kind in self.completion if kind.lower().startswith(word.lower())]
+    def complete(self, text: str, word: str | None) -> list[str]:
+        """gdb passes None for `word` while it looks for the start of the word."""
+        return [kind for kind in self.completion if kind.lower().startswith((word or "").lower())]
 
-    def invoke(self, argument, from_tty):
+    def invoke(self, argument: str, from_tty: bool) -> None:
         gdb.flush()  # The node writes to the same output, so earlier results have to be out first.
         self.do(argument.strip())
+
+    def do(self, argument: str) -> None:
+        raise NotImplementedError
 
 
 class Event(Command):
@@ -180,7 +199,7 @@ recorded. Between events, the current event is the most recent one."""
     name = "drd-event"
     verb = "event"
 
-    def do(self, argument):
+    def do(self, argument: str) -> None:
         print(ask(self.verb, argument)["text"])
 
 
@@ -204,7 +223,7 @@ class Goto(Command):
     name = "drd-goto"
     verb = "goto"
 
-    def do(self, argument):
+    def do(self, argument: str) -> None:
         session.go(ask(self.verb, argument))
 
 
@@ -226,8 +245,8 @@ class Back(Goto):
 
 
 class Watch(Command):
-    """drd-watch EXPRESSION: watch the memory that the expression names now. This is watch -l, which gdb cannot do
-in Go."""
+    """drd-watch EXPRESSION: watch the memory that the expression refers to now. It works like watch -l, which gdb
+does not support for Go."""
 
     name = "drd-watch"
 
@@ -240,7 +259,8 @@ in Go."""
         if word is None:
             pointer = "unsigned char (*)[%d]" % kind.sizeof
         else:
-            pointer = "%s %s *" % ("signed" if kind.code == gdb.TYPE_CODE_INT and kind.is_signed else "unsigned", word)
+            is_signed = kind.code == gdb.TYPE_CODE_INT and kind.is_signed  # type: ignore[attr-defined]
+            pointer = "%s %s *" % ("signed" if is_signed else "unsigned", word)
         gdb.execute("with language c -- watch -l *(%s)%#x" % (pointer, int(value.address)))
 
 
@@ -250,7 +270,7 @@ automatically."""
 
     name = "drd-finish"
 
-    def do(self, argument):
+    def do(self, argument: str) -> None:
         own = own_frame()
         state = ask("state")
         if state["hidden"] and state["at_event"] and own is not None and own.newer() is None:
@@ -259,11 +279,12 @@ automatically."""
                 gdb.execute("frame")
             return
         in_call = is_shim(gdb.newest_frame()) or state["at_event"]
-        if own is None or not in_call or own.newer() is None:
+        callee = own.newer() if own is not None else None
+        if callee is None or not in_call:
             if argument != "quiet":
-                raise gdb.GdbError("drd: it is in the node's own code")
+                raise gdb.GdbError("drd: nothing to finish: the process is already in the node's own code")
             return
-        there = gdb.FinishBreakpoint(own.newer(), internal=True)
+        there = gdb.FinishBreakpoint(callee, internal=True)
         there.silent = True
         gdb.execute("continue")
         if there.is_valid():  # something else came first
@@ -277,11 +298,11 @@ for command in (Event, Message, Chain, Goto, Next, Back, Watch, Finish):
     command()
 gdb.execute("skip -gfile */src/shim/*", to_string=True)
 gdb.execute("skip -gfile */src/compat/*", to_string=True)
-for command in ("next", "step"):  # At an event they start from the program's own line.
-    gdb.execute("define hook-%s\ndrd-finish quiet\nend" % command)
-gdb.frame_filters[HideShim.name] = HideShim()
+for step in ("next", "step"):  # At an event they start from the program's own line.
+    gdb.execute("define hook-%s\ndrd-finish quiet\nend" % step)
+gdb.frame_filters[HideShim.name] = HideShim()  # type: ignore[attr-defined]
 gdb.events.stop.connect(session.stopped)
-gdb.events.gdb_exiting.connect(session.leave)
+gdb.events.gdb_exiting.connect(session.leave)  # type: ignore[attr-defined]
 gdb.prompt_hook = session.prompted
 gdb.set_convenience_variable("drd", 1)
 session.connect()

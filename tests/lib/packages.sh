@@ -59,3 +59,5 @@ PACKAGES_TESTS="$PACKAGES_TESTS tshark graphviz cmark xxd"
 PACKAGES_TESTS="$PACKAGES_TESTS python3 chromium chromium-driver fonts-dejavu-core"
 # Formatter and linter: both releases of Debian have this version, and another one formats otherwise.
 PACKAGES_STYLE="clang-format-19 clang-tidy-19"
+# The type checker for Python, and its stubs for gdb.
+PACKAGES_STYLE="$PACKAGES_STYLE mypy python3-typeshed"

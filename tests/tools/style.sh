@@ -2,6 +2,7 @@
 # Formatter and linter, on all C files but the older ones that .clang-format-ignore lists.
 #   style.sh format            clang-format-19 with .clang-format; `clang-format-19 -i FILE` mends what it finds
 #   style.sh lint BUILD        clang-tidy-19 with .clang-tidy, on what was compiled in the directory BUILD
+#   style.sh types             mypy on the Python files in src, with Debian's stubs for gdb
 # Exit code 77: the program is not installed.
 set -eu
 build=${2:+$(cd "$2" && pwd)}
@@ -37,8 +38,14 @@ lint)
         if grep -qF "/$file\"" "$commands/compile_commands.json"; then echo "$file"; fi
     done | xargs -r -P"$(nproc)" -n8 clang-tidy-19 --quiet --header-filter="/($headers)\$" -p "$commands"
     ;;
+types)
+    need /usr/bin/mypy # Debian's, because it finds the stubs of python3-typeshed
+    # With these options src/debugger/gdb.py is the module src.debugger.gdb, and does not hide the module gdb.
+    find src -name '*.py' -exec /usr/bin/mypy --strict --no-warn-unused-ignores --namespace-packages \
+        --explicit-package-bases --cache-dir=/dev/null {} +
+    ;;
 *)
-    sed -n '2,5s/^# //p' "$0"
+    sed -n '2,6s/^# //p' "$0"
     exit 2
     ;;
 esac
