@@ -390,6 +390,7 @@ void sites_restore(void)
     area_restore(&for_images);
     area_restore(&for_program);
     cpuid_disarm();
+    tsc_disarm();
     enter_plainly();
 }
 

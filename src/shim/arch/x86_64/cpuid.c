@@ -144,8 +144,11 @@ void cpuid_library_mapped(const char *path, const struct call *call, long at)
     const bool is_libc =
         text_starts(text_base_name(path), "libc.so"); /* it asks ld.so, and nearly all processes map it */
     /* Emulators such as valgrind map libraries themselves, and would have to understand the replaced instruction. */
-    if (cpuid_answers.count && is_text && !is_libc && loader_called_by_linker(call))
-        cpuid_replace(segment_code((uint8_t *)at, (size_t)a[1], (uint64_t)a[5]));
+    if (!cpuid_answers.count || !is_text || is_libc || !loader_called_by_linker(call))
+        return;
+    const struct code code = segment_code((uint8_t *)at, (size_t)a[1], (uint64_t)a[5]);
+    cpuid_replace(code);
+    tsc_library_mapped(path, code.from, code.to);
 }
 
 /* ---- lazy binding ---- */

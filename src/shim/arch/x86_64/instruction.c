@@ -29,7 +29,7 @@ static const char one_byte[] = "xmmmbzxxmmmmbzxe"
 static const char two_bytes[] = "xmxxx.xxxxx.xmxx"
                                 "mmmmmmmmmmmmmmmm"
                                 "xxxxxxxxmmmmmmmm"
-                                "x..xxxxxexexxxxx" /* rdmsr stands for a cpuid that was replaced */
+                                "...xxxxxexexxxxx" /* wrmsr and rdmsr stand for replaced instructions */
                                 "mmmmmmmmmmmmmmmm"
                                 "mmmmmmmmmmmmmmmm"
                                 "mmmmmmmmmmmmmmmm"

@@ -1,15 +1,15 @@
-/* rdtsc and rdtscp: made to fault with PR_SET_TSC (prctl(2)) and answered from the SIGSEGV handler. The vDSO reads the
- * counter too, so the trap is set only where the program or a library of its own holds the instruction; clock reads
- * then cost a system call. Known readers that need no trap are left out: libc and the loader time themselves only for
- * debug output, libcrypto is told by OPENSSL_ia32cap that there is no counter. Some hypervisors take the setting and do
- * not act on it. There the instruction itself is replaced by one that faults, where what stands around it shows that it
- * is one: see tsc_replace(). The same is done in a Go program whose only reader is its runtime. */
+/* rdtsc and rdtscp are made to fault, and answered from the SIGSEGV handler. PR_SET_TSC (prctl(2)) does that for a
+ * whole process. The vDSO reads the counter too, so clock reads then cost a system call, and the trap is set only if
+ * the program itself has the instruction. In other cases the instruction is replaced by one that faults: in libraries,
+ * in Go's runtime, and under hypervisors that ignore the setting. Known readers are left alone: libc and ld.so time
+ * themselves only for debug output, and OPENSSL_ia32cap tells OpenSSL 3 that there is no counter. */
 #include "shim/shim.h"
 
 #include <link.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
 
+#include "shim/arch/x86_64/instruction.h"
 #include "shim/door.h"
 
 extern int dl_iterate_phdr(int (*)(struct dl_phdr_info *, size_t, void *), void *) __attribute__((weak));
@@ -87,21 +87,24 @@ static bool code_reads_tsc_beside_go(uint8_t *p, const uint8_t *end)
 
 static bool (*is_replaced)(const uint8_t *) = tsc_is_certain;
 
-/* Code is replaced in this process alone, and only where no chance could have made the bytes. */
+/* Turns the instruction into its replacement, or back, in this process only. */
+static bool site_flip(uint8_t *p)
+{
+    const uintptr_t page = (uintptr_t)p & ~4095ul;
+    const size_t bytes = (uintptr_t)p + 3 - page;
+    if (RAW(SYS_mprotect, page, bytes, PROT_READ | PROT_WRITE | PROT_EXEC))
+        return false;
+    tsc_flip(p);
+    RAW(SYS_mprotect, page, bytes, PROT_READ | PROT_EXEC);
+    return true;
+}
+
+/* Replaces only where chance could not have made the bytes. */
 static bool code_replace_tsc(uint8_t *p, const uint8_t *end)
 {
     bool found = false;
-    for (p = tsc_next(p + 6, end); p; p = tsc_next(p + 1, end)) {
-        if (!is_replaced(p))
-            continue;
-        uintptr_t page = (uintptr_t)p & ~4095ul;
-        size_t bytes = (uintptr_t)p + 3 - page;
-        if (RAW(SYS_mprotect, page, bytes, PROT_READ | PROT_WRITE | PROT_EXEC))
-            return found;
-        tsc_replace(p);
-        RAW(SYS_mprotect, page, bytes, PROT_READ | PROT_EXEC);
-        found = true;
-    }
+    for (p = tsc_next(p + 6, end); p; p = tsc_next(p + 1, end))
+        found |= is_replaced(p) && site_flip(p);
     return found;
 }
 
@@ -206,6 +209,42 @@ void tsc_arm(void)
     RAW(SYS_prctl, PR_SET_TSC, PR_TSC_ENABLE);
     tsc_trapped = false;
     replaced = search_objects(code_replace_tsc);
+}
+
+static uint8_t *library_sites[512] LARGE;
+static unsigned library_site_count;
+
+/* Mostly `shl $32, %rdx` follows at once, which settles it. */
+static bool library_reads_tsc_at(const uint8_t *code, const uint8_t *p)
+{
+    if (!memcmp(p + tsc_instruction(p), "\x48\xc1\xe2\x20", 4))
+        return true;
+    return (tsc_instruction(p) == 3 || tsc_is_certain(p)) && instruction_starts_at(code, p);
+}
+
+/* OpenSSL 1.1 mixes the counter into its random numbers, whatever OPENSSL_ia32cap says. */
+void tsc_library_mapped(const char *path, uint8_t *code, const uint8_t *end)
+{
+    if (!code || is_armed || (name_is_exempt(path) && !text_starts(text_base_name(path), "libcrypto.so.1")))
+        return;
+    const uint8_t *page_end = (const uint8_t *)(((uintptr_t)end + 4095) & ~4095ul); /* the search looks ahead */
+    for (uint8_t *p = tsc_next(code + 3, page_end); p && p < end; p = tsc_next(p + 1, page_end)) {
+        if (!library_reads_tsc_at(code, p))
+            continue;
+        if (library_site_count == sizeof library_sites / sizeof *library_sites || !site_flip(p))
+            return;
+        library_sites[library_site_count++] = p;
+        replaced = true;
+    }
+}
+
+void tsc_disarm(void)
+{
+    uint8_t code[3];
+    for (unsigned i = 0; i < library_site_count; i++) {
+        if (!shim_copy(code, library_sites[i], sizeof code) && tsc_replaced(code))
+            site_flip(library_sites[i]);
+    }
 }
 
 static uint64_t tsc_read(uint32_t *aux)
