@@ -13,11 +13,23 @@
 #define IV_SHORT 4
 #define KEY_BLOCK_MAX (2 * (TLS_KEY_MAX + TLS_IV_MAX))
 
-/* f(key, iv []byte). Go keeps these in its tables of cipher suites, so it never inlines them. */
-static const char *const go_functions[] = {"crypto/tls.aeadAESGCM", "crypto/tls.aeadAESGCMTLS13",
-                                           "crypto/tls.aeadChaCha20Poly1305"};
-/* f(context, out, length, parameters). libssl derives all its keys with it, since version 3. */
-#define OPENSSL_FUNCTION "EVP_KDF_derive"
+enum door_kind {
+    DOOR_GO,         /* f(key, iv []byte) */
+    DOOR_KDF,        /* f(context, out, length, ...) */
+    DOOR_KDF_POINTER /* f(context, out, &length) */
+};
+
+/* Go keeps these functions in its tables of cipher suites, so it never inlines them. libssl derives keys by the first
+ * of the others in version 3, and by the second in 1.1.1. */
+static const struct door {
+    const char *function;
+    enum door_kind kind;
+} doors[] = {
+    {"crypto/tls.aeadAESGCM", DOOR_GO},           {"crypto/tls.aeadAESGCMTLS13", DOOR_GO},
+    {"crypto/tls.aeadChaCha20Poly1305", DOOR_GO}, {"EVP_KDF_derive", DOOR_KDF},
+    {"EVP_PKEY_derive", DOOR_KDF_POINTER},
+};
+#define DOORS (sizeof doors / sizeof *doors)
 
 struct reading {
     struct tls_party *party;
@@ -93,12 +105,14 @@ static bool argument_get(struct hit *h, const char *name, uint64_t *out)
 }
 
 /* TLS 1.3 derives a key, and then its IV. */
-static void openssl_hit(struct reading *r, struct hit *h)
+static void openssl_hit(struct reading *r, struct hit *h, enum door_kind kind)
 {
     uint8_t derived[KEY_BLOCK_MAX];
     uint64_t address;
     uint64_t length;
     if (!argument_get(h, "out", &address) || !argument_get(h, "length", &length))
+        return;
+    if (kind == DOOR_KDF_POINTER && !reader_word(h->reader, length, &length))
         return;
     if (length > sizeof derived || !reader_read(h->reader, address, derived, length))
         return;
@@ -121,50 +135,55 @@ static void argument_add(struct site *site, const char *name, uint8_t reg)
     v->piece[v->pieces++] = (struct variable_piece){reg, 8, 0};
 }
 
-static struct site *entry_add(struct reading *r, uint64_t address)
+/* `door` receives the door of each site. */
+static void door_site_add(struct reading *r, const struct door *d, uint64_t address, const struct door ***door)
 {
+    size_t count = r->sites.count;
+    *ARRAY_ADD(*door, count) = d;
     struct site *site = site_add(&r->sites, address);
     site->base_offset = RETURN_ADDRESS;
-    return site;
+    if (d->kind != DOOR_GO) {
+        argument_add(site, "out", RSI);
+        argument_add(site, "length", RDX);
+    }
 }
 
 static bool on_begin(void *context, struct session *s, struct program *p, const struct store_process *process,
                      struct drd_error *e)
 {
     struct reading *r = context;
+    const struct door **door = NULL;
     struct pclntab_function f;
     (void)process, (void)e;
     r->has_begun = true;
-    for (size_t i = 0; p->go && i < sizeof go_functions / sizeof *go_functions; i++) {
-        if (pclntab_lookup(&p->go->table, go_functions[i], &f))
-            entry_add(r, f.entry);
+    for (const struct door *d = doors; p->go && d < doors + DOORS; d++) {
+        if (d->kind == DOOR_GO && pclntab_lookup(&p->go->table, d->function, &f))
+            door_site_add(r, d, f.entry, &door);
     }
-    const size_t go_sites = r->sites.count;
-
     for (size_t i = 0; i < p->files; i++) {
         struct object *o = object_open_file(p->file[i].file, &p->file[i].id);
-        const uint64_t offset = object_function(o, OPENSSL_FUNCTION);
+        for (const struct door *d = doors; d < doors + DOORS; d++) {
+            const uint64_t offset = d->kind == DOOR_GO ? 0 : object_function(o, d->function);
+            if (offset)
+                door_site_add(r, d, p->file[i].base + offset, &door);
+        }
         object_close(o);
-        if (!offset)
-            continue;
-        struct site *site = entry_add(r, p->file[i].base + offset);
-        argument_add(site, "out", RSI);
-        argument_add(site, "length", RDX);
     }
 
-    /* Go's keys are arguments, and OpenSSL's are results. */
-    for (size_t i = 0; i < r->sites.count; i++)
-        session_add(s, &r->sites.site[i], i >= go_sites, r);
+    for (size_t i = 0; door && i < r->sites.count; i++)
+        session_add(s, &r->sites.site[i], door[i]->kind != DOOR_GO, (void *)door[i]);
+    free(door);
     return true;
 }
 
 static enum session_next on_hit(void *context, void *cookie, struct hit *h, struct drd_error *e)
 {
-    (void)cookie, (void)e;
-    if (h->is_after)
-        openssl_hit(context, h);
-    else
+    const struct door *door = cookie;
+    (void)e;
+    if (door->kind == DOOR_GO)
         go_hit(context, h);
+    else
+        openssl_hit(context, h, door->kind);
     return SESSION_GO_ON;
 }
 

@@ -1,4 +1,4 @@
-/* Takes the traffic keys of TLS out of a replayed process: Go's crypto/tls, and OpenSSL 3 and later. */
+/* Takes the traffic keys of TLS out of a replayed process: Go's crypto/tls, and OpenSSL 1.1.1 and 3. */
 #ifndef DRD_PROBE_TLS_KEYS_H
 #define DRD_PROBE_TLS_KEYS_H
 
