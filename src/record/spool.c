@@ -41,14 +41,14 @@ static bool choose_directory(struct spool *s, const char *run_file, struct drd_e
         char absolute[4096];
         if (realpath(base, absolute) && make_directory(s, absolute))
             return true;
-        return error_set_errno(e, DRD_EXIT_CANNOT, "DRD_SPOOL_BASE=%s: cannot create a temporary directory there", base);
+        return error_set_errno(e, DRD_EXIT_CANNOT, "DRD_SPOOL_BASE=%s: cannot create the recording buffer in this directory", base);
     }
     if (make_directory(s, "/dev/shm") || (temporary && *temporary == '/' && make_directory(s, temporary)))
         return true;
     snprintf(copy, sizeof copy, "%s", run_file);
     if (make_directory(s, dirname(copy)))
         return true;
-    return error_set(e, DRD_EXIT_CANNOT, "/dev/shm, $TMPDIR and the run's directory are not writable; set DRD_SPOOL_BASE to a directory that is");
+    return error_set(e, DRD_EXIT_CANNOT, "cannot create the recording buffer: /dev/shm, $TMPDIR and the run's directory are not writable; set DRD_SPOOL_BASE");
 }
 
 static bool map_run(struct spool *s, int flags, struct drd_error *e)
@@ -60,7 +60,7 @@ static bool map_run(struct spool *s, int flags, struct drd_error *e)
     if (s->lock < 0)
         return error_set_errno(e, DRD_EXIT_CANNOT, "%s", path);
     if (flock(s->lock, LOCK_EX | LOCK_NB) < 0)
-        return error_set(e, DRD_EXIT_CANNOT, "the recorder of this run is still alive");
+        return error_set(e, DRD_EXIT_CANNOT, "this run is still being recorded");
     if ((flags & O_CREAT) && ftruncate(s->lock, sizeof *s->run) < 0)
         return error_set_errno(e, DRD_EXIT_CANNOT, "%s", path);
     if (fstat(s->lock, &st) < 0 || st.st_size != (off_t)sizeof *s->run)
@@ -85,7 +85,7 @@ static bool reserve_run(struct spool *s, struct drd_error *e)
     if (reserve(s, run, &run->process[64]) && reserve(s, run->process + SPOOL_PROCESSES, run->common_page) &&
         reserve(s, run->common_page + SPOOL_PAGES, run + 1))
         return true;
-    return error_set(e, DRD_EXIT_CANNOT, "%s: no space left for the spool", s->dir);
+    return error_set(e, DRD_EXIT_CANNOT, "%s: no space left for the recording buffer", s->dir);
 }
 
 bool spool_create(struct spool *s, const char *run_file, struct drd_error *e)

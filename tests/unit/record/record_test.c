@@ -330,7 +330,7 @@ static void repair_finishes_the_run(void **unused)
     store_close(store);
     store = NULL;
     assert_false(record_repair(path, &report, &error)); /* the spool is still held */
-    assert_non_null(strstr(error.message, "still alive"));
+    assert_non_null(strstr(error.message, "still being recorded"));
     spool_close(&spool);
     assert_true(record_repair(path, &report, &error));
     assert_true(report.needed && report.spool_found);
