@@ -195,8 +195,8 @@ static void say_connect(const struct stall_inquiry *q, struct sentence *s, const
 {
     const struct incident *i = o->incident;
     const struct said name = say_server(o->member.name);
-    sentence_say(s, "{} failed to connect to {} {} ({}).", say_server(i->process->node), say_text(i->text),
-                 say_times(i->count), say_error(i->error));
+    sentence_say(s, "{} failed {} to connect to {} ({}).", say_server(i->process->node), say_times(i->count),
+                 say_text(i->text), say_error(i->error));
     if (o->listen)
         sentence_say(s, " That was the address of {}, which now listens on {}.", name, say_text(o->listen->text));
     else if (o->member.identity == IDENTITY_NOBODY)
@@ -227,8 +227,8 @@ static void say_disk(const struct stall_inquiry *q, const struct stall_obstacle 
                      say_moment(q, at.time));
     } else if (o->kind == OBSTACLE_WRITE) {
         begin = i->at.time;
-        sentence_say(stall_cause(q, i->at), "{} failed to write {} {} ({}).", name, say_text(text_base_name(i->text)),
-                     say_times(i->count), say_error(i->error));
+        sentence_say(stall_cause(q, i->at), "{} failed {} to write {} ({}).", name, say_times(i->count),
+                     say_text(text_base_name(i->text)), say_error(i->error));
     } else {
         begin = i->longest.time - MIN(i->longest.time, i->duration);
         sentence_say(stall_cause(q, i->longest), "{} waited {} for a sync of {}.", name, say_span(i->duration),
@@ -303,8 +303,8 @@ void stall_say_dead_address(const struct stall_inquiry *q, int viewer)
         if (!is_dead || i->last.time < q->evidence->from || q->stall->causes == STALL_CAUSES ||
             is_reported(q->stall, i))
             continue;
-        sentence_say(cause_of(q, i, i->at), "{} failed to connect to {} {} ({}).", say_server(name), say_text(i->text),
-                     say_times(i->count), say_error(i->error));
+        sentence_say(cause_of(q, i, i->at), "{} failed {} to connect to {} ({}).", say_server(name),
+                     say_times(i->count), say_text(i->text), say_error(i->error));
         return;
     }
 }

@@ -53,20 +53,20 @@ static void say_request_vote(const struct raft_message *m, enum fact_length leng
     static const struct forms forms = {{
         [FACT_LABEL] = "? t{}",
         [FACT_LINE] = " of term {}, log to {} (term {})",
-        [FACT_FULL] = " of term {}: its log ends at index {} of term {}",
+        [FACT_FULL] = " (term {}): its log ends at index {} of term {}",
     }};
     sentence_say(out, forms.text[length], say_term(m->term), say_index(m->prev_index), say_term(m->prev_term));
 }
 
 static void say_result(const struct raft_message *m, enum fact_length length, struct sentence *out)
 {
-    static const struct forms granted[] = {{{" refused t{}", " refused, term {}", " of term {}: refused"}},
-                                           {{" granted t{}", " granted, term {}", " of term {}: granted"}}};
+    static const struct forms granted[] = {{{" refused t{}", " refused, term {}", " (term {}): refused"}},
+                                           {{" granted t{}", " granted, term {}", " (term {}): granted"}}};
     static const struct forms appended[] = {
-        {{"refuses ({})", " refused, term {}, hint {}", " of term {}: refused, hint index {}"}},
-        {{"has {}", " accepted, term {}, up to {}", " of term {}: has up to index {}"}}};
-    static const struct forms installed[] = {{{" refused t{}", " refused, term {}", " of term {}: refused"}},
-                                             {{" accepted t{}", " accepted, term {}", " of term {}: accepted"}}};
+        {{"refuses ({})", " refused, term {}, hint {}", " (term {}): refused, hint index {}"}},
+        {{"has {}", " accepted, term {}, up to {}", " (term {}): has up to index {}"}}};
+    static const struct forms installed[] = {{{" refused t{}", " refused, term {}", " (term {}): refused"}},
+                                             {{" accepted t{}", " accepted, term {}", " (term {}): accepted"}}};
     const struct forms *forms = m->type == RAFT_REQUEST_VOTE_RESULT ? granted : installed;
     if (m->type == RAFT_APPEND_ENTRIES_RESULT)
         forms = appended;
@@ -111,7 +111,7 @@ static void say_append(const struct raft_message *m, enum fact_length length, st
     } else if (length == FACT_LINE) {
         say_append_line(m, out);
     } else if (length == FACT_FULL) {
-        sentence_say(out, " of term {}: after index {} of term {}, ", say_term(m->term), say_index(m->prev_index),
+        sentence_say(out, " (term {}): after index {} of term {}, ", say_term(m->term), say_index(m->prev_index),
                      say_term(m->prev_term));
         say_entries(m, out);
         sentence_say(out, ", leaderCommit {}", say_index(m->commit));
@@ -130,7 +130,7 @@ static void say_snapshot(const struct raft_message *m, enum fact_length length, 
         sentence_say(out, " to {}", say_index(m->prev_index));
     else
         sentence_say(out,
-                     length == FACT_LINE ? " of term {}, to {} (term {})" : " of term {}: up to index {} of term {}",
+                     length == FACT_LINE ? " of term {}, to {} (term {})" : " (term {}): up to index {} of term {}",
                      say_term(m->term), say_index(m->prev_index), say_term(m->prev_term));
 }
 

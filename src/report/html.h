@@ -63,6 +63,7 @@ void report_timeline(const struct report *r, size_t run, FILE *out);
 void report_moments(const struct report *r, size_t run, FILE *out); /* the numbered rows of the timeline */
 void report_connections(const struct report *r, size_t run, FILE *out);
 void report_autopsy_findings(const struct autopsy_report *a, FILE *out);
+void report_autopsy_logs(const struct report_run *run, FILE *out);
 void report_disks(const struct report *r, size_t run, FILE *out); /* the nodes of an autopsy */
 void report_verdict(const struct report *r, size_t run, FILE *out);
 void report_words(const struct report *r, size_t run, FILE *out);

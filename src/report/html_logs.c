@@ -60,8 +60,11 @@ static void put_row(const struct table *t, uint64_t row, FILE *out)
 void report_logs(const struct report *r, size_t run, FILE *out)
 {
     const struct scene *s = &r->run[run].scene;
-    const struct raft_finding *f = s->verdict->autopsy ? NULL : s->verdict->finding;
-    const char *end = s->verdict->autopsy ? "as stored on disk" : "at the end of the run";
+    const struct raft_finding *f = s->verdict->finding;
+    if (s->verdict->autopsy) {
+        report_autopsy_logs(&r->run[run], out);
+        return;
+    }
     if (!s->log.highest || !s->drawn)
         return;
     struct table *t = xcalloc(1, sizeof *t);
@@ -72,7 +75,7 @@ void report_logs(const struct report *r, size_t run, FILE *out)
     table_fill(t, f ? f->order : UINT64_MAX);
     fputs("<div class=\"wide\" tabindex=\"0\" role=\"group\" aria-label=\"Logs\">", out);
     fprintf(out, "<table class=\"logs\"><caption>Term and entry at each index, %s</caption>\n"
-            "<thead><tr><th scope=\"col\">index</th>", f ? "at the time of the violation" : end);
+            "<thead><tr><th scope=\"col\">index</th>", f ? "at the time of the violation" : "at the end of the run");
     for (size_t i = 0; i < s->lanes; i++) {
         if (s->lane[i].node < 0)
             continue;

@@ -213,13 +213,8 @@ void report_verdict(const struct report *r, size_t run, FILE *out)
         fputs(").</p>\n", out);
     }
     report_failure_lines(v, out);
-    if (v->autopsy) {
-        fputs("<p class=\"because\">", out);
-        report_text(autopsy_limits, out);
-        fputs("</p>\n", out);
-    } else {
+    if (!v->autopsy)
         put_command(r, run, out);
-    }
     fputs("</section>\n", out);
 }
 

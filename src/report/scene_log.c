@@ -2,8 +2,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "autopsy/finding.h"
-#include "autopsy/report.h"
 #include "report/scene.h"
 #include "util/alloc.h"
 
@@ -42,17 +40,6 @@ static uint64_t differs_first(const struct scene *s, uint64_t lowest, uint64_t h
     return 0;
 }
 
-/* The index of the autopsy's first finding about logs that differ; 0: it has none. */
-static uint64_t autopsy_divergent(const struct autopsy_report *a)
-{
-    for (size_t i = 0; i < a->findings.rows; i++) {
-        const char *kind = autopsy_cell(&a->findings, i, "kind");
-        if (!strcmp(kind, finding_kinds[FINDING_DIVERGED].id) || !strcmp(kind, finding_kinds[FINDING_UNCOMMITTED].id))
-            return strtoull(autopsy_cell(&a->findings, i, "first_index"), NULL, 10);
-    }
-    return 0;
-}
-
 static void rows_choose(struct scene *s)
 {
     struct scene_log *log = &s->log;
@@ -65,10 +52,7 @@ static void rows_choose(struct scene *s)
         highest = n->last > highest ? n->last : highest;
         lowest = n->base + 1 < lowest ? n->base + 1 : lowest;
     }
-    if (s->verdict->autopsy)
-        log->divergent = autopsy_divergent(s->verdict->autopsy);
-    else
-        log->divergent = f && f->index ? f->index : differs_first(s, lowest, highest);
+    log->divergent = f && f->index ? f->index : differs_first(s, lowest, highest);
     uint64_t middle = log->divergent ? log->divergent : highest;
     log->highest = highest > middle ? highest : middle;
     log->first = middle > ROWS_BEFORE ? middle - ROWS_BEFORE : 1;

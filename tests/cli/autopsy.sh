@@ -129,7 +129,8 @@ expect 0 "$drd" diff a.drd a.drd
 expect 0 "$drd" report a.drd -o a.html
 grep -A 1 '<h3>The logs diverge</h3>' a.html | grep -q '^<p>The log of n2 differs' || wrong "the report has no card for the problem"
 grep -q '<th scope="row">last index</th>' a.html || wrong "the report has no table of the nodes"
-grep -q '<tr class="divergent"><th scope="row">✗ '"$index" a.html || wrong "the report does not mark index $index"
+grep -q '<tr class="divergent"><th scope="row">✗ '"$index"'</th>.*value5012.*v.lue5012.*value5012' a.html ||
+    wrong "the report does not show the entries at index $index"
 ! grep -q '<section id="\(space\|words\|chain\)"\|drd replay' a.html || wrong "the report treats files as a recording"
 expect 1 "$drd" triage a.drd
 grep -q 'REPRODUCE  drd explain a.drd$' out || wrong "triage suggests a command that cannot work"

@@ -135,6 +135,6 @@ says "^$cause  pwrite64" 'votedFor is n2 in term 2' ' in vote_write' "^[*] [0-9]
     "^$chain  " 'receives AppendEntries from n[12] of term 2' '^  type *AppendEntries' '^  term *2$' '^  prevLogIndex *1$' '^  leaderCommit *[01]$' \
     '^    000000 ' "^$cause  pwrite64" 'vote_save' ' = 2$' ' = 2$' '^n3@.* read' 'receives RequestVote from n2 of term 2'
 debug cluster.drd:n1 'drd-next RequestVote' 'drd-next requestvote*' 'drd-next send' 'drd-next receive' 'drd-next write' 'drd-next apply'
-says '^n1@.* write' 'sends RequestVote to n. of term 2: its log ends at index 1 of term 1' '^n1@' 'RequestVote' '^n1@' sends '^n1@' receives '^n1@' '^n1@' 'applies index'
+says '^n1@.* write' 'sends RequestVote to n. (term 2): its log ends at index 1 of term 1' '^n1@' 'RequestVote' '^n1@' sends '^n1@' receives '^n1@' '^n1@' 'applies index'
 
 leave

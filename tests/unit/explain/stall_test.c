@@ -631,7 +631,7 @@ static const struct {
      RAFT_L06,
      "down",
      {"The last known leader is s0", "1 of 3 voters can be reached"}},
-    {full_disk, STALL_NO_COMMIT, RAFT_L07, "write", {"s1 failed to write log once (ENOSPC)"}},
+    {full_disk, STALL_NO_COMMIT, RAFT_L07, "write", {"s1 failed once to write log (ENOSPC)"}},
     {sync_never_returns, STALL_NO_COMMIT, RAFT_L07, "sync", {"s1 wrote an entry at 1.0 s, and no sync has returned"}},
     {pending_change, STALL_NO_COMMIT, RAFT_L08, "no node", {"2 of 4 voters", "membership change at index 2"}},
     {leader_syncs,

@@ -26,7 +26,7 @@ static void a_message_in_three_lengths(void **state)
                         "AppendEntries of term 4, 1 entry after 2 (term 2), commit 2: \"x=A\"");
     assert_string_equal(
         in_words(&f, "n2", FACT_FULL),
-        "sends AppendEntries to n2 of term 4: after index 2 of term 2,, \"x=A\" at index 3 (term 2), leaderCommit 2");
+        "sends AppendEntries to n2 (term 4): after index 2 of term 2, \"x=A\" at index 3 (term 2), leaderCommit 2");
     m.entries = 2;
     assert_string_equal(in_words(&f, "n2", FACT_LINE),
                         "AppendEntries of term 4, 2 entries after 2 (term 2), commit 2: \"x=A\", ...");
@@ -37,17 +37,17 @@ static void votes_and_clients(void **state)
     struct raft_message m = {.type = RAFT_REQUEST_VOTE_RESULT, .term = 3, .success = true};
     struct raft_fact f = {.kind = RAFT_FACT_RECEIVED, .message = &m};
     (void)state;
-    assert_string_equal(in_words(&f, "", FACT_FULL), "receives RequestVoteResult of term 3: granted");
+    assert_string_equal(in_words(&f, "", FACT_FULL), "receives RequestVoteResult (term 3): granted");
     assert_string_equal(in_words(&f, "n1", FACT_LABEL), "vote granted t3");
     m = (struct raft_message){.type = RAFT_INSTALL_SNAPSHOT_RESULT, .term = 3, .success = true, .match = 14};
     assert_string_equal(in_words(&f, "", FACT_FULL),
-                        "receives InstallSnapshotResult of term 3: accepted, has up to index 14");
+                        "receives InstallSnapshotResult (term 3): accepted, has up to index 14");
     assert_string_equal(in_words(&f, "", FACT_LINE), "InstallSnapshot accepted, term 3, up to 14");
     m.match = 0; /* most protocols do not say */
-    assert_string_equal(in_words(&f, "", FACT_FULL), "receives InstallSnapshotResult of term 3: accepted");
+    assert_string_equal(in_words(&f, "", FACT_FULL), "receives InstallSnapshotResult (term 3): accepted");
     m = (struct raft_message){.type = RAFT_REQUEST_VOTE, .term = 3, .prev_index = 7, .prev_term = 2, .pre_vote = true};
     assert_string_equal(in_words(&f, "n1", FACT_FULL),
-                        "receives RequestVote (pre-vote) from n1 of term 3: its log ends at index 7 of term 2");
+                        "receives RequestVote (pre-vote) from n1 (term 3): its log ends at index 7 of term 2");
     m = (struct raft_message){
         .type = RAFT_CLIENT_RESULT, .name = "put", .client.key = "a \"b\"", .success = true, .match = 9};
     assert_string_equal(in_words(&f, "", FACT_LINE), "the client is told put of \"a \\\"b\\\"\", index 9");
