@@ -55,7 +55,7 @@ explained 1 "$dir/lost.drd" "^VERDICT  *State Machine Safety violated" "^CAUSE  
 for n in n1 n2 n3; do
     lost $n end
     explained 1 "$dir/lost.drd" "^CAUSE  *likely: n1, leader .*T07" "not certain: the recording of $n ends early" \
-        "^NOT SEEN  the recording of *$n ends early"
+        "^NOT SEEN  *the recording of $n ends early"
 done
 echo "without a node, and with half of one: said, and not certain"
 
@@ -81,7 +81,7 @@ for file in "$dir"/killed.drd*; do cp "$file" "$dir/unfinished.${file#*/killed.}
 poll "$drd" fsck --repair "$dir/killed.drd"
 kill -- "-$(cat "$dir/workload")" # it would go on for a minute
 explained 2 "$dir/killed.drd" "^VERDICT  *unknown" "^NOT SEEN  *the run is incomplete: recording stopped while processes were still running" \
-    the recording of "n1 ends early"
+    "the recording of n1 ends early"
 grep "^NOT SEEN" "$dir/said"
 
 # as the recorder left it
