@@ -20,6 +20,7 @@ struct member {
     char id[RAFT_NODE_NAME];
     uint64_t term, last, last_term;
     bool conflicts;       /* its log has an entry that a later leader does not have */
+    bool leads;           /* as far as it knows, so it is in no hurry to campaign */
     uint64_t heard;       /* when it last received AppendEntries; 0: it has campaigned or restarted since */
     struct opening asked; /* the RequestVote that it has not answered yet; time 0: none */
 };
@@ -32,6 +33,7 @@ struct moment {
 struct opening_finder {
     struct openings *out;
     uint64_t after, begun;
+    uint64_t now; /* the latest time so far; a message can seem to be received before it was sent */
     const struct store_process *process;
     size_t processes;
     struct member member[MEMBERS_MOST];
@@ -90,8 +92,10 @@ static struct member *member_of(struct opening_finder *f, const struct raft_fact
         return NULL;
     if (i == f->members)
         f->members++;
-    if (f->member[i].process != p)
+    if (f->member[i].process != p) {
         f->member[i].heard = 0;
+        f->member[i].leads = false;
+    }
     f->member[i].process = p;
     return &f->member[i];
 }
@@ -125,8 +129,10 @@ static unsigned traits_of_rest(const struct member *m, const struct member *pivo
 {
     const struct raft_message *message = fact->message;
     unsigned traits = m->last >= pivot->last + LONG_TAIL ? OPENING_LONG_TAIL : 0;
-    if (message && message->type == RAFT_REQUEST_VOTE)
-        return m->term + 1 == message->term && is_up_to_date(m, pivot) ? traits | OPENING_REST_RIVALS : traits;
+    if (message && message->type == RAFT_REQUEST_VOTE) {
+        const bool campaigns_next = !m->leads && m->term + 1 == message->term;
+        return campaigns_next && is_up_to_date(m, pivot) ? traits | OPENING_REST_RIVALS : traits;
+    }
 
     if (m->conflicts)
         traits |= OPENING_REST_CONFLICTS;
@@ -186,7 +192,7 @@ static void add_calm_entry(struct opening_finder *f, const struct opening *o, si
 static struct opening describe(const struct opening_finder *f, unsigned kind, const struct member *lead,
                                const struct member *pivot, const struct raft_fact *fact)
 {
-    struct opening o = {.time = fact->time - f->begun, .traits = f->has_faults ? kind : kind | OPENING_CALM};
+    struct opening o = {.time = f->now - f->begun, .traits = f->has_faults ? kind : kind | OPENING_CALM};
     const bool has_roles = lead && lead != pivot && is_running(lead, fact->time) && !is_learner(f, pivot);
     if (!has_roles || !divide(f, &o, lead, pivot, fact))
         o.time = 0;
@@ -215,6 +221,14 @@ static void note_configuration(struct opening_finder *f, const char *members)
 {
     if (members)
         text_copy(members, f->configuration, sizeof f->configuration);
+}
+
+static void note_term(struct member *m, uint64_t term)
+{
+    if (term <= m->term)
+        return;
+    m->term = term;
+    m->leads = false;
 }
 
 /* A node that lost contact while the others still hear the leader may have waited much longer than its timeout. */
@@ -262,8 +276,7 @@ static void sent(struct opening_finder *f, struct member *m, const struct raft_f
 
     if (message->type == RAFT_REQUEST_VOTE_RESULT)
         note_answer(f, m, message);
-    if (message->term > m->term)
-        m->term = message->term;
+    note_term(m, message->term);
     if (message->type == RAFT_REQUEST_VOTE && message->term >= f->candidate_term) {
         f->candidate = m;
         f->candidate_term = message->term;
@@ -272,6 +285,7 @@ static void sent(struct opening_finder *f, struct member *m, const struct raft_f
         return;
     f->leader = m;
     f->leader_term = message->term;
+    m->leads = true;
     m->conflicts = false;
     for (size_t i = 0; i < message->entries; i++)
         note_leader_entry(f, m, &message->entry[i]);
@@ -290,7 +304,7 @@ static void received_entries(struct opening_finder *f, struct member *m, const s
     if (!message->entries || !is_new || leaves_gap)
         return;
     if (!f->entry_term)
-        f->first_entry = fact->time;
+        f->first_entry = f->now;
     f->entry_term = message->term;
     f->entry_index = index;
     add(f, describe(f, OPENING_ENTRY, f->leader, m, fact));
@@ -330,7 +344,9 @@ void opening_finder_see(struct opening_finder *f, const struct raft_fact *fact)
         f->has_faults = true;
     if (fact->kind == RAFT_FACT_FAULT && (fact->fault == FAULT_PAUSE || fact->fault == FAULT_DISK))
         f->has_distorted_timers = true;
-    *ARRAY_ADD(f->moment, f->moments) = (struct moment){fact->time, f->leader};
+    if (fact->time > f->now)
+        f->now = fact->time;
+    *ARRAY_ADD(f->moment, f->moments) = (struct moment){f->now, f->leader};
     struct member *m = member_of(f, fact, is_raft);
     if (!m)
         return;
@@ -341,8 +357,8 @@ void opening_finder_see(struct opening_finder *f, const struct raft_fact *fact)
         received(f, m, fact);
     else if (fact->kind == RAFT_FACT_APPEND && !fact->again && !fact->loaded)
         appended(f, m, fact);
-    else if (fact->kind == RAFT_FACT_TERM && fact->term > m->term)
-        m->term = fact->term;
+    else if (fact->kind == RAFT_FACT_TERM)
+        note_term(m, fact->term);
     else if (fact->kind == RAFT_FACT_CONFIGURATION && !fact->loaded)
         note_configuration(f, fact->text);
 }
@@ -355,7 +371,8 @@ void opening_finder_see_break(struct opening_finder *f, uint32_t process, uint64
 
     const struct member *leader = f->moment[order].leader;
     const bool is_leader = leader && !strcmp(leader->process->node, p->node);
-    const struct raft_fact fact = {.time = f->moment[order].time};
+    f->now = f->moment[order].time;
+    const struct raft_fact fact = {.time = f->now};
     for (size_t i = 0; i < f->members; i++) {
         const struct member *m = &f->member[i];
         if (!is_leader && strcmp(m->process->node, p->node) != 0)

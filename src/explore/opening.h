@@ -28,7 +28,7 @@ enum opening_trait {
     OPENING_REST_CONFLICTS = 16, /* a log of the rest conflicts with the leader's */
     OPENING_REST_LONGER = 32,    /* that log is longer than the pivot's */
     OPENING_OLD_ENTRY = 64,      /* the entry is of an earlier term, and the rest has an entry of a later term */
-    OPENING_REST_RIVALS = 128,   /* a node of the rest could win the pivot's vote in the same term */
+    OPENING_REST_RIVALS = 128,   /* a follower in the rest could win the pivot's vote in the same term */
     OPENING_LONG_TAIL = 256,     /* the rest, or a pivot that is repaired, has many entries that the other side lacks */
     OPENING_LEAD_ERRS = 512,     /* the leader breaks a rule of Raft */
     OPENING_PIVOT_ERRS = 1024,   /* the pivot breaks a rule of Raft */

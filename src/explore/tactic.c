@@ -10,7 +10,8 @@
 
 #define SIXTEENTHS 16
 #define RESETS 5
-#define STEP_NS 1000 /* between two steps, so that their order is that of their times */
+#define EARLY_NS 2000000 /* An event has the time that its process last knew, which may be this much too early. */
+#define STEP_NS 1000     /* between two steps, so that their order is that of their times */
 
 struct writer {
     struct plan plan;
@@ -27,7 +28,8 @@ static bool has(const struct model *model, enum model_kind kind)
 static bool is_allowed(enum move_kind kind, const struct model *model)
 {
     switch (kind) {
-    case MOVE_LINK: return has(model, MODEL_CUT);
+    case MOVE_LINK:
+    case MOVE_CUT: return has(model, MODEL_CUT);
     case MOVE_HOLD: return has(model, MODEL_CUT_ONE_WAY);
     case MOVE_RESET: return has(model, MODEL_RESET);
     case MOVE_CRASH: return has(model, MODEL_CRASH) || has(model, MODEL_KILL);
@@ -51,6 +53,8 @@ bool tactic_fits(const struct tactic *t, const struct opening *o, const struct m
         if (!is_allowed(m->kind, model))
             return false;
         last += longest(m->wait * (timeout / SIXTEENTHS));
+        if (m->kind == MOVE_DELIVER)
+            last += EARLY_NS;
         if (m->kind == MOVE_RESET)
             last += RESETS * timeout / 4;
     }
@@ -133,6 +137,8 @@ static void play(struct writer *w, const struct move *m)
     switch (m->kind) {
     case MOVE_LINK: put_link(w, m->side, m->other); break;
     case MOVE_LINK_ALL: put(w, fault_of(FAULT_HEAL, NULL, NULL)); break;
+    case MOVE_DELIVER: w->now += w->model->network.most < EARLY_NS ? w->model->network.most : EARLY_NS; break;
+    case MOVE_CUT: put_pairs(w, FAULT_CUT, m->side, m->other); break;
     case MOVE_HOLD: put_pairs(w, FAULT_CUT_ONE_WAY, m->side, m->other); break;
     case MOVE_CRASH: put_each(w, crash, m->side, FAULT_DISK_WELL, 0); break;
     case MOVE_RESTART: put_each(w, FAULT_RESTART, m->side, FAULT_DISK_WELL, 0); break;

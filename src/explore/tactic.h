@@ -7,13 +7,15 @@
 #include "simulate/chance.h"
 #include "simulate/model.h"
 
-#define TACTICS 29
+#define TACTICS 30
 #define TACTIC_MOVES 10
 
 enum move_kind {
     MOVE_REPAIR, /* ends the tactic and all faults */
     MOVE_LINK,   /* only `side` and `other` reach each other */
     MOVE_LINK_ALL,
+    MOVE_DELIVER, /* waits until the message of the opening has arrived */
+    MOVE_CUT,
     MOVE_HOLD,  /* messages from `side` to `other` wait until the two are linked again */
     MOVE_RESET, /* the connections between `side` and `other`, several times */
     MOVE_CRASH,

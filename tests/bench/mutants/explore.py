@@ -1,12 +1,14 @@
 """Counts the runs that `drd explore` needs to find each mutant (table.py) without its scene, under the load of load.py.
 
-A mutant is found by a failing run that passes when it is repeated without the bug. The failures of the libraries
-themselves are added to the known ones. Each search is kept in DIR and resumed, so --runs can be raised later.
+A mutant is found by a failing run that passes when it is repeated without the bug. If DRD names a cause, the class must
+be one of the mutant's, because a bug also changes the timing and can so bring out a bug of the library. Other failures
+are added to the known ones. Each search is kept in DIR and resumed, so --runs can be raised later.
 The cases NAME-healthy have no bug: they print what fails anyway.
 """
 import argparse
 import fnmatch
 import json
+import re
 import shlex
 import subprocess
 import sys
@@ -55,7 +57,11 @@ class Search:
         run.unlink()
         return status != 0
 
-    def find(self, runs):
+    def is_due_to_bug(self, group, classes):
+        cause = group["fingerprint"].rpartition("-")[2]
+        return (cause in classes or not re.fullmatch(r"[TL]\d\d", cause)) and not self.fails_without_bug(group)
+
+    def find(self, runs, classes):
         """Returns the number of runs, and the failure that the bug caused or None."""
         found = self.store / "found.json"
         while not found.exists():
@@ -63,7 +69,7 @@ class Search:
             new = [group for group in result["groups"] if group["failure"] and not group["known"]]
             if not new:
                 return result["runs"], None
-            if self.fails_without_bug(new[0]):
+            if not self.is_due_to_bug(new[0], classes):
                 self.known.write_text(self.known.read_text() + new[0]["fingerprint"] + "\n")
             else:
                 found.write_text(json.dumps([result["runs"], new[0]]))
@@ -93,7 +99,7 @@ def main():
             result = Search(options, library, control, None).explore(options.runs)
             print(f"{control}: {result['runs']} runs", *(f"{g['count']} {g['kind']} {g['fingerprint']}" for g in result["groups"]), sep="; ")
         for mutant in wanted:
-            runs, group = Search(options, library, mutant.name, mutant.scene).find(options.runs)
+            runs, group = Search(options, library, mutant.name, mutant.scene).find(options.runs, mutant.classes.split())
             print(f"{mutant.name:28}{runs:4}  " + (f"{group['kind']} {group['fingerprint']}" if group else "not found"), flush=True)
             counts.append(bool(group))
     print(f"{sum(counts)} of {len(counts)} mutants found")

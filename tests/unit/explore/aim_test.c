@@ -81,7 +81,7 @@ static void openings_follow_roles_and_logs(void **state)
     assert_int_equal(found.count, 4);
     assert_int_equal(found.election_timeout, TIMEOUT);
     assert_int_equal(found.opening[1].time, 325 * MS);
-    assert_int_equal(found.opening[1].traits, OPENING_VOTE | OPENING_REST_RIVALS | OPENING_LONG_TAIL);
+    assert_int_equal(found.opening[1].traits, OPENING_VOTE | OPENING_LONG_TAIL);
     assert_int_equal(found.opening[2].traits,
                      OPENING_ENTRY | OPENING_REST_CONFLICTS | OPENING_REST_LONGER | OPENING_LONG_TAIL);
     assert_sides(&found.opening[2], "n2", "n3", "n1");
@@ -106,6 +106,24 @@ static void calm_openings_skip_the_startup_and_spread(void **state)
     assert_int_equal(found.count, 6);
     for (size_t i = 0; i < found.count; i++)
         assert_int_equal(found.opening[i].time, expected[i] * MS);
+    opening_finder_destroy(f);
+}
+
+static void a_follower_is_a_rival(void **state)
+{
+    (void)state;
+    struct openings found;
+    struct opening_finder *f = opening_finder_create(&found, 15 * MS);
+    opening_finder_begin(f, nodes, 3);
+    replicate(f, 10, 1, 2, 1, 1);
+    replicate(f, 11, 1, 3, 1, 1);
+    opening_finder_see(f, &(struct raft_fact){.kind = RAFT_FACT_TERM, .process = 3, .term = 1});
+    ask_vote(f, 400, 2, 1, 2);
+    answer_vote(f, 1, 2, true);
+
+    assert_int_equal(found.count, 1);
+    assert_int_equal(found.opening[0].traits, OPENING_VOTE | OPENING_CALM | OPENING_REST_RIVALS);
+    assert_sides(&found.opening[0], "n2", "n1", "n3");
     opening_finder_destroy(f);
 }
 
@@ -190,7 +208,7 @@ static void plans_keep_to_the_model(void **state)
     assert_true(model_read(&model, "until 20s\n", NULL));
     search_with(&model, "fail", TACTICS - 1);
     assert_true(model_read(&model, "until 20s\nkill 0\ncrash 0\n", NULL));
-    search_with(&model, "restart", 16);
+    search_with(&model, "restart", 17);
 
     const struct opening late = {model.until - TIMEOUT, ~0u, {"n1", "n2", "n3"}};
     assert_true(tactic_fits(&tactics[0], &late, &model, TIMEOUT));
@@ -202,6 +220,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(openings_follow_roles_and_logs), cmocka_unit_test(calm_openings_skip_the_startup_and_spread),
-        cmocka_unit_test(broken_rules_are_openings), cmocka_unit_test(plans_keep_to_the_model)};
+        cmocka_unit_test(a_follower_is_a_rival), cmocka_unit_test(broken_rules_are_openings),
+        cmocka_unit_test(plans_keep_to_the_model)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
