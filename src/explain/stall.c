@@ -362,6 +362,16 @@ static uint64_t recovery_read(struct store *store)
     return MIN(strtoull(seconds, NULL, 10), UINT32_MAX) * PROGRESS_SECOND;
 }
 
+/* The same processes are members of many groups, so their names do not tell which group is stuck. */
+static void groups_name(struct stalls *all, const struct raft_model *m)
+{
+    for (struct stall *s = all->item; s < all->item + all->count; s++) {
+        const struct raft_cluster *cluster = &m->cluster[s->period.cluster];
+        if (cluster->named_group && *cluster->id)
+            sentence_say(&s->headline.says, " The group is {}.", say_text(cluster->id));
+    }
+}
+
 static void report_simulation(struct stalls *all, const struct conclusion *c)
 {
     all->count = all->is_brief ? 0 : MIN(all->count, STALLS_TOLD - 1);
@@ -396,6 +406,7 @@ struct stalls *stalls_find(struct conclusion *c, const struct conclusion_run *ru
     }
     if (conclusion_is_red(c))
         report_split(&s);
+    groups_name(s.out, c->model);
     if (*c->world_end)
         report_simulation(s.out, c);
 

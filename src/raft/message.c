@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "protocol/probed.h"
 #include "util/alloc.h"
 
 /* Messages of one node that wait for its answer. More means that answers are not seen: the oldest are forgotten, which
@@ -39,6 +40,9 @@ static bool log_end_is_known(struct step *s, const struct raft_message *m)
     const struct raft_slot *last = raft_node_slot(n, n->last);
     if (n->disk)
         return last && !last->earlier;
+
+    if (fact_is_probed(s->fact)) /* The node may have started with a log that its probe file cannot read. */
+        return false;
 
     const struct raft_exchange *x = book_find(&n->book, m->from);
     const struct raft_term *t = raft_cluster_term(s->cluster, m->prev_term);

@@ -202,7 +202,7 @@ static void put_lanes(const struct scene *s, struct json_writer *j)
 
 static int64_t witness_place(const struct scene *s, const struct raft_witness *w)
 {
-    uint32_t found = scene_find(s, w->process, w->sequence);
+    uint32_t found = scene_find_witness(s, w);
     return found == SCENE_NONE ? -1 : (int64_t)s->event[found].place;
 }
 

@@ -31,11 +31,8 @@ static size_t nodes_left_out(const struct scene *s)
 {
     const struct raft_model *m = s->verdict->model;
     size_t left = 0;
-    for (size_t i = 0; i < m->nodes; i++) {
-        bool wanted = verdict_member(s->verdict, i) && (!s->verdict->finding ||
-                                                        m->node[i].cluster == s->verdict->finding->cluster);
-        left += wanted && scene_lane_of(s, (int)i) == SCENE_OUTSIDE;
-    }
+    for (size_t i = 0; i < m->nodes; i++)
+        left += scene_wants(s, i) && scene_lane_of(s, (int)i) == SCENE_OUTSIDE;
     return left;
 }
 

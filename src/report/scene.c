@@ -141,11 +141,35 @@ static int lane_order(const void *a, const void *b)
     return strcmp(x->name, y->name);
 }
 
+/* The cluster in which something went wrong. Raft groups share their processes, so only one of them is ever drawn: without
+ * a failure, the one that committed most. SIZE_MAX: all clusters are drawn. */
+static size_t cluster_drawn(const struct verdict *v)
+{
+    const struct raft_model *m = v->model;
+    const struct stall *stall = stalls_failure(v->stalls);
+    size_t busiest = SIZE_MAX;
+    if (v->finding)
+        return v->finding->cluster;
+    for (size_t i = 0; i < m->clusters; i++) {
+        if (m->cluster[i].named_group && (busiest == SIZE_MAX || m->cluster[i].committed > m->cluster[busiest].committed))
+            busiest = i;
+    }
+    if (busiest != SIZE_MAX && stall)
+        return stall->period.cluster;
+    return busiest != SIZE_MAX && v->cause.rule_break ? v->cause.rule_break->cluster : busiest;
+}
+
+bool scene_wants(const struct scene *s, size_t node)
+{
+    const size_t cluster = cluster_drawn(s->verdict);
+    return verdict_member(s->verdict, node) && (cluster == SIZE_MAX || s->verdict->model->node[node].cluster == cluster);
+}
+
 static void lanes_init(struct scene *s)
 {
     const struct raft_model *m = s->verdict->model;
     for (size_t i = 0; i < m->nodes && s->lanes < SCENE_LANES; i++) {
-        if (!verdict_member(s->verdict, i) || (s->verdict->finding && m->node[i].cluster != s->verdict->finding->cluster))
+        if (!scene_wants(s, i))
             continue;
         struct scene_lane *l = &s->lane[s->lanes++];
         *l = (struct scene_lane){.node = (int)i, .last_state = SCENE_NONE, .last_event = SCENE_NONE};
@@ -164,13 +188,18 @@ uint8_t scene_lane_of(const struct scene *s, int node)
     return SCENE_OUTSIDE;
 }
 
-static const struct raft_process *process_of(const struct raft_model *m, uint32_t number)
+/* A process with several nodes has a part for each. A part that has a lane stands for the whole. */
+static const struct raft_process *process_of(const struct scene *s, uint32_t number)
 {
-    for (size_t i = 0; i < m->processes; i++) {
-        if (m->process[i].number == number)
-            return &m->process[i];
+    const struct raft_model *m = s->verdict->model;
+    const struct raft_process *first = NULL;
+    for (const struct raft_process *p = m->process; p < m->process + m->processes; p++) {
+        if (p->number == number && scene_lane_of(s, p->node) != SCENE_OUTSIDE)
+            return p;
+        if (p->number == number && !first)
+            first = p;
     }
-    return NULL;
+    return first;
 }
 
 #define NO_LANE 254 /* a process that shows nothing that is drawn */
@@ -203,10 +232,16 @@ static uint8_t lane_elsewhere(struct scene *s, const struct raft_process *p, con
 
 static uint8_t lane_find(struct scene_walk *w, const struct raft_fact *f)
 {
+    const struct raft_model *m = w->scene->verdict->model;
+    if (f->group || (*f->self && raft_shared_is(&m->shared, f->process))) {
+        const uint8_t own = scene_lane_of(w->scene, raft_model_node(m, f));
+        return own == SCENE_OUTSIDE ? NO_LANE : own;
+    }
+
     uintptr_t known = (uintptr_t)map_get(&w->lane_of, f->process);
     if (known)
         return (uint8_t)(known - 1);
-    const struct raft_process *p = process_of(w->scene->verdict->model, f->process);
+    const struct raft_process *p = process_of(w->scene, f->process);
     uint8_t lane = p ? scene_lane_of(w->scene, p->node) : SCENE_OUTSIDE;
     if (lane == SCENE_OUTSIDE)
         lane = lane_elsewhere(w->scene, p, f);
@@ -355,6 +390,7 @@ static void event_begin(struct scene_walk *w, const struct raft_fact *f, uint8_t
 {
     w->last_process = f->process;
     w->last_sequence = f->sequence;
+    w->lane = lane;
     w->current = SCENE_NONE;
     w->tolds = 0;
     w->scene->seen++;
@@ -377,7 +413,7 @@ static void step(void *context, const struct raft_observation *seen)
     uint8_t lane = lane_find(w, f);
     if (lane == NO_LANE)
         return;
-    if (f->process != w->last_process || f->sequence != w->last_sequence || !s->seen)
+    if (f->process != w->last_process || f->sequence != w->last_sequence || lane != w->lane || !s->seen)
         event_begin(w, f, lane);
     struct scene_look look = scene_look(w, f, lane < SCENE_LANES ? &s->lane[lane] : NULL);
     event_take(w, f, lane, &look);
@@ -553,6 +589,19 @@ uint32_t scene_find(const struct scene *s, uint32_t process, uint64_t sequence)
 {
     size_t count = COUNT_BEFORE(i, s->by_name ? s->drawn : 0, is_up_to(&s->event[s->by_name[i]], process, sequence));
     return count && s->event[s->by_name[count - 1]].process == process ? s->by_name[count - 1] : SCENE_NONE;
+}
+
+uint32_t scene_find_witness(const struct scene *s, const struct raft_witness *w)
+{
+    size_t i = COUNT_BEFORE(k, s->by_name ? s->drawn : 0, is_up_to(&s->event[s->by_name[k]], w->process, w->sequence));
+    while (i-- > 0) {
+        const struct scene_event *e = &s->event[s->by_name[i]];
+        if (e->process != w->process || e->sequence != w->sequence)
+            break;
+        if (e->order <= w->order && w->order <= e->last)
+            return s->by_name[i];
+    }
+    return scene_find(s, w->process, w->sequence);
 }
 
 /* --- all of it --- */

@@ -144,8 +144,11 @@ void scene_fini(struct scene *s);
 void scene_select(struct scene *s, size_t limit);
 /* The drawn event with this name, else the last drawn one of its node before it; SCENE_NONE: there is none. */
 uint32_t scene_find(const struct scene *s, uint32_t process, uint64_t sequence);
+/* The same, but it tells apart the nodes of one process, which may act at the same event. */
+uint32_t scene_find_witness(const struct scene *s, const struct raft_witness *w);
 const char *scene_text(const struct scene *s, uint32_t text);
 /* Lane of a node of the model; SCENE_OUTSIDE: it has none. */
+bool scene_wants(const struct scene *s, size_t node); /* whether it gets a lane, if there is room */
 uint8_t scene_lane_of(const struct scene *s, int node);
 
 /* --- between the files of the scene --- */
@@ -164,6 +167,7 @@ struct scene_walk {
     bool has_past;               /* there is something whose past is asked for */
     struct flying *spare;        /* to be used again */
     uint64_t latencies[64];      /* messages by the binary logarithm of what they took */
+    uint8_t lane;                /* of the fact at hand */
     uint32_t last_process;       /* of the fact before */
     uint64_t last_sequence;
     uint64_t told[SCENE_TOLD];   /* digests of what the facts of the event at hand said */

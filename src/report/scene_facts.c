@@ -126,8 +126,7 @@ struct scene_look scene_look(const struct scene_walk *w, const struct raft_fact 
 /* A node states the index that it applies: the model knows what stands there. */
 static void add_applied(const struct scene_walk *w, struct raft_fact *f)
 {
-    const uintptr_t lane = (uintptr_t)map_get(&w->lane_of, f->process);
-    const int node = lane && lane <= w->scene->lanes ? w->scene->lane[lane - 1].node : -1;
+    const int node = w->lane < w->scene->lanes ? w->scene->lane[w->lane].node : -1;
     if (f->kind != RAFT_FACT_APPLY || f->entry.text[0] || node < 0 || (size_t)node >= w->model->nodes)
         return;
     const struct raft_slot *slot = raft_node_slot(&w->model->node[node], f->index);

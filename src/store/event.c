@@ -59,6 +59,9 @@ static bool find_in(const struct store_process *list, size_t count, const char *
     if (node_known)
         return error_set(e, DRD_EXIT_FATAL, "no event %llu in node %.*s: it has %llu, numbered from 0",
                          (unsigned long long)number, (int)name_length, name, (unsigned long long)last);
+    const char *slash = memrchr(name, '/', name_length); /* "test#1/a" is a Raft node inside the process "test#1". */
+    if (slash && slash > name)
+        return find_in(list, count, name, (size_t)(slash - name), number, process, sequence, e);
     char known[256];
     known_nodes(list, count, known, sizeof known);
     return error_set(e, DRD_EXIT_FATAL, "no node %.*s in the run; it has %s", (int)name_length, name, known);

@@ -154,8 +154,12 @@ void triage_reproduce(const struct triage_run *r, char *out, size_t size)
     fputs(r->result.is_autopsy ? "drd explain " : "drd replay ", f);
     text_shell(r->name, f);
     if (*r->result.event) {
+        /* The event names the process. It may hold several nodes, such as "test#1/a". */
+        const char *at = strrchr(r->result.event, '@');
+        char process[sizeof r->result.event];
+        snprintf(process, sizeof process, "%.*s", at ? (int)(at - r->result.event) : 0, r->result.event);
         fputs(" --node ", f);
-        text_shell(r->result.node, f);
+        text_shell(at ? process : r->result.node, f);
         fputs(" --until ", f);
         text_shell(r->result.event, f);
         fputs(" --gdb", f);

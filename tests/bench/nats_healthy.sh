@@ -22,8 +22,15 @@ if [ "${1:-}" = --scene ]; then
     # shellcheck disable=SC2016
     publish 1 '$JS.API.STREAM.CREATE.S' '{"name":"S","subjects":["s"],"num_replicas":3}'
     for ((i = 0; SECONDS < 30; i++)); do
-        publish $((i % 3 + 1)) s "x$i" || sleep 0.7
+        publish $((i % 3 + 1)) s "<x$i>" || sleep 0.7
     done 2>/dev/null
+    # A check that does not rest on DRD: each replica must hold a beginning of the same messages.
+    for i in 1 2 3; do
+        held[i]=$(cat data/$i/jetstream/*/streams/S/msgs/*.blk 2>/dev/null | grep -ao '<x[0-9]*>' | tr -d '\n')
+        for other in "${held[@]}"; do
+            [[ ${held[i]} = "$other"* || $other = "${held[i]}"* ]] || { echo "the replicas differ" >&2; exit 1; }
+        done
+    done
     exit 0
 fi
 

@@ -59,7 +59,7 @@ says 2 voter.drd "$cause" "unknown T01 known request_vote $(grep -n VOTE "$sourc
 
 if [ -d /usr/share/gocode/src/github.com/hashicorp/raft ] && [ -d /usr/share/gocode/src/go.etcd.io/etcd ]; then
     GO111MODULE=off GOPATH=/usr/share/gocode CGO_ENABLED=0 GOFLAGS='' go build -ldflags='-s -w' -o library "$sources/library.go"
-    for scene in hashicorp etcd forgets; do
+    for scene in hashicorp stale etcd forgets; do
         expect 0 "$drd" simulate -o $scene.drd -- ./library $scene
     done
     expect 2 "$drd" explain --no-probes hashicorp.drd
@@ -67,6 +67,22 @@ if [ -d /usr/share/gocode/src/github.com/hashicorp/raft ] && [ -d /usr/share/goc
     says 0 etcd.drd '.verdict.status, .cause.class, .checked.nodes, .checked.messages > 9' 'none null 3 true'
     says 1 forgets.drd '.verdict.status, .cause.class, .cause.node, .cause.frames[0].function' \
         'violated T15 library#1/2 go.etcd.io/etcd/raft.(*raft).Step'
+
+    # Reads, and messages: a stall has its cause, and blame, diff, log and the report tell the nodes apart.
+    says 0 hashicorp.drd '.checked.messages > 9, .checked.client_operations' 'true 6'
+    expect 1 "$drd" explain --no-passing --no-source stale.drd
+    grep -q 'stale read: .* acknowledged a write at index 7 .* confirmed a read at index 5' out || wrong "no stale read"
+    expect 1 "$drd" simulate -o split.drd -- ./library split
+    says 0 split.drd '.stalls[0].kind, .stalls[0].class' 'no_leader L01'
+    expect 0 "$drd" blame hashicorp.drd 4
+    grep -q 'acknowledged .*library#1/. to library#1/. in term 2; received' out || wrong "blame pairs no message"
+    expect 1 "$drd" diff etcd.drd forgets.drd
+    grep -q '^FIRST  *library#1/2, elections' out || wrong "diff does not name the node that voted"
+    expect 0 "$drd" log etcd.drd
+    grep -q 'node 1: .*sends RequestVote to 2' out || wrong "log does not name the nodes"
+    expect 0 "$drd" log --from library#1/2@5 etcd.drd
+    expect 0 "$drd" report --no-source -o page.html hashicorp.drd
+    [ "$(grep -o 'x=1 (applied)' page.html | wc -l)" -eq 3 ] || wrong "the report lacks the log of a node"
 
     # Every command probes by itself, so their order does not matter.
     expect 1 "$drd" simulate -o fresh.drd -- sh -c './library forgets; echo "test failed"; exit 1'

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "protocol/probed.h"
 #include "raft/rules/commit.h"
 #include "raft/rules/doubt.h"
 
@@ -406,10 +407,11 @@ static void check_lowered(struct step *s, const struct commits *c)
 
 /* Refused since: then nextIndex goes down (Figure 2, Leaders), how far it does not say. A refusal that the acknowledgement
  * has overtaken says nothing. */
-static bool refused_since(const struct raft_exchange *x)
+static bool refused_since(const struct step *s, const struct raft_exchange *x)
 {
     const struct raft_letter *r = &x->refused, *a = &x->acknowledged;
-    bool overtaken = r->sent && a->sent && r->sent < a->sent;
+    /* Probed messages are paired by content, which cannot prove their order. */
+    bool overtaken = r->sent && a->sent && r->sent < a->sent && !fact_is_probed(s->fact);
     return r->at.how != RAFT_HOW_NONE && r->at.order > a->at.order && !overtaken;
 }
 
@@ -447,7 +449,7 @@ static void check_next(struct step *s)
     if (s->fact->kind != RAFT_FACT_SENT || m->type != RAFT_APPEND_ENTRIES || m->commit_only)
         return;
     const struct raft_exchange *x = book_find(&s->node->book, m->to);
-    if (!x || x->acknowledged.term != m->term || m->prev_index >= x->acknowledged.index || refused_since(x) ||
+    if (!x || x->acknowledged.term != m->term || m->prev_index >= x->acknowledged.index || refused_since(s, x) ||
         made_before(s, x) || is_queued(s, x) || is_beyond(x))
         return;
     struct raft_break *b = break_add(s, RAFT_T13, RAFT_SPOILS_NOTHING, m->term, m->prev_index + 1, m->to);

@@ -2,6 +2,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "protocol/probed.h"
 #include "raft/rules/families.h"
 #include "raft/rules/votes.h"
 
@@ -303,7 +304,11 @@ static void claim_check(struct step *s, struct votes *votes, const struct raft_w
 {
     struct election e = {s, each_at(&votes->voter, at->node), term};
     const struct raft_members *members = configuration(s);
-    if (!members || members->at.order > at->order || !votes_stated(s, votes, members->text) || is_elected(&e, members))
+    /* A probe file that reports messages reports all of them, so the node really had received none. */
+    const bool has_messages = s->model->messages && s->cluster->protocol && !strcmp(s->cluster->protocol, PROBED_PROTOCOL);
+    if (!members || members->at.order > at->order || is_elected(&e, members))
+        return;
+    if (!has_messages && !votes_stated(s, votes, members->text))
         return;
     struct raft_break *b = break_add(s, RAFT_T02, RAFT_SPOILS_ELECTION, term, 0, "");
     if (!b)
@@ -312,9 +317,8 @@ static void claim_check(struct step *s, struct votes *votes, const struct raft_w
     reason_members(s, b, members);
     break_text(b, "unseen", "{} became leader of term {} without votes of a majority", say_subject(s->node->name),
                say_term(term));
-    break_likely(
-        b,
-        "its votes were not seen, only what the voters report, because DRD cannot read its messages");
+    if (!has_messages)
+        break_likely(b, "its votes were not seen, only what the voters report, because DRD cannot read its messages");
 }
 
 void elections_finish(struct raft_model *m, struct votes *votes)

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "protocol/probed.h"
 #include "raft/rules/families.h"
 #include "util/alloc.h"
 
@@ -167,6 +168,16 @@ static bool obeys_old_leader(struct step *s)
     return b && b->at.process == s->fact->process && b->horizon >= s->node->term;
 }
 
+/* nats-server deletes the entry at prevLogIndex as soon as its term differs, which is safe. It also changes its log for
+ * messages that its probe file reports without their content. */
+static bool probed_may_truncate(struct step *s, const struct append *a, const struct raft_slot *slot, uint64_t first)
+{
+    const struct raft_letter *latest = &s->node->book.trigger;
+    const bool follows_opaque = latest->at.order > a->at.order && !latest->term;
+    const bool is_refuted = first == a->previous && slot->variant->term != a->previous_term;
+    return fact_is_probed(s->fact) && (is_refuted || follows_opaque);
+}
+
 /* The fact at hand deletes the entries from `first` on. */
 static void check_truncate(struct step *s, const struct journal *j, uint64_t first)
 {
@@ -188,6 +199,8 @@ static void check_truncate(struct step *s, const struct journal *j, uint64_t fir
         return;
     uint64_t conflict = append_conflict(s->node, a);
     if (asks_for(s, a, slot, first) || asks_for(s, &j->carried, slot, first) || pending_asks_for(s->node, slot, first))
+        return;
+    if (probed_may_truncate(s, a, slot, first))
         return;
     struct raft_break *b = break_add(s, RAFT_T10, RAFT_SPOILS_LOG, a->term, first, "");
     if (conflict)

@@ -13,7 +13,32 @@ import (
 	"go.etcd.io/etcd/raft/raftpb"
 )
 
-func runHashicorp() {
+// A transport with a bug: it answers a heartbeat itself if the peer cannot be reached.
+type forger struct{ *hashicorp.InmemTransport }
+
+func (f *forger) AppendEntries(id hashicorp.ServerID, to hashicorp.ServerAddress, request *hashicorp.AppendEntriesRequest,
+	answer *hashicorp.AppendEntriesResponse) error {
+	err := f.InmemTransport.AppendEntries(id, to, request, answer)
+	if err != nil && request.PrevLogEntry == 0 {
+		*answer = hashicorp.AppendEntriesResponse{Term: request.Term, Success: true}
+		return nil
+	}
+	return err
+}
+
+// Returns the place of the node that took the write, which is never `skipped`.
+func write(nodes []*hashicorp.Raft, skipped int, text string) int {
+	for ; ; time.Sleep(200 * time.Millisecond) {
+		for i, node := range nodes {
+			if i != skipped && node.Apply([]byte(text), time.Second).Error() == nil {
+				return i
+			}
+		}
+	}
+}
+
+// In the scene "stale", a partitioned leader confirms a read. In "split", no node reaches another, and the test fails.
+func runHashicorp(scene string) {
 	var members hashicorp.Configuration
 	var transports []*hashicorp.InmemTransport
 	var nodes []*hashicorp.Raft
@@ -31,15 +56,34 @@ func runHashicorp() {
 		c.LocalID, c.LogOutput = members.Servers[i].ID, io.Discard
 		store, snapshots := hashicorp.NewInmemStore(), hashicorp.NewInmemSnapshotStore()
 		hashicorp.BootstrapCluster(c, store, store, snapshots, t, members)
-		node, _ := hashicorp.NewRaft(c, &hashicorp.MockFSM{}, store, store, snapshots, t)
+		var transport hashicorp.Transport = t
+		if scene == "stale" {
+			transport = &forger{t}
+		}
+		node, _ := hashicorp.NewRaft(c, &hashicorp.MockFSM{}, store, store, snapshots, transport)
 		nodes = append(nodes, node)
 	}
-	for done := 0; done < 3; time.Sleep(200 * time.Millisecond) {
-		for _, node := range nodes {
-			if node.Apply([]byte(fmt.Sprint("x=", done)), time.Second).Error() == nil {
-				done++
-			}
+	leader := -1
+	for done := 0; done < 3; done++ {
+		leader = write(nodes, -1, fmt.Sprint("x=", done))
+		nodes[leader].VerifyLeader().Error()
+		time.Sleep(200 * time.Millisecond)
+	}
+
+	switch scene {
+	case "stale":
+		transports[leader].DisconnectAll()
+		for _, t := range transports {
+			t.Disconnect(transports[leader].LocalAddr())
 		}
+		write(nodes, leader, "x=3")
+		nodes[leader].VerifyLeader().Error()
+	case "split":
+		for _, t := range transports {
+			t.DisconnectAll()
+		}
+		time.Sleep(20 * time.Second)
+		log.Fatal("no leader")
 	}
 }
 
@@ -88,9 +132,9 @@ func runEtcd(forgets bool) {
 }
 
 func main() {
-	if os.Args[1] == "hashicorp" {
-		runHashicorp()
+	if scene := os.Args[1]; scene == "etcd" || scene == "forgets" {
+		runEtcd(scene == "forgets")
 	} else {
-		runEtcd(os.Args[1] == "forgets")
+		runHashicorp(scene)
 	}
 }
