@@ -89,7 +89,7 @@ static bool program_see(void *context, struct program *p)
             continue;
         has_one = true;
         if (score + ALLOCATED_SCORE > g->score)
-            resolve_go_allocations(p, l->type, "", &births);
+            resolve_go_allocations(p, NULL, l->type, "", &births);
         score += births.count ? ALLOCATED_SCORE : 0;
         if (score > g->score) {
             g->score = score;

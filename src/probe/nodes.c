@@ -387,7 +387,7 @@ static bool place_bind(struct binding *b, struct program *program, struct bound_
             resolve_go_unlocks(program, b->package, block->caller, &p->sites);
         } else if (program->go && b->node_type && !strcmp(block->form[i], "new")) {
             p->kind = PLACE_NEW;
-            resolve_go_allocations(program, b->node_type->element, b->file->node_name, &p->sites);
+            resolve_go_allocations(program, NULL, b->node_type->element, b->file->node_name, &p->sites);
         } else {
             p->caller = program->go && !strncmp(block->form[i], "*.", 2) ? block->caller : NULL;
             resolve_place(program, block->form[i], b->package, p->caller ? NULL : block->caller, &p->sites);
@@ -481,7 +481,7 @@ static bool begin(void *context, struct session *s, struct program *program, con
 
     b->reuse.kind = PLACE_REUSE;
     if (b->node_type)
-        resolve_go_allocations(program, b->node_type->element, "", &b->reuse.sites);
+        resolve_go_allocations(program, b->package, b->node_type->element, "", &b->reuse.sites);
     for (size_t i = 0; i < b->reuse.sites.count; i++)
         session_add(s, &b->reuse.sites.site[i], false, &b->reuse);
     for (struct bound_place *p = b->place; p < b->place + b->file->places; p++) {

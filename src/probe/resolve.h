@@ -86,8 +86,10 @@ void resolve_go_function(struct program *p, const char *name, const char *signat
                          const char *caller, struct sites *out);
 /* Where functions that match `caller` unlock a mutex. The variable `lock` is its address. */
 void resolve_go_unlocks(struct program *p, const char *package, const char *caller, struct sites *out);
-/* Where a struct has just been allocated. The variable `name` points to it. Sites in constructors can return. */
-void resolve_go_allocations(struct program *p, struct type *type, const char *name, struct sites *out);
+/* Where a struct has just been allocated. The variable `name` points to it. Sites in constructors can return. A small
+ * constructor is inlined into other packages: NULL searches all, which is slow in a large program. */
+void resolve_go_allocations(struct program *p, const char *package, struct type *type, const char *name,
+                            struct sites *out);
 struct site *site_add(struct sites *s, uint64_t address);
 struct variable *site_variable_add(struct site *s, const char *name, size_t length, struct type *type);
 

@@ -237,12 +237,12 @@ static void allocation_add(struct program *p, const struct pclntab_function *f, 
     site->base_offset = pclntab_frame(&p->go->table, f, address) + 8;
 }
 
-/* All packages are searched, since a small constructor is inlined into its callers. */
-void resolve_go_allocations(struct program *p, struct type *type, const char *name, struct sites *out)
+void resolve_go_allocations(struct program *p, const char *package, struct type *type, const char *name,
+                            struct sites *out)
 {
     struct pclntab_function f, callee;
     const uint8_t *code;
-    for (uint64_t i = 0; (code = function_next(p, &i, "*", NULL, &f)) != NULL;) {
+    for (uint64_t i = 0; (code = function_next(p, &i, "*", package, &f)) != NULL;) {
         const uint8_t *end = code + (f.end - f.entry);
         for (const uint8_t *lea = code; (lea = memmem(lea, (size_t)(end - lea), "\x48\x8d", 2)) && end - lea >= 7;
              lea++) {
