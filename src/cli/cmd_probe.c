@@ -169,7 +169,9 @@ static bool usage_check(const struct cmd_context *c, struct drd_error *e)
         return error_set(e, DRD_EXIT_USAGE, "--csv cannot be used with --json");
     if (options.limit < 0)
         return error_set(e, DRD_EXIT_USAGE, "--limit expects a number from 0 up");
-    return c->argc || error_set(e, DRD_EXIT_USAGE, "expected a probe, such as 'raft.go:812 r.currentTerm'");
+    const bool is_only_run = c->argc == 1 && !strchr(c->argv[0], ' ') && strstr(c->argv[0], ".drd");
+    return (c->argc && !is_only_run) ||
+           error_set(e, DRD_EXIT_USAGE, "expected a probe, such as 'raft.go:812 r.currentTerm'");
 }
 
 static int run_probe(struct cmd_context *c)

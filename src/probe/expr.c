@@ -1,6 +1,7 @@
 #include "probe/expr.h"
 
 #include <ctype.h>
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -10,6 +11,7 @@
 
 enum op {
     OP_NUMBER,
+    OP_FLOAT,
     OP_STRING,
     OP_NAME,
     OP_FIELD,
@@ -70,6 +72,8 @@ struct parser {
     const char *error_at;
     unsigned nodes;
 };
+
+static const char no_call[] = "an expression cannot call the program; its functions are len, min and max";
 
 static struct expr *parse_whole(struct parser *p);
 
@@ -138,7 +142,7 @@ static struct expr *parse_call(struct parser *p, char *name)
     const bool is_len = !strcmp(name, "len"), is_min = !strcmp(name, "min"), is_max = !strcmp(name, "max");
     free(name);
     if (!is_len && !is_min && !is_max)
-        return fail(p, "len, min or max: a probe cannot call the program");
+        return fail(p, no_call);
     struct expr *x = node(p, is_min ? OP_MIN : OP_MAX, NULL);
     x->operand[0] = parse_whole(p);
     if (is_len) {
@@ -148,6 +152,24 @@ static struct expr *parse_call(struct parser *p, char *name)
         x->operand[1] = parse_whole(p);
     }
     expect(p, ")");
+    return x;
+}
+
+static struct expr *parse_number(struct parser *p)
+{
+    const char *point = p->at + strspn(p->at, "0123456789");
+    struct expr *x = node(p, *point == '.' && isdigit((unsigned char)point[1]) ? OP_FLOAT : OP_NUMBER, NULL);
+    char *end = (char *)p->at + 3;
+    errno = 0;
+    if (*p->at == '\'')
+        x->number = (unsigned char)p->at[1];
+    else if (x->op == OP_FLOAT)
+        memcpy(&x->number, &(double){strtod(p->at, &end)}, sizeof x->number);
+    else
+        x->number = strtoull(p->at, &end, p->at[0] == '0' && p->at[1] == 'x' ? 16 : 10);
+    if (errno)
+        fail(p, "a number of at most 64 bits");
+    p->at = end;
     return x;
 }
 
@@ -167,11 +189,8 @@ static struct expr *parse_primary(struct parser *p)
         x->number = is_true;
         return x;
     }
-    if (isdigit((unsigned char)*p->at)) {
-        struct expr *x = node(p, OP_NUMBER, NULL);
-        x->number = strtoull(p->at, (char **)&p->at, p->at[0] == '0' && p->at[1] == 'x' ? 16 : 10);
-        return x;
-    }
+    if (isdigit((unsigned char)*p->at) || (p->at[0] == '\'' && p->at[1] && p->at[2] == '\''))
+        return parse_number(p);
     const size_t length = expr_name_length(p->at);
     if (!length)
         return fail(p, "a name or a number");
@@ -193,6 +212,12 @@ static struct expr *parse_field(struct parser *p, struct expr *of)
     if (!length)
         fail(p, "the name of a field");
     p->at += length;
+    if (!accept(p, "("))
+        return x;
+    x->op = OP_LEN;
+    if (strcmp(x->text, "len") != 0 && strcmp(x->text, "size") != 0 && strcmp(x->text, "length") != 0)
+        fail(p, no_call);
+    expect(p, ")");
     return x;
 }
 
@@ -261,7 +286,9 @@ struct expr *expr_parse(const char **text, struct drd_error *e)
     if (!p.expected)
         return x;
     expr_free(x);
-    if (*p.error_at)
+    if (p.expected == no_call)
+        error_set(e, DRD_EXIT_USAGE, "%s", no_call);
+    else if (*p.error_at)
         error_set(e, DRD_EXIT_USAGE, "expected %s before '%.30s'", p.expected, p.error_at);
     else
         error_set(e, DRD_EXIT_USAGE, "expected %s at the end", p.expected);
@@ -310,11 +337,13 @@ static bool compare(struct reader *r, struct value a, struct value b, int *order
     for (int i = 0; i < 2; i++) {
         uint64_t bits;
         bool is_signed;
-        double wide;
-        if (side[i].type && side[i].type->kind == TYPE_FLOAT && side[i].type->size == 8) {
-            if (!value_copy(r, side[i], 0, &wide, 8))
+        double wide = 0;
+        float narrow = 0;
+        const uint64_t size = side[i].type && side[i].type->kind == TYPE_FLOAT ? side[i].type->size : 0;
+        if (size == sizeof wide || size == sizeof narrow) {
+            if (!value_copy(r, side[i], 0, size == sizeof wide ? (void *)&wide : &narrow, size))
                 return false;
-            number[i] = wide;
+            number[i] = wide + narrow;
         } else if (value_integer(r, side[i], &bits, &is_signed)) {
             number[i] = is_signed ? (long double)(int64_t)bits : (long double)bits;
         } else {
@@ -461,11 +490,39 @@ static bool eval_unary(const struct expr *x, struct reader *r, struct value a, s
     }
 }
 
+/* In `role == LEADER` and `vote != None`, the name is one of the values of the left side's type. */
+static const struct type_field *label_find(const struct expr *x, struct value left)
+{
+    const struct type *t = left.type ? value_unwrapped(left).type : &type_opaque;
+    const bool has_labels = t->kind == TYPE_INT || t->kind == TYPE_UINT || t->kind == TYPE_VARIANT;
+    if (!has_labels || (x->op != OP_EQUAL && x->op != OP_UNEQUAL) || x->operand[1]->op != OP_NAME)
+        return NULL;
+    for (size_t i = 0; i < t->fields; i++) {
+        if (!strcmp(t->field[i].name, x->operand[1]->text))
+            return &t->field[i];
+    }
+    return NULL;
+}
+
+static bool eval_label(enum op op, struct reader *r, struct value v, const struct type_field *label, struct value *out)
+{
+    uint64_t number = 0;
+    bool is_signed;
+    v = value_unwrapped(v);
+    const bool is_variant = v.type->kind == TYPE_VARIANT;
+    if (is_variant ? !value_deref(r, v, &v) : !value_integer(r, v, &number, &is_signed))
+        return false;
+    const bool is_equal = is_variant ? v.type == label->type : number == label->offset;
+    *out = value_number(r, &type_bool, is_equal == (op == OP_EQUAL));
+    return true;
+}
+
 bool expr_eval(const struct expr *x, struct reader *r, const struct expr_scope *scope, struct value *out)
 {
     struct value a, b;
     switch (x->op) {
     case OP_NUMBER: *out = value_number(r, x->number >> 63 ? &type_uint : &type_int, x->number); return true;
+    case OP_FLOAT: *out = value_number(r, &type_float, x->number); return true;
     case OP_STRING: *out = value_string(r, x->text, x->number); return true;
     case OP_NAME: r->problem_name = x->text; return scope->find(scope->context, r, x->text, out);
     case OP_NOT:
@@ -484,6 +541,9 @@ bool expr_eval(const struct expr *x, struct reader *r, const struct expr_scope *
         return eval_slice(x, r, scope, a, out);
     if (!x->operand[1])
         return eval_unary(x, r, a, out);
+    const struct type_field *label = label_find(x, a);
+    if (label)
+        return eval_label(x->op, r, a, label, out);
     if (!expr_eval(x->operand[1], r, scope, &b))
         return false;
     if (x->op == OP_INDEX)

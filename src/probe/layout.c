@@ -178,7 +178,7 @@ static bool kind_find(struct type *t, enum field_kind *kind)
         *kind = FIELD_TEXT;
     else if (is_lock(target))
         *kind = FIELD_LOCK;
-    else if (is_number(target) || is_text(target) || (t->kind == TYPE_VARIANT && begins(t->name, "Option<")))
+    else if (is_number(target) || is_text(target) || (t->kind == TYPE_VARIANT && !strncasecmp(t->name, "option", 6)))
         *kind = FIELD_OPTIONAL;
     else if (t->kind == TYPE_SEQUENCE && entry_number(pointed(t->element), "term", "epoch"))
         *kind = FIELD_ENTRIES;

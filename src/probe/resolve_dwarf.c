@@ -213,7 +213,10 @@ static bool is_named(Dwarf_Die *function, const char *name, const char *pattern)
     const char *last = strrchr(pattern, ':');
     if (strchr(name, '.'))
         return go_name_matches(name, pattern, NULL);
-    if (fnmatch(last ? last + 1 : pattern, name, 0))
+    char *plain = xstrndup(name, strcspn(name, "<")); /* A template's name has its arguments. */
+    const bool fits = !fnmatch(last ? last + 1 : pattern, name, 0) || !fnmatch(last ? last + 1 : pattern, plain, 0);
+    free(plain);
+    if (!fits)
         return false;
     Dwarf_Attribute attribute;
     const char *mangled = last ? dwarf_formstring(dwarf_attr_integrate(function, DW_AT_linkage_name, &attribute)) : "";

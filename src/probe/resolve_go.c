@@ -16,6 +16,8 @@
 static bool glob(const char *pattern, const char *name, char previous)
 {
     for (; *pattern != '*' || previous == '('; previous = *pattern++, name++) {
+        if (*name == '[' && *pattern != '[' && strchr(name, ']')) /* the type arguments of a generic */
+            name = strrchr(name, ']') + 1;
         if (*pattern != *name)
             return false;
         if (!*name)
@@ -28,8 +30,20 @@ static bool glob(const char *pattern, const char *name, char previous)
     return false;
 }
 
+/* Most names end differently. A large program has half a million of them, and each place looks at all. */
+static bool may_end_alike(const char *name, const char *pattern)
+{
+    const char *star = strrchr(pattern, '*');
+    const char *ending = star ? star + 1 : pattern;
+    const size_t length = strlen(name);
+    const size_t wanted = strlen(ending);
+    return (length >= wanted && !memcmp(name + length - wanted, ending, wanted)) || memchr(name, '[', length);
+}
+
 bool go_name_matches(const char *name, const char *pattern, const char *package)
 {
+    if (!may_end_alike(name, pattern))
+        return false;
     if (glob(pattern, name, 0))
         return true;
     if (package) {
@@ -70,7 +84,8 @@ static bool variables_find(struct program *p, const struct pclntab_function *f, 
     bool is_open = false;
     if (signature) {
         bool is_read = go_signature_read(p, signature, package, site, &is_open);
-        return is_read && (size_fits(p, f, go_abi_assign(site)) || is_open);
+        const bool is_generic = strchr(pclntab_name(&p->go->table, f), '[') != NULL; /* It has a hidden argument. */
+        return is_read && (size_fits(p, f, go_abi_assign(site)) || (is_open && !is_generic));
     }
     program_read_dwarf(p);
     if (dwarf_go_signature(p, f->entry, site) && size_fits(p, f, go_abi_assign(site)))

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "util/alloc.h"
+#include "util/text.h"
 
 #define ELEMENTS_SHOWN 16
 #define MESSAGE 400
@@ -68,11 +69,14 @@ void print_probe_fini(struct print_probe *p)
 
 static void variables_suggest(const struct hit *h, const char *wanted, char message[MESSAGE])
 {
-    const char **names = xcalloc(h->site->variables + 1, sizeof *names);
+    const char **names = NULL;
     size_t count = 0;
     for (size_t i = 0; i < h->site->variables; i++) {
-        if (h->is_after || !h->site->variable[i].is_result)
-            names[count++] = h->site->variable[i].name;
+        const struct variable *v = &h->site->variable[i];
+        if (h->is_after || !v->is_result)
+            *ARRAY_ADD(names, count) = v->name;
+        if (!strcmp(v->name, "this"))
+            type_field_names(type_ready(type_ready(v->type)->element), &names, &count, 0);
     }
     names_suggest(wanted, names, count, message, MESSAGE);
     free(names);
@@ -144,7 +148,9 @@ static bool begin(void *context, struct session *s, struct program *program, con
         if (!probe_place(s, program, &r->request->probe[i], &r->placed[i], e))
             return false;
     }
-    r->is_any_readable |= program->go || program->objects;
+    const char *name = text_base_name(process->exe); /* An interpreter's debug information is not its program's. */
+    const bool is_interpreter = !strncmp(name, "python", 6) || !strcmp(name, "java");
+    r->is_any_readable |= !is_interpreter && (program->go || program->objects);
     return true;
 }
 
@@ -222,6 +228,8 @@ static bool all_found(const struct reading *r, struct drd_error *e)
         const char *place = r->request->probe[i].place;
         if (r->placed[i].is_found)
             continue;
+        if (strstr(place, ".py:") || strstr(place, ".java:"))
+            return error_set(e, DRD_EXIT_CANNOT, "%.120s: Java and Python cannot be probed", place);
         if (!r->is_any_readable)
             return error_set(e, DRD_EXIT_CANNOT,
                              "no program of this run can be probed: that needs Go, or C, C++ or Rust with debug "

@@ -9,6 +9,7 @@
 
 struct type type_int = {.kind = TYPE_INT, .name = "int", .size = 8};
 struct type type_uint = {.kind = TYPE_UINT, .name = "uint64", .size = 8};
+struct type type_float = {.kind = TYPE_FLOAT, .name = "float", .size = 8};
 struct type type_bool = {.kind = TYPE_BOOL, .name = "bool", .size = 1};
 struct type type_byte = {.kind = TYPE_UINT, .name = "byte", .size = 1};
 struct type type_text = {.kind = TYPE_SEQUENCE, .name = "string", .size = 16, .element = &type_byte, .length_at = 8};

@@ -43,6 +43,7 @@ struct type {
     uint64_t length_at; /* of a sequence: offset of its length; of a pointer: what to add to it */
     bool has_end;       /* the sequence has an end pointer instead of a length */
     bool is_char;       /* text made of it ends at a zero */
+    bool is_declared;   /* a struct whose fields another compilation unit may have: see type_defined */
     bool has_methods;   /* of an interface */
 
     void (*complete)(struct type *t); /* NULL once it is ready */
@@ -60,7 +61,7 @@ struct types {
     bool has_swiss_maps;
 };
 
-extern struct type type_int, type_uint, type_bool, type_byte, type_text, type_opaque;
+extern struct type type_int, type_uint, type_float, type_bool, type_byte, type_text, type_opaque;
 
 struct type *type_make(struct types *all, enum type_kind kind, const char *name, uint64_t size);
 struct type *type_pointer_to(struct types *all, struct type *target);
@@ -78,5 +79,7 @@ struct type *type_of_go_name(struct types *all, const char *text, const char *pa
 bool type_go_package(struct types *all, uint64_t descriptor, char out[GO_NAME]);
 /* The type that the DW_AT_type of `die` names. */
 struct type *type_of_dwarf(struct types *all, Dwarf_Die *die);
+/* Like type_ready, but searches the whole program once for the definition of a struct that is only declared. */
+struct type *type_defined(struct type *t);
 
 #endif

@@ -142,6 +142,33 @@ static void wrapper_recognize(struct type *t)
         t->field[i].is_embedded |= !strcmp(t->field[i].name, "data") || !strcmp(t->field[i].name, "value");
 }
 
+/* std::optional is shown like Rust's Option, and std::array as its elements. */
+static void container_recognize(struct type *t, struct type *parameter)
+{
+    uint64_t at, engaged_at;
+    struct type *elements = begins(t->name, "array<") ? inner_find(t, "_M_elems", &at, 0) : NULL;
+    if (elements && elements->kind == TYPE_ARRAY) {
+        t->kind = TYPE_ARRAY;
+        t->element = elements->element;
+        t->count = elements->count;
+    }
+    if (!begins(t->name, "optional<") || !parameter || !inner_find(t, "_M_engaged", &engaged_at, 0))
+        return;
+
+    struct type *some = type_make(t->owner, TYPE_STRUCT, "Some", t->size);
+    *ARRAY_ADD(some->field, some->fields) = (struct type_field){xstrdup("__0"), .type = parameter};
+    while (t->fields)
+        free(t->field[--t->fields].name);
+    free(t->field);
+    t->field = NULL;
+    *ARRAY_ADD(t->field, t->fields) = (struct type_field){xstrdup("Some"), 1, .type = some};
+    *ARRAY_ADD(t->field, t->fields) =
+        (struct type_field){xstrdup("None"), 0, .type = type_make(t->owner, TYPE_STRUCT, "None", t->size)};
+    t->kind = TYPE_VARIANT;
+    t->data_at = engaged_at;
+    t->count = 1;
+}
+
 static void struct_complete(struct type *t)
 {
     struct type *parameter = NULL;
@@ -161,6 +188,7 @@ static void struct_complete(struct type *t)
     }
     sequence_recognize(t, parameter);
     wrapper_recognize(t);
+    container_recognize(t, parameter);
 }
 
 /* Each further dimension is an array of the next. */
@@ -201,7 +229,12 @@ static void complete(struct type *t)
 
 static enum type_kind kind_of(Dwarf_Die *die, const char *name)
 {
-    const uint64_t encoding = number(die, DW_AT_encoding);
+    Dwarf_Attribute attribute;
+    Dwarf_Die base;
+    const bool has_base = dwarf_tag(die) == DW_TAG_enumeration_type && !dwarf_hasattr(die, DW_AT_encoding) &&
+                          dwarf_formref_die(dwarf_attr(die, DW_AT_type, &attribute), &base) &&
+                          !dwarf_peel_type(&base, &base);
+    const uint64_t encoding = number(has_base ? &base : die, DW_AT_encoding);
     switch (dwarf_tag(die)) {
     case DW_TAG_base_type:
     case DW_TAG_enumeration_type:
@@ -251,6 +284,7 @@ static struct type *type_at(struct types *all, Dwarf_Die *of, unsigned code)
     t = type_make(all, kind_of(&die, name), name, size);
     t->is_char = !strcmp(name, "char") && size == 1;
     t->has_methods = !strcmp(name, "runtime.iface");
+    t->is_declared = t->kind == TYPE_STRUCT && *name && flag(&die, DW_AT_declaration);
     t->die = die;
     t->complete = complete;
     map_put(&all->known, key, t);
@@ -260,4 +294,40 @@ static struct type *type_at(struct types *all, Dwarf_Die *of, unsigned code)
 struct type *type_of_dwarf(struct types *all, Dwarf_Die *die)
 {
     return type_at(all, die, DW_AT_type);
+}
+
+/* Files of C may define different structs of one name. Then it is not known which one is meant. */
+static bool definition_find(const struct type *t, Dwarf_Die *found)
+{
+    Dwarf *dwarf = dwarf_cu_getdwarf(t->die.cu);
+    Dwarf_Die unit, child;
+    bool is_found = false;
+    for (Dwarf_CU *cu = NULL; !dwarf_get_units(dwarf, cu, &cu, NULL, NULL, &unit, NULL);) {
+        for (int end = dwarf_child(&unit, &child); !end; end = dwarf_siblingof(&child, &child)) {
+            const bool is_struct = dwarf_tag(&child) == DW_TAG_structure_type || dwarf_tag(&child) == DW_TAG_class_type;
+            const char *name = is_struct && !flag(&child, DW_AT_declaration) ? dwarf_diename(&child) : NULL;
+            if (!name || strcmp(name, t->name) != 0)
+                continue;
+            if (is_found && (number(&child, DW_AT_byte_size) != number(found, DW_AT_byte_size) ||
+                             number(&child, DW_AT_decl_line) != number(found, DW_AT_decl_line)))
+                return false;
+            *found = child;
+            is_found = true;
+        }
+    }
+    return is_found;
+}
+
+struct type *type_defined(struct type *t)
+{
+    Dwarf_Die definition;
+    t = type_ready(t);
+    if (t->is_declared && !t->fields && definition_find(t, &definition)) {
+        t->die = definition;
+        t->size = number(&definition, DW_AT_byte_size);
+        struct_complete(t);
+    }
+    if (t->is_declared)
+        t->is_declared = false;
+    return t;
 }

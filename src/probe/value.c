@@ -150,7 +150,7 @@ bool value_deref(struct reader *r, struct value v, struct value *out)
         return reader_fails(r, PROBLEM_TYPE, v.type);
     if (!value_copy(r, v, v.type->data_at, &address, 8))
         return false;
-    *out = value_at(v.type->element, address + v.type->length_at);
+    *out = value_at(type_defined(v.type->element), address + v.type->length_at);
     return address || !r->read || reader_fails(r, PROBLEM_NIL, NULL);
 }
 
@@ -216,8 +216,7 @@ bool value_field(struct reader *r, struct value v, const char *name, struct valu
     return field_read(r, v, name, out, 0);
 }
 
-/* A struct with one field that has a size, such as an atomic, stands for that field. */
-static struct value unwrapped(struct value v)
+struct value value_unwrapped(struct value v)
 {
     for (int depth = 0; depth < CHAIN_MOST && v.type->kind == TYPE_STRUCT; depth++) {
         const struct type_field *only = NULL;
@@ -238,7 +237,9 @@ bool value_integer(struct reader *r, struct value v, uint64_t *number, bool *is_
     *is_signed = false;
     if (!v.type)
         return true;
-    v = unwrapped(v);
+    v = value_unwrapped(v);
+    if (v.type->kind == TYPE_VARIANT && !strncasecmp(v.type->name, "option", 6))
+        return value_settle(r, v, &v) && value_integer(r, v, number, is_signed);
     const struct type *t = v.type;
     switch (t->kind) {
     case TYPE_POINTER:
@@ -253,6 +254,10 @@ bool value_integer(struct reader *r, struct value v, uint64_t *number, bool *is_
     if (!value_copy(r, v, 0, number, t->size < 8 ? t->size : 8))
         return false;
     *is_signed = t->kind == TYPE_INT;
+    uint64_t high = *is_signed && *number >> 63 ? UINT64_MAX : 0;
+    const uint64_t extension = high;
+    if (t->size == 16 && (!value_copy(r, v, 8, &high, 8) || high != extension)) /* Arithmetic has 64 bits. */
+        return reader_fails(r, PROBLEM_TYPE, v.type);
     if (*is_signed && t->size && t->size < 8)
         *number = (uint64_t)((int64_t)(*number << (64 - 8 * t->size)) >> (64 - 8 * t->size));
     return true;
@@ -321,7 +326,7 @@ bool value_element(struct reader *r, struct value v, int64_t index, struct value
     else if (at >= length && length != UINT64_MAX)
         return reader_fails(r, PROBLEM_RANGE, NULL);
 
-    struct type *element = type_ready(v.type->element);
+    struct type *element = type_defined(v.type->element);
     if (v.type->kind == TYPE_ARRAY)
         *out = value_part(v, element, at * element->size);
     else if (value_copy(r, v, v.type->data_at, &start, 8))

@@ -65,6 +65,8 @@ bool value_deref(struct reader *r, struct value v, struct value *out);
 /* Follows all of them. */
 bool value_settle(struct reader *r, struct value v, struct value *out);
 bool value_field(struct reader *r, struct value v, const char *name, struct value *out);
+/* A struct with one field that has a size, such as an atomic, stands for that field. */
+struct value value_unwrapped(struct value v);
 /* Of a pointer, interface or map: its address. Looks into wrappers such as atomics. */
 bool value_integer(struct reader *r, struct value v, uint64_t *number, bool *is_signed);
 /* The address of the object that a value is, or points to. */
@@ -85,6 +87,8 @@ bool value_map_read(struct reader *r, struct value map, struct value_pair **pair
  * equal values have equal text on all nodes. */
 void value_text(struct reader *r, struct value v, size_t most, struct buffer *out);
 void problem_text(const struct reader *r, char *out, size_t size);
+/* Adds the names of the fields, also those of embedded structs. `depth` is 0. */
+void type_field_names(struct type *t, const char ***names, size_t *count, int depth);
 /* Appends "; did you mean ...?" or the list of names to `out`. */
 void names_suggest(const char *wanted, const char *const *names, size_t count, char *out, size_t size);
 

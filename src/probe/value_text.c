@@ -19,6 +19,8 @@ struct printer {
     struct reader *reader;
     size_t most;
     struct buffer *out;
+    const struct printer *outer; /* that prints the pointer to `object` */
+    struct value object;
 };
 
 static void print(const struct printer *p, struct value v, int depth);
@@ -28,11 +30,29 @@ static void put(const struct printer *p, const char *text)
     buffer_add(p->out, text, strlen(text));
 }
 
+static bool print_wide(const struct printer *p, struct value v)
+{
+    char text[48] = "", *digit = text + sizeof text - 1;
+    unsigned __int128 number;
+    if (!value_copy(p->reader, v, 0, &number, sizeof number))
+        return false;
+    const bool is_negative = v.type->kind == TYPE_INT && number >> 127;
+    number = is_negative ? -number : number;
+    do
+        *--digit = (char)('0' + number % 10);
+    while (number /= 10);
+    put(p, is_negative ? "-" : "");
+    put(p, digit);
+    return true;
+}
+
 static bool print_number(const struct printer *p, struct value v)
 {
     char text[48];
     uint64_t number;
     bool is_signed;
+    if (v.type->size == 16)
+        return print_wide(p, v);
     if (!value_integer(p->reader, v, &number, &is_signed))
         return false;
     for (size_t i = 0; i < v.type->fields; i++) {
@@ -112,7 +132,7 @@ static bool print_map(const struct printer *p, struct value v, int depth)
     char **entry = xcalloc(count + 1, sizeof *entry);
     for (size_t i = 0; i < count; i++) {
         struct buffer text = {0};
-        const struct printer own = {p->reader, p->most, &text};
+        const struct printer own = {p->reader, p->most, &text, p, {0}};
         print(&own, pair[i].key, depth + 1);
         put(&own, ":");
         print(&own, pair[i].element, depth + 1);
@@ -131,23 +151,42 @@ static bool print_map(const struct printer *p, struct value v, int depth)
     return true;
 }
 
+/* The fields of base classes and anonymous members are listed with the struct's own. */
+static void print_fields(const struct printer *p, struct value v, int depth, int bases, size_t *shown)
+{
+    for (size_t i = 0; i < v.type->fields; i++) {
+        const struct type_field *f = &v.type->field[i];
+        struct value part = value_part(v, f->type, f->offset);
+        if (!part.type->size || !strncmp(f->name, "_vptr", 5) ||
+            (f->bits && !value_field(p->reader, v, f->name, &part)))
+            continue;
+        if (!*f->name && part.type->kind == TYPE_STRUCT && bases < DEPTH_MOST) {
+            print_fields(p, part, depth, bases + 1, shown);
+            continue;
+        }
+        const bool has_name = *f->name && strcmp(v.type->field[0].name, "__0") != 0;
+        put(p, (*shown)++ ? " " : "");
+        put(p, has_name ? f->name : "");
+        put(p, has_name ? ":" : "");
+        print(p, part, depth + 1);
+    }
+}
+
 static bool print_struct(const struct printer *p, struct value v, int depth)
 {
     const bool is_tuple = v.type->fields && !strcmp(v.type->field[0].name, "__0");
     size_t shown = 0;
     put(p, is_tuple ? "(" : "{");
-    for (size_t i = 0; i < v.type->fields; i++) {
-        const struct type_field *f = &v.type->field[i];
-        struct value part = value_part(v, f->type, f->offset);
-        if (!part.type->size || (f->bits && !value_field(p->reader, v, f->name, &part)))
-            continue;
-        put(p, shown++ ? " " : "");
-        put(p, is_tuple ? "" : f->name);
-        put(p, is_tuple || !*f->name ? "" : ":");
-        print(p, part, depth + 1);
-    }
+    print_fields(p, v, depth, 0, &shown);
     put(p, is_tuple ? ")" : "}");
     return true;
+}
+
+static bool is_being_printed(const struct printer *p, struct value v)
+{
+    while (p && (p->object.type != v.type || p->object.address != v.address || p->object.bytes || v.bytes))
+        p = p->outer;
+    return p != NULL;
 }
 
 static bool print_held(const struct printer *p, struct value v, int depth)
@@ -155,11 +194,29 @@ static bool print_held(const struct printer *p, struct value v, int depth)
     struct value held;
     if (!value_deref(p->reader, v, &held))
         return p->reader->problem == PROBLEM_NIL && (put(p, "nil"), true);
+    if (is_being_printed(p, held) || !strncmp(held.type->name, "hchan<", 6)) /* a cycle, or a channel of Go */
+        return put(p, "..."), true;
     if (v.type->kind == TYPE_VARIANT)
         put(p, held.type->name);
     if (v.type->kind != TYPE_VARIANT || held.type->fields)
-        print(p, held, depth + (held.type->kind == TYPE_POINTER || v.type->kind == TYPE_INTERFACE));
+        print(&(struct printer){p->reader, p->most, p->out, p, held}, held,
+              depth + (held.type->kind == TYPE_POINTER || v.type->kind == TYPE_INTERFACE));
     return true;
+}
+
+/* Atomics, and Rust's cells and locks, are shown as what they hold. */
+static struct value content_of(struct value v)
+{
+    for (int level = 0; level < DEPTH_MOST && v.type->kind == TYPE_STRUCT; level++) {
+        const char *atomic = strcasestr(v.type->name, "atomic");
+        const struct type_field *last = v.type->fields ? &v.type->field[v.type->fields - 1] : NULL;
+        if (atomic && !memchr(v.type->name, '<', (size_t)(atomic - v.type->name)))
+            return value_unwrapped(v);
+        if (!last || !last->is_embedded || !*last->name || !strchr(v.type->name, '<'))
+            break;
+        v = value_part(v, last->type, last->offset);
+    }
+    return v;
 }
 
 static bool print_kind(const struct printer *p, struct value v, int depth)
@@ -183,7 +240,7 @@ static bool print_kind(const struct printer *p, struct value v, int depth)
 static void print(const struct printer *p, struct value v, int depth)
 {
     char problem[256];
-    if (!v.type || !p->reader->read || print_kind(p, v, depth))
+    if (!v.type || !p->reader->read || print_kind(p, content_of(v), depth))
         return;
     problem_text(p->reader, problem, sizeof problem);
     put(p, "<");
@@ -193,7 +250,7 @@ static void print(const struct printer *p, struct value v, int depth)
 
 void value_text(struct reader *r, struct value v, size_t most, struct buffer *out)
 {
-    print(&(struct printer){r, most, out}, v, 0);
+    print(&(struct printer){r, most, out, .object = v}, v, 0);
 }
 
 /* ---- problems ---- */
@@ -229,7 +286,7 @@ void names_suggest(const char *wanted, const char *const *names, size_t count, c
 {
     const char *chosen[SUGGESTED];
     size_t found = 0;
-    const size_t farthest = strlen(wanted) / 3 + 1;
+    const size_t farthest = strlen(wanted) > 1 ? strlen(wanted) / 3 + 1 : 0;
     size_t *distance = xcalloc(count + 1, sizeof *distance);
     for (size_t i = 0; i < count; i++)
         distance[i] = strlen(wanted) > 2 && strcasestr(names[i], wanted) ? farthest : edit_distance(wanted, names[i]);
@@ -246,12 +303,13 @@ void names_suggest(const char *wanted, const char *const *names, size_t count, c
         append(out, size, "%s%s", i ? ", " : "; there are ", names[i]);
 }
 
-static void field_names(struct type *t, const char ***names, size_t *count, int depth)
+void type_field_names(struct type *t, const char ***names, size_t *count, int depth)
 {
     for (size_t i = 0; t->kind == TYPE_STRUCT && depth < DEPTH_MOST && i < t->fields; i++) {
-        *ARRAY_ADD(*names, *count) = t->field[i].name;
+        if (*t->field[i].name && strncmp(t->field[i].name, "_vptr", 5) != 0)
+            *ARRAY_ADD(*names, *count) = t->field[i].name;
         if (t->field[i].is_embedded)
-            field_names(type_ready(t->field[i].type), names, count, depth + 1);
+            type_field_names(type_ready(t->field[i].type), names, count, depth + 1);
     }
 }
 
@@ -274,7 +332,7 @@ void problem_text(const struct reader *r, char *out, size_t size)
         snprintf(out, size, "not possible with %s", type);
     } else if (r->problem == PROBLEM_FIELD && r->problem_type) {
         snprintf(out, size, "%s has no field %s", type, r->problem_name);
-        field_names(r->problem_type, &names, &count, 0);
+        type_field_names(r->problem_type, &names, &count, 0);
         names_suggest(r->problem_name, names, count, out, size);
         free(names);
     } else {

@@ -56,14 +56,24 @@ rm values.go
 refuse 129 '*has no DWARF*' "$drd" probe stripped.drd '(*node).step round'
 rows 'i=3' stripped.drd '(*node).step(n *node, i int, ...) i if i == 3'
 
+cc -g -c "$sources/hidden.c"
 for level in 0 2; do
-    c++ -g -O$level -o cc$level "$sources/values.cc"
+    c++ -std=c++17 -g -O$level -o cc$level "$sources/values.cc" hidden.o
     expect 0 "$drd" record -o cc$level.drd -- ./cc$level
     rows 'term=2  role=LEADER  flag=5  name="n1"  log=[{term:1 command:"x=1"}]  last->command="x=1"  rounds=1' \
         cc$level.drd 'Node::step term, role, flag, name, log, last->command, rounds if term == 2'
     rows 'term=1  result=-1  rounds=1;term=2  result=-2  rounds=2' cc$level.drd 'after step term, result, rounds'
     rows 'log[-1].term=1;log[-1].term=2' cc$level.drd "values.cc:$(line values.cc) log[-1].term"
 done
+rows 'extras={id:7 commit:3 vote:Some(2) leader:None match:[1 2] wide:-1180591620717411303424 lag:0.5 self:... hidden:{code:42}}' \
+    cc0.drd 'look extras'
+rows 'extras.hidden.code=42  extras.wide == 0=<not possible with __int128>' cc0.drd \
+    'look extras.hidden.code, extras.wide == 0 if extras.vote == 2 && extras.leader == None && extras.lag > 0.25'
+rows 'log.size()=0;log.size()=1' cc2.drd "step log.size() if role == LEADER && name[0] == 'n'"
+refuse 129 '*no variable lgo; did you mean log?' "$drd" probe cc2.drd 'step lgo'
+refuse 129 '*at most 64 bits*' "$drd" probe cc2.drd 'step 18446744073709551616'
+refuse 129 '*expected a probe*' "$drd" probe cc2.drd
+refuse 125 '*Java and Python cannot be probed' "$drd" probe cc2.drd 'node.py:3 term'
 rows 'unused=<optimized out>' --limit 1 cc2.drd 'step unused'
 strip -o bare cc2
 expect 0 "$drd" record -o bare.drd -- ./bare
@@ -73,5 +83,6 @@ if rustc -g -o rs "$sources/values.rs" 2>/dev/null; then
     expect 0 "$drd" record -o rs.drd -- ./rs
     rows 'shared.name="n1"  shared.vote=None  shared.log=[];shared.name="n1"  shared.vote=Some(3)  shared.log=[(1 "x=1")]' \
         rs.drd 'values::step shared.name, shared.vote, shared.log'
+    rows 'shared={name:"n1" vote:Some(3) log:[(1 "x=1")]}' rs.drd 'values::step shared if shared.vote != None'
 fi
 leave

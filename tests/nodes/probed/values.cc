@@ -1,5 +1,8 @@
 // Values of every kind, for tests/cli/probe.sh.
+#include <array>
+#include <atomic>
 #include <memory>
+#include <optional>
 #include <string>
 #include <unistd.h>
 #include <vector>
@@ -10,6 +13,26 @@ struct Entry {
     std::string command;
 };
 static int rounds;
+extern "C" struct Secret secret;
+
+struct Base {
+    virtual ~Base() = default;
+    int id = 7;
+};
+struct Extras : Base {
+    std::atomic<long> commit{3};
+    std::optional<int> vote = 2, leader;
+    std::array<int, 2> match{1, 2};
+    __int128 wide = -((__int128)1 << 70);
+    float lag = 0.5;
+    Extras *self = this;
+    Secret *hidden = &secret;
+};
+
+template <class T> __attribute__((noinline)) void look(T *extras)
+{
+    asm volatile("" : : "r"(extras) : "memory");
+}
 
 struct Node {
     Role role = LEADER;
@@ -30,6 +53,8 @@ struct Node {
 
 int main()
 {
+    Extras extras;
+    look(&extras);
     Node node;
     node.flag = 5;
     long sum = 0;
