@@ -419,9 +419,10 @@ static long base_score(const struct learning *l, const struct layout_field *f, i
     struct tally slips = {0};
     long fits = 0, others = 0;
     EACH_SAMPLE (s, x) {
-        const int64_t step = rise_of(s, x, f), cut = -rise_of_log(s, x, LENGTH);
-        if (!step)
+        const int64_t step = rise_of(s, x, f);
+        if (!step || of_log(s, x, LENGTH) == MISSING || of_log(s, x->previous, LENGTH) == MISSING)
             continue;
+        const int64_t cut = -rise_of_log(s, x, LENGTH);
         const bool is_first = !since_origin(l, x->previous, f);
         const bool is_committed =
             since_origin(l, x, f) <= since_origin(l, x->previous, l->commit) || of(s, x, l->out->role) == l->leader;
