@@ -30,6 +30,8 @@ for program in full stripped; do
     expect 0 "$drd" probe $program.drd '(*node).step n.name, n.name[2:], n'
     ! grep -q secret out || wrong "a secret is shown"
 done
+joined=values.go:$(grep -n JOINED values.go | cut -d : -f 1)
+rows "$joined" stripped.drd "$joined"
 rows 'len(n.log)=0;len(n.log)=1;len(n.log)=2' full.drd "values.go:$(line values.go) len(n.log)"
 
 expect 0 "$drd" probe --json full.drd '(*node).step round, note, n.next.name'

@@ -48,3 +48,24 @@ func main() {
 		os.Getppid()
 	}
 }
+
+var always = true
+
+func holds(log []entry, first, index int) bool {
+	return index < len(log) && int(log[index-first].term) == first
+}
+
+// The compiler begins the marked line with a move that only one of the two ways into it needs.
+//
+//go:noinline
+func advance(log []entry, first, index int, commit *int) {
+	if index > *commit && (always || holds(log, first, index)) {
+		*commit = index // JOINED
+		os.Getppid()
+	}
+}
+
+func init() {
+	commit := 0
+	advance(nil, 0, 1, &commit)
+}
