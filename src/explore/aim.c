@@ -6,7 +6,7 @@
 #include "util/alloc.h"
 
 #define ALIKE_MOST 12 /* targets with the same traits */
-#define EARLY_PLAYS 5
+#define EARLY_ROUNDS 5
 #define CALM_EVERY 40 /* runs; a new seed brings other timers and another leader */
 
 static void add_target(struct aim *a, const struct opening *opening, uint64_t seed, const char *plan)
@@ -86,15 +86,23 @@ static const struct aim_target *draw_target(const struct aim *a, const struct ta
     return drawn;
 }
 
-/* Chooses the tactic that was played least often. Once all have been played, one time in four its opening only has to
- * be of the right kind. That chains tactics in ways that the table does not foresee. */
+/* A power failure loses an unsynced write only one time in three. So a tactic that cuts the power of a node which has
+ * just answered is played three times in each round after the first. */
+static uint64_t rounds_played(const struct aim *a, size_t tactic)
+{
+    const uint64_t plays = a->started[tactic];
+    return plays && tactic_loses_answer(&tactics[tactic]) ? 1 + (plays - 1) / 3 : plays;
+}
+
+/* Chooses the tactic that was played in the fewest rounds. Once all have been played, one time in four its opening only
+ * has to be of the right kind. That chains tactics in ways that the table does not foresee. */
 static const struct aim_target *choose(const struct aim *a, const struct model *model, struct chance *chance,
                                        size_t *tactic)
 {
     const struct aim_target *best = NULL;
     const bool is_loose = !chance_below(chance, 4);
     for (size_t i = 0; i < TACTICS; i++) {
-        if (best && a->started[i] >= a->started[*tactic])
+        if (best && rounds_played(a, i) >= rounds_played(a, *tactic))
             continue;
         const unsigned traits = is_loose && a->started[i] ? tactics[i].traits & OPENING_KINDS : tactics[i].traits;
         const struct aim_target *target = draw_target(a, &tactics[i], traits, model, chance);
@@ -107,11 +115,11 @@ static const struct aim_target *choose(const struct aim *a, const struct model *
 }
 
 /* Half of all runs are aimed. A tactic finds most in its first plays, so those get more runs. */
-static bool is_aimed(uint64_t number, uint64_t plays)
+static bool is_aimed(uint64_t number, uint64_t rounds)
 {
-    if (!plays)
+    if (!rounds)
         return number % 8 != 1;
-    return plays < EARLY_PLAYS ? number % 4 != 1 : number % 2 == 0;
+    return rounds < EARLY_ROUNDS ? number % 4 != 1 : number % 2 == 0;
 }
 
 bool aim_next(struct aim *a, const struct model *model, uint64_t number, struct chance *chance, struct aim_run *run)
@@ -124,7 +132,7 @@ bool aim_next(struct aim *a, const struct model *model, uint64_t number, struct 
 
     size_t tactic = 0;
     const struct aim_target *target = choose(a, model, chance, &tactic);
-    if (!target || !is_aimed(number, a->started[tactic]))
+    if (!target || !is_aimed(number, rounds_played(a, tactic)))
         return false;
 
     const struct opening *o = &target->opening;

@@ -61,6 +61,16 @@ bool tactic_fits(const struct tactic *t, const struct opening *o, const struct m
     return o->time >= model->from && last < model->until;
 }
 
+bool tactic_loses_answer(const struct tactic *t)
+{
+    const struct move *m = t->move;
+    while (m->kind != MOVE_REPAIR && m->kind != MOVE_DELIVER)
+        m++;
+    while (m->kind != MOVE_REPAIR && m->kind != MOVE_CRASH)
+        m++;
+    return m->kind == MOVE_CRASH;
+}
+
 /* ---- steps ---- */
 
 static void put(struct writer *w, struct fault fault)
@@ -134,10 +144,11 @@ static void play(struct writer *w, const struct move *m)
 {
     const enum fault_kind crash = has(w->model, MODEL_CRASH) ? FAULT_CRASH : FAULT_KILL;
     const int64_t sync_delay = (int64_t)(m->sync * w->unit / 1000000 + 1) * 1000000;
+    const uint64_t delivery = w->model->network.most * 3 / 2; /* The message may not even have been sent. */
     switch (m->kind) {
     case MOVE_LINK: put_link(w, m->side, m->other); break;
     case MOVE_LINK_ALL: put(w, fault_of(FAULT_HEAL, NULL, NULL)); break;
-    case MOVE_DELIVER: w->now += w->model->network.most < EARLY_NS ? w->model->network.most : EARLY_NS; break;
+    case MOVE_DELIVER: w->now += delivery < EARLY_NS ? delivery : EARLY_NS; break;
     case MOVE_CUT: put_pairs(w, FAULT_CUT, m->side, m->other); break;
     case MOVE_HOLD: put_pairs(w, FAULT_CUT_ONE_WAY, m->side, m->other); break;
     case MOVE_CRASH: put_each(w, crash, m->side, FAULT_DISK_WELL, 0); break;

@@ -46,6 +46,9 @@ extern const struct tactic tactics[TACTICS];
 /* Whether the model has all the tactic's faults, and still injects faults when the last of them is due. */
 bool tactic_fits(const struct tactic *t, const struct opening *o, const struct model *model, uint64_t timeout);
 
+/* Whether the power fails after the message of the opening was delivered. */
+bool tactic_loses_answer(const struct tactic *t);
+
 /* Returns the plan of a run with the model's network and no faults. */
 char *tactic_calm_plan(const struct model *model);
 /* Returns a plan that follows the plan `before` up to the opening, and then plays the tactic. NULL if `before` is

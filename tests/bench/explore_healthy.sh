@@ -3,6 +3,7 @@
 # (the scene "churn" of tests/nodes/scenes). Each run is then judged by explain_correct.sh, and checked for damage.
 #   explore_healthy.sh [BUILD] [RUNS]    RUNS of each library (default: 200)
 #   LIBRARIES (default: etcd hashicorp), SEED (default: 1), JOBS (default: one per processor)
+#   HOLDS=short|long|mixed delays threads, and injects no faults.
 #   KEEP=DIR keeps all runs there. `FROM=DIR explain_correct.sh` judges them again.
 set -eu
 . "$(dirname "$0")/lib.sh"
@@ -12,12 +13,14 @@ runs=${2:-200} kept=${KEEP:-$scratch/runs}
 mkdir -p "$kept"
 kept=$(cd "$kept" && pwd)
 printf '%s\n' 'from 1s' 'until 4s' 'every 600ms' >"$scratch/model"
+disturbance=--model=$scratch/model
+[ -z "${HOLDS:-}" ] || disturbance=--holds=$HOLDS
 
 # explore LIBRARY: a failure that it finds is judged below, with all other runs.
 explore() {
     mkdir "$scratch/$1"
     (cd "$scratch/$1" && env -i PATH=/usr/bin:/bin DRD="$drd" DRD_STORE="$scratch/$1.store" "$drd" explore \
-        --runs "$runs" --first "${SEED:-1}" --jobs "${JOBS:-$(nproc)}" --model "$scratch/model" --keep all -- "$scenes" churn) || [ $? -eq 1 ]
+        --runs "$runs" --first "${SEED:-1}" --jobs "${JOBS:-$(nproc)}" "$disturbance" --keep all -- "$scenes" churn) || [ $? -eq 1 ]
 }
 
 status=0

@@ -197,7 +197,9 @@ static void search_with(const struct model *model, const char *forbidden, size_t
     for (size_t i = 0; i < TACTICS; i++)
         played += aim.started[i] > 0;
     assert_int_equal(played, tactics_played);
-    assert_in_range(aimed, 200 + tactics_played, 200 + 2 * TACTICS);
+    assert_string_equal(tactics[3].name, "crash-after-ack");
+    assert_true(!aim.started[3] || aim.started[3] > 2 * aim.started[0]);
+    assert_in_range(aimed, 200 + tactics_played, 300);
     aim_fini(&aim);
 }
 
