@@ -177,10 +177,18 @@ static bool is_read_in_part(const struct input *part, const struct input *whole)
     return may_go_on && part->length <= whole->length && !memcmp(part->text, whole->text, part->length);
 }
 
+/* How `go test` calls its compiler and linker depends on what its build cache holds. Their source files still count. */
+static bool is_build_step(const struct input *input)
+{
+    return strstr(input->process->exe, "/pkg/tool/") && (input->type != INPUT_FILE || input->is_generated);
+}
+
 static bool is_comparable(const struct input *a, const struct input *b)
 {
     if (b->type == INPUT_ANSWER)
         return input_is_text(a) && input_is_text(b);
+    if (is_build_step(b))
+        return false;
     if (b->type != INPUT_FILE)
         return !a->is_removed && !b->is_removed;
     if (b->is_generated && !(a->is_of_server || b->is_of_server)) /* The test looked at a log or a result. */

@@ -121,6 +121,16 @@ static size_t directory_length(const struct scan *s)
     return longest;
 }
 
+/* /tmp/cluster.MLIxto, as from the template cluster.XXXXXX. */
+static size_t template_length(const struct scan *s)
+{
+    const size_t length = span(s->at, ALNUM "._-");
+    if (s->at - s->begin < 5 || strncmp(s->at - 5, "/tmp/", 5) != 0 || length < 8 || s->at[length - 7] != '.')
+        return 0;
+    const char *suffix = s->at + length - 6;
+    return span(suffix, ALNUM) == 6 && span(suffix, "abcdefghijklmnopqrstuvwxyz") < 6 ? length : 0;
+}
+
 static size_t name_length(const struct scan *s)
 {
     const struct noise_run *run = s->noise->run;
@@ -296,8 +306,8 @@ static size_t computed_length(const struct scan *s)
 
 static size_t value_length(const struct scan *s)
 {
-    static size_t (*const finders[])(const struct scan *) = {directory_length, name_length,   time_length,
-                                                             id_length,        number_length, computed_length};
+    static size_t (*const finders[])(const struct scan *) = {
+        directory_length, name_length, template_length, time_length, id_length, number_length, computed_length};
     if (is_alnum(before(s, 1)))
         return isdigit((unsigned char)before(s, 1)) ? 0 : number_length(s);
     if (has_key(s, "seed")) /* A seed is meant to differ, and decides what the program does. */

@@ -105,4 +105,17 @@ expect 0 "$drd" record -o c.drd -- sh shell.sh
 expect 0 "$drd" record -o d.drd -- sh shell.sh
 expect 0 "$drd" diff c.drd d.drd
 
+# Go's linker gets other arguments once its input is in the build cache. The same change in another program counts.
+mkdir -p pkg/tool
+cp /bin/echo pkg/tool/link
+cp /bin/echo link
+for program in pkg/tool/link link; do
+    rm -f built cold.drd warm.drd
+    for run in cold warm; do
+        expect 0 "$drd" record -o $run.drd -- sh -c "if rm built; then ./$program cached; else ./$program new; touch built; fi"
+    done
+    "$drd" diff cold.drd warm.drd >out || true
+    [ "$(grep -c '^INPUT  link' out)" = "$([ $program = link ] && echo 1 || echo 0)" ] || wrong "the arguments of $program"
+done
+
 leave

@@ -20,6 +20,7 @@ static void values_with_a_telling_form(void **unused)
     static const char *const cases[][2] = {
         {"/tmp/tmp.Qx81mZk0aB/n1", "/tmp/*/n1"},
         {"/tmp/tmpk_3x9wqa/db", "/tmp/*/db"},
+        {"/tmp/cluster.MLIxto/n1", "/tmp/*/n1"},
         {"--id=0b0e7c2e-61f4-4c0e-9d53-3f6a1d2e9b10", "--id=*"},
         {"at 2026-03-01T10:11:12.345Z", "at *Z"},
         {"log-20260301-101112.txt", "log-*.txt"},
