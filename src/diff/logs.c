@@ -18,8 +18,8 @@ static bool same_entry(const struct diff_event *a, const struct diff_event *b, c
 {
     if (!a || !b)
         return a == b;
-    if (a->type == 'm' || b->type == 'm')
-        return a->term == b->term && a->type == b->type;
+    if (a->type == 'm' || b->type == 'm') /* '?' is also a membership change whose result is not known */
+        return a->term == b->term && (a->type == b->type || a->type == '?' || b->type == '?');
     return a->term == b->term && (a->content == b->content || !strcmp(x, y));
 }
 
@@ -115,8 +115,10 @@ uint64_t diff_logs(const struct diff_column *column, size_t columns, size_t rows
             continue;
         if (!titled)
             print_titles(column, columns, style, out);
-        titled = true;
         uint64_t from = index > context + until ? index - context : until + 1;
+        if (titled && from > until + 1)
+            fputs("     ...\n", out), shown++;
+        titled = true;
         for (uint64_t i = from; until < index && i < index && shown < rows; i++)
             print_row(column, columns, i, false, style, out), shown++;
         print_row(column, columns, index, true, style, out);

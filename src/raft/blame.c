@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "raft/parts.h"
+#include "store/redact.h"
 #include "util/alloc.h"
 
 /* Beyond that, a run that does nothing but fight for one index. */
@@ -404,6 +405,15 @@ static void feed_client(void *context, const struct raft_fact *fact)
     blame_step_client(context, fact);
 }
 
+/* Data directories show no acknowledgements, so they cannot show whether a leader had a majority. */
+static void majorities_forget(struct blame *b)
+{
+    for (struct blame_event *e = b->event; e < b->event + b->events; e++) {
+        if (e->kind == BLAME_COMMITTED)
+            *e = (struct blame_event){.kind = e->kind, .variant = e->variant, .at = e->at, .time = e->time};
+    }
+}
+
 bool blame_run(struct blame *b, struct store *s, const struct store_process *process, size_t processes, uint64_t index,
                struct drd_error *e)
 {
@@ -412,6 +422,8 @@ bool blame_run(struct blame *b, struct store *s, const struct store_process *pro
     blame_init(b, NULL, index);
     b->model = raft_read(&reading, e);
     b->order = 0;
+    if (store_is_autopsy(s))
+        majorities_forget(b);
     bool good = b->model && (!b->events || protocol_walk(s, feed_client, b, e));
     if (!good)
         blame_fini(b);
