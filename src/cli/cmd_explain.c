@@ -42,7 +42,7 @@ static const struct args_option rows[] = {
       "exit with 1 for any failure, including the command's, and otherwise with 0", &any_failure },
     { ARGS_FLAG, 0, "no-passing", NULL, "do not compare with the last passing run", &no_passing },
     { ARGS_FLAG, 0, "no-source", NULL, "do not replay the node to find the source line", &no_source },
-    { ARGS_FLAG, 0, "no-probes", NULL, "use only what the recording shows, without probes", &no_probes },
+    { ARGS_FLAG, 0, "no-probes", NULL, "do not replay the nodes to read their Raft state or TLS keys", &no_probes },
     { ARGS_CHOICE, 0, "lanes", "auto|always|never",
       "draw the nodes beside the chain (default: auto, on terminals of 100 columns or more)", &lanes },
     { ARGS_FLAG, 0, "ascii", NULL, "draw lanes with ASCII characters", &ascii },

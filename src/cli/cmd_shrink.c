@@ -78,6 +78,8 @@ static void print_end(const struct shrink_origin *from, const struct shrink_resu
            text_count(b->events, before, sizeof before), text_count(a->events, after, sizeof after), b->faults,
            a->faults, b->messages, a->messages, r->tries, r->seconds,
            r->stopped ? "; stopped early, it may shrink further" : "");
+    if (r->plan.count)
+        puts("The remaining plan (see drd help simulate):");
     for (char *rest = text, *line; rest && (line = strsep(&rest, "\n")) && *line;) {
         escape_terminal(line, stdout);
         putchar('\n');

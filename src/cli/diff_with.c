@@ -42,6 +42,7 @@ struct with {
     char binary[PATH_MAX];
     const char *base;     /* of its name */
     const char *node;     /* "" all */
+    bool has_nodes; /* some process has a name from DRD_NODE */
     bool *wanted;
     size_t processes;     /* re-driven, */
     uint64_t events;      /* and of them */
@@ -77,12 +78,18 @@ static bool is_of_node(const struct with *w, const struct store_process *p)
     return is_started(p) && p->exe && (!*w->node || !strcmp(p->node, w->node));
 }
 
+/* Without a named node, the test itself is the program to replace. */
+static bool is_candidate(const struct with *w, const struct store_process *p)
+{
+    return is_of_node(w, p) && (*w->node || !w->has_nodes || !store_process_is_helper(p));
+}
+
 static size_t choose_by_name(struct with *w, const char *name)
 {
     size_t found = 0;
     for (size_t i = 0; i < w->view.count; i++) {
         const struct store_process *p = &w->view.process[i];
-        w->wanted[i] = is_of_node(w, p) && (*w->node || !store_process_is_helper(p)) && !strcmp(text_base_name(p->exe), name);
+        w->wanted[i] = is_candidate(w, p) && !strcmp(text_base_name(p->exe), name);
         found += w->wanted[i];
     }
     return found;
@@ -94,7 +101,7 @@ static const char *only_program(const struct with *w)
     const char *name = NULL;
     for (size_t i = 0; i < w->view.count; i++) {
         const struct store_process *p = &w->view.process[i];
-        if (!is_of_node(w, p) || (!*w->node && store_process_is_helper(p)))
+        if (!is_candidate(w, p))
             continue;
         if (name && strcmp(name, text_base_name(p->exe)) != 0)
             return NULL;
@@ -107,6 +114,8 @@ static const char *only_program(const struct with *w)
 static bool choose(struct with *w, struct drd_error *e)
 {
     w->wanted = xcalloc(w->view.count, sizeof *w->wanted);
+    for (size_t i = 0; i < w->view.count; i++)
+        w->has_nodes |= is_started(&w->view.process[i]) && !store_process_is_helper(&w->view.process[i]);
     const char *other = only_program(w);
     if (choose_by_name(w, w->base) || (other && choose_by_name(w, other)))
         return true;
@@ -280,7 +289,7 @@ static void say_what(const struct departure *d, char *out, size_t size)
     else if (r->outcome == REPLAY_DIED)
         snprintf(out, size, "it exits with status %d", r->wait_status == -1 ? -1 : WEXITSTATUS(r->wait_status));
     else if (is_other_call(d))
-        snprintf(out, size, "asked for %s, the recording has %s", code_name(r->call), code_name(r->expected_call));
+        snprintf(out, size, "the new build's next event is %s; the recorded one is %s", code_name(r->call), code_name(r->expected_call));
     else if (r->argument < 6)
         snprintf(out, size, "%s, in %s of %s", r->what, trace_argument_name(r->call, r->argument), code_name(r->call));
     else

@@ -402,7 +402,7 @@ static bool pcapng_write(const struct export_run *run, FILE *out, struct export_
     result->events = x.packets;
     if (x.cut)
         snprintf(result->note, sizeof result->note,
-                 "%" PRIu64 " messages have no content in the capture: it was not recorded", x.cut);
+                 "%" PRIu64 " messages are empty in the capture, because their bytes were not recorded", x.cut);
     for (size_t i = 0; i < x.connections.capacity; i++)
         free(x.connections.slot[i].value);
     map_fini(&x.connections);

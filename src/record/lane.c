@@ -351,7 +351,7 @@ static const char *reason_text(const struct spool_process *slot, char *out, size
 {
     static const char *const text[] = {
         [SPOOL_REASON_NONE] = "recording ended", [SPOOL_REASON_NO_SPACE] = "no space left for the recording buffer",
-        [SPOOL_REASON_MAX_SIZE] = "--max-size was reached", [SPOOL_REASON_STOPPED] = "the recorder closed the run",
+        [SPOOL_REASON_MAX_SIZE] = "--max-size was reached", [SPOOL_REASON_STOPPED] = "it was still running when recording stopped",
         [SPOOL_REASON_STATIC] = "statically linked", [SPOOL_REASON_SETUID] = "set-user-ID or set-group-ID",
         [SPOOL_REASON_FORMAT] = "not a 64-bit program for this kind of processor",
         [SPOOL_REASON_STUCK] = "a thread kept the others from running for 10 s",

@@ -260,7 +260,7 @@ static void add_common(const struct replay *r, size_t i, const struct replay_fil
         used = strcspn(result->what, ";");
     snprintf(result->what + used, sizeof result->what - used, "; since event %llu it shares memory with %.60s, %s",
              (unsigned long long)(r->process[i].event_base + file->common_event), r->process[other].node,
-             file->common_is_told ? "and both may have run at once" : "which is too large for its writes to be recorded");
+             file->common_is_told ? "and both may have run at once" : "and that memory is too large to record");
 }
 
 static void group_end(struct replay *r, struct slot *slot)

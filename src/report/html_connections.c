@@ -191,7 +191,7 @@ static void put_table(const struct graph *g, FILE *out)
     fputs("<div class=\"wide\" tabindex=\"0\" role=\"group\" aria-label=\"Connections\"><table "
           "class=\"links\"><thead><tr>"
           "<th scope=\"col\">from</th><th scope=\"col\">to</th><th scope=\"col\">connections</th>"
-          "<th scope=\"col\">traffic</th><th scope=\"col\">failed connects</th><th scope=\"col\">lost</th>"
+          "<th scope=\"col\">traffic</th><th scope=\"col\">failed connects</th><th scope=\"col\">connections lost</th>"
           "<th scope=\"col\">HTTP errors</th></tr></thead>\n<tbody>\n",
           out);
     for (size_t n = 0; n < g->peers * g->peers; n++) {

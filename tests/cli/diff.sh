@@ -114,7 +114,10 @@ fi
 expect 0 "$drd" diff --with one/server --json a.drd
 grep -q '"departs":null' out || wrong "--with --json of the same program"
 expect 1 "$drd" diff --with /bin/true a.drd:n1
-grep -q '^DEPARTS n1@[0-9]*  asked for ' out || wrong "a program that does something else"
+grep -q "^DEPARTS n1@[0-9]*  the new build's next event is " out || wrong "a program that does something else"
+expect 0 "$drd" record -o unnamed.drd -- /bin/true
+cp /bin/true renamed
+expect 0 "$drd" diff --with ./renamed unnamed.drd
 printf '#!/bin/sh\n' >script
 chmod +x script
 refuse 128 "drd: ./nowhere: No such file or directory*" "$drd" diff --with ./nowhere a.drd
