@@ -23,6 +23,7 @@ struct life {
 
     /* What was reported last. */
     uint64_t term, commit, snapshot, applied, vote_term, stood, led;
+    uint64_t sent_term; /* the highest in a message */
     char vote[RAFT_NODE_NAME];
     int role;
     bool had_leader_value;

@@ -298,6 +298,47 @@ static bool entries_read(struct action *a, const struct expr *x, struct raft_ent
     return true;
 }
 
+/* Whether `other` has this id, and is in the same process and group as `l`. */
+static bool is_beside(const struct life *l, const struct life *other, const char *id)
+{
+    return other->process == l->process && text_is(other->id, id) && text_is(other->group_name, l->group_name);
+}
+
+/* A test may hand a node an AppendEntries that it made up. That is certain if all peers are in this process, and none
+ * of them has sent so high a term. */
+static bool is_forged(const struct action *a, const struct raft_message *m)
+{
+    const struct life *l = a->life;
+    uint64_t highest = 0;
+    if (m->type != RAFT_APPEND_ENTRIES || m->term <= l->term)
+        return false;
+    for (size_t k = 0; k < l->peers; k++) {
+        bool is_here = false;
+        for (size_t i = 0; i < a->nodes->lives; i++) {
+            const struct life *other = a->nodes->life[i];
+            if (!is_beside(l, other, l->peer[k]))
+                continue;
+            is_here = true;
+            highest = other->sent_term > highest ? other->sent_term : highest;
+        }
+        if (!is_here)
+            return false;
+    }
+    return highest && m->term > highest;
+}
+
+/* Raft assumes that nobody lies. What follows a forged message is no node's fault, so the cluster is not checked
+ * further. */
+static void cluster_abandon(struct action *a)
+{
+    const struct life *l = a->life;
+    for (size_t k = 0; k < l->peers; k++) {
+        for (size_t i = 0; i < a->nodes->lives; i++)
+            a->nodes->life[i]->is_gone |= is_beside(l, a->nodes->life[i], l->peer[k]);
+    }
+    a->life->is_gone = true;
+}
+
 static bool message_report(struct action *a, const struct statement *s)
 {
     const bool is_sent = s->word == WORD_send;
@@ -327,6 +368,12 @@ static bool message_report(struct action *a, const struct statement *s)
     m.entry = entry;
     if (*peer)
         peer_add(a->life, peer);
+    if (is_sent && m.term > a->life->sent_term)
+        a->life->sent_term = m.term;
+    if (!is_sent && a->hit->reader->read && is_forged(a, &m)) {
+        cluster_abandon(a);
+        return true;
+    }
     report(a, (struct raft_fact){.kind = is_sent ? RAFT_FACT_SENT : RAFT_FACT_RECEIVED, .term = m.term, .message = &m});
     return true;
 }
@@ -455,8 +502,7 @@ static const struct life *neighbour(const struct action *a, const char *id)
 {
     for (size_t i = a->nodes->lives; i-- > 0;) {
         const struct life *other = a->nodes->life[i];
-        if (other->process == a->life->process && text_is(other->id, id) &&
-            text_is(other->group_name, a->life->group_name))
+        if (is_beside(a->life, other, id))
             return other;
     }
     return NULL;

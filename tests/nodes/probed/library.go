@@ -38,6 +38,7 @@ func write(nodes []*hashicorp.Raft, skipped int, text string) int {
 }
 
 // In the scene "stale", a partitioned leader confirms a read. In "split", no node reaches another, and the test fails.
+// In "forged", the test makes up a message that overwrites a committed entry.
 func runHashicorp(scene string) {
 	var members hashicorp.Configuration
 	var transports []*hashicorp.InmemTransport
@@ -78,6 +79,14 @@ func runHashicorp(scene string) {
 		}
 		write(nodes, leader, "x=3")
 		nodes[leader].VerifyLeader().Error()
+	case "forged":
+		to := members.Servers[(leader+1)%3]
+		request := hashicorp.AppendEntriesRequest{RPCHeader: hashicorp.RPCHeader{ProtocolVersion: 3}, Term: 9,
+			Leader: []byte(transports[leader].LocalAddr()), Entries: []*hashicorp.Log{{Index: 1, Term: 9}}, LeaderCommitIndex: 9}
+		var answer hashicorp.AppendEntriesResponse
+		if transports[leader].AppendEntries(to.ID, to.Address, &request, &answer) != nil || !answer.Success {
+			log.Fatal("the forged entry was not accepted")
+		}
 	case "split":
 		for _, t := range transports {
 			t.DisconnectAll()
