@@ -1,8 +1,10 @@
 """As much of WebDriver (https://www.w3.org/TR/webdriver2/) as the tests need, with nothing but Python's own library."""
 import base64
 import json
+import os
 import re
 import subprocess
+import tempfile
 import time
 import urllib.error
 import urllib.request
@@ -16,7 +18,10 @@ KEYS = {"Left": "\ue012", "Right": "\ue014", "Up": "\ue013", "Down": "\ue015", "
 class Browser:
     def __init__(self, driver, chromium, log):
         self.log = open(log, "w")
-        self.process = subprocess.Popen([driver, "--port=0"], stdout=subprocess.PIPE, stderr=self.log, text=True)
+        # Chromium puts a Unix socket into TMPDIR, so that path must be short.
+        self.temporary = tempfile.TemporaryDirectory(prefix="drd-browser.", dir="/tmp", ignore_cleanup_errors=True)
+        self.process = subprocess.Popen([driver, "--port=0"], stdout=subprocess.PIPE, stderr=self.log, text=True,
+                                        env=os.environ | {"TMPDIR": self.temporary.name})
         self.port = None
         for line in self.process.stdout:
             found = re.search(r"successfully on port (\d+)", line)

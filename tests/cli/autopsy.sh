@@ -124,7 +124,7 @@ expect 0 "$drd" sql --csv a.drd "SELECT first_index FROM finding WHERE kind = 'd
 index=$(tail -n 1 out | tr -d '\r')
 expect 0 "$drd" blame a.drd "$index"
 grep -q "2 different entries" out || wrong "blame"
-expect 0 "$drd" blame a.drd 5
+expect 0 "$drd" blame a.drd $((index - 1))
 if grep -q majority out; then wrong "blame counts acknowledgements, which files do not show"; fi
 expect 1 "$drd" diff a.drd:n1 a.drd:n2
 expect 0 "$drd" diff a.drd a.drd

@@ -55,7 +55,7 @@ cp /bin/true "$old"
 expect 0 "$drd" pack -o faults.pack.drd faults.drd
 for run in faults.drd faults.pack.drd; do
     expect 0 "$drd" replay $run
-    grep -q '1 call of drd itself is left out' err || wrong "$run: no word of what is left out"
+    grep -q '1 call of drd itself is not replayed' err || wrong "$run: no word of what is left out"
     grep -q '^1 node .*identical to the end' out || wrong "$run: the node is not replayed"
 done
 expect 125 "$drd" replay --node drd#1 faults.drd

@@ -98,6 +98,8 @@ pid=$!
 wait_for sh -c 'grep -q "\"seed\":6" again/.1-of-1.*/journal'
 kill -KILL $pid
 wait $pid 2>/dev/null || true
+# Its last simulation ends by itself, and still changes files until then.
+wait_for sh -c '! grep -qs "again/[.]1-of-1" /proc/[0-9]*/cmdline'
 rm late-gate
 cat again/.1-of-1.*/journal | jq -c '[.seed, .run]' >finished
 cp -r again stale

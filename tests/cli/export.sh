@@ -120,7 +120,7 @@ for format in markdown dot tla jepsen pcapng; do
     refuse 5 "drd: nothing to export: *" "$drd" export -f $format -o calm.out calm.drd
     refuse 5 "drd: nothing to export: *" "$drd" export -f $format calm.drd
 done
-refuse 5 "drd: nothing to export: no client*" "$drd" export -f jepsen T01.drd
+refuse 5 "drd: nothing to export: no recorded client*" "$drd" export -f jepsen T01.drd
 for format in shiviz chrome pcapng tla markdown dot; do
     refuse 128 "drd: cannot write*" "$drd" export -f $format --no-source -o /dev/full T01.drd
 done
