@@ -446,7 +446,7 @@ static void births_settle(struct machine *m)
 bool machine_run(struct machine *m, struct drd_error *e)
 {
     while (anybody_lives(m) && !m->cut_short && !stopped(m)) {
-        if (!births_await(m, e))
+        if (!births_await(m, e) || stopped(m)) /* a stop leaves a new thread waiting, which is no deadlock */
             break;
         if (restart_next(m))
             continue;
