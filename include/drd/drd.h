@@ -28,7 +28,7 @@ enum drd_mark_kind {
     DRD_MARK_APPLY,        /* a: index, b: term (0: not told), c: digest of the state afterwards (0: not told) */
     DRD_MARK_SNAPSHOT,     /* a: last included index, b: its term, c: digest of the state (0: not told) */
     DRD_MARK_CONFIGURATION,/* a: index, text: members */
-    DRD_MARK_NODE,         /* a: this node's number in the protocol */
+    DRD_MARK_NODE,         /* a: this node's number in the protocol, b: 0 or DRD_SAME_CLUSTER, text (optional): its name */
     DRD_MARK_TEXT,         /* text: anything */
     DRD_MARK_READ,         /* a: number of the request, text: key */
     DRD_MARK_WRITE,        /* a: number of the request, c: digest of its entry (0: not told), text: key */
@@ -38,7 +38,8 @@ enum drd_mark_kind {
     DRD_MARK_EXPECT,       /* a: number of the put or delete that follows, b: digest of the value it expects (0: no key) */
     DRD_MARK_MISMATCH,     /* a: number of the request, b: index (0: none) */
     DRD_MARK_REJECTED,     /* a: number of the request */
-    DRD_MARK_GROUP         /* a: Raft group of this thread's next marks (0: none) */
+    DRD_MARK_GROUP,        /* a: Raft group of this thread's next marks (0: none) */
+    DRD_MARK_STOP          /* the node is shut down, and its process goes on */
 };
 
 enum drd_role { DRD_FOLLOWER, DRD_CANDIDATE, DRD_LEADER, DRD_LEARNER };
@@ -136,6 +137,13 @@ static inline int drd_mark_of(uint64_t node, int mark)
 {
     return node <= DRD_MARK_NODE_MOST ? (int)(node << DRD_MARK_NODE_SHIFT) | mark : mark;
 }
+
+/* The node is shut down inside its process. Its next drd_node() is a restart, after which it states its term, vote and log again.
+ * A second DRD_MARK_NODE that names its node with drd_mark_of() is a restart too. */
+static inline void drd_stop(void) { drd_mark(DRD_MARK_STOP, 0, 0, 0, NULL, 0); }
+
+/* Several nodes that restart without their state may be the cluster of the next test. This value in DRD_MARK_NODE rules that out. */
+#define DRD_SAME_CLUSTER 1
 
 /* Several Raft groups between the same processes: this thread's marks belong to this group, from 1 on, until the next call.
  * Call drd_node() once in each group. */

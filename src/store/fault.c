@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "trace/reader.h"
 #include "util/args.h"
 
 #define NETWORK_MOST (3600 * 1000000000ll)
@@ -32,6 +33,7 @@ static const struct kind {
     [FAULT_DELAY] = {"delay", 0, 0, "two times, the minimum and maximum delay of a message"},
     [FAULT_LATE] = {"late", 0, 0, "a percentage of messages and their maximum delay"},
     [FAULT_REFUSE] = {"refuse", 0, 0, NULL},
+    [FAULT_DAMAGE] = {"damage", 1, 1, "flip or truncate"},
 };
 
 static const char *const disks[FAULT_DISKS] = {
@@ -124,6 +126,30 @@ static bool disk_read(struct fault *f, const struct rest *r, struct drd_error *e
     return true;
 }
 
+/* flip|truncate [SEED [FILE]] */
+static bool damage_read(struct fault *f, const struct rest *r, struct drd_error *e)
+{
+    char *end;
+    f->truncates = !strcmp(r->word[0], "truncate");
+    if (!f->truncates && strcmp(r->word[0], "flip") != 0)
+        return wrong(e, r->word[0], "unknown damage; expected flip or truncate");
+    if (r->count > 3)
+        return wrong(e, r->word[3], "unexpected argument");
+
+    const char *seed = r->count > 1 ? r->word[1] : "1";
+    f->value = strtoll(seed, &end, 10);
+    if (!isdigit((unsigned char)*seed) || *end || f->value > UINT32_MAX)
+        return wrong(e, seed, "not a seed; expected a number, and then a file name");
+    return true;
+}
+
+const char *fault_damaged_file(const struct fault *f)
+{
+    const char *seed = strchr(f->how, ' ');
+    const char *file = seed ? strchr(seed + 1, ' ') : NULL;
+    return file ? file + 1 : "";
+}
+
 /* DELAY LEAST MOST, LATE PERCENT MOST */
 static bool network_read(struct fault *f, const struct rest *r, struct drd_error *e)
 {
@@ -151,6 +177,8 @@ static bool value_read(struct fault *f, const struct rest *r, struct drd_error *
     char *end;
     if (f->kind == FAULT_DISK)
         return disk_read(f, r, e);
+    if (f->kind == FAULT_DAMAGE)
+        return damage_read(f, r, e);
     if (f->kind == FAULT_DELAY || f->kind == FAULT_LATE)
         return network_read(f, r, e);
     if (r->count > 1)
@@ -218,7 +246,7 @@ bool fault_read(struct fault *f, const char *words, struct drd_error *e)
         return wrong(
             e, first,
             "not a fault; expected cut, cut-one-way, heal, reset, kill, crash, restart, pause, resume, skew, jump, "
-            "disk, lose, duplicate, delay or late");
+            "disk, damage, lose, duplicate, delay or late");
     const struct kind *kind = &kinds[f->kind];
     if (!words_take(f, rest, &r, e))
         return false;
@@ -249,6 +277,7 @@ static void value_text(const struct fault *f, char *out, size_t size)
     case FAULT_DUPLICATE: snprintf(out, size, "%lld", value); break;
     case FAULT_DELAY: snprintf(out, size, "%lldns %lldns", value, most); break;
     case FAULT_LATE: snprintf(out, size, "%g%% %lldns", (double)value / 100, most); break;
+    case FAULT_DAMAGE: snprintf(out, size, "%s %lld", f->truncates ? "truncate" : "flip", value); break;
     case FAULT_DISK:
         if (f->disk == FAULT_DISK_SLOW)
             snprintf(out, size, is_whole ? "slow %lld" : "slow %lldns", is_whole ? ms : value);
@@ -271,4 +300,15 @@ char *fault_text(const struct fault *f, char *out, size_t size)
     snprintf(out, size, "%s%s%s%s%s", f->kind < FAULT_KINDS ? kinds[f->kind].word : "", f->names[0] ? " " : "",
              f->names, how[0] ? " " : "", how);
     return out;
+}
+
+bool fault_of_event(struct fault *f, const struct trace_event *event, char *words)
+{
+    const struct trace_bytes what = event->field_bytes[0];
+    const struct trace_bytes whom = event->field_bytes[2];
+    char own[FAULT_TEXT];
+    char *text = words ? words : own;
+    snprintf(text, FAULT_TEXT, "%.*s%s%.*s", (int)what.length, what.data ? (const char *)what.data : "",
+             whom.length ? " " : "", (int)whom.length, whom.data ? (const char *)whom.data : "");
+    return fault_read(f, text, NULL);
 }

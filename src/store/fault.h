@@ -26,7 +26,8 @@ enum fault_kind {
     FAULT_DELAY,
     FAULT_LATE,
     FAULT_REFUSE, /* only recorded: a node tried to connect across a cut */
-    FAULT_KINDS,  /* no fault that is known */
+    FAULT_DAMAGE,
+    FAULT_KINDS, /* no fault that is known */
 };
 
 /* What a disk does from then on. */
@@ -41,6 +42,7 @@ enum fault_disk { FAULT_DISK_WELL, FAULT_DISK_SLOW, FAULT_DISK_FAIL, FAULT_DISK_
 struct fault {
     enum fault_kind kind;
     enum fault_disk disk; /* DISK */
+    bool truncates;       /* DAMAGE: it cuts a file short, and flips no bit. `value` chooses the file and the place. */
     int nodes;            /* in `names`: fault_next_name */
     int64_t value; /* SKEW, JUMP: ns; DISK slow: ns; DISK fail: errno; LOSE, DUPLICATE: percent; DELAY: ns, the least;
                       LATE: of 10,000 */
@@ -52,10 +54,16 @@ struct fault {
 
 /* Reads a fault. False: the error is what is wrong with which word (129). */
 bool fault_read(struct fault *f, const char *words, struct drd_error *e);
+struct trace_event;
+/* The same of a TRACE_FAULT record. `words`, unless it is NULL, receives them, in FAULT_TEXT bytes. */
+bool fault_of_event(struct fault *f, const struct trace_event *event, char *words);
 /* The words for files and for the socket of `drd fault`; returns `out`. */
 char *fault_text(const struct fault *f, char *out, size_t size);
 /* Of one or two nodes; NULL: none. */
 struct fault fault_of(enum fault_kind kind, const char *a, const char *b);
+
+/* DAMAGE: the base name of the file; "" if the seed chooses it. */
+const char *fault_damaged_file(const struct fault *f);
 
 /* The fault that this word is. FAULT_KINDS: none. */
 enum fault_kind fault_kind_of(const char *word, size_t length);

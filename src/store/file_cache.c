@@ -15,8 +15,17 @@
 
 #include "store/internal.h"
 #include "store/objects.h"
+#include "trace/slow.h"
+#include "util/memo.h"
 
+#define DIGEST_QUESTION 0x646967657374 /* for memo_key */
 #define DAY (24 * 60 * 60)
+
+/* Outside a search the memo keeps nothing, and one replay asks for the digest of its program several times. */
+static _Thread_local struct {
+    uint64_t question;
+    char key[FILE_CACHE_KEY];
+} latest;
 
 bool file_cache_key(int fd, const char *build_id, char out[FILE_CACHE_KEY])
 {
@@ -25,6 +34,14 @@ bool file_cache_key(int fd, const char *build_id, char out[FILE_CACHE_KEY])
         return snprintf(out, FILE_CACHE_KEY, "%s", build_id) < FILE_CACHE_KEY;
     if (fstat(fd, &st) || !S_ISREG(st.st_mode) || !st.st_size)
         return false;
+    const uint64_t question = memo_key(DIGEST_QUESTION, &st);
+    if (memo_get(question, out, FILE_CACHE_KEY))
+        return true;
+    if (question && question == latest.question && !slow_is_chosen(getenv(SLOW_VARIABLE), "memo")) {
+        memcpy(out, latest.key, FILE_CACHE_KEY);
+        return true;
+    }
+
     void *data = mmap(NULL, (size_t)st.st_size, PROT_READ, MAP_PRIVATE, fd, 0);
     if (data == MAP_FAILED)
         return false;
@@ -32,18 +49,20 @@ bool file_cache_key(int fd, const char *build_id, char out[FILE_CACHE_KEY])
     munmap(data, (size_t)st.st_size);
     snprintf(out, FILE_CACHE_KEY, "xxh3-%016llx%016llx-%llu", (unsigned long long)digest.high64,
              (unsigned long long)digest.low64, (unsigned long long)st.st_size);
+    memo_put(question, out, FILE_CACHE_KEY);
+    latest.question = question;
+    memcpy(latest.key, out, FILE_CACHE_KEY);
     return true;
 }
 
-/* The directory; with `make`, made where it is missing. */
-static int directory_open(bool make)
+int file_cache_directory(const char *below, bool make)
 {
     char path[PATH_MAX];
     const char *xdg = getenv("XDG_CACHE_HOME"), *home = getenv("HOME");
     bool is_xdg = xdg && *xdg == '/';
     if (!is_xdg && (!home || *home != '/'))
         return -1;
-    const char *parts[] = {is_xdg ? xdg : home, is_xdg ? "" : "/.cache", "/drd", "/files"};
+    const char *parts[] = {is_xdg ? xdg : home, is_xdg ? "" : "/.cache", "/drd", below};
     size_t length = 0;
     for (size_t i = 0; i < sizeof parts / sizeof *parts; i++) {
         length += (size_t)snprintf(path + length, sizeof path - length, "%s", parts[i]);
@@ -60,7 +79,7 @@ static bool is_key(const char *key)
 
 int file_cache_open(const char *key)
 {
-    int directory = is_key(key) ? directory_open(false) : -1;
+    int directory = is_key(key) ? file_cache_directory("/files", false) : -1;
     int fd = directory < 0 ? -1 : openat(directory, key, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
     if (directory >= 0)
         close(directory);
@@ -143,7 +162,7 @@ static bool copy(int directory, const char *key, int from, size_t size)
 bool file_cache_put(const char *key, int fd)
 {
     struct stat st, there;
-    int directory = is_key(key) && !fstat(fd, &st) ? directory_open(true) : -1;
+    int directory = is_key(key) && !fstat(fd, &st) ? file_cache_directory("/files", true) : -1;
     if (directory < 0)
         return false;
     bool is_there = !fstatat(directory, key, &there, AT_SYMLINK_NOFOLLOW) && there.st_size == st.st_size;

@@ -14,6 +14,10 @@ bool file_cache_key(int fd, const char *build_id, char out[FILE_CACHE_KEY]);
 bool file_cache_put(const char *key, int fd); /* false: there is no such directory, or no room */
 int file_cache_open(const char *key);         /* -1: it is not there */
 
+/* Opens DRD's cache directory, or `below` it, such as "/files". `make` creates it if it is missing. -1: there is none.
+ */
+int file_cache_directory(const char *below, bool make);
+
 /* Files without a build-id: the run says by which key they are known. Within a transaction. */
 bool file_cache_note(struct store *s, const char *path, const char *key, struct drd_error *e);
 bool file_cache_noted(struct store *s, const char *path, char out[FILE_CACHE_KEY]);

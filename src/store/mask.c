@@ -3,147 +3,158 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <xxhash.h>
 
 #include "store/hosts.h"
 #include "store/internal.h"
+#include "store/user_key.h"
 #include "trace/msgpack.h"
 #include "trace/record.h"
 #include "util/alloc.h"
+#include "util/secret.h"
 
 #define SECRETS_MOST 256
-#define VALUE_MOST (128 << 10) /* the kernel's limit for one variable */
 
-struct secret {
+struct masked {
     char *name;
-    char *placeholder;
     char *value; /* NULL if it is neither in the run nor in our environment */
+    char *placeholder;
     size_t length;
     bool is_in_run; /* the streams hold its real value */
 };
 
 struct mask {
-    struct secret *secret; /* the longest first, since one value may contain another */
+    struct masked *secret; /* the longest first, since one value may contain another */
     size_t count;
     bool is_stored_masked;
     bool holds_values; /* A merged run can have both placeholders and real values. */
     bool is_revealed;
 };
 
-static bool ends_with_any(const char *word, size_t length, const char *const *list, bool must_be_whole)
-{
-    for (; *list; list++) {
-        size_t n = strlen(*list);
-        bool fits = must_be_whole ? n == length : n <= length;
-        if (fits && !strncasecmp(word + length - n, *list, n))
-            return true;
-    }
-    return false;
-}
-
-/* Masking can change a replay, so this is stricter than the names whose values `drd diff` declines to quote. */
-bool mask_is_secret_name(const char *name, size_t length)
-{
-    static const char *const endings[] = {"token", "tokens", "secret",     "secrets",     "password",   "passwd",
-                                          "key",   "keys",   "credential", "credentials", "passphrase", NULL};
-    static const char *const words[] = {"pass", "pgpass", "sshpass", "pw",  "pat",    "auth",    "jwt",
-                                        "dsn",  "cred",   "creds",   "psw", "cookie", "webhook", NULL};
-    static const char *const places[] = {"file", "path", "dir", "sock", NULL};
-    bool is_secret = false;
-    for (size_t at = 0; at < length;) {
-        const char *end = memchr(name + at, '_', length - at);
-        size_t n = end ? (size_t)(end - name) - at : length - at;
-        if (!end && ends_with_any(name + at, n, places, true))
-            return false;
-        is_secret |= ends_with_any(name + at, n, endings, false) || ends_with_any(name + at, n, words, true);
-        at += n + 1;
-    }
-    return is_secret;
-}
+static struct mask *mask_of(struct store *s);
 
 static int longest_first(const void *a, const void *b)
 {
-    const struct secret *x = a;
-    const struct secret *y = b;
+    const struct masked *x = a;
+    const struct masked *y = b;
     if (x->length != y->length)
         return x->length > y->length ? -1 : 1;
     return strcmp(x->name, y->name);
 }
 
 /* The hosts of a merged run often have the same secrets. */
-static bool is_known(const struct mask *m, const char *name, size_t name_length, const char *value, size_t length)
+static bool is_known(const struct mask *m, const struct secret *secret)
 {
-    for (const struct secret *s = m->secret; s < m->secret + m->count; s++) {
-        const bool is_alike = s->length == length && s->is_in_run == m->holds_values &&
-                              strlen(s->name) == name_length && !memcmp(s->name, name, name_length);
-        if (is_alike && (!value || (s->value && !memcmp(s->value, value, length))))
+    for (size_t i = 0; i < m->count; i++) {
+        const struct masked *s = &m->secret[i];
+        if (s->length != secret->length || s->is_in_run != m->holds_values || strcmp(s->name, secret->name) != 0)
+            continue;
+        if (!secret->value || (s->value && !memcmp(s->value, secret->value, s->length)))
             return true;
     }
     return false;
 }
 
-/* The placeholder depends on the name and the length only, so that it is equal in the runs of different jobs. */
-static void secret_add(struct mask *m, const char *name, size_t name_length, const char *value, size_t length)
+static void secret_add(void *mask, const struct secret *secret)
 {
-    if (length < MASK_VALUE_LEAST || length > VALUE_MOST || m->count == SECRETS_MOST)
-        return;
-    if (is_known(m, name, name_length, value, length))
+    struct mask *m = mask;
+    if (m->count == SECRETS_MOST || is_known(m, secret))
         return;
 
-    char head[MASK_VALUE_LEAST + 1];
-    snprintf(head, sizeof head, MASK_PREFIX "%04x", (unsigned)(XXH3_64bits(name, name_length) & 0xffff));
-    struct secret *s = ARRAY_ADD(m->secret, m->count);
-    *s = (struct secret){.name = xstrndup(name, name_length), .placeholder = xmalloc(length), .length = length};
-    s->is_in_run = m->holds_values;
-    s->value = value ? xmemdup(value, length) : NULL;
-    memcpy(memset(s->placeholder, 'x', length), head, MASK_VALUE_LEAST);
+    struct masked *s = ARRAY_ADD(m->secret, m->count);
+    *s = (struct masked){.name = xstrdup(secret->name), .length = secret->length, .is_in_run = m->holds_values};
+    if (secret->value) {
+        s->value = xmemdup(secret->value, secret->length);
+        s->placeholder = xmemdup(secret->placeholder, secret->length);
+        secret_remember(secret);
+    }
     qsort(m->secret, m->count, sizeof *m->secret, longest_first);
 }
 
-static void variable_see(struct mask *m, const char *variable, size_t length, const char *const *names, size_t count)
+static struct secret secret_of(const struct masked *s)
 {
-    const char *equals = memchr(variable, '=', length);
-    if (!equals)
-        return;
-
-    const size_t name_length = (size_t)(equals - variable);
-    bool is_secret = mask_is_secret_name(variable, name_length) && !memchr(variable, '\n', name_length);
-    for (size_t i = 0; i < count; i++)
-        is_secret |= strlen(names[i]) == name_length && !memcmp(names[i], variable, name_length);
-    if (is_secret)
-        secret_add(m, variable, name_length, equals + 1, length - name_length - 1);
+    return (struct secret){s->name, s->value, s->placeholder, s->length};
 }
 
-bool mask_begin(struct store *s, char *const *environment, const char *const *names, size_t count, struct drd_error *e)
+static bool is_listed(const char *variable, const char *const *names, size_t count)
+{
+    const size_t length = strcspn(variable, "=");
+    for (size_t i = 0; i < count; i++) {
+        if (strlen(names[i]) == length && !memcmp(names[i], variable, length))
+            return true;
+    }
+    return false;
+}
+
+static bool facts_write(struct store *s, const struct mask *m, struct drd_error *e)
+{
+    char *list = NULL;
+    char *digests = NULL;
+    size_t list_size;
+    size_t digests_size;
+    FILE *list_out = xopen_memstream(&list, &list_size);
+    FILE *digests_out = xopen_memstream(&digests, &digests_size);
+    bool has_digests = m->count > 0;
+    for (size_t i = 0; i < m->count; i++) {
+        const struct masked *secret = &m->secret[i];
+        char digest[USER_DIGEST] = "";
+        has_digests = has_digests && user_key_digest(secret->value, secret->length, true, digest);
+        fprintf(list_out, "%zu %s\n", secret->length, secret->name);
+        fprintf(digests_out, "%s %s\n", digest, secret->name);
+    }
+    fclose(list_out);
+    fclose(digests_out);
+
+    bool is_written = store_fact_set(s, MASKED_FACT, list, e);
+    is_written = is_written && (!has_digests || store_fact_set(s, MASK_DIGESTS_FACT, digests, e));
+    free(list);
+    free(digests);
+    return is_written;
+}
+
+bool mask_begin(struct store *s, const struct mask_sources *sources, struct drd_error *e)
 {
     struct mask *m = xcalloc(1, sizeof *m);
     m->is_stored_masked = true;
-    for (char *const *variable = environment; *variable; variable++)
-        variable_see(m, *variable, strlen(*variable), names, count);
+    for (char *const *variable = sources->environment; *variable; variable++)
+        secrets_find(*variable, strlen(*variable), is_listed(*variable, sources->names, sources->count), secret_add, m);
 
-    char *list = NULL;
-    size_t size;
-    FILE *out = xopen_memstream(&list, &size);
-    for (size_t i = 0; i < m->count; i++)
-        fprintf(out, "%zu %s\n", m->secret[i].length, m->secret[i].name);
-    fclose(out);
+    const struct mask *inherited = sources->parent ? mask_of(sources->parent) : NULL;
+    for (size_t i = 0; inherited && i < inherited->count; i++) {
+        const struct secret secret = secret_of(&inherited->secret[i]);
+        if (secret.value)
+            secret_add(m, &secret);
+    }
 
-    bool is_noted = store_fact_set(s, MASKED_FACT, list, e);
-    free(list);
     mask_free(s->mask);
     s->mask = m;
-    return is_noted;
+    return facts_write(s, m, e);
+}
+
+struct listed {
+    struct mask *mask;
+    size_t length;
+};
+
+static void listed_found(void *context, const struct secret *secret)
+{
+    const struct listed *listed = context;
+    if (secret->length == listed->length)
+        secret_add(listed->mask, secret);
 }
 
 static void listed_load(struct mask *m, char *list)
 {
     for (char *rest, *line = strtok_r(list, "\n", &rest); line; line = strtok_r(NULL, "\n", &rest)) {
         char *name;
-        size_t length = strtoul(line, &name, 10);
+        struct listed listed = {m, strtoul(line, &name, 10)};
         if (*name++ != ' ')
             continue;
+
         const char *value = getenv(name);
-        secret_add(m, name, strlen(name), value && strlen(value) == length ? value : NULL, length);
+        char *variable = xasprintf("%s=%s", name, value ? value : "");
+        secrets_find(variable, strlen(variable), true, listed_found, &listed);
+        secret_add(m, &(struct secret){.name = name, .length = listed.length}); /* if none was found */
+        free(variable);
     }
 }
 
@@ -161,7 +172,7 @@ static void recorded_load(struct mask *m, struct store *s, uint32_t first_proces
         const uint8_t *p = unpack_next(all.data, end, &all);
         struct unpack one;
         for (uint32_t i = 0; p && i < all.count && (p = unpack_next(p, end, &one)) && one.type == UNPACK_STR; i++)
-            variable_see(m, (const char *)one.data, one.length, NULL, 0);
+            secrets_find((const char *)one.data, one.length, false, secret_add, m);
     }
     stream_close(stream);
 }
@@ -210,7 +221,7 @@ enum mask_way mask_way(struct store *s, bool is_writing)
     return reading_way(m);
 }
 
-static bool is_applied(const struct secret *s, enum mask_way way)
+static bool is_applied(const struct masked *s, enum mask_way way)
 {
     return s->value && !(way == MASK_RESTORE && s->is_in_run);
 }
@@ -218,7 +229,7 @@ static bool is_applied(const struct secret *s, enum mask_way way)
 bool mask_occurs(const struct mask *m, enum mask_way way, const void *bytes, size_t length)
 {
     for (size_t i = 0; way != MASK_KEEP && length && i < m->count; i++) {
-        const struct secret *s = &m->secret[i];
+        const struct masked *s = &m->secret[i];
         if (is_applied(s, way) && memmem(bytes, length, way == MASK_HIDE ? s->value : s->placeholder, s->length))
             return true;
     }
@@ -227,15 +238,12 @@ bool mask_occurs(const struct mask *m, enum mask_way way, const void *bytes, siz
 
 void mask_apply(const struct mask *m, enum mask_way way, void *bytes, size_t length)
 {
-    char *end = (char *)bytes + length;
     for (size_t i = 0; way != MASK_KEEP && length && i < m->count; i++) {
-        const struct secret *s = &m->secret[i];
+        const struct masked *s = &m->secret[i];
         const char *from = way == MASK_HIDE ? s->value : s->placeholder;
         const char *to = way == MASK_HIDE ? s->placeholder : s->value;
-        if (!is_applied(s, way))
-            continue;
-        for (char *at = bytes; (at = memmem(at, (size_t)(end - at), from, s->length)); at += s->length)
-            memcpy(at, to, s->length);
+        if (is_applied(s, way))
+            secret_replace(bytes, length, from, to, s->length);
     }
 }
 
@@ -252,6 +260,16 @@ bool mask_is_stored(struct store *s)
     return mask_of(s)->is_stored_masked;
 }
 
+bool mask_has_values(struct store *s)
+{
+    const struct mask *m = mask_of(s);
+    for (size_t i = 0; i < m->count; i++) {
+        if (m->secret[i].value)
+            return true;
+    }
+    return false;
+}
+
 void mask_text(struct store *s, char *text)
 {
     mask_bytes(s, text, strlen(text));
@@ -262,16 +280,62 @@ void mask_bytes(struct store *s, void *bytes, size_t length)
     mask_apply(mask_of(s), MASK_HIDE, bytes, length);
 }
 
+void mask_truncated(struct store *s, void *bytes, size_t length)
+{
+    const struct mask *m = mask_of(s);
+    mask_apply(m, MASK_HIDE, bytes, length);
+    for (size_t i = 0; length && i < m->count; i++) {
+        const struct secret secret = secret_of(&m->secret[i]);
+        const size_t begun = secret.value ? secret_begun(&secret, bytes, length) : 0;
+        if (begun >= SECRET_LEAST)
+            memcpy((char *)bytes + length - begun, secret.placeholder, begun);
+    }
+}
+
+/* Whether we hold every value that the run has a digest of under this name. */
+static bool is_confirmed(const struct mask *m, const char *name, const char *digests)
+{
+    size_t held = 0;
+    for (size_t i = 0; i < m->count; i++) {
+        const struct masked *s = &m->secret[i];
+        char digest[USER_DIGEST];
+        if (s->is_in_run || strcmp(s->name, name) != 0)
+            continue;
+        if (!s->value || !user_key_digest(s->value, s->length, false, digest) || !strstr(digests, digest))
+            return false;
+        held++;
+    }
+
+    size_t recorded = 0;
+    char *ending = xasprintf(" %s\n", name);
+    for (const char *p = digests; (p = strstr(p, ending)); p++)
+        recorded++;
+    free(ending);
+    return held == recorded;
+}
+
+static bool is_first_of_name(const struct mask *m, size_t index)
+{
+    for (size_t i = 0; i < index; i++) {
+        if (!strcmp(m->secret[i].name, m->secret[index].name))
+            return false;
+    }
+    return true;
+}
+
 size_t mask_missing(struct store *s, char *out, size_t size)
 {
     const struct mask *m = mask_of(s);
+    char *digests = store_fact_text(s, MASK_DIGESTS_FACT);
     size_t missing = 0;
     *out = '\0';
     for (size_t i = 0; i < m->count; i++) {
-        size_t used = strlen(out);
-        if (!m->secret[i].value)
-            snprintf(out + used, size - used, "%s%s", missing++ ? ", " : "", m->secret[i].name);
+        const char *name = m->secret[i].name;
+        const size_t used = strlen(out);
+        if (is_first_of_name(m, i) && !is_confirmed(m, name, digests))
+            snprintf(out + used, size - used, "%s%s", missing++ ? ", " : "", name);
     }
+    free(digests);
     return missing;
 }
 

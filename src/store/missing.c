@@ -35,7 +35,7 @@ static const struct words known[] = {
     [SPOOL_REASON_PRELOAD] = {"preload", "an unrecorded program started it without DRD in LD_PRELOAD",
                               "leave LD_PRELOAD and DRD_SPOOL as they are"},
     [SPOOL_REASON_UNREPORTED] = {"unreported", "recording never started in it",
-                                 "run drd doctor; a sandbox or a limit may forbid it"},
+                                 "unless it was killed at once, run drd doctor; a sandbox or a limit may forbid it"},
     [SPOOL_REASON_CONTAINER] = {"container", "a daemon starts it, not the recorded command",
                                 "run drd record inside the container, or run the node outside it"},
     [SPOOL_REASON_UNHANDLED] = {"call", "DRD does not know this system call", "the replay may diverge after it"},

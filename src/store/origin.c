@@ -35,3 +35,16 @@ bool origin_is_local(struct store *s)
     char noted[ORIGIN_TEXT];
     return identity_of(s, identity) && store_fact(s, ORIGIN_FACT, noted, sizeof noted) && !strcmp(identity, noted);
 }
+
+bool origin_inherit(struct store *s, struct store *parent, struct drd_error *e)
+{
+    return (parent && !origin_is_local(parent)) || origin_note(s, e);
+}
+
+bool origin_set(const char *path, bool is_local)
+{
+    struct store *s = store_open(path, STORE_WRITE, NULL);
+    const bool is_set = s && (is_local ? origin_note(s, NULL) : store_fact_set(s, ORIGIN_FACT, "", NULL));
+    store_close(s);
+    return is_set;
+}

@@ -9,4 +9,11 @@
 bool origin_note(struct store *s, struct drd_error *e);
 bool origin_is_local(struct store *s);
 
+/* A run that is made from `parent` has the same command and programs, so it is local only if `parent` is local or NULL.
+ */
+bool origin_inherit(struct store *s, struct store *parent, struct drd_error *e);
+
+/* Changes the origin of a finished run. Returns false if the file cannot be written. */
+bool origin_set(const char *path, bool is_local);
+
 #endif

@@ -278,7 +278,7 @@ static bool expand_object(struct store *s, const struct pack_file *f, const void
     if (!expander)
         out_of_memory(0);
     uint8_t *piece = xmalloc(PIECE), digest[SHA256_SIZE];
-    struct sha256 hash;
+    struct sha256_ctx hash;
     uint64_t total = 0;
     ZSTD_inBuffer in = { data, size, 0 };
     size_t left = 1;
@@ -292,9 +292,9 @@ static bool expand_object(struct store *s, const struct pack_file *f, const void
             ok = damaged(s, f, e);
         else if (!pack_write(fd, piece, out.pos))
             ok = write_failed(f, e);
-        sha256_add(&hash, piece, out.pos);
+        sha256_update(&hash, out.pos, piece);
     }
-    sha256_end(&hash, digest);
+    sha256_digest(&hash, SHA256_SIZE, digest);
     ZSTD_freeDCtx(expander);
     free(piece);
     return ok && ((total == f->size && !memcmp(digest, f->digest, sizeof digest)) || damaged(s, f, e));
@@ -304,7 +304,7 @@ static bool expand_object(struct store *s, const struct pack_file *f, const void
 static bool copy_object(struct store *s, const struct pack_file *f, int fd, struct drd_error *e)
 {
     uint8_t digest[SHA256_SIZE];
-    struct sha256 hash;
+    struct sha256_ctx hash;
     ssize_t n = -1;
     int from = objects_open(s->path, f->digest);
     if (from < 0)
@@ -313,10 +313,10 @@ static bool copy_object(struct store *s, const struct pack_file *f, int fd, stru
     bool ok = true;
     sha256_init(&hash);
     while (ok && (n = read(from, piece, PIECE)) > 0) {
-        sha256_add(&hash, piece, (size_t)n);
+        sha256_update(&hash, (size_t)n, piece);
         ok = pack_write(fd, piece, (size_t)n) || write_failed(f, e);
     }
-    sha256_end(&hash, digest);
+    sha256_digest(&hash, SHA256_SIZE, digest);
     close(from);
     free(piece);
     return ok && ((n == 0 && !memcmp(digest, f->digest, sizeof digest)) || damaged(s, f, e));

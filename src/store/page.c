@@ -1,5 +1,6 @@
 #include "store/page.h"
 
+#include <signal.h>
 #include <sqlite3.h>
 #include <string.h>
 #include <xxhash.h>
@@ -7,6 +8,8 @@
 struct page_file {
     sqlite3_file base;
     sqlite3_file *real; /* stands behind this struct */
+    bool is_committing;
+    sigset_t mask; /* before the commit */
 };
 
 static bool check_pages = true;
@@ -58,9 +61,33 @@ static int page_read(sqlite3_file *file, void *buffer, int amount, sqlite3_int64
     return rc;
 }
 
+/* A commit overwrites the first page, and then others. In between, the file is damaged without its journal, which people
+ * do not copy. So the signals that cancel a command wait until the commit is complete. */
+static void commit_begin(struct page_file *f)
+{
+    static const int signals[] = {SIGHUP, SIGINT, SIGQUIT, SIGTERM};
+    if (f->is_committing)
+        return;
+
+    sigset_t delayed;
+    sigemptyset(&delayed);
+    for (size_t i = 0; i < sizeof signals / sizeof *signals; i++)
+        sigaddset(&delayed, signals[i]);
+    f->is_committing = !pthread_sigmask(SIG_BLOCK, &delayed, &f->mask);
+}
+
+static void commit_end(struct page_file *f)
+{
+    if (f->is_committing)
+        pthread_sigmask(SIG_SETMASK, &f->mask, NULL);
+    f->is_committing = false;
+}
+
 static int page_write(sqlite3_file *file, const void *buffer, int amount, sqlite3_int64 offset)
 {
     sqlite3_file *real = real_of(file);
+    if (!offset)
+        commit_begin((struct page_file *)file);
     if (is_page(amount, offset)) {
         /* The buffer is SQLite's page cache: its reserved bytes are ours. The checksum VFS of SQLite does the same. */
         uint64_t sum = page_sum(buffer, (size_t)amount);
@@ -71,6 +98,7 @@ static int page_write(sqlite3_file *file, const void *buffer, int amount, sqlite
 
 static int page_close(sqlite3_file *file)
 {
+    commit_end((struct page_file *)file);
     return real_of(file)->pMethods->xClose(real_of(file));
 }
 
@@ -96,6 +124,7 @@ static int page_lock(sqlite3_file *file, int lock)
 
 static int page_unlock(sqlite3_file *file, int lock)
 {
+    commit_end((struct page_file *)file);
     return real_of(file)->pMethods->xUnlock(real_of(file), lock);
 }
 
@@ -106,6 +135,8 @@ static int page_reserved_lock(sqlite3_file *file, int *out)
 
 static int page_control(sqlite3_file *file, int op, void *argument)
 {
+    if (op == SQLITE_FCNTL_COMMIT_PHASETWO)
+        commit_end((struct page_file *)file);
     return real_of(file)->pMethods->xFileControl(real_of(file), op, argument);
 }
 
@@ -143,6 +174,11 @@ static int page_open(sqlite3_vfs *vfs, const char *name, sqlite3_file *file, int
 
 bool page_register(void)
 {
+    static bool is_configured;
+    if (!is_configured) /* The statistics cost a lock for each allocation. This call fails if SQLite is in use already. */
+        sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0);
+    is_configured = true;
+
     static sqlite3_vfs vfs; /* a copy of the default one: all its other functions ignore which vfs they are called for */
     if (sqlite3_vfs_find(PAGE_VFS))
         return true;

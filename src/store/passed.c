@@ -72,8 +72,9 @@ static bool has_passed(const char *path, const char *command)
     store_fact(s, "exit_status", status, sizeof status);
     store_fact(s, "state", state, sizeof state);
     bool is_cut = store_fact(s, "cut_short", NULL, 0);
+    bool has_failed_test = store_fact(s, PASSED_WITH_FAILED_TEST, NULL, 0);
     store_close(s);
-    return !strcmp(said, command) && !strcmp(status, "0") && !strcmp(state, "complete") && !is_cut;
+    return !strcmp(said, command) && !strcmp(status, "0") && !strcmp(state, "complete") && !is_cut && !has_failed_test;
 }
 
 bool passed_find(const char *command, const char *but, char out[PATH_MAX])
@@ -86,7 +87,7 @@ bool passed_find(const char *command, const char *but, char out[PATH_MAX])
     bool found = false;
     refs_list(&run, &count, NULL);
     for (size_t i = 0; i < count && i < LOOKED_AT && !found; i++) {
-        bool is_older = has_aside && stat(run[i].path, &other) == 0 && other.st_mtime <= st.st_mtime;
+        bool is_older = has_aside && stat(run[i].path, &other) == 0 && !is_newer(&other, &st);
         if (is_older)
             break;
         if (strcmp(run[i].path, but) != 0 && has_passed(run[i].path, command)) {

@@ -13,6 +13,8 @@
 bool passed_keep(const char *path, const char *command, char to[PATH_MAX], struct drd_error *e);
 
 #define PASSED_NAME "@passed"
+/* This fact marks a run whose command exited with 0 although a test failed. It has not passed. */
+#define PASSED_WITH_FAILED_TEST "failed_test"
 
 /* The run that was kept aside last, of any command. */
 bool passed_latest(char out[PATH_MAX]);

@@ -17,7 +17,7 @@ bool redact_key_make(struct redact_key *key, struct store *run, struct drd_error
 {
     struct store_process *process = NULL;
     size_t count = 0;
-    struct sha256 hash;
+    struct sha256_ctx hash;
     bool ok = store_processes(run, &process, &count, e);
     sha256_init(&hash);
     for (size_t i = 0; i < count; i++) {
@@ -25,23 +25,23 @@ bool redact_key_make(struct redact_key *key, struct store *run, struct drd_error
         struct stream *st = ok ? stream_open(run, process[i].number, e) : NULL;
         int more = st ? stream_next(st, &start, e) : -1;
         if (more > 0)
-            sha256_add(&hash, start.raw.data, start.raw.length);
+            sha256_update(&hash, start.raw.length, start.raw.data);
         ok = ok && more >= 0;
         stream_close(st);
         store_process_fini(&process[i]);
     }
-    sha256_end(&hash, key->byte);
+    sha256_digest(&hash, SHA256_SIZE, key->byte);
     free(process);
     return ok;
 }
 
 static void digest_of(const struct redact_key *key, const void *content, size_t length, uint8_t out[SHA256_SIZE])
 {
-    struct sha256 hash;
+    struct sha256_ctx hash;
     sha256_init(&hash);
-    sha256_add(&hash, key->byte, sizeof key->byte);
-    sha256_add(&hash, content, length);
-    sha256_end(&hash, out);
+    sha256_update(&hash, sizeof key->byte, key->byte);
+    sha256_update(&hash, length, content);
+    sha256_digest(&hash, SHA256_SIZE, out);
 }
 
 void redact_text(const struct redact_key *key, const void *content, size_t length, char out[REDACT_TEXT])

@@ -9,11 +9,13 @@
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "store/foreign.h"
 #include "store/hosts.h"
 #include "store/internal.h"
+#include "store/mask.h"
 #include "store/page.h"
 #include "util/alloc.h"
 #include "util/monotonic.h"
@@ -396,11 +398,16 @@ void store_let_in(struct store *s)
 
 /* ---- facts ---- */
 
-/* These facts hold words of the recorded command, and so may hold its secrets. */
+/* Any fact may quote the recorded command or its output. The exceptions are those that DRD needs to find the run's
+ * secrets and files: a variable such as PROJECT_KEY may have an ordinary word as its value. */
 static void fact_mask(struct store *s, const char *key, bool is_writing, char *value)
 {
-    if (strcmp(key, "command") != 0 && strcmp(key, "argv") != 0)
-        return;
+    static const char *const exempt[] = {MASKED_FACT, MASK_DIGESTS_FACT, "state", "origin", "spool", "directory", "seed"};
+    for (size_t i = 0; i < sizeof exempt / sizeof *exempt; i++) {
+        if (!strcmp(key, exempt[i]))
+            return;
+    }
+
     enum mask_way way = mask_way(s, is_writing);
     mask_apply(s->mask, way, value, strlen(value));
 }
@@ -451,6 +458,15 @@ char *store_fact_text(struct store *s, const char *key)
 {
     char *text = fact_find(s, key);
     return text ? text : xstrdup("");
+}
+
+int64_t store_fact_time(struct store *s, const char *key)
+{
+    char text[40] = "";
+    struct tm parts = {0};
+    store_fact(s, key, text, sizeof text);
+    const char *rest = strptime(text, "%Y-%m-%dT%H:%M:%S", &parts);
+    return rest ? (int64_t)timegm(&parts) * 1000 + (*rest == '.' ? strtol(rest + 1, NULL, 10) : 0) : 0;
 }
 
 bool store_is_unfinished(struct store *s)

@@ -43,6 +43,8 @@ bool store_fact_set(struct store *s, const char *key, const char *value, struct 
 bool store_fact(struct store *s, const char *key, char *out, size_t size);
 /* The same of any length, to be freed; "" if there is none. */
 char *store_fact_text(struct store *s, const char *key);
+/* A fact that is a time, such as "started", in ms since 1970; 0 if there is none. */
+int64_t store_fact_time(struct store *s, const char *key);
 /* Its recorder has not finished it: it is at work, or was killed. */
 bool store_is_unfinished(struct store *s);
 
@@ -96,7 +98,7 @@ struct stream *stream_open(struct store *s, uint32_t process, struct drd_error *
 void stream_close(struct stream *st);
 /* 1: *event is the next one (valid until the next call), 0: end, -1: error (checksum, not a record). */
 int stream_next(struct stream *st, struct trace_event *event, struct drd_error *e);
-/* The same of what `wants` says yes to, and of all that is no system call. */
+/* The same of what `wants` says yes to, and of all that is no system call or clock read. `wants` may be NULL. */
 int stream_next_wanted(struct stream *st, struct trace_event *event, trace_wants wants, const void *context,
                        struct drd_error *e);
 /* Go to the record with this sequence number; 0 if the stream has fewer. */

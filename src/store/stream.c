@@ -18,7 +18,8 @@ struct stream {
     uint64_t chunk_end;      /* sequence number after its last record */
     enum mask_way masking;
     struct host_clock clock; /* applied to the times of events; `state` keeps those of the host */
-    bool is_copied;          /* some record of the chunk needs expanding or masking */
+    const uint8_t *plain_end; /* No record of the chunk that ends before it needs expanding or masking. */
+    bool is_masked;          /* the chunk holds a secret or a placeholder */
     bool is_once;            /* nobody will read it again */
 };
 
@@ -75,6 +76,24 @@ static int load_other(struct stream *st, uint64_t sequence, bool before, struct 
     return 1;
 }
 
+/* Other bytes may look like a reference too. Their record is then copied in vain. */
+static const uint8_t *reference_find(const uint8_t *p, const uint8_t *end)
+{
+    static const uint8_t head[] = {0xc7, PAYLOAD_REF, TRACE_EXT_PAYLOAD};
+    for (; p < end && (p = memchr(p, *head, (size_t)(end - p))) != NULL; p++)
+        if ((size_t)(end - p) >= sizeof head && !memcmp(p, head, sizeof head))
+            return p;
+    return end;
+}
+
+static void plain_end_find(struct stream *st)
+{
+    if (st->is_masked)
+        st->plain_end = st->p;
+    else
+        st->plain_end = st->row.raw != st->row.length ? reference_find(st->p, st->end) : st->end;
+}
+
 /* Make the chunk with or before (`before`), or from this sequence number on, the current one. As chunk_load. */
 static int load(struct stream *st, uint64_t sequence, bool before, struct drd_error *e)
 {
@@ -84,9 +103,10 @@ static int load(struct stream *st, uint64_t sequence, bool before, struct drd_er
         return found;
     st->state = st->row.state;
     st->chunk_end = st->row.state.sequence + st->row.records;
-    st->is_copied = st->row.raw != st->row.length || mask_occurs(st->store->mask, st->masking, st->chunk.data, st->chunk.length);
+    st->is_masked = mask_occurs(st->store->mask, st->masking, st->chunk.data, st->chunk.length);
     st->p = st->chunk.data;
     st->end = st->p + st->chunk.length;
+    plain_end_find(st);
     return 1;
 }
 
@@ -139,8 +159,9 @@ static bool whole_record(struct stream *st, const uint8_t **start, const uint8_t
     if (!*end)
         return stream_damaged(st, "not a record", e);
     st->p = *end;
-    if (!st->is_copied)
+    if (*end <= st->plain_end)
         return true;
+    plain_end_find(st);
     if (!expand(st, *start, *end, e))
         return false;
     mask_apply(st->store->mask, st->masking, st->record.data, st->record.length);
@@ -161,16 +182,15 @@ int stream_next(struct stream *st, struct trace_event *event, struct drd_error *
     int ready = advance(st, e);
     if (ready != 1)
         return ready;
-    if (!st->is_copied) {
-        st->p = trace_decode(st->p, st->end, &st->state, event);
-        if (st->p)
-            return deliver(st, event);
-        st->p = st->end;
-        return stream_damaged(st, "not a record", e) - 1;
+    const uint8_t *start, *end = st->p < st->plain_end ? trace_decode(st->p, st->plain_end, &st->state, event) : NULL;
+    if (end) {
+        st->p = end;
+        return deliver(st, event);
     }
-    const uint8_t *start, *end;
-    if (!whole_record(st, &start, &end, e))
+    if (!whole_record(st, &start, &end, e)) {
+        st->p = st->end;
         return -1;
+    }
     if (trace_decode(start, end, &st->state, event) != end)
         return stream_damaged(st, "not a record", e) - 1;
     return deliver(st, event);
@@ -242,7 +262,7 @@ static bool write_all(int fd, const uint8_t *p, size_t length, struct drd_error 
 static bool copy_chunk(struct stream *st, int fd, uint64_t *total, struct buffer *out, struct drd_error *e)
 {
     const uint8_t *start = st->p, *end = st->end;
-    if (!st->is_copied) {
+    if (st->plain_end == st->end) {
         st->p = st->end;
         *total += (uint64_t)(end - start);
         return write_all(fd, start, (size_t)(end - start), e);

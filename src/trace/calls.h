@@ -62,6 +62,7 @@ enum call_special {
     SPECIAL_KEYCTL,     /* in: int; out: as SPECIAL_WRITTEN */
     SPECIAL_VMSPLICE,   /* out: `result` bytes that came into k iovecs; empty where they went into the pipe */
     SPECIAL_WRITTEN,    /* out: what this request fills (shim/written.c), else empty */
+    SPECIAL_SENDFILE,   /* out: the offset after the call (8 bytes, -1 for NULL), then the bytes that went to a socket, if known */
 };
 
 #define AIO_DURABLE 0x10000u /* the write itself asks to be on stable storage when it is done: RWF_DSYNC, RWF_SYNC */
@@ -122,7 +123,7 @@ static inline int kind_has_output(uint16_t code)
         case SPECIAL_OFFSET: case SPECIAL_FCNTL: case SPECIAL_IOCTL: case SPECIAL_POLLFD: case SPECIAL_FDSET:
         case SPECIAL_TIMEVAL: case SPECIAL_MSG_OUT: case SPECIAL_MMSG_OUT: case SPECIAL_GROUPS: case SPECIAL_NODEMASK:
         case SPECIAL_AIO_EVENTS: case SPECIAL_MAPPING: case SPECIAL_MMSG_IN: case SPECIAL_PRCTL: case SPECIAL_MSGRCV:
-        case SPECIAL_KEYCTL: case SPECIAL_VMSPLICE: case SPECIAL_WRITTEN:
+        case SPECIAL_KEYCTL: case SPECIAL_VMSPLICE: case SPECIAL_WRITTEN: case SPECIAL_SENDFILE:
             return 1;
         }
         return 0;

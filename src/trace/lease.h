@@ -13,6 +13,7 @@
 #define LEASE_FILES 16
 #define LEASE_CALLS 32
 #define LEASE_TEXT 8192
+#define LEASE_BURST 400 /* questions after which another thread may have its turn */
 
 enum lease_use {
     LEASE_READ = 1,     /* what can be read is known: `size` bytes at `where` in `text`, and */
@@ -52,6 +53,17 @@ struct lease {
     struct lease_file file[LEASE_FILES];
     struct lease_call call[LEASE_CALLS];
     uint8_t text[LEASE_TEXT];
+};
+
+/* While no other thread can run and nothing is due, a sleep only moves the clock. Go's monitor thread and holds make
+ * thousands of such sleeps. The thread ends them itself, and the simulator needs only their number. */
+struct lease_waits {
+    uint64_t until;    /* A wait must end before this time. */
+    uint32_t left;     /* questions until the turn ends, counted from the last sleep; 0: the thread must ask */
+    uint32_t is_alone; /* No other thread can run. */
+    int32_t quiet_set; /* an epoll descriptor without events; -1: none is known */
+    uint32_t sleeps;   /* The thread counts the waits that took time, */
+    uint32_t instants; /* and those after the last of them, which took none. */
 };
 
 #endif

@@ -45,7 +45,7 @@ enum mail_ask {
     MAIL_BORN = -2,        /* a thread or a forked process has begun to run */
     MAIL_FORK = -3,        /* arg: flags of clone(2). Answer: process id; `number`: where the child asks, from its first moment on */
     MAIL_VFORK = -4,       /* as MAIL_FORK, the child asks here until MAIL_VFORKED */
-    MAIL_VFORKED = -5,     /* the parent goes on. Answer: the child's process id; arg 0: -errno if there was none */
+    MAIL_VFORKED = -5,     /* the parent goes on. Answer: the child's process id; arg 0: -errno if there was none; 1: its real id */
     MAIL_CLONE = -6,       /* a new thread. Answer: its thread id; `number`: where it asks */
     MAIL_EXEC = -7,        /* arg: descriptor of a directory, path, flags, arguments, environment; `number`: the real process id. Answer: 0 and in `text` the
                               file to execute, or -errno */
@@ -61,6 +61,7 @@ enum mail_ask {
                               changed, struct mail_link stands in `text`, and the descriptor was not opened */
     MAIL_HOLD = -17,       /* arg 0: ns to stand still; arg 1: it waits in a loop, and a signal ends the wait. Answer 1: nothing
                               can end that loop */
+    MAIL_UNBORN = -18,     /* The kernel refused what MAIL_FORK or MAIL_CLONE announced. arg 0: their answer; 1: -errno */
     MAIL_REFUSED = -13,    /* arg 0: system call that DRD does not let programs make, io_uring_setup(2) for one. No word about it */
 };
 
@@ -88,6 +89,13 @@ struct mail {
     uint32_t child;   /* real process id of the child of a vfork, which asks here meanwhile; 0 none */
     uint8_t info[128];
     char text[MAILBOX_PATH];
+};
+
+/* sendfile(2) has two more arguments here: the address of this struct, and a ticket. The simulator fills the struct if the
+ * bytes go to a socket. */
+struct mail_sent {
+    uint64_t ticket;
+    uint8_t data[65536]; /* One call moves at most this much. */
 };
 
 struct mail_link {
@@ -134,6 +142,7 @@ struct mailbox {
     uint32_t spin_steps;      /* how many instructions to look at */
     uint32_t spin_is_long;    /* it has computed so long that a loop which counts may be taken for a wait */
     uint32_t spin_is_overdue; /* it is to yield, whatever it does */
+    struct lease_waits waits; /* of the thread that runs */
 };
 
 /* `drd whatif` goes on from a recording with the loader that the run carries, which may be of an earlier DRD. So nothing here

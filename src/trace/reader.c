@@ -217,7 +217,7 @@ const uint8_t *trace_pass(const uint8_t *p, const uint8_t *end, struct trace_sta
     } else {
         bool is_call = next && u.type == UNPACK_ARRAY && u.count && unpack_next(next, end, &code) &&
                        code.type == UNPACK_INT && code.value >= 0 && code.value < CALL_MAX;
-        next = is_call && !wants(context, (int32_t)code.value) ? unpack_skip(p, end) : NULL;
+        next = is_call && (!wants || !wants(context, (int32_t)code.value)) ? unpack_skip(p, end) : NULL;
     }
     state->sequence += next != NULL;
     return next;
@@ -279,10 +279,26 @@ bool trace_code_exists(const char *pattern)
     return false;
 }
 
-bool trace_waited(const struct trace_event *event, int *status)
+/* Go waits with waitid(2) if it has a pidfd. */
+static bool waited_by_id(const struct trace_event *event, int64_t *pid, int *status)
 {
+    siginfo_t info;
+    if (event->result != 0 || event->output[2].length != sizeof info)
+        return false;
+
+    memcpy(&info, event->output[2].data, sizeof info);
+    *pid = info.si_pid;
+    *status = info.si_code == CLD_EXITED ? W_EXITCODE(info.si_status & 0xff, 0) : info.si_status & 0x7f;
+    return info.si_code == CLD_EXITED || info.si_code == CLD_KILLED || info.si_code == CLD_DUMPED;
+}
+
+bool trace_waited(const struct trace_event *event, int64_t *pid, int *status)
+{
+    if (event->call == SYS_waitid)
+        return waited_by_id(event, pid, status);
     if (event->call != SYS_wait4 || event->result <= 0 || event->output[1].length != sizeof *status)
         return false;
+    *pid = event->result;
     memcpy(status, event->output[1].data, sizeof *status);
     return WIFEXITED(*status) || WIFSIGNALED(*status);
 }

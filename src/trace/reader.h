@@ -75,7 +75,7 @@ const char *trace_code_name(int32_t code);
 bool trace_code_exists(const char *pattern);
 
 /* A wait told how a child ended: event->result is its pid. */
-bool trace_waited(const struct trace_event *event, int *status);
+bool trace_waited(const struct trace_event *event, int64_t *pid, int *status);
 /* A process sends a signal; pid 0: to whom is not known. */
 bool trace_signals(const struct trace_event *event, int64_t *pid, int64_t *signal);
 /* It was killed for what it did itself, by a signal such as SIGSEGV; `status` is as waitpid(2) gives it, -1 unknown. */

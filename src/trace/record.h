@@ -73,7 +73,7 @@ enum trace_code {
     TRACE_HOLD = -28,        /* enum trace_hold, ns, place: str, round, visit: the thread is delayed (trace/schedule.h). After a
                                 TRACE_INTERRUPTED it stands at that instruction, otherwise before its next call */
     TRACE_RESUME = -29,      /* offset, 0 or 1: the hold is over. offset > 0: the flag there in runtime.g is set; 1: Go's handler of
-                                SIGURG runs */
+                                SIGURG runs. The fields of a struct goroutine_move may follow */
     TRACE_CODE_MIN = -29,
 };
 
@@ -82,6 +82,14 @@ enum trace_hold {
     HOLD_CONTINUED, /* a goroutine's hold goes on */
     HOLD_FENCED,    /* by schedule_hold.fence */
     HOLD_SPIN,      /* the thread waits without a system call, and the simulator lets others run */
+    HOLD_SLEEP,     /* a sleep of the plan, or a long delay. Its round is 0, and its visit counts from the process's start */
+    HOLD_ASLEEP,    /* a slice of a goroutine's sleep, or a move that ends the sleep (shim/goroutine.h) */
+    HOLD_BEGIN,     /* no delay: the test begins here, and so do the rounds */
+    /* trace/inside.h: */
+    HOLD_NODE,      /* no delay: a node starts. The place is its id, and the visit its number */
+    HOLD_FAULT,     /* a fault begins, and lasts `ns`. The round is the goroutine's node; a struct inside_fault follows the visit */
+    HOLD_PAUSED,    /* a goroutine of the paused node `visit` sleeps */
+    HOLD_DROPPED,   /* a send of the node `round` to the node `visit` fails */
 };
 
 /* [TRACE_SHOWN_BEFORE, process], in front of an mmap in the second part of START: the file shows what the first one showed

@@ -10,6 +10,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "trace/inside.h"
 #include "trace/splitmix.h"
 
 #define SCHEDULE_FILE "/schedule" /* in the spool: struct schedule */
@@ -20,15 +21,23 @@
 #define SCHEDULE_SHORT_MOST (SCHEDULE_SHORTEST << 10)
 #define SCHEDULE_BUCKETS 1024 /* Places are selected by the bucket of their key. */
 #define SCHEDULE_LISTED 4096
+#define SCHEDULE_SLEEPS 1024
 #define SCHEDULE_OBJECTS 256
 #define SCHEDULE_PLACE 96     /* bytes of a place's name */
 #define SCHEDULE_PROCESSORS 4 /* that Go sees in some runs */
 
-enum schedule_kind { SCHEDULE_NONE, SCHEDULE_SHORT, SCHEDULE_LONG, SCHEDULE_ONLY_LISTED, SCHEDULE_KINDS };
+enum schedule_kind {
+    SCHEDULE_NONE,
+    SCHEDULE_SHORT,
+    SCHEDULE_LONG,
+    SCHEDULE_ONLY_LISTED,
+    SCHEDULE_ONLY_SLEEPS, /* no holds, and no other effect on the run until a thread sleeps */
+    SCHEDULE_KINDS
+};
 
 static inline const char *schedule_kind_name(enum schedule_kind kind)
 {
-    static const char *const name[SCHEDULE_KINDS] = {"none", "short", "long", "listed"};
+    static const char *const name[SCHEDULE_KINDS] = {"none", "short", "long", "listed", "sleeps"};
     return name[kind];
 }
 
@@ -40,6 +49,26 @@ struct schedule_hold {
     uint32_t ns;
     uint32_t fence; /* > 0: meanwhile other threads may run only fence - 1 different lines */
 };
+
+/* One sleep of a plan. A visit is one execution of the line, counted from the start of the process. */
+struct schedule_sleep {
+    uint32_t process; /* 0: each process */
+    uint32_t key;
+    uint32_t visit; /* 0: every visit */
+    uint32_t last;  /* > visit: all visits up to this one; UINT32_MAX: without end */
+    uint64_t ns;
+    uint32_t is_timer; /* The thread does not sleep. Its next reading of the monotonic clock is later by `ns`. */
+    struct inside_fault fault; /* If it has a kind, this fault begins instead, and lasts `ns`. */
+};
+
+/* What the processes report about a listed hold or sleep. Each state implies the ones before it. */
+enum schedule_state { SCHEDULE_UNSEEN, SCHEDULE_UNPLACED, SCHEDULE_PLACED, SCHEDULE_HAPPENED };
+
+static inline void schedule_report(uint8_t *state, enum schedule_state reached)
+{
+    if (*state < reached)
+        *state = (uint8_t)reached;
+}
 
 struct schedule_budget {
     uint64_t spent, counted_at; /* ns; what was spent is forgiven as time passes */
@@ -58,21 +87,56 @@ struct schedule {
         char path[1024];
     } object[SCHEDULE_OBJECTS];
     struct schedule_hold hold[SCHEDULE_LISTED];
+    uint32_t has_all_lines; /* no line is left out, and rounds begin with the test */
+    uint32_t has_delays, has_timed_loops;
+    uint64_t delay_seed;
+    struct schedule_budget delay_budget;
+    uint32_t sleeps;
+    struct schedule_sleep sleep[SCHEDULE_SLEEPS];
+    uint8_t hold_state[SCHEDULE_LISTED], sleep_state[SCHEDULE_SLEEPS]; /* enum schedule_state */
+    struct inside_shared inside;
 };
 
-/* An instruction at which a line begins. */
+enum schedule_point_flag {
+    POINT_SAMPLED = 1,    /* A seed's holds may use it without `lines all`. */
+    POINT_BEGINS = 2,     /* An execution of the line may begin here, */
+    POINT_FIRST = 4,      /* and always does. */
+    POINT_SAFE = 8,       /* A goroutine may give up its processor here. */
+    POINT_IN_TEST = 16,   /* It is in a Go test function or one of its function literals, */
+    POINT_TEST_LINE = 32, /* and not in a call that is inlined there. */
+};
+
+/* An instruction at which a stretch of a line's code begins. */
 struct schedule_point {
-    uint32_t address;             /* in the file */
-    uint32_t key;                 /* schedule_key of "FILE:LINE" */
-    uint32_t file;                /* offset of the base name in the text */
-    uint32_t line : 24, code : 8; /* `code` is the instruction's first byte */
+    uint32_t address;              /* in the file */
+    uint32_t key;                  /* schedule_key of "FILE:LINE" */
+    uint32_t file : 24, flags : 8; /* `file` is the offset of the base name in the text */
+    uint32_t line : 24, code : 8;  /* `code` is the instruction's first byte */
 };
 
-/* The points are sorted by address. Their indexes follow, sorted by bucket, and then the text. */
+/* A Go test function, or one of its function literals. */
+struct schedule_test {
+    uint32_t entry;
+    uint32_t key; /* the same for all functions of a test */
+    uint32_t is_literal;
+    uint32_t first, end; /* its points */
+};
+
+/* Offsets in Go's structs, and addresses in its runtime. 0: not found. */
+struct schedule_go {
+    uint32_t preempt, locks;                /* runtime.g.preempt, runtime.m.locks */
+    uint32_t enter, exit, stop, frame_size; /* see shim/goroutine.h */
+    uint32_t collector;                     /* in runtime.gcStart */
+    uint32_t runner;                        /* in testing.tRunner, with its arguments in place */
+};
+
+/* The points are sorted by address. Their indexes follow, sorted by bucket, then the tests, and then the text. */
 struct schedule_lines {
-    uint32_t points;
+    uint32_t points, tests;
+    uint32_t sampled; /* points with POINT_SAMPLED */
+    uint32_t lines;   /* points with POINT_FIRST, outside tests */
     uint32_t is_go;
-    uint32_t go_preempt;                   /* offset of runtime.g.preempt; 0: goroutines cannot be preempted */
+    struct schedule_go go;
     uint32_t bucket[SCHEDULE_BUCKETS + 1]; /* where each begins among the indexes */
     struct schedule_point point[];
 };
@@ -176,16 +240,25 @@ static inline struct schedule_limit schedule_limit(enum schedule_kind kind, bool
     return is_whole_run ? (struct schedule_limit){3 * process.allowance, process.one_in / 2} : process;
 }
 
-/* How much of `ns` the budget allows. A hold gets at most a third of what is left, so that later places get some. */
-static inline uint64_t schedule_allow(struct schedule_budget *b, struct schedule_limit limit, uint64_t now, uint64_t ns)
+static inline uint64_t schedule_left(struct schedule_budget *b, struct schedule_limit limit, uint64_t now)
 {
     if (now > b->counted_at) {
         const uint64_t forgiven = (now - b->counted_at) / limit.one_in;
         b->spent -= forgiven < b->spent ? forgiven : b->spent;
         b->counted_at = now;
     }
-    const uint64_t left = b->spent < limit.allowance ? limit.allowance - b->spent : 0;
-    const uint64_t most = left / 3 + (b->held_until > now ? b->held_until - now : 0);
+    return b->spent < limit.allowance ? limit.allowance - b->spent : 0;
+}
+
+static inline uint64_t schedule_overlap(const struct schedule_budget *b, uint64_t now)
+{
+    return b->held_until > now ? b->held_until - now : 0;
+}
+
+/* How much of `ns` the budget allows. A hold gets at most a third of what is left, so that later places get some. */
+static inline uint64_t schedule_allow(struct schedule_budget *b, struct schedule_limit limit, uint64_t now, uint64_t ns)
+{
+    const uint64_t most = schedule_left(b, limit, now) / 3 + schedule_overlap(b, now);
     return ns < most ? ns : most;
 }
 

@@ -104,6 +104,14 @@ enum spool_traced {
     SPOOL_TRACED_SOON = 3,  /* its tracer says so, before it has reported */
 };
 
+/* The recorder marks processes before it kills them. A new process shows itself, and then reads its parent's marks. So the
+ * recorder finds it, or it finds the mark and kills itself. */
+enum spool_kill {
+    SPOOL_KILL_NODE = 1, /* its new children die too, if they belong to its node */
+    SPOOL_KILL_ALL = 2,  /* all its new children die */
+    SPOOL_KILL_SENT = 4, /* it got SIGKILL. Its parent may have died first, and so never reports that */
+};
+
 /* One process. 256 bytes, so that two nodes never write to one cache line. */
 struct spool_process {
     uint32_t state;      /* enum spool_state, release-stored */
@@ -136,6 +144,7 @@ struct spool_process {
         uint64_t events, offset;
     } written[2]; /* records in the run file, and where in the stream the next one begins: of the last two commits, of which
                      the latest may have failed */
+    uint32_t killed; /* enum spool_kill */
 };
 
 struct spool_run {
@@ -199,6 +208,7 @@ struct spool_run {
     uint64_t handed[SPOOL_HANDED]; /* path and build-id, hashed, of files that the recorder has, or need not have: shim/handover.c */
     uint32_t has_schedule; /* threads are held: trace/schedule.h */
     struct cpuid_table cpuid;
+    uint32_t slow; /* enum slow_path of trace/slow.h */
 };
 
 #define SPOOL_SPIN 0x44524436 /* sigval of the SIGURG by which the simulator asks whether a thread waits in a loop */
@@ -288,6 +298,7 @@ struct replay_file {
     uint64_t library_at; /* REPLAY_MEASURE: the library that src/compat makes says here where it lies, and the process ends */
     uint64_t echoed;     /* CLOCK_MONOTONIC, ns, when it echoed last; the lowest bit: that did not end with a line */
     char root[512];      /* DRD's loader finds files below it, by their recorded paths. "": where these say */
+    uint32_t slow;       /* enum slow_path of trace/slow.h */
 };
 #define REPLAY_MEASURE 1
 

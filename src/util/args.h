@@ -36,7 +36,7 @@ struct args_option {
     void *target;         /* keeps what it holds where the option is not given */
 };
 
-#define ARGS_TABLES 4 /* tables one parse can take */
+#define ARGS_TABLES 5 /* tables one parse can take */
 
 /* Parse argv[1..] by the rows of all `tables` (closed by NULL). With `command` set, options end at the first word that
  * is none: what follows belongs to somebody else. On success argc and argv are what is left after options and "--".

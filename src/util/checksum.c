@@ -1,7 +1,6 @@
 #include "util/checksum.h"
 
 #include <pthread.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "util/bytes.h"
@@ -79,70 +78,4 @@ uint64_t checksum_crc64(uint64_t crc, const void *data, size_t length)
 uint32_t checksum_crc32_msb(uint32_t crc, const void *data, size_t length)
 {
     return __builtin_bswap32((uint32_t)crc_update(&msb_first, __builtin_bswap32(crc), data, length));
-}
-
-/* --- SHA-1 --- */
-
-#define ROTATE(x, bits) ((x) << (bits) | (x) >> (32 - (bits)))
-
-static void sha1_block(uint32_t state[5], const uint8_t *block)
-{
-    uint32_t w[80];
-    for (int i = 0; i < 16; i++)
-        w[i] = be32(block + 4 * i);
-    for (int i = 16; i < 80; i++) {
-        uint32_t mixed = w[i - 3] ^ w[i - 8] ^ w[i - 14] ^ w[i - 16];
-        w[i] = ROTATE(mixed, 1);
-    }
-
-    uint32_t a = state[0], b = state[1], c = state[2], d = state[3], e = state[4];
-    for (int i = 0; i < 80; i++) {
-        uint32_t next = ROTATE(a, 5) + e + w[i];
-        if (i < 20)
-            next += ((b & c) | (~b & d)) + 0x5a827999;
-        else if (i < 40)
-            next += (b ^ c ^ d) + 0x6ed9eba1;
-        else if (i < 60)
-            next += ((b & c) | (b & d) | (c & d)) + 0x8f1bbcdc;
-        else
-            next += (b ^ c ^ d) + 0xca62c1d6;
-        e = d;
-        d = c;
-        c = ROTATE(b, 30);
-        b = a;
-        a = next;
-    }
-    state[0] += a;
-    state[1] += b;
-    state[2] += c;
-    state[3] += d;
-    state[4] += e;
-}
-
-void sha1_init(struct sha1 *h)
-{
-    *h = (struct sha1){.state = {0x67452301, 0xefcdab89, 0x98badcfe, 0x10325476, 0xc3d2e1f0}};
-}
-
-void sha1_add(struct sha1 *h, const void *data, size_t length)
-{
-    for (const uint8_t *p = data; length;) {
-        size_t held = h->length % 64;
-        size_t taken = length < 64 - held ? length : 64 - held;
-        memcpy(h->block + held, p, taken);
-        if (held + taken == 64)
-            sha1_block(h->state, h->block);
-        h->length += taken;
-        p += taken;
-        length -= taken;
-    }
-}
-
-void sha1_end(struct sha1 *h, char out[SHA1_TEXT])
-{
-    static const uint8_t padding[64] = {0x80};
-    const uint64_t bits = __builtin_bswap64(h->length * 8);
-    sha1_add(h, padding, 1 + (119 - h->length % 64) % 64);
-    sha1_add(h, &bits, sizeof bits);
-    snprintf(out, SHA1_TEXT, "%08x%08x%08x%08x%08x", h->state[0], h->state[1], h->state[2], h->state[3], h->state[4]);
 }

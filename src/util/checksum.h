@@ -10,17 +10,4 @@ uint64_t checksum_crc64(uint64_t crc, const void *data, size_t length);  /* ECMA
 /* The polynomial of CRC-32 with the most significant bit first, and no inversion: byteCrc32 of libraft. */
 uint32_t checksum_crc32_msb(uint32_t crc, const void *data, size_t length);
 
-/* SHA-1 (FIPS 180-4). It finds accidents only. */
-#define SHA1_TEXT 41
-
-struct sha1 {
-    uint32_t state[5];
-    uint64_t length;   /* bytes so far */
-    uint8_t block[64]; /* the last length % 64 of them */
-};
-
-void sha1_init(struct sha1 *h);
-void sha1_add(struct sha1 *h, const void *data, size_t length);
-void sha1_end(struct sha1 *h, char out[SHA1_TEXT]); /* lower case hex */
-
 #endif

@@ -14,6 +14,7 @@
 /* A character, or a colour, that the last write broke off. */
 static char pending[16];
 static size_t pendings;
+static bool passes_color = true;
 
 /* The length of one of our own colours at `p`; 0: there is none; -1: it may be one, when more comes. */
 static int color_length(const char *p, size_t length)
@@ -45,19 +46,31 @@ static void show(FILE *out, const char *p, size_t length)
     free(text);
 }
 
+static bool is_plain(char c)
+{
+    return (c >= ' ' && c < 0x7f) || c == '\n' || c == '\t';
+}
+
 /* How many bytes at `p` were printed; 0: they wait for what comes next. */
 static size_t pass(FILE *out, const char *p, size_t length)
 {
+    size_t plain = 0;
+    while (plain < length && is_plain(p[plain]))
+        plain++;
+    if (plain) {
+        fwrite(p, 1, plain, out);
+        return plain;
+    }
+
     size_t width = text_utf8((const unsigned char *)p, length);
-    int color = *p == '\033' ? color_length(p, length) : 0;
-    if (color > 0)
-        return fwrite(p, 1, (size_t)color, out);
+    int color = *p == '\033' && passes_color ? color_length(p, length) : 0;
+    if (color > 0) {
+        fwrite(p, 1, (size_t)color, out);
+        return (size_t)color;
+    }
     if (color < 0 || (!width && is_begun(p, length)))
         return 0;
-    if (*p == '\n' || *p == '\t' || (*p >= ' ' && *p < 0x7f))
-        putc(*p, out);
-    else
-        show(out, p, width ? width : 1);
+    show(out, p, width ? width : 1);
     return width ? width : 1;
 }
 
@@ -80,15 +93,25 @@ static ssize_t guard_write(void *cookie, const char *data, size_t size)
     return fflush(out) ? 0 : (ssize_t)size;
 }
 
-void guard_stdout(void)
+static void guard_install(void)
 {
-    FILE *real = stdout;
-    if (!term_screen())
-        return;
     fflush(stdout);
-    FILE *guarded = fopencookie(real, "w", (cookie_io_functions_t){.write = guard_write});
+    FILE *guarded = fopencookie(stdout, "w", (cookie_io_functions_t){.write = guard_write});
     if (!guarded)
         return;
     setvbuf(guarded, NULL, isatty(STDOUT_FILENO) ? _IOLBF : _IOFBF, 1 << 16);
     stdout = guarded;
+}
+
+void guard_stdout(void)
+{
+    if (term_screen())
+        guard_install();
+}
+
+void guard_text(bool has_color)
+{
+    passes_color = has_color;
+    if (!term_screen())
+        guard_install();
 }

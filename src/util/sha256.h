@@ -6,18 +6,10 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include <nettle/sha2.h>
+
 #define SHA256_SIZE 32
 #define SHA256_TEXT (2 * SHA256_SIZE + 1)
-
-struct sha256 {
-    uint32_t state[8];
-    uint64_t length;   /* bytes so far */
-    uint8_t block[64]; /* the last length % 64 of them */
-};
-
-void sha256_init(struct sha256 *h);
-void sha256_add(struct sha256 *h, const void *data, size_t length);
-void sha256_end(struct sha256 *h, uint8_t out[SHA256_SIZE]);
 
 /* All at once. */
 void sha256_of(const void *data, size_t length, uint8_t out[SHA256_SIZE]);

@@ -36,7 +36,7 @@ bool term_color(FILE *stream, const char *when)
     if (is_set("FORCE_COLOR"))
         return true;
     const char *term = getenv("TERM");
-    bool screen = stream == stdout ? term_screen() : isatty(fileno(stream));
+    bool screen = stream == stdout ? term_screen() : isatty(stream == stderr ? STDERR_FILENO : fileno(stream));
     return !is_set("NO_COLOR") && screen && term && strcmp(term, "dumb");
 }
 

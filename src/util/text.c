@@ -147,15 +147,18 @@ void text_shell(const char *word, FILE *out)
     bool plain = *word && !strchr("#~-", *word);
     for (const char *p = word; *p; p++)
         plain &= isalnum((unsigned char)*p) || strchr("_-./:,@%+=#~", *p) != NULL;
-    if (!plain)
-        putc('\'', out);
+    if (plain) { /* On stderr, each putc would be a system call. */
+        fputs(word, out);
+        return;
+    }
+
+    putc('\'', out);
     for (const char *p = word; *p; p++)
         if (*p == '\'')
             fputs("'\\''", out);
         else
             putc((unsigned char)*p < 0x20 || *p == 0x7f ? '?' : *p, out);
-    if (!plain)
-        putc('\'', out);
+    putc('\'', out);
 }
 
 char *text_shell_word(const char *word, char *out, size_t size)

@@ -1,7 +1,7 @@
 /* A map from 64-bit keys to pointers, for tables whose size nobody knows before: open addressing, linear probing.
  * Strings and addresses are keyed by their XXH3 (map_key). */
-#ifndef DRD_PROTOCOL_MAP_H
-#define DRD_PROTOCOL_MAP_H
+#ifndef DRD_UTIL_MAP_H
+#define DRD_UTIL_MAP_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,4 +1,4 @@
-#include "protocol/map.h"
+#include "util/map.h"
 
 #include <stdlib.h>
 

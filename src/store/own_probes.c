@@ -1,0 +1,100 @@
+#include "store/own_probes.h"
+
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "store/states_option.h"
+#include "util/alloc.h"
+#include "util/text.h"
+#include "util/textfile.h"
+
+static struct own_probes chosen;
+static bool is_inherited;
+
+bool own_probes_choose(const char *path, struct drd_error *e)
+{
+    free(chosen.text);
+    chosen.text = textfile_read(path, DRD_EXIT_USAGE, e);
+    text_copy(text_base_name(path), chosen.name, sizeof chosen.name);
+    is_inherited = false;
+    return chosen.text != NULL;
+}
+
+/* The search ends at the root of a repository. */
+static char *project_text(void)
+{
+    char directory[PATH_MAX], path[PATH_MAX + sizeof OWN_PROBES_NAME];
+    if (!getcwd(directory, sizeof directory))
+        return NULL;
+    for (char *slash = directory + strlen(directory); slash; slash = strrchr(directory, '/')) {
+        *slash = 0;
+        snprintf(path, sizeof path, "%s/" OWN_PROBES_NAME, directory);
+        if (!access(path, R_OK))
+            return textfile_read(path, DRD_EXIT_USAGE, NULL);
+        snprintf(path, sizeof path, "%s/.git", directory);
+        if (!access(path, F_OK))
+            break;
+    }
+    return NULL;
+}
+
+/* Runs of earlier releases have the name only in the label of their facts. */
+static void stored_read(struct store *s, struct own_probes *out)
+{
+    char *text = store_fact_text(s, OWN_PROBES_FACT);
+    if (!*text) {
+        free(text);
+        return;
+    }
+    out->text = text;
+    if (!store_fact(s, OWN_PROBES_NAME_FACT, out->name, sizeof out->name))
+        store_fact(s, "probes", out->name, sizeof out->name);
+}
+
+static void run_or_project_find(struct store *s, struct own_probes *out)
+{
+    if (s)
+        stored_read(s, out);
+    const bool yields = !out->text || text_is(out->name, OWN_PROBES_NAME) || strstr(out->name, OWN_PROBES_GUESS);
+    char *text = yields ? project_text() : NULL;
+    if (!text || !*text) {
+        free(text);
+        return;
+    }
+    free(out->text);
+    *out = (struct own_probes){OWN_PROBES_NAME, text};
+}
+
+void own_probes_inherit(struct store *s)
+{
+    if (states_option_is_set(s))
+        states_option_choose();
+    if (chosen.text && !is_inherited)
+        return;
+    free(chosen.text);
+    chosen = (struct own_probes){0};
+    run_or_project_find(s, &chosen);
+    is_inherited = true;
+}
+
+void own_probes_find(struct store *s, struct own_probes *out)
+{
+    *out = chosen;
+    if (chosen.text)
+        out->text = xstrdup(chosen.text);
+    else
+        run_or_project_find(s, out);
+}
+
+bool own_probes_save(struct store *s, struct drd_error *e)
+{
+    struct own_probes own;
+    own_probes_find(NULL, &own);
+    const bool is_saved = !own.text || (store_fact_set(s, OWN_PROBES_FACT, own.text, e) &&
+                                        store_fact_set(s, OWN_PROBES_NAME_FACT, own.name, e));
+    free(own.text);
+    return is_saved;
+}

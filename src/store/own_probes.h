@@ -1,0 +1,28 @@
+/* The user's own probe file. Runs carry its text, so that every command applies it on any machine. */
+#ifndef DRD_STORE_OWN_PROBES_H
+#define DRD_STORE_OWN_PROBES_H
+
+#include "store/store.h"
+
+#define OWN_PROBES_NAME "drd.probes"           /* in the root of a project */
+#define OWN_PROBES_FACT "probe_file"           /* of a run: the text */
+#define OWN_PROBES_NAME_FACT "probe_file_name" /* of a run: the name for messages */
+#define OWN_PROBES_GUESS "the guess"           /* the name of a file that `drd probe --guess` wrote */
+
+struct own_probes {
+    char name[120];
+    char *text; /* to be freed; NULL: there is no file */
+};
+
+/* This process then uses the file for all runs that it makes or judges. */
+bool own_probes_choose(const char *path, struct drd_error *e);
+/* The same with the file that a run carries, unless one was chosen. For commands that make runs from a run. */
+void own_probes_inherit(struct store *s);
+
+/* The chosen file; else the one that the run carries; else the project's, which is looked for in the current directory
+ * and above. The project's file also replaces its own earlier text, and a guess. `s` may be NULL. */
+void own_probes_find(struct store *s, struct own_probes *out);
+/* Stores that file in a new run. */
+bool own_probes_save(struct store *s, struct drd_error *e);
+
+#endif

@@ -1,0 +1,81 @@
+/* Exact preemption: its record, and what the shim shares with the tracer. docs/dev/preemption.md explains the method.
+ * A run carries its loader, so fields may only be appended here. */
+#ifndef DRD_TRACE_PREEMPTION_H
+#define DRD_TRACE_PREEMPTION_H
+
+#include <stdint.h>
+
+/* The fields of a TRACE_INTERRUPTED. Only an exact preemption has all of them. */
+enum interrupted_field {
+    INTERRUPTED_TIME,
+    INTERRUPTED_WAITS,
+    INTERRUPTED_PC,
+    INTERRUPTED_REGISTERS,
+    INTERRUPTED_STEPS,
+    INTERRUPTED_ARRIVALS, /* at the pc: since the anchor, or since the last record if there is no anchor */
+    INTERRUPTED_FLAGS,    /* enum preemption_flag */
+    INTERRUPTED_POINT,    /* bin: struct preemption_point, up to its last byte in use */
+    INTERRUPTED_FIELDS,
+};
+
+enum preemption_flag {
+    PREEMPTION_YIELDS = 1,     /* A TRACE_SWITCH follows. */
+    PREEMPTION_UNVERIFIED = 2, /* The anchor's state may have occurred earlier. */
+    PREEMPTION_PASSES = 4,     /* The thread did not stop. The record only shortens the next search. */
+};
+
+#define DETOUR_JUMP 5 /* bytes */
+#define ANCHOR_WORDS 16
+
+/* The whole instructions that a detour's jump covers. */
+struct detour_code {
+    uint8_t length;
+    uint8_t byte[19];
+};
+
+/* A state of the thread that identifies one arrival at the pc. */
+struct anchor {
+    uint64_t digest; /* of the registers, and of the words at `address` */
+    uint64_t stack_digest;
+    uint64_t key;      /* the number of a register, or an address */
+    uint32_t key_hash; /* of its value */
+    uint16_t stack_bytes;
+    uint8_t repeats; /* The anchor is this occurrence of the state. 0: there is no anchor. */
+    uint8_t words;
+    uint64_t address[ANCHOR_WORDS];
+};
+
+struct preemption_point {
+    struct detour_code code;
+    uint32_t processor_flags;
+    struct anchor anchor;
+};
+
+/* The data of a detour's stub. In a replay its address is the fifth argument of the shim's timer_settime. */
+struct detour {
+    /* detour_stub.S knows the offsets of these. */
+    uint64_t saved_rcx, saved_rsp;
+    uint64_t left;     /* Each visit subtracts 1. At 0 the stub calls `visit`. */
+    uint64_t is_quiet; /* 0: the stub calls `visit` at the next visit */
+    uint64_t visit;
+
+    uint64_t base;     /* The number of visits so far is base - left. */
+    uint64_t pause;    /* The tracer wants a trap at this visit. */
+    uint64_t is_found; /* The last trap was at the recorded point. */
+    uint64_t from, to; /* the stub's memory */
+    uint64_t entry;    /* the jump's target */
+    uint64_t trap;     /* the instruction at which the stub stops the thread, by SIGSEGV */
+    uint64_t site;
+    uint64_t copy[DETOUR_JUMP]; /* of the instruction at each offset from the site; 0: none starts there */
+    uint64_t back;              /* the jump from the copies back to the program */
+    struct detour_code code;
+    uint8_t jump[DETOUR_JUMP];
+};
+
+/* How much processor time a replay spends on a point before it gives up. Emulators are slow. */
+static inline uint64_t preemption_patience(uint64_t recorded_ns)
+{
+    return 100 * recorded_ns + 1000000000u;
+}
+
+#endif

@@ -1,0 +1,207 @@
+#include "util/secret.h"
+
+#include <ctype.h>
+#include <stdlib.h>
+#include <string.h>
+#include <xxhash.h>
+
+#include "util/alloc.h"
+#include "util/json.h"
+
+#define VALUE_MOST (128 << 10) /* the kernel's limit for one variable */
+#define TOKEN_LEAST 20         /* A shorter user name without a password is no token. */
+
+struct finder {
+    const char *name;
+    unsigned forms; /* reported so far; each gets a placeholder of its own */
+    void (*found)(void *context, const struct secret *secret);
+    void *context;
+};
+
+static bool ends_with_any(const char *word, size_t length, const char *const *list, bool must_be_whole)
+{
+    for (; *list; list++) {
+        size_t n = strlen(*list);
+        bool fits = must_be_whole ? n == length : n <= length;
+        if (fits && !strncasecmp(word + length - n, *list, n))
+            return true;
+    }
+    return false;
+}
+
+/* Masking can change a replay, so this is stricter than the names whose values `drd diff` declines to quote. */
+static bool is_secret_name(const char *name, size_t length)
+{
+    static const char *const endings[] = {"token", "tokens", "secret",     "secrets",     "password",   "passwd",
+                                          "key",   "keys",   "credential", "credentials", "passphrase", NULL};
+    static const char *const words[] = {"pass", "pgpass", "sshpass", "pw",  "pat",    "auth",    "jwt",
+                                        "dsn",  "cred",   "creds",   "psw", "cookie", "webhook", NULL};
+    static const char *const places[] = {"file", "path", "dir", "sock", NULL};
+    bool is_secret = false;
+    for (size_t at = 0; at < length;) {
+        const char *end = memchr(name + at, '_', length - at);
+        size_t n = end ? (size_t)(end - name) - at : length - at;
+        if (!end && ends_with_any(name + at, n, places, true))
+            return false;
+        is_secret |= ends_with_any(name + at, n, endings, false) || ends_with_any(name + at, n, words, true);
+        at += n + 1;
+    }
+    return is_secret;
+}
+
+/* The placeholder says nothing about the value, so it is equal in the runs of different jobs. */
+static void report(struct finder *f, const char *value, size_t length)
+{
+    if (length < SECRET_LEAST || length > VALUE_MOST)
+        return;
+
+    char head[SECRET_LEAST + 1];
+    const XXH64_hash_t hash = XXH3_64bits_withSeed(f->name, strlen(f->name), f->forms++);
+    snprintf(head, sizeof head, SECRET_PREFIX "%04x", (unsigned)(hash & 0xffff));
+    char *placeholder = memset(xmalloc(length), 'x', length);
+    memcpy(placeholder, head, SECRET_LEAST);
+    f->found(f->context, &(struct secret){f->name, value, placeholder, length});
+    free(placeholder);
+}
+
+/* Programs log JSON, and a run stores its command as JSON. */
+static void report_escaped(struct finder *f, const char *value, size_t length)
+{
+    char *quoted = NULL;
+    size_t size = 0;
+    struct json_writer j;
+    FILE *out = xopen_memstream(&quoted, &size);
+    jw_init(&j, out);
+    jw_bytes(&j, value, length);
+    fclose(out);
+
+    const size_t escaped = size - strlen("\"\"\n");
+    if (length >= SECRET_LEAST && escaped != length)
+        report(f, quoted + 1, escaped);
+    free(quoted);
+}
+
+/* A client decodes a credential in a URL before it sends it. */
+static void report_credential(struct finder *f, const char *text, size_t length)
+{
+    char *decoded = xmalloc(length + 1);
+    size_t size = 0;
+    for (size_t i = 0; i < length; i++) {
+        const bool has_room = text[i] == '%' && i + 2 < length;
+        if (has_room && isxdigit((unsigned char)text[i + 1]) && isxdigit((unsigned char)text[i + 2])) {
+            decoded[size++] = (char)strtoul((char[]){text[i + 1], text[i + 2], '\0'}, NULL, 16);
+            i += 2;
+        } else {
+            decoded[size++] = text[i];
+        }
+    }
+
+    report(f, text, length);
+    if (size != length && !memchr(decoded, '\0', size))
+        report(f, decoded, size);
+    free(decoded);
+}
+
+/* A short password is masked only within "://user:password@", which is `text`. The URL stays valid. */
+static void report_short_password(struct finder *f, const char *text, size_t length, size_t password_length)
+{
+    if (length < SECRET_LEAST)
+        return;
+
+    char *placeholder = xmemdup(text, length);
+    memcpy(placeholder + length - 1 - password_length, SECRET_PREFIX "xxxx", password_length);
+    f->found(f->context, &(struct secret){f->name, text, placeholder, length});
+    free(placeholder);
+}
+
+/* `separator` is the "://" of a URL in `value`. */
+static void user_see(struct finder *f, const char *value, const char *separator)
+{
+    const char *user = separator + strlen("://");
+    const char *at = memrchr(user, '@', strcspn(user, "/ \t\r\n\""));
+    if (!at)
+        return;
+
+    const char *colon = memchr(user, ':', (size_t)(at - user));
+    const size_t user_length = (size_t)((colon ? colon : at) - user);
+    const size_t length = colon ? (size_t)(at - colon) - 1 : 0;
+    if (!length) {
+        if (user_length >= TOKEN_LEAST)
+            report_credential(f, user, user_length);
+        return;
+    }
+
+    /* A default such as postgres://postgres:postgres@ hides nothing, and masking it would change paths. */
+    const char *password = colon + 1;
+    const bool is_user = length == user_length && !memcmp(password, user, length);
+    const bool is_scheme = (size_t)(separator - value) >= length && !memcmp(password, separator - length, length);
+    if (is_user || is_scheme)
+        return;
+    if (length < SECRET_LEAST)
+        report_short_password(f, separator, (size_t)(at + 1 - separator), length);
+    else
+        report_credential(f, password, length);
+}
+
+/* As in jdbc:postgresql://host/app?user=app&password=... */
+static void parameters_see(struct finder *f, const char *url)
+{
+    const char *end = url + strcspn(url, " \t\r\n\"");
+    const char *next_url = memmem(url, (size_t)(end - url), "://", strlen("://"));
+    if (next_url)
+        end = next_url;
+
+    for (const char *p = strpbrk(url, "?&;"); p && p < end; p = strpbrk(p + 1, "&;")) {
+        const char *name = p + 1;
+        const size_t name_length = strcspn(name, "=&; \t\r\n\"");
+        const char *value = name + name_length + 1;
+        const bool has_value = name[name_length] == '=';
+        /* sslkey=/etc/client.key names a file. */
+        if (has_value && *value != '/' && is_secret_name(name, name_length))
+            report_credential(f, value, strcspn(value, "&;# \t\r\n\""));
+    }
+}
+
+void secrets_find(const char *variable, size_t length, bool is_listed,
+                  void (*found)(void *context, const struct secret *secret), void *context)
+{
+    char *name = xstrndup(variable, length);
+    char *equals = strchr(name, '=');
+    if (!equals || memchr(name, '\n', (size_t)(equals - name))) {
+        free(name);
+        return;
+    }
+
+    *equals = '\0';
+    const char *value = equals + 1;
+    struct finder f = {name, 0, found, context};
+    if (is_listed || is_secret_name(name, strlen(name))) {
+        report(&f, value, strlen(value));
+        report_escaped(&f, value, strlen(value));
+    }
+
+    f.forms = 2; /* A credential has the same placeholder whether or not the whole value is a secret. */
+    for (const char *separator = value; (separator = strstr(separator, "://")); separator++) {
+        user_see(&f, value, separator);
+        parameters_see(&f, separator + strlen("://"));
+    }
+    free(name);
+}
+
+void secret_replace(void *bytes, size_t length, const char *from, const char *to, size_t size)
+{
+    char *end = (char *)bytes + length;
+    for (char *at = bytes; (at = memmem(at, (size_t)(end - at), from, size)); at += size)
+        memcpy(at, to, size);
+}
+
+size_t secret_begun(const struct secret *secret, const void *bytes, size_t length)
+{
+    const char *end = (const char *)bytes + length;
+    const char *at = end - (length < secret->length ? length : secret->length - 1);
+    for (; (at = memchr(at, *secret->value, (size_t)(end - at))); at++) {
+        if (!memcmp(at, secret->value, (size_t)(end - at)))
+            return (size_t)(end - at);
+    }
+    return 0;
+}

@@ -1,0 +1,201 @@
+/* The filter through which DRD's output passes. */
+#include "util/secret.h"
+
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "util/alloc.h"
+#include "util/buffer.h"
+#include "util/text.h"
+
+#define REMEMBERED_MOST 1024
+#define NUMBER_LEAST 12 /* Fewer digits also occur within the numbers of DRD's own output. */
+
+struct filter {
+    FILE *out;
+    struct buffer pending; /* the end of the output so far, if it may begin a secret */
+};
+
+/* The longest comes first, since one value may contain another. */
+static struct secret remembered[REMEMBERED_MOST];
+static size_t count;
+
+static struct filter standard_output;
+static struct filter standard_error;
+
+static void insert(const struct secret *s)
+{
+    size_t at = 0;
+    for (; at < count && remembered[at].length >= s->length; at++) {
+        if (remembered[at].length == s->length && !memcmp(remembered[at].value, s->value, s->length))
+            return;
+    }
+    if (count == REMEMBERED_MOST)
+        return;
+
+    memmove(remembered + at + 1, remembered + at, (count++ - at) * sizeof *remembered);
+    remembered[at] = (struct secret){
+        .value = xmemdup(s->value, s->length), .placeholder = xmemdup(s->placeholder, s->length), .length = s->length};
+}
+
+/* Commands are printed with the quotes of a shell, which change some characters. */
+static void insert_quoted(const struct secret *s, const char *value)
+{
+    char *quoted = NULL;
+    size_t size = 0;
+    FILE *out = xopen_memstream(&quoted, &size);
+    text_shell(value, out);
+    fclose(out);
+
+    if (*quoted == '\'') {
+        const size_t length = size - strlen("''");
+        char *placeholder = memset(xmalloc(length), 'x', length);
+        memcpy(placeholder, s->placeholder, s->length);
+        insert(&(struct secret){.value = quoted + 1, .placeholder = placeholder, .length = length});
+        free(placeholder);
+    }
+    free(quoted);
+}
+
+/* With PROJECT_KEY=inventory in /builds/inventory, the paths that DRD prints must stay usable. */
+static bool is_harmful_to_mask(const char *value)
+{
+    char directory[PATH_MAX];
+    const size_t digits = strspn(value, "0123456789");
+    if (!value[digits] && digits < NUMBER_LEAST)
+        return true;
+    return getcwd(directory, sizeof directory) && strstr(directory, value);
+}
+
+void secret_remember(const struct secret *secret)
+{
+    char *value = xstrndup(secret->value, secret->length);
+    if (strlen(value) == secret->length && !is_harmful_to_mask(value)) {
+        insert(secret);
+        insert_quoted(secret, value);
+    }
+    free(value);
+}
+
+static void remember_found(void *context, const struct secret *secret)
+{
+    (void)context;
+    secret_remember(secret);
+}
+
+static void environment_remember(void)
+{
+    static bool is_done;
+    for (char **variable = environ; !is_done && variable && *variable; variable++)
+        secrets_find(*variable, strlen(*variable), false, remember_found, NULL);
+    is_done = true;
+}
+
+void secret_hide(void *bytes, size_t length)
+{
+    environment_remember();
+    for (size_t i = 0; length && i < count; i++)
+        secret_replace(bytes, length, remembered[i].value, remembered[i].placeholder, remembered[i].length);
+}
+
+static bool pass(FILE *out, const void *data, size_t size)
+{
+    return !size || (fwrite(data, 1, size, out) == size && !fflush(out));
+}
+
+/* Moves `ready` back until it splits no secret, so that the text on either side can be masked by itself. */
+static size_t boundary_before(const struct buffer *text, size_t ready)
+{
+    for (size_t i = 0; ready && i < count;) {
+        const struct secret *s = &remembered[i];
+        const size_t from = ready < s->length ? 0 : ready - s->length + 1;
+        const size_t to = ready + s->length - 1 < text->length ? ready + s->length - 1 : text->length;
+        const uint8_t *split = memmem(text->data + from, to - from, s->value, s->length);
+        if (split)
+            ready = (size_t)(split - text->data);
+        i = split ? 0 : i + 1;
+    }
+    return ready;
+}
+
+static ssize_t filter_write(void *cookie, const char *data, size_t size)
+{
+    struct filter *f = cookie;
+    if (!count || !size)
+        return pass(f->out, data, size) ? (ssize_t)size : 0;
+
+    struct buffer *text = &f->pending;
+    buffer_add(text, data, size);
+    size_t held = 0;
+    for (size_t i = 0; i < count; i++) {
+        const size_t begun = secret_begun(&remembered[i], text->data, text->length);
+        held = begun > held ? begun : held;
+    }
+
+    const size_t ready = boundary_before(text, text->length - held);
+    secret_hide(text->data, ready);
+    const bool is_written = pass(f->out, text->data, ready);
+    text->length -= ready;
+    memmove(text->data, text->data + ready, text->length);
+    return is_written ? (ssize_t)size : 0;
+}
+
+static bool filter_finish(struct filter *f)
+{
+    secret_hide(f->pending.data, f->pending.length);
+    const bool is_written = pass(f->out, f->pending.data, f->pending.length);
+    f->pending.length = 0;
+    return is_written;
+}
+
+static int filter_close(void *cookie)
+{
+    struct filter *f = cookie;
+    const bool is_written = filter_finish(f);
+    const bool is_closed = !fclose(f->out);
+    free(f->pending.data);
+    free(f);
+    return is_written && is_closed ? 0 : EOF;
+}
+
+static FILE *filter_open(struct filter *f, FILE *out, cookie_close_function_t *close_function)
+{
+    environment_remember();
+    f->out = out;
+    FILE *stream = fopencookie(f, "w", (cookie_io_functions_t){.write = filter_write, .close = close_function});
+    if (!stream)
+        out_of_memory(sizeof *f);
+    return stream;
+}
+
+FILE *secret_stream(FILE *out)
+{
+    return out ? filter_open(xcalloc(1, sizeof(struct filter)), out, filter_close) : NULL;
+}
+
+FILE *secret_fopen(const char *path, const char *mode)
+{
+    return secret_stream(fopen(path, mode));
+}
+
+void secret_filter_standard(void)
+{
+    if (standard_output.out)
+        return;
+
+    fflush(stdout);
+    stdout = filter_open(&standard_output, stdout, NULL);
+    stderr = filter_open(&standard_error, stderr, NULL);
+    setvbuf(stdout, NULL, isatty(STDOUT_FILENO) ? _IOLBF : _IOFBF, BUFSIZ);
+    setvbuf(stderr, NULL, _IONBF, 0);
+    atexit(secret_flush_standard);
+}
+
+void secret_flush_standard(void)
+{
+    fflush(stdout);
+    filter_finish(&standard_output);
+    filter_finish(&standard_error);
+}

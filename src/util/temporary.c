@@ -1,0 +1,45 @@
+#include "util/temporary.h"
+
+#include <fcntl.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+const char *temporary_directory(void)
+{
+    const char *chosen = getenv("TMPDIR");
+    if (chosen && chosen[0] == '/')
+        return chosen;
+
+    const char *usual[] = {"/var/tmp", "/tmp", "/dev/shm", getenv("HOME")};
+    for (size_t i = 0; i < sizeof usual / sizeof *usual; i++)
+        if (usual[i] && usual[i][0] == '/' && access(usual[i], W_OK | X_OK) == 0)
+            return usual[i];
+    return usual[0];
+}
+
+int temporary_descriptor(void)
+{
+    const char *directory = temporary_directory();
+    int fd = open(directory, O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
+    if (fd >= 0)
+        return fd;
+
+    /* NFS and some overlays have no O_TMPFILE. */
+    char path[PATH_MAX];
+    if (snprintf(path, sizeof path, "%s/drd.XXXXXX", directory) >= (int)sizeof path)
+        return -1;
+    fd = mkostemp(path, O_CLOEXEC);
+    if (fd >= 0)
+        unlink(path);
+    return fd;
+}
+
+FILE *temporary_file(void)
+{
+    int fd = temporary_descriptor();
+    FILE *file = fd < 0 ? NULL : fdopen(fd, "w+");
+    if (fd >= 0 && !file)
+        close(fd);
+    return file;
+}
