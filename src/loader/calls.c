@@ -30,6 +30,12 @@ HOT void loader_trap_end(ucontext_t *frame, const struct call *call, bool on_pur
         site_trapped(frame, call->nr);
 }
 
+bool loader_owns(uintptr_t at)
+{
+    const bool is_loader = at >= (uintptr_t)__executable_start && at < INTERPRETER_PLACE;
+    return is_loader || (at >= (uintptr_t)RUN_BASE && at < IMAGES_BEGIN) || (at >= ARENA_END && at < RECORDING_END);
+}
+
 bool loader_has(uintptr_t pc)
 {
     return (pc >= (uintptr_t)__executable_start && pc < (uintptr_t)_end) || site_is_trampoline(pc);

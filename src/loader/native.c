@@ -108,8 +108,7 @@ static void memory_give(void)
 
 static void thread_give(ucontext_t *frame)
 {
-    if (self.late_timer)
-        RAW(SYS_timer_delete, self.late_timer - 1);
+    interrupt_end();
     if (self.clear_tid)
         RAW(SYS_set_tid_address, self.clear_tid);
     if (self.robust)

@@ -26,6 +26,12 @@ struct slot *slot_of(uint32_t tid)
     return NULL;
 }
 
+struct thread *loader_thread_of(uint32_t tid)
+{
+    struct slot *s = slot_of(tid);
+    return s ? &s->state : NULL;
+}
+
 bool loader_anybody_locks(const uint32_t *mutex)
 {
     for (uint32_t i = 0; i < slot_count; i++)

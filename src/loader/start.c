@@ -416,6 +416,7 @@ uintptr_t loader_program_begins(uintptr_t stack)
 {
     self.depth++;
     stack_forget(stack);
+    self.stack_end = stack;
     told_entry->a_un.a_val = program.entry;
     if (stream.is_linking && shim_world == WORLD_LIVE) /* it may compute for long, or for ever, before its first call */
         linking_end();

@@ -81,7 +81,7 @@ bool child_start(struct child *c, const struct child_setting *setting, unsigned 
     const struct launch launch = {
         .path = c->path, .argv = c->argv, .environment = environment, .mask = setting->mask, .output = descriptor[0],
         .loader_beside = reason ? NULL : setting->shim, .error = descriptor[1], .own_group = c->name != NULL, .directory = setting->directory,
-        .spool = spool,
+        .spool = spool, .ignored = setting->ignored,
     };
     c->pid = ok ? launch_start(&launch, e) : -1;
     for (int i = 0; i < 2; i++)

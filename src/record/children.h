@@ -39,6 +39,7 @@ struct child_setting {
     sigset_t mask;
     int directory;     /* of the spool, inherited under MAILBOX_SPOOL_FD; -1: by its path */
     char *const *environment; /* of what is started, NULL: the recorder's own */
+    const uint64_t *ignored;  /* as in struct launch */
     size_t name_width; /* of the longest node name */
 };
 

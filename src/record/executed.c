@@ -11,6 +11,7 @@
 
 #include "store/file_cache.h"
 #include "store/pack.h"
+#include "trace/handed.h"
 #include "util/unix_socket.h"
 
 #define HELD_MOST 1000
@@ -58,10 +59,11 @@ static bool is_own(const char *path)
 }
 
 /* Unless it is held already, or has changed since the run began: then this may be another build. */
-static void hold_path(struct executed_list *l, const struct unpack *path, const struct unpack *id, uint64_t began)
+static void hold_path(struct executed_list *l, const struct unpack *path, const struct unpack *id, uint64_t began,
+                      bool is_optional)
 {
     struct stat st;
-    struct executed one = {.fd = -1};
+    struct executed one = {.fd = -1, .is_optional = is_optional};
     if (!began || path->type != UNPACK_STR || !path->length || path->data[0] != '/' || id->length > SPOOL_BUILD_ID)
         return;
     for (size_t i = 0; i < id->length; i++)
@@ -80,21 +82,34 @@ static void hold_path(struct executed_list *l, const struct unpack *path, const 
     free(one.path);
 }
 
-void executed_libraries(struct executed_list *l, const struct trace_event *start, uint64_t began)
+/* Holds the libraries of a process. In a simulation, holds its program too. */
+static void hold_objects(struct executed_list *l, const struct trace_event *start, uint64_t began, bool is_simulated)
 {
     struct unpack all, one, path, id;
     if (!trace_map_find(start->field_bytes[0], "objects", &all) || all.type != UNPACK_ARRAY || !all.data)
         return;
+
     const uint8_t *end = all.data + all.length, *p = unpack_next(all.data, end, &all);
-    for (uint32_t i = 0; i < all.count && p;
-         i++) { /* [path, address, id]; the program, which comes first, hands itself over */
+    for (uint32_t i = 0; i < all.count && p; i++) { /* [path, address, id]; the program comes first */
         p = unpack_next(p, end, &one);
         p = p ? unpack_next(p, end, &path) : NULL;
         p = p ? unpack_skip(p, end) : NULL;
         p = p ? unpack_next(p, end, &id) : NULL;
-        if (p && i)
-            hold_path(l, &path, &id, began);
+        if (!p || (!i && !trace_map_find(start->field_bytes[0], "program", &path)))
+            continue;
+        if (is_simulated || i > 0) /* a recorded program hands itself over */
+            hold_path(l, &path, &id, began, is_simulated && id.length);
     }
+}
+
+void executed_libraries(struct executed_list *l, const struct trace_event *start, uint64_t began)
+{
+    hold_objects(l, start, began, false);
+}
+
+void executed_simulated(struct executed_list *l, const struct trace_event *start, uint64_t began)
+{
+    hold_objects(l, start, began, true);
 }
 
 static bool is_path_held(const struct executed_list *l, const struct trace_bytes *path)
@@ -112,7 +127,7 @@ void executed_image(struct executed_list *l, const struct trace_event *image, ui
     const struct unpack id = {.type = UNPACK_BIN, .data = build->data, .length = (uint32_t)build->length};
     /* Only the first piece of a library has its build-id. A data file has none. */
     if (id.length || !is_path_held(l, name))
-        hold_path(l, &path, &id, began);
+        hold_path(l, &path, &id, began, false);
 }
 
 bool executed_begin(struct executed_list *l, const struct spool *spool)
@@ -138,6 +153,8 @@ void executed_look(struct executed_list *l)
         n = l->socket <= 0 ? -1 : recvmsg(l->socket, &message, MSG_CMSG_CLOEXEC);
         if (n < 0)
             return;
+        if (n > 0 && words[0] == HANDED_FAULT && l->faults < EXECUTED_FAULTS)
+            l->fault[l->faults++] = strndup((const char *)words + 1, (size_t)n - 1);
         const struct cmsghdr *head = CMSG_FIRSTHDR(&message);
         if (!head || head->cmsg_type != SCM_RIGHTS || head->cmsg_len != CMSG_LEN(sizeof(int)))
             continue;
@@ -208,14 +225,35 @@ static void hold_linker_cache(struct executed_list *l)
         free(cache.path);
 }
 
+static bool faults_keep(const struct executed_list *l, struct store *s, struct drd_error *e)
+{
+    for (size_t i = 0; i < l->faults; i++) {
+        char name[32];
+        char *rest = NULL;
+        if (!l->fault[i])
+            continue;
+        snprintf(name, sizeof name, HANDED_FAULT_FACT, (unsigned)strtoul(l->fault[i], &rest, 10));
+        if (!store_fact_set(s, name, rest + (*rest == ' '), e))
+            return false;
+    }
+    return true;
+}
+
 bool executed_keep(struct executed_list *l, struct store *s, struct drd_error *e)
 {
     bool any = false;
-    if (l->count)
+    if (!faults_keep(l, s, e))
+        return false;
+    bool has_required = false;
+    for (size_t i = 0; i < l->count; i++)
+        has_required |= !l->item[i].is_optional;
+    if (has_required)
         hold_linker_cache(l);
     for (size_t i = 0; i < l->count; i++) {
         const struct executed *one = &l->item[i];
-        if (!pack_path_good(one->path))
+        if (one->is_optional)
+            file_cache_put(one->build_id, one->fd);
+        if (one->is_optional || !pack_path_good(one->path))
             continue;
         /* A file that is still there stays until `make` or a package upgrade replaces it. */
         char key[FILE_CACHE_KEY];
@@ -239,6 +277,8 @@ void executed_join(struct executed_list *l, struct executed_list *more)
 
 void executed_fini(struct executed_list *l)
 {
+    while (l->faults)
+        free(l->fault[--l->faults]);
     for (size_t i = 0; i < l->count; i++) {
         close(l->item[i].fd);
         free(l->item[i].path);

@@ -8,15 +8,20 @@
 #include "store/store.h"
 #include "trace/reader.h"
 
+#define EXECUTED_FAULTS 16
+
 struct executed {
     int fd;
     char *path;
     char build_id[129]; /* hex; "" if it has none */
+    bool is_optional;   /* it goes into the cache if it can, and never into the run */
 };
 
 struct executed_list {
     struct executed *item;
     size_t count;
+    char *fault[EXECUTED_FAULTS]; /* the text of each HANDED_FAULT */
+    size_t faults;
     int socket; /* where the programs hand themselves over. -1: none */
 };
 
@@ -26,6 +31,8 @@ void executed_look(struct executed_list *l); /* takes what has come since */
 /* Libraries, as the streams tell of them: in the first record, and TRACE_IMAGE. `began`: of the run, ns of
  * CLOCK_REALTIME. */
 void executed_libraries(struct executed_list *l, const struct trace_event *start, uint64_t began);
+/* A search makes many simulated runs, so their files with a build-id are optional. */
+void executed_simulated(struct executed_list *l, const struct trace_event *start, uint64_t began);
 void executed_image(struct executed_list *l, const struct trace_event *image, uint64_t began);
 /* What `more` holds, too: it is empty then. */
 void executed_join(struct executed_list *l, struct executed_list *more);

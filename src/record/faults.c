@@ -1,6 +1,7 @@
 #include "record/faults.h"
 
 #include <errno.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -101,27 +102,81 @@ static bool get_bit(const uint64_t *bits, uint32_t bit)
 }
 
 /* The drain runs behind the nodes: on a busy machine a process may be there that it has not come to. */
-static bool alive(const struct faults *f, uint32_t process)
+static bool is_unfinished(const struct faults *f, uint32_t process)
 {
     const struct lanes *l = f->lanes;
     enum lane_phase phase = process < l->count ? l->lane[process].phase : LANE_WAITING;
-    return (phase == LANE_ACTIVE || phase == LANE_WAITING) && spool_state(l->spool, process) == SPOOL_RUNNING &&
-           spool_slot(l->spool, process)->pid;
+    return (phase == LANE_ACTIVE || phase == LANE_WAITING) && spool_slot(l->spool, process)->pid;
 }
 
-/* Send a signal to every living process of the nodes in `nodes`. Returns how many there were. */
+bool faults_is_running(const struct faults *f, uint32_t process)
+{
+    return is_unfinished(f, process) && spool_state(f->lanes->spool, process) == SPOOL_RUNNING;
+}
+
+/* NULL stands for all processes. */
+static bool is_of(const struct spool_process *slot, const uint64_t *nodes)
+{
+    return !nodes || (slot->node < SPOOL_NODES && get_bit(nodes, slot->node));
+}
+
+/* Send a signal to every living process of the nodes in `nodes`. Returns how many there were. A process that is still loading
+ * its libraries needs no kick, since it has no connections. */
 static unsigned for_each(const struct faults *f, const uint64_t *nodes, int signo, int value)
 {
     unsigned count = 0;
     for (uint32_t i = 1; i < spool_count(f->lanes->spool); i++) {
         const struct spool_process *slot = spool_slot(f->lanes->spool, i);
-        if (!alive(f, i) || slot->node >= SPOOL_NODES || !get_bit(nodes, slot->node) || !identity_signal(slot, signo, value))
-            continue;
-        count++;
-        if (signo == SIGKILL && i < f->lanes->count)
-            f->lanes->lane[i].was_killed = true;
+        const enum spool_state state = spool_state(f->lanes->spool, i);
+        const bool is_meant = state == SPOOL_RUNNING || (state == SPOOL_STARTING && value != SPOOL_KICK);
+        if (is_meant && is_of(slot, nodes) && is_unfinished(f, i) && !(slot->killed & SPOOL_KILL_SENT))
+            count += identity_signal(slot, signo, value);
     }
     return count;
+}
+
+/* ---- kill ---- */
+
+static bool is_killable(enum spool_state state)
+{
+    return state == SPOOL_EXPECTED || state == SPOOL_STARTING || state == SPOOL_RUNNING;
+}
+
+/* All marks come before the first signal, so a node that the test restarts at once has none. A process that has ended is marked
+ * too, since its last child may not have shown itself yet. */
+void faults_kill(const struct faults *f, const uint64_t *nodes)
+{
+    const struct spool *s = f->lanes->spool;
+    const uint32_t mark = nodes ? SPOOL_KILL_NODE : SPOOL_KILL_ALL;
+    for (uint32_t i = 1; i < spool_count(s); i++) {
+        const enum spool_state state = spool_state(s, i);
+        const bool may_have_children = is_killable(state) || state == SPOOL_ENDED || state == SPOOL_EXECED;
+        if (may_have_children && is_of(spool_slot(s, i), nodes))
+            __atomic_or_fetch(&spool_slot(s, i)->killed, mark, __ATOMIC_SEQ_CST);
+    }
+
+    for (uint32_t i = 1; i < spool_count(s); i++) {
+        struct spool_process *slot = spool_slot(s, i);
+        const bool is_marked = slot->killed & mark && is_of(slot, nodes);
+        if (is_marked && is_killable(spool_state(s, i)) && is_unfinished(f, i) && identity_signal(slot, SIGKILL, 0))
+            __atomic_or_fetch(&slot->killed, SPOOL_KILL_SENT, __ATOMIC_SEQ_CST);
+    }
+}
+
+/* This asks the kernel, since the drain may notice the end only seconds later. */
+static bool is_dying(const struct faults *f, uint32_t process)
+{
+    const struct spool_process *slot = spool_slot(f->lanes->spool, process);
+    if (!(slot->killed & SPOOL_KILL_SENT) || !is_unfinished(f, process))
+        return false;
+
+    pid_t pid;
+    struct pollfd end = {.fd = identity_open(slot, &pid), .events = POLLIN};
+    if (end.fd < 0)
+        return pid != 0;
+    const bool has_ended = poll(&end, 1, 0) == 1;
+    close(end.fd);
+    return !has_ended;
 }
 
 /* ---- cut and heal ---- */
@@ -170,11 +225,11 @@ bool faults_settled(const struct faults *f, const struct fault_wait *wait)
 {
     for (uint32_t i = 1; (wait->generation || wait->gone) && i < spool_count(f->lanes->spool); i++) {
         const struct spool_process *slot = spool_slot(f->lanes->spool, i);
-        if (!alive(f, i) || slot->node >= SPOOL_NODES || !get_bit(wait->affected, slot->node))
+        if (!is_of(slot, wait->affected))
             continue;
-        if (wait->gone)
+        if (wait->gone && is_dying(f, i))
             return false;
-        if (f->paused[slot->node])
+        if (wait->gone || !faults_is_running(f, i) || slot->killed & SPOOL_KILL_SENT || f->paused[slot->node])
             continue;
         uint32_t seen = __atomic_load_n(&slot->cut_seen, __ATOMIC_ACQUIRE);
         if ((int32_t)(seen - wait->generation) < 0 && identity_find(slot))
@@ -202,8 +257,11 @@ static void signal_nodes(struct faults *f, const uint32_t *node, int count, int 
         set_bit(wait->affected, node[i], true);
         f->paused[node[i]] = signo == SIGSTOP;
     }
-    for_each(f, wait->affected, signo, 0);
     wait->gone = signo == SIGKILL; /* whoever starts the node again finds its ports and locks free */
+    if (wait->gone)
+        faults_kill(f, wait->affected);
+    else
+        for_each(f, wait->affected, signo, 0);
 }
 
 static int signal_of(const char *word)

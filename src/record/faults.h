@@ -34,4 +34,8 @@ bool faults_execute(struct faults *f, int count, char **word, struct fault_wait 
 bool faults_note(struct faults *f, int count, char **word, uint64_t at, struct drd_error *e);
 bool faults_settled(const struct faults *f, const struct fault_wait *wait);
 
+bool faults_is_running(const struct faults *f, uint32_t process);
+/* Kills the processes of these nodes (one bit each; NULL: all processes), and the children that they are starting. */
+void faults_kill(const struct faults *f, const uint64_t *nodes);
+
 #endif

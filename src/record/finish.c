@@ -78,7 +78,7 @@ static void judge_missed(struct lanes *l)
         bool never_ran = status != -1 && (WIFSIGNALED(status) || WEXITSTATUS(status) == 127);
         if (lane->phase == LANE_WAITING && spool_state(l->spool, i) == SPOOL_EXPECTED)
             lane->is_missed = true;
-        if (lane->is_missed && !never_ran)
+        if (lane->is_missed && !never_ran && !(spool_slot(l->spool, i)->killed & SPOOL_KILL_SENT))
             miss(l, i, spool_slot(l->spool, i)->reason ? spool_slot(l->spool, i)->reason : SPOOL_REASON_UNREPORTED);
     }
     uint32_t claimed = l->spool->run->next_process;

@@ -107,7 +107,7 @@ static void take_string(const struct unpack *u, char **out)
     }
 }
 
-static void note_start(struct lane *lane, const struct trace_event *event)
+static void note_start(struct lane *lane, const struct trace_event *event, bool is_simulated)
 {
     struct unpack u;
     struct trace_bytes map = event->field_bytes[0];
@@ -115,6 +115,8 @@ static void note_start(struct lane *lane, const struct trace_event *event)
         lane->row.forked = u.length == 4 && !memcmp(u.data, "fork", 4);
     if (trace_map_find(map, "same_pid", &u))
         lane->row.same_pid = u.value;
+    if (is_simulated && trace_map_find(map, "pid", &u)) /* Events have the simulator's pids, and the spool the machine's. */
+        lane->row.pid = (int)u.value;
     if (trace_map_find(map, "exe", &u) && u.type == UNPACK_STR)
         take_string(&u, &lane->row.exe);
     if (!lane->row.start)
@@ -123,29 +125,30 @@ static void note_start(struct lane *lane, const struct trace_event *event)
 }
 
 /* A parent's wait tells how a child ended that could not say so itself. Its stream may be read before the child is adopted:
- * then that is kept, the latest of them. */
+ * then that is kept, the latest of them. A simulated pid means nothing to the spool: failure/ending.c reads those waits. */
 static void note_wait(struct lanes *l, const struct lane *parent, const struct trace_event *event)
 {
     uint64_t space = spool_slot(l->spool, parent->row.number)->pid_namespace;
+    int64_t pid;
     int status;
-    if (!trace_waited(event, &status))
+    if (l->spool->run->simulated || !trace_waited(event, &pid, &status))
         return;
     for (uint32_t i = l->count; i-- > 1;) {
         struct lane *lane = &l->lane[i];
         const struct spool_process *slot = spool_slot(l->spool, i);
         bool is_silent = spool_state(l->spool, i) == SPOOL_EXPECTED || lane->is_missed;
-        if (is_silent && (int)slot->pid == event->result && slot->pid_namespace == space) {
+        if (is_silent && (int)slot->pid == pid && slot->pid_namespace == space) {
             lane->row.status = status;
             return;
         }
-        if (lane->row.pid == event->result && lane->row.node && spool_state(l->spool, i) != SPOOL_EXECED &&
+        if (lane->row.pid == pid && lane->row.node && spool_state(l->spool, i) != SPOOL_EXECED &&
             slot->pid_namespace == space) {
             if (lane->row.status == -1)
                 lane->changed = true, lane->row.status = status;
             return;
         }
     }
-    l->told[l->tells++ % LANE_TELLS] = (struct lane_tell){ (int)event->result, status, event->time, space };
+    l->told[l->tells++ % LANE_TELLS] = (struct lane_tell){ (int)pid, status, event->time, space };
 }
 
 #define TELL_LATE 10000000u /* ns: times of a stream lag by its stamps, which come every 2 ms */
@@ -168,13 +171,15 @@ static void note_event(struct lanes *l, struct lane *lane, const struct trace_ev
 {
     uint64_t began = l->spool->run->simulated ? 0 : l->spool->run->began; /* such a run is made again, not replayed later */
     if (event->code == TRACE_START) {
-        note_start(lane, event);
+        note_start(lane, event, l->spool->run->simulated);
         executed_libraries(&l->libraries, event, began);
+        if (l->spool->run->simulated)
+            executed_simulated(&l->libraries, event, l->spool->run->began);
     } else if (event->code == TRACE_IMAGE)
         executed_image(&l->libraries, event, began);
     else if (event->code == TRACE_END)
         lane->row.status = (int)(event->field[0] & 0xff) << 8;
-    else if (event->code == SYS_wait4)
+    else if (event->code == SYS_wait4 || event->code == SYS_waitid)
         note_wait(l, lane, event);
     else if (trace_unhandled(event))
         missing_add(&l->missing, trace_code_name(event->call), lane->row.node, SPOOL_REASON_UNHANDLED);
@@ -234,7 +239,9 @@ static bool store_records(struct lanes *l, struct lane *lane, size_t length, siz
     struct trace_state state = lane->state;
     const uint8_t *p = l->buffer, *next, *end = p + length, *from = p;
     l->whole.length = 0;
-    for (; p < end && l->whole.length < LANE_CHUNK && (next = take_record(l, lane, p, end, &state, &from)); p = next)
+    /* The buffer may have been enlarged for one large record. What follows that record is for the next chunk. */
+    const uint8_t *full = length < LANE_CHUNK ? end : p + LANE_CHUNK;
+    for (; p < full && l->whole.length < LANE_CHUNK && (next = take_record(l, lane, p, end, &state, &from)); p = next)
         ;
     *used = (size_t)(p - l->buffer);
     if (!*used)
@@ -382,7 +389,7 @@ bool lane_finish(struct lanes *l, uint32_t process, const char *reason, struct d
         cut_off(lane, reason);
     else if (lane->phase == LANE_ACTIVE)
         lane->row.complete = true;
-    if (killed && lane->was_killed && lane->row.status == -1)
+    if (killed && slot->killed & SPOOL_KILL_SENT && lane->row.status == -1)
         lane->row.status = SIGKILL;
     lane->phase = LANE_DONE;
     lane->changed = true;

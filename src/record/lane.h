@@ -37,7 +37,6 @@ struct lane {
     pid_t here;                 /* its number in the recorder's PID namespace; 0: unknown */
     bool changed;               /* row differs from what is stored */
     bool is_missed;             /* its program never reported, and is over */
-    bool was_killed;            /* the recorder sent it SIGKILL: its parent may have gone before it, and not tell */
 };
 
 /* How a process ended that nobody has adopted yet. */

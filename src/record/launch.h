@@ -5,6 +5,7 @@
 #include <limits.h>
 #include <stdbool.h>
 #include <signal.h>
+#include <stdint.h>
 #include <sys/types.h>
 
 #include "trace/program.h"
@@ -27,6 +28,7 @@ struct launch {
     char *const *argv;
     char *const *environment;
     sigset_t mask;           /* its signal mask */
+    const uint64_t *ignored; /* the signals that it ignores, bit n-1 for signal n; NULL: those that we ignore */
     int output, error;       /* descriptors for stdout and stderr, -1: the recorder's own */
     const char *loader_beside; /* libdrd_shim.so, beside which the loader is; NULL: the program goes unrecorded */
     const char *spool;       /* for the loader */

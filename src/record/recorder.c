@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <glob.h>
 #include <limits.h>
 #include <malloc.h>
 #include <poll.h>
@@ -28,19 +29,25 @@
 #include "record/pace.h"
 #include "record/worker.h"
 #include "store/mask.h"
+#include "store/own_probes.h"
+#include "store/states_option.h"
 #include "trace/mailbox.h"
 #include "store/origin.h"
 #include "store/carried.h"
 #include "util/installed.h"
+#include "util/text.h"
 
 #define SECOND 1000000000ull
 #define COMMIT_EVERY (SECOND / 2)
 #define COMMIT_BYTES (SPOOL_POOL * SPOOL_SEGMENT / 2) /* or so many: then a node finds segments to use again */
+#define DUMP_TIME (2 * SECOND)  /* for a JVM to print its threads before a timeout */
 #define STOP_TIME (5 * SECOND)  /* from SIGTERM to SIGKILL */
 #define GRACE_TIME SECOND       /* for processes that outlive the command */
 #define INIT_GRACE_TIME (3 * SECOND) /* the same for PID 1. With STOP_TIME, less than the 10 s of `docker stop` */
 #define TICK_BUSY 2             /* ms between two looks at the spool */
 #define TICK_IDLE 20
+#define STARVE_TIME (SECOND / 4) /* without a pass, after which the worker gets its priority back */
+#define STALL_TIME (SECOND / 5) /* A tick this late means that the machine stood still. */
 #define BACKLOG_MAX (128ull << 20) /* undrained bytes that make the recorder as important as its nodes */
 
 enum stage {
@@ -73,10 +80,14 @@ struct recorder {
     enum stage stage;
     uint64_t deadline;        /* of the stage, 0: none */
     uint64_t next_commit, timeout_at;
+    uint64_t stepped_at;      /* the latest tick */
+    uint32_t passes_seen;     /* by the main thread, */
+    uint64_t passes_seen_at;  /* since this time */
+    bool is_overdue;          /* The worker has made no pass for STARVE_TIME. */
     unsigned interval;        /* ms */
     int signal;               /* that ends the recording */
     bool killed;              /* SIGKILL was sent */
-    bool timed_out, broken, may_renice;
+    bool timed_out, broken, may_renice, has_asked_jvms;
     /* Draining runs in a thread of its own, which takes only what the nodes leave of the processors. Never in libuv's pool: who
      * ends a piece of work there is waited for in a loop that leaves it no processor. */
     struct worker worker;
@@ -271,8 +282,26 @@ static bool commit(struct recorder *r, struct drd_error *e)
 static void be_idle(const struct recorder *r, bool idle)
 {
     const struct sched_param none = {0};
+    const bool may_starve = r->may_renice && !r->options->max_size; /* That limit is checked against what is drained. */
+    const bool yields = idle && may_starve && !__atomic_load_n(&r->is_overdue, __ATOMIC_RELAXED);
     if (r->worker_tid)
-        sched_setscheduler(r->worker_tid, idle && r->may_renice ? SCHED_IDLE : SCHED_BATCH, &none);
+        sched_setscheduler(r->worker_tid, yields ? SCHED_IDLE : SCHED_BATCH, &none);
+}
+
+/* On a busy machine an idle worker may not run for seconds, and so cannot notice by itself that the spool is full. */
+static void mind_worker(struct recorder *r)
+{
+    const uint64_t now = uv_hrtime();
+    const uint32_t passes = __atomic_load_n(&r->passes, __ATOMIC_ACQUIRE);
+    if (passes != r->passes_seen || !r->passes_seen_at) {
+        r->passes_seen = passes;
+        r->passes_seen_at = now;
+    }
+
+    const bool is_overdue = now - r->passes_seen_at > STARVE_TIME;
+    __atomic_store_n(&r->is_overdue, is_overdue, __ATOMIC_RELAXED);
+    if (is_overdue)
+        be_idle(r, false);
 }
 
 static void mind_backlog(struct recorder *r)
@@ -413,36 +442,94 @@ static bool is_child(const struct recorder *r, int pid)
 }
 
 /* All that is recorded, also what the recorder did not start: a script that hangs leaves its nodes to nobody. */
-static void signal_all(struct recorder *r, int signo)
+static void terminate_all(struct recorder *r)
 {
+    lanes_take(r);
     for (size_t i = 0; i < r->children; i++)
-        child_signal(&r->child[i], signo);
+        child_signal(&r->child[i], SIGTERM);
+    for (uint32_t i = 1; i < spool_count(&r->spool); i++) {
+        const struct spool_process *slot = spool_slot(&r->spool, i);
+        if (faults_is_running(&r->faults, i) && !is_child(r, identity_find(slot)))
+            identity_signal(slot, SIGTERM, 0);
+    }
+    lanes_leave(r);
+}
+
+/* The signal would kill a JVM that is still starting, or has the option -Xrs. Those lack the thread that handles it. */
+static bool jvm_dumps_on_quit(const char *exe, int pid)
+{
+    char pattern[64];
+    glob_t threads = {0};
+    snprintf(pattern, sizeof pattern, "/proc/%d/task/*/comm", pid);
+    if (strcmp(text_base_name(exe), "java") != 0 || glob(pattern, GLOB_NOSORT, NULL, &threads))
+        return false;
+
+    bool has_handler = false;
+    for (size_t i = 0; i < threads.gl_pathc && !has_handler; i++) {
+        char name[32] = "";
+        const int fd = open(threads.gl_pathv[i], O_RDONLY | O_CLOEXEC);
+        has_handler = fd >= 0 && read(fd, name, sizeof name - 1) > 0 && !strcmp(name, "Signal Dispatch\n");
+        if (fd >= 0)
+            close(fd);
+    }
+    globfree(&threads);
+    return has_handler;
+}
+
+/* SIGQUIT makes a JVM print its threads, for drd explain. Returns whether there was a JVM. */
+static bool jvms_dump(struct recorder *r)
+{
+    bool has_jvm = false;
     uv_mutex_lock(&r->lanes_lock);
     for (uint32_t i = 1; i < r->lanes.count; i++) {
-        struct lane *lane = &r->lanes.lane[i];
-        if (lane->pidfd >= 0 && spool_state(&r->spool, i) == SPOOL_RUNNING && !is_child(r, lane->here) &&
-            !syscall(SYS_pidfd_send_signal, lane->pidfd, signo, NULL, 0))
-            lane->was_killed |= signo == SIGKILL;
+        const struct lane *lane = &r->lanes.lane[i];
+        const bool is_running = lane->pidfd >= 0 && spool_state(&r->spool, i) == SPOOL_RUNNING;
+        if (is_running && jvm_dumps_on_quit(lane->row.exe, lane->here))
+            has_jvm |= !syscall(SYS_pidfd_send_signal, lane->pidfd, SIGQUIT, NULL, 0);
     }
     uv_mutex_unlock(&r->lanes_lock);
+    r->has_asked_jvms = true;
+    return has_jvm;
 }
 
 static void kill_all(struct recorder *r)
 {
-    if (r->timed_out || r->is_init || world_starts(r))
-        signal_all(r, SIGKILL);
+    if (r->timed_out || r->is_init || world_starts(r)) {
+        lanes_take(r);
+        faults_kill(&r->faults, NULL);
+        lanes_leave(r);
+    }
     for (size_t i = 0; i < r->children; i++)
         child_signal(&r->child[i], SIGKILL);
     r->killed = true;
 }
 
+/* A host can suspend a virtual machine for seconds. The command could not use that time, so it does not count. */
+static void deadlines_postpone(struct recorder *r, uint64_t now)
+{
+    const uint64_t gap = now - r->stepped_at;
+    r->stepped_at = now;
+    if (gap <= STALL_TIME)
+        return;
+
+    if (r->timeout_at)
+        r->timeout_at += gap - STALL_TIME;
+    if (r->deadline)
+        r->deadline += gap - STALL_TIME;
+}
+
 static void stage_step(struct recorder *r)
 {
     uint64_t now = uv_hrtime();
+    deadlines_postpone(r, now);
     if (r->timeout_at && now > r->timeout_at && !r->timed_out && r->stage == STAGE_RUNNING) {
-        r->timed_out = true;
-        r->deadline = now + STOP_TIME;
-        signal_all(r, SIGTERM);
+        if (!r->has_asked_jvms && jvms_dump(r)) {
+            r->timeout_at = now + DUMP_TIME;
+        } else {
+            r->timed_out = true;
+            r->deadline = now + STOP_TIME;
+            terminate_all(r);
+        }
     }
     bool late = r->deadline && now > r->deadline;
     if (r->stage == STAGE_RUNNING) {
@@ -532,6 +619,7 @@ static void on_tick(uv_timer_t *timer)
 {
     struct recorder *r = timer->data;
     hear_worker(r);
+    mind_worker(r);
     for (size_t i = 0; i < r->children; i++)
         child_reap(&r->child[i]);
     if (r->is_init)
@@ -613,10 +701,17 @@ static bool catch_signals(struct recorder *r, struct drd_error *e)
 
 /* ---- beginning ---- */
 
-static bool secrets_mask(struct recorder *r, struct drd_error *e)
+static bool protections_begin(struct recorder *r, struct drd_error *e)
 {
     const struct recorder_options *o = r->options;
-    return o->keeps_secrets || mask_begin(r->store, o->environment ? o->environment : environ, o->masked, o->maskeds, e);
+    struct store *parent = o->parent ? store_open(o->parent, STORE_READ, e) : NULL;
+    if (o->parent && !parent)
+        return false;
+
+    const struct mask_sources sources = {o->environment ? o->environment : environ, o->masked, o->maskeds, parent};
+    const bool ok = (o->keeps_secrets || mask_begin(r->store, &sources, e)) && origin_inherit(r->store, parent, e);
+    store_close(parent);
+    return ok;
 }
 
 static bool set_facts(struct recorder *r, struct drd_error *e)
@@ -628,7 +723,12 @@ static bool set_facts(struct recorder *r, struct drd_error *e)
         used += (size_t)snprintf(command + used, sizeof command - used, "%s%s", used ? " " : "", *word);
     uname(&host);
     snprintf(kernel, sizeof kernel, "%s %s %s", host.sysname, host.release, host.machine);
-    return origin_note(r->store, e) && secrets_mask(r, e) && store_fact_set(r->store, "command", command, e) &&
+    if (!protections_begin(r, e))
+        return false;
+    if (used >= sizeof command)
+        mask_truncated(r->store, command, strlen(command));
+    return store_fact_set(r->store, "command", command, e) && own_probes_save(r->store, e) &&
+           states_option_save(r->store, e) &&
            finish_fact_time(r->store, "started", e) &&
            store_fact_set(r->store, "drd_version", DRD_VERSION, e) && store_fact_set(r->store, "host", host.nodename, e) &&
            store_fact_set(r->store, "kernel", kernel, e) && store_fact_set(r->store, "spool", r->spool.dir, e) &&
@@ -689,7 +789,8 @@ static bool check_recordable(struct recorder *r, struct drd_error *e)
 
 static bool start_children(struct recorder *r, struct drd_error *e)
 {
-    struct child_setting setting = {&r->loop,     r->shim, &r->spool, r->control_path, r->old_mask, r->directory, r->options->environment, 0};
+    struct child_setting setting = {&r->loop,     r->shim, &r->spool, r->control_path, r->old_mask, r->directory, r->options->environment,
+                                    r->options->ignored, 0};
     for (size_t i = 0; i < r->options->nodes.count; i++)
         if (strlen(r->options->nodes.item[i].name) > setting.name_width)
             setting.name_width = strlen(r->options->nodes.item[i].name);
@@ -760,8 +861,13 @@ static bool open_all(struct recorder *r, struct drd_error *e)
     r->faults.leave = lanes_leave;
     r->faults.owner = r;
     r->control = r->options->world ? NULL : control_create(&r->loop, r->control_path, &r->faults, e);
-    return (r->control || r->options->world) && set_facts(r, e) && holds_begin(r, e) && world_begin(r, e) && store_begin(r->store, e) && check_recordable(r, e) &&
-           start_children(r, e) && world_start(r, e);
+    if (!r->control && !r->options->world)
+        return false;
+
+    /* A repair needs the facts, so they are committed before anything runs. */
+    const bool has_facts = store_begin(r->store, e) && set_facts(r, e) && holds_begin(r, e) && world_begin(r, e) &&
+                           store_commit(r->store, e);
+    return has_facts && store_begin(r->store, e) && check_recordable(r, e) && start_children(r, e) && world_start(r, e);
 }
 
 /* Descriptors for one pidfd a process; the children have the limit they would have had. */
@@ -867,7 +973,9 @@ static void end_run(struct recorder *r, struct recorder_result *result)
     warn_of_missing(r);
     if (stat(r->path, &st) == 0)
         result->file_size = (uint64_t)st.st_size;
-    result->kept = !(r->options->keep_failures_only && result->exit_code == 0);
+    if (result->exit_code == 0 && !r->broken && r->options->finds_failed_test)
+        result->has_failed_test = r->options->finds_failed_test(r->store);
+    result->kept = !r->options->keep_failures_only || result->exit_code != 0 || result->has_failed_test;
 }
 
 static void on_walk(uv_handle_t *handle, void *context)
@@ -954,7 +1062,8 @@ bool recorder_run(const struct recorder_options *options, struct recorder_result
     may_be_idle(&r);
     pace_begin(&r.pace, r.spool.dir);
     r.next_commit = uv_hrtime() + COMMIT_EVERY;
-    r.timeout_at = options->timeout ? uv_hrtime() + options->timeout * (SECOND / 1000) : 0;
+    r.stepped_at = uv_hrtime();
+    r.timeout_at = options->timeout ? r.stepped_at + options->timeout * (SECOND / 1000) : 0;
     if (!worker_begin(&r.worker, on_pass, &r)) {
         error_set_errno(&r.work_error, DRD_EXIT_CANNOT, "cannot start the recorder thread");
         r.failed = 1;

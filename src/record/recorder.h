@@ -35,6 +35,7 @@ struct recorder_options {
     struct node_list nodes;    /* programs that the recorder starts and stops itself */
     const char *only;          /* globs on program or node names, a line each, or NULL */
     bool keep_failures_only;   /* delete the run where the command exits 0 */
+    bool (*finds_failed_test)(struct store *run); /* NULL, or asked if the command exits 0: true keeps the run */
     uint64_t max_size;         /* bytes; 0: none */
     bool carries;              /* the run is for keeps: it gets what recorded it */
     bool strict;               /* what cannot be recorded is an error */
@@ -42,8 +43,10 @@ struct recorder_options {
     const struct recorder_world *world; /* NULL: this machine */
     char *const *command;      /* NULL: only the nodes */
     char *const *environment;  /* of what is started; NULL: the caller's own */
+    const uint64_t *ignored;   /* as in struct launch */
     const char *const *masked; /* names of more variables to mask (store/mask.h) */
     size_t maskeds;
+    const char *parent;        /* NULL, or the run that this one is made from: it passes on its secrets and origin */
     struct schedule_options holds; /* kind SCHEDULE_NONE: no thread is held */
     bool keeps_secrets;        /* mask nothing */
     void (*warn)(const char *text); /* one line on what the user should know */
@@ -53,6 +56,7 @@ struct recorder_result {
     int exit_code;             /* for the program: the command's own, or one of enum drd_exit */
     bool cannot_write;         /* recorder_run failed since no place has room for the spool */
     struct drd_error failure;  /* why the world came to an end by itself; exit_code 0: it did not */
+    bool has_failed_test;      /* although the command exited with 0 */
     bool kept;                 /* the run file is there */
     char aside[PATH_MAX];      /* where the run is now that was there before, "" if none was */
     struct run_summary summary;

@@ -111,48 +111,51 @@ static bool repair_without_spool(struct store *s, struct repair_report *report, 
            finish_fact_time(s, "repaired", e) && store_commit(s, e);
 }
 
-static bool repair_open(struct store *s, const char *dir, struct repair_report *report, struct drd_error *e)
+static bool is_unfinished(struct store *s)
+{
+    char state[32] = "";
+    store_fact(s, "state", state, sizeof state);
+    return strcmp(state, "complete") && strcmp(state, "incomplete");
+}
+
+static bool repair_open(struct store *s, struct repair_report *report, struct drd_error *e)
 {
     struct spool spool;
     struct drd_error why = {0};
-    if (*dir && spool_open(&spool, dir, &why)) {
-        report->spool_found = true;
-        bool ok = repair_from_spool(s, &spool, report, e);
-        if (ok)
-            spool_remove(&spool);
-        else
+    char dir[512] = "";
+    store_fact(s, "spool", dir, sizeof dir);
+    const bool has_spool = *dir && spool_await(&spool, dir, &why);
+    const bool is_lost = !*dir || (!has_spool && errno == ENOENT);
+
+    report->needed = is_unfinished(s); /* Another drd may have finished it meanwhile. */
+    if (!report->needed) {
+        if (has_spool)
             spool_close(&spool);
-        return ok;
+        return true;
     }
-    if (*dir && errno != ENOENT) {
+    if (is_lost)
+        return repair_without_spool(s, report, e);
+    if (!has_spool) {
         *e = why;
         return error_wrap(e, "%s", store_path(s));
     }
-    return repair_without_spool(s, report, e);
-}
 
-static bool is_needed(struct store *s, char dir[512])
-{
-    char state[32] = "";
-    *dir = '\0';
-    store_fact(s, "state", state, sizeof state);
-    store_fact(s, "spool", dir, 512);
-    return strcmp(state, "complete") && strcmp(state, "incomplete");
+    report->spool_found = true;
+    bool ok = repair_from_spool(s, &spool, report, e);
+    if (ok)
+        spool_remove(&spool);
+    else
+        spool_close(&spool);
+    return ok;
 }
 
 bool record_repair(const char *run_path, struct repair_report *report, struct drd_error *e)
 {
-    char dir[512];
     memset(report, 0, sizeof *report);
     struct store *s = store_open(run_path, STORE_WRITE, e);
     if (!s)
         return false;
-    report->needed = is_needed(s, dir);
-    if (report->needed && *dir) {
-        spool_await(dir);
-        report->needed = is_needed(s, dir);
-    }
-    bool ok = !report->needed || repair_open(s, dir, report, e);
+    bool ok = !is_unfinished(s) || repair_open(s, report, e);
     store_close(s);
     return ok;
 }

@@ -16,10 +16,27 @@
 struct schedule_server {
     struct schedule *shared;
     bool (*list_lines)(const char *path, int output);
+    bool (*find_sites)(const char *path, struct inside_sites *out);
     const char *spool;
     uv_thread_t thread;
     bool ends;
 };
+
+static void sites_write(const struct schedule_server *s, const char *program, uint32_t number)
+{
+    struct inside_sites sites;
+    char path[PATH_MAX];
+    if (!s->find_sites || !s->shared->inside.is_wanted || !s->find_sites(program, &sites))
+        return;
+
+    snprintf(path, sizeof path, "%s" INSIDE_SITES_FILE "%u", s->spool, number);
+    const int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    if (fd < 0)
+        return;
+    if (write(fd, &sites, sizeof sites) != sizeof sites)
+        unlink(path);
+    close(fd);
+}
 
 static void object_answer(const struct schedule_server *s, uint32_t number)
 {
@@ -29,11 +46,12 @@ static void object_answer(const struct schedule_server *s, uint32_t number)
     snprintf(program, sizeof program, "%.*s", (int)sizeof program - 1, o->path);
     snprintf(path, sizeof path, "%s" SCHEDULE_LINES "%u", s->spool, number);
 
-    const int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    const int fd = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (fd >= 0 && !s->list_lines(program, fd))
         unlink(path);
     if (fd >= 0)
         close(fd);
+    sites_write(s, program, number);
     __atomic_store_n(&o->is_answered, 1, __ATOMIC_RELEASE);
     syscall(SYS_futex, &o->is_answered, FUTEX_WAKE, INT_MAX, NULL, NULL, 0);
 }
@@ -68,6 +86,22 @@ static struct schedule *shared_create(const char *spool)
     return shared == MAP_FAILED ? NULL : shared;
 }
 
+static void shared_fill(struct schedule *shared, const struct schedule_options *options)
+{
+    shared->kind = options->kind;
+    shared->seed = options->seed;
+    shared->has_all_lines = options->has_all_lines;
+    shared->has_delays = options->has_delays;
+    shared->has_timed_loops = options->has_timed_loops;
+    shared->delay_seed = options->delay_seed;
+    shared->inside = (struct inside_shared){
+        .is_wanted = options->has_inside, .has_seed = options->has_inside_seed, .seed = options->inside_seed};
+    for (; shared->listed < options->holds; shared->listed++)
+        shared->hold[shared->listed] = options->hold[shared->listed];
+    for (; shared->sleeps < options->sleeps; shared->sleeps++)
+        shared->sleep[shared->sleeps] = options->sleep[shared->sleeps];
+}
+
 struct schedule_server *schedule_server_create(const struct schedule_options *options, const char *spool,
                                                struct drd_error *e)
 {
@@ -75,14 +109,16 @@ struct schedule_server *schedule_server_create(const struct schedule_options *op
         error_set(e, DRD_EXIT_USAGE, "a plan may list at most %d holds", SCHEDULE_LISTED);
         return NULL;
     }
+    if (options->sleeps > SCHEDULE_SLEEPS) {
+        error_set(e, DRD_EXIT_USAGE, "a plan may list at most %d sleeps", SCHEDULE_SLEEPS);
+        return NULL;
+    }
     struct schedule_server *s = calloc(1, sizeof *s);
     struct schedule *shared = s ? shared_create(spool) : NULL;
     if (shared) {
-        *s = (struct schedule_server){.shared = shared, .list_lines = options->list_lines, .spool = spool};
-        shared->kind = options->kind;
-        shared->seed = options->seed;
-        for (; shared->listed < options->holds; shared->listed++)
-            shared->hold[shared->listed] = options->hold[shared->listed];
+        *s = (struct schedule_server){
+            .shared = shared, .list_lines = options->list_lines, .find_sites = options->find_sites, .spool = spool};
+        shared_fill(shared, options);
         if (!uv_thread_create(&s->thread, serve, s))
             return s;
         munmap(shared, sizeof *shared);

@@ -12,8 +12,15 @@ struct schedule_options {
     uint64_t seed;
     const struct schedule_hold *hold; /* SCHEDULE_ONLY_LISTED */
     size_t holds;
+    const struct schedule_sleep *sleep;
+    size_t sleeps;
+    bool has_all_lines, has_delays, has_timed_loops;
+    uint64_t delay_seed;
+    bool has_inside, has_inside_seed; /* trace/inside.h */
+    uint64_t inside_seed;
     /* Writes the struct schedule_lines of an ELF file. */
     bool (*list_lines)(const char *path, int output);
+    bool (*find_sites)(const char *path, struct inside_sites *out); /* with `has_inside`; may be NULL */
 };
 
 struct schedule_server;

@@ -1,6 +1,7 @@
 #include "record/spool.h"
 #include "record/sweep.h"
 #include "store/cpu.h"
+#include "trace/slow.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -113,6 +114,7 @@ bool spool_create(struct spool *s, const char *run_file, struct drd_error *e)
     const char *features = getenv(CPU_ENV_FEATURES);
     if (!features || strcmp(features, "all"))
         cpu_table_restrict(&s->run->cpuid);
+    s->run->slow = slow_paths(getenv(SLOW_VARIABLE));
     s->run->magic = SPOOL_MAGIC;
     return true;
 }
@@ -131,18 +133,20 @@ bool spool_open(struct spool *s, const char *dir, struct drd_error *e)
     return false;
 }
 
-#define AWAITED 100 /* times 10 ms */
+#define AWAITED 500 /* times 10 ms */
 
-void spool_await(const char *dir)
+bool spool_await(struct spool *s, const char *dir, struct drd_error *e)
 {
-    char path[420];
     const struct timespec pause = {0, 10000000};
-    snprintf(path, sizeof path, "%s/run", dir);
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    for (int i = 0; fd >= 0 && i < AWAITED && flock(fd, LOCK_SH | LOCK_NB) && errno == EWOULDBLOCK; i++)
+    for (int i = 0; i < AWAITED; i++) {
+        errno = 0;
+        if (spool_open(s, dir, NULL))
+            return true;
+        if (errno != EWOULDBLOCK)
+            break;
         nanosleep(&pause, NULL);
-    if (fd >= 0)
-        close(fd);
+    }
+    return spool_open(s, dir, e);
 }
 
 void spool_close(struct spool *s)

@@ -22,9 +22,8 @@ struct spool {
 bool spool_create(struct spool *s, const char *run_file, struct drd_error *e);
 /* Attach to what a dead recorder left; fails while it lives. */
 bool spool_open(struct spool *s, const char *dir, struct drd_error *e);
-/* Each recording finishes the runs of dead recorders that it finds (sweep.h), and has their spools meanwhile: wait for that, not for a
- * recorder that lives. */
-void spool_await(const char *dir);
+/* As spool_open, but waits up to 5 s for the lock. A recording holds it while it finishes a dead recorder's run (sweep.h). */
+bool spool_await(struct spool *s, const char *dir, struct drd_error *e);
 void spool_close(struct spool *s);
 void spool_remove(struct spool *s); /* the directory with all it holds, then close */
 

@@ -287,7 +287,7 @@ static size_t output_length(const struct pieces *it)
     default: break;
     }
     switch (KIND_PARAMETER(code)) {
-    case SPECIAL_OFFSET: return 8;
+    case SPECIAL_OFFSET: case SPECIAL_SENDFILE: return 8;
     case SPECIAL_FCNTL: case SPECIAL_IOCTL: case SPECIAL_PRCTL: case SPECIAL_KEYCTL: case SPECIAL_WRITTEN:
         return written_size(call, it->index, result);
     case SPECIAL_POLLFD: return result ? (uint32_t)call->arg[1] * sizeof(struct pollfd) : 0; /* the kernel takes an unsigned int */
@@ -587,6 +587,8 @@ HOT size_t outputs_size(const struct call *call, long result)
         if (!kind_has_output(call->info->argument[i]))
             continue;
         total += PACK_MAX;
+        if (call->info->argument[i] == (KIND_SPECIAL | SPECIAL_SENDFILE))
+            total += sendfile_output_size(call, result);
         struct pieces it;
         struct piece piece;
         pieces_output(&it, call, i, result);
@@ -624,11 +626,12 @@ HOT uint8_t *outputs_write(const struct call *call, long result, uint8_t *p)
     for (int i = 0; i < 6; i++) {
         if (!kind_has_output(call->info->argument[i]))
             continue;
-        if (argument_is_null(call, i)) {
+        if (call->info->argument[i] == (KIND_SPECIAL | SPECIAL_SENDFILE))
+            p = sendfile_output_write(call, result, p);
+        else if (argument_is_null(call, i))
             *p++ = 0xc0;
-            continue;
-        }
-        p = output_write(call, i, result, p);
+        else
+            p = output_write(call, i, result, p);
     }
     return p;
 }

@@ -5,6 +5,11 @@
 #include "shim/shim.h"
 
 #include <fcntl.h>
+#include <sys/mman.h>
+
+#include "shim/emulate.h"
+
+#define DIRECTLY (-1) /* instead of a descriptor: the page is writable */
 
 struct place {
     uintptr_t at;         /* 0: none */
@@ -16,6 +21,8 @@ static int memory;          /* /proc/self/mem, while there is a breakpoint */
 
 static bool write_code(uintptr_t at, breakpoint_code code)
 {
+    if (memory == DIRECTLY)
+        return !shim_copy((void *)at, &code, sizeof code);
     return RAW(SYS_pwrite64, memory, &code, sizeof code, at) == sizeof code;
 }
 
@@ -23,8 +30,9 @@ static bool write_code(uintptr_t at, breakpoint_code code)
 static bool place_set(struct place *p, uintptr_t at)
 {
     breakpoint_code code;
-    if (RAW(SYS_pread64, memory, &code, sizeof code, at) != sizeof code || code == BREAKPOINT ||
-        !write_code(at, BREAKPOINT))
+    const bool is_read = memory == DIRECTLY ? !shim_copy(&code, (void *)at, sizeof code)
+                                            : RAW(SYS_pread64, memory, &code, sizeof code, at) == sizeof code;
+    if (!is_read || code == BREAKPOINT || !write_code(at, BREAKPOINT))
         return false;
     *p = (struct place){at, code};
     return true;
@@ -52,13 +60,29 @@ bool breakpoint_set(uintptr_t at)
     return false;
 }
 
+/* A run may have thousands of holds, and /proc/self/mem takes five calls for each. The page stays writable, as it did
+ * in the recording (hold_points.c). arm64 needs the kernel to flush its cache of instructions. */
+void breakpoint_set_for_hold(uintptr_t at)
+{
+    if (there.at == at)
+        return;
+    breakpoint_clear();
+    memory = DIRECTLY;
+    if (CAN_STEP && place_set(&there, at))
+        return;
+    const bool is_writable = CAN_STEP && !RAW(SYS_mprotect, at & ~4095ul, 4096, PROT_READ | PROT_WRITE | PROT_EXEC);
+    if (!is_writable || !place_set(&there, at))
+        breakpoint_set(at);
+}
+
 void breakpoint_clear(void)
 {
     if (!there.at)
         return;
     place_clear(&behind);
     place_clear(&there);
-    RAW(SYS_close, memory);
+    if (memory != DIRECTLY)
+        RAW(SYS_close, memory);
 }
 
 bool breakpoint_is_passed(ucontext_t *frame)
@@ -84,6 +108,8 @@ bool breakpoint_is_met(ucontext_t *frame)
 
 void breakpoint_pass(ucontext_t *frame)
 {
+    if (memory == DIRECTLY && !(shim_slow & SLOW_EMULATE) && emulate_instruction(frame, there.code))
+        return;
     write_code(there.at, there.code);
     self.passes = true;
     if (CAN_STEP)

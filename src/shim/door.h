@@ -15,6 +15,7 @@ void *loader_thread_new(bool copy);
 uintptr_t loader_thread_stack(void *slot);
 void loader_thread_begin(void *slot);
 void loader_thread_end(void *slot); /* NULL: the calling one's. Others may have it as soon as the baton is free */
+struct thread *loader_thread_of(uint32_t tid);    /* as the program knows it; NULL: none */
 bool loader_anybody_locks(const uint32_t *mutex); /* thread.locks */
 void loader_forked(void);                         /* in the child: the other threads are not there */
 
@@ -47,7 +48,8 @@ void tracee_faults(int signo, const siginfo_t *info, ucontext_t *frame);
  * signal to deliver. */
 bool loader_trap_begin(ucontext_t *frame, bool *on_purpose);
 void loader_trap_end(ucontext_t *frame, const struct call *call, bool on_purpose);
-bool loader_has(uintptr_t pc); /* code of the loader's own */
+bool loader_has(uintptr_t pc);  /* code of the loader's own */
+bool loader_owns(uintptr_t at); /* any memory of the loader or of the recording */
 
 /* linking.c: what ld.so does is a part of START. Live, and again: */
 bool loader_has_linker(void); /* glibc's ld.so */

@@ -62,7 +62,9 @@ uint32_t expected_announce(const char *path, char *const *argv, char *const *env
     slot->node = start_claim_node(node);
     slot->reason = reason ? reason : spool_refuses();
     text_copy(slot->name, sizeof slot->name, text_base_name(path));
+    slot->killed = 0; /* A spare number may have marks. */
     __atomic_store_n(&slot->state, SPOOL_EXPECTED, __ATOMIC_RELEASE);
+    start_obey_kill(slot, parent);
     return number;
 }
 

@@ -1,7 +1,7 @@
 /* From the end of a recorded stream into the simulated world. The process was re-driven so far, as in any replay; what its
  * descriptors, peers and files are, the simulator knows from the streams (simulate/follow.h), and the stream so far is in the
  * spool. So from here on each call is asked there: first of all by each thread whether it may run. */
-#include "shim/shim.h"
+#include "shim/holds.h"
 
 bool follow_has_begun;
 
@@ -21,6 +21,7 @@ void follow_begin(void)
     if (!stream_follow_on(stamp))
         RAW(SYS_exit_group, 125);
     signals_follow();
+    sleeps_follow();
     f->events = stream.events;
     __atomic_store_n(&f->state, REPLAY_GOES_ON, __ATOMIC_RELEASE);
     baton_turns_end();

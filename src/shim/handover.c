@@ -9,8 +9,10 @@
 #include <sys/time.h>
 #include <sys/uio.h>
 #include <sys/un.h>
+#include <sys/vfs.h>
 
 #include "shim/door.h"
+#include "trace/handed.h"
 
 static long connect_to(long fd, const char *path)
 {
@@ -78,6 +80,44 @@ static bool hand_over(int fd, const char *path, const uint8_t *build_id, size_t 
     const bool is_sent = RAW(SYS_sendmsg, to, &message, MSG_NOSIGNAL) > 0;
     RAW(SYS_close, to);
     return is_sent;
+}
+
+struct fault_search {
+    uintptr_t address;
+    char *at, *end;
+};
+
+static void fault_map_take(const struct map_line *line, void *context)
+{
+    struct fault_search *s = context;
+    struct statfs disk;
+    struct stat file;
+    if (s->address < line->from || s->address >= line->to || *line->name != '/')
+        return;
+
+    const int64_t free_bytes =
+        RAW(SYS_statfs, line->name, &disk) ? -1 : (int64_t)(disk.f_bavail * (uint64_t)disk.f_bsize);
+    const int64_t numbers[] = {(int64_t)(line->offset + s->address - line->from),
+                               RAW(SYS_stat, line->name, &file) ? -1 : file.st_size, free_bytes};
+    for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++)
+        s->at = text_append_int(text_append(s->at, s->end, " "), s->end, numbers[i]);
+    s->at = text_append(text_append(s->at, s->end, " "), s->end, line->name);
+}
+
+/* Only the process can still see its mapping and its file system. A replay does not need them. */
+void fault_hand_over(uintptr_t address)
+{
+    char text[700] = {(char)HANDED_FAULT};
+    struct fault_search s = {address, text + 1, text + sizeof text};
+    s.at = text_append_int(s.at, s.end, stream.slot - stream.run->process);
+    s.at = text_append_int(text_append(s.at, s.end, " "), s.end, (int64_t)address);
+    maps_each(fault_map_take, &s);
+
+    const long to = recorder_open();
+    if (to < 0)
+        return;
+    RAW(SYS_sendto, to, text, s.at - text, MSG_NOSIGNAL, 0, 0);
+    RAW(SYS_close, to);
 }
 
 void program_hand_over(const char *path, const uint8_t *build_id, size_t length)

@@ -19,6 +19,19 @@ uintptr_t hold_goroutine(const ucontext_t *frame)
     return frame_stack(frame) >= g.stack_low && frame_stack(frame) < g.stack_high ? registers[GO_REGISTER] : 0;
 }
 
+uint64_t hold_now(void)
+{
+    return simulated ? simulated->now : monotonic_now();
+}
+
+void hold_arrive(ucontext_t *frame, uintptr_t at)
+{
+    frame_set_pc(frame, at);
+    spin_give_up(frame);
+    if (interrupt_steps_due())
+        interrupt_steps_end(frame);
+}
+
 /* This does what runtime.preemptone does. The runtime decides whether the place is safe; if it is not, the goroutine
  * yields at its next function call. */
 static void goroutine_preempt(ucontext_t *frame, uint32_t flag_offset, bool sends_signal)
@@ -56,27 +69,41 @@ static bool stand_still(const struct hold *h)
     return false;
 }
 
+static void hold_put(const struct hold *h)
+{
+    uint8_t *p = stream_event(TRACE_HOLD, h->kind == HOLD_FAULT ? 8 : 5, SCHEDULE_PLACE);
+    if (!p)
+        return;
+    p = put_text(pack_int(pack_int(p, h->kind), (int64_t)h->ns), h->place);
+    p = pack_int(pack_int(p, h->round), h->visit);
+    if (h->kind == HOLD_FAULT)
+        p = pack_int(pack_int(pack_int(p, h->fault.kind), h->fault.from), h->fault.to);
+    stream_publish(p);
+}
+
 bool hold_make(const struct hold *h)
 {
     ucontext_t *frame = h->frame;
     self.depth++;
     self.place = PLACE_BEFORE_CALL;
     self.looks = 0;
+    preempt_cancel();
     if (frame)
         stream_put(TRACE_INTERRUPTED, 6, (int64_t)0, (int64_t)(h->kind == HOLD_SPIN), (int64_t)frame_pc(frame),
                    (int64_t)h->registers, (int64_t)0, (int64_t)h->arrivals);
-    uint8_t *p = stream_event(TRACE_HOLD, 5, SCHEDULE_PLACE);
-    if (p) {
-        p = put_text(pack_int(pack_int(p, h->kind), (int64_t)h->ns), h->place);
-        stream_publish(pack_int(pack_int(p, h->round), h->visit));
-    }
+    hold_put(h);
 
-    const bool is_in_vain = stand_still(h);
+    const struct goroutine_move *move = &h->move;
+    const bool is_note = h->kind == HOLD_BEGIN || h->kind == HOLD_NODE || h->kind == HOLD_FAULT;
+    const bool is_in_vain = !move->kind && !is_note && stand_still(h);
 
     stream_stamp(0);
     const bool has_signal = frame && self.pending & PENDING_SIGNAL;
     const bool sends_signal = h->go_preempt && !has_signal && signals_are_heard(SIGURG);
-    stream_put(TRACE_RESUME, 2, (int64_t)h->go_preempt, (int64_t)sends_signal);
+    stream_put(TRACE_RESUME, move->kind ? 7 : 2, (int64_t)h->go_preempt, (int64_t)sends_signal, (int64_t)move->kind,
+               (int64_t)move->enter, (int64_t)move->exit, (int64_t)move->stop, (int64_t)move->frame_size);
+    if (move->kind)
+        goroutine_move(frame, move);
     if (!simulated)
         common_go_on();
     if (h->go_preempt)
@@ -85,6 +112,19 @@ bool hold_make(const struct hold *h)
         signals_deliver(frame, 0);
     self.depth--;
     return has_signal || sends_signal || is_in_vain;
+}
+
+static struct goroutine_move move_read(uint8_t **p)
+{
+    struct goroutine_move move = {0};
+    if (trace_elements() < 8)
+        return move;
+    move.kind = (enum goroutine_move_kind)trace_int(p);
+    move.enter = (uintptr_t)trace_int(p);
+    move.exit = (uintptr_t)trace_int(p);
+    move.stop = (uintptr_t)trace_int(p);
+    move.frame_size = (uint32_t)trace_int(p);
+    return move;
 }
 
 void hold_replay(ucontext_t *frame)
@@ -100,7 +140,10 @@ void hold_replay(ucontext_t *frame)
     if (trace_look(&p) == TRACE_RESUME) {
         const uint32_t go_preempt = (uint32_t)trace_int(&p);
         const bool sends_signal = trace_int(&p);
+        const struct goroutine_move move = move_read(&p);
         trace_pass();
+        if (move.kind)
+            goroutine_move(frame, &move);
         if (go_preempt)
             goroutine_preempt(frame, go_preempt, sends_signal);
         if (trace_signal_follows(0))

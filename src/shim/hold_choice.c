@@ -9,14 +9,20 @@
 #include <sys/mman.h>
 
 #include "shim/door.h"
+#include "shim/inside.h"
 
 #define COUNTERS 4096
 #define PROBES 16
 #define TRAPS_EARLY 4096 /* in each of the first rounds; after so many, a line gets only its first visit */
 #define TRAPS_LATER 512
 #define ROUNDS_EARLY 3
+#define ROUND_PER_SETUP 10
+#define ROUNDS_AWAITED                                                                                                 \
+    5                    /* A test program that has begun no test by then is probably a server that its test started.  \
+                          */
 #define SLEEP_COST 60000 /* ns by which a real sleep is longer than asked */
 #define PARKED_MOST 64
+#define POINTS_PER_TRAP 64 /* Signals are blocked meanwhile. */
 #define SLICES 4
 #define FENCE_LINES 1024
 #define FENCE_DELAY 50000 /* ns by which a fenced thread outwaits the held one */
@@ -40,6 +46,7 @@ static struct {
     uint32_t round, traps;
     uint64_t stamp; /* of this round; it differs from all that a parent process used */
     struct schedule_budget budget;
+    bool awaits_test;
 } now;
 
 /* On one processor a goroutine is held by preempting it whenever it returns to its instruction, until its time is up.
@@ -57,11 +64,6 @@ static struct {
     uint32_t most, lines;
     uint32_t key[FENCE_LINES];
 } fence LARGE;
-
-static uint64_t time_now(void)
-{
-    return simulated ? simulated->now : monotonic_now();
-}
 
 static struct counter *counter_raise(struct counter *table, uint64_t key, uint64_t stamp)
 {
@@ -94,6 +96,11 @@ void holds_begin(void)
     long_way_set(LONG_WAY_HOLDS);
 }
 
+bool holds_are_made(void)
+{
+    return schedule && schedule->kind != SCHEDULE_ONLY_SLEEPS;
+}
+
 /* ---- rounds ---- */
 
 static bool is_listed_now(const struct schedule_hold *h)
@@ -106,15 +113,20 @@ static bool is_selected(uint32_t key)
     return schedule_selects(now.seed, now.round, schedule_bucket(key), now.program ? now.program->points : 0);
 }
 
+static bool selected[SCHEDULE_BUCKETS] LARGE;
+
 static void points_select(void)
 {
-    const bool is_listed = schedule->kind == SCHEDULE_ONLY_LISTED;
-    for (uint32_t i = 0; is_listed && i < schedule->listed; i++)
-        if (is_listed_now(&schedule->hold[i]))
-            points_set_bucket(schedule_bucket(schedule->hold[i].key), true);
-    for (uint32_t bucket = 0; !is_listed && bucket < SCHEDULE_BUCKETS; bucket++)
-        if (schedule_selects(now.seed, now.round, bucket, now.program->points))
-            points_set_bucket(bucket, true);
+    if (schedule->kind == SCHEDULE_ONLY_LISTED) {
+        points_clear();
+        for (uint32_t i = 0; i < schedule->listed; i++)
+            if (is_listed_now(&schedule->hold[i]))
+                points_set_key(schedule->hold[i].key);
+    } else {
+        for (uint32_t bucket = 0; bucket < SCHEDULE_BUCKETS; bucket++)
+            selected[bucket] = schedule_selects(now.seed, now.round, bucket, now.program->points);
+        points_set_buckets(selected);
+    }
     points_set_locks();
 }
 
@@ -130,24 +142,45 @@ static void round_begin(uint32_t round, uint64_t ends)
     now.stamp++;
     parked_count = 0;
     fence.owner = 0;
-    points_clear();
-    if (now.program)
-        points_select();
+    now.awaits_test &= round <= ROUNDS_AWAITED;
+    if (!now.program || now.awaits_test) {
+        points_clear();
+        return;
+    }
+
+    /* In real time on a busy machine, setting the breakpoints of a large program could take the whole round. */
+    const uint64_t began = hold_now();
+    points_select();
+    now.round_ends += ROUND_PER_SETUP * (hold_now() - began);
+}
+
+static void program_load(void)
+{
+    now.program = points_load();
+    now.awaits_test = schedule->has_all_lines && now.program->has_tests;
+    for (uint32_t i = 0; i < schedule->listed; i++)
+        schedule_report(&schedule->hold_state[i],
+                        points_have(schedule->hold[i].key) ? SCHEDULE_PLACED : SCHEDULE_UNPLACED);
 }
 
 /* A process without threads is held only at calls: no other process sees what it does between them. */
 static void round_check(bool has_threads)
 {
-    const uint64_t time = time_now();
+    const uint64_t time = hold_now();
     if (now.process != stream.process) {
         now.process = stream.process;
         now.program = NULL;
         now.budget = (struct schedule_budget){0};
         round_begin(0, time + SCHEDULE_ROUND);
+        sleeps_begin();
+        if (schedule->has_timed_loops && loader_has_go)
+            points_load();
     }
+    if (!holds_are_made())
+        return;
     if (has_threads && !now.program) {
-        now.program = points_load();
-        round_begin(now.round + 1, time_now() + SCHEDULE_ROUND);
+        program_load();
+        round_begin(now.round + 1, hold_now() + SCHEDULE_ROUND);
     } else if (time >= now.round_ends) {
         const uint64_t passed = 1 + (time - now.round_ends) / SCHEDULE_ROUND;
         round_begin(now.round + (uint32_t)passed, now.round_ends + passed * SCHEDULE_ROUND);
@@ -179,7 +212,7 @@ static struct decision decide_by_list(uint32_t key, uint32_t visit)
 
 static uint64_t budget_take(uint64_t ns)
 {
-    const uint64_t time = time_now();
+    const uint64_t time = hold_now();
     ns = schedule_allow(&now.budget, schedule_limit(schedule->kind, false), time, ns);
     ns = schedule_allow(&schedule->budget, schedule_limit(schedule->kind, true), time, ns);
     if (ns < SCHEDULE_SHORTEST / 2)
@@ -238,7 +271,7 @@ void holds_before_call(const struct call *call)
     const bool starts_thread = call->nr == SYS_clone && call->arg[0] & CLONE_THREAD;
     round_check(starts_thread || loader_has_go);
     const bool has_lines = now.program && now.program->points;
-    if (!affects_others(call->nr) || is_go_tool())
+    if (!holds_are_made() || now.awaits_test || !affects_others(call->nr) || is_go_tool())
         return;
     if (schedule->kind != SCHEDULE_ONLY_LISTED && !schedule_has_calls(now.seed, has_lines))
         return;
@@ -251,7 +284,7 @@ void holds_before_call(const struct call *call)
 
 static bool has_processors(void)
 {
-    return loader_has_go && schedule_has_processors(schedule->seed) && !is_go_tool();
+    return loader_has_go && holds_are_made() && schedule_has_processors(schedule->seed) && !is_go_tool();
 }
 
 bool holds_answer(const struct call *call, long *result)
@@ -276,7 +309,7 @@ static struct parked *parked_find(uintptr_t goroutine, uintptr_t at)
 /* The goroutine has come back to its instruction. False: its hold is over. */
 static bool parked_continue(struct parked *g, struct hold *h)
 {
-    const uint64_t time = time_now();
+    const uint64_t time = hold_now();
     if (time >= g->until) {
         if (fence.owner == g->goroutine)
             fence.owner = 0;
@@ -291,11 +324,12 @@ static bool parked_continue(struct parked *g, struct hold *h)
 static void fence_begin(uintptr_t owner, const struct decision *d)
 {
     fence.owner = owner;
-    fence.until = time_now() + d->ns + FENCE_DELAY;
+    fence.until = hold_now() + d->ns + FENCE_DELAY;
     fence.most = d->fence - 1 < FENCE_LINES ? d->fence - 1 : FENCE_LINES;
     fence.lines = 0;
     for (uint32_t bucket = 0; bucket < SCHEDULE_BUCKETS; bucket++)
-        points_set_bucket(bucket, true);
+        selected[bucket] = true;
+    points_set_buckets(selected);
 }
 
 static bool fence_stops(uint32_t key)
@@ -324,7 +358,7 @@ static bool point_visit(const struct point *p, struct hold *h, bool *is_last)
     struct decision d;
     if (fence_stops(p->key)) {
         h->kind = HOLD_FENCED;
-        d = (struct decision){.ns = fence.until > time_now() ? fence.until - time_now() : FENCE_DELAY};
+        d = (struct decision){.ns = fence.until > hold_now() ? fence.until - hold_now() : FENCE_DELAY};
     } else {
         d = decide(p->key);
     }
@@ -337,7 +371,7 @@ static bool point_visit(const struct point *p, struct hold *h, bool *is_last)
     if (d.fence)
         fence_begin(goroutine ? goroutine : (uintptr_t)&self, &d);
     if (goroutine && parked_count < PARKED_MOST) {
-        parked[parked_count++] = (struct parked){goroutine, p->at, time_now() + d.ns, d.ns / SLICES + 1};
+        parked[parked_count++] = (struct parked){goroutine, p->at, hold_now() + d.ns, d.ns / SLICES + 1};
         return hold_make(h);
     }
     h->go_preempt = 0;
@@ -352,38 +386,79 @@ static struct counter *arrival_count(uintptr_t at)
     return counter_raise(arrivals, at, (uint64_t)stream.process << 48 | stream.events);
 }
 
+/* Each test begins a round, which needs a record. Returns true then: the thread comes back to the point. */
+static bool test_begins(struct hold *h)
+{
+    bool is_new = false;
+    const uintptr_t function = points_test_begins(h->frame, &is_new);
+    if (!function)
+        return false;
+    if (!is_new || !now.program || !schedule->has_all_lines) {
+        sleeps_test_begins(h->frame, function);
+        return false;
+    }
+
+    now.awaits_test = false;
+    h->kind = HOLD_BEGIN;
+    hold_make(h);
+    round_begin(now.round + 1, hold_now() + SCHEDULE_ROUND);
+    return true;
+}
+
+/* Returns true if the frame enters a signal handler. */
+static bool point_hold(const struct point *p, struct hold *h)
+{
+    const uint64_t events = stream.events;
+    const uint64_t stamp = now.stamp;
+    bool is_last = false;
+    now.traps++;
+    if (point_visit(p, h, &is_last))
+        return true;
+
+    /* After a hold, a replay counts the thread's going on as an arrival. */
+    if (stream.events != events && !arrival_count(p->at))
+        point_release(p, POINT_FOR_ALL);
+    if (is_last && stamp == now.stamp && !parked_find(0, p->at))
+        point_release(p, POINT_FOR_HOLDS);
+    return false;
+}
+
+/* Returns whether the thread goes on with its program, and nothing has happened. */
+static bool point_meet(const struct point *p, ucontext_t *frame)
+{
+    const uint64_t events = stream.events;
+    hold_arrive(frame, p->at);
+
+    const bool is_wanted = may_hold() && now.process == stream.process && !self.depth;
+    const struct counter *arrival = is_wanted ? arrival_count(p->at) : NULL;
+    if (!arrival) {
+        point_release(p, POINT_FOR_ALL);
+        return false;
+    }
+
+    struct hold h = {.kind = HOLD_CHOSEN, .place = p->place, .round = now.round, .frame = frame};
+    h.arrivals = arrival->count;
+    if (*p->users & POINT_FOR_LOOPS && spin_collects(&h))
+        return false;
+    if (*p->users & POINT_FOR_TESTS && test_begins(&h))
+        return false;
+    if (*p->users & POINT_FOR_INSIDE && inside_trapped(p, &h))
+        return false;
+    const bool may_sleep = *p->users & POINT_FOR_SLEEPS && !(parked_count && parked_find(hold_goroutine(frame), p->at));
+    if (may_sleep && sleeps_visit(p, &h))
+        return false;
+    if (*p->users & POINT_FOR_HOLDS && point_hold(p, &h))
+        return false;
+    point_pass(p, frame);
+    return stream.events == events && !self.pending && !self.preemption.has_detour;
+}
+
 bool holds_trapped(ucontext_t *frame)
 {
     struct point p;
     if (!point_find(frame, frame_pc(frame) - BREAKPOINT_BEHIND, &p))
         return false;
-    frame_set_pc(frame, p.at);
-    spin_give_up(frame);
-    if (interrupt_steps_due())
-        interrupt_steps_end(frame);
-
-    const bool is_wanted = may_hold() && now.process == stream.process && !self.depth;
-    const struct counter *arrival = is_wanted ? arrival_count(p.at) : NULL;
-    if (!arrival) {
-        point_clear(&p);
-        return true;
-    }
-
-    struct hold h = {.kind = HOLD_CHOSEN, .place = p.place, .round = now.round, .frame = frame};
-    const uint64_t events = stream.events;
-    const uint64_t stamp = now.stamp;
-    bool is_last = false;
-    h.arrivals = arrival->count;
-    now.traps++;
-    if (point_visit(&p, &h, &is_last))
-        return true;
-
-    /* After a hold, a replay counts the thread's going on as an arrival. */
-    const bool is_counted = stream.events == events || arrival_count(p.at);
-    const bool is_over = is_last && stamp == now.stamp && !parked_find(0, p.at);
-    if (is_over || !is_counted)
-        point_clear(&p);
-    else
-        point_pass(&p, frame);
+    for (int met = 1; point_meet(&p, frame) && met < POINTS_PER_TRAP && point_approach(frame, &p);)
+        met++;
     return true;
 }

@@ -9,14 +9,20 @@
 #include <sys/stat.h>
 
 #include "shim/door.h"
+#include "shim/emulate.h"
 
 #define TABLES_MOST 16
 #define ANSWER_PATIENCE 120 /* s */
 #define SAMPLES 64
+#define EMULATED_MOST 32 /* instructions between two points. So many cost half as much as a trap. */
+#define TEST_HAS_BEGUN 64
+#define TEST_IS_WATCHED 128
+#define GO_SECOND_ARGUMENT 3 /* rbx, as DWARF numbers it */
 
 static struct table {
     const struct schedule_lines *lines;
     uintptr_t base;
+    uint8_t *users; /* of each point, with TEST_HAS_BEGUN and TEST_IS_WATCHED */
 } table[TABLES_MOST];
 static unsigned tables;
 static struct points_program program;
@@ -39,20 +45,46 @@ static const char *const lock_name[] = {
     "sem_post",
 };
 #define LOCKS (sizeof lock_name / sizeof *lock_name)
-static struct lock {
+static struct function_point {
     uintptr_t at;
-    uint8_t code;
-} lock[LOCKS];
+    uint8_t code, users;
+} lock[LOCKS], runner, collector;
+static struct function_point site[INSIDE_SITES] LARGE; /* those that are no line */
+static unsigned sites;
 
 static uintptr_t passing; /* Only one thread runs, and it is not interrupted while it passes a point. */
 
 /* The text stays writable: mprotect(2) for each change would cost more than the trap. */
 static void code_put(uintptr_t at, uint8_t code)
 {
+    preempt_avoid(at);
     if (!shim_copy((void *)at, &code, 1))
         return;
     RAW(SYS_mprotect, at & ~4095ul, 4096, PROT_READ | PROT_WRITE | PROT_EXEC);
     shim_copy((void *)at, &code, 1);
+}
+
+void *hold_memory(uintptr_t file, size_t size)
+{
+    const uintptr_t at = file + SCHEDULE_STEP / 2;
+    const long mapped = RAW(SYS_mmap, at, size, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED, -1, 0);
+    return mapped == (long)at ? (void *)at : NULL;
+}
+
+static void user_add(uint8_t *users, enum point_user user, uintptr_t at)
+{
+    if (!(*users & POINT_FOR_ALL))
+        code_put(at, (uint8_t)BREAKPOINT);
+    *users |= user;
+}
+
+static void user_remove(uint8_t *users, enum point_user user, uintptr_t at, uint8_t code)
+{
+    if (!(*users & user))
+        return;
+    *users &= (uint8_t)~user;
+    if (!(*users & POINT_FOR_ALL))
+        code_put(at, code);
 }
 
 /* ---- asking for lines ---- */
@@ -114,6 +146,38 @@ static bool lines_fit(const struct schedule_lines *lines, uintptr_t base)
     return true;
 }
 
+static void function_watch(struct function_point *f, uintptr_t at, enum point_user user)
+{
+    f->at = at;
+    shim_copy(&f->code, (void *)at, 1);
+    user_add(&f->users, user, at);
+}
+
+static void go_read(const struct schedule_go *go, uintptr_t base)
+{
+    program.go_preempt = go->preempt;
+    program.go_locks = go->locks;
+    if (go->stop)
+        program.leaving = (struct goroutine_move){GOROUTINE_LEAVES, base + go->enter, base + go->exit, base + go->stop,
+                                                  go->frame_size};
+
+    program.has_tests = go->runner != 0;
+    if (program.has_tests && (schedule->has_all_lines || schedule->has_delays))
+        function_watch(&runner, base + go->runner, POINT_FOR_TESTS);
+    if (go->collector && schedule->has_timed_loops)
+        function_watch(&collector, base + go->collector, POINT_FOR_LOOPS);
+}
+
+/* One call is much cheaper than a fault and a call for each page. */
+static void text_unprotect(const struct schedule_lines *lines, uintptr_t base)
+{
+    if (!lines->points)
+        return;
+    const uintptr_t start = (base + lines->point[0].address) & ~4095ul;
+    const uintptr_t end = base + lines->point[lines->points - 1].address + 1;
+    RAW(SYS_mprotect, start, end - start, PROT_READ | PROT_WRITE | PROT_EXEC);
+}
+
 static int object_visit(struct dl_phdr_info *info, size_t size, void *context)
 {
     const bool is_program = !*info->dlpi_name;
@@ -127,12 +191,20 @@ static int object_visit(struct dl_phdr_info *info, size_t size, void *context)
     const struct schedule_lines *lines = o ? lines_map(o) : NULL;
     if (!lines || !lines_fit(lines, info->dlpi_addr))
         return 0;
+    uint8_t *users = lines->points ? hold_memory((uintptr_t)lines, lines->points) : NULL;
+    if (lines->points && !users)
+        return 0;
+
+    text_unprotect(lines, info->dlpi_addr);
     if (is_program) {
         program.is_go = lines->is_go;
-        program.go_preempt = lines->go_preempt;
+        program.object = (uint32_t)(o - schedule->object);
+        program.base = info->dlpi_addr;
+        go_read(&lines->go, info->dlpi_addr);
     }
-    program.points += lines->points;
-    table[tables++] = (struct table){lines, info->dlpi_addr};
+    program.points += schedule->has_all_lines ? lines->points : lines->sampled;
+    program.lines += lines->lines;
+    table[tables++] = (struct table){lines, info->dlpi_addr, users};
     return tables == TABLES_MOST;
 }
 
@@ -158,59 +230,218 @@ static const uint32_t *indexes_of(const struct schedule_lines *lines)
     return (const uint32_t *)(lines->point + lines->points);
 }
 
-void points_set_bucket(uint32_t bucket, bool is_set)
+static const struct schedule_test *tests_of(const struct schedule_lines *lines)
 {
-    if (!is_set && !bucket_is_set[bucket])
-        return;
-    bucket_is_set[bucket] = is_set;
+    return (const struct schedule_test *)(indexes_of(lines) + lines->points);
+}
+
+/* The points of one bucket in all tables: for (struct cursor c = {.bucket = b}; cursor_next(&c);) */
+struct cursor {
+    uint32_t bucket;
+    unsigned table;
+    uint32_t done;
+    const struct schedule_point *point;
+    uint8_t *users;
+    uintptr_t at;
+};
+
+static bool cursor_next(struct cursor *c)
+{
+    for (; c->table < tables; c->table++, c->done = 0) {
+        const struct table *t = &table[c->table];
+        const uint32_t next = t->lines->bucket[c->bucket] + c->done++;
+        if (next >= t->lines->bucket[c->bucket + 1])
+            continue;
+        const uint32_t index = indexes_of(t->lines)[next];
+        c->point = &t->lines->point[index];
+        c->users = &t->users[index];
+        c->at = t->base + c->point->address;
+        return true;
+    }
+    return false;
+}
+
+bool points_have(uint32_t key)
+{
+    for (struct cursor c = {.bucket = schedule_bucket(key)}; cursor_next(&c);)
+        if (c.point->key == key)
+            return true;
+    return false;
+}
+
+/* Most code of a large test program belongs to tests that do not run. */
+static bool is_for_holds(const struct schedule_point *p, uint8_t users)
+{
+    if (!schedule->has_all_lines)
+        return p->flags & POINT_SAMPLED;
+    return !(p->flags & POINT_IN_TEST) || users & TEST_HAS_BEGUN || !program.has_tests;
+}
+
+/* A seed selects up to half of all points. One pass in the order of addresses is then much faster than the index. */
+void points_set_buckets(const bool is_selected[SCHEDULE_BUCKETS])
+{
+    memcpy(bucket_is_set, is_selected, sizeof bucket_is_set);
     for (const struct table *t = table; t < table + tables; t++) {
-        for (uint32_t i = t->lines->bucket[bucket]; i < t->lines->bucket[bucket + 1]; i++) {
-            const struct schedule_point *p = &t->lines->point[indexes_of(t->lines)[i]];
-            code_put(t->base + p->address, is_set ? (uint8_t)BREAKPOINT : p->code);
+        for (uint32_t i = 0; i < t->lines->points; i++) {
+            const struct schedule_point *p = &t->lines->point[i];
+            const bool is_wanted = is_selected[schedule_bucket(p->key)] && is_for_holds(p, t->users[i]);
+            if (is_wanted)
+                user_add(&t->users[i], POINT_FOR_HOLDS, t->base + p->address);
+            else
+                user_remove(&t->users[i], POINT_FOR_HOLDS, t->base + p->address, p->code);
         }
     }
+}
+
+void points_set_key(uint32_t key)
+{
+    bucket_is_set[schedule_bucket(key)] = true;
+    for (struct cursor c = {.bucket = schedule_bucket(key)}; cursor_next(&c);)
+        if (c.point->key == key)
+            user_add(c.users, POINT_FOR_HOLDS, c.at);
 }
 
 void points_set_locks(void)
 {
     for (size_t i = 0; i < LOCKS; i++)
         if (lock[i].at)
-            code_put(lock[i].at, (uint8_t)BREAKPOINT);
+            user_add(&lock[i].users, POINT_FOR_HOLDS, lock[i].at);
 }
 
 void points_clear(void)
 {
-    for (uint32_t bucket = 0; bucket < SCHEDULE_BUCKETS && tables; bucket++)
-        points_set_bucket(bucket, false);
+    for (uint32_t bucket = 0; bucket < SCHEDULE_BUCKETS && tables; bucket++) {
+        for (struct cursor c = {.bucket = bucket}; bucket_is_set[bucket] && cursor_next(&c);)
+            if (*c.users & POINT_FOR_HOLDS)
+                user_remove(c.users, POINT_FOR_HOLDS, c.at, c.point->code);
+        bucket_is_set[bucket] = false;
+    }
     for (size_t i = 0; i < LOCKS; i++)
-        if (lock[i].at)
-            code_put(lock[i].at, lock[i].code);
+        user_remove(&lock[i].users, POINT_FOR_HOLDS, lock[i].at, lock[i].code);
+}
+
+void points_watch(uint32_t bucket, point_filter *is_wanted)
+{
+    for (struct cursor c = {.bucket = bucket}; cursor_next(&c);)
+        if (is_wanted(c.point))
+            user_add(c.users, POINT_FOR_SLEEPS, c.at);
+}
+
+/* ---- tests: they are in the first table ---- */
+
+static const struct schedule_test *test_find(uintptr_t function)
+{
+    const struct schedule_test *test = tests_of(table->lines);
+    for (uint32_t i = 0; i < table->lines->tests; i++)
+        if (table->base + test[i].entry == function)
+            return &test[i];
+    return NULL;
+}
+
+uintptr_t points_test_begins(const ucontext_t *frame, bool *is_new)
+{
+    uint64_t registers[MAILBOX_REGISTERS];
+    uintptr_t function = 0;
+    registers_there(frame, registers);
+    shim_copy(&function, (void *)registers[GO_SECOND_ARGUMENT], sizeof function);
+    const struct schedule_test *begun = test_find(function);
+    if (!begun)
+        return 0;
+
+    const struct schedule_test *all = tests_of(table->lines);
+    *is_new = !begun->is_literal && begun->first < begun->end && !(table->users[begun->first] & TEST_HAS_BEGUN);
+    for (const struct schedule_test *t = all; t < all + table->lines->tests && *is_new; t++)
+        for (uint32_t i = t->first; t->key == begun->key && i < t->end; i++)
+            table->users[i] |= TEST_HAS_BEGUN;
+    return function;
+}
+
+/* A subtest's lines are those of its own function. They are watched already, as lines of its test. */
+struct points_test points_watch_test(uintptr_t function, point_filter *is_wanted, uint64_t luck)
+{
+    const struct schedule_test *begun = test_find(function);
+    const struct schedule_test *all = tests_of(table->lines);
+    struct points_test test = {.is_subtest = begun->is_literal};
+    uint32_t lines = 0;
+    for (const struct schedule_test *t = all; t < all + table->lines->tests; t++) {
+        const bool is_part = test.is_subtest ? t == begun : t->key == begun->key;
+        for (uint32_t i = t->first; is_part && i < t->end; i++) {
+            const struct schedule_point *p = &table->lines->point[i];
+            if (!test.is_subtest && !(table->users[i] & TEST_IS_WATCHED) && is_wanted(p))
+                user_add(&table->users[i], POINT_FOR_SLEEPS, table->base + p->address);
+            table->users[i] |= TEST_IS_WATCHED;
+            if (p->flags & POINT_TEST_LINE && p->flags & POINT_FIRST && splitmix_next(&luck) % ++lines == 0)
+                test.line = p->line;
+        }
+    }
+    return test;
+}
+
+/* ---- one point ---- */
+
+static uint32_t points_before(const struct table *t, uintptr_t at)
+{
+    uint32_t low = 0;
+    for (uint32_t high = t->lines->points; low < high;) {
+        const uint32_t middle = low + (high - low) / 2;
+        if (t->base + t->lines->point[middle].address < at)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+const struct schedule_point *points_from(uint32_t address, const struct schedule_point **end)
+{
+    *end = table->lines->point + table->lines->points;
+    return table->lines->point + points_before(table, table->base + address);
 }
 
 static bool line_find(const struct table *t, uintptr_t at, struct point *p)
 {
     const struct schedule_lines *lines = t->lines;
-    uint32_t low = 0;
-    for (uint32_t high = lines->points; low < high;) {
-        const uint32_t middle = low + (high - low) / 2;
-        if (t->base + lines->point[middle].address < at)
-            low = middle + 1;
-        else
-            high = middle;
-    }
+    const uint32_t low = points_before(t, at);
     const struct schedule_point *found = &lines->point[low];
     if (low == lines->points || t->base + found->address != at)
         return false;
 
-    *p = (struct point){.at = at, .code = found->code, .key = found->key, .is_line = true};
-    const char *file = (const char *)(indexes_of(lines) + lines->points) + found->file;
+    *p = (struct point){at, found->code, found->flags, &t->users[low], found->key, found->line, true, ""};
+    const char *file = (const char *)(tests_of(lines) + lines->tests) + found->file;
     char *end = p->place + sizeof p->place;
     text_append_int(text_append(text_append(p->place, end, file), end, ":"), end, found->line);
     return true;
 }
 
+static struct function_point *function_find(uintptr_t at)
+{
+    for (struct function_point *f = site; f < site + sites; f++)
+        if (f->at == at)
+            return f;
+    if (at == runner.at)
+        return &runner;
+    return at == collector.at ? &collector : NULL;
+}
+
+void points_watch_site(uintptr_t at)
+{
+    struct point p;
+    struct function_point *f = function_find(at);
+    if (f)
+        user_add(&f->users, POINT_FOR_INSIDE, at);
+    else if (line_find(table, at, &p))
+        user_add(p.users, POINT_FOR_INSIDE, at);
+    else if (sites < INSIDE_SITES)
+        function_watch(&site[sites++], at, POINT_FOR_INSIDE);
+}
+
 bool point_find(const ucontext_t *frame, uintptr_t at, struct point *p)
 {
+    struct function_point *f = function_find(at);
+    if (f) {
+        *p = (struct point){.at = at, .code = f->code, .users = &f->users};
+        return true;
+    }
     for (const struct table *t = table; t < table + tables; t++)
         if (line_find(t, at, p))
             return true;
@@ -219,7 +450,7 @@ bool point_find(const ucontext_t *frame, uintptr_t at, struct point *p)
         uint64_t caller = 0;
         if (lock[i].at != at)
             continue;
-        *p = (struct point){.at = at, .code = lock[i].code};
+        *p = (struct point){.at = at, .code = lock[i].code, .users = &lock[i].users};
         shim_copy(&caller, (void *)frame_stack(frame), sizeof caller);
         char *end = p->place + sizeof p->place;
         text_append_hex(text_append(text_append(p->place, end, lock_name[i]), end, "<0x"), end, caller, 12);
@@ -229,19 +460,52 @@ bool point_find(const ucontext_t *frame, uintptr_t at, struct point *p)
     return false;
 }
 
-void point_clear(const struct point *p)
+void point_set(uintptr_t at)
 {
-    code_put(p->at, p->code);
+    code_put(at, (uint8_t)BREAKPOINT);
+}
+
+void point_release(const struct point *p, enum point_user users)
+{
+    user_remove(p->users, users, p->at, p->code);
 }
 
 void point_pass(const struct point *p, ucontext_t *frame)
 {
-    if (*(const uint8_t *)p->at == p->code) /* It was cleared during a hold. */
+    if (!(*p->users & POINT_FOR_ALL) || (!(shim_slow & SLOW_EMULATE) && emulate_instruction(frame, p->code)))
         return;
-    point_clear(p);
+    code_put(p->at, p->code);
     passing = p->at;
     self.passes = true;
     frame_step(frame, true);
+}
+
+static bool is_among_points(uintptr_t at)
+{
+    for (const struct table *t = table; t < table + tables; t++) {
+        const uint32_t points = t->lines->points;
+        if (points && at >= t->base + t->lines->point[0].address && at <= t->base + t->lines->point[points - 1].address)
+            return true;
+    }
+    return false;
+}
+
+/* Many points are only a few instructions after the one before. */
+bool point_approach(ucontext_t *frame, struct point *p)
+{
+    if (passing || shim_slow & SLOW_EMULATE)
+        return false;
+    for (int i = 0; i < EMULATED_MOST; i++) {
+        const uintptr_t at = frame_pc(frame);
+        uint8_t code;
+        if (!is_among_points(at) || shim_copy(&code, (void *)at, 1))
+            return false;
+        if (code == (uint8_t)BREAKPOINT)
+            return at != goroutine_stop() && point_find(frame, at, p) && *p->users & POINT_FOR_ALL;
+        if (!emulate_instruction(frame, code))
+            return false;
+    }
+    return false;
 }
 
 bool point_is_passed(ucontext_t *frame)

@@ -2,6 +2,7 @@
 #ifndef DRD_SHIM_HOLDS_H
 #define DRD_SHIM_HOLDS_H
 
+#include "shim/goroutine.h"
 #include "shim/shim.h"
 #include "trace/schedule.h"
 
@@ -16,50 +17,100 @@ struct hold {
     uint64_t ns;
     const char *place;
     uint32_t round, visit;
-    ucontext_t *frame;   /* NULL: before a call */
-    uint32_t arrivals;   /* at the frame's instruction, since the last record */
-    uint64_t registers;  /* HOLD_SPIN: frame_kept; 0 if they change */
-    uint32_t go_preempt; /* not 0: the goroutine is preempted afterwards */
+    ucontext_t *frame;          /* NULL: before a call */
+    uint32_t arrivals;          /* at the frame's instruction, since the last record */
+    uint64_t registers;         /* HOLD_SPIN: frame_kept; 0 if they change */
+    uint32_t go_preempt;        /* not 0: the goroutine is preempted afterwards */
+    struct goroutine_move move; /* instead of a wait */
+    struct inside_fault fault;  /* HOLD_FAULT */
 };
 bool hold_make(const struct hold *h); /* true: the frame now enters a signal handler, or a loop waits in vain */
 void hold_replay(ucontext_t *frame);  /* the next record is a TRACE_HOLD */
 uintptr_t hold_goroutine(const ucontext_t *frame); /* 0: the frame's registers name none */
+uint64_t hold_now(void);
+void hold_arrive(ucontext_t *frame, uintptr_t at); /* the thread has met a breakpoint of ours */
 
 /* hold_choice.c: when to hold */
 extern struct schedule *schedule; /* NULL: this process has no holds */
 void holds_begin(void);
+bool holds_are_made(void); /* false: there are at most sleeps, which must not change the run before them */
 void holds_before_call(const struct call *call);
 bool holds_answer(const struct call *call, long *result);
 bool holds_trapped(ucontext_t *frame); /* false: the breakpoint is not ours */
 
-/* hold_points.c: breakpoints on lines and lock functions */
+/* hold_sleep.c: when to sleep */
+struct point;
+extern uint64_t stream_stamp_most; /* stream.c: a wait of more ns always gets a TRACE_TIME */
+void sleeps_begin(void);           /* at the first call of a process */
+void sleeps_test_begins(const ucontext_t *frame, uintptr_t function);
+bool sleeps_visit(const struct point *p, const struct hold *arrival); /* true: it sleeps, and then comes back */
+bool sleeps_now(const struct point *p, struct hold *h);               /* false: the goroutine cannot sleep here */
+bool sleeps_trapped(ucontext_t *frame);                               /* false: no sleeping goroutine has trapped */
+void sleeps_follow(void);                                             /* a replay goes on in the simulator */
+
+/* hold_points.c: breakpoints on lines and lock functions. A breakpoint stays while it has a user. */
+enum point_user {
+    POINT_FOR_HOLDS = 1,
+    POINT_FOR_SLEEPS = 2,
+    POINT_FOR_TESTS = 4,
+    POINT_FOR_LOOPS = 8,
+    POINT_FOR_INSIDE = 16,
+    POINT_FOR_ALL = 31
+};
 struct point {
     uintptr_t at;
-    uint8_t code;
-    uint32_t key;
+    uint8_t code, flags; /* enum schedule_point_flag */
+    uint8_t *users;
+    uint32_t key, line;
     bool is_line;
     char place[SCHEDULE_PLACE];
 };
 struct points_program {
-    uint32_t points, go_preempt;
-    bool is_go;
+    uint32_t points; /* that a seed's holds may use */
+    uint32_t lines;
+    uint32_t object; /* in schedule.object */
+    uintptr_t base;
+    bool is_go, has_tests;
+    uint32_t go_preempt, go_locks;
+    struct goroutine_move leaving; /* `stop` is 0 if goroutines cannot sleep */
 };
+struct points_test {
+    uint32_t line; /* chosen at random */
+    bool is_subtest;
+};
+typedef bool point_filter(const struct schedule_point *p);
+void *hold_memory(uintptr_t file, size_t size); /* zeros, after the schedule or table that is mapped at `file` */
 const struct points_program *points_load(void);
-void points_set_bucket(uint32_t bucket, bool is_set);
+bool points_have(uint32_t key);
+/* These four are for holds. The first also clears the points of all other buckets. */
+void points_set_buckets(const bool is_selected[SCHEDULE_BUCKETS]);
+void points_set_key(uint32_t key);
 void points_set_locks(void);
-void points_clear(void); /* all of them */
+void points_clear(void);
+void points_watch(uint32_t bucket, point_filter *is_wanted); /* these two are for sleeps */
+struct points_test points_watch_test(uintptr_t function, point_filter *is_wanted, uint64_t luck);
+/* These two are for faults inside the process. The second returns the program's points from an address in its file. */
+void points_watch_site(uintptr_t at);
+const struct schedule_point *points_from(uint32_t address, const struct schedule_point **end);
+/* At POINT_FOR_TESTS. Returns the function of the test or subtest, or 0. `is_new`: a test runs for the first time. */
+uintptr_t points_test_begins(const ucontext_t *frame, bool *is_new);
 bool point_find(const ucontext_t *frame, uintptr_t at, struct point *p);
-void point_clear(const struct point *p);
+void point_set(uintptr_t at); /* for good */
+void point_release(const struct point *p, enum point_user users);
 void point_pass(const struct point *p, ucontext_t *frame); /* the instruction runs, and the breakpoint stays */
-bool point_is_passed(ucontext_t *frame);                   /* ends point_pass; false: none was under way */
+/* Emulates a few more instructions. True: the frame has come to another breakpoint, which is now `p`. */
+bool point_approach(ucontext_t *frame, struct point *p);
+bool point_is_passed(ucontext_t *frame); /* ends point_pass; false: none was under way */
 
 /* spin.c: in the simulator */
 void spin_clock_read(void);
+bool spin_collects(struct hold *h);     /* Go begins to collect garbage. True: it was held, and comes back. */
 void spin_asked(void);                  /* the thread has made a system call */
 void spin_suspected(ucontext_t *frame); /* SPOOL_SPIN */
 bool spin_stepped(ucontext_t *frame);
 void spin_give_up(ucontext_t *frame);
 
+bool lease_waits(uint64_t ns); /* true: the time has passed, and the simulator need not be asked */
 long simulated_hold(uint64_t ns, bool is_spin, ucontext_t *frame);
 void signals_run_now(const siginfo_t *info, ucontext_t *frame); /* without a record: a replay does the same */
 void *loader_function(const char *name);                        /* in libc; NULL: none */

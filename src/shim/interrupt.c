@@ -1,53 +1,39 @@
 /* Threads that make no call for a while: they compute, or wait until another thread or a signal's handler changes
- * memory. Where others wait for the baton, or a signal for its delivery, such a thread is interrupted, and
- * TRACE_INTERRUPTED stands behind its last record.
+ * memory. If others wait for the baton, or a signal for its delivery, such a thread is interrupted, and a
+ * TRACE_INTERRUPTED follows its last record. This file has the timers, and passes each case to its method:
  *
- * A replay cannot count instructions that were not counted. It lets the thread run until it stands as it stood, if it
- * waited. If it computed, it runs until it had almost as much of the processor as then; from there on a breakpoint
- * tells when it comes to the instruction where it stood, and the registers that functions keep tell whether this is the
- * round. So who held a lock then holds it again. If the thread comes to its next call before, it gives way there. That
- * is exact for threads that only wait or compute, or that lock what they share. Where two raced for the same memory,
- * the replay may differ, and says that this is a place where they did.
+ * - preempt.c stops the thread at a point that a replay finds exactly. If it cannot, interrupt_timed.c stops it
+ * anywhere.
+ * - A hold counts the arrivals at a breakpoint.
+ * - A thread that gives way shortly after a call (baton_turn_point) has its instructions counted one by one.
  *
- * A thread may also have to give way shortly after a call (baton_turn_point). Then its instructions are counted one by
- * one, here and there: that is exact for all. timer_create(2), rt_tgsigqueueinfo(2), clock_gettime(2). */
+ * timer_create(2), rt_tgsigqueueinfo(2), clock_gettime(2). */
 #include "shim/holds.h"
 
-#include <elf.h>
-
 #include "shim/door.h"
+#include "shim/preempt.h"
 
 #ifndef CLOCK_THREAD_CPUTIME_ID
 #define CLOCK_THREAD_CPUTIME_ID 3
 #endif
 
-#define COMPUTES_LONGEST 100000000u /* ns of the processor, while others wait, or a signal */
-#define TURN_LEAST 10000000u        /* once it has shown that it makes no call */
-#define SIGNAL_LEAST 20000u         /* the next of two periodic signals must not be there when the first is delivered */
-#define RAN_LEAST 25000             /* ns of the processor between two looks at a thread */
-#define LOOK_AGAIN 50000            /* ns, in a replay */
-#define GIVE_IN 20000000u           /* ns more than twice the recorded time: it does not come to stand there */
-#define ROUNDS_MOST                                                                                                    \
-    (CAN_STEP ? 5000 : 100) /* through the instruction where it stood; then the registers count for nothing */
-#define SAME_LOOP 64        /* bytes of code: a thread that waits is found at any of the loop's instructions */
+#define TICK 2000000 /* ns of the processor; the kernel rounds up to its own tick */
 
-/* Is the thread in the middle of a record? The clock of the kernel is read by the shim's own functions alone. */
-static bool in_shim(uintptr_t pc)
-{
-    return loader_has(pc);
-}
-
-static uint64_t processor_time(void)
+uint64_t processor_time(void)
 {
     struct timespec ts = {0};
     RAW(SYS_clock_gettime, CLOCK_THREAD_CPUTIME_ID, &ts);
     return (uint64_t)ts.tv_sec * 1000000000u + (uint64_t)ts.tv_nsec;
 }
 
-static bool same_loop(uint64_t a, uint64_t b)
+bool interrupt_is_possible(const ucontext_t *frame)
 {
-    return a - b + SAME_LOOP <= 2 * SAME_LOOP;
+    const uintptr_t pc = frame_pc(frame);
+    const bool is_in_gate = self.depth || self.passes || loader_has(pc); /* Only then may another thread run. */
+    return !is_in_gate && !process_vfork_child && !detour_has(pc);
 }
+
+/* ---- signals and timers ---- */
 
 void interrupt_send(uint32_t tid, int value)
 {
@@ -58,99 +44,94 @@ void interrupt_send(uint32_t tid, int value)
     RAW(SYS_rt_tgsigqueueinfo, pid, tid, SIGURG, &info);
 }
 
-/* A signal to this thread after so many ns. */
-static void ring_after(long ns)
+/* Returns the kernel's number + 1, or 0. */
+static int timer_new(int clock, int value)
 {
-    struct sigevent event = {
-        .sigev_notify = SIGEV_THREAD_ID, .sigev_signo = SIGURG, .sigev_value.sival_int = SPOOL_LATE};
-    const struct itimerspec when = {.it_value = {ns / 1000000000, ns % 1000000000}};
+    struct sigevent event = {.sigev_notify = SIGEV_THREAD_ID, .sigev_signo = SIGURG, .sigev_value.sival_int = value};
     int timer;
     event._sigev_un._tid = (int)RAW(SYS_gettid);
-    if (!self.late_timer && !RAW(SYS_timer_create, CLOCK_MONOTONIC, &event, &timer))
-        self.late_timer = timer + 1;
+    return RAW(SYS_timer_create, clock, &event, &timer) ? 0 : timer + 1;
+}
+
+/* The kernel ignores the fifth argument. The tracer reads it. */
+void interrupt_after(uint64_t ns)
+{
+    const struct itimerspec when = {.it_value = {(time_t)(ns / 1000000000), (long)(ns % 1000000000)}};
+    if (!self.late_timer)
+        self.late_timer = timer_new(CLOCK_MONOTONIC, SPOOL_LATE);
     if (self.late_timer)
-        RAW(SYS_timer_settime, self.late_timer - 1, 0, &when, 0);
+        RAW(SYS_timer_settime, self.late_timer - 1, 0, &when, 0, detour);
+}
+
+/* The longer a thread computes unobserved, the longer its anchor takes to verify. So a thread that has siblings is
+ * looked at before any of them waits. */
+void interrupt_ticks_begin(void)
+{
+    const struct itimerspec every = {{0, TICK}, {0, TICK}};
+    if (self.tick_timer || !preempt_is_possible())
+        return;
+    self.tick_timer = timer_new(CLOCK_THREAD_CPUTIME_ID, SPOOL_TICK);
+    if (self.tick_timer)
+        RAW(SYS_timer_settime, self.tick_timer - 1, 0, &every, 0);
+}
+
+static void timer_end(int *timer)
+{
+    if (*timer)
+        RAW(SYS_timer_delete, *timer - 1);
+    *timer = 0;
+}
+
+void interrupt_end(void)
+{
+    preempt_cancel();
+    timer_end(&self.tick_timer);
+    timer_end(&self.late_timer);
+}
+
+/* A new process has no timers, and its processor time starts at 0. */
+void interrupt_forked(void)
+{
+    preempt_cancel();
+    self.preemption = (struct thread_preemption){0};
+    self.tick_timer = 0;
+    self.late_timer = 0;
 }
 
 /* ---- live ---- */
 
-/* How long a thread may go on until its next call. Most come to one soon, where a replay is sure to find them. One that
- * did not come the last times gets less and less: it computes, and a timer that rings every 2 ms must ring. */
-static uint64_t patience(uint32_t times_in_vain, uint64_t least)
+void interrupt_note(const ucontext_t *frame, uint64_t time, bool waits, uint32_t steps)
 {
-    uint64_t ns = times_in_vain < 16 ? COMPUTES_LONGEST >> 2 * times_in_vain : 0;
-    return ns > least ? ns : least;
+    const uint64_t registers = waits ? frame_registers(frame) : frame_kept(frame);
+    stream_put(TRACE_INTERRUPTED, 5, (int64_t)time, (int64_t)waits, (int64_t)frame_pc(frame), (int64_t)registers,
+               (int64_t)steps);
 }
 
 void interrupt_late(void)
 {
     self.computes_since = processor_time();
-    ring_after((long)patience(self.late_signals, SIGNAL_LEAST));
+    interrupt_after(preempt_is_possible() ? LOOK_AGAIN : timed_signal_patience());
 }
 
-/* By what a replay knows that the thread stands as it stood. One that waits changes none of its registers; what it
- * waited for may have come true since, and on a busy machine it is looked at before it has gone on: a count of rounds
- * may be in any of them. */
-static uint64_t stand_of(const ucontext_t *frame, bool waits)
-{
-    return waits ? frame_registers(frame) : frame_kept(frame);
-}
-
-static void note(const ucontext_t *frame, uint64_t time, bool waits, uint32_t steps)
-{
-    stream_put(TRACE_INTERRUPTED, 5, (int64_t)time, (int64_t)waits, (int64_t)frame_pc(frame),
-               (int64_t)stand_of(frame, waits), (int64_t)steps);
-}
-
-static bool is_computing(const ucontext_t *frame)
-{
-    return !self.depth && !self.passes && !process_vfork_child && !in_shim(frame_pc(frame));
-}
-
-/* Others wait. Most threads come to a call, where a replay is sure to find them: so each has its time first. Then one
- * that stands where it stood when it was last looked at, with all it had in its registers, waits as well, and from then
- * on it is interrupted as soon as it stands so. On a busy machine a thread may not have run between two looks: the
- * second is none. */
 void interrupt_turn(ucontext_t *frame)
 {
-    if (shim_world != WORLD_LIVE || !baton_is_asked() || !is_computing(frame))
-        return;
-    uint64_t pc = frame_pc(frame), registers = frame_registers(frame), now = processor_time();
-    bool first = !self.looks;
-    if (!first && now - self.seen_at < RAN_LEAST)
-        return;
-    bool waits = !first && same_loop(pc, self.seen_pc) && registers == self.seen_registers;
-    if (first)
-        self.computes_since = now;
-    self.looks += first;
-    self.seen_at = now;
-    self.seen_pc = pc;
-    self.seen_registers = registers;
-    uint64_t time = now - self.computes_since;
-    if (time < patience(self.looks - 1, TURN_LEAST) && !(waits && self.spins))
-        return;
-    note(frame, time, waits, 0);
-    self.looks++;
-    self.spins = waits;
-    baton_yield();
-    common_go_on();
-    self.computes_since = self.seen_at = processor_time();
+    if (shim_world == WORLD_LIVE && baton_is_asked() && !preempt_look(frame))
+        timed_turn(frame);
 }
 
-/* A signal has been waiting for this thread's next call. */
-static void deliver_late(ucontext_t *frame)
+void interrupt_tick(ucontext_t *frame)
 {
-    if (!(self.pending & PENDING_SIGNAL) || self.depth || shim_world != WORLD_LIVE)
-        return;
-    uint64_t time = processor_time() - self.computes_since, longest = patience(self.late_signals, SIGNAL_LEAST);
-    if (time < longest || !is_computing(frame)) {
-        ring_after(time < longest ? (long)(longest - time) : LOOK_AGAIN);
-        return;
-    }
-    note(frame, time, false, 0);
-    uint32_t late = self.late_signals + 1;
-    signals_deliver(frame, 1);
-    self.late_signals = late;
+    if (baton_threads == 1 || baton_is_free())
+        timer_end(&self.tick_timer);
+    else if (!self.depth)
+        preempt_look(frame);
+}
+
+static void look_live(ucontext_t *frame)
+{
+    const bool has_reason = self.pending & PENDING_SIGNAL || self.preemption.has_detour;
+    if (!self.depth && has_reason && !preempt_look(frame) && self.pending & PENDING_SIGNAL)
+        timed_signal(frame);
 }
 
 /* ---- trace ---- */
@@ -160,68 +141,70 @@ static bool next_is(int code, uint8_t **fields)
     return trace_look(fields) == code;
 }
 
-static uint32_t rounds; /* that the thread came through the instruction where it stood */
+static uint64_t field_of(uint8_t *fields, enum interrupted_field which)
+{
+    for (int i = 0; i < (int)which; i++)
+        trace_int(&fields);
+    return (uint64_t)trace_int(&fields);
+}
 
-/* A TRACE_INTERRUPTED that says how often the thread had come to its instruction: it precedes a hold. */
-struct arrivals {
-    uintptr_t pc;
-    uint64_t registers, count;
-};
+/* The next record says how often the thread had come to its instruction. */
+static bool is_before_hold(void)
+{
+    return trace_elements() == 1 + INTERRUPTED_FLAGS;
+}
 
 static const uint8_t *counted_for; /* the record whose arrivals a breakpoint of ours counts */
+static uint64_t arrivals;
 
-static bool arrivals_read(struct arrivals *a)
+static bool is_debugged(void)
 {
-    uint8_t *p;
-    if (!next_is(TRACE_INTERRUPTED, &p) || trace_elements() < 7)
-        return false;
-    trace_int(&p);
-    trace_int(&p);
-    a->pc = (uintptr_t)trace_int(&p);
-    a->registers = (uint64_t)trace_int(&p);
-    trace_int(&p);
-    a->count = (uint64_t)trace_int(&p);
-    return true;
+    return stream.file->wait_for_debugger && debugger_is_there();
 }
 
-/* False: a debugger finds the instruction. The return from a signal handler has no record, and must not restart the
- * count. */
-static bool arrivals_expect(const struct arrivals *a)
+/* The return from a signal handler has no record, and must not restart the count. */
+static void arrivals_expect(uint8_t *fields)
 {
-    if (stream.file->wait_for_debugger && debugger_is_there())
-        return false;
     if (counted_for != stream.at)
-        rounds = 0;
+        arrivals = 0;
     counted_for = stream.at;
     if (!stream.file->other_build)
-        breakpoint_set(a->pc);
-    return true;
+        breakpoint_set_for_hold(field_of(fields, INTERRUPTED_PC));
 }
 
-/* This thread goes on with its program now: was it interrupted before its next call? */
+static void arrival_count(ucontext_t *frame, uint8_t *fields)
+{
+    const uint64_t registers = field_of(fields, INTERRUPTED_REGISTERS);
+    arrivals = !registers || registers == frame_kept(frame) ? arrivals + 1 : 0;
+    if (arrivals >= field_of(fields, INTERRUPTED_ARRIVALS))
+        interrupt_give_way(frame);
+    else
+        breakpoint_pass(frame);
+}
+
+/* This thread goes on with its program now: was it interrupted before its next call? A tracer counts arrivals and
+ * steps itself, and learns of the record by the timer. */
 void interrupt_expect(void)
 {
     uint8_t *p;
-    struct arrivals arrivals;
     trace_end_traced();
-    if (!next_is(TRACE_INTERRUPTED, &p) || (arrivals_read(&arrivals) && arrivals_expect(&arrivals)))
+    if (!next_is(TRACE_INTERRUPTED, &p) || preempt_replay_expect(p))
         return;
-    uint64_t time = (uint64_t)trace_int(&p);
-    bool waits = trace_int(&p);
-    self.seen_pc = (uint64_t)trace_int(&p);
-    trace_int(&p);
+
+    const bool counts_itself = !is_debugged();
+    if (counts_itself && is_before_hold()) {
+        arrivals_expect(p);
+        return;
+    }
+    self.seen_pc = field_of(p, INTERRUPTED_PC);
     self.step_count = 0;
-    bool is_debugged = stream.file->wait_for_debugger && debugger_is_there(); /* it comes at its event, not before */
-    self.step_goal = is_debugged ? 0 : (uint32_t)trace_int(&p);               /* it takes each step for its own */
-    if (self.step_goal)
-        return;
-    rounds = 0;
-    self.computes_since = processor_time();
-    ring_after(waits || time < LOOK_AGAIN ? LOOK_AGAIN : (long)(time - time / 8));
+    self.step_goal = counts_itself ? (uint32_t)field_of(p, INTERRUPTED_STEPS) : 0;
+    if (!self.step_goal)
+        timed_expect(p);
 }
 
-/* Here the recorded thread was interrupted: others go first, or a signal comes. */
-static void give_way(ucontext_t *frame)
+/* Others go first, or a signal comes. */
+void interrupt_give_way(ucontext_t *frame)
 {
     uint8_t *p;
     trace_pass();
@@ -231,49 +214,29 @@ static void give_way(ucontext_t *frame)
         signals_deliver(frame, 1);
     else if (next_is(TRACE_SWITCH, &p))
         trace_switch();
+    if (trace_signal_follows(0)) /* after an exact preemption, in another build */
+        signals_deliver(frame, 0);
     if (shim_world == WORLD_TRACE)
         interrupt_expect();
 }
 
-static void look_for_wait(ucontext_t *frame, uint64_t so_far, uint64_t time, bool stands)
-{
-    if ((stands || so_far > 2 * time + GIVE_IN) && is_computing(frame))
-        give_way(frame);
-    else
-        ring_after(LOOK_AGAIN);
-}
-
-static void look_again(ucontext_t *frame)
+static void look_trace(ucontext_t *frame)
 {
     uint8_t *p;
     if (baton_turn != self.number)
         return;
-    if (self.depth) { /* it has come to its next call, or is still on its way out of the last one */
-        ring_after(LOOK_AGAIN);
+    if (self.depth) { /* It has come to its next call, or is still on its way out of the last one. */
+        interrupt_after(LOOK_AGAIN);
         return;
     }
-    if (!next_is(TRACE_INTERRUPTED, &p))
+    if (!next_is(TRACE_INTERRUPTED, &p) || preempt_replay_look(frame))
         return;
-    if (counted_for == stream.at) /* This is the timer of an earlier record. */
-        return;
-    uint64_t time = (uint64_t)trace_int(&p), so_far = processor_time() - self.computes_since;
-    bool waits = trace_int(&p);
-    uintptr_t pc = (uintptr_t)trace_int(&p);
-    bool is_same = (uint64_t)trace_int(&p) == stand_of(frame, waits);
-    uint64_t begin = rounds < ROUNDS_MOST ? time - time / 8 : time, end = time + time / 2 + GIVE_IN / 4;
-    if (waits)
-        look_for_wait(frame, so_far, time, is_same && same_loop(pc, frame_pc(frame)));
-    else if (so_far < begin)
-        ring_after((long)(begin - so_far));
-    else if (!is_computing(frame))
-        ring_after(LOOK_AGAIN);
-    else if ((is_same && pc == frame_pc(frame)) || so_far >= end || !breakpoint_set(pc))
-        give_way(frame);
-    else
-        ring_after((long)(end - so_far));
+    const bool is_of_earlier_record = counted_for == stream.at || self.step_goal;
+    if (!is_of_earlier_record)
+        timed_look(frame, p);
 }
 
-/* It comes through the instruction where it stood. */
+/* It comes through the recorded instruction. */
 static bool come_through(ucontext_t *frame)
 {
     uint8_t *p;
@@ -281,43 +244,25 @@ static bool come_through(ucontext_t *frame)
         return true;
     if (!breakpoint_is_met(frame))
         return false;
-    if (!next_is(TRACE_INTERRUPTED, &p)) {
+
+    if (!next_is(TRACE_INTERRUPTED, &p))
         breakpoint_clear();
-        return true;
-    }
-    struct arrivals a;
-    if (arrivals_read(&a)) {
-        rounds = !a.registers || a.registers == frame_kept(frame) ? rounds + 1 : 0;
-        if (rounds >= a.count)
-            give_way(frame);
-        else
-            breakpoint_pass(frame);
-        return true;
-    }
-    uint64_t time = (uint64_t)trace_int(&p), so_far = processor_time() - self.computes_since;
-    trace_int(&p);
-    trace_int(&p);
-    bool is_same = (uint64_t)trace_int(&p) == frame_kept(frame);
-    if (is_same || (++rounds >= ROUNDS_MOST && so_far >= time)) {
-        give_way(frame);
-    } else if (rounds == ROUNDS_MOST) {
-        breakpoint_clear();
-        ring_after((long)(time - so_far));
-    } else {
-        breakpoint_pass(frame);
-    }
+    else if (is_before_hold())
+        arrival_count(frame, p);
+    else
+        timed_breakpoint(frame, p);
     return true;
 }
 
 void interrupt_rings(ucontext_t *frame)
 {
     if (shim_world == WORLD_TRACE)
-        look_again(frame);
-    else
-        deliver_late(frame);
+        look_trace(frame);
+    else if (shim_world == WORLD_LIVE)
+        look_live(frame);
 }
 
-/* ---- both ---- */
+/* ---- counted instructions ---- */
 
 void interrupt_steps_end(ucontext_t *frame)
 {
@@ -343,7 +288,7 @@ bool interrupt_stepped(ucontext_t *frame)
 {
     if (!interrupt_steps_due())
         return frame_step_left(frame) || come_through(frame);
-    bool inside = in_shim(frame_pc(frame));
+    bool inside = loader_has(frame_pc(frame));
     if (!CAN_STEP)
         frame_step(frame, true);
     if (inside && !self.step_count)
@@ -361,9 +306,9 @@ bool interrupt_stepped(ucontext_t *frame)
     if (shim_world == WORLD_TRACE) {
         uint8_t *p;
         if (baton_turn == self.number && next_is(TRACE_INTERRUPTED, &p))
-            give_way(frame);
+            interrupt_give_way(frame);
     } else if (shim_world == WORLD_LIVE && baton_wanted()) {
-        note(frame, 0, false, steps);
+        interrupt_note(frame, 0, false, steps);
         baton_yield();
         common_go_on();
     }

@@ -1,5 +1,5 @@
 /* Calls of the simulated world that the thread answers itself, and notes: trace/lease.h. */
-#include "shim/shim.h"
+#include "shim/holds.h"
 
 #include <errno.h>
 #include <sys/epoll.h>
@@ -8,8 +8,9 @@
 
 #include "trace/splitmix.h"
 
-#define DRAWN_MOST 64 /* bytes of a getrandom */
-#define PARTS_MOST 8  /* of a writev */
+#define DRAWN_MOST 64    /* bytes of a getrandom */
+#define PARTS_MOST 8     /* of a writev */
+#define SLEEPS_MOST 1000 /* between two questions, so that a simulation can be stopped */
 
 static struct lease_file *file_leased(struct lease *l, long fd, long set, uint32_t use)
 {
@@ -132,10 +133,57 @@ static bool is_plain(const struct call *call)
     return !call->arg[4] && !(call->arg[3] & ~(MSG_DONTWAIT | MSG_NOSIGNAL));
 }
 
+/* The lease is left as the simulator's answer would leave it: a sleep begins a new turn. */
+HOT bool lease_waits(uint64_t ns)
+{
+    struct lease *l = simulated_lease();
+    struct lease_waits *w = &simulated->waits;
+    const uint64_t end = simulated->now + MAILBOX_CALL_COST + ns;
+    if (!l || w->instants + l->calls >= w->left || stream.events >= l->event)
+        return false;
+    if (end < ns || end >= w->until)
+        return false;
+    const bool may_sleep = w->is_alone && !l->calls && w->sleeps < SLEEPS_MOST;
+    if (ns && !may_sleep)
+        return false;
+
+    simulated->now = end;
+    if (ns) {
+        w->sleeps++;
+        w->instants = 0;
+        w->left = l->left = LEASE_BURST;
+    } else {
+        w->instants++;
+        l->left = 0;
+    }
+    return true;
+}
+
+/* The two calls in which Go's runtime waits. */
+static HOT bool sleeps(const struct lease *l, const struct call *call)
+{
+    const long *a = call->arg;
+    if (call->nr == SYS_epoll_pwait) {
+        const bool is_quiet = a[0] >= 0 && a[0] == simulated->waits.quiet_set && !l->calls;
+        const bool is_plain_wait = (int)a[2] > 0 && (int)a[3] >= 0 && !a[4];
+        return is_quiet && is_plain_wait && lease_waits((uint64_t)(int)a[3] * 1000000u);
+    }
+
+    struct timespec time;
+    if (call->nr != SYS_nanosleep || shim_copy(&time, (void *)a[0], sizeof time))
+        return false;
+    return !time.tv_sec && time.tv_nsec > 0 && time.tv_nsec < 1000000000 && lease_waits((uint64_t)time.tv_nsec);
+}
+
 HOT bool lease_answers(const struct call *call, long *result)
 {
     const long *a = call->arg;
     struct lease *l = simulated_lease();
+    if (l && sleeps(l, call)) {
+        spin_asked();
+        *result = 0;
+        return true;
+    }
     if (!l || !l->left || l->calls == LEASE_CALLS || stream.events >= l->event ||
         simulated->now + MAILBOX_CALL_COST >= l->until)
         return false;

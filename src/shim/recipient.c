@@ -5,6 +5,8 @@
 
 #include <fcntl.h>
 
+#include "shim/door.h"
+
 /* Who passes a signal on may not claim that the kernel or kill(2) sent it: rt_sigqueueinfo(2). The codes of those, 0
  * and more, travel as PASSED and less. */
 #define PASSED (-1000)
@@ -34,6 +36,9 @@ static bool main_thread_wants(long pid, int signo)
     uint64_t blocked = 0;
     for (; *p >= '0' && *p <= '9'; p++)
         blocked = blocked * 10 + (uint64_t)(*p - '0');
+    const struct thread *first = loader_thread_of((uint32_t)pid);
+    if (first && signals_are_held_back(blocked)) /* It is in a handler of the shim's, or has a signal waiting. */
+        blocked = first->program_mask;
     const bool has_ended = !state || state == 'Z' || state == 'X';
     return !has_ended && !(blocked >> (signo - 1) & 1);
 }

@@ -194,18 +194,25 @@ HOT struct lease *simulated_lease(void)
     return stream.is_linking || process_vfork_child ? NULL : &simulated->lease[self.mail];
 }
 
+HOT long simulated_call_with(const struct call *call, const long arg[6])
+{
+    call_give(mail_here(), call);
+    return mail_ask(mail_here(), call->nr, arg, call->frame);
+}
+
 HOT long simulated_call(const struct call *call)
 {
     long known;
     if ((stream.is_linking && linker_file_answer(call, &known)) || lease_answers(call, &known))
         return known;
-    call_give(mail_here(), call);
-    return mail_ask(mail_here(), call->nr, call->arg, call->frame);
+    return call->nr == SYS_sendfile ? sendfile_simulate(call) : simulated_call_with(call, call->arg);
 }
 
 long simulated_hold(uint64_t ns, bool is_spin, ucontext_t *frame)
 {
     const long arg[6] = {(long)ns, is_spin};
+    if (!is_spin && lease_waits(ns))
+        return 0;
     mail_empty(mail_here());
     return mail_ask(mail_here(), MAIL_HOLD, arg, frame);
 }
@@ -366,6 +373,8 @@ static uint64_t day_told(uint64_t now)
     return now;
 }
 
+uint64_t simulated_clock_lead;
+
 /* Every look at the clock takes a moment, so that a program that waits for time to pass sees it pass. */
 HOT int simulated_clock(int clock, struct timespec *ts)
 {
@@ -375,6 +384,10 @@ HOT int simulated_clock(int clock, struct timespec *ts)
     uint64_t now = simulated->now + (realtime ? simulated->epoch + (uint64_t)own->realtime : 0);
     if (realtime && simulated->clocks)
         now = day_told(now);
+    if (simulated_clock_lead && clock == CLOCK_MONOTONIC) {
+        now += simulated_clock_lead;
+        simulated_clock_lead = 0;
+    }
     ts->tv_sec = (time_t)(now / 1000000000u);
     ts->tv_nsec = (long)(now % 1000000000u);
     return 0;

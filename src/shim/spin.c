@@ -9,6 +9,10 @@
 
 #define READS_AT_FIRST 500000 /* A program that merely measures 50 ms in a loop is left alone. */
 #define READS_LATER 1000
+#define READS_POLLING 256          /* with the plan's `loops timed`, */
+#define POLLS_LEAST 16             /* after so many waits in a row */
+#define COLLECTIONS_APART 2000000u /* ns that it takes at least to fill Go's smallest heap */
+#define COLLECTION_MOST (8 * COLLECTIONS_APART)
 #define STEPS_MOST 4096
 #define STEPS_LEAST 16
 #define REPEATS 4
@@ -23,6 +27,12 @@ static uint32_t waits; /* since the last system call */
 static uint64_t all_waits;
 static uintptr_t counting_loop; /* where a loop that counts its iterations was stopped last */
 
+/* A process that polls makes a system call now and then, but is never idle. */
+static struct {
+    uint32_t waits;
+    uint64_t last; /* when the latest ended */
+} polling;
+
 static struct {
     uint32_t steps, most;
     uint32_t stop_at; /* the step at which the thread waits; 0: not decided yet */
@@ -31,6 +41,7 @@ static struct {
 static uint64_t exact[STEPS_MOST] LARGE;  /* all registers, and the top of the stack */
 static uint64_t branch[STEPS_MOST] LARGE; /* the instruction, and the flags if it is a conditional branch */
 static uint64_t place[STEPS_MOST] LARGE;
+static uint64_t kept[STEPS_MOST] LARGE; /* the registers that a replay compares */
 
 /* Returns whether to look at the loop again at once. A loop that reads the clock may be doing work, so its waits stay
  * short. */
@@ -53,12 +64,50 @@ void spin_asked(void)
     reads = waits = 0;
 }
 
+static uint32_t reads_until_wait(void)
+{
+    if (!schedule || !schedule->has_timed_loops)
+        return all_waits || holds_are_made() ? READS_LATER : READS_AT_FIRST;
+    if (simulated->now - polling.last > WAIT_MOST)
+        polling.waits = 0;
+    return polling.waits >= POLLS_LEAST ? READS_POLLING : READS_LATER;
+}
+
 void spin_clock_read(void)
 {
-    if (++reads < (all_waits || schedule ? READS_LATER : READS_AT_FIRST) || process_vfork_child)
+    const uint32_t most = reads_until_wait();
+    if (++reads < most || process_vfork_child)
         return;
+
     reads = 0;
+    if (most == READS_POLLING)
+        waits = WAITS_SHORT;
+    polling.waits++;
     thread_wait(NULL, false);
+    polling.last = simulated->now;
+}
+
+/* Computing takes no simulated time, so a loop that allocates would run for hundreds of collections before Go's monitor
+ * thread preempts it. Each collection that directly follows another begins with a longer hold. */
+bool spin_collects(struct hold *h)
+{
+    static uint64_t last;
+    static uint64_t ns;
+    static bool has_waited;
+    const bool follows = last && simulated->now - last < COLLECTIONS_APART;
+    if (has_waited || !follows) {
+        ns = has_waited ? ns : 0;
+        has_waited = false;
+        last = simulated->now;
+        return false;
+    }
+
+    ns += ns < COLLECTION_MOST ? COLLECTIONS_APART : 0;
+    h->kind = HOLD_CONTINUED;
+    h->ns = ns;
+    hold_make(h);
+    has_waited = true;
+    return true;
 }
 
 #ifdef __x86_64__
@@ -80,6 +129,7 @@ static bool state_note(const ucontext_t *frame, uint32_t step)
     shim_copy(code, (void *)pc, sizeof code);
     const bool is_branch = (code[0] & 0xf0) == 0x70 || (code[0] == 0x0f && (code[1] & 0xf0) == 0x80);
     place[step] = pc;
+    kept[step] = frame_kept(frame);
     branch[step] = pc << 16 | (is_branch ? flags : 0);
 
     uint64_t mixed = frame_registers(frame) ^ pc << 16 ^ flags;
@@ -114,6 +164,16 @@ static uint32_t cycle_begin(uint32_t period)
     return lowest;
 }
 
+/* A replay waits for several arrivals in a row with equal registers. They never come in a function that the cycle calls
+ * with different registers, such as an unlock. */
+static bool can_be_replayed(uint32_t step, uint32_t period)
+{
+    for (uint32_t i = 0; i < period; i++)
+        if (place[i] == place[step] && kept[i] != kept[step])
+            return false;
+    return true;
+}
+
 /* A loop whose registers change also waits if no branch depends on them. That is less certain, so the thread must have
  * computed for long, or have waited there before. */
 static void probe_decide(void)
@@ -130,7 +190,9 @@ static void probe_decide(void)
 
     if (!probe.is_exact)
         counting_loop = place[begin];
-    const uint32_t stop = (begin + (uint32_t)(schedule_draw(0, all_waits, 0) % period)) % period;
+    uint32_t stop = (begin + (uint32_t)(schedule_draw(0, all_waits, 0) % period)) % period;
+    for (uint32_t tried = 0; probe.is_exact && tried < period && !can_be_replayed(stop, period); tried++)
+        stop = (stop + 1) % period;
     probe.stop_at = (probe.steps / period + 1) * period + stop;
 }
 

@@ -7,6 +7,12 @@
 
 #define BELOW_STACK 128 /* the red zone */
 
+/* The floating point registers get the same room on all usual processors, so that a handler's stack is at the same
+ * addresses wherever it is replayed. A small alternate stack was sized for this processor. */
+#define FPU_ROOM 3072
+#define SMALL_STACK 8192
+#define FRAME_MOST 16384
+
 #ifndef SS_AUTODISARM
 #define SS_AUTODISARM (1u << 31)
 #endif
@@ -18,7 +24,8 @@ struct context {
     stack_t stack;
     greg_t reg[23];
     uint8_t *fpu;
-    unsigned long reserved[8];
+    uintptr_t outer_frame, frame_bytes; /* The kernel leaves these eight words unused. */
+    unsigned long reserved[6];
     uint64_t mask;
 };
 
@@ -69,17 +76,21 @@ bool loader_handler_enter(const struct kernel_sigaction *action, int signo, cons
     stack_t *other = loader_signal_stack();
     uintptr_t end = handler_stack(action, (uintptr_t)c->reg[REG_RSP]);
     size_t fpu = fpu_bytes(c->fpu);
-    uintptr_t fpu_at = (end - fpu) & ~63ul;
+    const bool is_on_small_stack = other->ss_size < SMALL_STACK && end - (uintptr_t)other->ss_sp <= other->ss_size;
+    uintptr_t fpu_at = (end - (is_on_small_stack || fpu > FPU_ROOM ? fpu : FPU_ROOM)) & ~63ul;
     struct signal_frame *to = (struct signal_frame *)(((fpu_at - sizeof *to) & ~15ul) - 8);
     struct signal_frame f = {.back = action->restorer, .context = *c, .info = *info};
 
     f.context.stack = *other;
     f.context.fpu = fpu ? (uint8_t *)fpu_at : NULL;
+    f.context.outer_frame = self.handler_frame;
+    f.context.frame_bytes = end - (uintptr_t)to;
     if (shim_copy((void *)fpu_at, c->fpu, fpu) || shim_copy(to, &f, sizeof f))
         return false;
     if ((unsigned)other->ss_flags & SS_AUTODISARM)
         *other = (stack_t){.ss_flags = SS_DISABLE};
 
+    self.handler_frame = (uintptr_t)to;
     c->mask = mask;
     c->fpu = NULL; /* the kernel then gives the handler fresh floating point registers, as it would */
     c->reg[REG_RIP] = (greg_t)(uintptr_t)action->handler;
@@ -92,6 +103,26 @@ bool loader_handler_enter(const struct kernel_sigaction *action, int signo, cons
     return true;
 }
 
+/* A frame has bytes that differ in a replay, such as the number of the last trap and the gaps that xsave skips. They
+ * must not stay on the stack, since an anchor includes it. The floating point registers move to the gate's frame first.
+ */
+static void frame_erase(const struct context *gate, struct context *left)
+{
+    const uintptr_t frame = (uintptr_t)gate->reg[REG_RSP] - offsetof(struct signal_frame, context);
+    const uintptr_t fpu_offset = (uintptr_t)left->fpu - frame;
+    self.handler_frame = left->outer_frame;
+    if (fpu_offset > left->frame_bytes || left->frame_bytes > FRAME_MOST) /* The program has moved or made it. */
+        return;
+
+    uint8_t header[512];
+    if (shim_copy(header, left->fpu, sizeof header) || fpu_bytes(header) != fpu_bytes(gate->fpu))
+        return;
+    if (shim_copy(gate->fpu, left->fpu, fpu_bytes(header)))
+        loader_no_stack();
+    left->fpu = gate->fpu;
+    memset((void *)frame, 0, left->frame_bytes);
+}
+
 /* rt_sigreturn: the stack pointer stands where the handler's `ret` has left it, behind `back`. */
 void loader_handler_leave(ucontext_t *frame)
 {
@@ -100,6 +131,7 @@ void loader_handler_leave(ucontext_t *frame)
         loader_no_stack();
     *loader_signal_stack() = left.stack;
     left.stack = c->stack; /* the gate's */
+    frame_erase(c, &left);
     *c = left;
 }
 

@@ -68,7 +68,7 @@ struct birth {
     uint32_t number, tid, mail, home;
     uint32_t *clear_tid;
     bool companion;
-    uint64_t blocked;
+    uint64_t blocked, program_mask, stack_end;
     uint64_t mask; /* see thread_begin */
 };
 long shim_clone(unsigned long flags, uintptr_t stack, void *ptid, void *ctid, unsigned long tls, struct birth *birth);
@@ -157,6 +157,11 @@ static inline long frame_call(const ucontext_t *uc, long a[6])
     if (nr == SYS_clone)
         a[3] = (long)x[4], a[4] = (long)x[3];
     return nr;
+}
+
+static inline long frame_result(const ucontext_t *uc)
+{
+    return (long)uc->uc_mcontext.regs[0];
 }
 
 static inline void frame_set_result(ucontext_t *uc, long result)

@@ -6,7 +6,7 @@
 #include <link.h>
 #include <sys/mman.h>
 
-#include "shim/arch/x86_64/instruction.h"
+#include "trace/instruction.h"
 #include "shim/door.h"
 
 #define CPUID_OPCODE 0xa2 /* the byte behind 0f */
@@ -28,20 +28,10 @@ static struct code linker_code; /* if its xsave instructions were replaced */
 
 /* ---- finding and replacing ---- */
 
-/* The next 0f that `second` follows, or NULL. All text is searched at each start, so eight bytes are tested at once. */
+/* The next 0f that `second` follows, or NULL. The last bytes are left out, since callers decode what follows. */
 static uint8_t *opcode_find(uint8_t *p, const uint8_t *end, uint8_t second)
 {
-    const uint64_t each = 0x0101010101010101;
-    for (; p + 8 + INSTRUCTION_MOST < end; p += 8) {
-        uint64_t first, next;
-        __builtin_memcpy(&first, p, sizeof first);
-        __builtin_memcpy(&next, p + 1, sizeof next);
-        const uint64_t differs = (first ^ 0x0f * each) | (next ^ second * each);
-        const uint64_t zero_bytes = (differs - each) & ~differs & 0x80 * each;
-        if (zero_bytes)
-            return p + __builtin_ctzll(zero_bytes) / 8;
-    }
-    return NULL;
+    return opcode_search(p, end - INSTRUCTION_MOST - 1, second, 0xff);
 }
 
 static bool code_protect(struct code code, int protection)

@@ -9,7 +9,7 @@
 #include <sys/mman.h>
 #include <sys/prctl.h>
 
-#include "shim/arch/x86_64/instruction.h"
+#include "trace/instruction.h"
 #include "shim/door.h"
 
 extern int dl_iterate_phdr(int (*)(struct dl_phdr_info *, size_t, void *), void *) __attribute__((weak));
@@ -25,29 +25,12 @@ static bool name_is_exempt(const char *path)
     return false;
 }
 
-/* Whether 0f 31 or 0f 01 may begin in the eight bytes at `p`. All text of a program is searched at each of its starts.
- */
-static bool may_hold_tsc(const uint8_t *p)
-{
-    const uint64_t each = 0x0101010101010101;
-    uint64_t first, second;
-    __builtin_memcpy(&first, p, sizeof first);
-    __builtin_memcpy(&second, p + 1, sizeof second);
-    const uint64_t differs = (first ^ 0x0f * each) | ((second & ~(0x30 * each)) ^ each);
-    return (differs - each) & ~differs & 0x80 * each; /* one of its bytes is 0 */
-}
-
-/* The next bytes that read as rdtsc or rdtscp, and have 32 behind them. NULL: none. */
+/* The next bytes that read as rdtsc (0f 31) or rdtscp (0f 01 f9), and have 32 behind them. NULL: none. */
 static uint8_t *tsc_next(uint8_t *p, const uint8_t *end)
 {
-    for (; p + 32 < end; p += 8) {
-        if (!may_hold_tsc(p))
-            continue;
-        for (uint8_t *at = p; at < p + 8 && at + 32 < end; at++)
-            if (tsc_instruction(at))
-                return at;
-    }
-    return NULL;
+    while ((p = opcode_search(p, end - 32, 0x01, 0xcf)) && !tsc_instruction(p))
+        p++;
+    return p;
 }
 
 /* rdtscp, or rdtsc followed by ret, or with what makes it certain. Two bytes alone occur by chance. */
@@ -75,17 +58,21 @@ static bool tsc_is_jump_and_xor(const uint8_t *p)
     return is_short_jump && p[1] == 0x31 && p[2] >= 0xc0 && (p[2] & 7) == (p[2] >> 3 & 7);
 }
 
+/* runtime.cputicks has two. More than this are left to the trap. */
+static uint8_t *go_sites[16];
+static unsigned go_site_count;
+
 static bool code_reads_tsc_beside_go(uint8_t *p, const uint8_t *end)
 {
     for (p = tsc_next(p + 6, end); p; p = tsc_next(p + 1, end)) {
         const bool may_read = tsc_instruction(p) == 3 || p[2] == 0xc3 || tsc_is_certain(p);
-        if (may_read && !tsc_is_go(p) && !tsc_is_jump_and_xor(p))
+        if (tsc_is_go(p) && go_site_count < sizeof go_sites / sizeof *go_sites)
+            go_sites[go_site_count++] = p;
+        else if (tsc_is_go(p) || (may_read && !tsc_is_jump_and_xor(p)))
             return true;
     }
     return false;
 }
-
-static bool (*is_replaced)(const uint8_t *) = tsc_is_certain;
 
 /* Turns the instruction into its replacement, or back, in this process only. */
 static bool site_flip(uint8_t *p)
@@ -104,7 +91,7 @@ static bool code_replace_tsc(uint8_t *p, const uint8_t *end)
 {
     bool found = false;
     for (p = tsc_next(p + 6, end); p; p = tsc_next(p + 1, end))
-        found |= is_replaced(p) && site_flip(p);
+        found |= tsc_is_certain(p) && site_flip(p);
     return found;
 }
 
@@ -196,8 +183,8 @@ void tsc_arm(void)
 {
     /* Go reads the clock more often than it makes system calls, and the counter hardly ever. */
     if (loader_has_go && !search_objects(code_reads_tsc_beside_go)) {
-        is_replaced = tsc_is_go;
-        replaced = search_objects(code_replace_tsc);
+        for (unsigned i = 0; i < go_site_count; i++)
+            replaced |= site_flip(go_sites[i]);
         return;
     }
     if (!search_objects(code_reads_tsc) || RAW(SYS_prctl, PR_SET_TSC, PR_TSC_SIGSEGV))
@@ -288,10 +275,13 @@ bool tsc_handle(ucontext_t *frame)
         if (interrupt_steps_due()) /* they are counted from the last record */
             interrupt_steps_end(frame);
         self.looks = 0;
+        self.depth++;
+        preempt_enter(true);
         if (baton_is_asked())
             baton_turn_point();
         value = tsc_read(&aux);
         stream_put(TRACE_TSC, 2, (int64_t)value, (int64_t)aux);
+        interrupt_leave();
     }
     frame_set_tsc(frame, value, length, aux);
     return true;

@@ -1,0 +1,392 @@
+/* Preempts a thread that makes no call, at a point that a replay finds exactly.
+ *
+ * A signal cannot stop the thread where it comes, since nobody counted the instructions before. It only looks, and
+ * sets a detour on an instruction ahead. The thread stops at a later visit to that site. The record has the number of
+ * visits since an anchor (anchor_search.c).
+ *
+ * A preempted thread will probably compute on. So it keeps its site for a while, and gets the detour back after each
+ * record. The visits are then counted from that record, and need no anchor. */
+#include "shim/preempt.h"
+
+#include "shim/holds.h"
+
+#include "shim/door.h"
+
+#define WAIT_LOOPS 16
+#define MISSES_MOST 16 /* useless sites while the preemption is overdue */
+#define CREDIT 256     /* A record spends 1 of it, or SET_COST if the detour has to be set again. */
+#define SET_COST 8
+
+/* ns of the processor */
+#define TURN_LEAST 2000000u /* The baton goes by the clock, which on a busy machine leaves a thread less. */
+#define QUIET_LEAST 400000u /* without a record, before a thread gets a detour */
+#define OVERDUE 50000000u   /* Others have waited so long that an unverified anchor will do. */
+#define OVERDUE_LEAST 20000000u
+#define OVERDUE_QUIET 15000000u /* After a PREEMPTION_PASSES, a verification is short again. */
+#define COLD_MOST 12000000u
+#define COLD_UNVISITED 900000u
+#define COLD_COUNTED 3000000u
+#define PASSING_GAIN 2000000u /* by which a PREEMPTION_PASSES must shorten the unobserved time */
+#define LOOK_EVERY 1000000u
+
+struct site {
+    uintptr_t at;
+    struct detour_code code;
+};
+
+/* Of the detour. It belongs to the thread that has the baton. */
+static struct {
+    uint64_t events;        /* stream.events; the count is void after any other record */
+    uint64_t visits;        /* at the last look */
+    uint64_t visited_after; /* processor time before the last visit */
+    uint64_t visited_by;    /* and after it */
+    bool needs_anchor;
+    volatile bool is_looked_at, is_wanted, is_overdue;
+} watch;
+
+static struct site wait_loop[WAIT_LOOPS];
+static unsigned wait_loops;
+static uint64_t debt; /* ns */
+
+bool preempt_is_possible(void)
+{
+    const bool is_recorded = shim_world == WORLD_LIVE && !simulated && !stream.unkept && !stream.is_linking;
+    return CAN_DETOUR && is_recorded && !process_vfork_child && !self.companion;
+}
+
+static const struct site *wait_loop_near(uintptr_t pc)
+{
+    for (const struct site *s = wait_loop; s < wait_loop + WAIT_LOOPS; s++)
+        if (s->at && is_same_loop(pc, s->at) && detour_fits(s->at, &s->code))
+            return s;
+    return NULL;
+}
+
+/* ---- the detour ---- */
+
+static bool has_detour(void)
+{
+    return self.preemption.has_detour;
+}
+
+static void detour_remove(void)
+{
+    if (!has_detour())
+        return;
+    self.preemption.has_detour = false;
+    __atomic_signal_fence(__ATOMIC_SEQ_CST);
+    detour_clear();
+}
+
+static bool watch_begin(uintptr_t site, const struct detour_code *code, bool needs_anchor)
+{
+    if (!has_detour() && !detour_set(site, code, false))
+        return false;
+
+    detour->left = 0;
+    memset(&watch, 0, sizeof watch);
+    watch.events = stream.events;
+    watch.needs_anchor = needs_anchor;
+    self.long_way |= LONG_WAY_DETOUR;
+    __atomic_signal_fence(__ATOMIC_SEQ_CST);
+    self.preemption.has_detour = true;
+    return true;
+}
+
+void preempt_release(void)
+{
+    if (!(self.long_way & LONG_WAY_DETOUR))
+        return;
+    anchor_search_end();
+    detour_remove();
+}
+
+void preempt_cancel(void)
+{
+    preempt_release();
+    self.preemption.credit = 0;
+    self.long_way &= ~LONG_WAY_DETOUR;
+}
+
+void preempt_drop_site(void)
+{
+    detour_remove();
+    self.preemption.credit = 0;
+    self.preemption.misses += watch.is_overdue;
+}
+
+void preempt_avoid(uintptr_t at)
+{
+    if (has_detour() && at - detour->site < detour->code.length)
+        preempt_drop_site();
+}
+
+void preempt_enter(bool keeps_detour)
+{
+    self.preemption.entered_at = stream.events;
+    if (!keeps_detour)
+        preempt_release();
+}
+
+void preempt_leave(void)
+{
+    struct thread_preemption *p = &self.preemption;
+    if (p->entered_at == stream.events) /* A replay does not notice a call without a record. */
+        return;
+
+    p->entered_at = stream.events;
+    anchor_search_end();
+    if (watch.needs_anchor)
+        detour_remove();
+    const uint32_t cost = has_detour() ? 1 : SET_COST;
+    const bool may_count = p->credit >= cost && preempt_is_possible() && !interrupt_steps_due();
+    if (may_count && (has_detour() || detour_fits(p->site, &p->code)) && watch_begin(p->site, &p->code, false))
+        p->credit -= cost;
+    else
+        preempt_cancel();
+}
+
+/* ---- the record ---- */
+
+/* The other fields are for a replay that cannot use a detour: see interrupt_timed.c. */
+static void point_write(const ucontext_t *frame, uint64_t now, unsigned flags)
+{
+    struct preemption_point point = {.code = detour->code, .processor_flags = frame ? frame_flags(frame) : 0};
+    size_t size = offsetof(struct preemption_point, anchor);
+    uint64_t arrivals = detour_visits();
+    if (watch.needs_anchor) {
+        point.anchor = anchor_found.anchor;
+        size = sizeof point - (ANCHOR_WORDS - point.anchor.words) * sizeof *point.anchor.address;
+        arrivals -= anchor_found.visit;
+    }
+
+    const bool waits = watch.needs_anchor && anchor_found.waits;
+    uint64_t registers = 0;
+    if (frame)
+        registers = waits ? frame_registers(frame) : frame_kept(frame);
+    const uint64_t field[] = {now - self.preemption.quiet_since, waits, detour->site, registers, 0, arrivals, flags};
+    uint8_t *p = stream_event(TRACE_INTERRUPTED, INTERRUPTED_FIELDS, size);
+    if (!p)
+        return;
+    for (size_t i = 0; i < sizeof field / sizeof *field; i++)
+        p = pack_int(p, (int64_t)field[i]);
+    stream_publish(put_bytes(p, &point, size));
+}
+
+/* ---- looks ---- */
+
+/* The thread's last record is younger than the last look, and than the last known time. */
+static void quiet_note(uint64_t now)
+{
+    struct thread_preemption *p = &self.preemption;
+    if (p->quiet_events != stream.events) {
+        const uint64_t since_known = monotonic_now() - (stream.time > stream.clock ? stream.time : stream.clock);
+        p->quiet_since = since_known < now - p->looked_at ? now - since_known : p->looked_at;
+        p->quiet_events = stream.events;
+        p->first_looked_at = now;
+        p->wanted_at = 0;
+        p->misses = 0;
+    }
+
+    const bool has_had_turn = self.spins || now - p->quiet_since >= TURN_LEAST;
+    const bool should_yield = has_had_turn && baton_is_asked() && baton_may_yield();
+    if (!p->wanted_at && (should_yield || self.pending & PENDING_SIGNAL))
+        p->wanted_at = now;
+}
+
+static uint64_t waited(uint64_t now)
+{
+    return self.preemption.wanted_at ? now - self.preemption.wanted_at : 0;
+}
+
+static bool is_overdue(uint64_t now)
+{
+    const uint64_t longest = debt < OVERDUE - OVERDUE_LEAST ? OVERDUE - debt : OVERDUE_LEAST;
+    return waited(now) >= longest && now - self.preemption.quiet_since >= OVERDUE_QUIET;
+}
+
+/* A waiting thread may need several turns, each behind another thread that computes. So a long wait shortens the next
+ * ones, until prompt turns have paid for it. */
+static void debt_note(uint64_t now)
+{
+    const uint64_t paid = watch.needs_anchor ? 0 : LOOK_EVERY;
+    debt = debt > paid ? debt - paid : 0;
+    debt += watch.needs_anchor && waited(now) > OVERDUE_LEAST ? waited(now) - OVERDUE_LEAST : 0;
+    if (debt > OVERDUE)
+        debt = OVERDUE;
+}
+
+/* This may have interrupted preempt_visit, so it leaves the work to the next visit. */
+static void watch_update(uint64_t now)
+{
+    const uint64_t visits = detour_visits();
+    if (visits != watch.visits && watch.visits && now - watch.visited_by > self.preemption.site_gap)
+        self.preemption.site_gap = now - watch.visited_by;
+    if (visits != watch.visits || !watch.visited_by) {
+        watch.visited_after = self.preemption.looked_at;
+        watch.visited_by = now;
+    }
+    watch.visits = visits;
+    watch.is_wanted = self.preemption.wanted_at;
+    watch.is_overdue = is_overdue(now);
+    watch.is_looked_at = true;
+    detour_wake();
+}
+
+static bool is_cold(uintptr_t pc, uint64_t now)
+{
+    const uint64_t unvisited = now - watch.visited_by;
+    if (unvisited && !is_same_loop(pc, detour->site) && wait_loop_near(pc))
+        return true;
+    if (unvisited < self.preemption.site_gap * 3 / 2 && unvisited < COLD_MOST && watch.visits)
+        return false;
+    if (watch.needs_anchor)
+        return unvisited > anchor_search_patience(now);
+    return unvisited > (watch.visits > 1 ? COLD_COUNTED : COLD_UNVISITED);
+}
+
+/* The thread has left this code. Its last visit is still a point that a replay can find, and the next anchor has to be
+ * unique only from there on. Holds count their own arrivals since the last record, so they forbid a late record. */
+static void site_leave(uint64_t now)
+{
+    struct thread_preemption *p = &self.preemption;
+    const bool has_anchor = anchor_search_is_verified(now) && !anchor_search_has_repeats() && !anchor_found.waits;
+    const bool is_known = watch.visits && (!watch.needs_anchor || has_anchor);
+    if (is_known && !schedule && watch.visited_after > p->quiet_since + PASSING_GAIN) {
+        point_write(NULL, now, PREEMPTION_PASSES);
+        p->quiet_events = stream.events;
+        p->quiet_since = watch.visited_after;
+    }
+    self.spins = false;
+    preempt_drop_site();
+}
+
+static void site_choose(const ucontext_t *frame, uint64_t now)
+{
+    struct thread_preemption *p = &self.preemption;
+    const struct site *known = p->wait_loop_tried_at != stream.events ? wait_loop_near(frame_pc(frame)) : NULL;
+    if (!known && now - p->first_looked_at < QUIET_LEAST)
+        return;
+
+    struct site site;
+    if (known) {
+        site = *known;
+        p->wait_loop_tried_at = stream.events;
+    } else {
+        site.at = detour_find(frame, &site.code);
+    }
+    if (!site.at || !watch_begin(site.at, &site.code, true)) {
+        p->misses += is_overdue(now);
+        return;
+    }
+    p->site_gap = 0;
+    anchor_search_begin(now - p->quiet_since, known);
+    watch_update(now);
+}
+
+/* Returns the new time. The program does not run meanwhile, so its own times move on by as much. */
+static uint64_t survey_advance(uint64_t now)
+{
+    const uint64_t cost = anchor_search_look(waited(now), is_overdue(now));
+    self.preemption.quiet_since += cost;
+    watch.visited_after += cost;
+    watch.visited_by += cost;
+    return now + cost;
+}
+
+/* A loop that cannot be patched and only waits goes straight to interrupt_timed.c. */
+static bool has_given_up(const ucontext_t *frame)
+{
+    return self.preemption.misses >= MISSES_MOST || (self.spins && is_same_loop(frame_pc(frame), self.seen_pc));
+}
+
+bool preempt_look(ucontext_t *frame)
+{
+    if (!preempt_is_possible())
+        return has_detour();
+
+    uint64_t now = processor_time();
+    const bool is_in_program = interrupt_is_possible(frame) && !frame_is_stepping(frame);
+    if (is_in_program || has_detour())
+        quiet_note(now);
+    if (has_detour())
+        watch_update(now);
+
+    if (is_in_program) {
+        if (interrupt_steps_due()) /* They were planned at a read of the counter, and never began. */
+            interrupt_steps_end(frame);
+        if (has_detour() && is_cold(frame_pc(frame), now))
+            site_leave(now);
+        if (!has_detour() && has_given_up(frame)) {
+            preempt_cancel();
+            return false;
+        }
+        if (self.long_way & LONG_WAY_DETOUR && (!has_detour() || watch.needs_anchor))
+            now = survey_advance(now);
+        if (!has_detour())
+            site_choose(frame, now);
+    }
+    if (self.preemption.quiet_events == stream.events)
+        self.preemption.looked_at = now;
+
+    const bool is_searching = has_detour() && watch.needs_anchor && !anchor_search_is_verified(now);
+    if (is_searching || self.pending & PENDING_SIGNAL)
+        interrupt_after(has_detour() ? LOOK_EVERY : QUIET_LEAST);
+    return true;
+}
+
+/* ---- stopping ---- */
+
+bool preempt_visit(const struct visit *v)
+{
+    const bool is_after_look = watch.is_looked_at;
+    if (is_after_look)
+        watch.is_looked_at = false;
+    const bool may_stop = !watch.needs_anchor || anchor_search_visit(v, is_after_look, watch.is_overdue);
+    return may_stop && watch.is_wanted;
+}
+
+/* Only a short loop is sure to do the same the next time. An interpreter's loop is not. */
+static void wait_note(void)
+{
+    self.spins = anchor_found.waits && detour_is_in_short_loop();
+    for (const struct site *s = wait_loop; s < wait_loop + WAIT_LOOPS; s++)
+        if (s->at == detour->site)
+            return;
+    if (self.spins)
+        wait_loop[wait_loops++ % WAIT_LOOPS] = (struct site){detour->site, detour->code};
+}
+
+/* A signal that comes while other threads run is delivered at this same point. */
+void preempt_stop(ucontext_t *frame)
+{
+    struct thread_preemption *p = &self.preemption;
+    if (watch.events != stream.events || !preempt_is_possible()) {
+        preempt_cancel();
+        return;
+    }
+
+    self.depth++;
+    const uint64_t now = processor_time();
+    const bool yields = baton_is_asked() && baton_may_yield();
+    const bool is_unverified = watch.needs_anchor && (!anchor_search_is_verified(now) || anchor_search_has_repeats());
+    if (watch.needs_anchor) {
+        interrupt_after(0);
+        wait_note();
+    }
+    p->site = detour->site;
+    p->code = detour->code;
+    p->credit = CREDIT;
+    p->looked_at = now;
+    debt_note(now);
+    preempt_enter(true);
+    point_write(frame, now, (yields ? PREEMPTION_YIELDS : 0) | (is_unverified ? PREEMPTION_UNVERIFIED : 0));
+
+    if (yields) {
+        baton_yield();
+        common_go_on();
+    }
+    if (self.pending & PENDING_SIGNAL)
+        signals_deliver(frame, 0);
+    interrupt_leave();
+}

@@ -1,0 +1,153 @@
+/* Threads that make no call: what the files that interrupt them share. docs/dev/preemption.md explains the method. */
+#ifndef DRD_SHIM_PREEMPT_H
+#define DRD_SHIM_PREEMPT_H
+
+#include "shim/shim.h"
+#include "trace/preemption.h"
+
+#pragma GCC visibility push(hidden)
+
+#define SAME_LOOP 64     /* bytes of code */
+#define LOOK_AGAIN 50000 /* ns */
+
+static inline bool is_same_loop(uint64_t a, uint64_t b)
+{
+    return a - b + SAME_LOOP <= 2 * SAME_LOOP;
+}
+
+static inline uint64_t digest_add(uint64_t digest, uint64_t word)
+{
+    return (digest ^ digest >> 29 ^ word) * 0x9e3779b97f4a7c15u;
+}
+
+/* interrupt.c */
+uint64_t processor_time(void);                       /* of this thread, in ns */
+void interrupt_after(uint64_t ns);                   /* calls interrupt_rings; 0: not at all */
+bool interrupt_is_possible(const ucontext_t *frame); /* The thread runs the program's own code. */
+void interrupt_note(const ucontext_t *frame, uint64_t time, bool waits, uint32_t steps);
+void interrupt_give_way(ucontext_t *frame); /* trace: the thread is at the place of the next record */
+
+/* interrupt_timed.c */
+uint64_t timed_signal_patience(void);
+void timed_turn(ucontext_t *frame);
+void timed_signal(ucontext_t *frame);
+void timed_expect(uint8_t *fields);
+void timed_look(ucontext_t *frame, uint8_t *fields);
+void timed_breakpoint(ucontext_t *frame, uint8_t *fields);
+
+/* arch/: detour.c, a jump from an instruction of the program to a stub that counts and examines the visits */
+#define VISIT_REGISTERS 16
+#define VISIT_STACK 4
+#define VISIT_GOROUTINE 14
+struct visit {
+    uint64_t vector[32];
+    uint64_t general[VISIT_REGISTERS]; /* as instructions number them */
+};
+
+/* Which visits the stub reports, apart from those that detour_wake and detour_count_to ask for. */
+enum detour_filter {
+    FILTER_ALL,
+    FILTER_NONE,
+    FILTER_SAMPLE, /* The key's hash has the same lowest byte. */
+    FILTER_EQUAL,  /* The key's hash is the same. */
+};
+
+#ifdef __x86_64__
+#define CAN_DETOUR true
+extern struct detour *volatile detour; /* NULL: there is none */
+
+/* An instruction that the thread will probably reach from `frame`. 0: none was found. */
+uintptr_t detour_find(const ucontext_t *frame, struct detour_code *code);
+bool detour_fits(uintptr_t site, const struct detour_code *code); /* That code is there now. */
+/* Begins with FILTER_NONE. With `is_for_tracer` the program's code stays as it is. */
+bool detour_set(uintptr_t site, const struct detour_code *code, bool is_for_tracer);
+void detour_clear(void);
+bool detour_has(uintptr_t pc); /* A thread at `pc` forbids detour_clear. */
+bool detour_is_in_short_loop(void);
+uint32_t detour_hash(uint64_t value);
+void detour_filter(enum detour_filter filter, uint64_t key, uint32_t hash); /* not from a signal handler */
+void detour_count_to(uint64_t visit);
+bool detour_trapped(siginfo_t *info, ucontext_t *frame); /* false: the fault has another cause */
+uint32_t frame_flags(const ucontext_t *frame);           /* the results of arithmetic */
+void frame_set_flags(ucontext_t *frame, uint32_t flags);
+bool frame_is_stepping(const ucontext_t *frame);
+#else
+#define CAN_DETOUR false
+static struct detour *const volatile detour;
+#define detour_find(frame, code) ((void)(frame), (void)(code), 0ul)
+#define detour_fits(site, code) ((void)(site), (void)(code), false)
+#define detour_set(site, code, is_for_tracer) ((void)(site), (void)(code), (void)(is_for_tracer), false)
+#define detour_clear() ((void)0)
+#define detour_has(pc) ((void)(pc), false)
+#define detour_is_in_short_loop() false
+#define detour_hash(value) ((uint32_t)(value))
+#define detour_filter(filter, key, hash) ((void)(key), (void)(hash))
+#define detour_count_to(visit) ((void)(visit))
+#define detour_trapped(info, frame) false
+#define frame_flags(frame) 0u
+#define frame_set_flags(frame, flags) ((void)(frame), (void)(flags))
+#define frame_is_stepping(frame) false
+#endif
+
+static inline uint64_t detour_visits(void)
+{
+    return detour->base - __atomic_load_n(&detour->left, __ATOMIC_RELAXED);
+}
+
+/* The stub reports the next visit. */
+static inline void detour_wake(void)
+{
+    __atomic_store_n(&detour->is_quiet, 0, __ATOMIC_RELAXED);
+}
+
+/* anchor.c: the state of a thread at a visit */
+uint64_t anchor_digest(const struct anchor *a, const struct visit *v);
+uint64_t anchor_key_value(uint64_t key, const struct visit *v);
+void anchor_take(struct anchor *a, const struct visit *v, uint64_t key);
+bool anchor_matches(const struct anchor *a, const struct visit *v);
+void anchor_check_words(struct anchor *a); /* drops those that are not mapped */
+
+/* anchor_search.c: finds a visit whose state is unique since the thread's last record */
+struct anchor_search {
+    struct anchor anchor;
+    uint64_t visit; /* the anchor's number */
+    bool waits;     /* The thread changes nothing, so all its visits are alike. */
+};
+extern struct anchor_search anchor_found;
+void anchor_search_begin(uint64_t unobserved_ns, bool is_wait_loop);
+/* Advances the survey, with or without a detour. The thread must be in the program or at a visit. Others have waited
+ * for `waited_ns`. Returns the processor time that it took. */
+uint64_t anchor_search_look(uint64_t waited_ns, bool is_overdue);
+void anchor_search_end(void); /* before a record */
+/* True: the thread can be stopped at this visit. */
+bool anchor_search_visit(const struct visit *v, bool is_after_look, bool is_overdue);
+bool anchor_search_is_verified(uint64_t now);
+bool anchor_search_has_repeats(void);          /* Other states recur, which weakens the verification. */
+uint64_t anchor_search_patience(uint64_t now); /* ns without a visit after which the site is given up */
+
+/* progress.c: finds words of memory that change while the registers repeat. The calls come in this order. */
+bool progress_begin(bool is_thorough); /* else it reads only the first 16 MiB */
+bool progress_has_read_all(void);
+void progress_find_pages(void);
+void progress_sample(void);                               /* several times */
+unsigned progress_choose(uint64_t address[ANCHOR_WORDS]); /* 0: nothing changes */
+void progress_end(void);
+
+/* preempt.c: live */
+bool preempt_is_possible(void);
+bool preempt_look(ucontext_t *frame);      /* false: interrupt_timed.c has to stop this thread */
+bool preempt_visit(const struct visit *v); /* true: the stub traps, for preempt_stop */
+void preempt_stop(ucontext_t *frame);
+void preempt_drop_site(void); /* from a fault: it is too slow */
+
+/* preempt_replay.c */
+bool preempt_replay_expect(uint8_t *fields); /* false: interrupt_timed.c has to find the place */
+bool preempt_replay_look(ucontext_t *frame); /* false: no exact point is being sought */
+bool preempt_replay_visit(const struct visit *v);
+void preempt_replay_stop(ucontext_t *frame);
+void preempt_replay_passed(uint8_t *fields);     /* any TRACE_INTERRUPTED, whether its place was found or not */
+char *preempt_replay_doubt(char *at, char *end); /* appends why an interruption may have caused a divergence */
+
+#pragma GCC visibility pop
+
+#endif
