@@ -8,6 +8,7 @@
 #include <string.h>
 #include <sys/wait.h>
 
+#include "replay/panics.h"
 #include "replay/session.h"
 #include "util/alloc.h"
 
@@ -89,20 +90,38 @@ static bool wants_pause(void *context)
     return packet_has_interrupt(&((struct debugger *)context)->connection);
 }
 
-/* A Go test prints its failure later, and from another goroutine. */
+static bool is_printed_panic(const void *printed, const struct rust_panic *panic)
+{
+    return failure_panic_is(printed, panic->tid, panic->file, panic->line);
+}
+
+static bool go_to_failure(struct debugger *d, const struct failure *failure, size_t index, struct drd_error *e)
+{
+    const struct failure_item *item = &failure->item[index];
+    if (d->go)
+        return go_failure_find(d, item, index == 0, e);
+
+    const struct failure_panic *first = failure_next_panic(failure, item, NULL);
+    const struct tracer_stop *stop = first ? panics_run_to(d->tracer, d->options.event, is_printed_panic, first, e)
+                                           : tracer_continue(d->tracer, d->options.event, e);
+    d->is_at_failure = stop && stop->reason == TRACER_HIT;
+    return stop != NULL;
+}
+
+/* Go and Rust print the failure of a test later, and from another thread. */
 static bool go_to_first_stop(struct debugger *d, const struct store_process *processes, size_t count,
                              struct drd_error *e)
 {
     struct failure failure;
-    if (!d->go || !failure_read(&failure, d->store, processes, count, NULL))
+    if (!failure_read(&failure, d->store, processes, count, NULL))
         return tracer_continue(d->tracer, d->options.event, e) != NULL;
 
     size_t i = 0;
     while (i < failure.items &&
            (failure.item[i].process != d->options.process || failure.item[i].event != d->options.event))
         i++;
-    const bool ok = i < failure.items ? go_failure_find(d, &failure.item[i], i == 0, e)
-                                      : tracer_continue(d->tracer, d->options.event, e) != NULL;
+    const bool ok =
+        i < failure.items ? go_to_failure(d, &failure, i, e) : tracer_continue(d->tracer, d->options.event, e) != NULL;
     failure_fini(&failure);
     return ok;
 }

@@ -66,8 +66,10 @@ static void libraries_write(FILE *out, const struct debugger *d)
 static void shim_write(FILE *out, const struct manifest *m)
 {
     fputs("set confirm off\n", out);
-    if (m->loader)
+    if (m->loader && strchr(m->loader, '|'))
         fprintf(out, "add-symbol-file \"%s\"\n", m->loader);
+    else if (m->loader) /* gdb would warn that the loader in a run has no symbols. */
+        fprintf(out, "pipe add-symbol-file \"%s\" | cat >/dev/null\n", m->loader);
     if (m->shim) {
         uint64_t from, to;
         compat_place(m, &from, &to);
@@ -100,7 +102,9 @@ static char *setup_text(const struct debugger *d)
         fprintf(out, "set debug-file-directory %s%s:%s\n", root, BUILD_ID_DEBUG, build_id_debug_directory());
         libraries_write(out, d);
     }
-    fputs("file \"", out);
+    /* Go and Rust programs name a script to load, and gdb refuses it with a screen of text. gdb.py loads the script of
+     * the local toolchain instead. */
+    fputs("with auto-load python-scripts off -- file \"", out);
     for (const char *p = d->program; *p; p++)
         fprintf(out, "%s%c", *p == '"' || *p == '\\' ? "\\" : "", *p);
     fputs("\"\n", out);

@@ -3,8 +3,12 @@ the packet qDrd, and the answer is a JSON object."""
 
 from __future__ import annotations
 
+import contextlib
+import io
 import json
 import os
+import subprocess
+import sys
 from typing import Any, Dict, Iterable, Iterator, Protocol, Sequence
 
 import gdb
@@ -19,6 +23,9 @@ COMPAT = tuple(int(gdb.convenience_variable(name) or 0) for name in ("drd_shim_f
 # What carries the calls of the node, as src/explain/cause_text.c has it: nobody looks for the mistake there.
 PLUMBING = ("libc.", "libc-2", "ld-linux", "libpthread", "librt.", "libuv.", "libev.", "libevent", "libstdc++",
             "libssl", "libcrypto")
+FRAMES_SEARCHED = 16
+PRINTERS = {"go": (["go", "env", "GOROOT"], "src/runtime/runtime-gdb.py"),
+            "rust": (["rustc", "--print", "sysroot"], "lib/rustlib/etc/gdb_load_rust_pretty_printers.py")}
 KINDS = ["message", "send", "receive", "timer", "draw", "write", "sync", "mark", "fault", "term", "vote", "role", "append",
          "truncate", "commit", "apply", "snapshot", "RequestVote", "RequestVoteResult", "AppendEntries",
          "AppendEntriesResult", "InstallSnapshot", "InstallSnapshotResult", "TimeoutNow", "ClientRequest", "ClientResult"]
@@ -94,6 +101,38 @@ class HideShim:
         return (frame for frame in frames if not is_shim(frame.inferior_frame()))
 
 
+# ---- source and values ----
+
+def source_find() -> None:
+    """Tell gdb where the project is, if a frame's file is not at its recorded path but in the current checkout."""
+    frame: gdb.Frame | None = gdb.selected_frame()
+    for _ in range(FRAMES_SEARCHED):
+        if frame is None:
+            return
+        table = frame.find_sal().symtab
+        recorded = table.fullname() if table is not None else ""
+        local = ask("source", recorded)["path"] if recorded.startswith("/") and not os.path.exists(recorded) else None
+        if local:
+            while os.path.basename(recorded) == os.path.basename(local) != "":
+                recorded, local = os.path.dirname(recorded), os.path.dirname(local)
+            if recorded.isprintable() and local.isprintable() and not set(recorded + local) & set('"\\'):
+                gdb.execute('set substitute-path "%s" "%s"' % (recorded, local))
+            return
+        frame = frame.older()
+
+
+def printers_load(language: str) -> None:
+    """Load the pretty-printers of the toolchain that is installed here. A run could name any script."""
+    command, script = PRINTERS[language]
+    # gdb works without them, and they raise all kinds of errors for a program of another version.
+    with contextlib.suppress(Exception), contextlib.redirect_stderr(io.StringIO()):
+        root = subprocess.run(command, cwd="/", capture_output=True, text=True, check=True).stdout.strip()
+        path = os.path.join(root, script)
+        sys.path.append(os.path.dirname(path))
+        with open(path, encoding="utf-8") as file:
+            exec(compile(file.read(), path, "exec"), {"__file__": path, "__name__": "printers", "gdb": gdb})
+
+
 # ---- the process ----
 
 class Session:
@@ -116,8 +155,11 @@ class Session:
             self.quiet = False
 
     def connect(self) -> None:
+        is_rust = "rust" in (gdb.execute("show language", to_string=True) or "")  # of main, until there is a frame
         self.quietly("drd-connect")
         self.is_go = ask("state")["go"]
+        if self.is_go or is_rust:
+            printers_load("go" if self.is_go else "rust")
         self.arrived()
 
     def leave(self, event: object) -> None:
@@ -133,6 +175,8 @@ class Session:
             gdb.execute("select-frame level %d" % state["frame"])
         elif frame is not None:
             frame.select()
+        with contextlib.suppress(gdb.error):  # The stack may end early.
+            source_find()
         gdb.execute("frame")
 
     def stopped(self, event: object) -> None:

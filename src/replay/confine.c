@@ -41,6 +41,21 @@ bool confine_is_available(void)
     return landlock_version() >= ABI_SCOPES && prctl(PR_GET_SECCOMP) >= 0;
 }
 
+static void (*pending_warning)(const char *text);
+
+void confine_warn_by(void (*warn)(const char *text))
+{
+    pending_warning = warn;
+}
+
+void confine_warn_if_lacking(void)
+{
+    if (!pending_warning || confine_is_available())
+        return;
+    pending_warning(CONFINE_LACKING);
+    pending_warning = NULL;
+}
+
 bool confine_proc(void)
 {
     if (faccessat(AT_FDCWD, "/proc/sys/kernel/core_pattern", W_OK, AT_EACCESS))

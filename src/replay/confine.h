@@ -22,6 +22,11 @@ struct confinement {
 /* Whether this kernel has all that confine_self needs. */
 bool confine_is_available(void);
 
+/* Call this before executing anything from a run that was made elsewhere. If the kernel cannot confine it fully, the
+ * function that was given to confine_warn_by is called, once per program. */
+void confine_warn_if_lacking(void);
+void confine_warn_by(void (*warn)(const char *text));
+
 /* Hides the kernel's settings in /proc from a process that could change them, as root can. Call it in the child before
  * it changes its root directory. Returns false if they stay writable. */
 bool confine_proc(void);

@@ -81,7 +81,7 @@ static bool drive(struct stack *s, struct drd_error *e)
     bool *wanted = xcalloc(s->count + 1, sizeof *wanted);
     wanted[target] = true;
     struct replay_options options = {
-        .wanted = wanted, .until_process = s->number, .until = s->sequence, .jobs = 1, .patience = LONGEST, .longest = LONGEST,
+        .wanted = wanted, .until_process = s->number, .until = s->sequence, .jobs = 1, .longest = LONGEST,
         .at_event = on_event, .is_implicit = true, .context = s,
     };
     struct replay *r = s->replay = replay_create(s->store, s->process, s->count, &options, &failure);

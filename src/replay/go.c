@@ -44,11 +44,14 @@ bool go_caller(const struct go_program *g, int memory, struct go_place *at)
     if (!pclntab_find(&g->table, pc, &f) || is_outermost(g, &f))
         return false;
     bool changes = pclntab_changes_stack(&g->table, &f);
-    int32_t frame = pclntab_frame(&g->table, &f, pc);
+    /* A sleep (shim/goroutine.h) forges such a frame. No call precedes its address, nor the address of its caller. */
+    const bool is_sleep = !strcmp(pclntab_name(&g->table, &f), "runtime.debugCallV2");
+    int32_t frame = pclntab_frame(&g->table, &f, is_sleep ? at->pc : pc);
     if (!changes && frame < 0)
         return false;
     *at = place_behind(memory, at, changes, frame);
-    return pclntab_find(&g->table, at->pc - 1, &f);
+    at->here = is_sleep;
+    return pclntab_find(&g->table, at->pc - !at->here, &f);
 }
 
 bool go_scope(const struct go_program *g, uint64_t pc, struct go_scope *scope)

@@ -1,8 +1,10 @@
-/* Opens the ELF file of a Go program, and finds its function table and its runtime.moduledata. */
+/* Opens the ELF file of a Go program, and finds its function table and its runtime.moduledata. The resident engine uses
+ * this too, and has no libelf. */
+#include <elf.h>
 #include <fcntl.h>
-#include <gelf.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <unistd.h>
 
 #include "replay/go.h"
@@ -19,31 +21,44 @@ struct section {
 };
 
 struct go_file {
-    Elf *elf;
+    uint8_t *bytes; /* a private mapping */
+    size_t size;
     struct section *section; /* those that are loaded */
     size_t sections;
 };
 
 /* ---- sections ---- */
 
+/* NULL if the file does not have these bytes. */
+static uint8_t *file_part(const struct go_file *f, uint64_t offset, uint64_t size)
+{
+    return offset <= f->size && size <= f->size - offset ? f->bytes + offset : NULL;
+}
+
 static void sections_read(struct go_file *f)
 {
-    size_t names, size;
-    uint8_t *bytes = (uint8_t *)elf_rawfile(f->elf, &size);
-    if (!bytes || gelf_getclass(f->elf) != ELFCLASS64 || elf_getshdrstrndx(f->elf, &names))
+    const Elf64_Ehdr *file = (const Elf64_Ehdr *)file_part(f, 0, sizeof *file);
+    if (!file || memcmp(file->e_ident, ELFMAG, SELFMAG) != 0 || file->e_ident[EI_CLASS] != ELFCLASS64)
+        return;
+    Elf64_Shdr h;
+    const uint8_t *headers = file_part(f, file->e_shoff, file->e_shnum * sizeof h);
+    if (!headers || file->e_shstrndx >= file->e_shnum)
         return;
 
-    for (Elf_Scn *s = elf_nextscn(f->elf, NULL); s; s = elf_nextscn(f->elf, s)) {
-        GElf_Shdr h;
-        const char *name = gelf_getshdr(s, &h) ? elf_strptr(f->elf, names, h.sh_name) : NULL;
-        if (!name || !(h.sh_flags & SHF_ALLOC))
+    memcpy(&h, headers + file->e_shstrndx * sizeof h, sizeof h);
+    const uint64_t names_size = h.sh_size;
+    const char *names = (const char *)file_part(f, h.sh_offset, names_size);
+    for (size_t i = 1; names && i < file->e_shnum; i++) {
+        memcpy(&h, headers + i * sizeof h, sizeof h);
+        const bool has_name = h.sh_name < names_size && memchr(names + h.sh_name, 0, names_size - h.sh_name);
+        if (!has_name || !(h.sh_flags & SHF_ALLOC))
             continue;
 
-        bool is_in_file = h.sh_type != SHT_NOBITS && h.sh_offset <= size && h.sh_size <= size - h.sh_offset;
-        *ARRAY_ADD(f->section, f->sections) = (struct section){.name = name,
+        uint8_t *bytes = h.sh_type == SHT_NOBITS ? NULL : file_part(f, h.sh_offset, h.sh_size);
+        *ARRAY_ADD(f->section, f->sections) = (struct section){.name = names + h.sh_name,
                                                                .address = h.sh_addr,
                                                                .size = h.sh_size,
-                                                               .bytes = is_in_file ? bytes + h.sh_offset : NULL,
+                                                               .bytes = bytes,
                                                                .type = h.sh_type,
                                                                .is_code = h.sh_flags & SHF_EXECINSTR};
     }
@@ -179,7 +194,8 @@ static bool tree_is_valid(const struct go_program *g, const struct pclntab_funct
 
     uint64_t caller;
     const char *name = pclntab_called(&g->table, f, record, &caller);
-    bool is_whole_name = *name && (const uint8_t *)name > g->table.bytes + g->table.names && !name[-1];
+    const char *first_name = (const char *)g->table.bytes + g->table.names;
+    bool is_whole_name = *name && (name == first_name || (name > first_name && !name[-1]));
     return is_whole_name && caller < f->end && !pclntab_call(&g->table, f, caller, tree);
 }
 
@@ -245,11 +261,12 @@ struct go_program *go_open(const char *path, uint64_t bias)
     struct go_program *g = xcalloc(1, sizeof *g);
     g->bias = bias;
     g->file = xcalloc(1, sizeof *g->file);
-    elf_version(EV_CURRENT);
-    g->file->elf = elf_begin(fd, ELF_C_READ_MMAP_PRIVATE, NULL);
-    bool is_go = g->file->elf && program_read(g);
+    const off_t size = lseek(fd, 0, SEEK_END);
+    void *bytes = size > 0 ? mmap(NULL, (size_t)size, PROT_READ | PROT_WRITE, MAP_PRIVATE, fd, 0) : MAP_FAILED;
     close(fd);
-    if (is_go)
+    if (bytes != MAP_FAILED)
+        *g->file = (struct go_file){bytes, .size = (size_t)size};
+    if (g->file->bytes && program_read(g))
         return g;
     go_close(g);
     return NULL;
@@ -259,7 +276,8 @@ void go_close(struct go_program *g)
 {
     if (!g)
         return;
-    elf_end(g->file->elf);
+    if (g->file->bytes)
+        munmap(g->file->bytes, g->file->size);
     free(g->file->section);
     free(g->file);
     free(g);

@@ -13,6 +13,13 @@
 #define NULL_PAGES 65536
 #define SEMAPHORE_WORDS 64 /* of a parked stack, which hold the frame of semacquire1 */
 #define QUEUE_MOST 4096
+#define RACE_WORDS 256 /* that the race detector's frames take, at most */
+#define RBP 6
+#define R12 12
+#define R14 14
+
+/* A sync.Cond is {Locker, notifyList}, and a notifyList is {wait, notify uint32, lock, head, tail}. */
+enum { COND_NOTIFY = 20, COND_HEAD = 32 };
 
 enum { G_RUNNABLE = 1, G_RUNNING, G_SYSCALL, G_WAITING, G_COPYSTACK = 8, G_PREEMPTED, G_LEAKED, G_SCAN = 0x1000 };
 
@@ -42,6 +49,7 @@ static bool g_offsets_find(struct go_runtime *r)
         *offset[i] += sched.offset;
     }
     r->g.size = type.size;
+    offset_find(r, g, "gopc", &r->g.started);
     offset_find(r, g, "trackingSeq", &r->g.runs);
     return offset_find(r, g, "atomicstatus", &r->g.status) && offset_find(r, g, "goid", &r->g.id) &&
            offset_find(r, g, "waiting", &r->g.waiting);
@@ -58,6 +66,7 @@ bool go_runtime_init(struct go_runtime *r, const struct go_program *g)
     return offset_find(r, sudog, "elem", &r->sudog.element) && offset_find(r, sudog, "c", &r->sudog.channel) &&
            offset_find(r, sudog, "next", &r->sudog.next) && offset_find(r, sudog, "waitlink", &r->sudog.wait_link) &&
            offset_find(r, channel, "lock", &r->channel.lock) && offset_find(r, channel, "sendq", &r->channel.senders) &&
+           offset_find(r, channel, "recvq", &r->channel.receivers) &&
            offset_find(r, channel, "elemtype", &r->channel.element_type);
 }
 
@@ -88,6 +97,7 @@ static bool goroutine_read(const struct go_runtime *r, int memory, uint64_t addr
         .stack_low = word_at(g, 0),
         .stack_high = word_at(g, 8),
         .waiting = word_at(g, r->g.waiting),
+        .started = r->g.started ? word_at(g, r->g.started) : 0,
         .runs = r->g.runs ? g[r->g.runs] : 0};
     switch ((uint32_t)word_at(g, r->g.status) & ~(uint32_t)G_SCAN) {
     case G_RUNNABLE:
@@ -150,14 +160,55 @@ size_t goroutines_read(struct go_runtime *r, int memory, struct goroutine **out)
     return count;
 }
 
-bool goroutine_of_thread(const struct go_runtime *r, int memory, uint64_t r14, uint64_t thread_pointer, uint64_t sp,
+static bool is_in_stack(const struct goroutine *g, uint64_t address)
+{
+    return address >= g->stack_low && address < g->stack_high;
+}
+
+/* Whether `sp` is the goroutine's stack pointer in a call of the race detector's atomic operations. */
+static bool race_call_is_at(const struct go_runtime *r, int memory, struct goroutine *g, uint64_t sp)
+{
+    struct go_scope scope;
+    const uint64_t pc = is_in_stack(g, sp) ? go_word(memory, sp) : 0;
+    if (!pc || !go_scope(r->types.program, pc - 1, &scope))
+        return false;
+
+    g->place = (struct go_place){.pc = pc, .stack = sp + 8};
+    return !strncmp(scope.function, "sync/atomic.", 12) || strstr(scope.function, "racecallatomic");
+}
+
+/* With -race, C code performs atomic operations on the thread's own stack. runtime.racecall keeps the goroutine's stack
+ * pointer in r12 (src/runtime/race_amd64.s), which the C code may have pushed. */
+static bool race_call_find(const struct go_runtime *r, int memory, const uint64_t *registers, struct goroutine *g)
+{
+    uint64_t word[RACE_WORDS];
+    if (race_call_is_at(r, memory, g, registers[R12]))
+        return true;
+
+    const ssize_t bytes = pread(memory, word, sizeof word, (off_t)registers[TRACER_SP]);
+    size_t top = 0;
+    for (struct go_scope scope; (ssize_t)(8 * top) < bytes; top++)
+        if (go_scope(r->types.program, word[top] - 1, &scope) && strstr(scope.function, "racecall"))
+            break;
+    while (top-- > 0)
+        if (race_call_is_at(r, memory, g, word[top]))
+            return true;
+    return false;
+}
+
+bool goroutine_of_thread(const struct go_runtime *r, int memory, const struct tracer_registers *registers,
                          struct goroutine *out)
 {
-    /* Before Go 1.17 the goroutine is only in thread-local storage. */
-    const uint64_t candidate[] = {r14, go_word(memory, thread_pointer - 8)};
-    for (size_t i = 0; i < 2; i++)
-        if (goroutine_read(r, memory, candidate[i], out) && out->id && sp >= out->stack_low && sp < out->stack_high)
+    /* Before Go 1.17, and in C code, the goroutine is only in thread-local storage. */
+    const uint64_t *value = registers->value;
+    const uint64_t candidate[] = {value[R14], go_word(memory, registers->thread_pointer - 8)};
+    for (size_t i = 0; i < 2; i++) {
+        if (!goroutine_read(r, memory, candidate[i], out) || !out->id)
+            continue;
+        out->place = (struct go_place){.pc = value[TRACER_PC], .stack = value[TRACER_SP], .base = value[RBP]};
+        if (is_in_stack(out, value[TRACER_SP]) || race_call_find(r, memory, value, out))
             return true;
+    }
     return false;
 }
 
@@ -168,13 +219,30 @@ uint64_t goroutine_semaphore(const struct go_runtime *r, int memory, const struc
 {
     for (uint64_t i = 0; i < SEMAPHORE_WORDS && g->place.stack + 8 * i < g->stack_high; i++) {
         uint64_t sudog = go_word(memory, g->place.stack + 8 * i);
-        bool is_in_stack = sudog >= g->stack_low && sudog < g->stack_high;
-        if (sudog < NULL_PAGES || is_in_stack || go_word(memory, sudog) != g->address)
+        if (sudog < NULL_PAGES || is_in_stack(g, sudog) || go_word(memory, sudog) != g->address)
             continue;
 
         uint64_t semaphore = go_word(memory, sudog + r->sudog.element);
         if (semaphore > NULL_PAGES && semaphore % 4 == 0)
             return semaphore;
+    }
+    return 0;
+}
+
+/* The frame of Wait has the Cond, whose list has the goroutine's sudog. */
+uint64_t goroutine_condition(const struct go_runtime *r, int memory, const struct goroutine *g)
+{
+    for (uint64_t i = 0; i < SEMAPHORE_WORDS && g->place.stack + 8 * i < g->stack_high; i++) {
+        const uint64_t cond = go_word(memory, g->place.stack + 8 * i);
+        if (cond < NULL_PAGES || cond % 8 || is_in_stack(g, cond))
+            continue;
+
+        /* A Cond notes its own address, to detect copies. */
+        const uint64_t checker = cond + COND_HEAD + 16;
+        uint64_t sudog = go_word(memory, checker) == checker ? go_word(memory, cond + COND_HEAD) : 0;
+        for (int k = 0; sudog && k < QUEUE_MOST; k++, sudog = go_word(memory, sudog + r->sudog.next))
+            if (go_word(memory, sudog) == g->address)
+                return cond + COND_NOTIFY;
     }
     return 0;
 }
@@ -198,9 +266,12 @@ size_t goroutine_channels(const struct go_runtime *r, int memory, const struct g
 
         struct go_type element;
         bool is_typed = go_type_read(&r->types, go_word(memory, channel + r->channel.element_type), &element);
-        out[count++] = (struct goroutine_channel){.lock = channel + r->channel.lock,
-                                                  .is_send = is_sender(r, memory, channel, sudog),
-                                                  .is_timer = is_typed && !strcmp(element.name, "time.Time")};
+        bool is_send = is_sender(r, memory, channel, sudog);
+        out[count++] =
+            (struct goroutine_channel){.lock = channel + r->channel.lock,
+                                       .queue = channel + (is_send ? r->channel.senders : r->channel.receivers),
+                                       .is_send = is_send,
+                                       .is_timer = is_typed && !strcmp(element.name, "time.Time")};
     }
     return count;
 }

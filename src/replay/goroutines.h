@@ -4,6 +4,7 @@
 #define DRD_REPLAY_GOROUTINES_H
 
 #include "replay/go_types.h"
+#include "replay/tracer.h"
 
 struct go_runtime {
     struct go_types types;
@@ -11,12 +12,13 @@ struct go_runtime {
     struct {
         uint64_t size, sp, pc, self, bp, status, id, waiting;
         uint64_t runs; /* 0 before Go 1.17 */
+        uint64_t started;
     } g;
     struct {
         uint64_t element, channel, next, wait_link;
     } sudog;
     struct {
-        uint64_t lock, senders, element_type;
+        uint64_t lock, senders, receivers, element_type;
     } channel;
 };
 
@@ -28,12 +30,14 @@ struct goroutine {
     struct go_place place; /* where it stopped; stale while it is running */
     uint64_t stack_low, stack_high;
     uint64_t waiting; /* its first sudog */
+    uint64_t started; /* the return address of its go statement */
     uint8_t runs;     /* changes each time it stops running */
 };
 
 /* A channel that a goroutine waits for. */
 struct goroutine_channel {
-    uint64_t lock; /* the address of the channel's lock, which every operation on it takes */
+    uint64_t lock;  /* the address of the channel's lock, which every operation on it takes */
+    uint64_t queue; /* the address of the queue in which it waits. Whoever could wake it reads that. */
     bool is_send;
     bool is_timer; /* its elements are time.Time */
 };
@@ -43,12 +47,15 @@ bool go_runtime_init(struct go_runtime *r, const struct go_program *g);
 
 /* The goroutines that have not ended. The caller frees *out. */
 size_t goroutines_read(struct go_runtime *r, int memory, struct goroutine **out);
-/* The goroutine of a thread that is in Go code, by its r14 and thread pointer. False on a stack of the runtime. */
-bool goroutine_of_thread(const struct go_runtime *r, int memory, uint64_t r14, uint64_t thread_pointer, uint64_t sp,
+/* The goroutine of a thread that is in Go code, or in an atomic operation of the race detector. Its place is where it
+ * is now. False on a stack of the runtime. */
+bool goroutine_of_thread(const struct go_runtime *r, int memory, const struct tracer_registers *registers,
                          struct goroutine *out);
 
 /* The address of the semaphore on which it is parked; 0 if there is none. */
 uint64_t goroutine_semaphore(const struct go_runtime *r, int memory, const struct goroutine *g);
+/* The address of the counter that Signal and Broadcast read, of the sync.Cond on which it is parked; or 0. */
+uint64_t goroutine_condition(const struct go_runtime *r, int memory, const struct goroutine *g);
 /* The channels of the send, receive or select in which it is parked. Returns how many, up to `most`. */
 size_t goroutine_channels(const struct go_runtime *r, int memory, const struct goroutine *g,
                           struct goroutine_channel *out, size_t most);

@@ -1,37 +1,26 @@
 #include "replay/hold_lines.h"
 
-#include <dwarf.h>
-#include <elfutils/libdw.h>
 #include <fcntl.h>
 #include <gelf.h>
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/sendfile.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
-#include "replay/go_types.h"
-#include "trace/schedule.h"
+#include "replay/hold_listing.h"
+#include "replay/manifest.h"
+#include "store/file_cache.h"
+#include "trace/slow.h"
 #include "util/alloc.h"
 
-#define POINTS_MOST 400000 /* 8 MB of shared memory. Of a larger program, a fixed sample of the lines is kept. */
+#define SAMPLE_MOST 400000 /* Without `lines all`, a seed's holds use a fixed sample of a larger program's lines. */
 #define NAME_MOST (SCHEDULE_PLACE - 16)
-#define CALL_REACH 32 /* bytes before a system call instruction that the loader may rewrite */
-#define DEPTH_MOST 64
-#define RECENT 1024
-
-struct listing {
-    const uint8_t *code; /* .text */
-    uint64_t low, high;
-    struct schedule_lines *head;
-    struct schedule_point *point;
-    size_t points;
-    char *text;
-    size_t text_size, text_capacity;
-    struct known_file {
-        const char *path;
-        uint32_t name; /* offset in `text` */
-        bool is_own;
-    } recent[RECENT];
-};
+#define CACHED_LEAST (256 * 1024L) /* bytes of a program */
+#define TEXT_MOST (1u << 24)
+#define LINE_SPREAD 16 /* points among which the stretches of one execution of a line usually are */
 
 /* Compilers, their libraries, and generated code. */
 static bool is_own_file(const char *path)
@@ -63,11 +52,11 @@ static uint32_t name_add(struct listing *l, const char *path)
     return (uint32_t)at;
 }
 
-static const struct known_file *file_find(struct listing *l, const char *path)
+static const struct listing_file *file_find(struct listing *l, const char *path)
 {
-    struct known_file *f = &l->recent[((uintptr_t)path * 0x9e3779b97f4a7c15u >> 32) % RECENT];
+    struct listing_file *f = &l->recent[((uintptr_t)path * 0x9e3779b97f4a7c15u >> 32) % LISTING_RECENT];
     if (f->path != path) {
-        *f = (struct known_file){.path = path, .is_own = is_own_file(path)};
+        *f = (struct listing_file){.path = path, .is_own = is_own_file(path)};
         f->name = f->is_own ? name_add(l, path) : 0;
     }
     return f;
@@ -79,31 +68,25 @@ static bool can_break_at(const struct listing *l, uint64_t address)
     if (address < l->low + 2 || address >= l->high - 2 || address > UINT32_MAX)
         return false;
     const uint8_t *code = l->code + (address - l->low);
-    const size_t reach = l->high - address < CALL_REACH ? l->high - address : CALL_REACH;
+    const size_t reach = l->high - address < LISTING_REACH ? l->high - address : LISTING_REACH;
     const bool is_trapped = code[0] == 0x0f && (code[1] == 0x31 || code[1] == 0x01 || code[1] == 0xa2);
     return !is_trapped && code[0] != 0xcc && code[0] != 0x9c && !memmem(code - 2, reach + 2, "\x0f\x05", 2);
 }
 
-static void point_add(struct listing *l, uint64_t address, const char *path, unsigned line)
+struct schedule_point *listing_add(struct listing *l, uint64_t address, const char *path, unsigned line)
 {
-    if (!path || !line || line >> 24 || !can_break_at(l, address))
-        return;
-    const struct known_file *f = file_find(l, path);
+    if (!path || !line || line >> 24 || l->text_size >= TEXT_MOST || !can_break_at(l, address))
+        return NULL;
+    const struct listing_file *f = file_find(l, path);
     if (!f->is_own)
-        return;
+        return NULL;
     const uint32_t order = (uint32_t)l->points; /* in place of the key, until the points are sorted */
-    *ARRAY_ADD(l->point, l->points) =
-        (struct schedule_point){(uint32_t)address, order, f->name, line, l->code[address - l->low]};
+    struct schedule_point *p = ARRAY_ADD(l->point, l->points);
+    *p = (struct schedule_point){(uint32_t)address, order, f->name, 0, line, l->code[address - l->low]};
+    return p;
 }
 
-/* An instruction with a ModRM byte, of the few kinds that make up `count++` or `total += x`. */
-struct simple_instruction {
-    size_t length;      /* 0: it is none of them */
-    bool loads, stores; /* memory other than the stack frame */
-    bool reloads;       /* a register from the stack frame */
-};
-
-static struct simple_instruction simple_decode(const uint8_t *code)
+struct simple_instruction simple_decode(const uint8_t *code)
 {
     const size_t prefix = (code[0] & 0xf0) == 0x40;
     const uint8_t opcode = code[prefix];
@@ -122,161 +105,8 @@ static struct simple_instruction simple_decode(const uint8_t *code)
     size_t length = prefix + 2 + has_index + (mode == 1) + (opcode == 0x83);
     length += mode == 2 || is_absolute ? 4 : 0;
     return (struct simple_instruction){length, is_shared && opcode == 0x8b, is_shared && opcode == 0x89,
-                                       mode != 3 && is_frame && opcode == 0x8b};
-}
-
-/* ---- Go ---- */
-
-/* After the slow path of an inlined call, such as Unlock, the next line begins by reloading registers. The fast path
- * jumps over these instructions, so a point there would be missed. */
-static uint64_t reloads_skip(const struct listing *l, uint64_t start, uint64_t end)
-{
-    for (uint64_t at = start; at >= l->low && at < end && at < l->high - CALL_REACH;) {
-        const struct simple_instruction in = simple_decode(l->code + (at - l->low));
-        if (!in.reloads)
-            return at;
-        at += in.length;
-    }
-    return start;
-}
-
-/* `root` is GOROOT/src/, or "" with -trimpath. Then the directory's name tells. */
-static bool is_go_distribution(const char *path, const char *root, size_t root_length)
-{
-    if (root_length)
-        return !strncmp(path, root, root_length);
-    return !strncmp(path, "cmd/", 4) || !strncmp(path, "go/", 3) ||
-           (strchr(path, '/') && go_library(path) != GO_PROGRAM);
-}
-
-static uint32_t go_preempt_offset(const struct go_program *g)
-{
-    struct go_types types;
-    struct go_field field;
-    struct pclntab_function f;
-    /* The register convention that keeps the goroutine in r14 came with this function, in Go 1.17. */
-    if (!pclntab_lookup(&g->table, "runtime.spillArgs", &f) && g->table.version < PCLNTAB_1_18)
-        return 0;
-    const uint64_t type = go_types_init(&types, g) ? go_struct_find(&types, "runtime.g", 0) : 0;
-    return type && go_field_find(&types, type, "preempt", &field) ? (uint32_t)field.offset : 0;
-}
-
-static void go_list(struct listing *l, const struct go_program *g)
-{
-    const struct pclntab *t = &g->table;
-    struct pclntab_function f;
-    unsigned line;
-    const char *root = pclntab_lookup(t, "runtime.main", &f) ? pclntab_line(t, &f, f.entry, &line) : NULL;
-    const char *runtime = root ? strstr(root, "runtime/proc.go") : NULL;
-    const size_t root_length = runtime ? (size_t)(runtime - root) : 0;
-
-    for (uint64_t i = 0; pclntab_function_at(t, i, &f); i++) {
-        const char *home = pclntab_line(t, &f, f.entry, &line);
-        if (!home || is_go_distribution(home, root, root_length))
-            continue;
-        for (struct pclntab_lines row = pclntab_lines(t, &f); pclntab_lines_next(t, &row);)
-            if (row.file && (row.file == home || !is_go_distribution(row.file, root, root_length)))
-                point_add(l, reloads_skip(l, row.start, row.end), row.file, row.line);
-    }
-    l->head->is_go = true;
-    l->head->go_preempt = l->points ? go_preempt_offset(g) : 0;
-}
-
-/* ---- DWARF ---- */
-
-/* A line that only calls inlined library code, as an atomic operation does, has no row of its own. */
-static void inlined_list(struct listing *l, Dwarf_Die *parent, Dwarf_Files *files, uint64_t least, unsigned depth)
-{
-    Dwarf_Die die;
-    if (depth > DEPTH_MOST || dwarf_child(parent, &die))
-        return;
-    do {
-        Dwarf_Attribute attribute;
-        Dwarf_Word file;
-        Dwarf_Word line;
-        Dwarf_Addr base;
-        Dwarf_Addr start;
-        Dwarf_Addr end;
-        const bool is_call = dwarf_tag(&die) == DW_TAG_inlined_subroutine &&
-                             !dwarf_formudata(dwarf_attr(&die, DW_AT_call_file, &attribute), &file) &&
-                             !dwarf_formudata(dwarf_attr(&die, DW_AT_call_line, &attribute), &line);
-        if (is_call && dwarf_ranges(&die, 0, &base, &start, &end) > 0 && start >= least)
-            point_add(l, start, dwarf_filesrc(files, file, NULL, NULL), (unsigned)line);
-        inlined_list(l, &die, files, least, depth + 1);
-    } while (!dwarf_siblingof(&die, &die));
-}
-
-/* The linker moves the rows of discarded functions to address 0. Those of a long function then reach into real code. */
-static uint64_t discarded_end(Dwarf_Lines *rows, size_t count, Dwarf_Die *unit, uint64_t text)
-{
-    Dwarf_Addr base;
-    Dwarf_Addr start;
-    Dwarf_Addr end;
-    Dwarf_Addr first = text;
-    if (count)
-        dwarf_lineaddr(dwarf_onesrcline(rows, 0), &first);
-    if (first >= text)
-        return 0;
-    uint64_t lowest = UINT64_MAX;
-    for (ptrdiff_t at = 0; (at = dwarf_ranges(unit, at, &base, &start, &end)) > 0;)
-        if (start >= text && start < lowest)
-            lowest = start;
-    return lowest;
-}
-
-/* A statement that loads and then stores can lose another thread's update. It gets a point before its store. */
-static void store_list(struct listing *l, uint64_t address, uint64_t end, const char *path, unsigned line)
-{
-    bool has_loaded = false;
-    while (address >= l->low && address < end && address < l->high - CALL_REACH) {
-        const struct simple_instruction in = simple_decode(l->code + (address - l->low));
-        if (in.stores && has_loaded)
-            point_add(l, address, path, line);
-        if (!in.length || in.stores)
-            return;
-        has_loaded |= in.loads;
-        address += in.length;
-    }
-}
-
-static void unit_list(struct listing *l, Dwarf_Die *unit)
-{
-    Dwarf_Lines *rows;
-    Dwarf_Files *files;
-    size_t count;
-    if (dwarf_getsrclines(unit, &rows, &count))
-        return;
-    const uint64_t least = discarded_end(rows, count, unit, l->low);
-    const char *name = dwarf_diename(unit);
-    if (name && !strstr(name, "library/") && !dwarf_getsrcfiles(unit, &files, NULL))
-        inlined_list(l, unit, files, least, 0);
-
-    for (size_t i = 0; i < count; i++) {
-        Dwarf_Line *row = dwarf_onesrcline(rows, i);
-        Dwarf_Addr address = 0;
-        bool is_statement = false;
-        bool is_end = true;
-        int line = 0;
-        dwarf_linebeginstatement(row, &is_statement);
-        dwarf_lineendsequence(row, &is_end);
-        if (!is_statement || is_end || dwarf_lineaddr(row, &address) || dwarf_lineno(row, &line) || address < least)
-            continue;
-
-        const char *path = dwarf_linesrc(row, NULL, NULL);
-        Dwarf_Addr next = 0;
-        point_add(l, address, path, (unsigned)line);
-        if (i + 1 < count && !dwarf_lineaddr(dwarf_onesrcline(rows, i + 1), &next))
-            store_list(l, address, next, path, (unsigned)line);
-    }
-}
-
-static void dwarf_list(struct listing *l, Elf *elf)
-{
-    Dwarf *dwarf = dwarf_begin_elf(elf, DWARF_C_READ, NULL);
-    Dwarf_Die unit;
-    for (Dwarf_CU *at = NULL; dwarf && !dwarf_get_units(dwarf, at, &at, NULL, NULL, &unit, NULL);)
-        unit_list(l, &unit);
-    dwarf_end(dwarf);
+                                       mode != 3 && is_frame && opcode == 0x8b,
+                                       opcode == 0x8d || (is_move && !is_shared) || (opcode == 0x31 && mode == 3)};
 }
 
 /* ---- the table ---- */
@@ -291,21 +121,44 @@ static int by_address(const void *left, const void *right)
     return (a->key < b->key) - (a->key > b->key);
 }
 
-static void points_reduce(struct listing *l)
+/* DWARF does not say which stretches belong to one execution of a line. */
+static void beginnings_guess(struct listing *l)
 {
-    const uint32_t one_in = (uint32_t)(1 + l->points / POINTS_MOST);
+    for (size_t i = 0; i < l->points; i++) {
+        struct schedule_point *p = &l->point[i];
+        bool is_first = true;
+        for (size_t back = 1; back <= i && back <= LINE_SPREAD; back++)
+            is_first &= l->point[i - back].key != p->key;
+        p->flags |= POINT_BEGINS | (is_first ? POINT_FIRST : 0);
+    }
+}
+
+/* Gives the points their keys, and leaves one point for each address. Go's points all have different addresses. */
+static void points_finish(struct listing *l)
+{
+    const uint32_t one_in = (uint32_t)(1 + l->points / SAMPLE_MOST);
     size_t kept = 0;
     if (l->points && !l->head->is_go)
         qsort(l->point, l->points, sizeof *l->point, by_address);
     for (size_t i = 0; i < l->points; i++) {
         char place[SCHEDULE_PLACE];
-        snprintf(place, sizeof place, "%s:%u", l->text + l->point[i].file, (unsigned)l->point[i].line);
-        l->point[i].key = schedule_key(place);
-        const bool is_new = !kept || l->point[i].address > l->point[kept - 1].address;
-        if (is_new && (l->point[i].key >> 10) % one_in == 0)
-            l->point[kept++] = l->point[i];
+        struct schedule_point p = l->point[i];
+        snprintf(place, sizeof place, "%s:%u", l->text + p.file, (unsigned)p.line);
+        p.key = schedule_key(place);
+        p.flags |= (p.key >> 10) % one_in ? 0 : POINT_SAMPLED;
+        if (!kept || l->head->is_go || p.address > l->point[kept - 1].address)
+            l->point[kept++] = p;
+        else if (p.flags & ~l->point[kept - 1].flags & POINT_SAMPLED)
+            l->point[kept - 1] = p;
     }
     l->points = kept;
+
+    if (!l->head->is_go)
+        beginnings_guess(l);
+    for (size_t i = 0; i < l->points; i++) {
+        l->head->sampled += (l->point[i].flags & POINT_SAMPLED) != 0;
+        l->head->lines += (l->point[i].flags & (POINT_FIRST | POINT_IN_TEST)) == POINT_FIRST;
+    }
 }
 
 static bool bytes_write(int fd, const void *bytes, size_t size)
@@ -328,9 +181,11 @@ static bool table_write(struct listing *l, int fd)
         index[next[schedule_bucket(l->point[i].key)]++] = i;
 
     l->head->points = (uint32_t)l->points;
-    const bool is_written = bytes_write(fd, l->head, sizeof *l->head) &&
-                            bytes_write(fd, l->point, l->points * sizeof *l->point) &&
-                            bytes_write(fd, index, l->points * sizeof *index) && bytes_write(fd, l->text, l->text_size);
+    l->head->tests = (uint32_t)l->tests;
+    const bool is_written =
+        bytes_write(fd, l->head, sizeof *l->head) && bytes_write(fd, l->point, l->points * sizeof *l->point) &&
+        bytes_write(fd, index, l->points * sizeof *index) && bytes_write(fd, l->test, l->tests * sizeof *l->test) &&
+        bytes_write(fd, l->text, l->text_size);
     free(index);
     return is_written;
 }
@@ -345,7 +200,7 @@ static bool text_find(struct listing *l, Elf *elf)
         GElf_Shdr section;
         const char *name = gelf_getshdr(s, &section) ? elf_strptr(elf, names, section.sh_name) : NULL;
         const Elf_Data *data = name && !strcmp(name, ".text") ? elf_rawdata(s, NULL) : NULL;
-        if (!data || !data->d_buf || data->d_size < CALL_REACH)
+        if (!data || !data->d_buf || data->d_size < LISTING_REACH)
             continue;
         l->code = data->d_buf;
         l->low = section.sh_addr;
@@ -355,11 +210,8 @@ static bool text_find(struct listing *l, Elf *elf)
     return false;
 }
 
-bool hold_lines_write(const char *path, int output)
+static bool table_build(const char *path, int fd, int output)
 {
-    const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-    if (fd < 0)
-        return false;
     elf_version(EV_CURRENT);
     Elf *elf = elf_begin(fd, ELF_C_READ_MMAP, NULL);
     struct listing *l = xcalloc(1, sizeof *l);
@@ -369,18 +221,78 @@ bool hold_lines_write(const char *path, int output)
     if (is_written) {
         struct go_program *g = go_open(path, 0);
         if (g)
-            go_list(l, g);
+            listing_read_go(l, g);
         else
-            dwarf_list(l, elf);
+            listing_read_dwarf(l, elf);
         go_close(g);
-        points_reduce(l);
+        points_finish(l);
         is_written = table_write(l, output);
     }
     free(l->head);
     free(l->point);
+    free(l->test);
     free(l->text);
     free(l);
     elf_end(elf);
-    close(fd);
     return is_written;
+}
+
+/* ---- the cache ---- */
+
+static void build_id_of(const char *path, char *text, size_t size)
+{
+    struct build_id id = {0};
+    struct drd_error e = {0};
+    *text = 0;
+    if (build_id_read(path, &id, &e))
+        build_id_text(&id, text, size);
+}
+
+/* A table depends on the program and on this build of DRD. A stripped program keeps its build id, but not its size.
+ * False: the table is not worth keeping, or there is no way to name it. */
+static bool cache_key(const char *path, int fd, char key[FILE_CACHE_KEY])
+{
+    char id[FILE_CACHE_KEY];
+    char own[FILE_CACHE_KEY];
+    char program[FILE_CACHE_KEY];
+    struct stat st;
+    if (fstat(fd, &st) || st.st_size < CACHED_LEAST || slow_is_chosen(getenv(SLOW_VARIABLE), "lines"))
+        return false;
+
+    build_id_of(path, id, sizeof id);
+    build_id_of("/proc/self/exe", own, sizeof own);
+    if (!*own || !file_cache_key(fd, id, program))
+        return false;
+    snprintf(key, FILE_CACHE_KEY, "lines-%.16s-%" PRIx64 "-%.100s", own, (uint64_t)st.st_size, program);
+    return true;
+}
+
+/* Returns 1 if the table was copied, 0 if the cache does not have it, and -1 after a failed write. */
+static int cache_copy(const char *key, int output)
+{
+    const int cached = file_cache_open(key);
+    if (cached < 0)
+        return 0;
+    ssize_t copied;
+    do
+        copied = sendfile(output, cached, NULL, INT32_MAX);
+    while (copied > 0);
+    close(cached);
+    return copied ? -1 : 1;
+}
+
+bool hold_lines_write(const char *path, int output)
+{
+    const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    if (fd < 0)
+        return false;
+
+    char key[FILE_CACHE_KEY];
+    const bool has_key = cache_key(path, fd, key);
+    const int copied = has_key ? cache_copy(key, output) : 0;
+    const bool is_built = !copied && table_build(path, fd, output);
+    if (is_built && has_key)
+        file_cache_put(key, output);
+    close(fd);
+    return is_built || copied > 0;
 }

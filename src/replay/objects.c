@@ -46,7 +46,7 @@ static bool add_of_process(struct stack *s, uint32_t number, uint64_t until, boo
     bool ok = st && stream_next(st, &event, &ignored) > 0;
     if (ok)
         mapped_at_start(&event, object_add, s);
-    while (ok && images && stream_next(st, &event, &ignored) > 0 && event.sequence < until)
+    while (ok && images && stream_next_wanted(st, &event, NULL, NULL, &ignored) > 0 && event.sequence < until)
         mapped_later(&event, head_add, s);
     stream_close(st);
     return ok;

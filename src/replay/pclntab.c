@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "util/bytes.h"
+
 enum { HEADER_MINIMUM = 6, HEADER_POINTER = 7, HEADER_WORDS = 8 }; /* the smallest instruction; the size of a pointer */
 
 /* struct _func, after the entry. */
@@ -15,7 +17,6 @@ enum {
 };
 enum { TAIL_FLAGS = 1, TAIL_DATA = 3, TAIL_SIZE = 4 }; /* from funcID on */
 enum { FLAG_FIRST = 1, FLAG_CHANGES_STACK = 2 };       /* funcFlag_TOPFRAME, funcFlag_SPWRITE, since 1.17 */
-enum { TABLE_CALLS = 2 };                              /* PCDATA_InlTreeIndex */
 enum { COPIES_MOST = 256 };                            /* inlined copies of one line in one function */
 
 static const struct format {
@@ -31,13 +32,15 @@ static const struct format {
     [PCLNTAB_1_20] = {0xfffffff1, 4, 36, 3, 16, 4},
 };
 
-/* A number of that many bytes; 0 where the table has ended. */
+/* A number of 1, 4 or 8 bytes; 0 where the table has ended. */
 static uint64_t number_at(const struct pclntab *t, uint64_t offset, size_t width)
 {
-    uint64_t number = 0;
-    if (offset <= t->size && t->size - offset >= width)
-        memcpy(&number, t->bytes + offset, width);
-    return number;
+    if (offset > t->size || t->size - offset < width)
+        return 0;
+    const uint8_t *at = t->bytes + offset;
+    if (width == 1)
+        return *at;
+    return width == 4 ? le32(at) : le64(at);
 }
 
 static const char *text_at(const struct pclntab *t, uint64_t offset)
@@ -219,6 +222,18 @@ static int32_t value_at(const struct pclntab *t, const struct pclntab_function *
     return values_seek(t, &v, pc) ? v.value : -1;
 }
 
+struct pclntab_values pclntab_table(const struct pclntab *t, const struct pclntab_function *f, enum pclntab_table which)
+{
+    const bool is_there = field(t, f, FUNCTION_TABLES) > which;
+    return values_begin(t, f,
+                        is_there ? (uint32_t)number_at(t, tail(t, f) + TAIL_SIZE + sizeof(uint32_t) * which, 4) : 0);
+}
+
+int32_t pclntab_value(const struct pclntab *t, struct pclntab_values *v, uint64_t pc)
+{
+    return values_seek(t, v, pc) ? v->value : -1;
+}
+
 int32_t pclntab_frame(const struct pclntab *t, const struct pclntab_function *f, uint64_t pc)
 {
     return value_at(t, f, field(t, f, FUNCTION_FRAMES), pc);
@@ -276,9 +291,8 @@ bool pclntab_lines_next(const struct pclntab *t, struct pclntab_lines *l)
 /* The number of the innermost inlined call at an address; -1 outside all of them. */
 static int32_t call_at(const struct pclntab *t, const struct pclntab_function *f, uint64_t pc)
 {
-    if (field(t, f, FUNCTION_TABLES) <= TABLE_CALLS)
-        return -1;
-    return value_at(t, f, (uint32_t)number_at(t, tail(t, f) + TAIL_SIZE + sizeof(uint32_t) * TABLE_CALLS, 4), pc);
+    struct pclntab_values calls = pclntab_table(t, f, PCLNTAB_CALLS);
+    return pclntab_value(t, &calls, pc);
 }
 
 uint64_t pclntab_tree(const struct pclntab *t, const struct pclntab_function *f, uint64_t trees)
@@ -296,11 +310,24 @@ uint64_t pclntab_tree(const struct pclntab *t, const struct pclntab_function *f,
     return trees && offset != UINT32_MAX ? trees + offset : 0;
 }
 
+uint32_t pclntab_calls(const struct pclntab *t, const struct pclntab_function *f)
+{
+    int32_t last = -1;
+    for (struct pclntab_values v = pclntab_table(t, f, PCLNTAB_CALLS); values_next(t, &v);)
+        last = v.value > last ? v.value : last;
+    return (uint32_t)last + 1;
+}
+
+uint64_t pclntab_call_number(const struct pclntab *t, uint64_t tree, uint32_t number)
+{
+    return tree + (uint64_t)formats[t->version].call_size * number;
+}
+
 uint64_t pclntab_call(const struct pclntab *t, const struct pclntab_function *f, uint64_t pc, uint64_t trees)
 {
     uint64_t tree = pclntab_tree(t, f, trees);
     int32_t call = tree ? call_at(t, f, pc) : -1;
-    return call < 0 ? 0 : tree + (uint64_t)formats[t->version].call_size * (uint32_t)call;
+    return call < 0 ? 0 : pclntab_call_number(t, tree, (uint32_t)call);
 }
 
 const char *pclntab_called(const struct pclntab *t, const struct pclntab_function *f,

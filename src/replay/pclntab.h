@@ -58,6 +58,13 @@ struct pclntab_values {
     bool has_begun;
 };
 
+/* PCDATA_UnsafePoint, which is -1 where a goroutine may be preempted; PCDATA_InlTreeIndex, -1 outside inlined calls. */
+enum pclntab_table { PCLNTAB_SAFETY = 0, PCLNTAB_CALLS = 2 };
+struct pclntab_values pclntab_table(const struct pclntab *t, const struct pclntab_function *f,
+                                    enum pclntab_table which);
+/* The value at an address. The addresses of successive calls must not decrease. */
+int32_t pclntab_value(const struct pclntab *t, struct pclntab_values *v, uint64_t pc);
+
 /* The stretches of a function's code that each have one file and line, in the order of addresses:
  *     for (struct pclntab_lines l = pclntab_lines(t, &f); pclntab_lines_next(t, &l);) */
 struct pclntab_lines {
@@ -82,6 +89,9 @@ size_t pclntab_addresses(const struct pclntab *t, const char *file, unsigned lin
 uint64_t pclntab_call(const struct pclntab *t, const struct pclntab_function *f, uint64_t pc, uint64_t trees);
 /* The address of the first record of the function's tree; 0 if nothing is inlined in it. */
 uint64_t pclntab_tree(const struct pclntab *t, const struct pclntab_function *f, uint64_t trees);
+/* How many records the function's tree has, and the address of one of them. */
+uint32_t pclntab_calls(const struct pclntab *t, const struct pclntab_function *f);
+uint64_t pclntab_call_number(const struct pclntab *t, uint64_t tree, uint32_t number);
 /* The function that such a record is of; *pc becomes a place at the line from where it was called. */
 const char *pclntab_called(const struct pclntab *t, const struct pclntab_function *f,
                            const uint8_t record[PCLNTAB_CALL], uint64_t *pc);

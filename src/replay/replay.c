@@ -9,6 +9,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "replay/allowance.h"
 #include "replay/confine.h"
 #include "replay/launch.h"
 #include "replay/recorded_by.h"
@@ -19,6 +20,7 @@
 #include "store/redact.h"
 #include "util/alloc.h"
 #include "util/installed.h"
+#include "util/processors.h"
 
 #define PATIENCE 30               /* seconds */
 #define PATIENCE_AT_END 2         /* once all events have happened: it was killed while it computed */
@@ -37,9 +39,8 @@ static void signals_taken(sigset_t *set)
 
 static void make_tables(struct replay *r)
 {
-    long processors = sysconf(_SC_NPROCESSORS_ONLN);
     /* One more than there are processors: while one is staged, the others run. */
-    r->slots = r->options.jobs ? r->options.jobs : processors > 0 ? (size_t)processors + 1 : 1;
+    r->slots = r->options.jobs ? r->options.jobs : processors_usable() + 1;
     r->slot = xcalloc(r->slots, sizeof *r->slot);
     r->result = xcalloc(r->count, sizeof *r->result);
     r->header = xcalloc(r->count, sizeof *r->header);
@@ -190,7 +191,7 @@ static bool confinement_check(struct replay *r, struct drd_error *e)
         return true;
     if (must_confine(r))
         return error_set(e, DRD_EXIT_CANNOT, CONFINE_LACKING "; if you trust the run, use drd replay --gdb");
-    session_notice(r, CONFINE_LACKING);
+    confine_warn_if_lacking();
     return true;
 }
 
@@ -430,9 +431,18 @@ static bool at_event(struct replay *r)
     return true;
 }
 
-static bool took_too_long(struct replay *r, uint64_t begin)
+uint64_t session_processor_time(const struct replay *r)
 {
-    if (!r->options.longest || monotonic_ns() - begin < r->options.longest * 1000000000ull)
+    uint64_t sum = 0;
+    for (const struct slot *slot = r->slot; slot < r->slot + r->slots; slot++)
+        for (size_t k = 0; slot->group && k < slot->group->members; k++)
+            sum += allowance_used_by((pid_t)r->header[slot->group->member[k]]->pid);
+    return sum;
+}
+
+static bool took_too_long(struct replay *r, struct allowance *allowance)
+{
+    if (!allowance->limit || !allowance_is_spent(allowance, monotonic_ns(), session_processor_time(r)))
         return false;
     for (size_t k = 0; k < r->slots; k++)
         r->slot[k].hung = true;
@@ -441,11 +451,11 @@ static bool took_too_long(struct replay *r, uint64_t begin)
 
 static bool drive(struct replay *r, struct drd_error *e)
 {
-    uint64_t begin = monotonic_ns();
+    struct allowance allowance = allowance_begin(r->options.longest);
     while (step(r)) {
         const struct timespec tick = { .tv_nsec = r->options.other_build ? TICK_OTHER_BUILD
                                                   : r->options.at_event ? TICK_TO_EVENT : TICK };
-        if (departed(r) || at_event(r) || took_too_long(r, begin))
+        if (departed(r) || at_event(r) || took_too_long(r, &allowance))
             return true;
         int signo = sigtimedwait(&r->taken, NULL, &tick);
         if (signo > 0 && signo != SIGCHLD)

@@ -25,17 +25,34 @@ bool rust_name(const char *symbol, char *out, size_t size)
 }
 
 /* "std::fs::File::open", "<std::fs::File as std::io::Write>::write", "<&mut core::str::Chars as ...>::next". */
-bool rust_is_library(const char *function)
+static bool is_of(const char *function, const char *const *crates)
 {
-    static const char *const crates[] = {"std::", "core::",      "alloc::",     "__rust",
-                                         "rust_", "hashbrown::", "std_detect::"};
     function += strspn(function, "<&*[( ");
     if (!strncmp(function, "mut ", 4))
         function += 4;
-    for (size_t i = 0; i < sizeof crates / sizeof *crates; i++)
-        if (!strncmp(function, crates[i], strlen(crates[i])))
+    for (; *crates; crates++)
+        if (!strncmp(function, *crates, strlen(*crates)))
             return true;
     return false;
+}
+
+bool rust_is_library(const char *function)
+{
+    static const char *const crates[] = {"std::", "core::",      "alloc::",      "__rust",
+                                         "rust_", "hashbrown::", "std_detect::", NULL};
+    return is_of(function, crates);
+}
+
+bool rust_is_runtime(const char *function)
+{
+    static const char *const crates[] = {
+        "tokio::", "mio::", "parking_lot", "lock_api::", "futures_", "tracing::", NULL};
+    return rust_is_library(function) || is_of(function, crates) || strstr(function, " as core::ops::function::");
+}
+
+bool rust_is_dependency(const char *file)
+{
+    return strstr(file, "/registry/src/") || strstr(file, "/git/checkouts/");
 }
 
 bool rust_is_start(const char *function)

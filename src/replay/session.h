@@ -93,4 +93,6 @@ bool session_scan(struct replay *r, size_t index, uint64_t *fork_end, struct drd
 /* Start the program of a group whose members are staged. */
 bool session_launch(struct replay *r, struct slot *slot, struct drd_error *e);
 
+uint64_t session_processor_time(const struct replay *r); /* ns, of the processes that run now */
+
 #endif

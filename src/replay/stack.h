@@ -38,6 +38,8 @@ struct stack {
     struct stack_frame frame[FRAMES_MAX];
     size_t frames;
     char note[STACK_NOTE];
+    uint64_t hit_address; /* where a probe took it, just before `hit_event`; 0 if none did. Not kept. */
+    uint64_t hit_event;
     bool live;       /* its files are those that are mapped now, not the recorded ones */
     bool improvable; /* kept without lines, and meanwhile the symbols are there */
 };
@@ -69,6 +71,12 @@ struct unwinder *unwinder_create(const struct stack_object *object, size_t objec
 void unwinder_destroy(struct unwinder *w);                      /* accepts NULL */
 const struct go_program *unwinder_go(const struct unwinder *w); /* NULL: it is no Go program */
 void unwinder_trace(struct unwinder *w, int memory, const uint64_t registers[REPLAY_REGISTERS], struct stack_trace *out);
+/* For those who read DWARF themselves. `see` is libdw's callback for each frame of the thread. */
+struct Dwfl;
+struct Dwfl_Frame;
+struct Dwfl *unwinder_dwfl(const struct unwinder *w);
+void unwinder_walk(struct unwinder *w, int memory, const uint64_t registers[REPLAY_REGISTERS],
+                   int (*see)(struct Dwfl_Frame *frame, void *context), void *context);
 /* These return all frames, those of libraries included. The frames are valid until the next call. */
 size_t unwinder_name(struct unwinder *w, const struct stack_trace *trace, const struct stack_frame **frames);
 size_t unwinder_python(struct unwinder *w, int memory, uint64_t thread_pointer, const struct stack_frame **frames);

@@ -14,6 +14,9 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "trace/slow.h"
+#include "util/temporary.h"
+
 #define PREFIX "drd-replay."
 #define OWNER "owner"
 #define GRACE 10 /* seconds in which a new directory need not be locked yet */
@@ -84,9 +87,7 @@ static bool own(struct stage *stage, struct drd_error *e)
 
 bool stage_init(struct stage *stage, struct drd_error *e)
 {
-    const char *parent = getenv("TMPDIR");
-    if (!parent || parent[0] != '/')
-        parent = "/var/tmp";
+    const char *parent = temporary_directory();
     *stage = (struct stage){ .owner = -1 };
     char path[sizeof stage->path];
     int n = snprintf(path, sizeof path, "%s/" PREFIX "XXXXXX", parent);
@@ -118,7 +119,7 @@ void stage_header(struct replay_file *header, const struct stage *stage, uint32_
 {
     *header = (struct replay_file){
         .magic = REPLAY_MAGIC, .abi = SPOOL_ABI, .process = process, .bytes = bytes, .until = until,
-        .state = REPLAY_WAITING,
+        .state = REPLAY_WAITING, .slow = slow_paths(getenv(SLOW_VARIABLE)),
     };
     memcpy(header->dir, stage->path, sizeof header->dir);
 }

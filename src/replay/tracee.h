@@ -2,11 +2,17 @@
 #ifndef DRD_REPLAY_TRACEE_H
 #define DRD_REPLAY_TRACEE_H
 
+#include <sched.h>
 #include <signal.h>
 #include <sys/user.h>
 
+#include "replay/allowance.h"
 #include "replay/session.h"
 #include "replay/tracer.h"
+#include "trace/preemption.h"
+
+#define TRACER_TICK 50000000ull /* ns between two looks at the clock, at signals and at the user */
+#define TRACER_PATIENCE 30      /* seconds */
 
 /* ---- tracer_index.c: the records that the tracer has to know in advance ---- */
 
@@ -28,6 +34,8 @@ struct interruption {
     uint32_t steps;
     uint64_t arrivals; /* not 0: the thread came to pc this often */
     bool spins;
+    bool is_exact;   /* The shim's detour finds it. */
+    uint64_t visits; /* of the detour in the whole stretch; 0: no pass has got there yet */
     /* What the first pass did, if the place is found by time. Later passes must do the same. */
     enum interruption_outcome outcome;
     uint64_t fingerprint;
@@ -39,7 +47,7 @@ struct stream_index {
     struct indexed_switch *switched;
     size_t switches;
     struct interruption *interruption;
-    size_t interruptions;
+    size_t interruptions, exact_interruptions;
     uint64_t records;
     uint64_t end; /* The replay goes no further than to this event. */
 };
@@ -205,7 +213,8 @@ bool gate_has_stack(const union cpu_registers *r);
 bool gate_pass_exit(const struct gate *g, struct task *task); /* True if it is done, false if it takes a step. */
 bool gate_returns_stepping(const struct tracer *t, const struct task *task);
 enum gate_call { GATE_SLEEPS, GATE_SETS_TIMER, GATE_MAPS_CODE };
-enum gate_call gate_answer_call(struct task *task); /* at a stop of the seccomp filter */
+/* At a stop of the seccomp filter. `detour` gets the address of a struct detour, or 0. */
+enum gate_call gate_answer_call(struct task *task, uint64_t *detour);
 void gate_give_way(struct tracer *t, struct task *task);
 /* A stopped task makes a system call. It loses its registers. */
 long gate_inject(const struct tracer *t, pid_t pid, long number, const uint64_t argument[4]);
@@ -235,6 +244,7 @@ enum search_phase {
     SEARCH_EXPECTED, /* The thread has not left the gate yet. */
     SEARCH_COUNTS,   /* its instructions */
     SEARCH_TALLIES,  /* A breakpoint counts its arrivals at the recorded place. */
+    SEARCH_DETOURS,  /* The shim's stub examines them: tracer_detour.c. */
     SEARCH_SLEEPS,   /* It runs freely until `wake`. */
     SEARCH_WAKES,    /* It is stepped once, and then the time decides. */
     SEARCH_SAMPLES,  /* It is stepped through the loop in which it may spin. */
@@ -250,9 +260,15 @@ struct search {
     uint64_t began;  /* the process's processor time */
     uint64_t stops;  /* t->stops at that time */
     bool is_by_time; /* Another pass may find another place. */
+
+    uint64_t detour_at; /* 0: the shim has built no stub */
+    struct detour detour;
+    size_t thread;
+    uint64_t pause;   /* a visit at which the stub is to trap */
+    bool has_visited; /* The stub has examined the coming arrival already. */
 };
 
-void search_expect(struct tracer *t);
+void search_expect(struct tracer *t, const struct task *task, uint64_t detour);
 void search_begin(struct tracer *t);
 void search_end(struct tracer *t);
 bool search_has_breakpoint(enum search_phase phase);
@@ -260,9 +276,27 @@ bool search_needs_steps(const struct tracer *t);
 uint64_t search_deadline(const struct tracer *t); /* UINT64_MAX: none */
 void search_note_call(struct tracer *t);          /* The thread is on its way into the gate. */
 /* The thread has executed something, and is in the program. True if this is the place. */
-bool search_arrive(struct tracer *t, const struct task *task, bool has_stepped);
+bool search_arrive(struct tracer *t, struct task *task, bool has_stepped);
 /* The stretch is over. Goes on from the first pass's checkpoint if the place depends on time. */
 void search_settle(struct tracer *t, enum interruption_outcome outcome);
+
+/* ---- tracer_detour.c ---- */
+
+enum detour_stop {
+    DETOUR_UNRELATED,
+    DETOUR_GOES_ON, /* The signal is not for the program. */
+    DETOUR_TRAPPED, /* The same, and the thread arrives at the site. */
+};
+
+bool detour_attach(struct tracer *t, const struct task *task, uint64_t address);
+bool detour_has_code(const struct tracer *t, uint64_t pc);
+uint64_t detour_visits(const struct tracer *t);
+void detour_pause_at(const struct tracer *t, uint64_t visit);         /* while the thread is stopped in the program */
+void detour_prepare(struct tracer *t, struct task *task, bool steps); /* before the task is resumed */
+void detour_lift(struct tracer *t);
+enum detour_stop detour_stopped(struct tracer *t, struct task *task, int signo);
+bool detour_catch(struct tracer *t, struct task *task); /* False: the halted task cannot be stepped from its place. */
+bool detour_visit(struct tracer *t, struct task *task); /* It arrives at the site. True: this is the recorded point. */
 
 /* ---- tracer_run.c ---- */
 
@@ -271,6 +305,7 @@ struct goal {
     bool steps;      /* Stop at the next instruction of the program, in any thread. */
     bool enters;     /* Stop at the first instruction of the next stretch. */
     bool holds_time; /* An interruption by time must not end this stretch. */
+    uint64_t visit;  /* Stop at this visit to the detour's site; 0: at none. */
 };
 
 /* Runs until the goal, a hit or the end, sets t->reason and keeps t->here. */
@@ -314,7 +349,7 @@ struct tracer {
     struct replay_file *file;
     struct replay_file *fresh; /* the headers of the group before anything ran */
     struct stream_index index;
-    uint64_t opened; /* CLOCK_MONOTONIC */
+    struct allowance allowance; /* options.longest */
 
     pid_t pid;
     int memory;
@@ -343,7 +378,13 @@ struct tracer {
     size_t watches;
     unsigned watch_generation;
 
+    bool awaits_hooks;    /* The process is being started, and ptrace will leave it at TRACER_BEGIN. */
+    struct hooks *hooks;  /* NULL: it runs under ptrace */
+    cpu_set_t processors; /* of drd, before tracer_open pinned it */
+    bool is_pinned;
+
     struct search search;
+    bool has_jump; /* to search.detour */
     enum tracer_reason reason;
     bool is_over; /* It cannot go on: the end, or a divergence. */
     struct position here, begin;

@@ -6,10 +6,12 @@
 #include <sys/ptrace.h>
 #include <sys/uio.h>
 
+#include "replay/hooks.h"
 #include "replay/stack.h"
-#include "replay/tracee.h"
 #include "store/mask.h"
 #include "util/alloc.h"
+
+#define XMM_AT 160
 
 /* ---- the stopped process ---- */
 
@@ -68,10 +70,15 @@ static struct task *task_of_tid(struct tracer *t, uint32_t tid)
 
 bool tracer_float_registers(struct tracer *t, uint32_t tid, uint8_t out[TRACER_FLOAT_BYTES])
 {
+    memset(out, 0, TRACER_FLOAT_BYTES);
+    if (t->hooks) {
+        memcpy(out + XMM_AT, t->hooks->frame.xmm, sizeof t->hooks->frame.xmm);
+        return tid == t->stop.tid;
+    }
+
     const struct task *task = task_of_tid(t, tid);
     struct iovec all = {out, TRACER_FLOAT_BYTES};
     union cpu_registers r;
-    memset(out, 0, TRACER_FLOAT_BYTES);
     if (!task || ptrace(PTRACE_GETREGSET, task->pid, NT_PRFPREG, &all))
         return false;
     task_get(task->pid, &r);
@@ -84,7 +91,10 @@ size_t tracer_read(struct tracer *t, uint64_t address, void *to, size_t size)
     const ssize_t got = pread(t->memory, to, size, (off_t)address);
     if (got <= 0)
         return 0;
-    sites_hide(t, address, to, (size_t)got);
+    if (t->hooks)
+        stubs_hide(t->hooks, address, to, (size_t)got);
+    else
+        sites_hide(t, address, to, (size_t)got);
     return (size_t)got;
 }
 
@@ -212,6 +222,9 @@ static bool arm_own_points(struct tracer *t, struct drd_error *e)
 
 bool tracer_set_points(struct tracer *t, const struct tracer_point *points, size_t count, struct drd_error *e)
 {
+    if (t->hooks && !hooks_set_points(t, points, count) && !hooks_leave(t, e))
+        return false;
+
     struct tracer_point *copy = xcalloc(count + 1, sizeof *copy);
     if (count)
         memcpy(copy, points, count * sizeof *copy);
@@ -219,10 +232,16 @@ bool tracer_set_points(struct tracer *t, const struct tracer_point *points, size
     t->point = copy;
     t->points = count;
     t->are_points_armed = false;
-    if (arm_own_points(t, e))
+    if (t->hooks || arm_own_points(t, e))
         return true;
     t->points = 0;
     return false;
+}
+
+void tracer_mute(struct tracer *t, uint64_t address, bool is_muted)
+{
+    if (t->hooks)
+        hooks_mute(t, address, is_muted);
 }
 
 static void move_begin(struct tracer *t, bool is_forwards)
@@ -235,6 +254,13 @@ const struct tracer_stop *tracer_continue(struct tracer *t, uint64_t until, stru
 {
     const struct goal goal = {.until = until};
     move_begin(t, true);
+    if (t->hooks) {
+        const enum hooks_outcome outcome = hooks_continue(t, until, e);
+        if (outcome == HOOKS_STOPPED)
+            return &t->stop;
+        if (outcome == HOOKS_FAILED || !hooks_leave(t, e))
+            return NULL;
+    }
     return arm_own_points(t, e) && tracee_run(t, &goal, e) ? report(t, until) : NULL;
 }
 
@@ -375,6 +401,29 @@ static bool stage(struct tracer *t, size_t index, struct drd_error *e)
            stream_index_read(&t->index, path, t->file->bytes, e);
 }
 
+/* drd and the process take turns at every hit. On one processor that costs less than half. The process inherits it. */
+static void processor_pin(struct tracer *t)
+{
+    const int processor = sched_getcpu();
+    if (processor < 0 || sched_getaffinity(0, sizeof t->processors, &t->processors))
+        return;
+    cpu_set_t one;
+    CPU_ZERO(&one);
+    CPU_SET(processor, &one);
+    t->is_pinned = !sched_setaffinity(0, sizeof one, &one);
+}
+
+static bool start(struct tracer *t, struct drd_error *e)
+{
+    t->awaits_hooks = hooks_suit(t);
+    if (t->awaits_hooks)
+        processor_pin(t);
+    if (!tracee_start(t, e))
+        return false;
+    report(t, TRACER_NO_EVENT);
+    return !t->awaits_hooks || hooks_begin(t, e);
+}
+
 struct tracer *tracer_open(struct store *s, const struct store_process *processes, size_t count,
                            const struct tracer_options *options, struct drd_error *e)
 {
@@ -383,7 +432,8 @@ struct tracer *tracer_open(struct store *s, const struct store_process *processe
         return error_set(e, DRD_EXIT_FATAL, "the run has no process %u", options->process), NULL;
 
     struct tracer *t = xmalloc(sizeof *t);
-    *t = (struct tracer){.options = *options, .process = &processes[index], .memory = -1, .opened = monotonic_ns()};
+    *t = (struct tracer){.options = *options, .process = &processes[index], .memory = -1};
+    t->allowance = allowance_begin(options->longest);
     t->wanted = xcalloc(count, sizeof *t->wanted);
     t->wanted[index] = true;
     const struct replay_options replay = {
@@ -398,10 +448,8 @@ struct tracer *tracer_open(struct store *s, const struct store_process *processe
         .context = options->context,
     };
     t->replay = replay_create(s, processes, count, &replay, e);
-    if (t->replay && session_begin(t->replay, e) && stage(t, index, e) && tracee_start(t, e)) {
-        report(t, TRACER_NO_EVENT);
+    if (t->replay && session_begin(t->replay, e) && stage(t, index, e) && start(t, e))
         return t;
-    }
     tracer_close(t);
     return NULL;
 }
@@ -414,6 +462,9 @@ void tracer_close(struct tracer *t)
         session_end(t->replay);
     replay_destroy(t->replay);
     checkpoints_forget(t);
+    hooks_destroy(t->hooks);
+    if (t->is_pinned)
+        sched_setaffinity(0, sizeof t->processors, &t->processors);
     if (t->memory >= 0)
         close(t->memory);
     if (t->stack)

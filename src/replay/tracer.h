@@ -25,11 +25,14 @@
 struct tracer;
 
 struct tracer_options {
-    uint32_t process;  /* its number */
-    bool is_implicit;  /* as in replay_options: the user asked to read the run, not to execute it */
-    bool force;        /* as in replay_options */
-    bool goes_back;    /* Keeps checkpoints. Without them, going back replays from the start. */
-    bool may_echo;     /* The process gets drd's stdout and stderr, for tracer_set_echo. */
+    uint32_t process; /* its number */
+    bool is_implicit; /* as in replay_options: the user asked to read the run, not to execute it */
+    bool force;       /* as in replay_options */
+    bool goes_back;   /* Keeps checkpoints. Without them, going back replays from the start. */
+    bool may_echo;    /* The process gets drd's stdout and stderr, for tracer_set_echo. */
+    /* Breakpoints may be hooks, which are much faster. The caller only goes forwards by tracer_continue, and only looks
+     * at the thread that hits. It gets no thread pointer, and cannot read the process after its last hit. */
+    bool uses_hooks;
     unsigned patience; /* seconds without an event or a hit until the replay counts as hung; 0: 30 */
     unsigned longest;  /* seconds from tracer_open after which every move fails; 0: no limit */
     void (*progress)(void *context, uint64_t events); /* ten times a second; may be NULL */
@@ -124,6 +127,9 @@ bool tracer_hides_shim(const struct tracer *t);
  * loaded later. Fails for more than TRACER_WATCHPOINTS different watchpoints, or if the machine has none. */
 bool tracer_set_points(struct tracer *t, const struct tracer_point *points, size_t count, struct drd_error *e);
 
+/* A hint that the caller would ignore the hits of the one breakpoint at this address. Hooks then skip them. */
+void tracer_mute(struct tracer *t, uint64_t address, bool is_muted);
+
 /* ---- Moves. The stop is valid until the next move. NULL: the replay hung, died or was interrupted. ---- */
 
 /* Runs to the next hit, to the event `until`, or to the end. */
@@ -149,6 +155,17 @@ size_t tracer_threads(struct tracer *t, const struct tracer_thread **threads);
 bool tracer_float_registers(struct tracer *t, uint32_t tid, uint8_t out[TRACER_FLOAT_BYTES]);
 /* The program comes first. The first call reads the whole stream. */
 size_t tracer_objects(struct tracer *t, const struct tracer_object **objects);
+
+/* ---- The resident engine (src/resident), which handles all hits inside the process ---- */
+
+/* Whether it can start: the process has hooks, and has not moved. */
+bool tracer_resident_suits(const struct tracer *t);
+/* Gives the request to the engine, and runs to the end. If that fails, the tracer can only be closed. `e` is set only
+ * if another attempt would fail too. */
+bool tracer_resident_run(struct tracer *t, const void *request, size_t size, struct drd_error *e);
+/* A copy of an array in the engine's heap, to be freed. NULL if it is not there. The process may have written anything.
+ */
+void *tracer_resident_copy(struct tracer *t, const void *address, size_t count, size_t size);
 
 /* ---- For debuggers ---- */
 

@@ -150,6 +150,18 @@ static long filter_install(struct tracer *t)
     return result;
 }
 
+/* The shim sleeps for 10 ms until it sees the tracer, and then once more. A filter would skip that. */
+static void sleep_cancel(const struct tracer *t)
+{
+    union cpu_registers r;
+    task_get(t->pid, &r);
+    if (r.named.orig_rax != SYS_nanosleep ||
+        !tracee_poke(t, r.named.rdi, &(struct timespec){0}, sizeof(struct timespec)))
+        return;
+    cpu_restart_call(&r);
+    task_set(t->pid, &r);
+}
+
 bool gate_attach(struct tracer *t, struct drd_error *e)
 {
     struct gate *g = &t->gate;
@@ -171,6 +183,10 @@ bool gate_attach(struct tracer *t, struct drd_error *e)
     g->range[0][0] = LOADER_BEGIN;
     g->range[0][1] = LOADER_END;
     trampolines_find(t);
+    if (t->awaits_hooks) { /* Without a tracer, the calls that a filter reports would fail. */
+        sleep_cancel(t);
+        return true;
+    }
     errno = (int)-filter_install(t);
     return !errno || error_set_errno(e, DRD_EXIT_CANNOT, "cannot install the tracer's seccomp filter");
 }
@@ -197,11 +213,12 @@ bool gate_returns_stepping(const struct tracer *t, const struct task *task)
     return tracee_peek(t, flags, &r.named.eflags, sizeof r.named.eflags) && cpu_steps_itself(&r);
 }
 
-enum gate_call gate_answer_call(struct task *task)
+enum gate_call gate_answer_call(struct task *task, uint64_t *detour)
 {
     union cpu_registers r;
     task_get(task->pid, &r);
     const uint64_t number = r.named.orig_rax;
+    *detour = r.named.r8;
     if (number == SYS_mmap)
         return GATE_MAPS_CODE;
 
@@ -220,7 +237,7 @@ enum gate_call gate_answer_call(struct task *task)
     return GATE_SLEEPS;
 }
 
-/* The shim's timer seems to ring, and its clock says that the time is over: see look_again in shim/interrupt.c. */
+/* The shim's timer seems to ring, and its clock says that the time is over: see look_trace in shim/interrupt.c. */
 void gate_give_way(struct tracer *t, struct task *task)
 {
     const siginfo_t ring = {.si_signo = SIGURG, .si_code = SI_TIMER, .si_value.sival_int = TIMER_VALUE};
@@ -389,7 +406,7 @@ bool gate_returns_stepping(const struct tracer *t, const struct task *task)
     return false;
 }
 
-enum gate_call gate_answer_call(struct task *task)
+enum gate_call gate_answer_call(struct task *task, uint64_t *detour)
 {
     return GATE_SLEEPS;
 }

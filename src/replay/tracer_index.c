@@ -53,8 +53,10 @@ static void note_interruption(struct stream_index *x, const struct trace_event *
         .pc = (uint64_t)event->field[2],
         .digest = (uint64_t)event->field[3],
         .steps = (uint32_t)event->field[4],
-        .arrivals = event->fields > 5 ? (uint64_t)event->field[5] : 0,
+        .arrivals = event->fields == INTERRUPTED_FLAGS ? (uint64_t)event->field[INTERRUPTED_ARRIVALS] : 0,
+        .is_exact = event->fields >= INTERRUPTED_FIELDS,
     };
+    x->exact_interruptions += event->fields >= INTERRUPTED_FIELDS;
 }
 
 static void note(struct stream_index *x, const struct trace_event *event)

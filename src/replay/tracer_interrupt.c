@@ -1,5 +1,5 @@
 /* Finds the place where the recorded thread was interrupted (TRACE_INTERRUPTED). Under a tracer the shim only sets a
- * timer for that. The tracer skips the timer, searches by the rules of shim/interrupt.c, and then makes the shim give
+ * timer for that. The tracer skips the timer, searches by the shim's rules, and then makes the shim give
  * way. So the shim's traps never mix with the tracer's, and the time that stops take does not count. */
 #include <elf.h>
 #include <sys/ptrace.h>
@@ -25,6 +25,10 @@ bool search_has_breakpoint(enum search_phase phase)
 static void phase_set(struct tracer *t, enum search_phase phase)
 {
     struct search *s = &t->search;
+    if (s->phase == SEARCH_DETOURS) {
+        detour_lift(t);
+        site_use(t, s->record->pc, SITE_SEARCH, false);
+    }
     if (search_has_breakpoint(s->phase) != search_has_breakpoint(phase))
         site_use(t, s->record->pc, SITE_SEARCH, search_has_breakpoint(phase));
     s->phase = phase;
@@ -36,13 +40,16 @@ void search_end(struct tracer *t)
     t->search = (struct search){0};
 }
 
-void search_expect(struct tracer *t)
+void search_expect(struct tracer *t, const struct task *task, uint64_t detour)
 {
     struct interruption *record = stream_index_interruption(&t->index, tracee_events(t));
     search_end(t);
-    if (record && record->outcome != INTERRUPTION_REACHED_CALL)
-        t->search = (struct search){
-            .phase = SEARCH_EXPECTED, .record = record, .is_by_time = !record->steps && !record->arrivals};
+    if (!record || record->outcome == INTERRUPTION_REACHED_CALL)
+        return;
+
+    t->search = (struct search){.phase = SEARCH_EXPECTED, .record = record};
+    const bool has_detour = record->is_exact && detour_attach(t, task, detour);
+    t->search.is_by_time = !record->steps && !record->arrivals && !has_detour;
 }
 
 static void sleep_for(struct tracer *t, enum search_phase phase, uint64_t ns)
@@ -61,7 +68,10 @@ void search_begin(struct tracer *t)
     }
     s->began = tracee_processor_time(t);
     s->stops = t->stops;
-    sleep_for(t, SEARCH_SLEEPS, r->spins ? 0 : r->time - r->time / 8);
+    if (s->detour_at)
+        phase_set(t, SEARCH_DETOURS);
+    else
+        sleep_for(t, SEARCH_SLEEPS, r->spins ? 0 : r->time - r->time / 8);
 }
 
 bool search_needs_steps(const struct tracer *t)
@@ -145,7 +155,16 @@ static bool is_computing_place(struct tracer *t, const union cpu_registers *regi
     return used >= end;
 }
 
-bool search_arrive(struct tracer *t, const struct task *task, bool has_stepped)
+static bool is_detour_place(struct tracer *t, struct task *task)
+{
+    struct search *s = &t->search;
+    if (task->registers.word[CPU_PC] != s->record->pc || !detour_visit(t, task))
+        return false;
+    s->record->visits = s->count;
+    return true;
+}
+
+bool search_arrive(struct tracer *t, struct task *task, bool has_stepped)
 {
     struct search *s = &t->search;
     if (s->phase == SEARCH_NONE || s->phase == SEARCH_EXPECTED)
@@ -156,6 +175,8 @@ bool search_arrive(struct tracer *t, const struct task *task, bool has_stepped)
         is_found = has_stepped && is_counted_place(s, task->registers.word[CPU_PC]);
     else if (s->phase == SEARCH_TALLIES)
         is_found = task->registers.word[CPU_PC] == s->record->pc && ++s->count >= s->record->arrivals;
+    else if (s->phase == SEARCH_DETOURS)
+        is_found = is_detour_place(t, task);
     else if (s->record->spins)
         is_found = is_spinning_place(t, &task->registers);
     else

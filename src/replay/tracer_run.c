@@ -9,8 +9,6 @@
 
 #include "replay/tracee.h"
 
-#define TICK 50000000ull          /* ns between two looks at the clock, at signals and at the user */
-#define PATIENCE 30               /* seconds */
 #define PATIENCE_AT_END 300000000 /* ns of the processor after the last record of a process that was killed */
 #define COST_EVERY 16             /* steps between two measurements of t->stop_cost */
 
@@ -40,6 +38,11 @@ static bool finish(struct run *r, enum tracer_reason reason)
 static bool is_timed(const struct tracer *t)
 {
     return t->search.is_by_time && t->search.phase != SEARCH_EXPECTED;
+}
+
+static bool is_in_drd(const struct tracer *t, uint64_t pc)
+{
+    return gate_has_code(&t->gate, pc) || detour_has_code(t, pc);
 }
 
 static void until_set(const struct run *r)
@@ -92,11 +95,20 @@ static void exits_set(const struct run *r)
         site_use(t, t->gate.exit[i], SITE_EXIT, are_wanted);
 }
 
+/* A breakpoint that only stands in for the detour's jump does not count. */
+static bool site_is_foreign(const struct tracer *t, uint64_t address)
+{
+    const struct site *site = site_find(t, address);
+    return site && (t->search.phase != SEARCH_DETOURS || site->uses != SITE_SEARCH);
+}
+
 static void resume(struct run *r, struct task *task)
 {
     struct tracer *t = r->t;
-    const struct site *site = task->has_arrived ? site_find(t, task->registers.word[CPU_PC]) : NULL;
     const bool is_followed = task->place != TASK_IN_GATE && (task->is_leaving || wants_each_instruction(r));
+    const bool is_at_breakpoint = task->has_arrived && site_is_foreign(t, task->registers.word[CPU_PC]);
+    detour_prepare(t, task, !task->signal && (task->is_stepping || is_at_breakpoint || is_followed));
+    const struct site *site = task->has_arrived ? site_find(t, task->registers.word[CPU_PC]) : NULL;
     const bool steps = !task->signal && (task->is_stepping || site || is_followed);
     if (site)
         site_lift_once(t, site);
@@ -244,6 +256,8 @@ static bool arrive(struct run *r, struct task *task, bool has_stepped)
 
     const bool has_overshot = events > r->until;
     const bool is_entry = is_new_stretch && (r->goal->steps || r->goal->enters || has_overshot);
+    if (r->goal->visit && t->search.count == r->goal->visit) /* The caller knows this position. */
+        return finish(r, TRACER_STEPPED);
     if (!is_hit && !is_entry && !r->goal->steps && !r->must_stop)
         return false;
 
@@ -260,7 +274,7 @@ static bool arrive(struct run *r, struct task *task, bool has_stepped)
 static bool at_place(struct run *r, struct task *task, bool has_stepped)
 {
     struct tracer *t = r->t;
-    const bool is_in_shim = gate_has_code(&t->gate, task->registers.word[CPU_PC]);
+    const bool is_in_shim = is_in_drd(t, task->registers.word[CPU_PC]);
     if (is_in_shim && gate_has_stack(&task->registers)) {
         task->place = TASK_IN_GATE;
         task->is_leaving = task->has_arrived = false;
@@ -363,7 +377,7 @@ static bool at_trap(struct run *r, struct task *task, bool was_stepping, uint64_
     if (task->steps_itself) /* The kernel takes the flag that sigreturn restored for its own, and would clear it. */
         cpu_keep_stepping(task);
     task->steps_itself = false;
-    const bool is_in_shim = gate_has_code(&t->gate, pc);
+    const bool is_in_shim = is_in_drd(t, pc);
     const bool is_watched = points_collect(t, task, is_in_shim);
     if (info.si_code <= 0 || (info.si_code == TRAP_TRACE && (!was_stepping || stepped_itself))) {
         deliver(r, task, SIGTRAP, was_stepping);
@@ -380,12 +394,13 @@ static bool at_trap(struct run *r, struct task *task, bool was_stepping, uint64_
 static bool at_shim_call(struct run *r, struct task *task)
 {
     struct tracer *t = r->t;
-    const enum gate_call call = gate_answer_call(task);
+    uint64_t detour = 0;
+    const enum gate_call call = gate_answer_call(task, &detour);
     task->reports_result = call == GATE_MAPS_CODE;
     if (call != GATE_SETS_TIMER)
         return false;
 
-    search_expect(t);
+    search_expect(t, task, detour);
     const bool sees_stretch = t->armeds || r->goal->steps || r->goal->enters || t->is_changed;
     const bool stops_before = tracee_events(t) > r->until;
     struct checkpoint *pinned = sees_stretch || stops_before ? NULL : checkpoint_pinned(t, tracee_events(t));
@@ -407,7 +422,10 @@ static bool at_stop(struct run *r, struct task *task, int status)
         search_end(t);
 
     bool is_over = false;
-    if (WSTOPSIG(status) == SIGTRAP) {
+    const enum detour_stop in_detour = detour_stopped(t, task, WSTOPSIG(status));
+    if (in_detour != DETOUR_UNRELATED) {
+        is_over = in_detour == DETOUR_TRAPPED && at_place(r, task, false);
+    } else if (WSTOPSIG(status) == SIGTRAP) {
         is_over = at_trap(r, task, was_stepping, lifted);
     } else if (WSTOPSIG(status) == (SIGTRAP | 0x80)) {
         task->reports_result = false;
@@ -435,7 +453,7 @@ static bool catch_thread(struct run *r)
             return false;
 
         task_get(task->pid, &task->registers);
-        if (gate_has_code(&t->gate, task->registers.word[CPU_PC]))
+        if (gate_has_code(&t->gate, task->registers.word[CPU_PC]) || !detour_catch(t, task))
             return false;
         task->place = TASK_IN_PROGRAM;
         return true;
@@ -447,7 +465,7 @@ static void wake_search(struct run *r)
 {
     struct search *s = &r->t->search;
     if (!catch_thread(r)) {
-        s->wake = monotonic_ns() + TICK / 100;
+        s->wake = monotonic_ns() + TRACER_TICK / 100;
         return;
     }
     if (s->phase == SEARCH_WATCHES)
@@ -474,7 +492,7 @@ static bool check_progress(struct run *r, uint64_t now)
 {
     struct tracer *t = r->t;
     const uint64_t events = tracee_events(t);
-    if (t->options.longest && now - t->opened > t->options.longest * 1000000000ull)
+    if (allowance_is_spent(&t->allowance, now, tracee_processor_time(t)))
         return fail(r, DRD_EXIT_CANNOT, "took too long, and was stopped");
     if (events != r->events || !r->moved_processor) {
         r->events = events;
@@ -483,11 +501,13 @@ static bool check_progress(struct run *r, uint64_t now)
         return false;
     }
 
-    const bool is_hung = now - r->moved > (t->options.patience ? t->options.patience : PATIENCE) * 1000000000ull;
+    const bool is_hung = now - r->moved > (t->options.patience ? t->options.patience : TRACER_PATIENCE) * 1000000000ull;
     const bool was_killed = events >= t->index.records && !trace_is_crash(t->process->status);
-    if (was_killed && (is_hung || tracee_processor_time(t) - r->moved_processor > PATIENCE_AT_END))
+    const uint64_t used = tracee_processor_time(t) - r->moved_processor;
+    const bool has_missed = t->search.phase == SEARCH_DETOURS && used > preemption_patience(t->search.record->time);
+    if (was_killed && (is_hung || used > PATIENCE_AT_END))
         force_stop(r, TRACER_END);
-    else if (is_hung && t->search.phase == SEARCH_NONE)
+    else if (is_hung && (t->search.phase == SEARCH_NONE || has_missed))
         return fail(r, DRD_EXIT_CANNOT, "hangs");
     return false;
 }
@@ -496,7 +516,7 @@ static bool at_tick(struct run *r, uint64_t now)
 {
     struct tracer *t = r->t;
     const struct tracer_options *o = &t->options;
-    r->tick = now + TICK;
+    r->tick = now + TRACER_TICK;
     tasks_take_signal(t, 0);
     const int signo = t->signal_taken;
     t->signal_taken = 0;
@@ -576,6 +596,10 @@ bool tracee_run(struct tracer *t, const struct goal *goal, struct drd_error *e)
     r.wants_event |= checkpoint_is_due(t);
     if (t->is_dead)
         return !fail(&r, DRD_EXIT_CANNOT, "died");
+    if (t->search.phase == SEARCH_DETOURS && t->search.pause != goal->visit) {
+        t->search.pause = goal->visit;
+        detour_pause_at(t, goal->visit);
+    }
 
     for (bool is_over = is_there_already(&r); !is_over;)
         is_over = run_once(&r);

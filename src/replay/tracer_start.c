@@ -9,7 +9,6 @@
 
 #define POLL_FIRST 200000 /* ns */
 #define POLL_MOST 20000000
-#define PATIENCE 30 /* seconds */
 #define OPTIONS (PTRACE_O_TRACECLONE | PTRACE_O_TRACESECCOMP | PTRACE_O_TRACESYSGOOD | PTRACE_O_EXITKILL)
 
 static void group_reset(struct tracer *t)
@@ -50,7 +49,7 @@ static bool group_has_ended(const struct replay *r)
 /* Until the shim waits at event 0. */
 static bool await_shim(struct tracer *t, struct drd_error *e)
 {
-    const uint64_t patience = (t->options.patience ? t->options.patience : PATIENCE) * 1000000000ull;
+    const uint64_t patience = (t->options.patience ? t->options.patience : TRACER_PATIENCE) * 1000000000ull;
     uint64_t events = 0, moved = monotonic_ns(), pause = POLL_FIRST;
     while (__atomic_load_n(&t->file->state, __ATOMIC_ACQUIRE) != REPLAY_STOPPED) {
         if (group_has_ended(t->replay))
@@ -64,7 +63,7 @@ static bool await_shim(struct tracer *t, struct drd_error *e)
         if (group_events(t->replay) != events)
             moved = now;
         events = group_events(t->replay);
-        if (now - moved > patience || (t->options.longest && now - t->opened > t->options.longest * 1000000000ull))
+        if (now - moved > patience || allowance_is_spent(&t->allowance, now, session_processor_time(t->replay)))
             return error_set(e, DRD_EXIT_CANNOT, "the replay did not reach the start of %s in time", t->process->node);
         if (pause < POLL_MOST)
             pause += pause / 4;

@@ -190,9 +190,5 @@ bool tracee_poke(const struct tracer *t, uint64_t address, const void *from, siz
 
 uint64_t tracee_processor_time(const struct tracer *t)
 {
-    clockid_t clock;
-    struct timespec time = {0};
-    if (!clock_getcpuclockid(t->pid, &clock))
-        clock_gettime(clock, &time);
-    return (uint64_t)time.tv_sec * 1000000000u + (uint64_t)time.tv_nsec;
+    return allowance_used_by(t->pid);
 }

@@ -151,10 +151,42 @@ static bool advance_to_stretch(struct trip *trip, uint64_t event, bool is_destin
     return (is_in_program(t) && t->here.event == event) || lost(trip);
 }
 
+/* The detour's stub counts visits thousands of times faster than a breakpoint does. */
+static bool is_counted_by_detour(const struct tracer *t, const struct leg *leg)
+{
+    const bool is_breakpoint = !leg->is_steps && leg->point.kind == TRACER_BREAK;
+    return is_breakpoint && t->search.phase == SEARCH_DETOURS && leg->point.address == t->search.record->pc;
+}
+
+static bool advance_visits(struct trip *trip, const struct leg *leg, uint64_t visits)
+{
+    struct tracer *t = trip->t;
+    const struct goal goal = {.until = t->here.event, .holds_time = true, .visit = detour_visits(t) + visits};
+    struct position goal_position = {0};
+    position_copy(&goal_position, &t->here);
+    position_add(&goal_position, &leg->point, visits);
+
+    bool ok = arm(trip, NULL, 0);
+    while (ok && t->search.count != goal.visit) {
+        ok = run(trip, &goal) && ((is_in_program(t) && t->here.event == goal.until) || lost(trip));
+        if (ok)
+            note(trip, false);
+    }
+    if (ok)
+        position_copy(&t->here, &goal_position);
+    position_fini(&goal_position);
+    return ok;
+}
+
 static bool advance_leg(struct trip *trip, const struct leg *leg, uint64_t left, bool is_last)
 {
     struct tracer *t = trip->t;
     const struct goal goal = {.until = t->here.event, .steps = leg->is_steps, .holds_time = true};
+    if (left > 1 && is_counted_by_detour(t, leg)) {
+        if (!advance_visits(trip, leg, left - 1))
+            return false;
+        left = 1;
+    }
     if (left && !arm(trip, &leg->point, !leg->is_steps))
         return false;
     while (left) {
@@ -366,6 +398,16 @@ static bool is_by_time(const struct tracer *t, uint64_t stretch)
     return record && record->outcome == INTERRUPTION_GAVE_WAY;
 }
 
+/* Moves `p` from the start of its stretch to the last visit before an exact preemption, if the stretch ends in one. */
+static void to_last_visit(const struct tracer *t, struct position *p)
+{
+    const struct interruption *record = stream_index_interruption(&t->index, p->event);
+    if (!record || record->visits < 2)
+        return;
+    position_add(p, &(struct tracer_point){TRACER_BREAK, 0, record->pc}, record->visits - 1);
+    p->counts_start = true;
+}
+
 /* Makes `p` the last instruction that the thread executed before the stretch or event of `p`. */
 static bool to_previous_stretch(struct trip *trip, struct position *p, size_t thread,
                                 const struct tracer_registers *there)
@@ -381,6 +423,7 @@ static bool to_previous_stretch(struct trip *trip, struct position *p, size_t th
     trip->is_found = search.is_found;
     if (ok && search.is_found) {
         position_copy(p, &search.found);
+        to_last_visit(t, p);
         if (is_by_time(t, p->event)) /* Its last instruction cannot be found again, so this stays at its first. */
             t->inexact_event = p->event;
         else

@@ -2,7 +2,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "replay/session.h"
 #include "replay/waits_inspection.h"
 #include "util/alloc.h"
 
@@ -10,18 +9,7 @@
 
 static bool unwinder_open(struct inspection *in, struct drd_error *e)
 {
-    const struct tracer_object *mapped;
-    size_t count = tracer_objects(in->tracer, &mapped);
-    struct stack_object *object = xcalloc(count + 1, sizeof *object);
-    for (size_t i = 0; i < count; i++)
-        object[i] =
-            (struct stack_object){xstrdup(mapped[i].path), xstrdup(mapped[i].file), mapped[i].base, mapped[i].id};
-    in->unwinder = unwinder_create(object, count, session_root(tracer_replay(in->tracer)));
-    for (size_t i = 0; i < count; i++) {
-        free(object[i].path);
-        free(object[i].file);
-    }
-    free(object);
+    in->unwinder = tracer_unwinder(in->tracer);
     if (!in->unwinder)
         return error_set(e, DRD_EXIT_CANNOT, "its program cannot be read");
 
@@ -148,6 +136,8 @@ static bool is_alike(const struct waiter *a, const struct waiter *b)
 {
     if (a->kind != b->kind || a->frames != b->frames || a->links != b->links || a->is_timed != b->is_timed)
         return false;
+    if (a->unit != b->unit || a->is_leaked != b->is_leaked || a->started.offset != b->started.offset)
+        return false;
     for (size_t i = 0; i < a->frames; i++) {
         const struct replay_frame *x = &a->frame[i], *y = &b->frame[i];
         if (x->line != y->line || x->offset != y->offset || strcmp(x->file, y->file) != 0)
@@ -159,35 +149,43 @@ static bool is_alike(const struct waiter *a, const struct waiter *b)
     return true;
 }
 
-static bool is_awaited(const struct inspection *in, uint64_t id)
+static bool is_awaited(const struct waiter *all, size_t count, const struct waiter *other)
 {
-    for (const struct wait_task *t = in->task; t < in->task + in->tasks; t++)
-        for (size_t i = 0; i < t->waiter.links; i++)
-            if (t->waiter.link[i].who == id)
+    for (const struct waiter *w = all; w < all + count && other->unit == UNIT_THREAD; w++)
+        for (size_t i = 0; i < w->links; i++)
+            if (w->link[i].who == other->id)
                 return true;
     return false;
 }
 
 /* One who is waited for stays apart, so that links lead to it. */
-static void tasks_fold(const struct inspection *in)
+void waits_fold(struct waits *out, const struct waiter *all, size_t count)
 {
-    struct waits *out = in->out;
-    for (size_t i = 0; i < in->tasks; i++)
-        if (is_awaited(in, in->task[i].waiter.id))
-            *ARRAY_ADD(out->waiter, out->waiters) = in->task[i].waiter;
+    for (size_t i = 0; i < count; i++)
+        if (is_awaited(all, count, &all[i]))
+            *ARRAY_ADD(out->waiter, out->waiters) = all[i];
 
     const size_t apart = out->waiters;
-    for (const struct wait_task *t = in->task; t < in->task + in->tasks; t++) {
-        if (!t->is_own || is_awaited(in, t->waiter.id))
+    for (const struct waiter *w = all; w < all + count; w++) {
+        if (!(w->frames || w->is_leaked) || is_awaited(all, count, w))
             continue;
         size_t i = apart;
-        while (i < out->waiters && !is_alike(&out->waiter[i], &t->waiter))
+        while (i < out->waiters && !is_alike(&out->waiter[i], w))
             i++;
         if (i == out->waiters)
-            *ARRAY_ADD(out->waiter, out->waiters) = t->waiter;
+            *ARRAY_ADD(out->waiter, out->waiters) = *w;
         else
             out->waiter[i].count++;
     }
+}
+
+static void tasks_fold(const struct inspection *in)
+{
+    struct waiter *all = xcalloc(in->tasks + 1, sizeof *all);
+    for (size_t i = 0; i < in->tasks; i++)
+        all[i] = in->task[i].waiter;
+    waits_fold(in->out, all, in->tasks);
+    free(all);
 }
 
 /* ---- all ---- */
@@ -204,6 +202,8 @@ static bool tasks_inspect(struct inspection *in, struct store *s, struct drd_err
         return false;
     tasks_read_threads(in);
     times_read(in, s);
+    if (in->out->is_rust)
+        tasks_read_tokio(in);
     return true;
 }
 

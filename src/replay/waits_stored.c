@@ -20,24 +20,39 @@ static void frame_write(struct json_writer *j, const struct replay_frame *f)
     jw_put_uint(j, "offset", f->offset);
 }
 
+void waits_frames_write(struct json_writer *j, const struct replay_frame *frame, size_t count)
+{
+    jw_put_array(j, "frames");
+    for (size_t i = 0; i < count; i++) {
+        jw_object(j);
+        frame_write(j, &frame[i]);
+        jw_end(j);
+    }
+    jw_end(j);
+}
+
 static void waiter_write(struct json_writer *j, const struct waiter *w)
 {
     jw_object(j);
+    jw_put_uint(j, "unit", w->unit);
     jw_put_uint(j, "id", w->id);
+    if (*w->name)
+        jw_put_string(j, "name", w->name);
     jw_put_uint(j, "count", w->count);
     jw_put_uint(j, "kind", w->kind);
     jw_put_bool(j, "timed", w->is_timed);
     jw_put_bool(j, "handed_over", w->is_handed_over);
+    jw_put_uint(j, "test", w->test);
     jw_put_uint(j, "since", w->since);
     jw_put_uint(j, "since_time", w->since_time);
     jw_put_bool(j, "at_least", w->is_at_least);
-    jw_put_array(j, "frames");
-    for (size_t i = 0; i < w->frames; i++) {
-        jw_object(j);
-        frame_write(j, &w->frame[i]);
+    if (w->is_leaked) {
+        jw_put_bool(j, "no_waker", w->has_no_waker);
+        jw_put_object(j, "started");
+        frame_write(j, &w->started);
         jw_end(j);
     }
-    jw_end(j);
+    waits_frames_write(j, w->frame, w->frames);
     jw_put_array(j, "links");
     for (size_t i = 0; i < w->links; i++) {
         jw_object(j);
@@ -64,6 +79,8 @@ static bool row_write(struct store *s, const void *context)
     jw_put_uint(&j, "time", w->time);
     jw_put_bool(&j, "go", w->is_go);
     jw_put_bool(&j, "all_blocked", w->is_all_blocked);
+    jw_put_bool(&j, "rust", w->is_rust);
+    jw_put_bool(&j, "leak", w->is_leak);
     jw_put_string(&j, "note", w->note);
     jw_put_array(&j, "waiters");
     for (size_t i = 0; i < w->waiters; i++)
@@ -112,6 +129,15 @@ static void frame_read(struct replay_frame *f, const json_t *object)
     f->offset = number_of(object, "offset");
 }
 
+size_t waits_frames_read(const json_t *object, struct replay_frame *frame, size_t most)
+{
+    const json_t *frames = json_object_get(object, "frames");
+    size_t count = 0;
+    for (; count < most && count < json_array_size(frames); count++)
+        frame_read(&frame[count], json_array_get(frames, count));
+    return count;
+}
+
 static void waiter_read(struct waiter *w, const json_t *object)
 {
     uint64_t kind = number_of(object, "kind");
@@ -123,9 +149,15 @@ static void waiter_read(struct waiter *w, const json_t *object)
                          .since = number_of(object, "since"),
                          .since_time = number_of(object, "since_time"),
                          .is_at_least = flag_of(object, "at_least")};
-    const json_t *frames = json_object_get(object, "frames"), *links = json_object_get(object, "links");
-    for (; w->frames < WAIT_FRAMES && w->frames < json_array_size(frames); w->frames++)
-        frame_read(&w->frame[w->frames], json_array_get(frames, w->frames));
+    text_of(object, "name", w->name, sizeof w->name);
+    const uint64_t test = number_of(object, "test");
+    w->test = test <= TEST_AWAITS_OTHERS ? test : TEST_NONE;
+    w->is_leaked = json_object_get(object, "started") != NULL;
+    w->has_no_waker = flag_of(object, "no_waker");
+    frame_read(&w->started, json_object_get(object, "started"));
+    w->unit = (enum wait_unit)(number_of(object, "unit") % WAIT_UNITS);
+    w->frames = waits_frames_read(object, w->frame, WAIT_FRAMES);
+    const json_t *links = json_object_get(object, "links");
     for (size_t i = 0; i < WAIT_LINKS && i < json_array_size(links); i++) {
         const json_t *link = json_array_get(links, i);
         if (number_of(link, "role") >= WAIT_ROLES)
@@ -151,6 +183,8 @@ bool waits_load(struct waits *w, struct store *s, uint32_t process)
     *w = (struct waits){.process = process,
                         .event = number_of(all, "event"),
                         .time = number_of(all, "time"),
+                        .is_rust = flag_of(all, "rust"),
+                        .is_leak = flag_of(all, "leak"),
                         .is_go = flag_of(all, "go"),
                         .is_all_blocked = flag_of(all, "all_blocked")};
     text_of(all, "note", w->note, sizeof w->note);
@@ -168,7 +202,8 @@ bool waits_copy(struct store *s, struct drd_error *e)
         return true;
 
     /* A note may name a path of the recording machine. */
-    const char *sql = TABLE "; INSERT INTO main.waits SELECT process, json_remove(json, '$.note') FROM source.waits";
+    const char *sql = TABLE "; INSERT INTO main.waits SELECT process, iif(json_extract(json, '$.note') = '', json,"
+                            " json_set(json, '$.note', 'not all holders of its locks were found')) FROM source.waits";
     return sqlite3_exec(db, sql, NULL, NULL, NULL) == SQLITE_OK ||
            error_set(e, DRD_EXIT_FATAL, "%s: %s", store_path(s), sqlite3_errmsg(db));
 }

@@ -18,7 +18,7 @@ struct wait_function {
 struct wait_task *inspection_task(const struct inspection *in, uint64_t id)
 {
     for (size_t i = 0; i < in->tasks; i++)
-        if (in->task[i].waiter.id == id)
+        if (in->task[i].waiter.id == id && in->task[i].waiter.unit == UNIT_THREAD)
             return &in->task[i];
     return NULL;
 }
@@ -30,33 +30,26 @@ static uint32_t word_read(const struct inspection *in, uint64_t address)
     return word;
 }
 
-static void task_watch(struct inspection *in, struct wait_task *t, enum watch_kind kind, uint64_t address,
-                       enum wait_role wanted, bool also_readers)
+struct watch *task_watch(struct inspection *in, struct wait_task *t, enum watch_kind kind, uint64_t address,
+                         enum wait_role wanted, bool also_readers)
 {
     size_t i = 0;
     while (i < in->watches && in->watch[i].address != address)
         i++;
     if (i == WATCHES_MOST || t->watches == TASK_WATCHES || address % 4)
-        return;
+        return NULL;
     if (i == in->watches)
         *ARRAY_ADD(in->watch, in->watches) =
             (struct watch){.kind = kind, .address = address, .final_value = word_read(in, address)};
     t->watch[t->watches++] = (struct task_watch){i, wanted, also_readers};
-}
-
-static bool is_own(const struct stack_frame *f)
-{
-    const char *file = f->frame.file;
-    bool is_python_library = strstr(file, "/lib/python3") && !strstr(file, "-packages/");
-    bool is_generated = strstr(file, "_testmain.go") || strstr(f->frame.function, ".gowrap");
-    return f->library == GO_PROGRAM && !is_python_library && !is_generated;
+    return &in->watch[i];
 }
 
 size_t frames_own(const struct stack_frame *frame, size_t frames, struct replay_frame *out, size_t most)
 {
     size_t found = 0;
     for (size_t i = 0; i < frames && found < most; i++)
-        if (is_own(&frame[i]))
+        if (stack_frame_is_own(&frame[i]))
             out[found++] = frame[i].frame;
     return found;
 }
@@ -82,7 +75,8 @@ static const struct wait_function *thread_function(const struct stack_frame *fra
         {"mpsc::SyncSender", WAIT_SEND},
     };
     const struct wait_function *found = NULL;
-    for (size_t i = 0; i < frames && (!is_own(&frame[i]) || strstr(frame[i].frame.function, "pthread_")); i++) {
+    for (size_t i = 0; i < frames && (!stack_frame_is_own(&frame[i]) || strstr(frame[i].frame.function, "pthread_"));
+         i++) {
         for (size_t k = 0; k < sizeof functions / sizeof *functions; k++) {
             if (strstr(frame[i].frame.function, functions[k].name)) {
                 found = &functions[k];
@@ -173,6 +167,9 @@ void tasks_read_threads(struct inspection *in)
         const struct stack_frame *frame;
         unwinder_trace(in->unwinder, memory, thread[i].registers.value, &t->trace);
         size_t frames = unwinder_name(in->unwinder, &t->trace, &frame);
+        for (size_t k = 0; k < frames; k++)
+            in->out->is_rust |=
+                strstr(frame[k].frame.file, "library/std/") || strstr(frame[k].frame.function, "std::sys::");
         if (thread[i].call == SYS_futex)
             futex_read(in, t, &thread[i], thread_function(frame, frames));
         t->waiter.frames = frames_own(frame, frames, t->waiter.frame, WAIT_FRAMES);
@@ -193,14 +190,11 @@ void tasks_read_threads(struct inspection *in)
 
 void goroutine_trace(const struct inspection *in, struct go_place at, struct stack_trace *out)
 {
-    *out = (struct stack_trace){0};
-    do
-        out->pc[out->depth++] = at.pc - !at.here;
-    while (out->depth < STACK_TRACE_DEPTH && go_caller(in->go.types.program, tracer_memory(in->tracer), &at));
+    stack_trace_go(in->go.types.program, tracer_memory(in->tracer), at, out);
 }
 
 /* Whether the library part of the stack has a function whose name begins like this. */
-static bool goroutine_is_in(const struct inspection *in, const struct stack_trace *trace, const char *name)
+bool goroutine_is_in(const struct inspection *in, const struct stack_trace *trace, const char *name)
 {
     struct go_scope scope;
     for (size_t i = 0; i < trace->depth; i++) {
@@ -292,8 +286,18 @@ void tasks_read_goroutines(struct inspection *in, const struct goroutine *g, siz
         size_t frames = unwinder_name(in->unwinder, &t->trace, &frame);
         t->waiter.frames = frames_own(frame, frames, t->waiter.frame, WAIT_FRAMES);
         t->is_own = t->waiter.frames > 0;
+        for (size_t k = 0; k < frames; k++)
+            if (!strcmp(frame[k].frame.function, "testing.tRunner"))
+                t->waiter.test = TEST_RUNS;
+        if (t->waiter.kind == WAIT_RECEIVE && goroutine_is_in(in, &t->trace, "testing.(*T)."))
+            t->waiter.test = TEST_AWAITS_OTHERS;
         if (t->is_own && wait_is_for_lock(t->waiter.kind))
             watch_go_lock(in, t, &g[i]);
+    }
+
+    if (in->out->is_leak) {
+        leaks_mark(in, g, count);
+        return;
     }
 
     /* Locks get the watchpoints first. An idle server is full of receives, which matter only beside a lock or a send.

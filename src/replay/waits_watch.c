@@ -12,8 +12,7 @@
 #define FIRST_HITS 32 /* for each word and part; four times as many in each further pass */
 #define PASSES 7
 #define CHANNEL_USERS 8
-#define R14 14
-#define RBP 6
+#define WAKERS 2
 #define COUNT_MASK 0x3fffffffu /* Go's rwmutexMaxReaders - 1, and Rust's MASK */
 
 struct lock_state {
@@ -45,7 +44,8 @@ static bool user_remove(struct watch *w, uint64_t who, enum wait_role role)
     return false;
 }
 
-static void user_add(struct inspection *in, struct watch *w, uint64_t who, enum wait_role role)
+/* For a thread, `g` has only its number. */
+static void user_add(struct inspection *in, struct watch *w, const struct goroutine *g, enum wait_role role)
 {
     const uint64_t *r = tracer_stopped(in->tracer)->registers.value;
     if (w->users == WATCH_USERS) {
@@ -53,9 +53,9 @@ static void user_add(struct inspection *in, struct watch *w, uint64_t who, enum 
         return;
     }
     struct watch_user *user = &w->user[w->users++];
-    *user = (struct watch_user){.who = who, .role = role};
+    *user = (struct watch_user){.who = g->id, .role = role};
     if (in->out->is_go) /* The address of the writing instruction is before the stop's. */
-        goroutine_trace(in, (struct go_place){.pc = r[TRACER_PC], .stack = r[TRACER_SP], .base = r[RBP]}, &user->trace);
+        goroutine_trace(in, g->place, &user->trace);
     else
         unwinder_trace(in->unwinder, tracer_memory(in->tracer), r, &user->trace);
 }
@@ -79,7 +79,7 @@ static void value_read(struct inspection *in, struct watch *w)
 static void note_if_free(struct watch *w, uint64_t event)
 {
     struct lock_state state = state_of(w->kind, w->value);
-    if (w->kind == WATCH_CHANNEL || state.is_locked || state.readers)
+    if (w->kind >= WATCH_CHANNEL || state.is_locked || state.readers)
         return;
     w->is_known = true;
     w->users = 0;
@@ -87,16 +87,30 @@ static void note_if_free(struct watch *w, uint64_t event)
 }
 
 /* A select may send or receive, so it counts as both. */
-static void channel_used(struct inspection *in, struct watch *w, uint64_t who)
+static void channel_used(struct inspection *in, struct watch *w, const struct goroutine *g)
 {
-    user_add(in, w, who, ROLE_WANTS_TO_WRITE);
+    user_add(in, w, g, ROLE_WANTS_TO_WRITE);
     struct watch_user user = w->user[--w->users];
     enum wait_kind kind = goroutine_wait_kind(in, &user.trace);
     for (user.role = ROLE_SENT; user.role <= ROLE_RECEIVED; user.role++) {
         if (kind != WAIT_SELECT && kind != (user.role == ROLE_SENT ? WAIT_SEND : WAIT_RECEIVE))
             continue;
-        if (!user_remove(w, who, user.role) && w->users == CHANNEL_USERS)
+        if (!user_remove(w, g->id, user.role) && w->users == CHANNEL_USERS)
             user_remove(w, w->user[0].who, w->user[0].role);
+        w->user[w->users++] = user;
+    }
+}
+
+static void waker_seen(struct inspection *in, struct watch *w, const struct goroutine *g)
+{
+    user_add(in, w, g, w->waker);
+    const struct watch_user user = w->user[--w->users];
+    if (goroutine_is_in(in, &user.trace, "runtime.mallocgc")) { /* The address belonged to another object until now. */
+        w->users = 0;
+        w->gap_end = 0;
+    } else if (leak_is_waker(in, w, &user.trace)) {
+        if (!user_remove(w, g->id, user.role) && w->users == WAKERS)
+            user_remove(w, w->user[0].who, user.role);
         w->user[w->users++] = user;
     }
 }
@@ -108,20 +122,20 @@ static void watch_hit(struct inspection *in, struct watch *w, const struct trace
     struct lock_state after = state_of(w->kind, w->value);
 
     struct goroutine g = {.id = stop->thread};
-    const uint64_t *r = stop->registers.value;
-    bool is_anybody = !in->out->is_go || goroutine_of_thread(&in->go, tracer_memory(in->tracer), r[R14],
-                                                             stop->registers.thread_pointer, r[TRACER_SP], &g);
+    bool is_anybody = !in->out->is_go || goroutine_of_thread(&in->go, tracer_memory(in->tracer), &stop->registers, &g);
     if (is_anybody && w->kind == WATCH_CHANNEL && after.is_locked) {
-        channel_used(in, w, g.id);
+        channel_used(in, w, &g);
+    } else if (is_anybody && w->kind == WATCH_WAKERS) {
+        waker_seen(in, w, &g);
     } else if (is_anybody && w->kind != WATCH_CHANNEL) {
         if (before.is_locked && !after.is_locked)
             release(w, g.id, ROLE_HOLDS);
         if (after.readers < before.readers)
             release(w, g.id, ROLE_READS);
         if (!before.is_locked && after.is_locked)
-            user_add(in, w, g.id, ROLE_HOLDS);
+            user_add(in, w, &g, ROLE_HOLDS);
         if (after.readers > before.readers)
-            user_add(in, w, g.id, ROLE_READS);
+            user_add(in, w, &g, ROLE_READS);
     }
     note_if_free(w, stop->event);
 }
@@ -137,7 +151,8 @@ static bool part_scan(struct inspection *in, struct watch **watch, size_t count,
             if (!watch[i]->hits_left)
                 continue;
             armed[points] = watch[i];
-            point[points++] = (struct tracer_point){TRACER_WRITE, sizeof watch[i]->value, watch[i]->address};
+            const enum tracer_point_kind kind = watch[i]->kind == WATCH_WAKERS ? TRACER_ACCESS : TRACER_WRITE;
+            point[points++] = (struct tracer_point){kind, sizeof watch[i]->value, watch[i]->address};
         }
         if (!tracer_set_points(in->tracer, point, points, e))
             return false;
@@ -199,7 +214,7 @@ static bool group_scan(struct inspection *in, struct watch *first, size_t count,
         size_t opens = 0;
         uint64_t from = in->out->event, to = 0;
         for (struct watch *w = first; w < first + count; w++) {
-            if (pass && (w->is_known || w->kind == WATCH_CHANNEL || !w->gap_end))
+            if (pass && (w->is_known || w->kind >= WATCH_CHANNEL || !w->gap_end))
                 continue;
             open[opens++] = w;
             from = MIN(from, w->free_at ? w->free_at - 1 : 0);
@@ -222,6 +237,7 @@ bool watches_scan(struct inspection *in, struct drd_error *e)
     for (size_t i = 0; i < in->watches; i += TRACER_WATCHPOINTS)
         if (!group_scan(in, &in->watch[i], MIN(TRACER_WATCHPOINTS, in->watches - i), e))
             return false;
+    in->is_scanned = true;
     return true;
 }
 
@@ -254,7 +270,8 @@ static void link_user(struct inspection *in, struct wait_task *t, const struct w
     bool is_same_end = false;
     for (size_t i = 0; other && w->kind == WATCH_CHANNEL && i < other->watches; i++)
         is_same_end |= &in->watch[other->watch[i].watch] == w && other->watch[i].wanted == link.role;
-    if (!is_same_end && t->waiter.links < WAIT_LINKS)
+    const bool is_itself = other == t && w->kind == WATCH_WAKERS;
+    if (!is_same_end && !is_itself && t->waiter.links < WAIT_LINKS)
         t->waiter.link[t->waiter.links++] = link;
 }
 
@@ -272,7 +289,8 @@ void watches_link(struct inspection *in)
     for (struct wait_task *t = in->task; t < in->task + in->tasks; t++) {
         for (const struct task_watch *asked = t->watch; asked < t->watch + t->watches; asked++) {
             const struct watch *w = &in->watch[asked->watch];
-            if (!w->is_known && w->kind != WATCH_CHANNEL)
+            t->waiter.has_no_waker &= !w->users && !w->gap_end && in->is_scanned;
+            if (!w->is_known && w->kind < WATCH_CHANNEL)
                 continue;
             if (w->kind == WATCH_FUTEX_MUTEX) /* replaces the owner that glibc had noted */
                 t->waiter.links = 0;

@@ -1,0 +1,27 @@
+/* The threads of a JVM, from the dump that it prints on SIGQUIT. The recorder sends that signal before a timeout. */
+#ifndef DRD_REPLAY_JAVA_DUMP_H
+#define DRD_REPLAY_JAVA_DUMP_H
+
+#include "replay/waits.h"
+#include "trace/reader.h"
+
+/* Which threads of one process print dumps. They are the JVM's own, and print nothing of the program. */
+struct java_dumpers {
+    uint32_t thread[2];
+    size_t count;
+};
+
+/* Takes each write of a process in turn. Returns whether it is a part of a dump. */
+bool java_dump_has(struct java_dumpers *d, const struct trace_event *write);
+
+bool java_is_program(const char *exe);
+/* Whether the frame is in a class that Maven would take for a test. */
+bool java_is_test(const struct replay_frame *f);
+
+/* Fills the waiters from the text of a dump. */
+void java_dump_parse(char *text, struct waits *w);
+
+/* Takes `w` with its process and time, reads that process's last dump, and stores the result. */
+void java_dump_read(struct waits *w, struct store *s);
+
+#endif
