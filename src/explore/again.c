@@ -4,6 +4,9 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "util/processors.h"
+#include "util/temporary.h"
+
 #define LONGER 60   /* seconds of the world, beside ten times what was recorded, until a world that goes on from a recording is ended */
 #define PATIENCE 120 /* seconds of this machine for a run that follows a recording */
 #define LOOK_MS 200 /* how soon a stop is noticed */
@@ -24,7 +27,7 @@ static char *plan_make(const struct plan *own, const struct again_job *job, bool
 {
     const struct plan_step again = {.kind = PLAN_FRESH, .at = job->from, .process = job->process, .event = job->event,
                                     .value = (int64_t)job->fresh};
-    const struct plan *part[] = {own, job->change};
+    const struct plan *part[] = {job->plan ? job->plan : own, job->change};
     struct plan all = {0};
     bool good = true;
     for (size_t p = 0; p < 2; p++)
@@ -38,8 +41,7 @@ static char *plan_make(const struct plan *own, const struct again_job *job, bool
 
 static bool scratch_make(struct work *w, struct drd_error *e)
 {
-    const char *directory = getenv("TMPDIR");
-    snprintf(w->scratch, sizeof w->scratch, "%.4000s/drd-again.XXXXXX", directory && *directory ? directory : P_tmpdir);
+    snprintf(w->scratch, sizeof w->scratch, "%.4000s/drd-again.XXXXXX", temporary_directory());
     if (mkdtemp(w->scratch))
         return true;
     error_set_errno(e, DRD_EXIT_CANNOT, "cannot create %s", w->scratch);
@@ -50,8 +52,7 @@ static bool scratch_make(struct work *w, struct drd_error *e)
 static bool work_begin(struct work *w, struct drd_error *e)
 {
     const struct shrink_origin *o = w->again->origin;
-    long processors = sysconf(_SC_NPROCESSORS_ONLN);
-    unsigned jobs = w->again->jobs ? w->again->jobs : processors > 0 ? (unsigned)processors : 1;
+    unsigned jobs = w->again->jobs ? w->again->jobs : processors_usable();
     if (!scratch_make(w, e))
         return false;
     w->setting = (struct explore_setting){.command = o->command,

@@ -14,6 +14,7 @@ struct again_job {
     uint32_t process;          /* ... from this event on; a recording is followed up to it */
     uint64_t event;
     uint64_t from;             /* or where process is 0 from this moment of the world on, ns */
+    const struct plan *plan;   /* in place of the run's own plan; NULL: that plan */
 };
 
 struct again {

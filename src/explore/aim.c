@@ -7,7 +7,26 @@
 
 #define ALIKE_MOST 12 /* targets with the same traits */
 #define EARLY_ROUNDS 5
-#define CALM_EVERY 40 /* runs; a new seed brings other timers and another leader */
+#define CALM_EVERY 40     /* runs; a new seed brings other timers and another leader */
+#define CENSUS_EVERY 25   /* runs; a census replays every node */
+#define CENSUS_TIMEOUTS 6 /* that it covers */
+#define SHORT_SAMPLE 4    /* Timers are random within a factor of two or three. */
+#define STALL_EVERY 3
+#define WHOLE_STALL_EVERY 4 /* The other stalls end early, so only DRD checks them. */
+#define SCHEDULES 6         /* per round, for a tactic that depends on the workload's schedule */
+
+/* What piles up during a long fault depends on when the workload transfers leadership. A program draws those times
+ * from the random numbers that it got at its start, so only another seed changes them. */
+static bool needs_new_seed(const struct aim *a, const struct tactic *t)
+{
+    return a->has_transfers && tactic_piles_up(t);
+}
+
+static void seed_spend(struct aim *a, const struct tactic *t, uint64_t seed)
+{
+    for (size_t i = 0; i < a->targets && needs_new_seed(a, t); i++)
+        a->target[i].is_spent |= a->target[i].seed == seed;
+}
 
 static void add_target(struct aim *a, const struct opening *opening, uint64_t seed, const char *plan)
 {
@@ -22,7 +41,7 @@ static void add_target(struct aim *a, const struct opening *opening, uint64_t se
         free(a->target[oldest].plan);
         memmove(&a->target[oldest], &a->target[oldest + 1], (a->targets - oldest - 1) * sizeof *a->target);
     }
-    a->target[a->targets - 1] = (struct aim_target){*opening, seed, xstrdup(plan)};
+    a->target[a->targets - 1] = (struct aim_target){*opening, seed, xstrdup(plan), false};
 }
 
 void aim_learn(struct aim *a, const struct model *model, const char *tactic, uint64_t seed, const char *plan,
@@ -30,9 +49,12 @@ void aim_learn(struct aim *a, const struct model *model, const char *tactic, uin
 {
     if (!model || !*tactic || !plan)
         return;
-    for (size_t i = 0; i < TACTICS; i++)
-        if (!strcmp(tactics[i].name, tactic) && ++a->ended[i] > a->started[i])
-            a->started[i] = a->ended[i]; /* Another shard, or the search before --resume, started it. */
+    for (size_t i = 0; i < TACTICS; i++) {
+        if (strcmp(tactics[i].name, tactic) != 0 || ++a->ended[i] <= a->started[i])
+            continue;
+        a->started[i] = a->ended[i]; /* Another shard, or the search before --resume, started it. */
+        seed_spend(a, &tactics[i], seed);
+    }
     for (size_t i = 0; i < openings; i++)
         if (opening[i].time < model->until)
             add_target(a, &opening[i], seed, plan);
@@ -55,7 +77,8 @@ static int by_value(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
-/* The median, because faults distort single samples. Until there is one, the model's partitions are the only hint. */
+/* The median, because faults distort single samples. Much shorter ones are left out: a partition that ends before
+ * any election tests nothing. Until there is a sample, the model's partitions are the only hint. */
 static uint64_t election_timeout(const struct aim *a, const struct model *model)
 {
     const size_t count = a->timeouts < AIM_TIMEOUTS ? a->timeouts : AIM_TIMEOUTS;
@@ -65,7 +88,11 @@ static uint64_t election_timeout(const struct aim *a, const struct model *model)
     uint64_t sorted[AIM_TIMEOUTS];
     memcpy(sorted, a->timeout, sizeof sorted);
     qsort(sorted, count, sizeof *sorted, by_value);
-    return sorted[(count - 1) / 2];
+
+    size_t first = 0;
+    while (sorted[first] < sorted[count / 2] / SHORT_SAMPLE)
+        first++;
+    return sorted[first + (count - first - 1) / 2];
 }
 
 /* A tactic's first target is the earliest, which leaves the most time for other tactics to follow. */
@@ -73,12 +100,15 @@ static const struct aim_target *draw_target(const struct aim *a, const struct ta
                                             const struct model *model, struct chance *chance)
 {
     const uint64_t timeout = election_timeout(a, model);
-    const bool is_first = !a->started[t - tactics];
+    const bool wants_new_seed = needs_new_seed(a, t);
+    const bool is_first = !a->started[t - tactics] || wants_new_seed;
     const struct aim_target *drawn = NULL;
     size_t count = 0;
     for (size_t i = 0; i < a->targets; i++) {
         const struct opening *o = &a->target[i].opening;
         if ((o->traits & traits) != traits || !tactic_fits(t, o, model, timeout))
+            continue;
+        if (wants_new_seed && (a->target[i].is_spent || !(o->traits & OPENING_CALM)))
             continue;
         if (is_first ? !drawn || o->time < drawn->opening.time : !chance_below(chance, ++count))
             drawn = &a->target[i];
@@ -91,6 +121,8 @@ static const struct aim_target *draw_target(const struct aim *a, const struct ta
 static uint64_t rounds_played(const struct aim *a, size_t tactic)
 {
     const uint64_t plays = a->started[tactic];
+    if (needs_new_seed(a, &tactics[tactic]))
+        return plays / SCHEDULES;
     return plays && tactic_loses_answer(&tactics[tactic]) ? 1 + (plays - 1) / 3 : plays;
 }
 
@@ -122,13 +154,29 @@ static bool is_aimed(uint64_t number, uint64_t rounds)
     return rounds < EARLY_ROUNDS ? number % 4 != 1 : number % 2 == 0;
 }
 
+static bool stall_next(struct aim *a, const struct model *model, struct chance *chance, struct aim_run *run)
+{
+    const uint64_t timeout = election_timeout(a, model);
+    struct stall_target target;
+    if (!stall_targets_take(&a->stalls, model, timeout, chance, &target))
+        return false;
+
+    const bool is_brief = chance_below(chance, WHOLE_STALL_EVERY) != 0;
+    char *plan = tactic_stall_plan(&target.call, target.plan, timeout, is_brief);
+    free(target.plan);
+    *run = (struct aim_run){AIM_STALL, target.seed, plan, .after = UINT64_MAX};
+    return plan != NULL;
+}
+
 bool aim_next(struct aim *a, const struct model *model, uint64_t number, struct chance *chance, struct aim_run *run)
 {
     if (number % 2 == 0 && number >= a->next_calm) {
         aim_note_calm(a, number);
-        *run = (struct aim_run){AIM_CALM, chance_next(chance) >> 40, tactic_calm_plan(model), model->from};
+        *run = (struct aim_run){AIM_CALM, chance_next(chance) >> 40, tactic_calm_plan(model), .after = model->from};
         return true;
     }
+    if (number % STALL_EVERY == 0 && stall_next(a, model, chance, run))
+        return true;
 
     size_t tactic = 0;
     const struct aim_target *target = choose(a, model, chance, &tactic);
@@ -137,8 +185,15 @@ bool aim_next(struct aim *a, const struct model *model, uint64_t number, struct 
 
     const struct opening *o = &target->opening;
     char *plan = tactic_plan(&tactics[tactic], o, target->plan, model, election_timeout(a, model), chance);
-    *run = (struct aim_run){tactics[tactic].name, target->seed, plan, o->time};
+    *run = (struct aim_run){tactics[tactic].name, target->seed, plan, .after = o->time};
+    if (a->may_stall && number >= a->next_census) {
+        a->next_census = number + CENSUS_EVERY;
+        run->census_until = o->time + CENSUS_TIMEOUTS * election_timeout(a, model);
+    }
     a->started[tactic]++;
+    seed_spend(a, &tactics[tactic], target->seed);
+    if (needs_new_seed(a, &tactics[tactic]) && a->started[tactic] % SCHEDULES)
+        a->next_calm = number;
     return plan != NULL;
 }
 
@@ -147,5 +202,6 @@ void aim_fini(struct aim *a)
     for (size_t i = 0; i < a->targets; i++)
         free(a->target[i].plan);
     free(a->target);
+    stall_targets_fini(&a->stalls);
     *a = (struct aim){0};
 }

@@ -6,9 +6,11 @@
 #ifndef DRD_EXPLORE_AIM_H
 #define DRD_EXPLORE_AIM_H
 
+#include "explore/stall_targets.h"
 #include "explore/tactic.h"
 
-#define AIM_CALM "calm" /* in place of a tactic's name: the run without faults */
+#define AIM_CALM "calm"   /* in place of a tactic's name: the run without faults */
+#define AIM_STALL "stall" /* the same: a goroutine sleeps across an election */
 #define AIM_TIMEOUTS 15
 
 /* An opening, and the run that showed it. */
@@ -16,6 +18,7 @@ struct aim_target {
     struct opening opening;
     uint64_t seed;
     char *plan;
+    bool is_spent; /* A tactic that depends on the workload's schedule was played with this seed. */
 };
 
 struct aim {
@@ -25,13 +28,18 @@ struct aim {
     uint64_t next_calm;             /* the search makes another calm run when it has started this many runs */
     uint64_t timeout[AIM_TIMEOUTS]; /* the latest election timeouts that runs showed */
     size_t timeouts;
+    bool has_transfers; /* The workload transfers leadership. */
+    bool may_stall;
+    struct stall_targets stalls;
+    uint64_t next_census; /* as `next_calm` */
 };
 
 struct aim_run {
     const char *tactic;
     uint64_t seed;
-    char *plan;     /* the caller frees it */
-    uint64_t after; /* its own openings come after this time */
+    char *plan;            /* the caller frees it */
+    uint64_t after;        /* its own openings come after this time */
+    uint64_t census_until; /* Its calls from `after` to this time are listed; 0: none. */
 };
 
 /* Decides whether run `number` of the search, counted from 1, is an aimed run, and which. */

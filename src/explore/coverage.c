@@ -19,6 +19,7 @@ enum { FOLLOWER, CANDIDATE, LEADER, DEAD };
 /* What is known of a node, by what it sends and writes. */
 struct member {
     const char *name;
+    uint64_t self, group; /* if several nodes share a process */
     uint8_t role;
     uint64_t term, last, last_term, commit;
 };
@@ -28,6 +29,7 @@ struct coverage {
     size_t *count;
     struct member member[NODES];
     unsigned members;
+    bool tells_apart;
     const struct store_process *process;
     size_t processes;
     uint64_t fault;  /* hash of the last one's kind */
@@ -46,6 +48,11 @@ struct coverage *coverage_create(struct explore_feature *out, size_t *count)
     return c;
 }
 
+void coverage_tell_apart(struct coverage *c)
+{
+    c->tells_apart = true;
+}
+
 void coverage_destroy(struct coverage *c)
 {
     free(c->when);
@@ -56,7 +63,7 @@ void coverage_begin(void *context, const struct store_process *process, size_t c
 {
     struct coverage *c = context;
     free(c->when);
-    *c = (struct coverage){.out = c->out, .count = c->count, .process = process, .processes = count};
+    *c = (struct coverage){.out = c->out, .count = c->count, .tells_apart = c->tells_apart, .process = process, .processes = count};
     *c->count = 0;
     c->begun = store_processes_begin(process, count);
 }
@@ -76,16 +83,18 @@ static void add(struct coverage *c, const uint64_t *what, size_t words, uint64_t
 }
 
 /* NULL: no node of Raft, as far as one knows. Those show themselves by what they say, write or state of Raft: `shown`. */
-static struct member *member_of(struct coverage *c, uint32_t process, bool shown)
+static struct member *member_of(struct coverage *c, const struct raft_fact *f, bool shown)
 {
-    const struct store_process *p = store_process_find(c->process, c->processes, process);
+    const struct store_process *p = store_process_find(c->process, c->processes, f->process);
+    const uint64_t self = c->tells_apart ? XXH3_64bits(f->self, strlen(f->self)) : 0;
+    const uint64_t group = c->tells_apart ? f->group : 0;
     const char *name = p ? p->node : NULL;
     for (unsigned i = 0; name && i < c->members; i++)
-        if (!strcmp(c->member[i].name, name))
+        if (c->member[i].self == self && c->member[i].group == group && !strcmp(c->member[i].name, name))
             return &c->member[i];
     if (!name || !shown || c->members == NODES)
         return NULL;
-    c->member[c->members] = (struct member){.name = name};
+    c->member[c->members] = (struct member){.name = name, .self = self, .group = group};
     return &c->member[c->members++];
 }
 
@@ -108,7 +117,7 @@ static uint64_t company(const struct coverage *c, const struct member *m)
     for (unsigned i = 0; i < c->members; i++) {
         const struct member *o = &c->member[i];
         uint64_t log = o->last_term == m->last_term ? compare(o->last, m->last) : compare(o->last_term, m->last_term);
-        if (o != m)
+        if (o != m && o->group == m->group)
             seen[n++] = (uint64_t)o->role * 9 + compare(o->term, m->term) * 3 + log;
     }
     qsort(seen, n, sizeof *seen, by_value);
@@ -199,7 +208,7 @@ void coverage_fact(void *context, const struct raft_fact *f)
     *ARRAY_ADD(c->when, c->facts) = f->time;
     if (f->kind == RAFT_FACT_FAULT)
         struck(c, f);
-    struct member *m = member_of(c, f->process, f->kind != RAFT_FACT_FAULT && f->kind != RAFT_FACT_START);
+    struct member *m = member_of(c, f, f->kind != RAFT_FACT_FAULT && f->kind != RAFT_FACT_START);
     if (!m || f->kind == RAFT_FACT_FAULT)
         return;
     if (f->kind == RAFT_FACT_SENT && f->message)

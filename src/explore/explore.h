@@ -12,6 +12,8 @@
 #include <stdint.h>
 #include <stdio.h>
 
+#include "explore/census.h"
+#include "explore/inside.h"
 #include "explore/opening.h"
 #include "triage/triage.h"
 #include "util/error.h"
@@ -42,6 +44,7 @@ struct explore_break {
 /* ---- coverage.c ---- */
 struct coverage;
 struct coverage *coverage_create(struct explore_feature *out, size_t *count); /* fills out[EXPLORE_FEATURES] */
+void coverage_tell_apart(struct coverage *c); /* the nodes that share a process */
 void coverage_destroy(struct coverage *c);
 void coverage_begin(void *context, const struct store_process *process, size_t count);
 void coverage_fact(void *context, const struct raft_fact *fact);
@@ -59,7 +62,11 @@ struct explore_setting {
     const char *directory;   /* where the command runs, NULL: here */
     const char *follow;      /* recording that the runs go on from, in place of a command; NULL: none */
     const char *environment; /* run whose command had the environment that this one gets, NULL: the caller's own */
+    const struct known *known; /* In a run with several failed tests, a new failure counts first. May be NULL. */
+    const char *overlay;     /* as simulate_options.overlay */
+    bool omits_loader;       /* Most runs are deleted. explore_run_keep gives the loader to the others. */
     bool is_confined;        /* a run from elsewhere has chosen the command */
+    unsigned checks;         /* as in a try */
 };
 
 struct explore_try {
@@ -70,6 +77,8 @@ struct explore_try {
     uint64_t from_event;
     const char *tactic;      /* of an aimed run, which gets no faults from the model; NULL for other runs */
     uint64_t aimed_at;       /* its openings come after this time */
+    uint64_t census_until;   /* its calls from `aimed_at` to this time are listed; 0: none */
+    unsigned checks;         /* CONCLUSION_READS and CONCLUSION_WAITS, in addition to those of the setting */
 };
 
 struct explore_outcome {
@@ -80,6 +89,9 @@ struct explore_outcome {
     struct triage_result result;
     uint64_t world;          /* ns that passed in the world */
     bool missed;             /* a change of its plan came to nothing (docs/drd-whatif.md) */
+    bool is_unplaced;        /* no program has the line of a hold or sleep; the run is not judged */
+    bool is_overdue;         /* the command ran past the plan's limit */
+    uint64_t sleeps, first_sleep; /* sleeps and long delays that happened; when the first began, ns since the run began */
     uint64_t violated;       /* when the violation told was complete, ns since the run began; 0: there is none */
     struct explore_break broken[EXPLORE_BREAKS]; /* as many as fit */
     size_t breaks;
@@ -89,6 +101,9 @@ struct explore_outcome {
     uint64_t term[EXPLORE_TERMS]; /* when somebody first spoke of a higher term than all before, ns since the run began */
     size_t terms;
     struct openings openings;
+    enum cluster_shape shape;
+    struct call_census census;
+    unsigned reached;        /* enum reach_goal */
     size_t features;
     struct explore_feature feature[EXPLORE_FEATURES];
 };
@@ -100,6 +115,8 @@ uint64_t explore_break_id(const struct raft_model *m, const struct raft_break *b
 /* In the calling process: run it, leave the run at `path`, judge it. */
 void explore_try(const struct explore_setting *s, const struct explore_try *t, const char *path,
                  struct explore_outcome *out);
+
+bool explore_run_keep(const char *path, struct drd_error *e);
 
 /* ---- pool.c: several at a time, each on a core of its own ---- */
 struct explore_pool;

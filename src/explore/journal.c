@@ -9,6 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "explore/reach.h"
 #include "util/alloc.h"
 #include "util/json.h"
 
@@ -94,6 +95,8 @@ static bool case_read(struct search_case *c, const json_t *line)
     snprintf(c->reference, sizeof c->reference, "%s", text_of(line, "reference"));
     snprintf(c->run, sizeof c->run, "%s", text_of(line, "run"));
     c->plan = *plan ? xstrdup(plan) : NULL;
+    c->shape = number_of(line, "cluster") <= CLUSTER_STRUCK ? number_of(line, "cluster") : CLUSTER_NONE;
+    c->reached = json_object_get(line, "reached") ? (unsigned)number_of(line, "reached") : REACH_UNKNOWN;
     fresh_read(c, line);
     aim_read(c, line);
     return true;
@@ -191,6 +194,8 @@ bool journal_write(struct search *s, const struct search_case *c)
     put_known(&j, "run", c->run);
     jw_put_uint(&j, "events", c->events);
     jw_put_uint(&j, "world", c->world);
+    jw_put_uint(&j, "cluster", c->shape);
+    jw_put_uint(&j, "reached", c->reached);
     aim_write(&j, c);
     jw_put_array(&j, "new");
     for (size_t i = 0; i < c->fresh_count; i++) {

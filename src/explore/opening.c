@@ -22,12 +22,20 @@ struct member {
     bool conflicts;       /* its log has an entry that a later leader does not have */
     bool leads;           /* as far as it knows, so it is in no hurry to campaign */
     uint64_t heard;       /* when it last received AppendEntries; 0: it has campaigned or restarted since */
+    uint64_t patience;    /* the longest silence of a leader after which it did not campaign, before any fault */
+    uint64_t handed_term; /* It received TimeoutNow in this term, so it campaigns without a timeout. */
+    uint64_t candidacy;   /* when it first asked for votes in its term */
     struct opening asked; /* the RequestVote that it has not answered yet; time 0: none */
 };
 
 struct moment {
     uint64_t time;
     const struct member *leader;
+};
+
+struct reign {
+    uint64_t since;          /* its leader's candidacy */
+    char leader[FAULT_NAME]; /* The processes are freed before the last question. */
 };
 
 struct opening_finder {
@@ -42,8 +50,10 @@ struct opening_finder {
     uint64_t leader_term, candidate_term;
     uint64_t entry_term, entry_index; /* the latest AppendEntries that brought a follower something new */
     uint64_t vote_term;               /* of the latest vote that was granted */
-    uint64_t heard;                   /* when any node last received AppendEntries */
+    uint64_t heard;                   /* when any voter last received AppendEntries */
     uint64_t first_entry;             /* when a follower first received an entry */
+    struct reign *reign;
+    size_t reigns;
     bool has_faults;
     bool has_distorted_timers; /* a node was paused, or its disk was slow */
     char configuration[512];
@@ -61,14 +71,17 @@ struct opening_finder *opening_finder_create(struct openings *out, uint64_t afte
 
 void opening_finder_destroy(struct opening_finder *f)
 {
-    if (f)
-        free(f->moment);
+    if (!f)
+        return;
+    free(f->moment);
+    free(f->reign);
     free(f);
 }
 
 void opening_finder_begin(struct opening_finder *f, const struct store_process *process, size_t count)
 {
     free(f->moment);
+    free(f->reign);
     *f = (struct opening_finder){.out = f->out,
                                  .after = f->after,
                                  .begun = store_processes_begin(process, count),
@@ -231,11 +244,15 @@ static void note_term(struct member *m, uint64_t term)
     m->leads = false;
 }
 
-/* A node that lost contact while the others still hear the leader may have waited much longer than its timeout. */
+/* A node that lost contact while the others still hear the leader may have waited much longer than its timeout. One
+ * that was asked to take over has not waited at all. Neither has one that heard the leader after its timer had fired:
+ * that silence is shorter than others which it has put up with. */
 static void note_campaign(struct opening_finder *f, struct member *m, uint64_t time)
 {
     bool is_leader_gone = m->heard && time > f->heard && 2 * (time - f->heard) > time - m->heard;
-    if (is_leader_gone && !f->has_distorted_timers && !f->out->election_timeout)
+    bool is_handed = m->handed_term && m->term <= m->handed_term + 1 && f->leader_term <= m->handed_term;
+    bool has_timed_out = is_leader_gone && !is_handed && time - m->heard > m->patience;
+    if (has_timed_out && !f->has_distorted_timers && !f->out->election_timeout)
         f->out->election_timeout = time - m->heard;
     m->heard = 0;
 }
@@ -278,11 +295,18 @@ static void sent(struct opening_finder *f, struct member *m, const struct raft_f
         note_answer(f, m, message);
     note_term(m, message->term);
     if (message->type == RAFT_REQUEST_VOTE && message->term >= f->candidate_term) {
+        if (f->candidate != m || message->term > f->candidate_term)
+            m->candidacy = fact->time;
         f->candidate = m;
         f->candidate_term = message->term;
     }
     if (message->type != RAFT_APPEND_ENTRIES || message->term < f->leader_term)
         return;
+    if (message->term > f->leader_term) {
+        struct reign *reign = ARRAY_ADD(f->reign, f->reigns);
+        reign->since = m->candidacy ? m->candidacy : fact->time;
+        text_copy(m->process->node, reign->leader, sizeof reign->leader);
+    }
     f->leader = m;
     f->leader_term = message->term;
     m->leads = true;
@@ -296,7 +320,11 @@ static void received_entries(struct opening_finder *f, struct member *m, const s
     const struct raft_message *message = fact->message;
     if (message->term != f->leader_term)
         return;
-    m->heard = f->heard = fact->time;
+    if (m->heard && !f->has_faults && fact->time > m->heard + m->patience)
+        m->patience = fact->time - m->heard;
+    m->heard = fact->time;
+    if (!is_learner(f, m))
+        f->heard = fact->time;
 
     const uint64_t index = message->prev_index + message->entries;
     const bool is_new = message->term > f->entry_term || index > f->entry_index;
@@ -320,6 +348,7 @@ static void received(struct opening_finder *f, struct member *m, const struct ra
         add(f, describe(f, OPENING_REPAIR, f->leader, m, fact));
     } else if (message->type == RAFT_TIMEOUT_NOW) {
         m->heard = 0;
+        m->handed_term = f->leader_term;
     } else if (message->type == RAFT_REQUEST_VOTE && !message->pre_vote && is_new_election) {
         m->asked = describe(f, OPENING_VOTE, f->candidate, m, fact);
     }
@@ -347,6 +376,8 @@ void opening_finder_see(struct opening_finder *f, const struct raft_fact *fact)
     if (fact->time > f->now)
         f->now = fact->time;
     *ARRAY_ADD(f->moment, f->moments) = (struct moment){f->now, f->leader};
+    if (fact->kind == RAFT_FACT_CONFIGURATION && !fact->loaded) /* The first is written before any message. */
+        note_configuration(f, fact->text);
     struct member *m = member_of(f, fact, is_raft);
     if (!m)
         return;
@@ -359,8 +390,14 @@ void opening_finder_see(struct opening_finder *f, const struct raft_fact *fact)
         appended(f, m, fact);
     else if (fact->kind == RAFT_FACT_TERM)
         note_term(m, fact->term);
-    else if (fact->kind == RAFT_FACT_CONFIGURATION && !fact->loaded)
-        note_configuration(f, fact->text);
+}
+
+const char *opening_finder_leader(const struct opening_finder *f, uint64_t time)
+{
+    for (size_t i = f->reigns; i-- > 0;)
+        if (f->reign[i].since <= f->begun + time)
+            return f->reign[i].leader;
+    return NULL;
 }
 
 void opening_finder_see_break(struct opening_finder *f, uint32_t process, uint64_t order)

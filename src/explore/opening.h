@@ -57,6 +57,8 @@ struct opening_finder *opening_finder_create(struct openings *out, uint64_t afte
 void opening_finder_destroy(struct opening_finder *f);
 void opening_finder_begin(struct opening_finder *f, const struct store_process *process, size_t count);
 void opening_finder_see(struct opening_finder *f, const struct raft_fact *fact);
+/* After the last fact: the node that led at this time since the run began, or was about to win. NULL: none. */
+const char *opening_finder_leader(const struct opening_finder *f, uint64_t time);
 /* After the last fact: the process broke a rule at the fact with this index. */
 void opening_finder_see_break(struct opening_finder *f, uint32_t process, uint64_t order);
 

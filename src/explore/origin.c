@@ -7,11 +7,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "replay/confine.h"
 #include "simulate/environment.h"
 #include "simulate/simulate.h"
 #include "store/machine.h"
 #include "store/mask.h"
 #include "store/origin.h"
+#include "store/own_probes.h"
 #include "store/store.h"
 #include "util/alloc.h"
 
@@ -34,14 +36,14 @@ static bool command_read(struct shrink_origin *o, const char *text, struct drd_e
 static bool facts_read(struct shrink_origin *o, struct store *s, struct drd_error *e)
 {
     char seed[32] = "", recovery[32] = "";
-    if (!store_fact(s, "seed", seed, sizeof seed))
-        return error_set(e, DRD_EXIT_CANNOT,
-                         "not a simulated run: only simulated runs can be rerun with changes (drd simulate, drd "
-                         "explore)");
+    o->is_recorded = !store_fact(s, "seed", seed, sizeof seed);
     o->seed = strtoull(seed, NULL, 10);
     store_fact(s, SIMULATE_RECOVERY_FACT, recovery, sizeof recovery);
     o->recovery = strtoull(recovery, NULL, 10);
     store_fact(s, "directory", o->directory, sizeof o->directory);
+    if (o->is_recorded)
+        return (o->command = environment_command(s, e)) != NULL;
+
     char *plan = store_fact_text(s, "plan"), *argv = store_fact_text(s, "argv"), *model = store_fact_text(s, "model");
     bool good = command_read(o, argv, e) && plan_read(&o->plan, plan, e);
     if (good && *model) {
@@ -95,11 +97,15 @@ static bool origin_read(struct shrink_origin *o, const char *path, bool recorded
     struct store *s = store_open(path, STORE_READ, e);
     if (s) /* The command is going to run again. */
         mask_reveal(s, true);
+    if (s)
+        own_probes_inherit(s);
     o->is_foreign = s && !origin_is_local(s);
     recorded = recorded && s && !store_fact(s, "seed", NULL, 0);
     bool good = s && machine_runs(s, e);
     good = s && ((good && (recorded ? recording_read(o, s, path, e) : facts_read(o, s, e))) || error_wrap(e, "%.200s", path));
     store_close(s);
+    if (good && o->is_foreign)
+        confine_warn_if_lacking();
     if (good && !recorded)
         environment_find(o, path);
     const struct triage_watch watch = {.length = &o->world};

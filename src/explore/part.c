@@ -7,6 +7,7 @@
 #include "explore/builds.h"
 #include "util/alloc.h"
 #include "util/json.h"
+#include "util/secret.h"
 #include "util/text.h"
 
 #define SCHEMA "drd.part/1"
@@ -96,7 +97,7 @@ static void put_search(struct json_writer *j, const struct search_options *o)
 
     jw_put_object(j, "search");
     jw_put_array(j, "command");
-    for (char *const *word = o->setting.command; *word; word++)
+    for (char *const *word = o->typed ? o->typed : o->setting.command; *word; word++)
         jw_string(j, *word);
     jw_end(j);
     jw_put_uint(j, "shards", o->shards);
@@ -134,6 +135,7 @@ json_t *part_head_create(const struct search_options *options)
     jw_end(&j);
     fclose(out);
 
+    secret_hide(text, size); /* Shards compare their commands, and each job may have a token of its own. */
     json_t *head = json_loads(text, 0, NULL);
     free(text);
     if (!head)
@@ -158,7 +160,9 @@ bool part_head_write(const json_t *head, const char *directory, struct drd_error
 {
     /* Other shards read the file, and a kill must not leave half of it. */
     char *path = xasprintf("%s/part.json", directory), *draft = xasprintf("%s.new", path);
-    bool is_written = !json_dump_file(head, draft, JSON_INDENT(1)) && !rename(draft, path);
+    FILE *out = secret_fopen(draft, "we");
+    bool is_written = out && !json_dumpf(head, out, JSON_INDENT(1));
+    is_written = out && !fclose(out) && is_written && !rename(draft, path);
     if (!is_written)
         error_set_errno(e, DRD_EXIT_CANNOT, "cannot write %s", path);
     free(draft);

@@ -63,7 +63,7 @@ static void note(struct parting *p, const struct store_process *process, const s
     event_words(b, again, sizeof again);
     bool start = a && b && a->code == TRACE_START && b->code == TRACE_START;
     if (start)
-        snprintf(p->words, p->size, "%s: it is started with a different program, arguments or environment", name);
+        snprintf(p->words, p->size, "%s: it is started with a different program, arguments, environment or ignored signals", name);
     else if (is_alike(a, b))
         snprintf(p->words, p->size, "%s: %s, with different contents", name, first);
     else

@@ -7,10 +7,13 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "trace/slow.h"
 #include "util/alloc.h"
+#include "util/memo.h"
 #include "util/workers.h"
 
 #define SECONDS 900 /* for one try, of this machine's time */
+#define ORPHAN_SECONDS 20
 
 struct explore_pool {
     const struct explore_setting *setting;
@@ -26,9 +29,14 @@ struct explore_pool *explore_pool_create(const struct explore_setting *s, unsign
     if (!w)
         return NULL;
     struct explore_pool *p = xcalloc(1, sizeof *p);
+    if (!slow_is_chosen(getenv(SLOW_VARIABLE), "memo"))
+        memo_begin();
     p->setting = s;
     p->workers = w;
     p->path = xcalloc(workers_jobs(w), sizeof *p->path);
+    char absolute[PATH_MAX]; /* The tries may run in another directory. */
+    if (realpath(scratch, absolute))
+        scratch = absolute;
     for (unsigned i = 0; i < workers_jobs(w); i++)
         snprintf(p->path[i], PATH_MAX, "%.4000s/%d-%u.drd", scratch, (int)getpid(), i);
     return p;
@@ -51,13 +59,23 @@ static void core_take(unsigned place)
 }
 
 static volatile sig_atomic_t worker_parent;
+static volatile struct explore_outcome *worker_outcome;
 
-/* The parent sends SIGTERM to the worker's whole process group. When the parent dies, only the worker gets it. */
+static void kill_own_group(int signal)
+{
+    (void)signal;
+    kill(0, SIGKILL);
+}
+
+/* The parent sends SIGTERM to the worker's whole process group. When the parent dies, only the worker gets it,
+ * and must keep the time limit itself. */
 static void pass_on_if_orphaned(int signal)
 {
     if (!worker_parent || getppid() == worker_parent)
         return;
     worker_parent = 0;
+    alarm(worker_outcome->stopped ? 1 : ORPHAN_SECONDS); /* If it was stopped before, it has had its time. */
+    worker_outcome->stopped = true;
     kill(0, signal);
 }
 
@@ -67,6 +85,8 @@ static void work(void *context, int place, void *result)
     const struct explore_pool *p = context;
     struct sigaction act = {.sa_handler = pass_on_if_orphaned};
     worker_parent = getppid();
+    worker_outcome = result;
+    signal(SIGALRM, kill_own_group);
     sigaction(SIGTERM, &act, NULL);
     if (workers_jobs(p->workers) > 1) /* alone, the kernel knows better which is free */
         core_take((unsigned)place);
@@ -125,9 +145,12 @@ void explore_pool_destroy(struct explore_pool *p)
     if (!p)
         return;
     unsigned jobs = workers_jobs(p->workers);
+    for (unsigned i = 0; i < jobs; i++) /* Nobody will read their verdicts. */
+        explore_pool_outcome(p, (int)i)->stopped = true;
     workers_destroy(p->workers);
     for (unsigned i = 0; i < jobs; i++)
         unlink(p->path[i]);
+    memo_end();
     free(p->path);
     free(p);
 }

@@ -9,8 +9,9 @@
 #include <unistd.h>
 #include <xxhash.h>
 
-#include "explore/hold_mix.h"
+#include "explore/search_plan.h"
 #include "protocol/protocol.h"
+#include "store/states_option.h"
 #include "store/tags.h"
 #include "util/alloc.h"
 #include "util/monotonic.h"
@@ -104,6 +105,7 @@ void search_take(struct search *s, struct search_case *c)
     if (*c->fingerprint)
         group_take(s, c);
     search_learn(s, c);
+    s->reached |= c->reached;
     s->done++;
     s->count[c->kind]++;
     s->world += c->world;
@@ -130,8 +132,8 @@ void search_take_recorded(struct search *s, struct search_case *c)
     s->aimed += *c->tactic != 0;
     if (!strcmp(c->tactic, AIM_CALM))
         aim_note_calm(&s->aim, s->started);
-    s->continued += hold_mix_is_continued(c->plan);
-    if (!hold_mix_is_continued(c->plan))
+    s->continued += search_plan_is_continued(c->plan);
+    if (!search_plan_is_continued(c->plan))
         note_seed(s, c->seed);
     search_take(s, c);
 }
@@ -163,6 +165,8 @@ static bool keep(struct search *s, const char *path, struct search_case *c, stru
     struct refs_entry to;
     if (access(path, F_OK) || !search_wants_run(s, c))
         return unlink(path), true;
+    if (!explore_run_keep(path, e))
+        return false;
     if (share)
         return share->keep(share->context, path, c, e);
     if (!refs_new(&to, e))
@@ -215,6 +219,8 @@ static void case_make(struct search_case *c, const struct search *s, const struc
     snprintf(c->reference, sizeof c->reference, "%s", r->reference);
     c->events = r->events;
     c->world = o->world;
+    c->shape = o->shape;
+    c->reached = o->reached;
 }
 
 static bool ended(struct search *s, const char *path, const struct explore_outcome *o, struct search_case *c,
@@ -225,11 +231,14 @@ static bool ended(struct search *s, const char *path, const struct explore_outco
         snprintf(s->note, sizeof s->note, "%.399s", o->done ? o->result.note : o->why);
     if (c->kind == TRIAGE_BROKEN && s->done + 1 >= HOPELESS && s->count[TRIAGE_BROKEN] == s->done)
         return error_set(e, DRD_EXIT_CANNOT, "no run can be checked: %s", s->note);
+    if (!s->done && s->options.check && !s->options.check(s->options.context, path, e))
+        return false;
     if (s->options.share && !s->options.share->note(s->options.share->context, path, e))
         return false;
     if (!search_save_plan(s, c, e) || !keep(s, path, c, e))
         return false;
     fresh_note(s, c, o);
+    stall_targets_add(&s->aim.stalls, &o->census, c->seed, c->plan);
     if (!journal_write(s, c))
         return error_set_errno(e, DRD_EXIT_CANNOT, "cannot write %s", s->journal_path);
     search_take(s, c);
@@ -277,6 +286,7 @@ static bool start(struct search *s, struct explore_pool *pool, struct search_cas
 bool search_run(struct search *s, struct drd_error *e)
 {
     struct search_case running[EXPLORE_JOBS] = {0};
+    s->options.setting.known = s->options.known;
     struct explore_pool *pool = explore_pool_create(&s->options.setting, s->options.jobs, s->directory, e);
     double begun = monotonic_seconds();
     bool good = pool != NULL, more = true;
@@ -328,6 +338,9 @@ bool search_make_directory(struct search *s, struct drd_error *e)
 bool search_open(struct search *s, const struct search_options *o, struct drd_error *e)
 {
     *s = (struct search){.options = *o, .next_seed = search_first_seed(o) + o->shard_index};
+    s->options.setting.omits_loader = true;
+    inside_search_init(s);
+    s->aim.may_stall = o->holds && strcmp(o->holds, "none") != 0;
     if (o->share)
         text_copy(o->share->directory, s->directory, sizeof s->directory);
     else if (!search_make_directory(s, e))
@@ -343,9 +356,10 @@ void search_close(struct search *s)
         free(s->entry[i].plan);
     free(s->group);
     free(s->entry);
-    free(s->seen);
+    map_fini(&s->seen);
     free(s->finished);
     aim_fini(&s->aim);
+    inside_search_fini(s);
     if (s->journal)
         fclose(s->journal);
     *s = (struct search){0};
@@ -371,6 +385,8 @@ void search_reproduce(const struct search *s, const struct search_group *g, FILE
     const struct explore_setting *set = &s->options.setting;
     const char *value = strchr(g->first.fingerprint, ':');
     fprintf(out, "drd simulate --seed %" PRIu64, g->first.seed);
+    if (states_option_is_set(NULL))
+        fputs(" --states", out);
     if (set->faults && !*g->first.tactic)
         fputs(" --faults", out);
     if (set->model && !*g->first.tactic) {
@@ -388,7 +404,7 @@ void search_reproduce(const struct search *s, const struct search_group *g, FILE
         text_shell(below ? path + length + 1 : path, out);
     }
     fputs(" --", out);
-    for (char *const *word = set->command; *word; word++) {
+    for (char *const *word = s->options.typed ? s->options.typed : set->command; *word; word++) {
         fputc(' ', out);
         text_shell(*word, out);
     }

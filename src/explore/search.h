@@ -11,6 +11,7 @@
 #include "explore/explore.h"
 #include "triage/known.h"
 #include "store/refs.h"
+#include "util/map.h"
 
 #define SEARCH_KEPT 8 /* runs of one group that are kept */
 
@@ -25,12 +26,14 @@ struct search_case {
     char title[256], story[520], cause[400], reference[128];
     char run[REFS_ID + 1];   /* id of the kept run, "" */
     uint64_t events, world;
+    enum cluster_shape shape;
     struct explore_feature *fresh; /* situations nobody was in before; owned */
     size_t fresh_count;
     char tactic[32];         /* of an aimed run; "" for other runs */
     struct opening *opening; /* of an aimed run; owned */
     size_t openings;
     uint64_t election_timeout; /* of an aimed run; 0: not seen */
+    unsigned reached;          /* enum reach_goal */
 };
 
 /* Cases with one fingerprint. */
@@ -42,17 +45,14 @@ struct search_group {
     bool known;                      /* no failure, therefore */
 };
 
-/* A situation, and in how many runs it was. */
-struct search_seen {
-    uint64_t situation, runs;
-};
-
 /* A case that showed something new. */
 struct search_entry {
     uint64_t seed;
     char *plan;
     struct explore_feature fresh[8]; /* what it showed, and when */
     size_t moments;
+    uint64_t events, world;
+    bool is_settled;         /* A run that went on from it was the same run. */
     uint64_t tries;          /* runs that went on from it */
     size_t root;             /* the first entry with this seed; all that go on from it have the seed too */
     uint64_t root_tries;     /* of a root: runs that went on from any of these */
@@ -69,6 +69,7 @@ struct search_share {
 
 struct search_options {
     struct explore_setting setting;
+    char *const *typed;      /* the command for REPRODUCE, if it is a test runner's; NULL: that of the setting */
     const struct model *model; /* that the setting names; NULL: no run is aimed */
     bool has_range;          /* run exactly the seeds `from` to `to`, and continue none */
     uint64_t from, to;
@@ -81,9 +82,13 @@ struct search_options {
     unsigned shard_index, shards; /* shards take seeds and runs in turns, from index 0; no shards: the whole search */
     const struct search_share *share; /* NULL for the whole search */
     unsigned jobs;
-    const char *holds;       /* for hold_mix_plan; NULL: none */
+    const char *holds;       /* for search_plan_text; NULL: a new seed gets no plan */
+    uint64_t limit;          /* seconds of simulated time after which a run has hung; 0: the default */
+    bool is_go_test;         /* the command is a Go test program */
+    char *const *tests;      /* of that program, which take turns under faults; NULL: it runs as a whole */
     bool keep_all, resume;
     const volatile int *stop; /* becomes nonzero: come to an end */
+    bool (*check)(void *context, const char *run, struct drd_error *e); /* NULL, or may refuse the first run */
     void (*progress)(void *context);
     void *context;
 };
@@ -96,13 +101,15 @@ struct search {
     size_t groups;
     struct search_entry *entry;
     size_t entries;
-    struct search_seen *seen; /* situations: a hash table of `seen_size` */
-    size_t seen_count, seen_size;
+    struct map seen;         /* by situation: the number of runs that showed it */
     uint64_t done, started, next_seed, continued, resumed; /* `resumed`: of `done`, those of the journal */
     uint64_t *finished;      /* with a range: the seeds of the journal, sorted. Parallel jobs leave gaps. */
     size_t finished_count;
+    bool needs_holds;        /* Without faults, holds or delays, a continued run has repeated its parent. */
     struct aim aim;
+    struct inside_search inside;
     uint64_t aimed;          /* of `started` */
+    unsigned reached;        /* by any run (enum reach_goal) */
     size_t count[TRIAGE_KINDS];
     uint64_t world;          /* ns that passed in all worlds */
     double real;             /* seconds, of this start */

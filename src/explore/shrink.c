@@ -7,6 +7,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "explain/conclusion.h"
 #include "explore/parting.h"
 #include "util/alloc.h"
 #include "util/monotonic.h"
@@ -27,7 +28,7 @@ static bool is_timer(const struct plan_step *step)
 
 static bool is_delivery(const struct plan_step *step)
 {
-    bool other = step->kind == PLAN_REST || step->kind == PLAN_CALM || step->kind == PLAN_END || plan_is_hold(step);
+    bool other = step->kind == PLAN_REST || step->kind == PLAN_CALM || step->kind == PLAN_END || plan_is_hold(step) || plan_is_setting(step);
     return !other && !is_fault(step) && !is_timer(step);
 }
 
@@ -185,6 +186,16 @@ static void tail_close(struct shrinker *s)
     s->o = all;
 }
 
+/* The other stages reduce what a cluster did. They would only disturb a failure that needs nothing but a delay,
+ * or faults inside a process, which begin at lines as delays do. */
+static bool is_flaky_test(const struct shrinker *s)
+{
+    if (plan_has_inside(&s->best) && !steps_of(&s->best, is_fault))
+        return true;
+    const bool has_delay = steps_of(&s->best, plan_is_delay) > 0;
+    return !plan_has_faults(&s->best) && !s->o->count && !s->outcome.failed && (has_delay || !s->outcome.messages);
+}
+
 static void stages_run(struct shrinker *s)
 {
     tail_run(s);
@@ -193,7 +204,10 @@ static void stages_run(struct shrinker *s)
         size_t faults = faults_now(s);
         for (size_t i = 0; i < sizeof stages / sizeof *stages; i++) /* requests are the dearest */
             if (round == 0 || (stages[i].run != late && (stages[i].run != requests || s->events != events)))
-                stage_run(s, &stages[i]);
+                if (stages[i].run == shrink_holds || !is_flaky_test(s))
+                    stage_run(s, &stages[i]);
+        if (is_flaky_test(s))
+            break;
         if (s->events + s->events / 4 >= events && (round == 0 || faults_now(s) >= faults))
             break;
     }
@@ -262,8 +276,9 @@ bool shrink(const struct shrink_origin *from, const struct shrink_options *o, co
     *s = (struct shrinker){.from = from, .o = o, .setting = o->setting, .path = path, .begun = monotonic_seconds(), .e = e,
                            .command = command_copy(from->command), .events = UINT64_MAX, .late = SHRINK_LATE};
     s->setting.is_confined = from->is_foreign;
+    s->setting.checks = from->result.needs_probes ? CONCLUSION_READS : 0;
     s->setting.limit = 2 * (from->world / SECOND_NS + 1); /* a smaller run takes no longer: what goes on and on is none */
-    *r = (struct shrink_result){.steps_before = from->plan.count};
+    *r = (struct shrink_result){.seed = from->seed, .steps_before = from->plan.count};
     bool wrong = !s->command || count_is_wrong(s, e);
     s->pool = wrong ? NULL : explore_pool_create(&s->setting, o->jobs, o->scratch, e);
     s->failed = !s->pool;
@@ -281,7 +296,7 @@ bool shrink(const struct shrink_origin *from, const struct shrink_options *o, co
     bool good = !s->failed;
     if (!good && !wrong)
         unlink(path);
-    free(s->failed_key);
+    hash_set_fini(&s->failed_trials);
     free(s);
     return good;
 }

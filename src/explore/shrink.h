@@ -18,6 +18,7 @@ struct shrink_origin {
     uint64_t recovery;       /* as explore_setting.recovery */
     struct triage_result result;
     uint64_t world;          /* ns that passed in it */
+    bool is_recorded;        /* It has a command, but no seed and no plan: see diagnose_reduce. */
     bool is_foreign;         /* the file is a copy or a download */
 };
 
@@ -46,6 +47,7 @@ struct shrink_options {
 };
 
 struct shrink_result {
+    uint64_t seed;
     struct plan plan;        /* owned */
     char **command;          /* owned; the origin's, with another number where `count` is asked for */
     struct shrink_size before, after;
@@ -58,10 +60,14 @@ struct shrink_result {
 bool shrink_origin_read(struct shrink_origin *o, const char *path, struct drd_error *e);
 /* Does its environment have such a number? */
 bool shrink_origin_counts(const struct shrink_origin *o, const char *name);
+/* Whether a rerun has the origin's failure. */
+bool shrink_is_same(const struct shrink_origin *from, const struct triage_result *r);
 void shrink_origin_fini(struct shrink_origin *o);
 /* The run that is left goes to `path`, which does not exist. False: also where the run does not come out again (125). */
 bool shrink(const struct shrink_origin *from, const struct shrink_options *o, const char *path, struct shrink_result *r,
             struct drd_error *e);
+/* The `limit` step after which a command has hung, if a run of it took so many ns. */
+struct plan_step shrink_limit(uint64_t length);
 void shrink_result_fini(struct shrink_result *r);
 
 #endif

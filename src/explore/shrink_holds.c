@@ -1,15 +1,20 @@
-/* Holds: the seed's holds become a list, and the list is reduced, first by place and then one by one. */
+/* Holds and sleeps: those that seeds chose become a list, and the list is reduced, first by place and then one by one.
+ */
 #include "explore/shrinker.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #include "explain/holds.h"
+#include "explain/inside.h"
 #include "util/alloc.h"
 
 #define FENCE_MOST 1024
 #define FEW_HOLDS 4
 #define FIRST_VISITS 4
+#define LONGEST_SLEEPS 3
+#define HANG_MARGIN 10           /* s */
+#define FENCED_EVENTS_MOST 20000 /* A fence sets a breakpoint on every line. */
 
 static bool is_hold(const struct plan_step *step)
 {
@@ -25,10 +30,21 @@ static struct run_hold *holds_of_run(const char *path, size_t *count)
     return hold;
 }
 
+static struct inside_run *inside_of_run(const char *path)
+{
+    struct store *run = store_open(path, STORE_READ, NULL);
+    struct inside_run *inside = run ? inside_read(run) : NULL;
+    store_close(run);
+    return inside;
+}
+
 size_t shrink_holds_count(struct shrinker *s)
 {
     size_t count;
     free(holds_of_run(s->path, &count));
+    struct inside_run *inside = inside_of_run(s->path);
+    count += inside ? inside->faults : 0;
+    inside_free(inside);
     return count;
 }
 
@@ -40,6 +56,120 @@ static bool has_seeded_holds(const struct plan *p)
     return false;
 }
 
+/* Runs one plan that does not become the best. NULL if it could not be started. */
+static const struct explore_outcome *side_run(struct shrinker *s, const struct plan *plan, const char **path)
+{
+    char *text = plan_text(plan);
+    const struct explore_try next = {.seed = s->from->seed, .plan = text, .command = s->command};
+    const int place = explore_pool_free(s->pool);
+    const bool has_started = place >= 0 && explore_pool_start(s->pool, place, &next, s->e);
+    while (has_started && explore_pool_running(s->pool))
+        if (explore_pool_wait(s->pool, 500) < 0 && shrinker_over(s))
+            explore_pool_stop(s->pool, place);
+    free(text);
+    s->failed |= !has_started;
+    if (!has_started)
+        return NULL;
+
+    s->tries++;
+    if (path)
+        *path = explore_pool_path(s->pool, place);
+    return explore_pool_outcome(s->pool, place);
+}
+
+/* Adds the steps of the best plan that delay no thread. */
+static void undelayed_add(struct shrinker *s, struct plan *out)
+{
+    for (size_t i = 0; i < s->best.count; i++)
+        if (!plan_is_scheduling(&s->best.step[i]))
+            shrinker_add(s, out, &s->best.step[i]);
+}
+
+struct plan_step shrink_limit(uint64_t length)
+{
+    return (struct plan_step){.kind = PLAN_LIMIT, .value = (int64_t)(2 * length / SECOND_NS + HANG_MARGIN) * SECOND_NS};
+}
+
+/* Each trial that hangs runs up to the plan's limit. A run without delays shows how long is enough. */
+static void limit_lower(struct shrinker *s)
+{
+    const struct plan_step *limit = plan_find(&s->best, PLAN_LIMIT);
+    struct plan plain = {0};
+    undelayed_add(s, &plain);
+    const struct explore_outcome *out = limit && s->outcome.is_overdue ? side_run(s, &plain, NULL) : NULL;
+    plan_fini(&plain);
+    if (!out || !out->done || out->is_overdue)
+        return;
+
+    struct trial trial = {0};
+    const struct plan_step lower = shrink_limit(out->world);
+    if (2 * lower.value > limit->value)
+        return;
+    for (size_t i = 0; i < s->best.count; i++)
+        shrinker_add(s, &trial.plan, &s->best.step[i]);
+    plan_set(&trial.plan, &lower);
+    trials_run(s, &trial, 1);
+}
+
+static int by_length(const void *left, const void *right)
+{
+    const struct run_hold *a = left;
+    const struct run_hold *b = right;
+    if (a->ns != b->ns)
+        return a->ns < b->ns ? 1 : -1;
+    return (a->time < b->time) - (a->time > b->time);
+}
+
+static void sleep_add(struct shrinker *s, struct plan *out, const struct run_hold *hold)
+{
+    struct plan_step step = plan_sleep(hold->place, hold->hold.visit, hold->ns);
+    step.sleep.process = hold->hold.process;
+    shrinker_add(s, out, &step);
+}
+
+/* Replaces a `delays` step. The trials have no delays at all, one of the longest sleeps, all sleeps, only the holds,
+ * and both. */
+static void sleeps_list(struct shrinker *s)
+{
+    struct trial trial[LONGEST_SLEEPS + 4] = {0};
+    size_t all;
+    size_t sleeps = 0;
+    struct run_hold *hold = holds_of_run(s->path, &all);
+    for (size_t i = 0; i < all && sleeps < SCHEDULE_SLEEPS; i++)
+        if (hold[i].kind == HOLD_SLEEP)
+            hold[sleeps++] = hold[i];
+
+    const size_t singles = sleeps < LONGEST_SLEEPS ? sleeps : LONGEST_SLEEPS;
+    struct trial *together = &trial[1 + singles];
+    for (struct trial *t = trial; t <= together; t++)
+        undelayed_add(s, &t->plan);
+    for (const struct plan_step *step = s->best.step; step < s->best.step + s->best.count; step++)
+        for (size_t i = 1; i <= 2 && step->kind != PLAN_DELAYS && step->kind != PLAN_SLEEP; i++)
+            shrinker_add(s, &together[i].plan, step);
+    for (size_t i = 0; i < sleeps; i++) {
+        sleep_add(s, &together[0].plan, &hold[i]);
+        sleep_add(s, &together[2].plan, &hold[i]);
+    }
+
+    if (sleeps)
+        qsort(hold, sleeps, sizeof *hold, by_length);
+    for (size_t i = 0; i < singles; i++)
+        sleep_add(s, &trial[1 + i].plan, &hold[i]);
+    free(hold);
+    trials_run(s, trial, singles + 4);
+}
+
+/* Replaces the step `inside SEED`. The first trial has none of its faults, and the second lists them. */
+static void inside_list(struct shrinker *s)
+{
+    struct trial trial[2] = {0};
+    struct inside_run *inside = inside_of_run(s->path);
+    inside_plan_list(&s->best, NULL, &trial[0].plan);
+    inside_plan_list(&s->best, inside, &trial[1].plan);
+    inside_free(inside);
+    trials_run(s, trial, 2);
+}
+
 /* The first trial has no holds. The second lists those that happened; its seed still decides Go's processors. */
 static void holds_list(struct shrinker *s)
 {
@@ -48,7 +178,7 @@ static void holds_list(struct shrinker *s)
     struct run_hold *hold = holds_of_run(s->path, &count);
     for (size_t i = 0; i < s->best.count; i++) {
         struct plan_step step = s->best.step[i];
-        if (!plan_is_hold(&step))
+        if (!plan_is_hold(&step) && step.kind != PLAN_LINES)
             shrinker_add(s, &trial[0].plan, &step);
         step.holds = step.kind == PLAN_HOLDS ? SCHEDULE_ONLY_LISTED : step.holds;
         shrinker_add(s, &trial[1].plan, &step);
@@ -56,7 +186,8 @@ static void holds_list(struct shrinker *s)
     for (size_t i = 0; i < count && i < SCHEDULE_LISTED; i++) {
         struct plan_step step = {.kind = PLAN_HOLD, .hold = hold[i].hold};
         memcpy(step.words, hold[i].place, sizeof hold[i].place);
-        shrinker_add(s, &trial[1].plan, &step);
+        if (hold[i].kind != HOLD_SLEEP)
+            shrinker_add(s, &trial[1].plan, &step);
     }
     free(hold);
     trials_run(s, trial, 2);
@@ -67,7 +198,7 @@ static void holds_build(struct selection *x, const bool *kept, struct plan *out)
 {
     const size_t *element = x->data;
     for (size_t i = 0; i < x->base.count; i++)
-        if (!is_hold(&x->base.step[i]) || kept[element[i]])
+        if (!plan_is_delay(&x->base.step[i]) || kept[element[i]])
             shrinker_add(x->s, out, &x->base.step[i]);
 }
 
@@ -77,10 +208,10 @@ static void holds_select(struct shrinker *s, bool by_place)
     size_t *element = xcalloc(s->best.count + 1, sizeof *element);
     struct selection x = {.s = s, .build = holds_build, .data = element};
     for (size_t i = 0; i < s->best.count; i++) {
-        if (!is_hold(&step[i]))
+        if (!plan_is_delay(&step[i]))
             continue;
         size_t first = by_place ? 0 : i;
-        while (!is_hold(&step[first]) || step[first].hold.key != step[i].hold.key)
+        while (!plan_is_delay(&step[first]) || strcmp(step[first].words, step[i].words) != 0)
             first++;
         element[i] = first < i ? element[first] : x.count++;
     }
@@ -136,9 +267,16 @@ static void holds_shorten(struct shrinker *s)
 void shrink_holds(struct shrinker *s)
 {
     s->goal = GOAL_FAILS;
+    if (plan_find(&s->best, PLAN_INSIDE))
+        inside_list(s);
+    if (!plan_has_inside(&s->best))
+        limit_lower(s);
+    if (plan_find(&s->best, PLAN_DELAYS))
+        sleeps_list(s);
     if (has_seeded_holds(&s->best))
         holds_list(s);
-    holds_select(s, true);
+    if (!plan_has_inside(&s->best)) /* Those faults are all at different places. */
+        holds_select(s, true);
     holds_select(s, false);
     holds_try_singly(s);
     holds_shorten(s);
@@ -150,26 +288,16 @@ void shrink_holds(struct shrinker *s)
  * a thread from running. */
 static bool fails_with_fence(struct shrinker *s, struct plan_step *step, uint32_t fence, char stopped[SCHEDULE_PLACE])
 {
+    const char *path;
     step->hold.fence = fence;
-    char *text = plan_text(&s->best);
+    const struct explore_outcome *out = side_run(s, &s->best, &path);
     step->hold.fence = 0;
-    const struct explore_try next = {.seed = s->from->seed, .plan = text, .command = s->command};
-    const int place = explore_pool_free(s->pool);
-    const bool has_started = place >= 0 && explore_pool_start(s->pool, place, &next, s->e);
-    while (has_started && explore_pool_running(s->pool))
-        if (explore_pool_wait(s->pool, 500) < 0 && shrinker_over(s))
-            explore_pool_stop(s->pool, place);
-    free(text);
-    s->failed |= !has_started;
-    if (!has_started)
+    if (!out)
         return false;
-
-    const struct explore_outcome *out = explore_pool_outcome(s->pool, place);
-    s->tries++;
     if (out->done && !strcmp(out->result.fingerprint, s->outcome.result.fingerprint))
         return true;
     size_t count;
-    struct run_hold *hold = holds_of_run(explore_pool_path(s->pool, place), &count);
+    struct run_hold *hold = holds_of_run(path, &count);
     *stopped = 0;
     for (size_t i = 0; i < count && !*stopped; i++)
         if (hold[i].kind == HOLD_FENCED)
@@ -205,12 +333,12 @@ void shrink_holds_conclude(struct shrinker *s)
     s->goal = GOAL_FAILS;
     holds_select(s, false); /* Other stages may have made a hold unnecessary. */
     for (size_t i = 0; i < s->best.count; i++)
-        if (is_hold(&s->best.step[i]))
+        if (plan_is_delay(&s->best.step[i]))
             last = &s->best.step[i];
-    if (!last || shrinker_over(s))
+    if (!last || shrinker_over(s) || plan_find(&s->best, PLAN_DELAYS) || plan_find(&s->best, PLAN_INSIDE))
         return;
 
-    if (strchr(last->words, ':'))
+    if (is_hold(last) && strchr(last->words, ':') && s->events <= FENCED_EVENTS_MOST)
         other_line_find(s, last, line);
     struct store *run = s->failed ? NULL : store_open(s->path, STORE_WRITE, s->e);
     s->failed = !run || !store_fact_set(run, HOLDS_NEEDED_FACT, "yes", s->e) ||

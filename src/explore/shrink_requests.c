@@ -132,6 +132,15 @@ static bool is_client(const struct store_process *p)
     return number && number[1] && number[1 + strspn(number + 1, "0123456789")] == 0 && p->events >= CLIENT_EVENTS;
 }
 
+static bool has_node(const struct store_process *process, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (process[i].number && !store_process_is_helper(&process[i]))
+            return true;
+    }
+    return false;
+}
+
 static int by_events(const void *a, const void *b)
 {
     const struct store_process *const *x = a, *const *y = b;
@@ -157,6 +166,8 @@ static size_t slices_make(struct shrinker *s, struct slices *t)
     uint64_t until = s->outcome.failed ? s->outcome.failed : s->outcome.world;
     bool good = store && store_processes(store, &process, &count, NULL);
     uint64_t zero = good ? store_processes_begin(process, count) : 0;
+    /* Without named nodes, the servers may run inside the test. A rest would stop them all, and cause an election. */
+    good = good && has_node(process, count);
     for (size_t i = 0; good && i < count; i++) {
         if (is_client(&process[i]) && clients < sizeof client / sizeof *client)
             client[clients++] = &process[i];

@@ -53,46 +53,6 @@ static void trial_fini(struct trial *t)
     *t = (struct trial){0};
 }
 
-/* ---- what is known ---- */
-
-static bool known_place(const struct shrinker *s, uint64_t key, size_t *at)
-{
-    for (*at = key & (s->failed_size - 1); s->failed_key[*at]; *at = (*at + 1) & (s->failed_size - 1))
-        if (s->failed_key[*at] == key)
-            return true;
-    return false;
-}
-
-static bool is_known(const struct shrinker *s, uint64_t key)
-{
-    size_t at;
-    return s->failed_size && known_place(s, key, &at);
-}
-
-static void known_grow(struct shrinker *s)
-{
-    struct shrinker bigger = {.failed_size = s->failed_size ? 2 * s->failed_size : 256};
-    size_t at;
-    bigger.failed_key = xcalloc(bigger.failed_size, sizeof *bigger.failed_key);
-    for (size_t i = 0; i < s->failed_size; i++)
-        if (s->failed_key[i] && !known_place(&bigger, s->failed_key[i], &at))
-            bigger.failed_key[at] = s->failed_key[i];
-    free(s->failed_key);
-    s->failed_key = bigger.failed_key;
-    s->failed_size = bigger.failed_size;
-}
-
-static void known_add(struct shrinker *s, uint64_t key)
-{
-    size_t at;
-    if (2 * (s->failed_keys + 1) > s->failed_size)
-        known_grow(s);
-    if (known_place(s, key, &at))
-        return;
-    s->failed_key[at] = key;
-    s->failed_keys++;
-}
-
 /* ---- one trial ---- */
 
 static bool has_end(const struct plan *p)
@@ -130,8 +90,9 @@ uint64_t shrinker_size(const struct shrinker *s, const struct explore_outcome *o
 }
 
 /* The same fingerprint; or that of the rule which was broken, of a test that failed in its own words. */
-static bool is_same(const struct triage_result *r, const char *wanted)
+bool shrink_is_same(const struct shrink_origin *from, const struct triage_result *r)
 {
+    const char *wanted = from->result.fingerprint;
     const char *rule = strchr(r->before, ':'), *value = strchr(wanted, ':');
     return !strcmp(r->fingerprint, wanted) || (rule && value && strstr(value, "-T") && !strstr(value, "-T00") && !strcmp(rule, value));
 }
@@ -139,7 +100,7 @@ static bool is_same(const struct triage_result *r, const char *wanted)
 static bool succeeded(const struct shrinker *s, const struct explore_outcome *out)
 {
     uint64_t size = shrinker_size(s, out);
-    if (!out->done || out->stopped || !is_same(&out->result, s->from->result.fingerprint))
+    if (!out->done || out->stopped || !shrink_is_same(s->from, &out->result))
         return false;
     if (s->from->result.kind == TRIAGE_VIOLATION && out->result.kind != TRIAGE_VIOLATION)
         return false; /* the rule is broken, and nothing came of it */
@@ -165,7 +126,7 @@ static void round_start(struct shrinker *s, struct round *r)
         struct trial *t = &r->trial[r->next];
         if (!trial_make(s, t))
             return;
-        if (s->goal != GOAL_SAME && is_known(s, t->key)) {
+        if (s->goal != GOAL_SAME && hash_set_has(&s->failed_trials, t->key)) {
             s->known++;
             continue;
         }
@@ -186,7 +147,7 @@ static void round_end(struct shrinker *s, struct round *r, int place)
     size_t which = r->at[place];
     s->tries += !out->stopped;
     if (!out->stopped && !succeeded(s, out))
-        known_add(s, r->trial[which].key);
+        hash_set_add(&s->failed_trials, r->trial[which].key);
     if (which >= r->found || !succeeded(s, out))
         return;
     if (rename(explore_pool_path(s->pool, place), s->path)) {

@@ -3,6 +3,7 @@
 #define DRD_EXPLORE_SHRINKER_H
 
 #include "explore/ddmin.h"
+#include "diff/hash_set.h"
 #include "explore/shrink.h"
 
 #define MILLISECOND_NS 1000000u
@@ -38,8 +39,7 @@ struct shrinker {
     bool cut;                       /* what comes after the failure is left out: every trial ends some time after it */
     enum shrink_goal goal;
     uint64_t tries, known;          /* runs; trials that need none, since they were tried before */
-    uint64_t *failed_key;           /* trials that did not succeed: a hash table, 0 is an empty place */
-    size_t failed_keys, failed_size;
+    struct hash_set failed_trials;  /* by their keys */
     size_t late;                    /* parts of the time in which messages are late as chance will have it */
     double begun, patience;         /* seconds: a trial that takes longer is stopped, and is none that succeeds */
     struct drd_error *e;

@@ -6,55 +6,34 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "explore/hold_mix.h"
+#include "explain/conclusion.h"
+#include "explore/reach.h"
+#include "explore/search_plan.h"
 #include "simulate/chance.h"
 #include "util/alloc.h"
 
 #define SPREAD_NS 20000000u /* how long after the new situation chance changes, at most */
+#define LIMIT_LEAST 40 /* seconds; more than the 30 of many network timeouts */
 #define ENTRIES_MOST 4096
 #define CANDIDATES 64
+#define PROBED_EVERY 7 /* Probing doubles the cost of a run. A prime meets all kinds of runs. */
+#define INSPECTED_FAILURES 8
 /* How much more often such a situation may be gone on from, as a power of two: one from which nobody knows what is wanting; a rule was
  * broken; logs fork; a committed entry can be lost. */
 static const unsigned often[EXPLORE_DEEP + 1] = {0, 5, 8, 9};
 #define OFTEN_MOST 9
 
-static void seen_grow(struct search *s)
+/* In how many runs the situation was seen. */
+static uintptr_t runs_with(const struct search *s, uint64_t situation)
 {
-    size_t size = s->seen_size ? 2 * s->seen_size : 1024;
-    struct search_seen *more = xcalloc(size, sizeof *more);
-    for (size_t i = 0; i < s->seen_size; i++) {
-        size_t at = s->seen[i].situation & (size - 1);
-        if (!s->seen[i].situation)
-            continue;
-        while (more[at].situation)
-            at = (at + 1) & (size - 1);
-        more[at] = s->seen[i];
-    }
-    free(s->seen);
-    s->seen = more;
-    s->seen_size = size;
-}
-
-/* Its place, or the empty one where it goes. */
-static struct search_seen *seen_place(const struct search *s, uint64_t situation)
-{
-    size_t at = situation & (s->seen_size - 1);
-    while (s->seen[at].situation && s->seen[at].situation != situation)
-        at = (at + 1) & (s->seen_size - 1);
-    return &s->seen[at];
+    return (uintptr_t)map_get(&s->seen, situation);
 }
 
 bool search_is_new(struct search *s, uint64_t situation)
 {
-    situation += !situation; /* 0 is an empty place */
-    if (2 * s->seen_count >= s->seen_size)
-        seen_grow(s);
-    struct search_seen *place = seen_place(s, situation);
-    bool new = !place->situation;
-    place->situation = situation;
-    place->runs++;
-    s->seen_count += new;
-    return new;
+    const uintptr_t runs = runs_with(s, situation);
+    map_put(&s->seen, situation, (void *)(runs + 1));
+    return !runs;
 }
 
 /* The last ones: what was hardest to come to. */
@@ -67,16 +46,38 @@ static void moments_take(struct search_entry *n, const struct search_case *c, bo
     }
 }
 
+static bool has_holds(const char *plan)
+{
+    return plan && (strstr(plan, "holds ") || strstr(plan, "delays "));
+}
+
+/* New seeds change nothing in a program that has no choice left. Go draws its own random numbers from a seed that it
+ * takes at its start, so only holds and delays make another run of a cluster in one process. */
+static void repeat_note(struct search *s, const struct search_case *c)
+{
+    if (s->options.setting.faults || !c->events)
+        return;
+    for (struct search_entry *n = s->entry; n < s->entry + s->entries; n++) {
+        if (n->seed != c->seed || n->events != c->events || n->world != c->world)
+            continue;
+        n->is_settled = true;
+        s->needs_holds |= !has_holds(n->plan);
+    }
+}
+
 void search_learn(struct search *s, const struct search_case *c)
 {
+    inside_learn(s, c);
+    repeat_note(s, c);
+    s->aim.has_transfers |= (c->reached & REACH_TRANSFER) != 0;
     aim_learn_timeout(&s->aim, c->election_timeout);
     aim_learn(&s->aim, s->options.model, c->tactic, c->seed, c->plan, c->opening, c->openings);
-    if (!c->fresh_count || s->entries == ENTRIES_MOST)
+    if (!c->fresh_count || s->entries == ENTRIES_MOST || c->shape == CLUSTER_STRUCK)
         return;
     struct search_entry *more = xrealloc(s->entry, (s->entries + 1) * sizeof *more);
     s->entry = more;
     struct search_entry *n = &more[s->entries];
-    *n = (struct search_entry){.seed = c->seed, .plan = c->plan ? xstrdup(c->plan) : NULL};
+    *n = (struct search_entry){.seed = c->seed, .plan = c->plan ? xstrdup(c->plan) : NULL, .events = c->events, .world = c->world};
     moments_take(n, c, true);
     moments_take(n, c, false);
     if (!n->moments)
@@ -116,7 +117,7 @@ static unsigned often_at(const struct search *s, const struct explore_feature *f
  * better but was not on the disk when the power went, and each run that goes on from them looks near again. */
 static uint64_t rank_of(const struct search *s, const struct search_entry *n, const struct explore_feature *f)
 {
-    return (seen_place(s, f->hash + !f->hash)->runs + 2 * n->tries + s->entry[n->root].root_tries / 2) << (OFTEN_MOST - often_at(s, f));
+    return (runs_with(s, f->hash) + 2 * n->tries + s->entry[n->root].root_tries / 2) << (OFTEN_MOST - often_at(s, f));
 }
 
 struct choice {
@@ -127,6 +128,8 @@ struct choice {
 
 static void choice_compare(const struct search *s, struct choice *best, struct search_entry *n, const struct explore_feature *f)
 {
+    if (n->is_settled || (s->needs_holds && !has_holds(n->plan)))
+        return;
     uint64_t rank = rank_of(s, n, f);
     if (!best->entry || rank < best->rank)
         *best = (struct choice){n, rank, f};
@@ -166,6 +169,8 @@ static void step_put(FILE *out, const char *word, uint64_t at, uint64_t seed, co
 static bool go_on_from(struct search *s, struct chance *c, struct explore_try *t, char **plan)
 {
     struct choice from = entry_choose(s, c);
+    if (!from.entry)
+        return false;
     size_t size = 0;
     FILE *out = xopen_memstream(plan, &size);
     uint64_t moment = from.at->time, way = can_strike(s, moment) ? chance_below(c, 4) : 0, at = moment + little(c, SPREAD_NS);
@@ -207,13 +212,32 @@ uint64_t search_planned_runs(const struct search_options *o)
     return all / search_stride(o) + (o->shard_index < all % search_stride(o));
 }
 
+/* A command with faults must outlast them and the recovery. A hang with heartbeats is the dearest run of a search, so a
+ * short test gets less time once it has passed. A search that must be the same on any machine cannot depend on that. */
+static uint64_t limit_of(const struct search *s)
+{
+    const struct search_options *o = &s->options;
+    const uint64_t needed = 2 * (o->setting.strikes / 1000000000u + o->setting.recovery);
+    if (o->limit)
+        return o->limit;
+    if (o->setting.faults)
+        return needed > SEARCH_LIMIT ? needed : SEARCH_LIMIT;
+    if (o->has_range || o->shards || !s->count[TRIAGE_HEALTHY])
+        return SEARCH_LIMIT;
+
+    const uint64_t enough = LIMIT_LEAST + 10 * (s->world / s->done) / 1000000000u;
+    return enough < SEARCH_LIMIT ? enough : SEARCH_LIMIT;
+}
+
 static bool aim_at(struct search *s, struct chance *c, struct explore_try *t, char **plan)
 {
     struct aim_run run;
     if (!s->options.model || !aim_next(&s->aim, s->options.model, s->started, c, &run))
         return false;
-    *t = (struct explore_try){.seed = run.seed, .plan = run.plan, .tactic = run.tactic, .aimed_at = run.after};
-    *plan = run.plan;
+    *plan = search_plan_limit(run.plan, limit_of(s));
+    *t = (struct explore_try){.seed = run.seed, .plan = *plan, .tactic = run.tactic, .aimed_at = run.after,
+                              .census_until = run.census_until};
+    free(run.plan);
     s->aimed++;
     s->continued++;
     return true;
@@ -225,7 +249,7 @@ static int by_value(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
-bool search_next(struct search *s, struct explore_try *t, char **plan)
+static bool try_choose(struct search *s, struct explore_try *t, char **plan)
 {
     const struct search_options *o = &s->options;
     struct chance c;
@@ -237,12 +261,30 @@ bool search_next(struct search *s, struct explore_try *t, char **plan)
         return false;
     chance_init(&c, s->started * search_stride(o) + o->shard_index + o->first, 0x65);
     s->started++;
-    if (!o->has_range && aim_at(s, &c, t, plan))
+    const bool is_steered = !o->has_range && !inside_is_wanted(s);
+    if (is_steered && aim_at(s, &c, t, plan))
         return true;
-    if (!o->has_range && s->entries && (s->started - s->aimed) % 2 == 0 && go_on_from(s, &c, t, plan))
+    if (is_steered && s->entries && (s->started - s->aimed) % 2 == 0 && go_on_from(s, &c, t, plan))
         return true;
     t->seed = s->next_seed;
     s->next_seed += search_stride(o);
-    t->plan = *plan = o->holds ? hold_mix_plan(o->holds, t->seed, o->setting.faults) : NULL;
+    char *inside = inside_steps(s, t->seed);
+    const struct search_plan standard = {
+        .holds = o->holds, .has_faults = o->setting.faults, .limit = limit_of(s), .inside = inside};
+    t->plan = *plan = o->holds ? search_plan_text(&standard, t->seed) : NULL;
+    free(inside);
+    return true;
+}
+
+bool search_next(struct search *s, struct explore_try *t, char **plan)
+{
+    if (!try_choose(s, t, plan))
+        return false;
+
+    const size_t failed = s->count[TRIAGE_CHECK];
+    if ((s->options.has_range ? t->seed : s->started) % PROBED_EVERY == 1)
+        t->checks |= CONCLUSION_READS;
+    if (failed < INSPECTED_FAILURES || failed < s->done / INSPECTED_FAILURES)
+        t->checks |= CONCLUSION_WAITS;
     return true;
 }

@@ -4,14 +4,19 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "simulate/plan.h"
 #include "util/alloc.h"
 
 #define SIXTEENTHS 16
 #define RESETS 5
+#define LONG_LEAST 96    /* to which TACTIC_LONG may be shortened */
 #define EARLY_NS 2000000 /* An event has the time that its process last knew, which may be this much too early. */
 #define STEP_NS 1000     /* between two steps, so that their order is that of their times */
+#define STALL_CUT 48     /* sixteenths of the election timeout: the partition during a stall, */
+#define STALL_HEALED 16  /* the time from its end to the end of the stall, */
+#define STALL_AFTER 32   /* and from there to the end of a brief run */
 
 struct writer {
     struct plan plan;
@@ -46,19 +51,26 @@ static uint64_t longest(uint64_t wait)
     return wait + wait / 4;
 }
 
+/* The most time that the moves from `first` to the last fault need. */
+static uint64_t time_needed(const struct move *first, uint64_t timeout)
+{
+    uint64_t needed = 0;
+    for (const struct move *m = first; m->kind != MOVE_REPAIR; m++) {
+        needed += longest((m->wait == TACTIC_LONG ? LONG_LEAST : m->wait) * (timeout / SIXTEENTHS));
+        if (m->kind == MOVE_DELIVER)
+            needed += EARLY_NS;
+        if (m->kind == MOVE_RESET)
+            needed += RESETS * timeout / 4;
+    }
+    return needed;
+}
+
 bool tactic_fits(const struct tactic *t, const struct opening *o, const struct model *model, uint64_t timeout)
 {
-    uint64_t last = o->time;
-    for (const struct move *m = t->move; m->kind != MOVE_REPAIR; m++) {
+    for (const struct move *m = t->move; m->kind != MOVE_REPAIR; m++)
         if (!is_allowed(m->kind, model))
             return false;
-        last += longest(m->wait * (timeout / SIXTEENTHS));
-        if (m->kind == MOVE_DELIVER)
-            last += EARLY_NS;
-        if (m->kind == MOVE_RESET)
-            last += RESETS * timeout / 4;
-    }
-    return o->time >= model->from && last < model->until;
+    return o->time >= model->from && o->time + time_needed(t->move, timeout) < model->until;
 }
 
 bool tactic_loses_answer(const struct tactic *t)
@@ -69,6 +81,20 @@ bool tactic_loses_answer(const struct tactic *t)
     while (m->kind != MOVE_REPAIR && m->kind != MOVE_CRASH)
         m++;
     return m->kind == MOVE_CRASH;
+}
+
+bool tactic_piles_up(const struct tactic *t)
+{
+    const struct move *m = t->move;
+    while (m->kind != MOVE_REPAIR && m->sync != TACTIC_LONG)
+        m++;
+    return m->sync == TACTIC_LONG;
+}
+
+bool tactic_stall_fits(const struct census_call *call, const struct model *model, uint64_t timeout)
+{
+    const uint64_t healed = call->time + STALL_CUT * (timeout / SIXTEENTHS);
+    return has(model, MODEL_CUT) && call->time >= model->from && healed < model->until;
 }
 
 /* ---- steps ---- */
@@ -83,7 +109,10 @@ static void put_each(struct writer *w, enum fault_kind kind, enum opening_side s
                      int64_t value)
 {
     char name[FAULT_NAME];
-    for (const char *rest = w->opening->side[side]; fault_next_name(&rest, name, sizeof name);) {
+    const char *rest = w->opening->side[side == SIDE_ALLIES ? SIDE_LEAD : side];
+    if (side == SIDE_ALLIES)
+        fault_next_name(&rest, name, sizeof name);
+    while (fault_next_name(&rest, name, sizeof name)) {
         struct fault fault = fault_of(kind, name, NULL);
         fault.disk = disk;
         fault.value = value;
@@ -189,14 +218,42 @@ char *tactic_calm_plan(const struct model *model)
     return finish(&w.plan);
 }
 
+static bool plan_read_until(struct plan *plan, const char *text, uint64_t time)
+{
+    if (!plan_read(plan, text, NULL))
+        return false;
+    while (plan->count && plan->step[plan->count - 1].at > time)
+        plan->count--;
+    return true;
+}
+
+char *tactic_stall_plan(const struct census_call *call, const char *before, uint64_t timeout, bool is_brief)
+{
+    struct writer w = {.now = call->time + EARLY_NS, .unit = timeout / SIXTEENTHS};
+    if (!plan_read_until(&w.plan, before, w.now))
+        return NULL;
+
+    struct plan_step sleep = plan_sleep(call->place, call->visit, (STALL_CUT + STALL_HEALED) * w.unit);
+    sleep.sleep.process = call->process;
+    plan_add(&w.plan, &sleep, NULL);
+    repair_nodes(&w);
+    put(&w, fault_of(FAULT_HEAL, NULL, NULL));
+    put(&w, fault_of(FAULT_CUT, call->leader, NULL));
+    w.now += STALL_CUT * w.unit;
+    put(&w, fault_of(FAULT_HEAL, NULL, NULL));
+
+    const struct plan_step end = {.kind = PLAN_END, .at = w.now + (STALL_HEALED + STALL_AFTER) * w.unit};
+    if (is_brief)
+        plan_add(&w.plan, &end, NULL);
+    return finish(&w.plan);
+}
+
 char *tactic_plan(const struct tactic *t, const struct opening *o, const char *before, const struct model *model,
                   uint64_t timeout, struct chance *chance)
 {
     struct writer w = {.opening = o, .model = model, .now = o->time, .unit = timeout / SIXTEENTHS};
-    if (!plan_read(&w.plan, before, NULL))
+    if (!plan_read_until(&w.plan, before, o->time))
         return NULL;
-    while (w.plan.count && w.plan.step[w.plan.count - 1].at > o->time)
-        w.plan.count--;
 
     const struct plan_step fresh = {
         .kind = PLAN_FRESH, .at = o->time + 1, .value = (int64_t)(chance_next(chance) >> 40)};
@@ -207,7 +264,9 @@ char *tactic_plan(const struct tactic *t, const struct opening *o, const char *b
     const uint64_t deadline = model->until + model->kind[MODEL_CUT].lasts;
     for (const struct move *m = t->move;; m++) {
         const uint64_t wait = m->wait * w.unit;
-        const uint64_t due = w.now + longest(wait) - chance_below(chance, wait / 2);
+        uint64_t due = w.now + longest(wait) - chance_below(chance, wait / 2);
+        if (m->wait == TACTIC_LONG)
+            due = MIN(due, model->until - time_needed(m + 1, timeout) - EARLY_NS);
         if (w.now < deadline)
             w.now = due < deadline ? due : deadline;
         play(&w, m);

@@ -3,12 +3,15 @@
 #ifndef DRD_EXPLORE_TACTIC_H
 #define DRD_EXPLORE_TACTIC_H
 
+#include "explore/census.h"
 #include "explore/opening.h"
 #include "simulate/chance.h"
 #include "simulate/model.h"
 
-#define TACTICS 30
-#define TACTIC_MOVES 10
+#define TACTICS 32
+#define TACTIC_MOVES 16
+#define TACTIC_LONG 400   /* a wait that is shortened if the model has no time for it */
+#define SIDE_ALLIES SIDES /* in a move that strikes nodes: SIDE_LEAD without the leader */
 
 enum move_kind {
     MOVE_REPAIR, /* ends the tactic and all faults */
@@ -49,11 +52,20 @@ bool tactic_fits(const struct tactic *t, const struct opening *o, const struct m
 /* Whether the power fails after the message of the opening was delivered. */
 bool tactic_loses_answer(const struct tactic *t);
 
+/* Whether a disk is slow for TACTIC_LONG, so that the leader's work piles up. */
+bool tactic_piles_up(const struct tactic *t);
+
 /* Returns the plan of a run with the model's network and no faults. */
 char *tactic_calm_plan(const struct model *model);
 /* Returns a plan that follows the plan `before` up to the opening, and then plays the tactic. NULL if `before` is
  * invalid. */
 char *tactic_plan(const struct tactic *t, const struct opening *o, const char *before, const struct model *model,
                   uint64_t timeout, struct chance *chance);
+
+/* Whether the model has partitions, and time for an election after the call. */
+bool tactic_stall_fits(const struct census_call *call, const struct model *model, uint64_t timeout);
+/* Returns a plan that follows `before` up to the call. Its goroutine then sleeps while the leader is partitioned and
+ * replaced, and until its node has heard of that. `is_brief`: the run ends soon after. NULL if `before` is invalid. */
+char *tactic_stall_plan(const struct census_call *call, const char *before, uint64_t timeout, bool is_brief);
 
 #endif

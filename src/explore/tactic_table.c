@@ -3,6 +3,7 @@
 #define LEAD SIDE_LEAD
 #define PIVOT SIDE_PIVOT
 #define REST SIDE_REST
+#define ALLIES SIDE_ALLIES
 #define CALM_ENTRY (OPENING_ENTRY | OPENING_CALM)
 #define LONG_CONFLICT (OPENING_ENTRY | OPENING_REST_CONFLICTS | OPENING_REST_LONGER)
 
@@ -103,5 +104,16 @@ const struct tactic tactics[TACTICS] = {
      {LINK(0, LEAD, PIVOT), DO(2, CRASH, PIVOT), LINK(0, PIVOT, REST), DO(0, RESTART, PIVOT), REPAIR(48)}},
     /* A follower is away for so long that it needs a snapshot. */
     {"outrun-follower", CALM_ENTRY, {DO(0, PAUSE, REST), LINK(0, LEAD, PIVOT), REPAIR(112)}},
+    /* The followers answer only heartbeats for a long time, so all that the leader wants from them piles up. It steps
+     * down and wins the next election. Nothing of its last term may linger. */
+    {"pile-up", CALM_ENTRY,
+     {SLOW(0, PIVOT, TACTIC_LONG), SLOW(0, REST, TACTIC_LONG), SLOW(0, ALLIES, TACTIC_LONG),
+      HOLD(TACTIC_LONG, LEAD, PIVOT), HOLD(0, LEAD, REST), DO(20, CRASH, PIVOT), DO(0, CRASH, REST), DO(0, CRASH, ALLIES),
+      DO(0, MEND_DISK, PIVOT), DO(0, MEND_DISK, ALLIES), LINK(0, LEAD, PIVOT), DO(0, RESTART, PIVOT),
+      DO(0, RESTART, ALLIES), REPAIR(48)}},
+    /* A node with a conflicting log is away until the others have compacted theirs, so a snapshot must repair it. How
+     * long that takes depends on the rate of writes, not on the election timeout. */
+    {"outrun-conflict", OPENING_ENTRY | OPENING_REST_CONFLICTS,
+     {LINK(0, LEAD, PIVOT), DO(TACTIC_LONG, LINK_ALL, LEAD), REPAIR(0)}},
 };
 /* clang-format on */

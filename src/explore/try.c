@@ -17,10 +17,18 @@
 #include <xxhash.h>
 
 #include "explain/conclusion.h"
+#include "explain/holds.h"
+#include "explain/inside.h"
+#include "explore/reach.h"
+#include "explore/simulator.h"
 #include "raft/properties.h"
 #include "replay/confine.h"
 #include "simulate/simulate.h"
+#include "store/carried.h"
+#include "store/origin.h"
+#include "trace/slow.h"
 #include "util/alloc.h"
+#include "util/installed.h"
 #include "util/textfile.h"
 
 #define WORDS_MOST 4096
@@ -35,6 +43,8 @@ static bool words_make(const struct explore_setting *s, const struct explore_try
     const char *const start[] = {"drd", "simulate", "--no-rows", "--seed", seed, "--output", path};
     for (; n < sizeof start / sizeof *start; n++)
         word[n] = start[n];
+    if (s->omits_loader)
+        word[n++] = "--no-loader";
     if (s->faults && !t->tactic)
         word[n++] = "--faults";
     if (s->model && !t->tactic) {
@@ -60,6 +70,10 @@ static bool words_make(const struct explore_setting *s, const struct explore_try
     if (s->environment) {
         word[n++] = "--environment";
         word[n++] = s->environment;
+    }
+    if (s->overlay) {
+        word[n++] = "--overlay";
+        word[n++] = s->overlay;
     }
     if (plan) {
         word[n++] = "--plan";
@@ -99,6 +113,28 @@ static int entry_remove(const char *path, const struct stat *st, int kind, struc
     return remove(path);
 }
 
+static int (*simulator)(int argc, char **argv);
+
+void explore_simulate_by(int (*simulate)(int argc, char **argv))
+{
+    simulator = simulate;
+}
+
+/* Signal handlers are reset, as execve would do. */
+static int simulator_call(const char *const *word)
+{
+    for (int number = 1; number < NSIG; number++) {
+        struct sigaction action;
+        if (!sigaction(number, NULL, &action) && action.sa_handler != SIG_IGN && action.sa_handler != SIG_DFL)
+            signal(number, SIG_DFL);
+    }
+
+    int count = 0;
+    while (word[count])
+        count++;
+    return simulator(count - 1, (char **)(uintptr_t)(word + 1));
+}
+
 /* The child becomes drd itself. */
 static void become(const struct explore_setting *s, const char *const *word, const char *errors, const char *spool)
 {
@@ -114,23 +150,23 @@ static void become(const struct explore_setting *s, const char *const *word, con
         dprintf(STDERR_FILENO, "drd: this machine cannot sandbox a run that was recorded elsewhere\n");
         _exit(DRD_EXIT_CANNOT);
     }
+    if (simulator && !s->is_confined && !slow_is_chosen(getenv(SLOW_VARIABLE), "exec"))
+        _exit(simulator_call(word));
     if (readlink("/proc/self/exe", self, sizeof self - 1) > 0)
         execv(self, (char *const *)(uintptr_t)word);
     execv("/proc/self/exe", (char *const *)(uintptr_t)word); /* that file is another one by now, or gone */
     _exit(DRD_EXIT_CANNOT);
 }
 
-/* How the world of the run ended, and in words for people. */
-static enum simulate_end end_read(const char *path, char *why, size_t size)
+/* How the world of the run ended, and in words for people. `s` may be NULL. */
+static enum simulate_end end_read(struct store *s, char *why, size_t size)
 {
     enum simulate_end end = SIMULATE_GOES_ON;
     char name[16] = "";
-    struct store *s = store_open(path, STORE_READ, NULL);
     if (!s)
         return end;
     store_fact(s, "world_end", name, sizeof name);
     store_fact(s, "world_end_text", why, size);
-    store_close(s);
     while (end < SIMULATE_ENDS && strcmp(name, simulate_end_names[end]))
         end++;
     return end;
@@ -155,6 +191,7 @@ static void last_line(const char *path, char *out, size_t size)
 struct look {
     struct coverage *coverage;
     struct opening_finder *finder;
+    struct reach reach;
     struct explore_outcome *out;
     uint64_t begin; /* ns: its first process started */
     struct raft_witness violation, broken[EXPLORE_BREAKS];
@@ -176,6 +213,10 @@ static void look_begin(void *context, const struct store_process *process, size_
     l->begin = store_processes_begin(process, count);
     l->term = 0;
     l->messages = l->out->terms = 0;
+    for (size_t i = 0; i < count; i++)
+        if (!store_process_is_helper(&process[i]))
+            l->out->shape = CLUSTER_SEPARATE;
+    l->reach = (struct reach){0};
     coverage_begin(l->coverage, process, count);
     opening_finder_begin(l->finder, process, count);
 }
@@ -197,6 +238,7 @@ static void look_fact(void *context, const struct raft_fact *fact)
     struct look *l = context;
     coverage_fact(l->coverage, fact);
     opening_finder_see(l->finder, fact);
+    reach_see(&l->reach, fact);
     if (fact->kind == RAFT_FACT_SENT && fact->message)
         look_sent(l, fact);
 }
@@ -225,9 +267,18 @@ static void look_break(struct look *l, const struct raft_model *m, const struct 
     out->broken[out->breaks++] = (struct explore_break){.what = explore_break_id(m, b), .process = b->at.process, .event = b->at.sequence};
 }
 
+static void look_shape(struct look *l, const struct raft_model *m)
+{
+    for (size_t i = 0; i < m->nodes && l->out->shape == CLUSTER_NONE; i++)
+        for (size_t k = 0; k < i; k++)
+            if (m->node[i].speaks && m->node[k].speaks && m->node[i].process == m->node[k].process)
+                l->out->shape = CLUSTER_INSIDE;
+}
+
 static void look_end(void *context, const struct raft_model *model, uint64_t end)
 {
     struct look *l = context;
+    look_shape(l, model);
     look_violation(l, raft_finding_first(model));
     for (size_t i = 0; i < model->breaks; i++) {
         const struct raft_break *b = &model->rule_break[i];
@@ -285,32 +336,64 @@ static uint64_t failure_time(struct store *s, const struct look *l)
     return time_of(s, l, &w);
 }
 
-static void look_times(struct look *l, const char *path)
+static void look_sleeps(struct look *l, struct store *s)
+{
+    size_t count = 0;
+    struct run_hold *hold = holds_read(s, &count);
+    for (size_t i = 0; i < count; i++) {
+        if (hold[i].kind != HOLD_SLEEP)
+            continue;
+        if (!l->out->sleeps++)
+            l->out->first_sleep = hold[i].time > l->begin ? hold[i].time - l->begin : 0;
+    }
+    free(hold);
+}
+
+static void look_times(struct look *l, struct store *s)
 {
     char text[16];
-    struct store *s = store_open(path, STORE_READ, NULL);
-    if (!s)
-        return;
+    const bool is_held = store_hold(s);
     l->out->missed = store_fact(s, "plan_missed", text, sizeof text);
     l->out->violated = time_of(s, l, &l->violation);
     for (size_t i = 0; i < l->out->breaks; i++)
         l->out->broken[i].time = time_of(s, l, &l->broken[i]);
     l->out->failed = failure_time(s, l);
     look_size(l, s);
-    store_close(s);
+    look_sleeps(l, s);
+    if (inside_has_faults(s))
+        l->out->shape = CLUSTER_STRUCK;
+    if (is_held)
+        store_commit(s, NULL);
 }
 
-static void judge(const char *path, const struct explore_try *t, struct explore_outcome *out)
+static void judge(struct store *run, const struct explore_setting *s, const struct explore_try *t,
+                  struct explore_outcome *out)
 {
+    const char *path = store_path(run);
     struct look l = {.coverage = coverage_create(out->feature, &out->features), .out = out};
+    if (t->plan && strstr(t->plan, "inside "))
+        coverage_tell_apart(l.coverage);
     l.finder = opening_finder_create(&out->openings, t->tactic ? t->aimed_at : UINT64_MAX);
-    const struct triage_watch watch = {&l, look_begin, look_fact, look_end, &out->world};
-    triage_judge_watch(path, l.coverage ? &watch : NULL, &out->result);
+    const struct triage_watch watch = {&l, look_begin, look_fact, look_end, &out->world, s->known, s->checks | t->checks};
+    triage_judge_store(run, l.coverage ? &watch : NULL, &out->result);
     coverage_destroy(l.coverage);
+    out->reached = l.reach.goals;
+    if (t->census_until && out->result.kind >= TRIAGE_RULE)
+        call_census_take(&out->census, path, l.finder, t->aimed_at, t->census_until);
     opening_finder_destroy(l.finder);
-    look_times(&l, path);
+    look_times(&l, run);
     free(l.sent);
-    out->done = true;
+}
+
+bool explore_run_keep(const char *path, struct drd_error *e)
+{
+    char loader[PATH_MAX];
+    if (!installed_find("drd_loader", loader))
+        return true;
+    struct store *s = store_open(path, STORE_WRITE, e);
+    const bool is_kept = s && store_begin(s, e) && carried_keep(s, loader, e) && store_commit(s, e);
+    store_close(s);
+    return is_kept;
 }
 
 static int await(pid_t pid)
@@ -344,11 +427,28 @@ void explore_try(const struct explore_setting *s, const struct explore_try *t, c
     if (s->is_confined)
         nftw(spool, entry_remove, 16, FTW_DEPTH | FTW_PHYS);
     const bool has_run = !access(path, R_OK);
-    const enum simulate_end end = has_run ? end_read(path, out->why, sizeof out->why) : SIMULATE_FAILS;
+    struct triage_result unreadable;
+    struct store *run = has_run ? triage_open(path, &unreadable) : NULL;
+    const enum simulate_end end = has_run ? end_read(run, out->why, sizeof out->why) : SIMULATE_FAILS;
     if (!*out->why)
         last_line(errors, out->why, sizeof out->why);
     unlink(errors);
     unlink(plan);
-    if (has_run && end != SIMULATE_UNFIT)
-        judge(path, t, out);
+    out->is_unplaced = end == SIMULATE_UNPLACED;
+    out->is_overdue = end == SIMULATE_LIMIT;
+
+    /* The user chose to execute this command, so it is replayed for its verdict on any kernel. A run that is kept still
+     * has somebody else's command and programs. */
+    const bool is_foreign = has_run && s->is_confined;
+    if (is_foreign)
+        origin_set(path, true);
+    const bool is_judged = has_run && end != SIMULATE_UNFIT && !out->is_unplaced && !out->stopped;
+    if (is_judged && run)
+        judge(run, s, t, out);
+    else if (is_judged)
+        out->result = unreadable;
+    out->done = is_judged;
+    store_close(run);
+    if (is_foreign && !origin_set(path, false))
+        unlink(path);
 }

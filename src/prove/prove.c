@@ -74,7 +74,7 @@ static bool batch(struct proving *p, const struct prove_change *change, const st
     const struct again a = {.origin = &p->origin, .jobs = p->options->jobs, .stop = p->options->stop, .ended = run_ended, .waits = tell,
                             .context = p};
     for (unsigned i = first; i < last; i++)
-        job[i - first] = (struct again_job){&one, change ? change->without : 0, i + 1, timed ? 0 : at->step.process, at->step.event, at->from};
+        job[i - first] = (struct again_job){&one, change ? change->without : 0, i + 1, timed ? 0 : at->step.process, at->step.event, at->from, NULL};
     return again_run(&a, job, last - first, e);
 }
 

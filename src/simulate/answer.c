@@ -2,6 +2,7 @@
 #include "simulate/answer.h"
 #include "simulate/chance.h"
 #include "simulate/fault.h"
+#include "simulate/file_time.h"
 #include "simulate/machine.h"
 #include "simulate/socket.h"
 #include "simulate/spin.h"
@@ -98,7 +99,7 @@ long answer(struct machine *m, struct task *t)
     else if (stands(m, t))
         result = ANSWER_WAIT;
     else if (!decided(m, t, &result))
-        result = answered(m, t);
+        result = file_call_waits(m, t) ? ANSWER_WAIT : answered(m, t);
     m->asking = NULL;
     return result;
 }

@@ -54,10 +54,19 @@ static uint64_t ordinal_next(struct machine *m, uint64_t key)
     return o->count++;
 }
 
+static uint64_t seed_of(const struct machine *m, enum chance_kind kind)
+{
+    const bool is_bytes = kind == CHANCE_NUMBERS || kind == CHANCE_START;
+    const bool is_timing = kind == CHANCE_CONNECTION || kind == CHANCE_DATAGRAMS || kind == CHANCE_DISK;
+    if (is_bytes && m->random)
+        return (uint64_t)m->random->value;
+    return is_timing && m->schedule ? (uint64_t)m->schedule->value : m->seed;
+}
+
 void chance_named(struct machine *m, struct chance *c, enum chance_kind kind, const char *a, const char *b)
 {
     uint64_t key = text_hash(text_hash(0xcbf29ce484222325ull + kind, a), b) | 1;
-    c->state = m->seed * 0x2545f4914f6cdd1dull ^ key;
+    c->state = seed_of(m, kind) * 0x2545f4914f6cdd1dull ^ key;
     c->state = chance_next(c) + ordinal_next(m, key) * 0x9e3779b97f4a7c15ull;
     chance_next(c);
 }
@@ -77,6 +86,7 @@ void chance_fresh(struct machine *m, uint64_t seed)
 {
     m->seed = seed;
     m->box->fresh = seed;
+    m->schedule = m->random = NULL;
     reseed(m, &m->turns);
     reseed(m, &m->faults);
     for (struct process *p = m->processes; p; p = p->next) {

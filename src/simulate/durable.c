@@ -47,8 +47,7 @@ static void page_keep(struct inode *i, uint64_t number)
     (void)ARRAY_ADD(i->page, i->pages);
     memmove(i->page + at + 1, i->page + at, (i->pages - 1 - at) * sizeof *i->page);
     i->page[at].number = number;
-    memset(i->page[at].data, 0, PAGE);
-    memcpy(i->page[at].data, i->data + number * PAGE, size);
+    i->page[at].data = number * PAGE < i->written ? memcpy(xcalloc(1, PAGE), i->data + number * PAGE, size) : NULL;
 }
 
 void durable_write(struct machine *m, struct inode *i, uint64_t at, uint64_t size)
@@ -67,10 +66,24 @@ void durable_write(struct machine *m, struct inode *i, uint64_t at, uint64_t siz
 
 void durable_done(struct inode *i)
 {
+    for (size_t k = 0; k < i->pages; k++)
+        free(i->page[k].data);
     free(i->page);
     i->page = NULL;
     i->pages = 0;
     i->dirty = false;
+}
+
+/* The bytes of a page from `from` to `end` get their old content. */
+static void page_restore(struct inode *i, const struct page *page, size_t from, size_t end)
+{
+    const uint64_t at = page->number * PAGE;
+    if (page->data)
+        memcpy(i->data + at + from, page->data + from, end - from);
+    else if (i->shared || at < i->written)
+        memset(i->data + at + from, 0, end - from);
+    if (page->data && at + end > i->written)
+        i->written = at + end;
 }
 
 /* What is lost of a file. */
@@ -91,7 +104,7 @@ static void content_crash(struct machine *m, struct inode *i, struct chance *c)
         if (i->durable_size > size) /* the end was cut off and came back: as it was */
             from = 0;
         if (at < size && from < PAGE && from < size - at)
-            memcpy(i->data + at + from, i->page[k].data + from, (size_t)(size - at < PAGE ? size - at : PAGE) - from);
+            page_restore(i, &i->page[k], from, (size_t)(size - at < PAGE ? size - at : PAGE));
     }
     if (size > durable) {
         uint64_t more = chance_below(c, (size - durable + PAGE - 1) / PAGE + 1) * PAGE;
@@ -197,6 +210,7 @@ void tree_crash(struct machine *m, uint32_t node)
 void tree_sync(struct machine *m, struct inode *i, uint32_t node)
 {
     durable_done(i);
+    i->synced_by = node;
     if (node && m->node[node].journal)
         journal_commit(m, m->node[node].journal, m->node[node].journal->count);
 }
@@ -205,10 +219,12 @@ static void below_sync(struct inode *d, uint32_t node)
 {
     for (size_t k = 0; k < d->entries; k++) {
         struct inode *i = d->entry[k].inode;
-        if (i && S_ISDIR(i->mode))
+        if (i && S_ISDIR(i->mode)) {
             below_sync(i, node);
-        else if (i && i->dirty && i->node == node)
+        } else if (i && i->dirty && i->node == node) {
             durable_done(i);
+            i->synced_by = node;
+        }
     }
 }
 

@@ -4,6 +4,7 @@
 #include "simulate/machine.h"
 #include "simulate/pipe.h"
 #include "simulate/process.h"
+#include "simulate/settings.h"
 #include "simulate/signals.h"
 #include "simulate/start.h"
 #include "simulate/sysv.h"
@@ -84,16 +85,12 @@ static long exec_impossible(struct machine *m, const char *host, const char *why
 /* A file that was made in this world: a script's interpreter can be started, a program has no file for the kernel to start. */
 static long made_here(struct machine *m, const struct process *p, struct inode *file, struct script *s, const char **host)
 {
-    char line[LINE_MOST + 1], text[200];
+    char line[LINE_MOST + 1];
     struct inode *interpreter;
     size_t n = tree_peek(file, line, LINE_MOST);
     line[n] = 0;
-    if (n > 4 && !memcmp(line, "\177ELF", 4) && m->options.warn) {
-        snprintf(text, sizeof text,
-                 "%.100s was created during the simulation, so it cannot be started; build it before drd simulate",
-                 tree_path(m, file));
-        m->options.warn(text);
-    }
+    if (n > 4 && !memcmp(line, "\177ELF", 4))
+        return exec_impossible(m, tree_path(m, file), "it was created during the simulation; build it before, or use drd record");
     if (!script_line(line, s))
         return -ENOEXEC;
     long error = tree_find(m, p, AT_FDCWD, s->interpreter, true, &interpreter);
@@ -145,6 +142,8 @@ static long exec_begin(struct machine *m, struct task *t)
         return -EACCES;
     if ((why = cannot_run(host)))
         return exec_impossible(m, host, why);
+    if (!machine_find_mail(m))
+        return -EAGAIN;
     struct task *next = machine_task(m, p, TASK_STARTING);
     next->was = t;
     next->executed_by = mail->stream;
@@ -183,16 +182,7 @@ static long program_attach(struct machine *m, struct task *t)
     struct chance c;
     uint64_t random[2];
     signals_exec(m, p, t);
-    for (struct task *old = m->tasks, *next; old; old = next) {
-        next = old->next;
-        if (old->process != p || old == t)
-            continue;
-        if (old->vfork_parent)
-            old->vfork_parent->state = TASK_STARTING; /* asks MAIL_VFORKED */
-        else
-            task_mail(m, old)->state = MAIL_FREE;
-        task_destroy(m, old);
-    }
+    process_threads_end(m, p, t);
     p->node = fault_node(m, task_mail(m, t)->text);
     chance_named(m, &p->numbers, CHANCE_NUMBERS, process_who(m, p), p->name);
     chance_named(m, &p->disk, CHANCE_DISK, process_who(m, p), p->name);
@@ -208,6 +198,7 @@ static long program_attach(struct machine *m, struct task *t)
     task_mail(m, t)->number = outputs_of(p);
     p->home = t->mail;
     signals_exec(m, p, t);
+    settings_skew(m, p->node);
     m->box->process[p->home].realtime = m->node[p->node].off;
     return p->pid;
 }

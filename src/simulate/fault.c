@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "simulate/damage.h"
 #include "simulate/disk.h"
 #include "simulate/fault.h"
 #include "simulate/process.h"
@@ -148,6 +149,8 @@ static bool nodes_find(const struct machine *m, const struct fault *f, uint32_t 
         const bool is_running = runs(m, node[i]);
         if (wants_running && !is_running)
             return error_set(e, DRD_EXIT_FATAL, "node %s is not running", name);
+        if (f->kind == FAULT_DAMAGE && is_running)
+            return error_set(e, DRD_EXIT_FATAL, "node %s is running; kill it before you damage its files", name);
         if (f->kind == FAULT_RESTART && is_running)
             return error_set(e, DRD_EXIT_FATAL, "node %s is running", name);
         if (f->kind == FAULT_RESTART && !m->node[node[i]].start)
@@ -205,7 +208,10 @@ bool fault_execute(struct machine *m, const struct fault *f, struct drd_error *e
     uint32_t node[FAULT_NODES];
     if (!nodes_find(m, f, node, e))
         return false;
-    note(m, f);
+    struct fault done = *f;
+    if (f->kind == FAULT_DAMAGE && !damage_do(m, node[0], &done, e))
+        return false;
+    note(m, &done);
     fault_do(m, f, node);
     return true;
 }

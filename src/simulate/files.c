@@ -1,5 +1,6 @@
 /* Descriptors and open files, and the calls that move data. Sources: open(2), read(2), readv(2), dup(2), fcntl(2). */
 #include "simulate/answer.h"
+#include "simulate/interfaces.h"
 #include "simulate/machine.h"
 #include "simulate/pipe.h"
 #include "simulate/ready.h"
@@ -221,11 +222,14 @@ static long transfer_between(struct machine *m, struct task *t)
         return -EBADF;
     if (t->arg[2] && !user_get(m, t, &at, t->arg[2], 8))
         return -EFAULT;
-    size_t size = (uint64_t)t->arg[3] > 65536 ? 65536 : (size_t)t->arg[3];
-    uint8_t *data = xmalloc(size + 1);
-    long n = in->kind->read(m, t, in, data, size, at);
-    long done = n > 0 ? out->kind->write(m, t, out, data, (size_t)n, -1) : n;
-    free(data);
+    struct mail_sent *sent = xmalloc(sizeof *sent);
+    size_t size = (uint64_t)t->arg[3] > sizeof sent->data ? sizeof sent->data : (size_t)t->arg[3];
+    long n = in->kind->read(m, t, in, sent->data, size, at);
+    long done = n > 0 ? out->kind->write(m, t, out, sent->data, (size_t)n, -1) : n;
+    sent->ticket = (uint64_t)t->arg[5];
+    if (done > 0 && out->kind == &file_socket)
+        user_put(m, t, t->arg[4], sent, offsetof(struct mail_sent, data) + (size_t)done);
+    free(sent);
     if (n > 0 && done < n && at < 0)
         in->place -= (uint64_t)(n - (done > 0 ? done : 0));
     if (done > 0 && t->arg[2]) {
@@ -341,7 +345,7 @@ static long request(struct machine *m, struct task *t)
     case FIOCLEX: t->process->descriptors->at[t->arg[0]].close_on_exec = true; return 0;
     case FIONCLEX: t->process->descriptors->at[t->arg[0]].close_on_exec = false; return 0;
     }
-    return -ENOTTY;
+    return f->kind == &file_socket ? interfaces_request(m, t) : -ENOTTY;
 }
 
 static long descriptor_end(struct machine *m, struct task *t)

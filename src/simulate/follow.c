@@ -141,18 +141,23 @@ static bool walk(struct follow *f)
     }
 }
 
-/* What belongs to a record that has happened has happened too. */
-static bool finish(struct follow *f)
+static bool glue_apply(struct follow *f, bool must_be_ready)
 {
     for (size_t i = 0; i < f->count; i++) {
         struct lane *l = &f->lane[i];
         if (!l->opened && l->row->start < f->m->box->now + LOADING && !lane_open(f, l))
             return false;
-        while (l != f->target && l->has_next && follow_is_glue(f, l))
+        while (l != f->target && l->has_next && follow_is_glue(f, l) && (!must_be_ready || follow_ready(f, l)))
             if (!lane_step(f, l))
                 return false;
     }
     return true;
+}
+
+/* What belongs to a record that has happened has happened too. An accept finds its connection only after the connect's note. */
+static bool finish(struct follow *f)
+{
+    return glue_apply(f, true) && glue_apply(f, false);
 }
 
 static bool target_is_possible(struct follow *f)
@@ -253,6 +258,7 @@ void follow_close(struct follow *f)
         free(f->lane[i].done.data);
         free(f->lane[i].kept.data);
         free(f->lane[i].draft.data);
+        free(f->lane[i].inner_stamps.data);
     }
     store_processes_free(f->row, f->count);
     free(f->lane);

@@ -413,10 +413,9 @@ bool follow_waits_surely(struct follow *f, const struct lane *l)
 bool follow_is_glue(struct follow *f, struct lane *l)
 {
     switch (l->next.code) {
-    case TRACE_CONNECTION: case TRACE_MAPPED: case TRACE_CONTENT: case TRACE_COMMON: return true;
     case TRACE_START: return follow_ready(f, l); /* its process is there: its program is being loaded */
     case TRACE_SIGNAL: return l->next.field[1] != 1;
     case TRACE_SWITCH: return l->last == TRACE_THREAD_EXIT;
-    default: return false;
+    default: return note_is_next(l);
     }
 }

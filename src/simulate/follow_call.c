@@ -185,6 +185,15 @@ static bool write_apply(struct follow *f, struct lane *l, struct task *t, const 
     return true;
 }
 
+/* The offset at which a copy began, from the offset that the call returned in an argument. -1: the file's position. */
+static int64_t copy_start(const struct trace_event *event, int argument)
+{
+    int64_t end = -1;
+    if (event->output[argument].length >= sizeof end)
+        memcpy(&end, event->output[argument].data, sizeof end);
+    return end < event->result ? -1 : end - event->result;
+}
+
 /* sendfile(2), copy_file_range(2): from the second descriptor into the first, or the other way round. */
 static bool copy_apply(struct follow *f, struct lane *l, struct task *t, const struct trace_event *event)
 {
@@ -196,8 +205,8 @@ static bool copy_apply(struct follow *f, struct lane *l, struct task *t, const s
     if (!in || !out || !in->kind->read || !out->kind->write)
         return follow_fail(f, l, event, "its descriptors are not known");
     uint8_t *data = xmalloc(n);
-    long got = in->kind->read(f->m, t, in, data, n, -1);
-    long put = got == (long)n ? out->kind->write(f->m, t, out, data, n, -1) : -1;
+    long got = in->kind->read(f->m, t, in, data, n, copy_start(event, send ? 2 : 1));
+    long put = got == (long)n ? out->kind->write(f->m, t, out, data, n, send ? -1 : copy_start(event, 3)) : -1;
     free(data);
     return put == (long)n || follow_fail(f, l, event, "the file that it copied no longer exists");
 }

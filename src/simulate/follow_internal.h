@@ -31,6 +31,7 @@ struct lane {
     uint64_t kept_events;
     bool in_vfork, execing;
     int32_t last;              /* code of the last record */
+    struct buffer inner_stamps; /* uint64_t: the TRACE_TIME events between a call and a note about it */
     uint32_t node;             /* of the machine */
     uint32_t threads;          /* the number given last */
     struct sockaddr_storage connects_to; /* a connect has been called, and the record after it says from which address */
@@ -108,6 +109,8 @@ bool connection_apply(struct follow *f, struct lane *l, struct task *t, const st
 
 /* follow_scan.c */
 bool follow_scan(struct follow *f, struct drd_error *e);
+void notes_scan(struct lane *l, int32_t previous_code, const struct trace_event *event);
+bool note_is_next(const struct lane *l); /* Its next record tells more of the last call, or is a stamp before such a record. */
 void pairs_add(struct pairs *all, struct trace_bytes from, struct trace_bytes to); /* sockaddr of any kind */
 void pairs_sort(struct pairs *all);
 bool pairs_have(const struct pairs *all, struct trace_bytes from, struct trace_bytes to);

@@ -53,13 +53,33 @@ static void event_scan(struct follow *f, const struct trace_event *event)
     pairs_add(accepted ? &f->accepted : &f->connected, accepted ? there : here, accepted ? here : there);
 }
 
-static bool stream_scan(struct follow *f, uint32_t process, struct drd_error *e)
+/* A process that loses the processor just after a connect or accept writes a stamp before the TRACE_CONNECTION. */
+void notes_scan(struct lane *l, int32_t previous_code, const struct trace_event *event)
 {
-    struct stream *s = stream_open(f->store, process, e);
+    const uint64_t stamp = event->sequence - 1;
+    if (previous_code == TRACE_TIME && event->code == TRACE_CONNECTION)
+        buffer_add(&l->inner_stamps, &stamp, sizeof stamp);
+}
+
+bool note_is_next(const struct lane *l)
+{
+    for (size_t at = 0; l->next.code == TRACE_TIME && at < l->inner_stamps.length; at += sizeof l->next.sequence) {
+        if (!memcmp(l->inner_stamps.data + at, &l->next.sequence, sizeof l->next.sequence))
+            return true;
+    }
+    const int32_t code = l->next.code;
+    return code == TRACE_CONNECTION || code == TRACE_MAPPED || code == TRACE_CONTENT || code == TRACE_COMMON;
+}
+
+static bool stream_scan(struct follow *f, struct lane *l, struct drd_error *e)
+{
+    struct stream *s = stream_open(f->store, l->row->number, e);
     struct trace_event event;
     int more = s ? 1 : -1;
-    while (more == 1 && (more = stream_next(s, &event, e)) == 1)
+    for (int32_t previous = TRACE_START; more == 1 && (more = stream_next(s, &event, e)) == 1; previous = event.code) {
         event_scan(f, &event);
+        notes_scan(l, previous, &event);
+    }
     stream_close(s);
     return more >= 0;
 }
@@ -67,7 +87,7 @@ static bool stream_scan(struct follow *f, uint32_t process, struct drd_error *e)
 bool follow_scan(struct follow *f, struct drd_error *e)
 {
     for (size_t i = 0; i < f->count; i++)
-        if (f->row[i].number && f->row[i].events && !stream_scan(f, f->row[i].number, e))
+        if (f->row[i].number && f->row[i].events && !stream_scan(f, &f->lane[i], e))
             return false;
     pairs_sort(&f->accepted);
     pairs_sort(&f->connected);

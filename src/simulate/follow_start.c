@@ -26,7 +26,7 @@
 #include "util/monotonic.h"
 
 #define PATIENCE 30          /* s without progress */
-#define NOBODY (1u << 30)    /* above any process id: processes that are no more, and have no end in their streams */
+#define NOBODY (1u << 30)    /* above any process id: for processes that have ended */
 
 struct birth {
     struct follow *follow;
@@ -197,8 +197,6 @@ static uint32_t lane_pid(struct birth *b, size_t i)
     struct lane *l = &f->lane[i];
     if (b->alive[i])
         return b->header[i]->pid;
-    if (l->ended)
-        return (uint32_t)l->row->pid;
     for (size_t k = i + 1; l->execed && k < f->count; k++)
         if (f->lane[k].begun && f->row[k].parent == l->row->number && f->row[k].same_pid)
             return lane_pid(b, k);

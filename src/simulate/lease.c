@@ -7,6 +7,7 @@
 #include "simulate/ready.h"
 #include "simulate/socket.h"
 #include "simulate/tree.h"
+#include "simulate/waits.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -112,6 +113,7 @@ void lease_grant(struct machine *m, struct task *t)
     for (uint32_t i = 0; i < LEASE_FILES && l->left; i++)
         if (t->want[i].use)
             file_lease(m, t, &t->want[i], l);
+    waits_grant(m, t);
 }
 
 /* ---- what it did with that ---- */
@@ -153,8 +155,10 @@ void lease_settle(struct machine *m, struct task *t)
 {
     struct lease *l = &m->box->lease[t->mail];
     const uint64_t now = m->box->now;
+    waits_settle(m);
     if (!l->calls)
         return;
+    m->is_alone = false;
     for (uint32_t i = 0; i < l->calls && i < LEASE_CALLS; i++)
         settle(m, t, &l->call[i]);
     l->calls = 0;

@@ -1,9 +1,11 @@
 #include "simulate/answer.h"
 #include "simulate/fault.h"
+#include "simulate/inside.h"
 #include "simulate/lease.h"
 #include "simulate/machine.h"
 #include "simulate/pipe.h"
 #include "simulate/process.h"
+#include "simulate/settings.h"
 #include "simulate/shared_file.h"
 #include "simulate/signals.h"
 #include "simulate/socket.h"
@@ -12,6 +14,7 @@
 #include "simulate/steps.h"
 #include "simulate/sysv.h"
 #include "simulate/tree.h"
+#include "simulate/waits.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -24,6 +27,7 @@
 #include <unistd.h>
 
 #include "trace/numbers.h"
+#include "trace/slow.h"
 #include "trace/spool.h"
 #include "util/alloc.h"
 #include "util/heap.h"
@@ -64,6 +68,7 @@ void machine_due_now(struct machine *m)
         struct due first;
         heap_pop(m->due, &m->dues, sizeof first, &first, due_before);
         m->changes++;
+        m->is_alone &= !first.happen && first.time <= m->granted_at;
         if (first.happen)
             first.happen(m, first.what);
     }
@@ -111,6 +116,7 @@ static bool mail_await(struct machine *m, struct task *t, struct drd_error *e)
     struct process *p = t->process;
     struct mail *mail = task_mail(m, t);
     struct spin spin = {0};
+    uint32_t waits = 0;
     while (!mail_asks(m, t)) {
         uint32_t state = __atomic_load_n(&mail->state, __ATOMIC_ACQUIRE);
         const struct timespec look = {0, t->was ? 1000 * 1000 : spin_pause(m, &spin)};
@@ -120,29 +126,61 @@ static bool mail_await(struct machine *m, struct task *t, struct drd_error *e)
             break;
         if (stopped(m) || (p->real && !real_alive(p) && !mail_asks(m, t)))
             return false;
+        const uint32_t ended = m->box->waits.sleeps * LEASE_BURST + m->box->waits.instants;
+        if (ended != waits) /* It makes calls, and answers them itself. */
+            spin = (struct spin){0};
+        waits = ended;
         if (!spin_look(m, t, &spin, e))
             return false;
     }
     return true;
 }
 
+static bool mail_is_used(const struct machine *m, uint32_t at)
+{
+    for (const struct task *t = m->tasks; t; t = t->next)
+        if (t->mail == at || t->process->home == at)
+            return true;
+    return false;
+}
+
+/* The answer to an exit stays in its mail, because the process may not have read it yet. */
+static bool mail_is_free(const struct machine *m, uint32_t at)
+{
+    const struct mail *mail = &m->box->mail[at];
+    if (at >= m->box->mails)
+        return true;
+    if (mail_is_used(m, at))
+        return false;
+
+    siginfo_t ended = {0};
+    return mail->state == MAIL_FREE || waitid(P_PID, mail->pid, &ended, WEXITED | WNOHANG | WNOWAIT | __WALL) || ended.si_pid;
+}
+
+bool machine_find_mail(struct machine *m)
+{
+    for (uint32_t i = 0; i < MAILBOX_THREADS; i++, m->next_mail++)
+        if (mail_is_free(m, m->next_mail % MAILBOX_THREADS))
+            return true;
+    if (!m->failure.exit_code)
+        error_set(&m->failure, DRD_EXIT_CANNOT, "cannot simulate more than %d threads at once; use fewer threads", MAILBOX_THREADS);
+    return false;
+}
+
 static uint32_t mail_claim(struct machine *m)
 {
-    for (uint32_t i = 0; i < MAILBOX_THREADS; i++) {
-        uint32_t at = (m->next_mail + i) % MAILBOX_THREADS;
-        if (m->box->mail[at].state == MAIL_FREE) {
-            m->next_mail = at + 1;
-            memset(&m->box->mail[at], 0, offsetof(struct mail, info));
-            m->box->lease[at].calls = m->box->lease[at].left = 0;
-            m->box->mail[at].state = MAIL_EXPECTED;
-            m->box->latest = at;
-            if (at >= m->box->mails)
-                __atomic_store_n(&m->box->mails, at + 1, __ATOMIC_RELEASE);
-            m->box->process[at] = (struct mail_process){0};
-            return at;
-        }
-    }
-    return 0;
+    if (!machine_find_mail(m))
+        return 0;
+
+    const uint32_t at = m->next_mail++ % MAILBOX_THREADS;
+    memset(&m->box->mail[at], 0, offsetof(struct mail, info));
+    m->box->lease[at].calls = m->box->lease[at].left = 0;
+    m->box->mail[at].state = MAIL_EXPECTED;
+    m->box->latest = at;
+    if (at >= m->box->mails)
+        __atomic_store_n(&m->box->mails, at + 1, __ATOMIC_RELEASE);
+    m->box->process[at] = (struct mail_process){0};
+    return at;
 }
 
 /* ---- threads ---- */
@@ -240,7 +278,7 @@ static void task_take(struct machine *m, struct task *t)
     t->blocked = mail->blocked;
     t->deadline = NEVER;
     t->begun = t->woken = t->has_mask = false;
-    t->word = t->word_shared = 0;
+    t->word = t->word_shared = t->file_done = 0;
     t->done = 0;
     m->answered++;
     if (t->nr != MAIL_HOLD)
@@ -256,6 +294,7 @@ static void task_take(struct machine *m, struct task *t)
         t->began = 0;
     }
     steps_take(m, t);
+    inside_update(m, mail->event);
     machine_due_now(m);
 }
 
@@ -299,6 +338,7 @@ static struct task *turn_choose(struct machine *m)
         }
         if (again)
             continue;
+        m->is_alone = false;
         if (m->first && m->first->state == TASK_READY) {
             ready = m->first;
             m->first = NULL;
@@ -307,6 +347,7 @@ static struct task *turn_choose(struct machine *m)
         for (struct task *t = m->tasks; t; t = t->next)
             if (t->state == TASK_READY && !fault_is_paused(m, t->process) && chance_below(&m->turns, ++count) == 0)
                 ready = t;
+        m->is_alone = count == 1;
         return ready;
     }
 }
@@ -351,8 +392,10 @@ static bool clock_step(struct machine *m, struct drd_error *e)
     if (m->waits)
         return error_set(e, DRD_EXIT_CANNOT, "all processes are blocked forever at %.3f s of simulated time",
                          (double)(m->box->now - m->beginning) / (double)SECOND);
-    if (m->due[0].time > m->box->now)
+    if (m->due[0].time > m->box->now) {
         m->box->now = m->due[0].time;
+        m->busy_turns = 0;
+    }
     machine_due_now(m);
     return true;
 }
@@ -388,8 +431,12 @@ static bool turn_take(struct machine *m, struct task *t, struct drd_error *e)
             return true;
         }
         t->result = result;
-        if (m->burst > BURST_MOST) {
+        waits_note_answer(m, t, result);
+        /* The next turn begins with a wait for the new thread, which its parent starts only after this answer. */
+        const bool starts_thread = t->nr == MAIL_CLONE || t->nr == MAIL_FORK;
+        if (m->burst > BURST_MOST && !starts_thread) {
             t->state = TASK_READY;
+            waits_note_burst(m);
             return true;
         }
         mail_answer(m, t, result);
@@ -423,7 +470,8 @@ static bool births_await(struct machine *m, struct drd_error *e)
         if (m->failure.exit_code)
             return true;
         t->result = result;
-        t->state = TASK_READY;
+        if (t->state == TASK_STARTING) /* A vfork is repeated if its child was killed before it began. */
+            t->state = result == ANSWER_WAIT ? TASK_WAITING : TASK_READY;
         return births_await(m, e); /* the list may be another */
     }
     return true;
@@ -443,6 +491,21 @@ static void births_settle(struct machine *m)
     }
 }
 
+/* A script may start thousands of processes, and a waiting parent searches the list at every turn. */
+static void processes_prune(struct machine *m)
+{
+    for (struct process **at = &m->processes; *at;) {
+        struct process *p = *at;
+        if (p->state != PROCESS_GONE) {
+            at = &p->next;
+            continue;
+        }
+        *at = p->next;
+        p->next = m->gone;
+        m->gone = p;
+    }
+}
+
 bool machine_run(struct machine *m, struct drd_error *e)
 {
     while (anybody_lives(m) && !m->cut_short && !stopped(m)) {
@@ -451,9 +514,10 @@ bool machine_run(struct machine *m, struct drd_error *e)
         if (restart_next(m))
             continue;
         ending_step(m);
+        processes_prune(m);
         struct task *t = turn_choose(m);
         bool ok = t ? turn_take(m, t, e) : !anybody_lives(m) || clock_step(m, e);
-        if (!ok || m->failure.exit_code || (anybody_lives(m) && limit_is_over(m, e)))
+        if (!ok || m->failure.exit_code || (anybody_lives(m) && (limit_is_over(m, e) || settings_is_overdue(m, e))))
             break;
     }
     births_settle(m);
@@ -495,6 +559,8 @@ struct machine *machine_create(const struct machine_options *options, int spool_
     m->next_port = 32768;
     m->wanted[0] = m->wanted[1] = -1;
     m->seed = options->seed;
+    m->asks_for_waits = slow_is_chosen(getenv(SLOW_VARIABLE), "waits");
+    m->touches_pages = slow_is_chosen(getenv(SLOW_VARIABLE), "pages");
     m->network = model_default.network;
     chance_init(&m->turns, options->seed, 1);
     m->tree = tree_create(m);
@@ -520,18 +586,14 @@ bool machine_start(struct machine *m, pid_t pid, const char *program, const char
         m->root = p;
         steps_begin(m);
     }
-    task_mail(m, t)->pid = (uint32_t)pid;
-    __atomic_store_n(&task_mail(m, t)->state, MAIL_EXPECTED, __ATOMIC_RELEASE);
+    /* The process runs already, and asks as soon as it sees its pid. So this is the last write to its mail. */
+    __atomic_store_n(&task_mail(m, t)->pid, (uint32_t)pid, __ATOMIC_RELEASE);
     return true;
 }
 
-void machine_destroy(struct machine *m)
+static void processes_destroy(struct machine *m, struct process *first)
 {
-    if (!m)
-        return;
-    for (uint32_t i = 0; i < MACHINE_NODES; i++)
-        start_destroy(m, m->node[i].start);
-    for (struct process *p = m->processes, *next; p; p = next) {
+    for (struct process *p = first, *next; p; p = next) {
         next = p->next;
         start_destroy(m, p->start);
         if (p->descriptors)
@@ -541,8 +603,18 @@ void machine_destroy(struct machine *m)
         free(p->timers);
         free(p);
     }
+}
+
+void machine_destroy(struct machine *m)
+{
+    if (!m)
+        return;
+    for (uint32_t i = 0; i < MACHINE_NODES; i++)
+        start_destroy(m, m->node[i].start);
     while (m->tasks)
         task_destroy(m, m->tasks);
+    processes_destroy(m, m->processes);
+    processes_destroy(m, m->gone);
     sockets_end(m);
     sysv_fini(m);
     tree_destroy(m);

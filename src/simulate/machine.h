@@ -27,7 +27,7 @@
 #define BEGINNING SECOND /* of a world that begins anew */
 #define MACHINE_NODES 64
 
-#define BURST_MOST 400 /* questions after which another thread may have its turn */
+#define BURST_MOST LEASE_BURST
 
 struct machine;
 struct sysv;
@@ -69,6 +69,7 @@ struct task {
     uint64_t word_shared;  /* the same where other processes have it too, 0: it is this process's alone */
     uint32_t word_bits;
     bool woken;
+    uint64_t file_done;    /* when the file call under way has taken its time; 0: not drawn yet; NEVER: it has */
     size_t done;           /* of the question under way: what has been sent of it, and is not sent again */
     struct plan_step **step; /* what the plan wants of the question under way, `steps` of them */
     size_t steps;
@@ -114,6 +115,7 @@ struct process {
     struct timer *timers;
     struct chance numbers, disk;
     struct start *start; /* of the program that is about to begin, NULL none */
+    int32_t polled;      /* 1 + the descriptor of its last epoll_pwait; 0: none */
     unsigned rests;      /* the plan has it do nothing: so many of its steps at this moment */
     bool died;           /* the real one */
 };
@@ -132,6 +134,8 @@ struct machine_options {
     const struct model *model; /* that faults are drawn from, NULL: none are */
     struct follow *follow; /* a recording to go on from, NULL: the world begins anew */
     struct plan *plan;   /* NULL: none; its steps are marked as they come to pass */
+    const char *overlay; /* as simulate_options.overlay */
+    const uint64_t *ignored; /* by restarted nodes, as in struct launch */
     void (*warn)(const char *text);
     /* a fault was asked for; `now`: of the world, ns */
     void (*note)(void *context, int count, char **word, uint64_t now);
@@ -150,6 +154,9 @@ struct machine {
     const struct process *deaf; /* meanwhile: what the call at hand sends to it stands in the recording, NULL: nobody */
     struct task *first;   /* has the first turn after that, NULL: anybody */
     struct chance turns;
+    const struct plan_step *schedule, *random, *files; /* settings of the plan that are in force, NULL: none */
+    struct chance file_times;
+    uint64_t limit;       /* of the plan, ns after the beginning; 0: none */
     struct ordinal *ordinal; /* of each name, how many there were: a hash table */
     size_t ordinals, ordinal_capacity;
     struct plan_step **step; /* of the plan: those at events, in their order */
@@ -162,12 +169,18 @@ struct machine {
     size_t drawns;
     struct task *tasks;
     struct process *processes;
+    struct process *gone; /* taken off `processes`; others may still point to them */
     struct process *root;
     struct task *running;
     uint32_t next_pid;
     uint32_t next_mail;
     uint64_t answered;    /* questions so far */
     uint64_t burst;       /* questions of the running thread since its turn began */
+    uint64_t busy_turns;  /* that ended with a full burst, since the clock last skipped idle time */
+    bool has_timed_loops; /* by the plan: such turns take extra time */
+    bool is_alone;        /* no thread but the running one can go on */
+    bool asks_for_waits, touches_pages; /* trace/slow.h */
+    uint64_t granted_at;  /* time of the last lease */
     struct due *due;      /* a heap */
     size_t dues, due_capacity;
     uint64_t due_order;
@@ -189,6 +202,7 @@ struct machine {
             uint64_t slow;       /* ns more for each sync */
             int error;           /* of each write and sync, 0 none */
             bool full, lies;
+            bool is_damaged;     /* The model has chosen it for its minority. */
         } disk;
         struct journal *journal; /* changes of names that are not durable yet */
     } node[MACHINE_NODES];
@@ -203,11 +217,16 @@ struct machine {
     const struct lease_call *settled;        /* ... a second time, NULL: the thread waits for the answer */
     struct drd_error failure; /* something that cannot be simulated: the end of the world */
     bool waits, spins;        /* every process waits for ever; a thread goes on without a system call: its end, too */
+    bool is_overdue;          /* the command ran past the plan's limit */
     bool over;
     bool has_spun;            /* some thread has waited in a loop */
     unsigned calm;                           /* no message is late: so many steps of the plan say so at this moment */
     bool cut_short;                          /* by the plan */
     bool stopped;                            /* from outside, by another thread */
+    bool has_inside;                         /* the plan has faults inside a process: inside.c */
+    struct schedule *inside;                 /* ... what the process shares; NULL: not mapped yet */
+    uint32_t inside_faults;                  /* ... that were applied */
+    uint64_t inside_ends_at, inside_events;
     uint64_t ending_at;
     char unknown[512];    /* calls nobody answers here, told once each */
     uint8_t told[512];
@@ -236,6 +255,7 @@ static inline uint64_t machine_day(const struct machine *m, const struct process
 void machine_due(struct machine *m, uint64_t time, void (*happen)(struct machine *, void *), void *what);
 void machine_due_now(struct machine *m); /* all that is due by now happens */
 void machine_forget(struct machine *m, void *what); /* nothing of what was due with this happens any more */
+bool machine_find_mail(struct machine *m); /* for the next thread. False: all are used, and the simulation fails. */
 struct task *machine_task(struct machine *m, struct process *p, enum task_state state);
 void task_destroy(struct machine *m, struct task *t);
 struct process *machine_process(struct machine *m, uint32_t pid);

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "simulate/chance.h"
+#include "simulate/damage.h"
 #include "simulate/fault.h"
 #include "simulate/machine.h"
 #include "simulate/steps.h"
@@ -18,16 +19,17 @@
 
 static const char *const kind_word[MODEL_KINDS] = {"cut",  "cut-one-way", "reset",     "kill",      "crash",     "pause",
                                                    "skew", "jump",        "disk-slow", "disk-fail", "disk-full", "disk-lie",
-                                                   "lose", "duplicate"};
+                                                   "lose", "duplicate",   "damage-flip", "damage-truncate"};
 
-/* A disk that fails or lies breaks what Raft builds on: only on demand. */
+/* A disk that fails, lies or damages files breaks what Raft builds on: only on demand. */
 const struct model model_default = {
     .from = SECOND, .until = 30 * SECOND, .every = 2 * SECOND, .messages = 256, .vary = 50,
     .network = {.least = MILLISECOND / 10, .most = MILLISECOND, .later = 20 * MILLISECOND, .late = 250},
     .kind = {[MODEL_CUT] = {6, 2 * SECOND}, [MODEL_CUT_ONE_WAY] = {2, 2 * SECOND}, [MODEL_RESET] = {3, 0}, [MODEL_KILL] = {2, SECOND},
              [MODEL_CRASH] = {3, SECOND}, [MODEL_PAUSE] = {3, SECOND}, [MODEL_SKEW] = {1, 0}, [MODEL_JUMP] = {1, 0},
              [MODEL_SLOW] = {2, 2 * SECOND}, [MODEL_FAIL] = {0, SECOND}, [MODEL_FULL] = {0, SECOND}, [MODEL_LIE] = {0, 5 * SECOND},
-             [MODEL_LOSE] = {2, 2 * SECOND}, [MODEL_DUPLICATE] = {1, 2 * SECOND}},
+             [MODEL_LOSE] = {2, 2 * SECOND}, [MODEL_DUPLICATE] = {1, 2 * SECOND}, [MODEL_FLIP] = {0, SECOND},
+             [MODEL_TRUNCATE] = {0, SECOND}},
 };
 
 /* The first number without a unit is told: it means milliseconds, and few expect that. */
@@ -156,7 +158,17 @@ static void heal_drawn(struct machine *m, uint64_t at)
 struct stroke {
     struct fault fault, after;
     bool ends;
+    struct fault damage; /* follows `fault` at once, if it names a node */
 };
+
+static void stroke_drawn(struct machine *m, const struct stroke *s, uint64_t at, uint64_t end)
+{
+    drawn(m, at, &s->fault);
+    if (s->damage.nodes)
+        drawn(m, at + 1, &s->damage);
+    if (s->ends)
+        drawn(m, s->damage.nodes ? end + 1 : end, &s->after);
+}
 
 /* Two nodes, or one and all others. Half of the time it is the only cut from now on, and half of the time its end is the end of all:
  * so a cut goes from one node to the next, which is how a cluster gets one leader after another with nothing said between them. */
@@ -165,12 +177,12 @@ static struct stroke cut_draw(struct machine *m, const char *a, const char *b)
     const bool alone = chance_below(&m->faults, 3) > 0, all = chance_below(&m->faults, 2);
     const char *other = alone ? NULL : b;
     return (struct stroke){fault_of(FAULT_CUT, a, other),
-                           all ? fault_of(FAULT_HEAL, NULL, NULL) : fault_of(FAULT_HEAL, a, other), true};
+                           all ? fault_of(FAULT_HEAL, NULL, NULL) : fault_of(FAULT_HEAL, a, other), .ends = true};
 }
 
 static struct stroke disk_stroke(const char *a, enum fault_disk disk, int64_t value)
 {
-    struct stroke s = {fault_of(FAULT_DISK, a, NULL), fault_of(FAULT_DISK, a, NULL), true};
+    struct stroke s = {fault_of(FAULT_DISK, a, NULL), fault_of(FAULT_DISK, a, NULL), .ends = true};
     s.fault.disk = disk;
     s.fault.value = value;
     return s;
@@ -178,8 +190,20 @@ static struct stroke disk_stroke(const char *a, enum fault_disk disk, int64_t va
 
 static struct stroke of_value(enum fault_kind kind, const char *a, int64_t value, bool ends)
 {
-    struct stroke s = {fault_of(kind, a, NULL), fault_of(kind, a, NULL), ends};
+    struct stroke s = {fault_of(kind, a, NULL), fault_of(kind, a, NULL), .ends = ends};
     s.fault.value = value;
+    return s;
+}
+
+/* A node outside the minority is only killed and restarted. */
+static struct stroke damage_stroke(struct machine *m, const char *a, bool truncates)
+{
+    struct stroke s = {fault_of(FAULT_KILL, a, NULL), fault_of(FAULT_RESTART, a, NULL), .ends = true};
+    if (!damage_admits(m, fault_node(m, a)))
+        return s;
+    s.damage = fault_of(FAULT_DAMAGE, a, NULL);
+    s.damage.truncates = truncates;
+    s.damage.value = (int64_t)chance_below(&m->faults, 1000000);
     return s;
 }
 
@@ -189,11 +213,11 @@ static struct stroke stroke_draw(struct machine *m, enum model_kind kind, const 
     switch (kind) {
     case MODEL_CUT: return cut_draw(m, a, b);
     case MODEL_CUT_ONE_WAY:
-        return (struct stroke){fault_of(FAULT_CUT_ONE_WAY, a, b), fault_of(FAULT_HEAL, NULL, NULL), true};
+        return (struct stroke){fault_of(FAULT_CUT_ONE_WAY, a, b), fault_of(FAULT_HEAL, NULL, NULL), .ends = true};
     case MODEL_RESET: return (struct stroke){.fault = fault_of(FAULT_RESET, a, b)};
-    case MODEL_KILL: return (struct stroke){fault_of(FAULT_KILL, a, NULL), fault_of(FAULT_RESTART, a, NULL), true};
-    case MODEL_CRASH: return (struct stroke){fault_of(FAULT_CRASH, a, NULL), fault_of(FAULT_RESTART, a, NULL), true};
-    case MODEL_PAUSE: return (struct stroke){fault_of(FAULT_PAUSE, a, NULL), fault_of(FAULT_RESUME, a, NULL), true};
+    case MODEL_KILL: return (struct stroke){fault_of(FAULT_KILL, a, NULL), fault_of(FAULT_RESTART, a, NULL), .ends = true};
+    case MODEL_CRASH: return (struct stroke){fault_of(FAULT_CRASH, a, NULL), fault_of(FAULT_RESTART, a, NULL), .ends = true};
+    case MODEL_PAUSE: return (struct stroke){fault_of(FAULT_PAUSE, a, NULL), fault_of(FAULT_RESUME, a, NULL), .ends = true};
     case MODEL_SKEW:
     case MODEL_JUMP:
         return of_value(kind == MODEL_SKEW ? FAULT_SKEW : FAULT_JUMP, a,
@@ -203,6 +227,8 @@ static struct stroke stroke_draw(struct machine *m, enum model_kind kind, const 
                            (int64_t)(chance_below(&m->faults, 2) ? 20 : 200) * (int64_t)MILLISECOND);
     case MODEL_FAIL: return disk_stroke(a, FAULT_DISK_FAIL, EIO);
     case MODEL_FULL: return disk_stroke(a, FAULT_DISK_FULL, 0);
+    case MODEL_FLIP:
+    case MODEL_TRUNCATE: return damage_stroke(m, a, kind == MODEL_TRUNCATE);
     case MODEL_LIE: return disk_stroke(a, FAULT_DISK_LIE, 0);
     default:
         return of_value(kind == MODEL_LOSE ? FAULT_LOSE : FAULT_DUPLICATE, NULL,
@@ -217,23 +243,24 @@ static uint64_t about(struct chance *c, uint64_t mean)
 }
 
 /* What happens to datagrams is none where nobody sends any to another node. */
-static int kinds_there(const struct machine *m)
+static uint32_t weight_of(const struct machine *m, const struct model *model, int kind)
 {
-    return m->datagrams ? MODEL_KINDS : MODEL_LOSE;
+    const bool needs_datagrams = kind == MODEL_LOSE || kind == MODEL_DUPLICATE;
+    return needs_datagrams && !m->datagrams ? 0 : model->kind[kind].weight;
 }
 
 static enum model_kind kind_draw(struct machine *m, const struct model *model)
 {
     uint64_t all = 0, at;
-    for (int k = 0; k < kinds_there(m); k++)
-        all += model->kind[k].weight;
+    for (int k = 0; k < MODEL_KINDS; k++)
+        all += weight_of(m, model, k);
     if (!all)
         return MODEL_KINDS;
     at = chance_below(&m->faults, all);
-    for (int k = 0; k < kinds_there(m); k++) {
-        if (at < model->kind[k].weight)
+    for (int k = 0; k < MODEL_KINDS; k++) {
+        if (at < weight_of(m, model, k))
             return (enum model_kind)k;
-        at -= model->kind[k].weight;
+        at -= weight_of(m, model, k);
     }
     return MODEL_KINDS;
 }
@@ -262,9 +289,7 @@ static void strike(struct machine *m, uint64_t at, const char *target)
     const struct stroke s = stroke_draw(m, kind, running[a], running[b]);
     if (kind == MODEL_CUT && chance_below(&m->faults, 2))
         heal_drawn(m, at);
-    drawn(m, at, &s.fault);
-    if (s.ends)
-        drawn(m, at + 1 + about(&m->faults, model->kind[kind].lasts), &s.after);
+    stroke_drawn(m, &s, at, s.ends ? at + 1 + about(&m->faults, model->kind[kind].lasts) : 0);
 }
 
 static void model_happens(struct machine *m, void *what);
@@ -373,9 +398,7 @@ static void strike_only(struct machine *m, uint64_t at, const char *target)
         end = m->model.until + lasts; /* as late as others: what waits for all to be well again need not wait longer */
     if (chance_below(&m->faults, 8))
         heal_drawn(m, at);
-    drawn(m, at, &s.fault);
-    if (s.ends)
-        drawn(m, end, &s.after);
+    stroke_drawn(m, &s, at, end);
     m->model_round++;
     m->model_messages = 0;
     if (end < m->model.until)

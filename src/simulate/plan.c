@@ -197,9 +197,9 @@ static bool read_holds(char *rest, struct plan_step *s, struct drd_error *e)
     const char *word = word_next(&rest);
     s->kind = PLAN_HOLDS;
     s->holds = SCHEDULE_SHORT;
-    while (word && s->holds < SCHEDULE_KINDS && strcmp(word, schedule_kind_name(s->holds)))
+    while (word && s->holds <= SCHEDULE_ONLY_LISTED && strcmp(word, schedule_kind_name(s->holds)))
         s->holds++;
-    if (!word || s->holds == SCHEDULE_KINDS)
+    if (!word || s->holds > SCHEDULE_ONLY_LISTED)
         return wrong(e, word, "a kind of holds; expected short, long or listed");
     word = word_next(&rest);
     if (!word || !number_read(word, &s->value))
@@ -239,6 +239,136 @@ static bool read_hold(char *rest, struct plan_step *s, struct drd_error *e)
     return !word || wrong(e, word, "expected here, after the end of the step");
 }
 
+/* "3", "3..5", "3.." or "every". */
+static bool visits_read(const char *word, struct schedule_sleep *sleep)
+{
+    if (!strcmp(word, "every"))
+        return true;
+    if (!isdigit((unsigned char)*word))
+        return false;
+
+    char *end;
+    const unsigned long long first = strtoull(word, &end, 10);
+    unsigned long long last = first;
+    if (!strncmp(end, "..", 2)) {
+        end += 2;
+        last = isdigit((unsigned char)*end) ? strtoull(end, &end, 10) : UINT32_MAX;
+    }
+    sleep->visit = (uint32_t)first;
+    sleep->last = last > first ? (uint32_t)last : 0;
+    return !*end && first && first <= last && last <= UINT32_MAX;
+}
+
+static bool is_line(const char *place)
+{
+    const char *colon = strrchr(place, ':');
+    const bool has_number = colon && colon[1] && !colon[1 + strspn(colon + 1, "0123456789")];
+    return has_number && colon > place && !strchr(place, '/') && strlen(place) < SCHEDULE_PLACE;
+}
+
+/* "2" or "1,3". */
+static bool nodes_read(const char *word, uint32_t *set, struct drd_error *e)
+{
+    for (const char *at = word; at && isdigit((unsigned char)*at);) {
+        char *end;
+        const unsigned long node = strtoul(at, &end, 10);
+        if (!node || node >= INSIDE_NODES)
+            break;
+        *set |= 1u << node;
+        if (!*end)
+            return true;
+        at = *end == ',' ? end + 1 : NULL;
+    }
+    return wrong(e, word, "a set of nodes; expected numbers from 1 to 31, such as 2 or 1,3");
+}
+
+static bool inside_fault_read(char **rest, struct inside_fault *f, struct drd_error *e)
+{
+    const char *word = word_next(rest);
+    f->kind = INSIDE_STALL;
+    while (word && f->kind < INSIDE_KINDS && strcmp(word, inside_kind_name(f->kind)) != 0)
+        f->kind++;
+    if (!word || f->kind == INSIDE_KINDS)
+        return wrong(e, word, "a fault inside a process; expected stall, pause, cut, hold, drop, mute or lose");
+    return (f->kind < INSIDE_PAUSE || nodes_read(word_next(rest), &f->from, e)) &&
+           (f->kind < INSIDE_CUT || nodes_read(word_next(rest), &f->to, e));
+}
+
+/* `step` is sleep, longer or inside. */
+static bool read_sleep(const char *step, char *rest, struct plan_step *s, struct drd_error *e)
+{
+    const char *word = word_next(&rest);
+    if (!word || !is_line(word))
+        return wrong(e, word, "a line; expected FILE:LINE, without a directory");
+    *s = plan_sleep(word, 0, 0);
+    s->sleep.is_timer = !strcmp(step, "longer");
+    word = word_next(&rest);
+    if (!word || !visits_read(word, &s->sleep))
+        return wrong(e, word, "a visit; expected a number from 1, FIRST..LAST or every");
+    word = word_next(&rest);
+    if (!word || !moment_read(word, &s->sleep.ns) || !s->sleep.ns)
+        return wrong(e, word, "a time in seconds above 0");
+    if (!strcmp(step, "inside") && !inside_fault_read(&rest, &s->sleep.fault, e))
+        return false;
+    word = word_next(&rest);
+    if (word && !count_read(word, &s->sleep.process, "a process number", e))
+        return false;
+    word = word_next(&rest);
+    return !word || wrong(e, word, "expected here, after the end of the step");
+}
+
+/* The settings that have one value. */
+enum setting_value { SETTING_SEED, SETTING_TIME, SETTING_WORD, SETTING_NAME };
+static const struct setting {
+    const char *word;
+    enum plan_kind kind;
+    enum setting_value value;
+    const char *choice; /* SETTING_WORD: the only one */
+} settings[] = {
+    {"delays", PLAN_DELAYS, SETTING_SEED, NULL},     {"lines", PLAN_LINES, SETTING_WORD, "all"},
+    {"schedule", PLAN_SCHEDULE, SETTING_SEED, NULL}, {"random", PLAN_RANDOM, SETTING_SEED, NULL},
+    {"clock", PLAN_START, SETTING_TIME, NULL},       {"files", PLAN_FILES, SETTING_SEED, NULL},
+    {"loops", PLAN_LOOPS, SETTING_WORD, "timed"},    {"limit", PLAN_LIMIT, SETTING_TIME, NULL},
+    {"skews", PLAN_SKEWS, SETTING_SEED, NULL},
+    {"inside", PLAN_INSIDE, SETTING_SEED, NULL},     {"test", PLAN_TEST, SETTING_NAME, NULL},
+    {"events", PLAN_EVENTS, SETTING_SEED, NULL},
+};
+#define SETTINGS (sizeof settings / sizeof *settings)
+
+static const struct setting *setting_named(const char *word)
+{
+    for (const struct setting *setting = settings; setting < settings + SETTINGS; setting++)
+        if (!strcmp(word, setting->word))
+            return setting;
+    return NULL;
+}
+
+static bool read_setting(const struct setting *setting, char *rest, struct plan_step *s, struct drd_error *e)
+{
+    const char *word = word_next(&rest);
+    s->kind = setting->kind;
+    if (setting->value == SETTING_SEED && !(word && number_read(word, &s->value)))
+        return wrong(e, word, s->kind == PLAN_EVENTS ? "a number of events" : "a seed");
+    if (setting->value == SETTING_TIME && !(word && moment_read(word, (uint64_t *)&s->value)))
+        return wrong(e, word, "a time in seconds");
+    if (setting->value == SETTING_WORD && !(word && !strcmp(word, setting->choice)))
+        return wrong(e, word, s->kind == PLAN_LINES ? "a choice of lines; expected all" : "a kind of loops; expected timed");
+    if (setting->value == SETTING_NAME && !(word && strlen(word) < sizeof s->words))
+        return wrong(e, word, "the name of a test");
+    if (setting->value == SETTING_NAME)
+        strcpy(s->words, word);
+    if (s->kind == PLAN_LIMIT && !s->value)
+        return wrong(e, word, "a time in seconds above 0");
+
+    word = word_next(&rest);
+    if (s->kind == PLAN_RANDOM && word) {
+        if (!moment_read(word, &s->at))
+            return wrong(e, word, "a time in seconds");
+        word = word_next(&rest);
+    }
+    return !word || wrong(e, word, "expected here, after the end of the step");
+}
+
 static bool line_read(struct plan *p, char *line, struct drd_error *e)
 {
     struct plan_step s = {0};
@@ -257,10 +387,15 @@ static bool line_read(struct plan *p, char *line, struct drd_error *e)
         ok = read_holds(line, &s, e);
     else if (!strcmp(word, "hold"))
         ok = read_hold(line, &s, e);
+    else if (!strcmp(word, "sleep") || !strcmp(word, "longer") || (!strcmp(word, "inside") && line && strchr(line, ':')))
+        ok = read_sleep(word, line, &s, e);
+    else if (setting_named(word))
+        ok = read_setting(setting_named(word), line, &s, e);
     else if (kind < TIMED)
         ok = read_timed(&timed[kind], line, &s, e);
     else
-        ok = wrong(e, word, "a step of a plan; expected at, event, fresh, strike, rest, calm, holds, hold or end");
+        ok = wrong(e, word, "a step of a plan; expected at, event, fresh, strike, rest, calm, holds, hold, sleep, longer, delays, "
+                            "lines, schedule, random, clock, skews, files, loops, inside, events, test, limit or end");
     return ok && plan_add(p, &s, e);
 }
 
@@ -288,6 +423,46 @@ bool plan_add(struct plan *p, const struct plan_step *step, struct drd_error *e)
     return true;
 }
 
+struct plan_step *plan_find(const struct plan *p, enum plan_kind kind)
+{
+    for (size_t i = p ? p->count : 0; i--;)
+        if (p->step[i].kind == kind)
+            return &p->step[i];
+    return NULL;
+}
+
+void plan_set(struct plan *p, const struct plan_step *step)
+{
+    struct plan_step *old = plan_find(p, step->kind);
+    if (old)
+        *old = *step;
+    else
+        *ARRAY_ADD(p->step, p->count) = *step;
+}
+
+bool plan_has_faults(const struct plan *p)
+{
+    for (const struct plan_step *step = p->step; step < p->step + p->count; step++)
+        if (!plan_is_hold(step) && !plan_is_setting(step) && step->kind != PLAN_FRESH && step->kind != PLAN_CALM)
+            return true;
+    return plan_has_inside(p);
+}
+
+bool plan_has_inside(const struct plan *p)
+{
+    for (size_t i = 0; p && i < p->count; i++)
+        if (p->step[i].kind == PLAN_INSIDE || (p->step[i].kind == PLAN_SLEEP && p->step[i].sleep.fault.kind))
+            return true;
+    return false;
+}
+
+struct plan_step plan_sleep(const char *place, uint32_t visit, uint64_t ns)
+{
+    struct plan_step s = {.kind = PLAN_SLEEP, .sleep = {.key = schedule_key(place), .visit = visit, .ns = ns}};
+    snprintf(s.words, SCHEDULE_PLACE, "%s", place);
+    return s;
+}
+
 void plan_fini(struct plan *p)
 {
     free(p->step);
@@ -310,6 +485,53 @@ static void hold_print(const struct plan_step *s, FILE *out)
     fputc('\n', out);
 }
 
+static void nodes_print(uint32_t set, FILE *out)
+{
+    for (uint32_t left = set; left; left &= left - 1)
+        fprintf(out, "%c%d", left == set ? ' ' : ',', __builtin_ctz(left));
+}
+
+static void sleep_print(const struct plan_step *s, FILE *out)
+{
+    const struct schedule_sleep *sleep = &s->sleep;
+    const char *plain = sleep->is_timer ? "longer" : "sleep";
+    fprintf(out, "%s %s ", sleep->fault.kind ? "inside" : plain, s->words);
+    if (!sleep->visit)
+        fputs("every", out);
+    else if (sleep->last <= sleep->visit)
+        fprintf(out, "%u", sleep->visit);
+    else if (sleep->last == UINT32_MAX)
+        fprintf(out, "%u..", sleep->visit);
+    else
+        fprintf(out, "%u..%u", sleep->visit, sleep->last);
+    moment_print(sleep->ns, out);
+    if (sleep->fault.kind)
+        fprintf(out, " %s", inside_kind_name(sleep->fault.kind));
+    nodes_print(sleep->fault.from, out);
+    nodes_print(sleep->fault.to, out);
+    if (sleep->process)
+        fprintf(out, " %u", sleep->process);
+    fputc('\n', out);
+}
+
+static void setting_print(const struct plan_step *s, FILE *out)
+{
+    const struct setting *setting = settings;
+    while (setting->kind != s->kind)
+        setting++;
+
+    fputs(setting->word, out);
+    switch (setting->value) {
+    case SETTING_SEED: fprintf(out, " %" PRIu64, (uint64_t)s->value); break;
+    case SETTING_TIME: moment_print((uint64_t)s->value, out); break;
+    case SETTING_WORD: fprintf(out, " %s", setting->choice); break;
+    case SETTING_NAME: fprintf(out, " %s", s->words); break;
+    }
+    if (s->kind == PLAN_RANDOM && s->at)
+        moment_print(s->at, out);
+    fputc('\n', out);
+}
+
 static void step_print(const struct plan_step *s, FILE *out)
 {
     char fault[FAULT_TEXT];
@@ -329,6 +551,10 @@ static void step_print(const struct plan_step *s, FILE *out)
         fprintf(out, "holds %s %" PRIu64 "\n", schedule_kind_name(s->holds), (uint64_t)s->value);
     else if (s->kind == PLAN_HOLD)
         hold_print(s, out);
+    else if (s->kind == PLAN_SLEEP)
+        sleep_print(s, out);
+    else if (plan_is_setting(s))
+        setting_print(s, out);
     else if (s->kind == PLAN_READ)
         fprintf(out, "event %u@%" PRIu64 " read%s%s\n", s->process, s->event, *s->words ? " " : "", s->words);
     else if (s->kind == PLAN_AFTER)

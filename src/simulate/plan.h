@@ -25,6 +25,26 @@
  *   hold 12 vote.c:36 1 3 128000 5  ... and meanwhile the other threads run only 4 different lines
  *   end 3.25                        the world ends here, whatever the command wants
  *
+ * Settings apply to the whole run:
+ *
+ *   sleep vote.c:36 3 0.25 12       the thread or goroutine that runs this line for the third time first sleeps for 0.25 s. The visit may
+ *                                   also be 3..5, 3.. or every. Without the last number: in each process
+ *   longer vote.c:40 1.. 0.25 12    the timer or deadline that this line computes from the monotonic clock lasts 0.25 s longer
+ *   delays 7                        a few long sleeps, where this seed says (trace/delay.h)
+ *   lines all                       holds use every line of a large program, and their rounds begin with the test
+ *   schedule 7                      the order of threads and the times of network and disks follow from this seed
+ *   random 7 1.5                    random bytes follow from this seed; with a time: from then on
+ *   clock 0.734                     the time of day starts this much later
+ *   skews 7                         each named node's time of day is off by 1 s to 2 min, as this seed says
+ *   files 7                         file calls take times that follow from this seed
+ *   loops timed                     a loop that polls or allocates without ever waiting takes more and more time
+ *   inside 7                        faults between the nodes inside a Go process, where this seed says (trace/inside.h)
+ *   inside raft.go:36 3 0.25 stall  one such fault, which begins as a sleep does. Others: pause 1, and cut, hold, drop, mute or lose
+ *                                   with two sets of nodes, such as 1 2,3. A process number may follow
+ *   events 200000                   the run ends when a process has so many events, if such faults have had time to work
+ *   test TestElection               a Go test program runs only this test
+ *   limit 120                       a command that still runs after this time has hung
+ *
  * An event is named by the number of records that stand in the stream when the process asks: the number of the record of its call,
  * or, where another thread of the process goes on before the answer comes, of the TRACE_SWITCH to that thread (question.h finds it).
  * A call with a TRACE_ENTER may also be named by that record.
@@ -44,21 +64,25 @@
 #define PLAN_PATIENCE 10000000000u /* ns of the world that something waits for what may never come */
 
 enum plan_kind { PLAN_FAULT, PLAN_TIMER, PLAN_DRAW, PLAN_DROP, PLAN_DELAY, PLAN_FAIL, PLAN_CRASH, PLAN_CLOCK, PLAN_READ, PLAN_AFTER, PLAN_FRESH,
-                 PLAN_REST, PLAN_CALM, PLAN_STRIKE, PLAN_END, PLAN_HOLDS, PLAN_HOLD };
+                 PLAN_REST, PLAN_CALM, PLAN_STRIKE, PLAN_END, PLAN_HOLDS, PLAN_HOLD,
+                 PLAN_SLEEP, PLAN_DELAYS, PLAN_LINES, PLAN_SCHEDULE, PLAN_RANDOM, PLAN_START, PLAN_FILES, PLAN_LOOPS,
+                 PLAN_INSIDE, PLAN_EVENTS, PLAN_SKEWS, PLAN_TEST, PLAN_LIMIT };
 
 struct plan_step {
     enum plan_kind kind;
-    uint64_t at;       /* FAULT, FRESH, REST, CALM, STRIKE, END: ns of the world */
+    uint64_t at;       /* FAULT, FRESH, REST, CALM, STRIKE, END, RANDOM: ns of the world */
     uint32_t process;  /* REST, the others, and FRESH at an event (from 1): process number of the run ... */
     uint64_t event;    /* ... and number of the record in its stream */
     uint32_t other;    /* AFTER: process number, and in `value` that of the record that it waits for */
-    int64_t value;     /* TIMER, DELAY, CLOCK: ns; DRAW; FAIL: errno; FRESH, STRIKE: seed; REST, CALM: ns of the world at which it ends */
+    int64_t value;     /* TIMER, DELAY, CLOCK: ns; DRAW; FAIL: errno; FRESH, STRIKE: seed; REST, CALM: ns of the world at which it ends;
+                          DELAYS, SCHEDULE, RANDOM, FILES, INSIDE, SKEWS: seed; EVENTS: their number; START, LIMIT: ns */
     union {
         struct fault fault; /* FAULT */
-        char words[200];    /* READ: digits; STRIKE: the node, "" any */
+        char words[200];    /* READ: digits; STRIKE: the node, "" any; TEST: its name */
     };
     enum schedule_kind holds;  /* HOLDS; the seed is in `value` */
     struct schedule_hold hold; /* HOLD; the place is in `words` */
+    struct schedule_sleep sleep; /* SLEEP; the place is in `words` */
     bool drawn;        /* FAULT: by a model, and no matter if it cannot be */
     bool met;          /* set by the machine: it came to pass */
     bool seen;         /* ... its moment or event was reached */
@@ -76,16 +100,39 @@ static inline bool plan_is_hold(const struct plan_step *s)
     return s->kind == PLAN_HOLDS || s->kind == PLAN_HOLD;
 }
 
-/* Does the step happen at a moment? The others are holds, or happen at an event. */
+/* A step that stops one thread at one place, or begins a fault there. */
+static inline bool plan_is_delay(const struct plan_step *s)
+{
+    return s->kind == PLAN_HOLD || (s->kind == PLAN_SLEEP && !s->sleep.is_timer);
+}
+
+/* A delay, or a step that chooses delays. */
+static inline bool plan_is_scheduling(const struct plan_step *s)
+{
+    return plan_is_delay(s) || s->kind == PLAN_HOLDS || s->kind == PLAN_DELAYS || s->kind == PLAN_LINES ||
+           s->kind == PLAN_INSIDE;
+}
+
+static inline bool plan_is_setting(const struct plan_step *s)
+{
+    return s->kind >= PLAN_SLEEP && s->kind <= PLAN_LIMIT;
+}
+
+/* Does the step happen at a moment? The others are holds or settings, or happen at an event. */
 static inline bool plan_at_moment(const struct plan_step *s)
 {
-    return s->kind == PLAN_FAULT || (s->kind > PLAN_FRESH && !plan_is_hold(s)) || (s->kind == PLAN_FRESH && !s->process);
+    return s->kind == PLAN_FAULT || (s->kind > PLAN_FRESH && s->kind <= PLAN_END) || (s->kind == PLAN_FRESH && !s->process);
 }
 
 bool plan_read(struct plan *p, const char *text, struct drd_error *e); /* the error names line and word */
 char *plan_text(const struct plan *p);                                 /* to be freed */
 size_t plan_bytes(const struct plan_step *s, uint8_t out[100]);        /* of READ; how many */
 bool plan_add(struct plan *p, const struct plan_step *step, struct drd_error *e);
+struct plan_step *plan_find(const struct plan *p, enum plan_kind kind); /* the last one, which counts; NULL: none. `p` may be NULL */
+void plan_set(struct plan *p, const struct plan_step *step);            /* replaces the step that plan_find returns, or adds it */
+struct plan_step plan_sleep(const char *place, uint32_t visit, uint64_t ns);
+bool plan_has_faults(const struct plan *p); /* or other steps that change messages, calls or processes */
+bool plan_has_inside(const struct plan *p); /* faults inside a process. `p` may be NULL */
 void plan_fini(struct plan *p);
 
 #endif

@@ -76,15 +76,40 @@ static void tell_parent(struct machine *m, struct process *p)
 
 /* ---- the end ---- */
 
-static void tasks_end(struct machine *m, struct process *p, const struct task *but)
+/* Until it execs, the child of a vfork asks in its parent's mail and writes to its parent's stream. So it ends with its parent. */
+static void vfork_child_end(struct machine *m, const struct task *parent)
+{
+    struct task *child = parent->state == TASK_PARENT ? m->tasks : NULL;
+    while (child && child->vfork_parent != parent)
+        child = child->next;
+    if (child)
+        process_end(m, child->process, SIGKILL);
+}
+
+void process_threads_end(struct machine *m, const struct process *p, const struct task *but)
 {
     for (struct task *t = m->tasks, *next; t; t = next) {
         next = t->next;
         if (t->process != p || t == but)
             continue;
-        task_mail(m, t)->state = MAIL_FREE;
+
+        vfork_child_end(m, t);
+        next = t->next;
+        if (t->vfork_parent)
+            t->vfork_parent->state = TASK_STARTING; /* It asks MAIL_VFORKED. */
+        else
+            task_mail(m, t)->state = MAIL_FREE;
         task_destroy(m, t);
     }
+}
+
+/* Its last question must not count as the next one of its parent. */
+static void vfork_child_kill(struct process *p, struct mail *mail)
+{
+    if (__atomic_load_n(&mail->state, __ATOMIC_ACQUIRE) == MAIL_ASKS && mail->nr != MAIL_VFORKED)
+        mail->state = MAIL_FREE;
+    kill(p->real, SIGKILL);
+    p->died = waitpid(p->real, &(int){0}, __WALL) == p->real;
 }
 
 static struct task *task_of(struct machine *m, const struct process *p)
@@ -132,7 +157,6 @@ static void refused_end(struct machine *m, const struct process *p)
 /* `status` as waitpid(2) gives it. The real process is killed where it still runs. */
 void process_end(struct machine *m, struct process *p, int status)
 {
-    int real;
     if (p->state != PROCESS_ALIVE)
         return;
     struct task *first = task_of(m, p);
@@ -142,12 +166,8 @@ void process_end(struct machine *m, struct process *p, int status)
     m->changes++;
     if (parent) { /* the child of a vfork lives on its parent's thread: that goes on now */
         p->real = p->real ? p->real : (pid_t)task_mail(m, first)->child;
-        if (!WIFEXITED(status) && p->real && !p->died) { /* it would wait for an answer for ever */
-            kill(p->real, SIGKILL);
-            p->died = waitpid(p->real, &real, __WALL) == p->real;
-        }
-        task_destroy(m, first);
-        parent->state = TASK_STARTING;
+        if (!WIFEXITED(status) && p->real && !p->died) /* it would wait for an answer for ever */
+            vfork_child_kill(p, task_mail(m, first));
     } else if (!WIFEXITED(status) && p->real && !p->died) {
         real_kill(m, p, WTERMSIG(status));
     }
@@ -155,8 +175,7 @@ void process_end(struct machine *m, struct process *p, int status)
     clock_alarms(m, p);
     descriptors_close(m, p);
     sysv_end(m, p);
-    if (!parent)
-        tasks_end(m, p, NULL);
+    process_threads_end(m, p, NULL);
     for (struct process *c = m->processes; c; c = c->next)
         if (c->parent == p->pid) {
             c->parent = 1;
@@ -235,6 +254,52 @@ static long thread_clone(struct machine *m, struct task *t)
     thread->blocked = t->blocked;
     task_mail(m, t)->number = thread->mail;
     return thread->tid;
+}
+
+/* The kernel did not start what the simulator had allowed. A lack of resources is this machine's, and not a part of the run. */
+static void birth_cancel(struct machine *m, struct task *child, int error)
+{
+    struct process *p = child->process;
+    if ((error == EAGAIN || error == ENOMEM) && !m->failure.exit_code)
+        error_set(&m->failure, DRD_EXIT_CANNOT, "cannot start a thread or process for %.16s: %s; raise this machine's limits on "
+                  "processes and memory", p->name, strerror(error));
+
+    if (child->tid == p->pid) {
+        p->parent = 0; /* Nobody gets SIGCHLD. */
+        process_end(m, p, 0);
+    } else {
+        task_mail(m, child)->state = MAIL_FREE;
+        task_destroy(m, child);
+    }
+}
+
+static long birth_failed(struct machine *m, const struct task *t)
+{
+    struct task *child = m->tasks;
+    while (child && (child->state != TASK_STARTING || child->tid != t->arg[0]))
+        child = child->next;
+    if (child)
+        birth_cancel(m, child, (int)-t->arg[1]);
+    return t->arg[1];
+}
+
+/* If the child did not start, or died of a fault, the thread still speaks for it. Once the child is gone, the same question
+ * counts as the parent's. */
+static long vfork_end(struct machine *m, struct task *t)
+{
+    const long result = t->arg[0] < 0 ? t->arg[0] : t->result;
+    if (!t->vfork_parent || t->state != TASK_RUNNING)
+        return result;
+
+    if (t->arg[0] < 0) {
+        birth_cancel(m, t, (int)-result);
+        return result;
+    }
+    struct process *child = t->process;
+    child->real = (pid_t)t->arg[1];
+    waitid(P_PID, (id_t)child->real, &(siginfo_t){0}, WEXITED | WNOWAIT | __WALL);
+    process_real_gone(m, child);
+    return result;
 }
 
 static long thread_exit(struct machine *m, struct task *t)
@@ -355,8 +420,6 @@ static long process_exit(struct machine *m, struct task *t)
     struct task *parent = t->vfork_parent;
     pid_t real = parent ? (pid_t)mail->child : 0;
     process_end(m, p, ((int)t->arg[0] & 255) << 8);
-    if (!parent)
-        mail->state = MAIL_FREE;
     /* answered, so that it ends really; nobody asks there again, but for the parent of a vfork */
     mail->result = 0;
     mail->signal = 0;
@@ -398,10 +461,11 @@ long process_answer(struct machine *m, struct task *t, bool *mine)
     switch (t->nr) {
     case MAIL_ATTACH: case MAIL_EXEC: case MAIL_EXEC_FAILED: return exec_answer(m, t);
     case MAIL_BORN: p->real = p->real ? p->real : (pid_t)task_mail(m, t)->pid; return 0;
-    case MAIL_FORK: return process_fork(m, t);
-    case MAIL_VFORK: return process_vfork(m, t);
-    case MAIL_VFORKED: return a[0] < 0 ? a[0] : t->result;
-    case MAIL_CLONE: return thread_clone(m, t);
+    case MAIL_FORK: return machine_find_mail(m) ? process_fork(m, t) : -EAGAIN;
+    case MAIL_VFORK: return machine_find_mail(m) ? process_vfork(m, t) : -EAGAIN;
+    case MAIL_VFORKED: return vfork_end(m, t);
+    case MAIL_CLONE: return machine_find_mail(m) ? thread_clone(m, t) : -EAGAIN;
+    case MAIL_UNBORN: return birth_failed(m, t);
     case MAIL_REFUSED: p->refused = machine_now(m); return 0;
     case MAIL_EXIT: return process_exit(m, t);
     case MAIL_THREAD_EXIT: return thread_exit(m, t);

@@ -225,6 +225,11 @@ bool set_has(const struct file *set, const struct file *f, int fd)
     return set && set->kind == &file_set && watched_find(set->state, f, fd);
 }
 
+bool ready_is_quiet(struct machine *m, struct file *set)
+{
+    return set && set->kind == &file_set && !set_poll(m, set);
+}
+
 static long set_change(struct machine *m, struct task *t)
 {
     struct file *f = file_of(t, t->arg[0]), *target = file_of(t, t->arg[2]);

@@ -256,6 +256,7 @@ void signals_fini(struct process *p)
 
 static long kill_processes(struct machine *m, struct task *t, int64_t which, int signo)
 {
+    const struct process *sender = t->process; /* A SIGKILL to its own group frees `t`. */
     long found = -ESRCH;
     siginfo_t info = {.si_signo = signo, .si_code = SI_USER};
     info.si_pid = (pid_t)t->process->pid;
@@ -265,8 +266,8 @@ static long kill_processes(struct machine *m, struct task *t, int64_t which, int
         next = p->next;
         if (p->state == PROCESS_GONE)
             continue;
-        bool hit = which > 0 ? p->pid == (uint32_t)which : which == 0 ? p->group == t->process->group
-                   : which == -1 ? p != t->process : p->group == (uint32_t)-which;
+        bool hit = which > 0 ? p->pid == (uint32_t)which : which == 0 ? p->group == sender->group
+                   : which == -1 ? p != sender : p->group == (uint32_t)-which;
         if (!hit)
             continue;
         found = 0;

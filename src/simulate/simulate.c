@@ -8,8 +8,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "replay/hold_lines.h"
+#include "simulate/inside.h"
 #include "simulate/machine.h"
+#include "simulate/plan_holds.h"
 #include "util/alloc.h"
 #include "util/json.h"
 
@@ -19,6 +20,7 @@ struct simulation {
     struct recorder_notes notes;
     char *const *command;
     uint64_t recovery;
+    bool is_unplaced;
 };
 
 /* ---- what the run follows from ---- */
@@ -108,11 +110,17 @@ static void fact_missed(struct simulation *s)
 
 const char *const simulate_end_names[SIMULATE_ENDS] = {
     [SIMULATE_GOES_ON] = "",    [SIMULATE_WAITS] = "waits", [SIMULATE_SPINS] = "spins",
-    [SIMULATE_UNFIT] = "unfit", [SIMULATE_FAILS] = "fails",
+    [SIMULATE_UNFIT] = "unfit", [SIMULATE_FAILS] = "fails", [SIMULATE_LIMIT] = "limit",
+    [SIMULATE_UNPLACED] = "unplaced",
 };
 
-static enum simulate_end end_of(const struct machine *m)
+static enum simulate_end end_of(const struct simulation *s)
 {
+    const struct machine *m = s->machine;
+    if (s->is_unplaced)
+        return SIMULATE_UNPLACED;
+    if (m->is_overdue)
+        return SIMULATE_LIMIT;
     if (m->failure.exit_code)
         return SIMULATE_UNFIT;
     if (m->waits)
@@ -123,8 +131,13 @@ static enum simulate_end end_of(const struct machine *m)
 static void fact_end(struct simulation *s, const char *text)
 {
     struct drd_error more = {0};
-    fact(s, "world_end", strdup(simulate_end_names[end_of(s->machine)]), &more);
+    fact(s, "world_end", strdup(simulate_end_names[end_of(s)]), &more);
     fact(s, "world_end_text", strdup(text), &more);
+
+    /* The clock advances to the next scheduled event, which may be beyond the limit. */
+    const uint64_t elapsed = s->machine->box->now - s->machine->beginning;
+    const uint64_t limit = s->machine->options.time_limit;
+    fact(s, "world_end_ns", xasprintf("%" PRIu64, limit && limit < elapsed ? limit : elapsed), &more);
 }
 
 static bool run(void *context, struct drd_error *e)
@@ -132,9 +145,14 @@ static bool run(void *context, struct drd_error *e)
     struct simulation *s = context;
     bool ok = (!s->options.follow || follow_go(s->options.follow, s->machine, e)) && machine_run(s->machine, e);
     struct drd_error more = {0};
+    s->is_unplaced = !plan_holds_check(s->machine, e);
+    ok = ok && !s->is_unplaced;
     if (!ok)
         fact_end(s, e->message);
     fact_missed(s);
+    if (inside_faults(s->machine))
+        fact(s, INSIDE_FACT, xasprintf("%u", inside_faults(s->machine)), &more);
+    inside_end(s->machine);
     if (s->machine->cut_short)
         fact(s, "cut_short", xstrdup("by its plan"), &more);
     for (size_t i = 0; i < s->machine->drawns; i++)
@@ -157,33 +175,14 @@ static int status(void *context)
     return s->machine && s->machine->root ? s->machine->root->status : 0;
 }
 
-/* Returns the listed holds, to be freed. */
-static struct schedule_hold *holds_of(const struct plan *plan, struct schedule_options *holds)
-{
-    struct schedule_hold *listed = NULL;
-    *holds = (struct schedule_options){.list_lines = hold_lines_write};
-    for (size_t i = 0; plan && i < plan->count; i++) {
-        const struct plan_step *s = &plan->step[i];
-        if (s->kind == PLAN_HOLD)
-            *ARRAY_ADD(listed, holds->holds) = s->hold;
-        if (s->kind == PLAN_HOLDS) {
-            holds->kind = s->holds;
-            holds->seed = (uint64_t)s->value;
-        }
-    }
-    if (listed)
-        holds->kind = SCHEDULE_ONLY_LISTED;
-    holds->hold = listed;
-    return listed;
-}
-
 bool simulate_run(struct recorder_options *options, const struct simulate_options *simulate, struct recorder_result *result,
                   struct drd_error *e)
 {
     struct simulation s = {.command = options->command, .recovery = simulate->recovery,
-                           .options = {.seed = simulate->seed, .plan = simulate->plan, .model = simulate->model, .time_limit = simulate->time_limit,
+                           .options = {.seed = simulate->seed, .plan = simulate->plan, .model = simulate->model, .overlay = simulate->overlay,
+                                       .time_limit = simulate->time_limit,
                                        .patience = simulate->patience, .follow = simulate->follow,
-                                       .warn = options->warn}};
+                                       .ignored = options->ignored, .warn = options->warn}};
     const struct recorder_world world = {.context = &s, .begin = begin, .start = start, .run = run, .stop = stop, .starts = simulate->follow != NULL, .status = status};
     cpu_set_t before, one;
     int processor = sched_getaffinity(0, sizeof before, &before) ? -1 : sched_getcpu();
@@ -193,9 +192,10 @@ bool simulate_run(struct recorder_options *options, const struct simulate_option
         sched_setaffinity(0, sizeof one, &one);
     }
     options->world = &world;
-    struct schedule_hold *listed = holds_of(simulate->follow ? NULL : simulate->plan, &options->holds);
+    plan_holds_init(&options->holds, simulate->follow ? NULL : simulate->plan);
+    options->holds.find_sites = simulate->find_sites;
     bool ok = recorder_run(options, result, e);
-    free(listed);
+    plan_holds_fini(&options->holds);
     if (processor >= 0)
         sched_setaffinity(0, sizeof before, &before);
     options->world = NULL;

@@ -15,6 +15,8 @@ enum simulate_end {
     SIMULATE_SPINS, /* a thread computes, or stands still, without a system call */
     SIMULATE_UNFIT, /* a program was started that cannot be simulated: nothing can be said of its run */
     SIMULATE_FAILS, /* anything else, as the time limit */
+    SIMULATE_LIMIT, /* the command ran past the plan's limit: a hang */
+    SIMULATE_UNPLACED, /* no program has the line of a hold or sleep: the run is not the one that the plan describes */
     SIMULATE_ENDS
 };
 extern const char *const simulate_end_names[SIMULATE_ENDS];
@@ -29,6 +31,8 @@ struct simulate_options {
     uint64_t time_limit;       /* ns of the world, 0: none. Beyond it the run ends, result->exit_code is DRD_EXIT_TIMEOUT */
     uint64_t patience;         /* ns of processor time that a thread may take without a system call, 0: ten seconds */
     uint64_t recovery;         /* seconds in which the cluster must commit again after its faults; 0: not checked */
+    const char *overlay;       /* absolute; a regular file OVERLAY/PATH takes the place of PATH. NULL: none */
+    bool (*find_sites)(const char *program, struct inside_sites *out); /* for faults inside a process; may be NULL */
 };
 
 /* Runs options->command in that world. options->world is set here. As recorder_run. What the run follows from stands in it as facts:

@@ -1,6 +1,7 @@
 /* Connections: listen(2), connect(2), accept(2). */
 #include "simulate/chance.h"
 #include "simulate/fault.h"
+#include "simulate/inside.h"
 #include "simulate/socket_internal.h"
 #include "simulate/tree.h"
 
@@ -129,6 +130,7 @@ static long connect_begin(struct machine *m, struct task *t, struct socket *s)
     s->remote_size = (socklen_t)t->arg[2];
     port_give(m, s);
     struct socket *l = listener_find(m, t, s, &a, &error);
+    inside_socket_claim(m, s, l);
     if (l && !m->follow && fault_is_cut(m, s->node, l->node)) /* in a recording, the shim has said so before */
         l = NULL, error = -ECONNREFUSED;
     if (s->family == AF_UNIX && error)
@@ -177,6 +179,8 @@ long accept_call(struct machine *m, struct task *t, struct socket *s, int64_t fl
 {
     if (s->state != SOCKET_LISTENING)
         return -EINVAL;
+    if (!t->begun)
+        inside_socket_claim(m, s, NULL);
     if (!connection_waits(m, s)) {
         bool over = !file_blocks(s->file) || task_times_out(m, t, s->receive_longest ? s->receive_longest : NEVER);
         return over ? -EAGAIN : ANSWER_WAIT;
@@ -185,7 +189,7 @@ long accept_call(struct machine *m, struct task *t, struct socket *s, int64_t fl
     memmove(s->waiting, s->waiting + 1, --s->waits * sizeof *s->waiting);
     memmove(s->waiting_since, s->waiting_since + 1, s->waits * sizeof *s->waiting_since);
     c->owner_pid = t->process->pid;
-    c->node = t->process->node;
+    c->node = m->inside && !t->process->node ? s->node : t->process->node;
     if (c->family == AF_UNIX && !c->remote_size) { /* it has no name */
         c->remote.ss_family = AF_UNIX;
         c->remote_size = sizeof c->remote.ss_family;
@@ -200,6 +204,7 @@ long listen_call(struct machine *m, struct task *t, struct socket *s)
         return -EINVAL;
     port_give(m, s);
     s->state = SOCKET_LISTENING;
+    inside_socket_claim(m, s, NULL);
     snprintf(s->who, sizeof s->who, "%s", process_who(m, t->process));
     s->backlog = t->arg[1] > 0 && t->arg[1] < 128 ? (unsigned)t->arg[1] + 1 : 128;
     return 0;

@@ -115,6 +115,7 @@ void process_called(const struct machine *m, const struct process *p, char *text
 #define LOOK_AGAIN (MILLISECOND / 2) /* once some thread has waited in a loop */
 #define COMPUTES_LONG (SECOND / 2)
 #define SPINS_MOST (60 * SECOND) /* simulated time; a loop that waits longer never ends */
+#define MOVES_LEAST (100 * MILLISECOND) /* more than waiting threads compute in STILL_MOST */
 #define OVERDUE_MOST 100
 #define STEP_COST 40000 /* ns of computing that justify one single step */
 
@@ -155,7 +156,12 @@ static bool probe(struct machine *m, struct task *t, struct spin *s, uint64_t co
         probe_send(m, t, computes, true);
         return true;
     }
-    if (computes >= s->next_probe) {
+
+    /* A loop that reads the clock yields by itself. Single steps would find nothing, and took a third of a polling test. */
+    const uint64_t clock = __atomic_load_n(&m->box->now, __ATOMIC_RELAXED);
+    const bool reads_clock = clock != s->clock && computes < LOOK_FIRST && !m->asks_for_waits;
+    s->clock = clock;
+    if (computes >= s->next_probe && !reads_clock) {
         s->next_probe = computes + (computes < 4 * LOOK_FIRST ? computes : 4 * LOOK_FIRST);
         probe_send(m, t, computes, false);
     }
@@ -187,7 +193,11 @@ bool spin_look(struct machine *m, struct task *t, struct spin *s, struct drd_err
     char place[320], who[96];
     uint64_t patience = m->options.patience ? m->options.patience : SPIN_PATIENCE, now = computed(p->real);
     if (!s->began || s->pid != p->real || now < s->computed)
-        *s = (struct spin){clock_ns(CLOCK_MONOTONIC), now, p->real, (uint64_t)spin_pause(m, s) / 2};
+        *s = (struct spin){clock_ns(CLOCK_MONOTONIC), now, p->real, (uint64_t)spin_pause(m, s) / 2, now, 0};
+    if (now >= s->moved + MOVES_LEAST) { /* On a busy machine it is slow, but it does not stand still. */
+        s->began = clock_ns(CLOCK_MONOTONIC);
+        s->moved = now;
+    }
     if (now && probe(m, t, s, now - s->computed, patience))
         return true;
     bool spins = now && now - s->computed >= patience;

@@ -12,6 +12,8 @@ struct spin {
     uint64_t began, computed; /* when its turn began, 0: now, and what it had computed by then: real ns */
     pid_t pid;
     uint64_t next_probe; /* ns of computing after which the thread is asked whether it waits */
+    uint64_t moved;      /* what it had computed when `began` was last set */
+    uint64_t clock;      /* simulated time at the last look */
 };
 #define SPIN_PATIENCE (10 * SECOND)
 /* May it go on without asking? Not for longer than patience: then the error says who and where. */

@@ -139,7 +139,7 @@ static void start_again(struct machine *m, uint32_t node, struct start *s)
     const bool is_there = launch_find_shim(shim, &e);
     struct launch launch = {.path = s->program, .argv = s->argv, .environment = s->environment, .output = -1, .error = -1,
                             .loader_beside = is_there ? shim : NULL, .directory = m->directory,
-                            .spool = MAILBOX_SPOOL_DIR};
+                            .spool = MAILBOX_SPOOL_DIR, .ignored = m->options.ignored};
     struct process *p = process_create(m, NULL);
     if (!machine_process(m, s->pid))
         p->pid = p->group = p->session = s->pid;
@@ -170,6 +170,8 @@ bool restart_next(struct machine *m)
         if (!s || !s->wanted)
             continue;
         s->wanted = false;
+        if (!machine_find_mail(m))
+            return false;
         start_again(m, i, s);
         return true;
     }

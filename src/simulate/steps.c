@@ -2,6 +2,7 @@
 #include "simulate/chance.h"
 #include "simulate/fault.h"
 #include "simulate/machine.h"
+#include "simulate/settings.h"
 #include "simulate/socket.h"
 #include "simulate/steps.h"
 
@@ -15,7 +16,7 @@
 
 /* ---- at a moment ---- */
 
-static void say(const struct machine *m, const struct plan_step *s, const char *why)
+void step_warn(const struct machine *m, const struct plan_step *s, const char *why)
 {
     struct plan one = {(struct plan_step *)(uintptr_t)s, 1};
     char *text = plan_text(&one), all[1500];
@@ -33,7 +34,7 @@ static void fault_happens(struct machine *m, void *what)
     s->seen = true;
     s->met = fault_execute(m, &s->fault, &e);
     if (!s->met && !s->drawn)
-        say(m, s, e.message);
+        step_warn(m, s, e.message);
 }
 
 static void fresh_happens(struct machine *m, void *what)
@@ -148,7 +149,7 @@ void steps_begin(struct machine *m)
         struct plan_step *s = &p->step[i];
         s->met = s->seen = s->waits = s->done = false;
         m->afters += s->kind == PLAN_AFTER;
-        if (plan_is_hold(s))
+        if (plan_is_hold(s) || plan_is_setting(s))
             s->met = true;
         else if (plan_at_moment(s))
             step_due(m, s);
@@ -157,6 +158,7 @@ void steps_begin(struct machine *m)
         else
             m->step[m->steps++] = s;
     }
+    settings_begin(m);
     model_begin(m);
     qsort(m->step, m->steps, sizeof *m->step, by_event);
 }
@@ -323,12 +325,12 @@ void steps_end(struct machine *m)
         if (s->met || (s->seen && s->kind == PLAN_FAULT))
             continue; /* a fault that was refused was told of at its time */
         if (s->kind == PLAN_AFTER)
-            say(m, s, !s->seen ? "the process has no such event in this run"
+            step_warn(m, s, !s->seen ? "the process has no such event in this run"
                       : s->waits ? "the event to wait for never happened" : "the event to wait for had already happened, or nothing was sent");
         else if (plan_at_moment(s))
-            say(m, s, s->seen ? "the process does not exist at that time" : "the run had already ended");
+            step_warn(m, s, s->seen ? "the process does not exist at that time" : "the run had already ended");
         else
-            say(m, s, s->seen ? "that event cannot be changed in this way" : "the process has no such event in this run");
+            step_warn(m, s, s->seen ? "that event cannot be changed in this way" : "the process has no such event in this run");
     }
     free(m->step);
     m->step = NULL;

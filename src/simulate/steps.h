@@ -14,6 +14,7 @@ struct task;
 void steps_begin(struct machine *m);
 void steps_take(struct machine *m, struct task *t); /* the thread asks: what does the plan want of it? */
 void step_due(struct machine *m, struct plan_step *s);
+void step_warn(const struct machine *m, const struct plan_step *s, const char *why);
 void steps_end(struct machine *m);                                    /* what did not come to pass is told */
 struct plan_step *step_of(const struct task *t, enum plan_kind kind); /* not met yet, NULL none; `t` may be NULL */
 uint64_t step_timer(const struct task *t, uint64_t after);

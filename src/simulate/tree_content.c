@@ -13,6 +13,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "trace/installed_data.h"
 #include "util/alloc.h"
 
 static void shared_reserve(struct inode *i, uint64_t size)
@@ -39,10 +40,11 @@ static void content_reserve(struct inode *i, uint64_t size)
     size_t capacity = i->capacity ? i->capacity : 4096;
     while (capacity < size)
         capacity *= 2;
-    bool fresh = !i->capacity; /* pages that nobody writes cost nothing then: libraft reserves 8 MB a segment */
-    i->data = fresh ? xcalloc(1, capacity) : xrealloc(i->data, capacity);
-    if (!fresh)
-        memset(i->data + i->capacity, 0, capacity - i->capacity);
+    uint8_t *data = xcalloc(1, capacity); /* Pages that nobody writes cost nothing: etcd reserves 64 MB a segment. */
+    if (i->written)
+        memcpy(data, i->data, i->written);
+    free(i->data);
+    i->data = data;
     i->capacity = capacity;
 }
 
@@ -53,6 +55,7 @@ static void content_load(struct inode *i)
         return;
     i->loaded = true;
     content_reserve(i, i->size);
+    i->written = i->size;
     int fd = open(i->host, O_RDONLY | O_CLOEXEC);
     ssize_t n;
     for (uint64_t at = 0; fd >= 0 && at < i->size && (n = pread(fd, i->data + at, i->size - at, (off_t)at)) > 0; at += (uint64_t)n)
@@ -79,6 +82,8 @@ static long content_read(struct task *t, struct inode *i, uint8_t *to, size_t si
     size = size < i->size - at ? size : i->size - at;
     if (i->virtual)
         memcpy(to, i->virtual + at, size);
+    else if (i->loaded && !i->shared && at >= i->written)
+        memset(to, 0, size);
     else if (i->loaded)
         memcpy(to, i->data + at, size);
     else {
@@ -109,6 +114,8 @@ long content_write(struct machine *m, struct inode *i, const uint8_t *from, size
     durable_write(m, i, at, size);
     content_reserve(i, at + size);
     memcpy(i->data + at, from, size);
+    if (at + size > i->written)
+        i->written = at + size;
     if (at + size > i->size)
         i->size = at + size;
     i->modified = i->change = tree_time(m);
@@ -120,8 +127,11 @@ void content_cut(struct machine *m, struct inode *i, uint64_t size)
     content_load(i);
     durable_write(m, i, size < i->size ? size : i->size, size < i->size ? i->size - size : size - i->size);
     content_reserve(i, size);
-    if (size < i->size)
-        memset(i->data + size, 0, i->size - size);
+    const uint64_t end = i->shared ? i->size : i->written;
+    if (size < end)
+        memset(i->data + size, 0, end - size);
+    if (size < end || m->touches_pages)
+        i->written = size;
     i->size = size;
     i->modified = i->change = tree_time(m);
 }
@@ -142,8 +152,10 @@ static long regular_write(struct machine *m, struct task *t, struct file *f, con
     long n = error ? -error : content_write(m, f->inode, from, size, place);
     if (n > 0 && at < 0)
         f->place = place + (uint64_t)n;
-    if (n > 0 && f->flags & (O_DSYNC | O_SYNC) && t && !m->node[t->process->node].disk.lies)
+    if (n > 0 && f->flags & (O_DSYNC | O_SYNC) && t && !m->node[t->process->node].disk.lies) {
         durable_done(f->inode);
+        f->inode->synced_by = t->process->node;
+    }
     return n;
 }
 
@@ -209,8 +221,8 @@ long content_share(struct machine *m, struct inode *i, char *path, size_t size)
     i->capacity = 0;
     i->data = NULL;
     shared_reserve(i, i->size ? i->size : 1);
-    if (i->size)
-        memcpy(i->data, before, i->size);
+    if (i->written)
+        memcpy(i->data, before, i->written);
     free(before);
     return 0;
 }
@@ -225,9 +237,11 @@ long tree_map(struct machine *m, struct task *t)
     if ((f->flags & O_ACCMODE) == O_WRONLY)
         return -EACCES;
     mail->number = (f->flags & O_ACCMODE) == O_RDWR;
-    if (t->arg[1])
-        return content_share(m, f->inode, mail->text, sizeof mail->text);
     const char *host = tree_host(f->inode);
+    const bool is_installed = host && !mail->number && f->inode->size >= INSTALLED_DATA_LEAST &&
+                              installed_data_has_path(host, t->process->program ? t->process->program : "");
+    if (t->arg[1] && !is_installed)
+        return content_share(m, f->inode, mail->text, sizeof mail->text);
     if (host)
         snprintf(mail->text, sizeof mail->text, "%s", host);
     return host ? 0 : 1;

@@ -1,6 +1,7 @@
 /* Inodes and directories: the host's as they are, read only, and over them what the run makes and changes, in memory. Inode numbers count
  * up in the order in which files are made, those of the host follow from their names. Sources: stat(2), path_resolution(7). */
 #include "simulate/clock.h"
+#include "simulate/interfaces.h"
 #include "simulate/tree_internal.h"
 
 #include <dirent.h>
@@ -11,6 +12,7 @@
 #include <unistd.h>
 
 #include "util/alloc.h"
+#include "util/textfile.h"
 
 struct timespec tree_time(const struct machine *m)
 {
@@ -106,19 +108,35 @@ static uint64_t host_number(const char *path)
     return 1ull << 40 | (hash & ((1ull << 40) - 1));
 }
 
+/* Programs look up their own host's name. */
+static void own_name_add(struct inode *hosts)
+{
+    char *text = textfile_read(hosts->host, DRD_EXIT_FATAL, NULL);
+    char *both = xasprintf("%s\n127.0.0.1 " SIMULATED_HOST_NAME "\n", text ? text : "");
+    hosts->data = (uint8_t *)both;
+    hosts->size = hosts->capacity = hosts->written = strlen(both);
+    hosts->loaded = true;
+    free(text);
+}
+
 static struct inode *host_inode(struct machine *m, const char *path)
 {
     struct stat st;
-    char target[PATH_MAX];
+    char target[PATH_MAX], replacement[PATH_MAX];
+    const uint64_t number = host_number(path);
+    if (m->options.overlay && snprintf(replacement, PATH_MAX, "%s%s", m->options.overlay, path) < PATH_MAX &&
+        !lstat(replacement, &st) && S_ISREG(st.st_mode))
+        path = replacement;
     if (lstat(path, &st) || !(S_ISREG(st.st_mode) || S_ISDIR(st.st_mode) || S_ISLNK(st.st_mode)))
         return NULL;
     struct inode *i = inode_create(m, st.st_mode);
     i->host = xstrdup(path);
-    i->number = host_number(path);
+    i->number = number;
     m->next_inode--;
     i->loaded = false;
-    i->owner = st.st_uid;
-    i->group = st.st_gid;
+    /* Simulated processes run as user 0, so that user stands for the real one. */
+    i->owner = st.st_uid == geteuid() ? 0 : st.st_uid;
+    i->group = st.st_gid == getegid() ? 0 : st.st_gid;
     i->size = (uint64_t)st.st_size;
     i->modified = i->change = i->access = st.st_mtim;
     if (S_ISDIR(st.st_mode)) /* others make files there meanwhile */
@@ -128,6 +146,8 @@ static struct inode *host_inode(struct machine *m, const char *path)
         target[n] = 0;
         i->target = xstrdup(target);
     }
+    if (S_ISREG(st.st_mode) && !strcmp(path, "/etc/hosts"))
+        own_name_add(i);
     return i;
 }
 

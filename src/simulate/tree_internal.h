@@ -15,7 +15,7 @@ struct entry {
 
 struct page {
     uint64_t number;
-    uint8_t data[4096];
+    uint8_t *data; /* 4096 bytes; NULL: zeros that nobody wrote */
 };
 
 struct inode {
@@ -26,6 +26,7 @@ struct inode {
     bool loaded;            /* a file: its content is in `data` and no longer the host's */
     uint8_t *data;
     size_t capacity;
+    uint64_t written;       /* unless `shared`: `data` is zero from here on, and those pages are never touched */
     int shared;             /* descriptor of the memory that it is kept in, as processes map it; 0: none does */
     char *target;           /* of a link */
     struct inode *parent;   /* of a directory */
@@ -41,6 +42,7 @@ struct inode {
     /* What a loss of power would undo (durable.c). */
     bool dirty;             /* changed since it was made durable: */
     uint32_t node;          /* by a process of this node */
+    uint32_t synced_by;     /* the node that last synced it; 0: none did */
     uint64_t durable_size;
     struct page *page;      /* what stood in the pages that were overwritten, sorted */
     size_t pages;

@@ -1,5 +1,6 @@
 /* Who and where a process is, its limits, chance. Every machine of this world is the same. */
 #include "simulate/answer.h"
+#include "simulate/interfaces.h"
 #include "simulate/machine.h"
 #include "simulate/steps.h"
 #include "simulate/user.h"
@@ -21,7 +22,7 @@
 
 static long name_get(struct machine *m, struct task *t)
 {
-    struct utsname u = {.sysname = "Linux", .nodename = "simulated", .release = "6.1.0", .version = "#1", .machine = MACHINE};
+    struct utsname u = {.sysname = "Linux", .nodename = SIMULATED_HOST_NAME, .release = "6.1.0", .version = "#1", .machine = MACHINE};
     return user_put(m, t, t->arg[0], &u, sizeof u) ? 0 : -EFAULT;
 }
 

@@ -1,0 +1,26 @@
+/* The steps that a search adds to the run of each new seed. They are in a plan, so that `drd simulate --seed N` alone
+ * keeps giving the same run. */
+#ifndef DRD_EXPLORE_SEARCH_PLAN_H
+#define DRD_EXPLORE_SEARCH_PLAN_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#define SEARCH_LIMIT 120 /* seconds of simulated time */
+
+struct search_plan {
+    /* "mixed": holds and long delays; "delays": only the latter; "short" or "long": only such holds; "none" or NULL */
+    const char *holds;
+    bool has_faults;
+    uint64_t limit;     /* seconds; 0: SEARCH_LIMIT */
+    const char *inside; /* steps of inside_steps, which take the place of mixed holds and delays; may be NULL */
+};
+
+/* Returns the steps as text, to be freed. */
+char *search_plan_text(const struct search_plan *o, uint64_t seed);
+/* Returns the plan with this limit in place of its own, to be freed. */
+char *search_plan_limit(const char *plan, uint64_t seconds);
+/* Whether a plan has more than the steps of search_plan_text. */
+bool search_plan_is_continued(const char *plan);
+
+#endif

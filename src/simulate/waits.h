@@ -1,0 +1,13 @@
+/* Waits that the running thread ends itself (struct lease_waits), and the time that a thread's polling takes. */
+#ifndef DRD_SIMULATE_WAITS_H
+#define DRD_SIMULATE_WAITS_H
+
+struct machine;
+struct task;
+
+void waits_grant(struct machine *m, struct task *t);                          /* after its lease */
+void waits_settle(struct machine *m);                                         /* before its lease is settled */
+void waits_note_answer(struct machine *m, const struct task *t, long result); /* it was answered at once */
+void waits_note_burst(struct machine *m);                                     /* it has used up its turn */
+
+#endif
