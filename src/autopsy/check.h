@@ -61,6 +61,9 @@ const struct disk *node_with_id(const struct autopsy *a, const char *id);
 /* The peers that have a log. */
 uint64_t nodes_with_logs(const struct autopsy *a);
 
+/* After all checks: the nodes with the most complete log, among those whose files can be restored. */
+uint64_t best_sound_logs(const struct autopsy *a);
+
 /* In the order in which they run. */
 void logs_compare(struct autopsy *a);   /* check_logs.c */
 void check_identity(struct autopsy *a); /* check_members.c; sets `peers` */

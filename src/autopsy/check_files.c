@@ -1,6 +1,8 @@
 /* What the files of one node show by themselves: damage, and parts that do not fit together. */
 #include "autopsy/check.h"
 
+#include <sys/param.h>
+
 static const char *const damage_words[STORED_DAMAGES] = {
     [STORED_TORN] = "ends with a half-written record",
     [STORED_TAIL_CUT] = "is truncated inside the record",
@@ -24,6 +26,19 @@ static bool is_only_last_write(const struct autopsy *a, size_t node)
     return others != 0;
 }
 
+/* The first index that the node can restore neither from a sound snapshot file nor from its log. 0: there is none. */
+static uint64_t index_without_snapshot_file(const struct disk *d)
+{
+    if (!d->format->log_names_snapshots || !d->has_database) /* Without the database, only the log was given. */
+        return 0;
+
+    uint64_t covered = d->snapshot_file;
+    for (size_t i = 0; i < d->spans && d->span[i].first <= covered + 1; i++)
+        covered = MAX(covered, d->span[i].last);
+    const bool is_compacted = covered < d->snapshot || covered + 1 < d->first;
+    return is_compacted ? covered + 1 : 0;
+}
+
 static void damage_report(struct autopsy *a, size_t node, const struct disk_damage *damage)
 {
     const struct disk *d = &a->disk[node];
@@ -31,6 +46,11 @@ static void damage_report(struct autopsy *a, size_t node, const struct disk_dama
     if (damage->damage == STORED_UNREAD) {
         f.kind = FINDING_UNREAD;
         finding_add(a, f, "%s: %s was not read. It is too large, or in the program's own format.", d->name, f.file);
+        return;
+    }
+    const bool is_snapshot = d->listing.file[damage->file].part->role == STORED_SNAPSHOT;
+    if (damage->damage == STORED_TORN && is_snapshot && index_without_snapshot_file(d)) {
+        finding_add(a, f, "%s: %s %s.", d->name, f.file, damage_words[STORED_CUT]);
         return;
     }
     if (damage->damage == STORED_TORN || (damage->damage == STORED_TAIL_CUT && is_only_last_write(a, node))) {
@@ -67,21 +87,51 @@ static bool expects_snapshot(const struct autopsy *a, const struct disk *d)
     return false;
 }
 
+static void gap_report(struct autopsy *a, size_t node, uint64_t first, uint64_t last)
+{
+    struct disk *d = &a->disk[node];
+    struct finding f = {FINDING_INCOMPLETE, node, .first = first, .last = last};
+    struct disk_entry before;
+    struct disk_entry after;
+    a->explained |= NODE(node);
+    if (!disk_entry(d, first - 1, &before) || !disk_entry(d, last + 1, &after) || before.file != after.file) {
+        finding_add(a, f, "%s lacks %s: neither its log nor a snapshot has them. A file may have been deleted.",
+                    d->name, say_indexes(a, first, last));
+        return;
+    }
+
+    f.file = listing_name(&d->listing, after.file);
+    f.offset = after.offset;
+    finding_add(a, f, "%s lacks %s in the middle of %s, at offset %" PRIu64 ". Later entries follow the gap.", d->name,
+                say_indexes(a, first, last), f.file, f.offset);
+}
+
 /* After a snapshot is installed, the entries before it may be missing. */
 static void gaps_check(struct autopsy *a, size_t node)
 {
     const struct disk *d = &a->disk[node];
     uint64_t covered = d->snapshot;
     for (size_t i = 0; i < d->spans; i++) {
-        const struct finding f = {FINDING_INCOMPLETE, node, .first = covered + 1, .last = d->span[i].first - 1};
         const bool is_excused = !i && (disk_is_damaged(d, STORED_SNAPSHOT) || !expects_snapshot(a, d));
-        if (f.first <= f.last && !is_excused) {
-            finding_add(a, f, "%s lacks %s: neither its log nor a snapshot has them. A file may have been deleted.",
-                        d->name, say_indexes(a, f.first, f.last));
+        if (covered + 1 < d->span[i].first && !is_excused) {
+            gap_report(a, node, covered + 1, d->span[i].first - 1);
             return;
         }
-        covered = d->span[i].last > covered ? d->span[i].last : covered;
+        covered = MAX(covered, d->span[i].last);
     }
+}
+
+static void snapshot_file_check(struct autopsy *a, size_t node)
+{
+    const struct disk *d = &a->disk[node];
+    const uint64_t first = index_without_snapshot_file(d);
+    if (!first || a->explained & NODE(node))
+        return;
+
+    a->explained |= NODE(node);
+    finding_add(a, (struct finding){FINDING_INCOMPLETE, node, .first = first, .last = first},
+                "%s cannot start: its log no longer has index %" PRIu64 ", and no sound snapshot file covers it.",
+                d->name, first);
 }
 
 /* The latest write to the files of a role; 0 if there are none. */
@@ -161,6 +211,7 @@ void check_files(struct autopsy *a)
         }
         if (!(a->explained & NODE(node))) {
             gaps_check(a, node);
+            snapshot_file_check(a, node);
             end_check(a, node);
         }
         state_check(a, node);

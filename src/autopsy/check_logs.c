@@ -157,3 +157,13 @@ void check_logs(struct autopsy *a)
     if (a->best & ~a->explained)
         a->best &= ~a->explained;
 }
+
+uint64_t best_sound_logs(const struct autopsy *a)
+{
+    uint64_t sound = nodes_with_logs(a);
+    for (const struct finding *f = a->finding; f < a->finding + a->findings; f++) {
+        if (f->kind == FINDING_DAMAGED || f->kind == FINDING_INCOMPLETE || f->kind == FINDING_SKEWED)
+            sound &= ~NODE(f->node);
+    }
+    return a->best & sound ? a->best & sound : best_of(a, sound);
+}

@@ -2,6 +2,7 @@
 #include "autopsy/check.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 #define FAILED_TERMS 3 /* Fewer terms without an entry are common. */
 
@@ -99,6 +100,21 @@ struct census {
     const char *absent; /* voters that no given node is; "" if that is not known */
 };
 
+static void non_member_report(struct autopsy *a, size_t node, const struct disk *holder)
+{
+    const struct disk *d = &a->disk[node];
+    bool are_addresses = true;
+    for (const struct disk_peer *p = holder->peer; p < holder->peer + holder->peers; p++)
+        are_addresses &= !p->is_member || !strcmp(p->id, p->address);
+
+    const char *why = are_addresses
+                          ? "Its members have their addresses as ids, as before version 3 of the Raft protocol. "
+                            "With version 3, the node does not find itself there."
+                          : "It was removed, or has not joined.";
+    finding_add(a, (struct finding){.kind = FINDING_NOT_MEMBER, .node = node},
+                "%s has the id %s, which is not in the latest configuration. %s", d->name, d->id, why);
+}
+
 static struct census census_take(struct autopsy *a, size_t node)
 {
     const struct disk *d = &a->disk[node];
@@ -110,10 +126,7 @@ static struct census census_take(struct autopsy *a, size_t node)
         const bool is_member = peer && peer->is_member;
         unknown += !*other->id || (!is_member && !other->format->has_exact_id);
         if (*other->id && !is_member)
-            finding_add(
-                a, (struct finding){.kind = FINDING_NOT_MEMBER, .node = i},
-                "%s has the id %s, which is not in the latest configuration. It was removed, or has not joined.",
-                other->name, other->id);
+            non_member_report(a, i, d);
     }
 
     for (const struct disk_peer *p = d->peer; p < d->peer + d->peers; p++) {
@@ -131,17 +144,25 @@ static bool elections_report(struct autopsy *a, size_t best)
 {
     const uint64_t last_term = a->disk[best].last_term;
     uint64_t nodes = 0;
+    uint64_t lowest = UINT64_MAX;
     uint64_t highest = 0;
     EACH_NODE (i, a->peers) {
-        nodes |= a->disk[i].term >= last_term + FAILED_TERMS ? NODE(i) : 0;
-        highest = a->disk[i].term > highest ? a->disk[i].term : highest;
+        if (a->disk[i].term < last_term + FAILED_TERMS)
+            continue;
+        nodes |= NODE(i);
+        lowest = MIN(lowest, a->disk[i].term);
+        highest = MAX(highest, a->disk[i].term);
     }
-    if (nodes)
-        finding_add(a, (struct finding){.kind = FINDING_ELECTIONS, .node = (size_t)__builtin_ctzll(nodes)},
-                    "%s reached term %" PRIu64 ", but no log has an entry after term %" PRIu64
-                    ". There was probably no leader in these terms.",
-                    say_nodes(a, nodes), highest, last_term);
-    return nodes != 0;
+    if (!nodes)
+        return false;
+
+    const char *terms = lowest == highest ? say(a, "term %" PRIu64, highest)
+                                          : say(a, "terms between %" PRIu64 " and %" PRIu64, lowest, highest);
+    finding_add(a, (struct finding){.kind = FINDING_ELECTIONS, .node = (size_t)__builtin_ctzll(nodes)},
+                "%s reached %s, but no log has an entry after term %" PRIu64
+                ". There was probably no leader since then.",
+                say_nodes(a, nodes), terms, last_term);
+    return true;
 }
 
 /* A node that rejoins under a new id leaves its old id in the configuration. Only one of the two can ever answer. */

@@ -7,7 +7,7 @@
 
 #include "autopsy/mapping.h"
 #include "protocol/database.h"
-#include "protocol/map.h"
+#include "util/map.h"
 #include "protocol/walk.h"
 #include "util/alloc.h"
 #include "util/search.h"
@@ -148,9 +148,13 @@ static void members_finish(struct disk *d)
     }
     free(text);
 
-    const struct disk_peer *named = disk_peer(d, d->name);
+    char own[RAFT_NODE_NAME];
+    text_copy(d->name, own, sizeof own);
+    if (d->format->id_of_name && !disk_peer(d, own))
+        d->format->id_of_name(d->name, own);
+    const struct disk_peer *named = disk_peer(d, own);
     if (!*d->id && named && named->is_member)
-        text_copy(d->name, d->id, sizeof d->id);
+        memcpy(d->id, own, sizeof d->id);
 }
 
 /* hashicorp/raft stores the candidate's address, and a crash may leave the previous candidate beside the new term. */

@@ -14,6 +14,8 @@
     _(LOST, "lost", "LOST")                                                                                            \
     _(MEMBER_TWICE, "member_twice", "MAJORITY")                                                                        \
     _(NO_MAJORITY, "no_majority", "MAJORITY")                                                                          \
+    _(GROUP, "group", NULL)                                                                                            \
+    _(SAID, "said", NULL)                                                                                              \
     _(ELECTIONS, "elections", NULL)                                                                                    \
     _(TORN, "half_written", NULL)                                                                                      \
     _(SKEWED, "copied_while_running", NULL)                                                                            \

@@ -140,7 +140,8 @@ bool listing_find(struct listing *l, const char *path, struct drd_error *e)
     else if (!l->anchor)
         error_set(e, DRD_EXIT_FATAL,
                   "%s: no Raft data found; expected member/wal (etcd), raft.db or wal-meta.db (hashicorp/raft), "
-                  "metadata1 (libraft, dqlite), a clustered ovsdb file or a PySyncObj journal",
+                  "metadata1 (libraft, dqlite), __cluster_metadata-0 (Kafka), jetstream (nats-server), "
+                  "a clustered ovsdb file or a PySyncObj journal",
                   path);
     free(s.rival);
     free(s.denied);
@@ -171,6 +172,32 @@ static char *pattern_make(const char *anchor, const char *pattern)
     }
     strcpy(end, pattern);
     return text;
+}
+
+static void groups_match(const char *inside, const char *group_pattern, struct listed_groups *found)
+{
+    char *pattern = pattern_make(inside, group_pattern);
+    glob_t files = {0};
+    if (glob(pattern, 0, NULL, &files) == 0) {
+        for (size_t i = 0; i < files.gl_pathc; i++) {
+            const char *file = files.gl_pathv[i];
+            *ARRAY_ADD(found->path, found->count) = xasprintf("%.*s", (int)directory_length(file) - 1, file);
+        }
+    }
+    globfree(&files);
+    free(pattern);
+}
+
+void listing_groups(const char *directory, struct listed_groups *found)
+{
+    char *inside = xasprintf("%s/", directory);
+    *found = (struct listed_groups){0};
+    for (const struct stored_format *const *format = formats; *format && !found->count; format++) {
+        found->format = *format;
+        for (const char *const *pattern = (*format)->groups; pattern && *pattern && !found->count; pattern++)
+            groups_match(inside, *pattern, found);
+    }
+    free(inside);
 }
 
 static bool is_accepted(const struct listing *l, const struct stored_part *part, const char *path)

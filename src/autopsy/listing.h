@@ -29,6 +29,14 @@ struct listing {
     int64_t created, written; /* ns: the birth of the oldest file, and the latest write */
 };
 
+struct listed_groups {
+    const struct stored_format *format;
+    char **path; /* their directories; each and the array are to be freed */
+    size_t count;
+};
+
+/* Finds the Raft groups in the directory of a server that keeps several. */
+void listing_groups(const char *directory, struct listed_groups *found);
 /* Finds the format, but no files yet. On failure, listing_fini is still needed. */
 bool listing_find(struct listing *l, const char *path, struct drd_error *e);
 /* Lists the files as they are now. */

@@ -9,7 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "protocol/map.h"
+#include "util/map.h"
 #include "util/alloc.h"
 
 #define COPY_MAX (32u << 20)

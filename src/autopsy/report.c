@@ -131,7 +131,7 @@ static const char *heading_of(const char *kind)
         if (!strcmp(finding_kinds[i].id, kind) && finding_kinds[i].heading)
             return finding_kinds[i].heading;
     }
-    return "NOTE";
+    return strcmp(kind, finding_kinds[FINDING_SAID].id) ? "NOTE" : "SAID";
 }
 
 static void findings_print(struct printer *p, const struct autopsy_table *t, bool problems)
@@ -268,6 +268,8 @@ static void members_print(struct printer *p, const struct autopsy_report *r)
         text_plain(line[i], p->out);
         fputc('\n', p->out);
     }
+    if (!r->members.rows)
+        line_print(p, "MEMBERS", "The files hold no configuration that DRD can read.");
     for (size_t i = 0; i < count; i++)
         free(line[i]);
     free(line);

@@ -151,7 +151,7 @@ static void disks_add(struct saving *s)
         const char *vote = name_of(a, i, d->vote) ? name_of(a, i, d->vote) : d->vote;
         row_add(s, disk, "tttttktkkkkkkkbb", d->name, d->listing.root, d->format->system, d->id, d->cluster, d->term,
                 d->vote_term == d->term ? vote : NULL, d->snapshot, d->first, d->last, d->last_term, d->commit,
-                d->applied, d->revision, d->is_running, (a->best & NODE(i)) != 0);
+                d->applied, d->revision, d->is_running, (best_sound_logs(a) & NODE(i)) != 0);
         for (size_t k = 0; k < d->peers; k++) {
             const struct disk_peer *p = &d->peer[k];
             if (p->is_member)

@@ -2,24 +2,8 @@
 
 #include <errno.h>
 #include <stdlib.h>
-#include <unistd.h>
 
-#include "util/alloc.h"
-
-/* /tmp is often in memory. */
-static FILE *file_create(void)
-{
-    const char *directory = getenv("TMPDIR");
-    if (!directory || !*directory)
-        directory = access("/var/tmp", W_OK) ? "/tmp" : "/var/tmp";
-
-    char *path = xasprintf("%s/drd-autopsy.XXXXXX", directory);
-    const int fd = mkstemp(path);
-    if (fd >= 0)
-        unlink(path);
-    free(path);
-    return fd < 0 ? NULL : fdopen(fd, "w+");
-}
+#include "util/temporary.h"
 
 static bool fail(struct scratch *s)
 {
@@ -32,7 +16,7 @@ void scratch_add(struct scratch *s, const void *item)
     if (s->error)
         return;
     if (!s->file)
-        s->file = file_create();
+        s->file = temporary_file();
     if (s->file && fwrite(item, s->item_size, 1, s->file) == 1)
         s->next = ++s->count;
     else

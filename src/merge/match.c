@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "merge/state.h"
-#include "protocol/map.h"
+#include "util/map.h"
 #include "util/alloc.h"
 
 #define IP 16           /* bytes of an address without its port */

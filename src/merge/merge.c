@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "merge/state.h"
-#include "protocol/map.h"
+#include "util/map.h"
 #include "store/mask.h"
 #include "store/redact.h"
 #include "util/alloc.h"

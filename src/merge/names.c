@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "merge/state.h"
-#include "protocol/map.h"
+#include "util/map.h"
 #include "util/alloc.h"
 #include "util/text.h"
 

@@ -4,7 +4,7 @@
 
 #include "merge/merge.h"
 #include "merge/traffic.h"
-#include "protocol/flow.h"
+#include "flow/flow.h"
 #include "store/connection.h"
 #include "store/hosts.h"
 

@@ -5,7 +5,7 @@
 
 #include "merge/records.h"
 #include "merge/state.h"
-#include "protocol/map.h"
+#include "util/map.h"
 
 #define CHUNK (512u << 10) /* bytes of stream, as a recorder stores them */
 

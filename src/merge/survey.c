@@ -5,8 +5,8 @@
 #include <time.h>
 
 #include "merge/state.h"
-#include "store/mask.h"
 #include "util/alloc.h"
+#include "util/secret.h"
 
 /* The times of events are those of the latest reading of the clock. So a send happened after the reading before it, and
  * a receive before the reading after it. The timeline's own times would not do: it delays events that it holds back. */
@@ -118,7 +118,7 @@ static struct merge_end *end_of(const struct flow_end *end)
 /* The other host may have the real value of a secret that is masked here. Returns how many bytes come before it. */
 static size_t known_part(const uint8_t *data, size_t length)
 {
-    const uint8_t *masked = data ? memmem(data, length, MASK_PREFIX, strlen(MASK_PREFIX)) : NULL;
+    const uint8_t *masked = data ? memmem(data, length, SECRET_PREFIX, strlen(SECRET_PREFIX)) : NULL;
     if (masked)
         return (size_t)(masked - data);
     return data ? length : 0;

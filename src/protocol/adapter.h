@@ -6,7 +6,7 @@
 #ifndef DRD_PROTOCOL_ADAPTER_H
 #define DRD_PROTOCOL_ADAPTER_H
 
-#include "protocol/flow.h"
+#include "flow/flow.h"
 #include "protocol/protocol.h"
 #include "util/buffer.h"
 
@@ -52,6 +52,8 @@ struct protocol_adapter {
     int (*probe)(const uint8_t *bytes, size_t length);
     /* What comes back on a connection of this protocol is its own, whatever it begins with. */
     bool answers;
+    /* A node that looks for the leader also asks itself. Such a message is no message of Raft. */
+    bool calls_itself;
     /* Where nobody's first bytes are followed by this protocol: whether a message begins here, 1, 0 or -1 as above. It is asked
      * at each of them, so that it must know more than a byte or two. `other` speaks it already: what answers it will do. */
     int (*begins)(const uint8_t *bytes, size_t length, bool other);
@@ -90,7 +92,7 @@ struct protocol_adapter {
 /* In the order in which they are asked: etcd last of those with gRPC, as its messages are also looked for in calls of
  * others. Each is `const struct protocol_adapter adapter_NAME`, in adapters/NAME.c. */
 #define PROTOCOL_ADAPTERS(_)                                                                                           \
-    _(libraft) _(ovsdb) _(pysyncobj) _(raftkv) _(hashicorp) _(nuraft) _(http2) _(etcd_db) _(goraft) _(etcd) _(mark)
+    _(libraft) _(ovsdb) _(pysyncobj) _(raftkv) _(hashicorp) _(nuraft) _(kraft) _(http2) _(etcd_db) _(goraft) _(etcd) _(mark)
 
 #define PROTOCOL_ADAPTER_DECLARED(name) extern const struct protocol_adapter adapter_##name;
 PROTOCOL_ADAPTERS(PROTOCOL_ADAPTER_DECLARED)

@@ -4,7 +4,7 @@
 #include <string.h>
 #include <sys/mman.h>
 
-#include "protocol/map.h"
+#include "util/map.h"
 #include "protocol/stored.h"
 #include "util/alloc.h"
 #include "util/bytes.h"
@@ -15,7 +15,7 @@ enum { META_FREE_LIST = 48, META_PAGES = 56, PAGE_FREE_LIST = 16 };
 #define MAGIC 0xed0cdaedu
 #define DEPTH_MAX 32
 #define PAGE_SIZE_MAX 65536u
-#define SPACE (BOLT_FILE_MAX + PAGE_SIZE_MAX)
+#define SPACE_LEAST (1u << 20)
 
 /* A tree, as a page of the file or as bytes in the value of a bucket that is small. */
 struct tree {
@@ -24,8 +24,9 @@ struct tree {
 };
 
 struct bolt {
-    uint8_t *file; /* address space for BOLT_FILE_MAX bytes; what was never written takes no memory */
-    uint64_t size; /* as far as anything was put */
+    uint8_t *file;  /* what was never written takes no memory */
+    uint64_t space; /* the length of its mapping */
+    uint64_t size;  /* as far as anything was put */
     uint32_t page_size;
     uint64_t transaction;
     uint64_t pages;             /* bolt_open: in use */
@@ -44,22 +45,15 @@ uint64_t bolt_number(struct bolt_bytes b)
 
 struct bolt *bolt_create(void)
 {
-    struct bolt *b = xcalloc(1, sizeof *b);
-    void *file = mmap(NULL, SPACE, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
-    if (file == MAP_FAILED) {
-        free(b);
-        return NULL;
-    }
-    b->file = file;
-    return b;
+    return xcalloc(1, sizeof(struct bolt));
 }
 
 void bolt_destroy(struct bolt *b)
 {
     if (!b)
         return;
-    if (!b->stored)
-        munmap(b->file, SPACE);
+    if (b->space)
+        munmap(b->file, b->space);
     map_fini(&b->written);
     map_fini(&b->changed);
     free(b);
@@ -267,10 +261,29 @@ struct bolt_bytes bolt_last(const struct bolt *b, const char *bucket)
 
 /* --- what comes --- */
 
+/* The mapping grows with the file, because batch systems limit the address space (ulimit -v). */
+static void space_reserve(struct bolt *b, uint64_t size)
+{
+    uint64_t space = b->space ? b->space : SPACE_LEAST;
+    while (space < size + PAGE_SIZE_MAX)
+        space += space / 2;
+    if (space == b->space)
+        return;
+
+    void *file = b->space
+                     ? mremap(b->file, b->space, space, MREMAP_MAYMOVE)
+                     : mmap(NULL, space, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+    if (file == MAP_FAILED)
+        out_of_memory(space);
+    b->file = file;
+    b->space = space;
+}
+
 static bool put(struct bolt *b, uint64_t offset, const uint8_t *data, size_t length)
 {
     if (offset >= BOLT_FILE_MAX || length > BOLT_FILE_MAX - offset)
         return false;
+    space_reserve(b, offset + length);
     if (data)
         memcpy(b->file + offset, data, length);
     b->size = offset + length > b->size ? offset + length : b->size;

@@ -21,7 +21,7 @@ struct bolt_bytes {
 uint64_t bolt_number(struct bolt_bytes b); /* eight bytes, big endian; 0: it is none */
 
 struct bolt;
-struct bolt *bolt_create(void); /* NULL: out of memory */
+struct bolt *bolt_create(void);
 void bolt_destroy(struct bolt *b);
 
 /* A database in a file that the caller has mapped. Reports damage to the file. NULL: it has no usable meta page. */

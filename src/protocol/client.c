@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "protocol/adapter.h"
-#include "protocol/map.h"
+#include "util/map.h"
 
 #define KEY_END 29 /* characters that fit beside a digest */
 

@@ -106,7 +106,10 @@ static void say_append_line(const struct raft_message *m, struct sentence *out)
 
 static void say_append(const struct raft_message *m, enum fact_length length, struct sentence *out)
 {
-    if (length == FACT_LINE && m->commit_only) {
+    if (m->diverges) {
+        sentence_say(out, length == FACT_LABEL ? " t{}: t{} ends at {}" : " of term {}: term {} ends at index {}",
+                     say_term(m->term), say_term(m->prev_term), say_index(m->match));
+    } else if (length == FACT_LINE && m->commit_only) {
         sentence_say(out, " of term {}, commit {}", say_term(m->term), say_index(m->commit));
     } else if (length == FACT_LINE) {
         say_append_line(m, out);
@@ -175,6 +178,8 @@ static void say_type(const struct raft_message *m, enum fact_length length, stru
         name = length == FACT_FULL ? raft_type_name(m->type) : forms[m->type].text[length];
     if (is_heartbeat && length != FACT_FULL)
         name = "heartbeat";
+    if (m->diverges)
+        name = "diverging epoch";
     if (m->pre_vote && length == FACT_LABEL)
         sentence_say(out, "pre-");
     sentence_say(out, m->pre_vote && length != FACT_LABEL ? "{} (pre-vote)" : "{}", say_text(name));
@@ -296,6 +301,7 @@ static void say_incident(const struct raft_fact *f, const char *peer, enum fact_
     switch (f->kind) {
     case RAFT_FACT_NODE: sentence_say(out, "has the id {}", say_node(f->peer)); break;
     case RAFT_FACT_START: sentence_say(out, *text ? "starts: {}" : "starts", say_text(text)); break;
+    case RAFT_FACT_STOP: sentence_say(out, "is shut down"); break;
     case RAFT_FACT_FAULT: say_fault(f, peer, out); break;
     case RAFT_FACT_WRITE_FAILED: sentence_say(out, is_full ? "a write failed: {}" : "fails: {}", say_text(text)); break;
     case RAFT_FACT_TEXT:

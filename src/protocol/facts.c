@@ -6,9 +6,9 @@
 #include <zstd.h>
 
 #include "store/redact.h"
+#include "trace/msgpack.h"
 #include "util/alloc.h"
 #include "util/buffer.h"
-#include "util/mp.h"
 
 #define BLOCK (1u << 18)      /* bytes of a block, but for the fact that ends it */
 #define BLOCK_MAX (64u << 20) /* that a reader expands */
@@ -23,23 +23,15 @@ struct facts_writer {
     struct store *store;
     sqlite3_stmt *insert;
     struct buffer block;
-    msgpack_packer packer; /* into `block` */
     bool failed;
 };
 
 /* ---- writing ---- */
 
-static int put_bytes(void *block, const char *data, size_t length)
-{
-    buffer_add(block, data, length);
-    return 0;
-}
-
 struct facts_writer *facts_writer_create(struct store *s, struct drd_error *e)
 {
     struct facts_writer *w = xcalloc(1, sizeof *w);
     sqlite3 *db = store_database(s);
-    msgpack_packer_init(&w->packer, &w->block, put_bytes);
     if (sqlite3_exec(db, "CREATE TABLE fact_block(id INTEGER PRIMARY KEY, length INTEGER NOT NULL, data BLOB NOT NULL)", NULL, NULL,
                           NULL) == SQLITE_OK &&
         sqlite3_prepare_v2(db, "INSERT INTO fact_block(length, data) VALUES(?1, ?2)", -1, &w->insert, NULL) == SQLITE_OK) {
@@ -79,21 +71,29 @@ static bool flush(struct facts_writer *w)
     return ok;
 }
 
-static void put(struct facts_writer *w, uint64_t value)
+static uint8_t *room(struct buffer *w, size_t bytes)
 {
-    msgpack_pack_int64(&w->packer, (int64_t)value);
+    ARRAY_GROW(w->data, w->length + bytes, w->capacity);
+    return w->data + w->length;
+}
+
+static void put(struct buffer *w, uint64_t value)
+{
+    const uint8_t *end = pack_int(room(w, PACK_MAX), (int64_t)value);
+    w->length = (size_t)(end - w->data);
 }
 
 /* With the zero at its end, so that a reader can hand it on as it lies there. NULL is none at all. */
-static void put_text(struct facts_writer *w, const char *text)
+static void put_text(struct buffer *w, const char *text)
 {
-    size_t length = text ? strlen(text) + 1 : 0;
-    msgpack_pack_str(&w->packer, length);
+    const size_t length = text ? strlen(text) + 1 : 0;
+    uint8_t *body = pack_str_header(room(w, PACK_MAX + length), (uint32_t)length);
     if (length)
-        msgpack_pack_str_body(&w->packer, text, length);
+        memcpy(body, text, length);
+    w->length = (size_t)(body + length - w->data);
 }
 
-static void put_entry(struct facts_writer *w, const struct raft_entry *entry)
+static void put_entry(struct buffer *w, const struct raft_entry *entry)
 {
     put(w, entry->index);
     put(w, entry->term);
@@ -104,7 +104,7 @@ static void put_entry(struct facts_writer *w, const struct raft_entry *entry)
 }
 
 /* What version 3 added to the messages of clients. */
-static void put_client(struct facts_writer *w, const struct client_operation *op)
+static void put_client(struct buffer *w, const struct client_operation *op)
 {
     const uint64_t number[] = {op->kind, op->outcome, (uint64_t)op->may_expire | (uint64_t)op->may_be_deleted << 1,
                                op->expected, op->expected_revision, op->revision, op->modified, op->range};
@@ -114,13 +114,13 @@ static void put_client(struct facts_writer *w, const struct client_operation *op
     put_text(w, op->expected_text);
 }
 
-static void put_message(struct facts_writer *w, const struct raft_message *m)
+static void put_message(struct buffer *w, const struct raft_message *m)
 {
     const uint64_t number[] = {
         m->type, m->id, m->term, m->prev_index, m->prev_term, m->commit, m->match, m->asked, m->round, m->length, m->client.value,
         (uint64_t)m->success | (uint64_t)m->pre_vote << 1 | (uint64_t)m->may_disregard << 2 | (uint64_t)m->client.read << 3 |
             (uint64_t)m->commit_only << 4 | (uint64_t)m->queued << 5 |
-            (uint64_t)m->client.via_leader << 6, m->entries,
+            (uint64_t)m->client.via_leader << 6 | (uint64_t)m->diverges << 7, m->entries,
     };
     const char *const text[] = { m->name, m->from, m->to, m->vote, m->client.request, m->client.once, m->client.key };
     for (size_t i = 0; i < sizeof number / sizeof *number; i++)
@@ -132,7 +132,7 @@ static void put_message(struct facts_writer *w, const struct raft_message *m)
         put_entry(w, &m->entry[i]);
 }
 
-static void put_fact(struct facts_writer *w, const struct raft_fact *f)
+void facts_encode(const struct raft_fact *f, struct buffer *w)
 {
     const uint64_t number[] = {
         f->kind, f->process, f->sequence, f->thread, f->time,
@@ -155,16 +155,9 @@ static void put_fact(struct facts_writer *w, const struct raft_fact *f)
         put_message(w, f->message);
 }
 
-void facts_encode(const struct raft_fact *fact, struct buffer *out)
-{
-    struct facts_writer w = {0};
-    msgpack_packer_init(&w.packer, out, put_bytes);
-    put_fact(&w, fact);
-}
-
 bool facts_writer_add(struct facts_writer *w, const struct raft_fact *f)
 {
-    put_fact(w, f);
+    facts_encode(f, &w->block);
     if (w->block.length >= BLOCK)
         w->failed |= !flush(w);
     return !w->failed;
@@ -188,41 +181,31 @@ struct cursor {
     size_t entries;         /* room */
 };
 
-/* A block holds numbers and texts. Anything else is damage, and is not unpacked: it could say that it is large. */
-static bool is_container(uint8_t first)
+/* A block holds numbers and texts. Anything else is damage. */
+static bool take_object(struct cursor *c, enum unpack_type type, struct unpack *u)
 {
-    return (first & 0xe0) == 0x80 || (first >= 0xdc && first <= 0xdf);
-}
-
-static msgpack_object take_object(struct cursor *c)
-{
-    msgpack_unpacked value = {0};
-    c->is_damaged = c->is_damaged || c->at >= c->length || is_container((uint8_t)c->data[c->at]) ||
-                    msgpack_unpack_next(&value, c->data, c->length, &c->at) != MSGPACK_UNPACK_SUCCESS;
-    msgpack_object object = c->is_damaged ? (msgpack_object){.type = MSGPACK_OBJECT_NIL} : value.data;
-    msgpack_unpacked_destroy(&value); /* msgpack-c makes room for each text, but a text points into the block */
-    return object;
+    const uint8_t *data = (const uint8_t *)c->data;
+    const uint8_t *next = c->is_damaged ? NULL : unpack_next(data + c->at, data + c->length, u);
+    c->is_damaged = !next || u->type != type;
+    if (next)
+        c->at = (size_t)(next - data);
+    return !c->is_damaged;
 }
 
 static uint64_t take(struct cursor *c)
 {
-    msgpack_object o = take_object(c);
-    if (o.type == MSGPACK_OBJECT_POSITIVE_INTEGER || o.type == MSGPACK_OBJECT_NEGATIVE_INTEGER)
-        return o.via.u64;
-    c->is_damaged = true;
-    return 0;
+    struct unpack u;
+    return take_object(c, UNPACK_INT, &u) ? (uint64_t)u.value : 0;
 }
 
 /* NULL: none, or damaged. */
 static const char *take_text(struct cursor *c)
 {
-    msgpack_object o = take_object(c);
-    if (o.type == MSGPACK_OBJECT_STR && !o.via.str.size)
+    struct unpack u;
+    if (!take_object(c, UNPACK_STR, &u) || !u.length)
         return NULL;
-    if (o.type == MSGPACK_OBJECT_STR && !o.via.str.ptr[o.via.str.size - 1])
-        return o.via.str.ptr;
-    c->is_damaged = true;
-    return NULL;
+    c->is_damaged = u.data[u.length - 1] != 0;
+    return c->is_damaged ? NULL : (const char *)u.data;
 }
 
 static void take_into(struct cursor *c, char *out, size_t size)
@@ -303,6 +286,7 @@ static bool take_message(struct cursor *c, struct raft_message *m)
     m->may_disregard = flags >> 2 & 1;
     m->client.read = flags >> 3 & 1;
     m->commit_only = flags >> 4 & 1;
+    m->diverges = flags >> 7 & 1;
     m->queued = flags >> 5 & 1;
     m->client.via_leader = flags >> 6 & 1;
     m->entries = (size_t)take(c);
@@ -321,7 +305,7 @@ static bool take_message(struct cursor *c, struct raft_message *m)
 static bool take_fact(struct cursor *c, struct raft_fact *f, struct raft_message *m)
 {
     uint64_t kind = take(c), flags;
-    *f = (struct raft_fact){ .kind = kind <= RAFT_FACT_TEXT ? (enum raft_fact_kind)kind : RAFT_FACT_TEXT };
+    *f = (struct raft_fact){ .kind = kind <= RAFT_FACT_STOP ? (enum raft_fact_kind)kind : RAFT_FACT_TEXT };
     f->process = (uint32_t)take(c);
     f->sequence = take(c);
     f->thread = (uint32_t)take(c);
@@ -372,6 +356,12 @@ static bool walk_block(const char *data, size_t length, int version, raft_fact_f
         fn(context, &fact);
     free(c.entry);
     return ok;
+}
+
+bool facts_begin_with(const void *data, size_t length, enum raft_fact_kind kind)
+{
+    struct cursor c = {.data = data, .length = length};
+    return length && take(&c) == kind;
 }
 
 bool facts_decode(const void *data, size_t length, int version, raft_fact_fn fn, void *context)

@@ -24,6 +24,7 @@ bool facts_walk(struct store *s, raft_fact_fn fn, void *context, struct drd_erro
 /* One fact in the form of these blocks, for derived records. `version` is the FACTS_VERSION that wrote it. */
 struct buffer;
 void facts_encode(const struct raft_fact *fact, struct buffer *out);
+bool facts_begin_with(const void *data, size_t length, enum raft_fact_kind kind);
 bool facts_decode(const void *data, size_t length, int version, raft_fact_fn fn, void *context);
 
 /* walk.c: the name of an adapter, as long as the program runs; "" if there is none of that name. */

@@ -6,7 +6,7 @@
 
 #include <nghttp2/nghttp2.h>
 
-#include "protocol/map.h"
+#include "util/map.h"
 #include "util/alloc.h"
 #include "util/bytes.h"
 #include "util/text.h"

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "protocol/index_tables.h"
-#include "protocol/map.h"
+#include "util/map.h"
 #include "protocol/plain_text.h"
 #include "store/hosts.h"
 #include "store/redact.h"

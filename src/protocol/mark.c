@@ -7,7 +7,7 @@
 #include "drd/drd.h"
 #include "protocol/adapter.h"
 #include "protocol/client.h"
-#include "protocol/map.h"
+#include "util/map.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -29,7 +29,19 @@ static void mark_entry(struct raft_fact *fact, uint64_t a, uint64_t b, uint64_t 
     fact->entry.type = '?';
 }
 
-static void mark_fill(struct raft_fact *fact, uint64_t a, uint64_t b, uint64_t c)
+#define NAMES_MAX 65536
+
+/* A node's id is its number, unless it stated a name with that number. */
+static void node_name(const struct map *names, uint64_t number, char out[RAFT_NODE_NAME])
+{
+    const char *name = names->count ? map_get(names, number) : NULL;
+    if (name)
+        text_copy(name, out, RAFT_NODE_NAME);
+    else
+        text_number(number, out, RAFT_NODE_NAME);
+}
+
+static void mark_fill(const struct map *names, struct raft_fact *fact, uint64_t a, uint64_t b, uint64_t c)
 {
     switch (fact->kind) {
     case RAFT_FACT_TERM:
@@ -38,7 +50,7 @@ static void mark_fill(struct raft_fact *fact, uint64_t a, uint64_t b, uint64_t c
     case RAFT_FACT_VOTE:
         fact->term = a;
         if (b) /* 0: for nobody */
-            snprintf(fact->peer, sizeof fact->peer, "%" PRIu64, b);
+            node_name(names, b, fact->peer);
         break;
     case RAFT_FACT_ROLE:
         fact->term = a;
@@ -55,7 +67,7 @@ static void mark_fill(struct raft_fact *fact, uint64_t a, uint64_t b, uint64_t c
 
 /* Whose mark it is. */
 struct author {
-    char self[24]; /* "" unknown */
+    char self[RAFT_NODE_NAME]; /* "" unknown */
     uint32_t group;
 };
 
@@ -139,14 +151,14 @@ static void mark_client(struct walk *w, const struct flow_at *at, const struct c
 
 /* --- the state of a node --- */
 
-static void mark_state(struct walk *w, const struct flow_at *at, int64_t kind, const uint64_t value[3], const char *text,
+static void mark_state(const struct map *names, struct walk *w, const struct flow_at *at, int64_t kind, const uint64_t value[3], const char *text,
                        size_t length, const struct author *by)
 {
     for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
         if (kinds[i].mark != kind)
             continue;
         struct raft_fact fact = {.kind = kinds[i].fact, .text = *text ? text : NULL};
-        mark_fill(&fact, value[0], value[1], value[2]);
+        mark_fill(names, &fact, value[0], value[1], value[2]);
         entry_text(fact.entry.text, sizeof fact.entry.text, text, length);
         mark_emit(w, at, by, &fact);
         return;
@@ -159,7 +171,21 @@ struct marks {
     struct map thread;     /* the number that each thread stated last, one more than it is */
     struct map group;      /* the group that each thread stated last, one more than it is */
     struct map conditions; /* the expected values of requests that are not marked yet */
+    struct map nodes;      /* enum node_state of each node of a process and group */
+    struct map names;      /* the text that each number was stated with, if any */
 };
+
+enum node_state { NODE_UNKNOWN, NODE_RUNNING, NODE_STOPPED };
+
+/* Returns the previous state. */
+static enum node_state node_state_set(struct marks *m, const struct flow_at *at, const struct author *by,
+                                      enum node_state state)
+{
+    const uint64_t key = condition_key(at, by, 0);
+    const enum node_state previous = (enum node_state)(uintptr_t)map_get(&m->nodes, key);
+    map_put(&m->nodes, key, (void *)(uintptr_t)state);
+    return previous;
+}
 
 static uint64_t thread_key(const struct flow_at *at)
 {
@@ -179,16 +205,23 @@ static struct author author_of(const struct marks *m, const struct flow_at *at, 
     uintptr_t stated = number ? number + 1 : (uintptr_t)map_get(&m->thread, thread_key(at));
     uintptr_t group = m->group.count ? (uintptr_t)map_get(&m->group, thread_key(at)) : 0;
     if (stated)
-        text_number((uint64_t)stated - 1, by.self, sizeof by.self);
+        node_name(&m->names, (uint64_t)stated - 1, by.self);
     if (group)
         by.group = (uint32_t)(group - 1);
     return by;
 }
 
-static void mark_node(struct marks *m, struct walk *w, const struct flow_at *at, struct author *by, uint64_t number)
+/* Each thread of a node states the node's number. So a repetition is a restart only after a stop, or if it names the node. */
+static void mark_node(struct marks *m, struct walk *w, const struct flow_at *at, struct author *by,
+                      const uint64_t value[3], bool names_node)
 {
-    text_number(number, by->self, sizeof by->self);
+    const uint64_t number = value[0];
+    struct raft_fact start = {.kind = RAFT_FACT_START, .text = "", .is_same_cluster = value[1] == DRD_SAME_CLUSTER};
+    node_name(&m->names, number, by->self);
     thread_names(m, at, number);
+    const enum node_state previous = node_state_set(m, at, by, NODE_RUNNING);
+    if (previous == NODE_STOPPED || (previous == NODE_RUNNING && names_node))
+        mark_emit(w, at, by, &start);
     if (!by->group) {
         walk_node(w, &adapter_mark, at, by->self);
         return;
@@ -210,6 +243,10 @@ static void marks_destroy(void *state)
         map_fini(&m->thread);
         map_fini(&m->group);
         map_fini(&m->conditions);
+        map_fini(&m->nodes);
+        for (size_t i = 0; i < m->names.capacity; i++)
+            free(m->names.slot[i].value);
+        map_fini(&m->names);
     }
     free(m);
 }
@@ -230,7 +267,12 @@ static void mark(void *state, struct walk *w, const struct trace_event *event, c
     struct map *conditions = &marks->conditions;
     const struct client_mark *client = client_mark_find(kind);
     if (kind == DRD_MARK_NODE) {
-        mark_node(marks, w, at, &by, value[0]);
+        if (*text && marks->names.count < NAMES_MAX && !map_get(&marks->names, value[0]))
+            map_put(&marks->names, value[0], xasprintf("%.*s", RAFT_NODE_NAME - 1, text));
+        mark_node(marks, w, at, &by, value, number != 0);
+    } else if (kind == DRD_MARK_STOP) {
+        node_state_set(marks, at, &by, NODE_STOPPED);
+        mark_emit(w, at, &by, &(struct raft_fact){.kind = RAFT_FACT_STOP});
     } else if (kind == DRD_MARK_GROUP) {
         map_put(&marks->group, thread_key(at), (void *)((uintptr_t)(uint32_t)value[0] + 1));
     } else if (kind == DRD_MARK_EXPECT) {
@@ -239,7 +281,7 @@ static void mark(void *state, struct walk *w, const struct trace_event *event, c
         uint64_t expected = conditions->count ? (uintptr_t)map_remove(conditions, condition_key(at, &by, value[0])) : 0;
         mark_client(w, at, client, value, text, &by, expected);
     } else {
-        mark_state(w, at, kind, value, text, length, &by);
+        mark_state(&marks->names, w, at, kind, value, text, length, &by);
     }
 }
 

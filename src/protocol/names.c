@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "protocol/adapter.h"
-#include "protocol/map.h"
+#include "util/map.h"
 
 static const char *const types[] = {
     [RAFT_REQUEST_VOTE] = "RequestVote",         [RAFT_REQUEST_VOTE_RESULT] = "RequestVoteResult",

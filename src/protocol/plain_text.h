@@ -6,7 +6,7 @@
 #ifndef DRD_PROTOCOL_PLAIN_TEXT_H
 #define DRD_PROTOCOL_PLAIN_TEXT_H
 
-#include "protocol/flow.h"
+#include "flow/flow.h"
 #include "protocol/tls.h"
 #include "store/derived.h"
 

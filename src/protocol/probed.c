@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "protocol/facts.h"
-#include "protocol/map.h"
+#include "util/map.h"
 #include "protocol/transit.h"
 #include "store/derived.h"
 #include "util/alloc.h"
@@ -113,6 +113,23 @@ bool probed_tell(struct probed *p, const struct trace_event *event, raft_fact_fn
             return false;
     }
     return found == 0;
+}
+
+void probed_nodes_tell(struct store *s, const struct store_process *process, size_t processes, raft_fact_fn fn,
+                       void *context)
+{
+    struct trace_event start = {0};
+    struct probed p = {derived_open(s, DERIVED_FACT), .event = &start, .fn = fn, .context = context};
+    struct derived_record r;
+    for (size_t i = 0; p.records && i < processes; i++) {
+        start.process = process[i].number;
+        while (derived_next(p.records, start.process, UINT64_MAX, &r) > 0) {
+            if (r.channel == PROBED_STATED && facts_begin_with(r.data, r.length, RAFT_FACT_NODE))
+                facts_decode(r.data, r.length, (int)r.position, fact_place, &p);
+        }
+    }
+    derived_close(p.records);
+    transit_fini(&p.flying);
 }
 
 bool probed_replaces(const struct probed *p, uint32_t process)

@@ -14,6 +14,19 @@
 #define PROBED_FACT "probes"      /* of the run: the names of the files that were applied */
 #define PROBED_GUESSED "guessed " /* begins that fact if nobody has checked the file */
 
+/* The flags of raft/dialect.h that a probe file can set. A node's RAFT_FACT_NODE has them in `index`, one bit each in
+ * this order, together with PROBED_DIALECT_STATED. */
+#define PROBED_DIALECT_FLAGS(FLAG)                                                                                     \
+    FLAG(serial_votes)                                                                                                 \
+    FLAG(shows_late)                                                                                                   \
+    FLAG(acknowledges_commit)                                                                                          \
+    FLAG(write_truncates)                                                                                              \
+    FLAG(needs_truncate)                                                                                               \
+    FLAG(commits_to_log_end)                                                                                           \
+    FLAG(commits_configuration)                                                                                        \
+    FLAG(custom_quorums)
+#define PROBED_DIALECT_STATED (1u << 31)
+
 /* The channel of a record. A fact's `position` is the version of its encoding. */
 enum probed_channel {
     PROBED_STATED,
@@ -30,6 +43,9 @@ struct probed *probed_open(struct store *s); /* NULL if the run has no such fact
 void probed_close(struct probed *p);         /* accepts NULL */
 /* Reports the facts that precede this event. False if they are damaged. */
 bool probed_tell(struct probed *p, const struct trace_event *event, raft_fact_fn fn, void *context);
+/* Reports only the facts that name nodes, process by process, without their events. That needs no walk. */
+void probed_nodes_tell(struct store *s, const struct store_process *process, size_t processes, raft_fact_fn fn,
+                       void *context);
 bool probed_replaces(const struct probed *p, uint32_t process);
 
 #endif

@@ -60,6 +60,7 @@ enum raft_fact_kind {
                       */
     RAFT_FACT_WRITE_FAILED, /* a write, fsync or the like of a file of the protocol failed: `text` "fsync log: EIO" */
     RAFT_FACT_TEXT,         /* `text`: free words of a mark; no rule depends on it */
+    RAFT_FACT_STOP,         /* the node was shut down inside its process; it is down until its next START */
 };
 
 /* Values are digests. Two digests are reserved. */
@@ -112,7 +113,8 @@ struct raft_message {
     char from[RAFT_NODE_NAME], to[RAFT_NODE_NAME]; /* ids in the protocol; "" unknown */
     uint64_t term;
     uint64_t prev_index, prev_term; /* AppendEntries; last log index and term in RequestVote and TimeoutNow;
-                                       last included index and term in InstallSnapshot */
+                                       last included index and term in InstallSnapshot. In its result, as it
+                                       is sent: the first index in the sender's log file; 0: none, or unknown */
     uint64_t commit;      /* leader_commit */
     uint64_t match;       /* results: last index that is acknowledged (success), or the hint (refused) */
     bool success;         /* results: granted, accepted */
@@ -124,6 +126,8 @@ struct raft_message {
                              receiver has acknowledged. RAFT_OTHER: it names `commit`, and verifies nothing of the log */
     bool queued;          /* AppendEntries: it may have been made some time before it was sent, so that what its sender heard
                              meanwhile is not in it */
+    bool diverges;        /* with `commit_only`: the leader's log has no entry of `prev_term` or earlier after index `match`,
+                             and none of the receiver's later terms. The receiver deletes such entries */
     char vote[RAFT_NODE_NAME]; /* RequestVoteResult: whom the sender voted for, where it says */
     uint64_t asked;       /* results: term of the request that they answer, where that is known; 0 unknown */
     uint64_t round;       /* a result has that of the AppendEntries or InstallSnapshot it answers, where it says; 0 unknown */
@@ -148,6 +152,7 @@ struct raft_fact {
      * `again` if they came before): sequence and time are then those of the fsync. `loaded`: the node read it back. */
     bool written, durable, again, loaded;
     bool cast;            /* VOTE: the file keeps the vote's own term, so that the vote cannot be the one of an earlier term */
+    bool is_same_cluster; /* START: the source knows that this is no node of a new cluster */
     bool deferred;        /* CONFIGURATION: it is committed, and the node uses it from when it has applied it, which is not seen */
     const char *protocol; /* adapter name */
     char self[RAFT_NODE_NAME]; /* the id of the node that shows it, where several may share the process; "" unknown */

@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "protocol/flow.h"
-#include "protocol/map.h"
+#include "flow/flow.h"
+#include "util/map.h"
 #include "store/redact.h"
 #include "util/alloc.h"
 

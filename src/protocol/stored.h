@@ -67,15 +67,23 @@ struct stored_format {
     bool (*is_anchor)(const struct stored_file *file);
     /* In reading order, closed by {0}. Whatever refers to the log is read before it, since the node may be running. */
     const struct stored_part *parts;
+    /* Optional, for servers with several Raft groups: patterns of one file in each group's directory, relative to the
+     * server's directory and closed by NULL. `main_group` names the directory of the group that manages the others. */
+    const char *const *groups;
+    const char *main_group;
+    /* Optional: the id that follows from a server's name. */
+    void (*id_of_name)(const char *name, char out[RAFT_NODE_NAME]);
     bool is_fallback;         /* It has no log, and is used only if no other format fits. */
     bool has_checksums;       /* on log entries */
     bool has_terms;           /* The current term is stored. */
     bool has_exact_id;        /* A stored id is always the one in the configuration. */
     bool has_snapshots;       /* A compacted log always has its snapshot beside it. */
+    bool log_names_snapshots; /* A snapshot has a record in the log, and the node needs its file too. */
     bool leader_writes_first; /* A leader stores an entry before it sends it. */
 };
 
-#define STORED_FORMATS(_) _(etcd) _(etcd_database) _(boltdb) _(raft_wal) _(ovsdb) _(libraft) _(pysyncobj)
+#define STORED_FORMATS(_)                                                                                              \
+    _(etcd) _(etcd_database) _(boltdb) _(raft_wal) _(ovsdb) _(libraft) _(pysyncobj) _(kraft) _(nats)
 #define STORED_FORMAT_DECLARED(name) extern const struct stored_format stored_##name;
 STORED_FORMATS(STORED_FORMAT_DECLARED)
 

@@ -3,7 +3,7 @@
 #ifndef DRD_PROTOCOL_TRANSIT_H
 #define DRD_PROTOCOL_TRANSIT_H
 
-#include "protocol/map.h"
+#include "util/map.h"
 
 #define TRANSIT_LEAST 65536 /* the last so many are known: more than a network holds */
 

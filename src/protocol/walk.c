@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "protocol/facts.h"
-#include "protocol/map.h"
+#include "util/map.h"
 #include "protocol/probed.h"
 #include "protocol/stored.h"
 #include "protocol/way.h"
@@ -226,6 +226,10 @@ void walk_message(struct walk *w, struct way *way, const struct flow_at *at, str
         text_copy(sent ? (*way->sender ? way->sender : own) : other, m->from, sizeof m->from);
     if (!*m->to)
         text_copy(sent ? other : own, m->to, sizeof m->to);
+    if (fact.inside && way->adapter->calls_itself && (!*m->to || !strcmp(m->from, m->to))) {
+        m->type = RAFT_OTHER;
+        fact.inside = false;
+    }
     if (sent && way->end && m->type == RAFT_APPEND_ENTRIES && has_waited(way, at))
         m->queued = true;
     m->length = length;

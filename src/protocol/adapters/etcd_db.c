@@ -10,7 +10,7 @@
 #include "protocol/adapters/etcd.h"
 #include "protocol/bolt.h"
 #include "protocol/database.h"
-#include "protocol/map.h"
+#include "util/map.h"
 #include "protocol/protobuf.h"
 #include "protocol/stored.h"
 #include "util/alloc.h"
@@ -60,10 +60,6 @@ static struct database *database_make(struct state *s, uint64_t key)
         return NULL;
     d->key = key;
     d->bolt = bolt_create();
-    if (!d->bolt) {
-        free(d);
-        return NULL;
-    }
     map_put(&s->databases, key, d);
     return d;
 }

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "protocol/adapters/etcd.h"
-#include "protocol/map.h"
+#include "util/map.h"
 #include "protocol/stored.h"
 #include "util/alloc.h"
 #include "util/buffer.h"
@@ -15,7 +15,7 @@
 #include "util/checksum.h"
 #include "util/text.h"
 
-#define RECORD_MAX (16u << 20)
+#define RECORD_MAX INT32_MAX /* protobuf's limit; etcd reads any record that fits in its file */
 #define DIRECTORIES_MAX 4096
 #define SNAPSHOTS 8 /* that may be on their way at a time */
 #define HISTORY 8 /* changes of the members that a conflicting entry may take back */

@@ -7,7 +7,7 @@
 #include <jansson.h>
 
 #include "protocol/adapters/etcd.h"
-#include "protocol/map.h"
+#include "util/map.h"
 #include "util/alloc.h"
 
 enum change_type { ADD, REMOVE, UPDATE, ADD_LEARNER, CHANGE_TYPES };

@@ -156,6 +156,7 @@ const struct stored_format stored_etcd = {
     .has_checksums = true,
     .has_terms = true,
     .has_exact_id = true,
+    .log_names_snapshots = true,
 };
 
 static const struct stored_part database_parts[] = {

@@ -180,6 +180,7 @@ static void destroy(void *state)
         map_fini(&s->stores); /* the last file has taken its store with it */
         map_fini(&s->snapshots);
         map_fini(&s->loaded);
+        map_fini(&s->logs);
         map_fini(&s->segments);
         map_fini(&s->unsure);
         hashicorp_names_fini(&s->names);
@@ -241,7 +242,8 @@ void hashicorp_request(struct walk *w, struct way *way, const struct flow_at *at
     bool append = type == HASHICORP_APPEND_ENTRIES;
     m->type = kinds[type].type;
     m->pre_vote = type == HASHICORP_REQUEST_PRE_VOTE;
-    m->queued = append; /* goroutines make and send them, beside the one that hears of later terms */
+    /* Goroutines make and send these beside the one that hears of later terms, and outlive the leadership. */
+    m->queued = append || type == HASHICORP_INSTALL_SNAPSHOT;
     m->commit_only = append && !m->prev_index && !m->entries; /* a heartbeat: it has its term and nothing else */
     snprintf(m->name, sizeof m->name, "%s", m->commit_only ? "heartbeat" : kinds[type].name);
     introduce(w, way, at, m, true);
@@ -377,10 +379,13 @@ static void answer_message(struct walk *w, struct way *way, const struct flow_at
 
 /* --- messages --- */
 
-bool hashicorp_follows_vote(const struct raft_message *m)
+void hashicorp_sends(struct hashicorp *state, struct walk *w, const struct flow_at *at, struct raft_message *m)
 {
     bool is_vote = m->type == RAFT_REQUEST_VOTE_RESULT && m->success && !m->pre_vote;
-    return is_vote || m->type == RAFT_APPEND_ENTRIES;
+    if (is_vote || m->type == RAFT_APPEND_ENTRIES)
+        hashicorp_vote_settle(state, w, at, m->term);
+    if (m->type == RAFT_INSTALL_SNAPSHOT_RESULT)
+        m->prev_index = hashicorp_index(&state->logs, at->process);
 }
 
 static bool message(void *state, struct walk *w, struct way *way, const uint8_t *bytes, size_t length, size_t whole,
@@ -402,8 +407,8 @@ static bool message(void *state, struct walk *w, struct way *way, const uint8_t 
     bool good = map && (!asks || request_message(w, way, at, *bytes, map, &m));
     if (good && !asks)
         answer_message(w, way, at, map, &m);
-    if (good && way->direction == FLOW_SENT && hashicorp_follows_vote(&m))
-        hashicorp_vote_settle(state, w, at);
+    if (good && way->direction == FLOW_SENT)
+        hashicorp_sends(state, w, at, &m);
     if (good)
         walk_message(w, way, at, &m, whole);
     snprintf(name, 32, "%s", m.name);

@@ -8,7 +8,7 @@
 
 #include "protocol/adapter.h"
 #include "protocol/http2.h"
-#include "protocol/map.h"
+#include "util/map.h"
 #include "util/mp.h"
 
 /* --- hashicorp_names.c --- */
@@ -62,6 +62,7 @@ struct hashicorp {
     struct map snapshots; /* process to the index of its latest snapshot, as a pointer */
     struct map loaded;    /* the same of those that it found at start */
     struct map unsure;    /* process to the store whose latest vote is not told yet */
+    struct map logs;      /* process to the first index in its raft-boltdb */
     struct map segments;  /* directory of raft-wal to the last index in it */
     struct hashicorp_names names;
 };
@@ -91,7 +92,8 @@ struct hashicorp_unanswered; /* requests that wait for their answers, which come
  * the follower's last index. `type` counts where the request was not seen. */
 void hashicorp_request(struct walk *w, struct way *way, const struct flow_at *at, struct hashicorp_unanswered **memory,
                        enum hashicorp_request type, struct raft_message *m);
-bool hashicorp_follows_vote(const struct raft_message *m);
+/* Call it before the process's message is reported. Adds what the process's files say at that moment. */
+void hashicorp_sends(struct hashicorp *state, struct walk *w, const struct flow_at *at, struct raft_message *m);
 void hashicorp_answer(struct walk *w, struct way *way, const struct flow_at *at, struct hashicorp_unanswered *memory,
                       enum hashicorp_request type, struct raft_message *m);
 
@@ -128,8 +130,8 @@ struct hashicorp_store;
 bool hashicorp_store_mine(const struct flow_write *content);
 struct hashicorp_store *hashicorp_store_open(struct hashicorp *state,
                                              const char *path); /* NULL: out of memory, or too many */
-/* The process sends what only follows a vote: that is on its disk, whether the file shows a change or not. */
-void hashicorp_vote_settle(struct hashicorp *state, struct walk *w, const struct flow_at *at);
+/* The process sends what only follows a vote in `term`: that is on its disk, whether the file shows a change or not. */
+void hashicorp_vote_settle(struct hashicorp *state, struct walk *w, const struct flow_at *at, uint64_t term);
 void hashicorp_store_close(struct hashicorp *state, struct hashicorp_store *s);
 void hashicorp_store_write(struct hashicorp *state, struct walk *w, struct hashicorp_store *s,
                            const struct flow_write *write);

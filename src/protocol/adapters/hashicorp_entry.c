@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include <xxhash.h>
 
@@ -43,6 +44,33 @@ char *hashicorp_members(struct walk *w, const uint8_t *data, size_t length)
     size_t count = 0;
     for (size_t i = 0; i < listed; i++)
         count += server_read(&list->via.array.ptr[i], &servers[count]);
+
+    char *text = hashicorp_configuration(w, servers, count);
+    free(servers);
+    msgpack_zone_destroy(&zone);
+    return text;
+}
+
+/* Before protocol 3, an entry lists the addresses of all voters, and an address is also the voter's id. */
+static char *peers_read(struct walk *w, const uint8_t *data, size_t length)
+{
+    msgpack_zone zone;
+    size_t used = 0;
+    if (!msgpack_zone_init(&zone, 1024))
+        return NULL;
+
+    const msgpack_object *list = mp_read(&zone, data, length, &used);
+    const size_t listed = list && list->type == MSGPACK_OBJECT_ARRAY ? list->via.array.size : 0;
+    struct hashicorp_server *servers = xcalloc(MIN(listed, HASHICORP_SERVERS_MAX) + 1, sizeof *servers);
+    size_t count = 0;
+    for (size_t i = 0; i < listed && i < HASHICORP_SERVERS_MAX; i++) {
+        const uint8_t *address;
+        size_t size;
+        if (!mp_bytes(&list->via.array.ptr[i], &address, &size) || !size)
+            continue;
+        address_name(servers[count].address, address, size);
+        servers[count++].votes = true;
+    }
 
     char *text = hashicorp_configuration(w, servers, count);
     free(servers);
@@ -100,6 +128,8 @@ void hashicorp_entry(struct walk *w, struct raft_entry *entry, uint64_t type, co
         entry->digest = XXH3_64bits_withSeed(extensions, extensions_length, entry->digest);
     if (type == HASHICORP_CONFIGURATION)
         entry->members = hashicorp_members(w, data, length);
+    else if ((type == HASHICORP_ADD_PEER || type == HASHICORP_REMOVE_PEER) && walk_is_stored(w))
+        entry->members = peers_read(w, data, length);
     if (entry->members && walk_is_stored(w)) /* The digest must cover the addresses too. */
         entry_text(entry->text, sizeof entry->text, entry->members, strlen(entry->members));
     else if (entry->members)

@@ -163,8 +163,8 @@ bool hashicorp_call(void *state, struct walk *w, struct way *way, struct http2_c
         hashicorp_answer(w, way, at, call->memory, method->type, &m);
     else if (told)
         hashicorp_request(w, way, at, (struct hashicorp_unanswered **)&call->memory, method->type, &m);
-    if (told && way->direction == FLOW_SENT && hashicorp_follows_vote(&m))
-        hashicorp_vote_settle(state, w, at);
+    if (told && way->direction == FLOW_SENT)
+        hashicorp_sends(state, w, at, &m);
     if (told)
         walk_message(w, way, at, &m, length);
     snprintf(name, 32, "%s", told ? m.name : method->name);

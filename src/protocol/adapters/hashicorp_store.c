@@ -60,10 +60,6 @@ static struct hashicorp_store *store_make(struct hashicorp *state, uint64_t key)
     s->bolt = bolt_create();
     s->conf = "conf";
     s->key = key;
-    if (!s->bolt) {
-        free(s);
-        return NULL;
-    }
     map_put(&state->stores, key, s);
     return s;
 }
@@ -121,6 +117,7 @@ static void log_changed(const struct telling *t)
         walk_file_fact(t->walk, &(struct raft_fact){.kind = RAFT_FACT_TRUNCATE, .index = left});
     s->first = first;
     s->last = last;
+    hashicorp_index_put(&t->state->logs, s->process, first);
     bolt_changes(s->bolt, "logs", entry_told, (void *)t);
 }
 
@@ -185,9 +182,12 @@ static void term_changed(const struct telling *t, bool log_changes)
         s->candidate = candidate_of(s);
 }
 
-void hashicorp_vote_settle(struct hashicorp *state, struct walk *w, const struct flow_at *at)
+void hashicorp_vote_settle(struct hashicorp *state, struct walk *w, const struct flow_at *at, uint64_t term)
 {
-    struct hashicorp_store *s = map_remove(&state->unsure, at->process);
+    struct hashicorp_store *s = map_get(&state->unsure, at->process);
+    if (s && term < s->vote_term) /* A deposed leader's heartbeats go on while it writes its vote. */
+        return;
+    map_remove(&state->unsure, at->process);
     struct raft_fact vote = {.kind = RAFT_FACT_VOTE, .cast = true, .written = true, .durable = true};
     struct bolt_bytes candidate = s ? bolt_get(s->bolt, s->conf, "LastVoteCand") : (struct bolt_bytes){NULL, 0};
     if (!s || !s->voting || !candidate.length)
@@ -205,9 +205,6 @@ void hashicorp_vote_settle(struct hashicorp *state, struct walk *w, const struct
 static void store_empty(struct hashicorp *state, struct hashicorp_store *s)
 {
     struct bolt *bolt = bolt_create();
-    if (!bolt)
-        return;
-
     if (map_get(&state->unsure, s->process) == s)
         map_remove(&state->unsure, s->process);
     hashicorp_index_put(&state->segments, s->directory, 0);
@@ -263,6 +260,8 @@ void hashicorp_store_read(struct hashicorp *state, struct walk *w, struct hashic
         return;
     s->process = content->done.process;
     store_load(&t);
+    if (s->first)
+        hashicorp_index_put(&state->logs, s->process, s->first);
     bolt_each(s->bolt, "logs", entry_told, &t);
 }
 

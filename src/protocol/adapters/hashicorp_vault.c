@@ -32,10 +32,7 @@ bool hashicorp_vault_mine(const struct flow_write *content)
 struct hashicorp_vault *hashicorp_vault_open(void)
 {
     struct hashicorp_vault *v = xcalloc(1, sizeof *v);
-    if (v && !(v->bolt = bolt_create())) {
-        free(v);
-        return NULL;
-    }
+    v->bolt = bolt_create();
     return v;
 }
 

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #include "protocol/adapters/libraft.h"
-#include "protocol/map.h"
+#include "util/map.h"
 #include "protocol/stored.h"
 #include "util/alloc.h"
 #include "util/checksum.h"

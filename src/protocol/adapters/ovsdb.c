@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "protocol/adapters/ovsdb.h"
-#include "protocol/map.h"
+#include "util/map.h"
 #include "util/alloc.h"
 
 #define REQUESTS_MAX 65536 /* that wait for their results */

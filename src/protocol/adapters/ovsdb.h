@@ -5,9 +5,9 @@
 #include <jansson.h>
 
 #include "protocol/adapter.h"
-#include "util/checksum.h"
 
 #define OVSDB_MAGIC "OVSDB CLUSTER "
+#define SHA1_TEXT 41 /* hex digits and a zero */
 
 /* The line before each record: "OVSDB CLUSTER <length> <SHA-1>\n". */
 struct ovsdb_header {

@@ -3,6 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include <nettle/base16.h>
+#include <nettle/sha1.h>
+
 #include "protocol/adapters/ovsdb.h"
 #include "protocol/stored.h"
 #include "util/text.h"
@@ -21,15 +24,18 @@ struct log {
 
 static bool checksum_matches(struct stored_file *f, size_t offset, const struct ovsdb_header *header)
 {
-    struct sha1 hash;
-    char text[SHA1_TEXT];
+    struct sha1_ctx hash;
     sha1_init(&hash);
     for (size_t done = 0; done < header->length; done += STORED_PIECE) {
         size_t piece = header->length - done < STORED_PIECE ? header->length - done : STORED_PIECE;
         f->touch(f->context, offset + done, piece);
-        sha1_add(&hash, f->data + offset + done, piece);
+        sha1_update(&hash, piece, f->data + offset + done);
     }
-    sha1_end(&hash, text);
+
+    uint8_t digest[SHA1_DIGEST_SIZE];
+    char text[SHA1_TEXT] = "";
+    sha1_digest(&hash, sizeof digest, digest);
+    base16_encode_update(text, sizeof digest, digest);
     return strcmp(text, header->sha1) == 0;
 }
 

@@ -14,7 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "protocol/map.h"
+#include "util/map.h"
 
 #define LENGTH 4          /* of the length before each message */
 #define LENGTH_MAX (1 << 30)

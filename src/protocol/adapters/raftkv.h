@@ -8,7 +8,7 @@
 
 #include "protocol/adapter.h"
 #include "util/bytes.h"
-#include "protocol/map.h"
+#include "util/map.h"
 
 enum { RAFTKV_VERSION = 1, RAFTKV_MESSAGE_MAX = 4 << 20, RAFTKV_BATCH_MAX = 1024, RAFTKV_CONTENT_MAX = 1024, RAFTKV_ADDRESS = 48 };
 

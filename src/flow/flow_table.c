@@ -1,4 +1,4 @@
-#include "protocol/flow_internal.h"
+#include "flow/flow_internal.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* What reaches files and what comes back: writes, when they are on stable storage, reads, and what failed. */
-#include "protocol/flow_internal.h"
+#include "flow/flow_internal.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -84,6 +84,33 @@ void flow_on_pwrite(struct call *c)
         flow_write_here(c, d, durable);
     else
         write_at(c, d, (uint64_t)c->argument[3], durable);
+}
+
+/* Where a copy of `length` bytes began. `after` is the offset argument as the call left it, if it had one. */
+static uint64_t copy_offset(struct description *d, struct trace_bytes after, uint64_t length)
+{
+    if (after.data && after.length >= sizeof(uint64_t))
+        return le64(after.data) - length;
+    d->offset += length;
+    return d->offset - length;
+}
+
+void flow_on_copy(struct call *c)
+{
+    const bool is_sendfile = c->event->code == SYS_sendfile;
+    struct description *in = call_description(c, is_sendfile ? 1 : 0);
+    struct description *out = call_description(c, is_sendfile ? 0 : 2);
+    if (!out || !out->file || c->result <= 0)
+        return;
+
+    struct flow_copy copy = {.from = in ? in->file : NULL, .to = out->file, .length = (uint64_t)c->result};
+    if (copy.from)
+        copy.from_offset = copy_offset(in, c->output[is_sendfile ? 2 : 1], copy.length);
+    copy.to_offset = copy_offset(out, is_sendfile ? (struct trace_bytes){NULL, 0} : c->output[3], copy.length);
+    if (copy.to_offset + copy.length > copy.to->size)
+        copy.to->size = copy.to_offset + copy.length;
+    if (c->flow->on.copied)
+        c->flow->on.copied(c->flow->on.context, &copy);
 }
 
 /* --- bytes from files --- */

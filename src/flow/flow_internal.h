@@ -1,10 +1,10 @@
 /* What the files of the flow share: see flow.h. */
-#ifndef DRD_PROTOCOL_FLOW_INTERNAL_H
-#define DRD_PROTOCOL_FLOW_INTERNAL_H
+#ifndef DRD_FLOW_FLOW_INTERNAL_H
+#define DRD_FLOW_FLOW_INTERNAL_H
 
-#include "protocol/flow.h"
+#include "flow/flow.h"
 #include "util/bytes.h"
-#include "protocol/map.h"
+#include "util/map.h"
 
 #define SUBMISSIONS_MAX 4096 /* in flight: completions read from the ring, without a call, are not seen */
 #define MAPPINGS_MAX 8
@@ -19,7 +19,10 @@ struct description {
     bool datagram;          /* a socket without a stream of bytes */
     bool append, dsync;     /* O_APPEND, O_DSYNC or O_SYNC */
     bool writable;          /* O_WRONLY or O_RDWR */
+    bool has_lock;          /* flock(2) or fcntl(2) locked its file */
+    uint64_t pipe;          /* the same number at both ends of a pipe; 0: it is none */
     uint64_t offset;        /* of a file */
+    uint64_t tag;           /* flow_tag */
     uint64_t born;          /* sequence number of the event that made it */
     struct flow_end *end;   /* of a connected socket */
     struct flow_file *file;
@@ -96,6 +99,7 @@ struct flow {
     struct map files;        /* by key of the path */
     struct map unpaired;     /* lists of connections waiting for their other end, by key of addresses and side */
     uint64_t connections;    /* ids given */
+    uint64_t pipes;          /* numbers given */
     uint64_t writes;         /* to all files: their numbers */
     /* Closed connections whose other end may still be accepted: the oldest are given up. */
     struct flow_connection *lingering[256];
@@ -160,6 +164,7 @@ void flow_write_here(struct call *c, struct description *d, bool durable);
 void flow_read_here(struct call *c, struct description *d, struct trace_bytes data);
 void flow_rename_failed(struct call *c, const char *from);
 void flow_on_pwrite(struct call *c);
+void flow_on_copy(struct call *c);
 void flow_on_pread(struct call *c);
 void flow_on_mmap(struct call *c);
 void flow_on_sync(struct call *c);

@@ -1,9 +1,9 @@
-#include "protocol/flow.h"
+#include "flow/flow.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "protocol/flow_internal.h"
+#include "flow/flow_internal.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
 

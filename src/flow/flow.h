@@ -3,8 +3,8 @@
  * A flow is fed the events of a run in causal order. It keeps the descriptor table of every process (through dup, fork,
  * exec and close), pairs the two ends of a connection by their addresses, counts the bytes of each direction, and knows
  * the paths of files. What it finds it hands to a flow_handler. Memory: open descriptors, connections and files. */
-#ifndef DRD_PROTOCOL_FLOW_H
-#define DRD_PROTOCOL_FLOW_H
+#ifndef DRD_FLOW_FLOW_H
+#define DRD_FLOW_FLOW_H
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -92,6 +92,13 @@ struct flow_read {
     struct flow_at at;
 };
 
+/* Bytes that the kernel moved into a file: copy_file_range, sendfile or splice. The recording does not hold them. */
+struct flow_copy {
+    struct flow_file *from; /* NULL: a pipe or a socket */
+    struct flow_file *to;
+    uint64_t from_offset, to_offset, length;
+};
+
 /* What was asked of a file and not done, or not all of it. */
 struct flow_failure {
     struct flow_file *file;  /* NULL: not open */
@@ -112,7 +119,7 @@ struct flow_handler {
     bool (*speaks)(void *context, const uint8_t *data, size_t length);
     /* A connection got an end, or both: `c->paired` says so. */
     void (*opened)(void *context, struct flow_connection *c, struct flow_end *end);
-    /* The offset of the first byte is end->offset[way]. data NULL: content not recorded (sendfile). */
+    /* The offset of the first byte is end->offset[way]. data NULL: content not recorded (splice). */
     void (*bytes)(void *context, struct flow_end *end, enum flow_way way, const uint8_t *data, size_t length,
                   const struct flow_at *at);
     /* The last `length` bytes reported as sent were not: the blocking call that was to send them failed. */
@@ -120,6 +127,7 @@ struct flow_handler {
     void (*closed)(void *context, struct flow_end *end, const struct flow_at *at);
     void (*freed)(void *context, struct flow_connection *c); /* both ends gone: let go of c->user */
     void (*written)(void *context, const struct flow_write *w);
+    void (*copied)(void *context, const struct flow_copy *copy);
     void (*synced)(void *context, struct flow_file *file, uint64_t number, const struct flow_at *at);
     /* A read from a file, by a call or through a mapping. */
     void (*read)(void *context, const struct flow_read *r);

@@ -1,5 +1,5 @@
 /* What each system call does to descriptors, connections and files. One row per call at the end of this file. */
-#include "protocol/flow_internal.h"
+#include "flow/flow_internal.h"
 
 #include <fcntl.h>
 #include <linux/close_range.h>
@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
+#include <sys/file.h>
 #include <sys/socket.h>
 
 #include "trace/numbers.h"
@@ -72,12 +73,18 @@ static void on_sendto(struct call *c)
         end_sent(c, d->end, c->input[1]);
 }
 
-/* Bytes that were sent without being seen: sendfile and splice into a connection. */
+/* The record of sendfile has the bytes after the offset. That of splice lacks them, as do older runs. */
 static void on_sendfile(struct call *c)
 {
-    struct description *out = call_description(c, c->event->code == SYS_splice ? 2 : 0);
-    if (out && out->end && c->result > 0)
-        end_bytes(c->flow, out->end, FLOW_SENT, NULL, (size_t)c->result, &c->at);
+    const bool is_splice = c->event->code == SYS_splice;
+    struct description *out = call_description(c, is_splice ? 2 : 0);
+    flow_on_copy(c);
+    if (!out || !out->end || c->result <= 0)
+        return;
+
+    const bool has_bytes = !is_splice && c->output[2].length == sizeof(int64_t) + (uint64_t)c->result;
+    const uint8_t *data = has_bytes ? c->output[2].data + sizeof(int64_t) : NULL;
+    end_bytes(c->flow, out->end, FLOW_SENT, data, (size_t)c->result, &c->at);
 }
 
 static void on_sendmmsg(struct call *c)
@@ -189,6 +196,10 @@ static void on_pair(struct call *c)
     }
     if (sockets && end[0] && end[1] && !end[0]->datagram)
         flow_pair_create(c->flow, end, &c->at);
+    if (!sockets && end[0] && end[1]) {
+        end[0]->pipe = end[1]->pipe = ++c->flow->pipes;
+        end[1]->writable = true;
+    }
 }
 
 static void on_other(struct call *c)
@@ -261,9 +272,23 @@ static void on_fcntl(struct call *c)
         if (d && c->result == 0)
             d->append = value & O_APPEND;
         break;
+    case F_SETLK: /* The record does not tell a lock from an unlock. */
+    case F_SETLKW:
+    case F_OFD_SETLK:
+    case F_OFD_SETLKW:
+        if (d && c->result == 0)
+            d->has_lock = true;
+        break;
     default:
         break;
     }
+}
+
+static void on_flock(struct call *c)
+{
+    struct description *d = call_description(c, 0);
+    if (d && c->result == 0)
+        d->has_lock = !(c->argument[1] & LOCK_UN);
 }
 
 /* --- files and their names --- */
@@ -415,6 +440,7 @@ static const flow_call_fn handlers[CALL_MAX] = {
     [SYS_read] = on_read, [SYS_readv] = on_read, [SYS_recvfrom] = on_recvfrom, [SYS_recvmsg] = on_recvmsg,
     [SYS_write] = on_write, [SYS_writev] = on_write, [SYS_sendto] = on_sendto, [SYS_sendmsg] = on_sendto,
     [SYS_sendmmsg] = on_sendmmsg, [SYS_sendfile] = on_sendfile, [SYS_splice] = on_sendfile,
+    [SYS_copy_file_range] = flow_on_copy,
     [SYS_pwrite64] = flow_on_pwrite, [SYS_pwritev] = flow_on_pwrite, [SYS_pwritev2] = flow_on_pwrite,
     [SYS_pread64] = flow_on_pread, [SYS_preadv] = flow_on_pread, [SYS_preadv2] = flow_on_pread, [SYS_mmap] = flow_on_mmap,
     [SYS_socket] = on_socket, [SYS_accept] = on_accept, [SYS_accept4] = on_accept,
@@ -424,7 +450,7 @@ static const flow_call_fn handlers[CALL_MAX] = {
     [SYS_inotify_init1] = on_other, [SYS_memfd_create] = on_other,
     [SYS_mq_open] = on_other, [SYS_pidfd_open] = on_other, [SYS_pidfd_getfd] = on_other, [SYS_perf_event_open] = on_other,
     [SYS_close] = on_close, [SYS_close_range] = on_close_range, [SYS_dup] = on_dup, [SYS_dup2] = on_dup, [SYS_dup3] = on_dup,
-    [SYS_fcntl] = on_fcntl, [SYS_open] = on_open, [SYS_openat] = on_openat, [SYS_openat2] = on_openat, [SYS_creat] = on_creat,
+    [SYS_flock] = on_flock, [SYS_fcntl] = on_fcntl, [SYS_open] = on_open, [SYS_openat] = on_openat, [SYS_openat2] = on_openat, [SYS_creat] = on_creat,
     [SYS_lseek] = on_lseek, [SYS_fstat] = flow_on_stat, [SYS_newfstatat] = flow_on_stat, [SYS_statx] = flow_on_stat,
     [SYS_fsync] = flow_on_sync, [SYS_fdatasync] = flow_on_sync, [SYS_msync] = flow_on_msync,
     [SYS_sync] = flow_on_sync_all, [SYS_syncfs] = flow_on_sync_all, [SYS_ftruncate] = flow_on_ftruncate, [SYS_rename] = on_rename,
