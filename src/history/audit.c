@@ -53,8 +53,10 @@ static void key_check(void *context, struct history_op *op, size_t ops)
     counts->keys++;
     counts->unknown_keys += result.answer == HISTORY_UNKNOWN;
     counts->operations += ops;
-    for (size_t i = 0; i < ops; i++)
+    for (size_t i = 0; i < ops; i++) {
+        counts->reads += op[i].kind == HISTORY_READ;
         counts->unanswered += !history_is_answered(&op[i]);
+    }
 
     if (result.answer == HISTORY_VIOLATED)
         conflict_keep(k->audit, &(struct client_conflict){.index = k->has_revisions ? 0 : result.position,

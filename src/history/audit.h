@@ -10,6 +10,7 @@
 
 struct history_counts {
     uint64_t operations; /* that were checked */
+    uint64_t reads;      /* among them */
     uint64_t unanswered; /* writes among them that got no result */
     uint64_t keys;
     uint64_t unknown_keys; /* for which the check came to no answer */

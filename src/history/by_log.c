@@ -6,7 +6,7 @@
 #include <stdlib.h>
 
 #include "history/history.h"
-#include "protocol/map.h"
+#include "util/map.h"
 #include "util/alloc.h"
 
 #define NO_PLACE SIZE_MAX

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "history/history.h"
-#include "protocol/map.h"
+#include "util/map.h"
 #include "util/alloc.h"
 
 #define TRIED_MOST (1u << 21) /* configurations; the search continues without remembering more */

@@ -6,7 +6,7 @@
 #define DRD_HISTORY_COLLECT_H
 
 #include "history/table.h"
-#include "protocol/map.h"
+#include "util/map.h"
 #include "raft/read.h"
 
 struct cluster_history {

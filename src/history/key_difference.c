@@ -5,7 +5,7 @@
 
 #include "protocol/client.h"
 #include "protocol/database.h"
-#include "protocol/map.h"
+#include "util/map.h"
 #include "util/alloc.h"
 
 struct key {

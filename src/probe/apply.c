@@ -1,5 +1,6 @@
 #include "probe/apply.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,9 +11,17 @@
 #include "protocol/probed.h"
 #include "replay/recorded_file.h"
 #include "store/derived.h"
+#include "store/own_probes.h"
 #include "store/pack.h"
 #include "util/alloc.h"
+#include "util/memo.h"
 #include "util/text.h"
+
+#define DIGEST_FACT "probes_digest"
+#define NOTES_FACT "probes_notes"
+#define DIGEST_SIZE 32
+#define FILE_QUESTION 0x70726f626500 /* for memo_key */
+#define ENGINE_VERSION 3             /* Raise it when the same file gives other facts. */
 
 size_t probe_files_load(const struct probe_request *r, struct probe_file *file[FILES_MOST], struct drd_error *e)
 {
@@ -23,6 +32,14 @@ size_t probe_files_load(const struct probe_request *r, struct probe_file *file[F
     while (count < FILES_MOST && (file[count] = probe_file_shipped(count)) != NULL)
         count++;
     return count;
+}
+
+bool probe_text_check(const char *name, const char *text, struct drd_error *e)
+{
+    struct probe_file *f = probe_file_parse(name, text, e);
+    const bool is_parsed = f != NULL;
+    probe_file_free(f);
+    return is_parsed;
 }
 
 void probe_files_free(struct probe_file *file[FILES_MOST])
@@ -65,25 +82,42 @@ static int program_file_open(struct store *s, const struct store_process *p, uin
     return fd;
 }
 
-static bool program_accepts(struct store *s, const struct store_process *p, bool (*fn)(void *, struct program *),
-                            void *context)
+static bool program_accepts(const struct probe_request *r, const struct store_process *p,
+                            bool (*fn)(void *, struct program *), void *context)
 {
     char path[64];
     struct tracer_object file = {.path = p->exe, .file = path};
-    const int fd = program_file_open(s, p, &file.base);
+    const int fd = program_file_open(r->store, p, &file.base);
     if (fd < 0)
         return false;
     snprintf(path, sizeof path, "/proc/self/fd/%d", fd);
     struct program *program = program_open(&file, 1);
-    const bool is_probeable = program->types.go.program && program->go->table.version >= PCLNTAB_1_18;
+    const bool is_recent = r->accepts_old_go || (program->go && program->go->table.version >= PCLNTAB_1_18);
+    const bool is_probeable = !program->go || (program->types.go.program && is_recent);
     const bool accepts = is_probeable && fn(context, program);
     program_close(program);
     close(fd);
     return accepts;
 }
 
-bool probe_programs_each(const struct probe_request *r, bool (*fn)(void *context, struct program *p), void *context,
-                         bool *wanted)
+/* Every run of a search has the same programs, and reading them takes longer than a small test. So the answer to a
+ * `question` that is not 0 is kept. */
+static bool program_answer(const struct probe_request *r, const struct store_process *p, uint64_t question,
+                           bool (*fn)(void *, struct program *), void *context)
+{
+    struct stat st;
+    const uint64_t key = question && !stat(p->exe, &st) ? memo_key(question, &st) : 0;
+    bool accepts;
+    if (memo_get(key, &accepts, sizeof accepts))
+        return accepts;
+
+    accepts = program_accepts(r, p, fn, context);
+    memo_put(key, &accepts, sizeof accepts);
+    return accepts;
+}
+
+static bool programs_ask(const struct probe_request *r, uint64_t question, bool (*fn)(void *, struct program *),
+                         void *context, bool *wanted)
 {
     static char yes, no;
     struct map seen = {0};
@@ -92,7 +126,7 @@ bool probe_programs_each(const struct probe_request *r, bool (*fn)(void *context
         const struct store_process *p = &r->process[i];
         const uint64_t key = map_key(p->exe, strlen(p->exe));
         if (!p->forked && !map_get(&seen, key))
-            map_put(&seen, key, program_accepts(r->store, p, fn, context) ? &yes : &no);
+            map_put(&seen, key, program_answer(r, p, question, fn, context) ? &yes : &no);
         const bool is_accepted = !p->forked && map_get(&seen, key) == &yes;
         is_any |= is_accepted;
         if (wanted)
@@ -102,9 +136,17 @@ bool probe_programs_each(const struct probe_request *r, bool (*fn)(void *context
     return is_any;
 }
 
+bool probe_programs_each(const struct probe_request *r, bool (*fn)(void *context, struct program *p), void *context,
+                         bool *wanted)
+{
+    return programs_ask(r, 0, fn, context, wanted);
+}
+
 struct choice {
-    struct probe_file **file;
-    bool needs_applies;
+    const struct probe_file *own; /* NULL: the shipped files */
+    enum probe_need need;
+    char *name;   /* may be NULL */
+    size_t first; /* of the shipped files */
 };
 
 static bool has_applies(const struct probe_file *f)
@@ -116,28 +158,80 @@ static bool has_applies(const struct probe_file *f)
     return false;
 }
 
+static bool file_fits(const struct choice *c, const struct probe_file *f, struct program *p)
+{
+    if (c->need == PROBE_NEEDS_APPLIES && !has_applies(f))
+        return false;
+    const char *package = probe_file_package(f, p, c->need != PROBE_NEEDS_LINK && f->versions);
+    if (package && c->name)
+        text_copy(package, c->name, RAFT_NODE_NAME);
+    return package != NULL;
+}
+
 static bool has_file(void *context, struct program *p)
 {
     const struct choice *c = context;
-    for (size_t i = 0; i < FILES_MOST && c->file[i]; i++) {
-        for (size_t k = 0; k < c->file[i]->packages && (!c->needs_applies || has_applies(c->file[i])); k++) {
-            if (program_has_package(p->go, c->file[i]->package[k]))
-                return true;
-        }
+    if (c->own)
+        return file_fits(c, c->own, p);
+
+    const struct probe_file *f;
+    for (size_t i = c->first; (f = probe_file_shipped(i)) != NULL; i++) {
+        if (file_fits(c, f, p))
+            return true;
     }
     return false;
 }
 
-bool probe_has_shipped(const struct probe_request *r, bool needs_applies)
+static bool has_shipped_file(const struct probe_request *r, enum probe_need need, size_t first, bool *wanted)
 {
-    struct probe_file *file[FILES_MOST];
-    const bool has = probe_files_load(r, file, NULL) &&
-                     probe_programs_each(r, has_file, &(struct choice){file, needs_applies}, NULL);
-    probe_files_free(file);
+    const uint64_t question = r->accepts_old_go ? 0 : FILE_QUESTION + need * FILES_MOST + first;
+    return programs_ask(r, question, has_file, &(struct choice){.need = need, .first = first}, wanted);
+}
+
+bool probe_has_file(const struct probe_request *r, enum probe_need need, char name[RAFT_NODE_NAME])
+{
+    if (!r->text)
+        return has_shipped_file(r, need, 0, NULL) &&
+               (!name || probe_programs_each(r, has_file, &(struct choice){NULL, need, .name = name}, NULL));
+
+    struct probe_file *own = probe_file_parse(r->name, r->text, NULL);
+    const bool has =
+        own && own->places &&
+        (!own->packages || probe_programs_each(r, has_file, &(struct choice){own, need, .name = name}, NULL));
+    probe_file_free(own);
     return has;
 }
 
 /* ---- storing ---- */
+
+static void digest_write(const struct probe_file *f, char out[DIGEST_SIZE])
+{
+    snprintf(out, DIGEST_SIZE, "%d:%016" PRIx64, ENGINE_VERSION, f->digest);
+}
+
+char *probe_notes(struct store *s)
+{
+    return store_fact_text(s, NOTES_FACT);
+}
+
+bool probe_is_stale(const struct probe_request *r)
+{
+    struct store *s = r->store;
+    struct probe_file *file[FILES_MOST];
+    char stored[DIGEST_SIZE] = "", current[DIGEST_SIZE];
+    if (!store_fact(s, PROBED_FACT, NULL, 0))
+        return false;
+
+    const size_t files = probe_files_load(r, file, NULL);
+    bool is_current = false;
+    store_fact(s, DIGEST_FACT, stored, sizeof stored);
+    for (size_t i = 0; i < files; i++) {
+        digest_write(file[i], current);
+        is_current |= text_is(stored, current);
+    }
+    probe_files_free(file);
+    return !is_current;
+}
 
 struct finishing {
     const struct life *life;
@@ -157,7 +251,7 @@ static void fact_finish(void *context, const struct raft_fact *read)
     }
     if (fact.kind == RAFT_FACT_NODE) {
         text_copy(f->life->id, fact.peer, sizeof fact.peer);
-        fact.text = f->has_groups && *f->life->group_name ? f->life->group_name : NULL;
+        fact.text = f->has_groups && *life_cluster_name(f->life) ? life_cluster_name(f->life) : NULL;
     }
     facts_encode(&fact, &f->out);
 }
@@ -202,8 +296,17 @@ static bool facts_store(const struct probe_request *r, const struct nodes *n, bo
         record[i].data = f.out.data + at;
 
     char *label = xasprintf("%s%s", n->applied->is_guessed ? PROBED_GUESSED : "", text_base_name(n->applied->name));
-    const bool is_stored = derived_replace(r->store, DERIVED_FACT, record, count, PROBED_FACT, label, e) &&
-                           derived_replace(r->store, DERIVED_NONE, NULL, 0, PROBE_TEXT_FACT, r->text ? r->text : "", e);
+    char digest[DIGEST_SIZE];
+    digest_write(n->applied, digest);
+    char *notes = xstrndup(n->notes.length ? (const char *)n->notes.data : "", n->notes.length);
+    const bool is_stored =
+        derived_replace(r->store, DERIVED_FACT, record, count, PROBED_FACT, label, e) &&
+        derived_replace(r->store, DERIVED_NONE, NULL, 0, OWN_PROBES_FACT, r->text ? r->text : "", e) &&
+        derived_replace(r->store, DERIVED_NONE, NULL, 0, OWN_PROBES_NAME_FACT, r->text ? text_base_name(r->name) : "",
+                        e) &&
+        derived_replace(r->store, DERIVED_NONE, NULL, 0, NOTES_FACT, notes, e) &&
+        derived_replace(r->store, DERIVED_NONE, NULL, 0, DIGEST_FACT, digest, e);
+    free(notes);
     free(label);
     free(record);
     free(f.out.data);
@@ -222,17 +325,35 @@ static size_t nodes_count(const struct nodes *n)
     return count;
 }
 
-/* A program may be linked with two libraries and use only the second. */
-static bool nodes_find(struct nodes *n, const bool *wanted, struct drd_error *e)
+/* `first` is the index of n->file among the shipped files. */
+static void processes_choose(const struct probe_request *r, struct nodes *n, size_t first, bool *wanted)
 {
-    for (;;) {
+    for (size_t i = 0; i < r->processes; i++)
+        wanted[i] = true;
+    if (!r->text)
+        has_shipped_file(r, PROBE_NEEDS_NODES, first, wanted);
+    else if (n->file[0]->packages)
+        probe_programs_each(r, has_file, &(struct choice){n->file[0], .need = PROBE_NEEDS_NODES}, wanted);
+
+    size_t count = 0;
+    for (size_t i = 0; i < r->processes; i++)
+        count += wanted[i] && r->process[i].number; /* Process 0 holds the faults. */
+    n->may_be_resident = count == 1;
+}
+
+/* A program may be linked with two libraries and use only the second. */
+static bool nodes_find(const struct probe_request *r, struct nodes *n, bool *wanted, struct drd_error *e)
+{
+    for (size_t first = 0;;) {
+        processes_choose(r, n, first, wanted);
         if (!nodes_read(n, wanted, e))
             return false;
         size_t used = 0;
-        while (used < n->files && n->file[used] != n->applied)
+        while (used < n->files && n->file[used] != n->tried)
             used++;
         if (n->lives || used + 1 >= n->files)
             return true;
+        first += used + 1;
         n->file += used + 1;
         n->files -= used + 1;
     }
@@ -241,25 +362,26 @@ static bool nodes_find(struct nodes *n, const bool *wanted, struct drd_error *e)
 bool probe_apply(const struct probe_request *r, struct probe_summary *summary, struct drd_error *e)
 {
     struct probe_file *file[FILES_MOST];
-    const struct probe_run run = {r->store, r->process, r->processes, !r->text, r->progress};
+    const struct probe_run run = {r->store, r->process, r->processes, r->is_implicit, r->progress};
     enum probe_mode *mode = xcalloc(r->processes + 1, sizeof *mode);
     bool *wanted = xcalloc(r->processes + 1, sizeof *wanted);
     struct nodes n = {&run, file, probe_files_load(r, file, e), .mode = mode};
-    for (size_t i = 0; i < r->processes; i++) {
+    for (size_t i = 0; i < r->processes; i++)
         mode[i] = r->is_read && r->is_read[i] ? PROBE_APPLIES : PROBE_ALL;
-        wanted[i] = true;
-    }
-    if (n.files && file[0]->packages)
-        probe_programs_each(r, has_file, &(struct choice){file, false}, wanted);
 
-    bool is_done = n.files && nodes_find(&n, wanted, e);
+    bool is_done = n.files && nodes_find(r, &n, wanted, e);
+    if (is_done && !n.lives && n.misfit.exit_code)
+        is_done = error_set(e, n.misfit.exit_code, "%s", n.misfit.message);
     if (is_done && !n.applied)
         is_done = error_set(e, DRD_EXIT_CANNOT, "%s fits no program of this run, or the program is missing",
                             r->text ? r->name : "no shipped probe file");
     if (is_done) {
+        if (n.applied->note && n.lives)
+            nodes_note(&n, "%s", n.applied->note);
         summary->clusters = clusters_assign(n.life, n.lives);
         summary->nodes = nodes_count(&n);
         summary->facts = n.facts;
+        summary->was_resident = n.was_resident;
         is_done = facts_store(r, &n, summary->clusters > 1, e);
     }
     nodes_fini(&n);

@@ -6,12 +6,11 @@
 #include "probe/probe.h"
 
 #define FILES_MOST 8
-#define PROBE_TEXT_FACT "probe_file" /* of the run: the text of the user's file */
 
 /* Returns how many files there are; 0 after an error. */
 size_t probe_files_load(const struct probe_request *r, struct probe_file *file[FILES_MOST], struct drd_error *e);
 void probe_files_free(struct probe_file *file[FILES_MOST]);
-/* Calls `fn` once for each Go program of the run, and sets `wanted` for the processes of those that it accepts. */
+/* Calls `fn` once for each program of the run, and sets `wanted` for the processes of those that it accepts. */
 bool probe_programs_each(const struct probe_request *r, bool (*fn)(void *context, struct program *p), void *context,
                          bool *wanted);
 

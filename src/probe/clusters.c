@@ -1,7 +1,9 @@
 /* Which lives of nodes form one cluster. They have the same group name, belong to one generation, and know each other.
  *
- * A test may make several clusters with the same ids, one after the other. A node that starts again without its state
- * begins a new generation if the other nodes do so too, or have ended. Otherwise it has lost its state. */
+ * A life that goes on from the store of an earlier one is in that one's generation. Apart from that, each test and
+ * subtest has its own, and a subtest may use the cluster of its parent. A test may also make several clusters with the
+ * same ids, one after the other. A node that starts again without its state begins a new generation if the other nodes
+ * do so too, or have ended. Otherwise it has lost its state. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -15,16 +17,42 @@ struct lives {
     size_t *generation, *parent;
 };
 
-static bool is_related(const struct life *a, const struct life *b)
+bool lives_are_related(const struct life *a, const struct life *b)
 {
-    return text_is(a->group_name, b->group_name);
+    if (!text_is(a->group_name, b->group_name))
+        return false;
+    if (a->process == b->process)
+        return test_scopes_nest(&a->test, &b->test);
+    const size_t top = strcspn(a->test.name, "/");
+    return top == strcspn(b->test.name, "/") && !strncmp(a->test.name, b->test.name, top);
 }
 
-/* The index of the previous or next life of the same node; `count` if there is none. */
-static size_t other_life(const struct lives *all, size_t i, int step)
+bool life_is_elsewhere(const struct life *l, const struct life *earlier)
 {
-    for (size_t k = i + (size_t)step; k < all->count; k += (size_t)step) {
-        if (is_related(all->life[k], all->life[i]) && text_is(all->life[k]->id, all->life[i]->id))
+    const bool has_other_store = l->store && earlier->store && l->store != earlier->store;
+    return !lives_are_related(l, earlier) || (has_other_store && !text_is(l->test.name, earlier->test.name));
+}
+
+const char *life_cluster_name(const struct life *l)
+{
+    return *l->group_name ? l->group_name : l->test.name;
+}
+
+/* The index of the next life of the same node, from `from` on; `count` if there is none. */
+static size_t next_life(const struct lives *all, size_t i, size_t from)
+{
+    for (size_t k = from; k < all->count; k++) {
+        if (lives_are_related(all->life[k], all->life[i]) && text_is(all->life[k]->id, all->life[i]->id))
+            return k;
+    }
+    return all->count;
+}
+
+/* The index of the latest life with this id in a generation, before `end`; `count` if there is none. */
+static size_t latest_life(const struct lives *all, size_t generation, const char *id, size_t end)
+{
+    for (size_t k = end; k-- > 0;) {
+        if (all->generation[k] == generation && text_is(all->life[k]->id, id))
             return k;
     }
     return all->count;
@@ -43,21 +71,32 @@ static bool has_ended_before(const struct life *old, const struct life *l)
     return old->process->end && old->process->end <= l->process->start;
 }
 
-static bool begins_generation(const struct lives *all, size_t i)
+static bool begins_generation(const struct lives *all, size_t i, size_t generation)
 {
     const struct life *l = all->life[i];
     for (size_t k = 0; k < i; k++) {
-        const size_t next = is_related(all->life[k], l) ? other_life(all, k, 1) : 0;
-        if (next <= i)
+        const struct life *old = all->life[k];
+        if (all->generation[k] != generation || text_is(old->id, l->id) || !lives_are_related(old, l) ||
+            latest_life(all, generation, old->id, i) != k)
             continue;
+        const size_t next = next_life(all, k, i);
         const struct life *successor = next < all->count ? all->life[next] : NULL;
+        if (successor && !is_empty_after(successor, old))
+            return false;
         const bool is_soon =
             successor && (successor->process != l->process || !l->first_vote || successor->born < l->first_vote);
-        const bool starts_empty = is_soon && is_empty_after(successor, all->life[k]);
-        if (!starts_empty && (successor || !has_ended_before(all->life[k], l)))
+        if (!is_soon && !has_ended_before(old, l))
             return false;
     }
     return true;
+}
+
+/* A store's address may be used again, and a test may begin from a fixture. So the term must go on too. */
+static bool continues_store(const struct life *l, const struct life *earlier)
+{
+    return l->store && l->store == earlier->store && l->process == earlier->process && text_is(l->id, earlier->id) &&
+           text_is(l->group_name, earlier->group_name) && earlier->term > 1 && l->first_term == earlier->term + 1 &&
+           (earlier->first_term <= earlier->term || lives_are_related(l, earlier));
 }
 
 static size_t root(const struct lives *all, size_t i)
@@ -84,18 +123,21 @@ static int by_birth(const void *left, const void *right)
     return (a->born > b->born) - (a->born < b->born);
 }
 
-static void generations_assign(struct lives *all)
+/* A new generation gets the index of its first life. */
+static size_t generation_find(const struct lives *all, size_t i)
 {
-    for (size_t i = 0; i < all->count; i++) {
-        size_t latest = 0;
-        for (size_t k = 0; k < i; k++)
-            latest = is_related(all->life[k], all->life[i]) ? all->generation[k] : latest;
-        const size_t previous = other_life(all, i, -1);
-        const bool is_again = previous < all->count && all->generation[previous] == latest;
-        all->generation[i] =
-            latest + (is_again && is_empty_after(all->life[i], all->life[previous]) && begins_generation(all, i));
-        all->parent[i] = i;
+    const struct life *l = all->life[i];
+    size_t generation = i;
+    for (size_t k = i; k-- > 0;) {
+        if (continues_store(l, all->life[k]))
+            return all->generation[k];
+        if (generation == i && lives_are_related(all->life[k], l))
+            generation = all->generation[k];
     }
+    const size_t previous = latest_life(all, generation, l->id, i);
+    if (previous == all->count || !is_empty_after(l, all->life[previous]))
+        return generation;
+    return life_is_elsewhere(l, all->life[previous]) || begins_generation(all, i, generation) ? i : generation;
 }
 
 uint32_t clusters_assign(struct life **life, size_t count)
@@ -104,17 +146,19 @@ uint32_t clusters_assign(struct life **life, size_t count)
                         xcalloc(count + 1, sizeof(size_t))};
     bool has_peers = false;
     for (size_t i = 0; i < count; i++) {
-        if (life[i]->born || life[i]->last)
+        if ((life[i]->born || life[i]->last) && (!life[i]->abandoned || life[i]->born + 1 < life[i]->abandoned))
             all.life[all.count++] = life[i];
         has_peers |= life[i]->peers > 0;
     }
     qsort(all.life, all.count, sizeof *all.life, by_birth);
-    generations_assign(&all);
+    for (size_t i = 0; i < all.count; i++) {
+        all.generation[i] = generation_find(&all, i);
+        all.parent[i] = i;
+    }
     for (size_t i = 0; i < all.count; i++) {
         for (size_t k = 0; k < i; k++) {
             const struct life *a = all.life[k], *b = all.life[i];
-            if (is_related(a, b) && all.generation[i] == all.generation[k] &&
-                (!has_peers || names(a, b) || names(b, a)))
+            if (all.generation[i] == all.generation[k] && (!has_peers || names(a, b) || names(b, a)))
                 all.parent[root(&all, i)] = root(&all, k);
         }
     }

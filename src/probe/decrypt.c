@@ -34,9 +34,9 @@ static bool text_make(struct decryption *d, struct drd_error *e)
     return plain_text_make(&d->text, r->store, r->process, r->processes, d->party, e);
 }
 
-/* A secret can be masked in the plain text only if its value is known. Here a variable may be missing, and a copy of
- * the run may come from a job with other values. Such a replay gets the placeholder, so a process that sent the secret
- * diverges. If all senders are recorded and replay, the plain text has no secret. */
+/* A secret can be masked in the plain text only if its value is known. Here a variable may be missing or renewed, and a
+ * copy of the run gets no values. Such a replay has the wrong value, so a process that sent the secret diverges. If all
+ * senders are recorded and replay, the plain text has no unknown secret. */
 static bool secrets_check(const struct decryption *d, struct drd_error *e)
 {
     const struct probe_request *r = d->request;

@@ -11,6 +11,7 @@
 
 enum op {
     OP_NUMBER,
+    OP_NIL,
     OP_FLOAT,
     OP_STRING,
     OP_NAME,
@@ -87,8 +88,13 @@ size_t expr_name_length(const char *text)
 
 bool expr_word(const char **text, const char *word)
 {
+    const char *at = *text;
+    while (*at == ' ' || *at == '\t')
+        at++;
+    if (*at != *word) /* Each operand is tried against every operator. */
+        return false;
+
     const size_t length = strlen(word);
-    const char *at = *text + strspn(*text, " \t");
     if (strncmp(at, word, length) != 0 || (expr_name_length(word) && expr_name_length(at) != length))
         return false;
     *text = at + length + strspn(at + length, " \t");
@@ -183,8 +189,10 @@ static struct expr *parse_primary(struct parser *p)
     }
     if (*p->at == '"')
         return parse_string(p);
+    if (accept(p, "nil") || accept(p, "NULL") || accept(p, "nullptr"))
+        return node(p, OP_NIL, NULL);
     const bool is_true = accept(p, "true");
-    if (is_true || accept(p, "false") || accept(p, "nil") || accept(p, "NULL") || accept(p, "nullptr")) {
+    if (is_true || accept(p, "false")) {
         struct expr *x = node(p, OP_NUMBER, NULL);
         x->number = is_true;
         return x;
@@ -317,7 +325,22 @@ bool expr_number(const struct expr *x, struct reader *r, const struct expr_scope
 {
     struct value v;
     bool is_signed;
-    return expr_eval(x, r, scope, &v) && value_integer(r, v, number, &is_signed);
+    return expr_eval(x, r, scope, &v) && value_followed(r, v, &v) && value_integer(r, v, number, &is_signed);
+}
+
+bool expr_truth(const struct expr *x, struct reader *r, const struct expr_scope *scope, bool *holds)
+{
+    struct value v;
+    uint64_t number;
+    bool is_signed;
+    if (!expr_eval(x, r, scope, &v))
+        return false;
+    const bool points_to_bool =
+        v.type && v.type->kind == TYPE_POINTER && type_ready(v.type->element)->kind == TYPE_BOOL;
+    if ((points_to_bool && !value_followed(r, v, &v)) || !value_integer(r, v, &number, &is_signed))
+        return false;
+    *holds = number != 0;
+    return true;
 }
 
 /* Compares two texts, two floats, or two integers of any signs. */
@@ -406,6 +429,10 @@ static bool eval_index(struct reader *r, struct value of, struct value key, stru
     size_t count;
     uint64_t index;
     bool is_signed, is_equal;
+    const bool points_to_map =
+        of.type && of.type->kind == TYPE_POINTER && type_ready(of.type->element)->kind == TYPE_MAP;
+    if (points_to_map && !value_deref(r, of, &of))
+        return false;
     if (!of.type || of.type->kind != TYPE_MAP)
         return value_integer(r, key, &index, &is_signed) && value_element(r, of, (int64_t)index, out);
     *out = value_at(of.type->element, 0);
@@ -459,16 +486,16 @@ static bool eval_slice(const struct expr *x, struct reader *r, const struct expr
 /* A dry run checks the parts that a real one would skip. */
 static bool eval_condition(const struct expr *x, struct reader *r, const struct expr_scope *scope, struct value *out)
 {
-    uint64_t truth;
-    if (!expr_number(x->operand[0], r, scope, &truth))
+    bool truth;
+    if (!expr_truth(x->operand[0], r, scope, &truth))
         return false;
     if (x->op == OP_CHOOSE)
         return (r->read || expr_eval(x->operand[1], r, scope, out)) &&
                expr_eval(x->operand[truth && r->read ? 1 : 2], r, scope, out);
-    const bool is_decided = x->op == OP_NOT || (r->read && (truth != 0) == (x->op == OP_OR));
-    if (!is_decided && !expr_number(x->operand[1], r, scope, &truth))
+    const bool is_decided = x->op == OP_NOT || (r->read && truth == (x->op == OP_OR));
+    if (!is_decided && !expr_truth(x->operand[1], r, scope, &truth))
         return false;
-    *out = value_number(r, &type_bool, (truth != 0) != (x->op == OP_NOT));
+    *out = value_number(r, &type_bool, truth != (x->op == OP_NOT));
     return true;
 }
 
@@ -491,17 +518,48 @@ static bool eval_unary(const struct expr *x, struct reader *r, struct value a, s
 }
 
 /* In `role == LEADER` and `vote != None`, the name is one of the values of the left side's type. */
-static const struct type_field *label_find(const struct expr *x, struct value left)
+static const struct type_field *label_find(const struct expr *right, struct value left)
 {
     const struct type *t = left.type ? value_unwrapped(left).type : &type_opaque;
     const bool has_labels = t->kind == TYPE_INT || t->kind == TYPE_UINT || t->kind == TYPE_VARIANT;
-    if (!has_labels || (x->op != OP_EQUAL && x->op != OP_UNEQUAL) || x->operand[1]->op != OP_NAME)
+    if (!has_labels || (right->op != OP_NAME && right->op != OP_STRING))
         return NULL;
     for (size_t i = 0; i < t->fields; i++) {
-        if (!strcmp(t->field[i].name, x->operand[1]->text))
+        if (!strcmp(t->field[i].name, right->text))
             return &t->field[i];
     }
     return NULL;
+}
+
+/* Whether no value of the left side's type can equal the right side. */
+static bool is_never_equal(struct value left, const struct expr *right)
+{
+    const struct type *t = left.type ? value_unwrapped(left).type : &type_opaque;
+    const bool is_integer = t->kind == TYPE_INT || t->kind == TYPE_UINT;
+    if (right->op == OP_STRING)
+        return t->kind == TYPE_VARIANT || (is_integer && t->fields);
+    if (right->op == OP_NEGATE && right->operand[0]->op == OP_NUMBER)
+        return t->kind == TYPE_UINT && right->operand[0]->number;
+    if (right->op != OP_NUMBER || (!is_integer && t->kind != TYPE_BOOL))
+        return false;
+
+    for (size_t i = 0; i < t->fields; i++) {
+        if (t->field[i].offset == right->number)
+            return false;
+    }
+    const uint64_t bits = t->kind == TYPE_BOOL ? 1 : 8 * t->size - (t->kind == TYPE_INT);
+    return t->is_closed || (bits < 64 && right->number >> bits);
+}
+
+/* C and C++ compare and add addresses. Go and Rust do so only with nil, or with the address of a variable. */
+static bool means_address(struct value v, const struct expr *other, struct value other_value, const struct reader *r)
+{
+    if (!v.type || v.type->kind != TYPE_POINTER)
+        return true;
+    const bool is_of_c = !r->types->go.program && *v.type->name != '&' && strncmp(v.type->name, "alloc::", 7) != 0;
+    const bool is_other_pointer = other_value.type && other_value.type->kind == TYPE_POINTER;
+    const bool is_other_zero = other->op == OP_NUMBER && !other->number;
+    return other->op == OP_NIL || other->op == OP_ADDRESS || (is_of_c && (is_other_pointer || is_other_zero));
 }
 
 static bool eval_label(enum op op, struct reader *r, struct value v, const struct type_field *label, struct value *out)
@@ -517,10 +575,48 @@ static bool eval_label(enum op op, struct reader *r, struct value v, const struc
     return true;
 }
 
+/* `a` is the value of the left side, which may be NULL. */
+static bool eval_binary(enum op op, const struct expr *left, struct value a, const struct expr *right, struct reader *r,
+                        const struct expr_scope *scope, struct value *out)
+{
+    struct value b, number;
+    const bool is_equality = op == OP_EQUAL || op == OP_UNEQUAL;
+    const bool is_enum_name = is_equality && (right->op == OP_NAME || right->op == OP_STRING);
+    const struct type_field *label = is_enum_name && value_followed(r, a, &number) ? label_find(right, number) : NULL;
+    if (label)
+        return eval_label(op, r, number, label, out);
+    if (is_enum_name && !a.type) /* A dry run does not know what a variant holds. */
+        return eval_comparison(op, r, a, a, out);
+    if (!expr_eval(right, r, scope, &b))
+        return false;
+
+    const struct value written = a;
+    if (op != OP_INDEX && !means_address(a, right, b, r) && !value_followed(r, a, &a))
+        return false;
+    if ((op == OP_INDEX || !left || !means_address(b, left, written, r)) && !value_followed(r, b, &b))
+        return false;
+    if (op == OP_INDEX)
+        return eval_index(r, a, b, out);
+    if (op == OP_EQUAL && !r->read && is_never_equal(a, right))
+        return reader_fails(r, PROBLEM_NEVER, value_unwrapped(a).type);
+    const bool is_arithmetic = op >= OP_ADD && op <= OP_RIGHT;
+    return is_arithmetic ? eval_arithmetic(op, r, a, b, out) : eval_comparison(op, r, a, b, out);
+}
+
+bool expr_equals(struct value left, const struct expr *x, struct reader *r, const struct expr_scope *scope, bool *holds)
+{
+    struct value result;
+    if (!eval_binary(OP_EQUAL, NULL, left, x, r, scope, &result))
+        return false;
+    *holds = *result.bytes != 0;
+    return true;
+}
+
 bool expr_eval(const struct expr *x, struct reader *r, const struct expr_scope *scope, struct value *out)
 {
-    struct value a, b;
+    struct value a;
     switch (x->op) {
+    case OP_NIL:
     case OP_NUMBER: *out = value_number(r, x->number >> 63 ? &type_uint : &type_int, x->number); return true;
     case OP_FLOAT: *out = value_number(r, &type_float, x->number); return true;
     case OP_STRING: *out = value_string(r, x->text, x->number); return true;
@@ -541,13 +637,5 @@ bool expr_eval(const struct expr *x, struct reader *r, const struct expr_scope *
         return eval_slice(x, r, scope, a, out);
     if (!x->operand[1])
         return eval_unary(x, r, a, out);
-    const struct type_field *label = label_find(x, a);
-    if (label)
-        return eval_label(x->op, r, a, label, out);
-    if (!expr_eval(x->operand[1], r, scope, &b))
-        return false;
-    if (x->op == OP_INDEX)
-        return eval_index(r, a, b, out);
-    const bool is_arithmetic = x->op >= OP_ADD && x->op <= OP_RIGHT;
-    return is_arithmetic ? eval_arithmetic(x->op, r, a, b, out) : eval_comparison(x->op, r, a, b, out);
+    return eval_binary(x->op, x->operand[0], a, x->operand[1], r, scope, out);
 }

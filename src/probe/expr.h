@@ -25,6 +25,11 @@ size_t expr_name_length(const char *text);
 
 bool expr_eval(const struct expr *x, struct reader *r, const struct expr_scope *scope, struct value *out);
 bool expr_number(const struct expr *x, struct reader *r, const struct expr_scope *scope, uint64_t *number);
+/* A pointer is true if it is not nil, but a pointer to a truth value is followed. */
+bool expr_truth(const struct expr *x, struct reader *r, const struct expr_scope *scope, bool *holds);
+/* Whether `left == x` holds. An enum also equals its number, and its name as a string. */
+bool expr_equals(struct value left, const struct expr *x, struct reader *r, const struct expr_scope *scope,
+                 bool *holds);
 bool value_equal(struct reader *r, struct value a, struct value b, bool *is_equal);
 
 #endif

@@ -2,8 +2,11 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <xxhash.h>
 
 #include "probe/resolve.h"
+#include "protocol/probed.h"
+#include "store/fault.h"
 #include "util/alloc.h"
 
 #define COUNT(array) (sizeof(array) / sizeof *(array))
@@ -143,14 +146,68 @@ static const char *forms_take(const char *at, char ***form, size_t *count)
     return at;
 }
 
+static bool fault_line_parse(struct probe_file *f, const char *at, struct drd_error *e)
+{
+    static const char *const names[FAULT_WORDS] = {"strikes", "runs", "elects", "leads", "lingers", "sends", "timeout"};
+    const int word = choice_take(&at, names, FAULT_WORDS, "line of `faults`", e);
+    int64_t ns = 0;
+    if (word < 0)
+        return false;
+    if (word == FAULT_WORD_timeout) {
+        const bool is_time = fault_duration(at, &ns) && ns > 0;
+        f->least_timeout = (uint64_t)ns;
+        return is_time || error_set(e, DRD_EXIT_USAGE, "expected a time, such as `timeout 300ms`");
+    }
+
+    struct fault_line *l = ARRAY_ADD(f->fault, f->faults);
+    *l = (struct fault_line){.word = (enum fault_word)word};
+    at = forms_take(at, &l->form, &l->forms);
+    at += strspn(at, " \t");
+    if (!*l->form[l->forms - 1])
+        return error_set(e, DRD_EXIT_USAGE, "expected %s FUNCTION", names[word]);
+    const bool takes_id = word == FAULT_WORD_runs || word == FAULT_WORD_sends;
+    if (*at && (!takes_id || strpbrk(at, " \t()[]*|")))
+        return error_set(e, DRD_EXIT_USAGE, "unexpected '%.30s'", at);
+    l->id = *at ? xstrdup(at) : NULL;
+    return l->id || word != FAULT_WORD_runs ||
+           error_set(e, DRD_EXIT_USAGE, "expected runs FUNCTION(SIGNATURE) ID, where ID is a field such as n.id");
+}
+
+static bool dialect_parse(struct probe_file *f, const char *at, struct drd_error *e)
+{
+#define FLAG_NAME(name) #name,
+    static const char *const flags[] = {PROBED_DIALECT_FLAGS(FLAG_NAME)};
+    f->dialect = PROBED_DIALECT_STATED;
+    while (*at) {
+        const int flag = choice_take(&at, flags, COUNT(flags), "flag of a dialect", e);
+        if (flag < 0)
+            return false;
+        f->dialect |= 1u << flag;
+        expr_word(&at, ",");
+    }
+    return true;
+}
+
+static bool text_take(char **text, const char *at, const char *heading, struct drd_error *e)
+{
+    if (*text || !*at)
+        return error_set(e, DRD_EXIT_USAGE, "expected one line `%s TEXT`", heading);
+    *text = xstrdup(at);
+    return true;
+}
+
 static bool heading_parse(struct probe_file *f, const char *at, unsigned line, struct probe_block **block,
                           struct drd_error *e)
 {
-    static const char *const headings[] = {"guessed", "package", "node", "at", "after"};
-    enum { GUESSED, PACKAGE, NODE, AT, AFTER };
+    static const char *const headings[] = {"guessed", "package", "versions", "note", "dialect", "node", "at", "after"};
+    enum { GUESSED, PACKAGE, VERSIONS, NOTE, DIALECT, NODE, AT, AFTER };
     const bool is_optional = expr_word(&at, "optional");
     const int heading = choice_take(&at, headings, COUNT(headings), "heading", e);
     *block = NULL;
+    if (heading == VERSIONS || heading == NOTE)
+        return text_take(heading == NOTE ? &f->note : &f->versions, at, headings[heading], e);
+    if (heading == DIALECT)
+        return dialect_parse(f, at, e);
     if (heading == GUESSED) {
         f->is_guessed = true;
     } else if (heading == PACKAGE) {
@@ -188,23 +245,30 @@ static bool lines_parse(struct probe_file *f, char *text, struct drd_error *e)
 {
     struct probe_block *block = NULL;
     unsigned number = 0;
+    bool is_in_faults = false;
     for (char *line; (line = strsep(&text, "\n")) != NULL;) {
         bool is_read = true;
         number++;
         line_trim(line);
         const size_t indent = strspn(line, " \t");
-        if (indent && block) {
+        if (!strcmp(line, "faults")) {
+            is_in_faults = true;
+        } else if (indent && is_in_faults) {
+            is_read = fault_line_parse(f, line + indent, e);
+        } else if (indent && block) {
             struct statement *s = ARRAY_ADD(block->statement, block->statements);
             *s = (struct statement){.line = number};
             is_read = statement_parse(s, line + indent, block == &f->node, e);
         } else if (*line) {
+            is_in_faults = false;
             is_read = heading_parse(f, line + indent, number, &block, e);
         }
         if (!is_read)
             return error_wrap(e, "%s:%u", f->name, number);
     }
     const bool has_term = block_find(&f->node, WORD_term) || block_find(&f->node, WORD_highest_term);
-    return (block_find(&f->node, WORD_id) && has_term && f->places) ||
+    const bool has_only_states = f->states && !f->node_name && !f->places;
+    return has_only_states || (block_find(&f->node, WORD_id) && has_term && f->places) ||
            error_set(e, DRD_EXIT_USAGE, "%s: a probe file needs a `node` with `id` and `term`, and a place", f->name);
 }
 
@@ -213,7 +277,9 @@ struct probe_file *probe_file_parse(const char *name, const char *text, struct d
     struct probe_file *f = xcalloc(1, sizeof *f);
     char *copy = xstrdup(text);
     f->name = xstrdup(name);
-    const bool is_read = lines_parse(f, copy, e);
+    f->text = xstrdup(text);
+    f->digest = XXH3_64bits(text, strlen(text));
+    const bool is_read = state_sections_take(name, copy, &f->state, &f->states, e) && lines_parse(f, copy, e);
     free(copy);
     if (is_read)
         return f;
@@ -251,17 +317,28 @@ static void block_fini(struct probe_block *b)
 
 void probe_file_free(struct probe_file *f)
 {
-    if (!f)
+    if (!f || f->is_shipped)
         return;
+    state_sections_free(f->state, f->states);
     block_fini(&f->node);
     for (size_t i = 0; i < f->places; i++)
         block_fini(&f->place[i]);
     for (size_t i = 0; i < f->packages; i++)
         free(f->package[i]);
+    for (struct fault_line *l = f->fault; l < f->fault + f->faults; l++) {
+        for (size_t i = 0; i < l->forms; i++)
+            free(l->form[i]);
+        free(l->form);
+        free(l->id);
+    }
+    free(f->fault);
     free(f->package);
     free(f->place);
+    free(f->versions);
+    free(f->note);
     free(f->node_name);
     free(f->node_type);
     free(f->name);
+    free(f->text);
     free(f);
 }

@@ -3,12 +3,14 @@
 #define DRD_PROBE_FILE_H
 
 #include "probe/expr.h"
+#include "probe/state_section.h"
 #include "protocol/protocol.h"
 
 /* WORD(name, least values, most values, may stand under `node`, may stand under a place) */
 #define PROBE_WORDS(WORD)                                                                                              \
     WORD(id, 1, 1, true, false)                                                                                        \
     WORD(group, 1, 1, true, false)                                                                                     \
+    WORD(store, 1, 1, true, false)                                                                                     \
     WORD(owns, 1, 4, true, false)                                                                                      \
     WORD(lock, 1, 1, true, false)                                                                                      \
     WORD(term, 1, 1, true, false)                                                                                      \
@@ -22,13 +24,16 @@
     WORD(members, 1, 3, true, false)                                                                                   \
     WORD(since, 1, 1, true, false)                                                                                     \
     WORD(log, 2, 2, true, false)                                                                                       \
-    WORD(entry, 3, 4, true, false)                                                                                     \
+    WORD(entry, 2, 4, true, false)                                                                                     \
     WORD(gone, 0, 0, true, true)                                                                                       \
+    WORD(stops, 0, 0, true, true)                                                                                      \
+    WORD(abandon, 1, 1, false, true)                                                                                   \
     WORD(born, 1, 1, false, true)                                                                                      \
     WORD(of, 1, 1, false, true)                                                                                        \
-    WORD(let, 1, 1, false, true)                                                                                       \
+    WORD(let, 1, 1, true, true)                                                                                        \
     WORD(sample, 0, 0, false, true)                                                                                    \
     WORD(append, 1, 1, false, true)                                                                                    \
+    WORD(holds, 3, 3, false, true)                                                                                     \
     WORD(truncate, 1, 1, false, true)                                                                                  \
     WORD(apply, 2, 2, false, true)                                                                                     \
     WORD(send, 0, 0, false, true)                                                                                      \
@@ -87,15 +92,43 @@ struct probe_block {
     size_t statements;
 };
 
+/* A line under `faults`. */
+enum fault_word {
+    FAULT_WORD_strikes,
+    FAULT_WORD_runs,
+    FAULT_WORD_elects,
+    FAULT_WORD_leads,
+    FAULT_WORD_lingers,
+    FAULT_WORD_sends,
+    FAULT_WORD_timeout,
+    FAULT_WORDS
+};
+struct fault_line {
+    enum fault_word word;
+    char **form; /* functions */
+    size_t forms;
+    char *id; /* an argument and its fields; may be NULL */
+};
+
 struct probe_file {
-    char *name;
+    char *name, *text;
+    uint64_t digest; /* of its text */
     bool is_guessed;
+    bool is_shipped;  /* It is parsed once, and probe_file_free leaves it alone. */
+    char *versions;   /* for which it was written. NULL: it is for one program, so every line must fit */
+    char *note;       /* for NOT SEEN; may be NULL */
+    unsigned dialect; /* PROBED_DIALECT_STATED and the flags of its `dialect` line; 0: it has none */
+    struct state_section *state;
+    size_t states;
     char **package;
     size_t packages;
     char *node_name, *node_type; /* Without a type, the node is a global variable. */
     struct probe_block node;
     struct probe_block *place;
     size_t places;
+    struct fault_line *fault;
+    size_t faults;
+    uint64_t least_timeout; /* ns */
 };
 
 struct probe_file *probe_file_parse(const char *name, const char *text, struct drd_error *e);

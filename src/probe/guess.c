@@ -23,7 +23,7 @@ struct guess {
     struct layout layout; /* Its types are gone when the program is closed. */
     unsigned score;
     char type[GO_NAME], package[GO_NAME];
-    char entry_term[GO_NAME], entry_index[GO_NAME], entry_content[GO_NAME];
+    char entry_term[GO_NAME], entry_index[LAYOUT_INDEXES][GO_NAME], entry_content[GO_NAME];
     bool is_allocated, is_vote_signed;
     char storage[GO_NAME]; /* the type of the node's storage, if a test can copy it; else "" */
 
@@ -68,7 +68,8 @@ static void struct_keep(struct guess *g, struct program *p, const struct layout 
     const struct layout_field *vote = layout_find(l, MEANS_VOTE);
     g->layout = *l;
     g->layout.entry_term = name_keep(l->entry_term, g->entry_term);
-    g->layout.entry_index = name_keep(l->entry_index, g->entry_index);
+    for (size_t i = 0; i < LAYOUT_INDEXES; i++)
+        g->layout.entry_index[i] = name_keep(l->entry_index[i], g->entry_index[i]);
     g->layout.entry_content = name_keep(l->entry_content, g->entry_content);
     g->is_vote_signed = vote && vote->type->kind == TYPE_INT;
     text_copy(strchr(l->type->name, '.') + 1, g->type, sizeof g->type);
@@ -78,6 +79,9 @@ static void struct_keep(struct guess *g, struct program *p, const struct layout 
 static bool program_see(void *context, struct program *p)
 {
     struct guess *g = context;
+    if (!p->go)
+        return false;
+
     struct layout *l = xmalloc(sizeof *l);
     bool has_one = false;
     for (uint64_t at = 0; (at = go_struct_find(&p->types.go, NULL, at)) != 0;) {
@@ -206,8 +210,8 @@ static void snapshot_write(const struct guess *g, const char *log, FILE *out)
     if (l->base && (l->base_term || l->has_dummy)) {
         fprintf(out, "    snapshot   %s", l->base->path);
         shift_write(l->first_shift - !l->has_dummy, out);
-    } else if (l->has_index && l->has_dummy) {
-        fprintf(out, "    snapshot   %s[0].%s", log, g->entry_index);
+    } else if (l->index && l->has_dummy) {
+        fprintf(out, "    snapshot   %s[0].%s", log, l->index);
         shift_write(l->index_shift, out);
     } else {
         return;
@@ -232,8 +236,10 @@ static void log_write(const struct guess *g, FILE *out)
     if (l->base) {
         fputs(l->base->path, out);
         shift_write(l->first_shift, out);
-    } else if (l->has_index) {
-        fprintf(out, "%s[-1].%s - len(%s)", log->path, g->entry_index, log->path);
+        if (l->slip)
+            fprintf(out, " %c (%s == %" PRId64 ")", l->slip > 0 ? '-' : '+', l->base->path, l->first_base);
+    } else if (l->index) {
+        fprintf(out, "%s[-1].%s - len(%s)", log->path, l->index, log->path);
         shift_write(l->index_shift + 1, out);
         fprintf(out, "  if len(%s) > 0", log->path);
     } else {
@@ -241,6 +247,29 @@ static void log_write(const struct guess *g, FILE *out)
     }
     fprintf(out, "\n    entry      i, e.%s, %s%s\n", g->entry_term, *g->entry_content ? "e." : "\"\"",
             g->entry_content);
+}
+
+static void commit_write(const struct guess *g, FILE *out)
+{
+    const struct learned *l = &g->learned;
+    const struct layout_field *log = layout_find(&g->layout, MEANS_LOG);
+    if (l->doubts_commit)
+        fprintf(out, "    # %s does not behave like a commit index, so commits are not checked. Add `commit`.\n",
+                layout_find(&g->layout, MEANS_COMMIT)->path);
+    if (!l->commit)
+        return;
+
+    if (l->is_commit_relative)
+        fputs("    # The field falls at each snapshot, so it counts from there.\n", out);
+    fprintf(out, "    commit     %s", l->commit->path);
+    if (l->is_commit_relative && l->base)
+        fprintf(out, " + %s", l->base->path);
+    else if (l->is_commit_relative)
+        fprintf(out, " + %s[-1].%s - len(%s)", log->path, l->index, log->path);
+    shift_write(l->commit_shift + l->relative_shift, out);
+    if (l->is_commit_relative && !l->base)
+        fprintf(out, "  if len(%s) > 0", log->path);
+    fputc('\n', out);
 }
 
 static void end_write(const struct guess *g, FILE *out)
@@ -259,15 +288,17 @@ static void end_write(const struct guess *g, FILE *out)
 static char *file_write(const struct guess *g)
 {
     const struct learned *l = &g->learned;
-    const struct layout_field *commit = layout_find(&g->layout, MEANS_COMMIT);
     char *text = NULL;
     size_t size;
     FILE *out = xopen_memstream(&text, &size);
     fprintf(out,
             "# Guessed from the names and values of fields. Check each line against your code (docs/probe-files.md).\n"
             "# Then delete the next line: until then DRD reports nothing as certain.\n"
-            "guessed\npackage %s\n\nnode n *%s\n",
-            g->package, g->type);
+            "guessed\npackage %s\n",
+            g->package);
+    if (l->doubts_commit || (!l->has_log && layout_find(&g->layout, MEANS_LOG)))
+        fprintf(out, "note %s: the guess is unsure how they are numbered\n", l->has_log ? "commits" : "entries");
+    fprintf(out, "\nnode n *%s\n", g->type);
     field_write("id", l->id, out);
     field_write("group", l->group, out);
     field_write("lock", g->sampling.lock, out);
@@ -281,11 +312,7 @@ static char *file_write(const struct guess *g)
     line_write("candidate", l->candidate, out);
     line_write("leader", l->leader, out);
     log_write(g, out);
-    if (commit) {
-        fprintf(out, "    commit     %s", commit->path);
-        shift_write(l->commit_shift, out);
-        fputc('\n', out);
-    }
+    commit_write(g, out);
     places_write(g, &g->sampling, out);
     if (*g->storage)
         fprintf(out, "# A test crashes a node by copying its storage.\nat *.(*%s).Copy(s pointer, ...)\n    gone\n",
@@ -312,7 +339,9 @@ static void sampling_try(struct guess *g, const struct probe_request *r, const b
     const struct probe_run run = {r->store, r->process, r->processes, false, r->progress};
     struct nodes n = {&run, &file, 1, mode, .sampled = samples_add, .context = samples};
     struct learned learned = {0};
-    if (file && nodes_read(&n, wanted, &why))
+    if (file && nodes_read(&n, wanted, &why) && n.misfit.exit_code && !n.lives)
+        why = n.misfit;
+    if (!*why.message)
         learn(samples, &learned);
     else if (!*e->message)
         *e = why;

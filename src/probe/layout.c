@@ -138,12 +138,13 @@ static bool is_lock(struct type *t)
     return t->kind == TYPE_STRUCT && dot && (!strcmp(dot, ".Mutex") || !strcmp(dot, ".RWMutex"));
 }
 
-static const char *entry_number(struct type *entry, const char *word, const char *other_word)
+static const char *entry_number(struct type *entry, const char *word, const char *other_word, size_t skipped)
 {
     for (size_t i = 0; entry->kind == TYPE_STRUCT && i < entry->fields; i++) {
         const struct type_field *f = &entry->field[i];
         const bool is_named = strcasestr(f->name, word) || strcasestr(f->name, other_word);
-        if (is_named && is_number(f->type) && !strcasestr(f->name, "snap") && !strcasestr(f->name, "prev"))
+        if (is_named && is_number(f->type) && !strcasestr(f->name, "snap") && !strcasestr(f->name, "prev") &&
+            !skipped--)
             return f->name;
     }
     return NULL;
@@ -180,7 +181,7 @@ static bool kind_find(struct type *t, enum field_kind *kind)
         *kind = FIELD_LOCK;
     else if (is_number(target) || is_text(target) || (t->kind == TYPE_VARIANT && !strncasecmp(t->name, "option", 6)))
         *kind = FIELD_OPTIONAL;
-    else if (t->kind == TYPE_SEQUENCE && entry_number(pointed(t->element), "term", "epoch"))
+    else if (t->kind == TYPE_SEQUENCE && entry_number(pointed(t->element), "term", "epoch", 0))
         *kind = FIELD_ENTRIES;
     else if (t->kind == TYPE_POINTER && target->kind == TYPE_STRUCT)
         *kind = FIELD_OBJECT;
@@ -290,8 +291,9 @@ unsigned layout_read(struct layout *l, const struct layout_names *names, struct 
 
     const struct layout_field *log = layout_find(l, MEANS_LOG);
     struct type *entry = log ? pointed(log->type->element) : &type_opaque;
-    l->entry_term = entry_number(entry, "term", "epoch");
-    l->entry_index = entry_number(entry, "index", "idx");
+    l->entry_term = entry_number(entry, "term", "epoch", 0);
+    for (size_t i = 0; i < LAYOUT_INDEXES; i++)
+        l->entry_index[i] = entry_number(entry, "index", "idx", i);
     l->entry_content = entry_content(entry);
 
     unsigned score = 0, parts = 0;

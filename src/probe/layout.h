@@ -10,6 +10,7 @@
 #define LAYOUT_PATH 160
 #define LAYOUT_NAME 64
 #define LAYOUT_FIELDS 128
+#define LAYOUT_INDEXES 3
 
 enum meaning {
     MEANS_TERM,
@@ -52,7 +53,8 @@ struct layout {
     struct layout_field field[LAYOUT_FIELDS];
     size_t fields;
     bool has_channel;
-    const char *entry_term, *entry_index, *entry_content; /* fields of an entry of the log; may be NULL */
+    const char *entry_term, *entry_content;  /* fields of an entry of the log; may be NULL */
+    const char *entry_index[LAYOUT_INDEXES]; /* those that may hold its index; the unused ones are NULL */
 };
 
 /* The compiled patterns. */

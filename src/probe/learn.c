@@ -14,7 +14,14 @@
 #define TWIN_COMMITS 4 /* A crashed node may still handle the few messages that were under way. */
 
 /* The columns after those of the fields. */
-enum { LENGTH, FIRST_TERM, LAST_TERM, FIRST_INDEX, LAST_INDEX, LOG_COLUMNS };
+enum {
+    LENGTH,
+    FIRST_TERM,
+    LAST_TERM,
+    FIRST_INDEX,
+    LAST_INDEX = FIRST_INDEX + LAYOUT_INDEXES,
+    LOG_COLUMNS = LAST_INDEX + LAYOUT_INDEXES
+};
 
 struct sample {
     const int64_t *value;
@@ -70,9 +77,9 @@ struct samples *samples_create(const struct layout *l)
         column[FIRST_TERM] = column_parse(xasprintf("%s[0].%s", log->path, l->entry_term));
         column[LAST_TERM] = column_parse(xasprintf("%s[-1].%s", log->path, l->entry_term));
     }
-    if (log && l->entry_index) {
-        column[FIRST_INDEX] = column_parse(xasprintf("%s[0].%s", log->path, l->entry_index));
-        column[LAST_INDEX] = column_parse(xasprintf("%s[-1].%s", log->path, l->entry_index));
+    for (size_t i = 0; log && i < LAYOUT_INDEXES && l->entry_index[i]; i++) {
+        column[FIRST_INDEX + i] = column_parse(xasprintf("%s[0].%s", log->path, l->entry_index[i]));
+        column[LAST_INDEX + i] = column_parse(xasprintf("%s[-1].%s", log->path, l->entry_index[i]));
     }
     return s;
 }
@@ -130,7 +137,8 @@ void samples_add(void *samples, struct action *a)
 
     struct sample *x = xmalloc(sizeof *x);
     *x = (struct sample){xmemdup(value, s->columns * sizeof *value), previous, previous ? previous->first : x, NULL,
-                         map_key(a->life->group_name, strlen(a->life->group_name)) + a->life->process->number};
+                         map_key(life_cluster_name(a->life), strlen(life_cluster_name(a->life))) +
+                             a->life->process->number};
     *s->end = x;
     s->end = &x->next;
     s->values += s->columns;
@@ -211,6 +219,7 @@ struct learning {
     const struct layout_field *term, *commit;
     const struct sample *origin; /* the first sample of the node that started with the least */
     int64_t leader;
+    int index; /* which of the layout's fields holds the index of an entry */
 };
 
 static const struct sample *origin_find(const struct samples *s, const struct layout_field *term)
@@ -470,25 +479,48 @@ static void base_learn(const struct learning *l)
         return;
 
     out->first_shift += slip - first_base;
+    out->first_base = first_base;
+    out->slip = slip;
     out->has_dummy = out->has_dummy ? slip <= 0 : slip < 0;
     for (const struct layout_field *f = NULL; !out->base_term && (f = layout_next(s->layout, MEANS_BASE_TERM, f));)
         out->base_term = f != l->term && changes_only_with(s, f, out->base) ? f : NULL;
 }
 
-static void index_learn(const struct learning *l)
+/* An index counts every entry. Another number of an entry, such as that of its command, skips some. The first element
+ * may be a dummy, so only the growth at the end is compared. Returns 0 if the field is no index. */
+static long index_score(const struct samples *s, int field)
+{
+    long agrees = 0, differs = 0;
+    EACH_SAMPLE (s, x) {
+        const int64_t growth = rise_of_log(s, x, LENGTH);
+        const bool has_both = x->previous && of_log(s, x, FIRST_INDEX + field) != MISSING &&
+                              of_log(s, x->previous, FIRST_INDEX + field) != MISSING;
+        if (!has_both || growth <= 0 || rise_of_log(s, x, FIRST_INDEX + field))
+            continue;
+        const bool is_same = rise_of_log(s, x, LAST_INDEX + field) == growth;
+        agrees += is_same;
+        differs += !is_same;
+    }
+    return differs ? 0 : agrees;
+}
+
+static void index_learn(struct learning *l)
 {
     const struct samples *s = l->s;
     int64_t lowest = INT64_MAX;
-    long agrees = 0;
-    EACH_SAMPLE (s, x) {
-        const int64_t first = of_log(s, x, FIRST_INDEX), growth = rise_of_log(s, x, LENGTH);
-        if (first == MISSING)
-            continue;
-        lowest = first < lowest ? first : lowest;
-        if (growth > 0 && !rise_of_log(s, x, FIRST_INDEX))
-            agrees += rise_of_log(s, x, LAST_INDEX) == growth ? 1 : -1;
+    long best = 0;
+    for (int i = 0; i < LAYOUT_INDEXES; i++) {
+        const long score = index_score(s, i);
+        if (score > best) {
+            best = score;
+            l->index = i;
+            l->out->index = s->layout->entry_index[i];
+        }
     }
-    l->out->has_index = agrees > 0;
+    EACH_SAMPLE (s, x) {
+        const int64_t first = of_log(s, x, FIRST_INDEX + l->index);
+        lowest = first != MISSING && first < lowest ? first : lowest;
+    }
     l->out->index_shift = lowest >= -1 && lowest <= 1 ? l->out->first_shift - lowest : 0;
 }
 
@@ -496,18 +528,63 @@ static void index_learn(const struct learning *l)
 static bool has_unexplained_cut(const struct learning *l)
 {
     const struct samples *s = l->s;
-    if (l->out->base ? l->out->base_term || l->out->has_dummy : l->out->has_index && l->out->has_dummy)
+    if (l->out->base ? l->out->base_term || l->out->has_dummy : l->out->index && l->out->has_dummy)
         return false;
     EACH_SAMPLE (s, x) {
         const bool may_lead = !l->out->role || of(s, x, l->out->role) == l->leader;
-        const bool is_behind_commit = of_log(s, x, LENGTH) < of(s, x, l->commit);
+        const bool is_behind_commit = of_log(s, x, LENGTH) < of(s, x, l->commit) || rise_of(s, x, l->commit) < 0;
         if (may_lead && is_behind_commit && (rise_of_log(s, x, LENGTH) < 0 || !x->previous))
             return true;
     }
     return false;
 }
 
-static void log_learn(const struct learning *l)
+static bool is_leading(const struct learning *l, const struct sample *x)
+{
+    return l->out->role && of(l->s, x, l->out->role) == l->leader;
+}
+
+/* The indexes that the probe file will give to element 0 and to the last element. */
+static int64_t first_index_of(const struct learning *l, const struct sample *x)
+{
+    const struct learned *out = l->out;
+    const uint64_t length = (uint64_t)of_log(l->s, x, LENGTH);
+    const int64_t slip = of(l->s, x, out->base) == out->first_base ? out->slip : 0;
+    if (out->base)
+        return (int64_t)((uint64_t)of(l->s, x, out->base) + (uint64_t)(out->first_shift - slip));
+    if (!out->index || !length)
+        return x->previous && out->index ? 0 : out->first_shift;
+    return (int64_t)((uint64_t)of_log(l->s, x, LAST_INDEX + l->index) - length + (uint64_t)out->index_shift + 1);
+}
+
+static int64_t last_index_of(const struct learning *l, const struct sample *x)
+{
+    return (int64_t)((uint64_t)first_index_of(l, x) + (uint64_t)of_log(l->s, x, LENGTH) - 1);
+}
+
+/* A leader that drops the start of its list keeps the end. If the end seems to move, the guess counts wrongly. Only the
+ * list itself shows the drop: the element in front is another one, or the guessed base has changed. */
+static bool is_log_contradicted(const struct learning *l)
+{
+    const struct samples *s = l->s;
+    EACH_SAMPLE (s, x) {
+        const struct sample *before = x->previous;
+        if (!before || !is_leading(l, x) || !is_leading(l, before) || rise_of(s, x, l->term))
+            continue;
+        if (of_log(s, x, LENGTH) <= 0 || of_log(s, before, LENGTH) <= 0)
+            continue;
+        const bool has_base_moved = first_index_of(l, x) != first_index_of(l, before);
+        const bool is_cut = rise_of_log(s, x, LENGTH) < 0;
+        const bool is_start_dropped = has_base_moved || rise_of_log(s, x, FIRST_TERM) || rise_of(s, x, l->commit) < 0;
+        if (is_cut && is_start_dropped && last_index_of(l, x) < last_index_of(l, before))
+            return true;
+        if (has_base_moved && !rise_of_log(s, x, LENGTH) && !rise_of_log(s, x, FIRST_INDEX + l->index))
+            return true;
+    }
+    return false;
+}
+
+static void log_learn(struct learning *l)
 {
     const struct samples *s = l->s;
     struct learned *out = l->out;
@@ -522,13 +599,59 @@ static void log_learn(const struct learning *l)
         return;
     out->first_shift = !out->has_dummy;
     index_learn(l);
+    const struct learned without_base = *out;
     base_learn(l);
-    out->has_log = !has_unexplained_cut(l);
+    if (out->base && is_log_contradicted(l))
+        *out = without_base;
+    out->has_log = !has_unexplained_cut(l) && !is_log_contradicted(l);
+}
+
+/* ---- the commit index ---- */
+
+static int64_t commit_of(const struct learning *l, const struct sample *x, const struct layout_field *f,
+                         bool is_relative)
+{
+    const uint64_t shift = is_relative ? (uint64_t)first_index_of(l, x) - (uint64_t)first_index_of(l, l->origin) : 0;
+    return (int64_t)((uint64_t)of(l->s, x, f) + shift + (uint64_t)l->out->commit_shift);
+}
+
+/* A bug may lower the commit index, or raise it beyond a follower's log. But no bug of Raft makes it fall with each
+ * snapshot, or puts it beyond the log of a leader. */
+static bool behaves_like_commit(const struct learning *l, const struct layout_field *f, bool is_relative)
+{
+    const struct samples *s = l->s;
+    EACH_SAMPLE (s, x) {
+        const int64_t commit = commit_of(l, x, f, is_relative);
+        const bool has_fallen = x->previous && commit < commit_of(l, x->previous, f, is_relative);
+        const bool is_compacted =
+            x->previous && (l->out->has_log ? first_index_of(l, x) > first_index_of(l, x->previous)
+                                            : rise_of_log(s, x, LENGTH) < 0 && is_leading(l, x));
+        if (has_fallen && is_compacted)
+            return false;
+        if (l->out->has_log && is_leading(l, x) && rise_of(s, x, f) > 0 && commit > last_index_of(l, x))
+            return false;
+    }
+    return true;
+}
+
+static void commit_learn(const struct learning *l)
+{
+    struct learned *out = l->out;
+    const bool can_be_relative = out->has_log && (out->base || out->index) && !out->slip;
+    for (const struct layout_field *f = l->commit; f && !out->commit; f = layout_next(l->s->layout, MEANS_COMMIT, f)) {
+        const bool is_absolute = behaves_like_commit(l, f, false);
+        out->is_commit_relative = !is_absolute && can_be_relative && behaves_like_commit(l, f, true);
+        out->commit = is_absolute || out->is_commit_relative ? f : NULL;
+    }
+    if (out->is_commit_relative)
+        out->relative_shift = (out->base ? out->first_shift : out->index_shift + 1) - first_index_of(l, l->origin);
+    out->doubts_commit = l->commit && !out->commit;
 }
 
 void learn(const struct samples *s, struct learned *out)
 {
-    struct learning l = {s, out, layout_find(s->layout, MEANS_TERM), layout_find(s->layout, MEANS_COMMIT), NULL, 0};
+    struct learning l = {s, out, layout_find(s->layout, MEANS_TERM), layout_find(s->layout, MEANS_COMMIT),
+                         .origin = NULL};
     *out = (struct learned){.evidence = s->first ? SAW_NODES : SAW_NOTHING};
     if (!s->first)
         return;
@@ -547,4 +670,5 @@ void learn(const struct samples *s, struct learned *out)
     out->stopped = end_flag_find(s, MEANS_STOPPED);
     out->running = end_flag_find(s, MEANS_RUNNING);
     log_learn(&l);
+    commit_learn(&l);
 }

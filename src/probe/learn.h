@@ -26,13 +26,18 @@ struct learned {
     char candidate[LEARNED_VALUE], leader[LEARNED_VALUE], dead[LEARNED_VALUE];
 
     /* Shifts are added to the program's numbers, since Raft counts entries from 1. */
+    const struct layout_field *commit;
     int64_t commit_shift;
+    bool is_commit_relative; /* It is a position in the list, which a snapshot shifts. */
+    int64_t relative_shift;  /* takes away the first value of what is then added to it */
+    bool doubts_commit;      /* No field behaved like a commit index. */
     bool has_log;
-    bool has_index; /* Entries know their index. */
+    const char *index; /* the field in which entries keep their index */
     int64_t index_shift;
     const struct layout_field *base, *base_term;
-    int64_t first_shift; /* from `base`, or from 0, to the index of element 0 */
-    bool has_dummy;      /* Element 0 is no entry, or the last one of the snapshot. */
+    int64_t first_shift;      /* from `base`, or from 0, to the index of element 0 */
+    int64_t first_base, slip; /* While `base` has its first value, the shift is less by `slip`. */
+    bool has_dummy;           /* Element 0 is no entry, or the last one of the snapshot. */
 };
 void learn(const struct samples *s, struct learned *out);
 

@@ -50,17 +50,13 @@ static size_t location_find(const struct site *site, Dwarf_Die die, unsigned cod
     Dwarf_Attribute attribute;
     size_t count;
     const uint64_t pc = site->address - site->object->base;
-    return dwarf_attr(&die, code, &attribute) && dwarf_getlocation_addr(&attribute, pc, op, &count, 1) > 0 ? count : 0;
-}
+    if (!dwarf_attr(&die, code, &attribute))
+        return 0;
 
-static bool push_frame(struct evaluation *e, uint64_t offset)
-{
-    Dwarf_Op *op;
-    if (location_find(e->site, e->site->function, DW_AT_frame_base, &op) != 1)
-        return false;
-    if (op->atom >= DW_OP_reg0 && op->atom <= DW_OP_reg31)
-        return push_register(e, op->atom - DW_OP_reg0, offset);
-    return op->atom == DW_OP_call_frame_cfa && e->machine->base && push(e, e->machine->base + offset);
+    /* Go 1.25 writes expressions as blocks, which libdw refuses in DWARF 5. Short ones have the same encoding. */
+    if (attribute.form == DW_FORM_block1 && *attribute.valp < 0x80)
+        attribute.form = DW_FORM_exprloc;
+    return dwarf_getlocation_addr(&attribute, pc, op, &count, 1) > 0 ? count : 0;
 }
 
 static bool compute(struct evaluation *e, uint8_t atom)
@@ -89,6 +85,21 @@ static bool push_indexed(struct evaluation *e, Dwarf_Die die, const Dwarf_Op *op
            !dwarf_formaddr(&entry, &address) && push(e, address + e->site->object->base);
 }
 
+static bool step(struct evaluation *e, const struct variable *v, const Dwarf_Op *op);
+
+/* The frame base is a register, or an expression. LLVM adds an offset to the CFA if the frame is large. */
+static bool push_frame(struct evaluation *e, const struct variable *v, uint64_t offset)
+{
+    Dwarf_Op *op;
+    struct evaluation base = {e->site, e->machine, e->reader, .depth = 0};
+    const size_t count = location_find(e->site, e->site->function, DW_AT_frame_base, &op);
+    for (size_t i = 0; i < count; i++) {
+        if (op[i].atom == DW_OP_fbreg || !step(&base, v, &op[i]))
+            return false;
+    }
+    return base.depth && push(e, base.stack[base.depth - 1] + offset);
+}
+
 static bool step(struct evaluation *e, const struct variable *v, const Dwarf_Op *op)
 {
     uint64_t *top = e->depth ? &e->stack[e->depth - 1] : NULL;
@@ -100,7 +111,7 @@ static bool step(struct evaluation *e, const struct variable *v, const Dwarf_Op 
     case DW_OP_const1u ... DW_OP_consts: return push(e, op->number);
     case DW_OP_addr: return push(e, op->number + e->site->object->base);
     case DW_OP_addrx: return push_indexed(e, v->die, op);
-    case DW_OP_fbreg: return push_frame(e, op->number);
+    case DW_OP_fbreg: return push_frame(e, v, op->number);
     case DW_OP_call_frame_cfa: return e->machine->base && push(e, e->machine->base);
     case DW_OP_deref: return top && reader_word(e->reader, *top, top);
     case DW_OP_plus_uconst: return push(e, op->number) && compute(e, DW_OP_plus);

@@ -1,43 +1,45 @@
-/* Applies a probe file to a process: finds its places, and decides at each hit which node it belongs to. */
-#include "probe/nodes.h"
-
+/* Applies a probe file to the processes of a run: sets its breakpoints, and executes the statements at each hit. */
+#include <stdarg.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "probe/binding.h"
+#include "probe/resident.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
-enum place_kind { PLACE_CODE, PLACE_UNLOCK, PLACE_NEW, PLACE_REUSE, PLACE_TEST, PLACE_WATCH };
+#define NOTES_MOST 2000 /* bytes */
 
-struct bound_place {
-    enum place_kind kind;
-    const struct probe_block *block;
-    struct sites sites;
-    const char *caller; /* of a method that is called through an interface: it is known only at the hit */
-    struct life *life;  /* PLACE_WATCH: whose field it is */
-    struct value field;
-};
+void nodes_note(struct nodes *n, const char *format, ...)
+{
+    char line[480];
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(line, sizeof line - 1, format, arguments);
+    va_end(arguments);
 
-struct binding {
-    const struct probe_file *file;
-    const char *package;
-    struct type *node_type;
-    enum probe_mode mode;
-    bool has_births;
-    struct bound_place *place;
-    struct bound_place tests, reuse;
-    struct bound_place watch[2]; /* for the node's own field, and for that of a `watch` statement */
-    struct map owners;           /* an address to its life */
-    struct map lets;             /* task and name to struct kept_value */
-    struct map requests;         /* an address to its struct open_request */
-    struct map test_names;       /* by task */
-    char latest_test[RAFT_NODE_NAME];
-    bool is_leaving;
-};
+    const size_t length = strlen(line) + 1;
+    line[length - 1] = '\n';
+    const bool is_known = n->notes.length && memmem(n->notes.data, n->notes.length, line, length);
+    if (!is_known && n->notes.length < NOTES_MOST)
+        buffer_add(&n->notes, line, length);
+}
 
 static uint64_t let_key(uint64_t task, const char *name)
 {
     return map_key(name, strlen(name)) + task;
+}
+
+/* A `let` under `node` names an expression, which may use the names above it. */
+static const struct statement *definition_find(const struct action *a, const char *name)
+{
+    const struct probe_block *node = &a->file->node;
+    for (const struct statement *s = node->statement; s < node->statement + node->statements && s != a->defining; s++) {
+        if (s->word == WORD_let && text_is(s->name, name))
+            return s;
+    }
+    return NULL;
 }
 
 static bool name_find(void *context, struct reader *r, const char *name, struct value *out)
@@ -58,6 +60,13 @@ static bool name_find(void *context, struct reader *r, const char *name, struct 
         *out = value_at(a->life->type, a->life->address);
         return true;
     }
+    const struct statement *definition = definition_find(a, name), *outer = a->defining;
+    if (definition) {
+        a->defining = definition;
+        const bool is_read = expr_eval(definition->value[0], r, &a->scope, out);
+        a->defining = outer;
+        return is_read;
+    }
     if (hit_find(a->hit, r, name, out))
         return true;
     const struct kept_value *k = map_get(&a->nodes->now->lets, let_key(a->hit->task, name));
@@ -72,96 +81,23 @@ static bool identity(struct action *a, const struct expr *x, uint64_t *address)
     return expr_eval(x, a->hit->reader, &a->scope, &v) && value_identity(a->hit->reader, v, address);
 }
 
-/* ---- births ---- */
-
-static bool birth_fill(struct action *a, const struct statement *s, void *context)
-{
-    struct life *l = a->life;
-    (void)context;
-    if (s->word == WORD_id || s->word == WORD_group)
-        return action_name(a, s->value[0], s->word == WORD_id ? l->id : l->group_name);
-    for (size_t i = 0; i < s->values; i++) {
-        uint64_t address;
-        if (!identity(a, s->value[i], &address))
-            return false;
-        if (address && a->hit->reader->read)
-            map_put(&a->nodes->now->owners, address, l);
-        l->lock = s->word == WORD_lock ? address : l->lock;
-    }
-    return true;
-}
-
-static void watch_set(struct action *a, struct bound_place *w, struct value field)
+void watch_set(struct action *a, struct bound_place *w, struct value field)
 {
     const struct nodes *n = a->nodes;
-    if (!a->hit->reader->read || !n->is_watched || !n->is_watched(n->context, a->life))
+    if (!a->hit->reader->read || !n->decided || !n->is_watched(n->context, a->life))
         return;
     *w = (struct bound_place){PLACE_WATCH, .life = a->life, .field = field};
     session_watch(a->hit->session, field, w);
 }
 
-static bool own_field_watch(struct action *a)
-{
-    static const enum probe_word fields[DECISIONS] = {WORD_vote, WORD_role, WORD_commit, WORD_log, WORDS, WORDS};
-    const struct statement *s = block_find(&a->file->node, fields[a->nodes->watched]);
-    struct value field;
-    if (!s || a->mode != PROBE_DECISIONS || !expr_eval(expr_subject(s->value[0]), a->hit->reader, &a->scope, &field))
-        return true;
-    if (s->word != WORD_log)
-        watch_set(a, &a->nodes->now->watch[0], field);
-    else if (field.type && field.type->kind == TYPE_SEQUENCE)
-        watch_set(a, &a->nodes->now->watch[0], value_part(field, &type_uint, field.type->length_at));
-    return true;
-}
+/* ---- statements ---- */
 
-/* An earlier life of the same node in this process has ended, even if its goroutines still run. */
-static bool life_identify(struct action *a)
+void action_sent(struct action *a, const struct raft_message *m)
 {
     struct nodes *n = a->nodes;
-    if (!node_each(a, WORD_id, birth_fill, NULL) || !node_each(a, WORD_group, birth_fill, NULL) ||
-        !node_each(a, WORD_owns, birth_fill, NULL))
-        return false;
-    for (size_t i = 0; a->hit->reader->read && i < n->lives; i++) {
-        struct life *l = n->life[i];
-        const bool is_same = text_is(l->id, a->life->id) && text_is(l->group_name, a->life->group_name);
-        l->is_replaced |= l != a->life && l->process == a->life->process && is_same && !l->is_gone;
-        l->is_gone |= l != a->life && l->process == a->life->process && (is_same || l->address == a->life->address);
-    }
-    return own_field_watch(a);
+    if (n->sent && a->hit->reader->read && n->is_watched(n->context, a->life))
+        n->now->is_leaving |= !n->sent(n->context, m, a->hit);
 }
-
-static bool life_begin(struct action *a, uint64_t address, bool is_set_up)
-{
-    struct binding *b = a->nodes->now;
-    if (a->hit->reader->read) {
-        const char *test = map_get(&b->test_names, a->hit->task);
-        a->life = *ARRAY_ADD(a->nodes->life, a->nodes->lives) = xcalloc(1, sizeof *a->life);
-        text_copy(test ? test : b->latest_test, a->life->group_name, sizeof a->life->group_name);
-        map_put(&b->owners, address, a->life);
-    }
-    a->life->process = a->hit->process;
-    a->life->address = address;
-    a->life->creator = is_set_up ? 0 : a->hit->task;
-    a->life->is_constructed = a->hit->is_after;
-    return node_each(a, WORD_lock, birth_fill, NULL) && (!is_set_up || life_identify(a));
-}
-
-/* Nodes that different top-level tests of Go make are in different clusters. */
-static void test_begin(struct binding *b, struct hit *h)
-{
-    struct value t, name;
-    const char *text;
-    size_t length;
-    if (!hit_find(h, h->reader, "t", &t) || !value_field(h->reader, t, "name", &name) ||
-        !value_bytes(h->reader, name, &text, &length))
-        return;
-    char *top = xstrndup(text, strcspn(text, "/"));
-    free(map_remove(&b->test_names, h->task));
-    map_put(&b->test_names, h->task, top);
-    text_copy(top, b->latest_test, sizeof b->latest_test);
-}
-
-/* ---- statements ---- */
 
 static bool decision_report(struct action *a, enum decision kind, uint64_t value)
 {
@@ -171,10 +107,26 @@ static bool decision_report(struct action *a, enum decision kind, uint64_t value
     return true;
 }
 
-static struct life *owner_of(const struct action *a, uint64_t address)
+static bool born_execute(struct action *a, const struct statement *s)
 {
-    struct life *l = map_get(&a->nodes->now->owners, address);
-    return l && !l->is_gone ? l : NULL;
+    struct value v;
+    uint64_t address;
+    if (!expr_eval(s->value[0], a->hit->reader, &a->scope, &v) || !value_identity(a->hit->reader, v, &address))
+        return false;
+    struct type *type = v.type && v.type->kind == TYPE_POINTER ? type_defined(v.type->element) : v.type;
+    return life_begin(a, address, a->hit->program->go ? NULL : type, true);
+}
+
+static bool abandon_execute(struct action *a, const struct statement *s)
+{
+    struct value v;
+    const char *reason;
+    size_t length;
+    if (!expr_eval(s->value[0], a->hit->reader, &a->scope, &v) || !value_bytes(a->hit->reader, v, &reason, &length))
+        return false;
+    if (a->hit->reader->read)
+        action_abandon(a, a->nodes->facts, reason);
+    return true;
 }
 
 static bool execute(struct action *a, const struct statement *s, void *context)
@@ -184,15 +136,16 @@ static bool execute(struct action *a, const struct statement *s, void *context)
     struct value v;
     uint64_t number = 0;
     switch (s->word) {
-    case WORD_born: return identity(a, s->value[0], &number) && life_begin(a, number, true);
+    case WORD_born: return born_execute(a, s);
+    case WORD_abandon: return abandon_execute(a, s);
     case WORD_of:
         if (!identity(a, s->value[0], &number) && (!r->read || r->problem != PROBLEM_NAME))
             return false;
-        a->life = r->read ? owner_of(a, number) : a->life;
+        a->life = r->read ? life_owning(a->nodes->now, number) : a->life;
         return true;
     case WORD_let:
         if (!expr_eval(s->value[0], r, &a->scope, &v))
-            return false;
+            return !a->life && r->read && r->problem == PROBLEM_NAME; /* It needs the node, and the hit has none. */
         if (!map_get(lets, let_key(a->hit->task, s->name)))
             map_put(lets, let_key(a->hit->task, s->name), xcalloc(1, sizeof(struct kept_value)));
         kept_value_set(map_get(lets, let_key(a->hit->task, s->name)), r, v);
@@ -201,7 +154,11 @@ static bool execute(struct action *a, const struct statement *s, void *context)
     case WORD_write:
     case WORD_done: return action_request(a, s, &a->nodes->now->requests);
     case WORD_sample: return action_sample(a);
-    case WORD_gone: a->life->is_gone = true; return true;
+    case WORD_stops:
+    case WORD_gone:
+        action_stop(a);
+        a->life->is_gone = s->word == WORD_gone;
+        return true;
     case WORD_decides:
         return (!s->values || expr_number(s->value[0], r, &a->scope, &number)) &&
                decision_report(a, s->decision, number);
@@ -217,43 +174,18 @@ static bool execute(struct action *a, const struct statement *s, void *context)
 
 static bool is_active(const struct nodes *n, enum probe_mode mode, const struct statement *s)
 {
+    if (n->now->disabled & probe_word_check(s->word))
+        return false;
     if (s->word == WORD_decides || s->word == WORD_watch)
-        return mode == PROBE_DECISIONS && s->decision == n->watched;
-    if (s->word == WORD_born || s->word == WORD_gone)
+        return mode == PROBE_DECISIONS && s->decision == n->watched && !n->sent;
+    if (s->word == WORD_send && n->sent)
+        return true;
+    if (s->word == WORD_born || s->word == WORD_gone || s->word == WORD_abandon)
         return true;
     if (s->word == WORD_let)
         return mode != PROBE_APPLIES;
     const bool is_of_client = s->word == WORD_read || s->word == WORD_write || s->word == WORD_done;
     return mode == PROBE_ALL || (mode == PROBE_APPLIES && (s->word == WORD_apply || is_of_client));
-}
-
-/* The place's first variable is the node, something that it owns, or an open request. */
-static bool owner_find(struct action *a, const struct bound_place *p)
-{
-    struct binding *b = a->nodes->now;
-    const struct site *site = a->hit->site;
-    const char *name = site->variables ? site->variable[0].name : "";
-    struct value v;
-    uint64_t address;
-    if (!a->hit->reader->read)
-        return true;
-    if (!hit_find(a->hit, a->hit->reader, b->file->node_type ? name : b->file->node_name, &v))
-        return true;
-    if (p->kind == PLACE_UNLOCK ? !value_copy(a->hit->reader, v, 0, &address, 8)
-                                : !value_identity(a->hit->reader, v, &address))
-        return true;
-    if (p->kind == PLACE_NEW)
-        return life_begin(a, address, false);
-    const struct open_request *request = block_find(p->block, WORD_done) ? map_get(&b->requests, address) : NULL;
-    a->life = request ? request->life : owner_of(a, address);
-    if (a->life && p->kind == PLACE_UNLOCK && a->life->lock != address) /* the lock of something that it owns */
-        a->life = NULL;
-    if (a->life || b->has_births || p->kind == PLACE_UNLOCK)
-        return true;
-    if (!life_begin(a, address, true))
-        return false;
-    a->life->type = v.type->kind == TYPE_POINTER ? v.type->element : v.type;
-    return true;
 }
 
 /* After the constructor, the creator may still load the node's state. A node with a term is past that. */
@@ -268,13 +200,13 @@ static bool is_being_set_up(struct action *a)
     return !expr_number(s->value[0], a->hit->reader, &a->scope, &term) || (int64_t)term <= 0;
 }
 
-static bool place_execute(struct action *a, const struct bound_place *p)
+bool place_execute(struct action *a, const struct bound_place *p)
 {
     const bool is_dry = !a->hit->reader->read;
-    if (!owner_find(a, p))
+    if (!life_find(a, p))
         return false;
     if (p->kind == PLACE_NEW)
-        return !is_dry || life_begin(a, 0, true);
+        return !is_dry || life_begin(a, 0, NULL, true);
     if (a->life && a->life->creator) {
         if (is_being_set_up(a))
             return true;
@@ -286,7 +218,8 @@ static bool place_execute(struct action *a, const struct bound_place *p)
         return false;
     for (size_t i = 0; i < p->block->statements; i++) {
         const struct statement *s = &p->block->statement[i];
-        const bool needs_node = s->word != WORD_born && s->word != WORD_of && s->word != WORD_let;
+        const bool needs_node =
+            s->word != WORD_born && s->word != WORD_of && s->word != WORD_let && s->word != WORD_abandon;
         const bool is_helping = s->word == WORD_of || (s->word == WORD_sample && a->mode == PROBE_APPLIES);
         const bool may_run =
             (is_helping || is_active(a->nodes, a->mode, s)) && (!needs_node || (a->life && !a->life->is_gone));
@@ -296,16 +229,18 @@ static bool place_execute(struct action *a, const struct bound_place *p)
     return true;
 }
 
-static struct action action_of(struct nodes *n, struct hit *h)
+void action_init(struct action *a, struct nodes *n, struct hit *h)
 {
-    return (struct action){n, n->now->file, n->now->node_type, n->now->mode, h, .scope = {name_find, NULL}};
+    const struct binding *b = n->now;
+    *a = (struct action){n, b->file, b->node_type, b->mode, h, .scope = {name_find, a}, .disabled = b->disabled};
 }
 
-static bool action_failed(const struct action *a, unsigned line, const char *what, struct drd_error *e)
+bool action_failed(const struct action *a, unsigned line, const char *what, struct drd_error *e)
 {
     char problem[300];
     problem_text(a->hit->reader, problem, sizeof problem);
-    return error_set(e, DRD_EXIT_CANNOT, "%s:%u %s: %s", a->file->name, a->line ? a->line : line, what, problem);
+    return error_set(e, DRD_EXIT_CANNOT, "%s:%u %s: %s", a->file->name, a->failed ? a->failed->line : line, what,
+                     problem);
 }
 
 /* A vote and a role are decisions of the current term. */
@@ -327,123 +262,63 @@ static void watch_hit(struct action *a, const struct bound_place *w)
         decision_report(a, kind, a->life->term);
 }
 
-/* A node that goes on receiving after another one took its id was not restarted: the file lacks a `group`. */
-static bool has_twin(const struct nodes *n, const struct bound_place *p, struct hit *h)
+static bool is_called_from(const struct binding *b, const struct bound_place *p, struct hit *h)
 {
-    struct value v;
-    uint64_t address;
-    if (!block_find(p->block, WORD_receive) || !h->site->variables ||
-        !hit_find(h, h->reader, h->site->variable[0].name, &v) || !value_identity(h->reader, v, &address))
-        return false;
-    const struct life *l = map_get(&n->now->owners, address);
-    return l && l->is_replaced;
-}
-
-static bool is_called_from(const struct binding *b, struct hit *h, const char *caller)
-{
-    const struct pclntab *table = &h->program->go->table;
     struct pclntab_function f;
     uint64_t address = h->machine.stop->registers.value[RIP];
-    if (!h->is_after && !reader_word(h->reader, h->machine.base - 8, &address))
+    if (!h->is_after && !h->site->inlined.addr && !reader_word(h->reader, h->machine.base - 8, &address))
         return false;
-    return pclntab_find(table, address, &f) && go_name_matches(pclntab_name(table, &f), caller, b->package);
+    if (!h->program->go)
+        return dwarf_sites_cover(&p->callers, address - 1);
+    const struct pclntab *table = &h->program->go->table;
+    return pclntab_find(table, address, &f) && go_name_matches(pclntab_name(table, &f), p->caller, b->package);
+}
+
+/* A file for several versions gives up one cluster. The facts up to then are whole, so they stay. */
+static bool place_hit(struct action *a, const struct bound_place *p, struct drd_error *e)
+{
+    struct drd_error why = {0};
+    size_t from_fact = a->nodes->facts;
+    if (!place_execute(a, p)) {
+        action_failed(a, p->block->line,
+                      p->is_inlined ? "could not be read in the inlined function" : "could not be read", &why);
+    } else if (a->replaced && !a->replaced->abandoned && block_find(p->block, WORD_receive)) {
+        /* A node that goes on receiving after another one took its id was not restarted. */
+        error_set(&why, DRD_EXIT_CANNOT,
+                  "two nodes have the same id at the same time, and %s does not name their groups", a->file->name);
+        a->life = a->replaced;
+        from_fact = a->replaced->replaced - 1;
+    } else {
+        return true;
+    }
+    if (!a->file->versions)
+        return error_set(e, why.exit_code, "%s", why.message);
+    action_abandon(a, from_fact, why.message);
+    return true;
 }
 
 static enum session_next hit(void *context, void *cookie, struct hit *h, struct drd_error *e)
 {
     struct nodes *n = context;
     const struct bound_place *p = cookie;
-    struct action a = action_of(n, h);
-    a.scope.context = &a;
-    if (p->caller && !is_called_from(n->now, h, p->caller))
+    struct action a;
+    if (tests_hit(n->now->tests, cookie, h) || ((p->caller || p->callers.count) && !is_called_from(n->now, p, h)))
         return SESSION_GO_ON;
-    if (p->kind == PLACE_TEST) {
-        test_begin(n->now, h);
-    } else if (p->kind == PLACE_REUSE) { /* A node that is being made may lie where a dead one lay. */
+
+    action_init(&a, n, h);
+    if (p->kind == PLACE_REUSE) { /* A new node, or a new part of one, may lie where that of a dead one lay. */
         struct life *dead = map_remove(&n->now->owners, h->machine.stop->registers.value[RAX]);
         if (dead)
             dead->is_gone = true;
     } else if (p->kind == PLACE_WATCH) {
         watch_hit(&a, p);
-    } else if (has_twin(n, p, h)) {
-        error_set(e, DRD_EXIT_CANNOT, "two nodes have the same id at the same time, and %s does not name their groups",
-                  n->now->file->name);
-        return SESSION_FAIL;
-    } else if (!place_execute(&a, p)) {
-        action_failed(&a, p->block->line, "could not be read", e);
+    } else if (!place_hit(&a, p, e)) {
         return SESSION_FAIL;
     }
     return n->now->is_leaving ? SESSION_LEAVE : SESSION_GO_ON;
 }
 
-/* ---- binding a file to a program ---- */
-
-static bool place_bind(struct binding *b, struct program *program, struct bound_place *p, struct drd_error *e)
-{
-    const struct probe_block *block = p->block;
-    for (size_t i = 0; i < block->forms && !p->sites.count; i++) {
-        if (program->go && !strcmp(block->form[i], "unlock")) {
-            p->kind = PLACE_UNLOCK;
-            resolve_go_unlocks(program, b->package, block->caller, &p->sites);
-        } else if (program->go && b->node_type && !strcmp(block->form[i], "new")) {
-            p->kind = PLACE_NEW;
-            resolve_go_allocations(program, NULL, b->node_type->element, b->file->node_name, &p->sites);
-        } else {
-            p->caller = program->go && !strncmp(block->form[i], "*.", 2) ? block->caller : NULL;
-            resolve_place(program, block->form[i], b->package, p->caller ? NULL : block->caller, &p->sites);
-        }
-    }
-    b->has_births |= p->kind == PLACE_NEW || block_find(block, WORD_born);
-    return p->sites.count || block->is_optional ||
-           error_set(e, DRD_EXIT_CANNOT, "%s:%u does not fit: the program has no %.150s", b->file->name, block->line,
-                     block->form[0]);
-}
-
-static void life_fini(struct life *l)
-{
-    free(l->members);
-    free(l->log);
-    free(l->raw_log.data);
-    free(l->peer);
-}
-
-/* A dry run of every statement. The first round only learns the types of `let`. */
-static bool places_check(struct nodes *n, struct program *program, struct drd_error *e)
-{
-    struct binding *b = n->now;
-    struct reader *r = xcalloc(1, sizeof *r);
-    bool fits = true;
-    r->types = &program->types;
-    for (size_t k = 0; fits && k < 2 * b->file->places; k++) {
-        const struct bound_place *p = &b->place[k % b->file->places];
-        for (size_t i = 0; fits && i < p->sites.count; i++) {
-            struct life life = {0};
-            struct hit h = {.reader = r, .program = program, .site = &p->sites.site[i], .is_after = p->block->is_after};
-            struct action a = action_of(n, &h);
-            a.scope.context = &a;
-            a.life = &life;
-            const bool is_right = place_execute(&a, p) && (b->has_births || life_begin(&a, 0, true));
-            fits = is_right || k < b->file->places || action_failed(&a, p->block->line, "does not fit", e);
-            life_fini(&life);
-            reader_reset(r);
-        }
-    }
-    free(r);
-    return fits;
-}
-
-static bool file_choose(struct nodes *n, const struct program *program)
-{
-    struct binding *b = n->now;
-    for (size_t i = 0; i < n->files; i++) {
-        const struct probe_file *f = n->file[i];
-        for (size_t k = 0; program->types.go.program && k < f->packages && !b->package; k++)
-            b->package = program_has_package(program->go, f->package[k]) ? f->package[k] : NULL;
-        if (b->package || !f->packages)
-            return (b->file = f) != NULL;
-    }
-    return false;
-}
+/* ---- processes ---- */
 
 static bool is_place_active(const struct nodes *n, const struct bound_place *p)
 {
@@ -453,46 +328,43 @@ static bool is_place_active(const struct nodes *n, const struct bound_place *p)
         if (s->word != WORD_of && is_active(n, n->now->mode, s))
             return true;
     }
-    return is_needed || (!n->now->has_births && p == n->now->place);
+    const bool finds_nodes = (!n->now->has_births && p == n->now->place) || n->now->nodes_move;
+    return is_needed || finds_nodes;
 }
 
+/* A program that the file does not fit does not disturb the other programs. */
 static bool begin(void *context, struct session *s, struct program *program, const struct store_process *process,
                   struct drd_error *e)
 {
     struct nodes *n = context;
     struct binding *b = n->now = xcalloc(1, sizeof *b);
+    struct drd_error why = {0};
+    (void)e;
     b->mode = n->mode[process - n->run->process];
-    if (!file_choose(n, program))
+    if (!binding_make(n, program, &why)) {
+        if (b->file->versions)
+            snprintf(why.message + strlen(why.message), sizeof why.message - strlen(why.message),
+                     " (the file was written for %s)", b->file->versions);
+        if (!n->misfit.exit_code)
+            n->misfit = why;
+        nodes_note(n, "the nodes in %.60s: %s", text_base_name(process->exe), why.message);
         return true;
-    if (b->package && b->file->node_type) {
-        b->node_type = type_of_go_name(&program->types, b->file->node_type, b->package);
-        if (!b->node_type || b->node_type->kind != TYPE_POINTER || !b->node_type->element)
-            return error_set(e, DRD_EXIT_CANNOT, "%s:%u does not fit: the program has no pointer type %.80s",
-                             b->file->name, b->file->node.line, b->file->node_type);
     }
-    b->place = xcalloc(b->file->places, sizeof *b->place);
-    for (size_t i = 0; i < b->file->places; i++) {
-        b->place[i].block = &b->file->place[i];
-        if (!place_bind(b, program, &b->place[i], b->package || i ? e : NULL))
-            return !b->package && !i; /* A file without a package is for the programs that have its first place. */
-    }
-    if (!places_check(n, program, e))
-        return false;
+    if (!b->file)
+        return true;
 
     b->reuse.kind = PLACE_REUSE;
     if (b->node_type)
         resolve_go_allocations(program, b->package, b->node_type->element, "", &b->reuse.sites);
+    if (b->node_type && b->owned_type && b->file->versions)
+        resolve_go_allocations(program, b->package, b->owned_type, "", &b->reuse.sites);
     for (size_t i = 0; i < b->reuse.sites.count; i++)
         session_add(s, &b->reuse.sites.site[i], false, &b->reuse);
     for (struct bound_place *p = b->place; p < b->place + b->file->places; p++) {
         for (size_t i = 0; is_place_active(n, p) && i < p->sites.count; i++)
             session_add(s, &p->sites.site[i], p->block->is_after && p->sites.site[i].can_return, p);
     }
-    b->tests.kind = PLACE_TEST;
-    if (b->package && !block_find(&b->file->node, WORD_group))
-        resolve_place(program, "tRunner(t *T, f pointer)", "testing", NULL, &b->tests.sites);
-    if (b->tests.sites.count)
-        session_add(s, b->tests.sites.site, false, &b->tests);
+    b->tests = tests_create(s, program, n->run->store, process);
     n->applied = b->file;
     return true;
 }
@@ -500,46 +372,36 @@ static bool begin(void *context, struct session *s, struct program *program, con
 static void end(void *context)
 {
     struct nodes *n = context;
-    struct binding *b = n->now;
-    for (size_t i = 0; b->place && i < b->file->places; i++)
-        sites_fini(&b->place[i].sites);
-    for (size_t i = 0; i < b->lets.capacity; i++) {
-        struct kept_value *k = b->lets.slot[i].value;
-        free(k ? k->bytes : NULL);
-        free(k);
-    }
-    for (size_t i = 0; i < b->test_names.capacity; i++)
-        free(b->test_names.slot[i].value);
-    for (size_t i = 0; i < b->requests.capacity; i++)
-        free(b->requests.slot[i].value);
-    map_fini(&b->requests);
-    sites_fini(&b->tests.sites);
-    sites_fini(&b->reuse.sites);
-    map_fini(&b->owners);
-    map_fini(&b->lets);
-    map_fini(&b->test_names);
-    free(b->place);
-    free(b);
+    binding_free(n->now);
     n->now = NULL;
 }
 
 /* A test may leave a crashed node running, cut off from the others. Its successor does not know the terms in which
  * it then stood for election, and has not lost them. */
-static void last_campaigns_drop(struct nodes *n)
+static void facts_prune(struct nodes *n)
 {
     size_t kept = 0;
     for (size_t i = 0; i < n->facts; i++) {
         const struct life *l = n->fact[i].life;
-        if (!l->is_replaced || !l->campaign || i < l->campaign)
+        const bool is_last_campaign = l->replaced && l->campaign && i >= l->campaign;
+        const bool is_abandoned = l->abandoned && i + 1 >= l->abandoned;
+        if (!is_last_campaign && !is_abandoned && n->fact[i].length)
             n->fact[kept++] = n->fact[i];
     }
     n->facts = kept;
 }
 
+struct session_client nodes_client(struct nodes *n)
+{
+    return (struct session_client){n, begin, hit, .end = end};
+}
+
 bool nodes_read(struct nodes *n, const bool *wanted, struct drd_error *e)
 {
-    const bool is_read = session_run(n->run, wanted, &(struct session_client){n, begin, hit, end}, e);
-    last_campaigns_drop(n);
+    struct session_client client = nodes_client(n);
+    client.offer = n->may_be_resident ? resident_offer : NULL;
+    const bool is_read = session_run(n->run, wanted, &client, e);
+    facts_prune(n);
     return is_read;
 }
 
@@ -552,4 +414,5 @@ void nodes_fini(struct nodes *n)
     free(n->life);
     free(n->fact);
     free(n->encoded.data);
+    free(n->notes.data);
 }

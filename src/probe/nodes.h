@@ -4,6 +4,7 @@
 
 #include "probe/file.h"
 #include "probe/session.h"
+#include "probe/tests.h"
 
 struct known_entry {
     uint64_t index, term, digest;
@@ -15,11 +16,15 @@ struct life {
     uint64_t address, lock;
     struct type *type; /* outside Go, where a file cannot name it */
     char id[RAFT_NODE_NAME];
-    char group_name[RAFT_NODE_NAME]; /* from the file's `group`, or the Go test that made the node */
+    char group_name[RAFT_NODE_NAME]; /* from the file's `group` */
+    struct test_scope test;          /* that made the node */
+    uint64_t store;                  /* the address of the file's `store`, or a hash of its name; 0: not known */
     uint64_t creator;                /* Until another task samples it, this one may still be setting it up. */
     bool is_constructed;             /* Its constructor has returned. */
     bool is_announced, is_gone;
-    bool is_replaced; /* by a later life with the same id, before it was seen to end */
+    bool is_stopped;  /* It has begun to shut down. */
+    size_t replaced;  /* 1 + the number of facts when a later life took its id, before it was seen to end; else 0 */
+    size_t abandoned; /* 1 + the number of the first fact that is dropped; else 0 */
 
     /* What was reported last. */
     uint64_t term, commit, snapshot, applied, vote_term, stood, led;
@@ -32,6 +37,7 @@ struct life {
     size_t entries, room;
     struct buffer raw_log; /* the bytes of `log` at the last sample */
     uint64_t raw_first;
+    bool has_log_sample;
     size_t campaign; /* the number of the fact from which it has only stood for elections; 0: it has done more */
 
     /* For clusters.c. Moments are numbers of facts. */
@@ -50,7 +56,7 @@ enum probe_mode {
 struct probed_fact {
     struct life *life;
     uint64_t event;
-    size_t at, length; /* in `encoded` */
+    size_t at, length; /* in `encoded`; length 0: the fact is dropped */
 };
 
 /* A read or write of a client, from `read` or `write` to `done`. */
@@ -58,6 +64,21 @@ struct open_request {
     struct life *life;
     uint64_t number;
     bool is_read;
+};
+
+/* What a file reads. If a line of a file with `versions` does not fit, only its part is switched off. */
+enum probe_check {
+    CHECK_ALL = 1,
+    CHECK_MESSAGES = 2,
+    CHECK_LOG = 4,
+    CHECK_MEMBERS = 8,
+    CHECK_VOTES = 16,
+    CHECK_ROLES = 32,
+    CHECK_COMMITS = 64,
+    CHECK_APPLIES = 128,
+    CHECK_CLIENTS = 256,
+    CHECK_SHUTDOWNS = 512,
+    CHECK_SOURCE = 1024,
 };
 
 struct action;
@@ -73,9 +94,11 @@ struct nodes {
     /* Optional. `decided` may end the replay of the process by returning false. */
     bool (*decided)(void *context, struct life *l, enum decision kind, uint64_t value, struct hit *h);
     bool (*is_watched)(void *context, const struct life *l);
+    bool (*sent)(void *context, const struct raft_message *m, struct hit *h); /* instead of `decided` */
     void (*sampled)(void *context, struct action *a);
     void *context;
     enum decision watched;
+    bool may_be_resident; /* There are no callbacks, and only one process is wanted. */
 
     /* Results. */
     struct life **life;
@@ -85,12 +108,23 @@ struct nodes {
     struct buffer encoded;
     uint64_t requests;
     const struct probe_file *applied; /* the latest that fitted */
+    const struct probe_file *tried;   /* the latest that was meant for a program */
+    struct drd_error misfit;          /* of the first program that a file did not fit at all */
+    struct buffer notes;              /* what was left unchecked, one line each */
+
+    bool was_resident; /* The process has read the facts itself. */
 
     struct binding *now; /* of the current process */
 };
 
 bool nodes_read(struct nodes *n, const bool *wanted, struct drd_error *e);
+struct session_client nodes_client(struct nodes *n);
 void nodes_fini(struct nodes *n);
+__attribute__((format(printf, 2, 3))) void nodes_note(struct nodes *n, const char *format, ...);
+/* bind.c: the package by which the file is for this program; NULL if there is none. With `needs_nodes`, a program that
+ * links the package but none of the file's types and functions does not count. */
+const char *probe_file_package(const struct probe_file *f, struct program *p, bool needs_nodes);
+enum probe_check probe_word_check(enum probe_word word);
 
 /* A statement that is being executed. */
 struct action {
@@ -100,13 +134,16 @@ struct action {
     enum probe_mode mode;
     struct hit *hit;
     struct life *life;
+    struct life *replaced; /* The hit belongs to this life, which was taken to have ended. */
     struct local {
         const char *name;
         struct value value;
     } local[8];
     size_t locals;
+    const struct statement *defining; /* the `let` of the node whose value is being computed */
     struct expr_scope scope;
-    unsigned line; /* of the statement that failed */
+    unsigned disabled;              /* of enum probe_check */
+    const struct statement *failed; /* the innermost */
 };
 
 typedef bool (*statement_fn)(struct action *a, const struct statement *s, void *context);
@@ -116,13 +153,29 @@ bool statement_each(struct action *a, const struct statement *s, statement_fn fn
 bool node_each(struct action *a, enum probe_word word, statement_fn fn, void *context);
 bool action_name(struct action *a, const struct expr *x, char out[RAFT_NODE_NAME]);
 bool action_sample(struct action *a);
+void action_stop(struct action *a);
+void action_sent(struct action *a, const struct raft_message *m); /* nodes.c */
+/* lives.c: ends the checks of the node's cluster, or without a node those of the current test. */
+void action_abandon(struct action *a, size_t from_fact, const char *reason);
+/* The address of an object, or a hash of a text. */
+bool action_token(struct action *a, const struct expr *x, uint64_t *token, bool *is_text);
 /* vote, append, truncate, snapshot, apply, send and receive */
 bool action_report(struct action *a, const struct statement *s, void *context);
 /* read, write and done. `open` maps the address that identifies a request to its struct open_request. */
 bool action_request(struct action *a, const struct statement *s, struct map *open);
 void action_local(struct action *a, const char *name, struct value v);
 
+/* unseen.c: the life at hand begins in this term. Drops the last facts of the node's previous life if it has lost their
+ * term or vote, and no other node had heard of them. */
+void unseen_facts_drop(struct action *a, uint64_t term, bool has_vote);
+
 /* clusters.c: sets each life's `group`, from 1. Returns how many there are. */
 uint32_t clusters_assign(struct life **life, size_t count);
+
+/* Whether two lives may be in one cluster, as far as their groups and tests say. */
+bool lives_are_related(const struct life *a, const struct life *b);
+/* Whether a life with the id of an earlier one certainly is another node: it has another store, in another test. */
+bool life_is_elsewhere(const struct life *l, const struct life *earlier);
+const char *life_cluster_name(const struct life *l); /* its group, or else its test */
 
 #endif

@@ -12,18 +12,36 @@ struct probe_request {
     const char *name, *text; /* the user's file; NULL: the shipped files */
     const bool *is_read;     /* by index of the process: adapters read its Raft messages. May be NULL. */
     void (*progress)(uint64_t done, uint64_t total);
+    bool accepts_old_go; /* before 1.18, whose arguments probes cannot read */
+    bool is_implicit;    /* The user did not ask for this replay: see replay_options. */
 };
 
 struct probe_summary {
     size_t nodes, clusters, facts;
+    bool was_resident; /* The replayed process evaluated the probes itself. */
 };
 
-/* Whether a shipped file is for one of the run's programs. With `needs_applies`, only a file that reads applies
- * counts. This does not replay. */
-bool probe_has_shipped(const struct probe_request *r, bool needs_applies);
+enum probe_need {
+    PROBE_NEEDS_LINK,    /* The program links the file's library. */
+    PROBE_NEEDS_NODES,   /* It can also make nodes. */
+    PROBE_NEEDS_APPLIES, /* The file also reads applies. */
+};
+
+/* Whether the request's file, or else a shipped one, is for one of the run's programs. A file without a package may be
+ * for any. `name`, which may be NULL, gets the file's package. This does not replay. */
+bool probe_has_file(const struct probe_request *r, enum probe_need need, char name[RAFT_NODE_NAME]);
+/* Whether the text is a probe file. */
+bool probe_text_check(const char *name, const char *text, struct drd_error *e);
 /* Replays, and replaces the run's probed facts. If anything cannot be read, nothing is stored: half of the facts would
  * accuse innocent nodes. */
 bool probe_apply(const struct probe_request *r, struct probe_summary *summary, struct drd_error *e);
+/* Whether the run's probed facts were read with another text than that of the request's file or of a shipped one, or by
+ * another version of the language. */
+bool probe_is_stale(const struct probe_request *r);
+/* An id as facts have it, shortened if it is a UUID or a hash. `text` ends with a zero after `length` bytes. */
+void probe_id_name(const char *text, size_t length, char out[RAFT_NODE_NAME]);
+/* What the probes left unchecked, one line each; to be freed. */
+char *probe_notes(struct store *s);
 
 /* guess.c. The name of a struct in one of the run's Go programs that looks like the state of a Raft node. This does not
  * replay. */
@@ -35,19 +53,28 @@ bool probe_guess(const struct probe_request *r, char **text, struct drd_error *e
 struct probe_decision {
     enum { PROBE_VOTED, PROBE_LED, PROBE_COMMITTED, PROBE_CHANGED_LOG, PROBE_APPLIED, PROBE_CONFIRMED_READ } kind;
     uint32_t process;
-    uint64_t event;
+    uint64_t event, order;       /* as in a witness */
     const char *id, *group_name; /* of the node, if it shares its process; else "" */
     uint64_t value;              /* the term of a vote or an election; otherwise the index */
     bool is_request;             /* The event is the arrival of the message that led to it. */
     const char *candidate;       /* of a vote; "" if not known */
     const char *peer;            /* the same as messages or marks name it, which the program may not */
     uint64_t term;               /* the node's, when it decided */
+    bool has_only_message;       /* `kind` and `value` are not known. */
     bool is_second;              /* It had voted for another candidate in that term. */
     bool is_lowered;             /* It lowered its commit index to `value`. */
     bool is_in_memory;           /* The decision is the change of a field, not what was sent or saved. */
 };
-/* The stack at which the node made it. Returns the number of frames; 0 if neither a probe file nor a
- * watchpoint finds it. */
-size_t probe_decision_frames(const struct probe_request *r, const struct probe_decision *d, struct replay_frame *out);
+struct probe_stop {
+    uint64_t address; /* at which the stack was taken, just before `event`; 0 if the run had the stack already */
+    uint64_t event;
+    /* The stack at the decision's event is no substitute: it is that of a transport, or the fact was probed and has no
+     * event of its own. */
+    bool is_final;
+};
+/* The stack at which the node made it. If that is not found, the stack at which the library made the message of that
+ * event, or its answer. Returns the number of frames; 0 if neither a probe file nor a watchpoint finds one. */
+size_t probe_decision_frames(const struct probe_request *r, const struct probe_decision *d, struct replay_frame *out,
+                             struct probe_stop *stop);
 
 #endif

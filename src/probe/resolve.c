@@ -35,6 +35,9 @@ void program_close(struct program *p)
         close(p->object[i].code_fd);
     }
     free(p->object);
+    free(p->function);
+    free(p->go_name);
+    symbols_free(p->symbols);
     go_close(p->go);
     free(p);
 }
@@ -79,7 +82,7 @@ bool program_has_package(const struct go_program *go, const char *package)
     struct pclntab_function f;
     for (uint64_t i = 0; pclntab_function_at(&go->table, i, &f); i++) {
         const char *name = pclntab_name(&go->table, &f);
-        if (!strncmp(name, package, length) && name[length] == '.')
+        if (*name == *package && !strncmp(name, package, length) && name[length] == '.')
             return true;
     }
     return false;
@@ -97,6 +100,15 @@ struct variable *site_variable_add(struct site *s, const char *name, size_t leng
     struct variable *v = ARRAY_ADD(s->variable, s->variables);
     *v = (struct variable){.name = xstrndup(name, length), .type = type};
     return v;
+}
+
+bool sites_have(const struct sites *s, uint64_t address)
+{
+    for (size_t i = 0; i < s->count; i++) {
+        if (s->site[i].address == address)
+            return true;
+    }
+    return false;
 }
 
 void sites_fini(struct sites *s)
@@ -119,7 +131,7 @@ static size_t group_length(const char *text)
 }
 
 /* A parenthesis at the start or after a dot holds a receiver's type. Any other one begins the signature. */
-static size_t name_length(const char *place)
+size_t place_name_length(const char *place)
 {
     size_t n = 0;
     while (place[n] && place[n] != ' ' && (place[n] != '(' || !n || place[n - 1] == '.'))
@@ -129,7 +141,7 @@ static size_t name_length(const char *place)
 
 size_t place_length(const char *text)
 {
-    size_t n = name_length(text);
+    size_t n = place_name_length(text);
     if (text[n] != '(')
         return n;
     n += group_length(text + n);
@@ -176,7 +188,7 @@ static void resolve_line(struct program *p, const char *file, unsigned line, str
 void resolve_place(struct program *p, const char *place, const char *package, const char *caller, struct sites *out)
 {
     const char *colon = line_colon(place);
-    const size_t length = colon ? (size_t)(colon - place) : name_length(place);
+    const size_t length = colon ? (size_t)(colon - place) : place_name_length(place);
     const size_t before = out->count;
     char *name = xstrndup(place, length);
     if (colon) {
@@ -188,6 +200,44 @@ void resolve_place(struct program *p, const char *place, const char *package, co
             program_read_dwarf(p);
             resolve_dwarf_function(p, name, out);
         }
+    }
+    free(name);
+}
+
+/* DWARF has the variables of a copy. It also lists the function's own body, which has its site already. */
+static void dwarf_copies_add(struct program *p, const char *name, struct sites *out)
+{
+    struct sites all = {0};
+    resolve_dwarf_function(p, name, &all);
+    for (size_t i = 0; i < all.count; i++) {
+        struct go_scope scope;
+        const bool is_inlined = go_scope(p->go, all.site[i].address, &scope) && scope.caller && !all.site[i].can_return;
+        if (!is_inlined || sites_have(out, all.site[i].address))
+            continue;
+        *site_add(out, 0) = all.site[i];
+        all.site[i] = (struct site){0};
+    }
+    sites_fini(&all);
+}
+
+void resolve_inlined_copies(struct program *p, const char *place, struct sites *out)
+{
+    const size_t length = place_name_length(place);
+    const bool has_signature = place[length] != 0;
+    const bool has_body = out->count != 0;
+    if (!p->go || line_colon(place))
+        return;
+
+    char *name = xstrndup(place, length);
+    const size_t before = out->count;
+    resolve_go_inlined(p, name, out);
+    if (out->count > before && (!has_signature || !has_body))
+        program_read_dwarf(p);
+    if (out->count > before && (!has_signature || !has_body) && p->objects) {
+        out->count = before;
+        dwarf_copies_add(p, name, out);
+        for (size_t i = before; has_signature && i < out->count; i++)
+            dwarf_parameters_rename(&out->site[i], place + length);
     }
     free(name);
 }
@@ -213,7 +263,7 @@ void resolve_suggest(struct program *p, const char *place, char *out, size_t siz
         *ARRAY_ADD(names, count) = short_name(pclntab_name(&p->go->table, &f));
     if (!p->go)
         dwarf_function_names(p, &names, &count);
-    char *wanted = xstrndup(place, name_length(place));
+    char *wanted = xstrndup(place, place_name_length(place));
     names_suggest(wanted, names, count, out, size);
     free(wanted);
     free(names);

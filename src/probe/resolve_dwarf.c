@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "probe/expr.h"
 #include "probe/resolve.h"
 #include "replay/scopes.h"
 #include "util/alloc.h"
@@ -46,6 +47,8 @@ static void scope_add(struct program *p, struct site *site, Dwarf_Die *scope, ui
         for (int end = dwarf_child(copy ? &origin : scope, &child); !end; end = dwarf_siblingof(&child, &child)) {
             const int tag = dwarf_tag(&child);
             const char *name = tag == DW_TAG_variable || tag == DW_TAG_formal_parameter ? dwarf_diename(&child) : NULL;
+            if (!name && !copy && tag == DW_TAG_formal_parameter) /* as that of Rust's drop_in_place */
+                name = "_";
             if (name && (!copy || !has_variable(site, first, name)))
                 variable_add(p, site, &child, name);
         }
@@ -82,8 +85,10 @@ static struct site *site_make(struct program *p, const struct debug_object *o, u
     site->function = scope[scopes - 1];
     if (!frame_find(dwarf_getcfi(o->dwarf), pc, site) && !frame_find(o->unwind, pc, site))
         site->base_register = REPLAY_REGISTERS;
-    while (scopes)
+    while (scopes) {
+        site->first_own = site->variables;
         scope_add(p, site, &scope[--scopes], pc, 0);
+    }
     return site;
 }
 
@@ -163,6 +168,21 @@ void resolve_dwarf_line(struct program *p, const char *file, unsigned line, stru
     }
 }
 
+void resolve_dwarf_address(struct program *p, uint64_t address, struct sites *out)
+{
+    Dwarf_Die unit, scope[SCOPES_MOST];
+    for (const struct debug_object *o = p->object; o < p->object + p->objects; o++) {
+        for (Dwarf_CU *cu = NULL; unit_next(o, &cu, &unit);) {
+            const uint64_t pc = address - o->base;
+            const size_t scopes = dwarf_haspc(&unit, pc) > 0 ? scopes_find(&unit, pc, scope, SCOPES_MOST) : 0;
+            if (scopes) {
+                site_make(p, o, pc, scope, scopes, out);
+                return;
+            }
+        }
+    }
+}
+
 /* ---- functions and globals ---- */
 
 struct search {
@@ -210,22 +230,25 @@ static void search_all(struct search *s)
 /* "Node::vote" matches a function `vote` whose mangled name has "4Node4vote" in it. */
 static bool is_named(Dwarf_Die *function, const char *name, const char *pattern)
 {
-    const char *last = strrchr(pattern, ':');
-    if (strchr(name, '.'))
+    const char *last = NULL;
+    int depth = 0;
+    for (const char *at = pattern; *at; at++) {
+        depth += (*at == '<') - (*at == '>');
+        last = *at == ':' && !depth ? at : last;
+    }
+    const char *own = last ? last + 1 : pattern;
+    if (name[strcspn(name, ".<")] == '.')
         return go_name_matches(name, pattern, NULL);
+    if (strncmp(own, name, strcspn(own, "*?[\\")) != 0)
+        return false;
     char *plain = xstrndup(name, strcspn(name, "<")); /* A template's name has its arguments. */
-    const bool fits = !fnmatch(last ? last + 1 : pattern, name, 0) || !fnmatch(last ? last + 1 : pattern, plain, 0);
+    const bool fits = !fnmatch(own, name, 0) || !fnmatch(own, plain, 0);
     free(plain);
     if (!fits)
         return false;
     Dwarf_Attribute attribute;
     const char *mangled = last ? dwarf_formstring(dwarf_attr_integrate(function, DW_AT_linkage_name, &attribute)) : "";
-    for (const char *part = pattern; mangled && last && part < last; part += strcspn(part, ":") + 2) {
-        char *piece = xasprintf("%zu%.*s", strcspn(part, ":"), (int)strcspn(part, ":"), part);
-        mangled = strstr(mangled, piece);
-        free(piece);
-    }
-    return mangled != NULL;
+    return mangled && (!last || symbol_has_path(mangled, pattern, (size_t)(last - pattern)));
 }
 
 /* Unoptimized code keeps the arguments in its frame, which is valid only after the prologue. */
@@ -284,6 +307,8 @@ static void function_add(struct search *s, Dwarf_Die *die)
     }
     struct site *site = site_make(s->program, s->object, pc, scope + own, scopes - own, s->out);
     struct type *result = type_ready(type_of_dwarf(&s->program->types, die));
+    if (is_inlined)
+        site->inlined = *die;
     site->can_return = !is_inlined && site->base_register < REPLAY_REGISTERS;
     if (result->size <= 8 && result->kind != TYPE_OPAQUE && result->kind <= TYPE_POINTER) {
         struct variable *v = site_variable_add(site, "result", 6, result);
@@ -293,15 +318,80 @@ static void function_add(struct search *s, Dwarf_Die *die)
     }
 }
 
+struct dwarf_function {
+    const char *name;
+    const struct debug_object *object;
+    void *address; /* of its DIE */
+};
+
 static void see_function(struct search *s, Dwarf_Die *die, const char *name)
 {
-    if (dwarf_tag(die) != DW_TAG_variable && is_named(die, name, s->wanted))
-        function_add(s, die);
+    struct program *p = s->program;
+    if (dwarf_tag(die) != DW_TAG_variable && (dwarf_hasattr(die, DW_AT_low_pc) || dwarf_hasattr(die, DW_AT_ranges)))
+        *ARRAY_ADD(p->function, p->functions) = (struct dwarf_function){name, s->object, die->addr};
 }
 
+/* A pass over the DWARF of a large program takes seconds, and a probe file has dozens of places. */
 void resolve_dwarf_function(struct program *p, const char *pattern, struct sites *out)
 {
-    search_all(&(struct search){.program = p, .wanted = pattern, .see = see_function, .out = out});
+    struct search s = {.program = p, .see = see_function, .out = out};
+    if (!p->functions)
+        search_all(&s);
+    for (size_t i = 0; i < p->functions; i++) {
+        const struct dwarf_function *f = &p->function[i];
+        Dwarf_Die die;
+        s.object = f->object;
+        if (dwarf_die_addr_die(f->object->dwarf, f->address, &die) && is_named(&die, f->name, pattern) &&
+            dwarf_diecu(&die, &s.unit, NULL, NULL))
+            function_add(&s, &die);
+    }
+}
+
+/* The copy may lack parameters, or list them in another order than its origin does. */
+void dwarf_parameters_rename(struct site *site, const char *signature)
+{
+    Dwarf_Attribute attribute;
+    Dwarf_Die origin, child;
+    if (!site->inlined.addr ||
+        !dwarf_formref_die(dwarf_attr(&site->inlined, DW_AT_abstract_origin, &attribute), &origin))
+        return;
+
+    const size_t first_renamed = site->variables;
+    for (int end = dwarf_child(&origin, &child); !end && *signature && *signature != ')';
+         end = dwarf_siblingof(&child, &child)) {
+        const char *name = dwarf_tag(&child) == DW_TAG_formal_parameter ? dwarf_diename(&child) : NULL;
+        if (!name)
+            continue;
+        signature += 1 + strspn(signature + 1, " ");
+        for (size_t i = site->first_own; i < first_renamed; i++) {
+            struct variable copy = site->variable[i];
+            if (strcmp(copy.name, name) != 0 || copy.is_result)
+                continue;
+            copy.name = xstrndup(signature, expr_name_length(signature));
+            *ARRAY_ADD(site->variable, site->variables) = copy;
+        }
+        for (int depth = 0; *signature && (depth || (*signature != ',' && *signature != ')')); signature++)
+            depth += (*signature == '(') - (*signature == ')');
+    }
+    if (site->variables > first_renamed)
+        site->first_own = first_renamed;
+}
+
+bool dwarf_sites_cover(const struct sites *s, uint64_t address)
+{
+    for (size_t i = 0; i < s->count; i++) {
+        Dwarf_Die function = s->site[i].inlined.addr ? s->site[i].inlined : s->site[i].function;
+        if (s->site[i].object && dwarf_haspc(&function, address - s->site[i].object->base) > 0)
+            return true;
+    }
+    return false;
+}
+
+bool dwarf_site_is_rust(const struct site *site)
+{
+    Dwarf_Die function = site->function;
+    Dwarf_Die unit;
+    return site->object && dwarf_diecu(&function, &unit, NULL, NULL) && dwarf_srclang(&unit) == DW_LANG_Rust;
 }
 
 static bool is_static(Dwarf_Die *variable)
@@ -367,7 +457,9 @@ static void see_global(struct search *s, Dwarf_Die *die, const char *name)
 
 bool dwarf_global_find(struct program *p, struct site *site, const char *name)
 {
-    if (site->object)
+    /* The search takes a second in a large program. Rust writes the names of statics in capitals. */
+    const bool may_be_global = !dwarf_site_is_rust(site) || !strpbrk(name, "abcdefghijklmnopqrstuvwxyz");
+    if (site->object && may_be_global)
         search_all(&(struct search){.program = p, .wanted = name, .see = see_global, .site = site});
     return has_variable(site, 0, name);
 }
@@ -385,12 +477,16 @@ bool dwarf_go_signature(struct program *p, uint64_t entry, struct site *site)
 
     site->object = o;
     site->function = scope[scopes - 1];
+    const char *previous = "";
     for (int end = dwarf_child(&site->function, &child); !end; end = dwarf_siblingof(&child, &child)) {
         const char *name = dwarf_diename(&child) ? dwarf_diename(&child) : "_";
         bool is_result = false;
         if (dwarf_tag(&child) != DW_TAG_formal_parameter)
             continue;
         dwarf_formflag(dwarf_attr_integrate(&child, DW_AT_variable_parameter, &attribute), &is_result);
+        if (*name == '~' && !strcmp(name, previous)) /* In a function with `defer`, Go lists a result twice. */
+            continue;
+        previous = name;
         name = *name == '~' && is_result && !has_variable(site, 0, "result") ? "result" : name;
         struct type *type = type_ready(type_of_dwarf(&p->types, &child));
         site_variable_add(site, name, strlen(name), type)->is_result = is_result;

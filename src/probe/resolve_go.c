@@ -10,6 +10,8 @@
 #define JUMP 0xe9
 #define CALL_SIZE 5
 #define ARGUMENT_SIZE_AT 4   /* in a function's record */
+#define FIRST_CAPTURED_AT 8  /* in a closure */
+#define UNLOCK_WINDOW 16     /* bytes from `lock xadd` to the test of its result */
 #define ALLOCATION_WINDOW 32 /* bytes from loading a type to the call that allocates it */
 
 /* A star is a wildcard, except in "(*". */
@@ -24,25 +26,50 @@ static bool glob(const char *pattern, const char *name, char previous)
             return true;
     }
     do {
-        if (glob(pattern + 1, name, '*'))
+        const bool may_go_on = *name == pattern[1] || *name == '[' || pattern[1] == '*';
+        if (may_go_on && glob(pattern + 1, name, '*'))
             return true;
     } while (*name++);
     return false;
 }
 
-/* Most names end differently. A large program has half a million of them, and each place looks at all. */
-static bool may_end_alike(const char *name, const char *pattern)
+/* The last bytes of a name, as far as they follow its type arguments. */
+struct ending {
+    uint32_t bytes, mask;
+};
+
+struct go_name {
+    const char *text;
+    const char *wrapped; /* see wrapped_name */
+    struct ending ending, wrapped_ending;
+};
+
+static struct ending ending_of(const char *text)
+{
+    const size_t length = strlen(text);
+    struct ending e = {0};
+    for (size_t i = 0; i < sizeof e.bytes && i < length && text[length - 1 - i] != ']'; i++) {
+        e.bytes |= (uint32_t)(uint8_t)text[length - 1 - i] << 8 * i;
+        e.mask |= (uint32_t)UINT8_MAX << 8 * i;
+    }
+    return e;
+}
+
+static struct ending pattern_ending(const char *pattern)
 {
     const char *star = strrchr(pattern, '*');
-    const char *ending = star ? star + 1 : pattern;
-    const size_t length = strlen(name);
-    const size_t wanted = strlen(ending);
-    return (length >= wanted && !memcmp(name + length - wanted, ending, wanted)) || memchr(name, '[', length);
+    return ending_of(star ? star + 1 : pattern);
+}
+
+/* Most names end differently. A large program has half a million of them, and each place looks at all. */
+static bool may_end_alike(struct ending a, struct ending b)
+{
+    return !((a.bytes ^ b.bytes) & a.mask & b.mask);
 }
 
 bool go_name_matches(const char *name, const char *pattern, const char *package)
 {
-    if (!may_end_alike(name, pattern))
+    if (!may_end_alike(ending_of(name), pattern_ending(pattern)))
         return false;
     if (glob(pattern, name, 0))
         return true;
@@ -75,6 +102,13 @@ static void variables_drop(struct site *site)
 {
     while (site->variables)
         free(site->variable[--site->variables].name);
+}
+
+static void site_drop_last(struct sites *s)
+{
+    struct site *site = &s->site[--s->count];
+    variables_drop(site);
+    free(site->variable);
 }
 
 /* The signature is the user's, or DWARF's, or the source file's. The size of the arguments must confirm it. */
@@ -111,11 +145,8 @@ static void site_place(struct program *p, const struct pclntab_function *f, uint
     site->is_call = call != 0;
     site->can_return = true;
     site->base_offset = call ? 0 : pclntab_frame(&p->go->table, f, site->address) + 8;
-    if (!variables_find(p, f, signature, package ? package : own, site)) {
-        variables_drop(site);
-        free(site->variable);
-        out->count--;
-    }
+    if (!variables_find(p, f, signature, package ? package : own, site))
+        site_drop_last(out);
     free(own);
 }
 
@@ -128,16 +159,83 @@ static bool callee_at(const struct program *p, const uint8_t *code, uint64_t add
     return pclntab_find(&p->go->table, target, callee) && callee->entry == target;
 }
 
+/* Since Go 1.22 the call of a `go` or `defer` statement can be inlined into the wrapper that the compiler makes for the
+ * statement. Returns the name of that function, or NULL. */
+static const char *wrapped_name(const struct program *p, const struct pclntab_function *f)
+{
+    const struct pclntab *table = &p->go->table;
+    const char *last = strrchr(pclntab_name(table, f), '.');
+    if (!last || (strncmp(last, ".gowrap", 7) != 0 && strncmp(last, ".deferwrap", 10) != 0))
+        return NULL;
+
+    uint64_t call;
+    const uint64_t tree = pclntab_tree(table, f, p->go->trees);
+    const uint8_t *outermost = tree ? go_bytes(p->go, tree, PCLNTAB_CALL) : NULL;
+    return outermost ? pclntab_called(table, f, outermost, &call) : NULL;
+}
+
+/* The wrapper is a closure, and the receiver is its first captured variable. Other arguments are captured only if they
+ * are not constant, so a signature that names them does not fit. */
+static void wrapper_site_place(struct program *p, const struct pclntab_function *f, const char *signature,
+                               const char *package, struct sites *out)
+{
+    const char *method = wrapped_name(p, f);
+    char *own = package_of(method);
+    struct site *site = site_add(out, pclntab_body(&p->go->table, f));
+    bool is_open;
+    const bool is_read = go_signature_read(p, signature, package ? package : own, site, &is_open);
+    free(own);
+    if (!is_read || site->variables != 1 || site->variable->is_result || !strstr(method, ".(*")) {
+        site_drop_last(out);
+        return;
+    }
+
+    struct variable *receiver = site->variable;
+    receiver->type = type_pointer_to(&p->types, receiver->type);
+    receiver->is_escaped = true;
+    receiver->piece[receiver->pieces++] = (struct variable_piece){RDX, 8, 0};
+    receiver->offset = FIRST_CAPTURED_AT;
+    site->can_return = true;
+    site->base_offset = pclntab_frame(&p->go->table, f, site->address) + 8;
+}
+
+static const struct go_name *names_list(struct program *p)
+{
+    const struct pclntab *table = &p->go->table;
+    if (p->go_name)
+        return p->go_name;
+
+    p->go_name = xcalloc(table->functions + 1, sizeof *p->go_name);
+    struct pclntab_function f;
+    for (uint64_t i = 0; pclntab_function_at(table, i, &f); i++) {
+        const char *text = pclntab_name(table, &f);
+        const char *wrapped = wrapped_name(p, &f);
+        p->go_name[i] = (struct go_name){text, wrapped, ending_of(text), ending_of(wrapped ? wrapped : "")};
+    }
+    return p->go_name;
+}
+
+static bool is_match_inside(const char *name, const char *pattern, const char *package, size_t package_length)
+{
+    if (package && (*name != *package || strncmp(name, package, package_length) != 0 || name[package_length] != '.'))
+        return false;
+    return go_name_matches(name, pattern, package);
+}
+
 /* The code of the next function from *i on that matches; NULL after the last. */
-static const uint8_t *function_next(const struct program *p, uint64_t *i, const char *pattern, const char *package,
+static const uint8_t *function_next(struct program *p, uint64_t *i, const char *pattern, const char *package,
                                     struct pclntab_function *f)
 {
-    while (pclntab_function_at(&p->go->table, (*i)++, f)) {
-        const char *name = pclntab_name(&p->go->table, f);
-        const size_t length = package ? strlen(package) : 0;
-        const bool is_inside = !package || (!strncmp(name, package, length) && name[length] == '.');
-        const uint8_t *code =
-            is_inside && go_name_matches(name, pattern, package) ? go_bytes(p->go, f->entry, f->end - f->entry) : NULL;
+    const struct ending ending = pattern_ending(pattern);
+    const size_t length = package ? strlen(package) : 0;
+    for (const struct go_name *name = names_list(p) + *i; name->text; name++) {
+        ++*i;
+        const bool is_match =
+            (may_end_alike(name->ending, ending) && is_match_inside(name->text, pattern, package, length)) ||
+            (name->wrapped && is_match_inside(name->wrapped, pattern, package, length));
+        if (!is_match || !pclntab_function_at(&p->go->table, *i - 1, f))
+            continue;
+        const uint8_t *code = go_bytes(p->go, f->entry, f->end - f->entry);
         if (code)
             return code;
     }
@@ -165,18 +263,46 @@ void resolve_go_function(struct program *p, const char *name, const char *signat
     const struct pclntab *table = &p->go->table;
     struct pclntab_function f, callee;
     const uint8_t *code;
-    for (uint64_t i = 0; !caller && pclntab_function_at(table, i, &f); i++) {
+    const struct go_name *all = names_list(p);
+    const struct ending ending = pattern_ending(name);
+    for (uint64_t i = 0; !caller && all[i].text; i++) {
+        const char *own = all[i].text, *wrapped = signature ? all[i].wrapped : NULL;
+        const bool is_own_match = may_end_alike(all[i].ending, ending) && go_name_matches(own, name, package);
+        const bool is_wrapped_match =
+            wrapped && may_end_alike(all[i].wrapped_ending, ending) && go_name_matches(wrapped, name, package);
+        if ((!is_own_match && !is_wrapped_match) || !pclntab_function_at(table, i, &f))
+            continue;
+
         /* A probe file may mean a wrapper: it is the method that an interface calls. */
-        const char *own = pclntab_name(table, &f);
-        if (go_name_matches(own, name, package) && (package || !is_wrapper(p, &f)) &&
-            !(signature && is_closure_of(own, name)))
+        if (is_own_match && (package || !is_wrapper(p, &f)) && !(signature && is_closure_of(own, name)))
             site_place(p, &f, 0, signature, package, out);
+        if (is_wrapped_match && !is_closure_of(wrapped, name))
+            wrapper_site_place(p, &f, signature, package, out);
     }
     for (uint64_t i = 0; caller && (code = function_next(p, &i, caller, package, &f)) != NULL;) {
         for (uint64_t at = 0; at + CALL_SIZE <= f.end - f.entry; at++) {
             if (code[at] == CALL && callee_at(p, code + at, f.entry + at, &callee) &&
                 go_name_matches(pclntab_name(table, &callee), name, package))
                 site_place(p, &callee, f.entry + at, signature, package, out);
+        }
+    }
+}
+
+void resolve_go_inlined(struct program *p, const char *name, struct sites *out)
+{
+    const struct pclntab *table = &p->go->table;
+    struct pclntab_function f;
+    for (uint64_t i = 0; pclntab_function_at(table, i, &f); i++) {
+        const uint64_t tree = pclntab_tree(table, &f, p->go->trees);
+        const uint32_t calls = tree && !is_wrapper(p, &f) ? pclntab_calls(table, &f) : 0;
+        const bool has_wrapper_site = calls && wrapped_name(p, &f) && sites_have(out, pclntab_body(table, &f));
+        for (uint32_t n = has_wrapper_site; n < calls; n++) {
+            uint64_t call;
+            const uint8_t *record = go_bytes(p->go, pclntab_call_number(table, tree, n), PCLNTAB_CALL);
+            if (!record)
+                break;
+            if (go_name_matches(pclntab_called(table, &f, record, &call), name, NULL) && call < f.end)
+                site_add(out, call)->is_opaque = true;
         }
     }
 }
@@ -195,14 +321,24 @@ static bool is_unlock(const char *name)
     return glob("*.(*Mutex).Unlock", name, 0) || glob("*.(*RWMutex).Unlock", name, 0);
 }
 
+/* The line table may give the instruction to the caller, and only the next ones to Unlock. */
+static bool is_in_unlock(const struct program *p, uint64_t address)
+{
+    struct go_scope scope;
+    for (uint64_t at = address; at < address + UNLOCK_WINDOW; at += 2) {
+        if (go_scope(p->go, at, &scope) && is_unlock(scope.function))
+            return true;
+    }
+    return false;
+}
+
 /* Mutex.Unlock is mostly inlined. What remains is `lock xadd`, whose operand is the mutex. */
 static void inlined_unlock_add(struct program *p, const uint8_t *code, uint64_t address, struct sites *out)
 {
     static const uint8_t by_encoding[16] = {RAX, RCX, RDX, RBX, RSP, RBP, RSI, RDI, 8, 9, 10, 11, 12, 13, 14, 15};
     const bool has_rex = (code[1] & 0xf8) == 0x40;
     const uint8_t *op = code + 1 + has_rex;
-    struct go_scope scope;
-    if (op[0] != 0x0f || op[1] != 0xc1 || !go_scope(p->go, address, &scope) || !is_unlock(scope.function))
+    if (op[0] != 0x0f || op[1] != 0xc1 || !is_in_unlock(p, address))
         return;
 
     const unsigned mode = op[2] >> 6, low = op[2] & 7;

@@ -10,8 +10,8 @@
 #define MESSAGE 400
 
 struct placed {
-    struct sites sites; /* in the current process */
-    bool is_found;      /* in any */
+    struct sites sites;            /* in the current process */
+    bool is_found, misses_inlined; /* in any */
     char hint[MESSAGE];
 };
 
@@ -93,9 +93,9 @@ static bool expression_check(struct program *program, const struct print_probe *
     for (size_t i = 0; i < sites->count; i++) {
         struct hit h = {.reader = r, .program = program, .site = &sites->site[i], .is_after = p->is_after};
         struct value v;
-        uint64_t number;
+        bool holds;
         const struct expr_scope scope = {hit_find, &h};
-        if (x == p->condition ? expr_number(x, r, &scope, &number) : expr_eval(x, r, &scope, &v)) {
+        if (x == p->condition ? expr_truth(x, r, &scope, &holds) : expr_eval(x, r, &scope, &v)) {
             is_right = true;
             continue;
         }
@@ -118,6 +118,8 @@ static bool probe_place(struct session *s, struct program *program, const struct
 {
     struct sites *sites = &placed->sites;
     resolve_place(program, p->place, NULL, NULL, sites);
+    const size_t own = sites->count;
+    resolve_inlined_copies(program, p->place, sites);
     if (!sites->count) {
         if (!*placed->hint)
             resolve_suggest(program, p->place, placed->hint, sizeof placed->hint);
@@ -130,6 +132,10 @@ static bool probe_place(struct session *s, struct program *program, const struct
             return false;
     }
     for (size_t i = 0; i < sites->count; i++) {
+        if (p->is_after && own && i >= own) {
+            placed->misses_inlined = true;
+            break;
+        }
         if (p->is_after && !sites->site[i].can_return)
             return error_set(e, DRD_EXIT_USAGE, "%.80s: `after` needs a function that is not inlined", p->place);
         session_add(s, &sites->site[i], p->is_after, placed);
@@ -147,6 +153,7 @@ static bool begin(void *context, struct session *s, struct program *program, con
     for (size_t i = 0; i < r->request->probes; i++) {
         if (!probe_place(s, program, &r->request->probe[i], &r->placed[i], e))
             return false;
+        r->out[process - r->run->process].misses_inlined |= r->placed[i].misses_inlined;
     }
     const char *name = text_base_name(process->exe); /* An interpreter's debug information is not its program's. */
     const bool is_interpreter = !strncmp(name, "python", 6) || !strcmp(name, "java");
@@ -195,10 +202,10 @@ static struct cell cell_read(const struct expr *x, struct hit *h)
 /* A condition that cannot be read is not known to be false, so its row is shown. A nil pointer makes it false. */
 static bool is_wanted(const struct print_probe *p, struct hit *h)
 {
-    uint64_t truth = 1;
-    if (p->condition && !expr_number(p->condition, h->reader, &(struct expr_scope){hit_find, h}, &truth))
+    bool truth = true;
+    if (p->condition && !expr_truth(p->condition, h->reader, &(struct expr_scope){hit_find, h}, &truth))
         return h->reader->problem == PROBLEM_OPTIMIZED;
-    return truth != 0;
+    return truth;
 }
 
 static enum session_next hit(void *context, void *cookie, struct hit *h, struct drd_error *e)
@@ -247,7 +254,7 @@ static bool all_found(const struct reading *r, struct drd_error *e)
 bool rows_read(const struct probe_run *run, const struct rows_request *request, struct rows *out, struct drd_error *e)
 {
     struct reading r = {run, request, xcalloc(request->probes, sizeof *r.placed), out, false};
-    const struct session_client client = {&r, begin, hit, end};
+    const struct session_client client = {&r, begin, hit, .end = end};
     bool *wanted = xcalloc(run->processes + 1, sizeof *wanted);
     bool is_any = false;
     for (size_t i = 0; i < run->processes; i++)

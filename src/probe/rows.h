@@ -38,7 +38,8 @@ struct row {
 struct rows {
     struct row *row;
     size_t count;
-    bool is_cut; /* at the limit */
+    bool is_cut;         /* at the limit */
+    bool misses_inlined; /* A function with an `after` probe also has inlined copies, which never return. */
 };
 
 struct rows_request {

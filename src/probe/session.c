@@ -4,7 +4,9 @@
 #include <string.h>
 
 #include "replay/recorded_by.h"
+#include "trace/slow.h"
 #include "util/alloc.h"
+#include "util/text.h"
 
 #define CALL_SIZE 5
 #define KEPT_MOST 4096 /* bytes of an argument that is kept until the return */
@@ -38,7 +40,7 @@ struct session {
     size_t points, places;
     bool has_changed;
     uint64_t until;
-    struct map returns; /* addresses that have a point */
+    struct map returns; /* addresses that have a point: 1 + the number of calls that will return there */
     struct map calls;   /* by task */
     struct reader reader;
 };
@@ -102,7 +104,7 @@ static size_t variable_index(const struct hit *h, const char *name)
 {
     for (size_t i = h->site ? h->site->variables : 0; i-- > 0;) {
         const struct variable *v = &h->site->variable[i];
-        if ((h->is_after || !v->is_result) && !strcmp(v->name, name))
+        if ((h->is_after || !v->is_result) && text_is(v->name, name))
             return i;
     }
     return SIZE_MAX;
@@ -135,6 +137,20 @@ static void call_free(struct call *c)
     free(c);
 }
 
+/* Other paths may lead to a return address, and far more often. */
+static void returns_count(struct session *s, uint64_t address, int change)
+{
+    if (!address)
+        return;
+    const uintptr_t stored = (uintptr_t)map_get(&s->returns, address);
+    const uintptr_t awaited = (stored ? stored - 1 : 0) + (uintptr_t)change;
+    map_put(&s->returns, address, (void *)(1 + awaited));
+    if (!stored)
+        point_add(s, (struct point){0}, (struct tracer_point){.address = address});
+    else
+        tracer_mute(s->tracer, address, !awaited);
+}
+
 static void calls_set(struct session *s, uint64_t task, struct call *first)
 {
     if (first)
@@ -156,6 +172,7 @@ static struct call *calls_unwind(struct session *s, uint64_t task, uint64_t dept
     struct call *c = map_get(&s->calls, task);
     while (c && c->depth > depth) {
         struct call *next = c->next;
+        returns_count(s, c->returns_to, -1);
         call_free(c);
         c = next;
     }
@@ -179,10 +196,7 @@ static void call_begin(struct session *s, struct point point, struct hit *h)
     }
     c->next = calls_unwind(s, h->task, c->depth);
     calls_set(s, h->task, c);
-    if (c->returns_to && !map_get(&s->returns, c->returns_to)) {
-        map_put(&s->returns, c->returns_to, s);
-        point_add(s, (struct point){0}, (struct tracer_point){.address = c->returns_to});
-    }
+    returns_count(s, c->returns_to, 1);
 }
 
 /* An argument that pointed into the old stack must point into the new one. */
@@ -216,6 +230,7 @@ static enum session_next call_end(struct session *s, struct hit *h, struct drd_e
         after.call = c;
         after.machine.base = registers[RSP];
         next = s->client->hit(s->client->context, c->point.cookie, &after, e);
+        returns_count(s, c->returns_to, -1);
         call_free(c);
     }
     return next;
@@ -253,12 +268,18 @@ static enum session_next stop_handle(struct session *s, const struct store_proce
     return next;
 }
 
+static bool points_update(struct session *s, struct drd_error *e)
+{
+    const bool has_changed = s->has_changed;
+    s->has_changed = false;
+    return !has_changed || tracer_set_points(s->tracer, s->place, s->places, e);
+}
+
 static bool trace(struct session *s, const struct store_process *p, struct drd_error *e)
 {
     for (enum session_next next = SESSION_GO_ON;;) {
-        if (s->has_changed && !tracer_set_points(s->tracer, s->place, s->places, e))
+        if (!points_update(s, e))
             return false;
-        s->has_changed = false;
         const struct tracer_stop *stop = tracer_continue(s->tracer, s->until, e);
         if (!stop)
             return false;
@@ -320,21 +341,68 @@ static void process_forget(struct session *s)
     s->points = s->places = 0;
 }
 
-static bool process_probe(struct session *s, const struct store_process *p, struct drd_error *e)
+static bool process_begin(struct session *s, const struct store_process *p, struct drd_error *e)
 {
-    const uint64_t key = map_key(p->exe, strlen(p->exe));
-    const struct tracer_options options = {p->number, s->run->is_implicit, .progress = progress_pass, .context = s};
-    const bool is_drd = !p->number || recorded_by_lost_command(s->run->store, p); /* Process 0 holds the faults. */
-    if (is_drd || !p->events || map_get(&s->barren, key))
-        return true;
-    s->tracer = tracer_open(s->run->store, s->run->process, s->run->processes, &options, e);
-    if (!s->tracer)
-        return false;
-
     program_choose(s);
     s->reader = (struct reader){&s->program->types, memory_read, s->tracer, .store = s->run->store};
     s->until = TRACER_NO_EVENT;
-    bool is_done = s->client->begin(s->client->context, s, s->program, p, e);
+    return s->client->begin(s->client->context, s, s->program, p, e);
+}
+
+struct session *session_enter(const struct probe_run *run, const struct session_client *client, struct tracer *t)
+{
+    struct session *s = xcalloc(1, sizeof *s);
+    s->run = run;
+    s->client = client;
+    s->tracer = t;
+    const bool has_sites = process_begin(s, run->process, NULL) && s->points;
+    s->reader.is_in_process = true;
+    return has_sites && points_update(s, NULL) ? s : NULL;
+}
+
+bool session_step(struct session *s, const struct tracer_stop *stop)
+{
+    return stop_handle(s, s->run->process, stop, NULL) == SESSION_GO_ON && points_update(s, NULL);
+}
+
+static struct tracer *process_open(struct session *s, const struct store_process *p, struct drd_error *e)
+{
+    const struct tracer_options options = {p->number, s->run->is_implicit, .uses_hooks = true,
+                                           .progress = progress_pass, .context = s};
+    return tracer_open(s->run->store, s->run->process, s->run->processes, &options, e);
+}
+
+/* Leaves s->tracer NULL if the process needs no more work. */
+static bool process_offer(struct session *s, const struct store_process *p, struct drd_error *e)
+{
+    struct drd_error why = {0};
+    const enum session_offer offer = s->client->offer(s->client->context, s->tracer, p, &why);
+    if (offer == OFFER_DECLINED)
+        return true;
+
+    tracer_close(s->tracer);
+    s->tracer = NULL;
+    if (why.exit_code)
+        return error_set(e, why.exit_code, "%s: %s", p->node, why.message);
+    if (offer == OFFER_SPOILED)
+        s->tracer = process_open(s, p, e);
+    return offer == OFFER_DONE || s->tracer;
+}
+
+static bool process_probe(struct session *s, const struct store_process *p, struct drd_error *e)
+{
+    const uint64_t key = map_key(p->exe, strlen(p->exe));
+    const bool is_drd = !p->number || recorded_by_lost_command(s->run->store, p); /* Process 0 holds the faults. */
+    if (is_drd || !p->events || map_get(&s->barren, key))
+        return true;
+    s->tracer = process_open(s, p, e);
+    if (!s->tracer || (s->client->offer && !process_offer(s, p, e)))
+        return false;
+    if (!s->tracer)
+        return true;
+
+    bool is_done = process_begin(s, p, e);
+    s->reader.is_uncached = slow_is_chosen(getenv(SLOW_VARIABLE), "reads");
     if (is_done && !s->points)
         map_put(&s->barren, key, s);
     else if (is_done && !trace(s, p, e))

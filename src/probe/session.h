@@ -43,6 +43,12 @@ bool hit_find(void *hit, struct reader *r, const char *name, struct value *out);
 
 enum session_next { SESSION_GO_ON, SESSION_LEAVE, SESSION_FAIL };
 
+enum session_offer {
+    OFFER_DECLINED, /* The process has not moved. */
+    OFFER_DONE,
+    OFFER_SPOILED, /* The process must be started again, unless the error is set. */
+};
+
 struct session_client {
     void *context;
     /* Adds sites. A program that gets none is not started again. */
@@ -50,11 +56,18 @@ struct session_client {
                   struct drd_error *e);
     enum session_next (*hit)(void *context, void *cookie, struct hit *hit, struct drd_error *e);
     void (*end)(void *context); /* after each begin, while the program is still open */
+    /* Optional. Is offered each process first, and may have the resident engine do all of the above. */
+    enum session_offer (*offer)(void *context, struct tracer *t, const struct store_process *process,
+                                struct drd_error *e);
 };
 
 /* `wanted` is by index into the processes. Fails with DRD_EXIT_CANNOT if a process with sites does not replay. */
 bool session_run(const struct probe_run *run, const bool *wanted, const struct session_client *client,
                  struct drd_error *e);
+/* The same for the resident engine, whose process has begun, and calls it at each hit. The run has only that process.
+ * NULL: the client has no sites. */
+struct session *session_enter(const struct probe_run *run, const struct session_client *client, struct tracer *t);
+bool session_step(struct session *s, const struct tracer_stop *stop); /* False: the client did not go on. */
 /* The site must last until `end`. With `is_after`, the hit comes when the function returns. */
 void session_add(struct session *s, struct site *site, bool is_after, void *cookie);
 /* Watches writes to a value of at most 8 bytes, instead of what this cookie watched before. */

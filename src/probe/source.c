@@ -8,6 +8,7 @@
 
 #include "probe/apply.h"
 #include "protocol/probed.h"
+#include "store/own_probes.h"
 #include "store/redact.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -20,6 +21,10 @@ struct search {
     struct stack *stack;
     uint64_t previous;  /* the value of the previous decision */
     uint64_t shrunk_at; /* the event, plus 1, before which the log's length last fell */
+    bool has_file;
+    uint64_t facts;              /* seen so far in the walk */
+    struct raft_message message; /* that the event shows; its type is RAFT_NONE if there is none */
+    bool is_answered;            /* The node received that message. */
 };
 
 static void frame_add(struct stack *s, const struct go_scope *scope, const struct hit *h, uint64_t pc)
@@ -41,6 +46,8 @@ void source_stack_take(struct stack *s, const struct hit *h)
     struct go_place at = {registers[RIP], registers[RSP], registers[RBP], .here = h->site && !h->is_after};
     struct go_scope scope;
     s->frames = 0;
+    s->hit_address = registers[RIP];
+    s->hit_event = h->machine.stop->event;
     if (!go) {
         struct replay_file *file = xmemdup(tracer_file(h->machine.tracer), sizeof *file);
         struct replay_frame *frame = xcalloc(FRAMES_MAX, sizeof *frame);
@@ -66,7 +73,11 @@ void source_stack_take(struct stack *s, const struct hit *h)
 static bool is_watched(void *context, const struct life *l)
 {
     const struct probe_decision *d = ((const struct search *)context)->wanted;
-    return (!*d->id || text_is(d->id, l->id)) && (!*d->group_name || text_is(d->group_name, l->group_name));
+    const char *name = life_cluster_name(l);
+    /* A cluster has the name of the test that made its first node, and another node may come from a subtest. */
+    const bool is_in_cluster =
+        *l->group_name ? text_is(d->group_name, name) : !strncmp(d->group_name, name, strlen(d->group_name));
+    return (!*d->id || text_is(d->id, l->id)) && (!*d->group_name || is_in_cluster);
 }
 
 static bool is_match(const struct probe_decision *d, const struct life *l, uint64_t value, uint64_t previous)
@@ -107,6 +118,41 @@ static bool decided(void *context, struct life *l, enum decision kind, uint64_t 
     return !is_past;
 }
 
+/* An event may show several facts. */
+static void message_see(void *context, const struct raft_fact *f)
+{
+    struct search *s = context;
+    const struct probe_decision *d = s->wanted;
+    s->facts++;
+    if (f->process != d->process || f->sequence != d->event || !f->message || (*d->id && s->facts != d->order))
+        return;
+    if (s->message.type && s->facts > d->order)
+        return;
+    s->message = *f->message;
+    s->is_answered = f->kind == RAFT_FACT_RECEIVED;
+}
+
+/* A transport sends a message some time after the library has made it, and answers leave after their requests arrive.
+ * Each request's type precedes that of its result. */
+static bool sent(void *context, const struct raft_message *m, struct hit *h)
+{
+    struct search *s = context;
+    const struct raft_message *w = &s->message;
+    if (s->is_answered) {
+        const bool is_answer = h->event >= s->wanted->event && m->type == w->type + 1 && w->type % 2;
+        if (is_answer)
+            source_stack_take(s->stack, h);
+        return !is_answer;
+    }
+    if (h->event > s->wanted->event)
+        return false;
+    const bool is_same =
+        m->type == w->type && m->term == w->term && m->success == w->success && m->entries == w->entries;
+    if (is_same && (m->prev_index == w->prev_index || !m->prev_index) && (m->match == w->match || !m->success))
+        source_stack_take(s->stack, h);
+    return true;
+}
+
 /* A run keeps the SOURCE that it was given before, unless there are debug symbols now. */
 static bool has_stack_at_event(struct store *store, const struct probe_decision *d)
 {
@@ -123,7 +169,7 @@ static void replay_for(const struct probe_request *r, struct search *s)
 {
     struct probe_file *file[FILES_MOST];
     const struct store_process *p = store_process_find(r->process, r->processes, s->wanted->process);
-    char *text = store_fact_text(r->store, PROBE_TEXT_FACT);
+    char *text = store_fact_text(r->store, OWN_PROBES_FACT);
     const struct probe_request own = {r->store, p, 1, "the probe file", .text = *text ? text : NULL};
     const struct probe_run run = {r->store, r->process, r->processes, true, r->progress};
     enum probe_mode *mode = xcalloc(r->processes + 1, sizeof *mode);
@@ -139,15 +185,23 @@ static void replay_for(const struct probe_request *r, struct search *s)
             file[i] = first;
         }
     }
-    const bool has_file = p && n.files && (*text || probe_has_shipped(&own, false));
-    if (p && !has_file && s->wanted->is_in_memory && !has_stack_at_event(r->store, s->wanted))
+    const bool has_file = p && n.files && probe_has_file(&own, PROBE_NEEDS_NODES, NULL);
+    if (p && !has_file && s->wanted->is_in_memory && !s->wanted->has_only_message &&
+        !has_stack_at_event(r->store, s->wanted))
         source_watch(r, s->wanted, s->stack);
+    struct drd_error ignored = {0};
+    struct nodes again = {&run, file, n.files, mode, .is_watched = is_watched, .sent = sent, .context = s};
     if (has_file) {
         wanted[p - r->process] = true;
         mode[p - r->process] = PROBE_DECISIONS;
-        struct drd_error ignored = {0};
-        nodes_read(&n, wanted, &ignored);
     }
+    if (has_file && !s->wanted->has_only_message)
+        nodes_read(&n, wanted, &ignored);
+    if (has_file && !s->stack->frames && protocol_walk(r->store, message_see, s, &ignored) && s->message.type &&
+        s->message.type <= RAFT_OTHER)
+        nodes_read(&again, wanted, &ignored);
+    s->has_file = n.applied || again.applied;
+    nodes_fini(&again);
     nodes_fini(&n);
     probe_files_free(file);
     free(wanted);
@@ -155,7 +209,8 @@ static void replay_for(const struct probe_request *r, struct search *s)
     free(text);
 }
 
-size_t probe_decision_frames(const struct probe_request *r, const struct probe_decision *d, struct replay_frame *out)
+size_t probe_decision_frames(const struct probe_request *r, const struct probe_decision *d, struct replay_frame *out,
+                             struct probe_stop *stop)
 {
     struct search s = {d, .stack = xcalloc(1, sizeof *s.stack)};
     s.stack->store = r->store;
@@ -169,6 +224,7 @@ size_t probe_decision_frames(const struct probe_request *r, const struct probe_d
     const size_t frames = s.stack->frames;
     for (size_t i = 0; i < frames; i++)
         out[i] = s.stack->frame[i].frame;
+    *stop = (struct probe_stop){s.stack->hit_address, s.stack->hit_event, s.has_file && (s.message.type || *d->id)};
     free(s.stack);
     return frames;
 }

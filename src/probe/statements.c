@@ -3,8 +3,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "probe/nodes.h"
+#include "probe/probe.h"
 #include "protocol/adapter.h"
 #include "protocol/client.h"
 #include "protocol/facts.h"
@@ -42,8 +44,8 @@ static bool index_read(struct action *a, const struct expr *x, uint64_t *out)
 /* A dry run executes the statement once, whatever its list and its condition say. */
 static bool once(struct action *a, const struct statement *s, statement_fn fn, void *context)
 {
-    uint64_t holds = 1;
-    if (s->condition && !number(a, s->condition, &holds))
+    bool holds = true;
+    if (s->condition && !expr_truth(s->condition, a->hit->reader, &a->scope, &holds))
         return false;
     return (!holds && a->hit->reader->read) || fn(a, s, context);
 }
@@ -56,6 +58,8 @@ static bool loop(struct action *a, const struct statement *s, statement_fn fn, v
     size_t count = 1;
     if (!expr_eval(s->list, r, &a->scope, &list) || !value_settle(r, list, &list))
         return false;
+    if (list.type == &type_int) /* nil */
+        return true;
     const bool is_map = list.type && list.type->kind == TYPE_MAP;
     if (r->read && (is_map ? !value_map_read(r, list, &pair, &count) : !value_length(r, list, &count)))
         return false;
@@ -79,9 +83,11 @@ static bool loop(struct action *a, const struct statement *s, statement_fn fn, v
 
 bool statement_each(struct action *a, const struct statement *s, statement_fn fn, void *context)
 {
+    if (a->disabled & probe_word_check(s->word))
+        return true;
     const bool is_done = s->list ? loop(a, s, fn, context) : once(a, s, fn, context);
-    if (!is_done && !a->line)
-        a->line = s->line;
+    if (!is_done && !a->failed)
+        a->failed = s;
     return is_done;
 }
 
@@ -104,6 +110,8 @@ static bool content_read(struct action *a, const struct expr *x, const char **te
         return false;
     if (v.type && v.type->kind == TYPE_INTERFACE && value_deref(r, v, &held))
         v = held;
+    if (!value_is_text(v) && !value_followed(r, v, &v))
+        return false;
     if (value_is_text(v))
         return value_bytes(r, v, text, length);
     uint64_t wrapped;
@@ -120,16 +128,29 @@ static bool content_read(struct action *a, const struct expr *x, const char **te
     return true;
 }
 
-bool action_name(struct action *a, const struct expr *x, char out[RAFT_NODE_NAME])
+bool action_token(struct action *a, const struct expr *x, uint64_t *token, bool *is_text)
 {
+    struct reader *r = a->hit->reader;
+    struct value v;
     const char *text;
     size_t length;
-    if (!content_read(a, x, &text, &length))
+    if (!expr_eval(x, r, &a->scope, &v))
         return false;
+    *is_text = value_is_text(v);
+    if (!*is_text)
+        return value_identity(r, v, token);
+    if (!value_bytes(r, v, &text, &length))
+        return false;
+    *token = length ? map_key(text, length) : 0;
+    return true;
+}
+
+void probe_id_name(const char *text, size_t length, char out[RAFT_NODE_NAME])
+{
     const uint64_t large = length && !text[strspn(text, "0123456789")] ? strtoull(text, NULL, 10) : 0;
     if (large > UINT32_MAX && large < UINT64_MAX) { /* a hash, which etcd and its adapter write in hex */
         snprintf(out, RAFT_NODE_NAME, "%" PRIx64, large);
-        return true;
+        return;
     }
     const bool is_uuid = length == UUID_LENGTH && text[UUID_SHOWN] == '-' && text[13] == '-';
     *out = 0;
@@ -137,6 +158,15 @@ bool action_name(struct action *a, const struct expr *x, char out[RAFT_NODE_NAME
         address_name(out, (const uint8_t *)text, is_uuid ? UUID_SHOWN : length);
     for (char *at = out; (at = strpbrk(at, " *|")) != NULL;) /* They separate members. */
         *at = '_';
+}
+
+bool action_name(struct action *a, const struct expr *x, char out[RAFT_NODE_NAME])
+{
+    const char *text;
+    size_t length;
+    if (!content_read(a, x, &text, &length))
+        return false;
+    probe_id_name(text, length, out);
     return true;
 }
 
@@ -163,7 +193,7 @@ static void report(struct action *a, struct raft_fact f)
     if (!l->is_announced && a->mode == PROBE_ALL) {
         l->born = a->nodes->facts;
         encode(a, (struct raft_fact){.kind = RAFT_FACT_START, .text = ""});
-        encode(a, (struct raft_fact){.kind = RAFT_FACT_NODE});
+        encode(a, (struct raft_fact){.kind = RAFT_FACT_NODE, .index = a->file->dialect});
     }
     const bool is_campaign = f.kind == RAFT_FACT_TERM || (f.kind == RAFT_FACT_VOTE && text_is(f.peer, l->id)) ||
                              (f.kind == RAFT_FACT_ROLE && f.role == CANDIDATE);
@@ -175,6 +205,15 @@ static void report(struct action *a, struct raft_fact f)
     }
     l->is_announced = true;
     encode(a, f);
+}
+
+/* A shutdown is no sign of life: a test may stop an old cluster after it has started the next one. */
+void action_stop(struct action *a)
+{
+    struct life *l = a->life;
+    if (l->is_announced && !l->is_stopped && a->mode == PROBE_ALL && a->hit->reader->read)
+        encode(a, (struct raft_fact){.kind = RAFT_FACT_STOP});
+    l->is_stopped = true;
 }
 
 static void peer_add(struct life *l, const char *id)
@@ -236,8 +275,12 @@ static bool entry_fill(struct action *a, const struct statement *s, void *contex
     const char *text;
     size_t length;
     uint64_t is_membership;
-    if (!index_read(a, s->value[0], &e->index) || !index_read(a, s->value[1], &e->term) ||
-        !content_read(a, s->value[2], &text, &length) || !number(a, s->value[3], &is_membership))
+    *e = (struct raft_entry){.type = '?'};
+    if (!index_read(a, s->value[0], &e->index) || !index_read(a, s->value[1], &e->term))
+        return false;
+    if (!s->value[2]) /* A witness keeps only the index and the term. */
+        return true;
+    if (!content_read(a, s->value[2], &text, &length) || !number(a, s->value[3], &is_membership))
         return false;
     const char type = length ? 'c' : 'n';
     entry_content(e, is_membership ? 'm' : type, text, length);
@@ -265,12 +308,23 @@ static void append_report(struct action *a, const struct raft_entry *e)
     const size_t at = log_place(l, e->index);
     const bool is_held = at < l->entries && l->log[at].index == e->index;
     if (!e->term || e->index <= l->snapshot ||
-        (is_held && l->log[at].term == e->term && l->log[at].digest == e->digest))
+        (is_held && l->log[at].term == e->term && (l->log[at].digest == e->digest || e->type == '?')))
         return;
     truncate_report(a, e->index - 1);
     ARRAY_GROW(l->log, l->entries + 1, l->room);
     l->log[l->entries++] = (struct known_entry){e->index, e->term, e->digest};
     report(a, (struct raft_fact){.kind = RAFT_FACT_APPEND, .index = e->index, .term = e->term, .entry = *e});
+}
+
+/* Entries of which only the term is known. */
+static bool holds_report(struct action *a, const struct statement *s)
+{
+    uint64_t first, last, term;
+    if (!index_read(a, s->value[0], &first) || !index_read(a, s->value[1], &last) || !index_read(a, s->value[2], &term))
+        return false;
+    for (uint64_t index = MAX(first, last > LIST_MOST ? last - LIST_MOST : 1); index <= last; index++)
+        append_report(a, &(struct raft_entry){index, term, .type = '?'});
+    return true;
 }
 
 /* The value is a list of entries, one entry, or nil. */
@@ -283,6 +337,10 @@ static bool entries_read(struct action *a, const struct expr *x, struct raft_ent
         return !x;
     if (!list.type || list.type == &type_int)
         return true;
+    const bool points_to_list =
+        list.type->kind == TYPE_POINTER && type_ready(list.type->element)->kind == TYPE_SEQUENCE;
+    if (points_to_list && !value_deref(r, list, &list))
+        return false;
     const bool is_list = list.type->kind == TYPE_SEQUENCE || list.type->kind == TYPE_ARRAY;
     *count = 1;
     if (is_list && r->read && !value_length(r, list, count))
@@ -301,7 +359,7 @@ static bool entries_read(struct action *a, const struct expr *x, struct raft_ent
 /* Whether `other` has this id, and is in the same process and group as `l`. */
 static bool is_beside(const struct life *l, const struct life *other, const char *id)
 {
-    return other->process == l->process && text_is(other->id, id) && text_is(other->group_name, l->group_name);
+    return other->process == l->process && text_is(other->id, id) && lives_are_related(l, other);
 }
 
 /* A test may hand a node an AppendEntries that it made up. That is certain if all peers are in this process, and none
@@ -325,18 +383,6 @@ static bool is_forged(const struct action *a, const struct raft_message *m)
             return false;
     }
     return highest && m->term > highest;
-}
-
-/* Raft assumes that nobody lies. What follows a forged message is no node's fault, so the cluster is not checked
- * further. */
-static void cluster_abandon(struct action *a)
-{
-    const struct life *l = a->life;
-    for (size_t k = 0; k < l->peers; k++) {
-        for (size_t i = 0; i < a->nodes->lives; i++)
-            a->nodes->life[i]->is_gone |= is_beside(l, a->nodes->life[i], l->peer[k]);
-    }
-    a->life->is_gone = true;
 }
 
 static bool message_report(struct action *a, const struct statement *s)
@@ -368,10 +414,13 @@ static bool message_report(struct action *a, const struct statement *s)
     m.entry = entry;
     if (*peer)
         peer_add(a->life, peer);
+    if (is_sent)
+        action_sent(a, &m);
     if (is_sent && m.term > a->life->sent_term)
         a->life->sent_term = m.term;
     if (!is_sent && a->hit->reader->read && is_forged(a, &m)) {
-        cluster_abandon(a);
+        /* Raft assumes that nobody lies. What follows a forged message is no node's fault. */
+        action_abandon(a, a->nodes->facts, "the test makes up a message");
         return true;
     }
     report(a, (struct raft_fact){.kind = is_sent ? RAFT_FACT_SENT : RAFT_FACT_RECEIVED, .term = m.term, .message = &m});
@@ -396,15 +445,18 @@ bool action_request(struct action *a, const struct statement *s, struct map *ope
     struct raft_message m = {.type = is_result ? RAFT_CLIENT_RESULT : RAFT_CLIENT_REQUEST, .success = is_result};
     const char *key = "";
     size_t length = 0;
-    struct value v;
     uint64_t address;
-    if (!expr_eval(s->value[0], r, &a->scope, &v) || !value_identity(r, v, &address))
+    bool is_text;
+    if (!action_token(a, s->value[0], &address, &is_text))
         return false;
     if (is_result ? !index_read(a, s->value[1], &m.match) : s->value[1] && !content_read(a, s->value[1], &key, &length))
         return false;
     if (!r->read)
         return true;
 
+    address += is_text ? (uintptr_t)a->life : 0;
+    if (is_text && !is_result && map_get(open, address)) /* The result may be that of the first attempt. */
+        return true;
     struct open_request *earlier = map_remove(open, address);
     if (!is_result) {
         const struct open_request request = {a->life, ++a->nodes->requests, s->word == WORD_read};
@@ -427,6 +479,8 @@ bool action_report(struct action *a, const struct statement *s, void *context)
     (void)context;
     if (s->message)
         return message_report(a, s);
+    if (s->word == WORD_holds)
+        return holds_report(a, s);
     if (s->word == WORD_append) {
         const bool is_read = entries_read(a, s->value[0], &entry, &count);
         for (size_t i = 0; is_read && i < count; i++)
@@ -460,11 +514,29 @@ struct sample {
     uint64_t term, commit, since, vote_term;
     char vote[RAFT_NODE_NAME], role_text[RAFT_NODE_NAME];
     int role;
-    bool is_gone;
+    struct value role_value;
+    bool is_gone, stops;
     char (
         *member)[RAFT_NODE_NAME + 2]; /* each after a digit, which sorts the old half of a joint configuration first */
     size_t members;
 };
+
+/* An enum has a name and a number, and a file may give either. Other roles are compared as they are printed. */
+static bool role_matches(struct action *a, const struct sample *now, const struct expr *x, bool *is_match)
+{
+    char name[RAFT_NODE_NAME];
+    const struct type *t = now->role_value.type ? value_unwrapped(now->role_value).type : &type_opaque;
+    if (t->kind == TYPE_VARIANT || t->kind == TYPE_INT || t->kind == TYPE_UINT) {
+        if (expr_equals(now->role_value, x, a->hit->reader, &a->scope, is_match))
+            return true;
+        if (a->hit->reader->problem != PROBLEM_TYPE || t->kind == TYPE_VARIANT)
+            return false;
+    }
+    if (!action_name(a, x, name))
+        return false;
+    *is_match = text_is(name, now->role_text);
+    return true;
+}
 
 static bool sample_fill(struct action *a, const struct statement *s, void *context)
 {
@@ -473,12 +545,15 @@ static bool sample_fill(struct action *a, const struct statement *s, void *conte
     uint64_t votes = 1, is_old;
     switch (s->word) {
     case WORD_gone: now->is_gone = true; return true;
+    case WORD_stops: now->stops = true; return true;
     case WORD_term:
     case WORD_highest_term: return index_read(a, s->value[0], &now->term);
     case WORD_commit: return number(a, s->value[0], &now->commit);
     case WORD_since: return index_read(a, s->value[0], &now->since);
     case WORD_vote: return action_name(a, s->value[0], now->vote) && index_read(a, s->value[1], &now->vote_term);
-    case WORD_role: return action_name(a, s->value[0], now->role_text);
+    case WORD_role:
+        return expr_eval(s->value[0], a->hit->reader, &a->scope, &now->role_value) &&
+               action_name(a, s->value[0], now->role_text);
     case WORD_members:
         if (!action_name(a, s->value[0], name) || (s->value[1] && !number(a, s->value[1], &votes)))
             return false;
@@ -489,9 +564,10 @@ static bool sample_fill(struct action *a, const struct statement *s, void *conte
         return true;
     default:
         for (size_t i = 0; i < s->values; i++) {
-            if (!action_name(a, s->value[i], name))
+            bool is_match;
+            if (!role_matches(a, now, s->value[i], &is_match))
                 return false;
-            if (text_is(name, now->role_text))
+            if (is_match)
                 now->role = s->word == WORD_leader ? LEADER : CANDIDATE;
         }
         return true;
@@ -528,7 +604,7 @@ static void role_report(struct action *a, const struct sample *now, bool has_new
     const bool is_stale = is_stale_leader || now->role == CANDIDATE;
     const int role = is_stale && l->stood != now->term ? FOLLOWER : now->role;
     l->had_leader_value = now->role == LEADER;
-    if (!now->term || (role == l->role && !has_new_term))
+    if (!now->term || ((role == l->role || l->is_stopped) && !has_new_term) || (a->disabled & CHECK_ROLES))
         return;
     l->role = role;
     l->led = role == LEADER ? now->term : l->led;
@@ -550,13 +626,24 @@ static void members_report(struct action *a, struct sample *now)
     for (size_t i = 0; i < now->members; i++) {
         if (i)
             *end++ = *now->member[i] == *now->member[i - 1] ? ' ' : '|';
-        end += sprintf(end, "%s", now->member[i] + 1);
+        text_copy(now->member[i] + 1, end, sizeof *now->member);
+        end += strlen(end);
     }
     if (!l->members || strcmp(l->members, text) != 0)
         report(a, (struct raft_fact){
                       .kind = RAFT_FACT_CONFIGURATION, .index = now->since, .text = text, .deferred = is_applied});
     free(l->members);
     l->members = text;
+}
+
+static bool is_restarted(const struct action *a)
+{
+    for (size_t i = 0; i < a->nodes->lives && a->nodes->life[i] != a->life; i++) {
+        const struct life *earlier = a->nodes->life[i];
+        if (earlier->entries && text_is(earlier->id, a->life->id) && lives_are_related(earlier, a->life))
+            return true;
+    }
+    return false;
 }
 
 /* Reads the list in one piece, and looks only at the elements from the first one whose bytes differ. */
@@ -577,6 +664,10 @@ static bool log_sample(struct action *a, const struct statement *s, void *contex
     uint8_t *raw = count <= LIST_MOST ? reader_allocate(r, count * size) : NULL;
     if (!raw || !reader_read(r, element.address, raw, count * size))
         return reader_fails(r, PROBLEM_UNREADABLE, NULL);
+
+    if (!l->has_log_sample && is_restarted(a)) /* The rules compare this end with that of the previous life. */
+        report(a, (struct raft_fact){.kind = RAFT_FACT_TRUNCATE, .index = MAX(first + count, 1) - 1});
+    l->has_log_sample = true;
 
     size_t same = 0;
     while (first == l->raw_first && same < count && (same + 1) * size <= l->raw_log.length &&
@@ -607,8 +698,8 @@ static bool followers_sample(struct action *a)
         other.life = a->nodes->life[i];
         other.scope.context = &other;
         const struct life *l = other.life;
-        if (l == leader || l->process != leader->process || !l->is_announced || l->is_gone || l->role == LEADER ||
-            !text_is(l->group_name, leader->group_name))
+        const bool leads = l->role == LEADER && l->term >= leader->term;
+        if (l->process != leader->process || !l->is_announced || l->is_gone || leads || !lives_are_related(l, leader))
             continue;
         const bool is_locked = l->lock && (!reader_read(a->hit->reader, l->lock, &mutex, sizeof mutex) || mutex & 1);
         if (!is_locked && !action_sample(&other))
@@ -625,6 +716,8 @@ static bool changes_report(struct action *a, struct sample *now)
         now->term = l->term;
     const bool has_new_term = now->term != l->term;
     const bool has_vote = *now->vote && (now->vote_term || is_vote(a, now));
+    if (!l->first_term && a->hit->reader->read && a->mode == PROBE_ALL)
+        unseen_facts_drop(a, now->term, *now->vote || !block_find(&a->file->node, WORD_vote));
     l->first_term = l->first_term ? l->first_term : now->term + 1;
     l->term = now->term;
     if (has_new_term)
@@ -653,12 +746,15 @@ static bool changes_report(struct action *a, struct sample *now)
 
 bool action_sample(struct action *a)
 {
-    static const enum probe_word order[] = {WORD_gone,      WORD_term,   WORD_highest_term, WORD_vote,  WORD_role,
-                                            WORD_candidate, WORD_leader, WORD_commit,       WORD_since, WORD_members};
-    struct sample now = {0};
+    static const enum probe_word order[] = {WORD_gone,   WORD_stops, WORD_term,      WORD_highest_term,
+                                            WORD_vote,   WORD_role,  WORD_candidate, WORD_leader,
+                                            WORD_commit, WORD_since, WORD_members};
+    struct sample now = {.commit = a->life->commit}; /* stays if the condition of `commit` is false */
     bool is_read = true;
     for (size_t i = 0; is_read && i < sizeof order / sizeof *order; i++)
         is_read = node_each(a, order[i], sample_fill, &now);
+    if (is_read && (now.is_gone || now.stops) && a->hit->reader->read)
+        action_stop(a);
     a->life->is_gone = now.is_gone && a->hit->reader->read;
     is_read = is_read && (a->life->is_gone || changes_report(a, &now));
     free(now.member);

@@ -201,7 +201,7 @@ bool tls_keys_read(const struct probe_run *run, size_t index, struct tls_party *
     struct reading r = {.party = party};
     bool *wanted = xcalloc(run->processes, sizeof *wanted);
     wanted[index] = true;
-    const bool is_read = session_run(run, wanted, &(struct session_client){&r, on_begin, on_hit, on_end}, e);
+    const bool is_read = session_run(run, wanted, &(struct session_client){&r, on_begin, on_hit, .end = on_end}, e);
     party->has_failed = !is_read && r.has_begun;
     free(wanted);
     return is_read;

@@ -7,6 +7,13 @@
 
 #define DEPTH_MOST 16 /* of structs in structs: a damaged file may describe a circle */
 
+#define RECENT_FIELDS 128
+
+struct found_field {
+    const struct type_field *field;
+    uint64_t offset;
+};
+
 struct type type_int = {.kind = TYPE_INT, .name = "int", .size = 8};
 struct type type_uint = {.kind = TYPE_UINT, .name = "uint64", .size = 8};
 struct type type_float = {.kind = TYPE_FLOAT, .name = "float", .size = 8};
@@ -38,15 +45,11 @@ struct type *type_slice_of(struct types *all, struct type *element)
     return t;
 }
 
-struct type *type_ready(struct type *t)
+void type_complete(struct type *t)
 {
-    if (!t)
-        return &type_opaque;
     void (*complete)(struct type *) = t->complete;
     t->complete = NULL;
-    if (complete)
-        complete(t);
-    return t;
+    complete(t);
 }
 
 static uint64_t alignment(struct type *t, int depth)
@@ -75,7 +78,7 @@ uint64_t type_alignment(struct type *t)
 static const struct type_field *field_find(struct type *t, const char *name, uint64_t *offset, int depth)
 {
     t = type_ready(t);
-    if (t->kind != TYPE_STRUCT || depth == DEPTH_MOST)
+    if ((t->kind != TYPE_STRUCT && t->kind != TYPE_MAP) || depth == DEPTH_MOST)
         return NULL;
     for (size_t i = 0; i < t->fields; i++) {
         if (!strcmp(t->field[i].name, name)) {
@@ -99,6 +102,23 @@ const struct type_field *type_field_find(struct type *t, const char *name, uint6
     return field_find(t, name, offset, 0);
 }
 
+/* A node has a hundred fields, and each hit asks for the same few, by the same strings. */
+const struct type_field *type_field_find_cached(struct type *t, const char *name, uint64_t *offset)
+{
+    t = type_ready(t);
+    if (!t->owner || !t->fields)
+        return field_find(t, name, offset, 0);
+    if (!t->recent)
+        t->recent = xcalloc(RECENT_FIELDS, sizeof *t->recent);
+
+    struct found_field *found = &t->recent[((uintptr_t)name * UINT64_C(0x9e3779b97f4a7c15) >> 48) % RECENT_FIELDS];
+    if (!found->field || strcmp(found->field->name, name) != 0)
+        found->field = field_find(t, name, &found->offset, 0);
+    if (found->field)
+        *offset = found->offset;
+    return found->field;
+}
+
 void types_fini(struct types *all)
 {
     for (size_t i = 0; i < all->count; i++) {
@@ -106,10 +126,12 @@ void types_fini(struct types *all)
         for (size_t k = 0; k < t->fields; k++)
             free(t->field[k].name);
         free(t->field);
+        free(t->recent);
         free(t->name);
         free(t);
     }
     free(all->all);
+    free(all->go_struct);
     map_fini(&all->known);
     *all = (struct types){0};
 }

@@ -83,6 +83,11 @@ static struct type *inner_find(struct type *t, const char *name, uint64_t *offse
     return NULL;
 }
 
+struct type *type_inner_find(struct type *t, const char *name, uint64_t *offset)
+{
+    return inner_find(t, name, offset, 0);
+}
+
 static void sequence_recognize(struct type *t, struct type *parameter)
 {
     static const struct {
@@ -189,6 +194,7 @@ static void struct_complete(struct type *t)
     sequence_recognize(t, parameter);
     wrapper_recognize(t);
     container_recognize(t, parameter);
+    type_collection_recognize(t);
 }
 
 /* Each further dimension is an array of the next. */
@@ -219,6 +225,7 @@ static void complete(struct type *t)
     } else if (t->kind == TYPE_POINTER) {
         t->element = type_of_dwarf(t->owner, &t->die);
     } else if (dwarf_tag(&t->die) == DW_TAG_enumeration_type) {
+        t->is_closed = flag(&t->die, DW_AT_enum_class);
         for (int end = dwarf_child(&t->die, &child); !end; end = dwarf_siblingof(&child, &child)) {
             if (dwarf_diename(&child))
                 *ARRAY_ADD(t->field, t->fields) =

@@ -7,7 +7,15 @@
 #include "util/alloc.h"
 #include "util/bytes.h"
 
-enum { TYPE_FLAGS = 20, MAP_KEY = 48, MAP_ELEMENT = 56, METHOD_COUNT = 64, STRUCT_END = 80, FLAG_UNCOMMON = 1 };
+enum {
+    TYPE_FLAGS = 20,
+    MAP_KEY = 48,
+    MAP_ELEMENT = 56,
+    MAP_GROUP = 64,
+    METHOD_COUNT = 64,
+    STRUCT_END = 80,
+    FLAG_UNCOMMON = 1
+};
 
 /* An embedded field has the name of its type. */
 static bool is_embedded(const struct type_field *f)
@@ -94,6 +102,62 @@ bool type_go_package(struct types *all, uint64_t descriptor, char out[GO_NAME])
     return letters != NULL;
 }
 
+/* A group has an array `slots` of keys with their elements. With GOEXPERIMENT=mapsplitgroup it has the two arrays
+ * `keys` and `elems`. `slot` gets the types of a key and of an element as they are stored. */
+static bool group_read(struct type *group, struct go_map_group *out, struct type *slot[2])
+{
+    uint64_t at[2], slots_at;
+    const struct type_field *slots = type_field_find(group, "slots", &slots_at);
+    struct type *pair = slots ? type_ready(type_ready(slots->type)->element) : NULL;
+    const struct type_field *key = type_field_find(pair ? pair : group, pair ? "key" : "keys", &at[0]);
+    const struct type_field *element = type_field_find(pair ? pair : group, pair ? "elem" : "elems", &at[1]);
+    if (!key || !element)
+        return false;
+
+    slot[0] = type_ready(pair ? key->type : type_ready(key->type)->element);
+    slot[1] = type_ready(pair ? element->type : type_ready(element->type)->element);
+    if (pair)
+        *out = (struct go_map_group){group->size, slots_at + at[0], pair->size, slots_at + at[1], pair->size};
+    else
+        *out = (struct go_map_group){group->size, at[0], slot[0]->size, at[1], slot[1]->size};
+    return true;
+}
+
+static bool is_stored_as(struct type *t, struct type *slot)
+{
+    if (type_ready(t)->size > GO_MAP_INLINE_MOST)
+        return slot->kind == TYPE_POINTER;
+    return type_ready(t)->size == slot->size && type_alignment(t) == type_alignment(slot);
+}
+
+/* A map from DWARF or from a signature has no descriptor. Any group with such keys and elements has its layout. */
+static struct type *group_find(struct type *map)
+{
+    struct types *all = map->owner;
+    struct go_field first;
+    struct go_map_group layout;
+    struct type *slot[2];
+    if (map->address)
+        return type_of_go(all, go_pointer(all->go.program, map->address + MAP_GROUP));
+
+    for (uint64_t at = 0; (at = go_struct_find(&all->go, NULL, at)) != 0;) {
+        if (!go_field_at(&all->go, at, 0, &first) || strcmp(first.name, "ctrl") != 0)
+            continue;
+        struct type *group = type_of_go(all, at);
+        if (group_read(group, &layout, slot) && is_stored_as(map->key, slot[0]) && is_stored_as(map->element, slot[1]))
+            return group;
+    }
+    return &type_opaque;
+}
+
+bool type_go_map_group(struct type *map, struct go_map_group *out)
+{
+    struct type *slot[2];
+    if (!map->storage && map->owner->go.program)
+        map->storage = group_find(map);
+    return group_read(map->storage, out, slot);
+}
+
 static struct type *builtin(struct types *all, const char *text)
 {
     static const struct {
@@ -147,6 +211,21 @@ static uint64_t struct_in_package(struct types *all, const char *text, const cha
     return 0;
 }
 
+struct go_struct {
+    uint64_t address;
+    uint64_t key; /* of its name */
+};
+
+/* Finding a struct means reading megabytes, and a probe file names dozens. */
+static void structs_list(struct types *all)
+{
+    struct go_type read;
+    for (uint64_t at = 0; (at = go_struct_find(&all->go, NULL, at)) != 0;) {
+        if (go_type_read(&all->go, at, &read))
+            *ARRAY_ADD(all->go_struct, all->go_structs) = (struct go_struct){at, map_key(read.name, strlen(read.name))};
+    }
+}
+
 /* Several packages may have a type of this name: the one from `package`, or from below it, is meant. */
 static struct type *struct_named(struct types *all, const char *text, const char *package)
 {
@@ -157,12 +236,19 @@ static struct type *struct_named(struct types *all, const char *text, const char
     else
         snprintf(name, sizeof name, "%s.%s", own, text);
 
-    const uint64_t key = map_key(name, strlen(name)) ^ map_key(package, strlen(package));
+    const uint64_t name_key = map_key(name, strlen(name));
+    const uint64_t key = name_key ^ map_key(package, strlen(package));
     struct type *known = map_get(&all->known, key);
     if (known)
         return known;
+    if (!all->go_structs)
+        structs_list(all);
+
     uint64_t chosen = 0;
-    for (uint64_t at = 0; (at = go_struct_find(&all->go, name, at)) != 0;) {
+    for (size_t i = 0; i < all->go_structs; i++) {
+        const uint64_t at = all->go_struct[i].address;
+        if (all->go_struct[i].key != name_key)
+            continue;
         bool is_own = type_go_package(all, at, path) && !strncmp(path, package, strlen(package));
         chosen = is_own || !chosen ? at : chosen;
         if (is_own)
@@ -175,8 +261,25 @@ static struct type *struct_named(struct types *all, const char *text, const char
     return map_get(&all->known, key);
 }
 
+/* "typeof(unstable.entries)" is the type of that field, which may differ between versions. */
+static struct type *type_of_field(struct types *all, const char *text, const char *package)
+{
+    char *name = xstrndup(text, strcspn(text, ")"));
+    char *dot = strrchr(name, '.');
+    const struct type_field *field = NULL;
+    uint64_t offset;
+    if (dot) {
+        *dot = 0;
+        field = type_field_find(type_of_go_name(all, name, package), dot + 1, &offset);
+    }
+    free(name);
+    return field ? type_ready(field->type) : NULL;
+}
+
 struct type *type_of_go_name(struct types *all, const char *text, const char *package)
 {
+    if (!strncmp(text, "typeof(", 7))
+        return type_of_field(all, text + 7, package);
     if (*text == '*')
         return type_pointer_to(all, type_of_go_name(all, text + 1, package));
     if (!strncmp(text, "[]", 2))

@@ -17,11 +17,13 @@ void reader_reset(struct reader *r)
     free(r->block);
     r->block = NULL;
     r->blocks = 0;
+    r->scratch_used = 0;
     r->problem = PROBLEM_NONE;
-    memset(r->line_at, 0, sizeof r->line_at);
+    if (!r->is_in_process)
+        memset(r->line_at, 0, sizeof r->line_at);
 }
 
-void *reader_allocate(struct reader *r, size_t size)
+void *reader_allocate_block(struct reader *r, size_t size)
 {
     void *block = xcalloc(size + 1, 1);
     *ARRAY_ADD(r->block, r->blocks) = block;
@@ -35,17 +37,18 @@ bool reader_fails(struct reader *r, enum problem problem, struct type *type)
     return false;
 }
 
-bool reader_read(struct reader *r, uint64_t address, void *to, size_t size)
+bool reader_fetch(struct reader *r, uint64_t address, void *to, size_t size)
 {
     const uint64_t start = address - address % READER_LINE;
-    const size_t i = start / READER_LINE % READER_LINES;
+    /* Go's allocator puts objects at equal offsets in its spans, so the lowest bits alone would often collide. */
+    const size_t i = (start * UINT64_C(0x9e3779b97f4a7c15) >> 48) % READER_LINES;
     if (!r->read || !size) {
         memset(to, 0, size);
         return true;
     }
-    if (address < 4096)
+    if (address < READER_NIL)
         return reader_fails(r, PROBLEM_NIL, NULL);
-    if (size > READER_LINE - (address - start))
+    if (size > READER_LINE - (address - start) || r->is_uncached)
         return r->read(r->context, address, to, size) == size || reader_fails(r, PROBLEM_UNREADABLE, NULL);
 
     if (r->line_at[i] != start)
@@ -59,42 +62,10 @@ bool reader_word(struct reader *r, uint64_t address, uint64_t *word)
     return reader_read(r, address, word, sizeof *word);
 }
 
-struct value value_at(struct type *type, uint64_t address)
-{
-    return (struct value){.type = type_ready(type), .address = address};
-}
-
-struct value value_number(struct reader *r, struct type *type, uint64_t number)
-{
-    return (struct value){type, .bytes = memcpy(reader_allocate(r, 8), &number, 8)};
-}
-
 struct value value_string(struct reader *r, const char *text, size_t length)
 {
     const uint64_t words[2] = {(uintptr_t)text, length};
     return (struct value){&type_text, .bytes = memcpy(reader_allocate(r, 16), words, 16), .is_local = true};
-}
-
-struct value value_part(struct value v, struct type *type, uint64_t offset)
-{
-    type = type_ready(type);
-    if (!v.bytes)
-        return value_at(type, v.address + offset);
-    if (offset > v.type->size || type->size > v.type->size - offset)
-        return value_at(&type_opaque, 0);
-    return (struct value){type, 0, v.bytes + offset, v.is_missing ? v.is_missing + offset : NULL, false};
-}
-
-bool value_copy(struct reader *r, struct value v, uint64_t offset, void *to, size_t size)
-{
-    if (!v.bytes)
-        return reader_read(r, v.address + offset, to, size);
-    if (offset > v.type->size || size > v.type->size - offset)
-        return reader_fails(r, PROBLEM_UNREADABLE, NULL);
-    if (v.is_missing && memchr(v.is_missing + offset, 1, size))
-        return reader_fails(r, PROBLEM_OPTIMIZED, NULL);
-    memcpy(to, v.bytes + offset, size);
-    return true;
 }
 
 static bool is_one_pointer(struct type *t)
@@ -194,7 +165,8 @@ static bool field_read(struct reader *r, struct value v, const char *name, struc
         *out = v;
         return true;
     }
-    const struct type_field *f = type_field_find(v.type, name, &offset);
+    const struct type_field *f =
+        r->is_uncached ? type_field_find(v.type, name, &offset) : type_field_find_cached(v.type, name, &offset);
     if (f && f->bits)
         return bits_read(r, v, f, offset, out);
     if (f) {
@@ -203,8 +175,9 @@ static bool field_read(struct reader *r, struct value v, const char *name, struc
     }
     for (size_t i = 0; v.type->kind == TYPE_STRUCT && depth < 3 && i < v.type->fields; i++) {
         f = &v.type->field[i];
-        bool is_pointer = f->is_embedded && type_ready(f->type)->kind == TYPE_POINTER;
-        if (is_pointer && field_read(r, value_part(v, f->type, f->offset), name, out, depth + 1))
+        const enum type_kind kind = f->is_embedded ? type_ready(f->type)->kind : TYPE_OPAQUE;
+        const bool is_indirect = kind == TYPE_POINTER || (kind == TYPE_INTERFACE && r->read);
+        if (is_indirect && field_read(r, value_part(v, f->type, f->offset), name, out, depth + 1))
             return true;
     }
     r->problem_name = name;
@@ -216,7 +189,7 @@ bool value_field(struct reader *r, struct value v, const char *name, struct valu
     return field_read(r, v, name, out, 0);
 }
 
-struct value value_unwrapped(struct value v)
+struct value value_struct_unwrapped(struct value v)
 {
     for (int depth = 0; depth < CHAIN_MOST && v.type->kind == TYPE_STRUCT; depth++) {
         const struct type_field *only = NULL;
@@ -263,6 +236,19 @@ bool value_integer(struct reader *r, struct value v, uint64_t *number, bool *is_
     return true;
 }
 
+bool value_followed(struct reader *r, struct value v, struct value *out)
+{
+    *out = v;
+    if (!v.type || v.type->kind != TYPE_POINTER)
+        return true;
+    struct type *target = type_ready(v.type->element);
+    const bool is_number = target->kind == TYPE_BOOL || target->kind == TYPE_INT || target->kind == TYPE_UINT;
+    if (!is_number || target->is_char || target->size > 8 || value_deref(r, v, out))
+        return true;
+    *out = value_number(r, target, 0);
+    return r->problem == PROBLEM_NIL;
+}
+
 bool value_identity(struct reader *r, struct value v, uint64_t *address)
 {
     *address = v.address;
@@ -285,6 +271,8 @@ bool value_length(struct reader *r, struct value v, uint64_t *length)
         *length = v.type->count;
         return true;
     }
+    if (v.type->kind == TYPE_MAP && v.type->layout != MAP_OF_GO)
+        return value_copy(r, v, v.type->length_at, length, 8);
     if (v.type->kind == TYPE_MAP) /* Both kinds of map begin with their count. */
         return value_copy(r, v, 0, &start, 8) && (!start || reader_word(r, start, length));
     if (v.type->kind != TYPE_SEQUENCE)
@@ -382,8 +370,9 @@ bool value_bytes(struct reader *r, struct value v, const char **text, size_t *le
         is_read = reader_read(r, start, copy, *length);
     if (v.type->kind == TYPE_ARRAY)
         *length = strlen(copy);
+    const bool may_be_cut = v.type->kind == TYPE_ARRAY || *length == C_STRING_MOST || *length == TEXT_MOST;
     if (r->store)
-        mask_bytes(r->store, copy, *length);
+        (may_be_cut ? mask_truncated : mask_bytes)(r->store, copy, *length);
     *text = copy;
     return is_read;
 }

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "probe/value.h"
+#include "store/mask.h"
 #include "util/alloc.h"
 
 #define DEPTH_MOST 5
@@ -81,12 +82,8 @@ static bool print_float(const struct printer *p, struct value v)
     return true;
 }
 
-static bool print_string(const struct printer *p, struct value v)
+static void print_quoted(const struct printer *p, const char *text, size_t length)
 {
-    const char *text;
-    size_t length;
-    if (!value_bytes(p->reader, v, &text, &length))
-        return false;
     const size_t shown = length / BYTES_PER_ELEMENT < p->most ? length : p->most * BYTES_PER_ELEMENT;
     put(p, "\"");
     for (size_t i = 0; i < shown; i++) {
@@ -99,7 +96,37 @@ static bool print_string(const struct printer *p, struct value v)
         put(p, escaped);
     }
     put(p, shown < length ? "\"..." : "\"");
+}
+
+static bool print_string(const struct printer *p, struct value v)
+{
+    const char *text;
+    size_t length;
+    if (!value_bytes(p->reader, v, &text, &length))
+        return false;
+    print_quoted(p, text, length);
     return true;
+}
+
+/* An array of bytes is printed as numbers, which no mask would find. So it is printed as text if it holds a secret. */
+static bool print_masked_array(const struct printer *p, struct value v)
+{
+    const size_t size = v.type->size < OUTPUT_MOST ? v.type->size : OUTPUT_MOST;
+    if (!p->reader->store || v.type->kind != TYPE_ARRAY || !size || type_ready(v.type->element)->size != 1)
+        return false;
+
+    char *bytes = xmalloc(size);
+    bool has_secret = false;
+    if (value_copy(p->reader, v, 0, bytes, size)) {
+        char *masked = xmemdup(bytes, size);
+        mask_truncated(p->reader->store, masked, size);
+        has_secret = memcmp(masked, bytes, size) != 0;
+        if (has_secret)
+            print_quoted(p, masked, size);
+        free(masked);
+    }
+    free(bytes);
+    return has_secret;
 }
 
 static bool print_list(const struct printer *p, struct value v, int depth)
@@ -133,14 +160,17 @@ static bool print_map(const struct printer *p, struct value v, int depth)
     for (size_t i = 0; i < count; i++) {
         struct buffer text = {0};
         const struct printer own = {p->reader, p->most, &text, p, {0}};
-        print(&own, pair[i].key, depth + 1);
-        put(&own, ":");
+        if (!v.type->is_set) {
+            print(&own, pair[i].key, depth + 1);
+            put(&own, ":");
+        }
         print(&own, pair[i].element, depth + 1);
         buffer_add(&text, "", 1);
         entry[i] = (char *)text.data;
     }
-    qsort(entry, count, sizeof *entry, by_text);
-    put(p, "map[");
+    if (v.type->layout != MAP_RING)
+        qsort(entry, count, sizeof *entry, by_text);
+    put(p, v.type->is_set ? "[" : "map[");
     for (size_t i = 0; i < count; i++) {
         put(p, i && i < p->most ? " " : "");
         put(p, i < p->most ? entry[i] : "");
@@ -231,7 +261,7 @@ static bool print_kind(const struct printer *p, struct value v, int depth)
     if (kind == TYPE_OPAQUE || depth >= DEPTH_MOST || p->out->length >= OUTPUT_MOST)
         return put(p, "..."), true;
     if (kind == TYPE_ARRAY || kind == TYPE_SEQUENCE)
-        return print_list(p, v, depth);
+        return print_masked_array(p, v) || print_list(p, v, depth);
     if (kind == TYPE_MAP)
         return print_map(p, v, depth);
     return kind == TYPE_STRUCT ? print_struct(p, v, depth) : print_held(p, v, depth);
@@ -328,6 +358,10 @@ void problem_text(const struct reader *r, char *out, size_t size)
     size_t count = 0;
     if (r->problem == PROBLEM_NAME) {
         snprintf(out, size, "no variable %s", r->problem_name);
+    } else if (r->problem == PROBLEM_NEVER) {
+        snprintf(out, size, "the comparison is never true: %s has no such value", type);
+        for (size_t i = 0; r->problem_type && i < r->problem_type->fields; i++)
+            append(out, size, "%s%s", i ? ", " : "; it has ", r->problem_type->field[i].name);
     } else if (r->problem == PROBLEM_TYPE) {
         snprintf(out, size, "not possible with %s", type);
     } else if (r->problem == PROBLEM_FIELD && r->problem_type) {

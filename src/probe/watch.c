@@ -379,6 +379,8 @@ static void stack_choose(const struct watch *w, struct stack *out)
     if (!found || !found->frames || !found->frame[0].frame.line)
         return;
     out->frames = found->frames;
+    out->hit_address = found->hit_address;
+    out->hit_event = found->hit_event;
     memcpy(out->frame, found->frame, found->frames * sizeof *found->frame);
 }
 

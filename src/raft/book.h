@@ -92,6 +92,7 @@ struct raft_book {
     uint64_t heard_commit;       /* the highest leaderCommit that it received */
     uint64_t offered;            /* the highest index that a snapshot, or AppendEntries without a gap, brought */
     struct raft_announcement announced[RAFT_ANNOUNCEMENTS]; /* latest first */
+    uint64_t transferred;        /* the term for which a TimeoutNow asked it to stand; 0: none did */
     uint64_t fell;               /* order of the fact at which its term last went back; 0: never */
 };
 

@@ -2,8 +2,10 @@
 
 #include <string.h>
 
+#include "protocol/probed.h"
+
 /* Sources. etcd: raft/node.go (run), raft/raft.go (handleAppendEntries), wal/wal.go (ReadAll).
- * hashicorp/raft: raft.go (processRPC, appendEntries).
+ * hashicorp/raft: raft.go (processRPC, appendEntries, verifyLeader).
  * NuRaft: handle_commit.cxx (commit_conf), raft_params.hxx (custom_commit_quorum_size_). */
 static const struct raft_dialect dialects[] = {
     {.protocol = "etcd",
@@ -11,9 +13,14 @@ static const struct raft_dialect dialects[] = {
      .shows_late = true,
      .acknowledges_commit = true,
      .write_truncates = true},
-    {.protocol = "hashicorp", .serial_votes = true, .needs_truncate = true, .commits_to_log_end = true},
+    {.protocol = "hashicorp",
+     .serial_votes = true,
+     .needs_truncate = true,
+     .commits_to_log_end = true,
+     .verifies_leader = true},
     {.protocol = "probe", .serial_votes = true, .acknowledges_commit = true, .commits_to_log_end = true},
     {.protocol = "nuraft", .serial_votes = true, .commits_configuration = true, .custom_quorums = true},
+    {.protocol = "kraft", .serial_votes = true, .observers_skip_sync = true, .followers_pull = true},
 };
 
 const struct raft_dialect *raft_dialect_of(const char *protocol)
@@ -24,4 +31,13 @@ const struct raft_dialect *raft_dialect_of(const char *protocol)
             return &dialects[i];
     }
     return &plain;
+}
+
+struct raft_dialect raft_dialect_stated(unsigned flags)
+{
+    struct raft_dialect d = {.protocol = PROBED_PROTOCOL};
+    unsigned bit = 0;
+#define FLAG_SET(name) d.name = flags >> bit++ & 1;
+    PROBED_DIALECT_FLAGS(FLAG_SET)
+    return d;
 }

@@ -24,9 +24,18 @@ struct raft_dialect {
     bool commits_configuration;
     /* The application can set quorum sizes other than a majority. */
     bool custom_quorums;
+    /* A node without a vote acknowledges entries before it has synced them. */
+    bool observers_skip_sync;
+    /* Followers ask the leader for entries. The leader only answers, and sends no heartbeats. */
+    bool followers_pull;
+    /* A read without a key is the library's own check of leadership, which asks a majority and uses no lease. */
+    bool verifies_leader;
 };
 
 /* Returns the dialect of a protocol. An unknown protocol, or NULL, has no flag set. */
 const struct raft_dialect *raft_dialect_of(const char *protocol);
+
+/* Returns the dialect that a probe file stated: see PROBED_DIALECT_FLAGS. */
+struct raft_dialect raft_dialect_stated(unsigned flags);
 
 #endif

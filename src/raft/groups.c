@@ -140,6 +140,7 @@ static bool is_of_a_node(const struct raft_fact *fact)
 {
     switch (fact->kind) {
     case RAFT_FACT_START:
+    case RAFT_FACT_STOP:
     case RAFT_FACT_FAULT:
     case RAFT_FACT_WRITE_FAILED: return false;
     case RAFT_FACT_SENT: return fact->message && fact->message->type != RAFT_CLIENT_REQUEST;

@@ -320,6 +320,8 @@ void message_received(struct step *s)
 {
     const struct raft_message *m = s->fact->message;
     peer_heard(s, m->from, true);
+    if (m->type == RAFT_TIMEOUT_NOW)
+        s->node->book.transferred = (m->term > s->node->term ? m->term : s->node->term) + 1;
     if (message_has_term(m)) {
         s->node->term_known = true;
         if (m->term > s->node->heard)

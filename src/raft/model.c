@@ -154,7 +154,10 @@ static struct raft_process *member_find(const struct raft_model *m, const struct
 static struct raft_process *member_of(struct raft_model *m, const struct raft_process *whole, const struct raft_fact *fact)
 {
     const bool is_shared = raft_shared_is(&m->shared, fact->process);
-    if (is_shared && (!*fact->self || (!fact_is_probed(fact) && raft_shared_mixed(&m->shared, fact->process)))) {
+    /* Marks and messages name the nodes differently, but digests of states can be compared among themselves. */
+    const bool is_digest = fact->kind == RAFT_FACT_APPLY && fact->entry.digest && !strcmp(fact->protocol, "mark");
+    const bool stands_alone = is_digest || fact_is_probed(fact);
+    if (is_shared && (!*fact->self || (!stands_alone && raft_shared_mixed(&m->shared, fact->process)))) {
         m->shared.nobodys += !says_little(fact);
         m->shared.nobodys_process = fact->process;
         return NULL;
@@ -326,7 +329,8 @@ static enum raft_how how_shown(const struct raft_fact *fact)
 
 static bool is_incident(const struct raft_fact *fact)
 {
-    return fact->kind == RAFT_FACT_START || fact->kind == RAFT_FACT_FAULT || fact->kind == RAFT_FACT_WRITE_FAILED;
+    return fact->kind == RAFT_FACT_START || fact->kind == RAFT_FACT_STOP || fact->kind == RAFT_FACT_FAULT ||
+           fact->kind == RAFT_FACT_WRITE_FAILED;
 }
 
 /* Shown by the client itself, which is no node: it asks, and it is told. */
@@ -341,8 +345,9 @@ static bool is_clients(const struct raft_fact *fact)
 static struct raft_node *node_of(struct raft_model *m, const struct raft_fact *fact)
 {
     struct raft_process *p = process_of(m, fact);
-    bool is_birth = fact->kind == RAFT_FACT_START && fact_is_probed(fact); /* of one node, inside its process */
-    bool is_events = fact->kind == RAFT_FACT_TEXT || (is_incident(fact) && !is_birth); /* of the whole process */
+    bool is_birth = fact->kind == RAFT_FACT_START && *fact->self; /* of one node, inside its process */
+    bool is_inner = is_birth || fact->kind == RAFT_FACT_STOP;
+    bool is_events = fact->kind == RAFT_FACT_TEXT || (is_incident(fact) && !is_inner); /* of the whole process */
     if (p && !is_events && (fact->group || raft_shared_is(&m->shared, fact->process)))
         p = member_of(m, p, fact);
     if (!p)
@@ -536,6 +541,8 @@ static void fact_snapshot(struct step *s)
 static void fact_node(struct step *s)
 {
     peer_self(s, s->fact->peer);
+    if (s->fact->index & PROBED_DIALECT_STATED)
+        s->cluster->stated_dialect = raft_dialect_stated((unsigned)s->fact->index);
     if (s->fact->text && !*s->cluster->id)
         snprintf(s->cluster->id, sizeof s->cluster->id, "%s", s->fact->text);
 }
@@ -579,6 +586,7 @@ static void (*const fact_handlers[])(struct step *s) = {
     [RAFT_FACT_FAULT] = fact_incident,
     [RAFT_FACT_WRITE_FAILED] = fact_incident,
     [RAFT_FACT_TEXT] = NULL,
+    [RAFT_FACT_STOP] = fact_incident,
 };
 
 /* What was told when it was written is on stable storage now. An entry that was replaced meanwhile is of no interest. */

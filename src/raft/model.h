@@ -15,6 +15,7 @@
 
 #include "protocol/protocol.h"
 #include "raft/book.h"
+#include "raft/dialect.h"
 #include "raft/groups.h"
 #include "raft/pages.h"
 #include "raft/settled.h"
@@ -103,6 +104,7 @@ struct raft_vote {
     char candidate[RAFT_NODE_NAME];
     uint64_t silence;            /* ns since the voter last heard from a leader; 0: it never did since its start */
     uint32_t incarnation;        /* of the voter */
+    bool is_transfer;            /* the leader had asked the voter to stand for this term */
 };
 
 struct raft_leader {
@@ -140,6 +142,7 @@ struct raft_cluster {
     char id[RAFT_NODE_NAME];   /* the cluster id of the protocol; "" unknown */
     uint32_t group;            /* as raft_groups_of has it */
     uint32_t named_group;      /* as raft_fact has it */
+    struct raft_dialect stated_dialect; /* by a probe file; its protocol is NULL if there is none */
     char doubt[256];           /* why it may be more than one group; "" if there is no doubt */
 };
 

@@ -4,7 +4,7 @@
 #ifndef DRD_RAFT_PROGRESS_H
 #define DRD_RAFT_PROGRESS_H
 
-#include "protocol/flow.h"
+#include "flow/flow.h"
 #include "raft/read.h"
 
 #define PROGRESS_SECOND UINT64_C(1000000000)

@@ -1,8 +1,11 @@
 #include "raft/read.h"
 
+#include <stdlib.h>
 #include <string.h>
 
+#include "protocol/probed.h"
 #include "raft/outage.h"
+#include "trace/slow.h"
 
 /* What a pass must know before its first fact. */
 struct layout {
@@ -105,14 +108,36 @@ static bool groups_decide(const struct raft_reading *r, struct layout *layout, c
     return true;
 }
 
+static void probed_node_see(void *shared, const struct raft_fact *fact)
+{
+    raft_shared_see(shared, fact);
+}
+
+/* Probes name their nodes, so the first pass can begin with the layout that it will probably find. Sets `is_final` if
+ * it has found just that. */
+static struct raft_model *pass_first(const struct raft_reading *r, struct layout *layout, bool *is_final,
+                                     struct drd_error *e)
+{
+    struct layout expected = {0};
+    if (!slow_is_chosen(getenv(SLOW_VARIABLE), "layout"))
+        probed_nodes_tell(r->store, r->process, r->processes, probed_node_see, &expected.shared);
+
+    const bool is_expected = expected.shared.processes != 0;
+    struct raft_model *m = pass_run(r, is_expected ? &expected : NULL, layout, e);
+    *is_final = is_expected ? raft_shared_is_same(&expected.shared, &layout->shared) : !layout->shared.processes;
+    raft_shared_fini(&expected.shared);
+    return m;
+}
+
 static struct raft_model *read_with_layout(const struct raft_reading *r, struct layout *layout, struct drd_error *e)
 {
-    struct raft_model *m = pass_run(r, NULL, layout, e);
+    bool is_final;
+    struct raft_model *m = pass_first(r, layout, &is_final, e);
     if (!m || !groups_decide(r, layout, m, e)) {
         raft_model_destroy(m);
         return NULL;
     }
-    if (layout->groups.speakers || layout->shared.processes)
+    if (layout->groups.speakers || !is_final)
         m = pass_again(r, m, layout, e);
 
     /* The model keeps only a digest of old entries. A finding at such an index needs the details. */

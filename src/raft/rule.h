@@ -62,6 +62,8 @@ struct raft_break {
     enum raft_class other;      /* a second class that fits the same events, for `other_why`; RAFT_T00: none */
     const char *other_why;      /* a constant string */
     uint64_t horizon;           /* the highest term in the cluster when the node last did it */
+    bool is_latent;             /* its harm would show as a violation, so it is no part of another failure's name */
+    uint64_t last;              /* it spoils no index after this one; 0: there is no such bound */
     bool harmless;              /* by itself it takes back nothing that others rely on: told where a violation rests on it */
     const char *shape;          /* which of the decisions of its class: an id, never shown, so that words may be mended */
     struct sentence says;       /* with the node: "s0 committed index 2, an entry of term 2, as leader of term 18" */

@@ -62,22 +62,49 @@ static uint64_t own_term(const struct raft_fact *fact)
                                                                                                         : 0;
 }
 
-static void term_see(struct raft_shared *s, const struct raft_fact *fact, uint64_t term)
+static struct raft_member *member_of(struct raft_shared *s, const struct raft_fact *fact)
 {
     for (size_t i = 0; i < s->members; i++) {
-        struct raft_member *m = &s->member[i];
-        if (!is_beside(m, fact) || !text_is(m->id, fact->self))
-            continue;
-        m->is_anew |= term < m->term;
-        m->term = term > m->term ? term : m->term;
-        return;
+        if (is_beside(&s->member[i], fact) && text_is(s->member[i].id, fact->self))
+            return &s->member[i];
     }
+    return NULL;
+}
+
+static void term_see(struct raft_shared *s, const struct raft_fact *fact, uint64_t term)
+{
+    struct raft_member *m = member_of(s, fact);
+    if (!m)
+        return;
+
+    if (m->is_restarting) {
+        m->starts_empty |= term < m->term || (term == 1 && m->term);
+        m->is_restarting = false;
+        m->term = term;
+    }
+    m->is_anew |= term < m->term;
+    m->term = term > m->term ? term : m->term;
+}
+
+/* One node that restarts without its term has lost it. Several may be the cluster of the next test. */
+static bool may_be_next_cluster(const struct raft_shared *s, const struct raft_member *m)
+{
+    for (const struct raft_member *other = s->member; m->starts_empty && other < m; other++) {
+        if (other->starts_empty && other->process == m->process && other->group == m->group)
+            return true;
+    }
+    return false;
 }
 
 void raft_shared_see(struct raft_shared *s, const struct raft_fact *fact)
 {
     if (fact_is_probed(fact) && fact->kind != RAFT_FACT_NODE) /* Probes report each node, and each restart. */
         return;
+    struct raft_member *restarted = fact->kind == RAFT_FACT_START && *fact->self ? member_of(s, fact) : NULL;
+    if (restarted && fact->is_same_cluster)
+        restarted->term = 0; /* The checks of the model report it if the node has lost its term. */
+    else if (restarted)
+        restarted->is_restarting = true;
     uint64_t term = *fact->self ? own_term(fact) : 0;
     if (term)
         term_see(s, fact, term);
@@ -109,12 +136,33 @@ const char *raft_shared_doubt(const struct raft_shared *s, uint32_t *process)
         return "some events cannot be attributed to one node";
     }
     for (size_t i = 0; i < s->members; i++) {
-        if (!s->member[i].is_anew || !raft_shared_is(s, s->member[i].process))
+        const struct raft_member *m = &s->member[i];
+        if (!(m->is_anew || may_be_next_cluster(s, m)) || !raft_shared_is(s, m->process))
             continue;
-        *process = s->member[i].process;
-        return "some were restarted inside it";
+        *process = m->process;
+        return m->is_anew ? "some were restarted inside it"
+                          : "several restarted without their state, as a new cluster does";
     }
     return NULL;
+}
+
+bool raft_shared_is_same(const struct raft_shared *a, const struct raft_shared *b)
+{
+    if (a->members != b->members || a->processes != b->processes)
+        return false;
+    for (size_t i = 0; i < a->members; i++) {
+        const struct raft_member *x = &a->member[i];
+        const struct raft_member *y = &b->member[i];
+        const bool is_same_node = x->process == y->process && x->group == y->group && text_is(x->id, y->id);
+        const bool has_history = x->term || y->term || x->is_restarting || y->is_restarting;
+        if (!is_same_node || !text_is(x->protocol, y->protocol) || has_history)
+            return false;
+    }
+    for (size_t i = 0; i < a->processes; i++) {
+        if (a->process[i] != b->process[i])
+            return false;
+    }
+    return true;
 }
 
 void raft_shared_copy(struct raft_shared *to, const struct raft_shared *from)

@@ -12,8 +12,10 @@ struct raft_member {
     uint32_t group;    /* as raft_fact has it */
     char protocol[16]; /* in which it stated its id */
     char id[RAFT_NODE_NAME];
-    uint64_t term; /* the highest that it spoke of as its own */
-    bool is_anew;  /* it went back to an earlier one: it was started again in the process, or another test began */
+    uint64_t term;      /* the highest that it spoke of as its own */
+    bool is_anew;       /* it went back to an earlier one: it was started again in the process, or another test began */
+    bool is_restarting; /* a mark reported its restart, and it has shown no term since */
+    bool starts_empty;  /* its first term after such a restart was that of a new node */
 };
 
 struct raft_shared {
@@ -31,6 +33,8 @@ bool raft_shared_is(const struct raft_shared *s, uint32_t process);
 bool raft_shared_mixed(const struct raft_shared *s, uint32_t process);
 /* What leaves open whose facts they are, in processes that hold several nodes. NULL: nothing. */
 const char *raft_shared_doubt(const struct raft_shared *s, uint32_t *process);
+/* Whether both have the same processes and members, and no member has shown a term. */
+bool raft_shared_is_same(const struct raft_shared *a, const struct raft_shared *b);
 void raft_shared_copy(struct raft_shared *to, const struct raft_shared *from); /* for another pass */
 void raft_shared_fini(struct raft_shared *s);
 

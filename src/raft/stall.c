@@ -8,7 +8,8 @@
 
 #include "util/alloc.h"
 
-#define TEARDOWN_GAP (2 * PROGRESS_SECOND) /* between the ends of two nodes that one teardown stops */
+#define TEARDOWN_GAP (2 * PROGRESS_SECOND)       /* between the ends of two nodes that one teardown stops */
+#define INNER_TEARDOWN_GAP (PROGRESS_SECOND / 2) /* the same, if they share the process of the test */
 #define BRIEF_REIGN (15 * PROGRESS_SECOND)
 #define MEMBER_SHORTEST (2 * PROGRESS_SECOND)
 
@@ -24,8 +25,20 @@ struct search {
 
 /* ---- when nodes ran ---- */
 
+const struct raft_incident *stall_node_stop(const struct raft_model *model, int node, uint64_t time)
+{
+    const struct raft_incident *stop = NULL;
+    for (const struct raft_incident *i = model->incident; i && i < model->incident + model->incidents; i++) {
+        if (i->at.node == node && i->time <= time && (i->kind == RAFT_FACT_STOP || i->kind == RAFT_FACT_START))
+            stop = i->kind == RAFT_FACT_STOP ? i : NULL;
+    }
+    return stop;
+}
+
 const struct raft_process *stall_node_process(const struct raft_model *model, int node, uint64_t time)
 {
+    if (stall_node_stop(model, node, time))
+        return NULL;
     for (size_t i = 0; i < model->processes; i++) {
         const struct raft_process *p = &model->process[i];
         if (p->node == node && p->start <= time && (!p->end || p->end >= time))
@@ -39,6 +52,32 @@ static bool is_in_cluster(const struct raft_model *model, const struct raft_proc
     return p->node >= 0 && model->node[p->node].cluster == cluster;
 }
 
+/* When a test began to shut down all nodes of a cluster inside its process. UINT64_MAX: some were left running. */
+static uint64_t inner_teardown(const struct progress_cluster *c, const struct raft_model *model, uint64_t end)
+{
+    uint64_t first = 0;
+    for (size_t i = 0; i < c->members; i++) {
+        const struct raft_incident *stop = stall_node_stop(model, c->member[i].node, UINT64_MAX);
+        if (!stop)
+            return UINT64_MAX;
+        first = MAX(first, stop->time);
+    }
+    if (first > end && first - end > TEARDOWN_GAP)
+        return UINT64_MAX;
+
+    for (bool has_moved = true; has_moved;) {
+        has_moved = false;
+        for (size_t i = 0; i < c->members; i++) {
+            const uint64_t stopped = stall_node_stop(model, c->member[i].node, UINT64_MAX)->time;
+            if (stopped < first && first - stopped <= INNER_TEARDOWN_GAP) {
+                first = stopped;
+                has_moved = true;
+            }
+        }
+    }
+    return first;
+}
+
 /* A test stops its nodes one after another, and may report its failure only afterwards. */
 uint64_t stall_cluster_end(const struct raft_progress *progress, const struct raft_model *model, size_t cluster,
                            uint64_t end)
@@ -48,9 +87,11 @@ uint64_t stall_cluster_end(const struct raft_progress *progress, const struct ra
         const struct raft_process *p = &model->process[i];
         if (!is_in_cluster(model, p, cluster))
             continue;
-        /* A node inside a test program is stopped by a function call, which leaves no trace. */
-        if (*p->self)
-            return MIN(end, progress->cluster[cluster].last);
+        if (*p->self) {
+            const struct progress_cluster *c = &progress->cluster[cluster];
+            const uint64_t teardown = inner_teardown(c, model, end);
+            return MIN(MIN(end, c->last), teardown);
+        }
         last_end = MAX(last_end, p->end ? p->end : UINT64_MAX);
     }
     if (last_end > end && last_end - end > TEARDOWN_GAP)
@@ -109,6 +150,16 @@ static uint64_t process_end(const struct raft_model *model, uint32_t number)
     return UINT64_MAX;
 }
 
+/* When the leader's process ended, or when the leader was shut down inside it. UINT64_MAX: neither happened. */
+static uint64_t leader_end(const struct raft_model *model, const struct progress_reign *r)
+{
+    for (const struct raft_incident *i = model->incident; i && i < model->incident + model->incidents; i++) {
+        if (i->kind == RAFT_FACT_STOP && i->at.node == r->leader && i->time >= r->begin.time)
+            return MIN(i->time, process_end(model, r->begin.process));
+    }
+    return process_end(model, r->begin.process);
+}
+
 /* A period that belongs to a reign. Its `reign_end` is UINT64_MAX if the leader was in office until the teardown. */
 static struct stall_period period_of(const struct search *s, enum stall_kind kind, size_t reign)
 {
@@ -120,7 +171,7 @@ static struct stall_period period_of(const struct search *s, enum stall_kind kin
         p.reign_end = MIN(p.reign_end, p.next.begin.time);
     }
 
-    const uint64_t down = r->leader >= 0 ? process_end(s->model, r->begin.process) : UINT64_MAX;
+    const uint64_t down = r->leader >= 0 ? leader_end(s->model, r) : UINT64_MAX;
     p.leader_is_down = down <= p.reign_end && down < s->end;
     if (p.leader_is_down)
         p.reign_end = down;
@@ -297,6 +348,8 @@ static bool lacks_commit(const struct search *s, const struct progress_reign *r,
 /* A process that hangs has no events, so it seems to have ended long before the teardown kills it. */
 static bool may_be_running(const struct search *s, int node)
 {
+    if (stall_node_stop(s->model, node, s->end - 1))
+        return false;
     for (size_t i = 0; i < s->model->processes; i++) {
         const struct raft_process *p = &s->model->process[i];
         if (p->node == node && p->number == s->model->node[node].process && (p->status == -1 || WIFSIGNALED(p->status)))

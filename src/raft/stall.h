@@ -32,7 +32,7 @@ struct stall_period {
     /* The leader during the period, or the last one before it. STALL_UNSTABLE: the last one that was lost. */
     struct progress_reign reign; /* term 0: there was none */
     uint64_t reign_end;          /* when it stopped leading, whether it knew that or not */
-    bool leader_is_down;         /* its process ended at `reign_end` */
+    bool leader_is_down;         /* its process ended, or it was shut down, at `reign_end` */
     struct progress_reign next;  /* its successor; term 0: there was none */
 
     struct progress_elections elections; /* STALL_NO_LEADER: those that failed */
@@ -55,6 +55,8 @@ void stall_periods_find(struct stall_periods *out, const struct raft_progress *p
 /* When the test began to stop this cluster for good, or `end`. */
 uint64_t stall_cluster_end(const struct raft_progress *progress, const struct raft_model *model, size_t cluster,
                            uint64_t end);
+/* The shutdown inside its process because of which the node was down at that time. NULL: there is none. */
+const struct raft_incident *stall_node_stop(const struct raft_model *model, int node, uint64_t time);
 /* The process that the node ran as at that time. NULL: it was down. */
 const struct raft_process *stall_node_process(const struct raft_model *model, int node, uint64_t time);
 

@@ -157,6 +157,7 @@ void term_vote(struct step *s, uint64_t term, const char *candidate)
     struct raft_vote *vote = ARRAY_ADD(t->vote, t->votes);
     vote->witness = step_witness(s, s->fact->kind == RAFT_FACT_SENT ? RAFT_HOW_SENT : RAFT_HOW_STATED, true);
     vote->incarnation = s->node->incarnation;
+    vote->is_transfer = s->node->book.transferred == term;
     snprintf(vote->candidate, sizeof vote->candidate, "%s", candidate);
     const struct raft_letter *heard = &s->node->book.heard;
     vote->silence = heard->at.how != RAFT_HOW_NONE && s->fact->time > heard->time ? s->fact->time - heard->time : 0;
@@ -206,7 +207,8 @@ bool term_is_given_up(struct step *s, uint64_t term)
 
 const struct raft_dialect *step_dialect(const struct step *s)
 {
-    return raft_dialect_of(s->cluster->protocol);
+    const struct raft_dialect *stated = &s->cluster->stated_dialect;
+    return stated->protocol ? stated : raft_dialect_of(s->cluster->protocol);
 }
 
 struct raft_node *step_node(const struct step *s, const char *id)

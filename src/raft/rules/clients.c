@@ -4,10 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "protocol/map.h"
 #include "protocol/probed.h"
 #include "raft/conflict.h"
 #include "raft/rules/families.h"
+#include "raft/rules/replies.h"
 #include "util/alloc.h"
 
 #define READS_OPEN 256 /* not answered yet; the oldest is forgotten, and not judged */
@@ -39,13 +39,6 @@ struct once {
 #define ONCE_SETS 1024
 #define ONCE_WAYS 4
 
-/* Results on their way: the order at which each was sent, by message id. What is overwritten counts as sent late. */
-#define RESULTS_KEPT 16384
-
-struct result_sent {
-    uint64_t id, order;
-};
-
 /* How far the state machine of a node is, and its state's digest, 0 if that is not known. */
 struct machine {
     uint64_t index, state;
@@ -56,10 +49,9 @@ struct clients {
     struct each machine;        /* struct machine */
     struct once *once;          /* ONCE_SETS of ONCE_WAYS, the latest first */
     uint64_t *command;          /* the same of the digests of their entries */
-    struct result_sent *result; /* RESULTS_KEPT, by the lower bits of the id */
+    struct replies replies;
     struct read *read;
     size_t reads;
-    struct map heartbeats;      /* by leader and peer: the order of the last answer */
     bool still;                 /* an entry left the digest of the state as it was: it is not of the index as well */
 };
 
@@ -263,21 +255,9 @@ static void read_open(struct step *s, struct clients *c, const struct raft_messa
     struct read *r = &c->read[c->reads++];
     *r = (struct read){.node = (uint16_t)(s->node - s->model->node), .via_leader = m->client.via_leader, .asked = s->node->book.trigger};
     r->asked.at = step_witness(s, RAFT_HOW_HEARD, true);
+    r->asked.time = s->fact->time;
     r->request = hash(m->client.request);
     memcpy(r->key, m->client.key, sizeof r->key);
-}
-
-/* Answers to heartbeats are not in the book of a node. They confirm a leader as well as any other answer. */
-static uint64_t heartbeat_key(const struct step *s, const char *peer)
-{
-    return hash(peer) + (uint64_t)(s->node - s->model->node);
-}
-
-static void heartbeat_answered(struct step *s, struct clients *c, const struct raft_message *m)
-{
-    bool is_in_own_term = m->term && m->term == s->node->leading;
-    if (c->reads && m->success && is_in_own_term && s->fact->kind == RAFT_FACT_RECEIVED)
-        map_put(&c->heartbeats, heartbeat_key(s, m->from), (void *)(uintptr_t)s->model->facts);
 }
 
 /* A request for a read index and its answer are RAFT_OTHER and share a `round`. The answer has the index in `match`. */
@@ -313,24 +293,6 @@ static bool check_read_index(struct step *s, const struct read *r, const struct 
     if (b)
         b->at = r->given_at;
     return true;
-}
-
-struct contact {
-    const struct step *step;
-    const struct clients *clients;
-    uint64_t since; /* order */
-};
-
-static bool contacted(void *context, const char *id)
-{
-    const struct contact *c = context;
-    const struct raft_node *n = c->step->node;
-    if (!strcmp(id, n->id) || (uintptr_t)map_get(&c->clients->heartbeats, heartbeat_key(c->step, id)) > c->since)
-        return true;
-
-    const struct raft_exchange *x = book_find(&n->book, id);
-    bool has_answered = x && x->result_got.at.how != RAFT_HOW_NONE && x->result_got.at.order > c->since;
-    return has_answered && (!x->confirmed || x->confirmed > c->since);
 }
 
 /* Where the command of a write that is to be done once was committed again. 0: nowhere. */
@@ -377,13 +339,23 @@ static bool check_read(struct step *s, const struct clients *c, const struct rea
     struct raft_node *n = s->node;
     bool leads = node_leads(n);
     bool is_stated = !strcmp(s->fact->protocol, "mark") || fact_is_probed(s->fact);
-    if (!stale && (r->via_leader || !leads || !n->book.exchanges || is_stated))
+    bool may_use_lease = is_stated && (*r->key || !step_dialect(s)->verifies_leader);
+    if (!stale && (r->via_leader || !leads || !n->book.exchanges || may_use_lease))
         return true;
 
     const struct raft_members *members = members_at(&n->book, n->last);
-    struct contact contact = {s, c, r->asked.at.order};
-    bool majority = members && members_majority(members->text, contacted, &contact);
+    bool majority = members && replies_confirm(s, &c->replies, members, r->asked.at.order);
     if (leads && majority && leader_committed_own(s))
+        return true;
+
+    struct miscount wrong = {0};
+    if (leads && members && !majority)
+        wrong = replies_miscount(s, &c->replies, members, r->asked.at.order);
+    if (is_stated && wrong.reply) {
+        miscount_report(s, &wrong, &r->asked, stale);
+        return false;
+    }
+    if (is_stated && !stale) /* A reply that arrived just before the read may have been handled after it. */
         return true;
 
     struct raft_break *b = break_add(s, RAFT_T21, RAFT_SPOILS_READ, n->leading, 0, "");
@@ -408,6 +380,7 @@ static bool check_read(struct step *s, const struct clients *c, const struct rea
         break_reason(b, &r->asked.at, "is asked to read \"{}\"", say_text(r->key));
     else
         break_reason(b, &r->asked.at, "is asked for a read");
+    miscount_reasons(s, &wrong, b);
     if (!stale && !members)
         break_likely(b, "the members of the cluster were not seen, so the majority is not known");
     if (stale && r->read_index && r->read_index < missed->log_end)
@@ -644,21 +617,6 @@ static bool read_close(struct step *s, struct clients *c, size_t place, const st
     return !(stale && confirmed && read_shows_repetition(s, c, &conflict->first));
 }
 
-/* When a result that is received was sent: what was sent before a question cannot be an answer to it. */
-static void result_passes(struct step *s, struct clients *a, const struct raft_message *m)
-{
-    if (m->type != RAFT_APPEND_ENTRIES_RESULT && m->type != RAFT_INSTALL_SNAPSHOT_RESULT)
-        return;
-    if (!a->result)
-        a->result = xcalloc(RESULTS_KEPT, sizeof *a->result);
-    struct raft_exchange *x = book_find(&s->node->book, m->from);
-    struct result_sent *r = &a->result[m->id % RESULTS_KEPT];
-    if (s->fact->kind == RAFT_FACT_SENT)
-        *r = (struct result_sent){m->id, s->model->facts};
-    else if (x)
-        x->confirmed = m->id && r->id == m->id ? r->order : 0;
-}
-
 static void client(struct step *s, struct clients *c)
 {
     const struct raft_message *m = s->fact->message;
@@ -698,10 +656,8 @@ static void before(struct step *s, void *state)
     bool message = f->kind == RAFT_FACT_SENT || f->kind == RAFT_FACT_RECEIVED;
     if (message && (f->message->type == RAFT_CLIENT_REQUEST || f->message->type == RAFT_CLIENT_RESULT))
         client(s, state);
-    else if (message && f->message->type == RAFT_OTHER)
-        heartbeat_answered(s, state, f->message);
     else if (message)
-        result_passes(s, state, f->message);
+        replies_see(s, &((struct clients *)state)->replies);
     if (f->kind == RAFT_FACT_SENT && f->message->type == RAFT_OTHER && f->message->round)
         read_index_sent(s, state, f->message);
     if (f->kind == RAFT_FACT_SNAPSHOT && !f->again)
@@ -715,9 +671,8 @@ static void fini(void *state)
     struct clients *c = state;
     free(c->once);
     free(c->command);
-    free(c->result);
     free(c->read);
-    map_fini(&c->heartbeats);
+    replies_fini(&c->replies);
 }
 
 const struct raft_rules rules_clients = {

@@ -101,8 +101,17 @@ static void snapshot_not_durable(struct step *s, struct disk *d, const struct ra
                      say_term(heard->log_term));
 }
 
+/* An observer that has not read the list of voters yet is no voter. */
+static bool may_skip_sync(const struct step *s)
+{
+    const struct raft_members *members = members_at(&s->node->book, UINT64_MAX);
+    return step_dialect(s)->observers_skip_sync && !(members && members_has(members->text, s->node->id));
+}
+
 static void check_append_result(struct step *s, struct disk *d, const struct raft_message *m)
 {
+    if (may_skip_sync(s))
+        return;
     uint64_t index = m->match && s->node->disk ? not_durable(s->node, m->match) : 0;
     if (m->success && d->compacted.index && m->match >= d->compacted.index)
         snapshot_not_durable(s, d, m, d->compacted.index);
@@ -430,6 +439,13 @@ static void term_heard_of(struct step *s, struct disk *d)
     d->heard = (struct ballot){.term = m->term, .at = step_witness(s, RAFT_HOW_HEARD, true)};
 }
 
+/* The node itself lowered the term in its file (T15), and ended before the sync. The disk has lost nothing. */
+static bool reads_own_lower_term(const struct raft_fact *f, const struct disk *d)
+{
+    const bool was_written = d->written.at.how != RAFT_HOW_NONE && d->written.at.order > d->durable.at.order;
+    return f->kind == RAFT_FACT_TERM && was_written && f->term == d->written.term && f->term < d->before.term;
+}
+
 static void stated(struct step *s, struct disk *d)
 {
     const struct raft_fact *f = s->fact;
@@ -442,6 +458,8 @@ static void stated(struct step *s, struct disk *d)
         d->highest = f->term > d->highest ? f->term : d->highest;
     }
     if (f->loaded) {
+        if (reads_own_lower_term(f, d))
+            d->before = d->durable = d->written;
         d->read_terms = true;
         ballot_set(&d->loaded, f->term, vote, &at);
         ballot_put(&d->written, f->term, vote, &at); /* what was written and not synced may have gone with the power */

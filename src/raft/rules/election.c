@@ -10,6 +10,7 @@ struct election {
     struct step *step;
     struct voter *voter; /* the candidate */
     uint64_t term;
+    uint64_t until; /* order: a vote that is given later does not count; 0: all do */
 };
 
 /* Oldest first. */
@@ -26,6 +27,8 @@ static bool vote_was_given(const struct election *e, const char *id)
     const struct raft_term *t = raft_cluster_term(s->cluster, e->term);
     for (size_t i = 0; t && i < t->votes; i++) {
         const struct raft_vote *vote = &t->vote[i];
+        if (e->until && vote->witness.order > e->until)
+            continue;
         if (strcmp(s->model->node[vote->witness.node].id, id) == 0 && strcmp(vote->candidate, s->node->id) == 0)
             return true;
     }
@@ -77,7 +80,7 @@ static bool is_elected(struct election *e, const struct raft_members *members)
 
 /* --- T02 --- */
 
-enum wrong { RIGHT, PRE_VOTE, OTHER_TERM, TWICE, NO_VOTER, BEFORE };
+enum wrong { RIGHT, PRE_VOTE, OTHER_TERM, TWICE, NO_VOTER, REFUSAL, BEFORE };
 
 /* What came before it stood can have counted only as the pre-vote that made it stand. */
 static bool is_before(const struct election *e, const struct vote_ballot *b)
@@ -128,12 +131,25 @@ static void reason_ballot(struct raft_break *b, const struct step *s, const stru
 static const char *const wrong_words[] = {
     [RIGHT] = "without votes of a majority", [PRE_VOTE] = "counting a pre-vote as a vote",
     [OTHER_TERM] = "counting a vote for another term", [TWICE] = "counting a vote twice",
-    [NO_VOTER] = "counting the vote of a non-voter",
+    [NO_VOTER] = "counting the vote of a non-voter", [REFUSAL] = "counting a refusal as a vote",
 };
 
 static const char *const wrong_shapes[] = {
     [RIGHT] = "minority", [PRE_VOTE] = "pre-vote", [OTHER_TERM] = "term", [TWICE] = "twice", [NO_VOTER] = "no-voter",
+    [REFUSAL] = "refusal",
 };
+
+/* Whether the last answer that the candidate got before it led was a refusal. */
+static bool ends_with_refusal(const struct election *e)
+{
+    const struct voter *v = e->voter;
+    const struct vote_ballot *b;
+    for (size_t i = 0; (b = ballot_at(v, i)) != NULL; i++) {
+        if (b->at.order > v->refusal.at.order)
+            return false;
+    }
+    return v->refusal.term == e->term;
+}
 
 /* The vote by which it believed to be elected: the latest that is none. A pre-vote is meant only if there is nothing else,
  * because every election that begins with pre-votes gets them. */
@@ -149,7 +165,11 @@ static const struct vote_ballot *ballot_wrong(const struct election *e, const st
         *wrong = judged;
         found = b;
     }
-    return found;
+    if (*wrong != PRE_VOTE || !ends_with_refusal(e))
+        return found;
+
+    *wrong = REFUSAL;
+    return &e->voter->refusal;
 }
 
 static void reasons_ballots(struct raft_break *b, const struct election *e, const struct raft_members *members,
@@ -248,25 +268,41 @@ static void elected_without(struct election *e, const struct raft_members *membe
 
 /* --- T06 --- */
 
+uint64_t election_last_won(struct step *s, struct voter *v)
+{
+    struct election e = {s, v, v->stood_term, 0};
+    const struct raft_members *members = configuration(s);
+    const bool has_won = v->stood_term > s->node->leading && members && members_majority(members->text, has_vote, &e);
+    return has_won ? v->stood_term : s->node->leading;
+}
+
 /* It led an earlier term, learnt of this one, and goes on to lead in it: an election did not take place. */
 static bool stayed_leader(struct election *e)
 {
     struct step *s = e->step;
     struct voter *v = e->voter;
     const struct vote_cast *given = vote_cast_find(v, e->term, s->node->id, NULL, true);
-    if (!v->led || v->heard < e->term || vote_cast_find(v, e->term, s->node->id, NULL, false))
+    const uint64_t won = election_last_won(s, v);
+    const uint64_t led = won > v->led && won == v->stood_term && won < e->term ? won : v->led;
+    if (!led || v->heard < e->term || vote_cast_find(v, e->term, s->node->id, NULL, false))
         return false;
     struct raft_break *b = break_add(s, RAFT_T06, RAFT_SPOILS_ELECTION, e->term, 0, "");
     if (!b)
         return true;
     struct raft_witness leads = b->at;
     b->at = given ? given->at : v->heard_at;
-    break_reason(b, &v->heard_at, "leads term {} and hears of term {}", say_term(v->led), say_term(v->heard));
+    break_reason(b, &v->heard_at, "leads term {} and hears of term {}", say_term(led), say_term(v->heard));
     break_reason(b, &leads, "leads term {}", say_term(e->term));
     break_text(b, "stayed",
                "{}, leader of term {}, adopted term {}{}{} and stayed leader, without having been a candidate in that term",
-               say_subject(s->node->name), say_term(v->led), say_term(e->term),
+               say_subject(s->node->name), say_term(led), say_term(e->term),
                say_text(given ? " with a vote for " : ""), say_node(given ? step_peer(s, given->candidate) : ""));
+    if (led == v->led)
+        return true;
+
+    break_or(b, RAFT_T18, "it may have stepped down in another thread while it was beginning to lead");
+    if (v->adopted == e->term)
+        b->at = v->adopted_at;
     return true;
 }
 
@@ -281,7 +317,7 @@ static void claim_add(struct step *s, struct votes *votes, uint64_t term)
 }
 
 /* Whether all voters but the node itself state their votes, so that one that is not stated was not given. */
-static bool votes_stated(const struct step *s, const struct votes *votes, const char *members)
+static bool votes_stated(const struct step *s, const struct votes *votes, const char *members, bool all_report)
 {
     char id[RAFT_NODE_NAME];
     bool is_member, stated = false;
@@ -292,7 +328,7 @@ static bool votes_stated(const struct step *s, const struct votes *votes, const 
         for (size_t i = 0; i < s->cluster->peers; i++) {
             const struct raft_peer *p = &s->cluster->peer[i];
             const struct voter *v = p->node >= 0 && strcmp(p->id, id) == 0 ? each_at(&votes->voter, (size_t)p->node) : NULL;
-            stated |= v && v->casts;
+            stated |= (v && v->casts) || (all_report && p->node >= 0 && strcmp(p->id, id) == 0);
         }
         if (!stated)
             return false;
@@ -302,13 +338,15 @@ static bool votes_stated(const struct step *s, const struct votes *votes, const 
 
 static void claim_check(struct step *s, struct votes *votes, const struct raft_witness *at, uint64_t term)
 {
-    struct election e = {s, each_at(&votes->voter, at->node), term};
     const struct raft_members *members = configuration(s);
     /* A probe file that reports messages reports all of them, so the node really had received none. */
-    const bool has_messages = s->model->messages && s->cluster->protocol && !strcmp(s->cluster->protocol, PROBED_PROTOCOL);
+    const bool is_probed = s->cluster->protocol && !strcmp(s->cluster->protocol, PROBED_PROTOCOL);
+    const bool has_messages = s->model->messages && is_probed;
+    struct election e = {s, each_at(&votes->voter, at->node), term, is_probed ? at->order : 0};
     if (!members || members->at.order > at->order || is_elected(&e, members))
         return;
-    if (!has_messages && !votes_stated(s, votes, members->text))
+    /* One probe file reads all nodes. If it showed the candidate's own vote, it would show theirs. */
+    if (!has_messages && !votes_stated(s, votes, members->text, is_probed && vote_was_given(&e, s->node->id)))
         return;
     struct raft_break *b = break_add(s, RAFT_T02, RAFT_SPOILS_ELECTION, term, 0, "");
     if (!b)
@@ -336,7 +374,7 @@ void elections_finish(struct raft_model *m, struct votes *votes)
 
 void election_check(struct step *s, struct votes *votes, struct voter *v, uint64_t term)
 {
-    struct election e = {s, v, term};
+    struct election e = {s, v, term, 0};
     if (term <= v->led)
         return;
     if (s->node->book.trigger.at.how == RAFT_HOW_NONE) {

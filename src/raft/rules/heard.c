@@ -290,7 +290,9 @@ static bool may_have_applied_change(struct raft_node *n, const struct raft_membe
 /* A learner never stands. (Who was removed may: its vote may still be needed; dissertation, 4.2.2.) */
 static void check_standing(struct step *s, const struct raft_message *m)
 {
-    const struct raft_members *members = members_at(&s->node->book, s->node->last);
+    /* The request may have waited for a connection while the log grew. It names the log that it was made with. */
+    const uint64_t last = m->prev_index && m->prev_index < s->node->last ? m->prev_index : s->node->last;
+    const struct raft_members *members = members_at(&s->node->book, last);
     const char *at = members ? members->text : "";
     char id[RAFT_NODE_NAME];
     bool votes, learner = false;

@@ -39,8 +39,10 @@ static void check_still_appends(struct step *s, struct voter *v)
 {
     const struct raft_entry *e = &s->fact->entry;
     const struct raft_node *n = s->node;
-    bool is_deposed = n->leading && n->leading < e->term && v->adopted == e->term;
-    if (!s->fact->written || !is_deposed || entry_known(s, e) || vote_cast_find(v, e->term, n->id, NULL, false))
+    if (!s->fact->written || v->adopted != e->term || n->leading >= e->term || entry_known(s, e))
+        return;
+    const uint64_t led = election_last_won(s, v);
+    if (!led || led >= e->term || vote_cast_find(v, e->term, n->id, NULL, false))
         return;
 
     struct raft_break *b = break_add(s, RAFT_T06, RAFT_SPOILS_LOG, e->term, e->index, "appended");
@@ -48,7 +50,7 @@ static void check_still_appends(struct step *s, struct voter *v)
         return;
     break_text(b, "appended",
                "{}, leader of term {}, adopted term {} and appended index {} in that term without an election",
-               say_subject(n->name), say_term(n->leading), say_term(e->term), say_index(e->index));
+               say_subject(n->name), say_term(led), say_term(e->term), say_index(e->index));
     break_reason(b, &v->adopted_at, "adopts term {}", say_term(v->adopted));
     break_or(b, RAFT_T18, "it may have stepped down in another thread while it was appending");
     b->harmless = true;

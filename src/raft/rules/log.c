@@ -33,11 +33,18 @@ struct state {
     uint64_t index, digest; /* digest 0: unknown */
 };
 
+/* The leader has said where the logs diverge, without sending the conflicting entry. */
+struct divergence {
+    bool is_told;
+    uint64_t index, term; /* The node may delete entries after this index, and entries of later terms. */
+};
+
 struct journal {
     struct append append;  /* the latest */
     struct append carried; /* the latest before it that carried entries, if it does not: they may be read in one go */
     struct install install;
     struct state state;
+    struct divergence divergence;
 };
 
 static struct journal *journal_of(struct step *s, struct each *all)
@@ -200,7 +207,9 @@ static void check_truncate(struct step *s, const struct journal *j, uint64_t fir
     uint64_t conflict = append_conflict(s->node, a);
     if (asks_for(s, a, slot, first) || asks_for(s, &j->carried, slot, first) || pending_asks_for(s->node, slot, first))
         return;
-    if (probed_may_truncate(s, a, slot, first))
+    const struct divergence *d = &j->divergence;
+    const bool has_diverged = d->is_told && (first > d->index || slot->variant->term > d->term);
+    if (has_diverged || probed_may_truncate(s, a, slot, first))
         return;
     struct raft_break *b = break_add(s, RAFT_T10, RAFT_SPOILS_LOG, a->term, first, "");
     if (conflict)
@@ -240,6 +249,21 @@ static uint64_t belongs_to(struct step *s, const struct raft_entry *e, bool own)
     return 0;
 }
 
+/* The node went on to act as leader after the message had arrived, or the message had no entries. So the entry is its
+ * own (rules/late.c), even if it equals one of the leader's, as no-ops do. */
+static bool is_own_late_entry(struct step *s, const struct journal *j)
+{
+    struct raft_break *late = break_open(s, RAFT_T06, RAFT_SPOILS_LOG, "appended");
+    const struct raft_book *book = &s->node->book;
+    bool has_led_since = false;
+    for (size_t i = 0; i < book->exchanges; i++)
+        has_led_since |= book->exchange[i].append_sent.at.order > j->append.at.order;
+    if (!late || late->at.order != s->model->facts || (!has_led_since && j->append.count))
+        return false;
+    late->harmless = false;
+    return true;
+}
+
 static void check_append(struct step *s, const struct journal *j)
 {
     const struct raft_entry *e = &s->fact->entry;
@@ -262,6 +286,8 @@ static void check_append(struct step *s, const struct journal *j)
     }
     uint64_t belongs = belongs_to(s, e, false);
     if ((!other && !belongs) || j->append.at.how == RAFT_HOW_NONE || s->node->leading == e->term)
+        return;
+    if (is_own_late_entry(s, j))
         return;
     bool boundary = j->append.previous < s->node->snapshot;
     const struct raft_slot *had = belongs && belongs < e->index ? raft_node_slot(s->node, belongs) : NULL;
@@ -654,6 +680,8 @@ static void before_message(struct step *s, struct journal *j)
         bool tells = m->type == RAFT_APPEND_ENTRIES && !m->commit_only;
         if ((tells || m->type == RAFT_INSTALL_SNAPSHOT) && m->term >= s->node->bound)
             append_next(s, j, m);
+        if (m->type == RAFT_APPEND_ENTRIES && m->term >= s->node->bound && (tells || m->diverges))
+            j->divergence = (struct divergence){m->diverges, m->match, m->prev_term};
         return;
     }
     if (m->type == RAFT_APPEND_ENTRIES_RESULT) {

@@ -2,9 +2,11 @@
  * found where majorities are counted (rules/commit.c, rules/votes.c) with members_other. */
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "raft/rules/families.h"
+#include "util/buffer.h"
 
 /* The snapshot file written last: its configuration comes in the same event. */
 struct snapshot {
@@ -113,6 +115,70 @@ static void check_snapshot(struct step *s, const struct snapshot *snapshot)
                say_subject(s->node->name), say_index(f->index), say_index(snapshot->index));
 }
 
+/* --- a first configuration that leaves out voters --- */
+
+#define FIRST_KEY "first" /* in place of a peer */
+
+static bool has_voted(const struct raft_node *leader, const char *id)
+{
+    const struct raft_exchange *x = book_find(&leader->book, id);
+    return x && x->vote_got.at.how != RAFT_HOW_NONE && x->vote_got.term == leader->leading;
+}
+
+/* Servers that know their number but not each other elect a leader without a configuration, as nats-server's do. Its
+ * first one then replaces all servers by some. That is harmless once a majority of all servers has the entry. */
+static void check_first(struct step *s)
+{
+    const struct raft_node *n = s->node;
+    const char *text = s->fact->text;
+    if (n->book.configurations || !node_leads(n) || strchr(text, '|'))
+        return;
+
+    struct buffer all = {0};
+    bool omits_voter = false;
+    bool all_voted = true;
+    for (const struct raft_peer *p = s->cluster->peer; p < s->cluster->peer + s->cluster->peers; p++) {
+        buffer_add(&all, p->id, strlen(p->id));
+        buffer_add(&all, " ", 1);
+        omits_voter |= has_voted(n, p->id) && !members_has(text, p->id);
+        all_voted &= has_voted(n, p->id) || members_has(text, p->id);
+    }
+    buffer_add(&all, "", 1);
+    const bool may_part = omits_voter && members_may_part((const char *)all.data, text);
+    free(all.data);
+
+    /* A deferred configuration comes with the commit index, not with that of its entry. */
+    const uint64_t index = s->fact->deferred ? n->last : s->fact->index;
+    struct raft_break *b = may_part ? break_add(s, RAFT_T19, RAFT_SPOILS_MEMBERS, n->leading, index, FIRST_KEY) : NULL;
+    if (!b)
+        return;
+
+    struct sentence names = step_members(s, text);
+    break_text(b, "first",
+               "{}, leader of term {}, left out servers that had elected it from its first configuration, {}: {} of {} "
+               "servers can now commit",
+               say_subject(n->name), say_term(n->leading), say_sentence(&names), say_number(members_voters(text) / 2 + 1),
+               say_number(s->cluster->peers));
+    b->harmless = b->is_latent = true;
+    b->last = index;
+    if (!all_voted)
+        break_likely(b, "no earlier configuration was seen: all known servers were assumed to be voters");
+}
+
+static void heal_first(struct step *s)
+{
+    struct raft_break *b = break_open(s, RAFT_T19, RAFT_SPOILS_MEMBERS, FIRST_KEY);
+    if (!b)
+        return;
+
+    const struct raft_book *book = &s->node->book;
+    size_t copies = 1;
+    for (const struct raft_exchange *x = book->exchange; x < book->exchange + book->exchanges; x++)
+        copies += x->acknowledged.term == b->term && x->acknowledged.index >= b->index;
+    if (2 * copies > s->cluster->peers)
+        b->healed = step_witness(s, RAFT_HOW_HEARD, true);
+}
+
 static void before(struct step *s, void *state)
 {
     const struct raft_fact *f = s->fact;
@@ -125,8 +191,10 @@ static void before(struct step *s, void *state)
         check_snapshot(s, &c->snapshot);
     if (f->kind == RAFT_FACT_APPEND && f->entry.members)
         change_keep(s, c, f->entry.index, f->entry.term, f->entry.members);
-    if (f->kind == RAFT_FACT_CONFIGURATION && f->text)
+    if (f->kind == RAFT_FACT_CONFIGURATION && f->text) {
         change_keep(s, c, f->index, f->term ? f->term : s->node->leading, f->text);
+        check_first(s);
+    }
     const struct raft_message *m = f->kind == RAFT_FACT_SENT ? f->message : NULL;
     for (size_t i = 0; m && m->type == RAFT_APPEND_ENTRIES && i < m->entries; i++) {
         const struct raft_entry *e = &m->entry[i];
@@ -139,6 +207,8 @@ static void before(struct step *s, void *state)
 static void after(struct step *s, void *state)
 {
     check_changes(s, state);
+    if (s->fact->kind == RAFT_FACT_RECEIVED && s->fact->message->type == RAFT_APPEND_ENTRIES_RESULT)
+        heal_first(s);
 }
 
 const struct raft_rules rules_members = {

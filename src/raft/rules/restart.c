@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "protocol/probed.h"
 #include "raft/rules/disk.h"
 
 static void before_crash(struct raft_break *b, const struct disk *d)
@@ -31,16 +32,25 @@ bool restart_brought_back(struct step *s, const struct disk *d, const struct raf
     return true;
 }
 
+static bool has_loaded_entries(const struct disk *d)
+{
+    return d->last_loaded.index || d->snapshot_loaded;
+}
+
 /* The bytes that it read back do not hold what was durable: something else changed its files. */
 static void check_loaded(struct step *s, struct disk *d)
 {
     if (d->read_log && d->last_before.index > d->last_loaded.index && d->last_before.index > d->snapshot_loaded) {
         struct raft_break *b = break_add(s, RAFT_T25, RAFT_SPOILS_LOG, d->last_before.term, d->last_loaded.index + 1, "");
-        break_text(b, "log",
-                   "the files that {} read back end at index {}; index {} of term {} had been on stable storage: they "
-                   "were changed from outside, or the disk lost it",
-                   say_node(s->node->name), say_index(d->last_loaded.index), say_index(d->last_before.index),
-                   say_term(d->last_before.term));
+        if (has_loaded_entries(d))
+            break_text(b, "log",
+                       "the files that {} read back end at index {}; index {} of term {} had been on stable storage: they "
+                       "were changed from outside, or the disk lost it",
+                       say_node(s->node->name), say_index(d->last_loaded.index), say_index(d->last_before.index),
+                       say_term(d->last_before.term));
+        else
+            break_text(b, "log", "{} restarted with an empty log; index {} of term {} had been on stable storage: its files were wiped",
+                       say_subject(s->node->name), say_index(d->last_before.index), say_term(d->last_before.term));
         break_reason(b, &d->last_before.at, "has index {} of term {} on stable storage",
                      say_index(d->last_before.index), say_term(d->last_before.term));
         before_crash(b, d);
@@ -49,10 +59,17 @@ static void check_loaded(struct step *s, struct disk *d)
     }
     if (d->read_terms && d->before.term > d->loaded.term) {
         struct raft_break *b = break_add(s, RAFT_T25, RAFT_SPOILS_TERM, d->loaded.term, 0, "");
-        break_text(b, "term",
-                   "the files that {} read back say term {}; term {} had been on stable storage: they were changed "
-                   "from outside, or the disk lost it",
-                   say_node(s->node->name), say_term(d->loaded.term), say_term(d->before.term));
+        /* If a snapshot stood for its whole log, only the term shows the loss. */
+        const bool found_nothing = d->read_log && !has_loaded_entries(d) && !d->loaded.term;
+        if (found_nothing && !d->last_before.index)
+            break_text(b, "term",
+                       "{} restarted with an empty log and term 0; term {} had been on stable storage: its files were wiped",
+                       say_subject(s->node->name), say_term(d->before.term));
+        else
+            break_text(b, "term",
+                       "the files that {} read back say term {}; term {} had been on stable storage: they were changed "
+                       "from outside, or the disk lost it",
+                       say_node(s->node->name), say_term(d->loaded.term), say_term(d->before.term));
         break_reason(b, &d->before.at, "has term {} on stable storage", say_term(d->before.term));
         before_crash(b, d);
         if (b)
@@ -91,7 +108,7 @@ static bool saw_removal(const struct raft_book *book, const char *id, uint64_t s
 /* A server that lost its vote by a membership change may return with an empty directory. It is a new member. */
 static bool returns_empty(const struct step *s, const struct disk *d)
 {
-    if (!s->node->disk || d->read_log || d->read_terms)
+    if (!s->node->disk || has_loaded_entries(d) || d->loaded.term)
         return false;
 
     for (size_t i = 0; i < s->model->nodes; i++) {
@@ -136,6 +153,10 @@ void restart_loaded(struct step *s, struct disk *d)
     }
     check_loaded(s, d);
     check_resurrected(s, d);
+    if (d->read_log && !has_loaded_entries(d)) { /* Its snapshot is gone too. */
+        log_restart(s->node, 0);
+        s->node->compacted = d->snapshot = 0;
+    }
 }
 
 void restart_loads(struct step *s, struct disk *d)
@@ -151,13 +172,14 @@ void restart_loads(struct step *s, struct disk *d)
         d->last_loaded = (struct place){f->index, slot ? slot->variant->term : 0, step_witness(s, RAFT_HOW_LOADED, true)};
 }
 
-/* It read them back, and deletes them before anybody has sent it anything. */
+/* It read them back, and deletes them before anybody has sent it anything. A snapshot on its disk may stand for
+ * them even if it has not read that yet: Kafka goes by the file's name. */
 void restart_forgets(struct step *s, const struct disk *d)
 {
     const struct raft_fact *f = s->fact;
     const struct place *last = &d->last_loaded;
     if (f->kind != RAFT_FACT_TRUNCATE || !on_file(f) || f->again || d->rewritten || !d->read_log ||
-        last->index <= f->index ||
+        last->index <= f->index || last->index <= d->snapshot ||
         last->index <= d->snapshot_loaded || s->node->book.heard.at.how != RAFT_HOW_NONE || s->node->leading)
         return;
     struct raft_break *b = break_add(s, RAFT_T14, RAFT_SPOILS_LOG, last->term, f->index + 1, "");
@@ -264,6 +286,8 @@ void restart_votes(struct step *s, struct disk *d)
 {
     if (d->cut.at.how == RAFT_HOW_NONE || s->node->last >= stated_end(d))
         return;
+    if (fact_is_probed(s->fact) && s->node->last >= s->cluster->committed)
+        return; /* Probes see entries in memory, which the node may never have acknowledged. */
     const bool had_committed = s->node->last < d->committed;
     const uint64_t had = had_committed ? d->committed : d->ended;
     struct raft_break *b = break_add(s, RAFT_T14, RAFT_SPOILS_LOG, 0, d->cut.index + 1, "");

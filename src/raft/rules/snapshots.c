@@ -1,5 +1,7 @@
 /* A snapshot covers only committed entries, and replaces a log that conflicts with it (section 7): T16.
  * The rules for the entries after an installed snapshot are in rules/log.c. */
+#include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "raft/parts.h"
@@ -12,6 +14,20 @@ struct offer {
     uint64_t index, log_term; /* of its last entry */
     uint64_t commit;          /* of the node when the snapshot arrived */
     char leader[RAFT_NODE_NAME];
+};
+
+/* The end of a node's log that conflicted with a snapshot which it was sent. The node must discard it. */
+struct stale_tail {
+    uint64_t first, last;       /* 0: there is none */
+    struct raft_witness stored; /* shows the last entry */
+    uint64_t term;              /* of that entry */
+    struct offer offer;
+    struct raft_witness acknowledged;
+};
+
+struct snapshots {
+    struct offer offer;
+    struct stale_tail tail; /* It survives a restart. */
 };
 
 /* --- a snapshot of entries that are not committed --- */
@@ -117,11 +133,109 @@ static void installed_late(struct step *s)
         b->healed = step_witness(s, RAFT_HOW_WRITTEN, true);
 }
 
+/* --- conflicting entries that outlive a snapshot --- */
+
+/* 0: not known. */
+static uint64_t committed_term(struct step *s, const struct offer *offer, uint64_t index)
+{
+    if (index == offer->index)
+        return offer->log_term;
+    const struct raft_variant *v = raft_cluster_entries(s->cluster, index);
+    while (v && v->committed.how == RAFT_HOW_NONE)
+        v = v->next;
+    return v ? v->term : 0;
+}
+
+static void tail_note(struct step *s, struct snapshots *all)
+{
+    struct raft_node *n = s->node;
+    const struct offer *offer = &all->offer;
+    const struct raft_slot *end = raft_node_slot(n, n->last);
+    if (!end || offer->term < n->term)
+        return;
+
+    struct stale_tail tail = {.last = n->last, .stored = end->witness, .term = end->variant->term, .offer = *offer};
+    for (uint64_t index = n->last < offer->index ? n->last : offer->index; index > n->commit; index--) {
+        const struct raft_slot *slot = raft_node_slot(n, index);
+        const uint64_t term = committed_term(s, offer, index);
+        if (!slot || !term || slot->variant->term == term)
+            break;
+        tail.first = index;
+    }
+    if (tail.first)
+        all->tail = tail;
+}
+
+/* The entries from `first` on were still in the log after the node had acknowledged the snapshot. */
+static void tail_report(struct step *s, struct stale_tail *tail, uint64_t first)
+{
+    const struct offer *offer = &tail->offer;
+    const struct said node = say_subject(s->node->name);
+    char name[RAFT_NODE_NAME];
+    snprintf(name, sizeof name, "tail %" PRIu64, tail->last);
+    struct raft_break *b = break_add(s, RAFT_T16, RAFT_SPOILS_LOG, offer->term, first, name);
+    tail->first = 0;
+    if (!b)
+        return;
+
+    if (tail->last > offer->index)
+        break_text(b, "kept",
+                   "{} kept its log up to index {} when it installed a snapshot up to index {} of term {}, which "
+                   "conflicts with that log",
+                   node, say_index(tail->last), say_index(offer->index), say_term(offer->log_term));
+    else
+        break_text(b, "below",
+                   "{} installed a snapshot up to index {}, but kept its conflicting entries from index {} to {}", node,
+                   say_index(offer->index), say_index(first), say_index(tail->last));
+    break_reason(b, &tail->stored, "has index {} of term {} in its log, which is never committed",
+                 say_index(tail->last), say_term(tail->term));
+    break_reason(b, &offer->at, "gets a snapshot up to index {} of term {} from {}", say_index(offer->index),
+                 say_term(offer->log_term), say_node(step_peer(s, offer->leader)));
+    b->at = tail->acknowledged;
+    b->is_latent = true;
+    b->last = tail->last;
+}
+
+/* The log files of a process with several nodes cannot be told apart. */
+static void tail_acknowledged(struct step *s, struct stale_tail *tail, const struct raft_message *m)
+{
+    if (!tail->first || tail->acknowledged.how != RAFT_HOW_NONE)
+        return;
+    tail->acknowledged = step_witness(s, RAFT_HOW_SENT, true);
+
+    const bool shows_file = m->type == RAFT_INSTALL_SNAPSHOT_RESULT && m->prev_index &&
+                            !raft_shared_is(&s->model->shared, s->fact->process);
+    if (shows_file && m->prev_index <= tail->last)
+        tail_report(s, tail, m->prev_index > tail->first ? m->prev_index : tail->first);
+}
+
+/* Without its log file, the entries show only when the node leads and sends them. */
+static void tail_sent(struct step *s, struct stale_tail *tail, const struct raft_message *m)
+{
+    const bool is_later = tail->acknowledged.how != RAFT_HOW_NONE && m->term > tail->offer.term;
+    for (const struct raft_entry *e = m->entry; is_later && tail->first && e < m->entry + m->entries; e++) {
+        const bool is_in_tail = e->index >= tail->first && e->index <= tail->last && e->index <= tail->offer.index;
+        const uint64_t term = is_in_tail ? committed_term(s, &tail->offer, e->index) : 0;
+        if (term && e->term != term && e->term <= tail->term)
+            tail_report(s, tail, tail->first);
+    }
+}
+
+/* Entries that the node deletes or replaces before it answers are gone. */
+static void tail_changed(struct stale_tail *tail, const struct raft_fact *f)
+{
+    const uint64_t from = f->kind == RAFT_FACT_TRUNCATE ? f->index + 1 : f->entry.index;
+    const bool is_replaced = f->kind == RAFT_FACT_TRUNCATE || (!f->loaded && f->entry.term > tail->term);
+    if (is_replaced && from <= tail->last)
+        tail->first = 0;
+}
+
 static void before(struct step *s, void *state)
 {
     const struct raft_fact *f = s->fact;
     const struct raft_message *m = f->message;
-    struct offer *offer = each_of(s, state, sizeof *offer);
+    struct snapshots *all = each_of(s, state, sizeof *all);
+    struct offer *offer = &all->offer;
 
     if (f->kind == RAFT_FACT_RECEIVED && m->type == RAFT_INSTALL_SNAPSHOT) {
         *offer = (struct offer){.at = step_witness(s, RAFT_HOW_HEARD, true),
@@ -130,9 +244,16 @@ static void before(struct step *s, void *state)
                                 .log_term = m->prev_term,
                                 .commit = s->node->commit};
         memcpy(offer->leader, m->from, sizeof offer->leader);
+        tail_note(s, all);
     } else if (f->kind == RAFT_FACT_SENT && acknowledges(m, offer)) {
         check_acknowledged(s, offer);
+        if (!s->node->disk || s->node->snapshot >= offer->index)
+            tail_acknowledged(s, &all->tail, m);
         offer->at.how = RAFT_HOW_NONE;
+    } else if (f->kind == RAFT_FACT_SENT && m->type == RAFT_APPEND_ENTRIES) {
+        tail_sent(s, &all->tail, m);
+    } else if (f->kind == RAFT_FACT_TRUNCATE || f->kind == RAFT_FACT_APPEND) {
+        tail_changed(&all->tail, f);
     } else if (f->kind == RAFT_FACT_SNAPSHOT && !f->loaded && !f->again) {
         if (f->index == offer->index && f->term == offer->log_term)
             installed_late(s);
@@ -141,10 +262,36 @@ static void before(struct step *s, void *state)
     }
 }
 
+static void restart(struct step *s, void *state)
+{
+    struct snapshots *all = each_of(s, state, sizeof *all);
+    all->offer = (struct offer){0};
+    if (all->tail.acknowledged.how == RAFT_HOW_NONE)
+        all->tail.first = 0;
+}
+
+static bool is_repeated(const struct raft_model *m, const struct raft_break *tail)
+{
+    for (const struct raft_break *b = m->rule_break; b < m->rule_break + m->breaks; b++) {
+        if (!b->is_latent && !b->harmless && b->class == RAFT_T16 && b->at.order == tail->at.order)
+            return true;
+    }
+    return false;
+}
+
+/* rules/log.c reports a kept log again, at the same event, when it does harm. */
+static void finish(struct raft_model *m, void *state)
+{
+    (void)state;
+    for (struct raft_break *b = m->rule_break; b < m->rule_break + m->breaks; b++)
+        b->harmless |= b->is_latent && b->class == RAFT_T16 && is_repeated(m, b);
+}
+
 const struct raft_rules rules_snapshots = {
     .name = "snapshots",
     .size = sizeof(struct each),
-    .each = sizeof(struct offer),
-    .forgets = true,
+    .each = sizeof(struct snapshots),
     .before = before,
+    .restart = restart,
+    .finish = finish,
 };

@@ -164,13 +164,20 @@ static void check_late(struct step *s, const struct each *all)
     }
 }
 
+/* Without messages, DRD cannot tell which of two leaders of a term a node follows. */
+static bool has_two_leaders(const struct step *s, uint64_t term)
+{
+    const struct raft_term *t = raft_cluster_term(&s->model->cluster[s->node->cluster], term);
+    return t && t->leaders > 1;
+}
+
 /* T11: what a leader sends has one content. */
 static void check_append(struct step *s, struct each *all)
 {
     const struct raft_entry *e = &s->fact->entry;
     const struct raft_slot *slot = raft_node_slot(s->node, e->index);
     struct raft_model *m = s->model;
-    if (!is_stated_append(s->fact) || !slot || s->node->book.exchanges)
+    if (!is_stated_append(s->fact) || !slot || s->node->book.exchanges || has_two_leaders(s, e->term))
         return;
     if (s->node->leading == e->term) {
         check_late(s, all);
@@ -206,7 +213,7 @@ static void before(struct step *s, void *state)
     const struct raft_slot *slot = s->fact->kind == RAFT_FACT_TRUNCATE ? raft_node_slot(n, index) : NULL;
     (void)state;
     if (!slot || slot->earlier || s->fact->is_unordered || s->fact->written || s->fact->durable || s->fact->loaded ||
-        n->book.exchanges || !n->term || n->leading == n->term)
+        n->book.exchanges || !n->term || n->leading == n->term || has_two_leaders(s, n->term))
         return;
     for (size_t i = 0; i < m->nodes; i++) {
         struct raft_node *leader = &m->node[i];

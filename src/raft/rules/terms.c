@@ -16,7 +16,7 @@
 struct higher {
     struct raft_witness at;
     uint64_t term, old;      /* that it leads */
-    uint64_t commit;         /* its commit index then */
+    uint64_t commit;         /* the highest commit index that it can have had then */
     char from[RAFT_NODE_NAME];
     struct raft_witness told, committed; /* again; went on to commit */
     struct raft_witness acted;           /* the latest AppendEntries of the old term */
@@ -55,6 +55,18 @@ static bool is_result(const struct raft_message *m)
 
 /* --- T06: a leader that goes on --- */
 
+/* A leader may have committed what was acknowledged, and not have sent that commit index yet. */
+static uint64_t commit_possible(const struct raft_node *n)
+{
+    uint64_t commit = n->commit > n->book.sent_commit ? n->commit : n->book.sent_commit;
+    for (size_t i = 0; i < n->book.exchanges; i++) {
+        const struct raft_letter *acknowledged = &n->book.exchange[i].acknowledged;
+        if (acknowledged->term == n->leading && acknowledged->index > commit)
+            commit = acknowledged->index;
+    }
+    return commit;
+}
+
 /* Results and requests of leaders bind everybody. RequestVote does not (dissertation, 4.2.3). */
 static void higher_received(struct step *s, struct speaker *p, const struct raft_message *m)
 {
@@ -70,7 +82,7 @@ static void higher_received(struct step *s, struct speaker *p, const struct raft
         m->term <= n->leading || p->known > n->leading)
         return;
     *h = (struct higher){.at = step_witness(s, RAFT_HOW_HEARD, true), .term = m->term, .old = n->leading,
-                         .commit = n->commit > n->book.sent_commit ? n->commit : n->book.sent_commit};
+                         .commit = commit_possible(n)};
     memcpy(h->from, m->from, sizeof h->from);
 }
 
@@ -135,6 +147,8 @@ static void check_result(struct step *s, const struct raft_message *m)
 {
     const struct raft_exchange *x = book_find(&s->node->book, m->to);
     const struct raft_letter *l = x ? &x->append_got : NULL;
+    if (m->asked && m->asked <= m->term) /* It answers an older request, which waited on another connection. */
+        return;
     if (!l || l->at.how == RAFT_HOW_NONE || !m->term || m->term >= l->term || term_led_by(s, m->term, m->to) ||
         pending_has(s->node, m->term) || !pending_has(s->node, l->term) || answers_one_ahead(x) ||
         m->term < s->node->fell_from) /* that it forgot the later one says more (T15) */

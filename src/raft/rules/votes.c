@@ -444,6 +444,12 @@ static void result_received(struct step *s, struct votes *votes, struct voter *v
         given_twice(s, votes, b);
 }
 
+static void refusal_received(struct step *s, struct voter *v, const struct raft_message *m)
+{
+    v->refusal = (struct vote_ballot){.term = m->asked ? m->asked : m->term, .at = step_witness(s, RAFT_HOW_HEARD, true)};
+    id_copy(v->refusal.from, m->from);
+}
+
 /* --- facts --- */
 
 /* A server that is being removed or demoted may stand, but has no vote to give to itself. */
@@ -471,6 +477,8 @@ static void received(struct step *s, struct votes *votes, struct voter *v, const
         asked_add(s, v, m);
     else if (m->type == RAFT_REQUEST_VOTE_RESULT && m->success)
         result_received(s, votes, v, m);
+    else if (m->type == RAFT_REQUEST_VOTE_RESULT && !m->pre_vote)
+        refusal_received(s, v, m);
     else if (m->type == RAFT_CLIENT_REQUEST)
         late_command(s, v, m);
     if (m->type <= RAFT_INSTALL_SNAPSHOT_RESULT && !m->pre_vote && m->term > v->heard) {
@@ -548,6 +556,7 @@ static void restart(struct step *s, void *state)
     memset(v->asked, 0, sizeof v->asked);
     memset(v->ballot, 0, sizeof v->ballot);
     memset(v->command, 0, sizeof v->command);
+    v->refusal = (struct vote_ballot){0};
     v->ballots = v->stood = v->stood_before = v->cut = 0;
     v->adopted = v->heard = v->led = v->stood_term = 0;
 }

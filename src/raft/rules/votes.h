@@ -34,7 +34,7 @@ struct vote_cast {
     struct raft_witness own_at;
 };
 
-/* A result that grants, received. */
+/* A result that was received. */
 struct vote_ballot {
     char from[RAFT_NODE_NAME];
     uint64_t term;                    /* that it was asked for; what the message said, unless it is known that it lied */
@@ -52,6 +52,7 @@ struct voter {
     struct vote_cast cast[VOTER_CASTS];       /* kept at a restart: votes are persistent state */
     struct vote_asked asked[VOTER_ASKED];
     struct vote_ballot ballot[VOTER_BALLOTS]; /* the oldest at ballots % VOTER_BALLOTS, once there are so many */
+    struct vote_ballot refusal;               /* the latest; ballots are votes that were granted */
     struct vote_command command[VOTER_COMMANDS];
     size_t casts, askeds, ballots, commands;  /* so far */
     struct vote_cast filed;                   /* the latest that it wrote or stated, a decision or not */
@@ -89,6 +90,8 @@ void late_append(struct step *s, struct voter *v);
 
 /* rules/election.c: the fact at hand shows the node as leader of `term`. */
 void election_check(struct step *s, struct votes *votes, struct voter *v, uint64_t term);
+/* The latest term that the node has led, or has won the votes for: it may be slow to show that it leads. 0: none. */
+uint64_t election_last_won(struct step *s, struct voter *v);
 /* After the last fact: nodes of which marks alone are seen come in no order that could be relied on before. */
 void elections_finish(struct raft_model *m, struct votes *votes);
 

@@ -1,0 +1,66 @@
+#include "jvm/option.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "jvm/file.h"
+#include "util/alloc.h"
+#include "util/installed.h"
+#include "util/textfile.h"
+
+#define AGENT "libdrd_jvm.so"
+#define VARIABLE "JAVA_TOOL_OPTIONS"
+
+/* The agent reads the file itself, and knows only UTF-8. */
+static bool is_utf16(const char *path)
+{
+    FILE *file = fopen(path, "re");
+    char start[2] = "  ";
+    const bool has_start = file && fread(start, 1, sizeof start, file) == sizeof start;
+    if (file)
+        fclose(file);
+    return has_start && (!start[0] || !start[1] || (start[0] & start[1] & 0xfe) == 0xfe);
+}
+
+static bool file_check(const char *path, struct drd_error *e)
+{
+    char *text = textfile_read(path, DRD_EXIT_USAGE, e);
+    if (!text)
+        return false;
+
+    struct jvm_file *file = xmalloc(sizeof *file);
+    bool is_right = false;
+    if (strlen(text) > JVM_TEXT_MOST / 2 || is_utf16(path))
+        error_set(e, DRD_EXIT_USAGE, "%s: the agent cannot read it; save it as UTF-8, with at most 32 KiB", path);
+    else if (!jvm_file_parse(file, text))
+        error_set(e, DRD_EXIT_USAGE, "%s:%u: %s", path, file->error_line, file->error);
+    else
+        is_right = true;
+    free(file);
+    free(text);
+    return is_right;
+}
+
+bool jvm_agent_enable(const char *path, struct drd_error *e)
+{
+    char agent[PATH_MAX], own[PATH_MAX] = "";
+    if (path && !file_check(path, e))
+        return false;
+    if (path && !realpath(path, own))
+        return error_set_errno(e, DRD_EXIT_USAGE, "%s", path);
+    if (!installed_find(AGENT, agent))
+        return error_set(e, DRD_EXIT_CANNOT,
+                         AGENT " is missing, because DRD was built without a JDK; install a JDK and build DRD again");
+    if (strpbrk(agent, "\"=") || strchr(own, '"'))
+        return error_set(e, DRD_EXIT_CANNOT, "a JVM cannot load %s %s; use paths without \" and =", agent, own);
+
+    const char *before = getenv(VARIABLE);
+    if (before && strstr(before, AGENT)) /* A second agent would repeat every mark. */
+        return true;
+
+    char *options = xasprintf("%s%s\"-agentpath:%s=%s\"", before ? before : "", before ? " " : "", agent, own);
+    const bool is_set = setenv(VARIABLE, options, 1) == 0;
+    free(options);
+    return is_set || error_set_errno(e, DRD_EXIT_CANNOT, VARIABLE);
+}

@@ -1,0 +1,64 @@
+/* A probe file that is bound to the program of one process. bind.c makes it, lives.c finds its nodes, and nodes.c
+ * executes its places. */
+#ifndef DRD_PROBE_BINDING_H
+#define DRD_PROBE_BINDING_H
+
+#include "probe/nodes.h"
+
+enum place_kind { PLACE_CODE, PLACE_UNLOCK, PLACE_NEW, PLACE_REUSE, PLACE_WATCH };
+
+struct bound_place {
+    enum place_kind kind;
+    const struct probe_block *block;
+    struct sites sites;
+    const char *caller;   /* of a method that is called through an interface: it is known only at the hit */
+    struct sites callers; /* the same outside Go */
+    bool is_inlined;      /* The function has no body of its own. */
+    struct life *life;    /* PLACE_WATCH: whose field it is */
+    struct value field;
+};
+
+struct binding {
+    const struct probe_file *file;
+    const char *package;
+    struct type *node_type;   /* in Go: a pointer */
+    struct type *native_type; /* outside Go: the struct. A generic one has other instances too */
+    bool is_named_type;       /* `native_type` is the one that the file names, not merely that of the first place */
+    struct type *owned_type;  /* in Go: the struct of its first `owns`, if that is a pointer */
+    bool nodes_move;          /* as values do in Rust */
+    enum probe_mode mode;
+    unsigned disabled; /* of enum probe_check */
+    bool has_births;
+    struct bound_place *place;
+    struct bound_place reuse;
+    struct bound_place watch[2]; /* for the node's own field, and for that of a `watch` statement */
+    struct map owners;           /* an address to its life */
+    struct map lets;             /* task and name to struct kept_value */
+    struct map requests;         /* an address to its struct open_request */
+    struct tests *tests;
+    struct life *abandoned; /* groups and tests that are no longer checked; an empty group stands for all */
+    size_t abandonments;
+    bool is_leaving;
+};
+
+/* bind.c. Fills n->now, whose `file` stays NULL if no file is for the program. False: the file does not fit. */
+bool binding_make(struct nodes *n, struct program *program, struct drd_error *e);
+void binding_free(struct binding *b);
+/* Whether a struct from DWARF is an instance of the file's node type. */
+bool binding_is_node_type(const struct binding *b, const struct type *t);
+
+/* nodes.c */
+void action_init(struct action *a, struct nodes *n, struct hit *h);
+bool place_execute(struct action *a, const struct bound_place *p);
+bool action_failed(const struct action *a, unsigned line, const char *what, struct drd_error *e);
+void watch_set(struct action *a, struct bound_place *w, struct value field);
+
+/* lives.c. Those that return a truth value return false if a value cannot be read. */
+bool life_begin(struct action *a, uint64_t address, struct type *type, bool is_set_up);
+bool life_identify(struct action *a);
+void life_fini(struct life *l);
+struct life *life_owning(const struct binding *b, uint64_t address); /* NULL if it is gone */
+/* Sets a->life from the place's first variable, which is the node, something that it owns, or an open request. */
+bool life_find(struct action *a, const struct bound_place *p);
+
+#endif

@@ -1,0 +1,244 @@
+/* The lives of nodes: when one begins or is replaced, and to which one a hit belongs. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "probe/binding.h"
+#include "util/alloc.h"
+#include "util/text.h"
+
+#define NESTING_MOST 4 /* structs between a node and a part of it that is a place's first variable */
+
+static bool birth_fill(struct action *a, const struct statement *s, void *context)
+{
+    struct life *l = a->life;
+    bool is_text;
+    (void)context;
+    if (s->word == WORD_id || s->word == WORD_group)
+        return action_name(a, s->value[0], s->word == WORD_id ? l->id : l->group_name);
+    if (s->word == WORD_store)
+        return action_token(a, s->value[0], &l->store, &is_text);
+    for (size_t i = 0; i < s->values; i++) {
+        struct value v;
+        uint64_t address;
+        if (!expr_eval(s->value[i], a->hit->reader, &a->scope, &v) || !value_identity(a->hit->reader, v, &address))
+            return false;
+        struct binding *b = a->nodes->now;
+        if (address && a->hit->reader->read)
+            map_put(&b->owners, address, l);
+        if (s->word == WORD_owns && !b->owned_type && v.type && v.type->kind == TYPE_POINTER)
+            b->owned_type = v.type->element;
+        l->lock = s->word == WORD_lock ? address : l->lock;
+    }
+    return true;
+}
+
+static bool names_read(struct action *a)
+{
+    return node_each(a, WORD_id, birth_fill, NULL) && node_each(a, WORD_group, birth_fill, NULL) &&
+           node_each(a, WORD_store, birth_fill, NULL);
+}
+
+static bool own_field_watch(struct action *a)
+{
+    static const enum probe_word fields[DECISIONS] = {WORD_vote, WORD_role, WORD_commit, WORD_log, WORDS, WORDS};
+    const struct statement *s = block_find(&a->file->node, fields[a->nodes->watched]);
+    struct value field;
+    if (!s || a->mode != PROBE_DECISIONS || !expr_eval(expr_subject(s->value[0]), a->hit->reader, &a->scope, &field))
+        return true;
+    if (s->word != WORD_log)
+        watch_set(a, &a->nodes->now->watch[0], field);
+    else if (field.type && field.type->kind == TYPE_SEQUENCE)
+        watch_set(a, &a->nodes->now->watch[0], value_part(field, &type_uint, field.type->length_at));
+    return true;
+}
+
+/* ---- clusters that are no longer checked ---- */
+
+static bool is_covered(const struct life *l, const struct life *abandoned)
+{
+    return l->process == abandoned->process && test_scopes_nest(&l->test, &abandoned->test) &&
+           (!*abandoned->group_name || text_is(l->group_name, abandoned->group_name));
+}
+
+void action_abandon(struct action *a, size_t from_fact, const char *reason)
+{
+    struct nodes *n = a->nodes;
+    struct binding *b = n->now;
+    struct life *scope = ARRAY_ADD(b->abandoned, b->abandonments);
+    *scope = (struct life){a->hit->process, .test = a->life ? a->life->test : *tests_scope(b->tests, a->hit)};
+    if (a->life)
+        text_copy(a->life->group_name, scope->group_name, sizeof scope->group_name);
+    for (size_t i = 0; i < n->lives; i++) {
+        struct life *l = n->life[i];
+        if (!is_covered(l, scope))
+            continue;
+        l->is_gone = true;
+        l->abandoned = l->abandoned ? l->abandoned : from_fact + 1;
+    }
+    const char *name = life_cluster_name(scope);
+    nodes_note(n, "the rest of %.80s: %.200s", *name ? name : a->hit->process->node, reason);
+}
+
+/* ---- births ---- */
+
+static bool is_same_node(const struct life *l, const struct life *earlier)
+{
+    const bool has_same_store = l->store && l->store == earlier->store && text_is(l->group_name, earlier->group_name);
+    return text_is(l->id, earlier->id) && (has_same_store || !life_is_elsewhere(l, earlier));
+}
+
+/* An earlier life of the same node in this process has ended, even if its goroutines still run. */
+bool life_identify(struct action *a)
+{
+    struct nodes *n = a->nodes;
+    if (!names_read(a) || !node_each(a, WORD_owns, birth_fill, NULL))
+        return false;
+    for (size_t i = 0; a->hit->reader->read && i < n->lives; i++) {
+        struct life *l = n->life[i];
+        if (l == a->life || l->process != a->life->process || l->is_gone)
+            continue;
+        if (is_same_node(a->life, l))
+            l->replaced = n->facts + 1;
+        l->is_gone = l->replaced || (l->address == a->life->address && !n->now->nodes_move);
+    }
+    for (size_t i = 0; i < n->now->abandonments; i++)
+        a->life->is_gone |= is_covered(a->life, &n->now->abandoned[i]);
+    return own_field_watch(a);
+}
+
+bool life_begin(struct action *a, uint64_t address, struct type *type, bool is_set_up)
+{
+    struct binding *b = a->nodes->now;
+    if (a->hit->reader->read) {
+        a->life = *ARRAY_ADD(a->nodes->life, a->nodes->lives) = xcalloc(1, sizeof *a->life);
+        a->life->test = *tests_scope(b->tests, a->hit);
+        map_put(&b->owners, address, a->life);
+    }
+    a->life->process = a->hit->process;
+    a->life->address = address;
+    a->life->type = type ? type : b->native_type;
+    a->life->creator = is_set_up ? 0 : a->hit->task;
+    a->life->is_constructed = a->hit->is_after;
+    return node_each(a, WORD_lock, birth_fill, NULL) && (!is_set_up || life_identify(a));
+}
+
+void life_fini(struct life *l)
+{
+    free(l->members);
+    free(l->log);
+    free(l->raw_log.data);
+    free(l->peer);
+}
+
+/* ---- whose hit it is ---- */
+
+struct life *life_owning(const struct binding *b, uint64_t address)
+{
+    struct life *l = map_get(&b->owners, address);
+    return l && !l->is_gone ? l : NULL;
+}
+
+/* Compilation units describe one type separately, so the names are compared. */
+static bool part_find(struct type *whole, const struct type *part, uint64_t *offset, int depth)
+{
+    for (size_t i = 0; whole->kind == TYPE_STRUCT && depth < NESTING_MOST && i < whole->fields; i++) {
+        struct type *inner = type_ready(whole->field[i].type);
+        *offset = 0;
+        if (text_is(inner->name, part->name) || part_find(inner, part, offset, depth + 1)) {
+            *offset += whole->field[i].offset;
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Finds the node that a variable is, or of which it may be a part. */
+static bool node_around(const struct nodes *n, struct type *type, uint64_t address, struct value *node)
+{
+    uint64_t offset;
+    *node = value_at(type, address);
+    if (binding_is_node_type(n->now, type))
+        return true;
+    for (size_t i = n->lives; type->kind == TYPE_STRUCT && i-- > 0 && n->life[i]->type;) {
+        const bool is_tried = i + 1 < n->lives && n->life[i]->type == n->life[i + 1]->type;
+        if (!is_tried && !n->life[i]->is_gone && part_find(n->life[i]->type, type, &offset, 0)) {
+            *node = value_at(n->life[i]->type, address - offset);
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool has_gone_back(struct action *a, enum probe_word word, uint64_t before)
+{
+    const struct statement *s = block_find(&a->file->node, word);
+    uint64_t now;
+    return s && expr_number(s->value[0], a->hit->reader, &a->scope, &now) && now < before;
+}
+
+/* Rust moves a node whenever it is returned or its collection grows. So its id and store identify it, not its address.
+ * If the file does not report births, a node that has moved and lost some of its state has restarted. */
+static bool moving_life_find(struct action *a, struct value node, bool is_part)
+{
+    struct nodes *n = a->nodes;
+    struct life seen = {a->hit->process, node.address, .type = node.type, .test = *tests_scope(n->now->tests, a->hit)};
+    struct life *found = NULL;
+    a->life = &seen;
+    const bool is_readable = names_read(a);
+    for (size_t i = n->lives; is_readable && !found && i-- > 0;) {
+        struct life *l = n->life[i];
+        if (l->process == seen.process && l->store == seen.store && text_is(l->id, seen.id) &&
+            lives_are_related(l, &seen))
+            found = l;
+    }
+    const bool has_moved = found && found->address != node.address;
+    const bool is_restarted =
+        has_moved && !n->now->has_births &&
+        (has_gone_back(a, WORD_term, found->term) || has_gone_back(a, WORD_commit, found->commit));
+    a->failed = NULL;
+    a->life = found && !found->is_gone && !is_restarted ? found : NULL;
+    a->replaced = found && found->replaced ? found : NULL;
+    if (!a->life)
+        return n->now->has_births || is_part || life_begin(a, node.address, node.type, true);
+    if (!has_moved)
+        return true;
+
+    found->address = node.address;
+    map_put(&n->now->owners, node.address, found);
+    return node_each(a, WORD_owns, birth_fill, NULL) && own_field_watch(a);
+}
+
+bool life_find(struct action *a, const struct bound_place *p)
+{
+    struct binding *b = a->nodes->now;
+    struct reader *r = a->hit->reader;
+    const struct site *site = a->hit->site;
+    const char *name = site->first_own < site->variables ? site->variable[site->first_own].name : "";
+    struct value v, node;
+    uint64_t address;
+    const struct statement *first = p->block->statement;
+    if (!r->read || (first && first->word == WORD_born)) /* The variable may lie where a part of a dead node lay. */
+        return true;
+    const bool is_known = hit_find(a->hit, r, b->file->node_type ? name : b->file->node_name, &v) &&
+                          (p->kind == PLACE_UNLOCK ? value_copy(r, v, 0, &address, 8) : value_identity(r, v, &address));
+    if (!is_known) /* An inlined copy may have lost the variable, and the other copies would give half of the facts. */
+        return !p->is_inlined || block_find(p->block, WORD_of);
+    if (p->kind == PLACE_NEW)
+        return life_begin(a, address, NULL, false);
+
+    struct type *type = v.type->kind == TYPE_POINTER ? type_defined(v.type->element) : v.type;
+    if (b->nodes_move && node_around(a->nodes, type, address, &node))
+        return moving_life_find(a, node, node.type != type);
+
+    const struct open_request *request = block_find(p->block, WORD_done) ? map_get(&b->requests, address) : NULL;
+    struct life *owner = map_get(&b->owners, address);
+    a->replaced = owner && owner->replaced ? owner : NULL;
+    a->life = request ? request->life : life_owning(b, address);
+    if (a->life && p->kind == PLACE_UNLOCK && a->life->lock != address) /* the lock of something that it owns */
+        a->life = NULL;
+    if (a->life && !b->has_births && !test_scopes_nest(&a->life->test, tests_scope(b->tests, a->hit)) && !b->node_type)
+        a->life = NULL; /* The next test has got the same memory. */
+    if (a->life || b->has_births || p->kind == PLACE_UNLOCK || (b->is_named_type && !binding_is_node_type(b, type)))
+        return true;
+    return life_begin(a, address, type, true);
+}

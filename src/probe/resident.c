@@ -1,0 +1,158 @@
+#include "probe/resident.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "probe/binding.h"
+#include "store/mask.h"
+#include "trace/hooks.h"
+#include "util/alloc.h"
+
+#define TERMINATE(text) ((text)[sizeof(text) - 1] = 0)
+
+/* The engine has neither DWARF nor the run's secrets, and does not know the nodes of other processes. */
+static bool suits(const struct nodes *n, struct tracer *t)
+{
+    const struct tracer_object *object;
+    if (n->lives || !tracer_resident_suits(t) || mask_has_values(n->run->store) || !tracer_objects(t, &object))
+        return false;
+    struct go_program *go = go_open(object->file, object->base);
+    const bool is_go = go != NULL;
+    go_close(go);
+    return is_go;
+}
+
+static void text_add(struct buffer *b, const char *text)
+{
+    buffer_add(b, text, strlen(text) + 1);
+}
+
+static struct buffer request_make(const struct nodes *n, const struct store_process *p)
+{
+    const struct resident_request head = {p->events, n->mode[p - n->run->process], n->files};
+    struct buffer request = {0};
+    buffer_add(&request, &head, offsetof(struct resident_request, text));
+    text_add(&request, p->node);
+    text_add(&request, p->exe);
+    for (size_t i = 0; i < n->files; i++) {
+        text_add(&request, n->file[i]->name);
+        text_add(&request, n->file[i]->text);
+    }
+    return request;
+}
+
+/* ---- The results. The process could write to them, so every pointer, length and string is checked. ---- */
+
+/* It keeps what clusters.c needs, and nothing that only a further hit would. */
+static struct life *life_copy(struct tracer *t, const struct life *address, const struct store_process *p)
+{
+    struct life *l = tracer_resident_copy(t, address, 1, sizeof *l);
+    if (!l)
+        return NULL;
+    l->process = p;
+    l->type = NULL;
+    l->members = NULL;
+    l->log = NULL;
+    l->entries = l->room = l->group = 0;
+    l->raw_log = (struct buffer){0};
+    TERMINATE(l->id);
+    TERMINATE(l->group_name);
+    TERMINATE(l->test.name);
+
+    l->peer = tracer_resident_copy(t, l->peer, l->peers, sizeof *l->peer);
+    if (!l->peer) {
+        free(l);
+        return NULL;
+    }
+    for (size_t i = 0; i < l->peers; i++)
+        TERMINATE(l->peer[i]);
+    return l;
+}
+
+/* `by_address` gets the copy of each life. */
+static bool lives_copy(struct nodes *to, const struct nodes *from, struct tracer *t, const struct store_process *p,
+                       struct map *by_address)
+{
+    struct life **address = tracer_resident_copy(t, from->life, from->lives, sizeof *address);
+    struct life *l;
+    for (size_t i = 0; address && i < from->lives && (l = life_copy(t, address[i], p)) != NULL; i++) {
+        *ARRAY_ADD(to->life, to->lives) = l;
+        map_put(by_address, (uintptr_t)address[i], l);
+    }
+    free(address);
+    return to->lives == from->lives;
+}
+
+static bool facts_copy(struct nodes *to, const struct nodes *from, struct tracer *t, const struct map *lives)
+{
+    const size_t size = from->encoded.length;
+    to->encoded = (struct buffer){tracer_resident_copy(t, from->encoded.data, size, 1), size, size};
+    to->fact = tracer_resident_copy(t, from->fact, from->facts, sizeof *to->fact);
+    to->facts = from->facts;
+    if (!to->encoded.data || !to->fact)
+        return false;
+
+    for (struct probed_fact *f = to->fact; f < to->fact + to->facts; f++) {
+        f->life = map_get(lives, (uintptr_t)f->life);
+        if (!f->life || f->event >= f->life->process->events || f->at > size || f->length > size - f->at)
+            return false;
+    }
+    return true;
+}
+
+static bool notes_copy(struct nodes *to, const struct nodes *from, struct tracer *t)
+{
+    char *notes = tracer_resident_copy(t, from->notes.data, from->notes.length, 1);
+    const char *end;
+    for (const char *at = notes; at && (end = memchr(at, '\n', from->notes.length - (size_t)(at - notes)));
+         at = end + 1)
+        nodes_note(to, "%.*s", (int)(end - at), at);
+    const bool is_copied = notes != NULL;
+    free(notes);
+    return is_copied;
+}
+
+static bool result_take(struct nodes *n, const struct resident_result *result, struct tracer *t,
+                        const struct store_process *p)
+{
+    size_t file = 0;
+    while (file < n->files && result->file[file] != result->nodes.applied)
+        file++;
+
+    struct nodes copy = {0};
+    struct map lives = {0};
+    const bool is_whole = file < n->files && lives_copy(&copy, &result->nodes, t, p, &lives) &&
+                          facts_copy(&copy, &result->nodes, t, &lives) && notes_copy(n, &result->nodes, t);
+    map_fini(&lives);
+    if (is_whole) {
+        n->applied = n->tried = n->file[file];
+        n->was_resident = true;
+    }
+
+    /* Without lives, another file is tried. It would add to arrays that ARRAY_ADD did not allocate. */
+    if (!is_whole || !copy.lives) {
+        nodes_fini(&copy);
+        return is_whole;
+    }
+    n->life = copy.life;
+    n->lives = copy.lives;
+    n->fact = copy.fact;
+    n->facts = copy.facts;
+    n->encoded = copy.encoded;
+    return true;
+}
+
+enum session_offer resident_offer(void *nodes, struct tracer *t, const struct store_process *p, struct drd_error *e)
+{
+    struct nodes *n = nodes;
+    if (!suits(n, t))
+        return OFFER_DECLINED;
+
+    struct buffer request = request_make(n, p);
+    const bool has_run = tracer_resident_run(t, request.data, request.length, e);
+    struct resident_result *result = has_run ? tracer_resident_copy(t, (void *)RESIDENT_HEAP, 1, sizeof *result) : NULL;
+    const bool is_done = result && result_take(n, result, t, p);
+    free(result);
+    free(request.data);
+    return is_done ? OFFER_DONE : OFFER_SPOILED;
+}
