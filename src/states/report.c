@@ -1,0 +1,179 @@
+/* A report as JSON: for `drd explain --json`, and as the run stores it. */
+#include <jansson.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "states/states.h"
+#include "util/alloc.h"
+#include "util/text.h"
+
+static const char *const input_names[STATES_INPUT_KINDS] = {"random", "map_order", "local_field", "environment",
+                                                            "clock"};
+static const char *const origin_names[STATES_ORIGINS] = {"apply", "restore", "start", "other_clock", "trial_restore"};
+static const char *const gap_names[STATES_GAP_KINDS] = {
+    "no_state_machine", "no_common_index", "no_replay",       "bad_probe_file",  "too_large",      "too_slow",
+    "snapshot_is_stub", "snapshot_failed", "unread_database", "lost_by_restore", "not_in_snapshot"};
+
+void states_report_free(struct states_report *report)
+{
+    if (report)
+        free(report->difference);
+    free(report);
+}
+
+static void line_json(const struct states_line *l, struct json_writer *j)
+{
+    jw_put_text(j, "function", l->function);
+    jw_put_text(j, "file", l->file);
+    jw_put_known(j, "line", l->line);
+}
+
+void states_difference_json(const struct states_difference *d, struct json_writer *j)
+{
+    jw_put_uint(j, "index", d->index);
+    jw_put_bool(j, "counts_commands", d->is_count);
+    jw_put_bool(j, "is_first_index", d->is_first);
+    jw_put_string(j, "path", d->path);
+    jw_put_string(j, "kind", d->kind);
+    jw_put_bool(j, "explained", d->is_explained);
+    jw_put_array(j, "sides");
+    for (const struct states_side *s = d->side; s < d->side + 2; s++) {
+        jw_object(j);
+        jw_put_string(j, "node", s->node);
+        jw_put_uint(j, "process", s->process);
+        jw_put_string(j, "event", s->event);
+        jw_put_text(j, "value", s->value);
+        jw_put_string(j, "after", origin_names[s->origin]);
+        line_json(&s->write, j);
+        jw_put_bool(j, "outside_apply", s->is_outside);
+        jw_end(j);
+    }
+    jw_end(j);
+    jw_put_array(j, "inputs");
+    for (const struct states_input *input = d->input; input < d->input + d->inputs; input++) {
+        jw_object(j);
+        jw_put_string(j, "kind", input_names[input->kind]);
+        line_json(&input->at, j);
+        jw_put_bool(j, "proved", input->is_proved);
+        jw_put_text(j, "path", input->path);
+        jw_put_text(j, "first_value", input->value[0]);
+        jw_put_text(j, "second_value", input->value[1]);
+        jw_put_bool(j, "lost_by_restore", input->is_lost_by_restore);
+        jw_end(j);
+    }
+    jw_end(j);
+}
+
+void states_report_json(const struct states_report *report, struct json_writer *j)
+{
+    jw_put_uint(j, "nodes", report->nodes);
+    jw_put_uint(j, "indexes", report->indexes);
+    jw_put_uint(j, "common_indexes", report->common_indexes);
+    jw_put_array(j, "not_compared");
+    for (int kind = 0; kind < STATES_GAP_KINDS; kind++) {
+        if (!report->gap[kind].is_set)
+            continue;
+        jw_object(j);
+        jw_put_string(j, "reason", gap_names[kind]);
+        jw_put_uint(j, "count", report->gap[kind].count);
+        jw_put_text(j, "detail", report->gap[kind].detail);
+        jw_end(j);
+    }
+    jw_end(j);
+}
+
+/* ---- reading ---- */
+
+static uint64_t number_of(const json_t *object, const char *key)
+{
+    const json_t *value = json_object_get(object, key);
+    return json_is_string(value) ? strtoull(json_string_value(value), NULL, 10) : (uint64_t)json_integer_value(value);
+}
+
+static bool flag_of(const json_t *object, const char *key)
+{
+    const json_t *value = json_object_get(object, key);
+    return json_is_true(value);
+}
+
+#define TEXT_READ(object, key, out) text_read(object, key, out, sizeof(out))
+static void text_read(const json_t *object, const char *key, char *out, size_t size)
+{
+    const char *text = json_string_value(json_object_get(object, key));
+    text_copy(text ? text : "", out, size);
+}
+
+/* An unknown name is the first one. */
+static unsigned choice_of(const json_t *object, const char *key, const char *const *names, unsigned count)
+{
+    const char *text = json_string_value(json_object_get(object, key));
+    for (unsigned i = 0; text && i < count; i++) {
+        if (!strcmp(text, names[i]))
+            return i;
+    }
+    return 0;
+}
+
+static void line_read(const json_t *object, struct states_line *l)
+{
+    TEXT_READ(object, "function", l->function);
+    TEXT_READ(object, "file", l->file);
+    l->line = (unsigned)number_of(object, "line");
+}
+
+static void difference_read(const json_t *object, struct states_difference *d)
+{
+    const json_t *inputs = json_object_get(object, "inputs");
+    *d = (struct states_difference){.index = number_of(object, "index"), .is_first = flag_of(object, "is_first_index")};
+    d->is_count = flag_of(object, "counts_commands");
+    TEXT_READ(object, "path", d->path);
+    TEXT_READ(object, "kind", d->kind);
+    d->is_explained = flag_of(object, "explained");
+    for (size_t i = 0; i < 2; i++) {
+        const json_t *side = json_array_get(json_object_get(object, "sides"), i);
+        struct states_side *s = &d->side[i];
+        TEXT_READ(side, "node", s->node);
+        s->process = (uint32_t)number_of(side, "process");
+        TEXT_READ(side, "event", s->event);
+        TEXT_READ(side, "value", s->value);
+        s->origin = choice_of(side, "after", origin_names, STATES_ORIGINS);
+        line_read(side, &s->write);
+        s->is_outside = flag_of(side, "outside_apply");
+    }
+    for (; d->inputs < STATES_INPUTS && d->inputs < json_array_size(inputs); d->inputs++) {
+        const json_t *stored = json_array_get(inputs, d->inputs);
+        struct states_input *input = &d->input[d->inputs];
+        input->kind = choice_of(stored, "kind", input_names, STATES_INPUT_KINDS);
+        line_read(stored, &input->at);
+        input->is_proved = flag_of(stored, "proved");
+        TEXT_READ(stored, "path", input->path);
+        TEXT_READ(stored, "first_value", input->value[0]);
+        TEXT_READ(stored, "second_value", input->value[1]);
+        input->is_lost_by_restore = flag_of(stored, "lost_by_restore");
+    }
+}
+
+struct states_report *states_report_parse(const char *text)
+{
+    json_t *all = json_loads(text, 0, NULL);
+    if (!all)
+        return NULL;
+
+    const json_t *differences = json_object_get(all, "differences");
+    const json_t *gaps = json_object_get(all, "not_compared");
+    struct states_report *report = xcalloc(1, sizeof *report);
+    report->is_explained = flag_of(all, "explained");
+    report->nodes = number_of(all, "nodes");
+    report->indexes = number_of(all, "indexes");
+    report->common_indexes = number_of(all, "common_indexes");
+    for (size_t i = 0; i < json_array_size(differences) && i < STATES_KINDS_MOST; i++)
+        difference_read(json_array_get(differences, i), ARRAY_ADD(report->difference, report->differences));
+    for (size_t i = 0; i < json_array_size(gaps); i++) {
+        const json_t *stored = json_array_get(gaps, i);
+        struct states_gap *gap = &report->gap[choice_of(stored, "reason", gap_names, STATES_GAP_KINDS)];
+        *gap = (struct states_gap){true, number_of(stored, "count"), ""};
+        TEXT_READ(stored, "detail", gap->detail);
+    }
+    json_decref(all);
+    return report;
+}
