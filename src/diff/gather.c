@@ -554,7 +554,7 @@ static void (*const gatherers[])(const struct gather *at) = {
 
 static bool is_outside(enum raft_fact_kind kind)
 {
-    return kind == RAFT_FACT_START || kind == RAFT_FACT_FAULT || kind == RAFT_FACT_TEXT || kind == RAFT_FACT_NODE;
+    return kind == RAFT_FACT_START || kind == RAFT_FACT_STOP || kind == RAFT_FACT_FAULT || kind == RAFT_FACT_TEXT || kind == RAFT_FACT_NODE;
 }
 
 void diff_run_fact(struct diff_run *r, const struct raft_fact *fact)

@@ -6,9 +6,10 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "util/map.h"
+
 struct hash_set {
-    uint64_t *slot; /* 0: free */
-    size_t slots, count;
+    struct map members;
 };
 
 void hash_set_fini(struct hash_set *s);

@@ -11,6 +11,7 @@
 
 #include <xxhash.h>
 
+#include "flow/flow_lookup.h"
 #include "store/connection.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
@@ -21,18 +22,9 @@
 #define TEXTS_MOST (1u << 24)
 #define ANSWER_MOST 2048
 #define ALLOCATOR_KEY 8 /* libc draws this many bytes for malloc and mkstemp. They are no input of the program. */
-#define RANDOM_DEVICE SIZE_MAX
-
-/* A descriptor through which an input is being read. */
-struct source {
-    int64_t descriptor;
-    size_t input; /* index, or RANDOM_DEVICE */
-    uint64_t offset;
-};
+#define RANDOM_DEVICE UINT64_MAX /* A descriptor's tag in the flow is this, or the index of its input + 1. */
 
 struct reader_process {
-    struct source *source;
-    size_t sources;
     size_t inputs_at_effect; /* The run had this many inputs when the process last affected others. */
     int64_t unnamed_socket;  /* + 1: bound to port 0 */
     int64_t listener;        /* + 1: its open listening socket */
@@ -45,6 +37,7 @@ struct reader {
     const struct inputs_run *run;
     struct noise_run *noise;
     struct secrets *secrets;
+    struct flow *flow;            /* It has seen the event already. */
     struct reader_process *state; /* by index in run->process */
     const struct trace_event *event;
     const struct store_process *process; /* of the event */
@@ -115,39 +108,6 @@ static void add_once(struct reader *r, enum input_type type, uint64_t owner, con
         extend(r, in, text, strlen(text));
 }
 
-/* ---- descriptors ---- */
-
-static struct source *source_find(const struct reader_process *p, int64_t descriptor)
-{
-    for (size_t i = 0; i < p->sources; i++) {
-        if (p->source[i].descriptor == descriptor)
-            return &p->source[i];
-    }
-    return NULL;
-}
-
-static void source_close(struct reader_process *p, int64_t descriptor)
-{
-    struct source *s = source_find(p, descriptor);
-    if (s)
-        *s = p->source[--p->sources];
-}
-
-static void source_open(struct reader_process *p, struct source source)
-{
-    source_close(p, source.descriptor);
-    *ARRAY_ADD(p->source, p->sources) = source;
-}
-
-static void see_duplicate(struct reader *r)
-{
-    const struct source *from = source_find(r->own, r->event->argument[0]);
-    if (from)
-        source_open(r->own, (struct source){r->event->result, from->input, from->offset});
-    else
-        source_close(r->own, r->event->result);
-}
-
 /* ---- the start of a program ---- */
 
 /* Calls `see` with each string of an array in the START record. */
@@ -184,8 +144,10 @@ static void see_variable(struct reader *r, const char *text, void *context)
     secrets_see(r->secrets, text);
 
     char *name = xstrndup(text, strcspn(text, "="));
-    if (!noise_is_variable(name))
-        add_once(r, INPUT_VARIABLE, r->has_started ? owner_of(r->process) : 0, name, text);
+    char *given = noise_variable_as_given(text);
+    if (given && !noise_is_variable(name))
+        add_once(r, INPUT_VARIABLE, r->has_started ? owner_of(r->process) : 0, name, given);
+    free(given);
     free(name);
 }
 
@@ -201,13 +163,8 @@ static void see_first_start(struct reader *r)
 static void see_start(struct reader *r)
 {
     const struct store_process *parent = store_process_find(r->run->process, r->run->processes, r->process->parent);
-    if (parent) {
-        struct reader_process *from = &r->state[parent - r->run->process];
-        const struct source *standard_input = source_find(from, 0); /* `program <file` */
-        if (standard_input)
-            source_open(r->own, *standard_input);
-        from->inputs_at_effect = r->list->count;
-    }
+    if (parent)
+        r->state[parent - r->run->process].inputs_at_effect = r->list->count;
     if (r->process->forked)
         return;
 
@@ -301,7 +258,6 @@ static void see_open(struct reader *r, int argument)
 {
     char path[PATH_MAX];
     const int64_t flags = r->event->argument[argument + 1], descriptor = r->event->result;
-    source_close(r->own, descriptor);
     if ((flags & O_ACCMODE) != O_RDONLY || flags & O_CREAT) {
         see_creation(r, argument, flags & O_EXCL);
         return;
@@ -310,7 +266,7 @@ static void see_open(struct reader *r, int argument)
     if (descriptor < 0 || flags & O_DIRECTORY || !path_of(r, argument, path))
         return;
     if (!strcmp(path, "/dev/urandom") || !strcmp(path, "/dev/random"))
-        source_open(r->own, (struct source){descriptor, RANDOM_DEVICE, 0});
+        flow_tag(r->flow, r->process->number, descriptor, RANDOM_DEVICE);
 
     const uint64_t name = hash_of(text_base_name(path));
     const bool is_generated = hash_set_has(&r->created, name);
@@ -321,7 +277,7 @@ static void see_open(struct reader *r, int argument)
     if (!in)
         return;
     in->is_generated = is_generated;
-    source_open(r->own, (struct source){descriptor, r->list->count - 1, 0});
+    flow_tag(r->flow, r->process->number, descriptor, r->list->count);
 }
 
 static void see_random(struct reader *r, enum input_randomness source, const void *data, size_t length)
@@ -337,19 +293,19 @@ static void see_random(struct reader *r, enum input_randomness source, const voi
 static void see_read(struct reader *r, bool has_offset)
 {
     const struct trace_bytes data = r->event->output[1];
-    struct source *s = source_find(r->own, r->event->argument[0]);
-    if (!s || r->event->result < 0)
+    const struct flow_target source = flow_lookup(r->flow, r->process->number, r->event->argument[0]);
+    if (!source.tag || r->event->result < 0)
         return;
-    if (s->input == RANDOM_DEVICE) {
+    if (source.tag == RANDOM_DEVICE) {
         see_random(r, RANDOM_BYTES, data.data, data.length);
         return;
     }
 
-    struct input *in = &r->list->input[s->input];
-    const uint64_t offset = has_offset ? (uint64_t)r->event->argument[3] : s->offset;
+    struct input *in = &r->list->input[source.tag - 1];
     const uint64_t known = in->length + in->tail_length;
-    if (!has_offset)
-        s->offset += data.length;
+    uint64_t offset = source.file ? source.offset - (uint64_t)r->event->result : known;
+    if (has_offset)
+        offset = (uint64_t)r->event->argument[3];
     if (offset > known)
         return;
     if (offset + data.length > known)
@@ -358,13 +314,6 @@ static void see_read(struct reader *r, bool has_offset)
         in->is_whole = true;
         hash_set_add(&r->seen, hash_of(in->name) + in->owner);
     }
-}
-
-static void see_seek(struct reader *r)
-{
-    struct source *s = source_find(r->own, r->event->argument[0]);
-    if (s && r->event->result >= 0)
-        s->offset = (uint64_t)r->event->result;
 }
 
 /* ---- sockets and output ---- */
@@ -401,7 +350,6 @@ static void see_socket_name(struct reader *r)
 
 static void see_close(struct reader *r)
 {
-    source_close(r->own, r->event->argument[0]);
     if (r->own->listener == r->event->argument[0] + 1) /* A test listens for a moment to find a free port. */
         r->own->listener = 0;
 }
@@ -409,8 +357,10 @@ static void see_close(struct reader *r)
 static void see_receive(struct reader *r)
 {
     const int64_t descriptor = r->event->argument[0];
-    if (r->event->result > 0 && !source_find(r->own, descriptor) && add(r, INPUT_ANSWER, owner_of(r->process), ""))
-        source_open(r->own, (struct source){descriptor, r->list->count - 1, 0});
+    const struct flow_target source = flow_lookup(r->flow, r->process->number, descriptor);
+    const bool is_first = r->event->result > 0 && source.is_known && !source.tag;
+    if (is_first && add(r, INPUT_ANSWER, owner_of(r->process), ""))
+        flow_tag(r->flow, r->process->number, descriptor, r->list->count);
     see_read(r, false);
 }
 
@@ -500,18 +450,10 @@ static void see_call(struct reader *r)
     case SYS_unlink:
     case SYS_rmdir: see_removal(r, 0); break;
     case SYS_unlinkat: see_removal(r, 1); break;
-    case SYS_dup:
-    case SYS_dup2:
-    case SYS_dup3: see_duplicate(r); break;
-    case SYS_fcntl:
-        if (event->argument[1] == F_DUPFD || event->argument[1] == F_DUPFD_CLOEXEC)
-            see_duplicate(r);
-        break;
     case SYS_close: see_close(r); break;
-    case SYS_sendto: source_close(r->own, event->argument[0]); break;
+    case SYS_sendto: flow_tag(r->flow, event->process, event->argument[0], 0); break;
     case SYS_read: see_read(r, false); break;
     case SYS_pread64: see_read(r, true); break;
-    case SYS_lseek: see_seek(r); break;
     case SYS_bind: see_bind(r); break;
     case SYS_listen: r->own->listener = event->argument[0] + 1; break;
     case SYS_accept:
@@ -526,6 +468,7 @@ static void see_call(struct reader *r)
 static void see(struct reader *r, const struct trace_event *event)
 {
     r->event = event;
+    flow_event(r->flow, event);
     r->process = store_process_find(r->run->process, r->run->processes, event->process);
     if (!r->process || !r->process->number) /* Process 0 is the recorder. */
         return;
@@ -561,10 +504,9 @@ static void reader_finish(struct reader *r)
             noise_see_given(r->noise, in->text);
         in->has_effect = i < r->state[in->process - r->run->process].inputs_at_effect;
     }
-    for (size_t i = 0; i < r->run->processes; i++) {
+    for (size_t i = 0; i < r->run->processes; i++)
         hash_set_add(&r->noise->pids, (uint64_t)r->run->process[i].pid);
-        free(r->state[i].source);
-    }
+    flow_destroy(r->flow);
     free(r->state);
     hash_set_fini(&r->seen);
     hash_set_fini(&r->inherited);
@@ -581,6 +523,7 @@ bool input_list_read(struct input_list *list, const struct inputs_run *run, stru
         return false;
 
     struct reader r = {.list = list, .run = run, .noise = noise, .secrets = secrets};
+    r.flow = flow_create(&(struct flow_handler){0});
     r.state = xcalloc(run->processes + 1, sizeof *r.state);
     struct trace_event event;
     int more;

@@ -55,7 +55,7 @@ static struct key key_of(const struct inputs *in, const struct input *input)
 
 static void pair_equal_inputs(struct inputs *in)
 {
-    struct hash_set present[2] = {{0}, {0}};
+    struct hash_set present[2] = {0};
     for (int side = 0; side < 2; side++) {
         in->key[side] = xcalloc(in->list[side].count + 1, sizeof *in->key[side]);
         for (size_t i = 0; i < in->list[side].count; i++) {

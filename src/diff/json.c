@@ -1,4 +1,4 @@
-/* The diff for programs: docs/diff.schema.json. */
+/* The diff for programs: docs/schemas/diff.schema.json. */
 #include "diff/diff.h"
 
 #define CHANGES_MOST 10000

@@ -2,8 +2,10 @@
 
 #include <ctype.h>
 #include <fnmatch.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "util/alloc.h"
 
@@ -53,6 +55,33 @@ bool noise_is_variable(const char *name)
         p += length;
     }
     return false;
+}
+
+char *noise_variable_as_given(const char *entry)
+{
+    static const struct {
+        const char *name, *added; /* `added` NULL: DRD replaces the value */
+    } own[] = {{"GOFLAGS=", "-count=1"},
+               {"ASAN_OPTIONS=", "detect_leaks=0"},
+               {"LSAN_OPTIONS=", "detect_leaks=0"},
+               {"OPENSSL_ia32cap=", NULL}};
+    for (size_t i = 0; i < sizeof own / sizeof *own; i++) {
+        if (strncmp(entry, own[i].name, strlen(own[i].name)) != 0)
+            continue;
+        if (!own[i].added)
+            return NULL;
+
+        const char *value = entry + strlen(own[i].name);
+        const size_t length = strlen(own[i].added);
+        while (!strncmp(value, own[i].added, length) && strchr(" :", value[length]))
+            value += length + (value[length] != '\0');
+        if (!strncmp(value, "-parallel=", strlen("-parallel="))) { /* DRD adds this to GOFLAGS too. */
+            value += strcspn(value, " ");
+            value += *value != '\0';
+        }
+        return *value ? xasprintf("%s%s", own[i].name, value) : NULL;
+    }
+    return xstrdup(entry);
 }
 
 static bool is_alnum(char c)
@@ -289,7 +318,7 @@ static size_t computed_length(const struct scan *s)
 {
     const struct noise_run *run = s->noise->run;
     const size_t length = span(s->at, ALNUM);
-    if (length < 4 || s->level != NOISE_SETTING || !run[0].given.count)
+    if (length < 4 || s->level != NOISE_SETTING || !run[0].given.members.count)
         return 0;
 
     char word[NAME_MOST + 1];
@@ -324,7 +353,7 @@ static size_t value_length(const struct scan *s)
 static bool ports_vary(const struct noise *n)
 {
     const struct hash_set *a = &n->run[0].chosen_ports, *b = &n->run[1].chosen_ports;
-    const size_t fewer = a->count < b->count ? a->count : b->count;
+    const size_t fewer = MIN(a->members.count, b->members.count);
     return 2 * hash_set_common(a, b) < fewer;
 }
 

@@ -40,5 +40,7 @@ void noise_see_given(struct noise_run *run, const char *text);
 char *noise_mask(const struct noise *n, const char *text, enum noise_level level);
 /* Shells, terminals and CI services set this environment variable to a new value for each run. */
 bool noise_is_variable(const char *name);
+/* "NAME=VALUE" without what DRD itself adds to it, to free(3). NULL: nothing is left. */
+char *noise_variable_as_given(const char *entry);
 
 #endif

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "util/alloc.h"
+#include "util/temporary.h"
 
 #define RESERVE (1ul << 36)    /* addresses for one array */
 #define MEMORY (1ul << 19)     /* longer arrays lie in a file, but for their end */
@@ -25,22 +26,6 @@ static size_t rounded(size_t bytes)
     while (step < STEP && step * 16 < bytes)
         step *= 2;
     return (bytes + step - 1) / step * step;
-}
-
-/* $TMPDIR, else /var/tmp: a tmpfs would be memory again. */
-static int nameless_file(void)
-{
-    char path[PATH_MAX];
-    const char *directory = getenv("TMPDIR");
-    if (!directory || directory[0] != '/')
-        directory = "/var/tmp";
-    int fd = open(directory, O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
-    if (fd >= 0 || snprintf(path, sizeof path, "%s/drd-diff.XXXXXX", directory) >= (int)sizeof path)
-        return fd;
-    fd = mkostemp(path, O_CLOEXEC);
-    if (fd >= 0)
-        unlink(path);
-    return fd;
 }
 
 static bool write_all(int fd, const uint8_t *from, size_t length, size_t at)
@@ -62,7 +47,7 @@ static bool to_file(struct spill *s)
     uint8_t *from = (uint8_t *)s->base + s->filed;
     size_t length = s->capacity - s->filed;
     if (s->fd < 0 && !s->stays)
-        s->fd = nameless_file();
+        s->fd = temporary_descriptor();
     s->stays = s->stays || s->fd < 0 || !write_all(s->fd, from, length, s->filed) ||
                (length && mmap(from, length, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_FIXED, s->fd, (off_t)s->filed) == MAP_FAILED);
     if (!s->stays)

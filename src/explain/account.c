@@ -7,15 +7,19 @@
 #include <sys/wait.h>
 
 #include "explain/conclusion.h"
+#include "explain/diagnosis.h"
 #include "explain/ends.h"
 #include "explain/observed.h"
+#include "explain/panics.h"
 #include "failure/frames.h"
 #include "failure/problem.h"
+#include "replay/rust.h"
 #include "store/redact.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
 #define OTHERS_NAMED 10
+#define ROW_WIDTH 69        /* of 80 columns, after the label */
 #define EVENTS_MOST 3000000 /* what is read once more in a few seconds */
 
 void account_name_event(const struct conclusion_run *run, uint32_t process, uint64_t sequence, char *out, size_t size)
@@ -90,12 +94,34 @@ static void add_source(struct account *a, const struct conclusion_run *run)
     size_t found = 0;
     const struct failure_item *item = a->item;
     bool is_known = item->line && item->function[0];
-    if (!item->process || is_known || a->frames || !store_has(run->store, STORE_STREAMS) ||
+    bool has_only_begun = *item->test && !*item->message; /* The stack is that of its runner. */
+    if (!item->process || is_known || has_only_begun || a->frames || !store_has(run->store, STORE_STREAMS) ||
         is_by_shell(run, item->process))
         return;
     if (replay_frames(run->store, run->process, run->processes, item->process, item->event, frame, FRAMES_MAX, &found,
                       note, &e))
         take_own(a, frame, first_frame(item, frame, found), found);
+}
+
+/* When Go's tests time out, the first test in the dump of goroutines may only wait for its subtest. */
+static void add_subtest(struct account *a)
+{
+    const struct hangs *all = a->verdict->hangs;
+    const struct waits *waits = all && all->count ? &all->item[0].waits : NULL;
+    const struct waiter *subtest = NULL;
+    bool names_parent = false;
+    if (!waits || waits->process != a->item->process || hangs_event(all))
+        return;
+
+    for (const struct waiter *w = waits->waiter; w < waits->waiter + waits->waiters; w++) {
+        names_parent |= w->test == TEST_AWAITS_OTHERS && first_frame(a->item, w->frame, w->frames) < w->frames;
+        if (w->test == TEST_RUNS && (!subtest || w->id > subtest->id))
+            subtest = w;
+    }
+    if (!a->item->line || !names_parent || !subtest)
+        return;
+    take_frames(a, subtest->frame, first_own(subtest->frame, subtest->frames), subtest->frames);
+    a->visit = (struct excerpt_visit){waits->process, subtest->id, .event = waits->event};
 }
 
 /* Who died by a signal of its own doing: a node, else the command or what it ran; or the command that timed out. */
@@ -131,11 +157,18 @@ static void add_fault(struct account *a, const struct conclusion *c, const struc
     bool is_told = a->item && (a->item->line || (account_is_telling(a) && !is_fault));
     if (!p || !p->events || is_told || (!is_fault && signal != SIGABRT) || !store_has(run->store, STORE_STREAMS))
         return;
-    if (replay_frames(run->store, run->process, run->processes, p->number, is_fault ? p->events : p->events - 1, frame,
-                      FRAMES_MAX, &found, note, &e))
-        take_frames(a, frame, first_own(frame, found), found);
-    if (signal == SIGTERM && a->frames && frame_is_library(a->frame[0].file, strlen(a->frame[0].file), NULL, 0))
+
+    /* A replay has no full disk, and runs past the access. The library that maps the file made the last call. */
+    const bool replays = is_fault && signal != SIGBUS;
+    const uint64_t event = replays ? p->events : p->events - 1;
+    if (replay_frames(run->store, run->process, run->processes, p->number, event, frame, FRAMES_MAX, &found, note, &e))
+        take_frames(a, frame, signal == SIGBUS ? 0 : first_own(frame, found), found);
+    const struct replay_frame *top = a->frame;
+    if (signal == SIGTERM &&
+        (frame_is_library(top->file, strlen(top->file), NULL, 0) || rust_is_runtime(top->function)))
         a->frames = 0;
+    if (a->frames)
+        a->visit = (struct excerpt_visit){p->number, .event = event};
 }
 
 /* ---- lines ---- */
@@ -148,6 +181,17 @@ struct account_line *account_add_line(struct account *a, const char *label, cons
     l->label = label;
     snprintf(l->event, sizeof l->event, "%s", event);
     return l;
+}
+
+void account_add_excerpt(struct account *a, enum excerpt_role role, const struct replay_frame *place,
+                         const struct excerpt_visit *visit)
+{
+    const struct excerpt *x = a->lines < ACCOUNT_LINES ? excerpts_want(a->excerpts, role, place, visit) : NULL;
+    if (!x)
+        return;
+    if (!a->lines || a->line[a->lines - 1].excerpt)
+        account_add_line(a, "", "");
+    a->line[a->lines - 1].excerpt = x;
 }
 
 static void describe_end(const struct failure_ending *end, uint64_t duration, char *out, size_t size)
@@ -249,6 +293,7 @@ static void tell_end(struct account *a, const struct conclusion *c, const struct
     const struct incident *error = incidents_last_error(a->incidents, p);
     const bool is_sudden = end.end == FAILURE_END_SIGNAL && end.status != SIGABRT;
     if (error && (!is_sudden || error->severity == INCIDENT_FATAL)) {
+        a->quoted = error;
         text_copy(error->text, said, sizeof said);
         account_name_event(run, error->last.process, error->last.sequence, event, sizeof event);
     } else {
@@ -279,7 +324,7 @@ static void tell_others(struct account *a, const struct conclusion_run *run)
     for (size_t i = 0; i < f->items; i++) {
         const struct failure_item *item = &f->item[i];
         char event[96];
-        if (item == a->item || !item->test[0] || others++ >= OTHERS_NAMED)
+        if (item == a->item || (!i && a->item == &a->reason) || !item->test[0] || others++ >= OTHERS_NAMED)
             continue;
         account_name_event(run, item->process, item->event, event, sizeof event);
         struct account_line *l = account_add_line(a, "", event);
@@ -315,18 +360,42 @@ static void tell_source(struct account *a)
     if (!l)
         return;
     if (!a->frames) {
+        const bool is_long = strlen(a->item->function) + strlen(a->item->file) + strlen("  :12345") > ROW_WIDTH;
         snprintf(l->text, sizeof l->text, "%s%s%s:%u", a->item->function, a->item->function[0] ? "  " : "",
-                 a->item->file, a->item->line);
+                 is_long ? text_base_name(a->item->file) : a->item->file, a->item->line);
+        struct replay_frame place = {.line = a->item->line};
+        text_copy(a->item->function, place.function, sizeof place.function);
+        text_copy(a->item->file, place.file, sizeof place.file);
+        if (!hangs_event(a->verdict->hangs)) /* DEADLOCK needs the room. */
+            account_add_excerpt(a, EXCERPT_FAILURE, &place, &a->visit);
         return;
     }
     for (size_t i = 0; i < a->frames && used < sizeof l->text; i++) {
         const struct replay_frame *f = &a->frame[i];
+        if (i && !strncmp(f->function, "testing.", 8)) /* Go's runner calls every test. */
+            break;
         used += (size_t)snprintf(l->text + used, sizeof l->text - used, "%s%s", i ? " <- " : "",
-                                 f->function[0] ? f->function : text_base_name(f->object));
+                                 f->function[0] ? verdict_function_name(f) : text_base_name(f->object));
         if (f->line && !i && used < sizeof l->text)
             used +=
                 (size_t)snprintf(l->text + used, sizeof l->text - used, "  %s:%u ", text_base_name(f->file), f->line);
     }
+    if (!hangs_event(a->verdict->hangs))
+        account_add_excerpt(a, EXCERPT_FAILURE, a->frame, &a->visit);
+}
+
+/* The command of a named test is mostly a path and that name again, and the first screen has little room. */
+static void tell_command(struct account *a, const char *end)
+{
+    struct account_line *l = account_add_line(a, "", "");
+    char *program = xstrndup(a->command, strcspn(a->command, " "));
+    const bool is_long = strlen(a->command) + strlen(end) + strlen("`` ") > ROW_WIDTH;
+    const bool is_test_program = strstr(a->command, "-test.run") || strstr(program, "/deps/");
+    if (is_long && is_test_program && a->item->test[0])
+        snprintf(l->text, sizeof l->text, "`%s ...` %s", text_base_name(program), end);
+    else
+        snprintf(l->text, sizeof l->text, "`%s` %s", a->command, end);
+    free(program);
 }
 
 static void tell_failure(struct account *a, const struct conclusion *c, const struct conclusion_run *run)
@@ -335,10 +404,11 @@ static void tell_failure(struct account *a, const struct conclusion *c, const st
     struct account_line *l = account_add_line(a, "FAILED", a->event);
     account_title(a, l->text, sizeof l->text);
     describe_end(&a->failure->command, a->failure->duration, end, sizeof end);
-    if (a->item && !a->is_stuck) {
-        l = account_add_line(a, "", "");
-        snprintf(l->text, sizeof l->text, "`%s` %s", a->command, end);
-    }
+    if (a->item && !a->is_stuck)
+        tell_command(a, end);
+    char why[400];
+    if (!a->is_stuck && store_fact(run->store, "world_end_text", why, sizeof why))
+        snprintf(account_add_line(a, "", "")->text, sizeof l->text, "The simulator ended it: %s", why);
     int status = 0;
     const struct store_process *node = find_failed_node(a, c, run, &status);
     if (node)
@@ -346,6 +416,7 @@ static void tell_failure(struct account *a, const struct conclusion *c, const st
     tell_others(a, run);
     tell_disk(a, run);
     tell_source(a);
+    account_add_race(a);
 
     if (!node)
         node = store_process_find(run->process, run->processes, a->failure->command.process);
@@ -388,12 +459,25 @@ static void tell_passing(struct account *a)
         snprintf(l->text, sizeof l->text, "%s", a->passing.text);
 }
 
+static void tell_experiments(struct account *a, const struct conclusion *c, const struct conclusion_run *run)
+{
+    struct diagnosis stored;
+    if (diagnosis_load(run->store, &stored)) {
+        a->diagnosis = xmemdup(&stored, sizeof stored);
+        diagnosis_tell_cause(a, a->diagnosis);
+    }
+    holds_tell(a, c, run);
+    if (a->diagnosis)
+        diagnosis_tell_delays(a, a->diagnosis);
+}
+
 /* ---- all ---- */
 
 static void choose_item(struct account *a, const struct conclusion *c)
 {
     const struct failure_item *first = c->failure.items ? &c->failure.item[0] : NULL;
-    a->item = first && (first->test[0] || !c->item) ? first : c->item;
+    const bool is_named = c->item && c->item->test[0];
+    a->item = first && !is_named && (first->test[0] || !c->item) ? first : c->item;
 }
 
 /* A program may print its usage text or "exiting" after the error. The fingerprint stays that of the conclusion's item.
@@ -501,6 +585,8 @@ struct account *account_make(struct conclusion *c, const struct conclusion_run *
 {
     struct account *a = xcalloc(1, sizeof *a);
     a->failure = &c->failure;
+    a->verdict = &c->verdict;
+    a->excerpts = &c->verdict.excerpts;
     a->failed = c->failure.failed || c->crashed;
     a->is_stuck = *c->world_end;
     if (!a->failed)
@@ -518,12 +604,17 @@ struct account *account_make(struct conclusion *c, const struct conclusion_run *
     choose_reason(a, run);
     a->is_by_shell = is_by_shell(run, a->item ? a->item->process : end->process);
     make_last_row(a, c, run);
+    if (a->item)
+        a->visit = (struct excerpt_visit){a->item->process, .event = a->item->event, .report = a->item};
+    if (a->item)
+        add_subtest(a);
     if (wanted & CONCLUSION_SOURCE)
         add_fault(a, c, run);
-    if (a->item && wanted & CONCLUSION_SOURCE)
+    if (!panics_choose(a, run, wanted & CONCLUSION_SOURCE) && a->item && wanted & CONCLUSION_SOURCE)
         add_source(a, run);
     compare(a, c, run, wanted);
-    holds_tell(a, c, run);
+    panics_tell(a, c, run, wanted & CONCLUSION_SOURCE);
+    tell_experiments(a, c, run);
     tell_answers(a);
     tell_passing(a);
     return a;
@@ -531,6 +622,8 @@ struct account *account_make(struct conclusion *c, const struct conclusion_run *
 
 void account_free(struct account *a)
 {
+    if (a)
+        free(a->diagnosis);
     free(a);
 }
 

@@ -10,15 +10,18 @@
 #include "explain/key_events.h"
 #include "failure/failure.h"
 #include "replay/frames.h"
+#include "source/excerpt.h"
 #include "util/json.h"
 
-#define ACCOUNT_LINES 32
+#define ACCOUNT_LINES 64
 #define ACCOUNT_FRAMES 6
 #define ACCOUNT_ANSWERS 3
 
 struct conclusion;
 struct conclusion_run;
+struct diagnosis;
 struct observed;
+struct verdict;
 
 /* An answer that the failed check had got. */
 struct account_answer {
@@ -44,7 +47,8 @@ struct account_passing {
 struct account_line {
     const char *label; /* "FAILED", "" where it goes on */
     char text[1100];
-    char event[96]; /* "" none */
+    char event[96];                /* "" none */
+    const struct excerpt *excerpt; /* shown below the text, which may be empty; NULL: none */
 };
 
 struct account {
@@ -54,14 +58,19 @@ struct account {
     const struct failure *failure;     /* of the conclusion */
     const struct failure_item *item;   /* the words to tell first; NULL: there are none */
     struct failure_item reason;        /* `item` points here if a server gave a better reason than its last line */
+    const struct verdict *verdict;     /* of the conclusion */
     const struct incidents *incidents; /* of the conclusion; NULL: they were not read */
+    const struct incident *quoted;     /* the error of a node that FAILED quotes; NULL: none */
     struct key_events timeline;
     struct key_event end; /* the failure, as the last row of the timeline */
     struct account_holds holds;
+    struct diagnosis *diagnosis; /* owned; NULL: drd shrink has stored none */
     char command[256];
     char event[96]; /* of the words, else the last one of who ended */
     struct replay_frame frame[ACCOUNT_FRAMES];
     size_t frames;
+    struct excerpt_visit visit; /* to the line of the failure */
+    struct excerpts *excerpts;  /* of the verdict */
     struct account_answer answer[ACCOUNT_ANSWERS];
     size_t answers;
     struct account_passing passing;
@@ -90,10 +99,15 @@ void account_json(const struct account *a, struct json_writer *j);
 
 /* For account_files.c, asked.c and passing.c. */
 struct account_line *account_add_line(struct account *a, const char *label, const char *event); /* NULL: no room */
+/* Shows the source of a place below the last line. `visit` may be NULL. */
+void account_add_excerpt(struct account *a, enum excerpt_role role, const struct replay_frame *place,
+                         const struct excerpt_visit *visit);
 /* `end`: of the node that failed; NULL: none did. */
 void account_add_files(struct account *a, const struct conclusion_run *run, const struct incident *end);
 /* `passed`: the incidents of a passing run; NULL: there is none. */
 void account_add_timeline(struct account *a, const struct conclusion_run *run, const struct incidents *passed);
+void account_add_race(struct account *a);
+void account_race_json(const struct account *a, struct json_writer *j); /* the key "race" of an open object */
 void account_ask(struct account *a, const struct conclusion *c, const struct observed *o);
 void account_compare(struct account *a, const struct conclusion *c, const struct conclusion_run *run,
                      const struct observed *o); /* o: NULL, the run is too large */

@@ -1,9 +1,13 @@
-/* The account of a failure for programs: docs/explain.schema.json. */
+/* The account of a failure for programs: docs/schemas/explain.schema.json. */
 #include "explain/account.h"
 
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+
+#include "explain/diagnosis.h"
+#include "explain/explain.h"
+#include "explain/failed_tests.h"
 
 /* Without words the stack alone says where it was. */
 static void take_frame(struct failure_item *item, const struct account *a)
@@ -25,6 +29,19 @@ static void put_item(struct json_writer *j, const struct failure_item *item)
     jw_put_text(j, "place", place);
     jw_put_text(j, "function", item->function);
     jw_put_string(j, "kind", failure_kind_names[item->kind]);
+}
+
+static void put_own_failure(struct json_writer *j, const struct verdict *v, const struct failure_item *item)
+{
+    for (size_t i = 0; i < v->others; i++) {
+        const struct failed_test *t = &v->other[i];
+        if (t->item != item)
+            continue;
+        char name[FINGERPRINT_NAMES];
+        snprintf(name, sizeof name, "%d:%s", t->fingerprint.algorithm, t->fingerprint.value);
+        jw_put_string(j, "fingerprint", name);
+        jw_put_text(j, "event", t->event);
+    }
 }
 
 static void put_end(struct json_writer *j, const struct failure *f)
@@ -89,17 +106,24 @@ void account_json(const struct account *a, struct json_writer *j)
             continue;
         jw_object(j);
         put_item(j, &a->failure->item[i]);
+        put_own_failure(j, a->verdict, &a->failure->item[i]);
         jw_end(j);
     }
     jw_end(j);
+    account_race_json(a, j);
     put_answers(j, a);
     put_passing(j, &a->passing);
     jw_key(j, "timeline");
     key_events_json(&a->timeline, j);
     holds_json(&a->holds, j);
+    if (a->diagnosis) {
+        jw_key(j, "diagnosis");
+        diagnosis_json(a->diagnosis, j);
+    }
     jw_put_array(j, "text");
     for (size_t i = 0; i < a->lines; i++)
-        jw_string(j, a->line[i].text);
+        if (*a->line[i].text)
+            jw_string(j, a->line[i].text);
     jw_end(j);
     jw_end(j);
 }

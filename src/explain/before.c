@@ -27,6 +27,7 @@ struct before {
     struct map asked;      /* process and sequence to struct event_clock */
     struct event_clock *event;
     size_t events;
+    bool *sends; /* by node: one of its messages was seen */
 };
 
 static uint64_t event_key(uint32_t process, uint64_t sequence)
@@ -84,6 +85,7 @@ static void step(void *context, const struct raft_fact *f)
     uint64_t *clock = clocks_tick(&b->clocks, (size_t)node);
     if (f->kind == RAFT_FACT_SENT || f->kind == RAFT_FACT_RECEIVED)
         message_passes(b, f, clock);
+    b->sends[node] |= f->kind == RAFT_FACT_SENT;
     struct event_clock *e = map_get(&b->asked, event_key(f->process, f->sequence));
     if (!e || e->process != f->process || e->sequence != f->sequence)
         return;
@@ -156,6 +158,7 @@ static void before_init(struct before *b, const struct raft_model *m, const stru
 {
     *b = (struct before){.model = m};
     clocks_init(&b->clocks, m->nodes + m->processes, m->nodes);
+    b->sends = xcalloc(m->nodes, sizeof *b->sends);
     b->event = xcalloc(m->breaks + RAFT_SIDES * RAFT_SIDE_WITNESSES, sizeof *b->event);
     for (size_t i = 0; i < m->breaks; i++)
         before_ask(b, &m->rule_break[i].at);
@@ -173,6 +176,13 @@ static void before_fini(struct before *b)
     map_fini(&b->asked);
     clocks_fini(&b->clocks);
     free(b->event);
+    free(b->sends);
+}
+
+/* Nodes in one process can talk through memory, where no message is seen. */
+static bool may_reach_unseen(const struct before *b, const struct event_clock *cause, const struct event_clock *effect)
+{
+    return !b->sends[cause->node] && cause->process == effect->process && cause->sequence <= effect->sequence;
 }
 
 /* What is not known to be apart counts as before: a run without message ids chooses by order alone. */
@@ -182,7 +192,8 @@ static bool precedes(const struct before *b, const struct raft_witness *at, cons
     for (size_t i = 0; i < f->sides; i++) {
         for (size_t w = 0; w < f->side[i].witnesses; w++) {
             const struct event_clock *effect = before_find(b, &f->side[i].witness[w]);
-            if (!cause || !effect || effect->clock[cause->node] >= cause->clock[cause->node])
+            if (!cause || !effect || effect->clock[cause->node] >= cause->clock[cause->node] ||
+                may_reach_unseen(b, cause, effect))
                 return true;
         }
     }

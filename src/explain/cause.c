@@ -109,10 +109,16 @@ static bool spoils_write(const struct client_conflict *c, const struct raft_brea
     return b->spoils == RAFT_SPOILS_ACK && b->index <= last;
 }
 
+/* A read that was confirmed wrongly, and still missed nothing. */
+static bool is_lucky_read(const struct raft_break *b)
+{
+    return b->is_latent && b->spoils == RAFT_SPOILS_READ;
+}
+
 bool cause_depends(const struct raft_model *m, const struct raft_finding *f, const struct raft_break *b)
 {
     struct span terms = terms_of(f);
-    if (!is_open_before(f, b))
+    if (!is_open_before(f, b) || (b->last && f->index > b->last) || is_lucky_read(b))
         return false;
     if (f->lost_write && spoils_write(f->conflict, b))
         return true;
@@ -157,6 +163,16 @@ void cause_drop_harmless(struct raft_model *m)
     m->breaks = kept;
 }
 
+void cause_drop_lucky_reads(struct raft_model *m)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < m->breaks; i++) {
+        if (!is_lucky_read(&m->rule_break[i]))
+            m->rule_break[kept++] = m->rule_break[i];
+    }
+    m->breaks = kept;
+}
+
 /* At one event, what was lost at a restart is behind what the node does without it. */
 static bool at_restart(const struct raft_break *b)
 {
@@ -173,8 +189,19 @@ const struct raft_break *cause_rule(const struct raft_model *m, bool harmful)
     const struct raft_break *first = NULL;
     for (size_t i = 0; i < m->breaks; i++) {
         const struct raft_break *b = &m->rule_break[i];
-        bool counts = !b->likely && (!harmful || b->spoils != RAFT_SPOILS_NOTHING);
+        bool counts = !b->likely && !b->is_latent && (!harmful || b->spoils != RAFT_SPOILS_NOTHING);
         if (counts && (!first || is_earlier(b, first)))
+            first = b;
+    }
+    return first;
+}
+
+/* Reads come last: they are many, and each is over once it is answered. */
+static const struct raft_break *first_latent(const struct raft_model *m)
+{
+    const struct raft_break *first = NULL;
+    for (const struct raft_break *b = m->rule_break; b < m->rule_break + m->breaks; b++) {
+        if (b->is_latent && !b->likely && (!first || (is_lucky_read(first) && !is_lucky_read(b))))
             first = b;
     }
     return first;
@@ -205,7 +232,8 @@ static enum link link_of(const struct raft_model *m, const struct raft_finding *
 {
     if (!cause_depends(m, f, b)) {
         bool is_downstream = about_state(f) || f->property == RAFT_LINEARIZABLE_READS;
-        return is_downstream && is_open_before(f, b) && spoils_entries(b) && !b->harmless ? LINK_POSSIBLE : LINK_NONE;
+        bool may_harm = spoils_entries(b) && !b->harmless && !b->is_latent;
+        return is_downstream && is_open_before(f, b) && may_harm ? LINK_POSSIBLE : LINK_NONE;
     }
     /* These are inferred from the violation itself, for lack of another explanation. */
     if ((b->class == RAFT_T24 && b->likely) || b->other == RAFT_T24)
@@ -262,6 +290,8 @@ static void judge(struct cause *c, const struct raft_model *m, const struct raft
 void cause_find(struct cause *c, const struct raft_model *m, const struct raft_finding *f, const bool *precedes)
 {
     *c = (struct cause){.rule_break = f ? NULL : cause_rule(m, false)};
+    if (!c->rule_break && !f)
+        c->rule_break = first_latent(m);
     if (!c->rule_break)
         c->rule_break = earliest(m, f, precedes, LINK_TRACED);
     if (!c->rule_break)

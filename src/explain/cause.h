@@ -50,6 +50,8 @@ void cause_find(struct cause *c, const struct raft_model *m, const struct raft_f
 const struct raft_break *cause_rule(const struct raft_model *m, bool harmful);
 /* Forget what did no harm by itself, and what no violation rests on. */
 void cause_drop_harmless(struct raft_model *m);
+/* Removes the reads that were confirmed wrongly and were not stale. They would distract from the failure of a run. */
+void cause_drop_lucky_reads(struct raft_model *m);
 /* before.c: walk the run once more and fill in out[m->breaks]. False: damaged run. */
 bool cause_order(struct store *s, const struct raft_model *m, const struct raft_finding *f, bool *out, struct drd_error *e);
 /* Whether the violation depends on what the break spoiled. */
@@ -60,5 +62,7 @@ bool inputs_add(struct cause *c, struct store *s, const struct store_process *pr
                 struct drd_error *e);
 /* chain.c: fill in the steps. */
 void chain_build(struct cause *c, const struct raft_model *m, const struct raft_finding *f);
+/* Adds what DRD did at an event, before the next step of that process. `node` is -1 if it is not known. */
+void chain_insert(struct cause *c, uint32_t process, uint64_t event, int node, const struct sentence *says);
 
 #endif

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "explain/explain.h"
+#include "explain/inside.h"
 #include "util/text.h"
 
 #define BREAKS_SHOWN 6
@@ -66,6 +67,24 @@ static bool is_cause(const struct verdict *v, const struct chain_step *step)
     return v->cause.steps > 1 && step->at.process == at->process && step->at.sequence == at->sequence;
 }
 
+/* The event says who acts, unless the node shares its process. A fault inside the process is an act of DRD. */
+static void step_text(const struct verdict *v, const struct chain_step *step, char text[SENTENCE_MAX])
+{
+    const char *node = v->model->node[step->at.node].name;
+    const struct store_process *p = store_process_find(v->process, v->processes, step->at.process);
+    const bool is_shared = p && strcmp(p->node, node) != 0 && strchr(node, '/');
+    if (!is_shared || inside_begins_at(v->inside, step->at.process, step->at.sequence)) {
+        sentence_predicate(&step->says, node, text, SENTENCE_MAX);
+        return;
+    }
+
+    struct sentence whole = {0};
+    if (!sentence_is_of(&step->says, node))
+        sentence_say(&whole, "{} ", say_node(node));
+    sentence_say(&whole, "{}", say_sentence(&step->says));
+    sentence_text(&whole, text, SENTENCE_MAX);
+}
+
 void verdict_chain_print(const struct verdict *v, const struct verdict_style *style, FILE *out)
 {
     const char *label = v->cause.steps ? print_heads(v, style, out) : "";
@@ -73,7 +92,7 @@ void verdict_chain_print(const struct verdict *v, const struct verdict_style *st
         const struct chain_step *step = &v->cause.step[i];
         char event[RAFT_NODE_NAME + 32], text[SENTENCE_MAX];
         verdict_event(v, &step->at, event, sizeof event);
-        sentence_predicate(&step->says, v->model->node[step->at.node].name, text, sizeof text); /* the event says who */
+        step_text(v, step, text);
         verdict_label(label, style, out);
         if (v->beside)
             v->beside->step(v->beside->context, i, false, out);

@@ -161,7 +161,9 @@ static void say_start(const struct raft_model *m, const struct raft_incident *i,
 {
     const struct raft_process *before = process_before(m, &i->at);
     sentence_say(out, "is restarted");
-    if (ended_by(m, i, FAULT_CRASH))
+    if (ended_by(m, i, FAULT_DAMAGE))
+        sentence_say(out, ", with a damaged file");
+    else if (ended_by(m, i, FAULT_CRASH))
         sentence_say(out, ", after a power failure");
     else if (before && before->status != -1 && WIFSIGNALED(before->status))
         sentence_say(out, ", after signal {} had killed it", say_number((uint64_t)WTERMSIG(before->status)));
@@ -228,6 +230,8 @@ static struct sentence say_incident(const struct raft_model *m, const struct raf
     struct sentence out = {0};
     if (i->kind == RAFT_FACT_START)
         say_start(m, i, &out);
+    else if (i->kind == RAFT_FACT_STOP)
+        sentence_say(&out, "is shut down");
     else if (i->kind == RAFT_FACT_WRITE_FAILED)
         sentence_say(&out, "a file operation fails: {}", say_text(i->text));
     else if (fault_is(i, FAULT_CUT))
@@ -375,11 +379,15 @@ static void draft_leader(struct draft *d, const struct raft_term *t, const struc
         draft_add(d, RANK_ELECTION, &l->witness, "leads term {}{}", say_term(t->term), say_sentence(&voters));
     } else if (!says_all(d, t, own) && !stood_by_mistake(d, own, t->term, &voters)) {
         struct sentence silence = {0};
-        if (own->silence)
+        if (own->is_transfer)
+            sentence_say(&silence, " in a leadership transfer");
+        else if (own->silence)
             sentence_say(&silence, ", {} ms after it last heard from a leader", say_number(own->silence / 1000000));
         draft_add(d, RANK_ELECTION, &own->witness, "becomes candidate of term {}{}{}", say_term(t->term),
                   say_sentence(&silence), say_sentence(&voters));
-        draft_timer(d, &own->witness);
+        /* If nodes share a process, a wait that timed out may be that of any of them. */
+        if (!own->is_transfer && !raft_shared_is(&d->model->shared, own->witness.process))
+            draft_timer(d, &own->witness);
     }
 }
 
@@ -579,4 +587,32 @@ void chain_build(struct cause *c, const struct raft_model *m, const struct raft_
         d.row[i].step.applies = b->class == RAFT_T24 && d.row[i].rank >= RANK_VIOLATION;
         c->step[c->steps++] = d.row[i].step;
     }
+}
+
+/* A full chain loses its earliest step, unless that is the cause. */
+static void make_room(struct cause *c)
+{
+    const struct raft_witness *cause = &c->rule_break->at;
+    if (c->steps < CHAIN_STEPS)
+        return;
+    const size_t lost = c->step[0].at.process == cause->process && c->step[0].at.sequence == cause->sequence;
+    c->steps--;
+    memmove(&c->step[lost], &c->step[lost + 1], (c->steps - lost) * sizeof *c->step);
+}
+
+/* It is no fact of the model, so its step takes the order of the next step. */
+void chain_insert(struct cause *c, uint32_t process, uint64_t event, int node, const struct sentence *says)
+{
+    make_room(c);
+    size_t at = 0;
+    while (at + 1 < c->steps && (c->step[at].at.process != process || c->step[at].at.sequence < event))
+        at++;
+
+    struct raft_witness witness = c->step[at].at;
+    witness.process = process;
+    witness.sequence = event;
+    witness.node = node < 0 ? witness.node : (uint16_t)node;
+    memmove(&c->step[at + 1], &c->step[at], (c->steps++ - at) * sizeof *c->step);
+    c->step[at] = (struct chain_step){
+        .at = witness, .waited = CHAIN_NOTHING, .drawn = CHAIN_NOTHING, .taken = CHAIN_NOTHING, .says = *says};
 }

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "explain/explain.h"
+#include "protocol/probed.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -68,22 +69,40 @@ static size_t *clusters_sorted(const struct verdict *v, size_t *count)
     return order;
 }
 
+/* Probes see only the requests that reach the library. */
+static bool has_probed_cluster(const struct raft_model *m)
+{
+    for (size_t i = 0; i < m->clusters; i++) {
+        if (m->cluster[i].protocol && !strcmp(m->cluster[i].protocol, PROBED_PROTOCOL))
+            return true;
+    }
+    return false;
+}
+
 void verdict_evidence(struct verdict *v, const struct evidence *evidence)
 {
     v->evidence = *evidence;
     if (v->finding || !v->model->nodes)
         return;
 
+    const size_t first = v->gaps;
     if (!evidence->applies)
         verdict_gap_add(v, false,
                         "no applied entries were seen, so the state machines were not compared (docs/marks.md)");
     else if (!evidence->states)
         verdict_gap_add(v, false, "the state after each apply was not seen, so only the order of applies was checked");
+    if (v->gaps > first)
+        v->gap[first].is_about_states = true;
     if (!evidence->responses)
         verdict_gap_add(v, false, "no responses to clients were seen, so lost writes and stale reads were not checked");
     else if (!v->history.operations)
         verdict_gap_add(v, false,
                         "the clients' keys and values were not seen, so lost writes and stale reads were not checked");
+    else if (has_probed_cluster(v->model) && !v->history.reads)
+        verdict_gap_add(v, false, "only writes reached the Raft library, so stale reads were not checked");
+    else if (has_probed_cluster(v->model))
+        verdict_gap_add(v, false,
+                        "reads that do not ask the Raft library first (VerifyLeader, ReadIndex) were not checked");
     if (v->history.unknown_keys)
         verdict_gap_add(v, false,
                         "linearizability is unknown for %" PRIu64 " of %" PRIu64 " keys: "
@@ -162,6 +181,21 @@ static void print_compared(const struct verdict *v, FILE *out)
     fputc('\n', out);
 }
 
+/* A program may create its Raft object more than once, as Vault does when it is initialized and then unsealed. */
+static bool is_one_node(const struct verdict *v)
+{
+    const char *name = NULL;
+    for (size_t i = 0; i < v->model->nodes; i++) {
+        const struct raft_node *node = &v->model->node[i];
+        if (!verdict_member(v, i))
+            continue;
+        if (!v->model->cluster[node->cluster].named_group || (name && strcmp(name, node->name) != 0))
+            return false;
+        name = node->name;
+    }
+    return true;
+}
+
 void verdict_checked_print(const struct verdict *v, const struct verdict_style *style, FILE *out)
 {
     size_t count;
@@ -170,6 +204,8 @@ void verdict_checked_print(const struct verdict *v, const struct verdict_style *
         verdict_label("CHECKED", style, out);
         if (count == 1)
             print_cluster(v, order[0], out);
+        else if (is_one_node(v))
+            fprintf(out, "1 node with %zu Raft instances", count);
         else
             print_count(count, "separate cluster", out);
         if (v->model->messages) {

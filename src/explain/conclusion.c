@@ -3,9 +3,16 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "explain/clues.h"
 #include "autopsy/report.h"
 #include "explain/ends.h"
+#include "explain/failed_tests.h"
+#include "explain/holds.h"
+#include "explain/inside.h"
+#include "explain/places.h"
 #include "explain/probing.h"
+#include "explain/stale_lead.h"
+#include "explain/states.h"
 #include "incident/incident.h"
 #include "simulate/simulate.h"
 #include "store/derived.h"
@@ -26,8 +33,9 @@ static void world_end_read(struct conclusion *c, struct store *s)
 {
     char name[16] = "";
     store_fact(s, "world_end", name, sizeof name);
-    const bool is_stuck =
-        !strcmp(name, simulate_end_names[SIMULATE_WAITS]) || !strcmp(name, simulate_end_names[SIMULATE_SPINS]);
+    const bool is_stuck = !strcmp(name, simulate_end_names[SIMULATE_WAITS]) ||
+                          !strcmp(name, simulate_end_names[SIMULATE_SPINS]) ||
+                          !strcmp(name, simulate_end_names[SIMULATE_LIMIT]);
     if (is_stuck)
         store_fact(s, "world_end_text", c->world_end, sizeof c->world_end);
 }
@@ -102,9 +110,15 @@ static bool read_model(struct conclusion *c, const struct conclusion_run *run, u
     struct history_counts history;
     c->model = explain_model_read(&reading, &history, e);
     if (c->model) {
+        if (conclusion_is_red(c) || c->model->findings)
+            cause_drop_lucky_reads(c->model);
         store_fact(run->store, "state", c->state, sizeof c->state);
         c->end = end_of(c, run);
+        const bool has_inside_faults = inside_has_faults(run->store);
+        if (has_inside_faults)
+            inside_pardon(c->model);
         verdict_init(&c->verdict, c->model, run->process, run->processes, c->state);
+        c->verdict.has_inside_faults = has_inside_faults;
         c->verdict.history = history;
         c->has_tls = unread.has_tls;
         verdict_unread(&c->verdict, &unread);
@@ -156,8 +170,18 @@ static bool read_all(struct conclusion *c, const struct conclusion_run *run, uns
 static void add_parts(struct conclusion *c, const struct conclusion_run *run, unsigned wanted)
 {
     struct verdict *v = &c->verdict;
-    if (wanted & CONCLUSION_ACCOUNT)
+    if (!v->has_inside_faults)
+        failed_tests_conclude(c, run);
+    else if (!(wanted & CONCLUSION_QUIET))
+        inside_conclude(c, run);
+    if (!v->has_inside_faults && !(wanted & CONCLUSION_QUIET))
+        holds_chain_extend(c, run);
+    if (wanted & CONCLUSION_ACCOUNT) {
         v->account = account_make(c, run, wanted);
+        stalls_explain_end(c, run);
+        v->clues = clues_find(c, run);
+        stale_lead_find(c, run);
+    }
     verdict_proof(v, proof_read(run->store, v)); /* what drd explain --prove has kept in the run */
 }
 
@@ -210,14 +234,20 @@ bool conclusion_read_unprobed(struct conclusion *unprobed, struct conclusion *c,
 bool conclusion_read(struct conclusion *c, const struct conclusion_run *run, unsigned wanted, struct drd_error *e)
 {
     struct store *s = run->store;
-    bool good = read_probed(c, run, wanted, e) && hangs_conclude(c, run, wanted & CONCLUSION_SOURCE, e);
+    bool good = read_probed(c, run, wanted, e) && hangs_conclude(c, run, wanted, e);
     if (good && (wanted & CONCLUSION_SOURCE))
         good = verdict_source(&c->verdict, s, e);
+    if (good && (wanted & (CONCLUSION_SOURCE | CONCLUSION_ACCOUNT)))
+        excerpts_load(&c->verdict.excerpts, s);
     const bool is_held = good && store_hold(s);
     if (good)
         add_parts(c, run, wanted);
     if (is_held && !store_commit(s, e))
         good = false;
+    if (good)
+        states_conclude(c, run, wanted);
+    if (good && (wanted & (CONCLUSION_SOURCE | CONCLUSION_ACCOUNT)))
+        places_conclude(&c->verdict, run, wanted & CONCLUSION_SOURCE);
     if (!good)
         conclusion_fini(c);
     return good;
@@ -249,7 +279,7 @@ const struct incidents *conclusion_incidents(struct conclusion *c, const struct 
 
 bool conclusion_is_red(const struct conclusion *c)
 {
-    return c->exit_status > 0;
+    return c->exit_status > 0 || c->failure.failed; /* A test may have failed, and passed on a retry. */
 }
 
 bool conclusion_is_complete(const struct conclusion *c)

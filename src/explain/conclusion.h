@@ -5,7 +5,6 @@
 #define DRD_EXPLAIN_CONCLUSION_H
 
 #include "explain/explain.h"
-#include "explain/phrase.h"
 #include "explain/roles.h"
 #include "failure/failure.h"
 #include "raft/progress.h"
@@ -22,6 +21,8 @@ enum conclusion_part {
     CONCLUSION_PASSING = 1 << 3, /* and the latest run of the same command that passed, compared */
     CONCLUSION_UNSHOWN = 1 << 4, /* and what no page shows of it beside a violation of Raft: for JSON */
     CONCLUSION_QUIET = 1 << 5,   /* no progress bar: several runs are judged at a time */
+    CONCLUSION_READS = 1 << 6,   /* a run that passed is probed too, if only probes can check its reads */
+    CONCLUSION_WAITS = 1 << 7,   /* after a failure without a cause, the nodes are replayed for their waits */
 };
 
 /* What is judged. All of it stays the caller's, and has to outlive the conclusion. */

@@ -4,7 +4,8 @@
 #include "explain/hang.h"
 #include "util/alloc.h"
 
-#define LONG_WAIT 250000000u /* ns; a shorter wait for a channel or an ended holder may be about to end */
+#define LONG_WAIT 250000000u      /* ns; a shorter wait for a channel or an ended holder may be about to end */
+#define FORSAKEN_WAIT 1000000000u /* ns */
 
 struct graph {
     const struct waits *waits;
@@ -15,7 +16,7 @@ struct graph {
 const struct waiter *waiter_find(const struct waits *w, uint64_t id)
 {
     for (size_t i = 0; i < w->waiters; i++)
-        if (w->waiter[i].id == id)
+        if (w->waiter[i].id == id && w->waiter[i].unit == UNIT_THREAD)
             return &w->waiter[i];
     return NULL;
 }
@@ -23,6 +24,16 @@ const struct waiter *waiter_find(const struct waits *w, uint64_t id)
 bool waiter_has_waited_long(const struct waiter *w, uint64_t time)
 {
     return w->since && w->since_time + LONG_WAIT <= time;
+}
+
+bool waiter_is_forsaken(const struct waiter *w, uint64_t time)
+{
+    if (w->kind != WAIT_SEND || w->is_timed || w->is_leaked || !w->since || w->since_time + FORSAKEN_WAIT > time)
+        return false;
+    for (size_t i = 0; i < w->links; i++)
+        if (!w->link[i].has_ended)
+            return false;
+    return w->links > 0;
 }
 
 static bool is_for_channel(const struct waiter *w)
@@ -72,7 +83,8 @@ static bool cycle_find(struct deadlock *d, const struct waits *w, uint64_t time,
         const struct waiter *x = &w->waiter[i];
         bool is_lasting = is_final || waiter_has_waited_long(x, time);
         bool counts = with_channels ? is_lasting : !is_for_channel(x) && (is_final || !x->is_handed_over);
-        g.is_stuck[i] = x->links && !x->is_timed && counts;
+        bool depends = x->links && x->link[0].role < ROLE_TRIED_TO_SEND;
+        g.is_stuck[i] = depends && !x->is_timed && counts;
     }
     for (bool has_changed = true; has_changed;) {
         has_changed = false;

@@ -4,7 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "explain/clues.h"
+#include "explain/states.h"
 #include "autopsy/report.h"
+#include "explain/inside.h"
 #include "explain/probing.h"
 #include "protocol/probed.h"
 #include "util/alloc.h"
@@ -100,6 +103,21 @@ static bool is_told(const struct raft_model *m)
     return any && !shared_doubt(m, &process);
 }
 
+/* If marks and messages both name the nodes of a process, the model has only the digests that marks state. Those say
+ * whose they are. */
+static bool only_marked_digests_differ(const struct raft_model *m)
+{
+    uint32_t process;
+    struct raft_shared attributed = m->shared;
+    attributed.nobodys = 0;
+    for (size_t i = 0; i < m->findings; i++) {
+        if (m->finding[i].property != RAFT_STATE_DETERMINISM)
+            return false;
+    }
+    return m->findings && raft_shared_mixed(&m->shared, m->shared.nobodys_process) &&
+           !raft_shared_doubt(&attributed, &process);
+}
+
 struct raft_model *explain_model_read(const struct raft_reading *reading, struct history_counts *counts,
                                       struct drd_error *e)
 {
@@ -107,7 +125,7 @@ struct raft_model *explain_model_read(const struct raft_reading *reading, struct
     if (!m)
         return NULL;
 
-    if (!is_told(m))
+    if (!is_told(m) && !only_marked_digests_differ(m))
         raft_model_pardon(m);
     if (reading->unread)
         unread_pardon(m, reading->unread);
@@ -365,10 +383,18 @@ bool verdict_source(struct verdict *v, struct store *s, struct drd_error *e)
     const struct raft_break *b = v->cause.rule_break;
     if (!b || b->unrecorded || probing_source(v, s))
         return true;
-    return replay_frames_acting(s, b->at.process, b->at.sequence, &v->acting, e) &&
-           replay_site_of(s, b->at.process, v->acting, &v->site, e) &&
-           replay_frames(s, v->process, v->processes, b->at.process, v->acting, v->frame, FRAMES_MAX, &v->frames,
-                         v->frames_note, e);
+    if (!replay_frames_acting(s, b->at.process, b->at.sequence, &v->acting, e) ||
+        !replay_site_of(s, b->at.process, v->acting, &v->site, e) ||
+        !replay_frames(s, v->process, v->processes, b->at.process, v->acting, v->frame, FRAMES_MAX, &v->frames,
+                       v->frames_note, e))
+        return false;
+
+    /* The stack of a JVM's mark shows DRD's own agent, and no Java method. */
+    if (v->frames && !strcmp(v->frame[0].object, "libdrd_jvm.so")) {
+        v->frames = 0;
+        v->frames_note[0] = '\0';
+    }
+    return true;
 }
 
 bool verdict_stop(const struct verdict *v, struct raft_witness *at)
@@ -398,12 +424,24 @@ void verdict_fini(struct verdict *v)
     free(v->proof);
     v->proof = NULL;
     missing_fini(&v->missing);
-    free(v->stalls);
+    free(v->other);
+    v->other = NULL;
+    v->others = 0;
+    free(v->stale_read);
+    v->stale_read = NULL;
+    states_free(v->states);
+    v->states = NULL;
+    clues_free(v->clues);
+    v->clues = NULL;
+    stalls_free(v->stalls);
     v->stalls = NULL;
     hangs_free(v->hangs);
     v->hangs = NULL;
     account_free(v->account);
     v->account = NULL;
+    inside_free(v->inside);
+    v->inside = NULL;
     autopsy_report_free(v->autopsy);
     v->autopsy = NULL;
+    excerpts_fini(&v->excerpts);
 }

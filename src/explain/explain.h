@@ -32,6 +32,7 @@ extern const char *const verdict_status_names[3];
 /* Something that could not be seen. */
 struct verdict_gap {
     bool decisive; /* without a finding it leaves open whether there is one */
+    bool is_about_states; /* A comparison of the nodes' data closes it. */
     bool has_cluster; /* it concerns only `cluster` */
     size_t cluster;
     char text[320];
@@ -55,6 +56,9 @@ struct verdict {
     struct cause cause;                       /* of it; without one, of the first break of a rule */
     struct replay_frame frame[FRAMES_MAX];    /* where the node was at the event of the cause, innermost first */
     size_t frames;
+    const struct excerpt *excerpt;            /* of the first frame that is shown; may be NULL */
+    struct excerpt_visit visit;               /* to that frame's line, if a probe found the stack */
+    struct excerpts excerpts;                 /* owned (conclusion_read): source lines and values of all places */
     uint64_t acting; /* the event whose stack it is: where the node acts on what it was told */
     enum replay_site site; /* the kind of that event */
     char frames_note[256];                    /* why there are none, or what would give their lines; "" */
@@ -68,10 +72,18 @@ struct verdict {
     struct key_difference key_difference; /* if databases differ */
     struct missing_list missing; /* what the run lacks; owned */
     struct account *account; /* owned: what is told of a command that failed (conclusion_read); NULL: not asked for */
+    struct failed_test *other; /* owned (conclusion_read): the failed tests that this verdict does not explain */
+    size_t others;
     struct stalls *stalls; /* owned (conclusion_read); NULL: there is none */
+    struct clues *clues; /* owned (conclusion_read); NULL: there are none */
+    struct compared_states *states; /* owned (conclusion_read); NULL: the nodes' data were not compared */
+    struct stale_read *stale_read; /* owned (conclusion_read); NULL: there is no such lead */
     struct hangs *hangs; /* owned (conclusion_read); NULL: nothing hung */
+    bool has_inside_faults; /* explain/inside.h */
+    struct inside_run *inside; /* owned (conclusion_read); NULL: the run has none, or they were not read */
     struct autopsy_report *autopsy; /* owned; if the run was made from data directories, this is its verdict */
     bool is_unread; /* nothing is known because the nodes' messages could not be read */
+    bool has_library; /* no node was seen, but a program links a Raft library */
 };
 
 /* Calls history_read, and drops the findings that the evidence does not support. Returns NULL if the run is damaged. */
@@ -117,11 +129,13 @@ struct verdict_style {
     const char *strong, *bad, *good, *warn, *faint, *plain; /* escape sequences, or "" */
     bool redacted; /* the run does not replay */
     const char *obstacle; /* why it does not replay here, or "" */
+    bool is_short;        /* if another question was answered, Raft's safety gets one line */
+    bool is_tight;        /* The source lines of callers are left out, so that the first screen fits. */
     bool never_here;      /* it would not as a pack either */
     size_t width;  /* of the terminal; 0: it goes elsewhere, and lines are as long as they are */
 };
 void verdict_print(const struct verdict *v, const char *run, const struct verdict_style *style, FILE *out);
-/* For programs, docs/explain.schema.json. */
+/* For programs, docs/schemas/explain.schema.json. */
 void verdict_json(const struct verdict *v, const char *run, struct json_writer *j);
 
 const char *verdict_summary(const struct verdict *v); /* the VERDICT line of a run without a finding */

@@ -6,7 +6,7 @@
  * marks the same mistake is seen by other means. Without a cause, the property and how its sides differ are all there is.
  *
  * Where Raft is well, it is the test, the words that name its failure, and the program's frame. How it ended says more only where
- * there are no such words. A time-out is the same in whichever test it strikes.
+ * there are no such words. A time-out with a known cause is the same in whichever test it strikes.
  *
  * A stall that explains a failure is named like a broken rule: by its class, its shape and its program. The value that the failure would
  * have without the stall is kept as an alias, because lists of known failures hold it. */
@@ -23,6 +23,7 @@
 #include "explain/conclusion.h"
 #include "explain/ends.h"
 #include "explain/waited.h"
+#include "failure/node_list.h"
 #include "simulate/simulate.h"
 #include "util/text.h"
 
@@ -32,6 +33,14 @@ void fingerprint_make(const char *text, const char *suffix, struct verdict_finge
     snprintf(out->text, sizeof out->text, "%s", text);
     uint64_t hash = XXH3_64bits(out->text, strlen(out->text));
     snprintf(out->value, sizeof out->value, "%06" PRIx64 "-%s", hash & 0xffffff, suffix);
+}
+
+void fingerprint_make_long(const char *text, const char *suffix, struct verdict_fingerprint *out)
+{
+    char cut[sizeof out->text];
+    const int room = (int)sizeof cut - 24;
+    snprintf(cut, sizeof cut, "%.*s... %016" PRIx64, room, text, (uint64_t)XXH3_64bits(text, strlen(text)));
+    fingerprint_make(strlen(text) > (size_t)room ? cut : text, suffix, out);
 }
 
 void fingerprint_program(const char *exe, char *out, size_t size)
@@ -47,17 +56,21 @@ void fingerprint_program(const char *exe, char *out, size_t size)
     out[used] = '\0';
 }
 
-void fingerprint_alias_add(struct conclusion *c, const struct verdict_fingerprint *alias)
+static void alias_append(char aliases[FINGERPRINT_ALIASES], const struct verdict_fingerprint *alias)
 {
-    const size_t used = strlen(c->aliases);
+    const size_t used = strlen(aliases);
     char word[sizeof alias->value + 16];
     const size_t length = (size_t)snprintf(word, sizeof word, "%d:%s", alias->algorithm, alias->value);
-    if (alias->algorithm && used + 1 + length < sizeof c->aliases && !strstr(c->aliases, word))
-        snprintf(c->aliases + used, sizeof c->aliases - used, "%s%s", used ? " " : "", word);
+    if (alias->algorithm && used + 1 + length < FINGERPRINT_ALIASES && !strstr(aliases, word))
+        snprintf(aliases + used, FINGERPRINT_ALIASES - used, "%s%s", used ? " " : "", word);
 }
 
-/* Reads one fingerprint of a list, and moves past it. */
-static bool name_take(const char **list, struct verdict_fingerprint *out)
+void fingerprint_alias_add(struct conclusion *c, const struct verdict_fingerprint *alias)
+{
+    alias_append(c->aliases, alias);
+}
+
+bool fingerprint_take(const char **list, struct verdict_fingerprint *out)
 {
     int length = 0;
     const bool is_read = sscanf(*list, "%2d:%23[0-9A-Za-z-]%n", &out->algorithm, out->value, &length) == 2;
@@ -68,7 +81,7 @@ static bool name_take(const char **list, struct verdict_fingerprint *out)
 void fingerprint_aliases_add(struct conclusion *c, const char *list)
 {
     struct verdict_fingerprint alias;
-    while (name_take(&list, &alias))
+    while (fingerprint_take(&list, &alias))
         fingerprint_alias_add(c, &alias);
 }
 
@@ -104,9 +117,21 @@ bool fingerprint_raft_by(const struct verdict *v, const struct raft_break *b, st
     return true;
 }
 
+/* A leader that stays in office in a term that it adopted shows that by a message or by an append. The schedule decides
+ * which comes first. */
+static bool shows_stayed_leader(const struct raft_break *b)
+{
+    return b && b->class == RAFT_T06 && !strcmp(b->shape, "appended");
+}
+
 bool fingerprint_raft(const struct verdict *v, struct verdict_fingerprint *out)
 {
-    return fingerprint_raft_by(v, v->cause.rule_break, out);
+    const struct raft_break *b = v->cause.rule_break;
+    if (!shows_stayed_leader(b))
+        return fingerprint_raft_by(v, b, out);
+
+    const struct raft_break stayed = {.class = RAFT_T06, .shape = "stayed", .at = b->at};
+    return fingerprint_raft_by(v, &stayed, out);
 }
 
 /* --- everything else --- */
@@ -138,7 +163,7 @@ void fingerprint_command(struct store *s, char *out, size_t size)
 }
 
 /* "main.(*raft).step(0xc000123, 0x3)" is main.(*raft).step; closures are counted by the compiler. */
-static void where_of(const struct failure_item *item, bool is_common, char *out, size_t size)
+static void where_of(const struct failure_place *item, bool is_common, char *out, size_t size)
 {
     char function[sizeof item->function];
     snprintf(function, sizeof function, "%s", item->function);
@@ -153,11 +178,73 @@ static void where_of(const struct failure_item *item, bool is_common, char *out,
         snprintf(out, size, "%.70s", text_base_name(item->file));
 }
 
-static void item_parts(struct parts *p, const struct conclusion_run *run, const struct failure_item *item)
+typedef const struct raft_break *(*rule_fn)(const struct raft_model *m, bool harmful);
+
+/* A crash or a failed check that gets a name. */
+struct subject {
+    const struct conclusion *c;
+    const struct conclusion_run *run;
+    const struct failure_item *item; /* NULL: there is no message */
+    rule_fn rule;                    /* NULL: the broken rules are no part of the name */
+    bool has_timed_out;              /* somebody ended the command */
+    bool is_first_version;           /* of this algorithm, which used the whole command line and the cut message */
+};
+
+static struct failure_place place_of(const struct subject *n)
 {
-    phrase_make(run->process, run->processes, item->message, p->words, sizeof p->words);
-    phrase_make(run->process, run->processes, item->test, p->who, sizeof p->who);
-    where_of(item, phrase_is_common(p->words), p->where, sizeof p->where);
+    if (n->item->panic)
+        return n->c->failure.panic[n->item->panic - 1].named;
+
+    struct failure_place place = {.line = n->item->line};
+    memcpy(place.function, n->item->function, sizeof place.function);
+    memcpy(place.file, n->item->file, sizeof place.file);
+    return place;
+}
+
+/* Either access of a data race may be the second one. */
+static void race_parts(struct parts *p, const struct failure_race *race)
+{
+    char name[2][sizeof p->where];
+    for (size_t i = 0; i < 2; i++) {
+        struct failure_place place = race->access[i].place;
+        text_copy(text_base_name(race->access[i].place.function), place.function, sizeof place.function);
+        where_of(&place, false, name[i], sizeof name[i]);
+    }
+
+    const bool is_swapped = strcmp(name[0], name[1]) > 0;
+    memcpy(p->where, name[is_swapped], sizeof p->where);
+    snprintf(p->words, sizeof p->words, "data race with %s", name[!is_swapped]);
+}
+
+/* A phrase has no numbers, but those in the name of a test's function tell it from others: TestUpgrade_1_2. */
+static void test_name_restore(const char *test, char *who, size_t size)
+{
+    const size_t length = strcspn(test, "/[( ");
+    const size_t used = strlen(who);
+    const bool has_digit = strcspn(test, "0123456789") < length;
+    if (isalpha((unsigned char)*test) && has_digit && strncmp(who, test, length) != 0)
+        snprintf(who + used, size - used, " (%.*s)", (int)length, test);
+}
+
+static void item_parts(struct parts *p, const struct subject *n)
+{
+    const struct conclusion_run *run = n->run;
+    if (n->is_first_version)
+        phrase_make(run->process, run->processes, n->item->message, p->words, sizeof p->words);
+    else if (*n->item->whole)
+        text_copy(n->item->whole, p->words, sizeof p->words);
+    else
+        node_list_phrase(run->process, run->processes, n->item->message, p->words);
+    phrase_make(run->process, run->processes, n->item->test, p->who, sizeof p->who);
+    if (!n->is_first_version)
+        test_name_restore(n->item->test, p->who, sizeof p->who);
+
+    const struct failure_place place = place_of(n);
+    where_of(&place, phrase_is_common(p->words), p->where, sizeof p->where);
+
+    const struct failure_race *race = n->is_first_version ? NULL : failure_race(&n->c->failure, n->item);
+    if (race)
+        race_parts(p, race);
 }
 
 static void parts_write(const struct parts *p, const char *kind, const char *suffix, struct verdict_fingerprint *out)
@@ -172,32 +259,26 @@ static void parts_write(const struct parts *p, const char *kind, const char *suf
     fingerprint_make(text, suffix, out);
 }
 
-static void name_crash(struct conclusion *c, const struct conclusion_run *run)
+static void name_crash(const struct subject *n, struct verdict_fingerprint *out)
 {
+    const struct conclusion *c = n->c;
     struct parts p = {0};
     ends_status(c->crash_status, p.how, sizeof p.how);
-    if (c->item)
-        item_parts(&p, run, c->item);
+    if (n->item)
+        item_parts(&p, n);
     else
-        phrase_make(run->process, run->processes, c->said, p.words, sizeof p.words);
-    if (c->item && c->item->line && !*c->item->function) /* a node's line moves with every edit, and its signal says more already */
-        snprintf(p.where, sizeof p.where, "%.70s", text_base_name(c->item->file));
+        phrase_make(n->run->process, n->run->processes, c->said, p.words, sizeof p.words);
+    const struct failure_place place = n->item ? place_of(n) : (struct failure_place){0};
+    if (place.line && !*place.function) /* a node's line moves with every edit, and its signal says more already */
+        snprintf(p.where, sizeof p.where, "%.70s", text_base_name(place.file));
     fingerprint_program(c->crashed->exe ? c->crashed->exe : "", p.who, 40);
-    parts_write(&p, "crash", WIFSIGNALED(c->crash_status) ? p.how : "EXIT", &c->verdict.fingerprint);
+    parts_write(&p, "crash", WIFSIGNALED(c->crash_status) ? p.how : "EXIT", out);
 }
 
 static bool is_last_line(const struct failure_item *item)
 {
     return item->kind == FAILURE_LAST_LINE || item->kind == FAILURE_LOG || item->kind == FAILURE_NONE;
 }
-
-/* Whether it ran out of time: by the words of the test, or because somebody ended the command. */
-static bool is_timeout(const struct conclusion *c, const struct parts *p)
-{
-    return c->failure.command.end == FAILURE_END_TIMEOUT || (c->item && !is_last_line(c->item) && phrase_is_timeout(p->words));
-}
-
-typedef const struct raft_break *(*rule_fn)(const struct raft_model *m, bool harmful);
 
 /* A rule that was broken for certain tells two bugs apart that one check of a test finds. */
 static void rule_append(const struct raft_break *b, char *out, size_t size)
@@ -207,42 +288,114 @@ static void rule_append(const struct raft_break *b, char *out, size_t size)
         snprintf(out + used, size - used, "%s%s %s", used ? ", " : "", raft_classes[b->class].id, b->shape);
 }
 
-/* What kept the cluster from getting on strikes in any test. Where that is not known, two tests that hang are two bugs, and a
- * command without tests is told by what it waited for. */
-static void name_timeout(struct conclusion *c, const struct conclusion_run *run, struct parts *p, rule_fn rule)
+/* Who failed, if no test has a name. An error message belongs to the program that printed it. A last line may be a
+ * script's, so it belongs to the command up to its first option. Without a message, the command is all that is known. */
+static void name_origin(const struct subject *n, struct parts *p)
 {
-    char test[sizeof p->who];
-    bool says_what_for = *p->words && !phrase_is_common(p->words) && !is_last_line(c->item);
-    memcpy(test, p->who, sizeof test);
-    *p->where = '\0';
-    fingerprint_command(run->store, p->who, sizeof p->who);
-    *p->how = '\0';
-    rule_append(rule(c->model, false), p->how, sizeof p->how);
-    const char *hang = fingerprint_before_hang(c);
-    if (!*p->how && !says_what_for && hang)
-        snprintf(p->how, sizeof p->how, "%s", hang);
-    if (!*p->how && !says_what_for && *test)
-        snprintf(p->where, sizeof p->where, "%.79s", test);
-    else if (!*p->how && !says_what_for)
-        waited_for(run, c->failure.command.process, p->how, sizeof p->how);
-    parts_write(p, "time-out", "HANG", &c->verdict.fingerprint);
+    const struct failure_item *item = n->item;
+    fingerprint_command(n->run->store, p->who, sizeof p->who);
+    if (n->is_first_version || !item || (phrase_is_common(p->words) && !place_of(n).line))
+        return;
+
+    const struct store_process *writer = store_process_find(n->run->process, n->run->processes, item->process);
+    char *option = strstr(p->who, " -");
+    if (!is_last_line(item) && writer && writer->exe)
+        phrase_make(NULL, 0, text_base_name(writer->exe), p->who, sizeof p->who); /* without cargo's hash */
+    else if (option)
+        *option = '\0';
 }
 
-static void name_check(struct conclusion *c, const struct conclusion_run *run, rule_fn rule)
+/* What kept the cluster from getting on strikes in any test. Where that is not known, two tests that hang are two bugs, and a
+ * command without tests is told by what it waited for. */
+static void name_timeout(const struct subject *n, struct parts *p, struct verdict_fingerprint *out)
+{
+    const struct conclusion *c = n->c;
+    const bool says_what_for = *p->words && !phrase_is_common(p->words) && !is_last_line(n->item);
+    char test[sizeof p->who];
+    memcpy(test, p->who, sizeof test);
+    *p->where = *p->how = *p->who = '\0';
+    if (n->rule)
+        rule_append(n->rule(c->model, false), p->how, sizeof p->how);
+    const char *hang = n->rule && !says_what_for ? fingerprint_before_hang(c) : NULL;
+    if (!*p->how && hang)
+        snprintf(p->how, sizeof p->how, "%s", hang);
+
+    const bool has_cause = *p->how;
+    if (n->is_first_version || !*test)
+        name_origin(n, p);
+    else if (!has_cause)
+        memcpy(p->who, test, sizeof test);
+    if (!has_cause && !says_what_for && !*test)
+        waited_for(n->run, c->failure.command.process, p->how, sizeof p->how);
+    else if (!has_cause && !says_what_for && n->is_first_version)
+        snprintf(p->where, sizeof p->where, "%.79s", test);
+    parts_write(p, "time-out", "HANG", out);
+}
+
+static void name_check(const struct subject *n, struct verdict_fingerprint *out)
 {
     struct parts p = {0};
-    if (c->item)
-        item_parts(&p, run, c->item);
-    if (is_timeout(c, &p)) {
-        name_timeout(c, run, &p, rule);
+    if (n->item)
+        item_parts(&p, n);
+    const bool has_message = n->item && !is_last_line(n->item);
+    if (n->has_timed_out || (has_message && phrase_is_timeout(p.words))) {
+        name_timeout(n, &p, out);
         return;
     }
+
     if (!*p.who)
-        fingerprint_command(run->store, p.who, sizeof p.who);
-    if (!c->item || is_last_line(c->item))
-        snprintf(p.how, sizeof p.how, "exit %d", c->exit_status);
-    rule_append(rule(c->model, true), p.how, sizeof p.how);
-    parts_write(&p, "check", "CHECK", &c->verdict.fingerprint);
+        name_origin(n, &p);
+    if (!has_message)
+        snprintf(p.how, sizeof p.how, "exit %d", n->c->exit_status);
+    if (n->rule)
+        rule_append(n->rule(n->c->model, true), p.how, sizeof p.how);
+    parts_write(&p, "check", "CHECK", out);
+}
+
+typedef void (*name_fn)(const struct subject *n, struct verdict_fingerprint *out);
+
+/* Gives the name, and as aliases the names of the first version, with and without the rules that were added later. */
+static void name_with_aliases(name_fn name, struct subject n, struct verdict_fingerprint *out, char *aliases)
+{
+    name(&n, out);
+    const struct raft_model *m = n.c->model;
+    const bool has_later_rule = n.rule && (fingerprint_old_rule(m, true) != n.rule(m, true) ||
+                                           fingerprint_old_rule(m, false) != n.rule(m, false));
+    n.is_first_version = true;
+    for (int i = 0; i <= has_later_rule; i++) {
+        struct verdict_fingerprint alias;
+        name(&n, &alias);
+        if (strcmp(alias.value, out->value) != 0)
+            alias_append(aliases, &alias);
+        n.rule = fingerprint_old_rule;
+    }
+}
+
+static void name_failure(name_fn name, struct conclusion *c, const struct conclusion_run *run, rule_fn rule)
+{
+    struct subject n = {c, run, c->item, rule, .has_timed_out = c->failure.command.end == FAILURE_END_TIMEOUT};
+    name_with_aliases(name, n, &c->verdict.fingerprint, c->aliases);
+    if (!c->failure.kill_notice)
+        return;
+
+    struct verdict_fingerprint by_notice;
+    n.item = c->failure.kill_notice;
+    name_with_aliases(name, n, &by_notice, c->aliases);
+    fingerprint_alias_add(c, &by_notice);
+}
+
+void fingerprint_test(const struct conclusion *c, const struct conclusion_run *run, const struct failure_item *item,
+                      struct verdict_fingerprint *out, char aliases[FINGERPRINT_ALIASES])
+{
+    /* A broken rule may belong to any test of the run. So the name with it is only an alias. */
+    struct subject n = {.c = c, .run = run, .item = item, .rule = cause_rule};
+    n.has_timed_out = c->failure.command.end == FAILURE_END_TIMEOUT && !*item->message;
+    struct verdict_fingerprint with_rule;
+    name_with_aliases(name_check, n, &with_rule, aliases);
+    n.rule = NULL;
+    name_with_aliases(name_check, n, out, aliases);
+    if (strcmp(with_rule.value, out->value) != 0)
+        alias_append(aliases, &with_rule);
 }
 
 static void name_stall(struct conclusion *c, const struct conclusion_run *run, const struct stall *s)
@@ -253,7 +406,7 @@ static void name_stall(struct conclusion *c, const struct conclusion_run *run, c
                                                                          : cluster->member[cluster->members - 1].node;
     const struct store_process *process = store_process_find(run->process, run->processes, c->model->node[node].process);
     const char *class = s->class ? raft_classes[s->class].id : "L00";
-    snprintf(p.how, sizeof p.how, "%s", s->class ? s->shape : stall_kind_id(s));
+    snprintf(p.how, sizeof p.how, "%s", s->class ? reason_shape_ids[s->shape] : stall_kind_id(s));
     rule_append(cause_rule(c->model, false), p.how, sizeof p.how);
     fingerprint_program(process && process->exe ? process->exe : "", p.who, 40);
     parts_write(&p, class, class, &c->verdict.fingerprint);
@@ -273,7 +426,7 @@ static void name_hang(struct conclusion *c, const struct conclusion_run *run)
 {
     char phrase[PHRASE_MAX];
     if (conclusion_is_red(c))
-        name_check(c, run, fingerprint_old_rule);
+        name_failure(name_check, c, run, fingerprint_old_rule);
     else
         fingerprint_raft(&c->verdict, &c->verdict.fingerprint);
     fingerprint_alias_add(c, &c->verdict.fingerprint);
@@ -290,8 +443,11 @@ static void name_violation(struct conclusion *c, const struct conclusion_run *ru
     struct verdict_fingerprint alias;
     if (fingerprint_raft_alias(&c->verdict, &alias))
         fingerprint_alias_add(c, &alias);
+    if (shows_stayed_leader(c->verdict.cause.rule_break) &&
+        fingerprint_raft_by(&c->verdict, c->verdict.cause.rule_break, &alias))
+        fingerprint_alias_add(c, &alias);
     if (conclusion_is_red(c) && fingerprint_has_only_later_findings(c->model)) {
-        name_check(c, run, fingerprint_old_rule);
+        name_failure(name_check, c, run, fingerprint_old_rule);
         fingerprint_alias_add(c, &c->verdict.fingerprint);
     }
     fingerprint_raft(&c->verdict, &c->verdict.fingerprint);
@@ -305,18 +461,13 @@ void fingerprint_conclude(struct conclusion *c, const struct conclusion_run *run
         name_violation(c, run);
         break;
     case CONCLUSION_CRASH:
-        name_crash(c, run);
+        name_failure(name_crash, c, run, NULL);
         break;
     case CONCLUSION_HANG:
         name_hang(c, run);
         break;
     case CONCLUSION_CHECK:
-        if (fingerprint_old_rule(c->model, true) != cause_rule(c->model, true) ||
-            fingerprint_old_rule(c->model, false) != cause_rule(c->model, false)) {
-            name_check(c, run, fingerprint_old_rule);
-            fingerprint_alias_add(c, &c->verdict.fingerprint);
-        }
-        name_check(c, run, cause_rule);
+        name_failure(name_check, c, run, cause_rule);
         break;
     case CONCLUSION_HEALTHY:
         break;
@@ -331,17 +482,9 @@ bool verdict_fingerprint(const struct verdict *v, struct verdict_fingerprint *ou
 
 #define STORED_FINGERPRINT "fingerprint"
 
-void fingerprint_names(const struct conclusion *c, char out[FINGERPRINT_NAMES])
-{
-    const struct verdict_fingerprint *f = &c->verdict.fingerprint;
-    *out = '\0';
-    if (f->algorithm)
-        snprintf(out, FINGERPRINT_NAMES, "%d:%s%s%s", f->algorithm % 100, f->value, *c->aliases ? " " : "", c->aliases);
-}
-
 bool fingerprint_store(struct store *redacted, const char *names, struct drd_error *e)
 {
-    return !*names || store_fact_set(redacted, STORED_FINGERPRINT, names, e);
+    return store_fact_set(redacted, STORED_FINGERPRINT, names, e);
 }
 
 void fingerprint_restore(struct conclusion *c, struct store *run)
@@ -352,7 +495,7 @@ void fingerprint_restore(struct conclusion *c, struct store *run)
     const char *rest = text;
     if (!own->algorithm || !store_fact(run, STORED_FINGERPRINT, text, sizeof text))
         return;
-    if (!name_take(&rest, &stored) || stored.algorithm != own->algorithm)
+    if (!fingerprint_take(&rest, &stored) || stored.algorithm != own->algorithm)
         return;
     fingerprint_aliases_add(c, rest);
     if (!strcmp(stored.value, own->value))

@@ -8,6 +8,7 @@
 struct conclusion;
 struct conclusion_run;
 struct drd_error;
+struct failure_item;
 struct raft_model;
 struct store;
 struct verdict;
@@ -15,7 +16,7 @@ struct verdict;
 #define FINGERPRINT_ALGORITHM 4 /* raised when the same bug would get another value */
 #define FINGERPRINT_BEFORE 3    /* the one that lists of known failures may still hold */
 
-#define FINGERPRINT_ALIASES 96 /* bytes for a list such as "4:b40729-CHECK 4:d4fbce-CHECK" */
+#define FINGERPRINT_ALIASES 160 /* bytes for a list such as "4:b40729-CHECK 4:d4fbce-CHECK" */
 
 struct verdict_fingerprint {
     int algorithm;  /* 0: there is none */
@@ -25,10 +26,15 @@ struct verdict_fingerprint {
 
 /* Fill in c->verdict.fingerprint. */
 void fingerprint_conclude(struct conclusion *c, const struct conclusion_run *run);
+/* The fingerprint of another test that failed in the run: the value that it has when it fails alone. */
+void fingerprint_test(const struct conclusion *c, const struct conclusion_run *run, const struct failure_item *item,
+                      struct verdict_fingerprint *out, char aliases[FINGERPRINT_ALIASES]);
+/* Reads the first fingerprint of a list such as the aliases, and moves past it. */
+bool fingerprint_take(const char **list, struct verdict_fingerprint *out);
 /* A redacted run lacks the words that a fingerprint may be made of, so it carries the values of the whole run. */
 #define FINGERPRINT_NAMES (FINGERPRINT_ALIASES + 32)
-void fingerprint_names(const struct conclusion *c, char out[FINGERPRINT_NAMES]); /* its value, then its aliases */
-bool fingerprint_store(struct store *redacted, const char *names, struct drd_error *e);
+bool fingerprint_store(struct store *redacted, const char *names,
+                       struct drd_error *e); /* its value, then its aliases */
 void fingerprint_restore(struct conclusion *c, struct store *run);
 /* Notes a value that an earlier DRD gave this run, before it saw the cause. Lists of known failures may hold it. */
 void fingerprint_alias_add(struct conclusion *c, const struct verdict_fingerprint *alias);
@@ -37,6 +43,8 @@ void fingerprint_aliases_add(struct conclusion *c, const char *list);
 bool fingerprint_raft(const struct verdict *v, struct verdict_fingerprint *out);
 /* A value for any other kind of failure. `text` should hold nothing that is of this one run. */
 void fingerprint_make(const char *text, const char *suffix, struct verdict_fingerprint *out);
+/* The same for a text that may be too long for `out`. All of it counts. */
+void fingerprint_make_long(const char *text, const char *suffix, struct verdict_fingerprint *out);
 
 /* fingerprint_alias.c: the values that a run had before later rules were added. */
 struct raft_break;

@@ -19,6 +19,8 @@ static const struct later_shape {
 
 static bool is_later(const struct raft_break *b)
 {
+    if (b->is_latent)
+        return true;
     for (size_t i = 0; i < sizeof later_shapes / sizeof *later_shapes; i++) {
         const struct later_shape *later = &later_shapes[i];
         if ((!later->class || later->class == b->class) && strcmp(later->shape, b->shape) == 0)
@@ -48,15 +50,14 @@ const struct raft_break *fingerprint_old_rule(const struct raft_model *m, bool h
     return first;
 }
 
-static const struct raft_break *old_cause(const struct verdict *v)
+/* The first break that the violation depends on. Latent ones were added last. */
+static const struct raft_break *first_dependency(const struct verdict *v, bool is_first_version)
 {
-    if (!v->finding)
-        return fingerprint_old_rule(v->model, false);
-
     const struct raft_break *first = NULL;
     for (size_t i = 0; i < v->model->breaks; i++) {
         const struct raft_break *b = &v->model->rule_break[i];
-        if (!is_later(b) && cause_depends(v->model, v->finding, b) && (!first || b->at.order < first->at.order))
+        const bool existed = is_first_version ? !is_later(b) : !b->is_latent;
+        if (existed && cause_depends(v->model, v->finding, b) && (!first || b->at.order < first->at.order))
             first = b;
     }
     return first;
@@ -64,6 +65,8 @@ static const struct raft_break *old_cause(const struct verdict *v)
 
 bool fingerprint_has_only_later_findings(const struct raft_model *m)
 {
+    if (m->findings && m->shared.nobodys) /* Only the digests of marks are compared in such a process. */
+        return true;
     for (size_t i = 0; i < m->findings; i++) {
         if (!m->finding[i].lost_write && !m->finding[i].is_of_databases)
             return false;
@@ -92,12 +95,22 @@ bool fingerprint_raft_alias(const struct verdict *v, struct verdict_fingerprint 
         struct raft_break as_minority = {.class = RAFT_T09, .shape = "minority", .at = cause->at};
         return fingerprint_raft_by(v, &as_minority, out);
     }
+    if (cause->class == RAFT_T02 && strcmp(cause->shape, "refusal") == 0) {
+        struct raft_break as_pre_vote = {.class = RAFT_T02, .shape = "pre-vote", .at = cause->at};
+        return fingerprint_raft_by(v, &as_pre_vote, out);
+    }
+    if (cause->class == RAFT_T21 && (!strcmp(cause->shape, "non-voter") || !strcmp(cause->shape, "early-reply"))) {
+        struct raft_break as_unconfirmed = {.class = RAFT_T21, .shape = "unconfirmed", .at = cause->at};
+        return !cause->is_latent && fingerprint_raft_by(v, &as_unconfirmed, out);
+    }
+    if (v->finding && cause->is_latent)
+        return fingerprint_raft_by(v, first_dependency(v, false), out);
     if (v->finding && v->finding->lost_write && cause->class == RAFT_T05 && strcmp(cause->shape, "answered") == 0)
         return sole_voter_alias(v, out);
     if (!is_later(cause) && (!v->finding || cause_depends(v->model, v->finding, cause)))
         return false;
 
-    const struct raft_break *old = old_cause(v);
+    const struct raft_break *old = v->finding ? first_dependency(v, true) : fingerprint_old_rule(v->model, false);
     bool was_wrong = v->finding && old && old->class != cause->class && old->class != cause->other;
     return !was_wrong && fingerprint_raft_by(v, old, out);
 }

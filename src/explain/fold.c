@@ -46,7 +46,8 @@ static bool begins_with(const char *text, const char *prefix)
 static size_t hanging_indent(const char *heading, const char *line, const char *end)
 {
     bool has_command = memmem(line, (size_t)(end - line), "drd replay ", strlen("drd replay ")) != NULL;
-    if (begins_with(heading, "LOGS") || (begins_with(heading, "REPRODUCE") && has_command))
+    if (begins_with(heading, "LOGS") ||
+        ((begins_with(heading, "REPRODUCE") || begins_with(heading, "OTHER TEST")) && has_command))
         return 0;
     if (begins_with(heading, "SOURCE") || begins_with(heading, "FAILED"))
         return LABEL_WIDTH;

@@ -7,10 +7,14 @@
 #include <string.h>
 #include <sys/param.h>
 #include <sys/wait.h>
-#include <xxhash.h>
 
 #include "explain/conclusion.h"
+#include "explain/inside.h"
+#include "explain/leak.h"
+#include "explain/panics.h"
 #include "incident/incident.h"
+#include "replay/allowance.h"
+#include "replay/java_dump.h"
 #include "store/redact.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
@@ -27,12 +31,15 @@ struct search {
     const struct conclusion_run *run;
     struct hangs *all;
     const struct failure_item *item;
-    bool has_hung;     /* the command was ended from outside */
-    bool is_asleep;    /* Go's runtime reported that the process of `item` cannot go on */
-    bool is_timeout;   /* one of these, or the error message names a timeout */
-    bool is_explained; /* A stall with another cause explains the failure. */
+    const struct failure_leak *leak;  /* The failure is this report of leaked goroutines; or NULL. */
+    bool has_hung;                    /* the command was ended from outside */
+    bool is_asleep;                   /* Go's runtime reported that the process of `item` cannot go on */
+    bool is_timeout;                  /* one of these, or the error message names a timeout */
+    bool is_explained;                /* A stall with another cause explains the failure. */
+    bool wants_reporter, wants_nodes; /* to be inspected although nothing points to a hang */
     struct stall *stall;
     uint64_t time; /* ns: the moment that is shown */
+    struct allowance allowance;
 };
 
 /* ---- which processes, and when ---- */
@@ -81,9 +88,29 @@ static bool was_alive(const struct search *s, size_t index)
     if (is_paused || (trouble && incident_is_down(trouble) && trouble->at.time + teardown < s->time))
         return false;
 
+    if (java_is_program(p->exe) && p->end + teardown >= s->time) /* A JVM handles SIGTERM, and exits by itself. */
+        return true;
+
     int status = s->c->failure.endings.status[index];
     return p->end >= s->time || status == -1 || (WIFSIGNALED(status) && !trace_is_crash(status)) ||
            (s->has_hung && s->c->failure.endings.sent[index]);
+}
+
+/* Maven and Gradle run the tests in another JVM, and only wait for it. */
+static bool has_forked_jvm(const struct search *s, size_t index)
+{
+    const struct conclusion_run *run = s->run;
+    const struct store_process *p = &run->process[index];
+    for (size_t i = index + 1; java_is_program(p->exe) && i < run->processes; i++) {
+        const struct store_process *q = &run->process[i];
+        if (!java_is_program(q->exe) || !store_process_is_helper(q) || !was_alive(s, i))
+            continue;
+        while (q && q->parent > p->number && q->parent < q->number)
+            q = store_process_find(run->process, run->processes, q->parent);
+        if (q && q->parent == p->number)
+            return true;
+    }
+    return false;
 }
 
 /* Where to stop: at the moment, or at the signal that ends the process. False: it is not worth a replay. */
@@ -110,22 +137,56 @@ static bool stop_choose(const struct search *s, const struct store_process *p, b
     return end && (has_threads || last_call == SYS_futex || may_be_the_hang);
 }
 
-static bool hang_add(struct search *s, const struct store_process *p, bool may_replay, uint64_t deadline,
-                     struct drd_error *e)
+/* A stored result that was cut short is replaced, if a replay gets at least as far. */
+static bool waits_complete(const struct search *s, struct hang *h, bool is_reporter, struct drd_error *e)
+{
+    const struct conclusion_run *run = s->run;
+    struct waits fresh;
+    if (!stop_choose(s, h->process, is_reporter, &fresh))
+        return true;
+    if (is_reporter && !s->has_hung)
+        panics_last_wait(s->c, run, s->item, &fresh.event, &fresh.time);
+    if (s->leak && is_reporter) {
+        fresh.is_leak = true;
+        fresh.reported = s->leak->goroutine;
+        fresh.reports = s->leak->goroutines;
+    }
+    const unsigned seconds = allowance_left(&s->allowance, monotonic_ns());
+    if (!seconds) {
+        s->all->is_incomplete = true;
+        return true;
+    }
+
+    const bool is_done = waits_inspect(&fresh, run->store, run->process, run->processes, seconds, e);
+    if (is_done && (fresh.waiters || !*fresh.note || !h->waits.process)) {
+        waits_fini(&h->waits);
+        h->waits = fresh;
+    } else {
+        waits_fini(&fresh);
+    }
+    s->all->is_incomplete |= *h->waits.note != '\0';
+    return is_done;
+}
+
+static bool hang_add(struct search *s, const struct store_process *p, bool may_replay, struct drd_error *e)
 {
     const struct conclusion_run *run = s->run;
     bool is_reporter = s->item && s->item->process == p->number;
     struct hang *h = &s->all->item[s->all->count];
     *h = (struct hang){.process = p};
-    if (!waits_load(&h->waits, run->store, p->number)) {
-        if (!may_replay || monotonic_ns() >= deadline || !stop_choose(s, p, is_reporter, &h->waits))
-            return true;
-        unsigned seconds = (unsigned)((deadline - MIN(deadline, monotonic_ns())) / SECOND) + 1;
-        if (!waits_inspect(&h->waits, run->store, run->process, run->processes, seconds, e)) {
-            waits_fini(&h->waits);
-            return false;
+    const bool is_stored = waits_load(&h->waits, run->store, p->number);
+    const bool is_complete = is_stored && !*h->waits.note && (h->waits.is_leak || !s->leak || !is_reporter);
+    if (java_is_program(p->exe)) { /* A replay would show only the JVM's own frames. */
+        if (!is_stored && may_replay && s->has_hung) {
+            h->waits = (struct waits){.process = p->number, .time = s->time};
+            java_dump_read(&h->waits, run->store);
         }
+    } else if (!is_complete && may_replay && !waits_complete(s, h, is_reporter, e)) {
+        waits_fini(&h->waits);
+        return false;
     }
+    if (!h->waits.process)
+        return true;
 
     bool is_command = p->number == s->c->failure.command.process;
     h->is_awaited =
@@ -139,7 +200,7 @@ static bool hang_add(struct search *s, const struct store_process *p, bool may_r
 /* The process that reported the failure comes first, then the nodes, then the others. */
 static bool hangs_collect(struct search *s, struct drd_error *e)
 {
-    const uint64_t deadline = monotonic_ns() + (uint64_t)SECONDS_MOST * SECOND;
+    s->allowance = allowance_begin(SECONDS_MOST);
     const bool has_streams = store_has(s->run->store, STORE_STREAMS);
     const bool looks_at_all = s->stall || (s->is_timeout && !s->is_explained);
     size_t read = 0;
@@ -147,14 +208,16 @@ static bool hangs_collect(struct search *s, struct drd_error *e)
         for (size_t i = 0; i < s->run->processes && s->all->count < HANG_PROCESSES && read < STREAMS_MOST; i++) {
             const struct store_process *p = &s->run->process[i];
             bool is_reporter = s->item && s->item->process == p->number;
-            if (rank != (is_reporter ? 0 : 1 + store_process_is_helper(p)) || is_runner(p))
+            if (rank != (is_reporter ? 0 : 1 + store_process_is_helper(p)) || is_runner(p) || has_forked_jvm(s, i))
                 continue;
-            if (!looks_at_all && !is_reporter)
+            const bool is_wanted =
+                (is_reporter && s->wants_reporter) || (s->wants_nodes && !store_process_is_helper(p));
+            if (!looks_at_all && !is_wanted)
                 continue;
             if (has_streams && !is_reporter && !was_alive(s, i))
                 continue;
             read += has_streams;
-            if (!hang_add(s, p, has_streams, deadline, e))
+            if (!hang_add(s, p, has_streams, e))
                 return false;
         }
     }
@@ -196,10 +259,7 @@ static void deadlock_name(const struct deadlock *d, struct verdict_fingerprint *
         if (!i || strcmp(part[i], part[i - 1]) != 0)
             used += (size_t)snprintf(all + used, sizeof all - used, "; %.359s", part[i]);
 
-    const size_t room = sizeof out->text - 24;
-    if (used > room) /* The text is cut, and all of it must count. */
-        snprintf(all + room, 24, "... %016" PRIx64, (uint64_t)XXH3_64bits(all, used));
-    fingerprint_make(all, "DEADLOCK", out);
+    fingerprint_make_long(all, "DEADLOCK", out);
 }
 
 /* ---- a deadlocked node as the cause of a stall ---- */
@@ -216,43 +276,16 @@ static bool is_of_stall(const struct search *s, const struct hang *h)
     return false;
 }
 
-static void stall_blame(const struct search *s, const struct hang *h)
-{
-    struct stall *stall = s->stall;
-    char title[200];
-    hang_title(h, title, sizeof title);
-    stall->causes = MIN(stall->causes, STALL_CAUSES - 1);
-    memmove(stall->cause + 1, stall->cause, stall->causes++ * sizeof *stall->cause);
-    stall->cause[0] = (struct stall_line){0};
-    sentence_say(&stall->cause[0].says, "{} is stuck in a {}.", say_node(h->process->node), say_text(title));
-    stall->class = RAFT_L17;
-    stall->shape = "deadlock";
-}
-
 /* ---- all ---- */
 
 static bool names_a_hang(const char *message)
 {
-    static const char *const words[] = {" within ",   "deadlock",    "stuck",     " hung",
-                                        "not finish", "not respond", "no answer", "no response"};
+    static const char *const words[] = {" within ",    "deadlock",  "stuck",       " hung",   "not finish",
+                                        "not respond", "no answer", "no response", "Elapsed("};
     for (size_t i = 0; i < sizeof words / sizeof *words; i++)
         if (strcasestr(message, words[i]))
             return true;
     return phrase_is_timeout(message);
-}
-
-/* A deadlocked node falls silent. Other causes need no replay, which takes seconds for a large server. */
-static bool has_other_cause(const struct stall *stall)
-{
-    static const enum raft_class classes[] = {RAFT_L02, RAFT_L03, RAFT_L13, RAFT_L14, RAFT_L15, RAFT_L16};
-    static const char *const shapes[] = {"address", "bind", "former id", "no node", "other cluster", "write"};
-    for (size_t i = 0; i < sizeof classes / sizeof *classes; i++)
-        if (stall->class == classes[i])
-            return true;
-    for (size_t i = 0; stall->class && stall->shape && i < sizeof shapes / sizeof *shapes; i++)
-        if (!strcmp(stall->shape, shapes[i]))
-            return true;
-    return stall->is_injected;
 }
 
 static void triggers_read(struct search *s)
@@ -260,16 +293,21 @@ static void triggers_read(struct search *s)
     const struct conclusion *c = s->c;
     struct stalls *stalls = c->verdict.stalls;
     struct stall *first = stalls && stalls->count && !stalls->is_brief ? &stalls->item[0] : NULL;
-    bool is_unexplained = first && first->period.kind != STALL_SIMULATION && !has_other_cause(first);
+    bool is_unexplained = first && first->period.kind != STALL_SIMULATION && stall_may_be_deadlock(first);
     s->stall = is_unexplained && (first->is_failure || first->period.is_open) ? first : NULL;
 
     s->item = conclusion_is_red(c) && c->failure.items ? &c->failure.item[0] : NULL;
+    s->leak = leak_find(c, s->run);
+    if (s->leak && (!s->item || !*s->item->test))
+        s->item = &s->leak->item;
     s->has_hung = *c->world_end || c->failure.command.end == FAILURE_END_TIMEOUT;
     if (!store_has(s->run->store, STORE_STREAMS)) /* A redacted run has lost its words, but keeps its fingerprint. */
         s->has_hung |= strstr(c->verdict.fingerprint.value, "-DEADLOCK") != NULL;
     s->is_asleep = s->item && strstr(s->item->message, "all goroutines are asleep");
-    s->is_explained = first && first->is_failure && has_other_cause(first);
+    s->is_explained = first && first->is_failure && !stall_may_be_deadlock(first);
     s->is_timeout = s->has_hung || s->is_asleep || (s->item && names_a_hang(s->item->message));
+    const struct failure_panic *last = panics_last(&c->failure, s->item);
+    s->is_timeout |= last && names_a_hang(last->item.message);
 }
 
 /* A process in which everything waits may only follow a deadlock elsewhere. So may a later deadlock. */
@@ -280,39 +318,83 @@ static bool is_more_telling(const struct deadlock *a, const struct deadlock *b)
     return a->since_time < b->since_time;
 }
 
-bool hangs_conclude(struct conclusion *c, const struct conclusion_run *run, bool is_thorough, struct drd_error *e)
+static void fingerprint_replace(struct conclusion *c, const struct conclusion_run *run,
+                                const struct verdict_fingerprint *name)
+{
+    fingerprint_alias_add(c, &c->verdict.fingerprint);
+    c->verdict.fingerprint = *name;
+    fingerprint_restore(c, run->store);
+}
+
+/* Raft's own state says nothing about the failure, and the nodes have processes of their own. */
+static bool is_unexplained(const struct search *s)
+{
+    const struct conclusion *c = s->c;
+    bool has_nodes = false;
+    for (size_t i = 0; i < s->run->processes; i++)
+        has_nodes |= s->run->process[i].number && !store_process_is_helper(&s->run->process[i]);
+    return has_nodes && c->kind == CONCLUSION_CHECK && !cause_rule(c->model, true);
+}
+
+static void forsaken_find(struct hangs *all)
+{
+    for (const struct hang *h = all->item; h < all->item + all->count && !all->deadlock; h++) {
+        for (const struct waiter *w = h->waits.waiter; w < h->waits.waiter + h->waits.waiters; w++) {
+            if (waiter_is_forsaken(w, h->waits.time) && (!all->forsaken || w->since_time < all->forsaken->since_time)) {
+                all->blocked = h;
+                all->forsaken = w;
+            }
+        }
+    }
+}
+
+bool hangs_conclude(struct conclusion *c, const struct conclusion_run *run, unsigned wanted, struct drd_error *e)
 {
     struct search s = {.c = c, .run = run};
     triggers_read(&s);
-    bool is_hang = s.is_timeout || s.stall;
+    const bool is_leak = s.leak && s.item == &s.leak->item; /* No test has a name for it. */
+    bool is_hang = s.is_timeout || s.stall || is_leak;
     bool is_failed_test = s.item && *s.item->test && c->kind == CONCLUSION_CHECK;
-    if (c->verdict.finding || !(is_hang || (is_thorough && is_failed_test)))
+    s.wants_reporter = is_hang || (wanted & CONCLUSION_SOURCE && is_failed_test);
+    s.wants_nodes = wanted & (CONCLUSION_SOURCE | CONCLUSION_WAITS) && is_unexplained(&s);
+    if (c->verdict.finding || !(s.wants_reporter || s.wants_nodes))
         return true;
 
+    if (is_leak && !c->crashed)
+        c->item = s.item;
     struct hangs *all = s.all = c->verdict.hangs = xcalloc(1, sizeof *all);
     s.time = moment_of(&s);
     if (!hangs_collect(&s, e))
         return false;
     for (struct hang *h = all->item; h < all->item + all->count; h++) {
+        if (c->verdict.has_inside_faults && !inside_deadlock_counts(&h->deadlock))
+            h->deadlock.kind = DEADLOCK_NONE;
         if (!h->deadlock.kind)
             continue;
         deadlock_name(&h->deadlock, &h->deadlock.name);
         if (!all->deadlock || is_more_telling(&h->deadlock, &all->deadlock->deadlock))
             all->deadlock = h;
     }
+    all->is_incomplete &= s.wants_reporter;
+    forsaken_find(all);
     hangs_say(all);
 
     const struct hang *h = all->deadlock;
     all->names_failure = h && is_hang && (!c->crashed || c->crashed == h->process);
+    struct verdict_fingerprint leak;
+    if (!all->names_failure && is_leak && c->kind == CONCLUSION_CHECK && all->count && leak_name(all->item, &leak))
+        fingerprint_replace(c, run, &leak);
     if (!all->names_failure)
         return true;
-    for (size_t i = all->count; s.stall && i-- > 0;)
-        if (all->item[i].deadlock.kind && is_of_stall(&s, &all->item[i]))
-            stall_blame(&s, &all->item[i]);
+    for (size_t i = all->count; s.stall && i-- > 0;) {
+        char title[200];
+        if (!all->item[i].deadlock.kind || !is_of_stall(&s, &all->item[i]))
+            continue;
+        hang_title(&all->item[i], title, sizeof title);
+        stall_add_deadlock(s.stall, all->item[i].process->node, title);
+    }
     c->kind = CONCLUSION_HANG;
-    fingerprint_alias_add(c, &c->verdict.fingerprint);
-    c->verdict.fingerprint = h->deadlock.name;
-    fingerprint_restore(c, run->store);
+    fingerprint_replace(c, run, &h->deadlock.name);
     return true;
 }
 

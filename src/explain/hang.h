@@ -6,6 +6,7 @@
 
 #include "explain/fingerprint.h"
 #include "replay/waits.h"
+#include "source/excerpt.h"
 #include "util/json.h"
 
 #define HANG_PROCESSES 8
@@ -39,30 +40,39 @@ struct hang {
 };
 
 struct hang_line {
-    const char *label; /* "DEADLOCK", "WAITING", or "" */
+    const char *label; /* "DEADLOCK", "BLOCKED", "LEAKED", "WAITING", or "" */
     unsigned indent;
     char *text;
-    char event[96]; /* "" if it has none */
+    char event[96];                   /* "" if it has none */
+    const struct replay_frame *place; /* whose source is shown below it; NULL: none */
+    enum excerpt_role role;
+    struct excerpt_visit visit;
+    const struct excerpt *excerpt; /* of `place`; may be NULL */
 };
 
 struct hangs {
     struct hang item[HANG_PROCESSES];
     size_t count;
-    const struct hang *deadlock; /* the one with the earliest deadlock, or NULL */
-    bool names_failure;          /* That deadlock decides the kind and the fingerprint of the run. */
+    const struct hang *deadlock;   /* the one with the earliest deadlock, or NULL */
+    const struct hang *blocked;    /* has `forsaken`; NULL if there is none, or a deadlock */
+    const struct waiter *forsaken; /* the goroutine that has waited longest for a wake-up that cannot come */
+    bool names_failure;            /* That deadlock decides the kind and the fingerprint of the run. */
+    bool is_incomplete;            /* Another replay may find more, and with it another fingerprint. */
     struct hang_line *line;
     size_t lines;
 };
 
 /* Sets c->verdict.hangs if the run hung, after conclusion_judge. It replays processes unless the run has the results.
- * A deadlock changes the kind and the fingerprint. `is_thorough`: also look at failures that are no timeouts, for
- * display only. False if it was interrupted. */
-bool hangs_conclude(struct conclusion *c, const struct conclusion_run *run, bool is_thorough, struct drd_error *e);
+ * A deadlock changes the kind and the fingerprint. With CONCLUSION_SOURCE or CONCLUSION_WAITS in `wanted`, it also
+ * looks at failures that are no timeouts, for display only. False if it was interrupted. */
+bool hangs_conclude(struct conclusion *c, const struct conclusion_run *run, unsigned wanted, struct drd_error *e);
 void hangs_free(struct hangs *all); /* accepts NULL */
 
 /* deadlock.c. `time`: ns of the moment. `is_final`: no thread of the process can run again. */
 void deadlock_find(struct deadlock *d, const struct waits *w, uint64_t time, bool is_final);
 bool waiter_has_waited_long(const struct waiter *w, uint64_t time);
+/* Whether it has waited for long, and those who could wake it are gone. */
+bool waiter_is_forsaken(const struct waiter *w, uint64_t time);
 const struct waiter *waiter_find(const struct waits *w, uint64_t id);
 /* The link by which a member waits for the next one, or for a holder that has ended. NULL if there is none. */
 const struct wait_link *deadlock_link(const struct deadlock *d, size_t member);
@@ -70,8 +80,13 @@ const struct wait_link *deadlock_link(const struct deadlock *d, size_t member);
 /* hang_words.c. The functions that take `all` accept NULL, except the first. */
 void hangs_say(struct hangs *all);
 const char *wait_kind_id(enum wait_kind kind);
+const char *waiter_words(const struct waiter *w);              /* " for a mutex" */
+size_t waiter_own_frame(const struct waiter *w);               /* the first in the user's code, or else 0 */
 void hang_title(const struct hang *h, char *out, size_t size); /* "deadlock in append and snapshot" */
+/* One line about all->forsaken. False if there is none. */
+bool hangs_forsaken_text(const struct hangs *all, char *out, size_t size);
 const char *hangs_event(const struct hangs *all); /* where the deadlock was complete; NULL if there is none */
+/* Prints WAITING, or for the label DEADLOCK all other sections. */
 void hangs_print(const struct hangs *all, const char *label, const struct verdict_style *style, FILE *out);
 void hangs_json(const struct hangs *all, struct json_writer *j); /* the key "hangs" of an open object */
 

@@ -5,6 +5,8 @@
 
 #include "explain/account.h"
 #include "explain/conclusion.h"
+#include "explain/diagnosis.h"
+#include "trace/delay.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -23,21 +25,46 @@ static struct run_hold hold_of(const struct trace_event *event)
 {
     const struct trace_bytes *place = &event->field_bytes[2];
     struct run_hold h = {.kind = (enum trace_hold)event->field[0], .event = event->sequence, .time = event->time};
+    h.ns = (uint64_t)event->field[1];
     if (place->data)
         memcpy(h.place, place->data, place->length < sizeof h.place ? place->length : sizeof h.place - 1);
     h.hold = (struct schedule_hold){.process = event->process,
                                     .key = schedule_key(h.place),
                                     .round = (uint32_t)event->field[3],
                                     .visit = (uint32_t)event->field[4],
-                                    .ns = (uint32_t)event->field[1]};
+                                    .ns = h.ns < UINT32_MAX ? (uint32_t)h.ns : UINT32_MAX};
     return h;
+}
+
+static bool is_delay(int64_t kind)
+{
+    return kind == HOLD_CHOSEN || kind == HOLD_FENCED || kind == HOLD_SLEEP;
+}
+
+/* A goroutine's sleep may grow beyond the length that its first record has. `slept` has the sum for each hold. */
+static void slice_add(struct run_hold *hold, uint64_t *slept, size_t count, const struct trace_event *event)
+{
+    const struct run_hold slice = hold_of(event);
+    for (size_t i = count; slice.ns && i--;) {
+        struct run_hold *h = &hold[i];
+        if (h->kind != HOLD_SLEEP || h->hold.key != slice.hold.key || h->hold.visit != slice.hold.visit)
+            continue;
+        slept[i] += slice.ns;
+        if (slept[i] > h->ns) {
+            h->ns = slept[i];
+            h->hold.ns = h->ns < UINT32_MAX ? (uint32_t)h->ns : UINT32_MAX;
+        }
+        return;
+    }
 }
 
 struct run_hold *holds_read(struct store *s, size_t *count)
 {
     struct store_process *process = NULL;
     struct run_hold *hold = NULL;
+    uint64_t *slept = NULL;
     size_t processes = 0;
+    size_t sums = 0;
     *count = 0;
     if (!store_fact(s, SCHEDULE_FACT, NULL, 0) || !store_processes(s, &process, &processes, NULL))
         return NULL;
@@ -45,11 +72,17 @@ struct run_hold *holds_read(struct store *s, size_t *count)
     for (size_t i = 0; i < processes; i++) {
         struct trace_event event;
         struct stream *stream = stream_open(s, process[i].number, NULL);
-        while (stream && stream_next(stream, &event, NULL) > 0)
-            if (event.code == TRACE_HOLD && (event.field[0] == HOLD_CHOSEN || event.field[0] == HOLD_FENCED))
+        while (stream && stream_next_wanted(stream, &event, NULL, NULL, NULL) > 0) {
+            if (event.code == TRACE_HOLD && event.field[0] == HOLD_ASLEEP)
+                slice_add(hold, slept, *count, &event);
+            if (event.code == TRACE_HOLD && is_delay(event.field[0])) {
                 *ARRAY_ADD(hold, *count) = hold_of(&event);
+                *ARRAY_ADD(slept, sums) = 0;
+            }
+        }
         stream_close(stream);
     }
+    free(slept);
     store_processes_free(process, processes);
     if (hold)
         qsort(hold, *count, sizeof *hold, by_time);
@@ -58,13 +91,18 @@ struct run_hold *holds_read(struct store *s, size_t *count)
 
 /* ---- the holds before a failure ---- */
 
-static bool is_timeout(const struct account *a, const struct conclusion *c)
+bool holds_is_timeout(const char *message)
 {
     static const char *const words[] = {"timeout", "timed out", "time-out", "deadline"};
-    for (size_t i = 0; a->item && i < sizeof words / sizeof *words; i++)
-        if (strcasestr(a->item->message, words[i]))
+    for (size_t i = 0; i < sizeof words / sizeof *words; i++)
+        if (strcasestr(message, words[i]))
             return true;
-    return c->exit_status == CONCLUSION_TIMED_OUT;
+    return false;
+}
+
+static bool is_timeout(const struct account *a, const struct conclusion *c)
+{
+    return (a->item && holds_is_timeout(a->item->message)) || c->exit_status == CONCLUSION_TIMED_OUT;
 }
 
 static void last_add(struct account_holds *h, const struct run_hold *hold)
@@ -94,8 +132,8 @@ static void summarize(struct account *a, const struct conclusion *c, const struc
         if (is_later)
             continue;
         h->count++;
-        if (hold[i].hold.ns > h->longest)
-            h->longest = hold[i].hold.ns;
+        if (hold[i].ns > h->longest)
+            h->longest = hold[i].ns;
         last_add(h, &hold[i]);
     }
     free(hold);
@@ -120,6 +158,7 @@ static struct account_line *line_add(struct account *a, const char *label, const
     a->lines += a->lines < ACCOUNT_LINES;
     struct account_line *l = &a->line[a->lines - 1];
     l->label = label;
+    l->excerpt = NULL;
     snprintf(l->event, sizeof l->event, "%s", event);
     return l;
 }
@@ -165,7 +204,7 @@ static void last_tell(struct account *a)
         SAY(a, "HOLDS", "", "DRD delayed threads %zu times before the failure. The last places:", h->count);
     for (size_t i = h->lasts; i--;) {
         char *place = places_text(&h->last[i], 1);
-        SAY(a, "", h->event[i], "%s, for %s", place, text_duration(h->last[i].hold.ns, length, sizeof length));
+        SAY(a, "", h->event[i], "%s, for %s", place, text_duration(h->last[i].ns, length, sizeof length));
         free(place);
     }
 }
@@ -182,6 +221,10 @@ void holds_tell(struct account *a, const struct conclusion *c, const struct conc
         needed_tell(a);
     else
         last_tell(a);
+    if (!a->diagnosis && !h->are_needed)
+        SAY(a, "", "", "drd shrink finds the delay that matters, and why it does.");
+    if (a->diagnosis && a->diagnosis->fails_ns) /* The diagnosis tells how long a delay has to be. */
+        return;
     if (h->may_cause_timeout)
         SAY(a, "", "",
             "The timeout occurred while DRD delayed threads for up to %s. These delays may be its only cause.",
@@ -205,10 +248,38 @@ void holds_json(const struct account_holds *h, struct json_writer *j)
     for (size_t i = h->lasts; i--;) {
         jw_object(j);
         jw_put_string(j, "place", h->last[i].place);
-        jw_put_uint(j, "ns", h->last[i].hold.ns);
+        jw_put_uint(j, "ns", h->last[i].ns);
         jw_put_string(j, "event", h->event[i]);
         jw_end(j);
     }
     jw_end(j);
     jw_end(j);
+}
+
+void holds_chain_extend(struct conclusion *c, const struct conclusion_run *run)
+{
+    struct cause *cause = &c->verdict.cause;
+    const struct raft_witness *at = cause->steps && cause->rule_break ? &cause->rule_break->at : NULL;
+    size_t count = 0;
+    struct run_hold *hold = at ? holds_read(run->store, &count) : NULL;
+    uint64_t time = 0;
+    if (count)
+        stream_time(run->store, at->process, at->sequence, &time, NULL);
+
+    const struct run_hold *longest = NULL;
+    for (const struct run_hold *h = hold; h < hold + count; h++) {
+        const bool is_before = h->kind == HOLD_SLEEP && h->hold.process == at->process && h->event <= at->sequence;
+        const bool is_recent = h->time + 2 * h->ns >= time;
+        if (is_before && is_recent && h->ns >= DELAY_LEAST && (!longest || h->ns > longest->ns))
+            longest = h;
+    }
+    if (longest) {
+        char length[TEXT_MAX];
+        struct sentence says = {0};
+        sentence_say(&says, "DRD stalls a {} for {} at {}",
+                     say_text(strstr(longest->place, ".go:") ? "goroutine" : "thread"),
+                     say_text(text_duration(longest->ns, length, sizeof length)), say_text(longest->place));
+        chain_insert(cause, at->process, longest->event, at->node, &says);
+    }
+    free(hold);
 }

@@ -18,10 +18,14 @@ struct run_hold {
     struct schedule_hold hold;
     char place[SCHEDULE_PLACE];
     uint64_t event, time;
+    uint64_t ns; /* hold.ns has only 32 bits, which a sleep may exceed */
 };
 
-/* The chosen and the fenced holds, in the order of time. The result is to be freed. */
+/* The chosen and the fenced holds and the sleeps, in the order of time. The result is to be freed. */
 struct run_hold *holds_read(struct store *s, size_t *count);
+
+/* Whether an error message says that a deadline was missed. */
+bool holds_is_timeout(const char *message);
 
 struct account_holds {
     size_t count; /* up to the failure; 0: there is nothing to tell */
@@ -39,6 +43,8 @@ struct conclusion;
 struct conclusion_run;
 /* Fills a->holds, and adds the section HOLDS to the account's lines. */
 void holds_tell(struct account *a, const struct conclusion *c, const struct conclusion_run *run);
+/* Adds the longest sleep that lasted until shortly before the cause, in its process, to the verdict's chain. */
+void holds_chain_extend(struct conclusion *c, const struct conclusion_run *run);
 void holds_json(const struct account_holds *h, struct json_writer *j);
 
 #endif

@@ -240,6 +240,19 @@ static void put_disk_fault(struct words *w)
     }
 }
 
+static void put_damage(struct words *w)
+{
+    struct fault f;
+    const bool is_read = fault_read(&f, w->first->detail, NULL);
+    const char *file = is_read ? fault_damaged_file(&f) : "";
+    if (*file)
+        fprintf(w->out, "the file %s of %s is damaged", file, w->subject);
+    else
+        fprintf(w->out, "a file of %s is damaged", w->subject);
+    if (is_read)
+        fputs(f.truncates ? " (truncated)" : " (one bit flipped)", w->out);
+}
+
 static void put_fault(struct words *w)
 {
     const struct incident *i = w->first;
@@ -251,6 +264,7 @@ static void put_fault(struct words *w)
     case FAULT_CRASH: put_verb(w, "has a power failure", "have a power failure"); return;
     case FAULT_RESET: fprintf(w->out, "the connections between %s are reset", w->subject); break;
     case FAULT_DISK: put_disk_fault(w); break;
+    case FAULT_DAMAGE: put_damage(w); return;
     default: fprintf(w->out, "the fault \"%s\" is injected", i->detail); break;
     }
     put_period(w);
@@ -386,7 +400,7 @@ static void put_incident(struct words *w)
     case INCIDENT_FILE_TRUNCATED: put_file_change(w, "truncates"); break;
     case INCIDENT_FILE_OVERWRITTEN: put_file_change(w, "writes to"); break;
     case INCIDENT_FILE_UNSYNCED: put_unsynced(w); break;
-    case INCIDENT_KINDS: break;
+    default: break; /* activity_reasons.c has the words of the others */
     }
 }
 

@@ -9,14 +9,15 @@
 
 #include <xxhash.h>
 
+#include "flow/flow_lookup.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
+#include "util/bytes.h"
 #include "util/text.h"
 
 #define REQUESTS_MOST 20000
-#define OPEN 256       /* connections on which a request may go on */
-#define SERVERS 64     /* addresses on which nodes have answered */
-#define DESCRIPTORS 64 /* connects that are under way */
+#define OPEN 256   /* connections on which a request may go on */
+#define SERVERS 64 /* addresses on which nodes have answered */
 
 /* What only the reading needs. */
 struct reading {
@@ -30,11 +31,6 @@ struct reading {
         uint32_t process;
     } server[SERVERS];
     size_t servers;
-    struct {
-        uint32_t process;
-        int64_t descriptor;
-        struct flow_address to;
-    } connecting[DESCRIPTORS];
 };
 
 /* ---- words ---- */
@@ -86,8 +82,9 @@ void observed_words(const char *text, size_t length, bool is_answer, char *out, 
             snprintf(out, size, "%.*s", (int)strcspn(status + 1, "\r\n"), status + 1);
         return;
     }
-    if (is_http(text)) {
-        put_line(text, (size_t)(strstr(text, " HTTP/") - text), out, size);
+    const char *version = strstr(text, " HTTP/1.");
+    if (version) {
+        put_line(text, (size_t)(version - text), out, size);
         return;
     }
     for (const char *p = text; *p; p++)
@@ -172,10 +169,20 @@ static void see_client(struct reading *r, struct flow_end *end, enum flow_way wa
             x->sent_length = x->heard_length = 0;
             x->is_answered = false;
             x->asked = *at;
+            x->request_offset = end->offset[FLOW_SENT];
+            x->answer_offset = UINT64_MAX;
         }
         append(x->sent, &x->sent_length, data, length);
         return;
     }
+
+    /* Bytes that the server sent before it read the request, such as a greeting, are no answer to it. */
+    const bool is_ordered = server && x->sent_length && x->answer_offset > end->offset[FLOW_RECEIVED];
+    const uint64_t early = is_ordered ? x->answer_offset - end->offset[FLOW_RECEIVED] : 0;
+    if (early >= length)
+        return;
+    data = data ? data + early : NULL;
+    length -= early;
     append(x->heard, &x->heard_length, data, length);
     x->is_answered = true;
     x->arrived = *at;
@@ -208,9 +215,13 @@ static void see_server(struct reading *r, struct flow_end *end, enum flow_way wa
 {
     struct observed *o = r->o;
     const uint64_t id = end->connection->id;
-    for (size_t i = 0; i < OBSERVED_EXCHANGES && way == FLOW_SENT; i++) { /* when it said so */
-        if (o->exchange[i].connection == id)
-            o->exchange[i].answered = *at;
+    for (struct observed_exchange *x = o->exchange; x < o->exchange + OBSERVED_EXCHANGES; x++) {
+        if (x->connection != id)
+            continue;
+        if (way == FLOW_SENT)
+            x->answered = *at;
+        else if (x->answer_offset == UINT64_MAX && end->offset[FLOW_RECEIVED] + length > x->request_offset)
+            x->answer_offset = end->offset[FLOW_SENT];
     }
     bool is_open = r->open[id % OPEN].connection == id && r->open[id % OPEN].request;
     if (way == FLOW_SENT || !data || !length || o->requests == REQUESTS_MOST) {
@@ -305,34 +316,33 @@ static void forget_refused(struct reading *r, const struct flow_end *end)
     }
 }
 
-static void see_connect(struct reading *r, const struct trace_event *event)
+static void see_connect(struct reading *r, const struct flow *flow, const struct trace_event *event)
 {
-    const size_t slot = ((size_t)event->argument[0] + event->process) % DESCRIPTORS;
-    struct trace_bytes to = event->input[1];
-    if (!is_client(r->o, event->process))
+    const struct trace_bytes address = flow_lookup_input(flow, event, 1);
+    if (event->result != -ECONNREFUSED || !address.data || address.length > FLOW_ADDRESS_MAX)
         return;
-    if (event->call == SYS_connect && to.data && to.length <= FLOW_ADDRESS_MAX) {
-        r->connecting[slot].process = event->process;
-        r->connecting[slot].descriptor = event->argument[0];
-        r->connecting[slot].to.length = (uint8_t)to.length;
-        memcpy(r->connecting[slot].to.bytes, to.data, to.length);
-    }
-    int32_t status = 0;
-    bool is_asked = event->call == SYS_getsockopt && event->output[3].length == sizeof status; /* SO_ERROR */
-    if (is_asked)
-        memcpy(&status, event->output[3].data, sizeof status);
-    bool is_same =
-        r->connecting[slot].process == event->process && r->connecting[slot].descriptor == event->argument[0];
-    if (is_same && (event->result == -ECONNREFUSED || status == ECONNREFUSED))
-        refused(r, &r->connecting[slot].to, event);
+
+    struct flow_address to = {.length = (uint8_t)address.length};
+    memcpy(to.bytes, address.data, address.length);
+    refused(r, &to, event);
+}
+
+/* A connect that did not wait has its result in the option SO_ERROR. */
+static void see_option(struct reading *r, const struct flow *flow, const struct trace_event *event)
+{
+    const struct flow_end *end = flow_lookup(flow, event->process, event->argument[0]).end;
+    if (end && event->output[3].length == sizeof(int32_t) && le32(event->output[3].data) == ECONNREFUSED)
+        refused(r, &end->peer, event);
 }
 
 /* ---- reading ---- */
 
 static void see_event(struct reading *r, struct flow *flow, const struct trace_event *event)
 {
-    if (event->call == SYS_connect || event->call == SYS_getsockopt)
-        see_connect(r, event);
+    if (event->code == SYS_connect && is_client(r->o, event->process))
+        see_connect(r, flow, event);
+    if (event->code == SYS_getsockopt && is_client(r->o, event->process))
+        see_option(r, flow, event);
     if (flow_wants(event->code))
         flow_event(flow, event);
 }

@@ -16,7 +16,9 @@ struct observed_exchange {
     char sent[OBSERVED_HEARD + 1], heard[OBSERVED_HEARD + 1];
     size_t sent_length, heard_length;
     bool is_answered, is_refused;
-    char address[64];                        /* of a connection that was refused or not accepted */
+    uint64_t request_offset; /* of the request in the client's bytes */
+    uint64_t answer_offset;  /* what the server had sent when it read the request; UINT64_MAX: it has not read it */
+    char address[64];        /* of a connection that was refused or not accepted */
     struct flow_at asked, arrived, answered; /* answered: the server's event; process 0: not seen */
 };
 

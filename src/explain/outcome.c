@@ -1,4 +1,5 @@
 /* What kind of failure a run shows, and what the failure is called wherever it strikes. */
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
@@ -6,6 +7,7 @@
 #include "explain/conclusion.h"
 #include "explain/ends.h"
 #include "explain/fingerprint.h"
+#include "explain/inside.h"
 #include "util/alloc.h"
 
 /* --- crash --- */
@@ -30,9 +32,20 @@ static const struct failure_item *item_of(const struct conclusion *c, const stru
     return NULL;
 }
 
-static bool is_crash(struct conclusion *c, const struct conclusion_run *run)
+/* A test program that holds nodes exits with an error if a check fails. */
+static bool reports_failed_check(const struct conclusion *c, const struct store_process *p)
 {
-    bool *member = conclusion_members(c, run->process, run->processes);
+    for (size_t i = 0; i < c->failure.items; i++) {
+        const struct failure_item *item = &c->failure.item[i];
+        if (item->process == p->number && *item->test &&
+            (item->kind == FAILURE_ASSERTION || item->kind == FAILURE_RUNNER))
+            return true;
+    }
+    return false;
+}
+
+static bool is_crash(struct conclusion *c, const struct conclusion_run *run, const bool *member)
+{
     const struct failure_endings *endings = &c->failure.endings;
     long which = ends_crash(endings, run->process, run->processes, member, conclusion_is_red(c));
     if (which >= 0) {
@@ -41,8 +54,57 @@ static bool is_crash(struct conclusion *c, const struct conclusion_run *run)
         c->item = item_of(c, run, c->crashed);
         ends_words(run->store, c->crashed, c->said, sizeof c->said);
     }
-    free(member);
     return which >= 0;
+}
+
+/* Earlier releases took that exit for a crash, and lists of known failures may hold the fingerprint that they gave. */
+static void former_crash_name_keep(struct conclusion *c, const struct conclusion_run *run, const bool *member)
+{
+    if (!is_crash(c, run, member))
+        return;
+    c->kind = CONCLUSION_CRASH;
+    fingerprint_conclude(c, run);
+    fingerprint_alias_add(c, &c->verdict.fingerprint);
+    memset(&c->verdict.fingerprint, 0, sizeof c->verdict.fingerprint);
+    c->crashed = NULL;
+    c->item = NULL;
+    c->crash_status = 0;
+    *c->said = 0;
+}
+
+/* A test that holds its nodes has the same kind and fingerprint with probes as without them. */
+static enum conclusion_kind failure_kind_of(struct conclusion *c, const struct conclusion_run *run)
+{
+    bool *member = conclusion_members(c, run->process, run->processes);
+    bool holds_nodes = false;
+    for (size_t i = 0; i < run->processes; i++) {
+        if (!member[i] || !reports_failed_check(c, &run->process[i]))
+            continue;
+        if (!holds_nodes)
+            former_crash_name_keep(c, run, member);
+        holds_nodes = true;
+        member[i] = false;
+    }
+    const bool has_crashed = is_crash(c, run, member);
+    free(member);
+
+    if (has_crashed)
+        return CONCLUSION_CRASH;
+    if (stalls_failure(c->verdict.stalls) && !(holds_nodes && conclusion_is_red(c)))
+        return CONCLUSION_HANG;
+    return conclusion_is_red(c) ? CONCLUSION_CHECK : CONCLUSION_HEALTHY;
+}
+
+/* explain/inside.h. A deadlock is found later. */
+static enum conclusion_kind inside_kind_of(struct conclusion *c, const struct conclusion_run *run)
+{
+    const struct failure_item *panic = inside_panic_find(run->store, &c->failure);
+    bool *member = conclusion_members(c, run->process, run->processes);
+    const bool has_crashed = panic && is_crash(c, run, member);
+    free(member);
+    if (has_crashed)
+        c->item = panic;
+    return has_crashed ? CONCLUSION_CRASH : CONCLUSION_HEALTHY;
 }
 
 /* --- all --- */
@@ -51,22 +113,52 @@ static enum conclusion_kind kind_of(struct conclusion *c, const struct conclusio
 {
     if (c->verdict.status == VERDICT_VIOLATED)
         return CONCLUSION_VIOLATION;
-    if (is_crash(c, run))
-        return CONCLUSION_CRASH;
-    if (stalls_failure(c->verdict.stalls))
-        return CONCLUSION_HANG;
-    if (conclusion_is_red(c))
-        return CONCLUSION_CHECK;
+    const enum conclusion_kind kind = c->verdict.has_inside_faults ? inside_kind_of(c, run) : failure_kind_of(c, run);
+    if (kind != CONCLUSION_HEALTHY)
+        return kind;
     const struct raft_break *b = c->verdict.cause.rule_break;
     return b && !b->likely ? CONCLUSION_RULE : CONCLUSION_HEALTHY;
 }
 
-void conclusion_judge(struct conclusion *c, const struct conclusion_run *run)
+static void name_give(struct conclusion *c, const struct conclusion_run *run)
 {
-    c->verdict.stalls = stalls_find(c, run);
     c->kind = kind_of(c, run);
     if (!c->item && c->kind != CONCLUSION_CRASH && c->failure.items)
         c->item = &c->failure.item[0];
     fingerprint_conclude(c, run);
+}
+
+/* Earlier releases did not see the signals that simulated processes sent or died of. Lists of known failures may hold
+ * the fingerprint that they gave. */
+static void former_simulated_name_keep(struct conclusion *c, const struct conclusion_run *run)
+{
+    struct failure_endings unseen = {xcalloc(run->processes + 1, sizeof *unseen.status),
+                                     xcalloc(run->processes + 1, sizeof *unseen.sent)};
+    for (size_t i = 0; i < run->processes; i++) {
+        unseen.status[i] = run->process[i].status;
+        unseen.sent[i] = c->failure.endings.sent[i] & (UINT64_C(1) << (SIGKILL - 1)); /* Faults were seen. */
+    }
+
+    bool *member = conclusion_members(c, run->process, run->processes);
+    const bool is_red = conclusion_is_red(c);
+    if (ends_crash(&unseen, run->process, run->processes, member, is_red) !=
+        ends_crash(&c->failure.endings, run->process, run->processes, member, is_red)) {
+        struct conclusion former = *c;
+        former.failure.endings = unseen;
+        name_give(&former, run);
+        fingerprint_alias_add(c, &former.verdict.fingerprint);
+        fingerprint_aliases_add(c, former.aliases);
+    }
+    free(member);
+    free(unseen.status);
+    free(unseen.sent);
+}
+
+void conclusion_judge(struct conclusion *c, const struct conclusion_run *run)
+{
+    c->verdict.stalls = c->verdict.has_inside_faults ? NULL : stalls_find(c, run);
+    if (c->verdict.status != VERDICT_VIOLATED && store_fact(run->store, "seed", NULL, 0))
+        former_simulated_name_keep(c, run);
+    name_give(c, run);
     fingerprint_restore(c, run->store);
 }

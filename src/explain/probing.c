@@ -3,15 +3,19 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "explain/fingerprint.h"
 #include "probe/decrypt.h"
 #include "probe/probe.h"
 #include "protocol/plain_text.h"
 #include "protocol/probed.h"
 #include "store/derived.h"
+#include "store/own_probes.h"
 #include "store/redact.h"
 #include "util/alloc.h"
 #include "util/term.h"
+#include "util/text.h"
 
+#define FORMER_NAMES "probes_aliases" /* of the run: its fingerprints with probed facts that were replaced */
 #define BREAK_DOUBT "the probe file was guessed: check it, and delete its line `guessed`"
 
 static struct progress bar = {.what = "probing"};
@@ -52,35 +56,140 @@ static bool can_replay(struct store *s)
     return !derived_is_hidden(s) && store_has(s, STORE_STREAMS) && !store_is_unfinished(s);
 }
 
-static bool files_extend(struct conclusion *c, const struct conclusion_run *run, unsigned wanted)
+static struct probe_request request_of(const struct conclusion_run *run, unsigned wanted)
+{
+    return (struct probe_request){run->store, run->process, run->processes,
+                                  .progress = wanted & CONCLUSION_QUIET ? NULL : bar_step, .is_implicit = true};
+}
+
+static bool is_probed_cluster(const struct raft_cluster *c)
+{
+    return c->protocol && !strcmp(c->protocol, PROBED_PROTOCOL);
+}
+
+/* Whether the process has a node that adapters read, so that probes only added its applies. */
+static bool has_adapted_node(const struct raft_model *m, uint32_t process)
+{
+    for (const struct raft_process *p = m->process; p < m->process + m->processes; p++) {
+        if (p->number == process && p->node >= 0 && !is_probed_cluster(&m->cluster[m->node[p->node].cluster]))
+            return m->messages != 0;
+    }
+    return false;
+}
+
+/* Lists of known failures may hold the fingerprint that the run had with its old facts. */
+static void former_names_keep(struct conclusion *c, struct store *s)
+{
+    fingerprint_alias_add(c, &c->verdict.fingerprint);
+    if (*c->aliases)
+        derived_replace(s, DERIVED_NONE, NULL, 0, FORMER_NAMES, c->aliases, NULL);
+}
+
+/* Makes the user's file that of the request, if it is meant for one of the run's programs. A file with a syntax error
+ * counts too, so that the error is reported. */
+static void own_file_set(struct probe_request *r, struct own_probes *own)
+{
+    own_probes_find(r->store, own);
+    r->name = own->name + (strncmp(own->name, PROBED_GUESSED, strlen(PROBED_GUESSED)) ? 0 : strlen(PROBED_GUESSED));
+    r->text = own->text;
+    if (r->text && probe_text_check(r->name, r->text, NULL) && !probe_has_file(r, PROBE_NEEDS_NODES, NULL))
+        r->text = NULL;
+}
+
+/* If the run cannot be replayed here, it keeps its old facts. */
+static bool facts_read(struct conclusion *c, const struct probe_request *r)
+{
+    struct probe_summary summary;
+    struct drd_error why = {0};
+    const bool had_facts = store_fact(r->store, PROBED_FACT, NULL, 0);
+    const bool is_applied = probe_apply(r, &summary, &why);
+    progress_finish(&bar);
+    if (is_applied && had_facts)
+        former_names_keep(c, r->store);
+    if (!is_applied && (!had_facts || r->text))
+        verdict_gap_add(&c->verdict, false, "what probes would read inside the nodes: %.300s", why.message);
+    return is_applied;
+}
+
+/* Adapters cannot see where one cluster of a test program ends and the next begins, nor a restart inside it. If marks
+ * name its nodes, they may state what probes would hide. */
+static bool is_test_program(const struct raft_model *m, uint32_t process)
+{
+    for (size_t i = 0; i < m->shared.members; i++) {
+        if (m->shared.member[i].process == process && text_is(m->shared.member[i].protocol, "mark"))
+            return false;
+    }
+    return raft_shared_is(&m->shared, process);
+}
+
+static bool verifies_leader(const struct raft_model *m)
+{
+    for (size_t i = 0; i < m->clusters; i++) {
+        if (raft_dialect_of(m->cluster[i].protocol)->verifies_leader)
+            return true;
+    }
+    return false;
+}
+
+static bool shipped_extend(struct conclusion *c, struct probe_request r, unsigned wanted)
 {
     struct verdict *v = &c->verdict;
     const struct raft_model *m = c->model;
-    struct probe_request r = {run->store, run->process, run->processes,
-                              .progress = wanted & CONCLUSION_QUIET ? NULL : bar_step};
+    const bool is_probed = store_fact(r.store, PROBED_FACT, NULL, 0);
     const bool is_unseen = !m->messages && !has_led(m);
-    const bool is_blind = v->status == VERDICT_UNKNOWN && (is_unseen || m->shared.processes);
-    const bool lacks_applies = conclusion_is_red(c) && !v->evidence.applies && !v->cause.rule_break;
-    if (v->finding || (!is_blind && !lacks_applies) || store_fact(run->store, PROBED_FACT, NULL, 0))
+    const bool is_blind = v->status == VERDICT_UNKNOWN && !v->finding && (is_unseen || m->shared.processes);
+    const bool is_unexplained = conclusion_is_red(c) && (!v->cause.rule_break || v->cause.rule_break->is_latent);
+    const bool lacks_reads = wanted & CONCLUSION_READS && !conclusion_is_red(c) && verifies_leader(m);
+    const bool lacks_applies = (is_unexplained || lacks_reads) && !v->finding && !v->evidence.applies;
+    bool has_tests = false;
+    for (size_t i = 0; i < m->shared.processes; i++)
+        has_tests |= is_test_program(m, m->shared.process[i]);
+    if (is_probed ? !probe_is_stale(&r) : !is_blind && !has_tests && !lacks_applies)
         return false;
-    if (!probe_has_shipped(&r, !is_blind)) {
+    if (!probe_has_file(&r, is_probed || is_blind || has_tests ? PROBE_NEEDS_NODES : PROBE_NEEDS_APPLIES, NULL)) {
         if (!m->nodes && (wanted & CONCLUSION_ACCOUNT))
             guess_suggest(v, &r);
         return false;
     }
 
-    struct probe_summary summary;
-    struct drd_error why = {0};
-    bool *is_read = xcalloc(run->processes + 1, sizeof *is_read);
-    for (size_t i = 0; i < run->processes; i++)
-        is_read[i] = !is_blind || is_read_alone(m, run->process[i].number);
+    bool *is_read = xcalloc(r.processes + 1, sizeof *is_read);
+    for (size_t i = 0; i < r.processes; i++) {
+        const uint32_t number = r.process[i].number;
+        if (is_probed)
+            is_read[i] = has_adapted_node(m, number);
+        else
+            is_read[i] = !is_blind || is_read_alone(m, number);
+        is_read[i] &= !is_test_program(m, number);
+    }
     r.is_read = is_read;
-    const bool is_applied = probe_apply(&r, &summary, &why);
-    progress_finish(&bar);
+    const bool is_applied = facts_read(c, &r);
     free(is_read);
-    if (!is_applied)
-        verdict_gap_add(v, false, "what probes would read inside the nodes: %.260s", why.message);
-    return is_applied && summary.facts;
+    return is_applied;
+}
+
+/* The user's own file always applies. If it does not fit, a run without probed facts still gets the shipped files. */
+static bool files_extend(struct conclusion *c, const struct conclusion_run *run, unsigned wanted)
+{
+    struct probe_request r = request_of(run, wanted);
+    struct own_probes own;
+    own_file_set(&r, &own);
+    const bool is_probed = store_fact(run->store, PROBED_FACT, NULL, 0);
+    const bool keeps_facts = is_probed && r.text;
+    const bool is_applied = r.text && (!is_probed || probe_is_stale(&r)) && facts_read(c, &r);
+    free(own.text);
+    r.text = NULL;
+    return is_applied || (!keeps_facts && shipped_extend(c, r, wanted));
+}
+
+/* The first gap says "no Raft in this run". */
+static void library_report(struct verdict *v, const struct conclusion_run *run)
+{
+    const struct probe_request r = request_of(run, CONCLUSION_QUIET);
+    char package[RAFT_NODE_NAME];
+    if (!v->gaps || !probe_has_file(&r, PROBE_NEEDS_LINK, package))
+        return;
+    v->has_library = true;
+    snprintf(v->gap[0].text, sizeof v->gap[0].text, "a program links %s, but no node of it was read", package);
 }
 
 static bool needs_decryption(struct store *s)
@@ -117,23 +226,51 @@ bool probing_decrypt(const struct conclusion_run *run, struct drd_error *e)
 
 bool probing_extend(struct conclusion *c, const struct conclusion_run *run, unsigned wanted)
 {
-    return can_replay(run->store) && (tls_extend(c, run, wanted) || files_extend(c, run, wanted));
+    char former[FINGERPRINT_ALIASES];
+    if (!derived_is_hidden(run->store) && store_fact(run->store, FORMER_NAMES, former, sizeof former))
+        fingerprint_aliases_add(c, former);
+    if (can_replay(run->store) && (tls_extend(c, run, wanted) || files_extend(c, run, wanted)))
+        return true;
+    if (!c->model->nodes && !c->verdict.is_unread && !c->model->shared.nobodys && store_has(run->store, STORE_STREAMS))
+        library_report(&c->verdict, run);
+    return false;
 }
 
 bool probing_may_extend(const struct conclusion_run *run)
 {
-    const struct probe_request r = {.store = run->store, .process = run->process, .processes = run->processes};
+    struct probe_request r = {.store = run->store, .process = run->process, .processes = run->processes};
+    struct own_probes own;
     if (!can_replay(run->store))
         return false;
-    return (!store_fact(run->store, PROBED_FACT, NULL, 0) && probe_has_shipped(&r, false)) ||
-           needs_decryption(run->store);
+    own_file_set(&r, &own);
+    const bool is_unprobed = !store_fact(run->store, PROBED_FACT, NULL, 0);
+    const bool may_probe = is_unprobed ? r.text || probe_has_file(&r, PROBE_NEEDS_NODES, NULL) : probe_is_stale(&r);
+    free(own.text);
+    return may_probe || needs_decryption(run->store);
+}
+
+/* The notes come early, since the list of gaps may be full. Without nodes, the first gap says that there are none. */
+static void notes_add(struct verdict *v, struct store *s)
+{
+    char *notes = probe_notes(s);
+    size_t at = !v->model->nodes && v->gaps;
+    for (char *rest = notes, *line; at < VERDICT_GAPS / 2 && (line = strsep(&rest, "\n")) != NULL && *line; at++) {
+        v->gaps += v->gaps < VERDICT_GAPS;
+        memmove(&v->gap[at + 1], &v->gap[at], (v->gaps - 1 - at) * sizeof *v->gap);
+        v->gap[at] = (struct verdict_gap){0};
+        text_copy(line, v->gap[at].text, sizeof v->gap[at].text);
+    }
+    free(notes);
 }
 
 void probing_doubt(struct conclusion *c, struct store *s)
 {
     struct verdict *v = &c->verdict;
     char label[sizeof PROBED_GUESSED] = "";
-    if (derived_is_hidden(s) || !store_fact(s, PROBED_FACT, label, sizeof label) || strcmp(label, PROBED_GUESSED) != 0)
+    if (derived_is_hidden(s) || !store_fact(s, PROBED_FACT, label, sizeof label))
+        return;
+    notes_add(v, s);
+    if (strcmp(label, PROBED_GUESSED) != 0)
         return;
     for (size_t i = 0; i < c->model->breaks; i++) {
         if (!c->model->rule_break[i].likely)
@@ -154,7 +291,8 @@ static bool decision_of(const struct raft_break *b, struct probe_decision *d)
     const bool is_election =
         b->class == RAFT_T02 || b->class == RAFT_T06 || b->class == RAFT_T16 || b->class == RAFT_T19;
     const bool is_of_log = b->class == RAFT_T10 || b->class == RAFT_T11 || b->class == RAFT_T17 ||
-                           b->class == RAFT_T20 || !strcmp(b->shape, "heartbeat");
+                           b->class == RAFT_T20 || !strcmp(b->shape, "heartbeat") ||
+                           (b->class == RAFT_T19 && !strcmp(b->shape, "first"));
     d->value = b->spoils == RAFT_SPOILS_ELECTION ? b->term : b->index;
     d->is_request = b->at.how == RAFT_HOW_HEARD;
     d->peer = b->peer;
@@ -177,6 +315,29 @@ static bool decision_of(const struct raft_break *b, struct probe_decision *d)
     return true;
 }
 
+/* A log that was kept shows in the answer to the snapshot. The frames that only pass that answer on are left out. */
+static void answer_frames_skip(struct verdict *v)
+{
+    size_t first = 0;
+    while (first < v->frames && !strcasestr(v->frame[first].function, "snapshot"))
+        first++;
+    if (first == v->frames)
+        return;
+    v->frames -= first;
+    memmove(v->frame, v->frame + first, v->frames * sizeof *v->frame);
+}
+
+/* The libraries with a probe file decide in one thread and send in another, so the stack of a send shows nothing. */
+static bool is_send_of_library(const struct verdict *v, struct store *s, const struct raft_witness *at)
+{
+    const struct probe_request own = {s, store_process_find(v->process, v->processes, at->process), .processes = 1};
+    uint64_t acting;
+    enum replay_site site;
+    return own.process && replay_frames_acting(s, at->process, at->sequence, &acting, NULL) &&
+           replay_site_of(s, at->process, acting, &site, NULL) && site == SITE_SOCKET_WRITE &&
+           probe_has_file(&own, PROBE_NEEDS_NODES, NULL);
+}
+
 bool probing_source(struct verdict *v, struct store *s)
 {
     const struct raft_break *b = v->cause.rule_break;
@@ -184,16 +345,23 @@ bool probing_source(struct verdict *v, struct store *s)
     const struct probe_request r = {s, v->process, v->processes, .progress = bar_step};
     struct probe_decision d = {
         .process = b->at.process, .event = b->at.sequence, .id = "", .group_name = "", .candidate = ""};
-    if (cluster->protocol && !strcmp(cluster->protocol, PROBED_PROTOCOL)) {
+    if (is_probed_cluster(cluster)) {
         d.id = v->model->node[b->at.node].id;
         d.group_name = cluster->id;
         d.candidate = b->peer;
     } else if (raft_shared_is(&v->model->shared, b->at.process)) {
         return false; /* Adapters and probes may write ids differently. */
     }
-    v->frames = decision_of(b, &d) ? probe_decision_frames(&r, &d, v->frame) : 0;
+    struct probe_stop stop;
+    d.order = b->at.order;
+    d.has_only_message = !decision_of(b, &d);
+    v->frames = probe_decision_frames(&r, &d, v->frame, &stop);
     progress_finish(&bar);
+    if (b->class == RAFT_T16 && b->at.how == RAFT_HOW_SENT && d.has_only_message)
+        answer_frames_skip(v);
     v->acting = b->at.sequence;
     v->site = SITE_OTHER;
-    return v->frames > 0;
+    if (stop.address && v->frames)
+        v->visit = (struct excerpt_visit){b->at.process, .event = stop.event, .anchor.address = stop.address};
+    return v->frames > 0 || stop.is_final || is_send_of_library(v, s, &b->at);
 }

@@ -184,6 +184,8 @@ static bool is_about(const struct proof *p, const struct verdict *v)
     const char *value = strchr(p->fingerprint, ':'); /* of a cause all algorithms since the third make one value */
     if (!v->cause.rule_break || !value || !fingerprint_raft(v, &f))
         return false;
+    if (strcmp(value + 1, f.value) != 0) /* An earlier release named the cause by its own shape. */
+        fingerprint_raft_by(v, v->cause.rule_break, &f);
     verdict_event(v, &v->cause.rule_break->at, event, sizeof event);
     return !strcmp(event, p->cause) && !strcmp(value + 1, f.value);
 }

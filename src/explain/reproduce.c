@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "explain/clues.h"
 #include "explain/explain.h"
 #include "explain/stall.h"
 
@@ -17,21 +18,36 @@ static bool is_of_node(const struct verdict *v, const char *event)
     return false;
 }
 
-/* The first event of a node that the cause of a stall or the lines of FAILED name. NULL if there is none. */
+/* The event of a node at the end of the first chain of reasons. NULL if there is none. */
+static const char *reasons_event(const struct verdict *v, const struct reasons *all)
+{
+    const char *event = NULL;
+    for (const struct reason *r = all->item; r < all->item + all->count; r++) {
+        if (r->is_hidden || r->continues || !is_of_node(v, r->event))
+            continue;
+        if (event)
+            return r->explains ? r->event : event;
+        event = r->event;
+    }
+    return event;
+}
+
+/* The first event of a node that the cause of a stall, the lines of FAILED or a clue name. NULL if there is none. */
 static const char *node_event(const struct verdict *v)
 {
     const struct stall *stall = stalls_failure(v->stalls);
-    for (size_t i = 0; stall && i < stall->causes; i++) {
-        if (is_of_node(v, stall->cause[i].event))
-            return stall->cause[i].event;
-    }
+    const char *event = stall ? reasons_event(v, &stall->cause) : NULL;
+    if (event)
+        return event;
 
     const struct account *a = v->account;
     for (size_t i = 0; i < a->lines && (!i || !*a->line[i].label); i++) {
         if (is_of_node(v, a->line[i].event))
             return a->line[i].event;
     }
-    return NULL;
+    for (size_t i = 0; v->clues && !event && i < CLUE_SECTIONS; i++)
+        event = reasons_event(v, &v->clues->section[i]);
+    return event;
 }
 
 const char *reproduce_event(const struct verdict *v)
@@ -43,5 +59,8 @@ const char *reproduce_event(const struct verdict *v)
         return "";
 
     /* A debugger shows nothing useful at the `echo` of a test script. */
-    return a->is_by_shell ? node_event(v) ?: a->event : a->event;
+    if (!a->is_by_shell)
+        return a->event;
+    const char *event = node_event(v);
+    return event ? event : "";
 }

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "explain/explain.h"
+#include "explain/places.h"
 #include "util/text.h"
 
 #define FRAMES_SHOWN 4
@@ -55,16 +56,18 @@ const char *verdict_function_name(const struct replay_frame *f)
     return name;
 }
 
-/* 3: a package or namespace of Raft itself. 2: code named after Raft, such as its storage or transport. 1: the rest
- * of the program. */
-static int relevance(const struct replay_frame *f)
+enum relevance { OF_PLUMBING, OF_TRANSPORT, OF_PROGRAM, NAMED_AFTER_RAFT, OF_RAFT };
+
+static enum relevance relevance(const struct replay_frame *f)
 {
     const char *name = verdict_function_name(f);
     if (is_plumbing(f))
-        return 0;
+        return OF_PLUMBING;
     if (!strncmp(name, "raft.", 5) || strstr(name, "raft::"))
-        return 3;
-    return strcasestr(name, "raft") ? 2 : 1;
+        return OF_RAFT;
+    if (strcasestr(name, "raft")) /* such as its storage or transport */
+        return NAMED_AFTER_RAFT;
+    return strstr(name, "Connection") || strstr(name, "Transport") ? OF_TRANSPORT : OF_PROGRAM;
 }
 
 size_t verdict_frame_first(const struct verdict *v)
@@ -113,6 +116,7 @@ void verdict_source_print(const struct verdict *v, const struct verdict_style *s
             print_frame(&v->frame[i], i == first, out);
         }
         fputc('\n', out);
+        place_print_excerpt(v->excerpt, style, out);
         label = "";
     }
     if (verdict_site_words(v)) {

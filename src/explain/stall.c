@@ -9,11 +9,11 @@
 #include "explain/stall_inquiry.h"
 #include "simulate/simulate.h"
 #include "util/alloc.h"
-#include "util/text.h"
 
 #define EXAMINED_MOST 12
 #define LOSSES_EXAMINED 3
 #define PAST_EXAMINED 2
+#define LONG_AGO (5 * PROGRESS_SECOND)
 
 /* A period whose cause is looked for. */
 struct suspect {
@@ -108,20 +108,76 @@ void stall_evidence_prepare(const struct stall_inquiry *q, struct stall_evidence
 bool stall_explain(const struct stall_inquiry *q)
 {
     /* A series of faults that is over has no single cause, and the timeline shows it better. */
-    const struct stall *s = q->stall;
+    struct stall *s = q->stall;
     const bool is_past = !s->period.is_open && !s->is_failure && s->period.kind <= STALL_NO_COMMIT;
     if (is_past && 2 * (q->evidence->to - q->evidence->from) < length_of(&s->period))
         return false;
 
+    struct stall_window silence = stall_evidence_window(q);
+    struct stall_outcome outcome;
     switch (s->period.kind) {
-    case STALL_NO_LEADER: return stall_explain_no_leader(q);
-    case STALL_NO_COMMIT: return stall_explain_no_commit(q);
-    case STALL_MEMBER: return stall_explain_member(q);
-    default: return stall_explain_loss(q);
+    case STALL_NO_LEADER: outcome = stall_explain_no_leader(q); break;
+    case STALL_NO_COMMIT: outcome = stall_explain_no_commit(q); break;
+    case STALL_MEMBER: outcome = stall_explain_member(q); break;
+    default: outcome = stall_explain_loss(q, &silence); break;
+    }
+    if (!outcome.is_stall)
+        return false;
+
+    s->class = outcome.class;
+    s->shape = outcome.class ? outcome.shape : SHAPE_NONE;
+    s->is_injected = outcome.is_injected;
+    stall_follow(q, silence);
+    return true;
+}
+
+bool stall_may_be_deadlock(const struct stall *s)
+{
+    switch (s->class) {
+    case RAFT_L02:
+    case RAFT_L03:
+    case RAFT_L13:
+    case RAFT_L14:
+    case RAFT_L15:
+    case RAFT_L16: return false;
+    default: break;
+    }
+    switch (s->shape) {
+    case SHAPE_ADDRESS:
+    case SHAPE_BIND:
+    case SHAPE_FORMER_ID:
+    case SHAPE_NO_NODE:
+    case SHAPE_OTHER_CLUSTER:
+    case SHAPE_WRITE: return false;
+    default: return !s->is_injected;
     }
 }
 
+void stall_add_deadlock(struct stall *s, const char *node, const char *title)
+{
+    for (struct reason *r = s->cause.item; r < s->cause.item + s->cause.count; r++)
+        r->is_hidden |= r->kind == REASON_EXAMINED || r->kind == REASON_NEW_PROGRAM;
+    reasons_add(&s->cause, (struct reason){.kind = REASON_DEADLOCK, .node = node, .text = title});
+    reasons_move(&s->cause, s->cause.count - 1, 0);
+    s->class = RAFT_L17;
+    s->shape = reasons_shape(&s->cause, 0);
+}
+
+void stall_fini(struct stall *s)
+{
+    reasons_fini(&s->headline);
+    reasons_fini(&s->cause);
+}
+
 /* ---- examining ---- */
+
+static struct stall stall_of(const struct search *s, const struct stall_period *p)
+{
+    struct stall stall = {.period = *p};
+    reasons_init(&stall.headline, s->run->process, s->run->processes, s->out->begin);
+    reasons_init(&stall.cause, s->run->process, s->run->processes, s->out->begin);
+    return stall;
+}
 
 static struct stall_inquiry inquiry_of(const struct search *s, struct stall *stall,
                                        const struct stall_evidence *evidence)
@@ -129,7 +185,7 @@ static struct stall_inquiry inquiry_of(const struct search *s, struct stall *sta
     return (struct stall_inquiry){s->conclusion->model,
                                   s->run->process,
                                   s->run->processes,
-                                  s->out->begin,
+                                  &s->conclusion->progress,
                                   s->conclusion->incidents,
                                   evidence,
                                   stall};
@@ -140,7 +196,8 @@ static struct suspect *suspect_add(struct search *s, const struct stall_period *
     if (s->suspects == EXAMINED_MOST)
         return NULL;
     struct suspect *suspect = ARRAY_ADD(s->suspect, s->suspects);
-    *suspect = (struct suspect){.stall = {.period = *p, .is_failure = is_failure}};
+    *suspect = (struct suspect){.stall = stall_of(s, p)};
+    suspect->stall.is_failure = is_failure;
     const struct stall_inquiry q = inquiry_of(s, &suspect->stall, NULL);
     stall_evidence_prepare(&q, &suspect->evidence);
     return suspect;
@@ -175,14 +232,36 @@ static void periods_cut_at_teardown(struct search *s)
     stall_periods_find(&s->periods, &c->progress, c->model, MIN(incidents->end, MIN(c->progress.until, c->end)));
 }
 
-/* A test program may run one cluster after another. The failure belongs to the last ones. */
+/* Probes name a cluster after its test. A subtest may use the cluster of its parent, and the other way round. */
+static bool is_of_failed_test(const struct conclusion *c, const struct raft_cluster *cluster)
+{
+    const size_t length = strlen(cluster->id);
+    for (size_t i = 0; length && i < c->failure.items; i++) {
+        const char *test = c->failure.item[i].test;
+        const size_t shorter = MIN(length, strlen(test));
+        const char *longer = shorter == length ? test : cluster->id;
+        const bool ends_there = !longer[shorter] || longer[shorter] == '/' || length == sizeof cluster->id - 1;
+        if (shorter && !strncmp(test, cluster->id, shorter) && ends_there)
+            return true;
+    }
+    return false;
+}
+
+/* A test program may run many clusters. The failure belongs to those of the failed test, or else to the last ones. */
 static bool is_recent(const struct search *s, const struct stall_period *p)
 {
     const struct conclusion *c = s->conclusion;
+    for (size_t i = 0; i < c->model->clusters && !is_of_failed_test(c, &c->model->cluster[p->cluster]); i++) {
+        if (is_of_failed_test(c, &c->model->cluster[i]))
+            return false;
+    }
+
     const uint64_t end = MIN(c->progress.until, c->end);
     const uint64_t own_end = stall_cluster_end(&c->progress, c->model, p->cluster, end);
     for (size_t i = 0; i < c->progress.clusters; i++) {
-        if (c->progress.cluster[i].first > own_end && c->progress.cluster[i].reigns)
+        const bool is_rival =
+            is_of_failed_test(c, &c->model->cluster[i]) == is_of_failed_test(c, &c->model->cluster[p->cluster]);
+        if (is_rival && c->progress.cluster[i].first > own_end && c->progress.cluster[i].reigns)
             return false;
     }
     return true;
@@ -191,6 +270,13 @@ static bool is_recent(const struct search *s, const struct stall_period *p)
 static bool is_lasting(const struct stall_period *p)
 {
     return length_of(p) >= STALL_LASTING || p->elections.count >= STALL_ELECTIONS || p->kind == STALL_UNSTABLE;
+}
+
+/* An election that ended long before the failure is not its cause. */
+static bool is_long_ago(const struct search *s, const struct stall_period *p)
+{
+    const struct conclusion *c = s->conclusion;
+    return p->kind == STALL_LEADER_LOST && p->next.term && p->to + LONG_AGO < MIN(c->progress.until, c->end);
 }
 
 static void suspect_failure(struct search *s)
@@ -208,7 +294,7 @@ static void suspect_failure(struct search *s)
 
     for (size_t i = s->periods.count; i-- > 0;) {
         const struct stall_period *p = &s->periods.period[i];
-        if (p->is_open || !is_recent(s, p))
+        if (p->is_open || !is_recent(s, p) || is_long_ago(s, p))
             continue;
         /* A killed leader that was replaced is what a failover test intends. */
         if (p->kind == STALL_LEADER_LOST && !(p->leader_is_down && p->next.term) && losses++ < LOSSES_EXAMINED)
@@ -260,8 +346,10 @@ static void suspects_report(struct search *s)
         if (!best || s->out->count == STALLS_TOLD)
             return;
         best->is_confirmed = false;
-        if (adds_to(s->out, &best->stall))
-            s->out->item[s->out->count++] = best->stall;
+        if (!adds_to(s->out, &best->stall))
+            continue;
+        s->out->item[s->out->count++] = best->stall;
+        best->stall = (struct stall){0}; /* its reasons have moved */
     }
 }
 
@@ -271,8 +359,9 @@ static void report_split(struct search *s)
     if (s->out->count || c->progress.clusters < 2)
         return;
     const uint64_t end = MIN(conclusion_incidents(c, s->run)->end, MIN(c->progress.until, c->end));
+    s->out->item[0] = stall_of(s, &(struct stall_period){0});
     const struct stall_inquiry q = inquiry_of(s, &s->out->item[0], NULL);
-    s->out->count += stall_explain_split(&q, &c->progress, end);
+    s->out->count += stall_explain_split(&q, end);
 }
 
 /* ---- a run that passed ---- */
@@ -347,9 +436,9 @@ static void report_briefly(struct search *s)
             continue;
         }
         struct stall *stall = &s->out->item[s->out->count++];
-        stall->period = *p;
+        *stall = stall_of(s, p);
         const struct stall_inquiry q = inquiry_of(s, stall, NULL);
-        stall_say_period(&q);
+        stall_add_period(&q);
     }
 }
 
@@ -368,20 +457,34 @@ static void groups_name(struct stalls *all, const struct raft_model *m)
     for (struct stall *s = all->item; s < all->item + all->count; s++) {
         const struct raft_cluster *cluster = &m->cluster[s->period.cluster];
         if (cluster->named_group && *cluster->id)
-            sentence_say(&s->headline.says, " The group is {}.", say_text(cluster->id));
+            reasons_add(&s->headline, (struct reason){.kind = REASON_GROUP, .text = cluster->id, .continues = true});
     }
 }
 
 static void report_simulation(struct stalls *all, const struct conclusion *c)
 {
-    all->count = all->is_brief ? 0 : MIN(all->count, STALLS_TOLD - 1);
+    while (all->count > (all->is_brief ? 0 : STALLS_TOLD - 1))
+        stall_fini(&all->item[--all->count]);
     all->is_brief = false;
     memmove(all->item + 1, all->item, all->count++ * sizeof *all->item);
     all->item[0] = (struct stall){.period = {.kind = STALL_SIMULATION, .from = c->end, .to = c->end, .is_open = true},
                                   .is_failure = true};
-    char why[SENTENCE_NAMES];
-    text_copy(c->world_end, why, sizeof why);
-    sentence_say(&all->item[0].headline.says, "The simulation cannot continue: {}", say_text(why));
+    reasons_add(&all->item[0].headline, (struct reason){.kind = REASON_SIMULATION_ENDED, .text = c->world_end});
+}
+
+/* Returns s->out, or NULL if it is empty. */
+static struct stalls *search_end(struct search *s)
+{
+    for (size_t i = 0; i < s->suspects; i++) {
+        stall_evidence_fini(&s->suspect[i].evidence);
+        stall_fini(&s->suspect[i].stall);
+    }
+    free(s->suspect);
+    free(s->periods.period);
+    if (s->out->count)
+        return s->out;
+    free(s->out);
+    return NULL;
 }
 
 struct stalls *stalls_find(struct conclusion *c, const struct conclusion_run *run)
@@ -409,15 +512,46 @@ struct stalls *stalls_find(struct conclusion *c, const struct conclusion_run *ru
     groups_name(s.out, c->model);
     if (*c->world_end)
         report_simulation(s.out, c);
+    return search_end(&s);
+}
 
-    for (size_t i = 0; i < s.suspects; i++)
-        stall_evidence_fini(&s.suspect[i].evidence);
-    free(s.suspect);
-    free(s.periods.period);
-    if (s.out->count)
-        return s.out;
-    free(s.out);
-    return NULL;
+/* Servers in production do not fail: somebody stops them. A test that passed has intended the faults that it injected.
+ */
+void stalls_explain_end(struct conclusion *c, const struct conclusion_run *run)
+{
+    struct stalls *brief = c->verdict.stalls;
+    const bool has_test = !run->processes || !run->process[run->processes - 1].host;
+    if (conclusion_is_red(c) || !conclusion_is_complete(c) || c->verdict.finding || (brief && !brief->is_brief))
+        return;
+
+    struct search s = {.conclusion = c, .run = run, .out = xcalloc(1, sizeof *s.out)};
+    s.out->begin = store_processes_begin(run->process, run->processes);
+    stall_periods_find(&s.periods, &c->progress, c->model, MIN(c->progress.until, c->end));
+    for (const struct stall_period *p = s.periods.period; p < s.periods.period + s.periods.count; p++) {
+        const bool is_evident = !p->is_quiet && (p->kind != STALL_MEMBER || !has_test);
+        if (!p->is_open || !is_evident || length_of(p) < STALL_LASTING || !is_recent(&s, p))
+            continue;
+        conclusion_incidents(c, run);
+        suspect_add(&s, p, false);
+    }
+    suspects_examine(&s);
+    for (struct suspect *x = s.suspect; x < s.suspect + s.suspects; x++)
+        x->is_confirmed &= !has_test || !x->stall.is_injected;
+    suspects_report(&s);
+    groups_name(s.out, c->model);
+
+    struct stalls *explained = search_end(&s);
+    if (!explained)
+        return;
+    stalls_free(brief);
+    c->verdict.stalls = explained;
+}
+
+void stalls_free(struct stalls *all)
+{
+    for (size_t i = 0; all && i < all->count; i++)
+        stall_fini(&all->item[i]);
+    free(all);
 }
 
 const struct stall *stalls_failure(const struct stalls *all)

@@ -5,32 +5,26 @@
 
 #include <stdio.h>
 
+#include "explain/reason.h"
 #include "raft/rule.h"
 #include "raft/stall.h"
 #include "util/json.h"
 
 #define STALLS_TOLD 3
-#define STALL_CAUSES 8
+#define STALL_LINES 10 /* of a cause that are printed */
 
 struct conclusion;
 struct conclusion_run;
 struct verdict_style;
 
-struct stall_line {
-    struct sentence says;
-    const void *source; /* the incident or process that it reports, if several members may lead to it */
-    char event[96];     /* "" if it has none */
-};
-
 struct stall {
     struct stall_period period;
-    enum raft_class class; /* RAFT_T00: the cause was not looked for, or is not visible */
-    const char *shape;     /* which variant of its class: an id for fingerprints, never shown */
-    bool is_injected;      /* a fault that was in force is enough to explain it */
-    bool is_failure;       /* it is why the run counts as a hang */
-    struct stall_line headline;
-    struct stall_line cause[STALL_CAUSES]; /* the first is the summary */
-    size_t causes;
+    enum raft_class class;   /* RAFT_T00: the cause was not looked for, or is not visible */
+    enum reason_shape shape; /* which variant of its class */
+    bool is_injected;        /* a fault that was in force is enough to explain it */
+    bool is_failure;         /* it is why the run counts as a hang */
+    struct reasons headline; /* one line */
+    struct reasons cause;
 };
 
 struct stalls {
@@ -42,15 +36,27 @@ struct stalls {
     uint64_t recovery; /* ns that the cluster was given to recover; 0 if it was not checked */
 };
 
-/* NULL if there is no stall to report. The caller frees the result. */
+/* NULL if there is no stall to report. */
 struct stalls *stalls_find(struct conclusion *c, const struct conclusion_run *run);
+/* Finds the cause of a stall that lasted to the end of a run that passed. That reads the run twice more. */
+void stalls_explain_end(struct conclusion *c, const struct conclusion_run *run);
+void stalls_free(struct stalls *all); /* accepts NULL */
+void stall_fini(struct stall *s);
 /* The stall that makes the run a hang. NULL if there is none; accepts NULL. */
 const struct stall *stalls_failure(const struct stalls *all);
+
+/* A deadlocked node falls silent. Other causes need no replay, which takes seconds for a large server. */
+bool stall_may_be_deadlock(const struct stall *s);
+/* Puts the deadlock in front of the cause, and gives the stall its class. */
+void stall_add_deadlock(struct stall *s, const char *node, const char *title);
 
 /* stall_print.c. The functions that take `all` accept NULL. */
 const char *stall_kind_id(const struct stall *s); /* "no_leader" */
 const char *stall_label(const struct stall *s);   /* "STUCK", "STALL", "ELECTION" or "BEHIND" */
 const char *stall_title(const struct stall *s);   /* the same for all runs with this stall */
+/* Prints at most `most` lines, the first one under the label. */
+void reasons_print(const struct reasons *all, const char *label, size_t most, const struct verdict_style *style,
+                   FILE *out);
 void stalls_print(const struct stalls *all, const struct verdict_style *style, FILE *out);
 void stalls_json(const struct stalls *all, struct json_writer *j); /* the key "stalls" of an open object */
 

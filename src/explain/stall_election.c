@@ -1,5 +1,4 @@
 /* Why no node was elected. A candidate needs answers from a majority of the voters, and then their votes. */
-#include <stdlib.h>
 #include <string.h>
 
 #include "explain/stall_inquiry.h"
@@ -41,7 +40,7 @@ static void reach_find(const struct stall_inquiry *q, int node, struct reach *r)
             r->reaches[i] = stall_evidence_link(q->evidence, node, voter->id)->received[TRAFFIC_VOTE_RESULT].count > 0;
         else
             r->reaches[i] = !stall_obstacle_blocks(&o) &&
-                            (r->has_stood || (o.kind != OBSTACLE_WRITE && o.kind != OBSTACLE_UNSYNCED));
+                            (r->has_stood || (o.state != ACTIVITY_CANNOT_WRITE && o.kind != OBSTACLE_UNSYNCED));
         r->reached += r->reaches[i];
         r->is_voter |= is_self;
         r->is_closed |= is_self && stall_member_refuses_connections(q, voter);
@@ -80,71 +79,71 @@ static void reach_best(const struct stall_inquiry *q, bool has_stood, struct rea
 
 /* ---- no majority ---- */
 
-static int by_name(const void *a, const void *b)
-{
-    return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
-
-static void say_arithmetic(const struct stall_inquiry *q, const struct reach *r)
+static void add_arithmetic(const struct stall_inquiry *q, const struct reach *r)
 {
     const char *name[ROSTER_MOST];
     size_t names = 0;
     for (size_t i = 0; i < r->roster.voters; i++) {
         if (r->reaches[i])
-            name[names++] = stall_short_name(r->roster.voter[i].name);
+            name[names++] = r->roster.voter[i].name;
     }
-    qsort(name, names, sizeof *name, by_name);
 
-    struct sentence *s = stall_cause(q, stall_evidence_node(q->evidence, r->node)->candidacies.first);
-    if (names > 1) {
-        sentence_list(s, name, names);
-        sentence_say(s, " reach each other, but they are ");
-    } else if (names && r->is_voter && !strcmp(name[0], stall_short_name(q->model->node[r->node].name))) {
-        sentence_say(s, "{} cannot reach any other voter, and is only ", say_model_node(q, r->node));
-    } else {
-        sentence_say(s, "{} reaches only ", say_model_node(q, r->node));
-    }
-    sentence_say(s,
-                 r->roster.is_known ? "{} of {} voters. A majority is {}."
-                                    : "{} of the {} nodes that were seen. A majority is {}.",
-                 say_number(names), say_number(r->roster.voters), say_number(r->roster.majority));
+    enum reason_kind kind = REASON_REACHES_FEW;
+    if (names > 1)
+        kind = REASON_MINORITY;
+    else if (names && r->is_voter && !strcmp(name[0], stall_name(q, r->node)))
+        kind = REASON_ALONE;
+    stall_add(q, kind, .at = stall_evidence_node(q->evidence, r->node)->candidacies.first,
+              .node = stall_name(q, r->node), .nodes = reasons_names(&q->stall->cause, name, names), .count = names,
+              .total = r->roster.is_known ? r->roster.voters : 0, .seen = r->roster.is_known ? 0 : r->roster.voters,
+              .majority = r->roster.majority);
 }
 
-static void say_added_voter(const struct stall_inquiry *q, int node, const struct stall_member *voter)
+static void add_new_voter(const struct stall_inquiry *q, int node, const struct stall_member *voter)
 {
     const struct stall_node *state = stall_evidence_node(q->evidence, node);
     const bool never_ran = voter->node < 0 || voter->identity == IDENTITY_FOREIGN;
     if (never_ran && q->stall->period.reign.term && state->members_before &&
         !members_has(state->members_before, voter->id))
-        sentence_say(stall_cause(q, (struct flow_at){0}), "The membership change at index {} made {} a voter.",
-                     say_index(state->members_index), say_server(voter->name));
+        stall_add(q, REASON_VOTER_ADDED, .node = voter->name, .index = state->members_index);
 }
 
-/* Explains each voter that was not reached. Returns the shape of the reason that a test is least likely to intend. */
-static const char *say_unreached(const struct stall_inquiry *q, const struct reach *r)
+/* Explains each voter that was not reached. The shape is that of the reason which a test is least likely to intend. */
+static struct stall_outcome add_unreached(const struct stall_inquiry *q, const struct reach *r)
 {
-    const char *shape = NULL;
+    struct stall_outcome outcome = {.is_stall = true, .class = RAFT_L01};
     size_t injected = 0;
     for (size_t i = 0; i < r->roster.voters; i++) {
         const struct stall_member *voter = &r->roster.voter[i];
         if (r->reaches[i])
             continue;
+
+        const size_t first = q->stall->cause.count;
         const struct stall_obstacle o = stall_obstacle_between(q, r->node, voter, stall_evidence_window(q));
-        q->stall->is_injected = false;
-        stall_say_obstacle(q, &o);
-        const char *reason =
-            o.kind ? stall_obstacle_shape(&o) : stall_say_silence(q, r->node, voter, TRAFFIC_VOTE_REQUEST);
-        say_added_voter(q, r->node, voter);
-        if (!shape || !q->stall->is_injected)
-            shape = reason;
-        injected += q->stall->is_injected;
+        const enum reason_shape shape =
+            o.kind ? stall_add_obstacle(q, &o) : stall_add_silence(q, r->node, voter, TRAFFIC_VOTE_REQUEST);
+        add_new_voter(q, r->node, voter);
+
+        const bool is_injected = reasons_are_injected(&q->stall->cause, first);
+        if (!outcome.shape || !is_injected)
+            outcome.shape = shape;
+        injected += is_injected;
     }
-    q->stall->is_injected = r->roster.voters - injected < r->roster.majority;
-    return shape;
+    outcome.is_injected = r->roster.voters - injected < r->roster.majority;
+    return outcome;
+}
+
+/* The reasons so far give the shape. The voters that were not reached decide whether the stall was injected. */
+static struct stall_outcome outcome_with_unreached(const struct stall_inquiry *q, const struct reach *r,
+                                                   enum raft_class class)
+{
+    struct stall_outcome outcome = stall_outcome(q, class);
+    outcome.is_injected = add_unreached(q, r).is_injected;
+    return outcome;
 }
 
 /* A reader who counts the running nodes would come to another majority. */
-static void say_non_voters(const struct stall_inquiry *q, const struct reach *r)
+static void add_non_voters(const struct stall_inquiry *q, const struct reach *r)
 {
     const struct stall_node *state = stall_evidence_node(q->evidence, r->node);
     for (size_t n = 0; n < q->model->nodes && r->roster.is_known; n++) {
@@ -154,62 +153,60 @@ static void say_non_voters(const struct stall_inquiry *q, const struct reach *r)
             is_listed |= r->roster.voter[i].node == (int)n;
         if (is_listed || !*id || !is_running(q, n))
             continue;
-        struct sentence *s = stall_cause(q, (struct flow_at){0});
-        sentence_say(s, "{} is running, but it is not a voter", say_model_node(q, (int)n));
-        if (state->members && !members_has(state->members, id))
-            sentence_say(s, " in the configuration of index {}", say_index(state->members_index));
-        sentence_say(s, ".");
+        const bool is_left_out = state->members && !members_has(state->members, id);
+        stall_add(q, REASON_NON_VOTER, .node = stall_name(q, (int)n), .index = is_left_out ? state->members_index : 0);
     }
 }
 
-static void explain_no_majority(const struct stall_inquiry *q, const struct reach *r)
+static struct stall_outcome explain_no_majority(const struct stall_inquiry *q, const struct reach *r)
 {
-    say_arithmetic(q, r);
-    stall_classify(q, RAFT_L01, say_unreached(q, r));
-    say_non_voters(q, r);
+    add_arithmetic(q, r);
+    const struct stall_outcome outcome = add_unreached(q, r);
+    add_non_voters(q, r);
+    return outcome;
 }
 
-static bool explain_all_down(const struct stall_inquiry *q)
+static struct stall_outcome explain_all_down(const struct stall_inquiry *q)
 {
     struct stall_roster roster;
+    if (!q->stall->period.reign.term)
+        return (struct stall_outcome){.is_stall = false};
+
     stall_roster_read(q, -1, &roster);
-    sentence_say(stall_cause(q, (struct flow_at){0}), "No voter was running.");
+    stall_add(q, REASON_ALL_DOWN);
     for (size_t i = 0; i < roster.voters; i++) {
         if (roster.voter[i].node < 0)
             continue;
         const struct stall_obstacle o = stall_obstacle_own(q, roster.voter[i].node, stall_evidence_window(q));
-        stall_say_obstacle(q, &o);
+        stall_add_obstacle(q, &o);
     }
-    stall_classify(q, RAFT_L01, "down");
-    return q->stall->period.reign.term != 0;
+    return stall_outcome(q, RAFT_L01);
 }
 
 /* ---- a majority answers ---- */
 
-static void say_refusal(const struct stall_inquiry *q, const struct stall_link *link, enum stall_refusal why)
+static void add_refusal(const struct stall_inquiry *q, const struct stall_link *link, enum stall_refusal why)
 {
+    static const enum reason_kind kinds[REFUSAL_KINDS] = {
+        [REFUSAL_TERM] = REASON_REFUSED_TERM,   [REFUSAL_NOT_A_VOTER] = REASON_REFUSED_NON_VOTER,
+        [REFUSAL_LOG] = REASON_REFUSED_LOG,     [REFUSAL_VOTED] = REASON_REFUSED_VOTED,
+        [REFUSAL_LEASE] = REASON_REFUSED_LEASE, [REFUSAL_UNKNOWN] = REASON_REFUSED,
+    };
     const struct stall_tally *t = &link->refused[why];
     const struct stall_member candidate = stall_member_of_id(q, link->id);
-    const struct said name = say_server(candidate.name);
-    struct sentence *s = stall_cause(q, t->last);
-    sentence_say(s, "{} refused {} its {} {}", say_model_node(q, link->node), name,
-                 say_text(t->is_pre_vote ? "pre-vote" : "vote"), say_times(t->count));
-    switch (why) {
-    case REFUSAL_TERM: sentence_say(s, ": it is in a higher term, {}.", say_term(t->term)); break;
-    case REFUSAL_NOT_A_VOTER: sentence_say(s, ": {} is not a voter in its configuration.", name); break;
-    case REFUSAL_VOTED: sentence_say(s, ": it had already voted in that term."); break;
-    case REFUSAL_LEASE: sentence_say(s, ": it still believed in a leader (lease)."); break;
-    case REFUSAL_LOG:
-        sentence_say(s, ": its log ends at index {} (term {}), and the log of {} at index {} (term {}).",
-                     say_index(t->own.index), say_term(t->own.term), name, say_index(t->named.index),
-                     say_term(t->named.term));
-        break;
-    default: sentence_say(s, ", although its term, vote and log allow the vote as far as they are known."); break;
-    }
+    struct reason *r =
+        stall_add(q, kinds[why], .at = t->last, .node = stall_name(q, link->node), .peer = candidate.name,
+                  .text = t->is_pre_vote ? "pre-vote" : "vote", .count = t->count, .term = t->term);
+    if (why != REFUSAL_LOG)
+        return;
+    r->index = t->own.index;
+    r->term = t->own.term;
+    r->other_index = t->named.index;
+    r->other_term = t->named.term;
 }
 
 /* The links with the most refusals for this reason. */
-static void say_refusals(const struct stall_inquiry *q, enum stall_refusal why)
+static void add_refusals(const struct stall_inquiry *q, enum stall_refusal why)
 {
     const struct stall_evidence *e = q->evidence;
     const struct stall_link *told[REFUSALS_TOLD] = {0};
@@ -220,11 +217,11 @@ static void say_refusals(const struct stall_inquiry *q, enum stall_refusal why)
                 told[n] = link;
         }
         if (told[n])
-            say_refusal(q, told[n], why);
+            add_refusal(q, told[n], why);
     }
 }
 
-static void say_non_candidates(const struct stall_inquiry *q)
+static void add_non_candidates(const struct stall_inquiry *q)
 {
     const char *voter[ROSTER_MOST];
     size_t voters = 0;
@@ -233,51 +230,51 @@ static void say_non_candidates(const struct stall_inquiry *q)
         if (!is_running(q, i) || state->candidacies.count)
             continue;
         if (state->members && *state->id && !members_has(state->members, state->id))
-            sentence_say(stall_cause(q, (struct flow_at){0}),
-                         "{} cannot be a candidate: it is not a voter in its own configuration.",
-                         say_model_node(q, (int)i));
+            stall_add(q, REASON_CANNOT_STAND, .node = stall_name(q, (int)i));
         else
-            voter[voters++] = stall_short_name(q->model->node[i].name);
+            voter[voters++] = stall_name(q, (int)i);
 
         const struct stall_obstacle o = stall_obstacle_own(q, (int)i, stall_evidence_window(q));
-        stall_say_obstacle(q, &o);
+        stall_add_obstacle(q, &o);
     }
-    if (!voters)
-        return;
-
-    struct sentence *s = stall_cause(q, (struct flow_at){0});
-    qsort(voter, voters, sizeof *voter, by_name);
-    sentence_list(s, voter, voters);
-    sentence_say(s, voters == 1 ? " was not seen to start an election." : " were not seen to start an election.");
+    if (voters)
+        stall_add(q, REASON_NO_CANDIDACY, .nodes = reasons_names(&q->stall->cause, voter, voters));
 }
 
-static void say_slow_disks(const struct stall_inquiry *q)
+static void add_slow_disks(const struct stall_inquiry *q)
 {
     for (size_t i = 0; i < q->model->nodes; i++) {
         if (!is_running(q, i))
             continue;
         const struct stall_obstacle o = stall_obstacle_own(q, (int)i, stall_evidence_window(q));
         if (stall_obstacle_is_disk(&o))
-            stall_say_obstacle(q, &o);
+            stall_add_obstacle(q, &o);
     }
 }
 
-static bool explain_unused_votes(const struct stall_inquiry *q, const struct reach *r)
+/* More votes than voters: the recording shows only a part of the configuration. */
+static bool add_uncounted_voters(const struct stall_inquiry *q, const struct reach *r)
+{
+    const struct stall_node *state = stall_evidence_node(q->evidence, r->node);
+    if (state->most_votes + r->is_voter <= r->roster.voters)
+        return false;
+    stall_add(q, REASON_VOTERS_UNKNOWN, .at = state->candidacies.last, .node = stall_name(q, r->node),
+              .count = state->most_votes + r->is_voter, .term = state->most_votes_term);
+    return true;
+}
+
+static bool add_unused_votes(const struct stall_inquiry *q, const struct reach *r)
 {
     const struct stall_node *state = stall_evidence_node(q->evidence, r->node);
     if (state->most_votes + r->is_voter < r->roster.majority || !state->most_votes ||
         state->term <= state->most_votes_term)
         return false;
-    sentence_say(stall_cause(q, state->candidacies.last),
-                 "{} had {} of {} votes in term {}, but never acted as leader.", say_model_node(q, r->node),
-                 say_number(state->most_votes + r->is_voter), say_number(r->roster.voters),
-                 say_term(state->most_votes_term));
-    say_slow_disks(q);
-    stall_classify(q, RAFT_L04, "unused");
+    stall_add(q, REASON_VOTES_UNUSED, .at = state->candidacies.last, .node = stall_name(q, r->node),
+              .count = state->most_votes + r->is_voter, .total = r->roster.voters, .term = state->most_votes_term);
     return true;
 }
 
-static bool explain_late_votes(const struct stall_inquiry *q, uint64_t refusals)
+static bool add_late_votes(const struct stall_inquiry *q, uint64_t refusals)
 {
     const struct stall_evidence *e = q->evidence;
     const struct stall_link *latest = NULL;
@@ -289,23 +286,12 @@ static bool explain_late_votes(const struct stall_inquiry *q, uint64_t refusals)
     }
     if (!latest || 2 * late < refusals)
         return false;
-
-    sentence_say(stall_cause(q, latest->received[TRAFFIC_VOTE_LATE].last),
-                 "{} arrived after the candidate had moved on to a later term. A vote takes longer than the election "
-                 "timeout.",
-                 say_count(late, "vote", "votes"));
-    say_slow_disks(q);
-    stall_classify(q, RAFT_L04, "late");
+    stall_add(q, REASON_VOTES_LATE, .at = latest->received[TRAFFIC_VOTE_LATE].last, .count = late);
     return true;
 }
 
-static void explain_votes(const struct stall_inquiry *q, const struct reach *r)
+static struct stall_outcome explain_votes(const struct stall_inquiry *q, const struct reach *r)
 {
-    static const char *const shapes[REFUSAL_KINDS] = {
-        [REFUSAL_TERM] = "term",   [REFUSAL_NOT_A_VOTER] = "not a voter",
-        [REFUSAL_LOG] = "log",     [REFUSAL_VOTED] = "voted",
-        [REFUSAL_LEASE] = "lease", [REFUSAL_UNKNOWN] = "unknown",
-    };
     const struct stall_evidence *e = q->evidence;
     uint64_t total[REFUSAL_KINDS] = {0};
     enum stall_refusal most = REFUSAL_UNKNOWN;
@@ -315,27 +301,26 @@ static void explain_votes(const struct stall_inquiry *q, const struct reach *r)
         if (total[why] > total[most])
             most = why;
     }
-    if (explain_unused_votes(q, r) || explain_late_votes(q, total[most]))
-        return;
-
-    if (most == REFUSAL_VOTED) {
-        sentence_say(stall_cause(q, (struct flow_at){0}),
-                     "The votes were split: several nodes started their elections in the same terms.");
-        stall_classify(q, RAFT_L03, "split");
-    } else if (total[most]) {
-        stall_classify(q, RAFT_L02, shapes[most]);
+    if (add_uncounted_voters(q, r))
+        return stall_outcome(q, RAFT_T00);
+    if (add_unused_votes(q, r) || add_late_votes(q, total[most])) {
+        add_slow_disks(q);
+        return stall_outcome(q, RAFT_L04);
     }
-    say_refusals(q, most);
+
+    if (most == REFUSAL_VOTED)
+        stall_add(q, REASON_VOTES_SPLIT);
+    add_refusals(q, most);
     for (enum stall_refusal why = 0; why < REFUSAL_KINDS; why++) {
         if (why != most && total[why] >= STALL_REPEATS)
-            say_refusals(q, why);
+            add_refusals(q, why);
     }
-    if (most == REFUSAL_VOTED)
-        say_slow_disks(q);
-    else
-        say_non_candidates(q);
-
-    say_unreached(q, r);
+    if (most == REFUSAL_VOTED) {
+        add_slow_disks(q);
+        return outcome_with_unreached(q, r, RAFT_L03);
+    }
+    add_non_candidates(q);
+    return outcome_with_unreached(q, r, total[most] ? RAFT_L02 : RAFT_T00);
 }
 
 /* ---- votes without messages: only marks or files show them ---- */
@@ -346,7 +331,7 @@ static bool has_newer_log(const struct stall_node *a, const struct stall_node *b
            (a->last.term > b->last.term || (a->last.term == b->last.term && a->last.index > b->last.index));
 }
 
-static bool explain_stale_candidate(const struct stall_inquiry *q, const struct reach *r)
+static bool add_stale_candidate(const struct stall_inquiry *q, const struct reach *r)
 {
     const struct stall_node *candidate = stall_evidence_node(q->evidence, r->node);
     size_t may_grant = r->reached;
@@ -363,13 +348,10 @@ static bool explain_stale_candidate(const struct stall_inquiry *q, const struct 
     if (may_grant >= r->roster.majority)
         return false;
 
-    sentence_say(stall_cause(q, candidate->candidacies.last),
-                 "{} cannot win: its log ends at index {} (term {}), and only {} of {} voters are running with a log "
-                 "that is no newer.",
-                 say_model_node(q, r->node), say_index(candidate->last.index), say_term(candidate->last.term),
-                 say_number(may_grant), say_number(r->roster.voters));
-    say_non_candidates(q);
-    stall_classify(q, RAFT_L02, "log");
+    stall_add(q, REASON_STALE_CANDIDATE, .at = candidate->candidacies.last, .node = stall_name(q, r->node),
+              .index = candidate->last.index, .term = candidate->last.term, .count = may_grant,
+              .total = r->roster.voters);
+    add_non_candidates(q);
     return true;
 }
 
@@ -381,7 +363,7 @@ static bool is_simultaneous(const struct stall_tally *a, const struct stall_tall
            b->last.time <= a->last.time + tolerance;
 }
 
-static bool explain_lockstep(const struct stall_inquiry *q, const struct reach *r)
+static bool add_lockstep(const struct stall_inquiry *q, const struct reach *r)
 {
     const struct stall_tally *own = &stall_evidence_node(q->evidence, r->node)->candidacies;
     const char *name[ROSTER_MOST];
@@ -389,21 +371,17 @@ static bool explain_lockstep(const struct stall_inquiry *q, const struct reach *
     for (size_t i = 0; i < r->roster.voters; i++) {
         const struct stall_member *voter = &r->roster.voter[i];
         if (r->reaches[i] && is_simultaneous(own, &stall_evidence_node(q->evidence, voter->node)->candidacies))
-            name[names++] = stall_short_name(voter->name);
+            name[names++] = voter->name;
     }
     if (names < 2 || r->reached - names + 1 >= r->roster.majority)
         return false;
 
-    struct sentence *s = stall_cause(q, own->first);
-    qsort(name, names, sizeof *name, by_name);
-    sentence_list(s, name, names);
-    sentence_say(s, " start their elections at the same moments, and each votes for itself.");
-    stall_classify(q, RAFT_L03, "split");
+    stall_add(q, REASON_LOCKSTEP, .at = own->first, .nodes = reasons_names(&q->stall->cause, name, names));
     return true;
 }
 
 /* The terms of the model hold the votes that files and marks show. */
-static void say_stored_votes(const struct stall_inquiry *q, const struct reach *r)
+static void add_stored_votes(const struct stall_inquiry *q, const struct reach *r)
 {
     const struct raft_cluster *c = &q->model->cluster[q->evidence->cluster];
     const struct progress_elections *e = &q->stall->period.elections;
@@ -416,30 +394,43 @@ static void say_stored_votes(const struct stall_inquiry *q, const struct reach *
             has_granted |= *own && strcmp(own, t->vote[i].candidate) != 0;
         }
     }
-    struct sentence *s = stall_cause(q, stall_evidence_node(q->evidence, r->node)->candidacies.first);
-    if (has_votes && !has_granted)
-        sentence_say(s, "No node voted for another one. ");
-    sentence_say(s, "The cause is unknown: no message between the nodes could be read.");
+
+    const struct flow_at at = stall_evidence_node(q->evidence, r->node)->candidacies.first;
+    const bool are_all_selfish = has_votes && !has_granted;
+    if (are_all_selfish)
+        stall_add(q, REASON_NO_VOTE_GRANTED, .at = at);
+    stall_add(q, REASON_UNKNOWN, .at = at, .continues = are_all_selfish);
 }
 
 /* If connections do not last, the votes may never have been asked for. The logs and timers then prove nothing. */
-static bool explain_reconnects(const struct stall_inquiry *q, const struct reach *r)
+static bool add_reconnects(const struct stall_inquiry *q, const struct reach *r)
 {
     for (size_t i = 0; i < r->roster.voters; i++) {
-        if (!r->reaches[i] || !stall_say_reconnects(q, r->node, r->roster.voter[i].node))
+        if (!r->reaches[i] || !stall_add_reconnects(q, r->node, r->roster.voter[i].node))
             continue;
-        sentence_say(stall_cause(q, (struct flow_at){0}), "No message between the nodes could be read.");
+        stall_add(q, REASON_UNREAD);
         return true;
     }
     return false;
 }
 
-static void explain_unseen_votes(const struct stall_inquiry *q, const struct reach *r)
+static enum raft_class add_unseen_votes(const struct stall_inquiry *q, const struct reach *r)
 {
-    if (!explain_reconnects(q, r) && !explain_stale_candidate(q, r) && !explain_lockstep(q, r))
-        say_stored_votes(q, r);
-    say_slow_disks(q);
-    say_unreached(q, r);
+    if (add_reconnects(q, r))
+        return RAFT_T00;
+    if (add_stale_candidate(q, r))
+        return RAFT_L02;
+    if (add_lockstep(q, r))
+        return RAFT_L03;
+    add_stored_votes(q, r);
+    return RAFT_T00;
+}
+
+static struct stall_outcome explain_unseen_votes(const struct stall_inquiry *q, const struct reach *r)
+{
+    const enum raft_class class = add_unseen_votes(q, r);
+    add_slow_disks(q);
+    return outcome_with_unreached(q, r, class);
 }
 
 /* ---- all ---- */
@@ -468,67 +459,53 @@ static bool loses_connections(const struct stall_inquiry *q, const struct reach 
     return false;
 }
 
-static bool explain_no_candidate(const struct stall_inquiry *q, const struct reach *idle, const struct reach *candidate)
+static struct stall_outcome explain_no_candidate(const struct stall_inquiry *q, const struct reach *idle,
+                                                 const struct reach *candidate)
 {
     /* A single voter needs no election, and tools that only write files have none. */
-    const bool is_unseen = candidate->node < 0 && !shows_messages(q);
-    if (candidate->node < 0 && (idle->roster.majority == 1 || (is_unseen && q->stall->period.is_quiet)))
-        return false;
+    const bool has_candidate = candidate->node >= 0;
+    const bool is_unseen = !has_candidate && !shows_messages(q);
+    if (!has_candidate && (idle->roster.majority == 1 || (is_unseen && q->stall->period.is_quiet)))
+        return (struct stall_outcome){.is_stall = false};
     if (is_unseen) {
-        sentence_say(
-            stall_cause(q, (struct flow_at){0}),
-            "No node raised its term. Pre-votes may have failed, but no message between the nodes could be read.");
-        say_unreached(q, idle);
-        return true;
+        stall_add(q, REASON_NO_TERM_RAISED);
+        return outcome_with_unreached(q, idle, RAFT_T00);
     }
 
-    sentence_say(stall_cause(q, (struct flow_at){0}),
-                 "{} of {} voters are running, and DRD saw nothing that blocks their messages.",
-                 say_number(idle->reached), say_number(idle->roster.voters));
-    say_non_candidates(q);
-    say_unreached(q, candidate->node >= 0 ? candidate : idle);
-    stall_classify(q, RAFT_L05, candidate->node >= 0 ? "silent" : "idle");
-    return true;
+    stall_add(q, has_candidate ? REASON_MAJORITY_SILENT : REASON_MAJORITY_IDLE, .count = idle->reached,
+              .total = idle->roster.voters);
+    add_non_candidates(q);
+    return outcome_with_unreached(q, has_candidate ? candidate : idle, RAFT_L05);
 }
 
-static bool explain_no_voter(const struct stall_inquiry *q)
+static struct stall_outcome explain_no_voter(const struct stall_inquiry *q)
 {
     for (size_t i = 0; i < q->model->nodes; i++) {
         if (!is_running(q, i))
             continue;
         if (!q->stall->period.reign.term || !*stall_evidence_node(q->evidence, (int)i)->id)
-            return false;
-        sentence_say(stall_cause(q, (struct flow_at){0}), "No running node is a voter.");
-        say_non_candidates(q);
-        stall_classify(q, RAFT_L05, "no voter");
-        return true;
+            return (struct stall_outcome){.is_stall = false};
+        stall_add(q, REASON_NO_VOTER);
+        add_non_candidates(q);
+        return stall_outcome(q, RAFT_L05);
     }
     return explain_all_down(q);
 }
 
-bool stall_explain_no_leader(const struct stall_inquiry *q)
+struct stall_outcome stall_explain_no_leader(const struct stall_inquiry *q)
 {
     struct reach candidate, idle;
     if (may_still_lead(q))
-        return false;
+        return (struct stall_outcome){.is_stall = false};
     reach_best(q, true, &candidate);
     reach_best(q, false, &idle);
-    stall_say_period(q);
+    stall_add_period(q);
 
-    if (has_majority(&candidate) && !shows_messages(q)) {
-        explain_unseen_votes(q, &candidate);
-    } else if (has_majority(&candidate)) {
-        explain_votes(q, &candidate);
-    } else if (has_majority(&idle) && loses_connections(q, &candidate)) {
-        explain_no_majority(q, &candidate);
-    } else if (has_majority(&idle)) {
+    if (has_majority(&candidate))
+        return shows_messages(q) ? explain_votes(q, &candidate) : explain_unseen_votes(q, &candidate);
+    if (has_majority(&idle) && !loses_connections(q, &candidate))
         return explain_no_candidate(q, &idle, &candidate);
-    } else if (candidate.node >= 0 && (idle.node < 0 || candidate.reached >= idle.reached)) {
-        explain_no_majority(q, &candidate);
-    } else if (idle.node >= 0) {
-        explain_no_majority(q, &idle);
-    } else {
-        return explain_no_voter(q);
-    }
-    return true;
+    if (candidate.node >= 0 && (idle.node < 0 || has_majority(&idle) || candidate.reached >= idle.reached))
+        return explain_no_majority(q, &candidate);
+    return idle.node >= 0 ? explain_no_majority(q, &idle) : explain_no_voter(q);
 }

@@ -4,7 +4,7 @@
 #define DRD_EXPLAIN_STALL_INQUIRY_H
 
 #include "explain/stall.h"
-#include "incident/incident.h"
+#include "incident/activity.h"
 #include "raft/stall_evidence.h"
 
 #define STALL_REPEATS 3 /* from this count on, something happens again and again */
@@ -14,7 +14,7 @@ struct stall_inquiry {
     const struct raft_model *model;
     const struct store_process *process;
     size_t processes;
-    uint64_t begin; /* ns: the start of the run */
+    const struct raft_progress *progress;
     const struct incidents *incidents;
     const struct stall_evidence *evidence;
     struct stall *stall; /* has its period; the inquiry fills in the rest */
@@ -27,14 +27,31 @@ struct stall_window {
 /* stall.c: sets the part of the period for which evidence is to be collected. It does not use q->evidence. */
 void stall_evidence_prepare(const struct stall_inquiry *q, struct stall_evidence *e);
 
-/* These return false if the period turns out to be no stall. */
-bool stall_explain(const struct stall_inquiry *q);           /* stall.c: calls one of the following */
-bool stall_explain_no_leader(const struct stall_inquiry *q); /* stall_election.c */
-bool stall_explain_no_commit(const struct stall_inquiry *q); /* stall_replication.c */
-bool stall_explain_member(const struct stall_inquiry *q);
-bool stall_explain_loss(const struct stall_inquiry *q); /* stall_loss.c; also for STALL_UNSTABLE */
+/* How an inquiry ends. */
+struct stall_outcome {
+    bool is_stall; /* false: the period turned out to be none */
+    enum raft_class class;
+    enum reason_shape shape;
+    bool is_injected;
+};
+
+bool stall_explain(const struct stall_inquiry *q); /* stall.c: calls one of the following; returns is_stall */
+struct stall_outcome stall_explain_no_leader(const struct stall_inquiry *q); /* stall_election.c */
+struct stall_outcome stall_explain_no_commit(const struct stall_inquiry *q); /* stall_replication.c */
+struct stall_outcome stall_explain_member(const struct stall_inquiry *q);
+/* stall_loss.c; also for STALL_UNSTABLE. Sets the part of the reign in which the leader was missed. */
+struct stall_outcome stall_explain_loss(const struct stall_inquiry *q, struct stall_window *silence);
 /* stall_split.c: two servers that know of each other each lead a cluster. It sets the period, and needs no evidence. */
-bool stall_explain_split(const struct stall_inquiry *q, const struct raft_progress *progress, uint64_t end);
+bool stall_explain_split(const struct stall_inquiry *q, uint64_t end);
+/* stall_follow.c: adds what the silent nodes of the cause were doing. That changes neither class nor shape. */
+void stall_follow(const struct stall_inquiry *q, struct stall_window w);
+
+/* The outcome of a stall of this class, by its first reason that has a shape. */
+static inline struct stall_outcome stall_outcome(const struct stall_inquiry *q, enum raft_class class)
+{
+    const struct reasons *cause = &q->stall->cause;
+    return (struct stall_outcome){true, class, reasons_shape(cause, 0), reasons_are_injected(cause, 0)};
+}
 
 /* ---- stall_roster.c: who is who ---- */
 
@@ -64,38 +81,31 @@ struct stall_member stall_member_of_id(const struct stall_inquiry *q, const char
 struct stall_member stall_member_of_node(const struct stall_inquiry *q, int node);
 void stall_roster_read(const struct stall_inquiry *q, int node, struct stall_roster *out);
 bool stall_member_is(const struct stall_member *m, int node);
-/* Whether a process that listens on `listening` accepts connections to `address`. */
-bool stall_address_fits(const char *address, const char *listening);
 
 /* ---- stall_obstacle.c: why a node got nothing from a member ---- */
 
 enum obstacle_kind {
     OBSTACLE_NONE,
-    OBSTACLE_DOWN,
-    OBSTACLE_PAUSED,
-    OBSTACLE_DESCRIPTORS,
+    OBSTACLE_ACTIVITY, /* the member itself was down, paused, or held up by a call */
+    OBSTACLE_UNSYNCED, /* it wrote an entry, and no sync has returned since */
     OBSTACLE_PARTITION,
+    OBSTACLE_CONNECT,
+    OBSTACLE_HTTP,
     OBSTACLE_FORMER_ID,
     OBSTACLE_NO_NODE,
     OBSTACLE_OTHER_CLUSTER,
-    OBSTACLE_BIND,
-    OBSTACLE_MOVED,
-    OBSTACLE_CONNECT,
-    OBSTACLE_HTTP,
-    OBSTACLE_WRITE,
-    OBSTACLE_SYNC,
-    OBSTACLE_UNSYNCED, /* it wrote an entry, and no sync has returned since */
-    OBSTACLE_KINDS
 };
 
 struct stall_obstacle {
     enum obstacle_kind kind;
+    enum activity_state state; /* OBSTACLE_ACTIVITY */
     struct stall_member member;
-    int viewer;                      /* the node that needed the member */
-    const struct incident *incident; /* NULL: none shows it */
-    const struct incident *listen;   /* OBSTACLE_MOVED: where the member listens now */
-    bool is_listening;               /* OBSTACLE_CONNECT: it does listen on that address */
-    uint64_t until;                  /* ns; INCIDENT_NEVER */
+    int viewer;                       /* the node that needed the member */
+    const struct incident *incident;  /* NULL: none shows it */
+    const struct incident *listen;    /* OBSTACLE_CONNECT: where the member listens instead */
+    const struct raft_incident *stop; /* ACTIVITY_DOWN: it was shut down inside its process */
+    bool is_listening;                /* OBSTACLE_CONNECT: it does listen on that address */
+    uint64_t until;                   /* ns; INCIDENT_NEVER */
 };
 
 /* What kept a node itself from working in the window: it was down, paused, or waited for its disk. */
@@ -103,50 +113,44 @@ struct stall_obstacle stall_obstacle_own(const struct stall_inquiry *q, int node
 /* The same of a member, or what stood between it and `viewer`. */
 struct stall_obstacle stall_obstacle_between(const struct stall_inquiry *q, int viewer, const struct stall_member *m,
                                              struct stall_window w);
-/* Why a server that never took part in Raft did not: it ended, or could not listen. */
-struct stall_obstacle stall_obstacle_of_absent(const struct stall_inquiry *q, int viewer, const char *name);
 /* When a socket that listened on the address was last closed before `time` by a process that went on. 0: never. */
 uint64_t stall_listener_closed(const struct stall_inquiry *q, const char *address, uint64_t time);
 /* Connections between two nodes that are made again and again. Some protocols do that when all is well, so it is no
  * obstacle. NULL: there are none. */
 const struct incident *stall_reconnects(const struct stall_inquiry *q, int node, int other);
 bool stall_member_refuses_connections(const struct stall_inquiry *q, const struct stall_member *m);
-const char *stall_obstacle_shape(const struct stall_obstacle *o);
 bool stall_obstacle_is_disk(const struct stall_obstacle *o);
 /* Whether no message can pass it. The others may explain a silence, but do not prove one. */
 bool stall_obstacle_blocks(const struct stall_obstacle *o);
 
-/* ---- stall_words.c ---- */
+/* ---- reasons ---- */
 
-/* Adds a line to the cause. Its sentence is empty. Lines beyond STALL_CAUSES replace the last one. */
-struct sentence *stall_cause(const struct stall_inquiry *q, struct flow_at at);
-struct sentence *stall_headline(const struct stall_inquiry *q, struct flow_at at);
-void stall_classify(const struct stall_inquiry *q, enum raft_class class, const char *shape);
-/* The headline of a period without a leader or without commits, or of unstable leaders. It needs no evidence. */
-void stall_say_period(const struct stall_inquiry *q);
-void stall_say_obstacle(const struct stall_inquiry *q, const struct stall_obstacle *o);
+/* The arguments after `q` initialize a struct reason. stall_add_more continues the line. */
+#define stall_add(q, ...) reasons_add(&(q)->stall->cause, (struct reason){.kind = __VA_ARGS__})
+#define stall_add_more(q, ...) stall_add(q, __VA_ARGS__, .continues = true)
+#define stall_add_headline(q, ...)                                                                                     \
+    reasons_add(&(q)->stall->headline,                                                                                 \
+                (struct reason){.kind = __VA_ARGS__, .continues = (q)->stall->headline.count > 0})
+
+/* stall_headline.c: a period without a leader or without commits, or of unstable leaders. */
+void stall_add_period(const struct stall_inquiry *q);
+
+/* stall_silence.c. Those that return a shape return that of the reasons which they added. */
+enum reason_shape stall_add_obstacle(const struct stall_inquiry *q, const struct stall_obstacle *o);
+/* Without an obstacle: how far the viewer's requests of this kind got. */
+enum reason_shape stall_add_silence(const struct stall_inquiry *q, int viewer, const struct stall_member *m,
+                                    enum stall_traffic request);
+/* Where followers pull, a leader is silent until it is asked. Returns false unless the leader has answered all that it
+ * read of this member, and has read no request after `since`. */
+bool stall_add_unasked(const struct stall_inquiry *q, int leader, const struct stall_member *m, uint64_t since);
 /* The addresses without a member that the node keeps dialing: one more with each call. */
-void stall_say_dead_address(const struct stall_inquiry *q, int viewer);
-/* Says stall_reconnects, and the error that is logged with them. False if there are none. */
-bool stall_say_reconnects(const struct stall_inquiry *q, int node, int other);
-/* Without an obstacle: how far the viewer's requests of this kind got. Returns a shape. */
-const char *stall_say_silence(const struct stall_inquiry *q, int viewer, const struct stall_member *m,
-                              enum stall_traffic request);
+void stall_add_dead_address(const struct stall_inquiry *q, int viewer);
+/* Adds stall_reconnects, and the error that is logged with them. False if there are none. */
+bool stall_add_reconnects(const struct stall_inquiry *q, int node, int other);
 
-#define STALL_WORD 64
-const char *stall_span_text(uint64_t ns, char out[STALL_WORD]);
-const char *stall_count_text(uint64_t count, const char *one, const char *many, char out[STALL_WORD]);
-/* A node inside a test program, "raft.test#1/127.0.0.1:7001", is called by its address alone. */
-const char *stall_short_name(const char *name);
-#define say_server(name) say_node(stall_short_name(name))
-#define say_span(ns) say_text(stall_span_text(ns, (char[STALL_WORD]){0}))
-#define say_moment(q, time) say_span((time) > (q)->begin ? (time) - (q)->begin : 0)
-#define say_count(count, one, many) say_text(stall_count_text(count, one, many, (char[STALL_WORD]){0}))
-#define say_times(count) ((count) == 1 ? say_text("once") : say_count(count, "time", "times"))
-
-static inline struct said say_model_node(const struct stall_inquiry *q, int node)
+static inline const char *stall_name(const struct stall_inquiry *q, int node)
 {
-    return say_server(node >= 0 ? q->model->node[node].name : "(unrecorded node)");
+    return node >= 0 ? q->model->node[node].name : "(unrecorded node)";
 }
 
 static inline struct stall_window stall_evidence_window(const struct stall_inquiry *q)

@@ -121,118 +121,104 @@ static bool only_challenger_was_blocked(const struct stall_inquiry *q, const str
     return blocks_challenger && free_voters >= l->roster.majority;
 }
 
-static void say_challenge(const struct stall_inquiry *q, const struct loss *l)
+static void add_challenge(const struct stall_inquiry *q, const struct loss *l)
 {
     const struct stall_node *state = stall_evidence_node(q->evidence, l->challenger);
-    struct sentence *s = stall_cause(q, l->challenge.at);
-    sentence_say(s, "{} became a candidate at {}", say_model_node(q, l->challenger),
-                 say_moment(q, l->challenge.at.time));
+    stall_add(q, REASON_CANDIDACY, .at = l->challenge.at, .node = stall_name(q, l->challenger),
+              .from = l->challenge.at.time);
     if (ignored_heartbeat(q, l))
-        sentence_say(s, ", although it had received a heartbeat {} earlier", say_span(l->challenge.silence));
+        stall_add_more(q, REASON_HEARTBEAT_IGNORED, .duration = l->challenge.silence);
     else if (state->heard.count)
-        sentence_say(s, ", after {} without a heartbeat", say_span(l->challenge.silence));
+        stall_add_more(q, REASON_HEARTBEAT_MISSED, .duration = l->challenge.silence);
     else if (l->period->reign.spoke)
-        sentence_say(s, ", without having received any message from this leader");
+        stall_add_more(q, REASON_HEARTBEAT_NEVER);
     if (state->candidacies.count > 1)
-        sentence_say(s, ", and raised its term to {}", say_term(state->term));
-    sentence_say(s, ".");
+        stall_add_more(q, REASON_TERM_RAISED, .term = state->term);
 }
 
-static void say_deposal(const struct stall_inquiry *q, const struct loss *l)
+static void add_deposal(const struct stall_inquiry *q, const struct loss *l)
 {
     const struct stall_deposal *d = &q->evidence->deposal;
     if (!d->at.time)
         return;
     const struct stall_member sender = stall_member_of_id(q, d->from);
-    const char *type = raft_type_name(d->type);
-    struct sentence *s = stall_cause(q, d->at);
-    sentence_say(s, "{} received term {} from {} in {}.", say_model_node(q, l->leader), say_term(d->term),
-                 say_server(sender.name), say_text(*type ? type : "an answer to a heartbeat"));
+    stall_add(q, REASON_DEPOSED, .at = d->at, .node = stall_name(q, l->leader), .peer = sender.name, .term = d->term,
+              .text = raft_type_name(d->type));
     if (l->challenger >= 0 && !stall_evidence_node(q->evidence, l->challenger)->asks_pre_votes &&
         !ignored_heartbeat(q, l))
-        sentence_say(s, " {} did not ask for pre-votes, which would have prevented the higher term.",
-                     say_model_node(q, l->challenger));
+        stall_add_more(q, REASON_NO_PRE_VOTE, .node = stall_name(q, l->challenger));
 }
 
 /* How far the leader's heartbeats to the challenger got. */
-static const char *say_heartbeats(const struct stall_inquiry *q, const struct loss *l)
+static void add_heartbeats(const struct stall_inquiry *q, const struct loss *l)
 {
     const struct stall_member m = stall_member_of_node(q, l->challenger);
     const struct stall_tally *sent = &link_to(q, l, m.id)->sent[TRAFFIC_HEARTBEAT];
     const char *members = stall_evidence_node(q->evidence, l->leader)->members;
-    const struct said leader = say_model_node(q, l->leader);
+    const char *leader = stall_name(q, l->leader);
     if (members && *m.id && !members_has(members, m.id)) {
-        sentence_say(stall_cause(q, sent->last), "{} is not a voter in the configuration of {}.", say_server(m.name),
-                     leader);
-        return "not a member";
+        stall_add(q, REASON_UNKNOWN_TO_LEADER, .at = sent->last, .node = m.name, .peer = leader);
+        return;
     }
 
     const uint64_t middle = stall_window_middle(l->silence);
+    if (stall_add_unasked(q, l->leader, &m, middle))
+        return;
     const bool has_gap = sent->longest_gap_end >= middle && sent->longest_gap_end - sent->longest_gap <= middle &&
                          2 * sent->longest_gap >= l->challenge.silence;
     if (sent->last.time > middle && !has_gap) {
-        sentence_say(stall_cause(q, sent->last), "{} kept sending heartbeats, but {} did not read them in time.",
-                     leader, say_server(m.name));
-        return "not read";
+        stall_add(q, REASON_HEARTBEATS_UNREAD, .at = sent->last, .node = leader, .peer = m.name);
+        return;
     }
-    sentence_say(stall_cause(q, sent->last), "{} sent {} no heartbeat in that time.", leader, say_server(m.name));
+    stall_add(q, REASON_HEARTBEATS_UNSENT, .at = sent->last, .node = leader, .peer = m.name);
     if (!had_majority(l))
-        sentence_say(&q->stall->cause[q->stall->causes - 1].says,
-                     " No pause, partition or slow sync explains that: {} was busy, blocked or not scheduled.", leader);
+        stall_add_more(q, REASON_LEADER_BUSY, .node = leader);
     if (l->challenge.leader.at.time < middle && l->challenge.leader.is_client_request)
-        sentence_say(stall_cause(q, l->challenge.leader.at),
-                     "The last thing that {} did was to read a client request at {}.", leader,
-                     say_moment(q, l->challenge.leader.at.time));
-    return "not sent";
+        stall_add(q, REASON_LAST_REQUEST, .at = l->challenge.leader.at, .node = leader,
+                  .from = l->challenge.leader.at.time);
 }
 
-static void explain_disruption(const struct stall_inquiry *q, const struct loss *l)
+static struct stall_outcome explain_disruption(const struct stall_inquiry *q, const struct loss *l)
 {
     const struct stall_member m = stall_member_of_node(q, l->challenger);
     const struct stall_obstacle o = stall_obstacle_between(q, l->leader, &m, l->silence);
-    const char *shape = "timer";
-    say_challenge(q, l);
-    if (!ignored_heartbeat(q, l)) {
-        stall_say_obstacle(q, &o);
-        shape = o.kind ? stall_obstacle_shape(&o) : say_heartbeats(q, l);
-    }
-    say_deposal(q, l);
-    stall_classify(q, RAFT_L10, shape);
+    add_challenge(q, l);
+    if (!ignored_heartbeat(q, l) && !stall_add_obstacle(q, &o))
+        add_heartbeats(q, l);
+    add_deposal(q, l);
+    return stall_outcome(q, RAFT_L10);
 }
 
 /* ---- the leader did not keep in touch ---- */
 
-/* Explains the voters that had stopped answering. NULL: nothing is known against them. */
-static const char *say_blocked_voters(const struct stall_inquiry *q, const struct loss *l)
+/* Explains the voters that had stopped answering. SHAPE_NONE: nothing is known against them. */
+static enum reason_shape add_blocked_voters(const struct stall_inquiry *q, const struct loss *l)
 {
-    const char *shape = NULL;
+    enum reason_shape shape = SHAPE_NONE;
     for (size_t i = 0; i < l->roster.voters; i++) {
         const struct stall_member *voter = &l->roster.voter[i];
         if (stall_member_is(voter, l->leader) ||
             answered(q, l, voter) > MAX(l->contact, stall_window_middle(l->silence)))
             continue;
         const struct stall_obstacle o = stall_obstacle_between(q, l->leader, voter, l->silence);
-        stall_say_obstacle(q, &o);
-        if (o.kind && (!shape || voter->node == l->challenger))
-            shape = stall_obstacle_shape(&o);
+        const enum reason_shape its = stall_add_obstacle(q, &o);
+        if (its && (!shape || voter->node == l->challenger))
+            shape = its;
     }
     return shape;
 }
 
 /* The leader's last heartbeats were still unanswered, so it is the followers that were late. */
-static const char *say_unanswered(const struct stall_inquiry *q, const struct loss *l)
+static void add_unanswered(const struct stall_inquiry *q, const struct loss *l)
 {
-    const char *shape = NULL;
     for (size_t i = 0; i < l->roster.voters; i++) {
         const struct stall_member *voter = &l->roster.voter[i];
         const struct stall_tally *sent = &link_to(q, l, voter->id)->sent[TRAFFIC_HEARTBEAT];
-        if (!sent->count || sent->last.time <= answered(q, l, voter) || answered(q, l, voter) > l->contact)
-            continue;
-        sentence_say(stall_cause(q, sent->last), "{} did not answer the heartbeat of {} in time.",
-                     say_server(voter->name), say_moment(q, sent->last.time));
-        shape = "unanswered";
+        const bool is_late =
+            sent->count && sent->last.time > answered(q, l, voter) && answered(q, l, voter) <= l->contact;
+        if (is_late && !stall_add_unasked(q, l->leader, voter, l->contact))
+            stall_add(q, REASON_HEARTBEAT_UNANSWERED, .at = sent->last, .node = voter->name, .from = sent->last.time);
     }
-    return shape;
 }
 
 /* No node had challenged the leader, and its heartbeats were answered as promptly as ever. */
@@ -244,14 +230,13 @@ static bool left_unforced(const struct stall_inquiry *q, const struct loss *l)
     return l->challenger < 0 && l->period->reign.spoke && l->period->reign_end - l->contact <= usual_gap;
 }
 
-static void explain_unforced(const struct stall_inquiry *q, const struct loss *l)
+static struct stall_outcome explain_unforced(const struct stall_inquiry *q, const struct loss *l)
 {
-    sentence_say(stall_cause(q, (struct flow_at){0}),
-                 "A majority had answered {} {} earlier, and no recorded node had started an election.",
-                 say_model_node(q, l->leader), say_span(l->period->reign_end - l->contact));
-    say_deposal(q, l);
-    if (q->evidence->deposal.at.time)
-        stall_classify(q, RAFT_L10, "unseen");
+    stall_add(q, REASON_UNFORCED, .node = stall_name(q, l->leader), .duration = l->period->reign_end - l->contact);
+    add_deposal(q, l);
+    if (!q->evidence->deposal.at.time)
+        return stall_outcome(q, RAFT_T00);
+    return (struct stall_outcome){.is_stall = true, .class = RAFT_L10, .shape = SHAPE_UNSEEN};
 }
 
 static bool is_challenger_blocked(const struct stall_inquiry *q, const struct loss *l)
@@ -260,55 +245,56 @@ static bool is_challenger_blocked(const struct stall_inquiry *q, const struct lo
     return stall_obstacle_between(q, l->leader, &m, l->silence).kind != OBSTACLE_NONE;
 }
 
-static void explain_silence(const struct stall_inquiry *q, const struct loss *l, const struct stall_obstacle *own)
+static struct stall_outcome explain_silence(const struct stall_inquiry *q, const struct loss *l,
+                                            const struct stall_obstacle *own)
 {
     const struct stall_period *p = l->period;
-    if (own->kind == OBSTACLE_WRITE) /* the leader gave up, and the silence is only the consequence */
-        stall_say_obstacle(q, own);
+    const bool gave_up = own->state == ACTIVITY_CANNOT_WRITE; /* the silence is only the consequence */
+    if (gave_up)
+        stall_add_obstacle(q, own);
     if (l->challenger >= 0)
-        say_challenge(q, l);
+        add_challenge(q, l);
     else if (p->reign.spoke)
-        sentence_say(stall_cause(q, (struct flow_at){0}), "No majority had answered {} for {}.",
-                     say_model_node(q, l->leader), say_span(p->reign_end - l->contact));
+        stall_add(q, REASON_NO_CONTACT, .node = stall_name(q, l->leader), .duration = p->reign_end - l->contact);
+    if (!gave_up)
+        stall_add_obstacle(q, own);
+    if (own->kind)
+        return stall_outcome(q, RAFT_L09);
 
-    if (own->kind != OBSTACLE_WRITE)
-        stall_say_obstacle(q, own);
-    const char *shape = own->kind ? stall_obstacle_shape(own) : NULL;
     /* If the leader kept its majority, obstacles of other voters do not explain the challenger's silence. */
     const bool kept_majority = p->reign.spoke && l->challenger >= 0 && l->contact > stall_window_middle(l->silence);
-    if (!shape && (!kept_majority || is_challenger_blocked(q, l)))
-        shape = say_blocked_voters(q, l);
-    if (!shape && p->reign.spoke && l->challenger >= 0)
-        shape = say_heartbeats(q, l);
-    if (!shape && p->reign.spoke)
-        shape = say_unanswered(q, l);
-    if (!shape && !p->reign.spoke)
-        sentence_say(stall_cause(q, (struct flow_at){0}),
-                     "The cause is unknown: no message between the nodes could be read.");
+    const bool blames_voters = !kept_majority || is_challenger_blocked(q, l);
+    const enum reason_shape of_voters = blames_voters ? add_blocked_voters(q, l) : SHAPE_NONE;
+    if (of_voters)
+        return (struct stall_outcome){true, RAFT_L09, of_voters, reasons_are_injected(&q->stall->cause, 0)};
+    if (!p->reign.spoke) {
+        stall_add(q, REASON_UNKNOWN);
+        return stall_outcome(q, RAFT_T00);
+    }
+
+    if (l->challenger >= 0)
+        add_heartbeats(q, l);
     else
-        stall_classify(q, RAFT_L09, shape ? shape : "not sent");
+        add_unanswered(q, l);
+    struct stall_outcome outcome = stall_outcome(q, RAFT_L09);
+    if (!outcome.shape)
+        outcome.shape = SHAPE_NOT_SENT;
+    return outcome;
 }
 
 /* ---- all ---- */
 
-static void say_loss(const struct stall_inquiry *q, const struct loss *l)
+static void add_loss(const struct stall_inquiry *q, const struct loss *l, enum raft_class class)
 {
     const struct stall_period *p = l->period;
-    const bool knew = p->reign.end == p->reign_end;
-    struct sentence *s = stall_headline(q, (struct flow_at){0});
-    sentence_say(s, "{}, leader of term {}, ", say_model_node(q, l->leader), say_term(p->reign.term));
+    enum reason_kind kind = p->reign.end == p->reign_end ? REASON_LEADER_STEPPED_DOWN : REASON_LEADER_REPLACED;
     if (p->leader_is_down)
-        sentence_say(s, "stopped at {}", say_moment(q, p->reign_end));
-    else
-        sentence_say(s, knew ? "stepped down at {}" : "lost its leadership at {}", say_moment(q, p->reign_end));
-    if (q->stall->class == RAFT_L10 && had_majority(l) && !ignored_heartbeat(q, l))
-        sentence_say(s, ", although a majority was answering it");
-
-    if (p->next.term)
-        sentence_say(s, ". {} won the election of term {} at {}.", say_model_node(q, p->next.leader),
-                     say_term(p->next.term), say_moment(q, p->next.begin.time));
-    else
-        sentence_say(s, ". No new leader was elected before the failure.");
+        kind = REASON_LEADER_STOPPED;
+    stall_add_headline(q, kind, .node = stall_name(q, l->leader), .term = p->reign.term, .from = p->reign_end);
+    if (class == RAFT_L10 && had_majority(l) && !ignored_heartbeat(q, l))
+        stall_add_headline(q, REASON_HAD_MAJORITY);
+    stall_add_headline(q, REASON_SUCCESSOR, .node = p->next.term ? stall_name(q, p->next.leader) : NULL,
+                       .term = p->next.term, .from = p->next.begin.time);
 }
 
 /* A process may be killed some time after its last event. */
@@ -331,7 +317,7 @@ static bool was_removed(const struct stall_inquiry *q, const struct loss *l)
     return leader->members && *leader->id && !members_has(new_side ? new_side : leader->members, leader->id);
 }
 
-bool stall_explain_loss(const struct stall_inquiry *q)
+struct stall_outcome stall_explain_loss(const struct stall_inquiry *q, struct stall_window *silence)
 {
     struct loss l;
     loss_init(&l, q);
@@ -340,25 +326,27 @@ bool stall_explain_loss(const struct stall_inquiry *q)
     const bool is_deposed =
         l.period->reign.spoke ? q->evidence->deposal.at.time && had_majority(&l) : only_challenger_was_blocked(q, &l);
     if (l.roster.voters == 1 || was_removed(q, &l))
-        return false;
+        return (struct stall_outcome){.is_stall = false};
 
+    struct stall_outcome outcome;
+    *silence = l.silence;
     if (l.period->leader_is_down) {
-        stall_say_obstacle(q, &own);
-        stall_classify(q, RAFT_L09, "down");
+        stall_add_obstacle(q, &own);
+        outcome = stall_outcome(q, RAFT_L09);
+        outcome.shape = SHAPE_DOWN;
     } else if (l.challenger >= 0 && (ignored_heartbeat(q, &l) || is_deposed)) {
-        explain_disruption(q, &l);
+        outcome = explain_disruption(q, &l);
     } else if (left_unforced(q, &l) && !own.kind) {
-        explain_unforced(q, &l);
+        outcome = explain_unforced(q, &l);
     } else {
-        explain_silence(q, &l, &own);
+        outcome = explain_silence(q, &l, &own);
     }
 
     if (l.period->kind == STALL_LEADER_LOST) {
-        say_loss(q, &l);
-        return true;
+        add_loss(q, &l, outcome.class);
+        return outcome;
     }
-    stall_say_period(q);
-    sentence_say(&q->stall->headline.says, " The last one was {}.", say_model_node(q, l.leader));
-    stall_classify(q, RAFT_L11, q->stall->shape ? q->stall->shape : "unseen");
-    return true;
+    stall_add_period(q);
+    stall_add_headline(q, REASON_LAST_LEADER, .node = stall_name(q, l.leader));
+    return (struct stall_outcome){true, RAFT_L11, outcome.class ? outcome.shape : SHAPE_UNSEEN, outcome.is_injected};
 }

@@ -1,42 +1,25 @@
 /* Why a node got nothing from a member, by the incidents of the run. */
 #include <errno.h>
 #include <string.h>
-#include <sys/param.h>
 
 #include "explain/stall_inquiry.h"
 #include "trace/numbers.h"
-#include "util/text.h"
 
 #define SYNC_LONG (PROGRESS_SECOND / 2)
 #define RECONNECTS 5 /* more than a pool of connections needs */
 
-static const struct {
-    const char *shape;
-    bool blocks;
-} obstacles[OBSTACLE_KINDS] = {
-    [OBSTACLE_NONE] = {"none", false},          [OBSTACLE_DOWN] = {"down", true},
-    [OBSTACLE_PAUSED] = {"paused", true},       [OBSTACLE_DESCRIPTORS] = {"descriptors", true},
-    [OBSTACLE_PARTITION] = {"partition", true}, [OBSTACLE_FORMER_ID] = {"former id", true},
-    [OBSTACLE_NO_NODE] = {"no node", true},     [OBSTACLE_OTHER_CLUSTER] = {"other cluster", true},
-    [OBSTACLE_BIND] = {"bind", true},           [OBSTACLE_MOVED] = {"address", true},
-    [OBSTACLE_CONNECT] = {"connect", true},     [OBSTACLE_HTTP] = {"http", false},
-    [OBSTACLE_WRITE] = {"write", false},        [OBSTACLE_SYNC] = {"sync", false},
-    [OBSTACLE_UNSYNCED] = {"sync", false},
-};
+/* These states decide the class of a stall. Fingerprints depend on that, so stall_follow.c adds any further ones. */
+#define UNREACHABLE (ACTIVITY(NO_DESCRIPTORS) | ACTIVITY(CANNOT_BIND))
+#define ON_DISK (ACTIVITY(CANNOT_WRITE) | ACTIVITY(SYNCING))
 
-const char *stall_obstacle_shape(const struct stall_obstacle *o)
+bool stall_obstacle_is_disk(const struct stall_obstacle *o)
 {
-    return obstacles[o->kind].shape;
+    return o->kind == OBSTACLE_UNSYNCED || ON_DISK & 1u << o->state;
 }
 
 bool stall_obstacle_blocks(const struct stall_obstacle *o)
 {
-    return obstacles[o->kind].blocks;
-}
-
-bool stall_obstacle_is_disk(const struct stall_obstacle *o)
-{
-    return o->kind == OBSTACLE_WRITE || o->kind == OBSTACLE_SYNC || o->kind == OBSTACLE_UNSYNCED;
+    return o->kind != OBSTACLE_NONE && o->kind != OBSTACLE_HTTP && !stall_obstacle_is_disk(o);
 }
 
 static bool found(struct stall_obstacle *o, enum obstacle_kind kind, const struct incident *incident)
@@ -55,84 +38,42 @@ static bool touches(const struct incident *i, struct stall_window w)
 
 /* ---- the member itself ---- */
 
-static bool find_down(const struct stall_inquiry *q, struct stall_obstacle *o, struct stall_window w)
+static bool find_activity(const struct stall_inquiry *q, struct stall_obstacle *o, struct stall_window w,
+                          unsigned states)
 {
-    const uint64_t middle = stall_window_middle(w);
-    const struct incident *trouble = incidents_trouble(q->incidents, o->member.name, middle);
-    if (trouble && incident_is_down(trouble))
-        return found(o, OBSTACLE_DOWN, trouble);
-
-    /* The end of a killed process is that of its last event, which may be long before the kill. */
-    const struct incident *start = incidents_next(q->incidents, NULL, INCIDENT_START, o->member.name);
-    if (start)
-        return start->at.time > middle && found(o, OBSTACLE_DOWN, NULL);
-    return o->member.node >= 0 && !stall_node_process(q->model, o->member.node, middle) &&
-           found(o, OBSTACLE_DOWN, NULL);
+    const struct activity a =
+        activity_find(q->incidents, o->member.name, (struct activity_period){w.from, w.to, 0}, states);
+    o->state = a.state;
+    return a.state && found(o, OBSTACLE_ACTIVITY, a.incident);
 }
 
-static bool find_pause(const struct stall_inquiry *q, struct stall_obstacle *o, struct stall_window w)
+/* Only the model knows when a node without a name of its own ran. */
+static bool find_stopped(const struct stall_inquiry *q, struct stall_obstacle *o, struct stall_window w)
 {
-    const uint64_t middle = stall_window_middle(w);
-    for (size_t n = 0; n < q->incidents->count; n++) {
-        const struct incident *i = &q->incidents->item[n];
-        const bool is_pause = i->kind == INCIDENT_PAUSE || (i->kind == INCIDENT_FAULT && i->fault == FAULT_PAUSE);
-        if (is_pause && incident_is_of(i, o->member.name) && i->at.time <= middle && i->until > middle)
-            return found(o, OBSTACLE_PAUSED, i);
-    }
-    return false;
-}
+    if (find_activity(q, o, w, ACTIVITY(DOWN)))
+        return true;
 
-static bool find_descriptors(const struct stall_inquiry *q, struct stall_obstacle *o, struct stall_window w)
-{
-    const struct stall_window second_half = {stall_window_middle(w), w.to};
-    for (const struct incident *i = NULL;
-         (i = incidents_next(q->incidents, i, INCIDENT_CALL_FAILED, o->member.name));) {
-        const bool needs_socket = i->call == SYS_socket || i->call == SYS_accept || i->call == SYS_accept4;
-        if (needs_socket && (i->error == EMFILE || i->error == ENFILE) && touches(i, second_half))
-            return found(o, OBSTACLE_DESCRIPTORS, i);
-    }
-    return false;
-}
-
-static bool is_disk_failure(const struct incident *i)
-{
-    return i->kind == INCIDENT_CALL_FAILED && incident_is_disk_error(i->error);
-}
-
-static uint64_t sync_begin(const struct incident *i)
-{
-    return i->longest.time - MIN(i->longest.time, i->duration);
+    o->stop = o->member.node >= 0 ? stall_node_stop(q->model, o->member.node, stall_window_middle(w)) : NULL;
+    const bool has_name = incidents_next(q->incidents, NULL, INCIDENT_START, o->member.name) != NULL;
+    const bool is_running =
+        has_name || o->member.node < 0 || stall_node_process(q->model, o->member.node, stall_window_middle(w));
+    if (is_running && !o->stop)
+        return find_activity(q, o, w, ACTIVITY(PAUSED));
+    o->state = ACTIVITY_DOWN;
+    return found(o, OBSTACLE_ACTIVITY, NULL);
 }
 
 static bool find_disk(const struct stall_inquiry *q, struct stall_obstacle *o, struct stall_window w)
 {
-    const struct incident *first = NULL;
-    for (size_t n = 0; n < q->incidents->count; n++) {
-        const struct incident *i = &q->incidents->item[n];
-        if (!incident_is_of(i, o->member.name))
-            continue;
-        /* A node may give up after the first failed write, which then lies before the window. */
-        const bool is_current = i->process && (!i->process->end || i->process->end >= w.from);
-        if (is_disk_failure(i) && is_current && i->at.time <= w.to && i->last.time + STALL_LASTING >= w.from)
-            return found(o, OBSTACLE_WRITE, i);
-
-        const bool is_long = i->kind == INCIDENT_SLOW_SYNC && i->duration >= MIN((w.to - w.from) / 4, SYNC_LONG);
-        const bool overlaps = i->at.time <= w.to + i->duration && MAX(i->last.time, i->longest.time) > w.from;
-        if (is_long && overlaps && (!first || sync_begin(i) < sync_begin(first)))
-            first = i;
-    }
-    if (first)
-        return found(o, OBSTACLE_SYNC, first);
-
     const uint64_t written = stall_evidence_node(q->evidence, o->member.node)->unsynced.time;
     const bool is_overdue = written && written <= stall_window_middle(w) && written + SYNC_LONG <= q->evidence->to;
-    return is_overdue && found(o, OBSTACLE_UNSYNCED, NULL);
+    return find_activity(q, o, w, ON_DISK) || (is_overdue && found(o, OBSTACLE_UNSYNCED, NULL));
 }
 
 struct stall_obstacle stall_obstacle_own(const struct stall_inquiry *q, int node, struct stall_window w)
 {
     struct stall_obstacle o = {.member = stall_member_of_node(q, node), .viewer = node};
-    if (!find_down(q, &o, w) && !find_pause(q, &o, w) && !find_descriptors(q, &o, w))
+    if (!find_stopped(q, &o, w) && !find_activity(q, &o, w, ACTIVITY(NO_DESCRIPTORS)))
         find_disk(q, &o, w);
     return o;
 }
@@ -151,38 +92,16 @@ static bool find_partition(const struct stall_inquiry *q, struct stall_obstacle 
     return true;
 }
 
-static const struct incident *listen_at(const struct stall_inquiry *q, const char *name, const char *address,
-                                        uint64_t time)
-{
-    for (const struct incident *i = NULL; (i = incidents_next(q->incidents, i, INCIDENT_LISTEN, name));) {
-        if (i->at.time <= time && i->until > time && stall_address_fits(address, i->text))
-            return i;
-    }
-    return NULL;
-}
-
 uint64_t stall_listener_closed(const struct stall_inquiry *q, const char *address, uint64_t time)
 {
     uint64_t closed = 0;
     for (const struct incident *i = NULL; (i = incidents_next(q->incidents, i, INCIDENT_LISTEN, NULL));) {
-        if (i->at.time > time || !stall_address_fits(address, i->text))
+        if (i->at.time > time || !incident_address_fits(address, i->text))
             continue;
         const bool went_on = !i->process->end || i->process->end >= time;
         closed = i->until < time && went_on ? i->until : 0;
     }
     return closed;
-}
-
-static bool find_bind(const struct stall_inquiry *q, struct stall_obstacle *o, struct stall_window w)
-{
-    const uint64_t middle = stall_window_middle(w);
-    for (const struct incident *i = NULL;
-         (i = incidents_next(q->incidents, i, INCIDENT_CALL_FAILED, o->member.name));) {
-        const bool is_current = i->at.time <= w.to && (!i->process->end || i->process->end >= middle);
-        if (i->call == SYS_bind && is_current && !listen_at(q, o->member.name, i->text, w.to))
-            return found(o, OBSTACLE_BIND, i);
-    }
-    return false;
 }
 
 /* Where a server listens instead of `old`: on the same port, else on an address that is new since its restart. */
@@ -191,7 +110,7 @@ static const struct incident *new_address(const struct stall_inquiry *q, const c
 {
     const struct incident *unused_before = NULL;
     const char *old_port = strrchr(old, ':');
-    if (listen_at(q, name, old, time))
+    if (incidents_listener(q->incidents, name, old, time))
         return NULL;
 
     for (const struct incident *i = NULL; (i = incidents_next(q->incidents, i, INCIDENT_LISTEN, name));) {
@@ -216,8 +135,8 @@ static const struct incident *refused_for_all(const struct stall_inquiry *q, con
 {
     for (const struct incident *i = NULL; (i = incidents_next(q->incidents, i, INCIDENT_CALL_FAILED, NULL));) {
         const bool is_refused = i->call == SYS_connect && i->error == ECONNREFUSED && touches(i, w) && i->until > w.to;
-        if (is_refused && i->other && stall_address_fits(o->member.id, i->text) &&
-            !listen_at(q, i->other->node, i->text, w.to))
+        if (is_refused && i->other && incident_address_fits(o->member.id, i->text) &&
+            !incidents_listener(q->incidents, i->other->node, i->text, w.to))
             return i;
     }
     return NULL;
@@ -231,7 +150,7 @@ static bool find_connect(const struct stall_inquiry *q, struct stall_obstacle *o
     for (const struct incident *i = NULL; (i = incidents_next(q->incidents, i, INCIDENT_CALL_FAILED, viewer));) {
         if (i->call != SYS_connect || !touches(i, w) || i->until <= stall_window_middle(w))
             continue;
-        if (stall_address_fits(o->member.id, i->text)) {
+        if (incident_address_fits(o->member.id, i->text)) {
             best = i;
             break;
         }
@@ -244,12 +163,13 @@ static bool find_connect(const struct stall_inquiry *q, struct stall_obstacle *o
     if (!best)
         return false;
 
-    const struct incident *listening = listen_at(q, o->member.name, best->text, stall_window_middle(w));
+    const struct incident *listening =
+        incidents_listener(q->incidents, o->member.name, best->text, stall_window_middle(w));
     if (listening && listening->at.time >= best->last.time) /* the viewer has not tried again since */
         return false;
     o->is_listening = listening != NULL;
     o->listen = new_address(q, o->member.name, best->text, w.to);
-    return found(o, o->listen ? OBSTACLE_MOVED : OBSTACLE_CONNECT, best);
+    return found(o, OBSTACLE_CONNECT, best);
 }
 
 static const struct incident *http_error(const struct stall_inquiry *q, const struct stall_obstacle *o,
@@ -305,27 +225,13 @@ struct stall_obstacle stall_obstacle_between(const struct stall_inquiry *q, int 
         return stall_obstacle_own(q, viewer, w);
 
     struct stall_obstacle o = {.member = *m, .viewer = viewer};
-    if (find_identity(q, &o, w) || find_down(q, &o, w) || find_pause(q, &o, w) || find_partition(q, &o, w) ||
-        find_descriptors(q, &o, w) || find_bind(q, &o, w) || find_connect(q, &o, w) || find_disk(q, &o, w))
+    if (find_identity(q, &o, w) || find_stopped(q, &o, w) || find_partition(q, &o, w) ||
+        find_activity(q, &o, w, UNREACHABLE) || find_connect(q, &o, w) || find_disk(q, &o, w))
         return o;
 
     const struct incident *refusal = http_error(q, &o, w);
     if (refusal)
         found(&o, OBSTACLE_HTTP, refusal);
-    return o;
-}
-
-struct stall_obstacle stall_obstacle_of_absent(const struct stall_inquiry *q, int viewer, const char *name)
-{
-    struct stall_obstacle o = {.member = {.node = -1}, .viewer = viewer};
-    const struct stall_window w = stall_evidence_window(q);
-    text_copy(name, o.member.name, sizeof o.member.name);
-    for (const struct incident *i = NULL; (i = incidents_next(q->incidents, i, INCIDENT_CALL_FAILED, name));) {
-        if (i->call == SYS_bind && !listen_at(q, name, i->text, w.to))
-            found(&o, OBSTACLE_BIND, i);
-    }
-    if (!o.kind)
-        find_down(q, &o, w);
     return o;
 }
 

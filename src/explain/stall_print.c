@@ -36,28 +36,35 @@ const char *stall_title(const struct stall *s)
 
 /* ---- text ---- */
 
-static void print_line(const char *label, const struct stall_line *line, const struct verdict_style *style, FILE *out)
+void reasons_print(const struct reasons *all, const char *label, size_t most, const struct verdict_style *style,
+                   FILE *out)
 {
-    char text[SENTENCE_MAX];
-    verdict_label(label, style, out);
-    text_plain(sentence_text(&line->says, text, sizeof text), out);
-    if (*line->event) {
-        fprintf(out, "  %s", style->faint);
-        text_plain(line->event, out);
-        fputs(style->plain, out);
+    size_t lines = 0;
+    for (struct reason_line line = {0}; reasons_next_line(all, &line); lines++) {
+        verdict_label(lines ? "" : label, style, out);
+        if (lines == most) {
+            fputs("and more (drd explain --json)\n", out);
+            return;
+        }
+        text_plain(line.text, out);
+        if (*line.event) {
+            fprintf(out, "  %s", style->faint);
+            text_plain(line.event, out);
+            fputs(style->plain, out);
+        }
+        fputc('\n', out);
     }
 }
 
 static void print_stall(const struct stall *s, const struct verdict_style *style, FILE *out)
 {
-    print_line(stall_label(s), &s->headline, style, out);
+    char text[REASON_TEXT];
+    verdict_label(stall_label(s), style, out);
+    text_plain(reasons_first_line(&s->headline, text, sizeof text), out);
     if (s->class)
         fprintf(out, "  %s[%s]%s", style->faint, raft_classes[s->class].id, style->plain);
     fputc('\n', out);
-    for (size_t i = 0; i < s->causes; i++) {
-        print_line(i ? "" : "CAUSE", &s->cause[i], style, out);
-        fputc('\n', out);
-    }
+    reasons_print(&s->cause, "CAUSE", STALL_LINES, style, out);
 }
 
 static void print_briefly(const struct stalls *all, const struct verdict_style *style, FILE *out)
@@ -94,26 +101,20 @@ void stalls_print(const struct stalls *all, const struct verdict_style *style, F
 
 static void json_stall(const struct stalls *all, const struct stall *s, struct json_writer *j)
 {
-    char text[SENTENCE_MAX];
+    char text[REASON_TEXT];
     const struct stall_period *p = &s->period;
     const uint64_t from = p->kind == STALL_LEADER_LOST ? p->to : p->from;
     jw_object(j);
     jw_put_string(j, "kind", stall_kind_id(s));
     jw_put_string(j, "class", s->class ? raft_classes[s->class].id : NULL);
     jw_put_string(j, "title", stall_title(s));
-    jw_put_string(j, "text", sentence_text(&s->headline.says, text, sizeof text));
+    jw_put_string(j, "text", reasons_first_line(&s->headline, text, sizeof text));
     jw_put_bool(j, "failure", s->is_failure);
     jw_put_bool(j, "open", p->is_open);
     jw_put_uint(j, "from_ns", from > all->begin ? from - all->begin : 0);
     jw_put_uint(j, "to_ns", p->to > all->begin ? p->to - all->begin : 0);
-    jw_put_array(j, "causes");
-    for (size_t i = 0; i < s->causes; i++) {
-        jw_object(j);
-        jw_put_string(j, "text", sentence_text(&s->cause[i].says, text, sizeof text));
-        jw_put_text(j, "event", s->cause[i].event);
-        jw_end(j);
-    }
-    jw_end(j);
+    jw_key(j, "causes");
+    reasons_json(&s->cause, j);
     jw_end(j);
 }
 

@@ -5,25 +5,6 @@
 #include "trace/numbers.h"
 #include "util/text.h"
 
-static const char *port_of(const char *address)
-{
-    const char *colon = strrchr(address, ':');
-    return colon && colon[1] && !colon[1 + strspn(colon + 1, "0123456789")] ? colon : NULL;
-}
-
-bool stall_address_fits(const char *address, const char *listening)
-{
-    const char *port = port_of(address);
-    const char *listening_port = port_of(listening);
-    if (!port || !listening_port || strcmp(port, listening_port) != 0)
-        return false;
-
-    const bool is_wildcard = !strncmp(listening, "0.0.0.0:", 8) || !strncmp(listening, "[::]:", 5);
-    const bool is_localhost = !strncmp(address, "localhost:", 10) &&
-                              (!strncmp(listening, "127.0.0.1:", 10) || !strncmp(listening, "[::1]:", 6));
-    return is_wildcard || is_localhost || !strcmp(address, listening);
-}
-
 static bool is_in_cluster(const struct stall_inquiry *q, size_t node)
 {
     return q->model->node[node].cluster == q->evidence->cluster && stall_evidence_node(q->evidence, (int)node)->is_seen;
@@ -82,7 +63,7 @@ static const char *server_at(const struct stall_inquiry *q, const char *address)
     for (size_t n = 0; n < q->incidents->count; n++) {
         const struct incident *i = &q->incidents->item[n];
         const bool is_bind = i->kind == INCIDENT_LISTEN || (i->kind == INCIDENT_CALL_FAILED && i->call == SYS_bind);
-        if (is_bind && i->process && i->at.time <= q->evidence->to && stall_address_fits(address, i->text))
+        if (is_bind && i->process && i->at.time <= q->evidence->to && incident_address_fits(address, i->text))
             name = i->process->node;
     }
     return name;
@@ -182,7 +163,7 @@ struct stall_member stall_member_of_id(const struct stall_inquiry *q, const char
     const char *server = server_at(q, id);
     if (server)
         return member_make(id, server, node_named(q, server), IDENTITY_NODE);
-    const bool may_exist = (peer && peer->heard) || (!port_of(id) && has_node_without_id(q));
+    const bool may_exist = (peer && peer->heard) || (!incident_port(id) && has_node_without_id(q));
     return member_make(id, id, -1, may_exist ? IDENTITY_UNRECORDED : IDENTITY_NOBODY);
 }
 

@@ -42,32 +42,30 @@ static bool share_a_voter(const char *ours, const char *theirs)
     return false;
 }
 
-static void say_side(const struct stall_inquiry *q, const struct side *side)
+static void add_side(const struct stall_inquiry *q, const struct side *side)
 {
-    struct sentence *s = stall_cause(q, side->reign->begin);
-    sentence_say(s, "{} ", say_model_node(q, side->node));
-    if (side->reign->leader != side->node)
-        sentence_say(s, "follows {}, which ", say_model_node(q, side->reign->leader));
-    sentence_say(s, "has led a cluster of {} since {}.", say_count(members_voters(side->members), "voter", "voters"),
-                 say_moment(q, side->reign->begin.time));
+    const int leader = side->reign->leader;
+    stall_add(q, REASON_OWN_CLUSTER, .at = side->reign->begin, .node = stall_name(q, side->node),
+              .peer = leader != side->node ? stall_name(q, leader) : NULL, .count = members_voters(side->members),
+              .from = side->reign->begin.time);
 }
 
-static void say_split(const struct stall_inquiry *q, const struct incident *connected, const struct side *client,
+static void add_split(const struct stall_inquiry *q, const struct incident *connected, const struct side *client,
                       const struct side *server)
 {
-    const struct said from = say_model_node(q, client->node);
-    const struct said to = say_model_node(q, server->node);
-    sentence_say(stall_headline(q, (struct flow_at){0}), "{} has not joined {}: they are in two separate clusters.",
-                 from, to);
-    sentence_say(stall_cause(q, connected->at), "{} connected to {} at {}, but their configurations share no voter.",
-                 from, to, say_text(connected->text));
-    say_side(q, server);
-    say_side(q, client);
-    stall_classify(q, RAFT_L13, "two leaders");
+    const char *from = stall_name(q, client->node);
+    const char *to = stall_name(q, server->node);
+    stall_add_headline(q, REASON_TWO_CLUSTERS, .node = from, .peer = to);
+    stall_add(q, REASON_NO_COMMON_VOTER, .at = connected->at, .node = from, .peer = to, .text = connected->text);
+    add_side(q, server);
+    add_side(q, client);
+    q->stall->class = RAFT_L13;
+    q->stall->shape = reasons_shape(&q->stall->cause, 0);
 }
 
-bool stall_explain_split(const struct stall_inquiry *q, const struct raft_progress *progress, uint64_t end)
+bool stall_explain_split(const struct stall_inquiry *q, uint64_t end)
 {
+    const struct raft_progress *progress = q->progress;
     for (const struct incident *i = NULL; (i = incidents_next(q->incidents, i, INCIDENT_CONNECTED, NULL));) {
         struct side client, server;
         if (!i->other || !i->process->exe || !i->other->exe || strcmp(i->process->exe, i->other->exe) != 0 ||
@@ -85,7 +83,7 @@ bool stall_explain_split(const struct stall_inquiry *q, const struct raft_progre
                                                  .is_open = true,
                                                  .reign = *server.reign,
                                                  .member = client.node};
-        say_split(q, i, &client, &server);
+        add_split(q, i, &client, &server);
         return true;
     }
     return false;

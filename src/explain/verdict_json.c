@@ -3,8 +3,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "explain/clues.h"
 #include "autopsy/report.h"
 #include "explain/data_words.h"
+#include "explain/inside.h"
+#include "explain/stale_lead.h"
+#include "explain/states.h"
 #include "util/alloc.h"
 
 static void json_entry(struct json_writer *j, const struct raft_variant *e)
@@ -114,6 +118,8 @@ static void json_verdict(struct json_writer *j, const struct verdict *v)
     jw_put_string(j, "status", verdict_status_names[v->status]);
     if (v->finding)
         json_finding(j, v, v->finding);
+    else if (states_are_verdict(v))
+        states_verdict_json(v, j);
     else if (v->autopsy && v->autopsy->problems)
         json_autopsy_problem(j, v->autopsy);
     jw_end(j);
@@ -297,7 +303,12 @@ void verdict_json(const struct verdict *v, const char *run, struct json_writer *
     jw_key(j, "failure");
     account_json(v->account, j);
     stalls_json(v->stalls, j);
+    clues_json(v->clues, j);
+    inside_json(v, j);
     hangs_json(v->hangs, j);
+    excerpts_json(&v->excerpts, j);
+    states_json(v, j);
+    stale_lead_json(v, j);
     json_cause(j, v);
     if (v->proof) {
         jw_key(j, "proof");

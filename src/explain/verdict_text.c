@@ -4,8 +4,15 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "explain/clues.h"
 #include "autopsy/report.h"
+#include "explain/diagnosis.h"
+#include "explain/failed_tests.h"
+#include "explain/inside.h"
+#include "explain/places.h"
 #include "explain/reproduce.h"
+#include "explain/stale_lead.h"
+#include "explain/states.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -14,6 +21,8 @@
 #define ALSO_SHOWN 6
 #define GRID_NODES 8
 #define CELL 20
+#define SCREEN_COLUMNS 80
+#define SCREEN_ROWS 24
 
 void verdict_label(const char *label, const struct verdict_style *style, FILE *out)
 {
@@ -158,8 +167,13 @@ static void print_grid(const struct verdict *v, const struct verdict_style *styl
         return;
     verdict_label("LOGS", style, out);
     fprintf(out, "   index  ");
-    for (size_t i = 0; i < columns; i++)
-        fprintf(out, "%-*.*s", i + 1 < columns ? CELL : 0, CELL - 1, v->model->node[order[i]].name);
+    for (size_t i = 0; i < columns; i++) {
+        /* Long names differ at their ends, as addresses do. */
+        const char *name = v->model->node[order[i]].name;
+        const bool is_long = strlen(name) >= CELL;
+        fprintf(out, "%s%-*s", is_long ? "..." : "", i + 1 < columns ? CELL - 3 * is_long : 0,
+                is_long ? name + strlen(name) - (CELL - 4) : name);
+    }
     fputc('\n', out);
     for (size_t row = 0; row < RAFT_GRID_ROWS; row++) {
         if (grid_has_row(f, row))
@@ -194,7 +208,7 @@ static void print_also(const struct verdict *v, const struct verdict_style *styl
 static void print_gaps(const struct verdict *v, const struct verdict_style *style, FILE *out)
 {
     /* Without any Raft, the first gap repeats the VERDICT line. */
-    const size_t first = !v->model->nodes && !v->is_unread && !v->model->shared.nobodys;
+    const size_t first = !v->model->nodes && !v->is_unread && !v->has_library && !v->model->shared.nobodys;
     for (size_t i = first; i < v->gaps; i++) {
         verdict_label(i > first ? "" : "NOT SEEN", style, out);
         text_plain(v->gap[i].text, out);
@@ -269,6 +283,10 @@ static void print_account(const struct account *a, size_t first, size_t end, con
 {
     for (size_t i = first; i < end; i++) {
         const struct account_line *l = &a->line[i];
+        if (!*l->text) {
+            place_print_excerpt(l->excerpt, style, out);
+            continue;
+        }
         verdict_label(l->label, style, out);
         fputs(i ? "" : style->bad, out);
         text_plain(l->text, out);
@@ -279,14 +297,15 @@ static void print_account(const struct account *a, size_t first, size_t end, con
             fputs(style->plain, out);
         }
         fputc('\n', out);
+        place_print_excerpt(l->excerpt, style, out);
     }
 }
 
-static void print_reproduce_failure(const char *event, const char *run, const struct verdict_style *style, FILE *out)
+static void print_replay(const char *label, const char *event, const char *run, const struct verdict_style *style, FILE *out)
 {
     if (!*event || style->redacted)
         return;
-    verdict_label("REPRODUCE", style, out);
+    verdict_label(label, style, out);
     fputs("drd replay ", out);
     text_shell(run, out);
     fputs(" --until ", out);
@@ -296,20 +315,36 @@ static void print_reproduce_failure(const char *event, const char *run, const st
 
 const char *verdict_summary(const struct verdict *v)
 {
+    if (states_are_verdict(v))
+        return "the nodes hold different data, although their logs are equal";
+    if (v->status == VERDICT_UNKNOWN && !v->model->nodes && v->states && v->states->report->indexes)
+        return "unknown: no difference was found in the data, and Raft itself was not checked";
     if (v->status == VERDICT_NONE)
         return "none found: no property of Raft was violated in what was checked";
     if (v->is_unread)
         return "unknown: DRD could not read the messages between the nodes";
     if (v->model->nodes)
         return "unknown: no violation was found, but Raft was not fully checked";
+    if (v->has_library)
+        return account_has_passed(v->account) ? "passed, and nothing was checked: no Raft node could be read"
+                                              : "unknown: no Raft node could be read, so no Raft property was checked";
     return account_has_passed(v->account) ? "passed, and nothing was checked: no Raft in this run"
                                           : "unknown: no Raft in this run, so no Raft property was checked";
+}
+
+/* The run has a stall or a clue, and no sign that Raft's safety is at stake. */
+static bool is_safety_aside(const struct verdict *v, const struct verdict_style *style)
+{
+    const bool has_other_subject = v->clues || (v->stalls && !v->stalls->is_brief);
+    return style->is_short && has_other_subject && !(v->states && v->states->is_asked) &&
+           !v->finding && !v->model->breaks;
 }
 
 static void print_verdict(const struct verdict *v, const char *color, const struct verdict_style *style, FILE *out)
 {
     verdict_label("VERDICT", style, out);
-    fprintf(out, "%s%s%s\n", color, verdict_summary(v), *color ? style->plain : "");
+    const bool has_more = is_safety_aside(v, style) && (v->model->nodes || v->gaps > 1);
+    fprintf(out, "%s%s%s%s\n", color, verdict_summary(v), *color ? style->plain : "", has_more ? " (-v for details)" : "");
 }
 
 static void print_violation(const struct verdict *v, const char *run, const struct verdict_style *style, FILE *out)
@@ -342,13 +377,19 @@ static void print_violation(const struct verdict *v, const char *run, const stru
     verdict_breaks_print(v, style, out);
 }
 
+/* The rule is then the finding, whether or not the test failed. */
+static bool is_rule_under_faults(const struct verdict *v)
+{
+    return v->inside && v->inside->is_rule_finding;
+}
+
 /* A node broke a rule, and no property was violated. */
 static void print_rule(const struct verdict *v, const char *run, const struct verdict_style *style, FILE *out)
 {
     if (v->model->breaks) {
         verdict_cause_print(v, style, out);
         verdict_source_print(v, style, out);
-        if (!v->account || !v->account->failed) /* A failed command has its own REPRODUCE. */
+        if (!v->account || !v->account->failed || is_rule_under_faults(v)) /* A failed command has its own REPRODUCE. */
             print_reproduce(v, run, style, out);
         verdict_chain_print(v, style, out);
     }
@@ -356,17 +397,93 @@ static void print_rule(const struct verdict *v, const char *run, const struct ve
     verdict_breaks_print(v, style, out);
 }
 
+/* A cause that reruns have confirmed takes the place of those that were only inferred from the run. */
+static bool has_tested_cause(const struct account *a)
+{
+    return a->diagnosis && diagnosis_has_cause(a->diagnosis);
+}
+
+/* The first screen of a failure. */
+struct layout {
+    size_t end;            /* The account's lines from here on follow REPRODUCE. */
+    bool is_tight;         /* as in verdict_style */
+    bool is_command_first; /* REPRODUCE comes before the cause, which alone is too long. */
+};
+
+static void print_screen(const struct verdict *v, struct layout l, const char *run, struct verdict_style style, FILE *out)
+{
+    size_t failed = 1; /* the lines of FAILED, and its SOURCE */
+    while (failed < l.end && (!*v->account->line[failed].label || !strcmp(v->account->line[failed].label, "SOURCE")))
+        failed++;
+    style.is_tight = l.is_tight && style.width;
+    print_account(v->account, 0, failed, &style, out);
+    if (l.is_command_first)
+        print_replay("REPRODUCE", reproduce_event(v), run, &style, out);
+    if (!has_tested_cause(v->account))
+        stalls_print(v->stalls, &style, out);
+    hangs_print(v->hangs, "DEADLOCK", &style, out);
+    print_account(v->account, failed, l.end, &style, out);
+    if (!has_tested_cause(v->account))
+        clues_print(v->clues, &style, out);
+    if (!l.is_command_first)
+        print_replay("REPRODUCE", reproduce_event(v), run, &style, out);
+}
+
+static bool fits_screen(const struct verdict *v, struct layout l, const char *run)
+{
+    char *text = NULL, *folded = NULL;
+    size_t length, rows = 0;
+    FILE *out = xopen_memstream(&text, &length);
+    print_screen(v, l, run, (struct verdict_style){"", "", "", "", "", "", .width = SCREEN_COLUMNS}, out);
+    fclose(out);
+    out = xopen_memstream(&folded, &length);
+    verdict_fold(text, SCREEN_COLUMNS, out);
+    fclose(out);
+
+    for (const char *line = folded, *next; (next = strchr(line, '\n')); line = next + 1)
+        rows += 1 + ((size_t)(next - line) > SCREEN_COLUMNS); /* A command is not folded. */
+    free(text);
+    free(folded);
+    return rows <= SCREEN_ROWS;
+}
+
+/* If the screen is too full, it ends before this section. */
+static void layout_cut(const struct verdict *v, struct layout *l, const char *label, const char *run)
+{
+    for (size_t i = 0; i < l->end; i++) {
+        if (!strcmp(v->account->line[i].label, label) && !fits_screen(v, *l, run))
+            l->end = i;
+    }
+}
+
+/* Makes room step by step, first by moving the sections on how the failure was provoked and tested. */
+static struct layout layout_choose(const struct verdict *v, const char *run)
+{
+    const bool has_cause = has_tested_cause(v->account) || hangs_event(v->hangs);
+    struct layout l = {.end = account_details(v->account)};
+    layout_cut(v, &l, "RERUNS", run);
+    if (has_cause)
+        layout_cut(v, &l, "HOLDS", run);
+    l.is_tight = !fits_screen(v, l, run);
+    layout_cut(v, &l, "HOLDS", run);
+    layout_cut(v, &l, "NO WAIT", run);
+    layout_cut(v, &l, "PASSES", run);
+    l.is_command_first = has_cause && !fits_screen(v, l, run);
+    return l;
+}
+
 static void print_failure(const struct verdict *v, const char *run, const struct verdict_style *style, FILE *out)
 {
     const size_t details = account_details(v->account);
-    size_t failed = 1; /* the lines of FAILED, and its SOURCE */
-    while (failed < details && (!*v->account->line[failed].label || !strcmp(v->account->line[failed].label, "SOURCE")))
-        failed++;
-    print_account(v->account, 0, failed, style, out);
-    stalls_print(v->stalls, style, out);
-    hangs_print(v->hangs, "DEADLOCK", style, out);
-    print_account(v->account, failed, details, style, out);
-    print_reproduce_failure(reproduce_event(v), run, style, out);
+    const struct layout layout = layout_choose(v, run);
+    print_screen(v, layout, run, *style, out);
+    states_print(v, run, style, out);
+    stale_lead_print(v, style, out);
+    print_account(v->account, layout.end, details, style, out);
+    if (has_tested_cause(v->account)) {
+        stalls_print(stalls_failure(v->stalls) || !style->is_short ? v->stalls : NULL, style, out);
+        clues_print(v->clues, style, out);
+    }
     hangs_print(v->hangs, "WAITING", style, out);
 
     print_rule(v, run, style, out);
@@ -375,16 +492,42 @@ static void print_failure(const struct verdict *v, const char *run, const struct
     print_verdict(v, "", style, out);
 }
 
+static void print_difference(const struct verdict *v, const char *run, const struct verdict_style *style, FILE *out)
+{
+    states_print(v, run, style, out);
+    if (v->account && v->account->failed)
+        print_account(v->account, 0, account_details(v->account), style, out);
+}
+
 static void print_pass(const struct verdict *v, const char *run, const struct verdict_style *style, FILE *out)
 {
     const char *color = v->model->nodes || v->is_unread ? style->warn : "";
-    const bool is_stuck = stalls_failure(v->stalls) != NULL;
+    const bool is_stuck = v->stalls && !v->stalls->is_brief;
     stalls_print(is_stuck ? v->stalls : NULL, style, out);
     hangs_print(v->hangs, "DEADLOCK", style, out);
+    clues_print(v->clues, style, out);
     hangs_print(v->hangs, "WAITING", style, out);
     print_verdict(v, v->status == VERDICT_NONE ? style->good : color, style, out);
     stalls_print(is_stuck ? NULL : v->stalls, style, out);
     print_rule(v, run, style, out);
+}
+
+static void print_other_tests(const struct verdict *v, const char *run, const struct verdict_style *style, FILE *out)
+{
+    for (size_t i = 0; i < v->others; i++) {
+        const struct failed_test *t = &v->other[i];
+        if (t->difference)
+            continue;
+        verdict_label("OTHER TEST", style, out);
+        text_plain(t->item && *t->item->test ? t->item->test : t->fingerprint.text, out);
+        if (t->item && t->item->line) {
+            fputs(" at ", out);
+            text_plain(text_base_name(t->item->file), out);
+            fprintf(out, ":%u", t->item->line);
+        }
+        fprintf(out, ": fingerprint %d:%s\n", t->fingerprint.algorithm, t->fingerprint.value);
+        print_replay("", t->event, run, style, out);
+    }
 }
 
 /* The first lines say what failed, why, where, and what to type next. Details follow. */
@@ -398,15 +541,26 @@ static void print_all(const struct verdict *v, const char *run, const struct ver
     print_missing_nodes(v, style, out);
     if (v->finding)
         print_violation(v, run, style, out);
+    else if (states_are_verdict(v))
+        print_difference(v, run, style, out);
+    else if (is_rule_under_faults(v))
+        print_rule(v, run, style, out);
     else if (v->account && v->account->failed)
         print_failure(v, run, style, out);
     else
         print_pass(v, run, style, out);
+    inside_print(v, style, out);
 
-    verdict_checked_print(v, style, out);
-    print_gaps(v, style, out);
-    if (v->finding || (v->hangs && v->hangs->names_failure))
+    if (!is_safety_aside(v, style)) {
+        verdict_checked_print(v, style, out);
+        states_checked_print(v, style, out);
+        print_gaps(v, style, out);
+    }
+    const bool has_violation = v->finding || states_are_verdict(v) || is_rule_under_faults(v);
+    if (has_violation || v->others || (v->hangs && v->hangs->names_failure))
         print_fingerprint(v, style, out);
+    print_other_tests(v, run, style, out);
+    places_print_note(v, style, out);
 }
 
 void verdict_print(const struct verdict *v, const char *run, const struct verdict_style *style, FILE *out)

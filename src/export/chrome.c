@@ -9,7 +9,7 @@
 
 #include "export/export.h"
 #include "export/words.h"
-#include "protocol/map.h"
+#include "util/map.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
 #include "util/json.h"
@@ -261,7 +261,7 @@ static void flush_sender(struct chrome *x, const struct feed_message *m)
     const uint64_t parts[] = {m->sent.process, m->sent.thread};
     struct lane *l = map_get(&x->lanes, map_key(parts, sizeof parts));
     if (l && l != x->lane)
-        lane_flush(x, l, x->at.time);
+        lane_flush(x, l, since(x, x->at.time));
 }
 
 static void message_slice(struct chrome *x, const struct feed_message *m, bool begins)

@@ -9,7 +9,7 @@
 #include <stdio.h>
 
 #include "store/run_nodes.h"
-#include "protocol/flow.h"
+#include "flow/flow.h"
 #include "protocol/protocol.h"
 
 #define FEED_TEXT 160

@@ -11,7 +11,7 @@
 
 #include "export/export.h"
 #include "export/words.h"
-#include "protocol/map.h"
+#include "util/map.h"
 #include "util/alloc.h"
 
 #define QUEUE_MAX 65536 /* lines that wait; then the oldest is given up, which is said */

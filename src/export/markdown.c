@@ -58,12 +58,29 @@ static void put_verdict(FILE *out, const struct verdict *v)
     free(headline);
 }
 
+/* A block of code in an item of a list, or at the top. */
+static void put_excerpt(FILE *out, const struct excerpt *x, int indent)
+{
+    for (size_t i = 0; x && i < x->lines; i++) {
+        char values[EXCERPT_VALUES_TEXT];
+        fprintf(out, "%s%*s%5u | ", i ? "" : "\n", indent, "", x->line[i].number);
+        text_plain(x->line[i].text, out);
+        fputs(x->line[i].values ? "   [" : "", out);
+        text_plain(excerpt_values_text(&x->line[i], values), out);
+        fputs(x->line[i].values ? "]\n" : "\n", out);
+    }
+}
+
 /* The rest of what is told of a command that failed. */
 static void put_account(FILE *out, const struct verdict *v)
 {
     const struct account *a = v->account;
     bool shown = a && a->failed && (!v->finding || account_is_telling(a));
     for (size_t i = v->finding ? 0 : 1; shown && i < a->lines; i++) {
+        if (!*a->line[i].text) {
+            put_excerpt(out, a->line[i].excerpt, 6);
+            continue;
+        }
         fprintf(out, "%s- ", i > 1 ? "" : "\n");
         if (a->line[i].label[0])
             fprintf(out, "%s: ", a->line[i].label);
@@ -74,6 +91,7 @@ static void put_account(FILE *out, const struct verdict *v)
             fputs("\\)", out);
         }
         putc('\n', out);
+        put_excerpt(out, a->line[i].excerpt, 6);
     }
 }
 
@@ -102,6 +120,7 @@ static void put_source(FILE *out, const struct verdict *v)
         fprintf(out, "%s%s", i > first ? " <- " : "", words_clean(frame));
     }
     putc('\n', out);
+    put_excerpt(out, v->excerpt, 4);
     if (verdict_site_words(v))
         fprintf(out, "\nThis is the stack of the %s. The bug may be elsewhere.\n", verdict_site_words(v));
 }

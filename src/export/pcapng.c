@@ -18,7 +18,7 @@
 #include "export/export.h"
 #include "export/pcapng_block.h"
 #include "export/words.h"
-#include "protocol/map.h"
+#include "util/map.h"
 #include "store/derived.h"
 #include "util/alloc.h"
 

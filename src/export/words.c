@@ -99,7 +99,7 @@ void words_change(const struct raft_view_change *c, char *out, size_t size)
 
 bool words_incident(const struct raft_fact *f, char *out, size_t size)
 {
-    const bool is_incident = f->kind == RAFT_FACT_START || f->kind == RAFT_FACT_FAULT ||
+    const bool is_incident = f->kind == RAFT_FACT_START || f->kind == RAFT_FACT_STOP || f->kind == RAFT_FACT_FAULT ||
                              f->kind == RAFT_FACT_WRITE_FAILED || f->kind == RAFT_FACT_TEXT;
     out[0] = '\0';
     if (is_incident)

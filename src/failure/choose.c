@@ -84,29 +84,38 @@ static int weigh(const struct said_failure *f, const struct failure *failure, in
     return was_killed || had_fault || is_harmless ? 0 : ended_well ? 1 : weight + 4 * is_command;
 }
 
-/* Which of two is to be told? The first check that failed; the last exception, panic or log line, for that ended the
- * program. */
-static bool is_before(const struct said_failure *a, const struct said_failure *b)
+/* The last exception, panic or log line ended the program. Of checks and tests, the first that failed counts. */
+static bool is_last_words(const struct said_failure *f)
 {
-    if (a->weight != b->weight)
-        return a->weight > b->weight;
-    bool last_counts = a->item.kind == FAILURE_EXCEPTION || a->item.kind == FAILURE_LOG ||
-                       a->item.kind == FAILURE_LAST_LINE || a->weight < WEIGHT_TESTS;
-    bool is_earlier = a->time != b->time ? a->time < b->time : a->order < b->order;
-    return last_counts && !a->item.test[0] ? !is_earlier : is_earlier;
+    const enum failure_kind kind = f->item.kind;
+    const bool is_no_check = kind == FAILURE_EXCEPTION || kind == FAILURE_LOG || kind == FAILURE_LAST_LINE;
+    return !f->item.test[0] && (is_no_check || f->weight < WEIGHT_TESTS);
 }
 
-static int compare(const void *a, const void *b)
+/* The failure to report comes first. Of two with equal weight, a check comes before a program's last words. */
+int choose_compare(const void *one, const void *other)
 {
-    return is_before(a, b) ? -1 : 1;
+    const struct said_failure *a = one;
+    const struct said_failure *b = other;
+    if (a->weight != b->weight)
+        return b->weight - a->weight;
+    if (is_last_words(a) != is_last_words(b))
+        return is_last_words(a) - is_last_words(b);
+
+    int later = (a->time > b->time) - (a->time < b->time);
+    if (!later)
+        later = (a->order > b->order) - (a->order < b->order);
+    return is_last_words(a) ? -later : later;
 }
 
 static void fill(struct failure_item *to, const struct failure_item *from)
 {
     if (strlen(from->test) > strlen(to->test) && (!to->test[0] || choose_same_test(from->test, to->test)))
         memcpy(to->test, from->test, sizeof to->test);
-    if (!to->message[0])
+    if (!to->message[0]) {
         memcpy(to->message, from->message, sizeof to->message);
+        memcpy(to->whole, from->whole, sizeof to->whole);
+    }
     if (to->line)
         return;
     memcpy(to->file, from->file, sizeof to->file);
@@ -123,10 +132,18 @@ static bool is_same(const struct failure_item *a, const struct failure_item *b)
     return same_words(a->message, b->message) || same_words(b->message, a->message);
 }
 
-static struct failure_item *find_same(struct failure *f, const struct failure_item *item)
+/* Two Go packages may each have a test of the same name. */
+static bool are_of_two_packages(const struct failure_item *a, const struct failure_item *b, const struct endings *n)
+{
+    const struct store_process *p = store_process_find(n->process, n->count, a->process);
+    const struct store_process *q = store_process_find(n->process, n->count, b->process);
+    return p && q && failure_is_go_test(p) && failure_is_go_test(q) && strcmp(p->exe, q->exe) != 0;
+}
+
+static struct failure_item *find_same(struct failure *f, const struct failure_item *item, const struct endings *n)
 {
     for (size_t i = 0; i < f->items; i++) {
-        if (is_same(&f->item[i], item))
+        if (is_same(&f->item[i], item) && !are_of_two_packages(&f->item[i], item, n))
             return &f->item[i];
     }
     return NULL;
@@ -160,10 +177,10 @@ void choose_items(struct failure *f, struct said_failure *found, size_t count, c
     }
     for (size_t i = 0; i < count; i++)
         found[i].weight = weigh(&found[i], f, status_of(n, found[i].item.process));
-    qsort(found, count, sizeof *found, compare);
+    qsort(found, count, sizeof *found, choose_compare);
     for (size_t i = 0; i < count && found[i].weight; i++) {
         const struct failure_item *item = &found[i].item;
-        struct failure_item *same = find_same(f, item);
+        struct failure_item *same = find_same(f, item, n);
         bool is_weak = found[i].weight < WEIGHT_TESTS && !item->test[0];
         if (same && item->test[0] && found[i].weight == weight[same - f->item] && is_better(same, &found[i])) {
             struct failure_item before = *same;

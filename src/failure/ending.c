@@ -5,12 +5,11 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
-#include <time.h>
 
 #include "store/hosts.h"
+#include "store/passed.h"
 
 #define TIMED_OUT 124 /* of drd record --timeout, and of timeout(1) */
-#define SIGNALLED 128 /* and the signal: how a shell says that a command was killed */
 
 bool endings_init(struct endings *n, const struct store_process *process, size_t count)
 {
@@ -23,16 +22,21 @@ bool endings_init(struct endings *n, const struct store_process *process, size_t
 /* A parent may have been recorded before its child was known: then the child's status stands in the wait alone. */
 static void see_wait(struct endings *n, size_t parent, const struct trace_event *event)
 {
+    int64_t pid;
     int status;
-    if (!trace_waited(event, &status))
+    if (!trace_waited(event, &pid, &status))
         return;
-    for (size_t i = n->count; i-- > 0;) { /* the last is what the others with its pid became */
-        if (n->process[i].pid != event->result || n->process[i].host != n->process[parent].host)
+    int *last = NULL; /* The last is what the others with its pid became. */
+    for (size_t i = 0; i < n->count; i++) {
+        const struct store_process *p = &n->process[i];
+        if (p->pid != pid || p->host != n->process[parent].host)
             continue;
-        if (n->status[i] == -1)
-            n->status[i] = status;
-        return;
+        if (last && !p->same_pid && p->start > event->time) /* The simulator gives a restarted node its old pid. */
+            break;
+        last = &n->status[i];
     }
+    if (last && *last == -1)
+        *last = status;
 }
 
 static uint64_t bit(int64_t signal)
@@ -61,16 +65,25 @@ static bool lived(const struct store_process *p, uint64_t time)
     return p->start <= time + SLACK_NS && (!p->end || p->end + SLACK_NS >= time);
 }
 
-/* What `drd fault` or a fault model did to a node. */
+static bool has_name(const struct store_process *p, struct trace_bytes node)
+{
+    return node.data && strlen(p->node) == node.length && !memcmp(p->node, node.data, node.length);
+}
+
+/* What `drd fault` or a fault model did to a node. The last event of a node that waited may be long before that. */
 static void see_fault(struct endings *n, const struct trace_event *event)
 {
     struct trace_bytes what = event->field_bytes[0], node = event->field_bytes[2];
     if (!what.data || what.length != 4 || memcmp(what.data, "kill", 4) != 0)
         return;
+
+    uint32_t latest = 0;
+    for (const struct store_process *p = n->process; p < n->process + n->count; p++)
+        if (has_name(p, node) && p->start <= event->time && p->incarnation > latest)
+            latest = p->incarnation;
     for (size_t i = 0; i < n->count; i++) {
-        const char *name = n->process[i].node;
-        if (lived(&n->process[i], event->time) && node.data && strlen(name) == node.length &&
-            !memcmp(name, node.data, node.length))
+        const struct store_process *p = &n->process[i];
+        if (has_name(p, node) && (lived(p, event->time) || p->incarnation == latest))
             n->sent[i] |= bit(SIGKILL);
     }
 }
@@ -114,19 +127,9 @@ static const struct store_process *find_command(const struct endings *n, struct 
 /* ms on the wall from the recording's start to its end; 0: not known. */
 static uint64_t wall_time(struct store *s)
 {
-    static const char *const key[] = {"started", "ended"};
-    int64_t at[2];
-    for (int i = 0; i < 2; i++) {
-        char text[40] = "";
-        struct tm t = {.tm_isdst = 0};
-        if (!store_fact(s, key[i], text, sizeof text))
-            return 0;
-        const char *rest = strptime(text, "%Y-%m-%dT%H:%M:%S", &t);
-        if (!rest)
-            return 0;
-        at[i] = (int64_t)timegm(&t) * 1000 + (*rest == '.' ? strtol(rest + 1, NULL, 10) : 0);
-    }
-    return at[1] > at[0] ? (uint64_t)(at[1] - at[0]) : 0;
+    const int64_t started = store_fact_time(s, "started");
+    const int64_t ended = store_fact_time(s, "ended");
+    return started && ended > started ? (uint64_t)(ended - started) : 0;
 }
 
 /* A process that is ended from outside has no event for it: one that hung has done nothing since long. Time in a
@@ -134,6 +137,13 @@ static uint64_t wall_time(struct store *s)
 static void tell_duration(struct store *s, struct failure *f)
 {
     bool was_ended = f->command.end == FAILURE_END_TIMEOUT || f->command.end == FAILURE_END_SIGNAL;
+    if (was_ended && store_fact(s, "world_end", NULL, 0)) {
+        char ns[24] = "0"; /* older runs lack the fact */
+        store_fact(s, "world_end_ns", ns, sizeof ns);
+        f->duration = strtoull(ns, NULL, 10);
+        return;
+    }
+
     uint64_t wall = was_ended && !store_fact(s, "seed", NULL, 0) ? wall_time(s) * 1000000 : 0;
     if (f->duration && wall > f->duration)
         f->duration = wall;
@@ -156,7 +166,7 @@ static void tell_command(const struct endings *n, struct store *s, struct failur
     const int status = p ? n->status[p - n->process] : -1;
     c->end = FAILURE_END_EXIT;
     c->status = atoi(text);
-    f->failed = c->status != 0;
+    f->failed = c->status != 0 || store_fact(s, PASSED_WITH_FAILED_TEST, NULL, 0);
     if (c->status == TIMED_OUT) {
         c->end = FAILURE_END_TIMEOUT;
     } else if (status != -1 && WIFSIGNALED(status) && c->status == SIGNALLED + WTERMSIG(status)) {

@@ -1,7 +1,9 @@
 #include "failure/internal.h"
 
 #include "failure/go_source.h"
+#include "replay/java_dump.h"
 #include "trace/numbers.h"
+#include "util/alloc.h"
 
 #include <fcntl.h>
 #include <stdlib.h>
@@ -113,8 +115,8 @@ static bool writes(const struct trace_event *event)
 static bool is_of_endings(const void *context, int32_t call)
 {
     (void)context;
-    return call == SYS_wait4 || call == SYS_kill || call == SYS_rt_sigqueueinfo || call == SYS_tgkill ||
-           call == SYS_pidfd_send_signal;
+    return call == SYS_wait4 || call == SYS_waitid || call == SYS_kill || call == SYS_rt_sigqueueinfo ||
+           call == SYS_tgkill || call == SYS_pidfd_send_signal;
 }
 
 /* That, what see_descriptors and go_source_see look at, and output. Most of a server's calls are none of these. */
@@ -142,6 +144,7 @@ static bool read_process(struct store *s, struct endings *n, size_t which, struc
 {
     struct trace_event event;
     struct outputs outputs = all[which], before = outputs;
+    struct java_dumpers dumpers = {0};
     int more = 0;
     struct stream *st = stream_open(s, n->process[which].number, e);
     while (st && (more = stream_next_wanted(st, &event, is_of_interest, go, e)) == 1) {
@@ -157,9 +160,10 @@ static bool read_process(struct store *s, struct endings *n, size_t which, struc
             give(n, all, index_of(n, (uint32_t)event.field[0]), &outputs);
         }
         int output = writes(&event) ? output_of(&outputs, event.argument[0]) : 0;
-        if (!output || output == NOWHERE || !event.input[1].data)
+        if (!output || output == NOWHERE || !event.input[1].data || java_dump_has(&dumpers, &event))
             continue;
-        const struct said_source from = {go, n->process[which].number, output, event.sequence, event.time};
+        const struct said_source from = {
+            go, n->process[which].number, output, event.sequence, event.time, n->process, n->count};
         bool is_part = event.complete && event.result >= 0 && (uint64_t)event.result < event.input[1].length;
         if (!event.complete || event.result >= 0)
             said_feed(w, &from, event.input[1].data, is_part ? (size_t)event.result : event.input[1].length);
@@ -189,6 +193,7 @@ static bool read_endings(struct store *s, struct endings *n, size_t which, struc
 
 static void go_calls_load(struct go_source *go, struct store *s)
 {
+    go_source_set_time(go, store_fact_time(s, "started"));
     if (!store_fact(s, GO_CALLS_FACT, NULL, 0))
         return;
     char *saved = store_fact_text(s, GO_CALLS_FACT);
@@ -198,7 +203,6 @@ static void go_calls_load(struct go_source *go, struct store *s)
 
 static bool read_all(struct failure *f, struct store *s, struct endings *n, struct said *w, struct drd_error *e)
 {
-    size_t count;
     struct outputs *all = calloc(n->count + 1, sizeof *all);
     struct go_source *go = go_source_create();
     bool good = (all && go) || error_set(e, DRD_EXIT_FATAL, "out of memory");
@@ -214,20 +218,34 @@ static bool read_all(struct failure *f, struct store *s, struct endings *n, stru
     if (!good)
         return false;
     endings_tell(n, s, f);
-    struct said_failure *found = said_failures(w, &count, &f->more);
-    if (f->failed || f->crash.process)
-        choose_items(f, found, count, n);
+    details_choose(f, w, n);
     return true;
 }
 
-/* Finds the words that name the failure, too. */
-static bool read_said(struct failure *f, struct store *s, struct endings *n, struct drd_error *e)
+static bool read_items(struct failure *f, struct store *s, struct endings *n, int harmless_signal, struct drd_error *e)
 {
     struct said *w = said_create();
+    if (w)
+        w->harmless_signal = harmless_signal;
     f->item = malloc(FAILURE_ITEMS * sizeof *f->item); /* each is written when it is added */
     bool good = w && f->item ? read_all(f, s, n, w, e) : error_set(e, DRD_EXIT_FATAL, "out of memory");
     said_destroy(w);
     return good;
+}
+
+/* Finds the words that name the failure, too. Who sent a signal is known only after all processes have been read. */
+static bool read_said(struct failure *f, struct store *s, struct endings *n, struct drd_error *e)
+{
+    if (!read_items(f, s, n, 0, e))
+        return false;
+    const int signal = f->items && !*f->item[0].test ? kill_notice_signal(f->item[0].message) : 0;
+    if (!signal || !kill_notice_is_harmless(f, n, signal))
+        return true;
+
+    struct failure_item *notice = xmemdup(&f->item[0], sizeof *notice);
+    failure_fini(f);
+    f->kill_notice = notice;
+    return read_items(f, s, n, signal, e);
 }
 
 /* Nobody asks for the words of a run that passed and where no process crashed. */
@@ -271,10 +289,20 @@ bool failure_pin(struct store *s, const struct store_process *process, size_t co
     return is_stored;
 }
 
+bool failure_is_go_test(const struct store_process *p)
+{
+    const char *extension = p->exe ? strrchr(p->exe, '.') : NULL;
+    return extension && !strcmp(extension, ".test");
+}
+
 void failure_fini(struct failure *f)
 {
     free(f->go_calls);
     free(f->item);
+    free(f->kill_notice);
+    free(f->race);
+    free(f->leak);
+    free(f->panic);
     free(f->endings.status);
     free(f->endings.sent);
     *f = (struct failure){0};

@@ -9,9 +9,11 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "failure/phrase.h"
 #include "store/store.h"
 #include "util/error.h"
 
+#define FAILURE_GOROUTINES 256
 #define FAILURE_ITEMS 64 /* failures of one run that are kept; failure.more counts the others */
 
 enum failure_end {
@@ -47,13 +49,45 @@ extern const char *const failure_kind_names[FAILURE_KINDS]; /* "assertion": in J
 /* One failure. Texts are UTF-8 without control characters, "" where there is none. */
 struct failure_item {
     enum failure_kind kind;
-    char test[256];     /* as its runner calls it: "TestIsolation/serializable", "tests/test_cas.py::test_swap" */
-    char message[512];  /* "too many peers: 3" */
-    char file[256];     /* as it was printed: "cluster_test.go" */
-    unsigned line;      /* 0: not known */
-    char function[128]; /* the program's own frame there, as printed or by the stack */
-    uint32_t process;   /* who wrote the message ... */
-    uint64_t event;     /* ... and its event: sequence number in the stream of `process` */
+    char test[256];         /* as its runner calls it: "TestIsolation/serializable", "tests/test_cas.py::test_swap" */
+    char message[512];      /* "too many peers: 3" */
+    char whole[PHRASE_MAX]; /* if `message` is cut, the phrase of the whole message; else "" */
+    char file[256];         /* as it was printed: "cluster_test.go" */
+    unsigned line;          /* 0: not known */
+    char function[128];     /* the program's own frame there, as printed or by the stack */
+    uint32_t process;       /* who wrote the message ... */
+    uint64_t event;         /* ... and its event: sequence number in the stream of `process` */
+    unsigned race, panic;   /* 1 + its index in failure.race or failure.panic; 0: it is none */
+};
+
+struct failure_place {
+    char function[128], file[256];
+    unsigned line; /* 0: not known */
+};
+
+/* A data race. The first access is the one at which it was detected. */
+struct failure_race {
+    struct failure_access {
+        char what[32]; /* "write", "atomic read" */
+        char who[48];  /* "goroutine 8", "main thread" */
+        struct failure_place place, started;
+    } access[2];
+};
+
+/* A report of leaked goroutines. */
+struct failure_leak {
+    struct failure_item item;               /* its first line */
+    uint64_t goroutine[FAILURE_GOROUTINES]; /* those that it lists, if any */
+    size_t goroutines;
+};
+
+/* A panic of a Rust program. The test harness prints it when the test has ended. */
+struct failure_panic {
+    struct failure_item item;
+    char thread[64];
+    uint32_t tid;                /* 0: this version of Rust does not print it */
+    struct failure_place raised; /* as it was printed; `item` has the program's own frame if there was a backtrace */
+    struct failure_place named;  /* in the fingerprint */
 };
 
 /* How the processes ended, each at its place in the list that was given. */
@@ -71,15 +105,34 @@ struct failure {
     struct failure_item *item; /* the first is the one to tell; there may be some although the command passed */
     size_t items;
     uint64_t more; /* failures that are not among them */
+    /* A shell's notice of an intended kill, if it outweighed all items; or NULL. Known fingerprints may be made of it.
+     */
+    struct failure_item *kill_notice;
+    struct failure_race *race;
+    struct failure_leak *leak; /* A report need not be a failure: explain/leak.h */
+    size_t leaks;
+    struct failure_panic *panic; /* in the order in which they were printed */
+    size_t panics;
     struct failure_endings endings;
     char *go_calls; /* what Go source files said about the lines that printed; may be NULL */
 };
 
-/* Find it in what the processes of a run wrote. Reads all their output once, in constant memory. `process` is the
+/* Find it in what the processes of a run wrote. Reads all their output, in constant memory. `process` is the
  * run's, as store_processes gives it. False: damaged run, out of memory; nothing needs to be freed then. */
 bool failure_read(struct failure *f, struct store *s, const struct store_process *process, size_t count,
                   struct drd_error *e);
 void failure_fini(struct failure *f);
+/* NULL unless the item is a data race, and both accesses are known. Accepts NULL. */
+const struct failure_race *failure_race(const struct failure *f, const struct failure_item *item);
+/* The Rust panics of the item's test, one after another. NULL for `after` gives the first. */
+const struct failure_panic *failure_next_panic(const struct failure *f, const struct failure_item *item,
+                                               const struct failure_panic *after);
+/* Whether it can be the panic that a replay has found in this thread, at this line. */
+bool failure_panic_is(const struct failure_panic *panic, uint32_t tid, const char *file, unsigned line);
+/* Whether a message says that goroutines were leaked. */
+bool failure_names_leak(const char *text);
+/* Whether the program was built by `go test`. */
+bool failure_is_go_test(const struct store_process *p);
 /* Stores in a new run what failure_read takes from this machine, so that every machine finds the same failure. */
 bool failure_pin(struct store *s, const struct store_process *process, size_t count, struct drd_error *e);
 

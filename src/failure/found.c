@@ -6,15 +6,17 @@
 #include <string.h>
 
 #include "failure/frames.h"
+#include "failure/node_list.h"
 
 #define JOINED_MOST 220  /* bytes of a message to which more is added */
 #define WEIGHT_TEST 20   /* the name of a test that failed, and nothing more */
 #define WEIGHT_THROWN 84 /* an exception whose stack is shown */
 #define WEIGHT_CAUGHT 9  /* the same in a log: the program went on */
 #define WEIGHT_IN_TEST 88
-#define HEADING_LINES 4    /* what a line with ':' at its end announces is not farther away ... */
-#define ANNOUNCED_LINES 40 /* ... and the lines that differ not farther than this */
-#define RULE_LENGTH 20     /* characters */
+#define HEADING_LINES 4      /* what a line with ':' at its end announces is not farther away ... */
+#define ANNOUNCED_LINES 40   /* ... and the lines that differ not farther than this */
+#define RULE_LENGTH 20       /* characters */
+#define LINE_PREFIX_MOST 512 /* bytes before the message: a time, a file, a test */
 #define NO_BREAK_SPACE "\xc2\xa0"
 
 static bool is_blank(char c)
@@ -43,6 +45,24 @@ void found_text(char *out, size_t size, const char *text, size_t length)
     while (used && out[used - 1] == ' ')
         used--;
     out[used] = '\0';
+}
+
+/* Where a long message is cut depends on the lengths of its numbers and paths. A fingerprint must not. */
+void found_message(struct said_failure *f, const char *text, size_t length)
+{
+    struct failure_item *item = &f->item;
+    found_text(item->message, sizeof item->message, text, length);
+    item->whole[0] = '\0';
+    if (length < sizeof item->message)
+        return;
+
+    char whole[LINES_LONGEST - LINE_PREFIX_MOST];
+    found_text(whole, sizeof whole, text, length);
+    char *last_word = length >= sizeof whole ? strrchr(whole, ' ') : NULL;
+    if (last_word)
+        *last_word = '\0';
+    if (strcmp(whole, item->message) != 0)
+        node_list_phrase(f->from->all, f->from->count, whole, item->whole);
 }
 
 /* A message may go on with a report, which begins with a line of "=====": "1 != 0 : =====". */
@@ -130,12 +150,12 @@ struct said_failure *found_begin(struct said *w, struct voice *v, enum failure_k
     v->heading = 0;
     if (!f)
         return NULL;
-    *f = (struct said_failure){.weight = weight, .time = w->from.time, .order = ++w->order};
+    *f = (struct said_failure){.weight = weight, .time = w->from.time, .order = ++w->order, .from = &w->from};
     f->item.kind = kind;
     f->item.process = w->from.process;
     f->item.event = w->from.event;
     if (m->message.at)
-        found_text(f->item.message, sizeof f->item.message, m->message.at, m->message.length);
+        found_message(f, m->message.at, m->message.length);
     rule_drop(f->item.message);
     if (*cause)
         found_join(v, ", caused by ", cause, strlen(cause));
@@ -171,7 +191,7 @@ void found_add(struct voice *v, const struct match *m, bool replace)
     if (!f)
         return;
     if (m->message.at && m->message.length && (replace || !f->item.message[0]))
-        found_text(f->item.message, sizeof f->item.message, m->message.at, m->message.length);
+        found_message(f, m->message.at, m->message.length);
     const size_t known = strlen(f->item.test);
     bool is_part = m->test.at && m->test.length > known && !memcmp(m->test.at, f->item.test, known) &&
                    (!known || m->test.at[known] == '/');
@@ -263,7 +283,7 @@ void found_name(struct voice *v)
     if (!f)
         return;
     found_text(f->item.test, sizeof f->item.test, f->item.message, strlen(f->item.message));
-    f->item.message[0] = '\0';
+    found_message(f, "", 0);
 }
 
 /* "kv/snap.TestInstallSnapshot.func1": a test of Go's package testing. */

@@ -15,6 +15,7 @@
 #include "trace/numbers.h"
 #include "trace/record.h"
 #include "util/alloc.h"
+#include "util/modified.h"
 
 #define DESCRIPTORS 256 /* the go command opens few files at a time */
 #define CALLS 65536     /* lines that are known; a power of two */
@@ -35,7 +36,7 @@ struct go_source {
     struct source_file file[DESCRIPTORS];
     size_t files;                /* those behind were never opened */
     char directory[2][PATH_MAX]; /* where the process began, and where its program is */
-    int64_t started;             /* ns since 1970 */
+    int64_t started;             /* ms since 1970 */
     struct source_call *call;    /* CALLS of them; NULL: no line of Go has been seen */
     size_t calls;
     bool is_loaded;
@@ -188,13 +189,11 @@ static void take_path(struct trace_bytes facts, const char *key, char out[PATH_M
 
 static void see_start(struct go_source *g, struct trace_bytes facts)
 {
-    struct unpack u;
     take_path(facts, "cwd", g->directory[0]);
     take_path(facts, "program", g->directory[1]);
     char *slash = strrchr(g->directory[1], '/');
     if (slash)
         *slash = '\0';
-    g->started = trace_map_find(facts, "realtime", &u) && u.type == UNPACK_INT ? u.value : 0;
 }
 
 /* A file that has changed since the recording may say other things of the same line. */
@@ -205,7 +204,7 @@ static bool read_unchanged(struct go_source *g, const char *path)
     ssize_t length = 0;
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
     bool is_source = fd >= 0 && fstat(fd, &st) == 0 && S_ISREG(st.st_mode) && st.st_size <= SOURCE_MOST &&
-                     (int64_t)st.st_mtim.tv_sec < g->started / 1000000000;
+                     !modified_after(&st, g->started);
     struct source_file f = {.name = hash_name(path, strlen(path)), .line = 1};
     while (is_source && (length = read(fd, bytes, sizeof bytes)) > 0)
         read_bytes(g, &f, (struct trace_bytes){(const uint8_t *)bytes, (size_t)length});
@@ -272,6 +271,11 @@ enum go_call go_source_call(struct go_source *g, const char *file, size_t length
         return GO_CALL_UNKNOWN;
     g->call[i].is_asked = true;
     return g->call[i].call;
+}
+
+void go_source_set_time(struct go_source *g, int64_t started)
+{
+    g->started = started;
 }
 
 char *go_source_save(const struct go_source *g)

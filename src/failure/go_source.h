@@ -22,6 +22,9 @@ enum go_call {
 struct go_source *go_source_create(void); /* NULL: out of memory */
 void go_source_destroy(struct go_source *g);
 
+/* When the recording began, in ms since 1970. A file that has changed since then is not the source of the run. */
+void go_source_set_time(struct go_source *g, int64_t started);
+
 /* The answers of go_source_call so far, as text that the caller frees. */
 char *go_source_save(const struct go_source *g);
 /* Takes those answers, and never reads a file of this machine afterwards. */

@@ -15,6 +15,7 @@ const struct grammar_row grammar_programs[] = {
     {IN_ANY, "panic: {%A} [recovered%A]", DO_FIND, IN_GO_PANIC, PANIC, 88},
     {IN_ANY, "panic: {%A}", DO_FIND, IN_GO_PANIC, PANIC, 88},
     {IN_ANY, "{fatal error: %A}", DO_FIND, IN_GO_PANIC, PANIC, 86},
+    {IN_ANY, "\t{fatal error: %A}", DO_FIND, IN_GO_PANIC, PANIC, 86}, /* in a deferred call, after t.Fatal or a panic */
     {IN_GO_PANIC, " panic: %A", 0, IN_GO_PANIC, 0, 0},
     {IN_GO_PANIC, " running tests:", 0, IN_GO_RUNNING, 0, 0},
     {IN_GO_PANIC, "running tests:", 0, IN_GO_RUNNING, 0, 0},
@@ -158,7 +159,20 @@ const struct grammar_row grammar_programs[] = {
     {IN_ANY, "{Illegal instruction%A}", DO_FIND, IN_ANY, RUNNER, 30},
     {IN_ANY, "{Floating point exception%A}", DO_FIND, IN_ANY, RUNNER, 30},
     {IN_ANY, "{Aborted%A}", DO_FIND, IN_ANY, RUNNER, 4}, /* the program's own last words say why */
-    {IN_ANY, "... %N more", 0, IN_ANY, 0, 0},            /* Java */
+    /* Notices of a JVM. */
+    {IN_ANY, "Picked up %W: %A", DO_NOTHING, IN_ANY, 0, 0},
+    {IN_ANY, "NOTE: Picked up %W: %A", DO_NOTHING, IN_ANY, 0, 0},
+    {IN_ANY, "%A VM warning: %A", DO_NOTHING, IN_ANY, 0, 0},
+    {IN_ANY, "WARNING: A %A method in %W has been called", DO_NOTHING, IN_ANY, 0, 0},
+    {IN_ANY, "WARNING: %W has been called by %A", DO_NOTHING, IN_ANY, 0, 0},
+    {IN_ANY, "WARNING: %A in a future release%A", DO_NOTHING, IN_ANY, 0, 0},
+    {IN_ANY, "WARNING: %A to the maintainers of %A", DO_NOTHING, IN_ANY, 0, 0},
+    {IN_ANY, "WARNING: Use --%A", DO_NOTHING, IN_ANY, 0, 0},
+    {IN_ANY, "WARNING: %Allegal reflective access%A", DO_NOTHING, IN_ANY, 0, 0},
+    {IN_ANY, "WARNING: A %A agent has been loaded dynamically%A", DO_NOTHING, IN_ANY, 0, 0},
+    {IN_ANY, "WARNING: If a serviceability tool %A", DO_NOTHING, IN_ANY, 0, 0},
+    {IN_ANY, "SLF4J%A", DO_NOTHING, IN_ANY, 0, 0},
+    {IN_ANY, "... %N more", 0, IN_ANY, 0, 0}, /* Java */
     {IN_ANY, " ... %N more", 0, IN_ANY, 0, 0},
     {IN_ANY, " ... %N common frames omitted", 0, IN_ANY, 0, 0},
     {IN_ANY, NULL, 0, IN_ANY, 0, 0},

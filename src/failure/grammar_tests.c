@@ -352,6 +352,7 @@ const struct grammar_row grammar_tests[] = {
     {IN_ANY, "%T -- Time elapsed: %A <<< %W", DO_RUN | DO_FAIL, IN_JAVA_TEST, 0, 0},
     {IN_ANY, "%T Time elapsed: %A <<< %W", DO_RUN | DO_FAIL, IN_JAVA_TEST, 0, 0},
     {IN_ANY, "%W > %T FAILED", DO_RUN | DO_FAIL, IN_JAVA_TEST, 0, 0},
+    {IN_ANY, "Failed to execute goal %Aon project %W: {%A} -> [Help %N]", DO_FIND, IN_ANY, RUNNER, 20},
     {IN_ANY, "Flakes:", DO_LEAVE, IN_FLAKY, 0, 0},
     {IN_FLAKY, "~Run %N: %A", DO_NOTHING, IN_FLAKY, 0, 0},
     {IN_FLAKY, "Tests run: %A", DO_NOTHING, IN_ANY, 0, 0},

@@ -10,6 +10,8 @@
 #include "failure/report.h"
 #include "failure/said.h"
 
+#define SIGNALLED 128 /* and the signal: how a shell says that a command was killed */
+
 /* ending.c: how the command and the processes ended. It sees every event of every process first. */
 struct endings {
     const struct store_process *process;
@@ -24,8 +26,14 @@ bool endings_are_calm(const struct endings *n, struct store *s);
 /* Fills in f->failed, ->command, ->crash and ->duration. */
 void endings_tell(const struct endings *n, struct store *s, struct failure *f);
 
+/* kill_notice.c */
+int kill_notice_signal(const char *line); /* 0: the line is not a shell's notice */
+/* The run itself sent the signal to each process that it ended. */
+bool kill_notice_is_harmless(const struct failure *f, const struct endings *n, int signal);
+
 /* choose.c: what was found, into f->item; sorts `found`. */
 void choose_items(struct failure *f, struct said_failure *found, size_t count, const struct endings *n);
+int choose_compare(const void *one, const void *other); /* of struct said_failure, for qsort */
 /* Runners spell one test in several ways: "TestRing.test_a", "ring.py::TestRing::test_a". */
 bool choose_same_test(const char *a, const char *b);
 
@@ -67,6 +75,10 @@ struct voice {
     uint64_t stamps;    /* of them with a time in front ... */
     bool has_gap;       /* ... and one blank more than usual */
     char previous[512]; /* line */
+
+    struct failure_race *race;        /* whose report is being read; or NULL */
+    struct failure_place *race_place; /* that its next frame may give; or NULL */
+    struct failure_leak *leak;        /* whose report is being read; or NULL */
 };
 
 #define RETRIED_MOST 32
@@ -86,10 +98,14 @@ struct retried {
 };
 
 struct said {
+    int harmless_signal; /* A shell's notices of it are skipped. 0: none */
     struct retried retried;
     struct said_failure *found; /* FOUND_MOST; weight 0: free */
     size_t founds, voices;      /* those behind were never used: to look at them would take memory */
     uint64_t lost, order;
+    struct failure_race *race; /* room for FAILURE_ITEMS, or NULL */
+    struct failure_leak *leak; /* the same */
+    size_t races, leaks;
     uint64_t shapes[SHAPES / 64]; /* of lines that were seen, by hash */
     struct voice voice[VOICES];
     struct lines lines[3]; /* by output */
@@ -123,6 +139,7 @@ void told_take(struct said *w, const struct report_case *c);
 
 /* found.c: failures as they are put together */
 void found_text(char *out, size_t size, const char *text, size_t length);
+void found_message(struct said_failure *f, const char *text, size_t length);
 struct said_failure *found_begin(struct said *w, struct voice *v, enum failure_kind kind, int weight,
                                  const struct match *m);
 void found_keep(struct said *w, const struct said_failure *f); /* as it is */
@@ -145,6 +162,12 @@ void go_line_find(struct said *w, struct voice *v, const struct match *m);
 
 /* "starting cluster", "n1 stopped": among the first words is one of what somebody does, and not of what was found. */
 bool found_is_progress(const char *text);
+
+/* details.c: sees each line before and after the grammar. */
+void details_before(struct said *w, struct voice *v, const char *line);
+void details_after(struct said *w, struct voice *v, const char *line);
+/* When all output has been read: gives `f` its items, and their details. */
+void details_choose(struct failure *f, struct said *w, const struct endings *n);
 
 /* begun.c */
 void begun_see(struct said *w, struct voice *v, unsigned action, const struct match *m);

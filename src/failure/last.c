@@ -90,12 +90,12 @@ static bool is_news(struct said *w, uint64_t shape)
 static void keep(struct said *w, struct last_line *l, const struct match *m)
 {
     struct said_failure *f = &l->found;
-    *f = (struct said_failure){.weight = 1, .time = w->from.time, .order = w->order};
+    *f = (struct said_failure){.weight = 1, .time = w->from.time, .order = w->order, .from = &w->from};
     f->item.kind = FAILURE_LAST_LINE;
     f->is_log = l->is_log;
     f->item.process = w->from.process;
     f->item.event = w->from.event;
-    found_text(f->item.message, sizeof f->item.message, m->message.at, m->message.length);
+    found_message(f, m->message.at, m->message.length);
     if (m->file.at)
         found_place(&f->item, m);
 }

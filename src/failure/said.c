@@ -70,8 +70,11 @@ void said_destroy(struct said *w)
 {
     for (int output = 1; w && output <= 2; output++)
         report_destroy(w->report[output]);
-    if (w)
+    if (w) {
         free(w->found);
+        free(w->race);
+        free(w->leak);
+    }
     free(w);
 }
 
@@ -135,7 +138,7 @@ static void quote_line_before(struct voice *v)
     static const char level[] = "ERROR: ";
     const char *text = v->previous + (strncmp(v->previous, level, sizeof level - 1) ? 0 : sizeof level - 1);
     if (v->open)
-        found_text(v->open->item.message, sizeof v->open->item.message, text, strlen(text));
+        found_message(v->open, text, strlen(text));
 }
 
 static void act(struct said *w, struct voice *v, const struct grammar_row *g, const struct match *m)
@@ -472,9 +475,21 @@ static void read_collected(struct said *w, struct voice *v, int output, const ch
         read_text(w, v, output, line, is_log ? &log : NULL);
 }
 
-void said_line(struct said *w, struct voice *v, int output, const char *line, const char *whole)
+static void read_plain(struct said *w, struct voice *v, int output, const char *line)
 {
     struct log_line log;
+    const char *mark = find_mark(w, line);
+    enum log_level level = mark ? LOG_NONE : log_read(line, &log);
+    if (level == LOG_UNKNOWN && read_stamped(w, v, output, line))
+        return;
+    if (level != LOG_NONE)
+        read_log(w, v, output, line, &log);
+    else
+        read_text(w, v, output, mark ? mark : line, NULL);
+}
+
+void said_line(struct said *w, struct voice *v, int output, const char *line, const char *whole)
+{
     const bool is_collector = line != whole;
     const char *rest = log_behind_time(line);
     v->told++;
@@ -491,18 +506,12 @@ void said_line(struct said *w, struct voice *v, int output, const char *line, co
     if (line == whole)
         line = whole = without_stamp(v, line);
     match_pairs_of(line, &w->pairs);
-    if (line != whole) {
+    details_before(w, v, line);
+    if (line != whole)
         read_collected(w, v, output, line, whole, is_collector);
-        return;
-    }
-    const char *mark = find_mark(w, line);
-    enum log_level level = mark ? LOG_NONE : log_read(line, &log);
-    if (level == LOG_UNKNOWN && read_stamped(w, v, output, line))
-        return;
-    if (level != LOG_NONE)
-        read_log(w, v, output, line, &log);
     else
-        read_text(w, v, output, mark ? mark : line, NULL);
+        read_plain(w, v, output, line);
+    details_after(w, v, line);
 }
 
 struct voice *said_voice(struct said *w, const char *name)
@@ -545,7 +554,8 @@ static void take_line(void *context, const struct lines *lines, const char *line
     if (!is_wrapped)
         text = skip_prefix(w, line, name, sizeof name);
     struct voice *v = said_voice(w, name);
-    if (!is_wrapped || *text)
+    const bool is_harmless = w->harmless_signal && kill_notice_signal(text) == w->harmless_signal;
+    if (!is_harmless && (!is_wrapped || *text))
         said_line(w, v, w->from.output, text, is_wrapped ? text : line);
 }
 

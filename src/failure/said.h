@@ -8,6 +8,7 @@
 #include "failure/failure.h"
 
 struct said;
+struct said_source;
 
 /* One thing that was found. */
 struct said_failure {
@@ -15,13 +16,19 @@ struct said_failure {
     int weight;               /* how sure the words are, 0 to 100 */
     uint64_t time;            /* when they were written */
     uint64_t order;
-    bool is_near; /* the place is only near it */
-    bool is_log;  /* of a last line */
+    const struct said_source *from; /* while its lines are read */
+    bool is_near;                   /* the place is only near it */
+    bool is_log;                    /* of a last line */
     bool has_frames;
     bool is_begun; /* a test that was running when its process ended */
     bool is_final; /* its test failed, and a later pass of the same test does not undo that */
     bool is_go;    /* a line of a Go test: its reason, or one of its logs */
     int telling;   /* of these: how much it sounds like the reason */
+
+    /* Of a Rust panic, as in struct failure_panic. */
+    char thread[64];
+    uint32_t tid;
+    struct failure_place raised;
 };
 
 struct go_source;
@@ -30,6 +37,8 @@ struct said_source {
     uint32_t process;
     int output; /* 1 standard output, 2 standard error */
     uint64_t event, time;
+    const struct store_process *all; /* the processes of the run, for the names of nodes */
+    size_t count;
 };
 
 struct said *said_create(void); /* NULL: out of memory */

@@ -18,6 +18,7 @@ static void see_event(struct collector *c, const struct trace_event *event)
 
     lives_see(c, p, event);
     disk_see(c, p, event);
+    blocked_see(c, p, event);
     output_see(c, p, event);
     network_see(c, p, event);
     files_see(c, p, event);
@@ -45,10 +46,11 @@ static bool read_events(struct collector *c, struct store *s, const struct flow_
     return more >= 0;
 }
 
-static void finish(struct collector *c, struct incidents *all)
+static void finish(struct collector *c, struct store *s, struct incidents *all)
 {
     for (size_t i = 0; i < c->processes; i++)
         output_end(c, &c->process[i]);
+    blocked_finish(c, s, all->end);
     flow_destroy(c->flow);
 
     all->has_teardown = teardown_is_confirmed(c, all->end);
@@ -57,6 +59,7 @@ static void finish(struct collector *c, struct incidents *all)
     all->sync = c->longest_sync;
     lives_finish(c, all->end);
     network_finish(c);
+    settings_finish(c, all);
     files_finish(c, all);
     records_finish(c, all);
 
@@ -84,13 +87,14 @@ struct incidents *incidents_read(struct store *s, const struct store_process *pr
     struct flow_handler handler = {.context = c, .failed = disk_see_failure};
     network_attach(&handler);
     files_attach(&handler);
+    c->complaints = &all->complaints;
     c->process = process;
     c->processes = processes;
     c->flow = flow_create(&handler);
     lives_init(c);
 
     const bool good = read_events(c, s, until, &all->end, e);
-    finish(c, all);
+    finish(c, s, all);
     free(c);
     if (good)
         return all;
@@ -105,6 +109,10 @@ void incidents_free(struct incidents *all)
     for (size_t i = 0; i < all->files; i++)
         free(all->file[i].path);
     free(all->file);
+    for (size_t i = 0; i < all->servers; i++)
+        incident_settings_free(all->server[i].setting, all->server[i].settings);
+    free(all->server);
+    complaints_fini(&all->complaints);
     free(all->item);
     free(all);
 }

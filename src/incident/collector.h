@@ -3,13 +3,12 @@
 #define DRD_INCIDENT_COLLECTOR_H
 
 #include "incident/incident.h"
-#include "protocol/flow_lookup.h"
-#include "protocol/map.h"
+#include "flow/flow_lookup.h"
+#include "util/map.h"
 
 #define MILLISECONDS(n) ((uint64_t)(n) * 1000000u)
 #define CLOCK_SLACK MILLISECONDS(20) /* the time stamps of two processes can be this far apart */
 #define COLLECTOR_SOCKETS 1024
-#define COLLECTOR_LOCKS 256
 #define COLLECTOR_SHAPES 65536
 
 struct record {
@@ -40,7 +39,8 @@ struct life {
     const struct store_process *main; /* the process whose end is the end of the life */
     bool has_started, is_replaced;    /* replaced: the next incarnation has started */
     bool listens, accepts;
-    bool is_faulted; /* by drd fault kill or crash */
+    bool accepts_others; /* not only its own connections, with which some programs emulate socketpair(2) */
+    bool is_faulted;     /* by drd fault kill or crash */
     struct sent_signal signal;
     uint64_t syncs;
     bool has_old_files, reads_old_files, syncs_new_files; /* old: an earlier incarnation synced them */
@@ -56,7 +56,10 @@ struct thread_clock {
 struct process_state {
     struct life *life;
     int status; /* also from a parent's wait */
-    bool has_exited, is_reaped;
+    bool has_exited, is_reaped, listens;
+    uint64_t stopped;                  /* ns: when a recorded process last sent it SIGSTOP */
+    struct process_settings *settings; /* NULL: it was forked, or has ended as no server */
+    struct process_calls *calls;       /* NULL: it has had no event */
     struct thread_clock *thread;
     size_t threads;
     struct output *output; /* NULL: no unfinished lines */
@@ -69,13 +72,6 @@ struct bound_socket {
     char address[FLOW_ADDRESS_MAX];
     bool is_closed;
     uint64_t key; /* of its INCIDENT_LISTEN; 0: it does not listen */
-};
-
-/* The latest lock that was taken on a file. */
-struct file_lock {
-    uint64_t key;                       /* of the path */
-    const struct store_process *holder; /* NULL: it was released */
-    int64_t descriptor;
 };
 
 /* A series of signals that may turn out to be the test's teardown. */
@@ -104,8 +100,8 @@ struct collector {
     size_t unaddressed_count;
     struct bound_socket socket[COLLECTOR_SOCKETS];
     uint64_t sockets;
-    struct map files;                       /* struct tracked_file, by path */
-    struct file_lock lock[COLLECTOR_LOCKS]; /* by key; a later file displaces an earlier one */
+    struct map files; /* struct tracked_file, by path */
+    struct complaints *complaints;
     bool has_disk_fault;
     struct incident longest_sync;
     uint64_t server_shapes[COLLECTOR_SHAPES / 64]; /* a bit for each log line that a server wrote */
@@ -136,6 +132,12 @@ const struct store_process *collector_process(const struct collector *c, uint32_
 struct process_state *collector_state(const struct collector *c, const struct store_process *p);
 bool collector_is_server(const struct collector *c, const struct store_process *p); /* accepts NULL */
 bool collector_is_gone(const struct collector *c, const struct store_process *p, uint64_t time);
+/* Another process that holds the lock or the other end of the descriptor. NULL: there is none. */
+const struct store_process *collector_holder(const struct collector *c, const struct store_process *p,
+                                             int64_t descriptor, enum flow_holding what);
+/* The strings of "argv" or "env" in a TRACE_START. */
+void collector_each_word(const struct trace_event *start, const char *key,
+                         void (*each)(void *context, const char *word), void *context);
 void lives_see(struct collector *c, const struct store_process *p, const struct trace_event *event);
 void lives_finish(struct collector *c, uint64_t end);
 
@@ -152,6 +154,7 @@ void teardown_cancel(struct collector *c); /* the test goes on */
 bool teardown_is_confirmed(const struct collector *c, uint64_t end);
 
 /* network.c */
+void network_address_text(struct trace_bytes bytes, char out[FLOW_ADDRESS_MAX]);
 void network_attach(struct flow_handler *handler);
 void network_see(struct collector *c, const struct store_process *p, const struct trace_event *event);
 void network_finish(struct collector *c);
@@ -160,6 +163,9 @@ void network_finish(struct collector *c);
 void files_attach(struct flow_handler *handler);
 void files_see(struct collector *c, const struct store_process *p, const struct trace_event *event);
 const char *files_path(const struct flow_file *file); /* also after its directory was renamed */
+bool files_is_fifo(const struct collector *c, const struct flow_file *file);
+bool files_is_data(const struct collector *c, uint64_t path_key); /* a server wrote it */
+bool files_is_system(const char *path);
 void files_mark_log(struct collector *c, struct flow_file *file);
 /* Whether other processes have removed every file that the earlier incarnations of the node wrote. */
 bool files_see_restart(struct collector *c, struct life *life);
@@ -171,6 +177,17 @@ void disk_see(struct collector *c, const struct store_process *p, const struct t
 void disk_see_failure(void *collector, const struct flow_failure *failure);
 void disk_see_sync(struct collector *c, const struct store_process *p, const char *path, uint64_t duration,
                    const struct flow_at *at);
+
+/* blocked.c */
+void blocked_see(struct collector *c, const struct store_process *p, const struct trace_event *event);
+void blocked_finish(struct collector *c, struct store *s, uint64_t end); /* while the flow exists */
+
+/* settings.c */
+void settings_see_start(struct collector *c, const struct store_process *p, const struct trace_event *event);
+void settings_see_read(struct collector *c, const struct store_process *p, const struct flow_read *r);
+void settings_forget(struct collector *c, const struct store_process *p);
+void settings_finish(struct collector *c, struct incidents *all); /* before files_finish */
+void incident_settings_free(struct incident_setting *item, size_t count);
 
 /* output.c */
 void output_see(struct collector *c, const struct store_process *p, const struct trace_event *event);

@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/file.h>
 
 #include "incident/collector.h"
 #include "trace/numbers.h"
@@ -13,39 +12,10 @@
 #define SLOW_SYNC MILLISECONDS(100)
 #define THREADS_MOST 65536
 
-static struct file_lock *lock_of(struct collector *c, const char *path, uint64_t *key)
-{
-    *key = map_key(path, strlen(path));
-    return &c->lock[*key % COLLECTOR_LOCKS];
-}
-
-static const struct store_process *lock_holder(struct collector *c, const char *path, uint64_t time)
-{
-    uint64_t key;
-    const struct file_lock *lock = lock_of(c, path, &key);
-    if (!lock->holder || lock->key != key || collector_is_gone(c, lock->holder, time))
-        return NULL;
-    const struct flow_file *file = flow_lookup(c->flow, lock->holder->number, lock->descriptor).file;
-    return file && !strcmp(files_path(file), path) ? lock->holder : NULL; /* a close releases the lock */
-}
-
 static bool is_lock_call(const struct trace_event *event)
 {
     const bool sets_lock = event->argument[1] == F_SETLK || event->argument[1] == F_OFD_SETLK;
     return event->call == SYS_flock || (event->call == SYS_fcntl && sets_lock);
-}
-
-/* The record of an fcntl does not tell a lock from an unlock. The next process that takes the lock corrects that. */
-static void see_lock(struct collector *c, const struct store_process *p, const struct trace_event *event)
-{
-    uint64_t key;
-    const struct flow_file *file = flow_lookup(c->flow, p->number, event->argument[0]).file;
-    if (!file)
-        return;
-
-    const bool releases = event->call == SYS_flock && event->argument[1] & LOCK_UN;
-    struct file_lock *lock = lock_of(c, files_path(file), &key);
-    *lock = (struct file_lock){key, releases ? NULL : p, event->argument[0]};
 }
 
 static void add_failure(struct collector *c, int call, int error, const char *path, const struct flow_at *at)
@@ -62,8 +32,8 @@ static void add_failure(struct collector *c, int call, int error, const char *pa
     i->call = call;
     i->error = error;
     i->shape = shape;
-    const struct store_process *holder = call == SYS_flock ? lock_holder(c, path, at->time) : NULL;
-    i->other = holder != p ? holder : NULL;
+    if (call == SYS_flock)
+        i->other = collector_holder(c, p, c->event->argument[0], FLOW_HOLDS_LOCK);
     snprintf(i->text, sizeof i->text, "%s", path);
 }
 
@@ -188,8 +158,6 @@ void disk_see(struct collector *c, const struct store_process *p, const struct t
         see_failure(c, event);
     else if (event->code >= 0 && event->complete && call_syncs(event->call))
         see_sync(c, p, clock, event);
-    else if (event->code >= 0 && event->complete && is_lock_call(event))
-        see_lock(c, p, event);
 
     const bool is_reading = event->code == TRACE_TIME || event->code == TRACE_CLOCK;
     const bool has_slept = event->code >= 0 && call_limit(event->code, event->argument).form != CALL_LIMIT_NONE;

@@ -72,13 +72,10 @@ static void take_down(struct collector *c, const struct fault *f, const struct f
 
 void faults_see(struct collector *c, const struct trace_event *event)
 {
-    const struct trace_bytes what = event->field_bytes[0], whom = event->field_bytes[2];
     const struct flow_at at = flow_at(event);
     char words[FAULT_TEXT];
     struct fault f;
-    snprintf(words, sizeof words, "%.*s%s%.*s", (int)what.length, what.data ? (const char *)what.data : "",
-             whom.length ? " " : "", (int)whom.length, whom.data ? (const char *)whom.data : "");
-    if (!fault_read(&f, words, NULL))
+    if (!fault_of_event(&f, event, words))
         f = (struct fault){.kind = FAULT_KINDS};
 
     struct incident *i;
@@ -102,7 +99,7 @@ void faults_see(struct collector *c, const struct trace_event *event)
         i->duration = (uint64_t)f.value;
     if (f.kind == FAULT_DISK && f.disk == FAULT_DISK_FAIL)
         i->error = (int)f.value;
-    if (f.kind == FAULT_RESET || f.kind == FAULT_JUMP || f.kind == FAULT_HEAL)
+    if (f.kind == FAULT_RESET || f.kind == FAULT_JUMP || f.kind == FAULT_HEAL || f.kind == FAULT_DAMAGE)
         i->until = at.time;
     snprintf(i->text, sizeof i->text, "%s", f.names);
     snprintf(i->detail, sizeof i->detail, "%.*s", (int)sizeof i->detail - 1, words);

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "incident/collector.h"
 #include "trace/numbers.h"
@@ -28,7 +29,7 @@ struct tracked_file {
     struct flow_at read, written;
     uint64_t size, unsynced, last_write;
     const struct store_process *author; /* the last owner that wrote it */
-    bool is_log, is_changed, is_removed, is_synced;
+    bool is_log, is_fifo, is_changed, is_removed, is_synced;
     struct change early;         /* made before a server used the file; reported when a server reads it */
     uint64_t digest, old_digest; /* of what was written since, and before, the file was last emptied */
     uint64_t counted;            /* the key of the last record that counted this file */
@@ -45,7 +46,7 @@ static bool is_below(const char *path, const char *directory)
     return !strncmp(path, directory, length) && path[length] == '/';
 }
 
-static bool is_system_file(const char *path)
+bool files_is_system(const char *path)
 {
     static const char *const directories[] = {"/proc", "/sys", "/dev", "/usr/lib", "/usr/share", "/lib", "/etc"};
     path = flow_path_local(path);
@@ -68,7 +69,7 @@ static void release(struct tracked_file *f)
 static struct tracked_file *track_path(struct collector *c, const char *path)
 {
     struct tracked_file *f = map_get(&c->files, path_key(path));
-    if (f || c->files.count >= FILES_MOST || is_system_file(path))
+    if (f || c->files.count >= FILES_MOST || files_is_system(path))
         return f;
 
     f = xmalloc(sizeof *f);
@@ -93,6 +94,18 @@ const char *files_path(const struct flow_file *file)
 {
     const struct tracked_file *f = file->user;
     return f ? f->path : file->path;
+}
+
+bool files_is_fifo(const struct collector *c, const struct flow_file *file)
+{
+    const struct tracked_file *f = map_get(&c->files, path_key(file->path));
+    return f && f->is_fifo;
+}
+
+bool files_is_data(const struct collector *c, uint64_t key)
+{
+    const struct tracked_file *f = map_get(&c->files, key);
+    return f && (f->is_log || (f->author && collector_state(c, f->author)->listens));
 }
 
 void files_mark_log(struct collector *c, struct flow_file *file)
@@ -235,6 +248,8 @@ static void on_read(void *context, const struct flow_read *r)
     struct collector *c = context;
     const struct store_process *p = collector_process(c, r->at.process);
     struct tracked_file *f = p ? track(c, r->file) : NULL;
+    if (p)
+        settings_see_read(c, p, r);
     if (!f || is_foreign(c, f, p))
         return;
 
@@ -382,6 +397,17 @@ void files_lose_power(struct collector *c, const char *node, const struct flow_a
     }
 }
 
+static void see_mknod(struct collector *c, const struct store_process *p, const struct trace_event *event)
+{
+    const bool has_directory = event->code == SYS_mknodat;
+    const int64_t directory = has_directory ? (int32_t)event->argument[0] : AT_FDCWD;
+    char *path = flow_lookup_path(c->flow, p->number, directory, event->input[has_directory]);
+    struct tracked_file *f = path ? track_path(c, path) : NULL;
+    if (f)
+        f->is_fifo = f->is_log = S_ISFIFO(event->argument[1 + has_directory]);
+    free(path);
+}
+
 /* Calls that change files and that the flow does not report. */
 void files_see(struct collector *c, const struct store_process *p, const struct trace_event *event)
 {
@@ -392,6 +418,8 @@ void files_see(struct collector *c, const struct store_process *p, const struct 
         if (f)
             see_truncate(c, f, (uint64_t)event->argument[1], &at);
         free(path);
+    } else if ((event->code == SYS_mknod || event->code == SYS_mknodat) && event->result == 0) {
+        see_mknod(c, p, event);
     } else if (event->code == SYS_copy_file_range && event->result > 0) {
         struct flow_file *file = flow_lookup(c->flow, p->number, event->argument[2]).file;
         struct tracked_file *f = file ? track(c, file) : NULL;

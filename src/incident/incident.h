@@ -7,7 +7,8 @@
 #ifndef DRD_INCIDENT_INCIDENT_H
 #define DRD_INCIDENT_INCIDENT_H
 
-#include "protocol/flow.h"
+#include "failure/complaints.h"
+#include "flow/flow.h"
 #include "store/fault.h"
 #include "store/store.h"
 
@@ -35,7 +36,8 @@ enum incident_kind {
     INCIDENT_CALL_FAILED,
     /* Syncs of the file `text` took 100 ms or more. The longest took `duration` and ended at `longest`. */
     INCIDENT_SLOW_SYNC,
-    /* `process` made connections that `other` accepted at the address `text`. They carried `bytes`. */
+    /* `process` made connections that `other` accepted at the address `text`. They carried `bytes`.
+     * `detail` is the host from which they arrived, if that was translated. */
     INCIDENT_CONNECTED,
     /* `process` lost a connection to the server `other`. `error` is 0 if the peer died or a fault cut it. */
     INCIDENT_CONNECTION_LOST,
@@ -54,6 +56,17 @@ enum incident_kind {
      * directory, `detail` the file with the latest such write, `last` that write. `syncs` counts the process's syncs.
      */
     INCIDENT_FILE_UNSYNCED,
+    /* A thread was in `call` from `at` to `until`; `call` -1: the process made no call. `target` says what `text` is,
+     * `detail` names a standard stream, and `other` holds the lock or the other end. */
+    INCIDENT_BLOCKED,
+    /* Any other `call` of a server kept failing with `error`. `text` is its path. */
+    INCIDENT_CALL_RETRIED,
+    /* The recorder interrupted one thread of a server, because it made no call. */
+    INCIDENT_INTERRUPTED,
+    /* No thread of the process had an event from `at` to `until`, and a wait with a time limit ended that late. */
+    INCIDENT_STILL,
+    /* A program was started, by anything but a server. `text` is a command line of its first second. */
+    INCIDENT_PROGRAM,
     INCIDENT_KINDS,
 };
 
@@ -71,6 +84,8 @@ enum incident_data {
     INCIDENT_DATA_UNREAD,  /* it read none of them, and synced new files instead */
 };
 
+enum incident_target { INCIDENT_ON_FILE, INCIDENT_ON_LOCK, INCIDENT_ON_PIPE, INCIDENT_ON_CONNECTION };
+
 struct incident {
     enum incident_kind kind;
     const struct store_process *process; /* the subject; of repeats by short-lived clients, the first */
@@ -83,6 +98,7 @@ struct incident {
     bool is_server, other_is_server;
 
     enum incident_data data;
+    enum incident_target target;
     int status; /* INCIDENT_END: as waitpid(2) gives it, -1 if unknown */
     int signal;
     int call, error;
@@ -104,14 +120,42 @@ struct incident_file {
     bool is_changed;                    /* a recorded process wrote, truncated or replaced it */
 };
 
+enum incident_origin {
+    INCIDENT_FROM_PROGRAM,
+    INCIDENT_FROM_ARGUMENT, /* a word without an option has no name */
+    INCIDENT_FROM_ENVIRONMENT,
+    INCIDENT_FROM_FILE,    /* one key of a configuration file */
+    INCIDENT_FROM_CONTENT, /* a whole file, such as an id or a certificate; the name is the file's */
+};
+
+struct incident_setting {
+    enum incident_origin origin;
+    char *name, *value; /* a long value is cut */
+    uint64_t key;       /* unique on its server, and equal on its peers */
+    uint64_t digest;    /* of the whole value */
+};
+
+/* One life of a server. */
+struct incident_server {
+    const struct store_process *process;
+    const char *program; /* of the process that listens */
+    uint64_t start;
+    bool listens;
+    struct incident_setting *setting;
+    size_t settings;
+};
+
 struct incidents {
     struct incident *item; /* by at.time */
     size_t count;
     struct incident_file *file;
     size_t files;
-    uint64_t end;         /* ns: the limit that was given, or the start of the teardown, or the last event */
-    bool has_teardown;    /* the test stopped all servers at `end`; what followed is left out */
-    struct incident sync; /* the longest sync of a server, however short; `count` 0: there was none */
+    struct incident_server *server; /* by their start */
+    size_t servers;
+    struct complaints complaints; /* of servers; the source is the number of the life's first process */
+    uint64_t end;                 /* ns: the limit that was given, or the start of the teardown, or the last event */
+    bool has_teardown;            /* the test stopped all servers at `end`; what followed is left out */
+    struct incident sync;         /* the longest sync of a server, however short; `count` 0: there was none */
 };
 
 /* Reads the run up to the event `until`, of which process and sequence are set (NULL: all of it). `process` is the list
@@ -140,6 +184,14 @@ const struct incident *incidents_end_of(const struct incidents *all, const struc
 const struct incident *incidents_last_error(const struct incidents *all, const struct store_process *p);
 /* Why the node was down at that time, else the latest pause or fault that was in force for it. NULL: there is none. */
 const struct incident *incidents_trouble(const struct incidents *all, const char *node, uint64_t time);
+
+/* ":2380" of an address. NULL: it has no port. */
+const char *incident_port(const char *address);
+/* Whether a process that listens on `listening` accepts connections to `address`. */
+bool incident_address_fits(const char *address, const char *listening);
+/* The socket on which the node (NULL: any node) listened for that address at that time. NULL: there was none. */
+const struct incident *incidents_listener(const struct incidents *all, const char *node, const char *address,
+                                          uint64_t time);
 
 /* The partition that separated the two nodes at that time, in either direction. NULL: there was none. Sets *until, if
  * it is given, to the heal that reconnected these two. */

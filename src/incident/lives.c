@@ -1,5 +1,6 @@
 /* Starts and ends of servers, and the signals that caused them. */
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
@@ -7,6 +8,7 @@
 #include "incident/collector.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
+#include "util/text.h"
 
 const struct store_process *collector_process(const struct collector *c, uint32_t number)
 {
@@ -32,6 +34,22 @@ bool collector_is_gone(const struct collector *c, const struct store_process *p,
     if (state->has_exited || life->is_faulted || life->is_replaced || life->signal.number == SIGKILL)
         return true;
     return p->end && p->end <= time && (life->signal.number || trace_is_crash(state->status));
+}
+
+/* A holder that the test killed afterwards is still the best answer. */
+const struct store_process *collector_holder(const struct collector *c, const struct store_process *p,
+                                             int64_t descriptor, enum flow_holding what)
+{
+    const struct store_process *killed = NULL;
+    for (const struct store_process *q = c->process; q < c->process + c->processes; q++) {
+        if (q == p || !flow_holds(c->flow, q->number, what, p->number, descriptor))
+            continue;
+        if (!collector_is_gone(c, q, c->event ? c->event->time : INCIDENT_NEVER))
+            return q;
+        if (!c->event && !collector_state(c, q)->life->is_replaced)
+            killed = q;
+    }
+    return killed;
 }
 
 /* A node's program can replace itself, or put itself in the background and exit with status 0. */
@@ -69,6 +87,41 @@ static uint64_t pid_key(const struct store_process *p, int64_t pid)
     return (uint64_t)p->host << 32 | (uint32_t)pid;
 }
 
+void collector_each_word(const struct trace_event *start, const char *key,
+                         void (*each)(void *context, const char *word), void *context)
+{
+    struct unpack u;
+    if (!trace_map_find(start->field_bytes[0], key, &u) || u.type != UNPACK_ARRAY || !u.data)
+        return;
+
+    const uint8_t *end = u.data + u.length;
+    const uint8_t *p = unpack_next(u.data, end, &u);
+    for (uint32_t left = u.count; p && left && (p = unpack_next(p, end, &u)) && u.type == UNPACK_STR; left--) {
+        char *word = xstrndup((const char *)u.data, u.length);
+        each(context, word);
+        free(word);
+    }
+}
+
+static void add_word(void *context, const char *word)
+{
+    char *line = context;
+    const size_t used = strlen(line);
+    snprintf(line + used, INCIDENT_TEXT - used, "%s%s", used ? " " : "", used ? word : text_base_name(word));
+}
+
+static void see_program(struct collector *c, const struct store_process *p, const struct trace_event *event)
+{
+    const struct flow_at at = flow_at(event);
+    const uint64_t key = shape_mix(INCIDENT_PROGRAM, map_key(p->exe, strlen(p->exe)));
+    struct incident *i = records_fold(c, INCIDENT_PROGRAM, p, key, &at);
+    char line[INCIDENT_TEXT] = "";
+    if (at.time <= i->at.time + MILLISECONDS(1000))
+        collector_each_word(event, "argv", add_word, line);
+    if (*line)
+        text_copy(line, i->text, sizeof i->text);
+}
+
 static void see_start(struct collector *c, const struct store_process *p, const struct trace_event *event)
 {
     struct life *life = collector_state(c, p)->life;
@@ -76,6 +129,8 @@ static void see_start(struct collector *c, const struct store_process *p, const 
     if (trace_map_find(event->field_bytes[0], "pid", &pid) &&
         pid.type == UNPACK_INT) /* the simulator has its own pids */
         map_put(&c->by_pid, pid_key(p, pid.value), collector_state(c, p));
+    if (!p->forked && p->exe && store_process_is_helper(p))
+        see_program(c, p, event);
     if (life->has_started)
         return;
     life->has_started = true;
@@ -120,7 +175,9 @@ static void see_signal(struct collector *c, int64_t pid, const struct sent_signa
     if (!is_pause && !asks_to_end(signal->number))
         return;
 
-    const struct process_state *target = map_get(&c->by_pid, pid_key(signal->sender, pid < 0 ? -pid : pid));
+    struct process_state *target = map_get(&c->by_pid, pid_key(signal->sender, pid < 0 ? -pid : pid));
+    if (target && signal->number == SIGSTOP)
+        target->stopped = signal->at.time;
     const bool is_server = target && collector_is_server(c, target->life->main);
     if (pid <= 0 && !is_server && !is_pause && c->unaddressed_count < INCIDENTS_KEPT) {
         *ARRAY_ADD(c->unaddressed, c->unaddressed_count) = *signal;
@@ -169,20 +226,6 @@ static int64_t pid_of_pidfd(const struct collector *c, const struct trace_event 
     return pid ? *pid : 0;
 }
 
-/* Whether a wait4 or a waitid reports the end of a child. */
-static bool has_waited(const struct trace_event *event, int64_t *pid, int *status)
-{
-    siginfo_t info;
-    *pid = event->result;
-    if (event->code != SYS_waitid || event->result != 0 || event->output[2].length != sizeof info)
-        return trace_waited(event, status);
-
-    memcpy(&info, event->output[2].data, sizeof info);
-    *pid = info.si_pid;
-    *status = info.si_code == CLD_EXITED ? W_EXITCODE(info.si_status & 0xff, 0) : info.si_status & 0x7f;
-    return info.si_code == CLD_EXITED || info.si_code == CLD_KILLED || info.si_code == CLD_DUMPED;
-}
-
 void lives_see(struct collector *c, const struct store_process *p, const struct trace_event *event)
 {
     int64_t pid, number;
@@ -190,13 +233,16 @@ void lives_see(struct collector *c, const struct store_process *p, const struct 
     see_pidfd(c, event);
     if (event->code == TRACE_START) {
         see_start(c, p, event);
+        settings_see_start(c, p, event);
     } else if (event->code == TRACE_END && event->sequence + 1 >= p->events) { /* not the child of a vfork */
         collector_state(c, p)->has_exited = true;
+        if (!collector_is_server(c, p))
+            settings_forget(c, p);
     } else if (event->complete && event->result == 0 && trace_signals(event, &pid, &number)) {
         if (event->call == SYS_pidfd_send_signal)
             pid = pid_of_pidfd(c, event);
         see_signal(c, pid, &(struct sent_signal){(int)number, p, flow_at(event)});
-    } else if (has_waited(event, &pid, &status)) {
+    } else if (trace_waited(event, &pid, &status)) {
         struct process_state *child = map_get(&c->by_pid, pid_key(p, pid));
         if (child && child->status == -1)
             child->status = status;
@@ -277,11 +323,13 @@ void lives_finish(struct collector *c, uint64_t end)
 {
     struct map programs = {0};
     for (struct life *life = c->life; life < c->life + c->lives; life++) {
-        if (life->accepts && life->main->exe && store_process_is_helper(life->main))
+        if (life->accepts_others && life->main->exe && store_process_is_helper(life->main))
             map_put(&programs, map_key(life->main->exe, strlen(life->main->exe)), life);
     }
     for (struct life *life = c->life; life < c->life + c->lives; life++) {
-        if (life->has_started && (collector_is_server(c, life->main) || runs_server_program(c, &programs, life->main)))
+        const bool talks_to_itself = store_process_is_helper(life->main) && life->accepts && !life->accepts_others;
+        const bool is_server = collector_is_server(c, life->main) && !talks_to_itself;
+        if (life->has_started && (is_server || runs_server_program(c, &programs, life->main)))
             add_end(c, life, end);
     }
     map_fini(&programs);

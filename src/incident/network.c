@@ -44,7 +44,7 @@ static uint64_t text_key(const char *text)
 
 /* ---- addresses ---- */
 
-static void address_text(struct trace_bytes bytes, char out[FLOW_ADDRESS_MAX])
+void network_address_text(struct trace_bytes bytes, char out[FLOW_ADDRESS_MAX])
 {
     struct flow_address address = {.length = 0};
     if (bytes.data && bytes.length <= FLOW_ADDRESS_MAX) {
@@ -110,8 +110,9 @@ static void see_listen(struct collector *c, const struct store_process *p, const
 {
     char address[FLOW_ADDRESS_MAX];
     const struct flow_at at = flow_at(event);
-    address_text(event->field_bytes[2], address);
+    network_address_text(event->field_bytes[2], address);
     collector_state(c, p)->life->listens = true;
+    collector_state(c, p)->listens = true;
 
     struct bound_socket *s = add_socket(c, p, event->field[0], address);
     s->key = records_key(c, INCIDENT_LISTEN, p, text_key(address));
@@ -175,7 +176,7 @@ static struct incident *add_failure(struct collector *c, const struct store_proc
 static void see_bind(struct collector *c, const struct store_process *p, const struct trace_event *event)
 {
     char address[FLOW_ADDRESS_MAX];
-    address_text(event->input[1], address);
+    network_address_text(event->input[1], address);
     const char *port = port_of(address);
     if (!*address || (port && !strcmp(port, ":0"))) /* runtimes probe for IPv6 this way */
         return;
@@ -206,7 +207,7 @@ static void see_connect(struct collector *c, const struct store_process *p, cons
     if (!error || is_pending || error == EISCONN || flow_lookup(c->flow, p->number, event->argument[0]).is_datagram)
         return;
 
-    address_text(event->input[1], address);
+    network_address_text(event->input[1], address);
     see_refusal(c, p, error, address);
 }
 
@@ -367,6 +368,18 @@ void network_see(struct collector *c, const struct store_process *p, const struc
         see_call(c, p, event);
 }
 
+/* The host from which the server saw the connection come, if that is not the client's own. */
+static void see_source(const struct flow_connection *pair, struct incident *i)
+{
+    char own[FLOW_ADDRESS_MAX];
+    char seen[FLOW_ADDRESS_MAX];
+    flow_address_text(&pair->end[FLOW_CONNECTED]->local, own, sizeof own);
+    flow_address_text(&pair->end[FLOW_ACCEPTED]->peer, seen, sizeof seen);
+    const int length = port_of(seen) ? (int)(port_of(seen) - seen) : 0;
+    if (length && strncmp(own, seen, (size_t)length + 1) != 0)
+        snprintf(i->detail, sizeof i->detail, "%.*s", length, seen);
+}
+
 static void on_opened(void *context, struct flow_connection *pair, struct flow_end *end)
 {
     struct collector *c = context;
@@ -378,6 +391,7 @@ static void on_opened(void *context, struct flow_connection *pair, struct flow_e
 
     flow_address_text(&pair->end[FLOW_CONNECTED]->peer, address, sizeof address);
     collector_state(c, server)->life->accepts = true;
+    collector_state(c, server)->life->accepts_others |= client != server;
     see_accepting(c, server, address);
     records_close(c, failure_key(c, client, SYS_connect, address), end->opened.time);
 
@@ -387,6 +401,8 @@ static void on_opened(void *context, struct flow_connection *pair, struct flow_e
         records_fold(c, INCIDENT_CONNECTED, client, connection->key, &pair->end[FLOW_CONNECTED]->opened);
     i->other = server;
     i->bytes += connection->early_bytes;
+    if (i->count == 1)
+        see_source(pair, i);
     snprintf(i->text, sizeof i->text, "%s", address);
 }
 

@@ -77,12 +77,24 @@ static void fold_dumps(const char *line, char out[LINES_LONGEST + 1])
     out[used] = '\0';
 }
 
+/* A server that was told to stop complains about its own shutdown. */
+static void see_complaint(const struct line_source *from, const struct lines *lines, const char *line,
+                          const struct problem *problem)
+{
+    const struct life *life = collector_state(from->collector, from->process)->life;
+    if (collector_is_server(from->collector, from->process) && !life->signal.number)
+        complaints_see(from->collector->complaints, life->first->number, line, problem,
+                       (struct complaint_place){from->process->number, lines->event, lines->time});
+}
+
 static void see_line(void *context, const struct lines *lines, const char *line)
 {
     const struct line_source *from = context;
     struct collector *c = from->collector;
     struct problem problem;
     problem_read(line, &problem);
+    if (!from->file || problem.is_log)
+        see_complaint(from, lines, line, &problem);
     if (problem.level != PROBLEM_NONE && strlen(line) > LINE_SHORT) {
         char folded[LINES_LONGEST + 1];
         fold_dumps(line, folded);

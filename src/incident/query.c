@@ -24,6 +24,11 @@ const char *const incident_kind_names[INCIDENT_KINDS] = {
     [INCIDENT_FILE_TRUNCATED] = "file truncated",
     [INCIDENT_FILE_OVERWRITTEN] = "file overwritten",
     [INCIDENT_FILE_UNSYNCED] = "file unsynced",
+    [INCIDENT_BLOCKED] = "blocked",
+    [INCIDENT_CALL_RETRIED] = "call retried",
+    [INCIDENT_INTERRUPTED] = "interrupted",
+    [INCIDENT_STILL] = "stood still",
+    [INCIDENT_PROGRAM] = "program",
 };
 
 bool incident_is_of(const struct incident *i, const char *node)
@@ -82,6 +87,35 @@ const struct incident *incidents_trouble(const struct incidents *all, const char
             other = i;
     }
     return down ? down : other;
+}
+
+const char *incident_port(const char *address)
+{
+    const char *colon = strrchr(address, ':');
+    return colon && colon[1] && !colon[1 + strspn(colon + 1, "0123456789")] ? colon : NULL;
+}
+
+bool incident_address_fits(const char *address, const char *listening)
+{
+    const char *port = incident_port(address);
+    const char *listening_port = incident_port(listening);
+    if (!port || !listening_port || strcmp(port, listening_port) != 0)
+        return false;
+
+    const bool is_wildcard = !strncmp(listening, "0.0.0.0:", 8) || !strncmp(listening, "[::]:", 5);
+    const bool is_localhost = !strncmp(address, "localhost:", 10) &&
+                              (!strncmp(listening, "127.0.0.1:", 10) || !strncmp(listening, "[::1]:", 6));
+    return is_wildcard || is_localhost || !strcmp(address, listening);
+}
+
+const struct incident *incidents_listener(const struct incidents *all, const char *node, const char *address,
+                                          uint64_t time)
+{
+    for (const struct incident *i = NULL; (i = incidents_next(all, i, INCIDENT_LISTEN, node));) {
+        if (i->at.time <= time && i->until > time && incident_address_fits(address, i->text))
+            return i;
+    }
+    return NULL;
 }
 
 /* A cut or heal of one node is about all its connections. With several names it is about those between them. */

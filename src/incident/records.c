@@ -68,7 +68,7 @@ uint64_t records_key(const struct collector *c, enum incident_kind kind, const s
 /* A long record tolerates a long silence, because programs retry with exponential backoff. */
 static bool is_over(const struct collector *c, const struct incident *i, uint64_t now)
 {
-    if (i->kind == INCIDENT_CONNECTED || now <= i->last.time)
+    if (i->kind == INCIDENT_CONNECTED || i->kind == INCIDENT_PROGRAM || now <= i->last.time)
         return false;
 
     const uint64_t silence = now - i->last.time;

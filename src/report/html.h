@@ -22,7 +22,7 @@ struct report_run {
     const char *name;          /* how to call it in a command line */
     struct store *store;
     struct scene scene;
-    const struct incidents *incidents; /* NULL: the page has no timeline */
+    const struct incidents *incidents; /* NULL: they were not read */
     uint64_t recorded;         /* events of all processes */
     uint64_t duration;         /* ns */
 };
@@ -54,12 +54,20 @@ void html_base64(const uint8_t *data, size_t length, FILE *out);
 void report_data(const struct report *r, FILE *out);
 void report_diff_data(const struct report *r, struct json_writer *j);
 void report_text(const char *text, FILE *out); /* as html_put; what is in backticks becomes code */
+/* html_source.c. The first function accepts NULL. */
+void report_source(const struct excerpt *x, FILE *out);
+void report_source_line(const struct excerpt_line *line, bool is_marked, FILE *out);
 /* The parts of the page that are markup. A part that has nothing to show writes nothing, and its section is left out. */
 void report_failure_lines(const struct verdict *v, FILE *out);
 void report_causes(const struct report *r, size_t run, FILE *out);  /* stalls, hangs and files, if Raft was not violated */
 void report_details(const struct report *r, size_t run, FILE *out); /* the rest of such a failure */
 void report_effects(const struct report *r, size_t run, FILE *out); /* both, if Raft was violated */
-void report_timeline(const struct report *r, size_t run, FILE *out);
+void report_tests(const struct report *r, size_t run, FILE *out);   /* if several tests failed */
+void report_threads(const struct report *r, size_t run, FILE *out); /* of a race or a deadlock */
+void report_timeline(const struct report *r, size_t run, FILE *out); /* if Raft was not violated */
+void report_leaders(const struct report *r, size_t run, FILE *out);  /* the same chart if it was */
+void report_conflict(const struct report *r, size_t run, FILE *out); /* client operations, if two contradict each other */
+void report_clients(const struct report *r, size_t run, FILE *out);  /* the same chart if none do */
 void report_moments(const struct report *r, size_t run, FILE *out); /* the numbered rows of the timeline */
 void report_connections(const struct report *r, size_t run, FILE *out);
 void report_autopsy_findings(const struct autopsy_report *a, FILE *out);
@@ -73,6 +81,7 @@ void report_shown(const struct report *r, size_t run, FILE *out);
 void report_environment(const struct report *r, size_t run, FILE *out);
 void report_apart(const struct report *r, FILE *out); /* of two runs: where they parted */
 void report_title(const struct report *r, FILE *out);
+void report_word(const char *word, FILE *out); /* of a command, quoted for the shell */
 /* "n1@317", as the page's own address of that event. */
 void report_link(const struct report *r, size_t run, const struct raft_witness *at, FILE *out);
 

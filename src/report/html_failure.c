@@ -1,8 +1,13 @@
 /* The parts of the page about a failed command and a stuck cluster. */
+#include <inttypes.h>
 #include <string.h>
 
 #include "explain/stall.h"
+#include "explain/states.h"
+#include "explain/clues.h"
+#include "explain/failed_tests.h"
 #include "report/html.h"
+#include "util/text.h"
 
 static void put_event(const char *event, FILE *out)
 {
@@ -34,6 +39,18 @@ static void put_item(const char *text, const char *event, FILE *out)
     fputs("</li>\n", out);
 }
 
+static void put_line(const struct account_line *line, FILE *out)
+{
+    if (!*line->text && !(line->excerpt && line->excerpt->lines))
+        return;
+
+    fputs(*line->text ? "<li>" : "<li class=\"bare\">", out);
+    report_text(line->text, out);
+    put_event(line->event, out);
+    report_source(line->excerpt, out);
+    fputs("</li>\n", out);
+}
+
 static bool shows_account(const struct verdict *v)
 {
     return v->account && v->account->failed && (!v->finding || account_is_telling(v->account));
@@ -57,7 +74,7 @@ void report_failure_lines(const struct verdict *v, FILE *out)
 
     fputs("<ul class=\"outcome\">\n", out);
     for (size_t i = first; i < section_end(a, 0); i++)
-        put_item(a->line[i].text, a->line[i].event, out);
+        put_line(&a->line[i], out);
     fputs("</ul>\n", out);
 }
 
@@ -65,21 +82,28 @@ static void put_stall(const struct verdict *v, const struct stall *s, FILE *out)
 {
     char text[SENTENCE_MAX];
     const bool is_page_heading = !v->finding && !shows_account(v) && s == stalls_failure(v->stalls);
-    if (is_page_heading && !s->class && !s->causes)
+    if (is_page_heading && !s->class && !s->cause.count)
         return;
 
     fputs("<div class=\"card stall\"><h3>", out);
-    html_put(out, is_page_heading ? "Cause" : sentence_text(&s->headline.says, text, sizeof text));
+    html_put(out, is_page_heading ? "Cause" : reasons_first_line(&s->headline, text, sizeof text));
     fputs("</h3>\n", out);
     if (s->class) {
         fputs("<p class=\"hint\">", out);
         html_printf(out, "%s: %s", raft_classes[s->class].id, stall_title(s));
         fputs("</p>\n", out);
     }
-    fputs(s->causes ? "<ul>\n" : "", out);
-    for (size_t i = 0; i < s->causes; i++)
-        put_item(sentence_text(&s->cause[i].says, text, sizeof text), s->cause[i].event, out);
-    fputs(s->causes ? "</ul></div>\n" : "</div>\n", out);
+    fputs(s->cause.count ? "<ul>\n" : "", out);
+    for (struct reason_line line = {0}; reasons_next_line(&s->cause, &line);)
+        put_item(line.text, line.event, out);
+    fputs(s->cause.count ? "</ul></div>\n" : "</div>\n", out);
+}
+
+static const char *hang_heading(const char *label)
+{
+    if (!strcmp(label, "LEAKED"))
+        return "Leaked.";
+    return strcmp(label, "DEADLOCK") ? "Waiting." : "Deadlock.";
 }
 
 /* A card for each heading, an item for each thread, and a line for each of its details. */
@@ -89,12 +113,13 @@ static void put_hangs(const struct hangs *all, FILE *out)
         const struct hang_line *line = &all->line[i];
         const struct hang_line *next = i + 1 < all->lines ? line + 1 : NULL;
         if (*line->label)
-            fprintf(out, "<div class=\"card\"><h3>%s ", strcmp(line->label, "DEADLOCK") ? "Waiting." : "Deadlock.");
+            fprintf(out, "<div class=\"card\"><h3>%s ", hang_heading(line->label));
         else
-            fputs(line->indent ? "<br><code>" : "<li>", out);
+            fputs(line->indent ? "<div><code>" : "<li>", out);
         html_put(out, line->text);
         put_event(line->event, out);
-        fputs(line->indent ? "</code>" : "", out);
+        fputs(line->indent ? "</code></div>" : "", out);
+        report_source(line->excerpt, out);
         if (*line->label)
             fputs("</h3>\n<ul>\n", out);
         else if (!next || !next->indent)
@@ -108,6 +133,20 @@ static const char *title_of(const char *label)
 {
     static const char *const titles[][2] = {{"FILES", "What happened to the files"},
                                             {"SOURCE", "Where in the program"},
+                                            {"RACE", "Data race"},
+                                            {"TOO EARLY", "Too early"},
+                                            {"LATER", "Later"},
+                                            {"ORDER", "Wrong order"},
+                                            {"STALE", "A stale value"},
+                                            {"NEVER", "It never comes"},
+                                            {"TIMER", "A timer"},
+                                            {"RANDOM", "Random numbers"},
+                                            {"CLOCK", "The time of day"},
+                                            {"PASSES", "The test passes"},
+                                            {"NO WAIT", "No wait helps"},
+                                            {"HOLDS", "Delays"},
+                                            {"RERUNS", "Reruns"},
+                                            {"PANICS", "Panics"},
                                             {"ASKED", "The last requests before the failure"},
                                             {"PASSING", "Difference from the passing run"}};
     for (size_t i = 0; i < sizeof titles / sizeof *titles; i++) {
@@ -130,16 +169,47 @@ static void put_sections(const struct verdict *v, bool wants_causes, FILE *out)
             continue;
         fprintf(out, "<div class=\"card\"><h3>%s</h3>\n<ul>\n", title_of(a->line[first].label));
         for (size_t i = first; i < section_end(a, first); i++)
-            put_item(a->line[i].text, a->line[i].event, out);
+            put_line(&a->line[i], out);
         fputs("</ul></div>\n", out);
+    }
+}
+
+static void put_clues(const struct clues *all, FILE *out)
+{
+    for (size_t i = 0; all && i < CLUE_SECTIONS; i++) {
+        if (!all->section[i].count)
+            continue;
+        fprintf(out, "<div class=\"card\"><h3>%s</h3>\n<ul>\n", clue_names[i].title);
+        for (struct reason_line line = {0}; reasons_next_line(&all->section[i], &line);)
+            put_item(line.text, line.event, out);
+        fputs("</ul></div>\n", out);
+    }
+}
+
+static void put_differences(const struct verdict *v, FILE *out)
+{
+    char text[SENTENCE_MAX];
+    for (size_t i = 0; v->states && i < v->states->count; i++) {
+        fprintf(out, "<div class=\"card problem\"><h3>%s</h3>\n<ul>\n",
+                v->states->is_verdict ? "Different data" : "A lead: different data");
+        states_headline(v->states->shown[i], text, sizeof text);
+        put_item(text, "", out);
+        states_cause(v->states->shown[i], text, sizeof text);
+        if (*text)
+            put_item(text, "", out);
+        fputs("</ul>", out);
+        report_source(i ? NULL : v->states->excerpt, out);
+        fputs("</div>\n", out);
     }
 }
 
 static void put_causes(const struct verdict *v, FILE *out)
 {
+    put_differences(v, out);
     for (size_t i = 0; v->stalls && i < v->stalls->count; i++)
         put_stall(v, &v->stalls->item[i], out);
     put_hangs(v->hangs, out);
+    put_clues(v->clues, out);
     put_sections(v, true, out);
 }
 
@@ -165,4 +235,57 @@ void report_effects(const struct report *r, size_t run, FILE *out)
         return;
     put_causes(v, out);
     put_sections(v, false, out);
+}
+
+static void put_test(const struct report_run *run, const struct failure_item *item, FILE *out)
+{
+    const struct verdict *v = run->verdict;
+    const struct raft_witness at = {.process = item->process, .sequence = item->event};
+    char event[RAFT_NODE_NAME + 64];
+    verdict_event(v, &at, event, sizeof event);
+
+    fputs("<li><strong>", out);
+    html_put(out, item->test);
+    fputs("</strong> ", out);
+    if (item->line)
+        html_printf(out, "%s:%u: ", text_base_name(item->file), item->line);
+    html_put(out, item->message);
+    if (item == v->account->item)
+        fputs("<span class=\"tag\">explained here</span>", out);
+    for (const struct failed_test *t = v->other; t < v->other + v->others; t++) {
+        if (t->item != item)
+            continue;
+        fputs(" <span class=\"badge\">", out);
+        html_printf(out, "%d:%s", t->fingerprint.algorithm, t->fingerprint.value);
+        fputs("</span>", out);
+    }
+
+    if (item->process) {
+        fputs("<br><code>drd replay ", out);
+        report_word(run->name, out);
+        fputs(" --until ", out);
+        report_word(event, out);
+        fputs(" --gdb</code>", out);
+    }
+    fputs("</li>\n", out);
+}
+
+void report_tests(const struct report *r, size_t run, FILE *out)
+{
+    const struct verdict *v = r->run[run].verdict;
+    const struct failure *f = v->account ? v->account->failure : NULL;
+    size_t others = 0;
+    for (size_t i = 0; f && i < f->items; i++)
+        others += *f->item[i].test && &f->item[i] != v->account->item;
+    if (!others)
+        return;
+
+    fputs("<ul class=\"tests\">\n", out);
+    for (size_t i = 0; i < f->items; i++) {
+        if (*f->item[i].test)
+            put_test(&r->run[run], &f->item[i], out);
+    }
+    if (f->more)
+        fprintf(out, "<li>and %" PRIu64 " more</li>\n", f->more);
+    fputs("</ul>\n", out);
 }

@@ -6,6 +6,8 @@
 #include "autopsy/report.h"
 #include "explain/reproduce.h"
 #include "explain/stall.h"
+#include "explain/states.h"
+#include "raft/conflict.h"
 #include "report/html.h"
 #include "util/text.h"
 
@@ -56,10 +58,17 @@ static void put_sentence(const struct sentence *says, FILE *out)
     html_put(out, sentence_text(says, text, sizeof text));
 }
 
-
-static void put_headline(const struct verdict *v, const struct raft_finding *f, FILE *out)
+static void put_headline(const struct report_run *run, const struct raft_finding *f, FILE *out)
 {
-    char *text = verdict_headline_text(v, f);
+    struct raft_finding named = *f;
+    struct client_conflict conflict;
+    if (f->conflict) {
+        conflict = *f->conflict;
+        scene_name_values(&run->scene, &conflict);
+        named.conflict = &conflict;
+    }
+
+    char *text = verdict_headline_text(run->verdict, f->conflict ? &named : f);
     html_put(out, text ? text : "");
     free(text);
 }
@@ -77,31 +86,39 @@ static bool is_unchecked(const struct verdict *v)
 
 static const char *verdict_class(const struct verdict *v)
 {
-    if (v->autopsy && v->autopsy->problems)
+    if ((v->autopsy && v->autopsy->problems) || states_are_verdict(v))
         return "bad";
     if (!v->finding && (has_failed(v) || stalls_failure(v->stalls)))
         return "bad";
     return v->status == VERDICT_NONE ? "good" : v->finding && v->status == VERDICT_VIOLATED ? "bad" : "warn";
 }
 
-static void put_summary(const struct verdict *v, FILE *out)
+static void put_summary(const struct report_run *run, FILE *out)
 {
+    const struct verdict *v = run->verdict;
     if (v->autopsy) {
         html_put(out, v->autopsy->headline);
+        return;
+    }
+    if (states_are_verdict(v)) {
+        char text[SENTENCE_MAX];
+        states_headline(v->states->shown[0], text, sizeof text);
+        html_put(out, text);
         return;
     }
     if (v->finding && v->status == VERDICT_UNKNOWN)
         fputs("Unknown; if all these nodes are one cluster: ", out);
     if (v->finding) {
-        put_headline(v, v->finding, out);
+        put_headline(run, v->finding, out);
     } else if (!has_failed(v) && stalls_failure(v->stalls)) {
-        put_sentence(&stalls_failure(v->stalls)->headline.says, out);
+        char text[REASON_TEXT];
+        html_put(out, reasons_first_line(&stalls_failure(v->stalls)->headline, text, sizeof text));
     } else if (has_failed(v)) {
         char title[1100];
         account_title(v->account, title, sizeof title);
         html_put(out, title);
     } else if (is_unchecked(v)) {
-        fputs("Passed, and nothing was checked: no Raft in this run", out);
+        fprintf(out, "Passed, and nothing was checked: no Raft %s", v->has_library ? "node could be read" : "in this run");
     } else {
         fputs(v->status == VERDICT_NONE ? "No property of Raft was violated"
               : "No violation was found, but Raft was not fully checked", out);
@@ -115,14 +132,14 @@ void report_title(const struct report *r, FILE *out)
     for (size_t i = 0; i < r->runs; i++) {
         fputs(i ? " | " : "", out);
         html_printf(out, "%s: ", r->run[i].name);
-        put_summary(r->run[i].verdict, out);
+        put_summary(&r->run[i], out);
     }
 }
 
 /* --- the verdict --- */
 
 /* A word of a command that is to be pasted into a shell: the names of nodes and files are anything. */
-static void put_word(const char *word, FILE *out)
+void report_word(const char *word, FILE *out)
 {
     static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_./:@%+,=-";
     if (*word && *word != '-' && word[strspn(word, plain)] == '\0') {
@@ -153,21 +170,21 @@ static void put_command(const struct report *r, size_t run, FILE *out)
     if (w) {
         event_of(r, run, w->process, w->sequence, event, sizeof event);
         fputs("drd replay ", out);
-        put_word(r->run[run].name, out);
+        report_word(r->run[run].name, out);
         fputs(" --node ", out);
-        put_word(v->model->node[w->node].name, out);
+        report_word(v->model->node[w->node].name, out);
         fputs(" --until ", out);
-        put_word(event, out);
+        report_word(event, out);
         fputs(" --gdb", out);
     } else if (stop) {
         fputs("drd replay ", out);
-        put_word(r->run[run].name, out);
+        report_word(r->run[run].name, out);
         fputs(" --until ", out);
-        put_word(stop, out);
+        report_word(stop, out);
         fputs(" --gdb", out);
     } else {
         fputs("drd replay ", out);
-        put_word(r->run[run].name, out);
+        report_word(r->run[run].name, out);
     }
     fprintf(out, "</code><button type=\"button\" class=\"copy\" data-copy=\"command%zu\" hidden>Copy</button></div>\n", run);
 }
@@ -178,6 +195,8 @@ static void put_badges(const struct verdict *v, FILE *out)
         [VERDICT_NONE] = "No violation", [VERDICT_VIOLATED] = "Violated", [VERDICT_UNKNOWN] = "Unknown"};
     struct verdict_fingerprint f;
     const char *word = v->finding ? status[v->status] : has_failed(v) || stalls_failure(v->stalls) ? "Failed" : is_unchecked(v) ? "Passed" : status[v->status];
+    if (states_are_verdict(v))
+        word = status[VERDICT_VIOLATED];
     if (v->autopsy)
         word = v->autopsy->problems ? "Problems" : "No problem";
     fprintf(out, "<p class=\"badges\"><span class=\"badge status\">%s</span>", word);
@@ -202,7 +221,7 @@ void report_verdict(const struct report *r, size_t run, FILE *out)
     }
     put_badges(v, out);
     fputs(r->runs > 1 ? "<h2>" : "<h1>", out);
-    put_summary(v, out);
+    put_summary(&r->run[run], out);
     fputs(r->runs > 1 ? "</h2>\n" : "</h1>\n", out);
     if (v->cause.rule_break && !v->autopsy) {
         fprintf(out, "<p class=\"because\">%s ", v->cause.certainty == CERTAINTY_LIKELY ? "Likely because"
@@ -345,6 +364,7 @@ static void put_source(const struct verdict *v, FILE *out)
     if (verdict_site_words(v))
         html_printf(out, " This is the stack of the %s. The bug may be elsewhere.", verdict_site_words(v));
     fputs("</p>\n", out);
+    report_source(v->excerpt, out);
 }
 
 static void put_checked(const struct verdict *v, FILE *out)
@@ -360,14 +380,15 @@ static void put_checked(const struct verdict *v, FILE *out)
     fputs("</p>\n", out);
 }
 
-static void put_also(const struct verdict *v, FILE *out)
+static void put_also(const struct report_run *run, FILE *out)
 {
+    const struct verdict *v = run->verdict;
     size_t shown = 0;
     for (size_t i = 0; i < v->model->findings && shown < ALSO_SHOWN; i++) {
         if (&v->model->finding[i] == v->finding)
             continue;
         fputs(shown++ ? "<li>" : "<p><strong>Also violated.</strong></p>\n<ul><li>", out);
-        put_headline(v, &v->model->finding[i], out);
+        put_headline(run, &v->model->finding[i], out);
         fputs("</li>\n", out);
     }
     if (shown && v->model->findings > shown + 1)
@@ -397,7 +418,7 @@ static void put_breaks(const struct report *r, size_t run, FILE *out)
 static void put_gaps(const struct verdict *v, FILE *out)
 {
     /* Without any Raft, the first gap only says so, as in drd explain. */
-    const size_t first = !v->model->nodes && !v->is_unread && !v->model->shared.nobodys;
+    const size_t first = !v->model->nodes && !v->is_unread && !v->has_library && !v->model->shared.nobodys;
     for (size_t i = first; i < v->gaps; i++) {
         fputs(i > first ? "<li>" : "<p><strong>Not checked.</strong></p>\n<ul class=\"gaps\"><li>", out);
         html_put(out, v->gap[i].text);
@@ -416,7 +437,7 @@ void report_words(const struct report *r, size_t run, FILE *out)
     put_proof(v, out);
     put_source(v, out);
     put_checked(v, out);
-    put_also(v, out);
+    put_also(&r->run[run], out);
     put_breaks(r, run, out);
     put_gaps(v, out);
 }

@@ -11,6 +11,7 @@ report_page_css:
 report_page_css_end:
 report_page_js:
     .incbin "report/page/page.js"
+    .incbin "report/page/axis.js"
 report_page_js_end:
     .byte 0
 

@@ -150,6 +150,8 @@ static size_t cluster_drawn(const struct verdict *v)
     size_t busiest = SIZE_MAX;
     if (v->finding)
         return v->finding->cluster;
+    if (!stall && !v->cause.rule_break && v->stalls && v->stalls->count)
+        stall = &v->stalls->item[0];
     for (size_t i = 0; i < m->clusters; i++) {
         if (m->cluster[i].named_group && (busiest == SIZE_MAX || m->cluster[i].committed > m->cluster[busiest].committed))
             busiest = i;
@@ -421,8 +423,10 @@ static void step(void *context, const struct raft_observation *seen)
         scene_message_passes(w, f, lane, &look);
     if (w->current != SCENE_NONE && lane < SCENE_LANES)
         state_take(w, &s->lane[lane], &s->event[w->current]);
-    if (lane < SCENE_LANES)
+    if (lane < SCENE_LANES) {
         scene_log_step(w, f, lane);
+        scene_clients_step(w, f, lane);
+    }
     violation_step(w, lane);
 }
 
@@ -637,6 +641,7 @@ bool scene_init(struct scene *s, const struct verdict *v, struct store *store, c
 void scene_fini(struct scene *s)
 {
     free(s->anchor);
+    free(s->clients.item);
     free(s->by_name);
     free(s->event);
     free(s->message);

@@ -18,6 +18,7 @@
 #define SCENE_NEAR 60000         /* facts around what explain names of which all are */
 #define SCENE_DRAWN 10000
 #define SCENE_NONE UINT32_MAX
+#define SCENE_OPERATIONS 80
 #define SCENE_ROWS 400           /* of the log grid */
 
 /* What an event is drawn as; of several facts of one event the last in this list. */
@@ -35,6 +36,8 @@ enum scene_group {
     SCENE_GROUPS
 };
 extern const char *const scene_group_names[SCENE_GROUPS];
+
+#define SCENE_ROLE_LEADER 2
 
 /* A node after an event. */
 struct scene_state {
@@ -110,6 +113,27 @@ struct scene_log {
     struct map numbers;            /* variant to its entry + 1 */
 };
 
+/* A client's request and its result, at the node that served it. */
+struct scene_operation {
+    struct client_operation request, result;
+    uint64_t from, to;           /* ns */
+    uint64_t index;              /* that the result names; 0: none */
+    uint64_t entry;              /* the digest of its log entry, until that entry was seen; 0: unknown */
+    uint64_t sequence;           /* of the request */
+    uint32_t process;
+    uint8_t lane;
+    uint8_t side;                /* 1 or 2: the first or second operation of the conflict; otherwise 0 */
+    bool is_answered, is_done;
+};
+
+struct scene_clients {
+    struct scene_operation *item; /* by their requests */
+    size_t count;
+    uint64_t seen;
+    uint64_t time;               /* of the last request or result */
+    uint64_t late;               /* operations on the conflict's key that began after it */
+};
+
 struct scene {
     const struct verdict *verdict;
     const struct store_process *process;
@@ -124,6 +148,7 @@ struct scene {
     struct scene_state *state;
     size_t states, state_capacity;
     struct scene_log log;
+    struct scene_clients clients;
     char *text;                  /* strings one after the other, by offset; 0 is "" */
     size_t text_size, text_capacity;
     struct map texts;
@@ -150,6 +175,11 @@ const char *scene_text(const struct scene *s, uint32_t text);
 /* Lane of a node of the model; SCENE_OUTSIDE: it has none. */
 bool scene_wants(const struct scene *s, size_t node); /* whether it gets a lane, if there is room */
 uint8_t scene_lane_of(const struct scene *s, int node);
+/* The two client operations that contradict each other, or NULL. */
+const struct client_conflict *scene_conflict(const struct scene *s);
+/* The text of a value with this digest, if an operation or its log entry has it; otherwise NULL. */
+const char *scene_value_text(const struct scene *s, uint64_t value);
+void scene_name_values(const struct scene *s, struct client_conflict *conflict); /* fills in those texts */
 
 /* --- between the files of the scene --- */
 
@@ -190,6 +220,8 @@ const char *scene_peer(const struct scene_walk *w, const char *id); /* the node 
 void scene_message_passes(struct scene_walk *w, const struct raft_fact *f, uint8_t lane, const struct scene_look *look);
 void scene_messages_finish(struct scene_walk *w);
 void scene_messages_fini(struct scene_walk *w);
+/* scene_clients.c */
+void scene_clients_step(struct scene_walk *w, const struct raft_fact *f, uint8_t lane);
 /* scene_log.c */
 void scene_log_init(struct scene *s);
 void scene_log_step(struct scene_walk *w, const struct raft_fact *f, uint8_t lane);

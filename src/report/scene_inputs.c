@@ -134,6 +134,20 @@ static void timer_add(struct scene *s, size_t facts, const struct scene_event *c
     input_add(s, facts, candidacy, d->sequence, d->time, SCENE_DRAW, words);
 }
 
+static bool is_transfer(const struct raft_model *m, const struct scene_event *candidacy)
+{
+    for (const struct raft_cluster *c = m->cluster; c < m->cluster + m->clusters; c++) {
+        for (const struct raft_term *t = c->term; t < c->term + c->terms; t++) {
+            for (const struct raft_vote *v = t->vote; v < t->vote + t->votes; v++) {
+                const bool is_its_vote = v->witness.order >= candidacy->order && v->witness.order <= candidacy->last;
+                if (v->is_transfer && is_its_vote)
+                    return true;
+            }
+        }
+    }
+    return false;
+}
+
 static bool timers_add(struct scene *s, size_t facts, struct store *store, struct drd_error *e)
 {
     uint64_t left = EVENTS_READ;
@@ -144,6 +158,8 @@ static bool timers_add(struct scene *s, size_t facts, struct store *store, struc
         if (candidacy.kind != SCENE_CANDIDATE || candidacy.rank != 1)
             continue;
         found++;
+        if (is_transfer(s->verdict->model, &candidacy))
+            continue;
         if (!search_run(&search, store, candidacy.process, candidacy.sequence, &left, e))
             return false;
         timer_add(s, facts, &candidacy, &search);

@@ -74,9 +74,16 @@ static bool known_before(struct triage *t, const char *word)
 }
 
 /* A cause may group runs that had different fingerprints before. It is known if all of them were. A run that looked
- * healthy without probes had none. */
+ * healthy without probes had none. The runs of a failed check differed only in their command lines, or where a message
+ * was cut. */
 static bool known_formerly(const struct triage_group *g, const struct known *k)
 {
+    for (size_t i = 0; i < g->runs; i++) {
+        const struct triage_result *r = &g->run[i]->result;
+        if (r->kind == TRIAGE_CHECK && *r->test && !*r->rule_event && known_has_alias(k, r->aliases))
+            return true;
+    }
+
     bool is_any_known = false;
     for (size_t i = 0; i < g->runs; i++) {
         const struct triage_result *r = &g->run[i]->result;

@@ -17,12 +17,15 @@
 #include <unistd.h>
 #include <xxhash.h>
 
+#include "store/states_option.h"
+#include "store/own_probes.h"
 #include "store/store.h"
+#include "util/alloc.h"
 
+/* The results follow. */
 struct entry {
-    uint64_t checksum; /* of what follows */
-    uint32_t size;
-    struct triage_result result;
+    uint64_t checksum; /* of the results */
+    uint64_t count;
 };
 
 /* --- this build --- */
@@ -53,8 +56,19 @@ static uint64_t build_hash(void)
     return hash;
 }
 
+/* Another probe file may give another result. */
+static uint64_t probes_hash(void)
+{
+    struct own_probes own;
+    own_probes_find(NULL, &own);
+    const uint64_t hash = own.text ? XXH3_64bits(own.text, strlen(own.text)) : 0;
+    free(own.text);
+    return hash;
+}
+
 static void key_text(char out[64], char how, XXH128_hash_t h)
 {
+    h.low64 ^= probes_hash();
     snprintf(out, 64, "%c-%016lx%016lx-%016lx", how, (unsigned long)h.high64, (unsigned long)h.low64,
              (unsigned long)build_hash());
 }
@@ -68,8 +82,8 @@ void triage_key_fast(struct triage_key *key, const char *path)
     *key->fast = '\0';
     if (stat(path, &st))
         return;
-    snprintf(text, sizeof text, "%s %lu %ld.%09ld", path, (unsigned long)st.st_size, (long)st.st_mtim.tv_sec,
-             st.st_mtim.tv_nsec);
+    snprintf(text, sizeof text, "%s %lu %ld.%09ld%s", path, (unsigned long)st.st_size, (long)st.st_mtim.tv_sec,
+             st.st_mtim.tv_nsec, states_option_is_set(NULL) ? " states" : "");
     key_text(key->fast, 'p', XXH3_128bits(text, strlen(text)));
 }
 
@@ -97,7 +111,7 @@ bool triage_key_store(struct triage_key *key, struct store *s)
     const bool is_held = store_hold(s);
     if (good) {
         struct sqlite3 *db = store_database(s);
-        XXH3_128bits_reset(state);
+        XXH3_128bits_reset_withSeed(state, states_option_is_set(NULL));
         good = hash_rows(db, "SELECT key, value FROM fact WHERE key NOT IN ('index_version', 'tls_seen') ORDER BY key",
                          state) &&
                hash_rows(db, "SELECT number, pid, node, incarnation, start_time, end_time, status, events, complete"
@@ -134,6 +148,7 @@ static void terminate(struct triage_result *r)
     END(event);
     END(rule_event);
     END(before);
+    END(aliases);
     END(test);
     END(place);
     END(also);
@@ -153,22 +168,30 @@ static void note_use(int fd)
 }
 
 /* An entry that is not whole, or not one, is none. */
-static bool entry_read(const char *path, struct triage_result *out)
+static size_t entry_read(const char *path, struct triage_result *out, size_t room)
 {
-    struct entry in;
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0)
-        return false;
-    bool good = read(fd, &in, sizeof in) == (ssize_t)sizeof in && in.size == sizeof in &&
-                in.checksum == XXH3_64bits(&in.result, sizeof in.result) && (unsigned)in.result.kind < TRIAGE_KINDS;
+        return 0;
+
+    struct entry in = {0};
+    bool good = read(fd, &in, sizeof in) == (ssize_t)sizeof in && in.count && in.count <= TRIAGE_FAILURES;
+    const size_t size = good ? in.count * sizeof *out : 0;
+    struct triage_result *result = xmalloc(size + 1);
+    good = good && read(fd, result, size) == (ssize_t)size && in.checksum == XXH3_64bits(result, size);
+    for (size_t i = 0; good && i < in.count; i++)
+        good = (unsigned)result[i].kind < TRIAGE_KINDS;
     if (good)
         note_use(fd);
     close(fd);
-    if (!good)
-        return false;
-    *out = in.result;
-    terminate(out);
-    return true;
+
+    size_t count = 0;
+    for (; good && count < in.count && count < room; count++) {
+        out[count] = result[count];
+        terminate(&out[count]);
+    }
+    free(result);
+    return count;
 }
 
 /* Give a file a name that another may have. */
@@ -177,21 +200,20 @@ static bool name_also(const char *file, const char *path)
     return link(file, path) == 0 || (errno == EEXIST && unlink(path) == 0 && link(file, path) == 0);
 }
 
-bool triage_cache_get(const char *cache, const struct triage_key *key, struct triage_result *out)
+size_t triage_cache_get(const char *cache, const struct triage_key *key, struct triage_result *out, size_t room)
 {
     char file[PATH_MAX];
-    return entry_path(cache, key->fast, file) && entry_read(file, out);
+    return entry_path(cache, key->fast, file) ? entry_read(file, out, room) : 0;
 }
 
 /* Where the fast name cannot be made, the content is looked at next time too. */
-bool triage_cache_find(const char *cache, const struct triage_key *key, struct triage_result *out)
+size_t triage_cache_find(const char *cache, const struct triage_key *key, struct triage_result *out, size_t room)
 {
     char file[PATH_MAX], fast[PATH_MAX];
-    if (!entry_path(cache, key->content, file) || !entry_read(file, out))
-        return false;
-    if (entry_path(cache, key->fast, fast))
+    const size_t count = entry_path(cache, key->content, file) ? entry_read(file, out, room) : 0;
+    if (count && entry_path(cache, key->fast, fast))
         name_also(file, fast);
-    return true;
+    return count;
 }
 
 static void make_directories(const char *path)
@@ -222,13 +244,16 @@ static int draft_open(const char *cache, char draft[PATH_MAX])
 }
 
 /* Written beside its places and then given their names: a reader never sees a part. */
-static void entry_write(const char *cache, const char *content, const char *fast, const struct entry *entry)
+static void entry_write(const char *cache, const char *content, const char *fast, const struct triage_result *result,
+                        size_t count)
 {
     char draft[PATH_MAX];
     int fd = draft_open(cache, draft);
     if (fd < 0)
         return;
-    bool good = write(fd, entry, sizeof *entry) == (ssize_t)sizeof *entry;
+    const size_t size = count * sizeof *result;
+    const struct entry entry = {XXH3_64bits(result, size), count};
+    bool good = write(fd, &entry, sizeof entry) == (ssize_t)sizeof entry && write(fd, result, size) == (ssize_t)size;
     good = close(fd) == 0 && good;
     /* Where a file system knows no second name, the content is the one that is kept. */
     good = good && rename(draft, name_also(draft, content) ? fast : content) == 0;
@@ -237,16 +262,11 @@ static void entry_write(const char *cache, const char *content, const char *fast
 }
 
 /* A cache that cannot be written costs time, nothing else. */
-void triage_cache_put(const char *cache, const struct triage_key *key, const struct triage_result *result)
+void triage_cache_put(const char *cache, const struct triage_key *key, const struct triage_result *result, size_t count)
 {
     char content[PATH_MAX], fast[PATH_MAX];
-    struct entry entry;
-    memset(&entry, 0, sizeof entry); /* padding is hashed too */
-    entry.size = sizeof entry;
-    memcpy(&entry.result, result, sizeof *result);
-    entry.checksum = XXH3_64bits(&entry.result, sizeof entry.result);
-    if (entry_path(cache, key->content, content) && entry_path(cache, key->fast, fast))
-        entry_write(cache, content, fast, &entry);
+    if (!result->is_provisional && entry_path(cache, key->content, content) && entry_path(cache, key->fast, fast))
+        entry_write(cache, content, fast, result, count);
 }
 
 bool triage_cache_default(char out[PATH_MAX])

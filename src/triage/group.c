@@ -62,13 +62,11 @@ static void group_add(struct triage *t, struct triage_run **run, size_t count)
     g->least = least_of(g);
 }
 
-static void group_all(struct triage *t, struct triage_run **all)
+static void group_all(struct triage *t, struct triage_run **all, size_t count)
 {
-    for (size_t i = 0; i < t->runs; i++)
-        all[i] = &t->run[i];
-    qsort(all, t->runs, sizeof *all, by_fingerprint);
-    for (size_t i = 0, n; i < t->runs && *all[i]->result.fingerprint; i += n) {
-        for (n = 1; i + n < t->runs && !strcmp(all[i]->result.fingerprint, all[i + n]->result.fingerprint); n++) {
+    qsort(all, count, sizeof *all, by_fingerprint);
+    for (size_t i = 0, n; i < count && *all[i]->result.fingerprint; i += n) {
+        for (n = 1; i + n < count && !strcmp(all[i]->result.fingerprint, all[i + n]->result.fingerprint); n++) {
         }
         group_add(t, all + i, n);
     }
@@ -101,12 +99,12 @@ static void mark_group(struct triage *t, const struct triage_run *run)
             t->group[g].flaky |= t->group[g].run[i] == run;
 }
 
-static void mark_flaky(struct triage *t, struct triage_run **all)
+static void mark_flaky(struct triage *t, struct triage_run **all, size_t count)
 {
-    qsort(all, t->runs, sizeof *all, by_test);
-    for (size_t i = 0, n; i < t->runs; i += n) {
+    qsort(all, count, sizeof *all, by_test);
+    for (size_t i = 0, n; i < count; i += n) {
         bool green = false;
-        for (n = 0; i + n < t->runs && same_test(&all[i]->result, &all[i + n]->result); n++)
+        for (n = 0; i + n < count && same_test(&all[i]->result, &all[i + n]->result); n++)
             green |= is_green(&all[i + n]->result);
         for (size_t k = 0; green && *all[i]->result.command && k < n; k++)
             if (triage_kinds[all[i + k]->result.kind].failure)
@@ -116,14 +114,21 @@ static void mark_flaky(struct triage *t, struct triage_run **all)
 
 void triage_group_all(struct triage *t)
 {
-    struct triage_run **all = xcalloc(t->runs, sizeof *all);
+    struct triage_run **all = NULL;
+    size_t count = 0;
     for (size_t i = 0; i < t->runs; i++) {
         const struct triage_result *r = &t->run[i].result;
         t->count[r->kind]++;
         t->unseen += r->kind == TRIAGE_HEALTHY && !r->judged;
+        *ARRAY_ADD(all, count) = &t->run[i];
+        for (size_t k = 0; k < t->run[i].others; k++)
+            *ARRAY_ADD(all, count) = &t->run[i].other[k];
     }
-    group_all(t, all);
-    mark_flaky(t, all);
+    if (!count)
+        return;
+
+    group_all(t, all, count);
+    mark_flaky(t, all, count);
     free(all);
     if (t->groups)
         qsort(t->group, t->groups, sizeof *t->group, triage_by_importance);

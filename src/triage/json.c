@@ -1,4 +1,4 @@
-/* For programs: docs/triage.schema.json. */
+/* For programs: docs/schemas/triage.schema.json. */
 #include "triage/triage.h"
 
 #include <stdlib.h>
@@ -22,6 +22,10 @@ static void json_run(struct json_writer *j, const struct triage_run *run)
     jw_put_string(j, "path", run->path);
     jw_put_string(j, "kind", triage_kinds[r->kind].id);
     jw_put_text(j, "fingerprint", r->fingerprint);
+    jw_put_array(j, "other_fingerprints");
+    for (size_t i = 0; i < run->others; i++)
+        jw_string(j, run->other[i].result.fingerprint);
+    jw_end(j);
     jw_put_text(j, "started", r->started);
     jw_put_text(j, "command", r->command);
     jw_put_text(j, "commit", r->commit);

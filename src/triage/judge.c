@@ -9,7 +9,11 @@
 
 #include "autopsy/report.h"
 #include "explain/ends.h"
+#include "explain/failed_tests.h"
+#include "explain/states.h"
+#include "failure/node_list.h"
 #include "triage/before.h"
+#include "triage/known.h"
 #include "triage/word.h"
 #include "store/store.h"
 #include "util/text.h"
@@ -19,6 +23,7 @@ const struct triage_kind_row triage_kinds[TRIAGE_KINDS] = {
     [TRIAGE_CRASH] = {"crash", "a node crashed", true},
     [TRIAGE_HANG] = {"hang", "hang", true},
     [TRIAGE_CHECK] = {"check", "the test failed", true},
+    [TRIAGE_FAULT_RULE] = {"fault_rule", "a rule broken under faults", true},
     [TRIAGE_RULE] = {"rule", "a rule broken, the test passed", false},
     [TRIAGE_BROKEN] = {"broken", "not judged", false},
     [TRIAGE_HEALTHY] = {"healthy", "healthy", false},
@@ -26,12 +31,15 @@ const struct triage_kind_row triage_kinds[TRIAGE_KINDS] = {
 
 #define ALSO_MORE 32 /* room for "and 120 more" */
 
+_Static_assert(TRIAGE_FAILURES == FAILURE_ITEMS + 2, "the run's own failure, each test, and those that are not listed");
+
 /* A run while it is judged. */
 struct judged {
     struct store *store;
     struct store_process *process;
     size_t count;
     struct conclusion *conclusion;
+    const struct failure_item *item; /* the message of the failure in `out`; NULL: it has none */
     struct triage_result *out;
     const struct triage_watch *watcher; /* NULL: none */
 };
@@ -79,12 +87,13 @@ static void fingerprint_tell(struct judged *j, const struct conclusion_run *run)
     struct triage_result *out = j->out;
     if (!f->algorithm)
         return;
-    const bool is_probed = conclusion_read_unprobed(&unprobed, j->conclusion, run);
+    const bool is_difference = states_are_verdict(&j->conclusion->verdict); /* It has had no other name. */
+    const bool is_probed = !is_difference && conclusion_read_unprobed(&unprobed, j->conclusion, run);
     out->needs_probes = is_probed && !unprobed.verdict.fingerprint.algorithm;
     snprintf(out->fingerprint, sizeof out->fingerprint, "%d:%s", f->algorithm, f->value);
     snprintf(out->fingerprint_text, sizeof out->fingerprint_text, "%s", f->text);
     snprintf(out->aliases, sizeof out->aliases, "%s", j->conclusion->aliases);
-    if (triage_before(is_probed ? &unprobed : j->conclusion, run, &before))
+    if (!is_difference && triage_before(is_probed ? &unprobed : j->conclusion, run, &before))
         snprintf(out->before, sizeof out->before, "%d:%s", before.algorithm, before.value);
     if (is_probed)
         conclusion_fini(&unprobed);
@@ -111,11 +120,27 @@ static void tell_cause(struct judged *j)
 }
 
 
+static void tell_difference(const struct states_difference *d, struct triage_result *out)
+{
+    const struct states_side *culprit = states_culprit(d);
+    out->kind = TRIAGE_VIOLATION;
+    snprintf(out->title, sizeof out->title, "nodes hold different data: %.220s", d->kind);
+    states_headline(d, out->story, sizeof out->story);
+    states_cause(d, out->cause, sizeof out->cause);
+    snprintf(out->reference, sizeof out->reference, "T24, %s", raft_classes[RAFT_T24].reference);
+    text_copy(culprit->node, out->node, sizeof out->node);
+    text_copy(culprit->event, out->event, sizeof out->event);
+}
+
 static void tell_violation(struct judged *j)
 {
     struct triage_result *out = j->out;
     const struct verdict *v = &j->conclusion->verdict;
     const struct raft_break *b = v->cause.rule_break;
+    if (states_are_verdict(v)) {
+        tell_difference(v->states->shown[0], out);
+        return;
+    }
     if (v->autopsy) {
         snprintf(out->title, sizeof out->title, "data directories: %s", v->autopsy->kind);
         for (char *underscore; (underscore = strchr(out->title, '_'));)
@@ -140,9 +165,9 @@ static void tell_violation(struct judged *j)
 /* The words that name a failure, and the same without what is of this run. */
 static void words_of(const struct judged *j, char phrase[PHRASE_MAX], const char **said)
 {
-    const struct failure_item *item = j->conclusion->item;
+    const struct failure_item *item = j->item;
     *said = item ? item->message : j->conclusion->said;
-    phrase_make(j->process, j->count, *said, phrase, PHRASE_MAX);
+    node_list_phrase(j->process, j->count, *said, phrase);
 }
 
 /* "server.c:17: " where that is known, and "server.c:N: " for the group. */
@@ -163,7 +188,7 @@ static void tell_crash(struct judged *j)
     char status[32], phrase[PHRASE_MAX], place[300], group[300];
     ends_status(j->conclusion->crash_status, status, sizeof status);
     words_of(j, phrase, &said);
-    place_of(j->conclusion->item, place, group);
+    place_of(j->item, place, group);
     snprintf(out->title, sizeof out->title, "%.60s ended with %s%s%.50s%.80s", text_base_name(p->exe), status, *phrase ? ": " : "", group,
              phrase);
     snprintf(out->story, sizeof out->story, "%s ended with %s%s%.100s%.300s", p->node, status, *said ? ": " : "", place, said);
@@ -187,7 +212,7 @@ static void stop_at_item(struct judged *j, const struct failure_item *item)
 static void tell_check(struct judged *j)
 {
     struct triage_result *out = j->out;
-    const struct failure_item *item = j->conclusion->item;
+    const struct failure_item *item = j->item;
     const char *said;
     char phrase[PHRASE_MAX], command[120], place[300], group[300];
     words_of(j, phrase, &said);
@@ -202,13 +227,17 @@ static void tell_check(struct judged *j)
              *said ? ": " : "", place, said);
     if (item)
         stop_at_item(j, item);
+
+    char blocked[sizeof out->cause - 16];
+    if (j->conclusion->kind == CONCLUSION_CHECK && hangs_forsaken_text(j->conclusion->verdict.hangs, blocked, sizeof blocked))
+        snprintf(out->cause, sizeof out->cause, "possibly: %s", blocked);
 }
 
 /* The others that failed in this run: what they have in common, or not, is for people to see. */
 static void tell_also(struct judged *j)
 {
     const struct conclusion *c = j->conclusion;
-    const struct failure_item *told = c->item;
+    const struct failure_item *told = j->item;
     struct triage_result *out = j->out;
     if (told && told->line)
         snprintf(out->place, sizeof out->place, "%.255s:%u", told->file, told->line);
@@ -236,16 +265,16 @@ static void tell_stall(struct judged *j, const struct stall *s)
     char line[SENTENCE_MAX], test[sizeof out->story];
     snprintf(test, sizeof test, "%s", out->story);
     snprintf(out->title, sizeof out->title, "%s", stall_title(s));
-    snprintf(out->story, sizeof out->story, "%.200s%s%.290s", sentence_text(&s->headline.says, line, sizeof line),
+    snprintf(out->story, sizeof out->story, "%.200s%s%.290s", reasons_first_line(&s->headline, line, sizeof line),
              *test ? " The command " : "", test);
-    for (size_t i = 0; i < s->causes; i++) {
+    for (struct reason_line cause = {0}; reasons_next_line(&s->cause, &cause);) {
         const size_t used = strlen(out->cause);
-        const size_t length = strlen(sentence_text(&s->cause[i].says, line, sizeof line));
+        const size_t length = strlen(cause.text);
         if (used + 1 + length >= sizeof out->cause)
             break;
         if (used)
             out->cause[used] = ' ';
-        memcpy(out->cause + used + (used > 0), line, length + 1);
+        memcpy(out->cause + used + (used > 0), cause.text, length + 1);
     }
     if (s->class)
         snprintf(out->reference, sizeof out->reference, "%s, %s", raft_classes[s->class].id, raft_classes[s->class].reference);
@@ -327,7 +356,7 @@ static void note_gap(struct judged *j)
 
 static bool has_rule_as_cause(const struct judged *j)
 {
-    return *j->out->cause && j->conclusion->kind != CONCLUSION_HANG;
+    return *j->out->cause && j->conclusion->kind != CONCLUSION_HANG && j->conclusion->kind != CONCLUSION_CHECK;
 }
 
 static void locate(struct judged *j)
@@ -371,12 +400,16 @@ static void judge(struct judged *j, const struct conclusion_run *run, bool where
     };
     struct triage_result *out = j->out;
     const struct conclusion *c = j->conclusion;
+    j->item = c->item;
     out->exit_status = c->exit_status;
-    out->red = conclusion_is_red(c);
+    out->red = conclusion_is_red(c) && !c->verdict.has_inside_faults;
+    out->is_provisional = c->verdict.hangs && c->verdict.hangs->is_incomplete;
     note_gap(j);
     if (is_cut_short(j))
         return;
     out->kind = kinds[c->kind].kind;
+    if (out->kind == TRIAGE_RULE && c->verdict.has_inside_faults)
+        out->kind = TRIAGE_FAULT_RULE;
     snprintf(out->word, sizeof out->word, "%s", triage_word(c));
     snprintf(out->title, sizeof out->title, "%s", triage_kinds[out->kind].title);
     if (c->item)
@@ -391,6 +424,66 @@ static void judge(struct judged *j, const struct conclusion_run *run, bool where
     tell_proof(j);
     if (where)
         locate(j);
+}
+
+static void other_tell(struct judged *j, const struct triage_result *first, const struct failed_test *test)
+{
+    struct triage_result *out = j->out;
+    memset(out, 0, sizeof *out); /* The cache stores the padding too. */
+    out->kind = TRIAGE_CHECK;
+    out->is_other = out->located = out->red = true;
+    out->judged = first->judged;
+    out->exit_status = first->exit_status;
+    out->events = first->events;
+    out->bytes = first->bytes;
+    memcpy(out->started, first->started, sizeof out->started);
+    memcpy(out->command, first->command, sizeof out->command);
+    memcpy(out->commit, first->commit, sizeof out->commit);
+    text_copy("failed", out->word, sizeof out->word);
+    snprintf(out->fingerprint, sizeof out->fingerprint, "%d:%s", test->fingerprint.algorithm, test->fingerprint.value);
+    text_copy(test->fingerprint.text, out->fingerprint_text, sizeof out->fingerprint_text);
+    text_copy(test->aliases, out->aliases, sizeof out->aliases);
+    text_copy(test->fingerprint.text, out->title, sizeof out->title);
+    if (test->difference) {
+        tell_difference(test->difference, out);
+        out->red = first->red;
+    }
+    if (!test->item)
+        return;
+
+    j->item = test->item;
+    text_copy(test->item->test, out->test, sizeof out->test);
+    tell_also(j);
+    tell_check(j);
+}
+
+size_t triage_judge_others(const struct conclusion_run *run, struct conclusion *conclusion,
+                           struct triage_result out[TRIAGE_FAILURES])
+{
+    const struct verdict *v = &conclusion->verdict;
+    struct judged j = {.store = run->store, .count = run->processes, .conclusion = conclusion};
+    j.process = (struct store_process *)(uintptr_t)run->process; /* only read */
+    for (size_t i = 0; i < v->others; i++) {
+        j.out = &out[1 + i];
+        other_tell(&j, out, &v->other[i]);
+    }
+    return 1 + v->others;
+}
+
+static bool is_known(const struct known *k, const char *fingerprint, const char *aliases)
+{
+    return known_has(k, fingerprint) || known_has_alias(k, aliases);
+}
+
+/* Replaces a known failure by the first other one that is new. */
+static void known_skip(struct judged *j, const struct known *k)
+{
+    const struct verdict *v = &j->conclusion->verdict;
+    const struct triage_result first = *j->out;
+    for (size_t i = 0; i < v->others && is_known(k, j->out->fingerprint, j->out->aliases); i++)
+        other_tell(j, &first, &v->other[i]);
+    if (is_known(k, j->out->fingerprint, j->out->aliases))
+        *j->out = first;
 }
 
 static void watcher_reset(void *context, struct raft_model *model)
@@ -417,9 +510,11 @@ static void see_end(struct judged *j)
         j->watcher->end(j->watcher->context, j->conclusion->model, end);
 }
 
-static void judge_store(const char *path, struct store *store, bool where, const struct triage_watch *watcher,
-                        struct triage_result *out)
+/* `each`: `out` has room for all failed tests. Returns how many results there are. */
+static size_t judge_store(const char *path, struct store *store, bool where, const struct triage_watch *watcher, bool each,
+                          struct triage_result *out)
 {
+    size_t count = 1;
     struct drd_error e = { 0 };
     struct stat st;
     struct conclusion conclusion;
@@ -433,17 +528,22 @@ static void judge_store(const char *path, struct store *store, bool where, const
         read_facts(&j);
         run.process = j.process;
         run.processes = j.count;
-        good = conclusion_read(&conclusion, &run, CONCLUSION_QUIET, &e);
+        good = conclusion_read(&conclusion, &run, CONCLUSION_QUIET | (watcher ? watcher->checks : 0), &e);
     }
     if (good && watcher)
         see_end(&j);
     if (good) {
         judge(&j, &run, where);
+        if (each)
+            count = triage_judge_others(&run, &conclusion, out);
+        if (watcher && watcher->known)
+            known_skip(&j, watcher->known);
         conclusion_fini(&conclusion);
     } else {
         broken_by(out, path, &e);
     }
     store_processes_free(j.process, j.count);
+    return count;
 }
 
 struct store *triage_open(const char *path, struct triage_result *out)
@@ -461,15 +561,25 @@ struct store *triage_open(const char *path, struct triage_result *out)
 
 void triage_judge(const char *path, struct store *store, bool where, struct triage_result *out)
 {
-    judge_store(path, store, where, NULL, out);
+    judge_store(path, store, where, NULL, false, out);
+}
+
+size_t triage_judge_each(const char *path, struct store *store, bool where, struct triage_result out[TRIAGE_FAILURES])
+{
+    return judge_store(path, store, where, NULL, true, out);
 }
 
 void triage_judge_watch(const char *path, const struct triage_watch *watch, struct triage_result *out)
 {
     struct store *store = triage_open(path, out);
     if (store)
-        judge_store(path, store, false, watch, out);
+        judge_store(path, store, false, watch, false, out);
     store_close(store);
+}
+
+void triage_judge_store(struct store *store, const struct triage_watch *watch, struct triage_result *out)
+{
+    judge_store(store_path(store), store, false, watch, false, out);
 }
 
 void triage_judge_read(const char *path, const struct conclusion_run *run, struct conclusion *conclusion,

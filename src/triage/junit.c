@@ -3,7 +3,7 @@
  * GitLab takes of a case its name, classname and time, and the content of failure, not its message; cases of one name
  * are counted once. Jenkins takes all of it. Whatever is no new failure must not turn a job red: known groups and runs
  * that could not be judged are skipped cases, broken rules pass. */
-#include "triage/triage.h"
+#include "triage/junit.h"
 
 #include <string.h>
 #include <unistd.h>
@@ -26,8 +26,7 @@ static void line(const char *label, const char *value, FILE *out)
     fputc('\n', out);
 }
 
-/* The run itself, for both: relative to the directory of the job. */
-static void attachment(const struct triage_run *run, FILE *out)
+void triage_junit_attachment(const struct triage_run *run, FILE *out)
 {
     char here[PATH_MAX];
     size_t length = getcwd(here, sizeof here) ? strlen(here) : 0;
@@ -91,7 +90,7 @@ static void put_group(const struct triage *t, const struct triage_group *g, FILE
         fputc('>', out);
         content(t, g, out);
         fputs("</failure>\n", out);
-        attachment(g->least, out);
+        triage_junit_attachment(g->least, out);
     } else {
         fputs("<system-out>", out);
         content(t, g, out);

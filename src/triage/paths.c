@@ -141,6 +141,8 @@ void triage_fini(struct triage *t)
 {
     for (size_t i = 0; i < t->groups; i++)
         free(t->group[i].run);
+    for (size_t i = 0; i < t->runs; i++)
+        free(t->run[i].other);
     free(t->group);
     free(t->run);
     free(t->line);

@@ -16,7 +16,8 @@
 /* What a worker finds. */
 struct judged {
     bool done, cached;
-    struct triage_result result;
+    size_t count;
+    struct triage_result result[TRIAGE_FAILURES];
 };
 
 struct pool {
@@ -28,12 +29,12 @@ struct pool {
     bool locate;
 };
 
-/* Whether the cache knows its content. `key` gets that, where it can be read. */
-static bool is_known(const struct pool *p, const char *path, struct store *s, struct triage_key *key, struct triage_result *out)
+/* The results that the cache has for its content. `key` gets that, where it can be read. */
+static size_t cached(const struct pool *p, const char *path, struct store *s, struct triage_key *key, struct triage_result *out)
 {
     const bool has_key = triage_key_store(key, s);
     triage_key_fast(key, path);
-    return has_key && !p->locate && triage_cache_find(p->cache, key, out);
+    return has_key && !p->locate ? triage_cache_find(p->cache, key, out, TRIAGE_FAILURES) : 0;
 }
 
 static void work(void *context, int place, void *result)
@@ -43,16 +44,30 @@ static void work(void *context, int place, void *result)
     struct judged *judged = result;
     struct triage_key key = {0};
     large_pages_use();
-    struct store *s = triage_open(path, &judged->result);
-    judged->cached = s && p->cache && is_known(p, path, s, &key, &judged->result);
-    if (s && !judged->cached)
-        triage_judge(path, s, p->locate, &judged->result);
+    struct store *s = triage_open(path, judged->result);
+    judged->count = s && p->cache ? cached(p, path, s, &key, judged->result) : 0;
+    judged->cached = judged->count > 0;
+    if (!judged->cached)
+        judged->count = s ? triage_judge_each(path, s, p->locate, judged->result) : 1;
     store_close(s);
-    if (!judged->cached && judged->result.kind != TRIAGE_BROKEN && *key.content) {
+    if (!judged->cached && judged->result->kind != TRIAGE_BROKEN && *key.content) {
         triage_key_fast(&key, path); /* a stack that was read is kept in the run */
-        triage_cache_put(p->cache, &key, &judged->result);
+        triage_cache_put(p->cache, &key, judged->result, judged->count);
     }
     judged->done = true;
+}
+
+void triage_run_set(struct triage_run *run, const struct triage_result *result, size_t count)
+{
+    struct triage_run *other = count > 1 ? xcalloc(count - 1, sizeof *other) : NULL;
+    for (size_t i = 1; i < count; i++) {
+        memcpy(other[i - 1].path, run->path, sizeof run->path);
+        memcpy(other[i - 1].name, run->name, sizeof run->name);
+        other[i - 1].result = result[i];
+    }
+    run->result = *result;
+    run->other = other;
+    run->others = count - 1;
 }
 
 static void died(struct triage_run *run, const struct worker_end *end)
@@ -90,9 +105,12 @@ static void take_next(struct pool *p)
         return;
     struct triage_run *run = p->run[place];
     const struct judged *judged = workers_result(p->workers, place);
-    if (judged->done) {
-        run->result = judged->result;
+    if (judged->done && p->locate) { /* Groups already point to its other results. */
+        run->result = *judged->result;
+        run->cached = false;
+    } else if (judged->done) {
         run->cached = judged->cached;
+        triage_run_set(run, judged->result, judged->count);
     } else if (!p->locate) { /* to look for a place may fail: the verdict stays */
         died(run, &end);
     }
@@ -119,12 +137,17 @@ bool triage_judge_all(struct triage *t, unsigned jobs, const char *cache, triage
 {
     struct pool p = {.cache = cache, .item = xcalloc(t->runs, sizeof *p.item)};
     struct triage_key key;
+    struct triage_result *result = xcalloc(TRIAGE_FAILURES, sizeof *result);
     for (size_t i = 0; i < t->runs; i++) {
         triage_key_fast(&key, t->run[i].path);
-        t->run[i].cached = cache && triage_cache_get(cache, &key, &t->run[i].result);
-        if (!t->run[i].cached)
+        const size_t count = cache ? triage_cache_get(cache, &key, result, TRIAGE_FAILURES) : 0;
+        t->run[i].cached = count > 0;
+        if (count)
+            triage_run_set(&t->run[i], result, count);
+        else
             p.item[p.items++] = &t->run[i];
     }
+    free(result);
     bool good = run_pool(&p, jobs, progress, context, e);
     if (cache && p.items) /* it may have grown */
         triage_cache_prune(cache, time(NULL), TRIAGE_CACHE_NAMES);

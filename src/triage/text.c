@@ -75,7 +75,7 @@ static void print_tests(const struct triage_group *g, FILE *out)
 static void print_also(const struct triage_result *r, FILE *out)
 {
     char text[600];
-    const char *rest = r->also;
+    const char *rest = r->is_other ? "" : r->also; /* The run's first failure lists them. */
     for (const char *label = "ALSO"; triage_also(&rest, text, sizeof text); label = "") {
         print_label(label, out);
         escape_terminal(text, out);

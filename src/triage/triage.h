@@ -19,6 +19,7 @@ enum triage_kind {
     TRIAGE_CRASH,     /* a node died, and the test did not kill it */
     TRIAGE_HANG,      /* a stall explains the failure, or the simulation could not go on */
     TRIAGE_CHECK,     /* the test failed, and Raft looks well */
+    TRIAGE_FAULT_RULE, /* under faults inside a process, a node did what Raft forbids */
     TRIAGE_RULE,      /* the test passed, and a node did what Raft forbids */
     TRIAGE_BROKEN,    /* DRD or the machine failed: damaged, incomplete, not judged */
     TRIAGE_HEALTHY,
@@ -33,9 +34,10 @@ struct triage_kind_row {
 extern const struct triage_kind_row triage_kinds[TRIAGE_KINDS];
 
 #define TRIAGE_FINGERPRINT 40
-#define TRIAGE_ALIASES 96
+#define TRIAGE_ALIASES 160
+#define TRIAGE_FAILURES 66 /* of one run, at most */
 
-/* What is known of one run. */
+/* What is known of one run. If several of its tests failed, each has a result, and the first is that of the run. */
 struct triage_result {
     enum triage_kind kind;
     char word[16];                        /* triage_word; "" for a broken run */
@@ -62,6 +64,8 @@ struct triage_result {
     bool judged;                          /* the verdict is not "unknown" */
     bool is_autopsy;                      /* it was made from data directories, and cannot be replayed */
     bool idle;                            /* it is, but only because nothing was committed that could be compared */
+    bool is_provisional;                  /* a replay was cut short, so the cache does not keep it */
+    bool is_other;                        /* it is not the run's first result */
     bool needs_probes;                    /* without probed facts the run has no fingerprint */
     int exit_status;                      /* of the command; -1: not recorded */
     uint64_t events, bytes;
@@ -72,6 +76,8 @@ struct triage_run {
     char name[PATH_MAX]; /* how to call it in a command line */
     bool cached;         /* nothing had to be explained */
     struct triage_result result;
+    struct triage_run *other; /* owned: the same run again for each other test that failed. Groups point to these too. */
+    size_t others;
 };
 
 /* Runs with one fingerprint. */
@@ -111,10 +117,15 @@ void triage_fini(struct triage *t);
  * re-driven to say where in its program it was. */
 struct store;
 void triage_judge(const char *path, struct store *store, bool locate, struct triage_result *out);
+/* The same with a result for each test that failed. Returns how many there are, at least 1. */
+size_t triage_judge_each(const char *path, struct store *store, bool locate, struct triage_result out[TRIAGE_FAILURES]);
+/* Gives the run these results. */
+void triage_run_set(struct triage_run *run, const struct triage_result *result, size_t count);
 /* NULL: it cannot be opened, which is the finding. */
 struct store *triage_open(const char *path, struct triage_result *out);
 /* The same, for one who wants to see what the verdict is made from. */
 struct store_process;
+struct known;
 struct raft_fact;
 struct raft_model;
 struct triage_watch { /* functions that are NULL are not called */
@@ -123,13 +134,19 @@ struct triage_watch { /* functions that are NULL are not called */
     void (*fact)(void *context, const struct raft_fact *fact);
     void (*end)(void *context, const struct raft_model *model, uint64_t end);
     uint64_t *length; /* NULL: not wanted; how long the run was, ns */
+    const struct known *known; /* The result is the run's first failure that is not known. May be NULL. */
+    unsigned checks;           /* further parts of the conclusion (enum conclusion_part) */
 };
 void triage_judge_watch(const char *path, const struct triage_watch *watch, struct triage_result *out);
+void triage_judge_store(struct store *store, const struct triage_watch *watch, struct triage_result *out); /* of an open run */
 /* The same of a run that somebody has read already. */
 struct conclusion;
 struct conclusion_run;
 void triage_judge_read(const char *path, const struct conclusion_run *run, struct conclusion *conclusion,
                        struct triage_result *out);
+/* Takes the run's result in out[0], and adds those of its other failed tests. Returns how many there are now. */
+size_t triage_judge_others(const struct conclusion_run *run, struct conclusion *conclusion,
+                           struct triage_result out[TRIAGE_FAILURES]);
 
 /* pool.c: judge all runs that the cache does not know, `jobs` at a time. `cache`: its directory, NULL for none. */
 typedef void (*triage_progress)(void *context, uint64_t done, uint64_t total); /* may be NULL */
@@ -145,9 +162,10 @@ struct triage_key {
 };
 void triage_key_fast(struct triage_key *key, const char *path);
 bool triage_key_store(struct triage_key *key, struct store *s); /* the content, by the run's table of chunks */
-bool triage_cache_get(const char *cache, const struct triage_key *key, struct triage_result *out); /* by the fast one */
-bool triage_cache_find(const char *cache, const struct triage_key *key, struct triage_result *out); /* by the content */
-void triage_cache_put(const char *cache, const struct triage_key *key, const struct triage_result *result);
+/* These read `room` results at most, by the fast key or by the content. They return how many; 0: the run is not known. */
+size_t triage_cache_get(const char *cache, const struct triage_key *key, struct triage_result *out, size_t room);
+size_t triage_cache_find(const char *cache, const struct triage_key *key, struct triage_result *out, size_t room);
+void triage_cache_put(const char *cache, const struct triage_key *key, const struct triage_result *result, size_t count);
 /* prune.c: delete what was not of use for TRIAGE_CACHE_DAYS before `now` (seconds since the epoch), and of more than `most`
  * names the least used. A run has two. */
 void triage_cache_prune(const char *cache, int64_t now, size_t most);
@@ -185,7 +203,7 @@ const char *triage_state(const struct triage *t, const struct triage_group *g);
 /* What people and programs read of it. All of them only write to `out`. */
 struct verdict_style;
 void triage_text(const struct triage *t, const struct verdict_style *style, FILE *out);
-void triage_json(const struct triage *t, FILE *out);     /* docs/triage.schema.json */
+void triage_json(const struct triage *t, FILE *out);     /* docs/schemas/triage.schema.json */
 void triage_junit(const struct triage *t, FILE *out);
 void triage_markdown(const struct triage *t, FILE *out); /* less than TRIAGE_MARKDOWN_MAX bytes */
 void triage_github(const struct triage *t, FILE *out);   /* TRIAGE_ANNOTATIONS at most */

@@ -1,4 +1,4 @@
-#include "explain/phrase.h"
+#include "failure/phrase.h"
 
 #include <ctype.h>
 #include <stdio.h>

@@ -1,6 +1,6 @@
 /* What is left of a line of output when what belongs to one run is taken out of it. */
-#ifndef DRD_EXPLAIN_PHRASE_H
-#define DRD_EXPLAIN_PHRASE_H
+#ifndef DRD_FAILURE_PHRASE_H
+#define DRD_FAILURE_PHRASE_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,0 +1,143 @@
+#include "explain/clues.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "explain/clue_search.h"
+#include "util/alloc.h"
+#include "util/text.h"
+
+const struct clue_names clue_names[CLUE_SECTIONS] = {
+    [CLUE_LIKELY] = {"CAUSE", "likely", "Likely cause"},
+    [CLUE_SAID] = {"SAID", "said", "What the nodes logged"},
+    [CLUE_ADDRESSES] = {"ADDRESSES", "addresses", "Addresses and ids"},
+    [CLUE_PEERS] = {"SETTINGS", "settings", "Settings that differ"},
+};
+
+static const struct stalls *stalls_with_causes(const struct conclusion *c)
+{
+    const struct stalls *stalls = c->verdict.stalls;
+    return stalls && !stalls->is_brief ? stalls : NULL;
+}
+
+bool clue_is_in_stall(const struct clue_search *s, const struct incident *i, const char *text)
+{
+    const struct stalls *stalls = stalls_with_causes(s->conclusion);
+    for (size_t n = 0; stalls && n < stalls->count; n++) {
+        const struct reasons *cause = &stalls->item[n].cause;
+        if (reasons_report(cause, i))
+            return true;
+        for (const struct reason *r = cause->item; text && r < cause->item + cause->count; r++) {
+            const bool is_quote = r->kind == REASON_MEANWHILE || r->kind == REASON_LAST_ERROR;
+            if (r->text && (is_quote ? !strncmp(text, r->text, strlen(r->text)) : !strcmp(text, r->text)))
+                return true;
+        }
+    }
+    return false;
+}
+
+bool clue_has_stall_cause(const struct clue_search *s)
+{
+    const struct stalls *stalls = stalls_with_causes(s->conclusion);
+    return stalls && stalls->item[0].class;
+}
+
+bool clue_are_peers(const struct incident_server *a, const struct incident_server *b)
+{
+    return !strcmp(text_base_name(a->program), text_base_name(b->program));
+}
+
+/* A test program that listens is no node: its settings and its output are the test's. */
+static bool is_node(const struct clue_search *s, const struct incident_server *server)
+{
+    const struct account *a = s->conclusion->verdict.account;
+    if (!store_process_is_helper(server->process))
+        return true;
+    const bool is_test = a->item && a->item->test[0] && a->item->process == server->process->number;
+    const char *ending = strrchr(server->program, '.');
+    return !is_test && !(ending && !strcmp(ending, ".test")) && (server->process->parent || server->process->host);
+}
+
+static void nodes_list(struct clue_search *s)
+{
+    for (const struct incident_server *v = s->incidents->server; v < s->incidents->server + s->incidents->servers;
+         v++) {
+        size_t i = 0;
+        while (i < s->nodes && strcmp(s->node[i]->process->node, v->process->node) != 0)
+            i++;
+        if (i == CLUE_NODES || !is_node(s, v))
+            continue;
+        s->node[i] = v;
+        s->nodes += i == s->nodes;
+    }
+}
+
+/* Nobody knows why servers that were recorded without a test were stopped. Raft may not show it either. */
+static bool may_be_stuck_unseen(const struct conclusion *c, const struct conclusion_run *run)
+{
+    for (size_t i = 0; i < c->progress.clusters; i++) {
+        if (c->progress.cluster[i].reigns)
+            return false;
+    }
+    return run->processes && run->process[run->processes - 1].host;
+}
+
+static bool is_empty(const struct clues *all)
+{
+    for (size_t i = 0; i < CLUE_SECTIONS; i++) {
+        if (all->section[i].count)
+            return false;
+    }
+    return true;
+}
+
+struct clues *clues_find(struct conclusion *c, const struct conclusion_run *run)
+{
+    const bool has_symptom = c->verdict.account->failed || stalls_with_causes(c);
+    const bool is_explained = c->verdict.autopsy || c->verdict.finding || c->verdict.account->diagnosis;
+    if (is_explained || (!has_symptom && !may_be_stuck_unseen(c, run)))
+        return NULL;
+
+    struct clue_search s = {
+        .conclusion = c, .incidents = conclusion_incidents(c, run), .out = xcalloc(1, sizeof *s.out)};
+    for (size_t i = 0; i < CLUE_SECTIONS; i++)
+        reasons_init(&s.out->section[i], run->process, run->processes,
+                     store_processes_begin(run->process, run->processes));
+    nodes_list(&s);
+    clues_add_said(&s);
+    clues_add_crash(&s, run);
+    clues_add_likely(&s);
+    clues_add_addresses(&s);
+    clues_add_peers(&s);
+
+    const bool shows_symptom = s.onset || s.out->section[CLUE_LIKELY].count;
+    if (!is_empty(s.out) && (has_symptom || shows_symptom))
+        return s.out;
+    clues_free(s.out);
+    return NULL;
+}
+
+void clues_free(struct clues *all)
+{
+    for (size_t i = 0; all && i < CLUE_SECTIONS; i++)
+        reasons_fini(&all->section[i]);
+    free(all);
+}
+
+void clues_print(const struct clues *all, const struct verdict_style *style, FILE *out)
+{
+    for (size_t i = 0; all && i < CLUE_SECTIONS; i++)
+        reasons_print(&all->section[i], clue_names[i].label, STALL_LINES, style, out);
+}
+
+void clues_json(const struct clues *all, struct json_writer *j)
+{
+    if (!all)
+        return;
+    jw_put_object(j, "clues");
+    for (size_t i = 0; i < CLUE_SECTIONS; i++) {
+        jw_key(j, clue_names[i].key);
+        reasons_json(&all->section[i], j);
+    }
+    jw_end(j);
+}

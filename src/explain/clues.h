@@ -1,0 +1,35 @@
+/* What may explain a failed or stuck cluster beside Raft's messages. Clues need no protocol, and they change neither
+ * the kind of a failure nor its fingerprint. See docs/no-leader.md. */
+#ifndef DRD_EXPLAIN_CLUES_H
+#define DRD_EXPLAIN_CLUES_H
+
+#include "explain/reason.h"
+
+struct conclusion;
+struct conclusion_run;
+struct verdict_style;
+
+enum clue_section {
+    CLUE_LIKELY,    /* if Raft shows no cause: too few nodes are up, or a node is held up */
+    CLUE_SAID,      /* what the nodes complained about */
+    CLUE_ADDRESSES, /* addresses and ids that do not fit together */
+    CLUE_PEERS,     /* how a node's settings differ from those of its peers, or of its earlier start */
+    CLUE_SECTIONS
+};
+
+struct clues {
+    struct reasons section[CLUE_SECTIONS];
+};
+
+extern const struct clue_names {
+    const char *label, *key, *title; /* in text, in JSON, on the page */
+} clue_names[CLUE_SECTIONS];
+
+/* Call it after the stalls and the account are made. NULL: there are none. */
+struct clues *clues_find(struct conclusion *c, const struct conclusion_run *run);
+/* These accept NULL. */
+void clues_free(struct clues *all);
+void clues_print(const struct clues *all, const struct verdict_style *style, FILE *out);
+void clues_json(const struct clues *all, struct json_writer *j); /* the key "clues" of an open object */
+
+#endif

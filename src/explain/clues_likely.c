@@ -1,0 +1,183 @@
+/* A likely cause where Raft's messages show none: too few nodes are left, or a node is held up. */
+#include <errno.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "explain/activity_reasons.h"
+#include "explain/clue_search.h"
+
+#define SECOND UINT64_C(1000000000)
+#define LAST_PERIOD (5 * SECOND) /* before the end, in which a node's activity is examined */
+
+/* The nodes that run one program and dial each other. */
+struct cluster {
+    const char *node[CLUE_NODES];
+    struct activity activity[CLUE_NODES]; /* ACTIVITY_IDLE: it is up */
+    size_t nodes;
+};
+
+static bool dial_each_other(const struct clue_search *s, const struct cluster *c)
+{
+    for (const struct incident *i = s->incidents->item; i < s->incidents->item + s->incidents->count; i++) {
+        const bool dials =
+            i->kind == INCIDENT_CONNECTED || (i->kind == INCIDENT_CALL_FAILED && i->error == ECONNREFUSED);
+        size_t ends = 0;
+        for (size_t n = 0; dials && i->other && n < c->nodes; n++)
+            ends += incident_is_of(i, c->node[n]) != !strcmp(i->other->node, c->node[n]);
+        if (ends == 2)
+            return true;
+    }
+    return false;
+}
+
+/* False: these nodes are no cluster, or `first` is not the first of them. */
+static bool cluster_find(const struct clue_search *s, size_t first, struct cluster *c)
+{
+    const uint64_t last = s->incidents->end - 1;
+    c->nodes = 0;
+    for (size_t i = 0; i < s->nodes; i++) {
+        const struct store_process *p = s->node[i]->process;
+        if (!clue_are_peers(s->node[i], s->node[first]) || store_process_is_helper(p)) /* its restarts have no name */
+            continue;
+        if (i < first)
+            return false;
+        c->node[c->nodes] = p->node;
+        c->activity[c->nodes++] = activity_find(s->incidents, p->node, (struct activity_period){last, last, 0},
+                                                ACTIVITY(DOWN) | ACTIVITY(PAUSED));
+    }
+    return dial_each_other(s, c);
+}
+
+/* The nodes that are up and that `node` can reach, itself included. */
+static size_t side_of(const struct clue_search *s, const struct cluster *c, size_t node, const char **name)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < c->nodes && !c->activity[node].state; i++) {
+        const bool is_cut =
+            i != node && incidents_cut(s->incidents, c->node[node], c->node[i], s->incidents->end - 1, NULL);
+        if (!c->activity[i].state && !is_cut)
+            name[count++] = c->node[i];
+    }
+    return count;
+}
+
+/* A cluster that has shrunk on purpose goes on committing. */
+static bool commits_after_losses(const struct clue_search *s, const struct cluster *c)
+{
+    const struct raft_progress *progress = &s->conclusion->progress;
+    uint64_t latest = 0;
+    for (size_t i = 0; i < c->nodes; i++)
+        latest = MAX(latest, c->activity[i].incident ? c->activity[i].incident->last.time : 0);
+    for (size_t i = 0; latest && i < progress->clusters; i++) {
+        if (progress->cluster[i].commit_time > latest + SECOND / 10)
+            return true;
+    }
+    return false;
+}
+
+static bool add_minority(const struct clue_search *s, const struct cluster *c)
+{
+    struct reasons *out = &s->out->section[CLUE_LIKELY];
+    const char *name[CLUE_NODES];
+    size_t best = 0;
+    for (size_t i = 1; i < c->nodes; i++) {
+        if (side_of(s, c, i, name) > side_of(s, c, best, name))
+            best = i;
+    }
+    const size_t up = side_of(s, c, best, name);
+    if (!up || 2 * up > c->nodes || commits_after_losses(s, c))
+        return false;
+
+    const size_t minority = out->count + 1;
+    reasons_add(out, (struct reason){.kind = REASON_FEW_NODES,
+                                     .nodes = reasons_names(out, name, up),
+                                     .count = up,
+                                     .total = c->nodes,
+                                     .majority = c->nodes / 2 + 1,
+                                     .is_likely = true});
+    for (size_t i = 0; i < c->nodes; i++) {
+        const size_t first = out->count;
+        const struct incident *cut =
+            incidents_cut(s->incidents, c->node[best], c->node[i], s->incidents->end - 1, NULL);
+        if (c->activity[i].state)
+            activity_add(out, s->incidents, &c->activity[i]);
+        else if (cut && i != best)
+            reasons_add(out, (struct reason){.kind = REASON_ISOLATED,
+                                             .at = cut->at,
+                                             .node = c->node[i],
+                                             .peer = c->node[best],
+                                             .from = cut->at.time});
+        if (out->count > first)
+            out->item[first].explains = minority;
+    }
+    return true;
+}
+
+/* Without a healthy period to compare with, these may be what the server always does. */
+static bool is_routine(const struct activity *a)
+{
+    const struct incident *i = a->incident;
+    const bool serves_client =
+        i->kind == INCIDENT_BLOCKED && i->target == INCIDENT_ON_CONNECTION && !i->other_is_server;
+    const bool is_over = i->kind == INCIDENT_BLOCKED && i->until != INCIDENT_NEVER;
+    return serves_client || is_over || (i->kind == INCIDENT_CALL_RETRIED && i->error == ENOENT);
+}
+
+static bool add_held_nodes(const struct clue_search *s)
+{
+    struct reasons *out = &s->out->section[CLUE_LIKELY];
+    const uint64_t end = s->incidents->end;
+    for (size_t i = 0; i < s->nodes; i++) {
+        const char *name = s->node[i]->process->node;
+        const struct activity_period period = {MAX(end - MIN(end, LAST_PERIOD), s->node[i]->start), end, 0};
+        const struct activity a = activity_find(s->incidents, name, period, ACTIVITY_ANY);
+        const size_t first = out->count;
+        const bool is_own_trouble =
+            a.state > ACTIVITY_PAUSED && !is_routine(&a) && !clue_is_in_stall(s, a.incident, NULL);
+        const bool only_waits =
+            !s->node[i]->listens && a.state == ACTIVITY_BLOCKED && a.incident->target != INCIDENT_ON_LOCK;
+        if (is_own_trouble && !only_waits && activity_follow(out, s->incidents, name, period, 0) && out->count > first)
+            out->item[first].is_likely = !first;
+    }
+    return out->count > 0;
+}
+
+static bool has_stall_at_end(const struct conclusion *c)
+{
+    const struct stalls *stalls = c->verdict.stalls;
+    for (size_t i = 0; stalls && !stalls->is_brief && i < stalls->count; i++) {
+        if (stalls->item[i].period.is_open)
+            return true;
+    }
+    return false;
+}
+
+/* When all nodes had come up. */
+static uint64_t time_of_setup(const struct clue_search *s)
+{
+    uint64_t latest = 0;
+    for (size_t i = 0; i < s->nodes; i++) {
+        const struct incident *listen = incidents_next(s->incidents, NULL, INCIDENT_LISTEN, s->node[i]->process->node);
+        latest = MAX(latest, listen ? listen->at.time : 0);
+    }
+    return latest;
+}
+
+void clues_add_likely(const struct clue_search *s)
+{
+    if (has_stall_at_end(s->conclusion) || s->out->section[CLUE_LIKELY].count || s->incidents->end == INCIDENT_NEVER)
+        return;
+
+    bool has_cluster = false;
+    for (size_t i = 0; i < s->nodes; i++) {
+        struct cluster c;
+        if (!cluster_find(s, i, &c))
+            continue;
+        has_cluster = true;
+        if (add_minority(s, &c))
+            return;
+    }
+    const bool is_unexplained = !clue_has_stall_cause(s) && !s->conclusion->verdict.account->quoted;
+    if (!add_held_nodes(s) && has_cluster && s->onset && is_unexplained)
+        activity_add_suspects(&s->out->section[CLUE_LIKELY], s->incidents, time_of_setup(s), s->onset);
+}

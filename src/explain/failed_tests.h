@@ -1,0 +1,25 @@
+/* A command runs many tests, and each test that fails is a failure of its own. The conclusion explains one of them.
+ * The others are listed here, so that a known failure does not hide a new one. */
+#ifndef DRD_EXPLAIN_FAILED_TESTS_H
+#define DRD_EXPLAIN_FAILED_TESTS_H
+
+#include "explain/fingerprint.h"
+#include "failure/failure.h"
+
+struct failed_test {
+    const struct failure_item *item;            /* NULL: its name and message are not known, as in a redacted run */
+    const struct states_difference *difference; /* not NULL: it is no test, but a further difference in the data */
+    struct verdict_fingerprint fingerprint;
+    char aliases[FINGERPRINT_ALIASES];
+    char event[96]; /* at which its message was written; or "" */
+};
+
+/* Fills in c->verdict.other, once the kind of the conclusion is final. No two failures have the same fingerprint. */
+void failed_tests_conclude(struct conclusion *c, const struct conclusion_run *run);
+
+/* The fingerprints of a run, for its redacted copy: one line per failure, with the value and then its aliases. */
+#define FAILED_TESTS_NAMES ((FAILURE_ITEMS + 2) * FINGERPRINT_NAMES)
+void failed_tests_names(const struct conclusion *c, char out[FAILED_TESTS_NAMES]);
+bool failed_tests_store(struct store *redacted, const char *names, struct drd_error *e);
+
+#endif

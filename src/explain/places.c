@@ -1,0 +1,149 @@
+#include "explain/places.h"
+
+#include <stdlib.h>
+
+#include "explain/conclusion.h"
+#include "util/text.h"
+
+#define GUTTER 11 /* columns before the text, as under a label */
+#define SCREEN_WIDTH 80
+
+static void cause_want(struct verdict *v)
+{
+    const struct raft_break *b = v->cause.rule_break;
+    if (!b || !v->frames)
+        return;
+
+    const struct excerpt_visit at_event = {.process = b->at.process, .event = v->acting};
+    const struct excerpt_visit visit = v->visit.process ? v->visit : at_event;
+    v->excerpt = excerpts_want(&v->excerpts, EXCERPT_CAUSE, &v->frame[verdict_frame_first(v)], &visit);
+}
+
+static void hangs_want(struct verdict *v)
+{
+    for (size_t i = 0; v->hangs && i < v->hangs->lines; i++) {
+        struct hang_line *line = &v->hangs->line[i];
+        if (line->place)
+            line->excerpt = excerpts_want(&v->excerpts, line->role, line->place, &line->visit);
+    }
+}
+
+/* Only the replay finds the caller of a failure. Returns whether its lines are missing. */
+static bool callers_want(struct excerpts *all)
+{
+    bool is_missing = false;
+    for (size_t i = 0; i < all->count; i++) {
+        struct excerpt *x = all->item[i];
+        if (!x->is_wanted || !x->lines || x->role != EXCERPT_FAILURE)
+            continue;
+        x->called_by = excerpts_want(all, EXCERPT_CALLER, &x->caller, NULL);
+        is_missing |= x->called_by && !x->called_by->lines;
+    }
+    return is_missing;
+}
+
+static bool shows_line(const struct excerpt *x, const struct replay_frame *place)
+{
+    if (!x || strcmp(text_base_name(x->place.file), text_base_name(place->file)) != 0)
+        return false;
+    for (size_t i = 0; i < x->lines; i++)
+        if (x->line[i].number == place->line)
+            return true;
+    return false;
+}
+
+/* A line that only gives context is shown once. */
+static void repeats_drop(struct account *a)
+{
+    for (size_t i = 0; a && i < a->lines; i++) {
+        const struct excerpt *x = a->line[i].excerpt;
+        for (size_t k = 0; x && (x->role == EXCERPT_CALLER || x->role == EXCERPT_WAIT) && k < i; k++) {
+            const struct excerpt *earlier = a->line[k].excerpt;
+            if (earlier && (shows_line(earlier, &x->place) || shows_line(earlier->called_by, &x->place)))
+                a->line[i].excerpt = NULL;
+        }
+    }
+}
+
+void places_conclude(struct verdict *v, const struct conclusion_run *run, bool may_read)
+{
+    cause_want(v);
+    hangs_want(v);
+    if (may_read)
+        excerpts_complete(&v->excerpts, run->store, run->process, run->processes);
+    if (callers_want(&v->excerpts) && may_read)
+        excerpts_complete(&v->excerpts, run->store, run->process, run->processes);
+    repeats_drop(v->account);
+}
+
+/* ---- words ---- */
+
+/* Values that do not fit beside their line go below it, as many in a row as fit. */
+static void values_print(const struct excerpt_line *line, size_t column, const struct verdict_style *style, FILE *out)
+{
+    const size_t width = style->width ? style->width : SCREEN_WIDTH;
+    char all[EXCERPT_VALUES_TEXT];
+    const bool is_beside = column + text_columns(excerpt_values_text(line, all)) + strlen("   []") <= width;
+    for (size_t i = 0; i < line->values; i++) {
+        char plain[sizeof *line->value + 4];
+        snprintf(plain, sizeof plain, "%s = %s", line->value[i].name, line->value[i].text);
+        char *text = text_visible(plain, strlen(plain), style->width ? width - GUTTER - strlen("  []") : 0);
+        const bool fits = is_beside || (i && column + text_columns(text) + strlen(", ]") <= width);
+        if (fits && i) {
+            fputs(", ", out);
+        } else if (fits) {
+            fprintf(out, "   %s[", style->faint);
+        } else {
+            fprintf(out, "%s%s\n%*s|   %s[", i ? "]" : "", i ? style->plain : "", GUTTER - 2, "", style->faint);
+            column = GUTTER + 1;
+        }
+        fputs(text, out);
+        column += text_columns(text) + 2;
+        free(text);
+    }
+    if (line->values)
+        fprintf(out, "]%s", style->plain);
+}
+
+static void lines_print(const struct excerpt *x, const struct verdict_style *style, FILE *out)
+{
+    for (const struct excerpt_line *line = x->line; line < x->line + x->lines; line++) {
+        const bool is_marked = x->lines > 1 && line->number == x->place.line;
+        char number[24];
+        char *text = text_visible(line->text, strlen(line->text), style->width ? style->width - GUTTER : 0);
+        snprintf(number, sizeof number, "%s%u", is_marked ? "> " : "", line->number);
+        fprintf(out, " %*s | %s", GUTTER - 4, number, text);
+        values_print(line, GUTTER + text_columns(text), style, out);
+        fputc('\n', out);
+        free(text);
+    }
+}
+
+void place_print_excerpt(const struct excerpt *x, const struct verdict_style *style, FILE *out)
+{
+    if (!x || (x->role == EXCERPT_CALLER && style->is_tight))
+        return;
+    lines_print(x, style, out);
+    if (!x->called_by)
+        return;
+
+    verdict_label("", style, out);
+    fputs("called by ", out);
+    text_plain(verdict_function_name(&x->caller), out);
+    fputs("  ", out);
+    text_plain(text_base_name(x->caller.file), out);
+    fprintf(out, ":%u\n", x->caller.line);
+    place_print_excerpt(x->called_by, style, out);
+}
+
+void places_print_note(const struct verdict *v, const struct verdict_style *style, FILE *out)
+{
+    for (size_t i = 0; i < v->excerpts.count; i++) {
+        const struct excerpt *x = v->excerpts.item[i];
+        if (x->is_wanted && x->lines && x->is_from_checkout) {
+            verdict_label("NOTE", style, out);
+            fputs("The source lines are from this checkout. The run may be of another version.\n", out);
+            return;
+        }
+    }
+}

@@ -1,0 +1,38 @@
+/* The reasons that describe a period without progress. They need no evidence. */
+#include "explain/stall_inquiry.h"
+
+static void add_no_leader(const struct stall_inquiry *q)
+{
+    const struct stall_period *p = &q->stall->period;
+    const struct progress_elections *e = &p->elections;
+    const char *leader = stall_name(q, p->reign.leader);
+    stall_add_headline(q, REASON_NO_LEADER, .duration = p->to - p->from);
+    if (!p->reign.term)
+        stall_add_headline(q, REASON_SINCE_START);
+    else if (p->follows_restart)
+        stall_add_headline(q, REASON_SINCE_RESTART, .from = p->from);
+    else if (p->leader_is_down && p->reign_end == p->from)
+        stall_add_headline(q, REASON_SINCE_STOP, .node = leader, .from = p->from);
+    else if (p->reign.spoke && p->reign.spoke + STALL_SHORTEST / 2 < p->from)
+        stall_add_headline(q, REASON_SINCE_LOSS, .node = leader, .from = p->reign.spoke, .until = p->from);
+    else
+        stall_add_headline(q, REASON_SINCE_LOSS, .node = leader, .from = p->from);
+
+    if (e->count)
+        stall_add_headline(q, e->count == 1 ? REASON_ELECTION_FAILED : REASON_ELECTIONS_FAILED, .count = e->count,
+                           .term = e->first_term, .other_term = e->last_term);
+}
+
+void stall_add_period(const struct stall_inquiry *q)
+{
+    const struct stall_period *p = &q->stall->period;
+    if (p->kind == STALL_NO_LEADER)
+        add_no_leader(q);
+    else if (p->kind == STALL_UNSTABLE)
+        stall_add_headline(q, REASON_UNSTABLE, .count = p->losses, .duration = p->to - p->from, .term = p->first_term,
+                           .other_term = p->reign.term);
+    else /* a quiet leader may have stepped down unseen */
+        stall_add_headline(q, p->is_quiet ? REASON_NOTHING_COMMITTED : REASON_NO_COMMIT,
+                           .node = stall_name(q, p->reign.leader), .term = p->reign.term, .index = p->index,
+                           .duration = p->to - p->from, .from = p->from);
+}

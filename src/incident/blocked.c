@@ -1,0 +1,397 @@
+/* Calls that blocked for long, calls that fail again and again, and times without any call. */
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "incident/collector.h"
+#include "trace/numbers.h"
+#include "util/alloc.h"
+#include "util/bytes.h"
+#include "util/text.h"
+
+#define STUCK_SHORTEST MILLISECONDS(250)
+#define WAIT_SHORTEST MILLISECONDS(1000)
+#define LATE_SHORTEST MILLISECONDS(50)
+#define STOP_DELAY MILLISECONDS(20)     /* from the time of a kill(2) to the last event of its target */
+#define RETRIES 5                       /* a call that fails less often is a search for a file, or a feature test */
+#define RETRIES_SPAN MILLISECONDS(1000) /* and so is a burst */
+#define RETRY_SLOTS 32
+#define THREADS_MOST 65536
+#define NO_CALL (-1)
+#define NO_LIMIT UINT64_MAX
+
+/* The latest call of a thread. */
+struct thread_call {
+    enum { CALL_DONE, CALL_BEGUN, CALL_SENT /* it returned, and the next event shows when */ } phase;
+    int call;
+    int64_t argument[2];
+    bool was_entered;
+    uint64_t limit; /* ns that the begun call may wait; NO_LIMIT */
+    struct flow_at at;
+    char *target;    /* the path or address in its arguments; NULL: none */
+    uint64_t known;  /* ns: the time of its latest event that is no time stamp */
+    bool has_waited; /* since `known`; the simulator writes no stamp after a wait */
+};
+
+struct retry {
+    uint64_t key, count;
+    struct flow_at first;
+};
+
+struct process_calls {
+    struct thread_call *thread;
+    size_t threads;
+    size_t running;        /* the thread of its latest event */
+    uint64_t next;         /* the sequence number of its next event */
+    struct flow_at latest; /* its latest event */
+    struct flow_at quiet;  /* the event before its latest long time without events */
+    uint64_t quiet_until;  /* 0: there was none, or it has its record */
+    struct retry retry[RETRY_SLOTS];
+};
+
+/* ---- which calls count ---- */
+
+static bool is_lock(const struct thread_call *t)
+{
+    return t->call == SYS_flock ||
+           (t->call == SYS_fcntl && (t->argument[1] == F_SETLKW || t->argument[1] == F_OFD_SETLKW));
+}
+
+/* A program does not expect these calls to take long, whichever of its threads makes them. */
+static bool is_stuck(const struct thread_call *t)
+{
+    const bool opens = t->call == SYS_open || t->call == SYS_openat || t->call == SYS_connect;
+    return opens || is_lock(t) || call_puts_to(t->call) == 0 || (call_syncs(t->call) && t->phase == CALL_BEGUN);
+}
+
+/* Threads wait in these calls when all is well. A process with one thread does nothing else meanwhile. */
+static bool is_wait(int call)
+{
+    return call == SYS_read || call == SYS_readv || call == SYS_recvfrom || call == SYS_recvmsg || call == SYS_futex ||
+           call == SYS_nanosleep || call == SYS_clock_nanosleep || call == SYS_wait4 || call == NO_CALL;
+}
+
+/* A wrapper script or a helper process beside a server waits all the time. */
+static bool stands_for_life(const struct collector *c, const struct store_process *p, int call)
+{
+    const struct process_state *state = collector_state(c, p);
+    return state->listens || (!state->life->listens && call != SYS_wait4);
+}
+
+/* ---- records ---- */
+
+static void target_describe(struct collector *c, const struct store_process *p, const struct thread_call *t,
+                            struct incident *i)
+{
+    const struct call_info *info = call_info(t->call);
+    if (t->target || !info || KIND_OF(info->argument[0]) != KIND_FD) {
+        text_copy(t->target ? t->target : "", i->text, sizeof i->text);
+        i->target = t->call == SYS_connect ? INCIDENT_ON_CONNECTION : INCIDENT_ON_FILE;
+        return;
+    }
+
+    const struct flow_target target = flow_lookup(c->flow, p->number, t->argument[0]);
+    if (target.file)
+        text_copy(files_path(target.file), i->text, sizeof i->text);
+    if (t->argument[0] == 1 || t->argument[0] == 2)
+        text_copy(t->argument[0] == 1 ? "standard output" : "standard error", i->detail, sizeof i->detail);
+
+    if (is_lock(t)) {
+        i->target = INCIDENT_ON_LOCK;
+        i->other = collector_holder(c, p, t->argument[0], FLOW_HOLDS_LOCK);
+    } else if (target.is_pipe || (target.file && files_is_fifo(c, target.file))) {
+        i->target = INCIDENT_ON_PIPE;
+        i->other = collector_holder(c, p, t->argument[0], FLOW_HOLDS_OTHER_END);
+    } else if (target.end && target.end->connection) {
+        const struct flow_end *peer = target.end->connection->end[!target.end->side];
+        i->target = INCIDENT_ON_CONNECTION;
+        i->other = peer ? collector_process(c, peer->opened.process) : NULL;
+        flow_address_text(&target.end->peer, i->text, sizeof i->text);
+    } else if (!target.file) {
+        text_copy(i->detail, i->text, sizeof i->text);
+    }
+}
+
+static void block_add(struct collector *c, const struct store_process *p, const struct thread_call *t, uint64_t until,
+                      uint64_t now)
+{
+    const uint64_t duration = now > t->at.time ? now - t->at.time : 0;
+    if (duration < STUCK_SHORTEST)
+        return;
+    const bool is_alone = collector_state(c, p)->calls->threads == 1 && stands_for_life(c, p, t->call);
+    if (!is_stuck(t) && !(is_wait(t->call) && is_alone && duration >= WAIT_SHORTEST))
+        return;
+
+    struct incident *i = records_add(c, INCIDENT_BLOCKED, p, &t->at);
+    i->call = t->call;
+    i->until = until;
+    i->shape = (uint64_t)t->call;
+    target_describe(c, p, t, i);
+}
+
+static char *target_of(const struct collector *c, const struct trace_event *event)
+{
+    const struct call_info *info = call_info(event->call);
+    if (event->call == SYS_connect) {
+        char address[FLOW_ADDRESS_MAX];
+        network_address_text(event->input[1], address);
+        return xstrdup(address);
+    }
+    if (info && KIND_OF(info->argument[0]) == KIND_PATH)
+        return flow_lookup_path(c->flow, event->process, AT_FDCWD, event->input[0]);
+    if (info && KIND_OF(info->argument[0]) == KIND_FD && KIND_OF(info->argument[1]) == KIND_PATH)
+        return flow_lookup_path(c->flow, event->process, (int32_t)event->argument[0], event->input[1]);
+    return NULL;
+}
+
+static uint64_t limit_of(const struct trace_event *event)
+{
+    const struct call_limit limit = call_limit(event->call, event->argument);
+    const struct trace_bytes time = event->input[limit.argument];
+    if (limit.form == CALL_LIMIT_MS && (int32_t)event->argument[limit.argument] >= 0)
+        return MILLISECONDS((uint32_t)event->argument[limit.argument]);
+    if (limit.form == CALL_LIMIT_TIME && time.data && time.length == 2 * sizeof(uint64_t))
+        return MILLISECONDS(1000) * MIN(le64(time.data), INT32_MAX) + le32(time.data + sizeof(uint64_t));
+    return NO_LIMIT;
+}
+
+static void call_begin(const struct collector *c, struct thread_call *t, const struct trace_event *event)
+{
+    const bool names_target = event->call == SYS_connect || event->call == SYS_open || event->call == SYS_openat;
+    free(t->target);
+    t->target = names_target ? target_of(c, event) : NULL;
+    t->call = event->call;
+    t->at = flow_at(event);
+    t->limit = limit_of(event);
+    memcpy(t->argument, event->argument, sizeof t->argument);
+}
+
+/* ---- calls that fail ---- */
+
+/* These errors are ordinary answers, or have records of their own. */
+static bool is_expected(int call, int error)
+{
+    static const int errors[] = {EAGAIN, EINTR,      EINPROGRESS, EALREADY,   ETIMEDOUT, ECHILD,
+                                 ENOTTY, ESPIPE,     EEXIST,      ENOSYS,     EINVAL,    ENOTCONN,
+                                 EPIPE,  ECONNRESET, ESRCH,       EOPNOTSUPP, EBADF,     ENOPROTOOPT};
+    for (size_t i = 0; i < sizeof errors / sizeof *errors; i++) {
+        if (error == errors[i])
+            return true;
+    }
+    return call == SYS_connect || call == SYS_bind || call == SYS_epoll_ctl;
+}
+
+static void see_failure(struct collector *c, const struct store_process *p, const struct trace_event *event)
+{
+    const int error = (int)-event->result;
+    if (is_expected(event->call, error) || !collector_is_server(c, p))
+        return;
+
+    const struct trace_bytes name = event->input[0].data ? event->input[0] : event->input[1];
+    const bool has_path = call_puts_to(event->call) < 0 && name.data;
+    const uint64_t shape = shape_mix((uint64_t)event->call, (uint64_t)error);
+    const uint64_t key = shape_mix(shape, has_path ? map_key(name.data, name.length) : 0);
+    struct retry *r = &collector_state(c, p)->calls->retry[key % RETRY_SLOTS];
+    if (r->key != key)
+        *r = (struct retry){.key = key, .first = flow_at(event)};
+    if (++r->count < RETRIES || event->time < r->first.time + RETRIES_SPAN)
+        return;
+
+    char *path = target_of(c, event);
+    if (!path || !files_is_system(path)) {
+        const struct flow_at at = flow_at(event);
+        struct incident *i =
+            records_fold(c, INCIDENT_CALL_RETRIED, p, records_key(c, INCIDENT_CALL_RETRIED, p, key), &at);
+        if (i->count == 1) {
+            i->at = r->first;
+            i->count = r->count;
+            i->call = event->call;
+            i->error = error;
+            i->shape = shape;
+            text_copy(path ? path : "", i->text, sizeof i->text);
+        }
+    }
+    free(path);
+}
+
+/* ---- events ---- */
+
+/* A send has the time at which it began, and any other call the time at which it returned. */
+static void see_return(struct collector *c, const struct store_process *p, struct thread_call *t,
+                       const struct trace_event *event)
+{
+    t->was_entered = t->phase == CALL_BEGUN && t->call == event->call;
+    t->phase = CALL_DONE;
+    const bool sends = call_puts_to(event->call) == 0;
+    const bool waits = call_waits(event->call, event->argument) != CALL_WAITS_NOT;
+    if (!t->was_entered && !t->has_waited && event->time >= t->known + STUCK_SHORTEST) {
+        call_begin(c, t, event);
+        t->at.time = t->known;
+        t->call = waits && !sends ? event->call : NO_CALL;
+        block_add(c, p, t, event->time, event->time);
+    } else if (t->was_entered && !sends) {
+        block_add(c, p, t, event->time, event->time);
+    }
+
+    if (sends && !t->was_entered)
+        call_begin(c, t, event);
+    if (sends)
+        t->phase = CALL_SENT;
+    t->has_waited |= waits;
+}
+
+/* With one thread, only the stamp that follows shows that a send has blocked. Sockets seldom block then. */
+static void see_after_send(struct collector *c, const struct store_process *p, struct thread_call *t,
+                           const struct trace_event *event)
+{
+    t->phase = CALL_DONE;
+    if (event->time < t->at.time + STUCK_SHORTEST || (!t->was_entered && event->code != TRACE_TIME))
+        return;
+
+    const struct flow_target target = flow_lookup(c->flow, p->number, t->argument[0]);
+    if (t->was_entered || target.is_pipe || (target.file && files_is_fifo(c, target.file))) {
+        block_add(c, p, t, event->time, event->time);
+        t->known = event->time;
+    }
+}
+
+static void see_thread(struct collector *c, const struct store_process *p, struct thread_call *t,
+                       const struct trace_event *event)
+{
+    if (t->phase == CALL_SENT)
+        see_after_send(c, p, t, event);
+
+    if (event->code == TRACE_TIME) {
+        t->has_waited = false;
+        return;
+    }
+    if (event->code >= 0 && event->complete) {
+        see_return(c, p, t, event);
+    } else if (event->call >= 0) {
+        call_begin(c, t, event);
+        t->phase = CALL_BEGUN;
+    } else if (event->code == TRACE_CLOCK && t->phase == CALL_DONE) {
+        if (!t->has_waited && event->time >= t->known + WAIT_SHORTEST) {
+            const struct flow_at since = {event->process, event->sequence, t->known, event->thread};
+            block_add(c, p, &(struct thread_call){.call = NO_CALL, .at = since}, event->time, event->time);
+        }
+        t->has_waited &= event->time == t->known;
+    }
+    t->known = event->time;
+}
+
+static uint64_t shortest_begun_limit(const struct process_calls *calls)
+{
+    uint64_t shortest = NO_LIMIT;
+    for (const struct thread_call *t = calls->thread; t < calls->thread + calls->threads; t++) {
+        if (t->phase == CALL_BEGUN && t->limit)
+            shortest = MIN(shortest, t->limit);
+    }
+    return shortest;
+}
+
+/* A process without events may be idle. It stood still if it got SIGSTOP, or one of its waits should have ended
+ * meanwhile. Some waits are recorded when they begin, and others only when they end. */
+static void see_stillness(struct collector *c, const struct store_process *p, struct process_calls *calls,
+                          const struct trace_event *event)
+{
+    uint64_t limit = NO_LIMIT;
+    if (calls->threads > 1 && event->time >= calls->latest.time + LATE_SHORTEST) {
+        calls->quiet = calls->latest;
+        calls->quiet_until = event->time;
+        const uint64_t stopped = collector_state(c, p)->stopped;
+        const bool was_stopped = stopped && stopped + STOP_DELAY >= calls->quiet.time;
+        limit = was_stopped ? MAX(stopped, calls->quiet.time) - calls->quiet.time + 1 : shortest_begun_limit(calls);
+    } else if (calls->quiet_until && event->code >= 0 && calls->thread[event->thread].known <= calls->quiet.time) {
+        limit = limit_of(event);
+    }
+    calls->latest = flow_at(event);
+
+    if (limit && calls->quiet_until && limit < (calls->quiet_until - calls->quiet.time) / 2) {
+        records_add(c, INCIDENT_STILL, p, &calls->quiet)->until = calls->quiet_until;
+        calls->quiet_until = 0;
+    }
+}
+
+void blocked_see(struct collector *c, const struct store_process *p, const struct trace_event *event)
+{
+    struct process_state *state = collector_state(c, p);
+    if (!state->calls)
+        state->calls = xcalloc(1, sizeof *state->calls);
+    struct process_calls *calls = state->calls;
+    calls->next = event->sequence + 1;
+    if (event->code == TRACE_SWITCH || event->thread >= THREADS_MOST)
+        return;
+
+    while (calls->threads <= event->thread)
+        *ARRAY_ADD(calls->thread, calls->threads) = (struct thread_call){.known = event->time};
+    calls->running = event->thread;
+    see_stillness(c, p, calls, event);
+    see_thread(c, p, &calls->thread[event->thread], event);
+
+    if (event->code >= 0 && event->complete && event->result < 0) {
+        see_failure(c, p, event);
+    } else if (event->code == TRACE_INTERRUPTED && collector_is_server(c, p)) {
+        const struct flow_at at = flow_at(event);
+        records_fold(c, INCIDENT_INTERRUPTED, p, records_key(c, INCIDENT_INTERRUPTED, p, event->thread), &at);
+    }
+}
+
+/* ---- the end of the pass ---- */
+
+/* A call, or the time that it took, is recorded when it returns. That may be after the reading has stopped. */
+static void look_ahead(struct collector *c, struct store *s, const struct store_process *p, struct thread_call *t,
+                       uint64_t end)
+{
+    struct trace_event event = {.code = TRACE_TIME};
+    const uint64_t next = collector_state(c, p)->calls->next;
+    struct stream *st = next < p->events ? stream_open(s, p->number, NULL) : NULL;
+    int more = st ? stream_seek(st, next, NULL) : 0;
+    while (more > 0 && event.code == TRACE_TIME && (more = stream_next(st, &event, NULL)) > 0 &&
+           event.code != TRACE_SWITCH)
+        see_thread(c, p, t, &event);
+    stream_close(st);
+
+    if (next >= p->events && p->complete && !t->has_waited) {
+        const struct flow_at since = {p->number, next - 1, t->known, 0};
+        block_add(c, p, &(struct thread_call){.call = NO_CALL, .at = since}, INCIDENT_NEVER, end);
+    }
+}
+
+static void process_finish(struct collector *c, struct store *s, const struct store_process *p, uint64_t end)
+{
+    const struct process_state *state = collector_state(c, p);
+    const struct life *life = state->life;
+    const bool has_next_program = life->main != p && life->main->same_pid && !p->forked;
+    const bool is_gone = state->has_exited || life->is_faulted || (life->is_replaced && !life->signal.number);
+    if (is_gone || has_next_program || trace_is_crash(state->status))
+        return;
+
+    struct process_calls *calls = state->calls;
+    const uint64_t until = life->signal.number ? life->signal.at.time : INCIDENT_NEVER;
+    end = until < end ? until : end;
+    struct thread_call *running = calls->threads ? &calls->thread[calls->running] : NULL;
+    if (running && state->listens && running->phase != CALL_BEGUN)
+        look_ahead(c, s, p, running, end);
+    for (const struct thread_call *t = calls->thread; t < calls->thread + calls->threads; t++) {
+        if (t->phase == CALL_BEGUN)
+            block_add(c, p, t, until, end);
+    }
+}
+
+void blocked_finish(struct collector *c, struct store *s, uint64_t end)
+{
+    for (const struct store_process *p = c->process; p < c->process + c->processes; p++) {
+        struct process_calls *calls = collector_state(c, p)->calls;
+        if (!calls)
+            continue;
+        process_finish(c, s, p, end);
+        for (size_t i = 0; i < calls->threads; i++)
+            free(calls->thread[i].target);
+        free(calls->thread);
+        free(calls);
+    }
+}

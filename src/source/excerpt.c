@@ -1,0 +1,231 @@
+/* The list of excerpts, and its JSON. The run stores the same array that `drd explain --json` prints. */
+#include "source/excerpt.h"
+
+#include <jansson.h>
+#include <stdlib.h>
+
+#include "replay/stack.h"
+#include "util/alloc.h"
+#include "util/text.h"
+
+#define EXCERPTS_MOST 256
+
+static const char *const role_name[EXCERPT_ROLES] = {"failure", "cause", "caller", "waiter", "holder",
+                                                     "access",  "early", "late",   "stale",  "change",
+                                                     "delay",   "timer", "input",  "wait"};
+
+static struct excerpt *excerpt_add(struct excerpts *all)
+{
+    struct excerpt *x = xcalloc(1, sizeof *x);
+    *ARRAY_ADD(all->item, all->count) = x;
+    return x;
+}
+
+static bool is_same_place(const struct replay_frame *a, const struct replay_frame *b)
+{
+    return a->line == b->line && !strcmp(text_base_name(a->file), text_base_name(b->file));
+}
+
+struct excerpt *excerpts_want(struct excerpts *all, enum excerpt_role role, const struct replay_frame *place,
+                              const struct excerpt_visit *visit)
+{
+    const struct excerpt_visit wanted = visit ? *visit : (struct excerpt_visit){0};
+    if (!place->line || !*place->file)
+        return NULL;
+
+    struct excerpt *x = NULL;
+    for (size_t i = 0; i < all->count && !x; i++) {
+        struct excerpt *known = all->item[i];
+        const bool is_same_task = known->visit.process == wanted.process && known->visit.task == wanted.task;
+        if (known->role == role && is_same_task && is_same_place(&known->place, place))
+            x = known;
+    }
+    if (!x && all->count >= EXCERPTS_MOST)
+        return NULL;
+    if (!x) {
+        x = excerpt_add(all);
+        x->role = role;
+        x->place = *place;
+    }
+    x->visit = wanted;
+    x->is_wanted = true;
+    return x;
+}
+
+void excerpts_fini(struct excerpts *all)
+{
+    for (size_t i = 0; i < all->count; i++)
+        free(all->item[i]);
+    free(all->item);
+    *all = (struct excerpts){0};
+}
+
+const char *excerpt_values_text(const struct excerpt_line *line, char out[EXCERPT_VALUES_TEXT])
+{
+    size_t used = 0;
+    *out = '\0';
+    for (const struct excerpt_value *v = line->value; v < line->value + line->values; v++)
+        used +=
+            (size_t)snprintf(out + used, EXCERPT_VALUES_TEXT - used, "%s%s = %s", used ? ", " : "", v->name, v->text);
+    return out;
+}
+
+/* ---- writing ---- */
+
+static void place_put(struct json_writer *j, const struct replay_frame *place)
+{
+    jw_put_text(j, "function", place->function);
+    jw_put_string(j, "file", place->file);
+    jw_put_uint(j, "line", place->line);
+}
+
+static void line_write(struct json_writer *j, const struct excerpt_line *line)
+{
+    jw_object(j);
+    jw_put_uint(j, "line", line->number);
+    jw_put_string(j, "text", line->text);
+    jw_put_array(j, "values");
+    for (const struct excerpt_value *v = line->value; v < line->value + line->values; v++) {
+        jw_object(j);
+        jw_put_string(j, "name", v->name);
+        jw_put_string(j, "value", v->text);
+        jw_end(j);
+    }
+    jw_end(j);
+    jw_end(j);
+}
+
+static void excerpt_write(struct json_writer *j, const struct excerpt *x)
+{
+    jw_object(j);
+    jw_put_string(j, "role", role_name[x->role]);
+    place_put(j, &x->place);
+    jw_put_known(j, "process", x->visit.process);
+    jw_put_known(j, "task", x->visit.task);
+    jw_put_bool(j, "replayed", x->has_replayed);
+    jw_put_bool(j, "from_checkout", x->is_from_checkout);
+    if (x->caller.line) {
+        jw_put_object(j, "caller");
+        place_put(j, &x->caller);
+        jw_end(j);
+    }
+    jw_put_array(j, "lines");
+    for (size_t i = 0; i < x->lines; i++)
+        line_write(j, &x->line[i]);
+    jw_end(j);
+    jw_end(j);
+}
+
+void excerpts_json(const struct excerpts *all, struct json_writer *j)
+{
+    size_t written = 0;
+    for (size_t i = 0; i < all->count; i++) {
+        if (!all->item[i]->is_wanted || !all->item[i]->lines)
+            continue;
+        if (!written++)
+            jw_put_array(j, "places");
+        excerpt_write(j, all->item[i]);
+    }
+    if (written)
+        jw_end(j);
+}
+
+static bool fact_write(struct store *s, const void *text)
+{
+    return store_fact_set(s, EXCERPT_FACT, text, NULL);
+}
+
+/* Lines from a checkout are not stored, since the next reader may have the right version. */
+void excerpts_store(const struct excerpts *all, struct store *s)
+{
+    char *text = NULL;
+    size_t size;
+    size_t written = 0;
+    struct json_writer j;
+    FILE *out = xopen_memstream(&text, &size);
+    jw_init(&j, out);
+    jw_array(&j);
+    for (size_t i = 0; i < all->count; i++) {
+        if (!all->item[i]->lines || all->item[i]->is_from_checkout)
+            continue;
+        excerpt_write(&j, all->item[i]);
+        written++;
+    }
+    jw_end(&j);
+    fclose(out);
+
+    char *stored = store_fact_text(s, EXCERPT_FACT);
+    if (written && strcmp(stored, text) != 0)
+        kept_change(s, fact_write, text);
+    free(stored);
+    free(text);
+}
+
+/* ---- reading: a missing member, or one of a wrong type, reads as empty ---- */
+
+static uint64_t number_get(const json_t *object, const char *key)
+{
+    const json_int_t value = json_integer_value(json_object_get(object, key));
+    return value > 0 ? (uint64_t)value : 0;
+}
+
+static void text_get(const json_t *object, const char *key, char *out, size_t size)
+{
+    text_copy(json_string_value(json_object_get(object, key)) ?: "", out, size);
+}
+
+static void place_read(const json_t *object, struct replay_frame *place)
+{
+    text_get(object, "function", place->function, sizeof place->function);
+    text_get(object, "file", place->file, sizeof place->file);
+    place->line = (unsigned)number_get(object, "line");
+}
+
+static void line_read(const json_t *object, struct excerpt_line *line)
+{
+    const json_t *values = json_object_get(object, "values");
+    line->number = (unsigned)number_get(object, "line");
+    text_get(object, "text", line->text, sizeof line->text);
+    for (; line->values < json_array_size(values) && line->values < EXCERPT_VALUES; line->values++) {
+        struct excerpt_value *v = &line->value[line->values];
+        text_get(json_array_get(values, line->values), "name", v->name, sizeof v->name);
+        text_get(json_array_get(values, line->values), "value", v->text, sizeof v->text);
+    }
+}
+
+static void excerpt_read(const json_t *object, struct excerpts *all)
+{
+    char name[16];
+    size_t role = 0;
+    text_get(object, "role", name, sizeof name);
+    while (role < EXCERPT_ROLES && strcmp(name, role_name[role]) != 0)
+        role++;
+    if (role == EXCERPT_ROLES)
+        return;
+
+    struct excerpt *x = excerpt_add(all);
+    const json_t *lines = json_object_get(object, "lines");
+    x->role = (enum excerpt_role)role;
+    x->visit.process = (uint32_t)number_get(object, "process");
+    x->visit.task = number_get(object, "task");
+    x->has_replayed = json_is_true(json_object_get(object, "replayed"));
+    place_read(object, &x->place);
+    place_read(json_object_get(object, "caller"), &x->caller);
+    for (; x->lines < json_array_size(lines) && x->lines < EXCERPT_LINES; x->lines++)
+        line_read(json_array_get(lines, x->lines), &x->line[x->lines]);
+}
+
+void excerpts_parse(struct excerpts *all, const char *json)
+{
+    json_t *root = json_loads(json, 0, NULL);
+    for (size_t i = 0; i < json_array_size(root) && all->count < EXCERPTS_MOST; i++)
+        excerpt_read(json_array_get(root, i), all);
+    json_decref(root);
+}
+
+void excerpts_load(struct excerpts *all, struct store *s)
+{
+    char *text = store_fact_text(s, EXCERPT_FACT);
+    excerpts_parse(all, text);
+    free(text);
+}

@@ -1,0 +1,174 @@
+#include "source/files.h"
+
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "failure/frames.h"
+#include "replay/manifest.h"
+#include "store/origin.h"
+#include "trace/record.h"
+#include "util/modified.h"
+#include "util/text.h"
+
+static bool has_ending(const char *file, const char *const *ending)
+{
+    const char *dot = strrchr(text_base_name(file), '.');
+    while (dot && *ending && strcmp(dot + 1, *ending) != 0)
+        ending++;
+    return dot && *ending;
+}
+
+bool source_is_native(const char *file)
+{
+    static const char *const endings[] = {"go", "rs", "c", "h", "cc", "cpp", "cxx", "hh", "hpp", "hxx", NULL};
+    return has_ending(file, endings);
+}
+
+/* A failure's message can name any file, such as one with passwords. */
+static bool is_source(const char *file)
+{
+    static const char *const endings[] = {"py", "java", "kt", "scala", "js", "ts", "rb", "erl", "ex", "exs", NULL};
+    return source_is_native(file) || has_ending(file, endings);
+}
+
+static bool is_file(const char *path)
+{
+    struct stat status;
+    return !stat(path, &status) && S_ISREG(status.st_mode);
+}
+
+static bool path_join(const char *directory, const char *name, char out[PATH_MAX])
+{
+    return snprintf(out, PATH_MAX, "%s/%s", directory, name) < PATH_MAX;
+}
+
+/* Cuts off the last name. False if nothing but the root would be left. */
+static bool path_shorten(char *directory)
+{
+    char *slash = strrchr(directory, '/');
+    if (!slash || slash == directory)
+        return false;
+    *slash = '\0';
+    return true;
+}
+
+/* The top of the repository that contains a directory; without one, of the outermost project; or else the directory. */
+static void project_root(const char *directory, char out[PATH_MAX])
+{
+    static const char *const markers[] = {"go.mod", "Cargo.toml", "pom.xml", "pyproject.toml", ".git"};
+    const size_t count = sizeof markers / sizeof *markers;
+    char at[PATH_MAX];
+    char path[PATH_MAX];
+    text_copy(directory, at, sizeof at);
+    text_copy(directory, out, PATH_MAX);
+    do {
+        for (size_t i = 0; i < count; i++) {
+            if (!path_join(at, markers[i], path) || access(path, F_OK) != 0)
+                continue;
+            text_copy(at, out, PATH_MAX);
+            if (i + 1 == count)
+                return;
+        }
+    } while (path_shorten(at));
+}
+
+/* Tries each end of the recorded path, the longest first, in the directory and in those above it in its project. */
+static bool project_search(const char *directory, const char *recorded, char out[PATH_MAX])
+{
+    char root[PATH_MAX];
+    char at[PATH_MAX];
+    project_root(directory, root);
+    for (const char *end = recorded; *(end += strspn(end, "/")); end += strcspn(end, "/")) {
+        if (strstr(end, "../"))
+            continue;
+        text_copy(directory, at, sizeof at);
+        do {
+            if (path_join(at, end, out) && is_file(out))
+                return true;
+        } while (strcmp(at, root) != 0 && path_shorten(at));
+    }
+    return false;
+}
+
+/* A file of the project may have the same name as one of a library. -trimpath leaves only "module@version". */
+static bool is_library(const char *file)
+{
+    return frame_is_library(file, strlen(file), NULL, 0) || strstr(file, "@v");
+}
+
+bool source_in_checkout(const char *recorded, char out[PATH_MAX])
+{
+    char here[PATH_MAX];
+    const bool has_directory = getcwd(here, sizeof here) && strcmp(here, "/") != 0;
+    return has_directory && is_source(recorded) && !is_library(recorded) && project_search(here, recorded, out);
+}
+
+/* Where the process began. A forked process has no manifest, and then the first process stands in. */
+static void directory_read(struct store *s, uint32_t process, char out[PATH_MAX])
+{
+    struct trace_event event;
+    struct manifest m = {0};
+    struct stream *stream = stream_open(s, process ? process : 1, NULL);
+    const bool has_start = stream && stream_next(stream, &event, NULL) > 0 && event.code == TRACE_START;
+    const bool is_read = has_start && manifest_parse(&m, event.raw.data, event.raw.length, NULL);
+    text_copy(is_read ? m.cwd : "", out, PATH_MAX);
+    manifest_fini(&m);
+    stream_close(stream);
+    if (!is_read && process > 1)
+        directory_read(s, 1, out);
+}
+
+static bool has_changed(struct store *s, const char *path)
+{
+    struct stat status;
+    return stat(path, &status) || modified_after(&status, store_fact_time(s, "started"));
+}
+
+/* A Java frame has only the file's name. The package in the method's name gives its folders. */
+static void java_path(const struct replay_frame *place, const char *sources, char out[PATH_MAX])
+{
+    char package[sizeof place->function];
+    text_copy(place->function, package, sizeof package);
+    for (int names = 0; names < 2; names++)
+        *(strrchr(package, '.') ?: package) = '\0';
+    for (char *dot = package; (dot = strchr(dot, '.'));)
+        *dot = '/';
+    snprintf(out, PATH_MAX, "%s/%s/%s", sources, package, place->file);
+}
+
+static enum source_found path_find(struct store *s, const char *directory, const char *file, char out[PATH_MAX])
+{
+    char recorded[PATH_MAX];
+    if (*file == '/')
+        text_copy(file, recorded, sizeof recorded);
+    else if (!path_join(directory, file, recorded))
+        return SOURCE_MISSING;
+
+    if (origin_is_local(s)) {
+        const bool may_search = *file != '/' && *directory && !is_library(file);
+        text_copy(recorded, out, PATH_MAX);
+        if (is_file(out) || (may_search && project_search(directory, file, out)))
+            return has_changed(s, out) ? SOURCE_MISSING : SOURCE_AS_RECORDED;
+    }
+    return source_in_checkout(recorded, out) && !has_changed(s, out) ? SOURCE_IN_CHECKOUT : SOURCE_MISSING;
+}
+
+enum source_found source_find(struct store *s, uint32_t process, const struct replay_frame *place, char out[PATH_MAX])
+{
+    static const char *const java[] = {"java", NULL};
+    static const char *const java_sources[] = {"src/test/java", "src/main/java"};
+    char directory[PATH_MAX];
+    if (!is_source(place->file))
+        return SOURCE_MISSING;
+
+    directory_read(s, process, directory);
+    for (size_t i = 0; i < 2 && has_ending(place->file, java); i++) {
+        char file[PATH_MAX];
+        java_path(place, java_sources[i], file);
+        const enum source_found found = path_find(s, directory, file, out);
+        if (found)
+            return found;
+    }
+    return path_find(s, directory, place->file, out);
+}

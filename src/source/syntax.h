@@ -1,0 +1,28 @@
+/* What DRD reads from source text without a parser. It relies on what C, Go, Rust, Java and Python have in common, and
+ * on indentation. */
+#ifndef DRD_SOURCE_SYNTAX_H
+#define DRD_SOURCE_SYNTAX_H
+
+#include "source/excerpt.h"
+
+#define LINE_OPERANDS 12
+
+/* A variable with its fields and indices, as an expression of probe/expr.h. */
+struct line_operand {
+    char text[sizeof((struct excerpt_value *)0)->name];
+    bool is_set; /* a plain variable that the line assigns to or takes the address of; it may hold garbage before */
+};
+
+/* Returns how many there are, in their order. A method's call counts as its receiver. */
+size_t syntax_operands(const char *line, struct line_operand out[LINE_OPERANDS]);
+/* Drops the last field or index, or a len() around it. False for a plain variable. */
+bool syntax_operand_shorten(struct line_operand *operand);
+
+/* Whether the line begins with `if`, after any "} else". Its start is then passed once before each run of its body. */
+bool syntax_is_condition(const char *line);
+bool syntax_is_loop(const char *line);
+
+/* Chooses the lines of a file's text that explain the excerpt's place, and fills in `line` and `lines`. */
+void syntax_lines_choose(struct excerpt *x, const char *text);
+
+#endif
