@@ -4,18 +4,26 @@
 #include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "explore/simulator.h"
 #include "explain/explain.h"
+#include "jvm/option.h"
+#include "probe/probe.h"
+#include "replay/confine.h"
+#include "store/own_probes.h"
+#include "store/states_option.h"
 #include "util/guard.h"
 #include "util/installed.h"
+#include "util/secret.h"
 #include "util/term.h"
 #include "util/text.h"
 
 /* What the common options set; there is one command in one program. */
 static struct {
-    bool help, version, json, no_pager;
-    const char *color;
+    bool help, version, json, no_pager, jvm, states;
+    const char *color, *probes, *jvm_probes;
 } common = { .color = "auto" };
 
 const struct args_option cmd_common_options[] = {
@@ -32,6 +40,18 @@ const struct args_option cmd_pager_options[] = {
     { 0 },
 };
 
+static const struct args_option probes_options[] = {
+    { ARGS_STRING, 0, "probes", "FILE", "check your own Raft with this probe file (default: drd.probes in the project)", &common.probes },
+    { ARGS_FLAG, 0, "states", NULL, "compare the data of the nodes, and count a difference as a failure", &common.states },
+    { 0 },
+};
+
+static const struct args_option jvm_options[] = {
+    { ARGS_FLAG, 0, "jvm", NULL, "check SOFAJRaft and Ratis, with an agent in each JVM", &common.jvm },
+    { ARGS_STRING, 0, "jvm-probes", "FILE", "like --jvm, with your own probe file", &common.jvm_probes },
+    { 0 },
+};
+
 const struct drd_command *cmd_find(const char *name)
 {
     for (size_t i = 0; i < cmd_count; i++)
@@ -40,10 +60,20 @@ const struct drd_command *cmd_find(const char *name)
     return NULL;
 }
 
+/* These commands make runs from the user's command. */
+static bool starts_jvms(const struct drd_command *command)
+{
+    return (command->flags & CMD_COMMAND) && (command->flags & CMD_PROBES);
+}
+
 void cmd_options(const struct drd_command *command, const struct args_option *tables[ARGS_TABLES + 1])
 {
     if (command->options)
         *tables++ = command->options;
+    if (command->flags & CMD_PROBES)
+        *tables++ = probes_options;
+    if (starts_jvms(command))
+        *tables++ = jvm_options;
     if (command->flags & CMD_JSON)
         *tables++ = cmd_json_options;
     if (command->flags & CMD_PAGER)
@@ -190,15 +220,35 @@ static bool count_matches(const struct cmd_context *c, struct drd_error *e)
     return true;
 }
 
+/* A mistake in the file shows before any run is made. */
+static bool probes_choose(struct drd_error *e)
+{
+    struct own_probes own;
+    if ((common.jvm || common.jvm_probes) && !jvm_agent_enable(common.jvm_probes, e))
+        return false;
+    if (common.states)
+        states_option_choose();
+    if (!common.probes)
+        return true;
+    if (!own_probes_choose(common.probes, e))
+        return false;
+
+    own_probes_find(NULL, &own);
+    const bool is_right = probe_text_check(common.probes, own.text, e);
+    free(own.text);
+    return is_right;
+}
+
 static int run(struct cmd_context *c)
 {
     c->json = common.json;
     if ((c->command->flags & CMD_PAGER) && !common.json && !common.no_pager)
         pager_start();
     c->color = term_color(stdout, common.color);
+    secret_filter_standard();
     guard_stdout();
     bool can_run = !(c->command->flags & CMD_DRIVES) || installed_drives(&c->error);
-    int code = can_run ? c->command->run(c) : cmd_failed(c);
+    int code = can_run && probes_choose(&c->error) ? c->command->run(c) : cmd_failed(c);
     print_error(&c->error);
     return code;
 }
@@ -208,8 +258,11 @@ static int run_command(const struct drd_command *command, int argc, char **argv)
     struct cmd_context c = { .command = command, .argc = argc, .argv = argv };
     const struct args_option *tables[ARGS_TABLES + 1];
     cmd_options(command, tables);
+    for (int i = argc; --i > 0;) /* before the parser reorders the words */
+        c.dashed = strcmp(argv[i], "--") ? c.dashed : argc - 1 - i;
     if (!args_parse(tables, command->flags & CMD_COMMAND, &c.argc, &c.argv, &c.error))
         return usage_error(command, &c.error);
+    c.dashed = c.dashed < c.argc ? c.dashed : c.argc; /* "--" may have been the value of an option */
     if (common.help) {
         print_help(command);
         return DRD_EXIT_OK;
@@ -227,6 +280,7 @@ static int flush_output(int code)
         fprintf(stderr, "drd: cannot write to stdout: %s\n", strerror(errno));
         code = DRD_EXIT_FATAL;
     }
+    secret_flush_standard();
     pager_finish();
     return code;
 }
@@ -250,8 +304,28 @@ static int dispatch(int argc, char **argv)
     return argc > 1 ? run_command(command, argc - 1, argv + 1) : run_command(command, 1, (char *[]){ "help", NULL });
 }
 
+static void warn(const char *text)
+{
+    cmd_warn("%s", text);
+}
+
+/* Runs in a process that a search has forked. Its output is already set up, and so are its probes. */
+static int simulate_forked(int argc, char **argv)
+{
+    struct cmd_context c = { .command = cmd_find(argv[0]), .argc = argc, .argv = argv };
+    const struct args_option *tables[ARGS_TABLES + 1];
+    cmd_options(c.command, tables);
+    int code = args_parse(tables, true, &c.argc, &c.argv, &c.error) ? c.command->run(&c) : cmd_failed(&c);
+    print_error(&c.error);
+    fflush(stderr);
+    secret_flush_standard();
+    return code;
+}
+
 int cmd_main(int argc, char **argv)
 {
+    explore_simulate_by(simulate_forked);
+    confine_warn_by(warn);
     return flush_output(dispatch(argc, argv));
 }
 

@@ -20,6 +20,7 @@ enum cmd_flag {
     CMD_PAGER = 1,   /* may be read page by page on a terminal */
     CMD_JSON = 2,    /* takes --json: c->json */
     CMD_COMMAND = 4, /* options end at the first word that is none; that and the rest are c->argv */
+    CMD_PROBES = 64, /* takes --probes: see store/own_probes.h */
     CMD_DRIVES = 8,  /* records, simulates or replays programs, which DRD does not do on every processor */
 };
 
@@ -27,6 +28,7 @@ struct cmd_context {
     const struct drd_command *command;
     int argc;       /* the words after options and "--" */
     char **argv;    /* NULL after the last one */
+    int dashed;     /* how many of them came after "--" */
     bool json;
     bool color;     /* stdout wants colour */
     struct drd_error error;

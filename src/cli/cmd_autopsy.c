@@ -12,10 +12,13 @@
 #include "util/alloc.h"
 #include "util/text.h"
 
-static const char *output;
+static const char *output, *group;
+static struct args_list log_words;
 
 static const struct args_option rows[] = {
     {ARGS_STRING, 'o', "output", "FILE", "write the run to FILE (default: a new run in .drd/)", &output},
+    {ARGS_STRING, 0, "group", "NAME", "examine only this Raft group of nats-server", &group},
+    {ARGS_LIST, 0, "log", "NAME=FILE", "read the log of this node (default: *.log in its directory)", &log_words},
     {0},
 };
 
@@ -50,6 +53,37 @@ static bool input_add(struct inputs *all, const char *word, struct drd_error *e)
     }
     all->item[all->count++] = (struct autopsy_input){own, equals ? equals + 1 : word};
     return true;
+}
+
+/* Fills one item for each --log. */
+static bool logs_name(const struct inputs *all, struct autopsy_input *logs, struct drd_error *e)
+{
+    for (size_t i = 0; i < log_words.count; i++) {
+        const char *word = log_words.item[i];
+        const size_t length = strcspn(word, "=");
+        size_t n = 0;
+        while (n < all->count && (strlen(all->name[n]) != length || strncmp(all->name[n], word, length) != 0))
+            n++;
+        if (n == all->count || !word[length] || !word[length + 1])
+            return error_set(e, DRD_EXIT_USAGE, "--log '%s': expected NAME=FILE, with the name of a given node", word);
+        logs[i] = (struct autopsy_input){all->name[n], word + length + 1};
+    }
+    return true;
+}
+
+/* Returns NULL if a file cannot be read. */
+static struct autopsy *examine(const struct inputs *all, struct progress *progress, struct drd_error *e)
+{
+    struct autopsy_input *logs = xcalloc(log_words.count + 1, sizeof *logs);
+    struct autopsy *a = NULL;
+    if (logs_name(all, logs, e))
+        a = autopsy_of_servers(all->item, all->count, group, progress, e);
+    if (a && !autopsy_read_logs(a, logs, log_words.count, e)) {
+        autopsy_destroy(a);
+        a = NULL;
+    }
+    free(logs);
+    return a;
 }
 
 static bool is_inside(const char *path, const char *directory)
@@ -118,7 +152,7 @@ static int run_autopsy(struct cmd_context *c)
         return cmd_failed(c);
 
     struct progress progress = {.what = "reading"};
-    struct autopsy *a = autopsy_create(all.item, all.count, &progress, &c->error);
+    struct autopsy *a = examine(&all, &progress, &c->error);
     struct refs_entry fresh;
     const char *path = output ? output : fresh.path;
     struct autopsy_report *report = a && (output || refs_new(&fresh, &c->error)) ? save(a, path, &c->error) : NULL;
@@ -147,8 +181,8 @@ const struct drd_command cmd_autopsy = {
             "cluster, and members that cannot form a majority. Never writes to a PATH.\n"
             "\n"
             "Reads etcd, hashicorp/raft (Consul, Nomad, Vault), ovsdb-server, libraft,\n"
-            "dqlite and PySyncObj. The result is a run for explain, diff, blame, sql and\n"
-            "report.\n"
+            "dqlite, PySyncObj, Kafka's KRaft and nats-server. The result is a run for\n"
+            "explain, diff, blame, sql and report.\n"
             "\n"
             "Exit status: 0 no problem, 1 problems, 128 a PATH is unreadable or unknown.\n",
     .run = run_autopsy,

@@ -4,6 +4,7 @@
 #include <limits.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -11,12 +12,16 @@
 #include "cli/proof_progress.h"
 #include "cli/run_view.h"
 #include "explain/conclusion.h"
+#include "explain/states.h"
 #include "prove/prove.h"
+#include "triage/known.h"
 #include "triage/triage.h"
 #include "store/derived.h"
+#include "store/fruitless.h"
 #include "store/machine.h"
 #include "store/redact.h"
 #include "util/installed.h"
+#include "util/alloc.h"
 #include "util/monotonic.h"
 #include "util/term.h"
 
@@ -26,8 +31,8 @@
 #define TIMES_STANDARD 5
 #define WIDTH_LEAST 50 /* columns: a narrower terminal breaks lines itself */
 
-static bool no_source, no_probes, no_passing, any_failure, ascii, bisect, prove_it;
-static const char *lanes = "auto", *same;
+static bool verbose, no_source, no_probes, no_passing, any_failure, ascii, bisect, prove_it;
+static const char *lanes = "auto", *same, *known;
 static int64_t times, jobs;
 static volatile int stop;
 
@@ -40,11 +45,13 @@ static const struct args_option rows[] = {
     { ARGS_INT, 'j', "jobs", "N", "runs at a time for --prove (default: one per processor)", &jobs },
     { ARGS_FLAG, 0, "exit-code", NULL,
       "exit with 1 for any failure, including the command's, and otherwise with 0", &any_failure },
+    { ARGS_STRING, 0, "known", "FILE", "ignore the differences in the nodes' data whose fingerprints are in FILE", &known },
     { ARGS_FLAG, 0, "no-passing", NULL, "do not compare with the last passing run", &no_passing },
     { ARGS_FLAG, 0, "no-source", NULL, "do not replay the node to find the source line", &no_source },
     { ARGS_FLAG, 0, "no-probes", NULL, "do not replay the nodes to read their Raft state or TLS keys", &no_probes },
     { ARGS_CHOICE, 0, "lanes", "auto|always|never",
       "draw the nodes beside the chain (default: auto, on terminals of 100 columns or more)", &lanes },
+    { ARGS_FLAG, 'v', "verbose", NULL, "also print what was checked of Raft, if the run has a stall or a clue", &verbose },
     { ARGS_FLAG, 0, "ascii", NULL, "draw lanes with ASCII characters", &ascii },
     { 0 },
 };
@@ -58,6 +65,7 @@ static void print_verdict(const struct cmd_context *c, const struct run_view *v,
     if (at && !c->json && !redact_is(v->store))
         run_view_replays(v, at->process, &obstacle);
     struct verdict_style style = cmd_style(c);
+    style.is_short = !verbose;
     style.redacted = redact_is(v->store);
     style.obstacle = obstacle.message;
     style.never_here = !installed_drives(NULL) || !machine_runs(v->store, NULL);
@@ -244,23 +252,22 @@ static int run_bisect(struct cmd_context *c)
 }
 
 /* drd ls and drd triage know then what was found out. */
-static void verdict_keep(struct judged *j, const struct triage_result *result)
+static void verdict_keep(struct judged *j, const struct triage_result *result, size_t count)
 {
     char cache[PATH_MAX], path[PATH_MAX];
     struct triage_key key;
-    bool is_known = !no_probes && triage_key_store(&key, j->v.store);
+    bool is_known = !no_probes && !known && triage_key_store(&key, j->v.store);
     snprintf(path, sizeof path, "%s", j->v.path);
     judged_fini(j); /* which may still write to the run */
     if (!is_known || !triage_cache_default(cache))
         return;
     triage_key_fast(&key, path);
-    triage_cache_put(cache, &key, result);
+    triage_cache_put(cache, &key, result, count);
 }
 
 static int run_explain(struct cmd_context *c)
 {
     struct judged j;
-    struct triage_result result;
     if (same && !bisect) {
         error_set(&c->error, DRD_EXIT_USAGE, "--same requires --bisect");
         return cmd_failed(c);
@@ -269,9 +276,11 @@ static int run_explain(struct cmd_context *c)
         return cmd_failed(c);
     if (bisect)
         return run_bisect(c);
+    if (!c->argc && !fruitless_check(&c->error))
+        return cmd_failed(c);
     unsigned wanted = CONCLUSION_INPUTS | CONCLUSION_ACCOUNT;
     wanted |= c->json ? CONCLUSION_UNSHOWN : 0;
-    wanted |= (no_source ? 0 : CONCLUSION_SOURCE) | (no_passing ? 0 : CONCLUSION_PASSING);
+    wanted |= (no_source ? 0 : CONCLUSION_SOURCE | CONCLUSION_READS) | (no_passing ? 0 : CONCLUSION_PASSING);
     if (!judged_read(&j, c->argc ? c->argv[0] : NULL, wanted, &c->error))
         return cmd_failed(c);
     if (prove_it && !judged_prove(&j, &c->error)) {
@@ -281,8 +290,27 @@ static int run_explain(struct cmd_context *c)
     print_verdict(c, &j.v, &j.conclusion.verdict);
     int code = any_failure ? failure_exit(&j.conclusion) : verdict_exit(&j.conclusion.verdict);
     const struct conclusion_run run = { .store = j.v.store, .process = j.v.process, .processes = j.v.count };
-    triage_judge_read(j.v.path, &run, &j.conclusion, &result);
-    verdict_keep(&j, &result);
+    struct triage_result *result = xcalloc(TRIAGE_FAILURES, sizeof *result);
+    triage_judge_read(j.v.path, &run, &j.conclusion, result);
+    verdict_keep(&j, result, triage_judge_others(&run, &j.conclusion, result));
+    free(result);
+    return code;
+}
+
+static bool is_in_baseline(const void *baseline, const char *fingerprint)
+{
+    return known_has(baseline, fingerprint);
+}
+
+static int run_with_baseline(struct cmd_context *c)
+{
+    struct known baseline = {0};
+    if (known && !known_read(&baseline, known, &c->error))
+        return cmd_failed(c);
+    states_silence(is_in_baseline, &baseline);
+    const int code = run_explain(c);
+    states_silence(NULL, NULL);
+    known_fini(&baseline);
     return code;
 }
 
@@ -291,7 +319,7 @@ const struct drd_command cmd_explain = {
     .summary = "say what failed in a run, and why",
     .positional = "[RUN]",
     .max = 1,
-    .flags = CMD_PAGER | CMD_JSON,
+    .flags = CMD_PAGER | CMD_JSON | CMD_PROBES,
     .options = rows,
     .help = "Prints what failed, why, at which source line, and the command that stops a\n"
             "debugger there. For a Raft cluster, also checks the properties and rules of\n"
@@ -302,5 +330,5 @@ const struct drd_command cmd_explain = {
             "\n"
             "Exit status: 0 no violation found, 1 violated, 2 unknown. See also --exit-code\n"
             "and --bisect.\n",
-    .run = run_explain,
+    .run = run_with_baseline,
 };

@@ -6,12 +6,20 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cli/ci_output.h"
 #include "cli/duration.h"
 #include "cli/keep_failure.h"
 #include "cli/plan_file.h"
+#include "cli/test_command.h"
+#include "explore/reach.h"
+#include "explore/search_plan.h"
 #include "explore/shard.h"
+#include "runner/output.h"
+#include "runner/typed.h"
+#include "store/fruitless.h"
 #include "util/alloc.h"
 #include "util/json.h"
+#include "util/processors.h"
 #include "util/term.h"
 #include "util/text.h"
 
@@ -20,8 +28,8 @@
 
 static const char *known, *seeds, *duration, *keep, *model, *until, *shard, *output, *merge;
 static const char *holds;
-static bool faults, resume;
-static int64_t jobs, runs, first, recovery = RECOVERY_STANDARD;
+static bool faults, resume, until_failure;
+static int64_t jobs, runs, first, limit, recovery = RECOVERY_STANDARD;
 
 static const struct args_option options[] = {
     {ARGS_STRING, 's', "seeds", "FROM..TO", "run exactly these seeds, and continue none of them", &seeds},
@@ -29,13 +37,15 @@ static const struct args_option options[] = {
     {ARGS_STRING, 't', "for", "DURATION", "stop after this time, such as 90s, 10min or 2h", &duration},
     {ARGS_STRING, 'u', "until", "WHAT",
       "stop at the first failure, violation, or cause of one class such as T07", &until},
+    {ARGS_FLAG, 0, "until-failure", NULL, "do the same as --until failure", &until_failure},
     {ARGS_INT, 0, "first", "SEED", "start with this seed (default: 1)", &first},
     {ARGS_INT, 'j', "jobs", "N", "run N at a time (default: one per processor)", &jobs},
-    {ARGS_CHOICE, 0, "holds", "mixed|none|short|long",
-      "delay threads at random lines (default: mixed; none with --seeds)", &holds},
+    {ARGS_CHOICE, 0, "holds", "mixed|none|short|long|delays",
+      "delay threads at random lines (default: mixed; delays with --seeds)", &holds},
     {ARGS_FLAG, 'f', "faults", NULL, "inject random faults, using the built-in model", &faults},
     {ARGS_STRING, 'm', "model", "FILE", "inject random faults, using the model in FILE", &model},
     {ARGS_SECONDS, 0, "recover-within", "SECONDS", "fail if the cluster stalls this long after the last fault; 0: never (default: 30)", &recovery},
+    {ARGS_SECONDS, 0, "limit", "SECONDS", "count a run as a hang after this much simulated time (default: 40 to 120)", &limit},
     {ARGS_STRING, 0, "known", "FILE", "ignore the fingerprints in FILE, one per line", &known},
     {ARGS_CHOICE, 0, "keep", "failures|all",
       "keep a few runs of each failure, or all runs (default: failures)", &keep},
@@ -66,17 +76,12 @@ static bool shard_read(struct search_options *o, struct drd_error *e)
     if (!shard)
         return !output || error_set(e, DRD_EXIT_USAGE, "--output needs --shard I/N");
 
-    char *slash, *end = NULL;
-    unsigned long index = strtoul(shard, &slash, 10);
-    unsigned long count = *slash == '/' ? strtoul(slash + 1, &end, 10) : 0;
-    if (!index || index > count || count > PART_SHARDS_MOST || *end)
-        return error_set(e, DRD_EXIT_USAGE, "--shard %.64s: expected I/N, with I from 1 to N and N up to %d", shard, PART_SHARDS_MOST);
+    if (!ci_shard_read(shard, &o->shard_index, &o->shards, e))
+        return false;
     if (!output)
         return error_set(e, DRD_EXIT_USAGE, "--shard needs -o DIR, the directory for the results of all shards");
     if (resume)
         return error_set(e, DRD_EXIT_USAGE, "--resume cannot be used with --shard: run the shard again instead");
-    o->shard_index = (unsigned)index - 1;
-    o->shards = (unsigned)count;
     return true;
 }
 
@@ -85,7 +90,7 @@ static bool until_read(struct search_options *o, struct drd_error *e)
     bool class = until && (until[0] == 'T' || until[0] == 'L') && strlen(until) == 3 && strspn(until + 1, "0123456789") == 2;
     if (until && !class && strcmp(until, "failure") && strcmp(until, "violation"))
         return error_set(e, DRD_EXIT_USAGE, "--until %.64s: expected failure, violation or a bug class such as T07", until);
-    o->until = !until ? TRIAGE_HEALTHY : strcmp(until, "failure") ? TRIAGE_VIOLATION : TRIAGE_CHECK;
+    o->until = !until ? TRIAGE_HEALTHY : strcmp(until, "failure") ? TRIAGE_VIOLATION : TRIAGE_FAULT_RULE;
     if (class && until[0] == 'L')
         o->until = TRIAGE_HANG;
     o->until_class = class ? until : NULL;
@@ -112,8 +117,9 @@ static bool options_read(struct search_options *o, struct drd_error *e)
         return error_set(e, DRD_EXIT_USAGE, "no command to run: give one after --, or use --merge DIR");
     if (jobs < 0 || runs < 0 || first < 0)
         return error_set(e, DRD_EXIT_USAGE, "--%s expects a number of at least 1", jobs < 0 ? "jobs" : runs < 0 ? "runs" : "first");
-    if (recovery < 0)
-        return error_set(e, DRD_EXIT_USAGE, "--recover-within must not be negative");
+    if (recovery < 0 || limit < 0)
+        return error_set(e, DRD_EXIT_USAGE, "--%s must not be negative", limit < 0 ? "limit" : "recover-within");
+    o->limit = (uint64_t)limit;
     o->setting.recovery = (uint64_t)recovery;
     if (!seeds_read(o, e) || (duration && !duration_read(duration, &o->seconds, e)))
         return false;
@@ -125,8 +131,10 @@ static bool options_read(struct search_options *o, struct drd_error *e)
         return false;
     o->runs = runs ? (uint64_t)runs : duration || seeds ? 0 : RUNS_STANDARD;
     o->first = (uint64_t)first;
-    o->holds = holds || seeds ? holds : "mixed";
-    o->jobs = jobs ? (unsigned)(jobs < EXPLORE_JOBS ? jobs : EXPLORE_JOBS) : (unsigned)sysconf(_SC_NPROCESSORS_ONLN);
+    o->holds = seeds ? "delays" : "mixed";
+    if (holds)
+        o->holds = holds;
+    o->jobs = jobs ? (unsigned)(jobs < EXPLORE_JOBS ? jobs : EXPLORE_JOBS) : processors_usable();
     return model_look(o, e);
 }
 
@@ -134,6 +142,7 @@ static bool options_read(struct search_options *o, struct drd_error *e)
 
 struct watch {
     struct search *search;
+    char *const *typed;
     struct progress bar;
     char words[160];
 };
@@ -154,7 +163,24 @@ static void show_progress(void *context)
         progress_step(&w->bar, (uint64_t)(s->real * 1000), o->seconds * 1000);
 }
 
+static bool check_first_run(void *context, const char *run, struct drd_error *e)
+{
+    const struct watch *w = context;
+    return output_check_tests_ran(run, w->typed, e);
+}
+
 /* ---- the end ---- */
+
+static void store_note(const struct search *s)
+{
+    char path[PATH_MAX];
+    if (!s->groups && !s->options.keep_all)
+        fruitless_note();
+    for (size_t i = 0; s->options.typed && i < s->groups; i++)
+        for (size_t k = 0; k < s->group[i].kept; k++)
+            if (refs_resolve(s->group[i].run[k], path, NULL))
+                typed_write(path, s->options.typed, NULL, NULL);
+}
 
 static void print_row(const char *label, const char *value, const char *reference)
 {
@@ -176,7 +202,7 @@ static void print_group(const struct cmd_context *c, const struct search *s, con
     printf("%s%s%s  %s%s%s  %zu of %" PRIu64 " runs, the first with seed %" PRIu64 "%s\n",
            term_code(c->color, failure ? TERM_BAD : TERM_WARN), failure ? "FAILS" : g->known ? "KNOWN" : "RULE ", term_code(c->color, TERM_PLAIN),
            term_code(c->color, TERM_STRONG), g->first.fingerprint, term_code(c->color, TERM_PLAIN), g->count, s->done,
-           g->first.seed, g->first.plan ? " and a plan" : "");
+           g->first.seed, search_plan_is_continued(g->first.plan) ? " and a plan" : "");
     printf("   %-10s %s: ", "WHAT", triage_kinds[g->least.kind].title);
     escape_terminal(g->least.title, stdout);
     putchar('\n');
@@ -202,10 +228,19 @@ static void print_groups(const struct cmd_context *c, const struct search *s)
                 print_group(c, s, &s->group[i]);
 }
 
+static void print_unreached(const struct search *s)
+{
+    const struct reach_row *missing[REACH_ROWS];
+    const size_t count = reach_missing(s->reached, missing);
+    for (size_t i = 0; i < count; i++)
+        printf("%s%s%s", i ? ", " : "Never reached: ", missing[i]->words, i + 1 == count ? ".\n" : "");
+}
+
 static void print_sum(const struct cmd_context *c, const struct search *s)
 {
     size_t found = search_failures(s);
     char all[TEXT_MAX], world[TEXT_MAX], length[TEXT_MAX];
+    print_unreached(s);
     printf("%s%s run%s, %zu failure%s%s", term_code(c->color, found ? TERM_BAD : TERM_GOOD),
            text_count(s->done, all, sizeof all), s->done == 1 ? "" : "s", found, found == 1 ? "" : "s",
            term_code(c->color, TERM_PLAIN));
@@ -214,7 +249,7 @@ static void print_sum(const struct cmd_context *c, const struct search *s)
             printf("%s%s %zu", shown++ ? ", " : "  (", triage_kinds[k].id, s->count[k]);
     printf("%s; %s of simulated time in %s, %zu cluster states", s->done ? ")" : "",
            text_duration(s->world, world, sizeof world), text_duration((uint64_t)(s->real * 1e9), length, sizeof length),
-           s->seen_count);
+           s->seen.count);
     printf(s->resumed ? ", %" PRIu64 " runs from the earlier search\n" : "\n", s->resumed);
     if (*s->note) {
         printf("Not judged: ");
@@ -274,12 +309,17 @@ static void print_json(const struct search *s, const struct merged *m, int code)
     jw_put_uint(&j, "runs", s->done);
     jw_put_uint(&j, "continued", s->continued);
     jw_put_uint(&j, "resumed", s->resumed);
-    jw_put_uint(&j, "situations", s->seen_count);
+    jw_put_uint(&j, "situations", s->seen.count);
     jw_put_uint(&j, "world_ns", s->world);
     jw_put_uint(&j, "real_ns", (uint64_t)(s->real * 1e9));
     jw_put_object(&j, "counts");
     for (size_t k = 0; k < TRIAGE_KINDS; k++)
         jw_put_uint(&j, triage_kinds[k].id, s->count[k]);
+    jw_end(&j);
+    const struct reach_row *missing[REACH_ROWS];
+    jw_put_array(&j, "never_reached");
+    for (size_t i = 0, count = reach_missing(s->reached, missing); i < count; i++)
+        jw_string(&j, missing[i]->id);
     jw_end(&j);
     jw_put_array(&j, "groups");
     for (size_t i = 0; i < s->groups; i++)
@@ -324,7 +364,7 @@ static int print_merged(const struct cmd_context *c, const struct merged *m)
 
 static int run_merge(struct cmd_context *c, const struct known *baseline)
 {
-    const bool has_limits = seeds || runs || duration || until || first || jobs || recovery != RECOVERY_STANDARD;
+    const bool has_limits = seeds || runs || duration || until || first || jobs || limit || recovery != RECOVERY_STANDARD;
     const bool has_settings = faults || model || holds || keep || resume || shard || output;
     if (c->argc || has_limits || has_settings) {
         error_set(&c->error, DRD_EXIT_USAGE, "--merge takes no command, and no options except --known and --json");
@@ -353,6 +393,8 @@ static int run_whole(struct cmd_context *c, const struct search_options *o, stru
     struct search *s = w->search;
     bool good = search_open(s, o, &c->error) && search_run(s, &c->error);
     progress_finish(&w->bar);
+    if (good)
+        store_note(s);
     if (c->json && good) {
         print_json(s, NULL, search_exit(s));
     } else if (good || s->groups) {
@@ -364,21 +406,49 @@ static int run_whole(struct cmd_context *c, const struct search_options *o, stru
     return code;
 }
 
+/* With --seeds, a program's command stays as it is, so that each run is that of drd simulate. */
+static bool command_prepare(struct test_command *test, struct words *tests, struct search_options *o, struct drd_error *e)
+{
+    static char model_path[PATH_MAX];
+    if (!test_command_prepare(test, o->setting.command, o->stop, e))
+        return false;
+    if (!seeds)
+        runner_go_parallel(&test->words);
+    if (test->directory)
+        o->typed = o->setting.command;
+    if (test->directory && model && realpath(model, model_path))
+        o->setting.model = model_path;
+    o->setting.command = test->words.word;
+    o->setting.directory = test->directory;
+    o->is_go_test = o->setting.faults && runner_is_go_test(test->words.word);
+    if (o->is_go_test && !seeds && runner_go_list(test->words.word, test->directory, tests) && tests->count > 1)
+        o->tests = tests->word;
+    return true;
+}
+
 static int run_search(struct cmd_context *c, const struct known *baseline)
 {
     struct search s = {0};
-    struct watch w = {.search = &s};
+    struct watch w = {.search = &s, .typed = c->argv};
     struct search_options o = {
         .setting = {.command = c->argv, .model = model, .faults = faults || model},
         .keep_all = keep && !strcmp(keep, "all"),
         .known = baseline,
         .resume = resume,
         .stop = cmd_catch_stop(),
+        .check = check_first_run,
         .progress = show_progress,
         .context = &w};
-    if (!options_read(&o, &c->error))
-        return cmd_failed(c);
-    return shard ? run_shard(c, &o, &w) : run_whole(c, &o, &w);
+    struct test_command test = {0};
+    struct words tests = {0};
+    int code;
+    if (!options_read(&o, &c->error) || !command_prepare(&test, &tests, &o, &c->error))
+        code = cmd_failed(c);
+    else
+        code = shard ? run_shard(c, &o, &w) : run_whole(c, &o, &w);
+    words_fini(&tests);
+    test_command_fini(&test);
+    return code;
 }
 
 static int run_explore(struct cmd_context *c)
@@ -386,6 +456,8 @@ static int run_explore(struct cmd_context *c)
     struct known file = {0};
     const struct known *baseline = known ? &file : NULL;
     int code;
+    if (until_failure && !until)
+        until = "failure";
     if (known && !known_read(&file, known, &c->error))
         code = cmd_failed(c);
     else
@@ -400,17 +472,20 @@ const struct drd_command cmd_explore = {
     .positional = "[CMD [ARGUMENT...]]",
     .min = 0,
     .max = -1,
-    .flags = CMD_COMMAND | CMD_JSON | CMD_DRIVES,
+    .flags = CMD_COMMAND | CMD_JSON | CMD_DRIVES | CMD_PROBES,
     .options = options,
     .help = "Simulates CMD many times and explains each run. Runs that reach a new cluster\n"
             "state are continued with new seeds. Most early runs with faults aim them by\n"
             "the nodes' roles and logs. Ctrl-C stops the search and prints the results so\n"
             "far; --resume continues it.\n"
             "\n"
+            "With --faults, the tests of a Go test program take turns, and nodes that share\n"
+            "its process get faults too. The tests' own checks then do not count.\n"
+            "\n"
             "To use many machines, run --shard 1/N to N/N with the same options and command,\n"
             "then --merge. A shard may be killed or repeated: every run counts once.\n"
             "\n"
-            "Exit status: 0 no failure, 1 failures found, 125 no run could be checked, or a\n"
-            "shard is missing.\n",
+            "Exit status: 0 no failure, 1 failures found, 5 no test ran, 125 no run could be\n"
+            "checked, or a shard is missing.\n",
     .run = run_explore,
 };

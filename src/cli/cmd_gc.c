@@ -6,6 +6,7 @@
 #include <time.h>
 
 #include "record/sweep.h"
+#include "store/built.h"
 #include "store/keep.h"
 #include "store/pack.h"
 #include "util/json.h"
@@ -127,6 +128,8 @@ static int run_gc(struct cmd_context *c)
     uint64_t objects = 0;
     if (good && !options.dry_run && pack_objects_sweep(&objects, NULL)) /* a run in use may need any of them: the next gc will do */
         t.deleted += objects;
+    if (good && !options.dry_run)
+        t.deleted += built_sweep();
     if (c->json) {
         say_json(run, count, &t, &sweep);
     } else {

@@ -13,6 +13,7 @@
 #include "cli/run_view.h"
 #include "replay/symbols.h"
 #include "util/alloc.h"
+#include "util/guard.h"
 #include "util/term.h"
 
 #define QUOTE 48
@@ -29,7 +30,7 @@ static const struct args_option rows[] = {
       "show only this kind, such as recvfrom, 'send*' or signal (repeatable)", &options.kinds },
     { ARGS_STRING, 0, "from", "WHEN", "start at an event (n2@4711) or a time in seconds", &options.from },
     { ARGS_STRING, 0, "to", "WHEN", "stop after an event or at a time", &options.to },
-    { ARGS_STRING, 'g', "grep", "TEXT", "show only lines that contain TEXT", &options.grep },
+    { ARGS_STRING, 'g', "grep", "TEXT", "show only events whose line or data contain TEXT", &options.grep },
     { ARGS_FLAG, 'a', "all", NULL, "include clock reads, time stamps and thread switches", &options.all },
     { ARGS_FLAG, 0, "graph", NULL, "draw a lane per node, and messages as arrows", &options.graph },
     { ARGS_FLAG, 0, "ascii", NULL, "draw the graph with ASCII characters", &options.ascii },
@@ -160,6 +161,21 @@ static void add_meaning(struct log *l, const char *meaning)
     fflush(l->line);
 }
 
+static bool bytes_match(const struct trace_bytes *part, size_t parts)
+{
+    for (size_t i = 0; i < parts; i++) {
+        if (part[i].data && memmem(part[i].data, part[i].length, options.grep, strlen(options.grep)))
+            return true;
+    }
+    return false;
+}
+
+/* The line shows only the first bytes of a payload. */
+static bool event_matches(const struct log *l, const struct trace_event *e)
+{
+    return strstr(l->text, options.grep) || bytes_match(e->input, 6) || bytes_match(e->output, 6);
+}
+
 static void show_event(struct log *l, struct trace_event *e, const char *meaning)
 {
     const struct store_process *p = run_view_process(&l->view, e->process);
@@ -170,7 +186,7 @@ static void show_event(struct log *l, struct trace_event *e, const char *meaning
         make_line(l, p, e);
     if (options.grep || !l->c->json)
         add_meaning(l, meaning);
-    if (options.grep && !strstr(l->text, options.grep))
+    if (options.grep && !event_matches(l, e))
         return;
     l->shown++;
     if (l->c->json)
@@ -253,6 +269,8 @@ static int run_log(struct cmd_context *c)
         error_set(&c->error, DRD_EXIT_USAGE, "--graph cannot be used with --json");
         return cmd_failed(c);
     }
+    if (!c->json)
+        guard_text(c->color);
     if (!run_view_open(&l.view, c->argc ? c->argv[0] : NULL, &c->error))
         return cmd_failed(c);
     if (*l.view.event && !options.from)

@@ -96,10 +96,10 @@ static const char *verdict_known(struct listed_run *r, struct store *s, const ch
     if (!directory)
         return "?";
     triage_key_fast(&key, r->path);
-    bool found = triage_cache_get(directory, &key, &result);
+    bool found = triage_cache_get(directory, &key, &result, 1);
     if (!found && looks < CONTENT_LOOKS && !access(directory, R_OK)) {
         looks++;
-        found = triage_key_store(&key, s) && triage_cache_find(directory, &key, &result);
+        found = triage_key_store(&key, s) && triage_cache_find(directory, &key, &result, 1);
     }
     if (!found)
         return "?";

@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cli/keep_failure.h"
 #include "cli/pack_redact.h"
 #include "cli/run_view.h"
 #include "cli/show.h"
@@ -184,6 +185,16 @@ static void decrypt(struct store *run)
     store_processes_free(v.process, v.count);
 }
 
+/* The other machine may have no source, so a failed run gets the lines that its explanation shows. */
+static void keep_source(struct store *run)
+{
+    char status[16] = "0";
+    struct drd_error ignored = {0};
+    store_fact(run, "exit_status", status, sizeof status);
+    if (strcmp(status, "0") != 0 && !options.redact)
+        keep_stacks(run, NULL, &ignored);
+}
+
 static int run_pack(struct cmd_context *c)
 {
     char path[PATH_MAX], out[PATH_MAX];
@@ -194,6 +205,7 @@ static int run_pack(struct cmd_context *c)
     bool ok = run && check_run(run, &c->error) && choose_output(path, out, &c->error);
     if (ok) {
         decrypt(run);
+        keep_source(run);
         watch_signals();
         ok = make(run, path, out, &totals, &c->error);
     }

@@ -8,6 +8,7 @@
 #include "cli/probe_print.h"
 #include "probe/probe.h"
 #include "store/derived.h"
+#include "store/own_probes.h"
 #include "util/alloc.h"
 #include "util/term.h"
 #include "util/textfile.h"
@@ -86,6 +87,11 @@ static bool rows_show(struct cmd_context *c, const struct run_view *v, const str
     bool is_shown = ranges_choose(v, range, range + v->count, &c->error) && rows_read(&run, &request, found, &c->error);
     progress_finish(&bar);
     is_shown = is_shown && probe_print(&printing, &c->error);
+    bool misses_inlined = false;
+    for (size_t i = 0; i < v->count; i++)
+        misses_inlined |= found[i].misses_inlined;
+    if (is_shown && misses_inlined)
+        cmd_warn("`after` misses the calls that the compiler inlined; build with -gcflags=-l to see them");
     if (is_shown && !printing.printed)
         is_shown = error_set(&c->error, DRD_EXIT_NOTHING,
                              "no hits: the place was not reached, or the condition was "
@@ -130,7 +136,7 @@ static bool facts_read(struct probe_request *r, struct drd_error *e)
     struct probe_summary s;
     char *text = options.guess ? NULL : textfile_read(options.file, DRD_EXIT_USAGE, e);
     const bool is_usable = options.guess ? probe_guess(r, &text, e) : text != NULL;
-    r->name = options.guess ? "the guess" : options.file;
+    r->name = options.guess ? OWN_PROBES_GUESS : options.file;
     r->text = text;
     if (text && options.guess)
         fputs(text, stdout);

@@ -12,6 +12,8 @@
 #include "cli/run_view.h"
 #include "record/plain.h"
 #include "record/recorder.h"
+#include "runner/output.h"
+#include "runner/runner.h"
 #include "store/cpu.h"
 #include "store/passed.h"
 #include "trace/spool.h"
@@ -21,7 +23,7 @@
 #define RUNS_STANDARD 1000
 #define NO_NUMBER INT64_MIN
 
-static const char *output, *procfile, *keep = "always";
+static const char *output, *procfile, *until, *keep = "always";
 static struct args_list nodes, only, masked;
 static uint64_t max_size;
 static int64_t timeout; /* ms */
@@ -33,6 +35,7 @@ static const struct args_option options[] = {
     {ARGS_FLAG, 0, "chaos", NULL, "delay threads at random lines, to make rare failures frequent", &chaos},
     {ARGS_INT, 0, "seed", "N", "with --chaos, repeat the delays of this seed", &seed},
     {ARGS_FLAG, 0, "until-failure", NULL, "repeat CMD until it fails", &until_failure},
+    {ARGS_CHOICE, 0, "until", "failure", "do the same as --until-failure", &until},
     {ARGS_INT, 0, "runs", "N", "repeat CMD N times (default with --until-failure: 1000)", &runs},
     {ARGS_INT, 'j', "jobs", "N", "when repeating, run N at a time (default: 1)", &jobs},
     {ARGS_LIST, 0, "node", "NAME=CMD",
@@ -85,6 +88,7 @@ static bool read_options(struct cmd_context *c, struct recorder_options *o, stru
     if (timeout < 0 || timeout / 1000 > INT_MAX)
         return error_set(&c->error, DRD_EXIT_USAGE, "--timeout expects a number of seconds");
     o->timeout = (uint64_t)timeout;
+    o->finds_failed_test = o->keep_failures_only ? output_note_failed_test : NULL;
     for (size_t i = 0; i < nodes.count; i++)
         if (!node_list_add(&o->nodes, nodes.item[i], '=', &c->error))
             return false;
@@ -107,6 +111,8 @@ static void print_end(const struct recorder_options *o, const struct recorder_re
         fprintf(stderr, "drd: the command passed, so its run was deleted (--keep failure)\n");
         return;
     }
+    if (result->has_failed_test)
+        fprintf(stderr, "drd: the command exited with 0, but a test failed, so its run is kept\n");
     const char *name = output ? refs_name(o->output, id) : "@";
     if (!s->complete)
         cmd_warn("the run is incomplete: %s", s->incomplete);
@@ -211,7 +217,7 @@ static int run_once(struct cmd_context *c)
                 schedule_kind_name(o.holds.kind), (unsigned long long)o.holds.seed);
     if (!ok && c->error.exit_code != DRD_EXIT_USAGE && (int)c->error.exit_code != 127 && (int)c->error.exit_code != 126)
         run_unrecorded(c, &o, result.cannot_write);
-    if (ok && result.kept && !output && !strcmp(keep, "failure") && result.exit_code == 0)
+    if (ok && result.kept && !output && !strcmp(keep, "failure") && result.exit_code == 0 && !result.has_failed_test)
         put_aside(&o, &result, passing);
     if (ok && result.kept)
         result.file_size = run_view_finish(o.output);
@@ -229,11 +235,24 @@ static int run(struct cmd_context *c)
 {
     if (all_cpu_features)
         setenv(CPU_ENV_FEATURES, "all", 1);
+    until_failure = until_failure || until;
     if (!series_options_fit(c))
         return cmd_failed(c);
+
+    struct words command = {0};
+    words_add_all(&command, c->argv);
+    runner_parallel_export(c->argv);
+    runner_symbols_export(c->argv);
+    runner_go_parallel(&command);
     if (chaos || is_series())
-        record_defeat_go_cache();
-    return is_series() ? run_series(c) : run_once(c);
+        runner_go_flag_add("-count=1"); /* Otherwise go test skips a test that has passed before. */
+
+    char **typed = c->argv;
+    c->argv = command.word;
+    const int status = is_series() ? run_series(c) : run_once(c);
+    c->argv = typed;
+    words_fini(&command);
+    return status;
 }
 
 const struct drd_command cmd_record = {
@@ -242,7 +261,7 @@ const struct drd_command cmd_record = {
     .positional = "[CMD [ARGUMENT...]]",
     .min = 0,
     .max = -1,
-    .flags = CMD_COMMAND | CMD_DRIVES,
+    .flags = CMD_COMMAND | CMD_DRIVES | CMD_PROBES,
     .options = options,
     .help = "Records CMD and exits with its status. With --runs or --until-failure, keeps the\n"
             "first failing run and a passing run, and exits with 1 if a run failed.\n"

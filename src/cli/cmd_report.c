@@ -53,7 +53,8 @@ static bool side_judge(struct side *s, struct drd_error *e)
 {
     const struct run_view *v = &s->view;
     const struct conclusion_run run = {.store = v->store, .process = v->process, .processes = v->count};
-    unsigned wanted = CONCLUSION_INPUTS | CONCLUSION_ACCOUNT | CONCLUSION_PASSING | (options.no_source ? 0 : CONCLUSION_SOURCE);
+    unsigned wanted = CONCLUSION_INPUTS | CONCLUSION_ACCOUNT | CONCLUSION_PASSING |
+                      (options.no_source ? 0 : CONCLUSION_SOURCE | CONCLUSION_READS);
     if (!conclusion_read(&s->conclusion, &run, wanted, e))
         return false;
     if (strcmp(s->conclusion.state, "recording") != 0) /* a page for every run, also where there is no Raft */
@@ -72,7 +73,8 @@ static bool side_open(struct side *s, struct report_run *run, const char *word, 
 
     const struct verdict *v = run->verdict;
     const struct conclusion_run whole = {.store = s->view.store, .process = s->view.process, .processes = s->view.count};
-    if (!v->finding && (v->account->failed || v->stalls || !run->scene.lanes))
+    const bool needs_incidents = !v->finding && (v->account->failed || v->stalls || !run->scene.lanes);
+    if (needs_incidents || (!v->autopsy && account_reads_again(&whole)))
         run->incidents = conclusion_incidents(&s->conclusion, &whole);
     return true;
 }
@@ -182,6 +184,7 @@ const struct drd_command cmd_report = {
     .summary = "write an HTML page about a run, to attach to a bug report",
     .positional = "[RUN [OTHER]]",
     .max = 2,
+    .flags = CMD_PROBES,
     .options = rows,
     .help = "Writes one HTML file that needs no network and no DRD. It has the explanation,\n"
             "the logs of all nodes, and a diagram of the events around the failure. With two\n"

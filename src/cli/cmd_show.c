@@ -9,6 +9,7 @@
 #include "cli/show.h"
 #include "replay/symbols.h"
 #include "util/alloc.h"
+#include "util/guard.h"
 #include "util/term.h"
 
 static struct {
@@ -97,6 +98,8 @@ static bool show_event(struct cmd_context *c, struct run_view *v)
 static int run_show(struct cmd_context *c)
 {
     struct run_view v;
+    if (!c->json)
+        guard_text(c->color);
     if (!run_view_open(&v, c->argc ? c->argv[0] : NULL, &c->error))
         return cmd_failed(c);
     bool ok = true;

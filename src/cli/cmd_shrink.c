@@ -9,10 +9,13 @@
 
 #include "cli/duration.h"
 #include "cli/next.h"
-#include "explore/shrink.h"
+#include "diagnose/diagnose.h"
 #include "protocol/protocol.h"
+#include "runner/typed.h"
 #include "store/refs.h"
 #include "util/json.h"
+#include "util/monotonic.h"
+#include "util/processors.h"
 #include "util/term.h"
 #include "util/text.h"
 #include "util/textfile.h"
@@ -34,6 +37,7 @@ struct telling {
     char words[120];
     struct shrink_stage stage[32];
     size_t stages;
+    unsigned experiments;
     bool json;
 };
 
@@ -61,6 +65,15 @@ static void tell_trial(void *context, uint64_t tries, size_t steps)
     progress_step(&t->bar, tries, tries + 2 * steps + 1);
 }
 
+static void tell_experiment(void *context, const char *experiment, unsigned runs)
+{
+    struct telling *t = context;
+    snprintf(t->words, sizeof t->words, "looking for the cause: %s, %u runs", experiment, runs);
+    t->bar.what = t->words;
+    t->experiments = runs;
+    progress_step(&t->bar, runs, runs + 10);
+}
+
 static void tell_parting(void *context, const char *where)
 {
     struct telling *t = context;
@@ -84,7 +97,7 @@ static void print_end(const struct shrink_origin *from, const struct shrink_resu
         escape_terminal(line, stdout);
         putchar('\n');
     }
-    printf("%sseed %" PRIu64 ": %s; ", r->plan.count ? "\n" : "", from->seed, path);
+    printf("%sseed %" PRIu64 ": %s; ", r->plan.count ? "\n" : "", r->seed, path);
     next_print(refs_name(path, id), stdout);
     free(text);
 }
@@ -109,7 +122,7 @@ static void print_json(const struct telling *t, const struct shrink_origin *from
     jw_document(&j, stdout, "drd.shrink/1");
     jw_put_string(&j, "fingerprint", from->result.fingerprint);
     jw_put_string(&j, "run", path);
-    jw_put_uint(&j, "seed", from->seed);
+    jw_put_uint(&j, "seed", r->seed);
     jw_put_string(&j, "plan", text);
     jw_put_array(&j, "command");
     for (char **word = r->command; *word; word++)
@@ -124,6 +137,7 @@ static void print_json(const struct telling *t, const struct shrink_origin *from
     jw_put_uint(&j, "steps_before", r->steps_before);
     jw_put_uint(&j, "steps_after", r->plan.count);
     jw_put_uint(&j, "runs", r->tries);
+    jw_put_uint(&j, "experiments", t->experiments);
     jw_put_uint(&j, "remembered", r->known);
     if (*r->parting)
         jw_put_string(&j, "parts", r->parting);
@@ -156,6 +170,29 @@ static bool scratch_make(const char *path, char scratch[PATH_MAX], struct drd_er
     return *scratch = 0, error_set_errno(e, DRD_EXIT_CANNOT, "cannot create %s", relative);
 }
 
+/* --for limits the reduction and the experiments together. */
+static bool cause_find(const struct shrink_options *o, const char *path, struct shrink_result *r, struct drd_error *e)
+{
+    struct telling *t = o->context;
+    const double begun = monotonic_seconds();
+    const struct diagnose_options wanted = {.jobs = o->jobs,
+                                             .seconds = o->seconds ? o->seconds - (uint64_t)r->seconds : 0,
+                                             .stop = o->stop,
+                                             .progress = tell_experiment,
+                                             .context = t};
+    if (r->stopped || (o->seconds && r->seconds >= (double)o->seconds))
+        return true;
+    if (!diagnose(path, &wanted, e))
+        return false;
+
+    progress_finish(&t->bar);
+    r->seconds += monotonic_seconds() - begun;
+    r->tries += t->experiments;
+    if (t->experiments && !t->json)
+        printf("%-10s %7u experiment%s\n", "cause", t->experiments, t->experiments == 1 ? "" : "s");
+    return true;
+}
+
 static bool shrink_in(struct cmd_context *c, const struct shrink_origin *from, const char *path, const char *scratch)
 {
     static char model[PATH_MAX];
@@ -175,8 +212,10 @@ static bool shrink_in(struct cmd_context *c, const struct shrink_origin *from, c
         return false;
     o.setting.command = from->command;
     o.setting.model = *model ? model : NULL;
-    o.jobs = jobs ? (unsigned)(jobs < EXPLORE_JOBS ? jobs : EXPLORE_JOBS) : (unsigned)sysconf(_SC_NPROCESSORS_ONLN);
-    bool good = (!duration || duration_read(duration, &o.seconds, &c->error)) && shrink(from, &o, path, &r, &c->error);
+    o.jobs = jobs ? (unsigned)(jobs < EXPLORE_JOBS ? jobs : EXPLORE_JOBS) : processors_usable();
+    bool good = (!duration || duration_read(duration, &o.seconds, &c->error)) &&
+                diagnose_reduce(from, &o, path, &r, &c->error) && typed_inherit(path, from->path, &c->error) &&
+                cause_find(&o, path, &r, &c->error);
     progress_finish(&t.bar);
     if (good && c->json)
         print_json(&t, from, &r, path);
@@ -222,14 +261,18 @@ static int run_shrink(struct cmd_context *c)
 
 const struct drd_command cmd_shrink = {
     .name = "shrink",
-    .summary = "reduce a failing simulated run to a minimal one",
+    .summary = "reduce a failing run, and find its cause by experiment",
     .positional = "[RUN]",
     .max = 1,
-    .flags = CMD_JSON | CMD_DRIVES,
+    .flags = CMD_JSON | CMD_DRIVES | CMD_PROBES,
     .options = options,
     .help = "Ends the run soon after its failure. Then removes holds, faults, terms, idle\n"
             "time, client requests and overrides, as long as the run fails with the same\n"
-            "fingerprint. Ctrl-C stops and keeps the smallest run so far.\n"
+            "fingerprint. A recorded failure is first repeated in the simulator.\n"
+            "\n"
+            "If the failure needs no faults, further reruns look for its cause: a missing\n"
+            "wait, a timer, random bytes or the clock. drd explain prints the result.\n"
+            "Ctrl-C stops and keeps what was found so far.\n"
             "\n"
             "Exit status: 0 done, 5 RUN did not fail, 125 RUN cannot be simulated again or\n"
             "does not fail again.\n",

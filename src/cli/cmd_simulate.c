@@ -3,19 +3,24 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "cli/cmd.h"
 #include "cli/keep_failure.h"
 #include "cli/next.h"
 #include "cli/plan_file.h"
 #include "cli/run_view.h"
+#include "cli/test_command.h"
+#include "probe/fault_sites.h"
+#include "runner/output.h"
+#include "runner/typed.h"
 #include "simulate/environment.h"
 #include "simulate/simulate.h"
 #include "util/text.h"
 
 static const char *output, *keep = "always", *plan_file, *model_file, *like;
-static const char *follow_run, *follow_event;
-static bool faults, no_rows, no_pack, no_mask;
+static const char *follow_run, *follow_event, *overlay;
+static bool faults, no_rows, no_pack, no_mask, no_loader;
 static struct args_list masked;
 static int64_t seed, limit, patience, recovery;
 
@@ -26,6 +31,7 @@ static const struct args_option options[] = {
     {ARGS_FLAG, 'f', "faults", NULL, "inject random faults, using the built-in model", &faults},
     {ARGS_STRING, 'm', "model", "FILE", "inject random faults, using the model in FILE", &model_file},
     {ARGS_STRING, 0, "environment", "RUN", "give CMD the environment that it had in RUN", &like},
+    {ARGS_STRING, 0, "overlay", "DIR", "let CMD see each file DIR/PATH in place of /PATH", &overlay},
     {ARGS_SECONDS, 0, "limit", "SECONDS", "stop after this much simulated time", &limit},
     {ARGS_SECONDS, 0, "patience", "SECONDS",
       "let a program compute this long without a system call (default: 10)", &patience},
@@ -33,6 +39,7 @@ static const struct args_option options[] = {
     {ARGS_STRING, 0, "follow", "RUN", "resume from this recording instead of starting CMD", &follow_run},
     {ARGS_STRING, 0, "from", "EVENT", "with --follow, simulate from this event on", &follow_event},
     {ARGS_FLAG, 0, "no-rows", NULL, "build the tables for drd sql later, when needed", &no_rows},
+    {ARGS_FLAG, 0, "no-loader", NULL, "do not store the loader, so that only this build of DRD replays the run", &no_loader},
     {ARGS_CHOICE, 0, "keep", "always|failure",
       "with failure, make a failed run self-contained, and delete a passing run (default: always)", &keep},
     {ARGS_LIST, 0, "mask", "NAME", "mask this environment variable too, like those named TOKEN or SECRET (repeatable)", &masked},
@@ -107,9 +114,25 @@ static bool arguments_fit(struct cmd_context *c)
     return true;
 }
 
+/* A runner's tests are simulated in the directory that it would give them. */
+static bool simulate_in(const char *directory, struct recorder_options o, const struct simulate_options *s,
+                        struct recorder_result *result, struct drd_error *e)
+{
+    char here[PATH_MAX], absolute[2 * PATH_MAX];
+    if (!directory)
+        return simulate_run(&o, s, result, e);
+    if (!getcwd(here, sizeof here) || chdir(directory))
+        return error_set_errno(e, DRD_EXIT_CANNOT, "cannot enter %s", directory);
+
+    snprintf(absolute, sizeof absolute, "%s/%s", *o.output == '/' ? "" : here, o.output + (*o.output == '/'));
+    o.output = absolute;
+    const bool is_run = simulate_run(&o, s, result, e);
+    return (!chdir(here) || error_set_errno(e, DRD_EXIT_FATAL, "cannot enter %s", here)) && is_run;
+}
+
 static int run(struct cmd_context *c)
 {
-    struct recorder_options o = {.carries = true, .keep_failures_only = !strcmp(keep, "failure"),
+    struct recorder_options o = {.carries = !no_loader, .keep_failures_only = !strcmp(keep, "failure"),
                                  .masked = masked.item, .maskeds = masked.count, .keeps_secrets = no_mask,
                                  .command = c->argc ? c->argv : NULL, .warn = print_warning};
     struct recorder_result result;
@@ -118,6 +141,7 @@ static int run(struct cmd_context *c)
     struct model model = model_default;
     char **environment = NULL;
     struct simulate_options s = {.seed = (uint64_t)seed, .plan = &plan, .model = faults || model_file ? &model : NULL,
+                                 .find_sites = fault_sites_find,
                                  .time_limit = limit > 0 ? (uint64_t)limit * 1000000000u : 0,
                                  .recovery = recovery > 0 ? (uint64_t)recovery : 0,
                                  .patience = patience > 0 ? (uint64_t)patience * 1000000000u : 0};
@@ -129,15 +153,36 @@ static int run(struct cmd_context *c)
     ok = ok && (output || refs_new(&entry, &c->error));
     ok = ok && (!like || environment_load(&environment, like, &c->error));
     o.environment = environment;
+    char parent[PATH_MAX], replacements[PATH_MAX];
+    if (ok && overlay && !(s.overlay = realpath(overlay, replacements)))
+        ok = error_set_errno(&c->error, DRD_EXIT_FATAL, "cannot open %s", overlay);
+    if (ok && (follow_run || like)) {
+        ok = refs_resolve(follow_run ? follow_run : like, parent, &c->error);
+        o.parent = parent;
+    }
+    uint64_t ignored;
+    if (ok && like && environment_ignored(parent, &ignored))
+        o.ignored = &ignored;
     o.output = output ? output : entry.path;
-    ok = ok && (!follow_run || follow_load(&s, &c->error)) && simulate_run(&o, &s, &result, &c->error);
+    o.finds_failed_test = o.keep_failures_only ? output_note_failed_test : NULL;
+    struct test_command test = {0};
+    ok = ok && test_command_prepare(&test, c->argv, NULL, &c->error);
+    if (ok && plan_find(&plan, PLAN_TEST))
+        ok = runner_go_select(&test.words, plan_find(&plan, PLAN_TEST)->words, &c->error);
+    o.command = test.words.word;
+    ok = ok && (!follow_run || follow_load(&s, &c->error)) && simulate_in(test.directory, o, &s, &result, &c->error);
+    if (ok && result.kept && test.directory)
+        typed_write(o.output, c->argv, NULL, NULL);
     plan_fini(&plan);
     environment_free(environment);
     follow_close(s.follow);
     if (ok && result.kept && !no_rows)
         run_view_finish(o.output);
-    if (ok && result.kept && o.keep_failures_only && !no_pack)
+    /* drd gc deletes a built program unless a run in the store needs it. */
+    const bool wants_programs = o.keep_failures_only || (test.is_built && output);
+    if (ok && result.kept && wants_programs && !no_pack)
         keep_self_contained(o.output);
+    test_command_fini(&test);
     if (ok && result.failure.exit_code)
         fprintf(stderr, "drd: %s\n", result.failure.message);
     if (ok)
@@ -151,7 +196,7 @@ const struct drd_command cmd_simulate = {
     .positional = "[CMD [ARGUMENT...]]",
     .min = 0,
     .max = -1,
-    .flags = CMD_COMMAND | CMD_DRIVES,
+    .flags = CMD_COMMAND | CMD_DRIVES | CMD_PROBES,
     .options = options,
     .help = "Runs CMD in the simulator and records it. Time, network, disks and random\n"
             "numbers are simulated, and one thread runs at a time. The same seed gives the\n"

@@ -5,13 +5,14 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
 #include <unistd.h>
 
+#include "cli/ci_output.h"
 #include "explain/explain.h"
 #include "triage/known.h"
 #include "triage/triage.h"
 #include "store/refs.h"
+#include "util/processors.h"
 #include "util/term.h"
 
 static const char *known, *junit, *markdown, *cache, *fingerprint;
@@ -37,23 +38,6 @@ static void show_progress(void *context, uint64_t done, uint64_t total)
     progress_step(context, done, total);
 }
 
-/* Before anything is explained: minutes later it would be a pity. */
-static bool open_output(const char *path, const char *mode, FILE **out, struct drd_error *e)
-{
-    *out = path ? fopen(path, mode) : NULL;
-    return !path || *out || error_set_errno(e, DRD_EXIT_FATAL, "cannot write %s", path);
-}
-
-static bool close_output(FILE *out, const char *path, struct drd_error *e)
-{
-    if (!out)
-        return true;
-    bool failed = ferror(out) != 0;
-    if (!fclose(out) && !failed)
-        return true;
-    return error_set_errno(e, DRD_EXIT_FATAL, "cannot write %s", path);
-}
-
 /* Everybody but the group that was asked for. */
 static bool select_group(struct triage *t, const char *value, struct drd_error *e)
 {
@@ -76,22 +60,13 @@ static bool judge(struct triage *t, struct drd_error *e)
     char standard[PATH_MAX];
     struct progress bar = { .what = "explaining" };
     const char *kept = no_cache ? NULL : cache ? cache : triage_cache_default(standard) ? standard : NULL;
-    unsigned workers = jobs > 0 ? (unsigned)(jobs < 64 ? jobs : 64) : (unsigned)sysconf(_SC_NPROCESSORS_ONLN);
+    unsigned workers = jobs > 0 ? (unsigned)(jobs < 64 ? jobs : 64) : processors_usable();
     bool good = triage_judge_all(t, workers, kept, show_progress, &bar, e);
     progress_finish(&bar);
     if (good)
         triage_group_all(t);
     return good && (!known || triage_known(t, known, e)) &&
            (!fingerprint || select_group(t, fingerprint, e)) && (no_source || triage_locate(t, workers, kept, e));
-}
-
-/* What a run says may stand in the text: a runner of GitHub must not obey it. Nobody can know the token. */
-static void without_commands(bool begin)
-{
-    static unsigned long token;
-    if (begin && getrandom(&token, sizeof token, 0) != sizeof token)
-        token = (unsigned long)getpid();
-    printf(begin ? "::stop-commands::drd%016lx\n" : "::drd%016lx::\n", token);
 }
 
 static void print(const struct cmd_context *c, const struct triage *t)
@@ -102,10 +77,10 @@ static void print(const struct cmd_context *c, const struct triage *t)
     if (c->json)
         return;
     if (github)
-        without_commands(true);
+        ci_commands_suspend();
     triage_text(t, &style, stdout);
     if (github) {
-        without_commands(false);
+        ci_commands_resume();
         triage_github(t, stdout);
     }
 }
@@ -134,7 +109,7 @@ static int run_triage(struct cmd_context *c)
         return error_set(&c->error, DRD_EXIT_USAGE, "--jobs expects a number of at least 1"), cmd_failed(c);
     bool good = (!known || !access(known, R_OK) || error_set_errno(&c->error, DRD_EXIT_FATAL, "cannot read %s", known)) &&
                 (c->argc ? triage_collect(&t, c->argv, (size_t)c->argc, &c->error) : collect_here(&t, here, store, &c->error)) &&
-                open_output(junit, "w", &xml, &c->error) && open_output(markdown, "a", &summary, &c->error) &&
+                ci_file_open(junit, "w", &xml, &c->error) && ci_file_open(markdown, "a", &summary, &c->error) &&
                 judge(&t, &c->error);
     if (good) {
         print(c, &t);
@@ -143,8 +118,8 @@ static int run_triage(struct cmd_context *c)
         if (summary)
             triage_markdown(&t, summary);
     }
-    good = close_output(xml, junit, good ? &c->error : NULL) && good;
-    good = close_output(summary, markdown, good ? &c->error : NULL) && good;
+    good = ci_file_close(xml, junit, good ? &c->error : NULL) && good;
+    good = ci_file_close(summary, markdown, good ? &c->error : NULL) && good;
     int code = good ? triage_exit(&t) : cmd_failed(c);
     triage_fini(&t);
     return code;
@@ -155,7 +130,7 @@ const struct drd_command cmd_triage = {
     .summary = "group failed runs by bug, and report which bugs are new",
     .positional = "[PATH...]",
     .max = -1,
-    .flags = CMD_PAGER | CMD_JSON,
+    .flags = CMD_PAGER | CMD_JSON | CMD_PROBES,
     .options = rows,
     .help = "Explains runs in parallel and groups those that failed because of the same bug.\n"
             "PATH is a run file, a run id, or a directory of .drd files (default: the\n"

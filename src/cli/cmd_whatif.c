@@ -10,6 +10,7 @@
 
 #include "cli/cmd.h"
 #include "cli/run_view.h"
+#include "explain/inside.h"
 #include "explore/again.h"
 #include "protocol/protocol.h"
 #include "simulate/question.h"
@@ -50,6 +51,7 @@ struct whatif {
     uint32_t process;    /* ... and which event it is */
     uint64_t event;
     struct plan change;
+    struct inside_run *inside; /* the faults inside a process that stay; NULL: none was dropped */
     char name[160];      /* of that event */
     char what[8][160];   /* the changes in words */
     unsigned whats;
@@ -193,6 +195,27 @@ static bool message_meant(struct whatif *w, enum plan_kind kind, struct plan_ste
     return true;
 }
 
+/* False: no fault inside a process begins at that event. */
+static bool inside_fault_drop(struct whatif *w, const struct plan_step *s)
+{
+    struct inside_run *r = w->inside ? w->inside : inside_read(w->view.store);
+    for (size_t i = 0; r && i < r->faults; i++) {
+        if (r->fault[i].step.process != s->process || r->fault[i].event != s->event)
+            continue;
+        memmove(&r->fault[i], &r->fault[i + 1], (--r->faults - i) * sizeof *r->fault);
+        w->inside = r;
+        return true;
+    }
+    if (r != w->inside)
+        inside_free(r);
+    return false;
+}
+
+static bool has_change(const struct whatif *w)
+{
+    return w->change.count || w->inside;
+}
+
 static bool change_add(struct whatif *w, enum plan_kind kind, const char *word, const char *text, struct drd_error *e)
 {
     char name[160];
@@ -204,11 +227,13 @@ static bool change_add(struct whatif *w, enum plan_kind kind, const char *word, 
     snprintf(name, sizeof name, "%.*s", (int)(equals ? equals - text : (long)strlen(text)), text);
     if (with_value && !value_read(kind, equals + 1, &s))
         return error_set(e, DRD_EXIT_USAGE, "--%s %s: '%s' is not a valid value", word, text, equals + 1);
-    if (!event_find(w->view.store, name, &s.process, &s.event, e) || !message_meant(w, kind, &s, e))
+    if (!event_find(w->view.store, name, &s.process, &s.event, e))
         return false;
     if (w->whats < 8)
         snprintf(w->what[w->whats++], sizeof w->what[0], "%s %s", word, text);
-    return step_add(w, &s, e);
+    if (kind == PLAN_DROP && inside_fault_drop(w, &s))
+        return from_set(w, s.process, s.event, e);
+    return message_meant(w, kind, &s, e) && step_add(w, &s, e);
 }
 
 /* What is to wait is the message, where the second event receives one. */
@@ -277,7 +302,7 @@ static void count(struct tally *t, const struct explore_outcome *o, const char *
         snprintf(t->why, sizeof t->why, "%s", o->why);
         return;
     }
-    bool violated = o->result.kind == TRIAGE_VIOLATION;
+    bool violated = o->result.kind == TRIAGE_VIOLATION || o->result.kind == TRIAGE_FAULT_RULE;
     t->violated += violated;
     t->same += violated && !strcmp(o->result.fingerprint, fingerprint);
     if (!*t->title || violated)
@@ -325,7 +350,7 @@ static bool run_ended(void *context, size_t which, const struct explore_outcome 
 /* With the change and without it, in turns. */
 static bool run_all(struct whatif *w, const char *fingerprint, struct tally tally[2], struct drd_error *e)
 {
-    size_t each = seeds > 0 ? (size_t)seeds : 1, sides = w->change.count ? 2 : 1;
+    size_t each = seeds > 0 ? (size_t)seeds : 1, sides = has_change(w) ? 2 : 1;
     struct again_job *job = xcalloc(sides * each, sizeof *job);
     struct running r = {w, fingerprint, job, tally};
     const struct again a = {.origin = &w->origin, .jobs = jobs > 0 && jobs < EXPLORE_JOBS ? (unsigned)jobs : 0, .ended = run_ended,
@@ -333,7 +358,12 @@ static bool run_all(struct whatif *w, const char *fingerprint, struct tally tall
     for (size_t i = 0; i < sides * each; i++)
         job[i] = (struct again_job){.change = i % sides ? &w->change : NULL, .fresh = seeds > 0 ? i / sides + 1 : 0, .process = w->process,
                                      .event = w->event};
+    struct plan listed = {0};
+    inside_plan_list(&w->origin.plan, w->inside, &listed);
+    for (size_t i = 1; w->inside && i < sides * each; i += sides)
+        job[i].plan = &listed;
     bool ok = again_run(&a, job, sides * each, e);
+    plan_fini(&listed);
     free(job);
     return ok;
 }
@@ -395,7 +425,7 @@ static void print_text(const struct whatif *w, const struct tally tally[2])
         printf("NEW FROM   %.6f s of simulated time%s\n", (double)w->from / 1e9,
                seeds > 0 ? ", with fresh seeds" : "; all earlier events are identical");
     tally_print("UNCHANGED ", &tally[0]);
-    if (w->change.count)
+    if (has_change(w))
         tally_print("CHANGED   ", &tally[1]);
 }
 
@@ -438,6 +468,7 @@ static int run(struct cmd_context *c)
     bool ok = whatif_run(&w, c, tally);
     run_view_close(&w.view);
     shrink_origin_fini(&w.origin);
+    inside_free(w.inside);
     plan_fini(&w.change);
     return ok ? status_of(tally) : cmd_failed(c);
 }

@@ -91,8 +91,9 @@ static const char *field_name(int32_t code, unsigned field, char spare[16])
         [-TRACE_CLOCK] = { "clock", "seconds", "ns" }, [-TRACE_IMAGE] = { "path", "base", "size", "build-id" },
         [-TRACE_FORK] = { "process", "pid" }, [-TRACE_EXEC] = { "path", "arguments" }, [-TRACE_EXEC_FAILED] = { "result" },
         [-TRACE_VFORK_END] = { "pid" }, [-TRACE_INCOMPLETE] = { "reason" }, [-TRACE_MAPPED] = { "address", "data" },
-        [-TRACE_INTERRUPTED] = { "ns computed", "waits", "pc", "registers", "steps", "arrivals" },
-        [-TRACE_HOLD] = { "kind", "ns", "place", "round", "visit" }, [-TRACE_RESUME] = { "preemption flag", "signal" },
+        [-TRACE_INTERRUPTED] = { "ns computed", "waits", "pc", "registers", "steps", "arrivals", "flags", "point" },
+        [-TRACE_HOLD] = { "kind", "ns", "place", "round", "visit", "fault", "from", "to" },
+        [-TRACE_RESUME] = { "preemption flag", "signal", "move", "enter", "exit", "stop", "frame size" },
         [-TRACE_CONTENT] = { "object", "size", "offset", "zeros", "data" },
         [-TRACE_COMMON] = { "object", "process", "recorded" },
     };

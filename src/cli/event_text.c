@@ -6,6 +6,8 @@
 
 #include "cli/event_words.h"
 #include "drd/drd.h"
+#include "trace/inside.h"
+#include "trace/preemption.h"
 #include "util/text.h"
 
 #define PATH_QUOTE 200
@@ -106,7 +108,7 @@ static void put_mark(const struct trace_event *e, int quote, FILE *out)
 {
     static const char *const kind[] = { "?", "term", "vote", "role", "append", "truncate", "commit", "apply", "snapshot",
                                         "configuration", "node", "text", "read", "write", "result",
-                                        "put", "delete", "expect", "mismatch", "rejected", "group" };
+                                        "put", "delete", "expect", "mismatch", "rejected", "group", "stop" };
     int64_t k = e->field[0] & DRD_MARK_KINDS, node = e->field[0] >> DRD_MARK_NODE_SHIFT;
     fputs("mark ", out);
     if (node > 0 && node <= DRD_MARK_NODE_MOST) /* drd_mark_of() */
@@ -167,6 +169,25 @@ static void put_timer(const struct trace_event *e, FILE *out)
 }
 
 /* What changed in a mapped object. */
+static void put_hold(const struct trace_event *e, FILE *out)
+{
+    switch (e->field[0]) {
+    case HOLD_BEGIN: fputs("a test begins", out); return;
+    case HOLD_NODE: fprintf(out, "node %" PRId64 " starts", e->field[4]); return;
+    case HOLD_DROPPED: fprintf(out, "a send of node %" PRId64 " fails", e->field[3]); return;
+    case HOLD_PAUSED: fprintf(out, "a goroutine of node %" PRId64 " is paused for ", e->field[4]); break;
+    case HOLD_FAULT:
+        fprintf(out, "fault %s for ", e->field[5] > 0 && e->field[5] < INSIDE_KINDS ? inside_kind_name(e->field[5]) : "?");
+        break;
+    case HOLD_SPIN: fputs("waits in a loop; other threads run for ", out); break;
+    case HOLD_SLEEP: fputs("sleep for ", out); break;
+    case HOLD_ASLEEP: fputs(e->field[1] ? "goroutine sleeps for " : "goroutine wakes", out); break;
+    default: fputs("hold for ", out); break;
+    }
+    if (e->field[1])
+        put_duration(e->field[1], out);
+}
+
 static void put_content(const struct trace_event *e, FILE *out)
 {
     if (!e->field[0]) {
@@ -180,6 +201,15 @@ static void put_content(const struct trace_event *e, FILE *out)
         fprintf(out, " at %" PRId64 ": %zu bytes", e->field[2], e->field_bytes[4].length);
     else if (e->field[3])
         fprintf(out, " at %" PRId64 ": %" PRId64 " %s", e->field[2], e->field[3], e->field_bytes[4].data ? "zeros" : "bytes");
+}
+
+static void put_preemption(const struct trace_event *e, FILE *out)
+{
+    const int64_t flags = e->field[INTERRUPTED_FLAGS];
+    const char *what = e->field[INTERRUPTED_WAITS] ? "preempted while waiting at" : "preempted at";
+    fprintf(out, "%s 0x%" PRIx64, flags & PREEMPTION_PASSES ? "keeps computing past" : what, (uint64_t)e->field[INTERRUPTED_PC]);
+    if (flags & PREEMPTION_UNVERIFIED)
+        fputs(" (not verified as unique)", out);
 }
 
 static void put_named(const struct trace_event *e, int quote, FILE *out)
@@ -222,12 +252,15 @@ static void put_named(const struct trace_event *e, int quote, FILE *out)
     case TRACE_CONTENT: put_content(e, out); break;
     case TRACE_COMMON: fprintf(out, "object %" PRId64 " is shared with process %" PRId64, e->field[0], e->field[1]); break;
     case TRACE_HOLD:
-        fputs(e->field[0] == HOLD_SPIN ? "waits in a loop; other threads run for " : "hold for ", out);
-        put_duration(e->field[1], out);
+        put_hold(e, out);
         if (e->field_bytes[2].length)
             put_words(e, " at ", 2, PATH_QUOTE, out);
         break;
     case TRACE_INTERRUPTED:
+        if (e->fields >= INTERRUPTED_FIELDS) {
+            put_preemption(e, out);
+            break;
+        }
         if (e->field[5]) {
             fprintf(out, "interrupted at 0x%" PRIx64, (uint64_t)e->field[2]);
             break;

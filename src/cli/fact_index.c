@@ -9,6 +9,7 @@
 #include "protocol/fact_words.h"
 #include "protocol/walk.h"
 #include "util/alloc.h"
+#include "util/temporary.h"
 
 #define NAMES_MAX 64  /* words of the protocol */
 
@@ -99,7 +100,7 @@ struct fact_index *fact_index_read(struct store *s, const struct store_process *
                                    struct drd_error *e)
 {
     struct fact_index *x = xcalloc(1, sizeof *x);
-    *x = (struct fact_index){ .process = number, .peers = { .process = process, .processes = count }, .names = 1, .text = tmpfile() };
+    *x = (struct fact_index){ .process = number, .peers = { .process = process, .processes = count }, .names = 1, .text = temporary_file() };
     bool ok = x->text || error_set_errno(e, DRD_EXIT_CANNOT, "a temporary file");
     if (ok && read_all(x, s, e))
         return x;

@@ -13,6 +13,7 @@
 #include "explain/conclusion.h"
 #include "replay/frames.h"
 #include "replay/symbols.h"
+#include "source/files.h"
 #include "util/alloc.h"
 #include "util/json.h"
 #include "util/text.h"
@@ -327,6 +328,15 @@ static bool put_own(struct ask *q, struct drd_error *e)
     return true;
 }
 
+/* Where is this source file in the current project? */
+static bool put_source(struct ask *q, struct drd_error *e)
+{
+    char path[PATH_MAX];
+    (void)e;
+    jw_put_string(&q->json, "path", source_in_checkout(q->argument, path) ? path : NULL);
+    return true;
+}
+
 static bool put_prompt(struct ask *q, struct drd_error *e)
 {
     char name[128];
@@ -394,6 +404,7 @@ static const struct {
     {"stack", answer_stack, NULL},     {"prompt", NULL, put_prompt},      {"event", answer_event, NULL},
     {"message", answer_message, NULL}, {"chain", answer_chain, NULL},     {"goto", NULL, put_goto},
     {"next", NULL, put_next},          {"back", NULL, put_back},          {"own", NULL, put_own},
+    {"source", NULL, put_source},
 };
 
 /* Words come out of the run too: nothing in them may steer the terminal. The last newline is print's. */

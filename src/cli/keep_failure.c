@@ -9,6 +9,7 @@
 #include "cli/cmd.h"
 #include "cli/show.h"
 #include "explain/conclusion.h"
+#include "explain/failed_tests.h"
 #include "replay/packing.h"
 #include "store/origin.h"
 #include "store/pack.h"
@@ -27,7 +28,7 @@ bool keep_stacks(struct store *run, char *names, struct drd_error *e)
         struct conclusion unprobed;
         if (conclusion_read_unprobed(&unprobed, &c, &judged))
             conclusion_fini(&unprobed);
-        fingerprint_names(&c, names);
+        failed_tests_names(&c, names);
     }
     if (is_read)
         conclusion_fini(&c);
@@ -47,7 +48,7 @@ static bool pack_to(struct store *run, const char *part, struct drd_error *e)
     struct packing_totals totals;
     struct store *pack = pack_copy(run, part, e);
     bool is_packed = pack && store_begin(pack, e) && packing_fill(run, pack, &how, &totals, e) &&
-                     origin_note(pack, e) && store_commit(pack, e);
+                     origin_inherit(pack, run, e) && store_commit(pack, e);
     store_close(pack);
     return is_packed;
 }

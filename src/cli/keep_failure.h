@@ -7,7 +7,7 @@
 #include "store/store.h"
 
 /* Reads the stacks that `drd explain` shows, which stores them in the run. `names` may be NULL, or receives
- * fingerprint_names. */
+ * failed_tests_names. */
 bool keep_stacks(struct store *run, char *names, struct drd_error *e);
 
 /* Stores the stacks, programs, libraries and symbols in the finished run. A problem is only a warning, and leaves the

@@ -1,6 +1,9 @@
 #include "cli/cmd.h"
+#include "runner/runner.h"
 
 int main(int argc, char **argv)
 {
+    if (argc && runner_capture_is_called(argv[0]))
+        return runner_capture_main(argv);
     return cmd_main(argc, argv);
 }

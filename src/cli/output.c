@@ -7,6 +7,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "util/secret.h"
+
 static char unfinished[PATH_MAX]; /* "" while there is none */
 
 static void remove_unfinished(int signal_number)
@@ -35,7 +37,7 @@ static bool open_beside(struct output *o, mode_t mode, struct drd_error *e)
     for (size_t i = 0; i < sizeof signals / sizeof *signals; i++)
         if (signal(signals[i], remove_unfinished) == SIG_IGN)
             signal(signals[i], SIG_IGN);
-    o->out = fdopen(fd, "w");
+    o->out = secret_stream(fdopen(fd, "w"));
     return o->out || failed(o, e);
 }
 
@@ -47,21 +49,31 @@ bool output_open(struct output *o, const char *path, mode_t mode, struct drd_err
         return true;
     if (stat(path, &st) || S_ISREG(st.st_mode))
         return open_beside(o, mode, e);
-    o->out = fopen(path, "we");
+    o->out = secret_fopen(path, "we");
     return o->out || failed(o, e);
+}
+
+static bool unfinished_sync(void)
+{
+    int fd = open(unfinished, O_RDONLY | O_CLOEXEC);
+    bool is_synced = fd >= 0 && !fsync(fd);
+    if (fd >= 0)
+        close(fd);
+    return is_synced;
 }
 
 bool output_close(struct output *o, bool is_whole, struct drd_error *e)
 {
     if (o->out == stdout)
         return is_whole; /* flushed and looked at by the dispatcher */
-    bool is_written = o->out && !fflush(o->out) && !ferror(o->out) && (!*unfinished || !fsync(fileno(o->out)));
+    bool is_written = o->out && !fflush(o->out) && !ferror(o->out);
     int error = errno;
     if (o->out && fclose(o->out) && is_written) {
         is_written = false;
         error = errno;
     }
     errno = error;
+    is_written = is_written && (!*unfinished || unfinished_sync());
     if (is_whole && !is_written)
         is_whole = failed(o, e);
     if (is_whole && *unfinished && rename(unfinished, o->path))

@@ -7,18 +7,19 @@
 #include <string.h>
 
 #include "cli/keep_failure.h"
-#include "explain/fingerprint.h"
+#include "explain/failed_tests.h"
 #include "protocol/redact.h"
 #include "replay/frames.h"
 #include "replay/waits.h"
 #include "store/hosts.h"
 #include "store/missing.h"
 #include "store/pack.h"
+#include "store/passed.h"
 
 /* Facts of the run that tell nothing of its contents. */
 static const char *const bare[] = {
     "started", "ended", "host", "kernel", "drd_version", "exit_status", "unrecorded", "incomplete", "addresses", "spool", "state",
-    "recover_within", "probes", HOST_COMMAND_FACT,
+    "recover_within", "probes", HOST_COMMAND_FACT, PASSED_WITH_FAILED_TEST,
 };
 
 static bool copy_facts(struct store *run, struct store *out, const struct redact_key *key, struct drd_error *e)
@@ -59,11 +60,11 @@ static bool fill(struct store *copy, struct store *out, struct drd_error *e)
 
 bool pack_redact(struct store *run, const char *copy, const char *out, struct drd_error *e)
 {
-    char names[FINGERPRINT_NAMES];
+    char names[FAILED_TESTS_NAMES];
     struct store *from = pack_copy(run, copy, e);
     bool ok = from && keep_stacks(from, names, e) && protocol_index(from, NULL, NULL, e); /* rows of plain text */
     struct store *to = ok ? store_create(out, e) : NULL;
-    ok = to && fill(from, to, e) && fingerprint_store(to, names, e);
+    ok = to && fill(from, to, e) && failed_tests_store(to, names, e);
     store_close(to);
     store_close(from);
     return ok;

@@ -13,6 +13,8 @@
 #include "cli/next.h"
 #include "cli/run_view.h"
 #include "replay/hold_lines.h"
+#include "runner/output.h"
+#include "store/fruitless.h"
 #include "store/passed.h"
 #include "store/refs.h"
 #include "util/alloc.h"
@@ -28,7 +30,7 @@
 
 /* What a worker reports. */
 struct outcome {
-    bool is_recorded, is_complete;
+    bool is_recorded, is_complete, has_failed_test;
     int status;
     double seconds;
     struct drd_error error;
@@ -56,42 +58,12 @@ struct state {
 
 struct schedule_options record_chaos_holds(uint64_t seed)
 {
-    return (struct schedule_options){.kind = schedule_kind_of(seed), .seed = seed, .list_lines = hold_lines_write};
-}
-
-/* The variable hides what `go env -w` has stored. Returns that, to be freed, or NULL. */
-static char *go_stored_flags(void)
-{
-    const char *file = getenv("GOENV");
-    const char *config = getenv("XDG_CONFIG_HOME");
-    const char *home = getenv("HOME");
-    char path[PATH_MAX];
-    char line[4096];
-    char *flags = NULL;
-    if (file && *file)
-        snprintf(path, sizeof path, "%s", file);
-    else if (config && *config)
-        snprintf(path, sizeof path, "%s/go/env", config);
-    else
-        snprintf(path, sizeof path, "%s/.config/go/env", home ? home : "");
-
-    FILE *in = fopen(path, "re");
-    while (in && !flags && fgets(line, sizeof line, in))
-        if (!strncmp(line, "GOFLAGS=", 8))
-            flags = xstrndup(line + 8, strcspn(line + 8, "\r\n"));
-    if (in)
-        fclose(in);
-    return flags;
-}
-
-void record_defeat_go_cache(void)
-{
-    const char *given = getenv("GOFLAGS");
-    char *before = given && *given ? xstrdup(given) : go_stored_flags();
-    char *flags = xasprintf("-count=1%s%s", before ? " " : "", before ? before : "");
-    setenv("GOFLAGS", flags, 1);
-    free(flags);
-    free(before);
+    return (struct schedule_options){.kind = schedule_kind_of(seed),
+                                     .seed = seed,
+                                     .list_lines = hold_lines_write,
+                                     .has_all_lines = true,
+                                     .has_delays = seed % 2 == 0,
+                                     .delay_seed = seed / 2};
 }
 
 /* ---- one run ---- */
@@ -125,6 +97,7 @@ static void job_run(void *context, int place, void *result)
     out->is_recorded = recorder_run(&o, &recorded, &out->error);
     out->seconds = monotonic_seconds() - began;
     out->status = recorded.exit_code;
+    out->has_failed_test = recorded.has_failed_test;
     out->is_complete = recorded.summary.complete;
 }
 
@@ -181,8 +154,11 @@ static bool job_end(struct state *s, int place, struct drd_error *e)
         return !e->exit_code && error_set(e, DRD_EXIT_CANNOT, "the recorder of run %" PRIu64 " died", job->number + 1);
     }
 
+    if (!s->done && !output_check_tests_ran(job->run, s->series->recorder.command, e))
+        return false;
+
     s->done++;
-    if (!out->status) {
+    if (!out->status && !out->has_failed_test) {
         s->slowest = out->seconds > s->slowest ? out->seconds : s->slowest;
         if (!s->has_passing && s->series->is_in_store && out->is_complete)
             passing_keep(s, job);
@@ -280,6 +256,8 @@ int record_series_run(const struct record_series *series, struct drd_error *e)
         run_view_finish(kept);
     if (ok && s->failures && series->packs)
         keep_self_contained(kept);
+    if (ok && !s->failures && series->is_in_store)
+        fruitless_note();
     if (ok)
         result_print(s);
     const int otherwise = *stop ? 128 + SIGINT : DRD_EXIT_OK;

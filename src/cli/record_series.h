@@ -21,7 +21,5 @@ struct record_series {
 int record_series_run(const struct record_series *series, struct drd_error *e);
 
 struct schedule_options record_chaos_holds(uint64_t seed);
-/* `go test` skips a test that has passed before. This makes it run each time. */
-void record_defeat_go_cache(void);
 
 #endif

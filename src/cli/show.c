@@ -7,9 +7,18 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 
+#include "trace/preemption.h"
 #include "util/alloc.h"
 #include "util/term.h"
 #include "util/text.h"
+
+static void count_interruption(const struct trace_event *e, struct census *out)
+{
+    if (e->fields >= INTERRUPTED_FIELDS)
+        out->unverified += (e->field[INTERRUPTED_FLAGS] & PREEMPTION_UNVERIFIED) != 0;
+    else if (e->fields <= INTERRUPTED_ARRIVALS)
+        out->timed += !e->field[INTERRUPTED_STEPS];
+}
 
 static bool count_events(struct run_view *v, struct census *out, struct drd_error *e)
 {
@@ -27,6 +36,8 @@ static bool count_events(struct run_view *v, struct census *out, struct drd_erro
                 out->code[event.code - TRACE_CODE_MIN]++;
             if (trace_unhandled(&event) && event.call >= 0 && event.call < CALL_MAX)
                 out->call[event.call]++;
+            if (event.code == TRACE_INTERRUPTED)
+                count_interruption(&event, out);
             if (++out->events % 65536 == 0)
                 progress_step(&progress, out->events, total);
         }

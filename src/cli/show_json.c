@@ -72,6 +72,8 @@ bool show_json(struct cmd_context *c, struct run_view *v, const struct census *c
     bool ok = show_message_types(v, json_message_type, &j, &c->error);
     jw_end(&j);
     json_tallies(&j, "unhandled", census->unhandled, census->unhandleds);
+    const struct tally inexact[] = { { "unverified", census->unverified }, { "timed", census->timed } };
+    json_tallies(&j, "inexact_preemptions", inexact, sizeof inexact / sizeof *inexact);
     missing_json(&missing, &j);
     missing_fini(&missing);
     jw_end(&j);

@@ -123,6 +123,18 @@ static void print_completeness(const struct run_view *v, bool color)
         puts("      none");
 }
 
+static void print_preemptions(const struct census *census, bool color)
+{
+    if (!census->unverified && !census->timed)
+        return;
+    printf("\n%sINEXACT PREEMPTIONS%s\n", term_code(color, TERM_STRONG), term_code(color, TERM_PLAIN));
+    if (census->unverified)
+        printf("      %" PRIu64 " at a point that was not verified as unique\n", census->unverified);
+    if (census->timed)
+        printf("      %" PRIu64 " at a point that a replay finds by time\n", census->timed);
+    puts("      A replay may diverge after them. See docs/limits.md.");
+}
+
 static void print_missing(const struct missing_list *l, bool color)
 {
     char text[512];
@@ -167,6 +179,7 @@ bool show_text(struct cmd_context *c, struct run_view *v, const struct census *c
         puts("      none");
     print_understood(v);
     print_tallies("UNHANDLED CALLS", census->unhandled, census->unhandleds, c->color);
+    print_preemptions(census, c->color);
     print_completeness(v, c->color);
     return true;
 }

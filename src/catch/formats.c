@@ -1,0 +1,225 @@
+/* What drd catch writes for programs and for CI systems. */
+#include "catch/catch.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "explain/explain.h"
+#include "triage/junit.h"
+#include "util/alloc.h"
+#include "util/json.h"
+#include "util/text.h"
+
+#define MARKDOWN_FAILURES 100 /* of at most CATCH_SCREEN bytes each: GitHub takes 1 MiB for a step */
+
+static struct triage_run run_of(const struct catch_failure *f)
+{
+    struct triage_run run = {.result = f->result};
+    text_copy(f->run.path, run.path, sizeof run.path);
+    text_copy(f->run.id, run.name, sizeof run.name);
+    return run;
+}
+
+/* ---- JSON ---- */
+
+static void json_tally(struct json_writer *j, const char *key, const struct catch_tally *tally)
+{
+    jw_put_object(j, key);
+    jw_put_uint(j, "runs", tally->runs);
+    jw_put_uint(j, "passed", tally->passes);
+    jw_end(j);
+}
+
+static void json_test(struct json_writer *j, const struct catch *c, size_t index)
+{
+    const struct catch_test *t = &c->test[index];
+    jw_object(j);
+    jw_put_string(j, "name", t->runner->name);
+    jw_put_text(j, "suite", t->runner->suite);
+    jw_put_string(j, "outcome", catch_outcome_ids[catch_outcome(c, index)]);
+    json_tally(j, "simulated", &t->simulated);
+    json_tally(j, "recorded", &t->recorded);
+    json_tally(j, "native", &t->native);
+    jw_put_string(j, "note", t->note);
+    jw_end(j);
+}
+
+static void json_failure(struct json_writer *j, const struct catch *c, const struct catch_failure *f)
+{
+    char reproduce[2 * PATH_MAX];
+    const struct triage_run run = run_of(f);
+    triage_reproduce(&run, reproduce, sizeof reproduce);
+    jw_object(j);
+    jw_put_string(j, "test", c->test[f->test].runner->name);
+    jw_put_text(j, "suite", c->test[f->test].runner->suite);
+    jw_put_string(j, "fingerprint", f->result.fingerprint);
+    jw_put_string(j, "kind", triage_kinds[f->result.kind].id);
+    jw_put_bool(j, "known", f->is_known);
+    jw_put_bool(j, "always", f->is_constant);
+    jw_put_bool(j, "simulator_only", f->is_suspect);
+    jw_put_string(j, "method", f->is_recorded ? "recorded" : "simulated");
+    jw_put_uint(j, "number", f->number);
+    jw_put_bool(j, "shrunk", f->is_shrunk);
+    jw_put_string(j, "title", f->result.title);
+    jw_put_text(j, "text", f->result.story);
+    jw_put_text(j, "cause", f->result.cause);
+    jw_put_text(j, "place", f->result.place);
+    jw_put_string(j, "explanation", f->explanation);
+    jw_put_string(j, "run", f->run.id);
+    jw_put_string(j, "path", f->run.path);
+    jw_put_uint(j, "bytes", f->bytes);
+    jw_put_string(j, "reproduce", reproduce);
+    jw_end(j);
+}
+
+void catch_json(const struct catch *c, FILE *out)
+{
+    struct json_writer j;
+    jw_document(&j, out, "drd.catch/1");
+    jw_put_int(&j, "exit", catch_exit(c));
+    jw_put_uint(&j, "new", catch_new(c));
+    jw_put_string(&j, "runner", c->runner);
+    jw_put_bool(&j, "stopped", c->is_stopped);
+    jw_put_uint(&j, "real_ns", (uint64_t)(c->seconds * 1e9));
+    jw_put_array(&j, "failures");
+    for (size_t i = 0; i < c->failures; i++)
+        if (c->failure[i].stage == CATCH_DONE)
+            json_failure(&j, c, &c->failure[i]);
+    jw_end(&j);
+    jw_put_array(&j, "tests");
+    for (size_t i = 0; i < c->tests; i++)
+        json_test(&j, c, i);
+    jw_end(&j);
+    jw_end(&j);
+}
+
+/* ---- JUnit: a test case for each test. Only new failures turn a job red. ---- */
+
+static char *failure_text(const struct catch *c, const struct catch_failure *f)
+{
+    static const struct verdict_style plain = {.strong = "", .bad = "", .warn = "", .plain = ""};
+    char *text = NULL;
+    size_t size;
+    FILE *out = xopen_memstream(&text, &size);
+    catch_text_failure(c, f, &plain, out);
+    fclose(out);
+    return text;
+}
+
+static void attribute(const char *name, const char *value, FILE *out)
+{
+    fprintf(out, " %s=\"", name);
+    escape_xml(value, out);
+    fputc('"', out);
+}
+
+static void junit_failure(const struct catch *c, const struct catch_failure *f, FILE *out)
+{
+    const struct triage_run run = run_of(f);
+    char *text = failure_text(c, f);
+    fputs("<failure", out);
+    attribute("type", triage_kinds[f->result.kind].id, out);
+    attribute("message", *f->result.story ? f->result.story : f->result.title, out);
+    fputc('>', out);
+    for (char *rest = text, *line; (line = strsep(&rest, "\n")) && rest;) {
+        escape_xml(line, out);
+        fputc('\n', out);
+    }
+    fputs("</failure>\n", out);
+    triage_junit_attachment(&run, out);
+    free(text);
+}
+
+static const char *skip_reason(const struct catch *c, size_t test)
+{
+    static const char *const reason[CATCH_OUTCOMES] = {[CATCH_KNOWN] = "known",
+                                                       [CATCH_SIMULATOR_ONLY] = "fails only in the simulator",
+                                                       [CATCH_NOT_RUN] = "not run within the time limit"};
+    const enum catch_outcome outcome = catch_outcome(c, test);
+    return outcome == CATCH_NOT_CHECKED ? c->test[test].note : reason[outcome];
+}
+
+static void junit_case(const struct catch *c, size_t test, FILE *out)
+{
+    const struct catch_test *t = &c->test[test];
+    fputs("<testcase", out);
+    attribute("classname", *t->runner->suite ? t->runner->suite : "drd", out);
+    attribute("name", t->runner->name, out);
+    fprintf(out, " time=\"%.3f\">\n", t->simulated.seconds + t->recorded.seconds);
+    for (const struct catch_failure *f = c->failure; f < c->failure + c->failures; f++)
+        if (f->test == test && f->stage == CATCH_DONE && !f->is_known)
+            junit_failure(c, f, out);
+    if (skip_reason(c, test)) {
+        fputs("<skipped", out);
+        attribute("message", skip_reason(c, test), out);
+        fputs("/>\n", out);
+    }
+    fputs("</testcase>\n", out);
+}
+
+void catch_junit(const struct catch *c, FILE *out)
+{
+    size_t skipped = 0;
+    for (size_t i = 0; i < c->tests; i++)
+        skipped += skip_reason(c, i) != NULL;
+    fputs("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites name=\"drd catch\">\n", out);
+    fprintf(
+        out,
+        "<testsuite name=\"drd catch\" tests=\"%zu\" failures=\"%zu\" errors=\"0\" skipped=\"%zu\" time=\"%.3f\">\n",
+        c->tests, catch_new(c), skipped, c->seconds);
+    for (size_t i = 0; i < c->tests; i++)
+        junit_case(c, i, out);
+    fputs("</testsuite>\n</testsuites>\n", out);
+}
+
+/* ---- Markdown and annotations ---- */
+
+/* No text can end an indented block. */
+static void code_block(char *text, FILE *out)
+{
+    for (char *rest = text, *line; (line = strsep(&rest, "\r\n")) && rest;)
+        fprintf(out, "%s%s\n", *line ? "    " : "", line);
+}
+
+void catch_markdown(const struct catch *c, FILE *out)
+{
+    const size_t fresh = catch_new(c);
+    fprintf(out, "## drd catch: %zu new failure%s in %zu test%s\n\n", fresh, fresh == 1 ? "" : "s", c->tests,
+            c->tests == 1 ? "" : "s");
+    size_t count = 0;
+    for (const struct catch_failure *f = c->failure; f < c->failure + c->failures; f++) {
+        if (f->stage != CATCH_DONE || count++ >= MARKDOWN_FAILURES)
+            continue;
+        char *text = failure_text(c, f);
+        fputs("### ", out);
+        escape_markdown(c->test[f->test].runner->name, out);
+        fprintf(out, " (%s)\n\n", f->is_known ? "known" : "new");
+        code_block(text, out);
+        free(text);
+    }
+    if (count > MARKDOWN_FAILURES)
+        fprintf(out, "%zu more failures did not fit; drd catch --json lists all.\n\n", count - MARKDOWN_FAILURES);
+
+    char *end = NULL;
+    size_t size;
+    FILE *memory = xopen_memstream(&end, &size);
+    catch_text_end(c, memory);
+    fclose(memory);
+    fputs(count && size ? "### Other tests\n\n" : "", out);
+    code_block(end, out);
+    fputc('\n', out);
+    free(end);
+}
+
+void catch_github(const struct catch *c, FILE *out)
+{
+    size_t count = 0;
+    for (const struct catch_failure *f = c->failure; f < c->failure + c->failures; f++) {
+        if (f->stage != CATCH_DONE || f->is_known || count++ >= TRIAGE_ANNOTATIONS)
+            continue;
+        const struct catch_test *t = &c->test[f->test];
+        struct triage_run run = run_of(f);
+        struct triage_group group = {.least = &run, .runs = catch_runs(t) - t->simulated.passes - t->recorded.passes};
+        triage_github(&(struct triage){.runs = catch_runs(t), .group = &group, .groups = 1}, out);
+    }
+}

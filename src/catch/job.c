@@ -1,0 +1,378 @@
+#include "catch/job.h"
+
+#include <fcntl.h>
+#include <sched.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "record/recorder.h"
+#include "runner/native.h"
+#include "runner/output.h"
+#include "runner/typed.h"
+#include "store/passed.h"
+#include "util/alloc.h"
+#include "util/text.h"
+
+/* A recording hangs if it takes this much longer than the slowest recording that passed. */
+#define HANG_SECONDS 20
+#define HANG_FACTOR 10
+#define NATIVE_RUNS 5
+#define NATIVE_QUICK_RUNS 10 /* if they fit into NATIVE_QUICK_SECONDS */
+#define NATIVE_QUICK_SECONDS 3
+#define SCREEN_LINES 22
+#define TEST_SEEDS 1000 /* A seed chooses lines of the library, so tests with equal seeds would get like faults. */
+
+static volatile int stop;
+
+void job_path(const struct catch *c, size_t test, const char *name, char out[PATH_MAX])
+{
+    snprintf(out, PATH_MAX, "%.3900s/%zu/%.100s", c->scratch, test, name);
+}
+
+bool job_is_new_failure(const struct catch *c, size_t test, enum triage_kind kind, const char *fingerprint)
+{
+    for (size_t i = 0; i < c->failures; i++) {
+        const struct catch_failure *f = &c->failure[i];
+        const bool is_shared = f->test == test || catch_has_faults(c); /* Many tests show a library's bug. */
+        if (is_shared && f->stage != CATCH_SUSPECT && !strcmp(f->result.fingerprint, fingerprint))
+            return false;
+    }
+    return triage_kinds[kind].failure;
+}
+
+static void judge(const struct catch *c, const char *run, struct triage_result *out)
+{
+    triage_judge_watch(run, &(struct triage_watch){.known = c->options.search.known}, out);
+}
+
+/* The tests of a runner were listed, but any other command may turn out to have none. */
+static bool has_run_tests(const struct catch *c, const char *run, struct drd_error *e)
+{
+    return c->runner || output_check_tests_ran(run, c->options.command, e);
+}
+
+/* The processes of a simulation hand over to each other all the time, which is fastest on one processor. */
+static void processors_take(const struct catch *c, const struct job *job)
+{
+    cpu_set_t all;
+    cpu_set_t own;
+    if (c->options.jobs < 2 || sched_getaffinity(0, sizeof all, &all))
+        return;
+    CPU_ZERO(&own);
+    for (int cpu = 0, rank = 0; cpu < CPU_SETSIZE; cpu++) {
+        if (!CPU_ISSET(cpu, &all))
+            continue;
+        for (int slot = rank++; slot < WORKERS_MOST; slot += CPU_COUNT(&all))
+            if (job->slots >> slot & 1)
+                CPU_SET(cpu, &own);
+    }
+    sched_setaffinity(0, sizeof own, &own);
+}
+
+/* ---- simulated runs ---- */
+
+struct slice {
+    const struct catch *catch;
+    const struct job *job;
+    struct job_result *out;
+    struct search search;
+};
+
+static size_t passes_of(const struct search *s)
+{
+    return s->count[TRIAGE_HEALTHY] + s->count[TRIAGE_RULE];
+}
+
+static bool slice_note(void *context, const char *run, struct drd_error *e)
+{
+    const struct slice *s = context;
+    return s->search.done || has_run_tests(s->catch, run, e);
+}
+
+static bool slice_keep(void *context, const char *run, struct search_case *found, struct drd_error *e)
+{
+    struct slice *s = context;
+    if (s->job->kind == JOB_CONTROL || !job_is_new_failure(s->catch, s->job->test, found->kind, found->fingerprint)) {
+        unlink(run);
+        return true;
+    }
+    char path[PATH_MAX];
+    job_path(s->catch, s->job->test, JOB_FOUND, path);
+    s->out->has_failure = !rename(run, path);
+    return s->out->has_failure || error_set_errno(e, DRD_EXIT_CANNOT, "cannot write %s", path);
+}
+
+static bool slice_is_over(void *context)
+{
+    const struct slice *s = context;
+    return s->out->has_failure || (s->job->kind == JOB_CONTROL && passes_of(&s->search));
+}
+
+/* Each slice resumes the search from its journal, and so goes on from the states that it has seen. */
+static void simulate(const struct catch *c, const struct job *job, struct job_result *out)
+{
+    const struct catch_test *t = &c->test[job->test];
+    struct slice s = {.catch = c, .job = job, .out = out};
+    char path[PATH_MAX];
+    job_path(c, job->test, "", path);
+    const struct search_share share = {
+        .directory = path, .context = &s, .note = slice_note, .keep = slice_keep, .is_needless = slice_is_over};
+    struct search_options o = c->options.search;
+    o.setting.command = t->runner->command.word;
+    o.setting.directory = t->runner->directory;
+    o.is_go_test = o.setting.faults && runner_is_go_test(o.setting.command);
+    o.first += o.setting.faults ? job->test * TEST_SEEDS : 0;
+    o.runs = t->searched + job->runs;
+    o.seconds = job->seconds;
+    o.jobs = job->width;
+    o.until = TRIAGE_HEALTHY;
+    o.share = &share;
+    o.resume = true;
+    o.stop = &stop;
+
+    struct drd_error e = {0};
+    processors_take(c, job);
+    native_enter(NULL, t->runner->environment.word);
+    const bool is_open = search_open(&s.search, &o, &e);
+    const size_t passes_before = passes_of(&s.search);
+    const size_t unchecked_before = s.search.count[TRIAGE_BROKEN];
+    const uint64_t world_before = s.search.world;
+    const size_t states_before = s.search.seen.count;
+    const bool is_good = is_open && search_run(&s.search, &e);
+    out->unchecked = s.search.count[TRIAGE_BROKEN] - unchecked_before;
+    out->tally.runs = s.search.done - s.search.resumed - out->unchecked;
+    out->tally.passes = passes_of(&s.search) - passes_before;
+    out->world = s.search.world - world_before;
+    out->new_states = s.search.seen.count - states_before;
+    out->lacks_cluster = is_good && out->tally.runs && o.setting.faults && !inside_is_wanted(&s.search) &&
+                         s.search.inside.test->shape != CLUSTER_SEPARATE;
+    out->unchecked += !is_good;
+    text_copy(is_good ? s.search.note : e.message, out->note, sizeof out->note);
+    search_close(&s.search);
+
+    job_path(c, job->test, JOB_FOUND, path);
+    if (!out->has_failure)
+        return;
+    judge(c, path, &out->result);
+    out->has_failure = job_is_new_failure(c, job->test, out->result.kind, out->result.fingerprint);
+}
+
+/* ---- recordings ---- */
+
+static bool output_discard(void)
+{
+    const int nothing = open("/dev/null", O_RDWR | O_CLOEXEC);
+    const bool is_done = nothing >= 0 && dup2(nothing, STDIN_FILENO) >= 0 && dup2(nothing, STDOUT_FILENO) >= 0 &&
+                         dup2(nothing, STDERR_FILENO) >= 0;
+    if (nothing > STDERR_FILENO)
+        close(nothing);
+    return is_done;
+}
+
+static void warning_ignore(const char *text)
+{
+    (void)text;
+}
+
+static bool recording_make(const struct catch *c, const struct catch_test *t, const char *path, struct drd_error *e)
+{
+    struct recorder_options o = {
+        .output = path, .carries = true, .command = t->runner->command.word, .warn = warning_ignore};
+    const uint64_t seed = search_first_seed(&c->options.search) + t->recordings;
+    if (t->recordings) /* The first recording shows how the test behaves by itself, and how long it takes. */
+        o.holds = c->options.holds(seed);
+    if (t->recorded.passes)
+        o.timeout = 1000 * (HANG_SECONDS + (uint64_t)(HANG_FACTOR * t->slowest));
+
+    struct recorder_result result;
+    if (!output_discard() || !native_enter(t->runner->directory, t->runner->environment.word))
+        return error_set_errno(e, DRD_EXIT_CANNOT, "cannot enter %s", t->runner->directory);
+    return recorder_run(&o, &result, e);
+}
+
+static void record(const struct catch *c, const struct job *job, struct job_result *out)
+{
+    char path[PATH_MAX];
+    char passed[PATH_MAX];
+    struct drd_error e = {0};
+    job_path(c, job->test, JOB_FOUND, path);
+    job_path(c, job->test, JOB_PASSED, passed);
+    unlink(path);
+    if (!recording_make(c, &c->test[job->test], path, &e) || !has_run_tests(c, path, &e)) {
+        out->unchecked = 1;
+        text_copy(e.message, out->note, sizeof out->note);
+        return;
+    }
+
+    judge(c, path, &out->result);
+    const enum triage_kind kind = out->result.kind;
+    out->unchecked = kind == TRIAGE_BROKEN;
+    out->tally.runs = !out->unchecked;
+    out->tally.passes = out->tally.runs && !triage_kinds[kind].failure;
+    out->has_failure = job_is_new_failure(c, job->test, kind, out->result.fingerprint);
+    if (out->unchecked)
+        text_copy(out->result.note, out->note, sizeof out->note);
+    if (out->tally.passes && access(passed, F_OK))
+        rename(path, passed);
+    else if (!out->has_failure)
+        unlink(path);
+}
+
+/* ---- native runs ---- */
+
+static bool wants_native_run(const struct catch_tally *so_far, double elapsed)
+{
+    const uint64_t wanted = elapsed < NATIVE_QUICK_SECONDS ? NATIVE_QUICK_RUNS : NATIVE_RUNS;
+    return !so_far->passes && so_far->runs < wanted;
+}
+
+static void run_natively(const struct catch *c, const struct job *job, struct job_result *out)
+{
+    const struct runner_test *t = c->test[job->test].runner;
+    struct native_command command = {
+        .word = t->command.word, .directory = t->directory, .environment = t->environment.word, .stop = &stop};
+    for (double elapsed = 0; elapsed < (double)job->seconds && wants_native_run(&out->tally, elapsed);) {
+        struct native_result r;
+        command.seconds = (double)job->seconds - elapsed;
+        if (!native_run(&command, &r, NULL))
+            return;
+        const bool is_stopped = r.is_stopped;
+        out->tally.runs += !is_stopped;
+        out->tally.passes += !is_stopped && !r.status;
+        elapsed += r.seconds;
+        native_result_fini(&r);
+        if (is_stopped)
+            return;
+    }
+}
+
+/* ---- failures ---- */
+
+static bool drd_run(char **word, const volatile int *until, struct native_result *r)
+{
+    static char self[PATH_MAX];
+    word[0] = realpath("/proc/self/exe", self) ? self : "/proc/self/exe";
+    return native_run(&(struct native_command){.word = word, .stop = until}, r, NULL);
+}
+
+static void shrink_run(const struct catch *c, const struct job *job, struct job_result *out)
+{
+    struct catch_failure f = c->failure[job->failure];
+    char shrunk[PATH_MAX];
+    char seconds[TEXT_MAX];
+    char jobs[TEXT_MAX];
+    struct native_result r;
+    job_path(c, job->test, "shrunk.run", shrunk);
+    text_number(job->seconds, seconds, sizeof seconds);
+    text_number(job->width, jobs, sizeof jobs);
+    processors_take(c, job);
+    /* A run has only the names of secret variables, and takes their values from the environment. */
+    native_enter(NULL, c->test[job->test].runner->environment.word);
+    char *word[] = {NULL, "shrink", "--for", seconds, "--jobs", jobs, "--output", shrunk, f.run.path, NULL};
+    if (!drd_run(word, &stop, &r))
+        return;
+    native_result_fini(&r);
+
+    /* If a node broke a rule, shrink may end the run there, before the test has failed. */
+    judge(c, shrunk, &out->result);
+    const bool needs_no_fault = f.result.kind == TRIAGE_FAULT_RULE && out->result.kind == TRIAGE_RULE;
+    const bool is_failure = triage_kinds[out->result.kind].failure || needs_no_fault;
+    const bool is_same = is_failure && !strcmp(out->result.fingerprint, f.result.fingerprint);
+    out->is_shrunk = is_same && !rename(shrunk, f.run.path);
+    unlink(shrunk);
+}
+
+/* `drd explain` compares a recording with a passing one. */
+static void passing_keep(const struct catch *c, size_t test)
+{
+    char path[PATH_MAX];
+    char kept[PATH_MAX];
+    char command[256] = "";
+    job_path(c, test, JOB_PASSED, path);
+    if (c->runner && !access(path, F_OK))
+        typed_shorten(path, c->test[test].runner->command.word, NULL);
+    struct store *run = store_open(path, STORE_READ, NULL);
+    if (run)
+        store_fact(run, "command", command, sizeof command);
+    store_close(run);
+    if (*command)
+        passed_keep(path, command, kept, NULL);
+}
+
+/* The screen does not end with a line that announces the next ones. */
+static void screen_copy(const char *text, char out[CATCH_SCREEN])
+{
+    size_t length = 0;
+    size_t last_line = 0;
+    for (int line = 0; line < SCREEN_LINES && text[length]; line++) {
+        const size_t end = length + strcspn(text + length, "\n");
+        if (!text[end] || end + 1 >= CATCH_SCREEN)
+            break;
+        last_line = length;
+        length = end + 1;
+    }
+    if (last_line && text[length] == ' ' && text[last_line] != ' ' && text[length - 2] == ':')
+        length = last_line;
+    while (length > 1 && text[length - 2] == '\n')
+        length--;
+    snprintf(out, CATCH_SCREEN, "%.*s", (int)length, text);
+}
+
+/* Events and source lines are now those of the kept run. Other tests may have failed in it too. */
+static void result_refresh(const char *path, struct triage_result *result)
+{
+    struct triage_result *all = xcalloc(TRIAGE_FAILURES, sizeof *all);
+    struct store *run = triage_open(path, all);
+    const size_t count = run ? triage_judge_each(path, run, true, all) : 0;
+    for (size_t i = 0; i < count; i++)
+        if (!strcmp(all[i].fingerprint, result->fingerprint))
+            *result = all[i];
+    store_close(run);
+    free(all);
+}
+
+static void keep(const struct catch *c, const struct job *job, struct job_result *out)
+{
+    struct catch_failure f = c->failure[job->failure];
+    const struct runner_test *test = c->test[job->test].runner;
+    if (c->runner && typed_write(f.run.path, c->options.command, test, NULL))
+        typed_shorten(f.run.path, test->command.word, NULL);
+    if (f.is_recorded)
+        passing_keep(c, job->test);
+    c->options.finish(f.run.path);
+
+    struct native_result r;
+    char *word[] = {NULL, "explain", "--color=never", f.run.path, NULL};
+    if (drd_run(word, NULL, &r))
+        screen_copy(*r.output ? r.output : r.errors, out->screen);
+    native_result_fini(&r);
+
+    out->result = f.result;
+    result_refresh(f.run.path, &out->result);
+}
+
+/* ---- all ---- */
+
+static void stop_now(int signal)
+{
+    (void)signal;
+    stop = 1;
+}
+
+void job_run(const struct catch *c, const struct job *job, struct job_result *out)
+{
+    static void (*const work[])(const struct catch *, const struct job *, struct job_result *) = {
+        [JOB_SIMULATE] = simulate, [JOB_RECORD] = record,     [JOB_NATIVE] = run_natively,
+        [JOB_CONTROL] = simulate,  [JOB_SHRINK] = shrink_run, [JOB_KEEP] = keep,
+    };
+    char directory[PATH_MAX];
+    job_path(c, job->test, "", directory);
+    mkdir(directory, 0700);
+    if (job->kind != JOB_KEEP)
+        sigaction(SIGTERM, &(struct sigaction){.sa_handler = stop_now}, NULL);
+    work[job->kind](c, job, out);
+    out->is_done = true;
+}

@@ -1,0 +1,59 @@
+/* One piece of work on one test. */
+#ifndef DRD_CATCH_JOB_H
+#define DRD_CATCH_JOB_H
+
+#include "catch/catch.h"
+
+#define CATCH_CONTROL_RUNS 8
+#define CATCH_SCREEN 4096 /* bytes */
+
+enum job_kind { JOB_SIMULATE, JOB_RECORD, JOB_NATIVE, JOB_CONTROL, JOB_SHRINK, JOB_KEEP };
+
+struct job {
+    enum job_kind kind;
+    size_t test;
+    size_t failure;   /* of the kinds from JOB_NATIVE on */
+    uint64_t runs;    /* to simulate */
+    uint64_t seconds; /* time limit */
+    unsigned width;   /* runs at a time */
+    uint64_t slots;   /* a bit for each of the --jobs that it takes up */
+};
+
+/* Plain data in shared memory. */
+struct job_result {
+    bool is_done;
+    struct catch_tally tally;
+    uint64_t unchecked; /* runs */
+    uint64_t world;
+    uint64_t new_states;
+    bool lacks_cluster;
+    bool has_failure; /* a new one, whose run is at job_path(..., JOB_FOUND) */
+    bool is_shrunk;
+    struct triage_result result;
+    char note[512]; /* why a run was not checked, or the job failed */
+    char screen[CATCH_SCREEN];
+};
+
+/* The files of a test in the scratch directory. */
+#define JOB_FOUND "found.run"
+#define JOB_PASSED "passed.run"
+void job_path(const struct catch *c, size_t test, const char *name, char out[PATH_MAX]);
+
+bool job_is_new_failure(const struct catch *c, size_t test, enum triage_kind kind, const char *fingerprint);
+/* Runs in a worker. SIGTERM makes it end soon. */
+void job_run(const struct catch *c, const struct job *job, struct job_result *out);
+
+/* ---- choice.c ---- */
+
+struct job_room {
+    unsigned slots;   /* that are free */
+    bool has_machine; /* no job uses the machine's real ports and files */
+};
+
+/* False: no job can start now. */
+bool job_choose(const struct catch *c, const struct job_room *room, struct job *job);
+bool job_is_search(const struct job *job);
+bool job_needs_machine(const struct job *job);
+bool catch_is_out_of_time(const struct catch *c); /* or stopped */
+
+#endif

@@ -1,0 +1,232 @@
+/* drd catch: from a project's own test command to the explained failure. */
+#include "cli/cmd.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "catch/catch.h"
+#include "cli/ci_output.h"
+#include "cli/duration.h"
+#include "cli/keep_failure.h"
+#include "cli/record_series.h"
+#include "cli/run_view.h"
+#include "explain/explain.h"
+#include "store/fruitless.h"
+#include "util/processors.h"
+#include "util/term.h"
+
+#define SECONDS_STANDARD 300
+#define RUNS_STANDARD 1000
+#define NO_NUMBER INT64_MIN
+
+static struct args_list reports;
+static const char *duration, *known, *shard, *junit, *markdown;
+static int64_t runs = NO_NUMBER, jobs = NO_NUMBER;
+static bool github, faults;
+
+static const struct args_option options[] = {
+    {ARGS_LIST, 0, "failed", "FILE", "take only the tests that failed in this report or directory (repeatable)",
+     &reports},
+    {ARGS_STRING, 't', "for", "DURATION", "share this time among the tests (default: 5min, unless --runs is given)",
+     &duration},
+    {ARGS_INT, 'n', "runs", "N", "run each test at most N times (default: 1000, unless --for is given)", &runs},
+    {ARGS_INT, 'j', "jobs", "N", "run N at a time (default: one per processor)", &jobs},
+    {ARGS_FLAG, 'f', "faults", NULL, "inject faults, and look for bugs of the Raft library instead of flaky tests",
+     &faults},
+    {ARGS_STRING, 0, "known", "FILE", "read known fingerprints from FILE, one per line", &known},
+    {ARGS_STRING, 0, "shard", "I/N", "take share I of N of the tests", &shard},
+    {ARGS_STRING, 0, "junit", "FILE", "write JUnit XML, for GitLab and Jenkins", &junit},
+    {ARGS_STRING, 0, "markdown", "FILE", "append a summary, for $GITHUB_STEP_SUMMARY", &markdown},
+    {ARGS_FLAG, 0, "github", NULL, "print one GitHub Actions annotation per new failure", &github},
+    {0},
+};
+
+struct session {
+    struct cmd_context *cmd;
+    struct words command;
+    struct known known;
+    struct failed_tests failed;
+    struct runner_tests tests;
+    struct catch catch;
+    FILE *junit, *markdown;
+    struct progress bar;
+    char status[160];
+};
+
+/* ---- while it runs ---- */
+
+static void progress_show(void *context)
+{
+    struct session *s = context;
+    const struct catch *c = &s->catch;
+    uint64_t done = 0;
+    size_t begun = 0;
+    for (size_t i = 0; i < c->tests; i++) {
+        done += catch_runs(&c->test[i]);
+        begun += catch_runs(&c->test[i]) > 0;
+    }
+    snprintf(s->status, sizeof s->status, "%zu of %zu tests, %" PRIu64 " runs, %zu failed", begun, c->tests, done,
+             c->failures);
+    s->bar.what = s->status;
+
+    const uint64_t total = c->options.seconds ? c->options.seconds * 1000 : c->options.runs * c->tests;
+    const uint64_t so_far = c->options.seconds ? (uint64_t)(c->seconds * 1000) : done;
+    progress_step(&s->bar, so_far < total ? so_far : total, total);
+}
+
+static void failure_print(void *context, const struct catch_failure *f)
+{
+    struct session *s = context;
+    const struct verdict_style style = cmd_style(s->cmd);
+    progress_finish(&s->bar);
+    if (!s->cmd->json)
+        catch_text_failure(&s->catch, f, &style, stdout);
+    fflush(stdout);
+}
+
+static void run_finish(const char *path)
+{
+    run_view_finish(path);
+    keep_self_contained(path);
+}
+
+/* ---- before and after ---- */
+
+static bool options_read(struct session *s, struct catch_options *o, struct drd_error *e)
+{
+    if (runs != NO_NUMBER && runs < 1)
+        return error_set(e, DRD_EXIT_USAGE, "--runs expects a number of at least 1");
+    if (jobs != NO_NUMBER && jobs < 1)
+        return error_set(e, DRD_EXIT_USAGE, "--jobs expects a number of at least 1");
+    if (duration && !duration_read(duration, &o->seconds, e))
+        return false;
+    if (shard && !ci_shard_read(shard, &o->shard_index, &o->shards, e))
+        return false;
+
+    o->runs = runs == NO_NUMBER ? 0 : (uint64_t)runs;
+    if (!o->runs && !o->seconds) {
+        o->runs = RUNS_STANDARD;
+        o->seconds = SECONDS_STANDARD;
+    }
+    const int64_t wanted = jobs == NO_NUMBER ? processors_usable() : jobs;
+    o->jobs = wanted < WORKERS_MOST ? (unsigned)wanted : WORKERS_MOST;
+    o->search.setting.faults = faults;
+    o->search.setting.strikes = faults ? model_default.until : 0;
+    o->search.model = faults ? &model_default : NULL;
+    o->are_flaky = reports.count > 0;
+    o->search.known = known ? &s->known : NULL;
+    return !known || known_read(&s->known, known, e);
+}
+
+static bool tests_build(struct session *s, const volatile int *stop, struct drd_error *e)
+{
+    for (size_t i = 0; i < reports.count; i++)
+        if (!failed_read(&s->failed, reports.item[i], e))
+            return false;
+    if (reports.count && !s->failed.count)
+        return true;
+
+    words_add_all(&s->command, s->cmd->argv);
+    if (!s->command.count && !runner_guess(&s->command))
+        return error_set(e, DRD_EXIT_USAGE, "no command to run: give the one that runs your tests after --");
+    if (isatty(STDERR_FILENO))
+        fputs("drd: building the tests\n", stderr);
+
+    const struct runner_request request = {
+        .command = s->command.word, .failed = reports.count ? &s->failed : NULL, .stop = stop};
+    if (!runner_build(&request, &s->tests, e))
+        return false;
+    if (s->tests.runner || (faults && runner_go_split(&s->tests)))
+        return true;
+
+    /* The command may be a script that starts a runner, or a test program. */
+    runner_parallel_export(s->command.word);
+    runner_go_flag_add("-count=1");
+    runner_go_parallel(&s->tests.test[0].command);
+    if (reports.count)
+        cmd_warn("%s is no known test runner, so --failed cannot select its tests: it runs as a whole",
+                 s->command.word[0]);
+    return true;
+}
+
+static bool search(struct session *s, struct drd_error *e)
+{
+    const struct catch *c = &s->catch;
+    const bool has_text = !s->cmd->json;
+    if (has_text && github)
+        ci_commands_suspend();
+    if (has_text)
+        catch_text_start(c, stdout);
+    fflush(stdout);
+
+    const bool is_good = !c->tests || catch_run(&s->catch, e);
+    progress_finish(&s->bar);
+    if (is_good && !c->failures)
+        fruitless_note();
+    if (has_text)
+        catch_text_end(c, stdout);
+    if (has_text && github) {
+        ci_commands_resume();
+        catch_github(c, stdout);
+    }
+    if (!has_text && is_good)
+        catch_json(c, stdout);
+    if (s->junit)
+        catch_junit(c, s->junit);
+    if (s->markdown)
+        catch_markdown(c, s->markdown);
+    return is_good;
+}
+
+static int run_catch(struct cmd_context *c)
+{
+    struct session s = {.cmd = c};
+    struct catch_options o = {.search = {.holds = "mixed"},
+                              .stop = cmd_catch_stop(),
+                              .holds = record_chaos_holds,
+                              .finish = run_finish,
+                              .found = failure_print,
+                              .progress = progress_show,
+                              .context = &s};
+    struct drd_error *e = &c->error;
+    /* --junit may name the report that --failed reads, so it is opened after that. */
+    bool is_good = options_read(&s, &o, e) && tests_build(&s, o.stop, e) && ci_file_open(junit, "w", &s.junit, e) &&
+                   ci_file_open(markdown, "a", &s.markdown, e);
+    if (is_good) {
+        o.command = s.command.word;
+        catch_init(&s.catch, &o, &s.tests);
+        is_good = search(&s, e);
+    }
+    is_good = ci_file_close(s.junit, junit, is_good ? e : NULL) && is_good;
+    is_good = ci_file_close(s.markdown, markdown, is_good ? e : NULL) && is_good;
+
+    const int code = is_good ? catch_exit(&s.catch) : cmd_failed(c);
+    catch_fini(&s.catch);
+    runner_tests_fini(&s.tests);
+    failed_fini(&s.failed);
+    known_fini(&s.known);
+    words_fini(&s.command);
+    return code;
+}
+
+const struct drd_command cmd_catch = {
+    .name = "catch",
+    .summary = "search a project's tests for rare failures, and explain each",
+    .positional = "[CMD [ARGUMENT...]]",
+    .min = 0,
+    .max = -1,
+    .flags = CMD_COMMAND | CMD_JSON | CMD_DRIVES | CMD_PROBES,
+    .options = options,
+    .help = "Builds the tests of CMD once, and runs each test alone, many times, with delayed\n"
+            "threads. Keeps one small, self-contained run for each failure, and explains it.\n"
+            "Ctrl-C stops the search and prints the results so far.\n"
+            "\n"
+            "CMD is go test, gotestsum, cargo test, cargo nextest run, ctest, pytest or mvn,\n"
+            "with your usual flags. Any other command counts as one test. The default is the\n"
+            "usual command for the project in the current directory.\n"
+            "\n"
+            "Exit status: 0 no new failure, 1 new failures, 5 CMD selects no test, 125 the\n"
+            "tests do not build, or no run could be checked.\n",
+    .run = run_catch,
+};

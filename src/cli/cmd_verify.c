@@ -1,0 +1,330 @@
+/* drd verify: whether a change cured a failure. */
+#include "cli/cmd.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <fts.h>
+#include <libgen.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "cli/output.h"
+#include "explore/explore.h"
+#include "runner/runner.h"
+#include "util/alloc.h"
+#include "util/monotonic.h"
+#include "util/processors.h"
+#include "util/term.h"
+#include "util/text.h"
+#include "verify/verify.h"
+
+static const char *save, *junit;
+static int64_t runs = -1, jobs = -1, delay_ms = -1;
+
+static const struct args_option options[] = {
+    {ARGS_STRING, 's', "save", "FILE", "save the case as FILE, or as TEST.verify if FILE is a directory", &save},
+    {ARGS_INT, 'n', "runs", "N", "run each build N times (default: 26, more for a rare failure)", &runs},
+    {ARGS_MILLISECONDS, 'd', "delay", "DURATION", "require the test to survive this delay (default: 100ms or more)",
+     &delay_ms},
+    {ARGS_STRING, 0, "junit", "FILE", "write JUnit XML, for GitLab and Jenkins", &junit},
+    {ARGS_INT, 'j', "jobs", "N", "run N at a time (default: one per processor)", &jobs},
+    {0},
+};
+
+struct session {
+    struct cmd_context *context;
+    struct verify_options options;
+    struct progress bar;
+    char *const *command; /* NULL: that of each case */
+    struct words input;   /* a run, or saved cases */
+    bool is_run, is_many;
+    struct verify_result *result;
+    size_t results;
+    char scratch[PATH_MAX];
+};
+
+static void progress_show(void *context, const char *stage, uint64_t done, uint64_t total)
+{
+    struct session *s = context;
+    s->bar.what = stage;
+    progress_step(&s->bar, done, total);
+}
+
+/* ---- the arguments ---- */
+
+static bool options_read(struct session *s, struct drd_error *e)
+{
+    if (runs != -1 && (runs < 1 || runs > CASE_RUNS_MOST))
+        return error_set(e, DRD_EXIT_USAGE, "--runs expects a number from 1 to %d", CASE_RUNS_MOST);
+    if (jobs != -1 && jobs < 1)
+        return error_set(e, DRD_EXIT_USAGE, "--jobs expects a number of at least 1");
+    if (delay_ms != -1 && (delay_ms < 1 || (uint64_t)delay_ms > CASE_DELAY_MOST / 1000000))
+        return error_set(e, DRD_EXIT_USAGE, "--delay expects a time from 1ms to 1h");
+
+    const int64_t wanted = jobs > 0 ? jobs : processors_usable();
+    s->options = (struct verify_options){.jobs = (unsigned)(wanted < EXPLORE_JOBS ? wanted : EXPLORE_JOBS),
+                                         .runs = runs > 0 ? (unsigned)runs : 0,
+                                         .delay = delay_ms > 0 ? (uint64_t)delay_ms * 1000000 : 0,
+                                         .scratch = s->scratch,
+                                         .stop = cmd_catch_stop(),
+                                         .progress = progress_show,
+                                         .context = s};
+    return true;
+}
+
+static bool is_directory(const char *path)
+{
+    struct stat file;
+    return !stat(path, &file) && S_ISDIR(file.st_mode);
+}
+
+static int by_name(const FTSENT **a, const FTSENT **b)
+{
+    return strcmp((*a)->fts_name, (*b)->fts_name);
+}
+
+static bool directory_read(struct words *files, char *directory, struct drd_error *e)
+{
+    const size_t before = files->count;
+    FTS *walk = fts_open((char *[]){directory, NULL}, FTS_COMFOLLOW | FTS_PHYSICAL | FTS_NOCHDIR, by_name);
+    bool is_good = walk || error_set_errno(e, DRD_EXIT_FATAL, "cannot read %s", directory);
+    for (FTSENT *f; is_good && (f = fts_read(walk));) {
+        const bool is_hidden = f->fts_level > 0 && *f->fts_name == '.';
+        errno = f->fts_errno;
+        if (is_hidden)
+            fts_set(walk, f, FTS_SKIP);
+        else if (f->fts_info == FTS_DNR || f->fts_info == FTS_ERR)
+            is_good = error_set_errno(e, DRD_EXIT_FATAL, "cannot read %s", f->fts_path);
+        else if (f->fts_info != FTS_D && f->fts_info != FTS_DP && text_ends(f->fts_name, CASE_SUFFIX))
+            words_add(files, f->fts_path);
+    }
+    if (walk)
+        fts_close(walk);
+    return is_good &&
+           (files->count > before ||
+            error_set(e, DRD_EXIT_NOTHING, "%s has no *" CASE_SUFFIX " files; write them with --save", directory));
+}
+
+static bool inputs_read(struct session *s, struct drd_error *e)
+{
+    const struct cmd_context *c = s->context;
+    const int names = c->argc - c->dashed;
+    s->command = c->dashed ? c->argv + names : NULL;
+    for (int i = 0; i < names; i++) {
+        const bool has_many = is_directory(c->argv[i]);
+        const bool is_saved = text_ends(c->argv[i], CASE_SUFFIX) || case_is_file(c->argv[i]);
+        if (has_many && !directory_read(&s->input, c->argv[i], e))
+            return false;
+        if (!has_many)
+            words_add(&s->input, c->argv[i]);
+        s->is_run |= !has_many && !is_saved;
+        s->is_many |= has_many || names > 1;
+    }
+    if (!names) {
+        words_add(&s->input, "@");
+        s->is_run = true;
+    }
+
+    if (s->is_run && s->is_many)
+        return error_set(e, DRD_EXIT_USAGE, "expected one run, or saved cases; put -- before a command");
+    if (save && s->is_many)
+        return error_set(e, DRD_EXIT_USAGE, "--save writes one case: give it one run or one file");
+    return true;
+}
+
+/* The directory is in the store, so that a run can be moved from it. */
+static bool scratch_make(struct session *s, struct drd_error *e)
+{
+    struct refs_entry entry;
+    char relative[PATH_MAX];
+    if (!refs_new(&entry, e))
+        return false;
+    snprintf(relative, sizeof relative, "%.4000s-XXXXXX", entry.path);
+    return (mkdtemp(relative) && realpath(relative, s->scratch)) ||
+           error_set_errno(e, DRD_EXIT_CANNOT, "cannot create %s", relative);
+}
+
+/* ---- --save ---- */
+
+static char *save_path(const struct verify_case *c)
+{
+    if (!is_directory(save) && !text_ends(save, "/"))
+        return xstrdup(save);
+
+    const char *colon = strchr(c->failure.fingerprint, ':');
+    char *name = xstrdup(colon ? colon + 1 : c->failure.fingerprint);
+    if (*c->test) {
+        free(name);
+        name = xstrdup(c->test);
+    }
+    for (char *at = name; *at; at++)
+        if (!isalnum((unsigned char)*at) && *at != '-')
+            *at = '_';
+    mkdir(save, 0777);
+    char *path = xasprintf("%s%s%s" CASE_SUFFIX, save, text_ends(save, "/") ? "" : "/", name);
+    free(name);
+    return path;
+}
+
+/* Another failure of the same test must not replace a case silently. */
+static bool may_replace(const char *path, const struct verify_case *c, struct drd_error *e)
+{
+    struct verify_case old;
+    if (access(path, F_OK))
+        return true;
+    const bool is_same = case_load(&old, path, NULL) && case_is_same(&old, &c->failure);
+    case_fini(&old);
+    return is_same ||
+           error_set(e, DRD_EXIT_FATAL, "%s exists and is not a case of this failure; choose another name", path);
+}
+
+static bool case_save(const struct verify_case *c, struct drd_error *e)
+{
+    struct output file;
+    char *path = save_path(c);
+    bool is_saved = may_replace(path, c, e);
+    if (is_saved) {
+        is_saved = output_open(&file, path, 0666, e) && case_print_for(c, path, file.out, e);
+        is_saved = output_close(&file, is_saved, e) && is_saved;
+    }
+    if (is_saved) {
+        fputs("drd: saved ", stderr);
+        text_plain(path, stderr);
+        fputc('\n', stderr);
+    }
+    free(path);
+    return is_saved;
+}
+
+/* ---- the cases ---- */
+
+static bool subject_read(struct session *s, struct verify_result *r)
+{
+    char path[PATH_MAX];
+    struct verify_case *c = &r->subject;
+    if (s->is_run)
+        return refs_resolve(r->name, path, &r->error) && verify_baseline(r, path, &s->options, &r->error);
+    if (!case_load(c, r->name, &r->error))
+        return false;
+
+    /* The figures of the old build hold for a longer delay too. */
+    if (s->options.delay && s->options.delay < case_main_delay(&c->plan))
+        c->runs = c->failed = 0;
+    if (s->options.delay)
+        case_delays_scale(&c->plan, s->options.delay);
+    return true;
+}
+
+static bool result_make(struct session *s, struct verify_result *r)
+{
+    if (!subject_read(s, r))
+        return false;
+    if (s->command) {
+        words_fini(&r->subject.command);
+        words_add_all(&r->subject.command, s->command);
+        *r->subject.directory = 0;
+        r->is_foreign = false;
+    }
+    return verify_check(r, &s->options, &r->error);
+}
+
+/* One of many cases that cannot be run is a result. */
+static bool cases_run(struct session *s, struct drd_error *e)
+{
+    for (size_t i = 0; i < s->input.count; i++) {
+        struct verify_result *r = ARRAY_ADD(s->result, s->results);
+        const double begun = monotonic_seconds();
+        *r = (struct verify_result){.name = xstrdup(s->input.word[i])};
+        const bool is_made = result_make(s, r);
+        r->seconds = monotonic_seconds() - begun;
+        progress_finish(&s->bar);
+        if (!is_made)
+            r->verdict = VERIFY_ERROR;
+        if (!is_made && (!s->is_many || *s->options.stop)) {
+            *e = r->error;
+            return false;
+        }
+        if (s->context->json)
+            continue;
+
+        verify_print(r, s->context->color, stdout);
+        if (s->is_many)
+            putchar('\n');
+        fflush(stdout);
+    }
+    return true;
+}
+
+static bool junit_write(const struct session *s, struct drd_error *e)
+{
+    struct output file;
+    const bool is_open = output_open(&file, junit, 0666, e);
+    if (is_open)
+        verify_junit(s->result, s->results, file.out);
+    return output_close(&file, is_open, e) && is_open;
+}
+
+/* A typing error in a path must not show only after all runs. */
+static bool can_write(const char *path, struct drd_error *e)
+{
+    if (!path)
+        return true;
+    char *copy = xstrdup(path);
+    const bool is_writable = !access(path, W_OK) || (errno == ENOENT && !access(dirname(copy), W_OK));
+    free(copy);
+    return is_writable || error_set_errno(e, DRD_EXIT_FATAL, "cannot write %s", path);
+}
+
+static bool session_run(struct session *s, struct drd_error *e)
+{
+    char path[PATH_MAX];
+    if (!options_read(s, e) || !inputs_read(s, e) || !can_write(save, e) || !can_write(junit, e))
+        return false;
+    if (s->is_run && !refs_resolve(s->input.word[0], path, e))
+        return false;
+    if (!scratch_make(s, e))
+        return false;
+
+    if (!cases_run(s, e)) {
+        if (junit && !*s->options.stop)
+            junit_write(s, NULL);
+        return false;
+    }
+    if (s->context->json)
+        verify_json(s->result, s->results, stdout);
+    else if (s->is_many)
+        verify_print_sum(s->result, s->results, stdout);
+    return (!junit || junit_write(s, e)) && (!save || case_save(&s->result->subject, e));
+}
+
+static int run_verify(struct cmd_context *c)
+{
+    struct session s = {.context = c};
+    const int code = session_run(&s, &c->error) ? verify_exit(s.result, s.results) : cmd_failed(c);
+    if (*s.scratch)
+        runner_scratch_remove(s.scratch);
+    for (size_t i = 0; i < s.results; i++)
+        verify_result_fini(&s.result[i]);
+    free(s.result);
+    words_fini(&s.input);
+    return code;
+}
+
+const struct drd_command cmd_verify = {
+    .name = "verify",
+    .summary = "check whether a change cured a failure",
+    .positional = "[RUN | FILE... | DIR] [-- CMD [ARGUMENT...]]",
+    .max = -1,
+    .flags = CMD_JSON | CMD_DRIVES | CMD_PROBES,
+    .options = options,
+    .help = "Simulates the build that failed in RUN, and then CMD, with the failure's delay\n"
+            "lengthened, with its faults, and with new seeds. CMD may be a test runner such\n"
+            "as go test. Without CMD, runs the command of RUN. FILE is a case that --save\n"
+            "wrote, and DIR stands for all *.verify files below it.\n"
+            "\n"
+            "Exit status: 0 cured, 1 the test still fails, 2 unknown, 5 RUN did not fail or\n"
+            "DIR has no cases, 125 a case cannot be built or simulated.\n",
+    .run = run_verify,
+};

@@ -1,0 +1,220 @@
+/* The delays that a failure needs: where they are, and how long they must be. */
+#include "diagnose/session.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "diagnose/visits.h"
+#include "util/text.h"
+
+#define SHORTEST (10 * MICROSECOND)
+#define COMFORTABLE (20 * MILLISECOND) /* With such a delay a failure no longer depends on the exact schedule. */
+#define BISECTIONS 8
+
+static uint64_t length_of(const struct plan_step *step)
+{
+    return step->kind == PLAN_HOLD ? step->hold.ns : step->sleep.ns;
+}
+
+static void length_set(struct plan_step *step, uint64_t ns)
+{
+    if (step->kind == PLAN_HOLD)
+        step->hold.ns = (uint32_t)MIN(ns, UINT32_MAX);
+    else
+        step->sleep.ns = ns;
+}
+
+static uint32_t process_of(const struct session *s, const struct plan_step *step)
+{
+    const uint32_t process = step->kind == PLAN_HOLD ? step->hold.process : step->sleep.process;
+    return process ? process : s->test.process;
+}
+
+/* Lists the longest delays of the base plan. Returns how many it has in all. */
+static size_t delays_list(struct session *s)
+{
+    size_t *index = s->delay_step;
+    size_t all = 0;
+    for (size_t i = 0; i < s->base.count; i++) {
+        if (!plan_is_delay(&s->base.step[i]))
+            continue;
+        size_t at = MIN(all, DIAGNOSIS_DELAYS);
+        for (; at && length_of(&s->base.step[index[at - 1]]) < length_of(&s->base.step[i]); at--)
+            if (at < DIAGNOSIS_DELAYS)
+                index[at] = index[at - 1];
+        if (at < DIAGNOSIS_DELAYS)
+            index[at] = i;
+        all++;
+    }
+    s->result.delays = MIN(all, DIAGNOSIS_DELAYS);
+    return all;
+}
+
+/* ---- holds become sleeps ---- */
+
+/* A hold is named by its round, which is a period of time, so it misses its visit if the test waits earlier. */
+static bool hold_convert(struct session *s, struct plan_step *step)
+{
+    struct inspector in;
+    if (!strchr(step->words, ':') || !inspector_open(&in, &s->subject, s->base_path, step->hold.process))
+        return false;
+    const struct run_hold *hold = inspector_hold_of(&in, step);
+    const uint32_t visit = hold ? visits_before(&in, step->hold.key, hold->event) : 0;
+    inspector_close(&in);
+    if (!visit)
+        return false;
+
+    struct plan_step sleep = plan_sleep(step->words, visit, step->hold.ns);
+    sleep.sleep.process = step->hold.process;
+    *step = sleep;
+    return true;
+}
+
+/* The seed of the `holds` step also decides how many processors Go sees. */
+static bool sleeps_adopt(struct session *s, const struct plan *sleeps, bool keeps_seed, uint64_t least)
+{
+    struct rerun r = {0};
+    for (size_t i = 0; i < sleeps->count; i++) {
+        struct plan_step step = sleeps->step[i];
+        if (step.kind == PLAN_SLEEP)
+            step.sleep.ns = MAX(step.sleep.ns, least);
+        if (keeps_seed || step.kind != PLAN_HOLDS)
+            rerun_add(&r, step);
+    }
+    return rerun_adopt(s, &r);
+}
+
+static void holds_convert(struct session *s)
+{
+    struct rerun sleeps = rerun_of_base(s);
+    bool is_converted = plan_find(&s->base, PLAN_HOLD) != NULL;
+    for (size_t i = 0; i < sleeps.plan.count && is_converted; i++)
+        if (sleeps.plan.step[i].kind == PLAN_HOLD)
+            is_converted = hold_convert(s, &sleeps.plan.step[i]);
+    for (int attempt = 0; is_converted && attempt < 4; attempt++)
+        if (sleeps_adopt(s, &sleeps.plan, attempt & 2, attempt & 1 ? 0 : COMFORTABLE))
+            break;
+    plan_fini(&sleeps.plan);
+}
+
+/* ---- how long ---- */
+
+static struct rerun rerun_with_length(const struct session *s, uint64_t ns)
+{
+    struct rerun r = rerun_of_base(s);
+    length_set(&r.plan.step[s->delay_step[0]], ns);
+    return r;
+}
+
+/* The geometric mean, since the answer may be microseconds or seconds. */
+static uint64_t middle_of(uint64_t low, uint64_t high)
+{
+    uint64_t middle = high / 2;
+    for (int i = 0; i < 20; i++)
+        middle = (middle + (uint64_t)((double)low * (double)high / (double)middle)) / 2;
+    return middle;
+}
+
+static bool is_precise(uint64_t survives, uint64_t fails)
+{
+    return fails < MILLISECOND ? fails <= 5 * survives : fails - survives <= fails / 8;
+}
+
+static void threshold_find(struct session *s)
+{
+    uint64_t fails = length_of(&s->base.step[s->delay_step[0]]);
+    uint64_t survives = 0;
+    for (int i = 0; i < BISECTIONS && fails > SHORTEST && !is_precise(survives, fails); i++) {
+        /* Until a rerun has passed, the steps grow: a timer's length is near the delay, and a plain race far below. */
+        const uint64_t ns = survives ? middle_of(survives, fails) : MAX(fails >> (2 + 3 * i), SHORTEST);
+        struct rerun r = rerun_with_length(s, ns);
+        if (rerun_run(s, &r) == RERUN_UNKNOWN)
+            return;
+        *(r.result == RERUN_PASSED ? &survives : &fails) = ns;
+    }
+    s->result.survives_ns = survives;
+    s->result.fails_ns = fails;
+}
+
+/* A delay near the threshold would make every change look like a cure, and a very long one trips other timers. */
+static void length_settle(struct session *s)
+{
+    const uint64_t now = length_of(&s->base.step[s->delay_step[0]]);
+    const uint64_t wanted = MAX(s->result.fails_ns + s->result.fails_ns / 2, COMFORTABLE);
+    if (!s->result.fails_ns || (now >= wanted - wanted / 8 && now <= 2 * wanted))
+        return;
+    struct rerun r = rerun_with_length(s, wanted);
+    rerun_adopt(s, &r);
+}
+
+void delays_find(struct session *s)
+{
+    if (delays_list(s) <= DIAGNOSIS_DELAYS)
+        holds_convert(s);
+    const size_t all = delays_list(s);
+    if (!all || all > DIAGNOSIS_DELAYS)
+        return;
+    threshold_find(s);
+    length_settle(s);
+}
+
+/* ---- where ---- */
+
+static void test_line_at(const struct test *t, uint64_t time, struct diagnosis_frame *out)
+{
+    const struct test_step *step = test_step_at(t, time);
+    struct diagnosis_stack stack;
+    if (!step)
+        return;
+    test_step_stack(t, step, &stack);
+    *out = stack.test;
+}
+
+static void delay_describe(struct session *s, struct inspector *in, size_t index)
+{
+    const struct plan_step *step = &s->base.step[s->delay_step[index]];
+    const struct run_hold *hold = inspector_hold_of(in, step);
+    struct diagnosis_delay *d = &s->result.delay[index];
+    if (!hold)
+        return;
+
+    if (inspector_goto(in, hold->event) && inspector_stack(in, false, &d->stack)) {
+        const size_t frame = diagnosis_users_frame(&d->stack);
+        const struct stack_frame *top;
+        const bool is_here = inspector_frames_at(in, inspector_register(in, TRACER_PC), &top) &&
+                             top->frame.line == d->stack.frame[frame].line;
+        inspector_values(in, EXCERPT_DELAY, &d->stack, frame,
+                         (struct excerpt_visit){.task = d->stack.task, .event = hold->event, .is_here = is_here});
+    }
+    test_line_at(&s->test, hold->time, &d->test_from);
+    test_line_at(&s->test, hold->time + d->ns, &d->test_to);
+    s->delay_begins = s->delay_ends ? MIN(s->delay_begins, hold->time) : hold->time;
+    s->delay_ends = MAX(s->delay_ends, hold->time + d->ns);
+    if (!index)
+        s->main_begins = hold->time;
+}
+
+void delays_describe(struct session *s)
+{
+    struct inspector in;
+    if (inspector_open(&in, &s->subject, s->base_path, s->test.process)) {
+        s->result.is_go = in.go != NULL;
+        test_read(s, &in);
+    }
+
+    for (size_t i = 0; i < s->result.delays; i++) {
+        const struct plan_step *step = &s->base.step[s->delay_step[i]];
+        struct diagnosis_delay *d = &s->result.delay[i];
+        *d = (struct diagnosis_delay){.process = process_of(s, step), .ns = length_of(step)};
+        d->visit = step->kind == PLAN_SLEEP ? step->sleep.visit : 0;
+        text_copy(step->words, d->place, sizeof d->place);
+        if (in.number != d->process) {
+            inspector_close(&in);
+            if (!inspector_open(&in, &s->subject, s->base_path, d->process))
+                continue;
+            s->result.is_go = in.go != NULL;
+        }
+        delay_describe(s, &in, i);
+    }
+    inspector_close(&in);
+}

@@ -1,0 +1,369 @@
+/* Finds two accesses to the same memory whose order the failure depends on. One task is followed instruction by
+ * instruction. Then watchpoints show what other tasks did with its memory while it slept. */
+#include "diagnose/session.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "diagnose/accesses.h"
+#include "util/alloc.h"
+
+#define INSTRUCTIONS 6000
+#define WATCHED_MOST 48
+#define HITS_MOST 200      /* in one pass */
+#define LINES_BEFORE 3     /* of the delayed task, in which a value that it read can become stale */
+#define EVENTS_BEFORE 2000 /* in which these lines are looked for */
+#define NUMBER_MOST 100000
+#define FOLLOWED_TIME (3 * MILLISECOND)
+
+/* The period in which a task slept. */
+struct pause {
+    uint64_t task, address;
+    uint64_t first_event, last_event;
+    uint64_t begins, ends;
+};
+
+/* What another task did with one of the accesses. */
+struct meeting {
+    const struct access *access;
+    struct diagnosis_stack stack;
+    uint64_t task, time, event;
+    uint64_t before, after; /* the value when watching began, and after the use */
+};
+
+struct watch {
+    const struct access *access[WATCHED_MOST]; /* the likeliest first */
+    size_t count;
+    enum tracer_point_kind kind;
+    uint64_t from;           /* Earlier hits do not count. */
+    uint64_t preferred_task; /* 0: none */
+};
+
+/* Leaves the task at the end of its pause. */
+static bool pause_find(struct inspector *in, const struct plan_step *step, struct pause *p)
+{
+    const struct run_hold *hold = inspector_hold_of(in, step);
+    if (!hold || !inspector_goto(in, hold->event))
+        return false;
+    *p = (struct pause){.task = inspector_task(in),
+                        .address = inspector_register(in, TRACER_PC),
+                        .first_event = hold->event,
+                        .begins = hold->time};
+    do {
+        if (!inspector_run_to(in, p->task, p->address, in->events - 1))
+            return false;
+    } while (inspector_now(in) < hold->time + hold->ns);
+    p->last_event = tracer_stopped(in->tracer)->event;
+    p->ends = inspector_now(in);
+    return true;
+}
+
+/* A lock changes all the time, and says nothing about the data. */
+static bool is_in_lock(struct inspector *in, const struct stack_trace *trace)
+{
+    static const char *const names[] = {"sync.(*Mutex)", "sync.(*RWMutex)", "sync.(*Pool)",  "sys::sync", "sys::locks",
+                                        "::Mutex",       "::RwLock",        "::poison",      "::Arc<",    "pthread_",
+                                        "_Sp_counted",   "runtime.lock",    "runtime.unlock"};
+    const struct stack_frame *frame;
+    const size_t frames = unwinder_name(in->unwinder, trace, &frame);
+    for (size_t i = 0; i < frames && !stack_frame_is_own(&frame[i]); i++)
+        for (size_t k = 0; k < sizeof names / sizeof *names; k++)
+            if (strstr(frame[i].frame.function, names[k]))
+                return true;
+    return false;
+}
+
+/* What a dependency's own goroutine does with its own data is seldom the answer. */
+static bool has_users_frame(const struct diagnosis_stack *stack)
+{
+    for (size_t i = 0; i < stack->frames; i++)
+        if (!stack->frame[i].is_dependency)
+            return true;
+    return false;
+}
+
+static void watch_add(struct watch *w, struct inspector *in, const struct access *a)
+{
+    if (w->count < WATCHED_MOST && !is_in_lock(in, &a->first))
+        w->access[w->count++] = a;
+}
+
+/* The reads whose value was different when the pause began, or when it ended. The inspector is at that moment. */
+static void changed_reads_add(struct watch *w, struct inspector *in, const struct accesses *all)
+{
+    w->kind = TRACER_WRITE;
+    for (const struct access *a = all->access; a < all->access + all->count; a++)
+        if (a->is_read && access_value(a, in) != a->before)
+            watch_add(w, in, a);
+}
+
+/* Runs through the pause once, and notes the first use of each access by another task. */
+static void watch_pass(struct inspector *in, const struct pause *p, const struct watch *w, size_t first,
+                       struct meeting met[TRACER_WATCHPOINTS])
+{
+    const size_t count = MIN(TRACER_WATCHPOINTS, w->count - first);
+    struct tracer_point point[TRACER_WATCHPOINTS];
+    uint64_t value[TRACER_WATCHPOINTS];
+    const uint64_t event = MAX(p->first_event, w->from ? inspector_event_at(in, w->from) - 1 : 0);
+    if (!inspector_goto(in, event))
+        return;
+    for (size_t i = 0; i < count; i++) {
+        point[i] = access_watchpoint(w->access[first + i], w->kind);
+        value[i] = access_value(w->access[first + i], in);
+    }
+    if (!inspector_set_points(in, point, count))
+        return;
+
+    const struct tracer_stop *stop;
+    for (int hits = 0; hits < HITS_MOST && (stop = inspector_next_hit(in, p->last_event)); hits++) {
+        const uint64_t task = inspector_task(in);
+        struct stack_trace trace;
+        for (const size_t *hit = stop->hit; task && task != p->task && hit < stop->hit + stop->hits; hit++) {
+            const struct access *a = w->access[first + *hit];
+            struct meeting *m = &met[*hit];
+            const bool is_better = !m->access || (task == w->preferred_task && m->task != task);
+            if (!is_better || (w->kind == TRACER_WRITE && access_value(a, in) == value[*hit]))
+                continue;
+            inspector_trace(in, true, &trace);
+            struct meeting found = {.access = a, .task = task, .time = inspector_now(in), .event = stop->event};
+            found.before = value[*hit];
+            found.after = access_value(a, in);
+            if (!is_in_lock(in, &trace) && inspector_name(in, &trace, task, &found.stack) &&
+                has_users_frame(&found.stack))
+                *m = found;
+        }
+    }
+    inspector_set_points(in, NULL, 0);
+}
+
+static bool meeting_find(struct inspector *in, const struct pause *p, const struct watch *w, struct meeting *out)
+{
+    out->access = NULL;
+    for (size_t first = 0; first < w->count; first += TRACER_WATCHPOINTS) {
+        struct meeting met[TRACER_WATCHPOINTS] = {0};
+        watch_pass(in, p, w, first, met);
+        for (const struct meeting *m = met; m < met + TRACER_WATCHPOINTS; m++) {
+            const bool is_preferred = m->access && (!w->preferred_task || m->task == w->preferred_task);
+            if (is_preferred || !out->access)
+                *out = *m;
+            if (is_preferred)
+                return true;
+        }
+    }
+    return out->access != NULL;
+}
+
+/* Larger values are mostly addresses, times or parts of strings. */
+static void change_note(struct diagnosis_race *race, uint64_t before, uint64_t after)
+{
+    if (before > NUMBER_MOST || after > NUMBER_MOST)
+        return;
+    race->before = (uint32_t)before;
+    race->after = (uint32_t)after;
+}
+
+/* Reads the values of the line in which a task used the memory, just before the event. */
+static void access_values(struct inspector *in, enum excerpt_role role, const struct diagnosis_stack *stack,
+                          struct tracer_point use, uint64_t event)
+{
+    inspector_values(in, role, stack, 0, (struct excerpt_visit){.task = stack->task, .event = event, .anchor = use});
+}
+
+/* ---- what the test read too early ---- */
+
+/* The passing run is followed as long as it is in lines that the failing run also had. */
+static bool leaves_failing_lines(const void *context, uint64_t address)
+{
+    const struct session *s = context;
+    const struct line *line = lines_at(&s->subject.lines, address);
+    const struct diagnosis_frame *failed = &s->test.stack.test;
+    const bool is_in_test = line && line->address == address && !strcmp(line->file, failed->file);
+    const bool is_near = is_in_test && line->number > failed->line && line->number <= failed->line + 10;
+    return is_near && failed->line >= s->wait->frame.line;
+}
+
+static uint64_t delayed_task(const struct session *s, struct inspector *in)
+{
+    const bool is_here = s->result.delays && s->result.delay[0].process == in->number;
+    const struct run_hold *hold = is_here ? inspector_hold_of(in, &s->base.step[s->delay_step[0]]) : NULL;
+    return hold && inspector_goto(in, hold->event) ? inspector_task(in) : 0;
+}
+
+/* The read was found in the run that passed, but only the run that failed has the wrong value. */
+static void early_values_read(struct session *s, struct tracer_point read)
+{
+    struct inspector in;
+    if (!inspector_open(&in, &s->subject, s->base_path, s->test.process))
+        return;
+    inspector_values(
+        &in, EXCERPT_EARLY, &s->result.race.early, 0,
+        (struct excerpt_visit){
+            .task = s->subject.test_task, .event = s->test.event, .anchor = read, .anchor_from = s->wait->event});
+    inspector_close(&in);
+}
+
+/* In the run that passed with a wait, the value changes during the wait. */
+static bool early_read_find(struct session *s)
+{
+    const struct plan_step sleep = test_step_sleep(&s->test, s->wait, s->result.wait.ns);
+    struct inspector in;
+    struct pause pause;
+    struct accesses reads = {0};
+    struct meeting write = {0};
+    if (!inspector_open(&in, &s->subject, s->kept[KEPT_PASSING], s->test.process))
+        return false;
+
+    struct watch watch = {.from = s->delay_ends, .preferred_task = delayed_task(s, &in)};
+    if (pause_find(&in, &sleep, &pause)) {
+        const struct accesses_limit limit = {INSTRUCTIONS, in.events - 1, pause.ends + FOLLOWED_TIME,
+                                             leaves_failing_lines, s};
+        accesses_follow(&reads, &in, &limit);
+    }
+    if (reads.count && inspector_goto(&in, pause.first_event))
+        changed_reads_add(&watch, &in, &reads);
+
+    struct diagnosis_race race = {.kind = RACE_READ_TOO_EARLY};
+    struct tracer_point read = {0};
+    if (meeting_find(&in, &pause, &watch, &write) &&
+        inspector_name(&in, &write.access->first, pause.task, &race.early)) {
+        read = access_watchpoint(write.access, TRACER_ACCESS);
+        race.late = write.stack;
+        race.is_update = write.access->change.depth > 0;
+        race.gap_ns = write.time - pause.begins;
+        change_note(&race, write.before, write.after);
+        s->result.race = race;
+        access_values(&in, EXCERPT_LATE, &race.late, access_watchpoint(write.access, TRACER_WRITE), write.event);
+    }
+    accesses_fini(&reads);
+    inspector_close(&in);
+    if (s->result.race.kind == RACE_READ_TOO_EARLY)
+        early_values_read(s, read);
+    return s->result.race.kind != RACE_NONE;
+}
+
+/* ---- what happened during the delay ---- */
+
+static void late_access_find(struct session *s, struct inspector *in, const struct pause *p)
+{
+    const struct accesses_limit limit = {
+        .instructions = INSTRUCTIONS, .event = in->events - 1, .time = p->ends + FOLLOWED_TIME};
+    struct accesses all;
+    accesses_follow(&all, in, &limit);
+
+    /* If a wait helps, the other access comes after the line of that wait. */
+    struct watch writes = {.kind = TRACER_ACCESS, .from = s->wait ? s->wait->time : 0};
+    struct watch reads = {.from = writes.from};
+    for (const struct access *a = all.access; a < all.access + all.count; a++)
+        if (a->change.depth && a->after != a->before && !a->is_private)
+            watch_add(&writes, in, a);
+    if (inspector_goto(in, p->first_event))
+        changed_reads_add(&reads, in, &all);
+
+    struct meeting write;
+    struct meeting read;
+    meeting_find(in, p, &writes, &write);
+    meeting_find(in, p, &reads, &read);
+    const bool is_write = write.access && (!read.access || write.access <= read.access || s->wait);
+    const struct meeting *m = is_write ? &write : &read;
+    struct diagnosis_race race = {.kind = is_write ? RACE_LATE_WRITE : RACE_LATE_READ, .early = m->stack};
+    if (m->access && inspector_name(in, is_write ? &m->access->change : &m->access->first, p->task, &race.late)) {
+        race.gap_ns = m->access->time - m->time;
+        change_note(&race, is_write ? m->access->before : m->before, is_write ? m->access->after : m->after);
+        s->result.race = race;
+        access_values(in, EXCERPT_EARLY, &race.early, access_watchpoint(m->access, is_write ? writes.kind : reads.kind),
+                      m->event);
+        access_values(in, EXCERPT_LATE, &race.late,
+                      access_watchpoint(m->access, is_write ? TRACER_WRITE : TRACER_ACCESS),
+                      is_write ? m->access->change_event : m->access->event);
+    }
+    accesses_fini(&all);
+}
+
+/* Goes back by a few lines of the delayed function. */
+static bool lines_back(struct inspector *in, const struct pause *p)
+{
+    const struct line *line;
+    const size_t lines = inspector_function_lines(in, p->address, &line);
+    struct tracer_point *point = xcalloc(lines + 1, sizeof *point);
+    size_t bookmark[LINES_BEFORE + 1];
+    size_t hits = 0;
+    size_t points = 0;
+    for (size_t i = 0; i < lines; i++)
+        if (line[i].is_first)
+            point[points++].address = line[i].address;
+
+    const uint64_t first = p->first_event > EVENTS_BEFORE ? p->first_event - EVENTS_BEFORE : 0;
+    const bool is_armed = inspector_goto(in, first) && inspector_set_points(in, point, points);
+    for (int all = 0; is_armed && all < 10 * HITS_MOST && inspector_next_hit(in, p->first_event); all++)
+        if (inspector_task(in) == p->task)
+            bookmark[hits++ % (LINES_BEFORE + 1)] = tracer_bookmark(in->tracer);
+    free(point);
+
+    const bool has_arrived = tracer_stopped(in->tracer)->event == p->first_event;
+    const size_t oldest = hits > LINES_BEFORE ? hits % (LINES_BEFORE + 1) : 0;
+    return inspector_set_points(in, NULL, 0) && hits && has_arrived &&
+           tracer_return(in->tracer, bookmark[oldest], &in->error);
+}
+
+/* The delayed task had read a value, and went on with it although it had changed. */
+static void stale_read_find(struct session *s, struct inspector *in, const struct pause *p)
+{
+    const struct accesses_limit limit = {.instructions = INSTRUCTIONS, .event = p->first_event, .time = UINT64_MAX};
+    struct accesses all = {0};
+    struct watch watch = {.kind = TRACER_WRITE, .from = s->wait ? s->wait->time : 0};
+    if (lines_back(in, p))
+        accesses_follow(&all, in, &limit);
+    const bool is_complete = all.count && tracer_stopped(in->tracer)->event >= p->first_event;
+    if (is_complete && inspector_goto(in, p->last_event - 1))
+        for (const struct access *a = all.access + all.count; a-- > all.access;)
+            if (a->is_read && !a->change.depth && a->time + FOLLOWED_TIME / 10 >= p->begins &&
+                access_value(a, in) != a->before)
+                watch_add(&watch, in, a);
+
+    struct meeting write;
+    struct diagnosis_race race = {.kind = RACE_STALE_READ};
+    if (meeting_find(in, p, &watch, &write) && inspector_name(in, &write.access->first, p->task, &race.early)) {
+        race.late = write.stack;
+        race.gap_ns = write.time - p->begins;
+        change_note(&race, write.before, write.after);
+        s->result.stale = race;
+        access_values(in, EXCERPT_STALE, &race.early, access_watchpoint(write.access, TRACER_ACCESS),
+                      write.access->event);
+        access_values(in, EXCERPT_CHANGE, &race.late, access_watchpoint(write.access, TRACER_WRITE), write.event);
+    }
+    accesses_fini(&all);
+}
+
+/* A test that fails during the delay ends its process. Then a run is needed in which it waits before it does. */
+static bool order_find(struct session *s)
+{
+    const char *const run[] = {s->base_path, s->kept[KEPT_FAILING]};
+    const struct plan_step *step = &s->base.step[s->delay_step[0]];
+    bool has_ended = false;
+    for (size_t i = 0; i < 2 && !has_ended && s->result.delays && s->result.delay[0].stack.frames; i++) {
+        struct inspector in;
+        struct pause pause;
+        if (!inspector_open(&in, &s->subject, run[i], s->result.delay[0].process))
+            continue;
+        has_ended = pause_find(&in, step, &pause);
+        if (has_ended) {
+            late_access_find(s, &in, &pause);
+            stale_read_find(s, &in, &pause);
+        }
+        inspector_close(&in);
+    }
+    return s->result.race.kind || s->result.stale.kind;
+}
+
+void race_find(struct session *s)
+{
+    /* If the result never comes or an update was lost, the line of the wait is an action, not a check. */
+    const bool outlived_delay = s->delay_ends && s->test.time >= s->delay_ends && !s->has_hung;
+    if (outlived_delay && order_find(s) && (s->result.never.ns || s->result.stale.kind))
+        return;
+    if (s->wait && early_read_find(s))
+        return;
+    if (!outlived_delay)
+        order_find(s);
+}

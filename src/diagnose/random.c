@@ -1,0 +1,158 @@
+/* Finds the random bytes that a failure depends on. */
+#include "diagnose/session.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "trace/numbers.h"
+#include "util/alloc.h"
+
+#define ATTEMPTS 3 /* New bytes can be as unlucky as the old ones. */
+#define USES_MOST 20000
+
+struct draws {
+    uint64_t *event;
+    size_t count;
+};
+
+static bool is_random_device(const struct trace_bytes *path)
+{
+    static const char *const device[] = {"/dev/urandom", "/dev/random"};
+    for (size_t i = 0; i < 2; i++)
+        if (path->data && path->length == strlen(device[i]) && !memcmp(path->data, device[i], path->length))
+            return true;
+    return false;
+}
+
+static void draws_read(struct draws *d, const struct session *s)
+{
+    struct trace_event event;
+    int64_t device = -1;
+    struct store *store = store_open(s->base_path, STORE_READ, NULL);
+    struct stream *stream = store ? stream_open(store, s->test.process, NULL) : NULL;
+    while (stream && stream_next(stream, &event, NULL) > 0 && event.sequence < s->test.event) {
+        const bool opens = (event.code == SYS_openat && is_random_device(&event.input[1])) ||
+                           (event.code == SYS_open && is_random_device(&event.input[0]));
+        if (opens)
+            device = event.result;
+        else if (event.code == SYS_close && event.argument[0] == device)
+            device = -1;
+        else if (event.result > 0 &&
+                 (event.code == SYS_getrandom || (event.code == SYS_read && event.argument[0] == device)))
+            *ARRAY_ADD(d->event, d->count) = event.sequence;
+    }
+    stream_close(stream);
+    store_close(store);
+}
+
+/* New seeds change the schedule too, but that alone did not make the test pass. */
+static bool passes_from(struct session *s, uint64_t event)
+{
+    for (int i = 0; i < ATTEMPTS; i++) {
+        const struct plan_step step = {.kind = PLAN_FRESH, .process = s->test.process, .event = event, .value = 1 + i};
+        if (rerun_with(s, step, KEPT_NONE) == RERUN_PASSED)
+            return true;
+    }
+    return false;
+}
+
+/* The last call from which on new bytes make the test pass; NULL if there is none. */
+static const uint64_t *draw_find(struct session *s, const struct draws *d)
+{
+    if (!d->count || !passes_from(s, d->event[0]))
+        return NULL;
+    size_t passes = 0;
+    for (size_t fails = d->count; fails - passes > 1 && !session_is_over(s);) {
+        const size_t middle = passes + (fails - passes) / 2;
+        *(passes_from(s, d->event[middle]) ? &passes : &fails) = middle;
+    }
+    return session_is_over(s) ? NULL : &d->event[passes];
+}
+
+/* ---- Go's own generator ---- */
+
+/* The likeliest cause first. */
+static const struct use {
+    const char *function;
+    enum diagnosis_input_kind kind;
+} uses[] = {
+    {"math/rand.(*runtimeSource).Int63", INPUT_MATH_RAND},
+    {"math/rand.(*runtimeSource).Uint64", INPUT_MATH_RAND},
+    {"math/rand/v2.(*runtimeSource).Uint64", INPUT_MATH_RAND},
+    {"math/rand.(*fastSource).Int63", INPUT_MATH_RAND},
+    {"runtime.mapIterStart", INPUT_MAP_ORDER},
+    {"runtime.mapiterinit", INPUT_MAP_ORDER},
+    {"runtime.selectgo", INPUT_SELECT},
+};
+#define USES (sizeof uses / sizeof *uses)
+
+/* Keeps the latest sites. */
+static void site_add(struct diagnosis_input *input, const struct diagnosis_stack *stack)
+{
+    size_t at = 0;
+    while (at < input->sites && !diagnosis_is_same_line(input->site[at].frame, stack->frame))
+        at++;
+    input->sites += at == input->sites && at < DIAGNOSIS_SITES;
+    at -= at == DIAGNOSIS_SITES;
+    memmove(&input->site[1], &input->site[0], at * sizeof *stack);
+    input->site[0] = *stack;
+}
+
+/* The library's own maps and selects are of no interest. */
+static bool is_called_directly(struct inspector *in, const struct stack_trace *trace)
+{
+    const struct stack_frame *frame;
+    return trace->depth > 1 && inspector_frames_at(in, trace->pc[1], &frame) && stack_frame_is_own(frame);
+}
+
+static void uses_find(struct session *s, struct inspector *in)
+{
+    struct diagnosis_input *found = xcalloc(INPUT_KINDS, sizeof *found);
+    struct tracer_point point[USES];
+    const struct use *use[USES];
+    size_t points = 0;
+    for (const struct use *u = uses; u < uses + USES; u++) {
+        use[points] = u;
+        point[points] = (struct tracer_point){.address = inspector_go_function(in, u->function)};
+        points += point[points].address != 0;
+    }
+
+    const uint64_t first = s->test.steps ? s->test.step[0].event : 0;
+    const bool is_armed = inspector_goto(in, first ? first - 1 : 0) && inspector_set_points(in, point, points);
+    const struct tracer_stop *stop;
+    for (int hits = 0; is_armed && hits < USES_MOST && (stop = inspector_next_hit(in, s->test.event)); hits++) {
+        const enum diagnosis_input_kind kind = use[stop->hit[0]]->kind;
+        struct stack_trace trace;
+        struct diagnosis_stack stack;
+        inspector_trace(in, false, &trace);
+        if ((kind == INPUT_MATH_RAND || is_called_directly(in, &trace)) &&
+            inspector_name(in, &trace, inspector_task(in), &stack))
+            site_add(&found[kind], &stack);
+    }
+
+    for (enum diagnosis_input_kind kind = INPUT_SELECT; kind >= INPUT_MATH_RAND; kind--) {
+        found[kind].kind = kind;
+        if (found[kind].sites)
+            s->result.input = found[kind];
+    }
+    free(found);
+}
+
+void random_find(struct session *s)
+{
+    struct diagnosis_input *input = &s->result.input;
+    struct draws draws = {0};
+    struct inspector in;
+    draws_read(&draws, s);
+    const uint64_t *draw = draw_find(s, &draws);
+    if (!session_is_over(s))
+        input->kind = INPUT_RANDOM_SEED;
+    if (input->kind && inspector_open(&in, &s->subject, s->base_path, s->test.process)) {
+        if (draw && inspector_goto(&in, *draw) && inspector_stack(&in, false, &input->site[0]))
+            *input = (struct diagnosis_input){INPUT_RANDOM_BYTES, {input->site[0]}, 1};
+        else if (in.go)
+            uses_find(s, &in);
+        inspector_close(&in);
+    }
+    free(draws.event);
+}

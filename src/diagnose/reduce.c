@@ -1,0 +1,405 @@
+/* Looks for a simpler run with the same failure, for shrink() to reduce: a simulated run in place of a recording, and
+ * one long sleep in place of many short holds. */
+#include "diagnose/diagnose.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
+#include <unistd.h>
+
+#include "diagnose/visits.h"
+#include "explore/search_plan.h"
+#include "failure/failure.h"
+#include "runner/runner.h"
+#include "util/alloc.h"
+#include "util/monotonic.h"
+#include "util/text.h"
+
+#define SECOND UINT64_C(1000000000)
+#define SLEEP_LEAST (SECOND / 50)
+#define LATEST_HOLDS 12
+#define LONGEST_HOLDS 4
+#define NEW_SEEDS 100
+
+struct attempt {
+    uint64_t seed;
+    struct plan plan;
+};
+
+struct search {
+    const struct shrink_origin *from;
+    const struct shrink_options *o;
+    char path[PATH_MAX]; /* of the run that repeats the failure */
+    struct attempt *attempt;
+    size_t attempts;
+    size_t at[EXPLORE_JOBS];
+    size_t found; /* the first attempt that succeeded, or `attempts` */
+    uint64_t runs, events;
+    uint64_t sum; /* of many delays, which one sleep is to replace; 0: they are few */
+    bool is_timeout;
+};
+
+/* ---- what to try ---- */
+
+static struct plan *attempt_add(struct search *x, uint64_t seed, const char *holds)
+{
+    const uint64_t limit = MAX(SEARCH_LIMIT, 4 * x->from->world / SECOND);
+    struct attempt *a = ARRAY_ADD(x->attempt, x->attempts);
+    char *text = search_plan_text(&(struct search_plan){.holds = holds, .limit = limit}, seed);
+    *a = (struct attempt){.seed = seed};
+    plan_read(&a->plan, text, NULL);
+    free(text);
+    return &a->plan;
+}
+
+/* A plan without delays. A simulated origin keeps its seed and its settings. */
+static struct plan *plain_attempt_add(struct search *x)
+{
+    if (x->from->is_recorded)
+        return attempt_add(x, 1, "none");
+
+    const struct plan *own = &x->from->plan;
+    struct attempt *a = ARRAY_ADD(x->attempt, x->attempts);
+    *a = (struct attempt){.seed = x->from->seed};
+    for (size_t i = 0; i < own->count; i++)
+        if (!plan_is_scheduling(&own->step[i]))
+            plan_add(&a->plan, &own->step[i], NULL);
+    return &a->plan;
+}
+
+static void listed_holds_add(struct search *x, const struct run_hold *hold, size_t count)
+{
+    struct plan *plan = plain_attempt_add(x);
+    plan_add(plan, &(struct plan_step){.kind = PLAN_HOLDS, .holds = SCHEDULE_ONLY_LISTED, .value = 1}, NULL);
+    for (size_t i = count - MIN(count, SCHEDULE_LISTED); i < count; i++) {
+        struct plan_step step = {.kind = PLAN_HOLD, .hold = hold[i].hold};
+        memcpy(step.words, hold[i].place, sizeof hold[i].place);
+        plan_add(plan, &step, NULL);
+    }
+}
+
+static int by_length(const void *left, const void *right)
+{
+    const struct run_hold *a = left;
+    const struct run_hold *b = right;
+    return (a->ns < b->ns) - (a->ns > b->ns);
+}
+
+/* Rounds are periods of time, and time runs differently in the simulator. But a line's visits are counted alike. */
+static void sleeps_add(struct search *x, struct inspector *in, const struct run_hold *hold, size_t count)
+{
+    struct visits visits;
+    struct visit visit;
+    uint32_t *number = xcalloc(count, sizeof *number);
+    uint64_t last = 0;
+    visits_init(&visits, in);
+    for (size_t i = 0; i < count; i++) {
+        visits_add(&visits, hold[i].hold.key);
+        last = MAX(last, hold[i].event);
+    }
+    while (visits_next(&visits, last, &visit))
+        for (size_t i = 0; i < count; i++)
+            if (hold[i].hold.key == visit.line->key && tracer_stopped(in->tracer)->event <= hold[i].event)
+                number[i] = visit.number;
+
+    const size_t lengths = x->sum ? 2 : 1;
+    for (size_t k = 0; k < lengths * count; k++) {
+        const size_t i = k % count;
+        const uint64_t ns = k < count ? 2 * hold[i].ns : x->sum + x->sum / 4;
+        struct plan_step step = plan_sleep(hold[i].place, number[i], MAX(ns, SLEEP_LEAST));
+        step.sleep.process = x->from->is_recorded ? 0 : in->number;
+        if (number[i] && visits_are_exact(&visits, hold[i].hold.key))
+            plan_add(plain_attempt_add(x), &step, NULL);
+    }
+    visits_fini(&visits);
+    free(number);
+}
+
+/* Tries the latest and the longest holds of the failing process, each alone and longer. */
+static void single_holds_add(struct search *x, const struct run_hold *all, size_t count, uint32_t process)
+{
+    struct run_hold *hold = xmemdup(all, count * sizeof *all);
+    struct run_hold chosen[LATEST_HOLDS + LONGEST_HOLDS];
+    size_t own = 0;
+    size_t picked = 0;
+    for (size_t i = 0; i < count; i++)
+        if (hold[i].hold.process == process && strchr(hold[i].place, ':'))
+            hold[own++] = hold[i];
+    while (own && picked < LATEST_HOLDS)
+        chosen[picked++] = hold[--own];
+    qsort(hold, own, sizeof *hold, by_length);
+    for (size_t i = 0; i < own && i < LONGEST_HOLDS; i++)
+        chosen[picked++] = hold[i];
+    free(hold);
+
+    struct subject subject = {0};
+    struct inspector in;
+    if (picked && inspector_open(&in, &subject, x->from->path, process)) {
+        sleeps_add(x, &in, chosen, picked);
+        inspector_close(&in);
+    }
+    lines_fini(&subject.lines);
+}
+
+static void holds_add(struct search *x, struct store *s)
+{
+    struct store_process *process = NULL;
+    size_t processes = 0;
+    struct failure failure;
+    struct failure_item item = {0};
+    uint64_t failed = UINT64_MAX;
+    if (store_processes(s, &process, &processes, NULL) && failure_read(&failure, s, process, processes, NULL)) {
+        if (failure.items)
+            item = failure.item[0];
+        x->is_timeout = holds_is_timeout(item.message) || failure.command.end == FAILURE_END_TIMEOUT;
+        failure_fini(&failure);
+    }
+    store_processes_free(process, processes);
+    if (item.process)
+        stream_time(s, item.process, item.event, &failed, NULL);
+
+    size_t count;
+    struct run_hold *hold = holds_read(s, &count);
+    while (count && hold[count - 1].time > failed)
+        count--;
+    if (count)
+        single_holds_add(x, hold, count, item.process ? item.process : hold[count - 1].hold.process);
+    if (count && x->from->is_recorded)
+        listed_holds_add(x, hold, count);
+    free(hold);
+}
+
+static void attempts_list(struct search *x)
+{
+    struct store *s = store_open(x->from->path, STORE_READ, NULL);
+    if (x->from->is_recorded)
+        plain_attempt_add(x);
+    if (s)
+        holds_add(x, s);
+    store_close(s);
+    for (uint64_t seed = 2; x->from->is_recorded && seed <= NEW_SEEDS; seed++)
+        attempt_add(x, seed, "mixed");
+    x->found = x->attempts;
+}
+
+/* ---- trying ---- */
+
+static bool attempt_start(struct search *x, struct explore_pool *pool, size_t index, struct drd_error *e)
+{
+    const int place = explore_pool_free(pool);
+    char *text = plan_text(&x->attempt[index].plan);
+    const struct explore_try next = {.seed = x->attempt[index].seed, .plan = text, .command = x->from->command};
+    x->at[place] = index;
+    const bool has_started = explore_pool_start(pool, place, &next, e);
+    free(text);
+    return has_started;
+}
+
+static bool attempt_end(struct search *x, struct explore_pool *pool, int place, struct drd_error *e)
+{
+    const struct explore_outcome *out = explore_pool_outcome(pool, place);
+    x->runs += !out->stopped;
+    if (x->o->trial)
+        x->o->trial(x->o->context, x->runs, x->attempts - x->runs);
+    if (!out->done && !out->stopped && !x->at[place] && x->from->is_recorded)
+        return error_set(e, DRD_EXIT_CANNOT, "the simulator cannot run the recorded command: %s", out->why);
+    if (!out->done || out->stopped || x->at[place] > x->found || !shrink_is_same(x->from, &out->result))
+        return true;
+
+    x->found = x->at[place];
+    x->events = out->result.events;
+    return !rename(explore_pool_path(pool, place), x->path) ||
+           error_set_errno(e, DRD_EXIT_CANNOT, "cannot write %s", x->path);
+}
+
+/* The first attempt that succeeds is taken, so the result does not depend on the number of jobs. */
+static bool attempts_run(struct search *x, struct drd_error *e)
+{
+    const double begun = monotonic_seconds();
+    struct explore_setting setting = x->o->setting;
+    setting.is_confined = x->from->is_foreign;
+    struct explore_pool *pool = explore_pool_create(&setting, x->o->jobs, x->o->scratch, e);
+    bool is_well = pool != NULL;
+    for (size_t next = 0; is_well && (next < x->found || explore_pool_running(pool));) {
+        if (*x->o->stop || (x->o->seconds && monotonic_seconds() - begun >= (double)x->o->seconds))
+            break;
+        if (next < x->found && explore_pool_free(pool) >= 0) {
+            is_well = attempt_start(x, pool, next++, e);
+            continue;
+        }
+        const int place = explore_pool_wait(pool, 200);
+        is_well = place < 0 || attempt_end(x, pool, place, e);
+    }
+    explore_pool_destroy(pool);
+    return is_well;
+}
+
+/* False on an error. x->found tells the result. */
+static bool search_run(struct search *x, struct drd_error *e)
+{
+    snprintf(x->path, sizeof x->path, "%.4000s/repeated.drd", x->o->scratch);
+    attempts_list(x);
+    const bool has_run = attempts_run(x, e);
+    for (size_t i = 0; i < x->attempts; i++)
+        plan_fini(&x->attempt[i].plan);
+    free(x->attempt);
+    return has_run;
+}
+
+/* ---- holds ---- */
+
+struct delays {
+    size_t count, holds;
+    uint64_t sum;
+};
+
+static struct delays delays_count(const struct plan *plan)
+{
+    struct delays all = {0};
+    for (const struct plan_step *step = plan->step; step < plan->step + plan->count; step++) {
+        if (!plan_is_delay(step))
+            continue;
+        all.count++;
+        all.holds += step->kind == PLAN_HOLD;
+        all.sum += step->kind == PLAN_HOLD ? step->hold.ns : step->sleep.ns;
+    }
+    return all;
+}
+
+static bool fact_set(const char *path, const char *fact, struct drd_error *e)
+{
+    struct store *s = store_open(path, STORE_WRITE, e);
+    const bool is_set = s && store_fact_set(s, fact, "yes", e);
+    store_close(s);
+    return is_set;
+}
+
+/* Short delays often only add up to the delay that one sleep gives. */
+static bool holds_replace(const struct shrink_options *o, const char *path, struct shrink_result *r,
+                          struct drd_error *e)
+{
+    const double begun = monotonic_seconds();
+    struct shrink_origin reduced = {0};
+    const struct delays delays = delays_count(&r->plan);
+    struct search x = {.from = &reduced, .o = o, .sum = delays.count > DIAGNOSIS_DELAYS ? delays.sum : 0};
+    bool is_done = shrink_origin_read(&reduced, path, e) && search_run(&x, e);
+    shrink_origin_fini(&reduced);
+    r->tries += x.runs;
+    r->seconds += monotonic_seconds() - begun;
+    if (!is_done || x.found == x.attempts)
+        return is_done;
+
+    const struct shrink_stage stage = {"sleeps", "", delays.count, 1, r->after.events, x.events, x.runs};
+    o->stage(o->context, &stage);
+    is_done = !rename(x.path, path) || error_set_errno(e, DRD_EXIT_CANNOT, "cannot write %s", path);
+    is_done = is_done && fact_set(path, HOLDS_NEEDED_FACT, e) && shrink_origin_read(&reduced, path, e);
+    if (is_done) {
+        const struct plan holds = r->plan;
+        r->plan = reduced.plan;
+        r->after.events = x.events;
+        reduced.plan = holds;
+    }
+    shrink_origin_fini(&reduced);
+    return is_done;
+}
+
+static bool simulated_reduce(const struct shrink_origin *from, const struct shrink_options *o, const char *path,
+                             struct shrink_result *r, struct drd_error *e)
+{
+    if (!shrink(from, o, path, r, e))
+        return false;
+    if (r->stopped || plan_has_faults(&r->plan))
+        return true;
+
+    const struct delays delays = delays_count(&r->plan);
+    const bool may_add_up = delays.holds > 1 || delays.count > DIAGNOSIS_DELAYS;
+    return !may_add_up || holds_replace(o, path, r, e);
+}
+
+/* ---- recordings ---- */
+
+static bool failure_repeat(struct search *x, struct drd_error *e)
+{
+    if (!search_run(x, e))
+        return false;
+    if (x->found < x->attempts)
+        return true;
+    return error_set(e, DRD_EXIT_CANNOT, "the recorded failure did not recur in %llu simulated runs; %s",
+                     (unsigned long long)x->runs,
+                     x->is_timeout ? "it is a timeout, so a busy machine or the cost of recording probably caused it"
+                                   : "drd explore searches longer, and drd replay repeats the recording itself");
+}
+
+/* The simulator cannot run a compiler. So a command such as `go test` is replaced by the program of its failed test. */
+static bool test_build(const struct shrink_origin *from, const volatile int *stop, struct words *command,
+                       char directory[PATH_MAX], struct drd_error *e)
+{
+    if (from->is_foreign)
+        return error_set(
+            e, DRD_EXIT_CANNOT,
+            "the run was recorded elsewhere, and its command builds the tests; use drd catch to repeat it");
+
+    struct failed_tests failed = {0};
+    struct runner_tests tests = {0};
+    failed_add(&failed, "", from->result.test);
+    const struct runner_request request = {.command = from->command,
+                                           .directory = from->directory,
+                                           .is_whole = !*from->result.test,
+                                           .failed = *from->result.test ? &failed : NULL,
+                                           .stop = stop};
+    const bool is_built = runner_build(&request, &tests, e);
+    if (is_built) {
+        if (tests.test->environment.count)
+            words_add(command, "env");
+        words_add_all(command, tests.test->environment.word);
+        words_add_all(command, tests.test->command.word);
+        text_copy(tests.test->directory, directory, PATH_MAX);
+    }
+    runner_tests_fini(&tests);
+    failed_fini(&failed);
+    return is_built;
+}
+
+static bool recording_reduce(const struct shrink_origin *from, const struct shrink_options *o, const char *path,
+                             struct shrink_result *r, struct drd_error *e)
+{
+    const double begun = monotonic_seconds();
+    struct search x = {.from = from, .o = o};
+    struct shrink_origin simulated = {0};
+    char repeated[PATH_MAX];
+    snprintf(repeated, sizeof repeated, "%.4000s/simulated.drd", o->scratch);
+    bool is_done = failure_repeat(&x, e) &&
+                   (!rename(x.path, repeated) || error_set_errno(e, DRD_EXIT_CANNOT, "cannot write %s", repeated)) &&
+                   shrink_origin_read(&simulated, repeated, e);
+    if (is_done) {
+        const struct shrink_stage stage = {"simulate", " run", 1, 1, from->result.events, x.events, x.runs};
+        o->stage(o->context, &stage);
+        is_done = simulated_reduce(&simulated, o, path, r, e) && fact_set(path, DIAGNOSE_RECORDING_FACT, e);
+        r->tries += x.runs;
+        r->seconds = monotonic_seconds() - begun;
+    }
+    shrink_origin_fini(&simulated);
+    unlink(repeated);
+    return is_done;
+}
+
+bool diagnose_reduce(const struct shrink_origin *from, const struct shrink_options *o, const char *path,
+                     struct shrink_result *r, struct drd_error *e)
+{
+    *r = (struct shrink_result){0};
+    if (!from->is_recorded)
+        return simulated_reduce(from, o, path, r, e);
+    if (access(from->directory, X_OK))
+        return error_set_errno(e, DRD_EXIT_CANNOT, "cannot run the recorded command again in %.300s", from->directory);
+    if (!runner_compiles(from->command))
+        return recording_reduce(from, o, path, r, e);
+
+    struct shrink_origin test = *from;
+    struct shrink_options options = *o;
+    struct words command = {0};
+    bool is_done = test_build(from, o->stop, &command, test.directory, e);
+    options.setting.command = test.command = command.word;
+    options.setting.directory = test.directory;
+    is_done = is_done && recording_reduce(&test, &options, path, r, e);
+    words_fini(&command);
+    return is_done;
+}

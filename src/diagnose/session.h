@@ -1,0 +1,111 @@
+/* What the experiments of one diagnosis share. Times are ns of simulated time since the run began. */
+#ifndef DRD_DIAGNOSE_SESSION_H
+#define DRD_DIAGNOSE_SESSION_H
+
+#include "diagnose/diagnose.h"
+#include "diagnose/inspector.h"
+#include "explore/again.h"
+
+#define MICROSECOND UINT64_C(1000)
+#define MILLISECOND UINT64_C(1000000)
+#define SECOND UINT64_C(1000000000)
+#define CONFIRMATIONS 3 /* reruns with other seeds that a finding has to pass */
+
+/* The test begins one of its lines. */
+struct test_step {
+    struct diagnosis_frame frame;
+    char place[SCHEDULE_PLACE];
+    uint64_t address, time, event;
+    uint32_t visit;
+    size_t level; /* 0 in the test function, 1 in the function that it called last, and so on */
+};
+
+/* The test is the goroutine or thread that reported the failure, or that hung. */
+struct test {
+    uint32_t process;
+    struct diagnosis_stack stack; /* at the failure; no frames: the test was not found */
+    uint64_t time, event;         /* of the failure */
+    struct test_step *step;       /* up to the failure */
+    size_t steps, capacity;
+};
+
+/* The files of the reruns that are kept for a replay. */
+enum kept_run { KEPT_NONE, KEPT_BASE, KEPT_TRIAL, KEPT_PASSING, KEPT_FAILING, KEPT_RUNS };
+
+struct session {
+    const struct diagnose_options *options;
+    struct shrink_origin origin;
+    bool has_hung; /* no check has failed: a time limit ended the command */
+    struct diagnosis result;
+    struct subject subject;
+    struct test test;
+
+    /* Every experiment changes this plan, with which the run fails. */
+    struct plan base;
+    char base_path[PATH_MAX];
+    size_t delay_step[DIAGNOSIS_DELAYS]; /* for each of result.delay, its index in the plan */
+    uint64_t delay_begins, delay_ends;   /* the first beginning and the last end; both 0 without delays */
+    uint64_t main_begins;                /* of result.delay[0] */
+
+    const struct test_step *wait; /* a wait before it makes the test pass; NULL: none does */
+    bool random_matters;          /* the test passed with other random bytes, and not with another schedule */
+
+    char directory[PATH_MAX];
+    char kept[KEPT_RUNS][PATH_MAX];
+    const char *experiment;
+    double begun;
+    struct drd_error *e;
+    bool has_failed;
+};
+
+/* ---- rerun.c ---- */
+
+enum rerun_result { RERUN_UNKNOWN, RERUN_PASSED, RERUN_SAME_FAILURE, RERUN_OTHER_FAILURE };
+
+struct rerun {
+    struct plan plan;
+    enum kept_run keep;
+    enum rerun_result result;
+    uint64_t length; /* of the run */
+    bool has_missed; /* a step of the plan did not happen */
+};
+
+bool session_is_over(const struct session *s);
+/* A rerun with a copy of the base plan. */
+struct rerun rerun_of_base(const struct session *s);
+void rerun_add(struct rerun *r, struct plan_step step);
+/* These run them, and free their plans. */
+void rerun_several(struct session *s, struct rerun *r, size_t count);
+enum rerun_result rerun_run(struct session *s, struct rerun *r);
+enum rerun_result rerun_with(struct session *s, struct plan_step step, enum kept_run keep);
+struct diagnosis_count rerun_tally(const struct rerun *r, size_t count);
+/* If the rerun fails in the same way, it becomes the base. */
+bool rerun_adopt(struct session *s, struct rerun *r);
+void kept_move(struct session *s, enum kept_run from, enum kept_run to);
+/* Reruns with a step and other seeds from the time `from` on, so that the run up to there stays the same. `step` may be
+ * NULL. */
+struct diagnosis_count rerun_confirm(struct session *s, const struct plan_step *step, uint64_t from);
+
+/* ---- test_steps.c ---- */
+
+/* Fills s->test from a replay of the base run. */
+void test_read(struct session *s, struct inspector *in);
+const struct test_step *test_step_at(const struct test *t, uint64_t time); /* NULL: before its first step */
+/* Its frame, followed by the lines of the test that called it. */
+void test_step_stack(const struct test *t, const struct test_step *step, struct diagnosis_stack *out);
+struct plan_step test_step_sleep(const struct test *t, const struct test_step *step, uint64_t ns);
+
+/* ---- the experiments, in their order ---- */
+
+void delays_find(struct session *s);     /* delay.c: turns holds into sleeps, and finds how long they must be */
+void delays_describe(struct session *s); /* their stacks, and the test's lines meanwhile; calls test_read */
+void factors_vary(struct session *s);    /* factors.c */
+struct plan_step clock_step(const struct session *s, uint64_t shift); /* makes the time of day later */
+void random_find(struct session *s);                                  /* random.c */
+/* clock.c. The test passes if the time of day is later by `passing_shift`. */
+void clock_find(struct session *s, uint64_t passing_shift);
+void wait_find(struct session *s);  /* wait.c */
+void timer_find(struct session *s); /* timer.c */
+void race_find(struct session *s);  /* race.c */
+
+#endif

@@ -1,0 +1,131 @@
+/* ctest. It builds nothing, and prints the command and the properties of each test. */
+#include "runner/internal.h"
+
+#include <jansson.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "util/alloc.h"
+#include "util/text.h"
+
+/* Only ctest knows whether a test with one of these properties has passed, or what it needs. */
+static const char own_properties[] =
+    "ENVIRONMENT_MODIFICATION FAIL_REGULAR_EXPRESSION FIXTURES_REQUIRED "
+    "PASS_REGULAR_EXPRESSION REQUIRED_FILES RESOURCE_GROUPS SKIP_RETURN_CODE WILL_FAIL";
+static const char report_valued[] = "--output-junit -O --output-log -T --test-action -M --test-model -D --dashboard";
+
+static size_t ctest_recognize(char *const *command)
+{
+    return !strcmp(text_base_name(command[0]), "ctest");
+}
+
+static const char *text_or_empty(const json_t *value)
+{
+    return json_is_string(value) ? json_string_value(value) : "";
+}
+
+static const json_t *property_of(const json_t *test, const char *name)
+{
+    const json_t *all = json_object_get(test, "properties");
+    for (size_t i = 0; i < json_array_size(all); i++)
+        if (!strcmp(text_or_empty(json_object_get(json_array_get(all, i), "name")), name))
+            return json_object_get(json_array_get(all, i), "value");
+    return NULL;
+}
+
+static bool needs_ctest(const json_t *test)
+{
+    const json_t *all = json_object_get(test, "properties");
+    for (size_t i = 0; i < json_array_size(all); i++) {
+        const char *name = text_or_empty(json_object_get(json_array_get(all, i), "name"));
+        if (words_listed(own_properties, name, strlen(name)))
+            return true;
+    }
+    return false;
+}
+
+static char *pattern_of(const char *name)
+{
+    char *pattern = NULL;
+    size_t size;
+    FILE *out = xopen_memstream(&pattern, &size);
+    fputc('^', out);
+    for (; *name; name++)
+        fprintf(out, "%s%c", strchr("\\^$.|?*+()[]", *name) ? "\\" : "", *name);
+    fputc('$', out);
+    fclose(out);
+    return pattern;
+}
+
+static void through_ctest_add(struct build *b, const char *name)
+{
+    static const char *const kept[][2] = {{"--test-dir", "--test-dir"},
+                                          {"--preset", "--preset"},
+                                          {"-C", "-C --build-config"},
+                                          {"--timeout", "--timeout"}};
+    struct words *command = &build_add(b, "", name, b->directory)->command;
+    words_add_all(command, b->launcher.word);
+    for (size_t i = 0; i < sizeof kept / sizeof *kept; i++) {
+        const char *value = words_value(b->arguments, kept[i][1]);
+        if (!value)
+            continue;
+        words_add(command, kept[i][0]);
+        words_add(command, value);
+    }
+    words_add_all(command, (char *[]){"--output-on-failure", "-R", NULL});
+    words_take(command, pattern_of(name));
+}
+
+static bool test_add(struct build *b, const json_t *test, struct drd_error *e)
+{
+    const char *name = text_or_empty(json_object_get(test, "name"));
+    const json_t *command = json_object_get(test, "command");
+    const bool is_fixture = property_of(test, "FIXTURES_SETUP") || property_of(test, "FIXTURES_CLEANUP");
+    if (is_fixture || json_is_true(property_of(test, "DISABLED")) || !build_wants(b, "", name))
+        return true;
+    if (!json_array_size(command))
+        return error_set(e, DRD_EXIT_CANNOT, "the program of the test %.200s is missing; build the project first",
+                         name);
+    if (needs_ctest(test)) {
+        through_ctest_add(b, name);
+        return true;
+    }
+
+    const char *directory = text_or_empty(property_of(test, "WORKING_DIRECTORY"));
+    struct runner_test *t = build_add(b, "", name, *directory == '/' ? directory : b->directory);
+    words_add_json(&t->command, command);
+    for (size_t i = 1; i + 1 < b->launcher.count; i++) /* env NAME=value ctest */
+        words_add(&t->environment, b->launcher.word[i]);
+    words_add_json(&t->environment, property_of(test, "ENVIRONMENT"));
+    return true;
+}
+
+static bool ctest_list(struct build *b, struct drd_error *e)
+{
+    struct words command = {0};
+    struct native_result r;
+    words_add_all(&command, b->launcher.word);
+    words_add(&command, "--show-only=json-v1");
+    words_add_except(&command, b->arguments, "-Q --quiet -V -VV --verbose --extra-verbose --no-tests", report_valued);
+    bool is_good = build_step(b, command.word, &r, e);
+    words_fini(&command);
+
+    /* With --test-dir, some versions print a line before the JSON. */
+    const char *start = is_good && *r.output != '{' ? strstr(r.output, "\n{") : r.output;
+    json_t *list = start ? json_loads(start, JSON_DISABLE_EOF_CHECK, NULL) : NULL;
+    const json_t *tests = json_object_get(list, "tests");
+    for (size_t i = 0; is_good && i < json_array_size(tests); i++)
+        is_good = test_add(b, json_array_get(tests, i), e);
+    json_decref(list);
+    native_result_fini(&r);
+    return is_good;
+}
+
+const struct runner runner_ctest = {
+    .name = "ctest",
+    .recognize = ctest_recognize,
+    .list = ctest_list,
+    .project_files = "CTestTestfile.cmake",
+    .usual_command = (char *const[]){"ctest", NULL},
+    .error_marks = {"CMake Error"},
+};

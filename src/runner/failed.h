@@ -1,0 +1,38 @@
+/* The tests that failed according to a report: the output of `go test`, with or without -json, or JUnit XML. A test
+ * that passed on a retry has failed too. */
+#ifndef DRD_RUNNER_FAILED_H
+#define DRD_RUNNER_FAILED_H
+
+#include <stddef.h>
+
+#include "util/error.h"
+
+struct failed_test {
+    char *suite; /* Go's package, or JUnit's classname; may be "" */
+    char *name;  /* "": the suite failed, and none of its tests did */
+};
+
+struct failed_tests {
+    struct failed_test *test;
+    size_t count;
+};
+
+/* Adds the failures of a file, of standard input ("-"), or of the reports in a directory. */
+bool failed_read(struct failed_tests *f, const char *path, struct drd_error *e);
+/* The same for the bytes of a report. The error does not name the file. */
+bool failed_parse(struct failed_tests *f, const char *data, size_t length, struct drd_error *e);
+void failed_add(struct failed_tests *f, const char *suite, const char *name);
+void failed_fini(struct failed_tests *f);
+
+/* Reports abbreviate suites, so "raft" matches "github.com/hashicorp/raft", and "" matches all. A NULL name asks
+ * whether the suite failed as a whole. */
+bool failed_has(const struct failed_tests *f, const char *suite, const char *name);
+bool failed_has_suite(const struct failed_tests *f, const char *suite);
+
+/* failed_go.c, failed_junit.c: `text` is UTF-8 without a byte order mark. */
+bool failed_parse_go(struct failed_tests *f, const char *text, size_t length, struct drd_error *e);
+bool failed_parse_junit(struct failed_tests *f, const char *text, size_t length, struct drd_error *e);
+/* failed_go_text.c. False: the text has no result of a test or a package. */
+bool failed_parse_go_text(struct failed_tests *f, const char *text, size_t length);
+
+#endif

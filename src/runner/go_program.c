@@ -1,0 +1,174 @@
+/* The programs that `go test` builds, and their flags. */
+#include "runner/internal.h"
+
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "runner/native.h"
+#include "store/built.h"
+#include "util/alloc.h"
+#include "util/processors.h"
+#include "util/text.h"
+
+#define PARALLEL_LEAST 4
+#define LIST_SECONDS 60
+#define RUN_FLAGS "-test.run --test.run"
+
+unsigned runner_parallel(void)
+{
+    const unsigned processors = processors_usable();
+    return processors > PARALLEL_LEAST ? processors : PARALLEL_LEAST;
+}
+
+/* Even a stripped program has the names of its functions. */
+static bool has_go_function(const char *path, const char *name)
+{
+    struct stat st;
+    const int fd = strchr(path, '/') ? open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK) : -1;
+    if (fd < 0)
+        return false;
+    const bool is_file = !fstat(fd, &st) && S_ISREG(st.st_mode) && st.st_size > 4096;
+    char *data = is_file ? mmap(NULL, (size_t)st.st_size, PROT_READ, MAP_PRIVATE, fd, 0) : MAP_FAILED;
+    close(fd);
+    if (data == MAP_FAILED)
+        return false;
+
+    /* Go's linker puts a note with its build id into the first page. Other programs are not searched. */
+    static const char note[] = "\4\0\0\0Go\0";
+    const bool is_go = !memcmp(data, "\177ELF", 4) && memmem(data, 4096, note, sizeof note);
+    const bool has_name = is_go && memmem(data, (size_t)st.st_size, name, strlen(name));
+    munmap(data, (size_t)st.st_size);
+    return has_name;
+}
+
+/* Only `go test` generates a main function that imports testdeps. */
+static bool is_test_program(const char *path)
+{
+    return has_go_function(path, "testing/internal/testdeps.TestDeps.MatchString");
+}
+
+static bool sets_parallel(const struct words *command)
+{
+    for (size_t i = 1; i < command->count; i++)
+        if (words_option(&command->word[i], "-test.parallel --test.parallel -test.cpu --test.cpu", ""))
+            return true;
+    return getenv("GOMAXPROCS") != NULL;
+}
+
+void runner_go_parallel(struct words *command)
+{
+    /* A program whose first argument is no flag may be a helper that reads os.Args by itself. */
+    const bool takes_flags = command->count == 1 || (command->count > 1 && *command->word[1] == '-');
+    if (!takes_flags || sets_parallel(command) || !is_test_program(command->word[0]))
+        return;
+    if (!has_go_function(command->word[0], "testing.(*T).Parallel"))
+        return;
+
+    char flag[32];
+    snprintf(flag, sizeof flag, "-test.parallel=%u", runner_parallel());
+    words_insert(command, 1, flag);
+}
+
+bool runner_is_go_test(char *const *command)
+{
+    return is_test_program(command[0]);
+}
+
+bool runner_go_list(char *const *command, const char *directory, struct words *names)
+{
+    const char *pattern = words_value(command, RUN_FLAGS);
+    const bool takes_flags = !command[1] || *command[1] == '-';
+    if (!takes_flags || !is_test_program(command[0]) || (pattern && strchr(pattern, '/')))
+        return false;
+
+    struct words list = {0};
+    struct native_result r;
+    words_add_all(&list, command);
+    char *flag = xasprintf("-test.list=%s", pattern && *pattern ? pattern : ".");
+    words_insert(&list, 1, flag);
+    free(flag);
+    const struct native_command native = {.word = list.word, .directory = directory, .seconds = LIST_SECONDS};
+    const bool is_listed = native_run(&native, &r, NULL) && !r.status;
+    for (char *rest = r.output, *line; is_listed && (line = strsep(&rest, "\n"));)
+        if (text_starts(line, "Test") && !strpbrk(line, " \t:=./-"))
+            words_add(names, line);
+    native_result_fini(&r);
+    words_fini(&list);
+    return is_listed;
+}
+
+bool runner_go_select(struct words *command, const char *test, struct drd_error *e)
+{
+    if (!command->count || !is_test_program(command->word[0]))
+        return error_set(e, DRD_EXIT_USAGE, "plan: test %.100s: the command is no Go test program", test);
+
+    struct words selected = {0};
+    char *flag = xasprintf("-test.run=^%s$", test);
+    words_add_except(&selected, command->word, "", RUN_FLAGS);
+    words_insert(&selected, 1, flag);
+    free(flag);
+    words_fini(command);
+    *command = selected;
+    return true;
+}
+
+bool runner_go_split(struct runner_tests *tests)
+{
+    const struct runner_test *whole = tests->test;
+    struct runner_tests split = {0};
+    struct words names = {0};
+    runner_go_list(whole->command.word, whole->directory, &names);
+    for (size_t i = 0; i < names.count; i++) {
+        struct runner_test *t = ARRAY_ADD(split.test, split.count);
+        *t = (struct runner_test){
+            .name = xstrdup(names.word[i]), .suite = xstrdup(""), .directory = xstrdup(whole->directory)};
+        words_add_all(&t->command, whole->command.word);
+        runner_go_select(&t->command, t->name, NULL);
+        runner_go_parallel(&t->command);
+    }
+    words_fini(&names);
+    if (!split.count)
+        return false;
+    runner_tests_fini(tests);
+    *tests = split;
+    return true;
+}
+
+void go_command_clean(struct words *to, char *const *command)
+{
+    static const char files[] = "-test.testlogfile -test.gocoverdir -test.coverprofile -test.outputdir";
+    for (; *command; command++) {
+        if (!strcmp(*command, "-test.v=test2json"))
+            words_add(to, "-test.v=true");
+        else if (!strchr(*command, '=') || !words_option(command, files, ""))
+            words_add(to, *command);
+    }
+    runner_go_parallel(to);
+}
+
+bool runner_go_adopt(struct words *command, struct drd_error *e)
+{
+    const char *program = command->count ? command->word[0] : "";
+    if (!strstr(program, "/go-build") || !text_ends(program, ".test") || !is_test_program(program))
+        return true;
+
+    char directory[PATH_MAX];
+    char copy[PATH_MAX];
+    if (!built_directory(directory, e) || !built_keep(directory, program, copy, e))
+        return false;
+
+    /* `go test -json` needs its framing, so only the log file in the directory that Go deletes is left out. */
+    struct words adopted = {0};
+    words_add(&adopted, copy);
+    for (size_t i = 1; i < command->count; i++)
+        if (!text_starts(command->word[i], "-test.testlogfile="))
+            words_add(&adopted, command->word[i]);
+    runner_go_parallel(&adopted);
+    words_fini(command);
+    *command = adopted;
+    return true;
+}

@@ -1,0 +1,89 @@
+/* What the files of the runners share. A runner is a file with a `struct runner`, and a row in runner.c. */
+#ifndef DRD_RUNNER_INTERNAL_H
+#define DRD_RUNNER_INTERNAL_H
+
+#include "runner/native.h"
+#include "runner/runner.h"
+
+/* One call of runner_build. */
+struct build {
+    const struct runner_request *request;
+    const struct runner *runner;
+    struct words launcher;  /* the words that name the runner: "go", "test" */
+    char *const *arguments; /* the words after them */
+    char directory[PATH_MAX];
+    char scratch[PATH_MAX];   /* a temporary directory */
+    struct words environment; /* added for the build only */
+    struct runner_tests *tests;
+};
+
+struct runner {
+    const char *name;
+    /* How many words of the command name this runner. 0: it is another command. */
+    size_t (*recognize)(char *const *command);
+    /* Adds the wanted tests. With request->is_whole it may add one entry for each test program instead. */
+    bool (*list)(struct build *b, struct drd_error *e);
+    bool compiles, prefers_recording;
+    const char *project_files; /* one of these files shows a project of this runner; blanks are between them */
+    char *const *usual_command;
+    const char *error_marks[6]; /* the line of a failed build's output that says why has one of these, the best first */
+};
+
+extern const struct runner runner_go, runner_gotestsum, runner_cargo, runner_nextest, runner_ctest, runner_pytest,
+    runner_maven;
+
+const struct runner *runner_of(char *const *command); /* NULL: another command, or none */
+
+/* Runs a step of the build. If it fails, the error quotes its output, and the result is empty. */
+bool build_step(const struct build *b, char *const *command, struct native_result *r, struct drd_error *e);
+bool build_failed(const struct build *b, const struct native_result *r, struct drd_error *e);
+/* Whether the request wants the test that a report would call so. A NULL name stands for the suite as a whole. */
+bool build_wants(const struct build *b, const char *suite, const char *name);
+struct runner_test *build_add(struct build *b, const char *suite, const char *name, const char *directory);
+/* Adds those variables that the build did not inherit as they are. */
+void build_environment_add(const struct build *b, struct words *to, const char *variable);
+
+/* ---- capture.c ---- */
+
+/* How a runner started a test program. */
+struct capture {
+    char *directory;
+    struct words command, environment;
+};
+
+struct captures {
+    struct capture *item; /* sorted by directory and program */
+    size_t count;
+};
+
+enum capture_mode {
+    CAPTURE_SKIP, /* the program does not run */
+    CAPTURE_KEEP, /* it does not run, and is copied into the store, because the runner deletes it */
+    CAPTURE_RUN,
+};
+
+/* Makes the wrapper that the runner must put before each test program. */
+bool capture_prepare(const struct build *b, enum capture_mode mode, char wrapper[PATH_MAX], struct drd_error *e);
+void captures_read(const struct build *b, struct captures *all);
+void captures_fini(struct captures *all);
+/* Adds a test with the directory and environment of the capture, and no command yet. */
+struct runner_test *capture_add_test(struct build *b, const struct capture *c, const char *suite, const char *name);
+/* Runs a command in the directory and environment of the capture. */
+bool capture_run(const struct build *b, const struct capture *c, char *const *command, struct native_result *r,
+                 struct drd_error *e);
+
+/* ---- cargo.c ---- */
+
+/* The number of words up to and including Cargo's subcommand, if that is one of `names`; otherwise 0. */
+size_t cargo_subcommand(char *const *command, const char *names);
+/* Sets the variables that make Cargo keep debug information and use the wrapper. */
+bool cargo_prepare(struct build *b, const char *profile_flag, enum capture_mode mode, struct drd_error *e);
+
+/* ---- go.c, go_program.c ---- */
+
+/* `go` is the words before "test", and `arguments` is the words after it. */
+bool go_tests_list(struct build *b, char *const *go, char *const *arguments, struct drd_error *e);
+/* Copies the command of a test program without the flags that make it write files or frame its output. */
+void go_command_clean(struct words *to, char *const *command);
+
+#endif

@@ -1,0 +1,323 @@
+/* Maven. Surefire and Failsafe start a JVM that cannot run without Maven. So DRD notes its options, class path and test
+ * classes, and starts JUnit with a small main class of its own:
+ *
+ *     java DrdJUnit5 --list FILE GROUPS EXCLUDED_GROUPS CLASS...    writes a line CLASS#METHOD for each test
+ *     java DrdJUnit5 CLASS METHOD                                   runs a test, and reports failures as Surefire does
+ */
+#include "runner/internal.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "runner/surefire.h"
+#include "store/built.h"
+#include "util/alloc.h"
+#include "util/text.h"
+#include "util/textfile.h"
+
+extern const char maven_junit4[], maven_junit5[];
+__asm__(".pushsection .rodata\n"
+        ".globl maven_junit4, maven_junit5\n"
+        "maven_junit4: .incbin \"runner/DrdJUnit4.java\"\n"
+        ".byte 0\n"
+        "maven_junit5: .incbin \"runner/DrdJUnit5.java\"\n"
+        ".byte 0\n"
+        ".popsection");
+
+/* Surefire takes this for java. It saves the files of settings, which Surefire deletes, and makes the JVM run no test.
+ */
+static const char java_script[] =
+    "#!/bin/sh\n"
+    "here=${0%/bin/java} directory= filter='requestedTest=drd.None#none'\n"
+    "for word; do\n"
+    "    [ -d \"$word\" ] && directory=$word\n"
+    "    case $word in surefire*tmp)\n"
+    "        cp \"$directory/$word\" \"$here/$word\" && echo \"$filter\" >>\"$directory/$word\"\n"
+    "        filter=\n"
+    "    esac\n"
+    "done\n"
+    "exec \"$here/drd-capture\" \"$(readlink -f \"$(command -v \"$DRD_JAVA\")\")\" \"$@\"\n";
+
+static char *const own_flags[] = {"-DfailIfNoTests=false",
+                                  "-Dsurefire.failIfNoSpecifiedTests=false",
+                                  "-Dfailsafe.failIfNoSpecifiedTests=false",
+                                  "-Dsurefire.useModulePath=false",
+                                  "-Dfailsafe.useModulePath=false",
+                                  "-DdisableXmlReport=true",
+                                  "-Dstyle.color=never",
+                                  NULL};
+
+struct framework {
+    const char *provider; /* a part of the name of Surefire's class for it */
+    const char *main_class, *source;
+    char directory[PATH_MAX]; /* of the compiled class; "" before it is needed */
+};
+
+struct maven {
+    struct build *build;
+    struct framework framework[3];
+    struct failed_tests failed; /* with the names of methods */
+    struct words seen;          /* Surefire may start a JVM for each class, all with the same settings */
+};
+
+/* One JVM that Surefire started. */
+struct fork {
+    struct capture capture; /* java with its options; the environment has CLASSPATH */
+    struct words settings;
+    struct framework *framework;
+};
+
+static size_t maven_recognize(char *const *command)
+{
+    const char *program = text_base_name(command[0]);
+    if (!words_listed("mvn mvnw", program, strlen(program)))
+        return 0;
+    for (char *const *word = command + 1; *word; word++)
+        if (words_listed("test package integration-test verify install surefire:test", *word, strlen(*word)))
+            return 1;
+    return 0;
+}
+
+static bool file_write(const struct build *b, const char *name, const char *text, char path[PATH_MAX],
+                       struct drd_error *e)
+{
+    snprintf(path, PATH_MAX, "%.3900s/%.100s", b->scratch, name);
+    return (textfile_write(path, text) && !chmod(path, 0700)) ||
+           error_set_errno(e, DRD_EXIT_CANNOT, "cannot write %s", path);
+}
+
+/* ---- the settings of a JVM ---- */
+
+static void properties_load(const struct build *b, const char *name, struct words *properties)
+{
+    char *path = xasprintf("%s/%s", b->scratch, name);
+    FILE *in = fopen(path, "re");
+    if (in) {
+        surefire_properties_read(properties, in);
+        fclose(in);
+    }
+    free(path);
+}
+
+static char *class_path_of(const struct fork *f)
+{
+    struct words parts = {0};
+    char *text = NULL;
+    size_t size;
+    FILE *out = xopen_memstream(&text, &size);
+    surefire_property_list(&parts, &f->settings, "classPathUrl");
+    surefire_property_list(&parts, &f->settings, "surefireClassPathUrl"); /* This has JUnit's launcher. */
+    for (size_t i = 0; i < parts.count; i++)
+        fprintf(out, "%s%s", i ? ":" : "", parts.word[i]);
+    fclose(out);
+    words_fini(&parts);
+    return text;
+}
+
+/* The command is: java OPTION... -jar BOOTER DIRECTORY NAME SETTINGS [SYSTEM_PROPERTIES] */
+static void fork_read(const struct build *b, const struct capture *c, struct fork *f)
+{
+    struct words system = {0};
+    char **word = c->command.word;
+    for (; *word && strcmp(*word, "-jar") != 0 && !text_ends(*word, ".ForkedBooter"); word++)
+        words_add(&f->capture.command, *word);
+    for (; *word; word++)
+        if (text_starts(*word, "surefire") && text_ends(*word, "tmp"))
+            properties_load(b, *word, f->settings.count ? &system : &f->settings);
+
+    if (!strcmp(surefire_property(&f->settings, "enableAssertions"), "true"))
+        words_add(&f->capture.command, "-ea");
+    for (size_t i = 0; i < system.count; i++) {
+        char *flag = xasprintf("-D%s", system.word[i]);
+        if (!words_have(own_flags, flag) && !strstr(flag, b->scratch))
+            words_add(&f->capture.command, flag);
+        free(flag);
+    }
+    f->capture.directory = c->directory;
+    for (size_t i = 0; i < c->environment.count; i++)
+        if (!text_starts(c->environment.word[i], "CLASSPATH=") && !strstr(c->environment.word[i], b->scratch))
+            words_add(&f->capture.environment, c->environment.word[i]);
+    words_fini(&system);
+}
+
+static bool framework_find(struct maven *m, struct fork *f, struct drd_error *e)
+{
+    const char *provider = surefire_property(&f->settings, "providerConfiguration");
+    for (size_t i = 0; i < sizeof m->framework / sizeof *m->framework; i++)
+        if (strstr(provider, m->framework[i].provider))
+            f->framework = &m->framework[i];
+    return f->framework || error_set(e, DRD_EXIT_CANNOT,
+                                     "the tests in %.200s use neither JUnit 4 nor JUnit 5; to search them as a whole, "
+                                     "give the command as sh -c 'mvn test'",
+                                     f->capture.directory);
+}
+
+static bool framework_compile(const struct build *b, const struct fork *f, char *class_path, struct drd_error *e)
+{
+    struct framework *framework = f->framework;
+    char name[64];
+    char path[PATH_MAX];
+    char built[PATH_MAX];
+    char javac[PATH_MAX];
+    struct native_result r;
+    snprintf(name, sizeof name, "%s.java", framework->main_class);
+    snprintf(javac, sizeof javac, "%sc", f->capture.command.word[0]);
+    if (!file_write(b, name, framework->source, path, e) ||
+        !build_step(b, (char *[]){javac, "-proc:none", "-nowarn", "-cp", class_path, path, NULL}, &r, e))
+        return false;
+    native_result_fini(&r);
+
+    snprintf(path, sizeof path, "%.3900s/%s.class", b->scratch, framework->main_class);
+    if (!built_directory(built, e) || !built_keep(built, path, framework->directory, e))
+        return false;
+    *strrchr(framework->directory, '/') = '\0';
+    return true;
+}
+
+/* ---- its tests ---- */
+
+static void test_add(struct maven *m, const struct fork *f, char *line)
+{
+    char *key = xasprintf("%s %s", f->capture.directory, line);
+    const char *class = strsep(&line, "#");
+    const char *method = line;
+    const bool is_reported = method && (!m->build->request->failed || failed_has(&m->failed, class, method) ||
+                                        failed_has(&m->failed, class, NULL));
+    if (is_reported && !words_have(m->seen.word, key) &&
+        surefire_selects(surefire_property(&f->settings, "requestedTest"), class, method)) {
+        const char *dot = strrchr(class, '.');
+        char *name = xasprintf("%s.%s", dot ? dot + 1 : class, method);
+        struct words *command = &capture_add_test(m->build, &f->capture, class, name)->command;
+        words_add_all(command, f->capture.command.word);
+        words_add(command, class);
+        words_add(command, method);
+        words_add(&m->seen, key);
+        free(name);
+    }
+    free(key);
+}
+
+static bool tests_add(struct maven *m, const struct fork *f, struct drd_error *e)
+{
+    struct words command = {0};
+    struct native_result r;
+    char path[PATH_MAX];
+    snprintf(path, sizeof path, "%.4000s/tests", m->build->scratch);
+    words_add_all(&command, f->capture.command.word);
+    words_add_all(&command, (char *[]){"--list", path, NULL});
+    words_add(&command, surefire_property(&f->settings, "groups"));
+    words_add(&command, surefire_property(&f->settings, "excludegroups"));
+    surefire_property_list(&command, &f->settings, "tc");
+    const bool is_listed =
+        capture_run(m->build, &f->capture, command.word, &r, e) && (!r.status || build_failed(m->build, &r, e));
+    native_result_fini(&r);
+    words_fini(&command);
+
+    char *line = NULL;
+    size_t size = 0;
+    FILE *in = is_listed ? fopen(path, "re") : NULL;
+    while (in && getline(&line, &size, in) > 0) {
+        line[strcspn(line, "\n")] = '\0';
+        test_add(m, f, line);
+    }
+    free(line);
+    if (in)
+        fclose(in);
+    return is_listed;
+}
+
+static bool fork_add(struct maven *m, const struct capture *c, struct drd_error *e)
+{
+    struct fork f = {0};
+    fork_read(m->build, c, &f);
+    char *class_path = class_path_of(&f);
+    char *key = xasprintf("%s %s %s", c->directory, surefire_property(&f.settings, "tc.0"), class_path);
+    const bool is_new = f.settings.count && !words_have(m->seen.word, key);
+    bool is_good = !is_new || framework_find(m, &f, e);
+    if (is_good && is_new && !*f.framework->directory)
+        is_good = framework_compile(m->build, &f, class_path, e);
+    if (is_good && is_new) {
+        words_take(&f.capture.environment, xasprintf("CLASSPATH=%s:%s", class_path, f.framework->directory));
+        words_add(&f.capture.command, f.framework->main_class);
+        words_add(&m->seen, key);
+        is_good = tests_add(m, &f, e);
+    }
+    free(key);
+    free(class_path);
+    words_fini(&f.capture.command);
+    words_fini(&f.capture.environment);
+    words_fini(&f.settings);
+    return is_good;
+}
+
+/* ---- mvn ---- */
+
+/* The script cannot find Maven's java by itself, because Surefire points JAVA_HOME at the script. */
+static void java_export(struct build *b)
+{
+    const char *home = getenv("JAVA_HOME");
+    for (char **word = b->launcher.word; *word; word++)
+        if (text_starts(*word, "JAVA_HOME=")) /* env JAVA_HOME=/opt/jdk mvn */
+            home = strchr(*word, '=') + 1;
+    words_take(&b->environment, home && *home ? xasprintf("DRD_JAVA=%s/bin/java", home) : xstrdup("DRD_JAVA=java"));
+}
+
+static bool maven_run(struct build *b, struct drd_error *e)
+{
+    char path[PATH_MAX];
+    snprintf(path, sizeof path, "%.4000s/bin", b->scratch);
+    mkdir(path, 0700);
+    if (!capture_prepare(b, CAPTURE_RUN, path, e) || !file_write(b, "bin/java", java_script, path, e))
+        return false;
+
+    struct words command = {0};
+    struct native_result r;
+    java_export(b);
+    words_add_all(&command, b->launcher.word);
+    words_add(&command, "--batch-mode");
+    words_add_all(&command, b->arguments);
+    words_add_all(&command, own_flags);
+    words_take(&command, xasprintf("-Djvm=%s", path));
+    const bool is_built = build_step(b, command.word, &r, e);
+    native_result_fini(&r);
+    words_fini(&command);
+    return is_built;
+}
+
+static bool maven_list(struct build *b, struct drd_error *e)
+{
+    struct maven m = {.build = b,
+                      .framework = {{".junit4.", "DrdJUnit4", maven_junit4, ""},
+                                    {".junitcore.", "DrdJUnit4", maven_junit4, ""},
+                                    {".junitplatform.", "DrdJUnit5", maven_junit5, ""}}};
+    /* A report adds the parameters to a method's name, as in "append(String)[2]". */
+    const struct failed_tests *failed = b->request->failed;
+    for (size_t i = 0; failed && i < failed->count; i++) {
+        const struct failed_test *t = &failed->test[i];
+        const bool is_class = !strcmp(t->name, t->suite) || !strcmp(t->name, "initializationError");
+        char *method = xstrndup(t->name, is_class ? 0 : strcspn(t->name, "[({ "));
+        failed_add(&m.failed, t->suite, method);
+        free(method);
+    }
+
+    struct captures all;
+    bool is_good = maven_run(b, e);
+    captures_read(b, &all);
+    for (size_t i = 0; is_good && i < all.count; i++)
+        is_good = fork_add(&m, &all.item[i], e);
+    captures_fini(&all);
+    failed_fini(&m.failed);
+    words_fini(&m.seen);
+    return is_good;
+}
+
+const struct runner runner_maven = {
+    .name = "mvn",
+    .recognize = maven_recognize,
+    .list = maven_list,
+    .prefers_recording = true,
+    .project_files = "pom.xml",
+    .usual_command = (char *const[]){"mvn", "test", NULL},
+    .error_marks = {"drd: ", ".java:[", "[ERROR] ", "error: ", "Exception"},
+};

@@ -1,0 +1,203 @@
+#include "runner/output.h"
+
+#include <fnmatch.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "runner/internal.h"
+#include "trace/numbers.h"
+
+#define LINE_MOST 512 /* bytes that are looked at */
+#define PYTEST_NO_TESTS "5"
+
+enum meaning {
+    MEANS_NOTHING,
+    MEANS_FAILED,   /* a test, or an attempt of it */
+    MEANS_RAN,      /* a test ran */
+    MEANS_NO_TESTS, /* this program or package ran none */
+    MEANS_CACHED,   /* go test printed an earlier result */
+    MEANS_PASS,     /* the last line of a Go test program, with or without tests */
+    MEANS_SUMMARY,  /* follows MEANS_NO_TESTS, and adds nothing */
+    MEANS_SILENCE,
+    MEANINGS
+};
+
+/* The first row that matches counts. Rows for failures must match only what a runner prints for a test that failed.
+ * `word` is a part of the pattern that is quick to search for. */
+static const struct {
+    const char *word, *pattern;
+    enum meaning meaning;
+} rows[] = {
+    /* Go */
+    {"--- FAIL: ", "*--- FAIL: * (*s)*", MEANS_FAILED},
+    {"=== FAIL: ", "=== FAIL: *", MEANS_FAILED},
+    {"no tests to run", "testing: warning: no tests to run", MEANS_NO_TESTS},
+    {"[no test", "*\t*\\[no test*]*", MEANS_NO_TESTS},
+    {"(cached)", "ok *\t(cached)*", MEANS_CACHED},
+    {"ok ", "ok *", MEANS_RAN},
+    {"=== RUN ", "*=== RUN *", MEANS_RAN},
+    {"PASS", "PASS", MEANS_PASS},
+    /* Rust */
+    {" ... FAILED", "test * ... FAILED", MEANS_FAILED},
+    {"FLAKY ", "*FLAKY [0-9]*/[0-9]* \\[*", MEANS_FAILED},
+    {"running 0 tests", "running 0 tests", MEANS_NO_TESTS},
+    {"running ", "running [1-9]* test*", MEANS_RAN},
+    {"test result: ", "test result: ok. 0 passed*", MEANS_SUMMARY},
+    /* ctest */
+    {"***", "*Test *#[0-9]*: *\\*\\*\\*[FTE]*", MEANS_FAILED},
+    {"No tests were found", "No tests were found!!!", MEANS_NO_TESTS},
+    {"% tests passed", "*", MEANS_RAN},
+    /* pytest */
+    {" rerun in ", "*[0-9] rerun in [0-9]*s*", MEANS_FAILED},
+    {"FAILED ", "FAILED *.py::*", MEANS_FAILED},
+    /* Surefire */
+    {"Tests run: ", "*Tests run: *, Flakes: [1-9]*", MEANS_FAILED},
+    {"<<< ", "*Time elapsed: *<<< [FE]*!", MEANS_FAILED},
+    {"Tests run: ", "*Tests run: [1-9]*", MEANS_RAN},
+    {"No tests to run.", "*] No tests to run.", MEANS_NO_TESTS},
+    /* GoogleTest */
+    {"[  FAILED  ] ", "\\[  FAILED  ] *", MEANS_FAILED},
+    {"] Running 0 tests", "*", MEANS_NO_TESTS},
+    {"] Running ", "\\[==========] Running [1-9]*", MEANS_RAN},
+    {"] 0 tests", "\\[*] 0 tests*", MEANS_SUMMARY},
+};
+
+struct line {
+    char text[LINE_MOST];
+    size_t length;
+    bool is_in_escape;
+};
+
+struct reading {
+    size_t count[MEANINGS];
+    enum meaning last;      /* of the current process, since it last waited for a child */
+    bool has_other_ending;  /* the youngest process that printed did not end with a runner's line */
+    bool has_parent_ending; /* a process printed something else after its last child had ended */
+};
+
+static enum meaning meaning_of(const char *line)
+{
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++)
+        if (strstr(line, rows[i].word) && !fnmatch(rows[i].pattern, line, 0))
+            return rows[i].meaning;
+    return MEANS_NOTHING;
+}
+
+static void line_end(struct reading *r, struct line *line)
+{
+    if (!line->length)
+        return;
+    line->text[line->length] = '\0';
+    line->length = 0;
+
+    r->last = meaning_of(line->text);
+    r->count[r->last]++;
+}
+
+/* Colors are left out. */
+static void bytes_read(struct reading *r, struct line *line, const struct trace_event *event)
+{
+    const unsigned char *data = event->input[1].data;
+    for (size_t i = 0; i < event->input[1].length; i++) {
+        if (data[i] == '\n' || data[i] == '\r') {
+            line->is_in_escape = false;
+            line_end(r, line);
+        } else if (line->is_in_escape || data[i] == '\033') {
+            line->is_in_escape = data[i] < '@' || data[i] == '[';
+        } else if (line->length + 1 < sizeof line->text) {
+            line->text[line->length++] = (char)data[i];
+        }
+    }
+}
+
+static bool is_write(int32_t call)
+{
+    return call == SYS_write || call == SYS_writev;
+}
+
+static bool is_output(const struct trace_event *event)
+{
+    return is_write(event->call) && (event->argument[0] == 1 || event->argument[0] == 2) && event->input[1].data;
+}
+
+static bool is_wait(int32_t call)
+{
+    return call == SYS_wait4 || call == SYS_waitid;
+}
+
+static bool is_of_interest(const void *context, int32_t call)
+{
+    (void)context;
+    return is_write(call) || is_wait(call);
+}
+
+static void process_read(struct reading *r, struct store *run, uint32_t process)
+{
+    struct line line[2] = {0};
+    struct trace_event event;
+    bool has_waited = false;
+    r->last = MEANS_SILENCE;
+    struct stream *st = stream_open(run, process, NULL);
+    while (st && stream_next_wanted(st, &event, is_of_interest, NULL, NULL) == 1) {
+        if (is_output(&event))
+            bytes_read(r, &line[event.argument[0] - 1], &event);
+        if (is_wait(event.call) && event.complete && event.result >= 0) {
+            has_waited = true;
+            r->last = MEANS_SILENCE;
+        }
+    }
+    stream_close(st);
+
+    if (r->last != MEANS_SILENCE)
+        r->has_other_ending = r->last == MEANS_NOTHING;
+    r->has_parent_ending = r->has_parent_ending || (has_waited && r->last == MEANS_NOTHING);
+}
+
+/* A test may start its own program again, to see it fail. Shells and the like do not run tests themselves. */
+static bool is_copy_of_parent(const struct store_process *all, size_t count, const struct store_process *p)
+{
+    const struct store_process *parent = store_process_find(all, count, p->parent);
+    return parent && p->exe && parent->exe && !strcmp(p->exe, parent->exe) && !text_ends(p->exe, "sh");
+}
+
+static struct reading run_read(struct store *run)
+{
+    struct reading r = {0};
+    struct store_process *process = NULL;
+    size_t count = 0;
+    if (!store_processes(run, &process, &count, NULL))
+        return r;
+    for (size_t i = 0; i < count; i++)
+        if (!is_copy_of_parent(process, count, &process[i]))
+            process_read(&r, run, process[i].number);
+    store_processes_free(process, count);
+    return r;
+}
+
+bool output_note_failed_test(struct store *run)
+{
+    return run_read(run).count[MEANS_FAILED] && store_fact_set(run, PASSED_WITH_FAILED_TEST, "1", NULL);
+}
+
+bool output_check_tests_ran(const char *run, char *const *command, struct drd_error *e)
+{
+    char status[16] = "";
+    struct reading r = {0};
+    struct store *s = store_open(run, STORE_READ, NULL);
+    if (s && store_fact(s, "exit_status", status, sizeof status) && !strcmp(status, "0"))
+        r = run_read(s);
+    store_close(s);
+
+    /* A script may go on with tests of its own, so for other commands the runner must have had the last word. */
+    const struct runner *runner = runner_of(command);
+    const bool has_empty = r.count[MEANS_NO_TESTS] || r.count[MEANS_CACHED];
+    const bool has_run = r.count[MEANS_FAILED] || r.count[MEANS_RAN] || r.count[MEANS_PASS] > r.count[MEANS_NO_TESTS];
+    const bool has_last_word = !r.has_other_ending && !r.has_parent_ending;
+    const bool is_empty = has_empty && !has_run && (runner || has_last_word);
+    if (is_empty && r.count[MEANS_CACHED])
+        return error_set(e, DRD_EXIT_NOTHING,
+                         "no test ran: go test answered from its cache; give drd the go test command itself");
+    if (is_empty || (runner == &runner_pytest && !strcmp(status, PYTEST_NO_TESTS)))
+        return error_set(e, DRD_EXIT_NOTHING, "no test ran: the command selects none; check its patterns");
+    return true;
+}

@@ -1,0 +1,13 @@
+/* What the output in a run says about its tests, where the exit status is 0 and hides it. */
+#ifndef DRD_RUNNER_OUTPUT_H
+#define DRD_RUNNER_OUTPUT_H
+
+#include "store/passed.h"
+#include "store/store.h"
+
+/* Whether a runner reported a failed test. If so, this sets PASSED_WITH_FAILED_TEST, and the run counts as failed. */
+bool output_note_failed_test(struct store *run);
+/* Fails with DRD_EXIT_NOTHING if the command of the run says that it ran no test. */
+bool output_check_tests_ran(const char *run, char *const *command, struct drd_error *e);
+
+#endif

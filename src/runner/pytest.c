@@ -1,0 +1,154 @@
+/* pytest. A plugin (pytest_plugin.py) reports the collected tests, the interpreter and its environment. So a test
+ * starts without the launchers that were before it, such as uv or pyenv. */
+#include "runner/internal.h"
+
+#include <jansson.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "util/alloc.h"
+#include "util/text.h"
+#include "util/textfile.h"
+
+#define PLUGIN "drd_list_tests"
+#define EXIT_NO_TESTS 5
+
+extern const char pytest_plugin[];
+__asm__(".pushsection .rodata\n"
+        ".globl pytest_plugin\n"
+        "pytest_plugin: .incbin \"runner/pytest_plugin.py\"\n"
+        ".byte 0\n"
+        ".popsection");
+
+/* These select by the results of the last run, which every run of a test changes. */
+static const char history_flags[] = "--lf --last-failed --ff --failed-first --nf --new-first --sw --stepwise";
+
+/* "pytest" and "python -m pytest", also after "uv run", "poetry run" and the like. */
+static size_t pytest_recognize(char *const *command)
+{
+    const char *first = text_base_name(command[0]);
+    const bool is_launcher = words_listed("uv poetry pipenv pdm hatch", first, strlen(first));
+    const size_t at = is_launcher && command[1] && !strcmp(command[1], "run") && command[2] ? 2 : 0;
+    const char *program = text_base_name(command[at]);
+    if (words_listed("pytest pytest-3 py.test py.test-3", program, strlen(program)))
+        return at + 1;
+    const bool has_module = text_starts(program, "python") && command[at + 1] && command[at + 2];
+    return has_module && !strcmp(command[at + 1], "-m") && !strcmp(command[at + 2], "pytest") ? at + 3 : 0;
+}
+
+static bool plugin_install(struct build *b, struct words *command, struct drd_error *e)
+{
+    char path[PATH_MAX];
+    snprintf(path, sizeof path, "%.4000s/" PLUGIN ".py", b->scratch);
+    if (!textfile_write(path, pytest_plugin))
+        return error_set_errno(e, DRD_EXIT_CANNOT, "cannot write %s", path);
+
+    const char *before = getenv("PYTHONPATH");
+    for (char **word = b->launcher.word; *word; word++) {
+        if (text_starts(*word, "PYTHONPATH=")) /* env PYTHONPATH=src pytest */
+            before = strchr(*word, '=') + 1;
+        else
+            words_add(command, *word);
+    }
+    words_take(&b->environment, xasprintf("PYTHONPATH=%s%s%s", b->scratch, before ? ":" : "", before ? before : ""));
+    return true;
+}
+
+static const char *member_text(const json_t *object, const char *key)
+{
+    const char *text = json_string_value(json_object_get(object, key));
+    return text ? text : "";
+}
+
+/* A path may also be the value of an option, as in "--cov src src". It is none after a word without a dash. */
+static size_t path_find(const struct words *w, const char *path)
+{
+    size_t found = w->count;
+    for (size_t i = 0; i < w->count; i++) {
+        if (strcmp(w->word[i], path) != 0)
+            continue;
+        if (!i || *w->word[i - 1] != '-' || strchr(w->word[i - 1], '='))
+            return i;
+        found = i;
+    }
+    return found;
+}
+
+static void options_collect(const struct build *b, const json_t *listing, struct words *options)
+{
+    struct words paths = {0};
+    words_add_except(options, b->arguments, history_flags, "");
+    words_add_json(&paths, json_object_get(listing, "paths"));
+    words_add(&paths, "--");
+    for (size_t i = 0; i < paths.count; i++)
+        words_remove(options, path_find(options, paths.word[i]));
+    words_add_json(options, json_object_get(listing, "overrides"));
+    words_fini(&paths);
+}
+
+static void tests_add(struct build *b, const json_t *listing)
+{
+    struct words options = {0};
+    struct words environment = {0};
+    options_collect(b, listing, &options);
+    words_add_json(&environment, json_object_get(listing, "environment"));
+
+    const json_t *tests = json_object_get(listing, "tests");
+    for (size_t i = 0; i < json_array_size(tests); i++) {
+        const json_t *test = json_array_get(tests, i);
+        if (!build_wants(b, member_text(test, "classname"), member_text(test, "name")))
+            continue;
+        struct runner_test *t = build_add(b, "", member_text(test, "id"), b->directory);
+        words_add_json(&t->command, json_object_get(listing, "command"));
+        words_add(&t->command, member_text(test, "argument"));
+        words_add_all(&t->command, options.word);
+        for (size_t v = 0; v < environment.count; v++)
+            build_environment_add(b, &t->environment, environment.word[v]);
+    }
+    words_fini(&options);
+    words_fini(&environment);
+}
+
+static bool tests_collect(const struct build *b, struct words *command, struct drd_error *e)
+{
+    words_add_all(command, (char *[]){"-p", PLUGIN, "--collect-only", NULL});
+    words_add_all(command, b->arguments);
+    if (!words_have(b->arguments, "--")) /* The user's report must not be overwritten. */
+        words_add_all(command, (char *[]){"--junitxml=", "--color=no", NULL});
+
+    const struct native_command collect = {
+        .word = command->word, .directory = b->directory, .environment = b->environment.word, .stop = b->request->stop};
+    struct native_result r;
+    if (!native_run(&collect, &r, e))
+        return false;
+    const bool is_collected = (!r.status || r.status == EXIT_NO_TESTS) && !r.is_stopped;
+    if (!is_collected)
+        build_failed(b, &r, e);
+    native_result_fini(&r);
+    return is_collected;
+}
+
+static bool pytest_list(struct build *b, struct drd_error *e)
+{
+    struct words command = {0};
+    const bool is_collected = plugin_install(b, &command, e) && tests_collect(b, &command, e);
+    words_fini(&command);
+    if (!is_collected)
+        return false;
+
+    char path[PATH_MAX];
+    snprintf(path, sizeof path, "%.4000s/tests.json", b->scratch);
+    json_t *listing = json_load_file(path, 0, NULL);
+    tests_add(b, listing);
+    json_decref(listing);
+    return true;
+}
+
+const struct runner runner_pytest = {
+    .name = "pytest",
+    .recognize = pytest_recognize,
+    .list = pytest_list,
+    .project_files = "pytest.ini conftest.py pyproject.toml",
+    .usual_command = (char *const[]){"python3", "-m", "pytest", NULL},
+    .error_marks = {"Error: ", "\nE   ", "error: ", "ERROR"},
+};

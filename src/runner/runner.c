@@ -1,0 +1,260 @@
+#include "runner/internal.h"
+
+#include <ftw.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "util/alloc.h"
+#include "util/temporary.h"
+#include "util/text.h"
+
+static const struct runner *const runners[] = {
+    &runner_go, &runner_gotestsum, &runner_cargo, &runner_nextest, &runner_maven, &runner_ctest, &runner_pytest,
+};
+#define RUNNERS (sizeof runners / sizeof(const struct runner *))
+
+/* ---- which runner ---- */
+
+/* The number of words of a leading "env NAME=value...". */
+static size_t env_length(char *const *command)
+{
+    size_t length = 1;
+    if (strcmp(text_base_name(command[0]), "env") != 0)
+        return 0;
+    while (command[length] && *command[length] != '-' && strchr(command[length], '='))
+        length++;
+    return command[length] ? length : 0;
+}
+
+/* `length` receives the number of words before the runner's arguments. */
+static const struct runner *runner_find(char *const *command, size_t *length)
+{
+    const size_t env = env_length(command);
+    for (size_t i = 0; i < RUNNERS; i++) {
+        *length = env + runners[i]->recognize(command + env);
+        if (*length > env)
+            return runners[i];
+    }
+    return NULL;
+}
+
+const struct runner *runner_of(char *const *command)
+{
+    size_t length;
+    return command && *command ? runner_find(command, &length) : NULL;
+}
+
+bool runner_compiles(char *const *command)
+{
+    const struct runner *runner = runner_of(command);
+    return runner && runner->compiles;
+}
+
+static bool has_project_file(const char *list)
+{
+    while (list && *list) {
+        const size_t length = strcspn(list, " ");
+        char name[NAME_MAX];
+        snprintf(name, sizeof name, "%.*s", (int)length, list);
+        if (!access(name, F_OK))
+            return true;
+        list += length + (list[length] == ' ');
+    }
+    return false;
+}
+
+bool runner_guess(struct words *command)
+{
+    for (size_t i = 0; i < RUNNERS && !command->count; i++)
+        if (has_project_file(runners[i]->project_files))
+            words_add_all(command, runners[i]->usual_command);
+    return command->count > 0;
+}
+
+/* ---- steps of a build ---- */
+
+static const char *line_start(const char *text, const char *at)
+{
+    while (at > text && at[-1] != '\n')
+        at--;
+    return at + strspn(at, " \t");
+}
+
+static const char *reason_find(const struct runner *runner, const struct native_result *r)
+{
+    const char *const text[] = {r->errors, r->output};
+    for (const char *const *mark = runner->error_marks; *mark; mark++) {
+        for (size_t i = 0; i < 2; i++) {
+            const char *at = strstr(text[i], *mark);
+            if (at)
+                return line_start(text[i], at + (**mark == '\n'));
+        }
+    }
+    const char *first = r->errors + strspn(r->errors, " \t\r\n");
+    return *first ? first : r->output + strspn(r->output, " \t\r\n");
+}
+
+bool build_failed(const struct build *b, const struct native_result *r, struct drd_error *e)
+{
+    if (r->is_stopped)
+        return error_set(e, DRD_EXIT_CANNOT, "the build of the tests was interrupted");
+
+    const char *reason = reason_find(b->runner, r);
+    if (!*reason)
+        return error_set(e, DRD_EXIT_CANNOT, "the tests do not build: %s exited with status %d and printed nothing",
+                         b->runner->name, r->status);
+    const size_t length = strcspn(reason, "\r\n");
+    return error_set(e, DRD_EXIT_CANNOT, "the tests do not build: %.*s; run %s without drd to see all errors",
+                     length < 380 ? (int)length : 380, reason, b->runner->name);
+}
+
+bool build_step(const struct build *b, char *const *command, struct native_result *r, struct drd_error *e)
+{
+    const struct native_command step = {
+        .word = command, .directory = b->directory, .environment = b->environment.word, .stop = b->request->stop};
+    if (!native_run(&step, r, e))
+        return false;
+    if (!r->status && !r->is_stopped)
+        return true;
+    build_failed(b, r, e);
+    native_result_fini(r);
+    return false;
+}
+
+bool build_wants(const struct build *b, const char *suite, const char *name)
+{
+    return !b->request->failed || failed_has(b->request->failed, suite, name);
+}
+
+struct runner_test *build_add(struct build *b, const char *suite, const char *name, const char *directory)
+{
+    struct runner_test *t = ARRAY_ADD(b->tests->test, b->tests->count);
+    *t = (struct runner_test){.name = xstrdup(name), .suite = xstrdup(suite), .directory = xstrdup(directory)};
+    return t;
+}
+
+void build_environment_add(const struct build *b, struct words *to, const char *variable)
+{
+    const bool is_inherited = words_have(environ, variable) || words_have(b->environment.word, variable);
+    if (!is_inherited && strchr(variable, '=') && !text_starts(variable, "_="))
+        words_add(to, variable);
+}
+
+/* ---- the whole build ---- */
+
+static void test_fini(struct runner_test *t)
+{
+    free(t->name);
+    free(t->suite);
+    free(t->directory);
+    words_fini(&t->command);
+    words_fini(&t->environment);
+}
+
+void runner_tests_fini(struct runner_tests *tests)
+{
+    for (size_t i = 0; i < tests->count; i++)
+        test_fini(&tests->test[i]);
+    free(tests->test);
+    tests->test = NULL;
+    tests->count = 0;
+}
+
+static void words_of_test(struct words *to, const struct runner_test *t)
+{
+    words_add_all(to, (char *[]){"env", "-C", t->directory, NULL});
+    words_add_all(to, t->environment.word);
+    words_add_all(to, t->command.word);
+}
+
+/* Replaces the tests by a script that runs one after the other. The words are arguments of the script, because a
+ * single argument has a limit of 128 KiB. */
+static void tests_join(struct build *b, const char *name)
+{
+    static char script[] = "status=0; while [ $# -gt 0 ]; do n=$1; shift; words=; i=1; "
+                           "while [ $i -le $n ]; do words=\"$words \\\"\\${$i}\\\"\"; i=$((i + 1)); done; "
+                           "eval \"$words\" || status=1; shift $n; done; exit $status";
+    struct words command = {0};
+    words_add_all(&command, (char *[]){"sh", "-c", script, "sh", NULL});
+    for (size_t i = 0; i < b->tests->count; i++) {
+        struct words one = {0};
+        words_of_test(&one, &b->tests->test[i]);
+        words_take(&command, xasprintf("%zu", one.count));
+        words_add_all(&command, one.word);
+        words_fini(&one);
+    }
+    runner_tests_fini(b->tests);
+    build_add(b, "", name, b->directory)->command = command;
+}
+
+static int entry_remove(const char *path, const struct stat *st, int kind, struct FTW *walk)
+{
+    (void)st;
+    (void)kind;
+    (void)walk;
+    return remove(path);
+}
+
+void runner_scratch_remove(const char *directory)
+{
+    nftw(directory, entry_remove, 16, FTW_DEPTH | FTW_PHYS);
+}
+
+static bool runner_list(struct build *b, struct drd_error *e)
+{
+    /* Cargo and `go test -exec` split the wrapper's path at blanks. */
+    const char *base = temporary_directory();
+    const bool is_plain = !strpbrk(base, " \t'\"");
+    snprintf(b->scratch, sizeof b->scratch, "%.3000s/drd-build-XXXXXX", is_plain ? base : "/tmp");
+    if (!mkdtemp(b->scratch))
+        return error_set_errno(e, DRD_EXIT_CANNOT, "cannot create %s", b->scratch);
+
+    const bool is_listed = b->runner->list(b, e);
+    runner_scratch_remove(b->scratch);
+    return is_listed;
+}
+
+static bool nothing_selected(const struct runner_request *request, const char *command, struct drd_error *e)
+{
+    if (!request->failed || !request->failed->count)
+        return error_set(e, DRD_EXIT_NOTHING, "`%.300s` selects no test; check its patterns and packages", command);
+
+    const struct failed_test *first = &request->failed->test[0];
+    return error_set(
+        e, DRD_EXIT_NOTHING,
+        "`%.200s` selects none of the failed tests, such as %.150s; give the command that wrote the report", command,
+        *first->name ? first->name : first->suite);
+}
+
+bool runner_build(const struct runner_request *request, struct runner_tests *out, struct drd_error *e)
+{
+    struct build b = {.request = request, .tests = out};
+    const char *directory = request->directory ? request->directory : ".";
+    *out = (struct runner_tests){0};
+    if (!realpath(directory, b.directory))
+        return error_set_errno(e, DRD_EXIT_CANNOT, "cannot enter %s", directory);
+
+    size_t length = 0;
+    char *typed = words_shell(request->command);
+    b.runner = runner_find(request->command, &length);
+    if (!b.runner || (request->is_whole && !b.runner->compiles)) {
+        struct runner_test *t = build_add(&b, "", typed, b.directory);
+        words_add_all(&t->command, request->command);
+        free(typed);
+        return true;
+    }
+
+    out->runner = b.runner->name;
+    out->prefers_recording = b.runner->prefers_recording;
+    for (size_t i = 0; i < length; i++)
+        words_add(&b.launcher, request->command[i]);
+    b.arguments = request->command + length;
+    const bool is_built = runner_list(&b, e) && (out->count || nothing_selected(request, typed, e));
+    if (is_built && request->is_whole && out->count > 1)
+        tests_join(&b, typed);
+    words_fini(&b.launcher);
+    words_fini(&b.environment);
+    free(typed);
+    return is_built;
+}

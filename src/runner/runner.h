@@ -1,0 +1,78 @@
+/* Test runners: from a project's own test command to programs that run one test each, and build nothing. */
+#ifndef DRD_RUNNER_RUNNER_H
+#define DRD_RUNNER_RUNNER_H
+
+#include <limits.h>
+
+#include "runner/failed.h"
+#include "runner/words.h"
+#include "util/error.h"
+
+struct runner_test {
+    char *name;      /* as its runner calls it */
+    char *suite;     /* its package, test program or class; may be "" */
+    char *directory; /* absolute */
+    struct words command;
+    struct words environment; /* NAME=value, in addition to the caller's environment */
+};
+
+struct runner_tests {
+    const char *runner;     /* "go test"; NULL for any other command, which is one test */
+    bool prefers_recording; /* its tests are too slow to start in the simulator */
+    struct runner_test *test;
+    size_t count;
+};
+
+struct runner_request {
+    char *const *command;
+    const char *directory;             /* in which the command was given; NULL: the current directory */
+    bool is_whole;                     /* the result is one test, which runs all that the command selects */
+    const struct failed_tests *failed; /* take only these tests; NULL: all */
+    const volatile int *stop;          /* may be NULL */
+};
+
+/* Builds natively, with debug information, and lists the tests. Errors: DRD_EXIT_CANNOT the command does not build,
+ * DRD_EXIT_NOTHING it selects no test. Call runner_tests_fini in any case. */
+bool runner_build(const struct runner_request *request, struct runner_tests *out, struct drd_error *e);
+void runner_tests_fini(struct runner_tests *tests);
+
+/* Whether the command compiles the programs that it then runs, which the simulator cannot do. */
+bool runner_compiles(char *const *command);
+/* The usual command for the project in the current directory, such as "go test ./...". False: none is known. */
+bool runner_guess(struct words *command);
+/* Removes a temporary directory with all that is in it. */
+void runner_scratch_remove(const char *directory);
+
+/* ---- go_program.c ---- */
+
+/* Go runs as many parallel tests at a time as it sees processors, and under DRD it sees one. If the command is a Go
+ * test program, this adds -test.parallel. */
+void runner_go_parallel(struct words *command);
+/* `go test -exec` deletes its program afterwards. If this is such a command, it is changed to run a copy. */
+bool runner_go_adopt(struct words *command, struct drd_error *e);
+bool runner_is_go_test(char *const *command); /* It starts a Go test program. */
+/* Adds the tests that the command runs to `names`. False: it is no Go test program, or it selects subtests. */
+bool runner_go_list(char *const *command, const char *directory, struct words *names);
+/* Replaces the one test, if it is a Go test program, by the program's tests. False: it stays. */
+bool runner_go_split(struct runner_tests *tests);
+/* Makes the command run only this test. It fails if that is no Go test program. */
+bool runner_go_select(struct words *command, const char *test, struct drd_error *e);
+/* How many tests run side by side. */
+unsigned runner_parallel(void);
+
+/* ---- variables.c: these change the environment of this process ---- */
+
+/* Makes go test and cargo test run tests side by side, if the command is or may start one of them. */
+void runner_parallel_export(char *const *command);
+/* Makes go test link its programs with DWARF, so that a run has its variables on every machine. */
+void runner_symbols_export(char *const *command);
+/* Puts a flag before those in GOFLAGS, which so can override it. */
+void runner_go_flag_add(const char *flag);
+
+/* ---- capture.c ---- */
+
+/* A runner starts drd under another name in place of each test program. main() asks this first. */
+bool runner_capture_is_called(const char *program);
+int runner_capture_main(char **argv);
+
+#endif

@@ -1,0 +1,25 @@
+/* A run of one test program remembers the command that the user typed, so that the test can be built again. */
+#ifndef DRD_RUNNER_TYPED_H
+#define DRD_RUNNER_TYPED_H
+
+#include "runner/runner.h"
+#include "store/store.h"
+
+struct typed_command {
+    struct words command; /* "go", "test", "./..." */
+    char *directory;      /* absolute */
+    char *suite, *test;   /* as in struct runner_test; both "" if the run has all tests of the command */
+};
+
+/* `test` may be NULL. The directory is the current one. */
+bool typed_write(const char *run, char *const *command, const struct runner_test *test, struct drd_error *e);
+/* Shortens the command that people are shown to the program's name and the arguments that are not the runner's
+ * defaults. */
+bool typed_shorten(const char *run, char *const *program, struct drd_error *e);
+/* Gives a run the command of the run that it was made from, if that has one. */
+bool typed_inherit(const char *run, const char *parent, struct drd_error *e);
+/* False: the run has no such command. Call typed_fini in any case. */
+bool typed_read(struct typed_command *t, struct store *run);
+void typed_fini(struct typed_command *t);
+
+#endif

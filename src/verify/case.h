@@ -1,0 +1,82 @@
+/* A case: all that is needed to provoke one failure in any build. It is made from a run (verify/baseline.c), and can be
+ * saved as a few lines of text (docs/drd-verify.md). */
+#ifndef DRD_VERIFY_CASE_H
+#define DRD_VERIFY_CASE_H
+
+#include <stdio.h>
+
+#include "runner/words.h"
+#include "simulate/plan.h"
+#include "triage/triage.h"
+#include "verify/anchor.h"
+
+#define CASE_SUFFIX ".verify"
+#define CASE_RUNS_MOST 10000
+#define CASE_DELAY_MOST UINT64_C(3600000000000) /* ns */
+
+/* What differs between the runs of a case. The first run always has the failure's own seed. */
+enum case_variation {
+    VARY_SEED,
+    VARY_SCHEDULE, /* the order of threads and messages; random numbers stay */
+    VARIATIONS
+};
+extern const char *const case_variation_names[VARIATIONS];
+
+/* A failure as triage names it. */
+struct case_failure {
+    enum triage_kind kind;
+    char fingerprint[TRIAGE_FINGERPRINT];
+    char title[256];
+};
+
+struct verify_case {
+    char test[160];               /* as its runner calls it; "" if it has no name */
+    char select[160], suite[256]; /* the only test of the failing run, as in struct runner_test; "": it had several */
+    struct case_failure failure;
+    struct case_failure *other; /* that the old build had too */
+    size_t others;
+    struct words command;
+    char directory[PATH_MAX];
+    uint64_t seed;
+    uint64_t recovery; /* as explore_setting.recovery */
+    struct plan plan;
+    enum case_variation variation;
+    bool needs_clock;      /* the old build passed at another fraction of a second */
+    struct anchor *anchor; /* of the plan's lines; a line has several if files share a name */
+    size_t anchors;
+    unsigned runs, failed; /* of the old build; 0 runs: it could not be run again */
+    uint64_t survived;     /* ns: the longest delay with which the old build passed; 0: none */
+};
+
+void case_fini(struct verify_case *c);
+
+struct case_failure case_failure_make(enum triage_kind kind, const char *fingerprint, const char *title);
+bool case_is_same(const struct verify_case *c, const struct case_failure *f);
+bool case_is_other(const struct verify_case *c, const struct case_failure *f);
+/* Whether the old build failed so often that as many passing runs are no accident. */
+bool case_is_reliable(const struct verify_case *c);
+
+/* ---- the delays of a plan: its sleeps and listed holds ---- */
+
+size_t case_delays(const struct plan *p);
+/* The step with the longest delay; NULL if there is none. */
+struct plan_step *case_main_step(const struct plan *p);
+uint64_t case_main_delay(const struct plan *p); /* ns; 0 if there is none */
+/* Scales all delays so that the longest takes `ns`. */
+void case_delays_scale(struct plan *p, uint64_t ns);
+void case_delays_remove(struct plan *p);
+struct plan case_plan_copy(const struct plan *p);
+
+/* ---- case_file.c ---- */
+
+/* The error names the line. `c` must be finished in any case. */
+bool case_parse(struct verify_case *c, const char *text, struct drd_error *e);
+void case_print(const struct verify_case *c, FILE *out);
+
+/* Whether the path has the suffix or the first line of a saved case. */
+bool case_is_file(const char *path);
+/* The file has the case's directory relative to its own. */
+bool case_load(struct verify_case *c, const char *path, struct drd_error *e);
+bool case_print_for(const struct verify_case *c, const char *path, FILE *out, struct drd_error *e);
+
+#endif

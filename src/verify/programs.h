@@ -1,0 +1,42 @@
+/* The programs and libraries of a run, as they were in that run, and the lines of a plan in them. */
+#ifndef DRD_VERIFY_PROGRAMS_H
+#define DRD_VERIFY_PROGRAMS_H
+
+#include "explain/diagnosis.h"
+#include "verify/case.h"
+
+struct programs {
+    struct program_file {
+        char *path;
+        int fd;       /* of the recorded content; -1: it is gone */
+        bool is_here; /* `path` still has that content */
+    } *file;
+    size_t count;
+    size_t processes;
+};
+
+void programs_read(struct programs *p, const char *run);
+void programs_fini(struct programs *p);
+
+/* For a recording of a test runner: adds the command of the test program that failed. False if none did. */
+bool programs_failed_test(const char *run, struct words *command, char directory[PATH_MAX]);
+
+/* Copies each program that has been replaced to its own path below `copies`, for explore_setting.overlay. A word of
+ * `command` that names such a program then names the copy. */
+void programs_restore(const struct programs *p, char **command, const char *directory, const char *copies);
+
+/* Adds an anchor for each line that the case's plan delays. */
+void programs_anchor(const struct programs *p, const struct diagnosis *d, struct verify_case *c);
+
+/* Where a delayed line is in another build. */
+struct place_move {
+    char from[SCHEDULE_PLACE];
+    char to[SCHEDULE_PLACE]; /* "": it is gone */
+    char function[OUTLINE_NAME];
+};
+
+/* Rewrites the plan and the anchors of a case for these programs, and drops the delays whose line is gone. Returns a
+ * move for each delayed line, to be freed. */
+struct place_move *programs_relocate(const struct programs *p, struct verify_case *c, size_t *moves);
+
+#endif

@@ -1,0 +1,272 @@
+/* The result of drd verify, for people. */
+#include "verify/verify.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "util/term.h"
+#include "util/text.h"
+
+#define SHOWN_MOST 3
+
+const char *const verify_verdict_ids[VERIFY_VERDICTS] = {
+    [VERIFY_CURED] = "cured", [VERIFY_FAILS] = "fails", [VERIFY_UNKNOWN] = "unknown", [VERIFY_ERROR] = "error"};
+
+size_t verify_count(const struct verify_result *r, size_t count, enum verify_verdict verdict)
+{
+    size_t found = 0;
+    for (size_t i = 0; i < count; i++)
+        found += r[i].verdict == verdict;
+    return found;
+}
+
+int verify_exit(const struct verify_result *r, size_t count)
+{
+    if (verify_count(r, count, VERIFY_FAILS))
+        return DRD_EXIT_DIFFERS;
+    if (verify_count(r, count, VERIFY_ERROR))
+        return DRD_EXIT_CANNOT;
+    return verify_count(r, count, VERIFY_UNKNOWN) ? DRD_EXIT_UNKNOWN : DRD_EXIT_OK;
+}
+
+const char *verify_title(const struct verify_result *r)
+{
+    if (*r->subject.test)
+        return r->subject.test;
+    return *r->subject.failure.title ? r->subject.failure.title : r->name;
+}
+
+/* "5 s", "1.2 ms": the delays have two digits. */
+static const char *delay_text(uint64_t ns, char out[TEXT_MAX])
+{
+    static const char *const units[] = {"ns", "us", "ms", "s"};
+    double value = (double)ns;
+    size_t unit = 0;
+    for (; value >= 999.5 && unit < 3; unit++)
+        value /= 1000;
+    snprintf(out, TEXT_MAX, "%.*g %s", value < 999.5 ? 3 : 6, value, units[unit]);
+    return out;
+}
+
+/* Go's names begin with the path of their package, and those of methods with their type. */
+static const char *function_short(const char *function)
+{
+    const char *dot = strrchr(function, '.');
+    return dot && dot[1] && dot[1] != ']' ? dot + 1 : function;
+}
+
+static const struct place_move *move_find(const struct verify_result *r, const struct plan_step *step)
+{
+    for (size_t i = 0; step && i < r->moves; i++)
+        if (!strcmp(r->move[i].to, step->words))
+            return &r->move[i];
+    return NULL;
+}
+
+static void counts_print(const struct verify_result *r, FILE *out)
+{
+    const struct verify_case *c = &r->subject;
+    if (c->runs)
+        fprintf(out, "   before: failed %u of %u", c->failed, c->runs);
+    else
+        fputs("   before: not measured", out);
+    fprintf(out, "   now: failed %u of %u\n", r->failed, r->runs);
+}
+
+static void survival_print(const struct verify_result *r, FILE *out)
+{
+    const struct plan_step *step = case_main_step(&r->subject.plan);
+    const struct place_move *move = move_find(r, step);
+    char text[TEXT_MAX];
+    if (!r->survives || !step)
+        return;
+
+    fprintf(out, "It now survives a delay of %s %s ", delay_text(r->survives, text), move ? "in" : "at");
+    text_plain(move ? function_short(move->function) : step->words, out);
+    if (r->subject.survived)
+        fprintf(out, ". Before: %s.\n", delay_text(r->subject.survived, text));
+    else
+        fputs(r->subject.runs ? ". Before: not even the shortest.\n" : ".\n", out);
+}
+
+static void place_print(const struct verify_result *r, const struct plan_step *step, FILE *out)
+{
+    const struct place_move *move = move_find(r, step);
+    char text[TEXT_MAX];
+    delay_text(step->kind == PLAN_SLEEP ? step->sleep.ns : step->hold.ns, text);
+    if (step->kind == PLAN_SLEEP && step->sleep.fault.kind)
+        fprintf(out, "FAULT      %s for %s at ", inside_kind_name(step->sleep.fault.kind), text);
+    else
+        fprintf(out, "DELAY      %s at ", text);
+    text_plain(step->words, out);
+    if (move && strcmp(move->from, move->to) != 0) {
+        fputs(", moved from ", out);
+        text_plain(move->from, out);
+    }
+    fputc('\n', out);
+}
+
+static void conditions_print(const struct verify_result *r, FILE *out)
+{
+    const struct plan *p = &r->subject.plan;
+    size_t shown = 0;
+    size_t faults = 0;
+    for (size_t i = 0; i < p->count; i++) {
+        faults += p->step[i].kind == PLAN_FAULT;
+        if (r->doubt != DOUBT_GONE && plan_is_delay(&p->step[i]) && shown++ < SHOWN_MOST)
+            place_print(r, &p->step[i], out);
+    }
+    if (shown > SHOWN_MOST)
+        fprintf(out, "           and %zu more\n", shown - SHOWN_MOST);
+    if (faults)
+        fprintf(out, "FAULTS     %zu, at the times that they had in the failing run\n", faults);
+    if (r->subject.variation == VARY_SCHEDULE)
+        fputs("SEEDS      The runs differ only in their schedule: new seeds seldom failed.\n", out);
+}
+
+static void gone_print(const struct verify_result *r, FILE *out)
+{
+    const struct place_move *gone = NULL;
+    for (size_t i = 0; i < r->moves && !gone; i++)
+        gone = *r->move[i].to ? NULL : &r->move[i];
+    if (!gone) {
+        fputs("The new build cannot be delayed at that line.\n", out);
+        return;
+    }
+
+    fputs("The delayed line is gone: ", out);
+    text_plain(gone->from, out);
+    if (*gone->function) {
+        fputs(" in ", out);
+        text_plain(function_short(gone->function), out);
+    }
+    fputs(".\n", out);
+}
+
+static void doubt_print(const struct verify_result *r, FILE *out)
+{
+    fputs("NOTE       ", out);
+    switch (r->doubt) {
+    case DOUBT_GONE: gone_print(r, out); break;
+    case DOUBT_UNREACHED:
+        fprintf(out, "The %s is no longer reached (in %u of %u runs).\n",
+                case_delays(&r->subject.plan) ? "delayed line" : "moment of a fault", r->runs - r->reached, r->runs);
+        break;
+    case DOUBT_RARE: fputs("The old build failed too seldom for a comparison.\n", out); break;
+    case DOUBT_NO_OLD_BUILD:
+        fputs("The old build did not fail again in the simulator. If its files\n"
+              "           have changed, run drd verify --save before the next change.\n",
+              out);
+        break;
+    default: fputs("Most runs ended in another failure.\n", out); break;
+    }
+}
+
+/* A test may pass only because a variable is missing. */
+static void environment_print(const struct words *changed, FILE *out)
+{
+    fputs("NOTE       The failed run had another value of ", out);
+    for (size_t i = 0; i < changed->count && i < SHOWN_MOST; i++) {
+        fputs(i ? ", " : "", out);
+        text_plain(changed->word[i], out);
+    }
+    fputs(changed->count > SHOWN_MOST ? " and other variables.\n" : ".\n", out);
+}
+
+static void example_print(const struct verify_example *x, FILE *out)
+{
+    fputs("           ", out);
+    text_plain(*x->story ? x->story : x->failure.title, out);
+    fputc('\n', out);
+    if (*x->run)
+        fprintf(out, "           next: drd shrink %s && drd explain\n", x->run);
+}
+
+static void other_print(const struct verify_result *r, FILE *out)
+{
+    if (!*r->other.failure.fingerprint)
+        return;
+    if (r->others)
+        fprintf(out, "ALSO       %u run%s failed in another way, as with the old build:\n", r->others,
+                r->others == 1 ? "" : "s");
+    else
+        fputs("ALSO       A run with other conditions failed in another way:\n", out);
+    example_print(&r->other, out);
+}
+
+static void failure_print(const struct verify_result *r, FILE *out)
+{
+    static const char *const ways[STAGES] = {
+        [STAGE_REPEAT] = "",
+        [STAGE_VISIT] = " if the delay is at another visit of the line",
+        [STAGE_CLOCK] = " if it starts at another fraction of a second",
+        [STAGE_SEED] = " with a new seed",
+        [STAGE_SEARCH] = " in a fresh search",
+    };
+    const bool is_same = case_is_same(&r->subject, &r->failure.failure);
+    fprintf(out, "The test still fails%s%s:\n", ways[r->stage], is_same ? "" : ", in another way");
+    example_print(&r->failure, out);
+}
+
+static void verdict_print(const struct verify_result *r, bool color, FILE *out)
+{
+    static const struct {
+        const char *label;
+        enum term_role role;
+    } rows[VERIFY_VERDICTS] = {[VERIFY_CURED] = {"CURED", TERM_GOOD},
+                               [VERIFY_FAILS] = {"FAILS", TERM_BAD},
+                               [VERIFY_UNKNOWN] = {"UNKNOWN", TERM_WARN},
+                               [VERIFY_ERROR] = {"ERROR", TERM_BAD}};
+    fprintf(out, "%s%-10s%s ", term_code(color, rows[r->verdict].role), rows[r->verdict].label,
+            term_code(color, TERM_PLAIN));
+    switch (r->verdict) {
+    case VERIFY_CURED:
+        fprintf(out, "The failure did not recur in %u runs", r->runs + r->searched);
+        if (r->runs && r->searched)
+            fprintf(out, " (%u of them a fresh search)", r->searched);
+        if (r->nearby)
+            fprintf(out, ", nor in %u with nearby plans", r->nearby);
+        fputs(".\n", out);
+        break;
+    case VERIFY_FAILS: failure_print(r, out); break;
+    case VERIFY_UNKNOWN: fprintf(out, "A fresh search did not find the failure in %u runs.\n", r->searched); break;
+    default:
+        text_plain(r->error.message, out);
+        fputc('\n', out);
+        break;
+    }
+}
+
+void verify_print(const struct verify_result *r, bool color, FILE *out)
+{
+    fputs(term_code(color, TERM_STRONG), out);
+    text_plain(verify_title(r), out);
+    fputs(term_code(color, TERM_PLAIN), out);
+    if (r->verdict == VERIFY_ERROR) {
+        fputc('\n', out);
+        verdict_print(r, color, out);
+        return;
+    }
+
+    counts_print(r, out);
+    survival_print(r, out);
+    conditions_print(r, out);
+    const bool is_doubt_relevant = r->doubt == DOUBT_GONE || (r->doubt && !r->failed);
+    if (is_doubt_relevant)
+        doubt_print(r, out);
+    if (r->verdict != VERIFY_FAILS && r->environment.count)
+        environment_print(&r->environment, out);
+    verdict_print(r, color, out);
+    other_print(r, out);
+}
+
+void verify_print_sum(const struct verify_result *r, size_t count, FILE *out)
+{
+    const size_t failing = verify_count(r, count, VERIFY_FAILS);
+    const size_t errors = verify_count(r, count, VERIFY_ERROR);
+    fprintf(out, "%zu case%s: %zu cured, %zu failing, %zu unknown", count, count == 1 ? "" : "s",
+            verify_count(r, count, VERIFY_CURED), failing, verify_count(r, count, VERIFY_UNKNOWN));
+    if (errors)
+        fprintf(out, ", %zu could not be run", errors);
+    fputc('\n', out);
+}

@@ -1,0 +1,148 @@
+/* The results of drd verify, for programs: JSON and JUnit XML. */
+#include "verify/verify.h"
+
+#include <stdlib.h>
+
+#include "util/alloc.h"
+#include "util/json.h"
+
+/* ---- JSON ---- */
+
+static void json_count(struct json_writer *j, const char *key, unsigned runs, unsigned failed, uint64_t survives)
+{
+    jw_key(j, key);
+    if (!runs) {
+        jw_null(j);
+        return;
+    }
+    jw_object(j);
+    jw_put_uint(j, "runs", runs);
+    jw_put_uint(j, "failed", failed);
+    jw_put_known(j, "survives_ns", survives);
+    jw_end(j);
+}
+
+static void json_example(struct json_writer *j, const char *key, const struct verify_result *r,
+                         const struct verify_example *x)
+{
+    jw_key(j, key);
+    if (!*x->failure.fingerprint) {
+        jw_null(j);
+        return;
+    }
+    jw_object(j);
+    jw_put_string(j, "fingerprint", x->failure.fingerprint);
+    jw_put_string(j, "title", x->failure.title);
+    jw_put_string(j, "text", x->story);
+    jw_put_bool(j, "same", case_is_same(&r->subject, &x->failure));
+    jw_put_text(j, "run", x->run);
+    jw_end(j);
+}
+
+static void json_places(struct json_writer *j, const struct verify_result *r)
+{
+    jw_put_array(j, "places");
+    for (size_t i = 0; i < r->moves; i++) {
+        jw_object(j);
+        jw_put_text(j, "function", r->move[i].function);
+        jw_put_string(j, "before", r->move[i].from);
+        jw_put_text(j, "now", r->move[i].to);
+        jw_end(j);
+    }
+    jw_end(j);
+}
+
+static void json_result(struct json_writer *j, const struct verify_result *r)
+{
+    static const char *const doubts[DOUBTS] = {
+        [DOUBT_NONE] = "",     [DOUBT_GONE] = "gone",   [DOUBT_UNREACHED] = "unreached",
+        [DOUBT_RARE] = "rare", [DOUBT_OTHER] = "other", [DOUBT_NO_OLD_BUILD] = "no_old_build"};
+    static const char *const stages[STAGES] = {[STAGE_REPEAT] = "repeat",
+                                               [STAGE_VISIT] = "visit",
+                                               [STAGE_CLOCK] = "clock",
+                                               [STAGE_SEED] = "seed",
+                                               [STAGE_SEARCH] = "search"};
+    const struct verify_case *c = &r->subject;
+    jw_object(j);
+    jw_put_string(j, "name", r->name);
+    jw_put_string(j, "result", verify_verdict_ids[r->verdict]);
+    jw_put_text(j, "error", r->error.message);
+    jw_put_text(j, "test", c->test);
+    jw_put_text(j, "fingerprint", c->failure.fingerprint);
+    jw_put_text(j, "title", c->failure.title);
+    jw_put_known(j, "delay_ns", case_main_delay(&c->plan));
+    json_places(j, r);
+    jw_put_string(j, "varied", case_variation_names[c->variation]);
+
+    json_count(j, "before", c->runs, c->failed, c->survived);
+    json_count(j, "now", r->runs, r->failed, r->survives);
+    jw_put_uint(j, "reached", r->reached);
+    jw_put_uint(j, "nearby", r->nearby);
+    jw_put_uint(j, "searched", r->searched);
+    jw_put_text(j, "doubt", doubts[r->doubt]);
+    jw_put_text(j, "found_by", r->verdict == VERIFY_FAILS ? stages[r->stage] : "");
+    json_example(j, "failure", r, &r->failure);
+    json_example(j, "other", r, &r->other);
+    jw_put_uint(j, "real_ns", (uint64_t)(r->seconds * 1e9));
+    jw_end(j);
+}
+
+void verify_json(const struct verify_result *r, size_t count, FILE *out)
+{
+    struct json_writer j;
+    jw_document(&j, out, "drd.verify/1");
+    jw_put_int(&j, "exit", verify_exit(r, count));
+    jw_put_array(&j, "cases");
+    for (size_t i = 0; i < count; i++)
+        json_result(&j, &r[i]);
+    jw_end(&j);
+    jw_end(&j);
+}
+
+/* ---- JUnit ---- */
+
+/* GitLab counts cases of one name once, so the class is the file. It shows a failure's content, not its message. */
+static void junit_case(const struct verify_result *r, FILE *out)
+{
+    char *text = NULL;
+    size_t size;
+    FILE *memory = xopen_memstream(&text, &size);
+    verify_print(r, false, memory);
+    fclose(memory);
+
+    fputs("<testcase classname=\"", out);
+    escape_xml(r->name, out);
+    fputs("\" name=\"", out);
+    escape_xml(verify_title(r), out);
+    fprintf(out, "\" time=\"%.3f\">\n", r->seconds);
+    if (r->verdict == VERIFY_UNKNOWN)
+        fputs("<skipped message=\"unknown\"/>\n", out);
+
+    const bool is_bad = r->verdict == VERIFY_FAILS || r->verdict == VERIFY_ERROR;
+    const char *element = r->verdict == VERIFY_FAILS ? "failure" : "error";
+    if (is_bad) {
+        fprintf(out, "<%s message=\"", element);
+        escape_xml(r->verdict == VERIFY_FAILS ? r->failure.failure.title : r->error.message, out);
+        fputs("\">", out);
+    } else {
+        fputs("<system-out>", out);
+    }
+    escape_xml(text, out);
+    fprintf(out, "</%s>\n</testcase>\n", is_bad ? element : "system-out");
+    free(text);
+}
+
+void verify_junit(const struct verify_result *r, size_t count, FILE *out)
+{
+    double seconds = 0;
+    for (size_t i = 0; i < count; i++)
+        seconds += r[i].seconds;
+    char *totals = xasprintf("name=\"drd verify\" tests=\"%zu\" failures=\"%zu\" errors=\"%zu\" time=\"%.3f\"", count,
+                             verify_count(r, count, VERIFY_FAILS), verify_count(r, count, VERIFY_ERROR), seconds);
+    fprintf(out, "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites %s>\n<testsuite %s skipped=\"%zu\">\n",
+            totals, totals, verify_count(r, count, VERIFY_UNKNOWN));
+    for (size_t i = 0; i < count; i++)
+        junit_case(&r[i], out);
+    fputs("</testsuite>\n</testsuites>\n", out);
+    free(totals);
+}

@@ -1,0 +1,243 @@
+#include "verify/rerun.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "explain/holds.h"
+#include "explore/search_plan.h"
+#include "util/alloc.h"
+#include "util/text.h"
+
+#define SECOND INT64_C(1000000000)
+#define LOOK_MS 200 /* how soon an interruption is noticed */
+#define HOPELESS 3  /* runs that cannot be judged, before any that can */
+
+bool reruns_open(struct reruns *r, struct drd_error *e)
+{
+    r->setting.recovery = r->subject->recovery;
+    r->pool = explore_pool_create(&r->setting, r->options->jobs, r->options->scratch, e);
+    return r->pool != NULL;
+}
+
+void reruns_close(struct reruns *r)
+{
+    explore_pool_destroy(r->pool);
+    r->pool = NULL;
+}
+
+/* ---- the plan of a variant ---- */
+
+static uint64_t seed_vary(uint64_t seed, unsigned number)
+{
+    return number ? schedule_draw(seed, number, 0) >> 24 : seed;
+}
+
+static bool step_has_seed(const struct plan_step *s, enum case_variation variation)
+{
+    const bool is_timing = s->kind == PLAN_SCHEDULE || s->kind == PLAN_FILES;
+    const bool chooses_delays =
+        s->kind == PLAN_DELAYS || s->kind == PLAN_INSIDE || (s->kind == PLAN_HOLDS && s->holds != SCHEDULE_ONLY_LISTED);
+    const bool is_random = s->kind == PLAN_RANDOM || s->kind == PLAN_FRESH;
+    return is_timing || (variation == VARY_SEED && (is_random || chooses_delays));
+}
+
+static void seeds_vary(struct plan *p, const struct verify_case *c, unsigned number)
+{
+    if (number && c->variation == VARY_SCHEDULE && !plan_find(p, PLAN_SCHEDULE))
+        plan_set(p, &(struct plan_step){.kind = PLAN_SCHEDULE, .value = (int64_t)c->seed});
+    for (size_t i = 0; i < p->count; i++)
+        if (step_has_seed(&p->step[i], c->variation))
+            p->step[i].value = (int64_t)seed_vary((uint64_t)p->step[i].value, number);
+}
+
+/* The time of day cannot start earlier, so a step back is a step forward to the same fraction of a second. */
+static void clock_shift(struct plan *p, int64_t ns)
+{
+    const struct plan_step *start = plan_find(p, PLAN_START);
+    const int64_t shifted = (start ? start->value : 0) + ns;
+    plan_set(p, &(struct plan_step){.kind = PLAN_START, .value = shifted < 0 ? shifted + SECOND : shifted});
+}
+
+static void delay_set(struct plan *p, uint64_t ns)
+{
+    struct plan_step *limit = plan_find(p, PLAN_LIMIT);
+    case_delays_scale(p, ns);
+    if (limit && (uint64_t)limit->value < 4 * ns)
+        limit->value += (int64_t)(4 * ns);
+}
+
+static char *plan_make(const struct verify_case *c, const struct variant *v)
+{
+    struct plan p = case_plan_copy(&c->plan);
+    seeds_vary(&p, c, v->number);
+    if (v->delay)
+        delay_set(&p, v->delay);
+    if (v->visits)
+        case_main_step(&p)->sleep.visit += (uint32_t)v->visits;
+    if (v->clock)
+        clock_shift(&p, v->clock);
+    if (v->is_undelayed) {
+        case_delays_remove(&p);
+        struct plan_step *limit = plan_find(&p, PLAN_LIMIT);
+        if (limit && limit->value < SEARCH_LIMIT * SECOND)
+            limit->value = SEARCH_LIMIT * SECOND;
+    }
+
+    char *text = plan_text(&p);
+    plan_fini(&p);
+    return text;
+}
+
+/* ---- one that has ended ---- */
+
+struct case_failure rerun_failure(const struct verify_case *c, const struct triage_result *result)
+{
+    const struct case_failure f = case_failure_make(result->kind, result->fingerprint, result->title);
+    const bool is_failure = triage_kinds[f.kind].failure || case_is_same(c, &f);
+    return is_failure ? f : (struct case_failure){.kind = TRIAGE_HEALTHY};
+}
+
+static bool holds_happened(const struct plan *p, const char *path)
+{
+    if (!plan_find(p, PLAN_HOLD))
+        return true;
+
+    size_t count = 0;
+    struct store *run = store_open(path, STORE_READ, NULL);
+    struct run_hold *hold = run ? holds_read(run, &count) : NULL;
+    bool has_all = true;
+    for (size_t i = 0; has_all && i < p->count; i++) {
+        has_all = p->step[i].kind != PLAN_HOLD;
+        for (size_t k = 0; !has_all && k < count; k++)
+            has_all = hold[k].hold.key == p->step[i].hold.key;
+    }
+    free(hold);
+    store_close(run);
+    return has_all;
+}
+
+static bool faults_came(const struct plan *p, uint64_t length)
+{
+    for (size_t i = 0; i < p->count; i++)
+        if (p->step[i].kind == PLAN_FAULT && p->step[i].at > length)
+            return false;
+    return true;
+}
+
+static bool outcome_count(struct reruns *r, int place, struct tally *t, struct drd_error *e)
+{
+    const struct explore_outcome *o = explore_pool_outcome(r->pool, place);
+    const char *path = explore_pool_path(r->pool, place);
+    if (o->is_unplaced) {
+        t->unplaced++;
+        return true;
+    }
+    if (!o->done || o->stopped || o->result.kind == TRIAGE_BROKEN) {
+        t->unjudged++;
+        text_copy(o->done ? o->result.note : o->why, t->why, sizeof t->why);
+        return t->runs || t->unjudged < HOPELESS || error_set(e, DRD_EXIT_CANNOT, "no run can be checked: %s", t->why);
+    }
+
+    const struct case_failure f = rerun_failure(r->subject, &o->result);
+    t->runs++;
+    t->reached += !o->missed && faults_came(&r->subject->plan, o->world) && holds_happened(&r->subject->plan, path);
+    if (case_is_same(r->subject, &f))
+        t->same++;
+    else if (case_is_other(r->subject, &f))
+        t->other++;
+    else if (*f.fingerprint)
+        t->unknown++;
+    return !r->see || r->see(r->context, o, path, e);
+}
+
+/* ---- several ---- */
+
+static bool variant_start(struct reruns *r, int place, const struct variant *v, struct drd_error *e)
+{
+    const struct verify_case *c = r->subject;
+    char *plan = plan_make(c, v);
+    const struct explore_try t = {.seed = c->variation == VARY_SEED ? seed_vary(c->seed, v->number) : c->seed,
+                                  .plan = plan};
+    const bool is_started = explore_pool_start(r->pool, place, &t, e);
+    free(plan);
+    return is_started;
+}
+
+static bool has_ended(enum rerun_end end, const struct tally *t)
+{
+    return (end == RERUN_UNTIL_SAME && t->same) || (end == RERUN_UNTIL_FAILURE && tally_failed(t));
+}
+
+bool reruns_run(struct reruns *r, const struct variant *v, size_t count, enum rerun_end end, struct tally *t,
+                struct drd_error *e)
+{
+    const struct verify_options *o = r->options;
+    size_t started = 0;
+    size_t ended = 0;
+    for (;;) {
+        const bool has_more = started < count && !has_ended(end, t);
+        if (!has_more && ended == started)
+            return true;
+
+        int place = has_more ? explore_pool_free(r->pool) : -1;
+        if (place >= 0) {
+            if (!variant_start(r, place, &v[started++], e))
+                return false;
+            continue;
+        }
+
+        place = explore_pool_wait(r->pool, LOOK_MS);
+        if (*o->stop)
+            return error_set(e, DRD_EXIT_CANNOT, "interrupted");
+        ended += place >= 0;
+        if (place >= 0 && !outcome_count(r, place, t, e))
+            return false;
+        o->progress(o->context, r->stage, ended, count);
+    }
+}
+
+bool reruns_range(struct reruns *r, unsigned first, unsigned last, uint64_t delay, enum rerun_end end, struct tally *t,
+                  struct drd_error *e)
+{
+    const size_t count = last > first ? last - first : 0;
+    struct variant *v = xcalloc(count + 1, sizeof *v);
+    for (unsigned i = 0; i < count; i++)
+        v[i] = (struct variant){.number = first + i, .delay = delay};
+    const bool is_good = reruns_run(r, v, count, end, t, e);
+    free(v);
+    return is_good;
+}
+
+/* The geometric mean, cut to two digits. */
+static uint64_t delay_between(uint64_t low, uint64_t high)
+{
+    double root = (double)high;
+    for (int i = 0; i < 40; i++) /* Heron's method; DRD does not link libm. */
+        root = (root + (double)low * (double)high / root) / 2;
+
+    const uint64_t mean = (uint64_t)root;
+    uint64_t unit = 1;
+    while (mean / unit >= 100)
+        unit *= 10;
+    return mean - mean % unit;
+}
+
+bool reruns_bisect(struct reruns *r, unsigned variants, uint64_t *survives, uint64_t *fails, struct drd_error *e)
+{
+    for (;;) {
+        const uint64_t low = *survives > RERUN_DELAY_LEAST ? *survives : RERUN_DELAY_LEAST;
+        if (*fails <= low + low / 4)
+            return true;
+
+        struct tally t = {0};
+        const uint64_t delay = delay_between(low, *fails);
+        if (!reruns_range(r, 0, variants, delay, RERUN_UNTIL_FAILURE, &t, e))
+            return false;
+        if (delay <= low || !t.runs)
+            return true;
+        if (tally_failed(&t) || t.other == t.runs)
+            *fails = delay;
+        else
+            *survives = delay;
+    }
+}

@@ -1,0 +1,92 @@
+#include "verify/target.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "util/alloc.h"
+
+static void variable_set(const char *variable)
+{
+    const size_t length = strcspn(variable, "=");
+    char *name = xstrndup(variable, length);
+    if (variable[length])
+        setenv(name, variable + length + 1, 1);
+    else
+        unsetenv(name);
+    free(name);
+}
+
+static void environment_enter(struct target *t)
+{
+    for (size_t i = 0; i < t->test->environment.count; i++) {
+        const char *variable = t->test->environment.word[i];
+        char *name = xstrndup(variable, strcspn(variable, "="));
+        const char *value = getenv(name);
+        words_take(&t->restore, value ? xasprintf("%s=%s", name, value) : xstrdup(name));
+        variable_set(variable);
+        free(name);
+    }
+}
+
+/* Visits count from the start of the program, so the same tests must run as in the failing run. */
+bool target_open(struct target *t, const struct verify_case *c, const volatile int *stop, struct drd_error *e)
+{
+    struct failed_tests wanted = {0};
+    struct runner_request request = {
+        .command = c->command.word, .directory = *c->directory ? c->directory : NULL, .is_whole = true, .stop = stop};
+    *t = (struct target){0};
+    if (*c->select) {
+        failed_add(&wanted, c->suite, c->select);
+        request.failed = &wanted;
+        request.is_whole = false;
+    }
+    const bool is_built = runner_build(&request, &t->tests, e);
+    failed_fini(&wanted);
+    if (!is_built && e->exit_code == DRD_EXIT_NOTHING && request.failed)
+        return error_set(e, DRD_EXIT_CANNOT, "the command does not select %s; check its patterns and packages",
+                         c->select);
+    if (!is_built && e->exit_code == DRD_EXIT_NOTHING)
+        e->exit_code = DRD_EXIT_CANNOT;
+    if (!is_built)
+        return false;
+    if (t->tests.count > 1)
+        return error_set(e, DRD_EXIT_USAGE, "%.100s and %.100s both have %s; give a command that selects one of them",
+                         t->tests.test[0].suite, t->tests.test[1].suite, c->select);
+
+    t->test = t->tests.test;
+    environment_enter(t);
+    return true;
+}
+
+void target_close(struct target *t)
+{
+    for (size_t i = t->restore.count; i--;)
+        variable_set(t->restore.word[i]);
+    words_fini(&t->restore);
+    runner_tests_fini(&t->tests);
+}
+
+/* DRD itself sets the options of sanitizers. */
+static bool is_of_session(const char *name)
+{
+    static const char *const prefixes[] = {"DRD_", "SSH_", "XDG_", "TERM", "TMUX", "DBUS_", "GNOME_", "VSCODE_"};
+    for (size_t i = 0; i < sizeof prefixes / sizeof *prefixes; i++)
+        if (text_starts(name, prefixes[i]))
+            return true;
+    return words_listed("_ PWD OLDPWD SHLVL PATH DISPLAY WINDOWID COLUMNS LINES ASAN_OPTIONS LSAN_OPTIONS", name,
+                        strlen(name));
+}
+
+void target_compare_environment(struct words *environment)
+{
+    struct words changed = {0};
+    for (size_t i = 0; i < environment->count; i++) {
+        char *value = environment->word[i];
+        const char *name = strsep(&value, "=");
+        const char *now = getenv(name);
+        if (value && !is_of_session(name) && (!now || strcmp(now, value) != 0))
+            words_add(&changed, name);
+    }
+    words_fini(environment);
+    *environment = changed;
+}

@@ -1,0 +1,21 @@
+/* The new build of a case's test: its command may be a test runner, which builds it first. */
+#ifndef DRD_VERIFY_TARGET_H
+#define DRD_VERIFY_TARGET_H
+
+#include "runner/runner.h"
+#include "verify/case.h"
+
+struct target {
+    struct runner_tests tests;
+    const struct runner_test *test;
+    struct words restore; /* NAME=value, or NAME for a variable that was not set */
+};
+
+/* Until target_close, this process has the test's environment variables. Call that function in any case. */
+bool target_open(struct target *t, const struct verify_case *c, const volatile int *stop, struct drd_error *e);
+void target_close(struct target *t);
+
+/* Replaces a list of NAME=value by the names whose value is different now, except those that differ between shells. */
+void target_compare_environment(struct words *environment);
+
+#endif

@@ -1,0 +1,84 @@
+/* drd verify: whether a change cured a failure.
+ *
+ * baseline.c turns a failed run into a case, with which the old build fails as often as possible. check.c runs a case
+ * on the new build. Its result is data, and report*.c turn it into words. */
+#ifndef DRD_VERIFY_VERIFY_H
+#define DRD_VERIFY_VERIFY_H
+
+#include "store/refs.h"
+#include "verify/case.h"
+#include "verify/programs.h"
+
+#define VERIFY_RUNS 26
+
+struct verify_options {
+    unsigned jobs;
+    unsigned runs;       /* of each build; 0: VERIFY_RUNS, and more if the failure is rare */
+    uint64_t delay;      /* ns; 0: chosen by experiment */
+    const char *scratch; /* an empty directory; absolute */
+    const volatile int *stop;
+    void (*progress)(void *context, const char *stage, uint64_t done, uint64_t total);
+    void *context;
+};
+
+enum verify_verdict { VERIFY_CURED, VERIFY_FAILS, VERIFY_UNKNOWN, VERIFY_ERROR, VERIFY_VERDICTS };
+
+/* Why passing runs do not show a cure. */
+enum verify_doubt {
+    DOUBT_NONE,
+    DOUBT_GONE,         /* a delayed line is not in the new build */
+    DOUBT_UNREACHED,    /* the delays, faults or overrides did not happen */
+    DOUBT_RARE,         /* the old build failed too seldom */
+    DOUBT_NO_OLD_BUILD, /* the old build could not be run again */
+    DOUBT_OTHER,        /* most runs ended in another failure first */
+    DOUBTS
+};
+
+/* Which runs showed that the test still fails. */
+enum verify_stage { STAGE_REPEAT, STAGE_VISIT, STAGE_CLOCK, STAGE_SEED, STAGE_SEARCH, STAGES };
+
+struct verify_example {
+    struct case_failure failure; /* no fingerprint: there is none */
+    char story[520];
+    char run[REFS_ID + 1]; /* in the store; "" if it was not kept */
+};
+
+struct verify_result {
+    char *name;                 /* of the run or file, as it was given */
+    struct verify_case subject; /* its lines are those of the new build, unless one is gone */
+    bool is_foreign;            /* a run from elsewhere chose the command */
+    struct words environment;   /* NAME=value of the failed run; verify_check leaves the names that have changed */
+    enum verify_verdict verdict;
+    enum verify_doubt doubt;
+    enum verify_stage stage;
+    unsigned runs, failed;
+    unsigned reached; /* runs in which all delays, faults and overrides happened */
+    unsigned others;  /* runs with a failure that the old build had too; they are not in `failed` */
+    unsigned nearby;  /* further runs with the delay at other visits, other times of day, or new seeds */
+    unsigned searched;
+    struct place_move *move; /* of each delayed line */
+    size_t moves;
+    uint64_t survives; /* ns: the longest delay with which the new build passed; 0: not known */
+    struct verify_example failure, other;
+    struct drd_error error; /* of VERIFY_ERROR */
+    double seconds;
+};
+
+/* Makes `r->subject` from a run, with the command of that run. */
+bool verify_baseline(struct verify_result *r, const char *run, const struct verify_options *o, struct drd_error *e);
+/* Builds and runs `r->subject`, and fills the rest of `r`. */
+bool verify_check(struct verify_result *r, const struct verify_options *o, struct drd_error *e);
+void verify_result_fini(struct verify_result *r);
+
+/* ---- report.c, report_data.c ---- */
+
+extern const char *const verify_verdict_ids[VERIFY_VERDICTS];
+size_t verify_count(const struct verify_result *r, size_t count, enum verify_verdict verdict);
+int verify_exit(const struct verify_result *r, size_t count);
+const char *verify_title(const struct verify_result *r);
+void verify_print(const struct verify_result *r, bool color, FILE *out);
+void verify_print_sum(const struct verify_result *r, size_t count, FILE *out);
+void verify_json(const struct verify_result *r, size_t count, FILE *out); /* docs/schemas/verify.schema.json */
+void verify_junit(const struct verify_result *r, size_t count, FILE *out);
+
+#endif
