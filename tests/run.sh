@@ -1,7 +1,7 @@
 #!/bin/sh
 # Build and test, from a clean checkout: what finds most faults, in minutes.
 #   sh tests/run.sh [CTEST OPTION]...      for example -L unit, -R figure8
-#   sh tests/run.sh --all [CTEST OPTION]...    everything: also what is labelled `long`, formatter and linter, and then the unit
+#   sh tests/run.sh --all [CTEST OPTION]...    everything: also what is labelled `long`, formatter, linter and the quickstart; then the unit
 #                    tests, fuzz corpora and simulated programs again with AddressSanitizer and UBSan. CI runs this.
 #                    A skipped test fails here unless tests/skips.txt lists it
 # BUILD=DIRECTORY puts the build elsewhere than build/.
@@ -18,7 +18,7 @@ build=${BUILD:-build}
 jobs=$(nproc)
 began=$(date +%s)
 
-packages_need $PACKAGES_BUILD $PACKAGES_TESTS ${all:+$PACKAGES_STYLE}
+packages_need $PACKAGES_BUILD $PACKAGES_TESTS ${all:+$PACKAGES_LONG $PACKAGES_STYLE}
 
 # step NAME COMMAND...: quiet unless it fails
 step() {
@@ -57,7 +57,7 @@ slowest() {
 }
 
 failed=
-targets="all musl_programs"
+targets="all musl_programs archive"
 if [ -z "$all" ] && [ $# -eq 0 ]; then
     targets=all
     set -- -LE long
@@ -68,6 +68,9 @@ tests "$build" "$@" || failed="$failed tests"
 slowest "$build/tests.log"
 
 if [ -n "$all" ]; then
+    # The README's other command. It builds in the same directory, so it cannot run beside the tests.
+    step "Quickstart" env BUILD="$build" sh docs/quickstart.sh
+
     # What the sanitizers add to the code makes gcc warn of what is not there: no -Werror from outside.
     unset CFLAGS
     step "Configure $build-asan" configure "$build-asan" -DDRD_ASAN=ON -DCMAKE_BUILD_TYPE=Debug -DCMAKE_C_FLAGS_DEBUG='-O1 -g1'

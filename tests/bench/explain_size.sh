@@ -20,7 +20,7 @@ record() {
 
 # Raft messages of a run, as explain counts them.
 messages() {
-    "$drd" explain --no-source "$1" 2>&1 | sed -n 's/.* \([0-9,]*\) Raft messages.*/\1/p' | tr -d ,
+    "$drd" explain -v --no-source "$1" 2>&1 | sed -n 's/.* \([0-9,]*\) Raft messages.*/\1/p' | tr -d ,
 }
 
 line() {

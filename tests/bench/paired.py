@@ -151,7 +151,7 @@ class Side:
             return {"wall ms": (time.monotonic() - wall) * 1e3, "processor ms": (processor_seconds() - processor) * 1e3}
         figures = {name: float(re.findall(rf"\b{name}=([0-9.]+)", said)[-1]) for name in cell.figures}
         if "rate" in figures:
-            return {"us a command": 1e6 / figures["rate"]}
+            return {"us a command": 1e6 / figures["rate"], "processor ms": (processor_seconds() - processor) * 1e3}
         return figures
 
 

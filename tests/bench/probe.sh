@@ -39,7 +39,7 @@ go build -o go go.go
 # seconds RUN PROBE
 seconds() {
     TIMEFORMAT='%U %S'
-    { time "$drd" probe --limit 0 "$1" "$2" >rows; } 2>&1 | awk '{ print $1 + $2 }'
+    { time "$drd" probe --limit 0 "$1" "$2" >rows 2>warnings; } 2>&1 | awk '{ print $1 + $2 }'
 }
 
 machine

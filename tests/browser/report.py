@@ -8,38 +8,29 @@ from webdriver import Browser
 
 failures = []
 
-
 def check(good, *words):
     if not good:
         failures.append(" ".join(str(w) for w in words))
         print("FAILED:", *words, flush=True)
 
-
 def url(pages, name, at=""):
     return "file://" + os.path.join(pages, name) + at
-
 
 def cursor(b):
     return b.js("return document.querySelector('#bar .now a').textContent")
 
-
 def in_view(b):
     return b.js("return document.querySelector('#tools > .label').textContent")
 
-
 def opened(b, page, name):
     """Open it; nothing on the console, nothing asked for but the page itself."""
-    begin = time.monotonic()
     b.open(page)
     state = b.ready()
-    took = time.monotonic() - begin
     check(state == "true", name, "is not ready:", state)
     console = b.console()
     check(not console, name, "says on the console:", console)
     asked = [u for u in b.requests() if u.split("#")[0] != page.split("#")[0] and not u.startswith(("about:", "blob:"))]
     check(not asked, name, "asks for:", asked)
-    return took
-
 
 def lands(b, name):
     """On the divergence: its row is in view, marked by a sign and not only by colour; the cursor stands on an event of the violation."""
@@ -55,13 +46,28 @@ def lands(b, name):
         return ring.top >= rows.top && ring.bottom <= rows.bottom""")
     check(inside, name, "has its cursor out of view")
 
+def the_chain_is_one_picture(b, name):
+    """At first the diagram has the steps and what joins them, and all of it can be read."""
+    steps = b.js("return new Set([...document.querySelectorAll('.step a.event:first-child')].map((a) => a.textContent)).size")
+    drawn = b.js("return document.querySelectorAll('.rows svg .steptext').length")
+    check(drawn == steps, name, "has", steps, "steps and draws", drawn)
+    check(not words_apart(b), name, "has words upon words:", words_apart(b))
+    check(not covered_markers(b), name, "has badges on markers:", covered_markers(b))
+    check(not cut_labels(b), name, "has cut labels:", cut_labels(b))
+
+def resize(b, width, height):
+    """Returns after the page has handled the new size."""
+    b.size(width, height)
+    b.js_later("""const [width, done] = arguments;
+        (function look() { requestAnimationFrame(innerWidth === width ? () => requestAnimationFrame(done) : look); })()""", width)
 
 def every_trace(b, pages):
     for name in sorted(os.listdir(pages)):
         if not (name.startswith("T") and len(name) == 8):
             continue
-        took = opened(b, url(pages, name), name)
-        check(took < 5, name, "took", round(took, 1), "s to open")
+        opened(b, url(pages, name), name)
+        took = b.processor_time()
+        check(0 < took < 5, name, "took", round(took, 1), "s of processor time to open")
         verdict = b.js("return document.querySelector('h1').textContent")
         check(len(verdict) > 10, name, "has no verdict")
         steps = b.js("return document.querySelectorAll('.chain .step').length")
@@ -74,7 +80,10 @@ def every_trace(b, pages):
         check("@-" not in cursor(b), name, "names a negative event")
         check("Showing" in b.js("return document.querySelector('.shown').textContent"), name,
               "does not say how much it shows")
-
+        the_chain_is_one_picture(b, name)
+        resize(b, 390, 1000)
+        the_chain_is_one_picture(b, name + " at 390")
+        b.size(1400, 1000)
 
 def without_raft(b, pages):
     """A failed test has a timeline and connections, and no empty part about Raft."""
@@ -87,18 +96,31 @@ def without_raft(b, pages):
     check(b.js("return !document.querySelector('button.copy').hidden"), "the command cannot be copied")
     check(b.js("return window.hostile === undefined"), "a log line ran as a script")
 
+def threads_have_lanes(b, pages):
+    """Side by side in a wide window, and one below the other in a narrow one. Source and values are text."""
+    if not os.path.exists(os.path.join(pages, "race.html")):
+        return
+    opened(b, url(pages, "race.html"), "race.html")
+    for width, columns in ((1280, 2), (420, 1)):
+        resize(b, width, 800)
+        lefts = b.js("return [...document.querySelectorAll('.act')].map((e) => e.getBoundingClientRect().left)")
+        check(len(set(lefts)) == columns, "at", width, "the steps begin at", lefts)
+        check(b.js("return document.documentElement.scrollWidth") <= width, "the threads do not fit", width)
+    text = b.js("return document.getElementById('threads').textContent")
+    check("<img src=x" in text and "</code><script>" in text, "source or values are missing:", text)
+    check(b.js("return window.hostile === undefined && !document.images.length"), "source or a value became markup")
+    b.size(1400, 1000)
+
 
 def all_events(b):
     b.js("document.getElementById('space').scrollIntoView()")  # else it may be under the bar
     b.click("#tools input[data-story=false]")
-
 
 def words_apart(b):
     """Pairs of words in the diagram that stand upon each other."""
     return b.js("""const boxes = [...document.querySelectorAll('.rows svg .words')].map((e) => [e.textContent, e.getBoundingClientRect()]);
         return boxes.flatMap(([s, p], i) => boxes.slice(i + 1).filter(([, q]) =>
             p.left < q.right - 1 && q.left < p.right - 1 && p.top < q.bottom - 4 && q.top < p.bottom - 4).map(([t]) => s + " | " + t))""")
-
 
 def covered_markers(b):
     """Markers in the diagram that touch the badge of a term or of a step."""
@@ -107,17 +129,16 @@ def covered_markers(b):
         return boxes('.rows svg .dot').filter(([, p]) => badges.some(([, q]) =>
             p.left < q.right && q.left < p.right && p.top < q.bottom && q.top < p.bottom)).map(([e]) => e.parentNode.textContent)""")
 
-
 def cut_labels(b):
     """Labels that end in an ellipsis, or reach beyond their picture."""
     return b.js("""return [...document.querySelectorAll('.rows svg .words, .chart text')].filter((e) => {
             const p = e.getBoundingClientRect(), svg = e.closest('svg').getBoundingClientRect();
-            return e.textContent.endsWith('…') || p.left < svg.left - 1 || p.right > svg.right + 1;
+            return p.width && (e.textContent.endsWith('…') || p.left < svg.left - 1 || p.right > svg.right + 1);
         }).map((e) => e.textContent)""")
 
-
 def evidence_is_on_the_first_screen(b, pages):
-    for name, selector in (("T07.html", ".grid tr.divergent"), ("plain.html", ".chart .mark.failure")):
+    for name, selector in (("T07.html", ".grid tr.divergent"), ("plain.html", ".chart .mark.failure"),
+                           ("T21.html", ".chart .conflict:nth-last-of-type(1)")):
         for width in (1280, 420):
             b.size(width, 800)
             opened(b, url(pages, name), name)
@@ -127,28 +148,43 @@ def evidence_is_on_the_first_screen(b, pages):
             check(not cut_labels(b), name, "at", width, "has cut labels:", cut_labels(b))
     b.size(1400, 1000)
 
-
-def the_chain_is_one_picture(b, pages):
-    """At first the diagram has the steps and what joins them, all of it in view; then whatever is asked for."""
-    for name in sorted(os.listdir(pages)):
-        if not (name.startswith("T") and len(name) == 8):
-            continue
-        for width in (1400, 390):
-            b.size(width, 1000)
-            opened(b, url(pages, name), name)
-            steps = b.js("return new Set([...document.querySelectorAll('.step a.event:first-child')].map((a) => a.textContent)).size")
-            drawn = b.js("return document.querySelectorAll('.rows svg .steptext').length")
-            check(drawn == steps, name, "has", steps, "steps and draws", drawn)
-            check(not words_apart(b), name, "at", width, "has words upon words:", words_apart(b))
-            check(not covered_markers(b), name, "at", width, "has badges on markers:", covered_markers(b))
-            check(not cut_labels(b), name, "at", width, "has cut labels:", cut_labels(b))
-    b.size(1400, 1000)
+def all_events_can_be_shown(b, pages):
     opened(b, url(pages, "T07.html"), "T07")
     few = in_view(b)
     all_events(b)
     check(in_view(b) != few, "all events are as few as the chain:", few)
     opened(b, url(pages, "T07.html", "#s0@78"), "T07#s0@78")
     check(b.js("return document.querySelector('#tools input[data-story=false]').checked"), "an event outside the chain is not shown")
+
+def the_axis_zooms(b, pages):
+    """Buttons, dragging and clicks, in the chart of client operations."""
+    chart = "#conflict .chart:not(.compact)"
+
+    def bars():
+        return b.js("return [...document.querySelectorAll(arguments[0])].map((e) => Math.round(e.getBoundingClientRect().left))",
+                    chart + " .operation:not([display])")
+
+    def scale():
+        return b.js("return [...document.querySelectorAll(arguments[0])].map((e) => parseFloat(e.textContent))", chart + " .scale text")
+
+    opened(b, url(pages, "T21.html"), "T21")
+    first, times = bars(), scale()
+    b.click(chart + " .conflict")
+    check('put x = "B"' in b.js("return document.querySelector('#conflict .detail').textContent"), "a click does not describe a bar")
+    for _ in range(3):
+        b.click("#conflict [data-action=in]")
+    check(len(bars()) == 1 and bars()[0] in first, "zooming in does not stay at the chosen bar:", first, bars())
+    check(scale()[-1] - scale()[0] < (times[-1] - times[0]) / 4, "the scale does not zoom:", scale())
+    before = bars()[0]
+    b.drag(chart, -50)
+    check(abs(bars()[0] - (before - 50)) <= 2, "dragging by -50 moves a bar from", before, "to", bars())
+    b.click("#conflict [data-action=all]")
+    check(scale()[0] == 0 and len(bars()) >= 3, "the whole run is not shown:", scale(), bars())
+    b.click("#conflict [data-action=reset]")
+    check(bars() == first, "Reset does not return to the conflict")
+    b.click("#conflict .contradiction a")
+    check(cursor(b) == "n2@463", "the conflict's link leads to", cursor(b))
+    check(not b.console(), "the axis says something on the console")
 
 
 def steps_lead_everywhere(b, pages):
@@ -163,7 +199,6 @@ def steps_lead_everywhere(b, pages):
     grid = b.js("return document.querySelector('.grid').textContent")
     b.js("document.querySelectorAll('.step > div > a.event')[0].click()")
     check(grid != b.js("return document.querySelector('.grid').textContent"), "the logs do not follow the cursor")
-
 
 def keys_work(b, pages):
     opened(b, url(pages, "T05.html"), "T05")
@@ -198,7 +233,6 @@ def keys_work(b, pages):
     b.press("End")
     check(cursor(b) != first, "End does not move")
 
-
 def search_and_filter_work(b, pages):
     opened(b, url(pages, "T05.html"), "T05")
     all_events(b)
@@ -220,7 +254,6 @@ def search_and_filter_work(b, pages):
     b.click("#tools input[data-group=Heartbeats]")
     check(b.js("return document.querySelector('#tools input[data-group=Heartbeats]').checked"), "heartbeats cannot be shown")
 
-
 def links_work(b, pages):
     opened(b, url(pages, "T05.html", "#n1@222"), "T05#n1@222")
     check(cursor(b) == "n1@222", "a link to n1@222 lands on", cursor(b))
@@ -229,11 +262,10 @@ def links_work(b, pages):
     for odd in ("#%", "#@", "#n9@1", "#%3Cimg%20src=x%20onerror=hostile=1%3E@1"):
         opened(b, url(pages, "T05.html", odd), "T05" + odd)
     b.js("location.hash = '#n2@150'")
-    end = time.monotonic() + 10
+    end = time.monotonic() + 120
     while cursor(b) != "n2@150" and time.monotonic() < end:
         pass
     check(cursor(b) == "n2@150", "a changed address lands on", cursor(b))
-
 
 def pointer_works(b, pages):
     opened(b, url(pages, "T07.html"), "T07")
@@ -250,12 +282,11 @@ def pointer_works(b, pages):
             s.dispatchEvent(new MouseEvent('click', {bubbles: true, clientX: box.left + box.width / 2, clientY: y}));""")
     check(cursor(b) != before, "clicks in the diagram do not move the cursor")
     b.js("scrollTo(0, 0)")
+    # The answer stays for two seconds only, so the page itself notes it.
+    b.js("""const button = document.querySelector('button.copy');
+        window.answer = new Promise((done) => new MutationObserver(() => done(button.textContent)).observe(button, {childList: true}))""")
     b.click("button.copy")
-    end = time.monotonic() + 10
-    while b.js("return document.querySelector('button.copy').textContent") != "Copied" and time.monotonic() < end:
-        pass
-    check(b.js("return document.querySelector('button.copy').textContent") == "Copied", "the copy button does not copy")
-
+    check(b.js_later("window.answer.then(arguments[0])") == "Copied", "the copy button does not copy")
 
 def two_runs(b, pages, shots):
     opened(b, url(pages, "two.html"), "two")
@@ -271,7 +302,6 @@ def two_runs(b, pages, shots):
     check("A:n1" in heads and "B:n1" in heads, "the logs of both do not stand side by side:", heads)
     b.js("document.getElementById('space').scrollIntoView()")
     b.screenshot(os.path.join(shots, "two.png"))
-
 
 def looks(b, pages, shots):
     for dark in (False, True):
@@ -297,7 +327,6 @@ def looks(b, pages, shots):
     b.pdf(os.path.join(shots, "print.pdf"))
     check(os.path.getsize(os.path.join(shots, "print.pdf")) > 20000, "the print is empty")
 
-
 def without_scripts(b, pages, shots):
     b.scripts(False)
     b.open(url(pages, "T07.html"))
@@ -308,7 +337,6 @@ def without_scripts(b, pages, shots):
         check(words in text, "without JavaScript there is no:", words)
     b.screenshot(os.path.join(shots, "without-scripts.png"))
     b.scripts(True)
-
 
 def hostile(b, pages, shots):
     for name in ("hostile.html", "hostile-two.html"):
@@ -330,11 +358,10 @@ def hostile(b, pages, shots):
         check(not b.console(), name, "says something on the console")
         b.screenshot(os.path.join(shots, name.replace("html", "png")))
 
-
 def accessible(b, pages, axe):
     with open(axe) as source:
         library = source.read()
-    for name, before in (("T07.html", ""), ("T22.html", ""), ("two.html", ""),
+    for name, before in (("T07.html", ""), ("T21.html", ""), ("two.html", ""),
                          ("T07.html", "document.getElementById('help').showModal()")):
         for dark in (False, True):
             b.dark(dark)
@@ -347,15 +374,15 @@ def accessible(b, pages, axe):
             check(not bad, name, "dark" if dark else "light", "is not accessible:", bad)
     b.dark(False)
 
-
 def main():
     driver, chromium, pages, shots = sys.argv[1:5]
     b = Browser(driver, chromium, os.path.join(shots, "driver.log"))
     try:
         b.size(1400, 1000)
         b.dark(False)
-        for test in (every_trace, without_raft, evidence_is_on_the_first_screen, the_chain_is_one_picture, steps_lead_everywhere,
-                     keys_work, search_and_filter_work, links_work, pointer_works):
+        for test in (every_trace, without_raft, threads_have_lanes,
+                     evidence_is_on_the_first_screen, all_events_can_be_shown, the_axis_zooms,
+                     steps_lead_everywhere, keys_work, search_and_filter_work, links_work, pointer_works):
             test(b, pages)
         for test in (two_runs, looks, without_scripts, hostile):
             test(b, pages, shots)
@@ -364,6 +391,5 @@ def main():
     finally:
         b.close()
     return 1 if failures else 0
-
 
 sys.exit(main())

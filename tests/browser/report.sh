@@ -34,6 +34,16 @@ EOT
 expect 1 "$drd" simulate -o plain.drd -- sh plain.sh "$build/tests/nodes/plain_server"
 expect 0 "$drd" report -o pages/plain.html plain.drd
 
+# A race, whose source and values are markup.
+if [ "$(uname -m)" = x86_64 ]; then
+    cp "$root/tests/cli/report/race.c" .
+    cc -g -pthread -o race race.c
+    echo "sleep race.c:$(grep -n 'has_replied = 1' race.c | cut -d : -f 1) 1 0.1" >plan
+    expect 134 "$drd" simulate --plan plan -o delayed.drd -- ./race
+    expect 0 "$drd" shrink --jobs 1 -o race.drd delayed.drd
+    expect 0 "$drd" report -o pages/race.html race.drd
+fi
+
 # axe-core is no Debian package: from the registry of npm, where there is one
 axe=
 if command -v npm >/dev/null && timeout 20 npm pack --silent --fetch-retries 0 axe-core@4.10.2 >out 2>err && tar -xzf axe-core-*.tgz package/axe.min.js; then

@@ -35,7 +35,7 @@ class Browser:
                                                 "--force-color-profile=srgb", "--window-size=1400,1000"]}
         wanted = {"browserName": "chrome", "goog:chromeOptions": options,
                   "goog:loggingPrefs": {"browser": "ALL", "performance": "ALL"},
-                  "unhandledPromptBehavior": "ignore"}
+                  "unhandledPromptBehavior": "ignore", "timeouts": {"script": 110000}}
         self.session = self.call("POST", "/session", {"capabilities": {"alwaysMatch": wanted}})["sessionId"]
 
     def call(self, method, path, body=None):
@@ -72,9 +72,15 @@ class Browser:
     def open(self, url):
         self.do("POST", "/url", {"url": "about:blank"})
         self.logs("browser"), self.logs("performance")
+        self.cdp("Performance.disable")
+        self.cdp("Performance.enable", timeDomain="threadTicks")
         self.do("POST", "/url", {"url": url})
 
-    def ready(self, seconds=20):
+    def processor_time(self):
+        """The seconds that the page's thread has computed since `open`. The machine's load does not change them."""
+        return next(m["value"] for m in self.cdp("Performance.getMetrics")["metrics"] if m["name"] == "ThreadTime")
+
+    def ready(self, seconds=120):
         """The state of the page's script, as soon as there is one."""
         end = time.monotonic() + seconds
         while time.monotonic() < end:
@@ -97,6 +103,13 @@ class Browser:
         values = [KEYS.get(k, k) for k in keys]
         steps = [{"type": "keyDown", "value": v} for v in values] + [{"type": "keyUp", "value": v} for v in reversed(values)]
         self.do("POST", "/actions", {"actions": [{"type": "key", "id": "keys", "actions": steps}]})
+
+    def drag(self, selector, right):
+        """From the element's center, by this many pixels to the right."""
+        steps = [{"type": "pointerMove", "origin": {ELEMENT: self.element(selector)}, "x": 0, "y": 0},
+                 {"type": "pointerDown", "button": 0}, {"type": "pointerMove", "origin": "pointer", "x": right, "y": 0},
+                 {"type": "pointerUp", "button": 0}]
+        self.do("POST", "/actions", {"actions": [{"type": "pointer", "id": "mouse", "actions": steps}]})
 
     def logs(self, kind):
         return self.do("POST", "/se/log", {"type": kind})

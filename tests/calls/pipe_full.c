@@ -1,6 +1,5 @@
 /* A signal comes while a write waits for room in a pipe: it ends the wait, or its handler makes the room. */
 #include "check.h"
-#include <sys/time.h>
 
 static int ends[2];
 
@@ -12,10 +11,15 @@ static void reads(int signo)
     MUST(read(ends[0], page, sizeof page));
 }
 
+/* A child sends the signal, since a timer could ring before the write has begun. */
 static void ring(void)
 {
-    const struct itimerval once = {{0, 0}, {0, 20000}};
-    MUST(setitimer(ITIMER_REAL, &once, NULL));
+    const pid_t parent = getpid();
+    if (MUST(fork()))
+        return;
+    close(ends[0]);
+    wait_asleep(parent, parent);
+    _exit(kill(parent, SIGALRM));
 }
 
 int main(void)
@@ -42,5 +46,7 @@ int main(void)
     MUST(close(ends[0]));
     SAY(write(ends[1], page, 100));
     SAY(caught);
+    while (wait(NULL) > 0)
+        continue;
     return 0;
 }

@@ -4,9 +4,10 @@
 #include <sys/select.h>
 #include <sys/time.h>
 
-static void soon(void)
+/* The timer repeats, since on a busy machine its first signal may come before the call. */
+static void ring_every(long us)
 {
-    struct itimerval t = { { 0, 0 }, { 0, 20000 } };
+    struct itimerval t = { { 0, us }, { 0, us } };
     MUST(setitimer(ITIMER_REAL, &t, NULL));
 }
 
@@ -14,13 +15,12 @@ int main(void)
 {
     struct timeval wait = { 20, 0 };
     on_signal(SIGALRM, count_signal, SA_RESTART);
-    soon();
+    ring_every(20000);
     SAY(poll(NULL, 0, 20000));
-    soon();
     SAY(select(0, NULL, NULL, NULL, &wait));
     FACT(wait.tv_sec < 20);
-    soon();
     SAY(pause());
-    printf("%d\n", caught);
+    ring_every(0);
+    FACT(caught >= 3);
     return 0;
 }

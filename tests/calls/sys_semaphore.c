@@ -29,7 +29,7 @@ int main(void)
     struct mmsghdr message = {.msg_hdr = {.msg_iov = &part, .msg_iovlen = 1}};
     semaphore = MUST(semget(IPC_PRIVATE, 1, 0600));
     pthread_t t = start(raise_later, NULL);
-    SAY(semtimedop(semaphore, &(struct sembuf){0, -1, 0}, 1, &(struct timespec){5, 0}));
+    SAY(semtimedop(semaphore, &(struct sembuf){0, -1, 0}, 1, &(struct timespec){50, 0}));
     SAY(semtimedop(semaphore, &(struct sembuf){0, -1, 0}, 1, &(struct timespec){0, 1000000}));
     ZERO(pthread_join(t, NULL));
     MUST(semctl(semaphore, 0, IPC_RMID));

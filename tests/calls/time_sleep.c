@@ -8,19 +8,30 @@ static void *sleeper(void *argument)
     return (void *)(uintptr_t)(now_ns(CLOCK_MONOTONIC) - before >= wait);
 }
 
+static volatile bool sleeps_long, has_woken;
+
+static void *long_sleeper(void *unused)
+{
+    sleeps_long = true;
+    sleep(50);
+    has_woken = true;
+    return unused;
+}
+
 int main(void)
 {
     pthread_t t[5];
     void *long_enough;
-    uint64_t before = now_ns(CLOCK_MONOTONIC);
+    start(long_sleeper, NULL);
+    while (!sleeps_long)
+        usleep(1000);
     for (uintptr_t i = 0; i < 5; i++)
         t[i] = start(sleeper, (void *)(i * 20 + 100));
     for (int i = 0; i < 5; i++) {
         pthread_join(t[i], &long_enough);
         printf("%d\n", (int)(uintptr_t)long_enough);
     }
-    /* One after the other would take 700 ms. */
-    FACT(now_ns(CLOCK_MONOTONIC) - before < 600000000);
+    FACT(!has_woken); /* A sleep keeps no other thread waiting. */
     SAY(usleep(1000));
     struct timespec at;
     clock_gettime(CLOCK_MONOTONIC, &at);

@@ -45,6 +45,7 @@ compare()
 run native 60 "$@"
 for step in first second; do
     run $step 60 "$DRD" simulate --seed 5 --limit 100 -o "$scratch/$step.drd" -- "$@"
+    grep -a '^drd: seed 5: ' "$scratch/$step.err"    # After a hang, its count of events shows how far the run came.
     sed -i '/^drd: seed 5: /d' "$scratch/$step.err" # DRD's own last word
 done
 if [ -z "${CHANCE:-}" ]; then

@@ -3,11 +3,13 @@
 #   autopsy.sh BUILD SCRATCH
 # autopsy/samples.tar.gz comes from tests/bench/autopsy.sh: n1 to n3 at the end, old1 to old3 early on, and `other` of
 # a second cluster. In etcd-skipped, etcd 3.4.3 skipped a write on n1. In ovsdb-twice, n3 rejoined under a new id.
+# autopsy/kafka_nats.tar.gz has Kafka 4.4.0 without its index files, and the Raft groups of nats-server.
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 export DRD_STORE="$scratch/store"
 mkdir samples
 tar -xzf "$here/autopsy/samples.tar.gz" -C samples
+tar -xzf "$here/autopsy/kafka_nats.tar.gz" -C samples
 
 use() {
     system=$1
@@ -66,8 +68,41 @@ touch n2/member/wal/* && touch n2/member/snap/db && finds 0 '^NOTE       The log
 use etcd && rm n2/member/snap/db && finds 1 '^INCOMPLETE n2 has a snapshot at index 63, but no database'
 use etcd && rm -r n2/member/wal && finds 1 '^INCOMPLETE n2 has a database, but no write-ahead log'
 use etcd && flip n2/member/snap/*3f.snap 500 && finds 1 '^DAMAGED    n2: member/snap/.*snap has a checksum mismatch'
+rewrite() { /usr/bin/python3 "$here/autopsy/wal.py" $wal "$@"; }
+use etcd && truncate -s 100 n2/member/snap/*3f.snap && finds 0 '^NOTE       n2: member/snap/.* half-written'
+use etcd && rewrite purge 60 && finds 0 '^BEST LOG   n1, n2, n3:'
+truncate -s 100 n2/member/snap/*3f.snap && finds 1 '^DAMAGED    n2: member/snap/.*3f.snap is truncated' '^BEST LOG   n1, n3:'
+rm n2/member/snap/*.snap && finds 1 '^INCOMPLETE n2 cannot start: its log no longer has index 1,' '^BEST LOG   n1, n3:'
+use etcd && rewrite put 17000000 && finds 0 '^BEST LOG   n2: .* index 73 '
 use etcd && flip_all n2/member/snap/db "value 15" && finds 1 '^DATABASES  The database of n2 differs from n1 and n3.* first key that differs is "key'
 use etcd-skipped && finds 1 '^DATABASES  The database of n1 differs from n2 and n3, although the logs agree.*"key": n1 has "old" .* n2 has "new"'
+
+metadata=n2/__cluster_metadata-0
+segment=$metadata/00000000000000000000.log
+use kafka && finds 0 'no problem in the files of 3 nodes .Kafka.' '^BEST LOG   n3: .* index 228 of term 6' '^ *n2  *2  *6  *n3  *215 '
+use kafka && replace n3 other && finds 1 '^FOREIGN    n3 .* Its cluster id is '
+use kafka && flip $segment "$(offsets $segment 1300)" && finds 1 '^DAMAGED    n2: .*0.log has a checksum mismatch at offset [0-9]+\. The log lacks index [0-9]+\.'
+use kafka && flip $segment 6 && finds 1 '^DAMAGED    n2: .*0.log has a corrupt record at offset 0'
+use kafka && truncate -s -20 $segment && finds 1 '^DAMAGED    n2: .* is truncated inside the record'
+use kafka && truncate -s -20 n3/*/*59.log && finds 0 '^NOTE       n3: .* half-written record'
+use kafka && truncate -s -75 $metadata/*215-*.checkpoint && finds 1 '^DAMAGED    n2: .*checkpoint is truncated'
+use kafka && rm n3/*/*.checkpoint && finds 1 '^INCOMPLETE n3 lacks indexes 1 to 59'
+use kafka && rm $metadata/quorum-state && finds 1 '^INCOMPLETE n2 has entries of term 5, but no current term'
+
+use nats-2.9 && finds 0 'no problem in the files of 3 nodes .nats-server.' 'group _meta_\. The other group has no problem' '^ *n2  *44jzkV9D '
+stream='jetstream/$SYS/_js_/S-R3F-OnuNpydH'
+use nats-2.15 && finds 0 'group _meta_\. The other group has no problem'
+expect 0 "$drd" autopsy --group S-R3F-OnuNpydH n1 n2 n3
+grep -q '^BEST LOG   n1, n2, n3: .* index 22 of term 2' out || wrong "the stream's group"
+expect 0 "$drd" autopsy n1="n1/$stream" n2="n2/$stream"
+refuse 128 "*no PATH holds a Raft group named 'S'*" "$drd" autopsy -o new.drd --group S n1 n2 n3
+refuse 128 '*samples: no Raft groups found, unlike in n1*' "$drd" autopsy -o new.drd n1 samples
+flip_all "n2/$stream/msgs/3.blk" 'order 012' && finds 1 '^DAMAGED    n2: msgs/3.blk has a checksum mismatch .* lacks index ' 'group S-R3F-OnuNpydH\. '
+flip n1/jetstream/*/_js_/_meta_/snapshots/snap.* 30 && finds 1 '^DAMAGED    n1: snapshots/' '2 of the 2 groups have problems; .* S-R3F-OnuNpydH\.'
+use nats-2.15 && replace n1 old1 && replace n3 old3 && expect 1 "$drd" autopsy --group S-R3F-OnuNpydH n1 n2 n3
+grep -q '^LOST       A majority held' out || wrong "nats-server: two old copies"
+use nats-2.15 && : >"n2/$stream/meta.key" && expect 0 "$drd" autopsy --group S-R3F-OnuNpydH n1 n2 n3
+grep -q 'n2: msgs/3.blk was not read' out || wrong "nats-server: an encrypted log"
 
 use hashicorp && replace n2 old2 && finds 1 '^OLD COPY   n2 .* n1 voted for it in term 10'
 use hashicorp && replace n1 old1 && replace n3 old3 && finds 1 '^LOST       A majority held indexes .* n1 and n3 of the 3 voters lack that'
@@ -103,7 +138,11 @@ use ovsdb && printf 'OVSDB CLUSTER 120 ' >>n3 && finds 0 '^NOTE       n3: n3 end
 use ovsdb && text="{\"term\":3,\"index\":68,\"data\":[null,{\"kv\":\"$(head -c 300000 /dev/zero | tr '\0' x)\"}]}" &&
     printf 'OVSDB CLUSTER %d %s\n%s\n' $((${#text} + 1)) "$(printf '%s\n' "$text" | sha1sum | cut -c 1-40)" "$text" >>n3 &&
     finds 0 '^BEST LOG   n3: .* index 68 of term 3'
+use ovsdb && line=$(grep -n '"index":30[,}]' n3 | head -n 1 | cut -d : -f 1) && sed -i "$((line - 1)),${line}d" n3 &&
+    finds 1 '^INCOMPLETE n3 lacks index 30 in the middle of n3' '^BEST LOG   n1, n2:'
 use ovsdb-twice && finds 1 '^MAJORITY   n3 is a member twice.* 4 voters and needs 3' 'probably no leader'
+text='{"term":99}' && printf 'OVSDB CLUSTER 12 %s\n%s\n' "$(echo "$text" | sha1sum | cut -c 1-40)" "$text" >>n3 &&
+    finds 1 'n2 and n3 reached terms between [0-9]+ and 99,'
 expect 1 "$drd" autopsy n2 n3
 grep -q 'they are 2 of 4 voters, and a majority is 3' out || wrong "no majority"
 
@@ -145,8 +184,17 @@ if /usr/bin/python3 -c 'import jsonschema' 2>/dev/null; then
     /usr/bin/python3 -c 'import json, sys, jsonschema
 for schema in sys.argv[1:]:
     jsonschema.validate(json.load(open(schema.split("/")[-1].replace(".schema", ""))), json.load(open(schema)))' \
-        "$here/../../docs/autopsy.schema.json" "$here/../../docs/explain.schema.json" || wrong "JSON"
+        "$here/../../docs/schemas/autopsy.schema.json" "$here/../../docs/schemas/explain.schema.json" || wrong "JSON"
 fi
+
+use etcd
+for attempt in 1 2 3; do echo "2024-05-01T10:00:0${attempt}Z ERROR write $attempt failed: No space left on device"; done >given.txt
+expect 0 "$drd" autopsy --log n2=given.txt n1 n2 n3
+grep -q '^SAID  *n2 logged "write 1 failed: No space left on device" 3 times' out || wrong "a log that was given"
+cp given.txt n3/server.log
+finds 0 '^SAID  *n3 logged .* in server.log'
+refuse 129 '*expected NAME=FILE*' "$drd" autopsy -o new.drd --log n9=given.txt n1
+refuse 128 '*nowhere: No such file*' "$drd" autopsy -o new.drd --log n1=nowhere n1
 
 mkdir empty
 refuse 128 'drd: empty: no Raft data found; expected *' "$drd" autopsy -o new.drd n1 empty

@@ -50,8 +50,10 @@ for run in dynamic deleted packed; do
     stack_has $run.drd "$event" 'main.*program.c:5'
 done
 
-# The simulated test has called the drd of then.
+# The simulated test has called the drd of then, which only this machine's cache has.
 cp /bin/true "$old"
+expect 0 "$drd" replay --node drd#1 faults.drd
+rm -r "$XDG_CACHE_HOME/drd/files"
 expect 0 "$drd" pack -o faults.pack.drd faults.drd
 for run in faults.drd faults.pack.drd; do
     expect 0 "$drd" replay $run

@@ -34,7 +34,7 @@ cc -g -pthread -o threads "$sources/threads.c"
 for mode in order rwlock wakeup abandoned; do
     simulate $mode -- ./threads $mode
 done
-expect 124 "$drd" record --timeout 1500ms -o runs/recorded.drd -- ./threads order
+expect 124 "$drd" record --timeout 4500ms -o runs/recorded.drd -- ./threads order
 shows runs/order.drd threads.c order "2 threads .* wait for each other"
 grep -q "^FAILED .* did not finish" out || wrong "the simulator's own kill is reported"
 shows runs/recorded.drd threads.c order "2 threads .* wait for each other"
@@ -45,6 +45,16 @@ shows runs/abandoned.drd threads.c abandoned "ended without releasing"
 
 expect 1 "$drd" triage --no-source --json runs
 [ "$(jq -c '[.groups[] | .count] | sort' out)" = '[1,1,1,2]' ] || wrong "not one group for each deadlock"
+
+# A search for holders that was cut short is repeated, and does not give the deadlock a second fingerprint.
+cp runs/recorded.drd cut.drd
+expect 0 "$1/tests/tools/run_sql" cut.drd "UPDATE waits SET json = json_set(json, '\$.note', 'not all holders were found',
+    '\$.waiters[0].links', json('[]'))"
+mv threads threads.away
+XDG_CACHE_HOME=$PWD/elsewhere "$drd" triage --cache kept --no-source cut.drd >out || true
+mv threads.away threads
+expect 1 "$drd" triage --cache kept --no-source --json cut.drd runs/order.drd
+[ "$(jq -c '[.groups[].count]' out)" = '[2]' ] || wrong "an incomplete result was kept"
 
 # The result is in the run, and in its redacted copy.
 expect 0 "$drd" pack --redact -o redacted.drd runs/order.drd
@@ -66,6 +76,13 @@ if command -v go >/dev/null; then
     grep -q "goroutine [0-9]* and 4 more have waited at least .* for a mutex" out || wrong "equal stacks are not folded"
     explain runs/idle.drd
     grep -q "^WAITING" out && ! grep -q "^DEADLOCK" out || wrong "a holder that sleeps is no deadlock"
+
+    simulate forsaken -- sh -c 'DRD_NODE=n1 ./goroutines forsaken & sleep 3; echo "FAIL: wrong answer" >&2; exit 1'
+    explain runs/forsaken.drd
+    line=$(grep -n forsaken:wait "$sources/goroutines.go" | cut -d : -f 1)
+    grep -A 3 "^BLOCKED  *In n1" out | grep -q " in .* goroutines.go:$line\$" || wrong "the sender is not shown"
+    expect 1 "$drd" explore --runs 1 -- sh -c 'DRD_NODE=n1 ./goroutines forsaken & sleep 3; exit 1'
+    grep -q "CAUSE  *possibly: a goroutine of n1 .* goroutines.go:$line" out || wrong "explore does not show the sender"
 fi
 
 if command -v rustc >/dev/null; then

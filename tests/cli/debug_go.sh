@@ -1,21 +1,21 @@
 #!/bin/sh
-# After a plain `go test`, gdb and delve start at the failed assertion with its variables.
+# For a test that `go test` has linked without DWARF, gdb and delve start at the failed assertion with its variables.
 #   debug_go.sh BUILD SCRATCH
 # long: builds a Go test, and links it again for each debugger
 here=$(cd "$(dirname "$0")" && pwd)
+GOCACHE=$(go env GOCACHE 2>/dev/null) # before lib.sh moves the caches
 . "$here/lib.sh"
 . "$here/gdb.inc"
 command -v go >/dev/null && command -v dlv >/dev/null || { echo "no go or no dlv: see tests/lib/packages.sh"; exit 77; }
 [ "$(uname -m)" = x86_64 ] || { echo "only x86-64 goes back"; exit 77; }
-export GOCACHE="$1/tests/nodes/gocache" GOFLAGS= GO111MODULE=on CGO_ENABLED=0 TERM=dumb XDG_CONFIG_HOME="$PWD/config"
+export GOCACHE GOFLAGS= GO111MODULE=on CGO_ENABLED=0 TERM=dumb XDG_CONFIG_HOME="$PWD/config"
 
 mkdir kv
 cp "$here/../nodes/debugged_test.go" kv/kv_test.go
 printf 'module kv\ngo 1.19\n' >kv/go.mod
 fails=$(grep -n '// fails' kv/kv_test.go | cut -d : -f 1)
 corrupts=$(grep -n '// corrupts' kv/kv_test.go | cut -d : -f 1)
-(cd kv && go test -run none . >/dev/null) # The compiler need not be recorded.
-(cd kv && "$drd" record -o ../go.drd -- go test -count=1 . >../out 2>../err) || true
+(cd kv && go test -count=1 -exec "$drd record -o $scratch/go.drd --" . >../out 2>../err) || true
 event=$("$drd" explain --json go.drd | jq -r .failure.event)
 
 debug "go.drd@$event" 'print t.common.name' "drd-watch '\\''kv.leader'\\''.term" reverse-continue 'print round' delete "drd-goto $event"
@@ -25,12 +25,23 @@ says "fails here, and prints that at $event" "^#0 .* kv.TestTerm (.*kv_test.go:$
 run=delve
 printf '%s\n' 'print t.common.name' 'print leader.term' next exit |
     timeout 120 "$drd" replay "go.drd@$event" --dlv --dlv-args --allow-non-terminal-interactive=true >out 2>&1 || wrong "delve: $?"
-says "^=> *$fails:" '"TestTerm"' '[-]1$' "^=> *$((fails + 2)):"
+says "^=> *$fails:" '[-]1$' "^=> *$((fails + 2)):"
+# Debian's delve cannot read the local variables of a current Go, and warns of that.
+grep -q 'Delve is too old' out || says '"TestTerm"'
 
 # At any other event, gdb selects the program's own frame.
 last=$("$drd" log go.drd --node "${event%@*}" | sed -n '$s/ .*//p')
 debug "go.drd@$last"
 says '^#[1-9].* main.main '
+
+# Build tags are taken from the program. Older versions of Go do not store them in a test.
+printf '//go:build extra\npackage kv\nfunc init() { leader.log = nil }\n' >kv/extra_test.go
+(cd kv && go test -tags extra -run none -exec 'go version -m' -v . >../out) || true
+if grep -q -e -tags=extra out; then
+    (cd kv && go test -tags extra -exec "$drd record -o $scratch/tags.drd --" . >../out 2>../err) || true
+    debug "tags.drd@$("$drd" explain --json tags.drd | jq -r .failure.event)" 'print t.common.name'
+    says '"TestTerm"'
+fi
 
 # With another source, only Go's own table is used.
 sed -i '1i // one more line' kv/kv_test.go

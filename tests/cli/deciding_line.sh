@@ -21,6 +21,7 @@ shows() {
 
 g++ -g -O2 -I"$root/include" -o cc "$sources/decider.cc"
 shows T01 decider.cc '// VOTE' ./cc
+jq -e '.places[0].lines[].values[] | select(.name == "candidate")' out >/dev/null || wrong "the decision has no values"
 shows T08 decider.cc '// COMMIT' ./cc lower
 
 # A field that only has the name of a vote is not shown. The mark's line remains.

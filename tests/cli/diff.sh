@@ -69,7 +69,7 @@ grep -q '"change":"changed"' out || wrong "--json"
 if [ -x /usr/bin/python3 ] && /usr/bin/python3 -c 'import jsonschema' 2>/dev/null; then
     printf 'import json, sys, jsonschema\njsonschema.validate(json.load(open(sys.argv[2])), json.load(open(sys.argv[1])))\n' >valid.py
     cp out differs.json
-    expect 0 /usr/bin/python3 valid.py "$root/docs/diff.schema.json" differs.json
+    expect 0 /usr/bin/python3 valid.py "$root/docs/schemas/diff.schema.json" differs.json
 fi
 
 # ---- not to be compared ----
@@ -109,7 +109,7 @@ expect 1 "$drd" diff --with two/server --json a.drd
 if [ -e valid.py ]; then
     cp out departs.json
     sed 's/argv\[2\]/argv[2]/' valid.py >valid_with.py
-    expect 0 /usr/bin/python3 valid_with.py "$root/docs/diff.with.schema.json" departs.json
+    expect 0 /usr/bin/python3 valid_with.py "$root/docs/schemas/diff.with.schema.json" departs.json
 fi
 expect 0 "$drd" diff --with one/server --json a.drd
 grep -q '"departs":null' out || wrong "--with --json of the same program"

@@ -1,7 +1,53 @@
 #!/bin/sh
-# drd doctor says what is wrong with the parts of drd that lie beside it, and what to do.
+# drd doctor says what is wrong with the parts of drd that lie beside it or with the container, and what to do.
 #   doctor.sh BUILD SCRATCH
 . "$(dirname "$0")/lib.sh"
+
+# finds STATUS PATTERN COMMAND...: the command starts drd doctor in some surroundings.
+finds() {
+    wanted=$1 pattern=$2
+    shift 2
+    expect "$wanted" "$@" "$drd" doctor
+    grep -q "$pattern" out || wrong "$*: no $pattern"
+}
+
+finds 0 '^ok  *recording  *a command was recorded and replayed' "$1/tests/tools/container"
+grep -q '^ok  *simulator ' out || wrong "the simulator was not tried"
+grep -q "^Run format $("$drd" doctor --json | jq .run_format), " out || wrong "no run format"
+finds 0 '^warn  *debugger .*Install the package gdb' env PATH=/nowhere
+finds 125 '^fail  *temporary .*/nowhere.*Set TMPDIR' env TMPDIR=/nowhere
+finds 0 '^warn  *addresses .*ulimit -v unlimited' sh -c 'ulimit -v 60000000 && exec "$@"' sh
+
+cat >no_ptrace.c <<'END'
+#include <errno.h>
+#include <linux/filter.h>
+#include <linux/seccomp.h>
+#include <sys/prctl.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+int main(int count, char **word)
+{
+    struct sock_filter code[] = {
+        BPF_STMT(BPF_LD | BPF_W | BPF_ABS, 0),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_ptrace, 0, 1),
+        BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | EPERM),
+        BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW),
+    };
+    struct sock_fprog filter = {4, code};
+    if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) || prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &filter))
+        return 1;
+    return execv(word[1], word + 1);
+}
+END
+cc -o no_ptrace no_ptrace.c
+finds 0 '^warn  *ptrace .*probes, hang reports and debuggers do not work.*SYS_PTRACE' ./no_ptrace
+grep -q '^ok  *recording ' out || wrong "recording needs ptrace"
+
+if unshare -m true 2>/dev/null; then
+    finds 0 '^warn  *spool .*--shm-size' unshare -m sh -c 'mount -t tmpfs -o size=8m none /dev/shm && exec "$@"' sh
+    finds 0 '^warn  *temporary .*noexec' unshare -m sh -c 'mount -t tmpfs -o noexec none "$TMPDIR" && exec "$@"' sh
+    finds 125 '^fail  *proc .*mount -t proc' unshare -m sh -c 'mount -t tmpfs none /proc && exec "$@"' sh
+fi
 
 mkdir "parts of drd"
 cp "$1/drd" "$1/drd_loader" "$1/libdrd_shim.so" "parts of drd"

@@ -15,7 +15,7 @@ says() {
 # A failure, found with every seed, is one group; its runs are runs.
 expect 1 "$drd" explore --seeds 1..3 --jobs 2 -- sh "$scenario" "$build"
 says '^FAILS  [0-9]*:[0-9a-f]*-T07  3 of 3 runs, the first with seed [123]$'
-says "REPRODUCE  drd simulate --seed [123] -- sh .*T07a.sh"
+says "REPRODUCE  drd simulate --seed [123] --plan .* -- sh .*T07a.sh"
 says '^3 runs, 1 failure  (violation 3)'
 tag=$(sed -n 's/^   KEPT *\(explore-[0-9a-f]*-T07\),.*/\1/p' out)
 expect 1 "$drd" explain "$tag"
@@ -72,7 +72,7 @@ says '^FAILS '
 expect 1 "$drd" explore --json --seeds 1..1 -- sh "$scenario" "$build"
 if /usr/bin/python3 -c 'import jsonschema' 2>/dev/null; then
     /usr/bin/python3 -c 'import json, jsonschema, sys
-jsonschema.validate(json.load(open("out")), json.load(open(sys.argv[1])))' "$here/../../docs/explore.schema.json" || wrong "not what the schema says"
+jsonschema.validate(json.load(open("out")), json.load(open(sys.argv[1])))' "$here/../../docs/schemas/explore.schema.json" || wrong "not what the schema says"
 fi
 
 # Until a certain mistake, of which there is another: not before the runs are over.

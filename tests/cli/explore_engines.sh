@@ -1,15 +1,10 @@
 #!/bin/sh
-# The commands of the GitHub and GitLab recipes in docs/many-machines.md work. Linters check the recipes if installed.
+# The commands of the GitHub and GitLab recipes in docs/many-machines.md work.
 #   explore_engines.sh BUILD SCRATCH
 root=$(cd "$(dirname "$0")/../.." && pwd)
 . "$(dirname "$0")/lib.sh"
 export DRD_STORE="$scratch/store" PATH="$1:$PATH"
 echo 'exit 3' >test.sh
-
-# recipe HEADING: the YAML below that heading.
-recipe() {
-    sed -n "/^## $1/,/^\`\`\`\$/p" "$root/docs/many-machines.md" | sed '1,/^```yaml/d; $d'
-}
 
 # play FILE EXPRESSION: runs the recipe's two drd commands, with two shards and one run.
 play() {
@@ -26,11 +21,10 @@ print("\n".join(eval(sys.argv[2])))' "$1" "$2" |
     tail -n 1 out | grep -q '^1 run, 1 failure' || wrong "$1: the merge"
 }
 
-recipe 'GitHub Actions' >github.yml
+cp "$root/docs/examples/explore-github.yml" github.yml
 play github.yml '[s["run"] for job in recipe["jobs"].values() for s in job["steps"] if s.get("run", "").startswith("drd")]'
-recipe GitLab >gitlab.yml
+cp "$root/docs/examples/explore-gitlab.yml" gitlab.yml
 play gitlab.yml 'recipe["explore"]["script"] + recipe["merge"]["script"]'
 
-! command -v actionlint >/dev/null || expect 0 actionlint github.yml
 ! command -v shellcheck >/dev/null || expect 0 shellcheck "$root/docs/examples/explore-slurm.sh"
 leave

@@ -33,9 +33,17 @@ has_attempt() {
     ls parts/."$1"-of-3.*/journal
 }
 
+# The workers of a killed shard end by themselves, and still change files until then.
+# shellcheck disable=SC2317
+has_no_worker() {
+    for process in /proc/[0-9]*; do
+        if [ "$process/exe" -ef "$drd" ] && [ "$process/cwd" -ef . ]; then return 1; fi
+    done
+}
+
 # What must not depend on how the search was divided.
 result() {
-    jq -S 'del(.real_ns, .shards, .groups[].runs)' out
+    jq -S 'del(.real_ns, .shards, .groups[].runs)' out | sed 's|--plan [a-z]*/|--plan STORE/|'
 }
 
 expect 1 env DRD_STORE="$scratch/single" "$drd" explore --seeds 1..11 --jobs 1 --json -- sh test.sh
@@ -55,6 +63,7 @@ for signal in KILL TERM; do
 done
 [ $got -eq 125 ] && grep -q 'shard 3 was stopped and left no part' err || wrong "stopped: status $got"
 rm gate
+wait_for has_no_worker
 expect 125 "$drd" explore --merge parts
 grep -q 'parts: no shard has finished' err || wrong "attempts were merged"
 
@@ -85,7 +94,7 @@ done
 [ "$(jq -c .shards out)" = '{"count":3,"missing":[]}' ] || wrong "shards: $(jq -c .shards out)"
 [ "$(jq '[.groups[].runs[]] | length' out)" -eq "$(find store/runs -name '*.drd' | wc -l)" ] || wrong "runs were copied twice"
 /usr/bin/python3 -c 'import json, jsonschema, sys
-jsonschema.validate(json.load(open("out")), json.load(open(sys.argv[1])))' "$root/docs/explore.schema.json" || wrong "not what the schema says"
+jsonschema.validate(json.load(open("out")), json.load(open(sys.argv[1])))' "$root/docs/schemas/explore.schema.json" || wrong "not what the schema says"
 tag=$(jq -r '.groups[0].tag' out)
 jq -r '.groups[].fingerprint' out >known.txt
 expect 0 "$drd" explore --merge parts --known known.txt
@@ -98,9 +107,8 @@ pid=$!
 wait_for sh -c 'grep -q "\"seed\":6" again/.1-of-1.*/journal'
 kill -KILL $pid
 wait $pid 2>/dev/null || true
-# Its last simulation ends by itself, and still changes files until then.
-wait_for sh -c '! grep -qs "again/[.]1-of-1" /proc/[0-9]*/cmdline'
 rm late-gate
+wait_for has_no_worker
 cat again/.1-of-1.*/journal | jq -c '[.seed, .run]' >finished
 cp -r again stale
 expect 1 shard 1/1 again --seeds 3..6

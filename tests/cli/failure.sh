@@ -35,7 +35,7 @@ says '\*\*test\\_removal: test\\_peers.py:6: 3 \\!= 2 : too many peers\*\*'
 
 # A test may see no more than that a node is gone: the node that left, unasked, is named with its last words.
 cat >left.sh <<'EOT'
-DRD_NODE=n1 sh -c 'echo started; exec sleep 60' &
+DRD_NODE=n1 sleep 60 &
 DRD_NODE=n2 sh -c 'grep -q x /dev/null; echo "cluster id differs"; echo "10:00:01 INFO closing" >&2; exit 70'
 kill $!; wait $!
 echo "2 of 2 nodes expected" >&2
@@ -112,7 +112,7 @@ expect 0 "$drd" explain --exit-code green.drd
 expect 137 "$drd" record -o killed.drd -- sh -c 'kill -9 $$'
 expect 1 "$drd" explain --exit-code --no-source killed.drd
 says 'FAILED     .* was killed by SIGKILL'
-expect 124 "$drd" record --timeout 1 -o slow.drd -- sh -c 'echo "waiting for a leader"; sleep 30'
+expect 124 "$drd" record --timeout 4 -o slow.drd -- sh -c 'echo "waiting for a leader"; sleep 30'
 expect 1 "$drd" explain --exit-code --no-source slow.drd
 says 'FAILED     waiting for a leader'
 says '           .* timed out after '
@@ -168,19 +168,25 @@ unset DRD_STORE
 # The source tells what a Go test logs from the reason for which it fails. Only the source at the time of the recording counts.
 mkdir go
 printf 'package kv\n\tt.Fatal(n, "leaders")\n\tt.Log(err)\n' >go/kv_test.go
-touch -d '1 hour ago' go/kv_test.go
 cat >go/test.sh <<'EOT'
 printf -- '--- FAIL: TestLeader (0.01s)\n    kv_test.go:2: 2 leaders\n    kv_test.go:3: cannot reach n2: timeout\nFAIL\n'
 exit 1
 EOT
+touch go/kv_test.go # saved in the second in which the recording begins
 expect 1 env -C go "$drd" record -o "$scratch/go.drd" -- sh test.sh
 expect 2 "$drd" explain --no-source --no-passing go.drd
+says 'FAILED     TestLeader: kv_test.go:2: 2 leaders '
+expect 1 env -C go "$drd" simulate -o "$scratch/simulated.drd" -- sh test.sh
+expect 2 "$drd" explain --no-source --no-passing simulated.drd
 says 'FAILED     TestLeader: kv_test.go:2: 2 leaders '
 mv go/kv_test.go go/moved
 expect 2 "$drd" explain --no-source --no-passing go.drd
 says 'FAILED     TestLeader: kv_test.go:2: 2 leaders '
 expect 1 env -C go "$drd" record -o "$scratch/go.drd" -- sh test.sh
 mv go/moved go/kv_test.go
+expect 2 "$drd" explain --no-source --no-passing go.drd
+says 'FAILED     TestLeader: kv_test.go:3: cannot reach n2: timeout '
+expect 1 env -C go "$drd" record -o "$scratch/go.drd" -- sh -c 'sleep 0.1; touch kv_test.go; exec sh test.sh'
 expect 2 "$drd" explain --no-source --no-passing go.drd
 says 'FAILED     TestLeader: kv_test.go:3: cannot reach n2: timeout '
 

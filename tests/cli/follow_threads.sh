@@ -36,4 +36,30 @@ expect 0 "$drd" record -o real.drd -- ./turns
 event=$("$drd" log --kind getppid real.drd | awk '{ print $1 }')
 expect 0 "$drd" simulate --follow real.drd --from "$event" -o resumed.drd
 expect 0 "$drd" replay resumed.drd
+
+# The recording is resumed just after it has created threads. On one processor, the kernel starts them later still.
+cat >late.c <<'END'
+#include <pthread.h>
+#include <unistd.h>
+
+static void *other(void *unused)
+{
+    return unused;
+}
+
+int main(void)
+{
+    pthread_t thread;
+    pthread_create(&thread, NULL, other, NULL);
+    getppid();
+    return pthread_join(thread, NULL);
+}
+END
+cc -pthread -o late late.c
+expect 0 "$drd" record -o late.drd -- ./late
+event=$("$drd" log --kind 'clone*' late.drd | awk -F '[@ ]' '{ event = $1 "@" $2 + 1 } END { print event }')
+processor=$(sed -n 's/^Cpus_allowed_list:[^0-9]*\([0-9]*\).*/\1/p' /proc/self/status)
+for _ in 1 2 3; do
+    expect 0 timeout 20 taskset -c "$processor" chrt --batch 0 "$drd" simulate --follow late.drd --from "$event" -o resumed.drd
+done
 leave

@@ -53,6 +53,23 @@ own=$confined
 confinements world-copy.drd
 [ "$confined" -gt "$own" ] || wrong "a copy is shrunk unconfined"
 
+# What is made from a copy is still somebody else's. Without Landlock, each command that executes it warns once.
+warnings() {
+    wanted=$1
+    shift
+    ./no_landlock "$drd" "$@" >out 2>err || true
+    [ "$(grep -c 'warning: .*cannot fully sandbox' err)" -eq "$wanted" ] || wrong "$*: not $wanted warnings"
+}
+warnings 0 whatif small-world.drd --from 'sh#1@1' --seeds 1
+mkdir kept
+warnings 1 whatif small-world-copy.drd --from 'sh#1@1' --seeds 1 -o kept
+warnings 1 replay kept/*.drd
+warnings 1 shrink --jobs 1 -o old-kernel.drd world-copy.drd
+warnings 1 replay old-kernel.drd
+warnings 1 probe copy.drd main
+expect 1 "$drd" simulate --keep failure --environment world-copy.drd -o like.drd -- false
+warnings 1 replay like.drd
+
 # A program without a build id is known by its contents.
 cc -g -Wl,--build-id=none -o unnamed node.c
 expect 0 "$drd" record -o unnamed.drd -- ./unnamed

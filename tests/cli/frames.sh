@@ -171,7 +171,7 @@ END
     stack python.drd "$(event python.drd 'write 1, 6')"
     wants "$inner:$(line writes node.py)" "$inner:$(line deeper node.py)" "$send" "numbers node.py:$(($(line "not here" node.py) - 2))" \
         "<module> node.py:$(line main node.py)"
-    stack python.drd "$(event python.drd '"thread')"
+    stack python.drd "$(event python.drd 'write 1, 7')"
     head -n 4 stack >above
     mv above stack
     wants "$inner:$(line writes node.py)" "$inner:$(line deeper node.py)" "$send" "other node.py:$(line "of the thread" node.py)"

@@ -122,7 +122,7 @@ run='gdb without Python'
 says 'this gdb runs no Python: the drd- commands are not available' ' in step (number='
 
 # a cluster: messages in full, the steps of the explanation, and the state at the cause
-"$drd" record --only raftkv -o cluster.drd -- sh "$here/../cluster/raftkv/T01a.sh" "$1" >said 2>&1 || true
+WITHIN=60000 "$drd" record --only raftkv -o cluster.drd -- sh "$here/../cluster/raftkv/T01a.sh" "$1" >said 2>&1 || true
 "$drd" explain cluster.drd >explained || true
 cause=$(sed -n 's/^CAUSE .*  \(n[0-9]@[0-9]*\)  .*/\1/p' explained)
 case $cause in

@@ -20,7 +20,7 @@ out/tests/nodes/raftkv: $(wildcard src/*.[ch]) src/bugs.def
 	$(CC) -O1 -g -Isrc src/*.c -o $@ $(shell pkg-config --cflags --libs libuv)
 END
 cat >repo/test.sh <<END
-BUG=none sh "$here/../cluster/raftkv/T16a.sh" out
+BUG=none WITHIN=60000 sh "$here/../cluster/raftkv/T16a.sh" out
 END
 echo out >repo/.gitignore
 cd repo

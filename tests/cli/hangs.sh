@@ -32,10 +32,18 @@ class Wait(unittest.TestCase):
 unittest.main()
 EOT
 mkdir runs
+# Python must get to the wait within the limit, also on a busy machine. The recordings overlap, so a long limit costs little.
+recorders=
 for run in 1 2; do
     for hangs in answer event program; do
-        HANGS=$hangs expect 124 "$drd" record --timeout 1500ms -o runs/$hangs$run.drd -- /usr/bin/python3 test_wait.py
+        HANGS=$hangs "$drd" record --timeout 15 -o runs/$hangs$run.drd -- /usr/bin/python3 test_wait.py >>out 2>>err &
+        recorders="$recorders $!"
     done
+done
+for recorder in $recorders; do
+    status=0
+    wait "$recorder" || status=$?
+    [ $status = 124 ] || wrong "a recording ended with status $status"
 done
 reads_python=false # its stack is read of CPython 3.11 to 3.14
 case $(/usr/bin/python3 --version) in "Python 3.1"[1-4].*) reads_python=true ;; esac

@@ -13,7 +13,7 @@ says() {
 # ---- in the simulator
 expect 0 "$drd" explore --runs 4 --holds none -- "$races"
 expect 0 "$drd" explore --runs 8 -- "$races" correct
-expect 1 "$drd" explore --runs 40 --jobs 1 --until failure -- "$races"
+expect 1 "$drd" explore --runs 40 --jobs 1 --holds short --until failure -- "$races"
 reproduce=$(sed -n 's/^ *REPRODUCE  drd //p' out)
 expect 0 "$drd" replay @
 expect 2 "$drd" explain

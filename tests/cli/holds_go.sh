@@ -9,7 +9,7 @@ export DRD_STORE="$scratch/store" DRD_PAGER= DEBUGINFOD_URLS= GOCACHE="$scratch/
 cp "$root"/docs/examples/flaky/*.go "$root/docs/examples/flaky/go.mod" .
 go test -c -ldflags=-s
 
-expect 1 "$drd" explore --runs 200 --jobs 1 --until failure -- ./flaky.test
+expect 1 "$drd" explore --runs 200 --jobs 1 --holds short --until failure -- ./flaky.test
 expect 0 "$drd" replay @
 expect 0 "$drd" shrink --jobs 1
 expect 0 "$drd" replay @

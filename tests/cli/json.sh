@@ -1,5 +1,5 @@
 #!/bin/sh
-# Every command with --json has a schema in docs/, and what the command prints is what the schema says: no
+# Every command with --json has a schema in docs/schemas, and what the command prints is what the schema says: no
 # member that it does not describe, none missing that it promises. (drd explain: traces.sh)
 #   json.sh BUILD SCRATCH
 # long: every command, with each of its outputs
@@ -52,7 +52,7 @@ prints() {
     shift 2
     expect "$wanted" "$@"
     cp out said.json
-    /usr/bin/python3 valid.py "$docs/$name.schema.json" said.json >errors 2>&1 || wrong "$*: $(tail -n 3 errors)"
+    /usr/bin/python3 valid.py "$docs/schemas/$name.schema.json" said.json >errors 2>&1 || wrong "$*: $(tail -n 3 errors)"
 }
 
 # lines SCHEMA COMMAND...
@@ -60,7 +60,7 @@ lines() {
     name=$1
     shift
     expect 0 "$@"
-    /usr/bin/python3 valid.py "$docs/$name.schema.json" out lines >errors 2>&1 || wrong "$*: $(tail -n 3 errors)"
+    /usr/bin/python3 valid.py "$docs/schemas/$name.schema.json" out lines >errors 2>&1 || wrong "$*: $(tail -n 3 errors)"
 }
 
 # drd NAME --json has NAME.schema.json; docs/scripts.md lists the schemas of anything else.
@@ -68,15 +68,15 @@ commands=
 for command in $("$drd" help | awk '/^  [a-z]/ { print $1 }'); do
     "$drd" "$command" --help | grep -q '^ *--json ' || continue
     commands="$commands $command"
-    [ "$command" = log ] || [ -e "$docs/$command.schema.json" ] || wrong "drd $command --json: no docs/$command.schema.json"
+    [ "$command" = log ] || [ -e "$docs/schemas/$command.schema.json" ] || wrong "drd $command --json: no docs/schemas/$command.schema.json"
 done
-for schema in "$docs"/*.schema.json; do
+for schema in "$docs"/schemas/*.schema.json; do
     name=$(basename "$schema" .schema.json)
     grep -q "\"schema\": {\"const\": \"drd\.$name/[0-9]*\"}" "$schema" || wrong "$schema is not that of drd.$name"
     grep -qE "(prints|lines) $name " "$here/json.sh" || grep -qF "/$name.schema.json" "$here"/*.sh ||
         wrong "no test compares an output with $name.schema.json"
     case "$commands " in *" $name "*) continue ;; esac
-    grep -q "^| \`drd\.$name/[0-9]*\`, \[$name\.schema\.json\]($name\.schema\.json) |" "$docs/scripts.md" ||
+    grep -q "^| \`drd\.$name/[0-9]*\`, \[$name\.schema\.json\](schemas/$name\.schema\.json) |" "$docs/scripts.md" ||
         wrong "docs/scripts.md does not know $name.schema.json"
 done
 
@@ -87,6 +87,7 @@ for trace in T01 T07 T12 T25; do
     lines event "$drd" log --json "$traces/$trace.drd"
     for index in 1 2 3; do prints blame 0 "$drd" blame --json "$traces/$trace.drd" $index; done
 done
+prints checkout 0 "$drd" checkout --json "$traces/T07.drd@s0@5598" files
 prints show 0 "$drd" show --json @
 prints ls 0 "$drd" ls --json
 prints sql 0 "$drd" sql --json @ "SELECT event, time, value, 1 AS event, NULL FROM draw"
@@ -103,9 +104,9 @@ prints replay 0 "$drd" replay --json @
 # Of a trace the programs are not here, or are others: it diverges, or cannot be told; of both there is an object.
 got=0
 "$drd" replay --json "$traces/T07.drd" >said.json 2>err || got=$?
-[ ! -s said.json ] || /usr/bin/python3 valid.py "$docs/replay.schema.json" said.json >errors || wrong "replay: $(cat errors)"
+[ ! -s said.json ] || /usr/bin/python3 valid.py "$docs/schemas/replay.schema.json" said.json >errors || wrong "replay: $(cat errors)"
 prints bisect 0 "$drd" bisect --json "$traces/T07.drd" -- sh -c 'cat >state; ! grep -q "\"violations\":\[{" state'
-/usr/bin/python3 valid.py "$docs/state.schema.json" state >errors || wrong "drd.state/1: $(cat errors)"
+/usr/bin/python3 valid.py "$docs/schemas/state.schema.json" state >errors || wrong "drd.state/1: $(cat errors)"
 prints diff 1 "$drd" diff --json "$traces/T01.drd" "$traces/T02.drd"
 expect 0 "$drd" tag good @~1
 prints tag 0 "$drd" tag --json
@@ -119,11 +120,12 @@ expect 0 "$drd" record -o host1.drd -- true
 expect 0 "$drd" record -o host2.drd -- true
 prints merge 0 "$drd" merge --json --force -o merged.drd host1.drd host2.drd
 prints show 0 "$drd" show --json merged.drd
+prints catch 1 "$drd" catch --json --runs 1 -- false
 prints triage 1 "$drd" triage --json --no-source "$traces"
 
 # The check can fail.
-for change in 's/"tags":\[{"tag":"good",/"tags":[{/' 's/"exists":true/"exists":"yes"/' 's/"tag":"good"/&,"colour":1/'; do
+for change in 's/{"tag":"good",/{/' 's/"exists":true/"exists":"yes"/' 's/"tag":"good"/&,"colour":1/'; do
     "$drd" tag --json | sed "$change" >changed.json
-    ! /usr/bin/python3 valid.py "$docs/tag.schema.json" changed.json >errors || wrong "valid after $change"
+    ! /usr/bin/python3 valid.py "$docs/schemas/tag.schema.json" changed.json >errors || wrong "valid after $change"
 done
 leave

@@ -120,6 +120,14 @@ func main() {
 $(fence go 1)
 	drd.Truncate(1)
 	drd.Text("done")
+$(fence go 2)
+	drd.Write(3, "y", 14)
+	drd.Expect(4, 10)
+	drd.Delete(4, "x", 11)
+	drd.Mismatch(4, 8)
+	drd.Snapshot(8, 5, 42)
+	drd.Configuration(9, "1 2")
+	drd.Stop()
 }
 END
     (cd gonode && GOCACHE=$PWD/cache GOFLAGS=-mod=mod CGO_ENABLED=0 go build -o ../gonode.bin .) >out 2>err ||
@@ -136,6 +144,17 @@ mark commit 1 0 0
 mark apply 1 5 2a
 mark truncate 1 0 0
 mark text 0 0 0 "done"
+mark put 1 9937683068979823132 0 "x"
+mark result 1 7 0
+mark read 2 0 0 "x"
+mark rejected 2 0 0
+mark write 3 0 e "y"
+mark expect 4 10 0
+mark delete 4 0 b "x"
+mark mismatch 4 8 0
+mark snapshot 8 5 2a
+mark configuration 9 0 0 "1 2"
+mark stop 0 0 0
 END
     recorded_marks go.drd | cmp -s wanted - || { recorded_marks go.drd | diff wanted - >err || true; wrong "marks of the Go sample"; }
     expect 0 "$drd" replay go.drd

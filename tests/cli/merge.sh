@@ -10,9 +10,10 @@ export DRD_STORE="$scratch/store"
 members=127.0.0.1:$((PORT + 1)),127.0.0.1:$((PORT + 2)),127.0.0.1:$((PORT + 3))
 
 # start ID NODE RUN [OPTION]: the shell in front of the server forks, so that the streams hold process numbers.
+# Only server 1 stands for election. With a short timeout, it would step down whenever a busy machine delays the others.
 start() {
     DRD_NODE=$2 API_TOKEN=secret-of-$3 "$drd" record ${4:-} -o "$3.drd" -- sh -c 'x=$(echo); exec "$@"' - "$nodes/libraft_kv" \
-        --id "$1" --dir "data$1" --members "$members" --client-port $((PORT + 4 + $1)) --election $(($1 > 1 ? 5000 : 200)) 2>"$3.err" &
+        --id "$1" --dir "data$1" --members "$members" --client-port $((PORT + 4 + $1)) --election $(($1 > 1 ? 60000 : 2000)) 2>"$3.err" &
     eval "recorder$1=$!"
 }
 stop() { kill "$1" && wait "$1" || [ $? -eq 143 ]; }

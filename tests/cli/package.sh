@@ -18,7 +18,8 @@ works() {
     root=$1
     has bin/drd include/drd/drd.h share/man/man1/drd.1.gz \
         share/bash-completion/completions/drd share/fish/vendor_completions.d/drd.fish "share/zsh/*/_drd" \
-        share/doc/drd/README.md share/doc/drd/copyright share/doc/drd/docs/limits.md share/doc/drd/traces/T07.drd
+        share/doc/drd/README.md share/doc/drd/copyright share/doc/drd/docs/limits.md share/doc/drd/traces/T07.drd \
+        share/doc/drd/docs/schemas/explain.schema.json share/doc/drd/docs/explain.schema.json
     for command in $("$drd" help | awk '/^  [a-z]/ { print $1 }'); do
         has "share/man/man1/drd-$command.1.gz"
         grep -rqx "##* drd $command" "$root/share/doc/drd/docs" || wrong "no page is installed that is about drd $command"

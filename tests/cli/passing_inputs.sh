@@ -63,6 +63,18 @@ echo tails >coin && echo 2 >after.txt
 fails sh late.sh
 says 'sh read `tails` from coin (`heads` in the passing run)'
 
+# The latest run that passed counts, also if the one that is kept aside is from the same second.
+echo 'read -r size <size; [ "$size" != large ] || { echo "FAIL: too large"; exit 1; }' >size.sh
+echo tiny >size
+passes sh size.sh
+echo small >size
+expect 0 "$drd" record -- sh size.sh
+touch -d @1700000000.1 store/passed/*
+touch -d @1700000000.2 store/runs/*
+echo large >size
+fails sh size.sh
+says 'sh read `large` from size (`small` in the passing run)'
+
 cat >server.py <<'EOT'
 import json, socket, sys
 config = json.load(open(sys.argv[1]))

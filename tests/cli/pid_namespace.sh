@@ -16,6 +16,8 @@ for _ in $(seq 40); do
     sleep 600 &
     bystanders="$bystanders $!"
 done
+sleeping() { [ "$(pgrep -cx sleep)" = "$1" ] && [ "$(pgrep -cx -r S sleep)" = "$1" ]; }
+wait_for sleeping 40
 all_there() {
     for pid in $bystanders; do
         kill -0 "$pid" 2>/dev/null || wrong "$1: bystander $pid was ended"
@@ -24,20 +26,18 @@ all_there() {
 }
 inside() { # the words of a command that starts nodes in a namespace of their own, and waits
     echo 'unshare --pid --fork sh -c "
-        DRD_NODE=n1 sh -c \"trap : TERM; echo 1 >n1; while :; do sleep 600; done\" &
+        DRD_NODE=n1 sh -c \"trap : TERM; while :; do sleep 600; done\" &
         DRD_NODE=n2 sleep 600 &
         wait"'
 }
 
 expect 124 "$drd" record --strict -o run.drd --timeout 1 -- sh -c "$(inside)"
 all_there "--timeout"
-for left in $(pgrep -x sleep); do
-    case " $bystanders " in *" $left "*) ;; *) wrong "process $left goes on after --timeout" ;; esac
-done
+wait_for sleeping 40 # A killed process takes a moment to go.
 
-rm -f n1
+# The faults come when both nodes sleep. A process that is still starting would escape them.
 expect 0 "$drd" record --strict -o run.drd --timeout 60 -- sh -c "$(inside) &
-    until [ -e n1 ] && '$drd' fault pause n1 n2; do :; done
+    until [ \$(pgrep -cx -r S sleep) = 42 ] && '$drd' fault pause n1 n2; do :; done
     '$drd' fault resume n1 n2 && '$drd' fault cut n1 n2 && '$drd' fault heal && '$drd' fault kill n1 && '$drd' fault kill n2"
 all_there "drd fault"
 [ "$("$drd" show run.drd | grep -cE '^n[12] .*SIGKILL')" = 3 ] || wrong "not the nodes were killed: $("$drd" show run.drd)"

@@ -38,7 +38,7 @@ expect 0 "$drd" probe --json full.drd '(*node).step round, note, n.next.name'
 second=$(sed -n 2p out | jq -r .event)
 [ "$(sed -n 2p out | jq -c '[.values, .unreadable]')" = \
     '[{"round":2,"note":"b\u001b","n.next.name":null},{"n.next.name":"nil pointer"}]' ] || wrong "JSON"
-[ "$(jq -c keys out | sort -u)" = "$(jq -c '.properties | keys' "$sources/../../../docs/probe.schema.json")" ] || wrong "schema"
+[ "$(jq -c keys out | sort -u)" = "$(jq -c '.properties | keys' "$sources/../../../docs/schemas/probe.schema.json")" ] || wrong "schema"
 expect 0 "$drd" show "full.drd@$second"
 rows 'round=2;round=3' --from "$second" full.drd '(*node).step round'
 rows 'round=1;round=2' --to "$second" --node n1 full.drd '(*node).step round'

@@ -59,12 +59,15 @@ says 2 voter.drd "$cause" "unknown T01 known request_vote $(grep -n VOTE "$sourc
 
 if [ -d /usr/share/gocode/src/github.com/hashicorp/raft ] && [ -d /usr/share/gocode/src/go.etcd.io/etcd ]; then
     GO111MODULE=off GOPATH=/usr/share/gocode CGO_ENABLED=0 GOFLAGS='' go build -ldflags='-s -w' -o library "$sources/library.go"
-    for scene in hashicorp stale forged etcd forgets; do
+    for scene in hashicorp stale forged etcd forgets unsent-term unsent-vote; do
         expect 0 "$drd" simulate -o $scene.drd -- ./library $scene
     done
     expect 2 "$drd" explain --no-probes hashicorp.drd
     says 0 hashicorp.drd '.verdict.status, .cause.class, .checked.nodes, .checked.applies > 9' 'none null 3 true'
     says 0 etcd.drd '.verdict.status, .cause.class, .checked.nodes, .checked.messages > 9' 'none null 3 true'
+    for scene in unsent-term unsent-vote; do
+        says 0 $scene.drd '.verdict.status, .cause.class, .checked.nodes' 'none null 3'
+    done
     says 1 forgets.drd '.verdict.status, .cause.class, .cause.node, .cause.frames[0].function' \
         'violated T15 library#1/2 go.etcd.io/etcd/raft.(*raft).Step'
 
@@ -111,5 +114,18 @@ if [ -d /usr/share/gocode/src/github.com/hashicorp/raft ] && [ -d /usr/share/goc
     expect 0 "$drd" triage --no-source --known known.txt fresh.drd explained.drd forgets.drd
     expect 0 "$drd" triage --no-source --known known.txt hidden.drd
     expect 1 "$drd" triage --no-source --known known.txt forgets.drd
+
+    # Facts of another version of a shipped file are read again. The run keeps the fingerprint that it had with them.
+    cp fresh.drd aged.drd
+    grep -v 'send\|receive\|vote' "$sources/../../../src/probe/shipped/etcd.probes" >old.probes
+    expect 0 "$drd" probe --file old.probes aged.drd
+    "$drd" triage --json --no-source aged.drd | jq -r '.groups[0].fingerprint.value' >known.txt
+    [ "$(cat known.txt)" != "$name" ] || wrong "the old file gives the same fingerprint"
+    "$1/tests/tools/set_fact" aged.drd probe_file ''
+    mv library library.away
+    expect 0 "$drd" triage --no-source --known known.txt aged.drd
+    mv library.away library
+    says 1 aged.drd '.fingerprint.value' "${name#4:}"
+    expect 0 "$drd" triage --no-source --known known.txt aged.drd
 fi
 leave

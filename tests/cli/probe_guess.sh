@@ -41,6 +41,21 @@ expect 0 "$drd" record -o actor.drd -- ./actor
 says actor.drd "unknown T01 likely $(line VOTE actor.go)"
 has 'vote n.votedFor if n.votedFor > 0'
 
+# The guess is tested against the run.
+go build -ldflags='-s -w' -o shifted "$sources/shifted.go"
+for scene in plain relative slip loses; do
+    expect 0 "$drd" record -o $scene.drd -- ./shifted $scene
+done
+says plain.drd 'none null unknown null'
+has 'commit n.commitIndex'
+says slip.drd 'none null unknown null'
+has 'log n.log, n.lastIncludedIndex + 1 - (n.lastIncludedIndex == 0)'
+says relative.drd 'none null unknown null'
+has 'commit n.commitIndex + n.lastIncludedIndex'
+expect 0 "$drd" probe --guess loses.drd
+expect 2 "$drd" explain --json --no-passing --no-source loses.drd
+[ "$(jq -r .cause.class out)" = T14 ] || wrong "entries lost at a restart have no class"
+
 expect 0 "$drd" record -o twins.drd -- ./actor twins
 expect 125 "$drd" probe --guess twins.drd
 grep -q 'several Raft groups' err && grep -q '^node n' out || wrong "two groups with the same ids"

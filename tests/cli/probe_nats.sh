@@ -25,12 +25,12 @@ kill "${server[3]}"
 exit 1
 SCENE
 expect 1 "$drd" simulate --seed 1 -o nats.drd -- bash scene
-expect 0 "$drd" explain --no-passing --no-source nats.drd
+expect 0 "$drd" explain -v --no-passing --no-source nats.drd
 grep -q 'none  *3 nodes (n1, n2, n3).*group _meta_' out || wrong "no verdict for the meta group"
 grep -q 'none  *3 nodes (n1, n2, n3).*group S-R3F' out || wrong "no verdict for the stream's group"
 grep -q '\[L01\]' out || wrong "the stall is not explained"
 grep -q 'n1 was killed' out || wrong "the kill is not named"
-grep -q 'elections failed.* The group is ' out || wrong "the stalled group or its elections are not named"
+grep -q 'election.* failed.* The group is ' out || wrong "the stalled group or its elections are not named"
 expect 0 "$drd" report --no-source -o page.html nats.drd
 grep -q '(committed)</td>' page.html || wrong "the report lacks the logs of the group"
 leave

@@ -24,7 +24,7 @@ expect 1 "$drd" explain --no-source --no-pager votes.drd
 ! grep -q '^PROOF' out || wrong "a proof before anybody tried"
 expect 1 "$drd" explain --prove --times 2 --no-source --json votes.drd
 cp out proved.json
-python3 - "$docs/explain.schema.json" <<'END_OF_CHECK' || wrong "not what was wanted: $(cat proved.json)"
+python3 - "$docs/schemas/explain.schema.json" <<'END_OF_CHECK' || wrong "not what was wanted: $(cat proved.json)"
 import json, sys
 answer = json.load(open("proved.json"))
 try:

@@ -9,7 +9,7 @@ build=$(cd "$1" && pwd)
 scene=$here/../cluster/raftkv/T07a.sh
 
 # Status 2 means that a busy machine disturbed the scene's setup. Only that is repeated, never the proof.
-export WITHIN=10000
+export WITHIN=20000
 for try in 1 2 3; do
     recorded=0
     "$drd" record -o real.drd -- sh "$scene" "$build" >out 2>err </dev/null || recorded=$?

@@ -12,13 +12,16 @@ expect 137 "$drd" record -o run.drd -- sh -c 'kill -9 $$'
 expect 124 "$drd" record -o run.drd --timeout 1 -- sleep 60
 "$drd" explain run.drd | grep -q 'timed out after [1-9][0-9.]* s' || wrong "the last event of a process that hangs is not its end"
 
+# The limit does not count the time in which the machine stands still, which the recorder sees as a late tick.
+expect 0 "$drd" record -o run.drd --timeout 4 -- sh -c 'kill -STOP $PPID; sleep 4.2; kill -CONT $PPID; sleep 0.1'
+
 # Times of different processes can be compared: whoever waits for another ends after it.
 expect 0 "$drd" record -o run.drd -- sh -c 'for i in 1 2 3 4 5 6 7 8 9; do sh -c "sleep 0.005; exit"; done'
 expect 0 "$drd" sql run.drd 'SELECT count(*) FROM node WHERE ended > (SELECT ended FROM node WHERE process = 1)'
 [ "$(tail -n 1 out | tr -d ' ')" = 0 ] || wrong "children ended after the parent that waited for them"
 
 # After --timeout nothing is left, of what the command started either: neither what it waits for, nor what does not care.
-expect 124 "$drd" record -o run.drd --timeout 1 -- sh -c '
+expect 124 "$drd" record -o run.drd --timeout 4 -- sh -c '
     sh -c "echo \$\$ >quick; exec sleep 60" &
     sh -c "trap \"\" TERM; echo \$\$ >stubborn; exec sleep 60" &
     sleep 60; exit 0'
@@ -85,12 +88,12 @@ expect 1 "$drd" record -o run.drd --keep failure -- false
 # Nodes: output prefixed, stopped when the command has ended; faults.
 cat >Procfile <<'END'
 # two nodes
-one: sh -c 'echo ready; exec sleep 60'
+one: sh -c 'echo ready; : >ready; exec sleep 60'
 
 two: sleep 60
 END
 expect 7 "$drd" record -o run.drd --procfile Procfile -- sh -c "
-    while ! '$drd' fault cut one two 2>/dev/null; do :; done
+    until [ -e ready ] && '$drd' fault cut one two 2>/dev/null; do :; done
     '$drd' fault heal && '$drd' fault pause two && '$drd' fault resume two && '$drd' fault kill two && exit 7"
 grep -q "^one | ready" out || wrong "no prefixed line"
 grep -q "node two ended by signal 9" err || wrong "the killed node is not told"
@@ -128,7 +131,7 @@ rm -f new.drd
 long=$(printf 'n%060d' 1)
 refuse 129 'drd: --only: the names are longer than 126 *' "$drd" record -o new.drd --only "$long" --only "$long" --only "$long" -- true
 
-# --max-size: the command goes on, the run says where it ends. The recorder drains when the processors are idle: the command
+# --max-size: the command goes on, the run says where it ends. The recorder drains at its own pace: the command
 # waits until it has told the processes that so much is written (trace/spool.h, written_bytes), and then does some more.
 expect 3 "$drd" record -o run.drd --max-size 256K -- sh -c '
     n=0 more=3

@@ -43,9 +43,9 @@ has run.html 'persistent state is updated on stable storage before responding to
 grep -q 'Showing \([0-9]*\) of \1 events' run.html || wrong "how much it shows"
 [ "$(grep -c '<li class="step' run.html)" -eq 10 ] || wrong "the chain"
 grep -q '<a class="event" href="#n3@168">n3@168</a>.*<span class="tag">cause</span>' run.html || wrong "the cause in the chain"
-[ "$(sed '/<ol class="chain"/,/<\/ol>/d' run.html | grep -c 'before it was on stable storage')" -eq 1 ] ||
+[ "$(sed '/<ol class="chain"/,/<\/ol>/d; /<svg class="chart/,/<\/svg>/d' run.html | grep -c 'before it was on stable storage')" -eq 1 ] ||
     wrong "outside the chain, the cause is not stated once"
-[ "$(sed -n 's/.*<section id="\([a-z]*\)".*/\1/p' run.html | xargs)" = "logs space chain words environment" ] ||
+[ "$(sed -n 's/.*<section id="\([a-z]*\)".*/\1/p' run.html | xargs)" = "logs space leaders chain words clients environment" ] ||
     wrong "the logs do not come first"
 
 # ---- nothing from outside, and nothing but its own script and style: the hashes are those of what stands there ----
@@ -63,8 +63,8 @@ assert not re.search(rb'(src|href)="(?!#)', body), "an address outside the page"
 PYTHON
 
 # ---- size ----
-expect 0 "$drd" report --max-size 96K -o small.html "$root/traces/T07.drd"
-[ "$(wc -c <small.html)" -le 98304 ] || wrong "larger than --max-size"
+expect 0 "$drd" report --max-size 132K -o small.html "$root/traces/T07.drd"
+[ "$(wc -c <small.html)" -le 135168 ] || wrong "larger than --max-size"
 grep -q 'Showing [0-9][0-9][0-9] of 1,[0-9]* events' small.html || wrong "a small one does not say how much it shows"
 expect 0 "$drd" report -o whole.html "$root/traces/T07.drd"
 grep -q 'Showing \(1,[0-9]*\) of \1 events' whole.html || wrong "a whole one does not show all"

@@ -21,13 +21,15 @@ says '^Old value = -1' '^New value = 7' "^$(line corrupts)" '= 7$' "^$(line pays
     '^No more reverse-execution history' '^New value = 7' '^New value = -1'
 never 'is approximate'
 
-# A thread that was interrupted by time cannot be followed exactly, and that is said.
+# One step back from a preemption is in the loop, and further steps show an earlier round. No step enters the stub.
 expect 0 "$drd" record -o computes.drd -- "$node" computes
-interrupted=$("$drd" log computes.drd --kind interrupted | grep -v instructions | sed -n '1s/ .*//p')
-if [ -n "$interrupted" ]; then # A fast machine may finish before the others' turn is due.
-    debug "computes.drd@$interrupted" reverse-stepi
-    says "^drd: reverse execution is approximate before $interrupted"
-fi
+preempted=$("$drd" log computes.drd --kind interrupted | sed -n '/preempted at/s/ .*//p' | head -n 1)
+[ -n "$preempted" ] || wrong "no thread was preempted"
+# shellcheck disable=SC2016
+debug "computes.drd@$preempted" 'set $then = x' 'set $at = $pc' reverse-stepi 'reverse-stepi 24' 'print x < $then && x > $then - 9' \
+    'stepi 24' 'info symbol $pc' stepi 'print x == $then && $pc == $at'
+says '^$1 = 1' '^computes + ' '^$2 = 1'
+never 'is approximate'
 
 # A pack has a library under the name of its file, and the program knows it by a link.
 printf '#include <unistd.h>\nint tell(void) { return write(1, "told", 4) != 4; }\n' >tell.c

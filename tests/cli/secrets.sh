@@ -48,4 +48,48 @@ expect 0 with_secrets "$drd" record -o signed.drd -- sh -c 'echo "$API_TOKEN" | 
 expect 1 "$drd" replay signed.drd
 grep -q 'may depend on masked variables (.*API_TOKEN' err || wrong "the replay does not name the variable"
 expect 0 with_secrets "$drd" replay signed.drd
+expect 1 env API_TOKEN=made-up-secret-4712 "$drd" replay signed.drd
+grep -q 'may depend on masked variables (.*API_TOKEN' err || wrong "the replay does not name a renewed variable"
+
+# A URL keeps all but its password, so a program that parses it replays without the variable.
+expect 0 env DATABASE_URL=postgres://app:made-up-pw@db/app QUEUE=amqp://app:made-up@mq \
+    "$drd" record -o url.drd -- sh -c 'echo "${DATABASE_URL#*@} $DATABASE_URL $QUEUE"'
+expect 0 "$drd" replay --echo url.drd
+grep -q 'db/app postgres://app:MASK....xx@db/app amqp://app:MASKxxx@mq' out || wrong "the URLs are not masked"
+
+# A run that is made from another masks what that run masks, also in JSON, in a cut command and in other facts.
+quoted='made-up-"quoted"'
+long=made-up-$(seq -s - 2000)
+with_more() { with_secrets env A_KEY="$quoted" B_KEY="$long" "$@"; }
+expect 1 with_more "$drd" simulate --mask LICENSE -o parent.drd -- sh test.sh "$quoted" "$long"
+expect 0 with_more "$drd" shrink --jobs 1 -o child.drd parent.drd
+! grep -q made-up- out err || wrong "shrink prints a secret"
+expect 0 with_more "$drd" notes child.drd -m "failed with $secret"
+! has_secret parent.drd && ! has_secret child.drd || wrong "a simulated run holds a secret"
+
+# A probe masks a secret that is longer than what it reads, and one in an array of bytes.
+cat >keys.c <<'END'
+#include <stdlib.h>
+#include <string.h>
+unsigned char bytes[24];
+void use(const char *text) { memcpy(bytes, text, 0); }
+int main(void)
+{
+    strcpy((char *)bytes, getenv("API_TOKEN"));
+    use(getenv("B_KEY"));
+}
+END
+cc -g -o keys keys.c
+expect 0 with_more "$drd" record -o keys.drd -- ./keys
+expect 0 with_more "$drd" probe keys.drd 'use text, bytes'
+grep -q 'text="MASK....x*"...  bytes="MASK' out || wrong "a probe shows a secret"
+
+# Shards may have different tokens.
+for shard in 1 2; do
+    expect 1 env DRD_STORE="$PWD/store" API_TOKEN=$secret$shard \
+        "$drd" explore --shard $shard/2 -o parts --runs 2 --jobs 1 -- false "--token=$secret$shard"
+    ! grep -rq made-up- out err parts || wrong "shard $shard shows the token"
+done
+expect 1 "$drd" explore --merge parts
+grep -q -e '--token=MASK' out || wrong "the merged search has no placeholder"
 leave

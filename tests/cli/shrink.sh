@@ -13,7 +13,7 @@ says() {
     grep -q -- "$1" out || wrong "does not say '$1'"
 }
 
-refuse 125 'drd: *T07.drd: not a simulated run*' "$drd" shrink "$traces/T07.drd"
+refuse 125 'drd: cannot run the recorded command again in *' "$drd" shrink "$traces/T07.drd"
 refuse 128 'drd: no such run: nowhere.drd*' "$drd" shrink nowhere.drd
 refuse 129 'drd: --jobs *' "$drd" shrink --jobs -1 "$traces/T07.drd"
 
@@ -52,7 +52,7 @@ try:
     import jsonschema
     jsonschema.validate(s, json.load(open(sys.argv[2])))
 except ImportError:
-    pass' "$print" "$here/../../docs/shrink.schema.json" || wrong "not what was wanted"
+    pass' "$print" "$here/../../docs/schemas/shrink.schema.json" || wrong "not what was wanted"
 "$drd" triage --no-cache --no-source small.drd >out 2>err || true # a test that failed is one that was ended: only the rule is left
 says "$print"
 expect 0 "$drd" replay small.drd

@@ -98,6 +98,12 @@ words() { env -i PATH="$PATH" $1 "$drd" simulate $2 --output "$3" -- sh -c 'echo
 expect_status 128 "$drd" simulate --environment ../nowhere.drd --output ../none.drd -- true
 [ ! -e ../none.drd ]
 
+# The ignored signals come with that environment, so a run from a background job can be repeated in the foreground.
+(trap '' USR1 && "$drd" simulate --output ../deaf.drd -- sh -c 'kill -USR1 $$')
+expect_status 0 "$drd" simulate --environment ../deaf.drd --output ../deaf-again.drd -- sh -c 'kill -USR1 $$'
+"$build/tests/tools/same" ../deaf.drd ../deaf-again.drd
+(trap '' USR1 && expect_status 138 "$drd" simulate --environment ../h.drd --output ../hears.drd -- sh -c 'kill -USR1 $$')
+
 # Who started whom, as a recording says it.
 starts='true; (true; :); exec sh -c "ls /dev/null; exec true"'
 starts=$(echo "$starts" | sed 's,true,/bin/true,g')

@@ -39,6 +39,21 @@ printf 'at 0.303 kill a\nat 0.5 restart a\nend 0.6\n' >plan
 world 1 "DRD_NODE=a $struck disk f"
 holds 'kill loses nothing' '/write/ && $1 < 303 { wrote = $4 + 1 } /has/ && $1 > 303 { has = $4 } { ok = has == wrote && wrote > 10 }'
 
+# Damage reaches what was synced. It needs a node that is down, and the run names the file.
+printf 'at 0.303 kill a\nat 0.4 damage a truncate 5\nat 0.5 restart a\nend 0.6\n' >plan
+world 1 "DRD_NODE=a $struck disk f"
+holds 'a truncated file' '/sync .* ok/ && $1 < 303 { synced = $4 + 1 } /has/ && $1 > 303 { has = $4; torn = $6 } { ok = torn == 1 && has <= synced }'
+"$drd" log --kind fault new.drd | grep -q 'a truncate 5 f' || wrong "the damaged file is not named"
+printf 'at 0.3 damage a flip\nat 0.303 kill a\nat 0.4 damage a flip 1 g\nend 0.6\n' >plan
+world 1 "DRD_NODE=a $struck disk f"
+grep -q 'node a is running; kill it' err && grep -q 'has not synced a file named g' err || wrong "no damage was refused"
+# A model keeps to one minority.
+printf 'from 50ms\nuntil 1s\nevery 50ms\nvary 0\ndamage-flip 500 20ms\ndamage-truncate 500 20ms\n' >model
+expect 124 "$drd" simulate --model model --limit 1 -o damaged.drd -- \
+    sh -c "for n in a b c; do DRD_NODE=\$n $struck disk \$n & done; sleep 9"
+"$drd" log --kind fault damaged.drd | sed -n 's/.*damage \([abc]\) .*/\1/p' >damaged
+[ "$(wc -l <damaged)" -gt 1 ] && [ "$(sort -u damaged | wc -l)" = 1 ] || wrong "damaged were: $(xargs <damaged)"
+
 # A disk that lies says that it synced, and loses it; one that is well again does not.
 lost=0
 for seed in 1 2 3 4; do

@@ -7,7 +7,7 @@ spins=$(cd "$1" && pwd)/tests/nodes/spin_waits
 . "$(dirname "$0")/lib.sh"
 [ "$(uname -m)" = x86_64 ] || exit 77
 
-for way in plain lock clock count signal branch; do
+for way in plain lock twice clock count signal branch; do
     expect 0 "$drd" simulate --patience 1 -o "$way.drd" -- "$spins" "$way"
     mv out first
     expect 0 "$drd" replay "$way.drd"

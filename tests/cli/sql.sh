@@ -11,7 +11,7 @@ cat >questions.py <<'END'
 import json, re, sqlite3, subprocess, sys
 
 drd, docs = sys.argv[1:]
-page = open(docs + "/sql.md").read()
+page = open(docs + "/sql.md").read() + open(docs + "/../tests/cli/sql_questions.md").read()
 questions = re.findall(r"```sql\n-- (\S+)\n(.*?)```\n\n```text\n(.*?)```\n", page, re.S)
 assert len(questions) == 10, len(questions)
 

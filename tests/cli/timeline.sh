@@ -64,12 +64,13 @@ EOT
 
 # Signals through a pidfd, as Go sends them, and to a process group.
 cat >pidfd.py <<'EOT'
-import os, signal, sys
+import os, signal, sys, time
 def start(name):
     ready, output = os.pipe()
     pid = os.posix_spawn("./server", ["server", "log", "INFO", "up", "sleep", "60000"], {"DRD_NODE": name}, setpgroup=0,
                          file_actions=[(os.POSIX_SPAWN_DUP2, output, 2)])
     os.read(ready, 100)
+    time.monotonic() # Otherwise the next events may have a time up to 2 ms old, from before the start of the node.
     return pid
 n1, n2, n3 = start("n1"), start("n2"), start("n3")
 handle = os.pidfd_open(n2)
@@ -141,7 +142,7 @@ EOT
 
 expect 0 "$drd" report --no-source symptoms.drd
 sed '/<script/,$d' symptoms.html >text
-[ "$(sed -n 's/.*<section id="\([a-z]*\)".*/\1/p' text | xargs)" = "timeline moments connections environment" ] ||
+[ "$(sed -n 's/.*<section id="\([a-z]*\)".*/\1/p' text | xargs)" = "timeline causes moments connections environment" ] ||
     wrong "the page has other sections"
 ! grep -q 'marks' text || wrong "plain HTTP servers get advice about marks"
 [ "$(grep -c '<g class="mark' text)" -eq 10 ] || wrong "the two sizes of the chart do not mark the five rows"

@@ -14,6 +14,8 @@ expect 2 "$drd" explain copy.drd
 tr -s ' \n' ' ' <out | grep -q 'TLS traffic that could not be decrypted: it may hold masked secrets; run' || wrong "a copy"
 expect 0 env -u TEST_TOKEN "$drd" sql run.drd "SELECT 1"
 grep -q 'TLS was not decrypted: .*set TEST_TOKEN as in the recording' err || wrong "no value"
+expect 0 env TEST_TOKEN=renewed-1.renewed-02 "$drd" sql run.drd "SELECT 1"
+grep -q 'TLS was not decrypted: .*set TEST_TOKEN as in the recording' err || wrong "a renewed value"
 expect 0 "$search" copy.drd clearword firsthalf secondhalf
 expect 0 "$search" run.drd clearword firsthalf secondhalf
 

@@ -65,9 +65,9 @@ E2
 expect 0 "$drd" record -o none.drd -- true
 expect 2 "$drd" explain --json none.drd
 cp out unknown.json
-expect 0 /usr/bin/python3 valid.py "$root/docs/explain.schema.json" "$root"/traces/*.json large.json unknown.json
+expect 0 /usr/bin/python3 valid.py "$root/docs/schemas/explain.schema.json" "$root"/traces/*.json large.json unknown.json
 for changed in number step certainty; do
-    expect 1 /usr/bin/python3 valid.py "$root/docs/explain.schema.json" $changed.json
+    expect 1 /usr/bin/python3 valid.py "$root/docs/schemas/explain.schema.json" $changed.json
     grep -q "^$changed.json" out || wrong "$changed.json is refused for another reason"
 done
 

@@ -57,7 +57,7 @@ cp out first
 /usr/bin/python3 -c 'import json, sys, jsonschema
 schema, value = (json.load(open(name)) for name in sys.argv[1:])
 jsonschema.Draft7Validator.check_schema(schema)
-jsonschema.validate(value, schema)' "$here/../../docs/triage.schema.json" first 2>said || wrong "schema: $(tail -n 3 said)"
+jsonschema.validate(value, schema)' "$here/../../docs/schemas/triage.schema.json" first 2>said || wrong "schema: $(tail -n 3 said)"
 triage 1 --json runs
 says '[.runs[].cached] | all' true
 jq '.runs[].cached = false' out >second
@@ -108,7 +108,7 @@ grep -q '^NOT JUDGED  runs/cut.drd: damaged: truncated' out || wrong "a damaged 
 grep -q '^NOT JUDGED  runs/noise.drd: not a DRD run' out || wrong "noise is not listed"
 
 # A recording that stopped before the nodes did: nothing can be said for a test that passed; one that failed, failed. The
-# recorder drains when the processors are idle: the command waits until it has told the processes that so much is written
+# recorder drains at its own pace: the command waits until it has told the processes that so much is written
 # (trace/spool.h, written_bytes), and then does some more.
 for ends in 0 3; do
     expect $ends "$drd" record --max-size 256K -o "runs/short$ends.drd" -- sh -c '

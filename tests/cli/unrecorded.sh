@@ -38,7 +38,7 @@ head -n 1 out | grep -q "kvserver (node n1)" || wrong "explain does not begin wi
 "$drd" show --json run.drd | grep -q '"missing":\[{"name":"kvserver","node":"n1","reason":"format","times":1}\]' || wrong "show --json"
 expect 125 "$drd" record --strict -o run.drd -- sh -c './start ./start "$(command -v env)" DRD_NODE=n2 ./kvserver'
 grep -q "^drd: .*kvserver (node n2)" err || wrong "a node below unrecorded programs is not named"
-printf '#include <unistd.h>\n#include <sys/wait.h>\nint main(int n, char **w) { if (n > 1 && !fork()) execv(w[1], w + 1); usleep(300000); return wait(0) == 1; }\n' >quiet.c
+printf '#include <unistd.h>\n#include <sys/wait.h>\nint main(int n, char **w) { if (n > 1 && !fork()) execv(w[1], w + 1); sleep(3); return wait(0) == 1; }\n' >quiet.c
 cc -static -o quiet quiet.c
 expect 0 "$drd" record -o run.drd -- ./start ./quiet ./quiet ./quiet
 grep -q "^drd: .*quiet runs unrecorded.*: an unrecorded program started it" err || wrong "what only unrecorded ones lead to is not named"
@@ -46,7 +46,7 @@ grep -q "^drd: .*quiet runs unrecorded.*: an unrecorded program started it" err 
 # Helpers of an unrecorded node are no nodes. What executes nothing, or ends before it begins, is not missing.
 expect 0 "$drd" record -o run.drd -- env DRD_NODE=n1 ./start "$(command -v getconf)" PAGESIZE
 "$drd" show --all run.drd | grep -q '^getconf#1' || wrong "a helper took the name of its node"
-expect 0 "$drd" record --strict -o run.drd -- sh -c 'ldd /bin/true >/dev/null; nosuch; sleep 60 & kill $!; /bin/true'
+expect 0 "$drd" record --strict -o run.drd -- sh -c 'ldd /bin/true >/dev/null; nosuch; sleep 60 & kill $!; wait $!; /bin/true'
 
 # Another user is let into the spool, by each way to become him; also a program without libc.
 if [ "$(id -u)" -eq 0 ] && command -v setpriv >/dev/null; then

@@ -23,7 +23,7 @@ ack=$("$drd" log base.drd --no-pager --node n3 --kind write --to "$at" | awk '/ 
 
 expect 0 "$drd" whatif --json --drop "$ack" base.drd
 cp out dropped.json
-python3 - "$here/../../docs/whatif.schema.json" <<'END' || wrong "drop: $(cat dropped.json)"
+python3 - "$here/../../docs/schemas/whatif.schema.json" <<'END' || wrong "drop: $(cat dropped.json)"
 import json, sys
 answer = json.load(open("dropped.json"))
 try:

@@ -39,7 +39,8 @@ for run in simulated.drd recorded.drd; do
     whatif $run 0 --drop "$(event $run n3 'write.*"granted')" -o .
     expect 0 "$drd" replay changed-0.drd
 
-    expect 1 "$drd" explain --prove --times 1 --no-source --no-passing $run
+    # A resumed run that hangs is ended after 120 s.
+    expect 1 timeout 110 "$drd" explain --prove --times 1 --no-source --no-passing $run
     grep -q '^CAUSE *proved: n3 voted for n2' out || wrong "$run: not proved: $(grep -A9 '^PROOF' out)"
 done
 

@@ -14,7 +14,7 @@ drd() { timeout -k 5 60 "$bounded" "$@"; }
 drd=drd
 
 # The scene's deadlines are for a machine that has time: where it has none, it is set up again.
-export WITHIN=10000
+export WITHIN=20000
 recorded=2
 for again in 1 2 3; do
     [ "$recorded" -ne 2 ] || { recorded=0; drd record -o base.drd -- sh "$scene" "$build" >out 2>err </dev/null || recorded=$?; }
@@ -51,7 +51,7 @@ expect 0 timeout -k 5 60 "$build/tests/tools/same" --nodes one.drd two.drd
 ack=$("$drd" log base.drd --no-pager --to "$cause" | awk '/^n3@.* write .* 64 bytes/ { event = $1 } END { print event }')
 expect 0 "$drd" whatif --json --drop "$ack" --seeds 2 -o . base.drd
 cp out dropped.json
-python3 - "$here/../../docs/whatif.schema.json" "$ack" <<'END' || wrong "drop: $(cat dropped.json)"
+python3 - "$here/../../docs/schemas/whatif.schema.json" "$ack" <<'END' || wrong "drop: $(cat dropped.json)"
 import json, sys
 answer = json.load(open("dropped.json"))
 try:

@@ -23,7 +23,8 @@ everybody() {
 
 # Where a node is killed the workload waits in vain for it to catch up: not for a minute.
 start_recording() {
-    WITHIN=8000 setsid "$drd" record -o "$1" -- sh "$cluster/workload/libraft.sh" >"$1.said" 2>&1 &
+    mkdir -p "$dir/spool" # In the usual place, a recording of another test would finish the run.
+    DRD_SPOOL_BASE=$dir/spool WITHIN=8000 setsid "$drd" record -o "$1" -- sh "$cluster/workload/libraft.sh" >"$1.said" 2>&1 &
     session=$!
 }
 

@@ -16,9 +16,13 @@ ports_free() {
         { split($2, local, ":"); if (local[2] in wanted) exit 1 }' /proc/net/tcp
 }
 
-slot=$(($$ % 1300))
-until [ -n "${PORT:-}" ] || ports_free $((10000 + slot * 16)); do slot=$(((slot + 1) % 1300)); done
-PORT=${PORT:-$((10000 + slot * 16))}
+# A script whose servers take seconds to bind sets $own_ports to a range of its own above 30800. Others would find its ports free.
+first_port=${own_ports:-10000} slots=1300
+[ -z "${own_ports:-}" ] || slots=60
+slot=$(($$ % slots))
+# The step is large, because a script that starts at the same moment has a neighbouring slot and has not bound it yet.
+until [ -n "${PORT:-}" ] || ports_free $((first_port + slot * 16)); do slot=$(((slot + 617) % slots)); done
+PORT=${PORT:-$((first_port + slot * 16))}
 
 # fail WORDS...: with the last lines of what each node said.
 fail() {
@@ -50,6 +54,13 @@ finish() {
     done
     rm -rf "$dir"
     exit "$status"
+}
+
+# jars_download NAME DIRECTORY: the dependencies of tests/nodes/NAME/pom.xml. Maven's local repository is not safe for two
+# downloads at once.
+jars_download() {
+    flock "$build/tests/maven.lock" mvn -q -B -f "$cluster/../nodes/$1/pom.xml" dependency:copy-dependencies \
+        -DoutputDirectory="$2" >"$dir/mvn.out" 2>&1 || skip "Maven cannot download the jars: $(grep -m 1 ERROR "$dir/mvn.out")"
 }
 
 # node_start NAME COMMAND...: a restart under the same name is the next incarnation of that node. NODE_WRAP: words in front

@@ -20,7 +20,7 @@ done
 
 # there COMMAND...: drd COMMAND on that machine.
 there() {
-    unshare $own sh -c 'root=$1; shift
+    unshare $own sh -c 'root=$1; shift; unset TMPDIR
         mount --rbind /proc "$root/proc" && mount --bind /dev/null "$root/dev/null" && exec chroot "$root" /bin/drd "$@"' sh "$machine" "$@"
 }
 
@@ -49,9 +49,9 @@ carry() {
     judged=0
     there explain --json /root/run.drd >"$dir/there.json" 2>"$dir/there.err" || judged=$?
     [ "$judged" -eq "$status" ] || fail "$name: explain of the pack ends with $judged, not $status: $(cat "$dir/there.err")"
-    # which package has symbols is known only where there are packages
-    sed 's|[^"]*here\.drd|RUN|g; s|"frames_note":"[^"]*"||' "$dir/here.json" >"$dir/a"
-    sed 's|/root/run\.drd|RUN|g; s|"frames_note":"[^"]*"||' "$dir/there.json" >"$dir/b"
+    # which package has symbols is known only where there are packages, and the pack has its own copy of the source lines
+    sed 's|[^"]*here\.drd|RUN|g; s|"frames_note":"[^"]*"||; s|"from_checkout":[a-z]*||g' "$dir/here.json" >"$dir/a"
+    sed 's|/root/run\.drd|RUN|g; s|"frames_note":"[^"]*"||; s|"from_checkout":[a-z]*||g' "$dir/there.json" >"$dir/b"
     cmp -s "$dir/a" "$dir/b" || { diff "$dir/a" "$dir/b" >&2 || true; fail "$name: explain says something else of the pack"; }
     rm "$machine/root/run.drd"
     without_contents "$name" "$status"

@@ -26,10 +26,15 @@ explained() {
     [ "$got" -eq "$wanted" ] || { cat "$dir/said" >&2; fail "$how: status $got, not $wanted"; }
 }
 
-for how in threads marks mistake nobody; do simulated $how "$nodes/shared" $how; done
+for how in threads marks mistake nobody restarts forgets next wiped bridge; do simulated $how "$nodes/shared" $how; done
 explained threads 0 "no property of Raft was violated" "3 nodes"
 explained marks 0 "no property of Raft was violated" "3 nodes"
 explained mistake 1 'State Machine Safety violated at index 2: .*/3 applied "x=C"'
+explained restarts 0 "no property of Raft was violated" "3 nodes"
+explained forgets 1 "Election Safety"
+explained next 2 "several restarted without their state"
+explained wiped 1 "Election Safety"
+explained bridge 1 "^CAUSE .*/2, after a restart, .*T1[45]"
 explained nobody 2 "these nodes share a process, .* (1, 2 and 3), and some events" "docs/marks.md"
 if grep -q "violated at\|CAUSE" "$dir/said"; then fail "a correct cluster is accused"; fi
 
@@ -71,5 +76,15 @@ if [ -x "$nodes/hashicorp_grows" ]; then
     simulated grows "$nodes/hashicorp_grows" "$PORT"
     explained grows 0 "no property of Raft was violated" "3 nodes"
     if grep -q "RULE" "$dir/said"; then cat "$dir/said" >&2; fail "grows: accused"; fi
+
+    # When the whole process stands still, no single node is to blame.
+    "$drd" simulate -o "$dir/still.drd" -- "$nodes/hashicorp_grows" "$PORT" still >"$dir/said" 2>&1 && fail "still: passed"
+    explained still 0 "The whole process hashicorp_grows#1 stood still for 3"
+    if grep -q "did not answer\|no heartbeat in" "$dir/said"; then cat "$dir/said" >&2; fail "still: a node is blamed"; fi
+
+    # Shrinking must not stop such a process as if it were a client: that saves events, and causes an election.
+    "$drd" shrink -o "$dir/small.drd" "$dir/still.drd" >"$dir/said" 2>&1 || { cat "$dir/said" >&2; fail "still: not shrunk"; }
+    "$drd" sql "$dir/small.drd" "SELECT value FROM fact WHERE key = 'plan' AND value LIKE '%rest %'" >"$dir/said"
+    if grep "rest " "$dir/said"; then fail "still: the process was put to rest"; fi
 fi
 echo "nodes of one process are told apart, or said to share it"

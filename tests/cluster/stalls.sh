@@ -33,7 +33,23 @@ expect 1 env STALL=leaderless STATUS=1 "$drd" simulate -o failed.drd -- sh "$wor
 expect 0 "$drd" explain --no-source --no-passing failed.drd
 [ "$(grep -o '^[A-Z][A-Z]*' out | head -n 3 | tr -d ' \n')" = FAILEDSTUCKCAUSE ] || wrong "STUCK does not follow FAILED"
 says '^STUCK      No leader for 12\.[0-9] s, since the leader n1 stopped.*\[L05\]'
+! grep -q '^CHECKED' out || wrong "CHECKED is printed without -v"
+expect 0 "$drd" explain -v --no-source --no-passing failed.drd
+says '^CHECKED'
 agree failed.drd L05
+
+# A cause that reruns have confirmed comes first, and the stall follows the first screen.
+cp failed.drd tested.drd
+wait='{"wait":{"lines_tried":1,"stack":{"frames":[{"file":"kv.go","line":7}]},"with":{"runs":4,"passed":4}}}'
+expect 0 "$build/tests/tools/run_sql" tested.drd "INSERT INTO fact VALUES('diagnosis', '$wait')"
+expect 0 "$drd" explain --no-source --no-passing tested.drd
+[ "$(grep -o '^FAILED\|^PASSES\|^STUCK' out | tr -d '\n')" = FAILEDPASSESSTUCK ] || wrong "STUCK comes before the tested cause"
+
+# The same stall at the end of a run in which nothing fails.
+expect 0 env STALL=leaderless "$drd" simulate -o stopped.drd -- sh "$workload" "$build"
+expect 0 "$drd" explain --no-source stopped.drd
+says '^STUCK      No leader for 12\.[0-9] s'
+says '^CAUSE'
 
 # A test that passes: one line, and a failure only with a limit.
 expect 0 env STALL=recovers "$drd" simulate -o passed.drd -- sh "$workload" "$build"
@@ -43,7 +59,7 @@ expect 0 "$drd" triage --no-cache passed.drd
 
 expect 1 env STALL=recovers "$drd" explore --runs 1 --recover-within 5s --until L05 -- sh "$workload" "$build"
 says "^FAILS  $fingerprint "
-says 'REPRODUCE  drd simulate --seed 1 --recover-within 5 -- '
+says 'REPRODUCE  drd simulate --seed 1 --recover-within 5 --plan .* -- '
 tag=explore-${fingerprint#4:}
 agree "$tag" L05
 expect 0 "$drd" explain "$tag"

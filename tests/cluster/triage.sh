@@ -73,7 +73,9 @@ scene bug1 T20a 1
 TURN=1 MARKS=no scene bug2 T20a 1
 head -c 100000 "$dir/runs/bug1.drd" >"$dir/runs/cut.drd"
 
-# the recorder is killed in the middle
+# The recorder is killed in the middle. In the usual place for spools, a recording of another test would finish the run.
+export DRD_SPOOL_BASE="$dir/spool"
+mkdir "$DRD_SPOOL_BASE"
 STOPS=nobody "$drd" record -o "$dir/runs/killed.drd" -- sh "$cluster/workload/stops.sh" "$DRD_BUILD" >"$dir/killed.said" 2>&1 &
 recorder=$!
 for try in $(seq 600); do

@@ -23,7 +23,7 @@ done
 explained() {
     wanted=$1 run=$2 got=0
     shift 2
-    "$drd" explain --no-source "$run" >"$dir/said" 2>&1 || got=$?
+    "$drd" explain -v --no-source "$run" >"$dir/said" 2>&1 || got=$?
     [ "$got" -eq "$wanted" ] || { cat "$dir/said" >&2; fail "$run: status $got, not $wanted"; }
     for words in "$@"; do
         grep -q -e "$words" "$dir/said" || { cat "$dir/said" >&2; fail "$run: does not say '$words'"; }

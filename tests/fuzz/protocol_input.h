@@ -4,6 +4,8 @@
  *            'F' 'O' 'C' 'M' 'N' the same, but read
  *            'd' writes to etcd's database, in the same form
  *            'b' both directions: {u32 length, bytes sent}, bytes received
+ *            't' the same, but frames that begin with their length (32 bits, big-endian) are sent and received in turns
+ *            'k' 'q' writes to a segment and to quorum-state of KRaft
  *   byte 1   the bytes come in pieces of this size, 0: all at once
  *   the rest the bytes, as a real cluster sent or wrote them */
 #ifndef DRD_TESTS_FUZZ_PROTOCOL_INPUT_H
@@ -13,6 +15,7 @@
 #include <string.h>
 
 #include "protocol/walk.h"
+#include "util/bytes.h"
 
 static const char *protocol_input_path(uint8_t kind)
 {
@@ -26,6 +29,8 @@ static const char *protocol_input_path(uint8_t kind)
     case 'C': return "/d/0000000000000001-0000000000000001";
     case 'M': return "/d/metadata1";
     case 'N': return "/d/snapshot-2-201-1664526.meta";
+    case 'k': return "/d/__cluster_metadata-0/00000000000000000000.log";
+    case 'q': return "/d/__cluster_metadata-0/quorum-state.tmp";
     default: return "/d/s1.db";
     }
 }
@@ -44,24 +49,33 @@ static inline void protocol_input_wire(struct walk *w, enum flow_way direction, 
     walk_test_way_free(way);
 }
 
-/* Both directions of a connection, as the end that opened it sees them: all that was sent, and all that came back. */
-static inline void protocol_input_both(struct walk *w, size_t piece, const uint8_t *sent, size_t sent_size, const uint8_t *received,
-                                       size_t received_size)
+/* Both directions of a connection, as the end that opened it sees them: all that was sent and then all that came back, or
+ * one frame of each in turns. */
+static inline void protocol_input_exchange(struct walk *w, size_t piece, const uint8_t *data[2], size_t size[2], bool in_turns)
 {
     struct way *way[2] = {walk_test_way(w, FLOW_SENT), walk_test_way(w, FLOW_RECEIVED)};
-    const uint8_t *data[2] = {sent, received};
-    const size_t size[2] = {sent_size, received_size};
     struct flow_at at = {.process = 1};
-    for (int i = 0; i < 2 && way[0] && way[1]; i++) {
+    for (int i = 0; size[0] || size[1]; i = !i) {
+        size_t turn = size[i];
+        if (in_turns && turn > 4 && be32(data[i]) < turn - 4)
+            turn = 4 + be32(data[i]);
         way[i]->other = way[!i];
-        for (size_t done = 0, n; done < size[i]; done += n) {
-            n = piece && piece < size[i] - done ? piece : size[i] - done;
+        for (size_t n; turn; turn -= n) {
+            n = piece && piece < turn ? piece : turn;
             at.sequence++;
-            walk_way_bytes(w, way[i], data[i] + done, n, &at);
+            walk_way_bytes(w, way[i], data[i], n, &at);
+            data[i] += n;
+            size[i] -= n;
         }
     }
     walk_test_way_free(way[0]);
     walk_test_way_free(way[1]);
+}
+
+static inline void protocol_input_both(struct walk *w, size_t piece, const uint8_t *sent, size_t sent_size, const uint8_t *received,
+                                       size_t received_size)
+{
+    protocol_input_exchange(w, piece, (const uint8_t *[]){sent, received}, (size_t[]){sent_size, received_size}, false);
 }
 
 static inline void protocol_input_read(struct walk *w, struct flow_file *file, uint64_t offset, const uint8_t *data, size_t size)
@@ -117,10 +131,12 @@ static inline void protocol_input_feed(struct walk *w, const uint8_t *data, size
     uint8_t kind = data[0], piece = data[1];
     struct flow_file file = {.path = (char *)protocol_input_path(kind), .references = 1, .named = true};
     uint32_t sent = 0;
-    if (kind == 'b' && size >= 6)
+    const bool has_both = (kind == 'b' || kind == 't') && size >= 6;
+    if (has_both)
         memcpy(&sent, data + 2, sizeof sent);
-    if (kind == 'b' && size >= 6 && sent <= size - 6)
-        protocol_input_both(w, piece, data + 6, sent, data + 6 + sent, size - 6 - sent);
+    if (has_both && sent <= size - 6)
+        protocol_input_exchange(w, piece, (const uint8_t *[]){data + 6, data + 6 + sent}, (size_t[]){sent, size - 6 - sent},
+                                kind == 't');
     else if (kind == 's' || kind == 'r')
         protocol_input_wire(w, kind == 's' ? FLOW_SENT : FLOW_RECEIVED, piece, data + 2, size - 2);
     else if (kind == 'f' || kind == 'F')

@@ -28,7 +28,8 @@ packages_need() {
 }
 
 PACKAGES_BUILD="cmake make gcc libc6-dev pkg-config libsqlite3-dev libzstd-dev libxxhash-dev libuv1-dev libjansson-dev libexpat1-dev
-    libdw-dev libelf-dev zlib1g-dev libcmocka-dev libmsgpack-dev libnghttp2-dev nettle-dev libiberty-dev"
+    libdw-dev libelf-dev zlib1g-dev libcmocka-dev libmsgpack-dev libnghttp2-dev nettle-dev libiberty-dev
+    libbz2-dev liblzma-dev"
 # What builds the tests quickly.
 PACKAGES_TESTS="ninja-build"
 # The programs that the tests record, and what watches a replay.
@@ -46,6 +47,8 @@ PACKAGES_TESTS="$PACKAGES_TESTS g++ nats-server openssl"
 PACKAGES_TESTS="$PACKAGES_TESTS musl-tools"
 # Clusters on dqlite and on hashicorp/raft.
 PACKAGES_TESTS="$PACKAGES_TESTS libdqlite-dev golang-go golang-github-hashicorp-raft-dev golang-github-hashicorp-raft-boltdb-dev"
+# A state machine in an SQLite file.
+PACKAGES_TESTS="$PACKAGES_TESTS golang-github-mattn-go-sqlite3-dev"
 PACKAGES_TESTS="$PACKAGES_TESTS rustc"
 # What reads the man pages, the completions and the package.
 PACKAGES_TESTS="$PACKAGES_TESTS mandoc bash fish zsh file dpkg-dev lintian"
@@ -57,6 +60,12 @@ PACKAGES_TESTS="$PACKAGES_TESTS sqlite3"
 PACKAGES_TESTS="$PACKAGES_TESTS tshark graphviz cmark xxd"
 # What looks at the reports of drd report.
 PACKAGES_TESTS="$PACKAGES_TESTS python3 chromium chromium-driver fonts-dejavu-core"
+# Only the long tests need these: a root without libraries, for the archive; Kafka.
+PACKAGES_LONG="busybox-static default-jdk-headless maven"
+# What raft-rs generates its messages with.
+PACKAGES_LONG="$PACKAGES_LONG protobuf-compiler"
+# The test runners of drd catch.
+PACKAGES_LONG="$PACKAGES_LONG cargo gotestsum python3-pytest python3-pytest-rerunfailures"
 # Formatter and linter: both releases of Debian have this version, and another one formats otherwise.
 PACKAGES_STYLE="clang-format-19 clang-tidy-19"
 # The type checker for Python, and its stubs for gdb.

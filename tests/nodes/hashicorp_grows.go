@@ -1,7 +1,8 @@
 // A cluster on hashicorp/raft as tests of servers have it: three nodes in one process, with their logs in memory. The
 // first is a cluster by itself and takes in the others.
 //
-//	hashicorp_grows PORT     the first of three on 127.0.0.1
+//	hashicorp_grows PORT         the first of three on 127.0.0.1
+//	hashicorp_grows PORT still   then the process is stopped for longer than the leader's lease, and fails
 package main
 
 import (
@@ -10,6 +11,7 @@ import (
 	"io"
 	"log"
 	"os"
+	"os/exec"
 	"strconv"
 	"time"
 
@@ -59,6 +61,14 @@ func main() {
 	}
 	for i := 0; i < 20; i++ {
 		must(first.Apply([]byte(fmt.Sprintf("k%d", i)), 5*time.Second).Error())
+	}
+	for len(os.Args) > 2 {
+		must(exec.Command("sh", "-c", "kill -STOP $PPID; sleep 3; kill -CONT $PPID").Run())
+		select {
+		case <-first.LeaderCh():
+			log.Fatal("FAIL: the leader stepped down")
+		case <-time.After(200 * time.Millisecond):
+		}
 	}
 	for i := range nodes {
 		must(nodes[len(nodes)-1-i].Shutdown().Error())

@@ -33,6 +33,13 @@ static int flag_read_locked(void)
     return value;
 }
 
+/* Reads the flag with another stack pointer than its caller would. */
+static __attribute__((noinline)) int flag_read_deeper(void)
+{
+    volatile int value = flag_read_locked();
+    return value;
+}
+
 int main(int argc, char **argv)
 {
     const char *way = argc > 1 ? argv[1] : "";
@@ -47,6 +54,9 @@ int main(int argc, char **argv)
 
     if (!strcmp(way, "lock")) {
         while (!flag_read_locked()) {
+        }
+    } else if (!strcmp(way, "twice")) {
+        while (!flag_read_locked() && !flag_read_deeper()) {
         }
     } else if (!strcmp(way, "clock")) {
         while (!flag)

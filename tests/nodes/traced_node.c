@@ -58,12 +58,18 @@ static void *turns(void *who)
     return NULL;
 }
 
-/* The first thread is interrupted by time, since the others wait for their turn. */
+/* The first thread is preempted, since it computes until another thread has had a turn. */
 static void *computes(void *who)
 {
+    static volatile int has_begun, has_yielded;
+    while (who && !has_begun)
+        usleep(1000);
+    has_begun = 1;
+    has_yielded |= who != NULL;
+
     for (long round = 0; round < 40; round++) {
         const double end = who || round ? 0 : 4e7;
-        for (volatile double x = 0; x < end;)
+        for (volatile double x = 0; x < end || !has_yielded;)
             x = x + 1;
         visit((long)who, round);
         if (who)
@@ -117,10 +123,14 @@ static void maps(void)
 
 static void *hangs(void *who)
 {
+    static _Atomic int arrived;
+    arrived++;
     if (who)
         pthread_mutex_lock(&lock);
-    else
-        usleep(20000), kill(getpid(), SIGKILL);
+    while (arrived < THREADS)
+        usleep(1000);
+    usleep(20000);
+    kill(getpid(), SIGKILL);
     return NULL;
 }
 

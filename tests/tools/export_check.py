@@ -156,6 +156,8 @@ def chrome_flows(flows, starts):
         for e in ends["s"] + ends.get("f", []):
             if (e["pid"], e["tid"], e["ts"]) not in starts:
                 wrong(f"flow {number} is not at a slice: {e}")
+        if "f" in ends and ends["f"][0]["ts"] < ends["s"][0]["ts"]:
+            wrong(f"flow {number} ends before it begins: {ends}")
         ended += "f" in ends
     return ended
 

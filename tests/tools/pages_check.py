@@ -4,6 +4,11 @@ links     lead to files and headings that are there, and every page can be reach
 commands  of drd take their options: each is asked with --help before its first word that is no option, and before "--"
 outputs   of commands on the runs of traces/ are shown as they are: the lines below "$ drd ...", where "..." stands for some
 messages  of docs/troubleshooting.md are in the program
+guides    that README.md lists are followed by a test, and so is README.md
+
+pages_check.py SOURCES DRD PAGE[#HEADING] [--headings] ['OLD=>NEW']... follows a guide instead: it runs every command of the page or
+section, with OLD replaced, and compares the lines that are shown. With --headings, the test stands in for the reader's program, so
+only the first word of a line such as "FAILED  ..." counts. The last command's output is left in the files out and err.
 """
 
 import os
@@ -14,6 +19,7 @@ import sys
 from collections.abc import Iterator
 
 sources, drd = sys.argv[1:3]
+start = os.getcwd()
 failed = 0
 
 
@@ -84,11 +90,11 @@ def check_links() -> None:
         wrong(f"{page}: no way leads there from README.md")
 
 
-def code(page: str) -> Iterator[list[str]]:
+def code(markdown: str) -> Iterator[list[str]]:
     """Blocks of code, without their indentation."""
     block: list[str] = []
     fence = False
-    for line in text(page).splitlines() + [""]:
+    for line in markdown.splitlines() + ["end"]:
         if line.startswith("```"):
             fence = not fence
         elif fence or line.startswith("    ") or (not line and block):
@@ -151,8 +157,8 @@ def check_output(page: str, command: str, shown: list[str]) -> None:
         at, leaves_out = found + 1, False
 
 
-def check_block(page: str, block: list[str]) -> None:
-    """Commands and what follows them: a line that goes on ends with a backslash."""
+def session(block: list[str]) -> Iterator[tuple[str, list[str]]]:
+    """Each command of a block, and the output that is shown below it. A command that goes on ends its line with a backslash."""
     at = 0
     while at < len(block):
         line = block[at]
@@ -160,19 +166,73 @@ def check_block(page: str, block: list[str]) -> None:
         while line.endswith("\\") and at < len(block):
             line = line[:-1] + block[at].strip()
             at += 1
-        is_session = line.startswith("$ ")
-        line = line.removeprefix("$ ")
-        if is_session or re.match(r"(\w+=\S* )*drd ", line):
-            for words in commands(line):
-                check_options(page, words)
+        has_prompt = line.startswith("$ ")
         shown = []
-        while is_session and at < len(block) and not block[at].startswith("$ "):
+        while has_prompt and at < len(block) and not block[at].startswith("$ "):
             shown.append(block[at])
             at += 1
         while shown and not shown[-1].strip():
             shown.pop()
+        if has_prompt or re.match(r"(\w+=\S* )*(drd|go|cargo|mvn|sh|git|cd) ", line):
+            yield line.removeprefix("$ "), shown
+
+
+def check_block(page: str, block: list[str]) -> None:
+    for line, shown in session(block):
+        for words in commands(line):
+            check_options(page, words)
         if shown and re.match(r"drd .*traces/T\d\d\.drd", line):
             check_output(page, line, shown)
+
+
+def constant_part(line: str) -> str:
+    """The line without what differs between runs: events, durations and spacing."""
+    line = re.sub(r"\S+@\d+|[\d.,]+ ([KM]iB|[mu]?s)\b", "", line.rstrip().removesuffix("..."))
+    return " ".join(line.split())
+
+
+def follow_command(command: str, shown: list[str]) -> None:
+    environment = {**os.environ, "PATH": os.path.dirname(drd) + ":" + os.environ["PATH"], "COLUMNS": "200", "DRD_PAGER": ""}
+    said = subprocess.run(["sh", "-c", command], capture_output=True, text=True, errors="replace", env=environment, stdin=subprocess.DEVNULL)
+    for name, content in (("out", said.stdout), ("err", said.stderr)):
+        with open(os.path.join(start, name), "w", encoding="utf-8") as file:
+            file.write(content)
+
+    # The guides are about tests that fail, so drd may report a failure, but no error.
+    is_error = said.returncode in (5, 125, 126, 127, 128, 129) if "drd " in command else said.returncode != 0
+    real = iter(constant_part(line) for line in (said.stdout + said.stderr).splitlines())
+    missing = [line for line in map(constant_part, shown) if line and not any(x.startswith(line) for x in real)]
+    if is_error or missing:
+        wrong(f"$ {command}: status {said.returncode}, lines not found: {missing[:1]}\n{said.stdout[:3000]}{said.stderr[:1000]}")
+
+
+def follow(target: str, options: list[str]) -> None:
+    page, _, heading = target.partition("#")
+    markdown = re.sub(r"<!-- source tree -->.*?<!-- end of source tree -->", "", text(page), flags=re.S)
+    if heading:
+        markdown = markdown.partition(f"## {heading}\n")[2].partition("\n## ")[0]
+
+    steps = [step for block in code(markdown) for step in session(block)]
+    if not steps:
+        wrong(f"{target} has no commands")
+    for command, shown in steps:
+        for old, _, new in (option.partition("=>") for option in options if "=>" in option):
+            command = command.replace(old, new)
+        if "--headings" in options:
+            shown = [line.split()[0] for line in shown if re.match(r"[A-Z]{3}", line)]
+        if command.startswith("cd "):
+            os.chdir(command[3:])
+        else:
+            follow_command(command, shown)
+
+
+def check_guides() -> None:
+    folder = os.path.join(sources, "tests/cli")
+    scripts = "".join(text(f"tests/cli/{name}") for name in os.listdir(folder) if name.endswith(".sh"))
+    listed = text("README.md").partition("## Guides\n")[2].partition("\n## ")[0]
+    for page in ["README.md", *re.findall(r"\]\((docs/[\w-]+\.md)\)", listed)]:
+        if not re.search(rf"\bfollow '?{re.escape(page)}", scripts):
+            wrong(f"{page}: no test in tests/cli follows this guide")
 
 
 def check_messages() -> None:
@@ -186,9 +246,26 @@ def check_messages() -> None:
                 wrong(f"docs/troubleshooting.md: drd does not say: {part}")
 
 
+def check_named_options() -> None:
+    """An option that a command's page names by itself, as in `--seeds K`, is in the help of some command."""
+    names = re.findall(r"^  ([a-z]+) ", subprocess.check_output([drd, "help"], text=True), re.M)
+    helps = "".join(subprocess.check_output([drd, name, "--help"], text=True) for name in names)
+    options = set(re.findall(r"--[a-z-]+", helps))
+    for page in pages():
+        for option in re.findall(r"`(--[a-z-]+)(?: [A-Z/]+)?`", prose(page)):
+            if page.startswith("docs/drd-") and option not in options:
+                wrong(f"{page}: no command has the option {option}")
+
+
+if len(sys.argv) > 3:
+    follow(sys.argv[3], sys.argv[4:])
+    sys.exit(failed > 0)
+
 check_links()
+check_named_options()
+check_guides()
 for name in pages():
-    for lines in code(name):
+    for lines in code(text(name)):
         check_block(name, lines)
 check_messages()
 sys.exit(failed > 0)

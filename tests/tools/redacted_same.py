@@ -50,6 +50,8 @@ def same(one, other, path):
 
 
 with open(sys.argv[1], encoding="utf-8") as a, open(sys.argv[2], encoding="utf-8") as b:
-    same(json.load(a), json.load(b), "")
+    original = json.load(a)
+    original.pop("places", None)  # A redacted run must have neither source lines nor values.
+    same(original, json.load(b), "")
 print("\n".join(wrong[:10]), end="\n" if wrong else "")
 sys.exit(bool(wrong))

@@ -1,6 +1,7 @@
 /* Drives the tracer for tests/cli/tracer.sh and tests/bench/debugger.sh. POINT is a hexadecimal address, with "w" in
  * front for a watchpoint of 8 bytes.
  *   trace hits RUN EVENT POINT...    runs the event's process to its end, and prints the hits and the waiting threads
+ *   trace hooks RUN EVENT POINT...   prints the state at each hit of a hook; half of the points are set at a later hit
  *   trace events RUN EVENT           stops at every event from this one on, forwards and then backwards
  *   trace back RUN EVENT POINT...    moves on from the event by hits and steps, and checks that the way back is the
  * same
@@ -15,6 +16,7 @@
 
 #define POINTS_MOST 1024
 #define EVENTS_MOST 150
+#define LATER_HIT 5
 #define ROUNDS 3
 #define HITS_PER_ROUND 5
 #define STEPS_PER_ROUND 40
@@ -47,6 +49,51 @@ static int count_hits(struct tracer *t)
     const size_t threads = tracer_threads(t, &thread);
     for (size_t i = 0; i < threads; i++)
         printf("thread %u in call %d, %" PRIx64 "\n", thread[i].number, thread[i].call, thread[i].argument[0]);
+    return 0;
+}
+
+static bool is_under_ptrace(const struct tracer *t)
+{
+    char line[256];
+    bool is_traced = false;
+    snprintf(line, sizeof line, "/proc/%d/status", (int)tracer_pid(t));
+    FILE *status = fopen(line, "re");
+    while (status && fgets(line, sizeof line, status))
+        is_traced |= !strncmp(line, "TracerPid:\t", 11) && line[11] != '0';
+    if (status)
+        fclose(status);
+    return is_traced;
+}
+
+static void hit_print(struct tracer *t, const struct tracer_stop *stop)
+{
+    uint8_t floats[TRACER_FLOAT_BYTES];
+    uint64_t xmm0 = 0, code = 0, stack = 0;
+    tracer_float_registers(t, stop->tid, floats);
+    memcpy(&xmm0, floats + 160, sizeof xmm0);
+    tracer_read(t, stop->registers.value[TRACER_PC], &code, sizeof code);
+    tracer_read(t, stop->registers.value[TRACER_SP], &stack, sizeof stack);
+
+    printf("point %zu event %" PRIu64 " thread %u %u", stop->hit[0], stop->event, stop->thread, stop->tid);
+    for (size_t i = 0; i < REPLAY_REGISTERS; i++)
+        printf(" %" PRIx64, stop->registers.value[i]);
+    printf(" %" PRIx64 " %" PRIx64 " %" PRIx64 " %" PRIx64 "\n", stop->registers.flags, xmm0, code, stack);
+}
+
+/* The method of the last hit goes to stderr, so that the output of both methods can be compared. */
+static int list_hooks(struct tracer *t)
+{
+    const struct tracer_stop *stop;
+    const char *method = "no hit";
+    if (!tracer_set_points(t, point, (points + 1) / 2, &error))
+        must(NULL);
+    for (size_t hits = 1; (stop = must(tracer_continue(t, TRACER_NO_EVENT, &error)))->reason == TRACER_HIT; hits++) {
+        hit_print(t, stop);
+        method = is_under_ptrace(t) ? "by ptrace" : "by hooks";
+        if (hits == LATER_HIT && !tracer_set_points(t, point, points, &error))
+            must(NULL);
+    }
+    fprintf(stderr, "%s\n", method);
     return 0;
 }
 
@@ -150,6 +197,8 @@ static int check_way_back(struct tracer *t, uint64_t event)
 
 static int trace(struct tracer *t, const char *mode, uint64_t event)
 {
+    if (!strcmp(mode, "hooks"))
+        return list_hooks(t);
     if (!tracer_set_points(t, point, points, &error))
         must(NULL);
     if (!strcmp(mode, "hits"))
@@ -171,7 +220,8 @@ int main(int argc, char **argv)
         point[points++] = (struct tracer_point){is_watched ? TRACER_WRITE : TRACER_BREAK, 8, address};
     }
 
-    options.goes_back = strcmp(argv[1], "hits") && !getenv("NO_CHECKPOINTS");
+    options.uses_hooks = !strcmp(argv[1], "hooks");
+    options.goes_back = !options.uses_hooks && strcmp(argv[1], "hits") != 0 && !getenv("NO_CHECKPOINTS");
     struct store *s = store_open(argv[2], STORE_READ, &error);
     if (!s || !store_processes(s, &process, &count, &error) ||
         !event_find(s, argv[3], &options.process, &event, &error))

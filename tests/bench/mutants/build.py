@@ -33,6 +33,14 @@ def apply(copy, edit, name):
     path.write_text(text[:start] + new + text[start + len(edit.old):])
 
 
+def function_of(library, edit):
+    """The function that the edit is in, or None."""
+    text = (SOURCES[library][0] / edit.file).read_text()
+    before = text[:text.find(edit.old, text.find(edit.anchor))]
+    names = re.findall(r"^(?:func (?:\(.*?\) )?| *def )(\w+)\(", before, re.M)
+    return names[-1] if names else None
+
+
 def add_switch(path):
     text = path.read_text()
     if path.suffix == ".py":

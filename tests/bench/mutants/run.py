@@ -7,6 +7,7 @@ Exits with status 0 if every answer is right or not visible, 1 if not, and 2 if 
 import argparse
 import fnmatch
 import json
+import re
 import shutil
 import subprocess
 import sys
@@ -15,7 +16,7 @@ from collections import Counter, defaultdict, namedtuple
 from pathlib import Path
 
 sys.dont_write_bytecode = True
-from build import HERE, BuildError, build
+from build import HERE, BuildError, build, function_of
 from table import MUTANTS
 
 SEEDS = 16
@@ -66,11 +67,15 @@ def record(case, drd, work, run):
     return None
 
 
+def explain_copy(drd, run, *options):
+    """A kept run must hold no results of an earlier build. The copy stays beside it, where its loader is kept."""
+    with tempfile.NamedTemporaryFile(dir=run.parent, suffix=".drd") as copy:
+        shutil.copy(run, copy.name)
+        return subprocess.run([drd, "explain", "--no-passing", *options, copy.name], capture_output=True, text=True)
+
+
 def explain(drd, run):
-    """Explains a copy, so that a kept run holds no results of an earlier build."""
-    with tempfile.TemporaryDirectory() as directory:
-        copy = shutil.copy(run, directory)
-        output = subprocess.run([drd, "explain", "--json", "--no-passing", "--no-source", copy], capture_output=True, text=True)
+    output = explain_copy(drd, run, "--json", "--no-source")
     if not output.stdout:
         sys.exit(f"drd explain failed on {run}: {output.stderr.strip()}")
     answer = json.loads(output.stdout)
@@ -97,7 +102,17 @@ def judge_mutant(mutant, truth, verdict, cause):
     return "right" if cause.get("class") else "missed"
 
 
-def judge(case, truth, drd, run):
+def judge_source(case, drd, run):
+    """Whether SOURCE shows a function that the mutant edits."""
+    sections = re.findall(r"^SOURCE +(.*)", explain_copy(drd, run).stdout, re.M)
+    edited = {function_of(case.library, edit) for edit in case.mutant.edits} - {None}
+    if any(re.search(rf"\b{name}\b", line) for name in edited for line in sections):
+        return "shown", ""
+    return "not shown", f" ({' / '.join(sections) or 'none'}; the bug is in {'/'.join(sorted(edited))})"
+
+
+def judge(case, truth, drd, run, sources):
+    """Counts the outcome of SOURCE in `sources`, unless that is None."""
     verdict, cause = explain(drd, run)
     answer = verdict.get("property", f"verdict {verdict['status']}")
     if cause.get("class"):
@@ -108,6 +123,10 @@ def judge(case, truth, drd, run):
     outcome = judge_mutant(case.mutant, truth, verdict, cause)
     if outcome != "right":
         answer += f"; expected {case.mutant.classes.replace(' ', '/')} in {'/'.join(truth['culprits'])}"
+    elif sources is not None:
+        source, details = judge_source(case, drd, run)
+        sources[source] += 1
+        answer += f"; SOURCE: {source}{details}"
     return outcome, answer
 
 
@@ -119,7 +138,7 @@ def print_summary(results):
         print(f"{library}: {mutants.total()} mutants: {counts}; {controls.total()} controls: {controls['wrong']} wrong")
 
 
-def benchmark(cases, drd, work, record_only):
+def benchmark(cases, drd, work, record_only, sources):
     (work / "runs").mkdir(parents=True, exist_ok=True)
     built = set()
     results = []
@@ -142,11 +161,13 @@ def benchmark(cases, drd, work, record_only):
         if record_only:
             print(f"{case.name:32} seed {truth['seed']}: {truth.get('harm', 'no harm')}", flush=True)
             continue
-        outcome, answer = judge(case, truth, drd, run)
+        outcome, answer = judge(case, truth, drd, run, sources)
         print(f"{outcome:18}{case.name:32}{answer}", flush=True)
         results.append((case, outcome))
 
     print_summary(results)
+    if sources:
+        print(f"SOURCE of {sources.total()} right answers: " + ", ".join(f"{count} {name}" for name, count in sources.items()))
     return status or int(any(outcome not in ("right", "not visible") for _, outcome in results))
 
 
@@ -156,6 +177,7 @@ def main():
     parser.add_argument("patterns", nargs="*", default=["*"], help="run only these cases, such as 'e-*'")
     parser.add_argument("--keep", type=Path, metavar="DIR", help="keep the runs in DIR, and reuse those that are there")
     parser.add_argument("--record-only", action="store_true", help="make the runs and do not explain them")
+    parser.add_argument("--source", action="store_true", help="also check whether SOURCE shows the function with the bug")
     options = parser.parse_args()
 
     drd = (options.build / "drd").resolve()
@@ -168,7 +190,8 @@ def main():
 
     with tempfile.TemporaryDirectory() as scratch:
         try:
-            return benchmark(cases, drd, (options.keep or Path(scratch)).resolve(), options.record_only)
+            work = (options.keep or Path(scratch)).resolve()
+            return benchmark(cases, drd, work, options.record_only, Counter() if options.source else None)
         except BuildError as error:
             print(error, file=sys.stderr)
             return 2

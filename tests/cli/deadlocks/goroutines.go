@@ -50,6 +50,19 @@ func snapshot() {
 	state.Unlock()
 }
 
+// A node whose worker ends while a request is on its way. The test that fails is another process.
+func forsake() {
+	requests := make(chan int)
+	go func() { <-requests }()
+	go func() {
+		requests <- 1
+		requests <- 2 // forsaken:wait
+	}()
+	for {
+		pause()
+	}
+}
+
 func main() {
 	switch os.Args[1] {
 	case "twice":
@@ -65,6 +78,9 @@ func main() {
 		for i := 0; i < 5; i++ {
 			go snapshot()
 		}
+	case "forsaken":
+		forsake()
+		return
 	case "idle":
 		go service(-1) // The service waits for work, and the holder of the lock sleeps.
 		state.Lock()

@@ -5,7 +5,7 @@
 # Status 1: the nodes differ at the end, or a client was told what is not so; 0: nothing of the kind can be seen; 2: the scene
 # could not be set up.
 #   BUG=ID       another mistake in the same scene; BUG=none: the same moves with a correct server
-#   WITHIN=MS    the deadline of every wait
+#   WITHIN=MS    the deadline of every wait; an election gets a tenth of it
 #   MARKS=no     the nodes state nothing about themselves
 #   HEARTBEAT=MS  how often a leader speaks (25)
 #   TURN=N       other servers play the parts: the story's n1 is the server n(1+N), and so on, around; for runs that differ in who
@@ -232,7 +232,7 @@ step() {
 lead() {
     for try in 1 2 3; do
         step "$1" campaign
-        if "$client" await "$port" --within 400 role=leader >"$dir/stat"; then return 0; fi
+        if "$client" await "$port" --within $((within / 10)) role=leader >"$dir/stat"; then return 0; fi
     done
     cannot "n$1 is not elected: $(cat "$dir/stat")"
 }

@@ -2,6 +2,7 @@
 # etcd, for drd explore: three members, and a put to one of them after the other while whatever the world wants happens to them; then all
 # must be alike. Which faults there are, and when, is not said here: drd simulate --faults.
 #   SECONDS_LONG (32, of the world: its faults end after 30)
+#   PAUSE (none: seconds between two puts). Computing takes no simulated time, so only with it a native run does the same work.
 set -eu
 . "$(dirname "$0")/../lib.sh"
 . "$(dirname "$0")/etcd_members.sh"
@@ -12,6 +13,7 @@ last=$(($(date +%s) + ${SECONDS_LONG:-32})) number=0
 while [ "$(date +%s)" -lt $last ]; do
     number=$((number + 1)) members=$((number % 3 + 1))
     ctl put "key$((number % 7))" "value $number" >/dev/null || true # it may be down
+    [ -z "${PAUSE-}" ] || sleep "$PAUSE"
 done
 members="1 2 3"
 equal

@@ -6,8 +6,9 @@ scenes_build() {
     command -v go >/dev/null && [ -d "/usr/share/gocode/src/$package" ] || return 77
     [ "$1" = hashicorp ] || command -v etcd >/dev/null || return 77
     scenes=$build/tests/nodes/$1_scenes
+    # Two tests share the program. With the lock, the second finds it current and does not replace it while it runs.
     GO111MODULE=off GOFLAGS='' GOPATH=/usr/share/gocode GOCACHE=${GOCACHE:-$build/tests/nodes/gocache} \
-        go build -o "$scenes" "$sources/nodes/scenes/scene.go" "$sources/nodes/scenes/$1"_*.go
+        flock "$scenes.lock" go build -o "$scenes" "$sources/nodes/scenes/scene.go" "$sources/nodes/scenes/$1"_*.go
 }
 
 # scene_simulate SCENE RUN [OPTION...]: the servers' files exist only in the simulator.

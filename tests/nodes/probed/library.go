@@ -6,6 +6,7 @@ import (
 	"io"
 	"log"
 	"os"
+	"strings"
 	"time"
 
 	hashicorp "github.com/hashicorp/raft"
@@ -96,8 +97,9 @@ func runHashicorp(scene string) {
 	}
 }
 
-// With `forgets`, node 2 is restarted without its vote, and then votes for node 3 as well.
-func runEtcd(forgets bool) {
+// In the scene "forgets", node 2 is restarted without its vote, and then votes for node 3 as well. In "unsent-term" and
+// "unsent-vote", it is restarted before the library has handed out its vote, so nobody gets that vote.
+func runEtcd(scene string) {
 	var nodes [4]*etcd.RawNode
 	var disks [4]*etcd.MemoryStorage
 	start := func(id uint64) {
@@ -128,9 +130,19 @@ func runEtcd(forgets bool) {
 		disks[id].SetHardState(raftpb.HardState{Term: 1, Commit: 1})
 		start(id)
 	}
-	nodes[1].Campaign()
-	deliver(3, votes)
-	if forgets {
+	if strings.HasPrefix(scene, "unsent") {
+		if scene == "unsent-vote" {
+			disks[2].SetHardState(raftpb.HardState{Term: 2, Commit: 1})
+			start(2)
+		}
+		nodes[1].Campaign()
+		deliver(1, votes)
+		nodes[2].Step(raftpb.Message{Type: raftpb.MsgVote, From: 1, To: 2, Term: 2, Index: 1, LogTerm: 1})
+	} else {
+		nodes[1].Campaign()
+		deliver(3, votes)
+	}
+	if scene == "forgets" {
 		disks[2].SetHardState(raftpb.HardState{Term: 2, Commit: 1})
 	}
 	start(2)
@@ -141,8 +153,8 @@ func runEtcd(forgets bool) {
 }
 
 func main() {
-	if scene := os.Args[1]; scene == "etcd" || scene == "forgets" {
-		runEtcd(scene == "forgets")
+	if scene := os.Args[1]; scene == "etcd" || scene == "forgets" || strings.HasPrefix(scene, "unsent") {
+		runEtcd(scene)
 	} else {
 		runHashicorp(scene)
 	}

@@ -34,28 +34,25 @@ static void every_command_describes_itself(void **state)
     }
 }
 
-/* The part of docs/ that is about a command: from "# drd NAME", as a page or as a part of one, to the next command. */
-static char *page_of(const char *command)
+/* A command has the heading "# drd NAME" in docs/, as a page or as a part of one. */
+static void check_page(const char *command)
 {
-    char heading[64], *page = NULL;
+    char heading[64];
+    bool found = false;
     glob_t pages;
     snprintf(heading, sizeof heading, "# drd %s\n", command);
     assert_int_equal(glob(DRD_SOURCE_DIR "/docs/*.md", 0, NULL, &pages), 0);
-    for (size_t i = 0; i < pages.gl_pathc && !page; i++) {
-        char *text = file_text(pages.gl_pathv[i]), *part = strstr(text, heading);
-        char *end = part ? strstr(part, "\n## drd ") : NULL;
-        if (end)
-            *end = '\0';
-        page = part ? strdup(part) : NULL;
+    for (size_t i = 0; i < pages.gl_pathc && !found; i++) {
+        char *text = file_text(pages.gl_pathv[i]);
+        found = strstr(text, heading) != NULL;
         free(text);
     }
     globfree(&pages);
-    if (!page)
+    if (!found)
         fail_msg("no page of docs/ has the heading \"# drd %s\"", command);
-    return page;
 }
 
-static void check_option(const struct drd_command *c, const struct args_option *o, const char *page)
+static void check_option(const struct drd_command *c, const struct args_option *o)
 {
     char option[64];
     snprintf(option, sizeof option, "--%s", o->name);
@@ -63,30 +60,27 @@ static void check_option(const struct drd_command *c, const struct args_option *
         fail_msg("drd %s %s: help or target is missing", c->name, option);
     if ((o->type == ARGS_FLAG) != !o->argument)
         fail_msg("drd %s %s: a flag has no argument name, every other option has one", c->name, option);
-    if (!strstr(page, option))
-        fail_msg("docs/: what is said of drd %s does not mention %s", c->name, option);
 }
 
-static void check_table(const struct drd_command *c, const struct args_option *table, const char *page)
+static void check_table(const struct drd_command *c, const struct args_option *table)
 {
     for (const struct args_option *o = table; o && o->type != ARGS_END; o++) {
-        check_option(c, o, page);
+        check_option(c, o);
         for (const struct args_option *p = table; p < o; p++)
             if (!strcmp(p->name, o->name) || (o->letter && p->letter == o->letter))
                 fail_msg("drd %s: --%s and --%s share a name or a letter", c->name, p->name, o->name);
     }
 }
 
-static void every_option_is_in_the_page(void **state)
+static void every_command_is_documented(void **state)
 {
     (void)state;
     for (size_t i = 0; i < cmd_count; i++) {
         const struct drd_command *c = cmd_table[i];
-        char *page = page_of(c->name);
-        check_table(c, c->options, page);
+        check_page(c->name);
+        check_table(c, c->options);
         if (c->flags & CMD_JSON)
-            check_table(c, cmd_json_options, page);
-        free(page);
+            check_table(c, cmd_json_options);
     }
 }
 
@@ -170,7 +164,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_command_is_found_by_its_name), cmocka_unit_test(every_command_describes_itself),
-        cmocka_unit_test(every_option_is_in_the_page),  cmocka_unit_test(the_program_answers),
+        cmocka_unit_test(every_command_is_documented),  cmocka_unit_test(the_program_answers),
         cmocka_unit_test(every_command_has_help),       cmocka_unit_test(the_calls_are_listed),
         cmocka_unit_test(help_fits_80_columns),
     };

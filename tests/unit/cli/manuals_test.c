@@ -92,7 +92,7 @@ static void every_command_has_a_page(void **state)
         must_have("drd.1", overview, cmd_table[i]->summary);
     }
     must_have("drd.1", overview, "DRD_STORE");
-    must_have("drd.1", overview, "125 DRD could not record");
+    must_have("drd.1", overview, "125 DRD could not build, record");
     free(overview);
 }
 

@@ -144,12 +144,36 @@ static void any_text_keeps_its_lines(void **unused)
     secrets_fini(&s);
 }
 
+static void variables_that_drd_sets(void **unused)
+{
+    static const char *const cases[][2] = {
+        {"GOFLAGS=-count=1", NULL},
+        {"GOFLAGS=-count=1 -mod=mod", "GOFLAGS=-mod=mod"},
+        {"GOFLAGS=-count=1 -parallel=8 -mod=mod", "GOFLAGS=-mod=mod"},
+        {"GOFLAGS=-count=10", "GOFLAGS=-count=10"},
+        {"ASAN_OPTIONS=detect_leaks=0", NULL},
+        {"LSAN_OPTIONS=detect_leaks=0:verbosity=1", "LSAN_OPTIONS=verbosity=1"},
+        {"OPENSSL_ia32cap=~0x4000000000000000", NULL},
+        {"MODE=fast", "MODE=fast"},
+    };
+    (void)unused;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        char *given = noise_variable_as_given(cases[i][0]);
+        assert_string_equal(given ? given : "", cases[i][1] ? cases[i][1] : "");
+        free(given);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(values_with_a_telling_form),  cmocka_unit_test(settings_stay),
-        cmocka_unit_test(values_that_a_run_generated), cmocka_unit_test(values_that_a_script_computed),
-        cmocka_unit_test(secrets_are_hidden),          cmocka_unit_test(any_text_keeps_its_lines),
+        cmocka_unit_test(values_with_a_telling_form),
+        cmocka_unit_test(variables_that_drd_sets),
+        cmocka_unit_test(settings_stay),
+        cmocka_unit_test(values_that_a_run_generated),
+        cmocka_unit_test(values_that_a_script_computed),
+        cmocka_unit_test(secrets_are_hidden),
+        cmocka_unit_test(any_text_keeps_its_lines),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

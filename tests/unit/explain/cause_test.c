@@ -124,6 +124,23 @@ static void counted_an_earlier_term(void **state)
     assert_true(step_says(&v.cause, "s1", f->model, "becomes candidate of term 5"));
 }
 
+static void a_transfer_is_no_timeout(void **state)
+{
+    struct facts *f = *state;
+    struct verdict v;
+    two_leaders(f);
+    the_first_commits(f);
+    const struct raft_message transfer = facts_message(RAFT_TIMEOUT_NOW, 0, 1, 4);
+    facts_tell(f, 1, &(struct raft_fact){.kind = RAFT_FACT_RECEIVED, .message = &transfer});
+    the_second_replaces(f);
+    explain(f, &v);
+    assert_true(step_says(&v.cause, "s1", f->model, "becomes candidate of term 5 in a leadership transfer"));
+    for (const struct chain_step *step = v.cause.step; step < v.cause.step + v.cause.steps; step++) {
+        const char *words = said(&step->says);
+        assert_int_equal(step->timer, strstr(words, "becomes candidate") && !strstr(words, "term 5"));
+    }
+}
+
 /* --- which of several --- */
 
 static bool also_seen(const struct facts *f, enum raft_class class, const struct verdict *v)
@@ -321,6 +338,27 @@ static void a_new_cause_keeps_the_old_fingerprint(void **state)
     assert_string_equal(alias.value, unknown.value);
 }
 
+/* The schedule decides whether a leader that stayed in office first appends or first sends. */
+static void a_leader_that_stays_has_one_fingerprint(void **state)
+{
+    struct facts *f = *state;
+    struct verdict v;
+    struct verdict_fingerprint stayed, appended, other;
+    figure_8(f);
+    explain(f, &v);
+    struct raft_break b = *v.cause.rule_break;
+    v.cause.rule_break = &b;
+    b.class = RAFT_T06;
+    b.shape = "stayed";
+    assert_true(fingerprint_raft(&v, &stayed));
+    b.shape = "appended";
+    assert_true(fingerprint_raft(&v, &appended));
+    b.shape = "led-on";
+    assert_true(fingerprint_raft(&v, &other));
+    assert_string_equal(stayed.value, appended.value);
+    assert_string_not_equal(stayed.value, other.value);
+}
+
 /* --- the chain --- */
 
 static const struct chain_step *step_at(const struct cause *c, const struct facts *f, unsigned node, uint64_t sequence)
@@ -462,6 +500,7 @@ int main(void)
         TEST(the_chain_ends_with_the_violation), TEST(a_term_led_in_two_lives),
         TEST(a_lost_term_long_before), TEST(two_classes_fit), TEST(a_lost_term_explains_the_second_vote),
         TEST(a_new_cause_keeps_the_old_fingerprint),
+        TEST(a_leader_that_stays_has_one_fingerprint), TEST(a_transfer_is_no_timeout),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

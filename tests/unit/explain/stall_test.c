@@ -164,11 +164,12 @@ struct finding {
 
 static void finding_write(struct finding *f, const struct stall *stall)
 {
-    *f = (struct finding){true, stall->class, stall->shape, ""};
+    *f = (struct finding){true, stall->class, reason_shape_ids[stall->shape], ""};
     FILE *out = fmemopen(f->text, sizeof f->text, "w");
-    fputs(said(&stall->headline.says), out);
-    for (size_t i = 0; i < stall->causes; i++)
-        fprintf(out, "\n%s", said(&stall->cause[i].says));
+    char headline[REASON_TEXT];
+    fputs(reasons_first_line(&stall->headline, headline, sizeof headline), out);
+    for (struct reason_line line = {0}; reasons_next_line(&stall->cause, &line);)
+        fprintf(out, "\n%s", line.text);
     fclose(out);
 }
 
@@ -185,7 +186,7 @@ static void find(struct finding *f, void (*scene)(struct stage *), enum stall_ki
     for (size_t i = 0; i < periods.count; i++) {
         struct stall stall = {.period = periods.period[i]};
         struct stall_evidence evidence;
-        const struct stall_inquiry q = {first.facts.model, first.process, NODES, 0,
+        const struct stall_inquiry q = {first.facts.model, first.process, NODES, &progress,
                                         &first.incidents,  &evidence,     &stall};
         if (stall.period.kind != kind)
             continue;
@@ -193,6 +194,7 @@ static void find(struct finding *f, void (*scene)(struct stage *), enum stall_ki
         play(&second, scene, stall_evidence_observer(&evidence));
         if (stall_explain(&q))
             finding_write(f, &stall);
+        stall_fini(&stall);
         stall_evidence_fini(&evidence);
         facts_fini(&second.facts);
     }
@@ -414,6 +416,33 @@ static void member_is_silent(struct stage *s)
     }
 }
 
+/* Each answer of a follower is its next request, and the leader has served the last one of s2. */
+static void pulling_start(struct stage *s)
+{
+    s->facts.model->cluster[0].protocol = "kraft";
+    healthy_start(s);
+    write_entry(s, 02);
+    facts_received(&s->facts, 0, 2, 1, 1, 1, ENTRIES({1, "x"}), s->commit);
+}
+
+static void member_does_not_pull(struct stage *s)
+{
+    pulling_start(s);
+    beat(s, 0, 1, 02, END);
+}
+
+static void pulls_are_not_read(struct stage *s)
+{
+    struct raft_message request = facts_message(RAFT_APPEND_ENTRIES_RESULT, 2, 0, 1);
+    request.success = true;
+    request.match = 1;
+    pulling_start(s);
+    while (s->now < END) {
+        beat(s, 0, 1, 02, s->now + 1000);
+        facts_tell(&s->facts, 2, &(struct raft_fact){.kind = RAFT_FACT_SENT, .message = &request});
+    }
+}
+
 static void reject(struct stage *s)
 {
     facts_sent(&s->facts, 0, 2, 1, s->last, 1, HEARTBEAT, s->commit);
@@ -498,6 +527,18 @@ static void connections_are_dropped(struct stage *s)
     repeated(s, INCIDENT_CONNECTED, 1, "127.0.0.3:7000")->other = &s->process[2];
     for (uint64_t term = 2; (s->now += 1000) < END; term++)
         ask_vote(s, 1, 2, term, 1);
+}
+
+/* s2 never answers the handshake, so s1 cannot send its vote requests. */
+static void receiver_waits_for_lock(struct stage *s)
+{
+    healthy_start(s);
+    stop(s, 0);
+    struct incident *lock = repeated(s, INCIDENT_CALL_FAILED, 2, "data/db");
+    lock->call = SYS_flock;
+    lock->error = EAGAIN;
+    for (uint64_t term = 2; (s->now += 1000) < END; term++)
+        stand_alone(s, 1, term);
 }
 
 static void store_term(struct stage *s, unsigned node, uint64_t term)
@@ -651,6 +692,8 @@ static const struct {
      "timer",
      {"No leader stays in office", "although it had received a heartbeat 100 ms earlier"}},
     {member_is_silent, STALL_MEMBER, RAFT_L12, "ignored", {"s2 has not caught up", "answered none"}},
+    {member_does_not_pull, STALL_MEMBER, RAFT_L12, "not sent", {"s2 did not ask s0 for entries in that time"}},
+    {pulls_are_not_read, STALL_MEMBER, RAFT_L12, "not read", {"s2 asked s0 for entries", "s0 did not read"}},
     {member_rejects, STALL_MEMBER, RAFT_L14, "gap", {"followed index 2 (term 1). The log of s2 ends at index 1"}},
     {snapshot_loop, STALL_MEMBER, RAFT_L15, "compacted", {"another snapshot instead of entries"}},
     {handshakes_fail,
@@ -658,8 +701,13 @@ static const struct {
      RAFT_L12,
      "reconnects",
      {"s2 has not caught up for 17.0 s", "s0 keeps opening new connections to s2",
-      "... certificate signed by unknown authority"}},
+      "x509: certificate signed by unknown authority"}},
     {connections_are_dropped, STALL_NO_LEADER, RAFT_L01, "ignored", {"answered none", "s1 keeps opening new"}},
+    {receiver_waits_for_lock,
+     STALL_NO_LEADER,
+     RAFT_L05,
+     "silent",
+     {"s1 sent s2 no vote", "s2 failed 12 times to lock"}},
     {lease_runs_out, STALL_NO_COMMIT, RAFT_L06, "not read", {"could not commit index 3 for 99 ms"}},
     {files_were_copied, STALL_NO_LEADER, RAFT_L01, "former id", {"s2 now has the id 1. That is also the id of s1."}},
     {member_was_removed, STALL_MEMBER, RAFT_L16, "not a member", {"the membership change at index 2 removed it"}},
@@ -761,10 +809,11 @@ static void find_split(struct finding *f, void (*scene)(struct stage *))
     play(&s, scene, raft_progress_observer(&progress));
     is_s2_apart = false;
 
-    const struct stall_inquiry q = {s.facts.model, s.process, NODES, 0, &s.incidents, NULL, &stall};
+    const struct stall_inquiry q = {s.facts.model, s.process, NODES, &progress, &s.incidents, NULL, &stall};
     *f = (struct finding){0};
-    if (stall_explain_split(&q, &progress, END * MS))
+    if (stall_explain_split(&q, END * MS))
         finding_write(f, &stall);
+    stall_fini(&stall);
     raft_progress_fini(&progress);
     facts_fini(&s.facts);
 }

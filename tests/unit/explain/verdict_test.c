@@ -70,6 +70,26 @@ static void two_state_machines(void **state)
     free(text);
 }
 
+static void columns_keep_the_ends_of_long_names(void **state)
+{
+    struct facts *f = *state;
+    for (unsigned i = 0; i < 2; i++) {
+        facts_append(f, i, false, 2, 2 + i, "A");
+        facts_apply(f, i, 2, 2 + i, 0);
+        struct raft_node *node = &f->model->node[i];
+        snprintf(node->name, sizeof node->name, "java#1/127.0.0.1:2312%u", i);
+    }
+    assert_says(f, "complete", VERDICT_VIOLATED, "index  .../127.0.0.1:23120 .../127.0.0.1:23121");
+}
+
+static void one_node_is_not_two_clusters(void **state)
+{
+    struct facts *f = *state;
+    for (uint32_t group = 1; group <= 2; group++)
+        facts_tell(f, 0, &(struct raft_fact){.kind = RAFT_FACT_ROLE, .role = 2, .term = group, .group = group});
+    assert_says(f, "complete", VERDICT_UNKNOWN, "CHECKED    1 node with 2 Raft instances");
+}
+
 static void each_property_has_its_words(void **state)
 {
     struct facts *f = *state;
@@ -390,7 +410,8 @@ int main(void)
 {
 #define T(name) cmocka_unit_test_setup_teardown(name, setup, facts_teardown)
     const struct CMUnitTest tests[] = {
-        T(two_state_machines), T(each_property_has_its_words), T(node_against_its_earlier_life),
+        T(two_state_machines), T(each_property_has_its_words), T(one_node_is_not_two_clusters), T(node_against_its_earlier_life),
+        T(columns_keep_the_ends_of_long_names),
         T(node_of_two_lives_on_one_side), T(nothing_broke),
         T(what_was_not_seen), T(process_not_recorded_to_its_end), T(two_nodes_of_one_name), T(two_clusters_in_doubt), T(what_was_not_heard), T(hostile_text_is_escaped),
         T(hostile_chain_is_escaped),

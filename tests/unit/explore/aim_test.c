@@ -150,6 +150,79 @@ static void broken_rules_are_openings(void **state)
     opening_finder_destroy(f);
 }
 
+static void hear(struct opening_finder *f, uint64_t ms, uint32_t node, enum raft_type type)
+{
+    const struct raft_message message = {.type = type, .term = 1};
+    opening_finder_see(
+        f, &(struct raft_fact){.kind = RAFT_FACT_RECEIVED, .process = node, .time = ms * MS, .message = &message});
+}
+
+static void a_transfer_is_no_timeout(void **state)
+{
+    (void)state;
+    struct openings found;
+    struct opening_finder *f = opening_finder_create(&found, 0);
+    opening_finder_begin(f, nodes, 3);
+    replicate(f, 10, 1, 2, 1, 1);
+    replicate(f, 10, 1, 3, 1, 1);
+    hear(f, 11, 2, RAFT_TIMEOUT_NOW);
+    hear(f, 12, 2, RAFT_APPEND_ENTRIES);
+    ask_vote(f, 17, 2, 3, 2);
+    assert_int_equal(found.election_timeout, 0);
+
+    replicate(f, 20, 2, 3, 2, 2);
+    ask_vote(f, 320, 3, 1, 3);
+    assert_int_equal(found.election_timeout, TIMEOUT);
+    assert_string_equal(opening_finder_leader(f, 16 * MS), "n1");
+    assert_string_equal(opening_finder_leader(f, 17 * MS), "n2");
+    opening_finder_destroy(f);
+}
+
+/* Returns how long the plan's goroutine sleeps. It must wake after the last repair. */
+static uint64_t stall_length(const char *text, const struct census_call *call)
+{
+    struct plan plan;
+    assert_true(plan_read(&plan, text, NULL));
+    const struct schedule_sleep sleep = plan_find(&plan, PLAN_SLEEP)->sleep;
+    const struct plan_step *healed = plan_find(&plan, PLAN_FAULT);
+    assert_true(sleep.process == call->process && sleep.visit == call->visit);
+    assert_int_equal(healed->fault.kind, FAULT_HEAL);
+    assert_true(healed->at < call->time + sleep.ns);
+    plan_fini(&plan);
+    return sleep.ns;
+}
+
+static void each_call_is_stalled_once_and_short_samples_change_nothing(void **state)
+{
+    (void)state;
+    static struct call_census census = {{{"raft.go:10", 2, 1, 2000 * MS, 1, "n2", true},
+                                         {"raft.go:20", 3, 7, 2000 * MS, CENSUS_OFTEN, "n2", false},
+                                         {"raft.go:30", 3, 1, 29900 * MS, 1, "n2", false}},
+                                        3};
+    struct aim aim = {.next_calm = UINT64_MAX};
+    const uint64_t samples[] = {5 * MS, TIMEOUT, 4 * MS, TIMEOUT};
+    for (size_t i = 0; i < 4; i++)
+        aim_learn_timeout(&aim, samples[i]);
+    stall_targets_add(&aim.stalls, &census, 7, "at 1.5 pause n1\nat 2.5 resume n1\n");
+
+    unsigned played[2] = {0};
+    for (uint64_t number = 1; number <= 30; number++) {
+        struct chance chance;
+        struct aim_run run;
+        chance_init(&chance, number, 0);
+        if (!aim_next(&aim, &model_default, number, &chance, &run))
+            continue;
+        const size_t which = strstr(run.plan, "raft.go:10") ? 0 : 1;
+        played[which]++;
+        assert_int_equal(run.seed, 7);
+        assert_true(strstr(run.plan, "cut n2\n") && strstr(run.plan, "resume n1\n"));
+        assert_int_equal(stall_length(run.plan, &census.call[which]), 4 * TIMEOUT);
+        free(run.plan);
+    }
+    assert_true(played[0] == 1 && played[1] == 1); /* The third comes too late for an election. */
+    aim_fini(&aim);
+}
+
 static void assert_repaired_in_time(const char *text, const struct model *model)
 {
     struct plan plan;
@@ -203,6 +276,61 @@ static void search_with(const struct model *model, const char *forbidden, size_t
     aim_fini(&aim);
 }
 
+/* A snapshot comes after a number of writes, which may take many election timeouts. */
+static void a_conflicting_log_is_away_for_most_of_the_period(void **state)
+{
+    (void)state;
+    struct model model;
+    struct chance chance;
+    struct plan plan;
+    assert_true(model_read(&model, "from 1s\nuntil 5s\n", NULL));
+    const struct tactic *t = &tactics[TACTICS - 1];
+    const struct opening o = {1100 * MS, t->traits, {"n1", "n2", "n3"}};
+    assert_string_equal(t->name, "outrun-conflict");
+    assert_true(tactic_fits(t, &o, &model, 300 * MS));
+
+    chance_init(&chance, 1, 0);
+    char *text = tactic_plan(t, &o, "", &model, 300 * MS, &chance);
+    assert_true(plan_read(&plan, text, NULL));
+    const struct plan_step *heal = plan.step;
+    while (heal->kind != PLAN_FAULT || heal->fault.kind != FAULT_HEAL || heal->fault.nodes)
+        heal++;
+    assert_in_range(heal->at, 4900 * MS, model.until);
+    plan_fini(&plan);
+    free(text);
+}
+
+/* Each play has a seed of its own, and slows every follower, also those on the leader's side. */
+static void work_piles_up_with_new_seeds(void **state)
+{
+    (void)state;
+    struct model model;
+    struct aim aim = {.has_transfers = true};
+    uint64_t seed[200];
+    size_t plays = 0;
+    assert_true(model_read(&model, "until 20s\n", NULL));
+    aim_learn_timeout(&aim, TIMEOUT);
+    for (uint64_t number = 1; number <= 200; number++) {
+        struct chance chance;
+        struct aim_run run;
+        chance_init(&chance, number, 0);
+        if (!aim_next(&aim, &model, number, &chance, &run))
+            continue;
+        if (!strcmp(run.tactic, "pile-up")) {
+            for (size_t i = 0; i < plays; i++)
+                assert_int_not_equal(seed[i], run.seed);
+            seed[plays++] = run.seed;
+            assert_non_null(strstr(run.plan, "disk n4 slow"));
+            assert_null(strstr(run.plan, "disk n1 slow"));
+        }
+        const struct opening o = {model.from + TIMEOUT, OPENING_ENTRY | OPENING_CALM, {"n1 n4", "n2", "n3 n5"}};
+        aim_learn(&aim, &model, run.tactic, run.seed, run.plan, &o, !strcmp(run.tactic, AIM_CALM));
+        free(run.plan);
+    }
+    assert_in_range(plays, 8, 40);
+    aim_fini(&aim);
+}
+
 static void plans_keep_to_the_model(void **state)
 {
     (void)state;
@@ -210,7 +338,7 @@ static void plans_keep_to_the_model(void **state)
     assert_true(model_read(&model, "until 20s\n", NULL));
     search_with(&model, "fail", TACTICS - 1);
     assert_true(model_read(&model, "until 20s\nkill 0\ncrash 0\n", NULL));
-    search_with(&model, "restart", 17);
+    search_with(&model, "restart", 18);
 
     const struct opening late = {model.until - TIMEOUT, ~0u, {"n1", "n2", "n3"}};
     assert_true(tactic_fits(&tactics[0], &late, &model, TIMEOUT));
@@ -220,9 +348,14 @@ static void plans_keep_to_the_model(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(openings_follow_roles_and_logs), cmocka_unit_test(calm_openings_skip_the_startup_and_spread),
-        cmocka_unit_test(a_follower_is_a_rival), cmocka_unit_test(broken_rules_are_openings),
-        cmocka_unit_test(plans_keep_to_the_model)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(openings_follow_roles_and_logs),
+                                       cmocka_unit_test(calm_openings_skip_the_startup_and_spread),
+                                       cmocka_unit_test(a_follower_is_a_rival),
+                                       cmocka_unit_test(broken_rules_are_openings),
+                                       cmocka_unit_test(a_transfer_is_no_timeout),
+                                       cmocka_unit_test(each_call_is_stalled_once_and_short_samples_change_nothing),
+                                       cmocka_unit_test(a_conflicting_log_is_away_for_most_of_the_period),
+                                       cmocka_unit_test(work_piles_up_with_new_seeds),
+                                       cmocka_unit_test(plans_keep_to_the_model)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

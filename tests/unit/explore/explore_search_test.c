@@ -92,9 +92,31 @@ static void nobody_is_struck_late(void **state)
     search_close(&s);
 }
 
+/* A run that went on from another and was the same run shows that further ones would be, too. */
+static void a_repeated_parent_is_left(void **state)
+{
+    struct search s = {.next_seed = 1, .options = {.runs = 1000}};
+    struct explore_feature seen[] = {{0x1230, SECOND, "n1"}};
+    const struct search_case parent = {.seed = 41, .events = 700, .world = 2 * SECOND, .fresh = seen, .fresh_count = 1};
+    const struct search_case repeat = {.seed = 41, .events = 700, .world = 2 * SECOND};
+    (void)state;
+    assert_true(search_is_new(&s, seen[0].hash));
+    search_learn(&s, &parent);
+    for (int i = 0; i < 20; i++) {
+        struct explore_try t;
+        char *plan;
+        assert_true(search_next(&s, &t, &plan));
+        if (plan)
+            search_learn(&s, &repeat);
+        free(plan);
+    }
+    assert_int_equal(s.continued, 1);
+    search_close(&s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(the_worst_stands_for_its_group), cmocka_unit_test(what_is_near_comes_first),
-                                       cmocka_unit_test(nobody_is_struck_late)};
+                                       cmocka_unit_test(nobody_is_struck_late), cmocka_unit_test(a_repeated_parent_is_left)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

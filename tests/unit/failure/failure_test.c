@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "failure/internal.h"
 #include "lib/check.h"
 
 static const struct {
@@ -74,6 +75,7 @@ static const struct {
     {"like-lsan", "", "LeakSanitizer: detected memory leaks", "src/log.c:12"},
     {"like-maven-error", "truncatesTornTail",
      "java.lang.AssertionError: Expected size: 7 but was: 8 in: [1, 2, 3, 4, 5, 6, 7, 8]", "WalTest.java:52"},
+    {"like-maven-no-test", "", "The artifact org.example:kv:jar:1.2 is missing.", ""},
     {"like-meson", "kv / wal", "checksum of record 4 is wrong", "wal.c:31"},
     {"like-nextest-new", "tests::votes_once", "voted for n2 and n3 in term 4", "src/vote.rs:12"},
     {"like-nose", "test_ring.test_owner", "owner moved", "/home/dev/ring/test_ring.py:8"},
@@ -366,6 +368,22 @@ static void killed(void **state)
     failure_fini(&f);
 }
 
+/* qsort needs a total order. A log line prefers the later of two failures, and a check prefers the earlier. */
+static void no_two_failures_are_each_before_the_other(void **state)
+{
+    (void)state;
+    static const struct said_failure found[] = {
+        {.weight = 70, .time = 1, .order = 1, .item = {.kind = FAILURE_ASSERTION}},
+        {.weight = 70, .time = 2, .order = 2, .item = {.kind = FAILURE_LOG}},
+        {.weight = 70, .time = 2, .order = 3, .item = {.kind = FAILURE_EXCEPTION, .test = "test_ring"}},
+        {.weight = 70, .time = 3, .order = 4, .item = {.kind = FAILURE_EXCEPTION}},
+    };
+    for (size_t a = 0; a < sizeof found / sizeof *found; a++) {
+        for (size_t b = 0; b < sizeof found / sizeof *found; b++)
+            assert_int_equal(choose_compare(&found[a], &found[b]), -choose_compare(&found[b], &found[a]));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -373,6 +391,7 @@ int main(void)
         cmocka_unit_test(several_tests),
         cmocka_unit_test(others_between),
         cmocka_unit_test(killed),
+        cmocka_unit_test(no_two_failures_are_each_before_the_other),
         cmocka_unit_test(fault_among_logs),
         cmocka_unit_test(tests_that_pass_on_a_retry),
         cmocka_unit_test(tests_that_are_repeated),

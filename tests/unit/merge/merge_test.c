@@ -10,7 +10,7 @@
 #include "merge/merge.h"
 #include "merge/records.h"
 #include "merge/traffic.h"
-#include "protocol/flow.h"
+#include "flow/flow.h"
 #include "store/hosts.h"
 #include "trace/numbers.h"
 #include "trace/splitmix.h"

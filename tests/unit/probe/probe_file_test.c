@@ -107,12 +107,41 @@ static void damaged_files_parse_or_get_a_message(void **state)
     free(whole);
 }
 
+static void faults_are_read_or_refused(void **state)
+{
+    static const char head[] = "node n *node\n  id n.id\n  term n.term\nat unlock\nfaults\n";
+    static const char *const wrong[][2] = {
+        {"  runs (*node).run(n *node)", "f:6: expected runs FUNCTION(SIGNATURE) ID"},
+        {"  runs (*node).run(n *node) n.id + 1", "f:6: unexpected 'n.id + 1'"},
+        {"  elects", "f:6: expected elects FUNCTION"},
+        {"  timeout soon", "f:6: expected a time"},
+        {"  strike (*node).*", "f:6: unknown line of `faults` 'strike'"},
+    };
+    char text[300];
+    (void)state;
+    for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++) {
+        struct drd_error e = {0};
+        snprintf(text, sizeof text, "%s%s\n", head, wrong[i][0]);
+        assert_null(probe_file_parse("f", text, &e));
+        assert_memory_equal(e.message, wrong[i][1], strlen(wrong[i][1]));
+    }
+
+    snprintf(text, sizeof text, "%s  timeout 2s\r\n  sends a(to int) (err error) | b(to int)  to\nat new\n  sample\n",
+             head);
+    struct probe_file *f = probe_file_parse("f", text, NULL);
+    assert_non_null(f);
+    assert_true(f->least_timeout == 2000000000 && f->faults == 1 && f->fault->forms == 2 && f->places == 2);
+    assert_string_equal(f->fault->id, "to");
+    probe_file_free(f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(expressions_have_their_values),
         cmocka_unit_test(deep_nesting_is_refused),
         cmocka_unit_test(shipped_files_parse),
+        cmocka_unit_test(faults_are_read_or_refused),
         cmocka_unit_test(damaged_files_parse_or_get_a_message),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -78,6 +78,7 @@ static void snapshot(void **state)
     assert_int_equal(t.types[RAFT_INSTALL_SNAPSHOT_RESULT], 1);
     assert_int_equal(t.install.prev_index, 133);
     assert_int_equal(t.install.prev_term, 3);
+    assert_true(t.install.queued); /* It does not show that its sender still leads. */
     assert_string_equal(t.members, "127.0.0.1:7513 127.0.0.1:7523 127.0.0.1:7533");
     assert_true(t.install.length > 2385);
 }

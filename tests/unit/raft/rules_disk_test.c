@@ -518,6 +518,21 @@ static void loader_truncates(void **state)
     assert_int_equal(b->index, 3);
 }
 
+/* It was killed between storing a leader's snapshot and deleting its log. */
+static void loader_finishes_a_snapshot(void **state)
+{
+    struct facts *f = *state;
+    stable(f, 1, 3, 1);
+    facts_snapshot_received(f, 0, 1, 2, 5, 1);
+    snapshot_stable(f, 5, 1, 0);
+    restart(f);
+    loaded(f, 1, 3, 1);
+    truncated(f, WRITTEN, 0);
+    snapshot(f, LOADED, 5, 1, 0);
+    assert_null(break_find(f, RAFT_T14));
+    assert_null(break_find(f, RAFT_T25));
+}
+
 /* What is cut off is no entry; and what a leader has in its place is cut off rightly. */
 static void truncates_rightly(void **state)
 {
@@ -721,6 +736,21 @@ static void term_lost_that_was_read_back(void **state)
     assert_null(break_find(f, RAFT_T25));
 }
 
+/* The node lowers its term, and is killed before the sync. */
+static void lowered_term_read_back(void **state)
+{
+    struct facts *f = *state;
+    ballot_stable(f, 3, NULL);
+    ballot(f, WRITTEN, 2, NULL);
+    for (int i = 0; i < 2; i++) {
+        restart(f);
+        ballot(f, LOADED, 2, NULL);
+        refuse(f, 2);
+    }
+    assert_null(break_find(f, RAFT_T25));
+    assert_string_equal(break_find(f, RAFT_T15)->shape, "written");
+}
+
 static void term_rolled_back(void **state)
 {
     struct facts *f = *state;
@@ -737,6 +767,20 @@ static void term_rolled_back(void **state)
     asked(f, 2, 2);
     grant(f, 2, 2); /* others rely on it */
     assert_non_null(facts_finding(f, RAFT_TERM_MONOTONIC));
+}
+
+static void wiped_without_known_entries(void **state)
+{
+    struct facts *f = *state;
+    ballot_stable(f, 3, NULL);
+    refuse(f, 3);
+    restart(f);
+    truncated(f, LOADED, 0);
+    ballot(f, LOADED, 0, NULL);
+    uint64_t last = f->sequence[1];
+    refuse(f, 1);
+    assert_break(f, RAFT_T25, last,
+                 "s1 restarted with an empty log and term 0; term 3 had been on stable storage: its files were wiped");
 }
 
 /* It stands in a term that has long passed, nobody follows, and it hears from the leader of the latest. */
@@ -918,10 +962,11 @@ int main(void)
         TEST(volatile_vote_not_needed), TEST(entries_after_candidacy_given_up),
         TEST(vote_sent_late), TEST(snapshot_early), TEST(snapshot_in_time), TEST(campaign_early),
         TEST(campaign_in_volatile_term), TEST(speaks_in_volatile_term), TEST(term_written_lower), TEST(candidacy_given_up), TEST(vote_taken_back), TEST(term_written_over_for_a_moment), TEST(term_written_over_for_good), TEST(own_vote_forgotten), TEST(own_vote_remembered), TEST(leads_with_another_log), TEST(term_lost_with_the_power), TEST(vote_carried_over), TEST(vote_written_again),
-        TEST(term_lost_that_was_read_back), TEST(loader_truncates), TEST(truncates_rightly), TEST(announces_less), TEST(announces_what_remains),
+        TEST(term_lost_that_was_read_back), TEST(loader_truncates), TEST(loader_finishes_a_snapshot), TEST(truncates_rightly), TEST(announces_less), TEST(announces_what_remains),
         TEST(files_not_read), TEST(tail_back), TEST(tail_back_after_two_starts),
         TEST(sent_after_restart), TEST(rewritten_short), TEST(compacted), TEST(shorter_but_snapshotted), TEST(rolled_back), TEST(read_back_only), TEST(brought_back_by_a_lost_write),
-        TEST(term_rolled_back), TEST(term_forgotten_for_a_while), TEST(term_forgotten), TEST(term_stated_only), TEST(term_without_files), TEST(term_kept), TEST(compacted_early),
+        TEST(wiped_without_known_entries),
+        TEST(term_rolled_back), TEST(lowered_term_read_back), TEST(term_forgotten_for_a_while), TEST(term_forgotten), TEST(term_stated_only), TEST(term_without_files), TEST(term_kept), TEST(compacted_early),
         TEST(died_installing), TEST(tail_kept), TEST(tail_rightly), TEST(older_installed), TEST(older_disregarded),
         TEST(state_not_replaced), TEST(state_replaced),
     };

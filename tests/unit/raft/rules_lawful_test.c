@@ -205,6 +205,32 @@ static void a_truncation_for_none_of_them(void **state)
     assert_non_null(break_find(f, RAFT_T10));
 }
 
+/* A leader of KRaft says where its term 1 ends, and sends no conflicting entry. */
+static void truncation_after_divergence(struct facts *f, uint64_t kept)
+{
+    for (uint64_t index = 1; index <= 4; index++)
+        facts_append(f, 1, true, index, index < 3 ? 1 : 2, "a");
+    facts_received(f, 0, 1, 2, 4, 2, HEARTBEAT, 0);
+    struct raft_message m = facts_message(RAFT_APPEND_ENTRIES, 0, 1, 3);
+    m.commit_only = m.diverges = true;
+    m.prev_term = 1;
+    m.match = 3;
+    received(f, 1, &m);
+    facts_state(f, 1, RAFT_FACT_TRUNCATE, kept, 0);
+}
+
+static void a_truncation_to_the_end_of_the_common_term(void **state)
+{
+    truncation_after_divergence(*state, 2);
+    assert_no(*state, RAFT_T10);
+}
+
+static void a_truncation_into_the_common_term(void **state)
+{
+    truncation_after_divergence(*state, 1);
+    assert_non_null(break_find(*state, RAFT_T10));
+}
+
 /* --- what a leader sends again --- */
 
 static void after_a_refusal(struct facts *f, bool overtaken)
@@ -361,6 +387,8 @@ int main(void)
         TEST(a_change_while_another_is_under_way),
         TEST(a_truncation_for_an_earlier_of_two),
         TEST(a_truncation_for_none_of_them),
+        TEST(a_truncation_to_the_end_of_the_common_term),
+        TEST(a_truncation_into_the_common_term),
         TEST(entries_sent_after_they_waited), TEST(entries_sent_as_they_are_made),
         TEST(entries_sent_again_after_a_refusal),
         TEST(entries_sent_again_after_a_refusal_that_was_overtaken),

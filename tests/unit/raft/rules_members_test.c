@@ -1,6 +1,7 @@
 /* The rules of changing the members (T19): what a leader may append, and by which configuration it may count. */
 #include <string.h>
 
+#include "explain/cause.h"
 #include "lib/breaks.h"
 
 static int setup(void **state)
@@ -397,7 +398,72 @@ static void alone_before_the_change(void **state)
     assert_false(f->model->rule_break[f->model->breaks - 1].harmless);
 }
 
+/* Five servers that have no configuration yet. */
+static int setup_new(void **state)
+{
+    facts_setup(state, 5);
+    facts_name(*state);
+    return 0;
+}
+
+static uint64_t found(struct facts *f, const char *voters, const char *members)
+{
+    moves_elect(f, 0, 1, 0, 0, voters);
+    facts_role(f, 0, 1, 2);
+    facts_append(f, 0, true, 1, 1, "a");
+    moves_members(f, 0, 1, members);
+    return f->sequence[0];
+}
+
+static void first_leaves_out_voters(void **state)
+{
+    struct facts *f = *state;
+    uint64_t at = found(f, "1234", "0 1");
+    moves_replicate(f, 0, 1, 1, 0, 0, ENTRIES(E(1, "a")), 0);
+    moves_heartbeat(f, 0, 1, 1, 1, 1, 1);
+    const struct raft_break *b = break_is_at(f, RAFT_T19, 0, at,
+                                             "s0, leader of term 1, left out servers that had elected it from its "
+                                             "first configuration, s0 s1: 2 of 5 servers can now commit");
+    assert_true(b->harmless);
+    assert_false(b->likely);
+
+    moves_elect(f, 2, 2, 0, 0, "34");
+    facts_append(f, 2, true, 1, 2, "b");
+    moves_replicate(f, 2, 3, 2, 0, 0, ENTRIES(E(2, "b")), 0);
+    moves_replicate(f, 2, 4, 2, 0, 0, ENTRIES(E(2, "b")), 0);
+    moves_heartbeat(f, 2, 3, 2, 1, 2, 1);
+    struct raft_finding violation = *facts_finding(f, RAFT_STATE_MACHINE_SAFETY);
+    b = break_find(f, RAFT_T19);
+    assert_true(cause_depends(f->model, &violation, b));
+    violation.index++;
+    assert_false(cause_depends(f->model, &violation, b));
+}
+
+static void first_reaches_a_majority(void **state)
+{
+    struct facts *f = *state;
+    found(f, "12", "0 1");
+    assert_true(break_find(f, RAFT_T19)->likely); /* s3 and s4 might not be voters. */
+    moves_replicate(f, 0, 1, 1, 0, 0, ENTRIES(E(1, "a")), 0);
+    assert_int_equal(break_find(f, RAFT_T19)->healed.how, RAFT_HOW_NONE);
+    moves_replicate(f, 0, 2, 1, 0, 0, ENTRIES(E(1, "a")), 0);
+    assert_int_not_equal(break_find(f, RAFT_T19)->healed.how, RAFT_HOW_NONE);
+}
+
+static void first_has_all_that_voted(void **state)
+{
+    found(*state, "12", "0 1 2");
+    breaks_none(*state);
+}
+
+static void first_leaves_out_one(void **state)
+{
+    found(*state, "1234", "0 1 2 3");
+    breaks_none(*state);
+}
+
 #define TEST(function) cmocka_unit_test_setup_teardown(function, setup, facts_teardown)
+#define TEST_NEW(function) cmocka_unit_test_setup_teardown(function, setup_new, facts_teardown)
 
 int main(void)
 {
@@ -409,6 +475,8 @@ int main(void)
         TEST(counted_before_it_is_applied), TEST(joint_configuration_left),
         TEST(changed_after_a_snapshot), TEST(counted_by_one_side), TEST(counted_after_an_old_one_was_sent), TEST(counted_by_both_sides), TEST(counted_with_a_learner),
         TEST(counted_before_the_change), TEST(counted_during_the_change), TEST(alone_before_the_change),
+        TEST_NEW(first_leaves_out_voters), TEST_NEW(first_reaches_a_majority), TEST_NEW(first_has_all_that_voted),
+        TEST_NEW(first_leaves_out_one),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -102,6 +102,17 @@ static void a_follower_that_appends_another_entry(void **state)
     assert_non_null(break_find(f, RAFT_T11));
 }
 
+static void a_follower_of_one_of_two_leaders(void **state)
+{
+    struct facts *f = *state;
+    leads(f, 0, 2);
+    facts_append(f, 0, false, 2, 2, "a");
+    leads(f, 1, 2);
+    facts_append(f, 1, false, 2, 2, "b");
+    facts_append(f, 2, false, 2, 2, "b");
+    assert_null(break_find(f, RAFT_T11));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, facts_teardown)
 
 int main(void)
@@ -114,6 +125,7 @@ int main(void)
         TEST(of_an_earlier_term_with_one_of_its_own),
         TEST(a_follower_that_commits_another_entry),
         TEST(a_follower_that_appends_another_entry),
+        TEST(a_follower_of_one_of_two_leaders),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

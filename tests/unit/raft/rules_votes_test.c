@@ -469,6 +469,31 @@ static void a_pre_vote_counted(void **state)
     break_is_among(f, RAFT_T02, 0, 3, "s0 became leader of term 2 counting a pre-vote as a vote, sent by s1");
 }
 
+/* The pre-vote only made s0 a candidate. */
+static void a_refusal_counted(void **state)
+{
+    struct facts *f = *state;
+    members(f, 0, "0 1 2");
+    pre_vote(f, 1, 0, 2);
+    ask(f, BOTH, 0, 2, 2, 0, 0);
+    result(f, BOTH, 2, 0, 2, false);
+    const uint64_t refused = f->sequence[0];
+    heartbeat(f, SENT, 0, 2, 2);
+    break_is_among(f, RAFT_T02, 0, refused, "s0 became leader of term 2 counting a refusal as a vote, sent by s2");
+}
+
+static void a_pre_vote_counted_after_a_refusal(void **state)
+{
+    struct facts *f = *state;
+    members(f, 0, "0 1 2");
+    ask(f, BOTH, 0, 2, 2, 0, 0);
+    result(f, BOTH, 2, 0, 2, false);
+    pre_vote(f, 1, 0, 2);
+    const uint64_t counted = f->sequence[0];
+    heartbeat(f, SENT, 0, 2, 2);
+    break_is_among(f, RAFT_T02, 0, counted, "s0 became leader of term 2 counting a pre-vote as a vote, sent by s1");
+}
+
 static void a_vote_counted_twice(void **state)
 {
     struct facts *f = *state;
@@ -628,9 +653,14 @@ static void answered_before_the_new_term_was_seen(void **state)
     assert_none(f);
     new = facts_message(RAFT_APPEND_ENTRIES, 0, 3, 4);
     answer = facts_message(RAFT_APPEND_ENTRIES_RESULT, 3, 0, 3);
+    answer.asked = 2; /* Its connection shows that it belongs to an older request. */
     pass(f, RECEIVED, &new, 0, 3);
     pass(f, SENT, &answer, 3, 0);
-    break_is_among(f, RAFT_T06, 3, 2, "s3 answered s0, leader of term 4, with a response of term 3");
+    assert_none(f);
+    answer.asked = 0;
+    pass(f, RECEIVED, &new, 0, 3);
+    pass(f, SENT, &answer, 3, 0);
+    break_is_among(f, RAFT_T06, 3, 4, "s3 answered s0, leader of term 4, with a response of term 3");
 }
 
 /* ovsdb-server, while it hears a leader: the term is disregarded, and the vote is one of its own term. */
@@ -699,6 +729,27 @@ static void a_leader_that_goes_on(void **state)
     heartbeat(f, SENT, 0, 2, 2);
     const struct raft_break *b = break_is_among(f, RAFT_T06, 0, at, "s0, leader of term 2, heard of term 5 from s2 and stayed leader");
     assert_int_equal(b->reasons, 2);
+}
+
+/* Other threads go on sending while the new term is written. Index 1 was acknowledged before, index 2 after. */
+static void queued_messages_with_an_earlier_commit(void **state)
+{
+    struct facts *f = *state;
+    struct raft_message queued = facts_message(RAFT_APPEND_ENTRIES, 0, 1, 2);
+    queued.queued = true;
+    members(f, 0, "0 1 2");
+    facts_vote(f, 1, 0, 2);
+    facts_sent(f, 0, 1, 2, 0, 0, ENTRIES(E(2, "a"), E(2, "b")), 0);
+    facts_answer(f, 1, 0, 2, true, 1);
+    for (queued.commit = 1; queued.commit <= 2; queued.commit++) {
+        assert_null(break_find(f, RAFT_T06));
+        for (int i = 0; i < 3; i++) {
+            facts_answer(f, 2, 0, 5, false, 0);
+            pass(f, SENT, &queued, 0, 1);
+        }
+        facts_answer(f, 1, 0, 2, true, 2);
+    }
+    assert_non_null(break_find(f, RAFT_T06));
 }
 
 static void a_leader_that_gives_up(void **state)
@@ -1149,6 +1200,21 @@ static void a_learner_that_stands(void **state)
     assert_int_equal(f->model->breaks, 1);
 }
 
+/* The first request was made before the demotion, and waited for a connection. */
+static void a_request_that_is_older_than_the_demotion(void **state)
+{
+    struct facts *f = *state;
+    facts_append(f, 3, false, 1, 1, "a");
+    members(f, 3, "0 1 2 3");
+    facts_append(f, 3, false, 2, 2, "b");
+    facts_tell(f, 3, &(struct raft_fact){.kind = RAFT_FACT_CONFIGURATION, .index = 2, .text = "0 1 2 3*"});
+    facts_tell(f, 3, &(struct raft_fact){.kind = RAFT_FACT_COMMIT, .index = 2});
+    ask(f, SENT, 3, 0, 3, 1, 1);
+    assert_null(break_find(f, RAFT_T22));
+    ask(f, SENT, 3, 0, 4, 2, 2);
+    assert_non_null(break_find(f, RAFT_T22));
+}
+
 /* Its vote may be needed to commit the change (dissertation, 4.2.2). */
 static void a_server_removed_that_stands(void **state)
 {
@@ -1184,12 +1250,14 @@ int main(void)
         TEST(a_vote_for_a_log_that_is_behind), TEST(logs_that_are_up_to_date), TEST(a_log_known_by_acknowledgements),
         TEST(a_log_that_may_be_another), TEST(a_vote_for_who_leads_already), TEST(a_log_known_by_the_candidates_marks),
         TEST(a_log_that_was_read_back),
-        TEST(a_vote_for_an_earlier_term), TEST(a_pre_vote_counted), TEST(a_vote_counted_twice), TEST(the_vote_of_a_learner),
+        TEST(a_vote_for_an_earlier_term), TEST(a_pre_vote_counted), TEST(a_refusal_counted),
+        TEST(a_pre_vote_counted_after_a_refusal), TEST(a_vote_counted_twice), TEST(the_vote_of_a_learner),
         TEST(elections_that_are_right), TEST(a_cluster_of_one), TEST(an_election_not_seen),
         TEST(an_election_by_marks), TEST(an_election_by_some_marks), TEST(without_a_configuration),
         TEST(elected_by_a_deleted_configuration),
         TEST(answered_in_the_old_term), TEST(refused_before_the_new_term), TEST(voted_in_its_own_term),
-        TEST(answered_before_the_new_term_was_seen), TEST(results_that_waited), TEST(a_leader_that_goes_on), TEST(a_leader_that_gives_up),
+        TEST(answered_before_the_new_term_was_seen), TEST(results_that_waited), TEST(a_leader_that_goes_on),
+        TEST(queued_messages_with_an_earlier_commit), TEST(a_leader_that_gives_up),
         TEST(a_leader_that_votes_and_stays), TEST(a_leader_that_steps_down_slowly),
         TEST(a_candidate_that_stays), TEST(a_refusal_of_an_earlier_term), TEST(a_refusal_before_a_heartbeat),
         TEST(refusals_that_are_right),
@@ -1201,6 +1269,7 @@ int main(void)
         TEST(a_pre_vote_after_most_of_a_long_pause), TEST(a_pre_vote_between_two_heartbeats),
         TEST(a_pre_vote_when_the_leader_was_gone), TEST(a_pre_vote_when_it_stands_itself), TEST(patience_of_a_server_that_was_stopped),
         TEST(a_pre_vote_of_the_same_turn), TEST(a_pre_vote_before_the_leader_is_answered), TEST(a_request_behind_that_of_the_leader), TEST(a_learner_that_stands),
+        TEST(a_request_that_is_older_than_the_demotion),
         TEST(a_promoted_learner_that_stands),
         TEST(a_server_removed_that_stands),
         TEST(a_server_removed_that_stands_and_votes),

@@ -504,5 +504,12 @@ int main(void)
         cmocka_unit_test(words_of_a_command),
         cmocka_unit_test(procfiles),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    /* In a shared directory, any recording on the machine would finish the runs that are left here on purpose. */
+    char base[128];
+    snprintf(base, sizeof base, "%s/record_test.XXXXXX", getenv("TMPDIR") ? getenv("TMPDIR") : "/tmp");
+    if (!mkdtemp(base) || setenv("DRD_SPOOL_BASE", base, 1))
+        return 1;
+    const int failures = cmocka_run_group_tests(tests, NULL, NULL);
+    spool_remove_directory(base);
+    return failures;
 }

@@ -107,7 +107,8 @@ struct outcome {
     struct drd_error error;
 };
 
-static struct replay_options base = { .patience = 1, .jobs = 2 };
+static const struct replay_options usual = { .patience = 60, .jobs = 2 };
+static struct replay_options base = { .patience = 60, .jobs = 2 };
 
 /* Processes 1 and 2; a NULL part makes process 2 a forked child of 1. */
 static struct outcome replay_two(const char *first, const char *second, const bool *wanted)
@@ -180,7 +181,9 @@ static void one_dies_one_cannot_be_loaded(void **state)
 static void one_hangs(void **state)
 {
     (void)state;
+    base.patience = 6; /* The other process must start within that time. */
     struct outcome o = replay_two("hang", "finish", NULL);
+    base = usual;
     assert_int_equal(o.verdict, DRD_EXIT_CANNOT);
     assert_int_equal(o.result[0].outcome, REPLAY_HUNG);
     assert_int_equal(o.result[1].outcome, REPLAY_IDENTICAL);
@@ -193,7 +196,7 @@ static void all_take_too_long(void **state)
     (void)state;
     base = (struct replay_options){ .patience = 60, .jobs = 2, .longest = 1 };
     struct outcome o = replay_two("hang", "hang", NULL);
-    base = (struct replay_options){ .patience = 1, .jobs = 2 };
+    base = usual;
     assert_true(o.ok);
     assert_int_equal(o.result[0].outcome, REPLAY_HUNG);
     assert_int_equal(o.result[1].outcome, REPLAY_HUNG);
@@ -217,7 +220,7 @@ static void one_waits_at_its_event(void **state)
     base = (struct replay_options){ .patience = 60, .jobs = 2, .at_event = on_event, .context = &called, .until_process = 2,
                                     .until = 1 };
     struct outcome o = replay_two("hang", "stop", NULL);
-    base = (struct replay_options){ .patience = 1, .jobs = 2 };
+    base = usual;
     assert_true(o.ok);
     assert_int_equal(called, 1);
     assert_int_equal(o.result[1].outcome, REPLAY_AT_EVENT);
@@ -251,19 +254,25 @@ static void a_child_that_is_never_born(void **state)
     assert_int_equal(o.result[1].outcome, REPLAY_NOT_BORN);
 }
 
+static void terminate_once(void *context, uint64_t events)
+{
+    bool *is_sent = context;
+    (void)events;
+    if (!*is_sent)
+        kill(getpid(), SIGTERM);
+    *is_sent = true;
+}
+
 static void interrupted(void **state)
 {
     (void)state;
-    pid_t pid = fork();
-    if (pid == 0) {
-        usleep(300000);
-        kill(getppid(), SIGTERM);
-        _exit(0);
-    }
+    bool is_sent = false;
+    base.progress = terminate_once;
+    base.context = &is_sent;
     struct outcome o = replay_two("hang", "hang", NULL);
+    base = usual;
     assert_false(o.ok);
     assert_int_equal(o.error.exit_code, 128 + SIGTERM);
-    waitpid(pid, NULL, 0);
     nothing_is_left();
 }
 

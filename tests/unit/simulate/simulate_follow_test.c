@@ -6,6 +6,7 @@
 #include <netinet/in.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/syscall.h>
 
 #include "lib/check.h"
 #include "trace/msgpack.h"
@@ -99,12 +100,33 @@ static void fault_is_told_from_its_words(void **state)
     assert_string_equal(fault_words(&fault), "cut");
 }
 
+static void a_stamp_does_not_separate_a_call_from_its_note(void **state)
+{
+    static const struct {
+        int32_t code;
+        bool is_note;
+    } stream[] = {{TRACE_START, false}, {TRACE_TIME, false}, {SYS_connect, false},     {TRACE_TIME, true},
+                  {TRACE_CONNECTION, true}, {TRACE_TIME, false}, {SYS_accept4, false}, {TRACE_CONNECTION, true}};
+    const size_t count = sizeof stream / sizeof *stream;
+    struct lane l = {0};
+    (void)state;
+    for (size_t i = 1; i < count; i++)
+        notes_scan(&l, stream[i - 1].code, &(struct trace_event){.code = stream[i].code, .sequence = i});
+
+    for (size_t i = 0; i < count; i++) {
+        l.next = (struct trace_event){.code = stream[i].code, .sequence = i};
+        assert_int_equal(note_is_next(&l), stream[i].is_note);
+    }
+    free(l.inner_stamps.data);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(pairs_are_found),
         cmocka_unit_test(other_addresses_are_none),
         cmocka_unit_test(fault_is_told_from_its_words),
+        cmocka_unit_test(a_stamp_does_not_separate_a_call_from_its_note),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -28,13 +28,18 @@ static void reads_and_writes(void **state)
                                "strike 2.600000000 79 n1\n"
                                "rest 1.500000000 1.900000000 12\n"
                                "calm 0.500000000 1.200000000\n"
+                               "inside 7\n"
+                               "inside raft.go:36 3 0.250000000 stall\n"
+                               "inside raft.go:36 4 0.250000000 pause 2 12\n"
+                               "inside raft.go:36 5 0.250000000 mute 1 2,31\n"
+                               "test TestElection\n"
                                "end 3.250000000\n";
     uint8_t bytes[100];
     struct plan p;
     struct drd_error e = {0};
     (void)state;
     assert_true(plan_read(&p, text, &e));
-    assert_int_equal(p.count, 20);
+    assert_int_equal(p.count, 25);
     assert_int_equal(p.step[0].at, 1250000000);
     assert_int_equal(p.step[2].value, -50000000);
     assert_true(p.step[8].kind == PLAN_CLOCK && p.step[8].value == 1700000000000000001);
@@ -67,7 +72,11 @@ static void is_lenient_about_form(void **state)
 static void names_what_is_wrong(void **state)
 {
     static const char *const bad[][2] = {
-        {"at 1 cut n1\nwhen 2 heal", "line 2: when: not a step of a plan; expected at, event, fresh, strike, rest, calm, holds, hold or end"},
+        {"at 1 cut n1\nwhen 2 heal", "line 2: when: not a step of a plan; expected at, event, fresh, strike, rest, calm, holds, hold, sleep, longer, "
+                                     "delays, lines, schedule, random, clock, skews, files, loops, inside, events, test, limit or end"},
+        {"inside a.go:7 1 0.2 halt", "line 1: halt: not a fault inside a process; expected stall, pause, cut, hold, drop, mute or lose"},
+        {"inside a.go:7 1 0.2 pause 1,32", "line 1: 1,32: not a set of nodes; expected numbers from 1 to 31, such as 2 or 1,3"},
+        {"test", "line 1: (nothing): not the name of a test"},
         {"at soon heal", "line 1: soon: not a time in seconds"},
         {"at 1.2.3 heal", "line 1: 1.2.3: not a time in seconds"},
         {"at 99999999999999999999 heal", "line 1: 99999999999999999999: not a time in seconds"},

@@ -178,16 +178,18 @@ static void a_wait_tells_how_a_child_ended(void **unused)
 {
     (void)unused;
     int exited = 3 << 8, stopped = 0x137f, status = 0;
+    int64_t pid = 0;
     struct trace_event event = {.call = SYS_wait4, .result = 42, .output = {[1] = {(const uint8_t *)&exited, sizeof exited}}};
-    assert_true(trace_waited(&event, &status));
+    assert_true(trace_waited(&event, &pid, &status));
+    assert_int_equal(pid, 42);
     assert_int_equal(status, exited);
     event.result = 0; /* WNOHANG */
-    assert_false(trace_waited(&event, &status));
+    assert_false(trace_waited(&event, &pid, &status));
     event.result = 42;
     event.output[1].data = (const uint8_t *)&stopped;
-    assert_false(trace_waited(&event, &status));
+    assert_false(trace_waited(&event, &pid, &status));
     event.output[1].length = 0; /* nobody asked */
-    assert_false(trace_waited(&event, &status));
+    assert_false(trace_waited(&event, &pid, &status));
 }
 
 static void signals_have_a_receiver(void **unused)

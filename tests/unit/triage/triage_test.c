@@ -500,9 +500,9 @@ static void an_entry_that_is_not_whole_is_none(void **state)
     char dir[256];
     (void)state;
     scratch_enter(dir, sizeof dir);
-    assert_false(triage_cache_get("cache/deep", &key, &out));
-    triage_cache_put("cache/deep", &key, &in);
-    assert_true(triage_cache_get("cache/deep", &key, &out));
+    assert_false(triage_cache_get("cache/deep", &key, &out, 1));
+    triage_cache_put("cache/deep", &key, &in, 1);
+    assert_true(triage_cache_get("cache/deep", &key, &out, 1));
     assert_int_equal(out.kind, TRIAGE_CRASH);
     assert_string_equal(out.title, "a title");
     FILE *f = fopen("cache/deep/p-1", "r+");
@@ -510,9 +510,9 @@ static void an_entry_that_is_not_whole_is_none(void **state)
     fseek(f, 200, SEEK_SET);
     fputc('!', f);
     fclose(f);
-    assert_false(triage_cache_get("cache/deep", &key, &out));
+    assert_false(triage_cache_get("cache/deep", &key, &out, 1));
     assert_int_equal(truncate("cache/deep/p-1", 100), 0);
-    assert_false(triage_cache_get("cache/deep", &key, &out));
+    assert_false(triage_cache_get("cache/deep", &key, &out, 1));
     scratch_leave(dir);
 }
 
@@ -577,12 +577,12 @@ static void an_entry_that_is_asked_for_stays(void **state)
     char dir[256];
     (void)state;
     scratch_enter(dir, sizeof dir);
-    triage_cache_put("cache", &key, &in);
+    triage_cache_put("cache", &key, &in, 1);
     assert_int_equal(utimensat(AT_FDCWD, "cache/c-1", old, 0), 0);
-    assert_true(triage_cache_get("cache", &key, &out));
+    assert_true(triage_cache_get("cache", &key, &out, 1));
     assert_int_equal(stat("cache/c-1", &first), 0);
     assert_true(first.st_mtim.tv_sec > 1000000);
-    assert_true(triage_cache_get("cache", &key, &out));
+    assert_true(triage_cache_get("cache", &key, &out, 1));
     assert_int_equal(stat("cache/c-1", &second), 0);
     assert_int_equal(first.st_mtim.tv_nsec, second.st_mtim.tv_nsec);
     scratch_leave(dir);

@@ -1,0 +1,11 @@
+cmake_minimum_required(VERSION 3.16)
+project(shop NONE)
+enable_testing()
+
+add_test(NAME place COMMAND sh -c "test -e CMakeLists.txt && test \"$SHELF\" = apples" WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+set_tests_properties(place PROPERTIES ENVIRONMENT SHELF=apples)
+add_test(NAME broken COMMAND sh -c "echo 'FATAL: ids start at 0'; exit 1")
+add_test(NAME refuses.c++ COMMAND false)
+set_tests_properties(refuses.c++ PROPERTIES WILL_FAIL ON)
+add_test(NAME disabled COMMAND false)
+set_tests_properties(disabled PROPERTIES DISABLED ON)

@@ -1,0 +1,28 @@
+package shop;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.fail;
+
+import java.io.File;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class LogTest {
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void hasSettings(int unused) {
+        assertEquals("apples", System.getProperty("shelf"));
+        assertEquals("row: 1", System.getProperty("label"));
+        assertEquals("7", System.getenv("AISLE"));
+        assertTrue(new File("src/test/java/shop/LogTest.java").exists());
+    }
+
+    @Test
+    @Tag("slow")
+    void slow() {
+        fail("an excluded test ran");
+    }
+}

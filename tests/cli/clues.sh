@@ -1,0 +1,57 @@
+#!/bin/sh
+# What DRD says about a stuck cluster whose protocol it does not know.
+#   clues.sh BUILD SCRATCH
+here=$(cd "$(dirname "$0")" && pwd)
+. "$here/lib.sh"
+[ -x /usr/bin/python3 ] || exit 77
+
+for scene in healthy said settings minority lock pipe fault; do
+    mkdir $scene
+    (cd $scene && "$drd" record -o ../$scene.drd -- /usr/bin/python3 -S "$here/clues.py" $scene >/dev/null 2>&1) &
+done
+wait
+
+explain() {
+    "$drd" explain --no-source --no-passing "$@" 2>err | tr -d '`' | tr -s ' \n' ' ' >out
+}
+says() { grep -qE "$1" out || wrong "no '$1'"; }
+omits() { ! grep -qE "$1" out || wrong "'$1'"; }
+
+explain healthy.drd
+omits 'CAUSE|SAID|ADDRESSES|SETTINGS'
+expect 0 "$drd" log --grep needle healthy.drd
+says '^n1@.* sendto .*xxx'
+
+explain said.drd
+says 'SAID n3 logs "[^"]*join 0 rejected .* does not match" 4 times'
+says 'is an address of n1'
+omits 'ready to serve'
+
+explain settings.drd
+says 'n2 and n3 have the same identity: --id n2'
+says 'n3 has --advertise [0-9.:]*, but does not listen on [0-9.:]*\. n1 listens there'
+says 'n3 has quota = 7\. n1 and n2 have quota = 100'
+
+explain minority.drd
+says 'CAUSE likely: n1 is only 1 of 3 nodes\. A majority is 2'
+says 'n3 was killed'
+
+explain lock.drd
+says 'n2 was blocked for .* on the lock of [^ ]*shared.lock, .* n1 holds the lock'
+
+explain pipe.drd
+says 'n2 was blocked for .* in write on a pipe.* holds the other end'
+
+explain fault.drd
+says 'offset 8200 of the mapped file [^ ]*journal.*The file had only 100 bytes'
+
+if /usr/bin/python3 -c 'import jsonschema' 2>/dev/null; then
+    for scene in said settings lock fault; do
+        "$drd" explain --json --no-source $scene.drd >$scene.json || true
+    done
+    /usr/bin/python3 -c 'import json, sys, jsonschema
+for path in sys.argv[2:]:
+    jsonschema.validate(json.load(open(path)), json.load(open(sys.argv[1])))' \
+        "$here/../../docs/schemas/explain.schema.json" ./*.json || wrong "JSON"
+fi
+leave

@@ -1,0 +1,48 @@
+#!/bin/sh
+# drd shrink finds the cause of flaky tests in C, also from a recording, and drd explain prints it.
+#   flaky.sh BUILD SCRATCH
+here=$(cd "$(dirname "$0")" && pwd)
+. "$here/lib.sh"
+. "$here/flaky/lib.sh"
+[ "$(uname -m)" = x86_64 ] || exit 77
+source=flaky.c
+cp "$here/flaky/$source" .
+cc -g -pthread -o t $source
+
+with_plan "sleep $(at syncer) 1 0.1" ./t early
+says "^TOO EARLY  At $(at check), the program read a value in synced_read"
+says "^LATER      syncer ($(at synced)) changed it"
+says "^TIMER      A sleep of 2.* ms ended too soon, in test_early"
+says "^PASSES     if the program waits before $(at check)"
+says "It passes with a delay of 1\.. ms there, and fails with 2\(\..\)\? ms"
+says "^RERUNS     The delay decides"
+expect 2 "$drd" explain --json
+/usr/bin/python3 - "$here/../../docs/schemas/explain.schema.json" "$(line synced)" <<'END' || wrong "the JSON is wrong"
+import json, sys
+import jsonschema
+answer = json.load(open("out"))
+jsonschema.validate(answer, json.load(open(sys.argv[1])))
+diagnosis = answer["failure"]["diagnosis"]
+assert diagnosis["complete"] and diagnosis["wait"]["with"] == {"runs": 4, "passed": 4}
+assert diagnosis["race"]["late"]["frames"][0]["line"] == int(sys.argv[2])
+END
+
+with_plan "sleep $(at syncer) 1 1.5" ./t deadline
+says "^TIMER      A timer of 1 s ended too soon, in test_deadline ($(at deadline))"
+says "needs a slow or busy machine"
+lacks "^NEVER"
+
+case="a recording"
+expect 1 "$drd" record --until-failure --runs 300 -- ./t
+diagnose
+says "^RANDOM     The failure depends on the random bytes"
+says "test_random ($(at id))"
+says "repeats a recorded failure"
+lacks "^PASSES\|^HOLDS"
+
+# The simulator cannot repeat what depends on the machine.
+touch busy
+expect 1 "$drd" record -- sh -c '[ ! -e busy ] || { echo "error: timed out" >&2; exit 1; }'
+rm busy
+refuse 125 'drd: the recorded failure did not recur in * runs; it is a timeout, so a busy machine *' "$drd" shrink --for 1s
+leave

@@ -1,0 +1,78 @@
+#!/bin/sh
+# drd shrink finds the cause of flaky Go tests of several kinds, and drd explain prints it.
+#   flaky_go.sh BUILD SCRATCH
+# long: twelve failures, with some thirty reruns each
+here=$(cd "$(dirname "$0")" && pwd)
+. "$here/lib.sh"
+. "$here/flaky/lib.sh"
+{ command -v go >/dev/null && [ "$(uname -m)" = x86_64 ]; } || exit 77
+export GOCACHE="$scratch/../go-cache" GOFLAGS= GOTOOLCHAIN=local
+source=flaky_test.go
+cp "$here/flaky/$source" .
+go test -c -vet=off -o t $source
+
+with_plan "sleep $(at follower) 1 0.1" ./t -test.run FollowerIsCurrent
+says "^TOO EARLY  At line $(line check), the test read a value in (\*follower).length"
+says "^LATER      (\*follower).run ($(at append)) changed it"
+says "^PASSES     if the test waits before line $(line check)"
+says "can also hide a bug in the code under test"
+says "Meanwhile the test"
+says "^ *$(line append) | f.entries = append"
+says 'f.entries = \[\], entry = "x=1"'
+
+with_plan "sleep $(at renewal) 2 0.1" ./t -test.run LeaseIsRenewed
+says "^TIMER      A timer of 50 ms ended too soon, in TestLeaseIsRenewed ($(at lease))"
+says "It ran (\*lease).expire"
+says "delayed the test itself"
+says "It passes with a delay of \(1[789]\|20\) ms"
+lacks "if the test waits"
+
+with_plan "sleep $(at voter) 1 0.1" ./t -test.run VoteInTime
+says "^TIMER      A timer of 30 ms ended too soon, in TestVoteInTime ($(at deadline))"
+lacks "^NEVER"
+
+# One long delay, and short ones that add up to it.
+for plan in "sleep $(at prepare) 1 0.3" "$(seq -f "sleep $(at prepare) %g 0.03" 8)"; do
+    with_plan "$plan" ./t -test.run RequestArrives
+    says "^TIMER      A timer of 200 ms ended too soon, in TestRequestArrives.func1 ($(at patience))"
+    says "^HOLDS      Fails when a thread is delayed at $(at prepare)"
+    says "delayed the test itself"
+    lacks "if the test waits"
+done
+
+with_plan "sleep $(at store) 1 0.1" ./t -test.run NoIndexIsLost
+says "^STALE      .*($(at load)) read a value before the delay"
+says "^ *Goroutine [0-9]* in .*($(at store)) changed it during the delay"
+says 'next = 0'
+lacks '^ORDER'
+
+with_plan "sleep $(at waiter) 1 0.1" ./t -test.run WakeUpArrives
+says "^NEVER "
+says "^ORDER      TestWakeUpArrives ($(at waker)) used a value"
+says "^LATER      .*($(at waiter)) changed it"
+says "^PASSES     if the test waits before line $(line waker)"
+
+with_plan "clock 0.99" ./t -test.run TokenIsFresh
+says "^CLOCK      A full second began"
+says "($(at issue))"
+says "($(at verify))"
+lacks "^PASSES"
+
+with_search ./t -test.run IdIsNotReserved
+says "^RANDOM     The failure depends on the random bytes"
+says "($(at id))"
+lacks "^PASSES"
+
+with_search ./t -test.run FirstNodeKnows
+says "($(at election))"
+says "^LATER      .*($(at replicate)) changed it"
+says "^PASSES     if the test waits before line $(line known)"
+
+with_search ./t -test.run SeededTimeout
+says "^CLOCK      The failure depends on the time of day"
+says "($(at seed))"
+
+with_search ./t -test.run FirstPeer
+says "^RANDOM .*a map's order"
+says "($(at range))"
+leave

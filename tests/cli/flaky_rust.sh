@@ -1,0 +1,20 @@
+#!/bin/sh
+# drd shrink finds the cause of flaky Rust tests, and drd explain prints it.
+#   flaky_rust.sh BUILD SCRATCH
+# long: each of its sixty reruns reads the debug information of Rust's library
+here=$(cd "$(dirname "$0")" && pwd)
+. "$here/lib.sh"
+. "$here/flaky/lib.sh"
+{ command -v rustc >/dev/null && [ "$(uname -m)" = x86_64 ]; } || exit 77
+source=flaky.rs
+cp "$here/flaky/$source" .
+rustc -g --test -o t $source
+
+with_plan "sleep $(at applier) 1 0.1" ./t entry_is_applied
+says "^TOO EARLY  At line $(line check), the test read a value"
+says "^LATER      flaky::apply ($(at push)) changed it"
+says "^PASSES     if the test waits before line $(line check)"
+
+with_plan "sleep $(at sender) 1 0.1" ./t reply_comes_in_time
+says "^TIMER      A timer of 40 ms ended too soon, in flaky::reply_comes_in_time ($(at deadline))"
+leave

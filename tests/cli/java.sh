@@ -1,0 +1,46 @@
+#!/bin/sh
+# A JVM: its own probe file, its deadlock, and its size in the simulator.
+#   java.sh BUILD SCRATCH
+# long: it needs a JDK, and waits for a timeout
+here=$(cd "$(dirname "$0")" && pwd)
+command -v javac >/dev/null && [ -e "$1/libdrd_jvm.so" ] || { echo "no JDK: see tests/lib/packages.sh"; exit 77; }
+. "$here/lib.sh"
+export DRD_PAGER= JAVA_TOOL_OPTIONS='-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData'
+javac -J-XX:TieredStopAtLevel=1 -d . "$here"/java/*.java
+has() { grep -q -- "$1" out || wrong "no '$1'"; }
+
+{ printf '\357\273\277'; sed 's/$/\r/' "$here/../fuzz/corpus/jvm_probes/votes"; } >'my votes.probes'
+for command in record simulate; do
+    expect 0 "$drd" $command --jvm-probes 'my votes.probes' -o $command.drd -- java lab.Votes
+    expect 0 "$drd" replay $command.drd
+    expect 1 "$drd" explain $command.drd
+    ! grep '^SOURCE' out || wrong "$command: DRD's agent is shown as the program's source"
+    has '^VERDICT  *Election Safety violated'
+    has '^CAUSE .*/b .*T01'
+    [ "$(stat -c %s $command.drd)" -lt 8000000 ] || wrong "$command: the run holds the JDK's modules"
+done
+
+sed 's/this.term$/this.epoch/' "$here/../fuzz/corpus/jvm_probes/votes" >old.probes
+expect 0 "$drd" record --jvm-probes old.probes -o old.drd -- java lab.Votes
+grep -q '^drd: warning: old.probes:15: the object has no field epoch; Raft is not checked' err || wrong "no warning"
+expect 0 "$drd" record --jvm-probes "$here/java/halts.probes" -o halts.drd -- java lab.Halts
+! grep 'warning' err || wrong "the end of the JVM is blamed on the probe file"
+sed 's/term newTerm/term oldTerm/' old.probes >bad.probes
+refuse 129 'drd*: bad.probes:12: unknown name; *' "$drd" record --jvm-probes bad.probes -o new.drd -- java lab.Votes
+iconv -t UTF-16 old.probes >wide.probes
+refuse 129 'drd*: wide.probes: * save it as UTF-8*' "$drd" record --jvm-probes wide.probes -o new.drd -- java lab.Votes
+
+# A busy machine may need longer to reach the deadlock.
+for seconds in 3 12 60; do
+    rm -f locks.drd
+    expect 124 "$drd" record --timeout $seconds -o locks.drd -- java Locks
+    ! grep -q '^Found 1 deadlock' out || break
+done
+"$drd" explain locks.drd >out || true
+has '^DEADLOCK  *2 threads of java#1 wait for each other'
+has 'thread [0-9]* (compactor) waits for a mutex'
+has 'in Locks.compact  Locks.java:16'
+has 'thread [0-9]* holds it, locked in Locks.compact  Locks.java:16'
+has 'thread [0-9]* (main) waits in a sleep'
+! grep '^FAILED' out | grep -i 'Picked up\|space' || wrong "the JVM's own output is the failure"
+leave

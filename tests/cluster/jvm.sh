@@ -1,0 +1,24 @@
+#!/bin/sh
+# SOFAJRaft and Ratis under --jvm: a restart is lawful, and a server that lost its files is named.
+# long: it downloads both libraries, and runs each in a JVM
+set -eu
+own_ports=30800
+. "$(dirname "$0")/lib.sh"
+for tool in mvn javac; do command -v $tool >/dev/null || skip "no $tool"; done
+begin
+jars=$build/tests/raft-jars
+jars_download jvm "$jars"
+javac -J-XX:TieredStopAtLevel=1 -proc:none -cp "$jars/*" -d "$dir/classes" "$cluster"/../nodes/jvm/*.java
+
+# loses LIBRARY SERVER
+loses() {
+    "$drd" record --jvm --timeout 600 -o "$dir/$1.drd" -- java -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Djava.io.tmpdir="$dir" \
+        -cp "$dir/classes:$jars/*" Scene "$1" "$PORT" "$dir/$1" >"$dir/$1.out" 2>&1 || fail "$1 failed"
+    ! grep 'Raft is not checked' "$dir/$1.out" || fail "$1.probes does not fit"
+    explain "$dir/$1.drd" 1
+    cat "$dir/$1.drd.explained"
+    grep -q "^CAUSE .*$2, after a restart, .*T14" "$dir/$1.drd.explained" || fail "$1: $2 is not named"
+    ! grep '\[T[0-9]' "$dir/$1.drd.explained" | grep -v "$2" || fail "$1: another server is accused"
+}
+loses jraft "127.0.0.1:$((PORT + 2))"
+loses ratis s2

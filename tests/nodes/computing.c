@@ -1,0 +1,266 @@
+/* A thread that makes no call, for tests/cli/preempt.sh. The main thread prints its progress, so a replay that preempts
+ * it in another iteration diverges. There is no data race.
+ *   computing MODE */
+#include <pthread.h>
+#include <signal.h>
+#include <stdatomic.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/time.h>
+#include <time.h>
+#include <ucontext.h>
+#include <unistd.h>
+
+#define REPORTS 12
+#define URGENT_SIGNALS 100
+
+static atomic_ulong progress;
+static atomic_bool has_begun, is_over;
+static atomic_int signals;
+static atomic_ulong sampled;
+
+static void advance(void)
+{
+    atomic_store_explicit(&progress, atomic_load_explicit(&progress, memory_order_relaxed) + 1, memory_order_relaxed);
+}
+
+/* ---- loops ---- */
+
+static void multiplies(void)
+{
+    for (unsigned long x = 1; !is_over; x = x * 6364136223846793005u + 1)
+        atomic_store_explicit(&progress, x, memory_order_relaxed);
+}
+
+/* Registers and stack are the same in each round. */
+static void scans(void)
+{
+    static volatile unsigned table[20000];
+    for (size_t i = 0; i < sizeof table / sizeof *table; i++)
+        (void)table[i];
+}
+
+static void copies(void)
+{
+    static char from[1 << 20], to[1 << 20];
+    void *(*volatile copy)(void *, const void *, size_t) = memcpy;
+    copy(to, from, sizeof to);
+}
+
+static int by_value(const void *a, const void *b)
+{
+    return *(const int *)a - *(const int *)b;
+}
+
+static void sorts(void)
+{
+    static int value[4000];
+    for (int i = 0; i < 4000; i++)
+        value[i] = i * 7919 % 4001;
+    qsort(value, 4000, sizeof *value, by_value);
+}
+
+static void changes_phases(void)
+{
+    sorts();
+    for (int i = 0; i < 20; i++)
+        copies();
+    for (int i = 0; i < 50; i++)
+        scans();
+}
+
+/* Like an interpreter, this keeps its calls on a stack of its own. So its states repeat at irregular distances. */
+static void recurses(void)
+{
+    static volatile int pending[64];
+    int depth = 0;
+    for (pending[depth++] = 40; depth && !is_over;) {
+        const int n = pending[--depth];
+        if (n >= 2) {
+            pending[depth++] = n - 1;
+            pending[depth++] = n - 2;
+        }
+        atomic_fetch_add(&progress, 1);
+    }
+}
+
+static void waits(void)
+{
+    while (!is_over)
+        ;
+}
+
+static void pointer_repair(int signo, siginfo_t *info, void *context)
+{
+    (void)signo;
+    (void)info;
+#ifdef __x86_64__
+    ((ucontext_t *)context)->uc_mcontext.gregs[REG_RSI] = (greg_t)&progress;
+#else
+    (void)context;
+#endif
+}
+
+#ifdef __x86_64__
+/* The instruction that faults now and then is one of those under the jump. */
+static void faults(void)
+{
+    const void *pointer = NULL;
+    unsigned long rounds = 20000;
+    unsigned long sum = 0;
+    __asm__ volatile("1: add (%%rsi), %0; dec %2; jnz 1b" : "+r"(sum), "+S"(pointer), "+r"(rounds) : : "cc");
+}
+
+/* Each instruction of this loop runs once per round. In memcpy that depends on the processor. */
+static void moves(void)
+{
+    static char from[1 << 20], to[1 << 20];
+    const char *source = from;
+    char *target = to;
+    size_t left = sizeof to;
+    __asm__ volatile("rep movsb" : "+S"(source), "+D"(target), "+c"(left) : : "memory");
+}
+
+/* The loop does not exist when the replay begins to look for it. */
+static void generates_code(void)
+{
+    const unsigned char loop[] = {0x48, 0xff, 0xc0, 0x48, 0x89, 0x07, 0x80, 0x3e, 0x00, 0x74, 0xf5, 0xc3};
+    void *code = mmap(NULL, 4096, PROT_READ | PROT_WRITE | PROT_EXEC, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+    memcpy(code, loop, sizeof loop); /* 1: inc %rax; mov %rax, (%rdi); cmpb $0, (%rsi); je 1b; ret */
+    __asm__ volatile("xor %%eax, %%eax; call *%2" : : "D"(&progress), "S"(&is_over), "d"(code) : "rax", "memory");
+}
+
+/* Two bytes leave no room for a jump. */
+static void loops_in_place(void)
+{
+    __asm__ volatile("1: jmp 1b");
+}
+
+static void report_and_exit(int signo)
+{
+    (void)signo;
+    _exit(write(STDOUT_FILENO, progress ? "later\n" : "first\n", 6) != 6);
+}
+
+/* A virtual machine's pauses count as processor time, so the fastest sample decides. */
+static unsigned long multiplications_in_100_ms(void)
+{
+    const unsigned long sample = 10000000;
+    unsigned long most = 0;
+    for (int i = 0; i < 3; i++) {
+        const clock_t began = clock();
+        unsigned long left = sample;
+        __asm__ volatile("1: imul %%rax, %%rax; dec %0; jnz 1b" : "+r"(left) : : "rax", "cc");
+        const unsigned long count = sample * (CLOCKS_PER_SEC / 10) / (unsigned long)(clock() - began + 1);
+        most = count > most ? count : most;
+    }
+    return most;
+}
+
+/* The rounds take 100 ms, and differ only in a flag that the first one sets. The signal comes in the fourth. */
+static void repeats_slowly(void)
+{
+    const unsigned long length = multiplications_in_100_ms();
+    signal(SIGPROF, report_and_exit);
+    setitimer(ITIMER_PROF, &(struct itimerval){.it_value.tv_usec = 350000}, NULL);
+    __asm__ volatile("xor %%eax, %%eax\n"
+                     "1: mov %1, %%rdx\n"
+                     "2: imul %%rax, %%rax; dec %%rdx; jnz 2b\n"
+                     "movq $1, %0; jmp 1b"
+                     : "=m"(progress)
+                     : "r"(length)
+                     : "rax", "rdx", "cc");
+}
+#endif
+
+/* ---- who looks at them ---- */
+
+static void (*round_of_work)(void);
+
+static void *work(void *unused)
+{
+    has_begun = true;
+    while (!is_over) {
+        round_of_work();
+        advance();
+    }
+    return unused;
+}
+
+static void sample_take(int signo)
+{
+    (void)signo;
+    sampled += progress;
+    is_over = ++signals >= URGENT_SIGNALS;
+}
+
+static void report(void)
+{
+    pthread_t worker;
+    pthread_create(&worker, NULL, work, NULL);
+    while (!has_begun) /* From then on, this thread runs only if the worker is preempted. */
+        usleep(1000);
+    for (int i = 0; i < REPORTS; i++) {
+        usleep(3000);
+        dprintf(STDOUT_FILENO, "%lu\n", (unsigned long)progress);
+    }
+}
+
+static void sample_by_timer(void)
+{
+    signal(SIGALRM, sample_take);
+    setitimer(ITIMER_REAL, &(struct itimerval){{0, 500}, {0, 500}}, NULL);
+    work(NULL);
+    signal(SIGALRM, SIG_IGN);
+    dprintf(STDOUT_FILENO, "%lu\n", (unsigned long)sampled);
+}
+
+/* As Go's runtime does, this sends the next signal only when the last one has arrived. */
+static void sample_urgently(void)
+{
+    pthread_t worker;
+    signal(SIGURG, sample_take);
+    pthread_create(&worker, NULL, work, NULL);
+    for (int sent = 0; sent < URGENT_SIGNALS; sent++) {
+        pthread_kill(worker, SIGURG);
+        while (signals == sent)
+            usleep(100);
+    }
+    dprintf(STDOUT_FILENO, "%lu\n", (unsigned long)sampled);
+}
+
+int main(int argc, char **argv)
+{
+    static const struct {
+        const char *name;
+        void (*round)(void), (*run)(void);
+    } modes[] = {
+        {"multiplies", multiplies, report},
+        {"scans", scans, report},
+        {"copies", copies, report},
+        {"phases", changes_phases, report},
+        {"recurses", recurses, report},
+        {"waits", waits, report},
+        {"timer", multiplies, sample_by_timer},
+        {"urgent", multiplies, sample_urgently},
+#ifdef __x86_64__
+        {"faults", faults, report},
+        {"moves", moves, report},
+        {"generates", generates_code, report},
+        {"in-place", loops_in_place, report},
+        {"repeats", NULL, repeats_slowly},
+#endif
+    };
+    sigaction(SIGSEGV, &(struct sigaction){.sa_sigaction = pointer_repair, .sa_flags = SA_SIGINFO}, NULL);
+    for (size_t i = 0; i < sizeof modes / sizeof *modes; i++) {
+        if (argc != 2 || strcmp(argv[1], modes[i].name) != 0)
+            continue;
+        round_of_work = modes[i].round;
+        modes[i].run();
+        return 0;
+    }
+    return 2;
+}

@@ -1,0 +1,60 @@
+import com.alipay.sofa.jraft.Iterator;
+import com.alipay.sofa.jraft.JRaftUtils;
+import com.alipay.sofa.jraft.RaftGroupService;
+import com.alipay.sofa.jraft.Status;
+import com.alipay.sofa.jraft.core.StateMachineAdapter;
+import com.alipay.sofa.jraft.entity.Task;
+import com.alipay.sofa.jraft.option.NodeOptions;
+import java.io.File;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.ArrayBlockingQueue;
+
+class JRaftServers implements Scene.Servers {
+    private final int port;
+    private final Map<Integer, RaftGroupService> running = new HashMap<>();
+
+    JRaftServers(int port) {
+        this.port = port;
+    }
+
+    private String address(int server) {
+        return "127.0.0.1:" + (port + server);
+    }
+
+    public void start(int server, File home, boolean isNew) {
+        NodeOptions options = new NodeOptions();
+        options.setElectionTimeoutMs(3000);
+        options.setRaftMetaUri(new File(home, "meta").getPath());
+        options.setLogUri(new File(home, "log").getPath());
+        options.setInitialConf(JRaftUtils.getConfiguration(String.join(",", address(1), address(2), address(3))));
+        options.setFsm(new StateMachineAdapter() {
+            public void onApply(Iterator entry) {
+                while (entry.hasNext()) {
+                    if (entry.done() != null) entry.done().run(Status.OK());
+                    entry.next();
+                }
+            }
+        });
+        running.put(server, new RaftGroupService("notes", JRaftUtils.getPeerId(address(server)), options));
+        running.get(server).start();
+    }
+
+    public void stop(int server) throws InterruptedException {
+        RaftGroupService service = running.remove(server);
+        service.shutdown();
+        service.join();
+    }
+
+    public void write(String text) throws InterruptedException {
+        while (true) {
+            for (RaftGroupService service : running.values()) {
+                ArrayBlockingQueue<Status> result = new ArrayBlockingQueue<>(1);
+                service.getRaftNode().apply(new Task(ByteBuffer.wrap(text.getBytes()), result::offer));
+                if (result.take().isOk()) return;
+            }
+            Thread.sleep(200);
+        }
+    }
+}

@@ -1,0 +1,116 @@
+// A correct Raft with snapshots, whose numbers are easy to misread. An entry has two fields that look like its index,
+// and a lock is released in a function literal. The argument chooses one more difficulty:
+//
+//	relative  commitIndex is a position in the list, so it falls at a snapshot
+//	slip      the first snapshot drops the dummy entry
+//	loses     a bug: a follower does not save its entries, and restarts
+package main
+
+import (
+	"os"
+	"sync"
+)
+
+type Entry struct {
+	Term         int
+	CommandIndex int // counts only the entries that have a command
+	LogIndex     int
+	Command      string
+}
+
+type Raft struct {
+	mu                                  sync.Mutex
+	me, state, currentTerm, votedFor    int
+	log                                 []Entry
+	lastIncludedIndex, lastIncludedTerm int
+	commitIndex                         int
+}
+
+var scene = os.Args[1]
+
+//go:noinline
+func Make(me, term int, log []Entry) *Raft {
+	return &Raft{me: me, currentTerm: term, votedFor: -1, log: log}
+}
+
+//go:noinline
+func (r *Raft) change(f func()) {
+	done := make(chan bool)
+	go func() {
+		r.mu.Lock()
+		defer func() {
+			r.mu.Unlock()
+			done <- true
+		}()
+		f()
+	}()
+	<-done
+	os.Getppid()
+}
+
+func (r *Raft) commit(index int) {
+	if scene == "relative" {
+		index -= r.lastIncludedIndex
+	}
+	r.change(func() { r.commitIndex = index })
+}
+
+func (r *Raft) compact(index int) {
+	r.change(func() {
+		at := index - r.log[0].LogIndex
+		if scene == "relative" {
+			r.commitIndex -= at
+		}
+		r.lastIncludedIndex, r.lastIncludedTerm = index, r.log[at].Term
+		if scene == "slip" {
+			at++
+		}
+		r.log = r.log[at:]
+	})
+}
+
+func elect(term int, leader, voter *Raft) {
+	leader.change(func() { leader.currentTerm, leader.votedFor, leader.state = term, leader.me, 1 })
+	voter.change(func() { voter.currentTerm, voter.votedFor, voter.state = term, leader.me, 0 })
+	leader.change(func() { leader.state = 2 })
+}
+
+func write(command string, nodes ...*Raft) {
+	last := nodes[0].log[len(nodes[0].log)-1]
+	next := Entry{nodes[0].currentTerm, last.CommandIndex, last.LogIndex + 1, command}
+	if command != "" {
+		next.CommandIndex++
+	}
+	for _, r := range nodes {
+		r.change(func() { r.currentTerm, r.log = next.Term, append(r.log[:len(r.log):len(r.log)], next) })
+	}
+	for _, r := range nodes {
+		r.commit(next.LogIndex)
+	}
+}
+
+func main() {
+	a, b, c := Make(0, 0, []Entry{{}}), Make(1, 0, []Entry{{}}), Make(2, 0, []Entry{{}})
+	for _, r := range []*Raft{a, b, c} {
+		r.change(func() {})
+	}
+	elect(1, a, b)
+	if scene == "loses" {
+		write("x=1", a, b)
+		write("x=2", a, b)
+		b = Make(1, 1, []Entry{{}})
+		b.change(func() {})
+		elect(2, c, b)
+		write("y=1", c, b)
+		return
+	}
+	for round := 1; round <= 3; round++ {
+		for _, command := range []string{"", "x=1", "", "x=2"} {
+			write(command, a, b, c)
+		}
+		a.compact(4*round - 2)
+		b.compact(4*round - 1)
+	}
+	elect(2, b, a)
+	write("x=3", b, a, c)
+}

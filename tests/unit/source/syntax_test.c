@@ -1,0 +1,77 @@
+/* The variables of a line of source, and the lines that are shown with it. */
+#include "source/syntax.h"
+
+#include <stdio.h>
+
+#include "lib/check.h"
+
+static void finds_the_operands_of_a_line(void **state)
+{
+    static const char *const cases[][2] = {
+        {"if !w.isReady() && len(w.queue) > max { // not: this", "w len(w.queue) max"},
+        {"n = l.nodes[t].next", "=n l.nodes[t].next t"},
+        {"got, err := peers[i+1].Call(ctx, \"a.b\", 'x', 1e9).Value", "=got =err peers[i+1] i ctx"},
+        {"send(Vote{Term: r.term, From: id})", "Vote r.term id"},
+        {"if (read(fd, &size, 8) != p->header.size)", "fd =size p->header.size"},
+        {"assert!(log.len() == State::last(&'a x));", "log.len() a x"},
+        {"return xs[lo:hi]", "xs lo hi"},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct line_operand operand[LINE_OPERANDS];
+        const size_t count = syntax_operands(cases[i][0], operand);
+        char all[200] = "";
+        for (size_t k = 0, used = 0; k < count; k++)
+            used += (size_t)snprintf(all + used, sizeof all - used, "%s%s%s", k ? " " : "",
+                                     operand[k].is_set ? "=" : "", operand[k].text);
+        assert_string_equal(all, cases[i][1]);
+    }
+}
+
+static void shortens_an_operand_to_its_variable(void **state)
+{
+    static const char *const steps[] = {"a->b[c.d].e", "a->b[c.d]", "a->b", "a"};
+    struct line_operand operand = {.text = "len(a->b[c.d].e)"};
+    (void)state;
+    for (size_t i = 0; i < sizeof steps / sizeof *steps; i++) {
+        assert_true(syntax_operand_shorten(&operand));
+        assert_string_equal(operand.text, steps[i]);
+    }
+    assert_false(syntax_operand_shorten(&operand));
+}
+
+static void chooses_the_lines_that_explain_a_place(void **state)
+{
+    static const char text[] = "func f() {\r\n\tgot := g()\r\n\tif got != 1 {\n\t\tfail(got,\n\t\t\t2)\n\t}\n"
+                               "\tselect {\n\tcase <-a:\n\t\tb()\n\tcase <-c:\n\t}\n}";
+    static const struct {
+        enum excerpt_role role;
+        unsigned line;
+        const char *lines;
+    } cases[] = {
+        {EXCERPT_FAILURE, 4, "2 got := g()|3 if got != 1 {|4   fail(got,|5     2)|"},
+        {EXCERPT_DELAY, 9, "9 b()|"},
+        {EXCERPT_WAITER, 7, "7 select {|8 case <-a:|10 case <-c:|"},
+        {EXCERPT_FAILURE, 12, "12 }|"},
+        {EXCERPT_FAILURE, 13, ""},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct excerpt x = {.role = cases[i].role, .place.line = cases[i].line};
+        char all[200] = "";
+        syntax_lines_choose(&x, text);
+        for (size_t k = 0, used = 0; k < x.lines; k++)
+            used += (size_t)snprintf(all + used, sizeof all - used, "%u %.40s|", x.line[k].number, x.line[k].text);
+        assert_string_equal(all, cases[i].lines);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(finds_the_operands_of_a_line),
+        cmocka_unit_test(shortens_an_operand_to_its_variable),
+        cmocka_unit_test(chooses_the_lines_that_explain_a_place),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
