@@ -1,9 +1,10 @@
 #include <assert.h>
+#include <poll.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
-/* A node replies first, and replicates later. */
+/* A node replies first, and replicates at its next request or after a minute. */
 static void serve(int client, int next)
 {
     char value[8] = "red", request[8];
@@ -13,7 +14,7 @@ static void serve(int client, int next)
             strcpy(value, request);
         write(client, value, sizeof value);
         if (is_new && next >= 0) {
-            usleep(200000);
+            poll(&(struct pollfd){client, POLLIN, 0}, 1, 60000);
             write(next, value, sizeof value);
         }
     }

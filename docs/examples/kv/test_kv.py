@@ -6,7 +6,7 @@ PORT = int(os.environ.get("PORT", 7100))
 
 
 def ask(node, path):
-    return urllib.request.urlopen(f"http://127.0.0.1:{PORT + node}{path}", timeout=5).read().decode()
+    return urllib.request.urlopen(f"http://127.0.0.1:{PORT + node}{path}", timeout=60).read().decode()
 
 
 class Node(BaseHTTPRequestHandler):
@@ -16,7 +16,7 @@ class Node(BaseHTTPRequestHandler):
         if self.path.startswith("/set/"):
             Node.value = self.path[5:]
         if self.path.startswith("/set/") and node == 1:
-            threading.Timer(0.2, ask, [2, self.path]).start()  # bug: does not wait
+            threading.Timer(60, ask, [2, self.path]).start()  # bug: does not wait
         self.send_response(200)
         self.end_headers()
         self.wfile.write(Node.value.encode())

@@ -28,7 +28,8 @@ func mark(kind, a, b, c uint64, text []byte) {
 	runtime.KeepAlive(text)
 }
 
-func digest(content []byte) uint64 { // drd_digest of drd.h
+// Digest is drd_digest of drd.h.
+func Digest(content []byte) uint64 {
 	value := uint64(14695981039346656037)
 	for _, b := range content {
 		value = (value ^ uint64(b)) * 1099511628211
@@ -47,16 +48,51 @@ func (n Of) Commit(index uint64)             { mark(uint64(n)<<8|6, index, 0, 0,
 func (n Of) Apply(index, term, state uint64) { mark(uint64(n)<<8|7, index, term, state, nil) }
 func (n Of) Append(index, term uint64, content []byte) {
 	if recorded {
-		mark(uint64(n)<<8|4, index, term, digest(content), content)
+		mark(uint64(n)<<8|4, index, term, Digest(content), content)
 	}
 }
 
-func Node(number uint64)                        { mark(10, number, 0, 0, nil) }
-func Text(words string)                         { mark(11, 0, 0, 0, []byte(words)) }
-func Term(term uint64)                          { Of(0).Term(term) }
-func Vote(term, candidate uint64)               { Of(0).Vote(term, candidate) }
-func Role(term, role uint64)                    { Of(0).Role(term, role) }
-func Truncate(last uint64)                      { Of(0).Truncate(last) }
-func Commit(index uint64)                       { Of(0).Commit(index) }
-func Apply(index, term, state uint64)           { Of(0).Apply(index, term, state) }
-func Append(index, term uint64, content []byte) { Of(0).Append(index, term, content) }
+func (n Of) mark(kind, a, b, c uint64, text string) {
+	if recorded {
+		mark(uint64(n)<<8|kind, a, b, c, []byte(text))
+	}
+}
+
+func (n Of) Snapshot(index, term, state uint64)         { n.mark(8, index, term, state, "") }
+func (n Of) Configuration(index uint64, members string) { n.mark(9, index, 0, 0, members) }
+func (n Of) Stop()                                      { n.mark(21, 0, 0, 0, "") }
+
+// Client requests and their results. A value is a Digest, or 0 if the key does not exist.
+
+func (n Of) Read(request uint64, key string)                { n.mark(12, request, 0, 0, key) }
+func (n Of) Write(request uint64, key string, entry uint64) { n.mark(13, request, 0, entry, key) }
+func (n Of) Put(request uint64, key string, value, entry uint64) {
+	n.mark(15, request, value, entry, key)
+}
+func (n Of) Delete(request uint64, key string, entry uint64) { n.mark(16, request, 0, entry, key) }
+func (n Of) Expect(request, value uint64)                    { n.mark(17, request, value, 0, "") }
+func (n Of) Result(request, index, value uint64)             { n.mark(14, request, index, value, "") }
+func (n Of) Mismatch(request, index uint64)                  { n.mark(18, request, index, 0, "") }
+func (n Of) Rejected(request uint64)                         { n.mark(19, request, 0, 0, "") }
+
+func Node(number uint64)                         { mark(10, number, 0, 0, nil) }
+func Text(words string)                          { mark(11, 0, 0, 0, []byte(words)) }
+func Term(term uint64)                           { Of(0).Term(term) }
+func Vote(term, candidate uint64)                { Of(0).Vote(term, candidate) }
+func Role(term, role uint64)                     { Of(0).Role(term, role) }
+func Truncate(last uint64)                       { Of(0).Truncate(last) }
+func Commit(index uint64)                        { Of(0).Commit(index) }
+func Apply(index, term, state uint64)            { Of(0).Apply(index, term, state) }
+func Append(index, term uint64, content []byte)  { Of(0).Append(index, term, content) }
+func Snapshot(index, term, state uint64)         { Of(0).Snapshot(index, term, state) }
+func Configuration(index uint64, members string) { Of(0).Configuration(index, members) }
+func Stop()                                      { Of(0).Stop() }
+
+func Read(request uint64, key string)                     { Of(0).Read(request, key) }
+func Write(request uint64, key string, entry uint64)      { Of(0).Write(request, key, entry) }
+func Put(request uint64, key string, value, entry uint64) { Of(0).Put(request, key, value, entry) }
+func Delete(request uint64, key string, entry uint64)     { Of(0).Delete(request, key, entry) }
+func Expect(request, value uint64)                        { Of(0).Expect(request, value) }
+func Result(request, index, value uint64)                 { Of(0).Result(request, index, value) }
+func Mismatch(request, index uint64)                      { Of(0).Mismatch(request, index) }
+func Rejected(request uint64)                             { Of(0).Rejected(request) }

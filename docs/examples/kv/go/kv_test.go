@@ -18,7 +18,7 @@ func (n *node) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if value := r.URL.Query().Get("set"); value != "" {
 		n.value = value
 		if n.next != "" {
-			time.AfterFunc(200*time.Millisecond, func() { http.Get(n.next + "?set=" + value) })
+			time.AfterFunc(time.Minute, func() { http.Get(n.next + "?set=" + value) })
 		}
 	}
 	io.WriteString(w, n.value)
