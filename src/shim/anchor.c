@@ -65,6 +65,10 @@ static uint16_t stack_bytes(const struct visit *v)
     uint8_t last;
     while (bytes && shim_copy(&last, (void *)(pointer + bytes - 1), sizeof last))
         bytes /= 2;
+
+    /* The stack pointer is inside a frame in a restorer, and can be after a longjmp out of a handler. */
+    if (loader_has_signal_frame(pointer - RED_ZONE, bytes + RED_ZONE))
+        return 0;
     return (uint16_t)((bytes + RED_ZONE) & ~7ul);
 }
 
@@ -90,4 +94,14 @@ void anchor_check_words(struct anchor *a)
     for (int i = a->words; i-- > 0;)
         if (shim_copy(&word, (void *)a->address[i], sizeof word))
             a->address[i] = a->address[--a->words];
+}
+
+/* A frame has gaps that the kernel does not write. Their bytes change now and then, and differ in a replay. */
+bool anchor_drop_frame_words(struct anchor *a)
+{
+    const uint8_t before = a->words;
+    for (int i = a->words; i-- > 0;)
+        if (loader_has_signal_frame(a->address[i], sizeof(uint64_t)))
+            a->address[i] = a->address[--a->words];
+    return a->words != before;
 }

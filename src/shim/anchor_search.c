@@ -141,10 +141,15 @@ static void sample_begin(const struct visit *v)
         detour_filter(FILTER_SAMPLE, key, detour_hash(anchor_key_value(key, v)));
 }
 
-static void anchor_choose(const struct visit *v)
+/* False: the anchor has lost words, so the observation says nothing about its state. */
+static bool anchor_choose(const struct visit *v)
 {
+    const bool has_lost_words = anchor_drop_frame_words(&anchor_found.anchor);
+    if (has_lost_words)
+        search.key = 0;
     anchor_take(&anchor_found.anchor, v, key_of(search.key));
     anchor_found.visit = detour_visits();
+    return !has_lost_words;
 }
 
 static void observe(const struct visit *v)
@@ -158,7 +163,10 @@ static void observe(const struct visit *v)
     if (!is_new(digest) || search.phase != CHOOSES)
         return;
 
-    anchor_choose(v);
+    if (!anchor_choose(v)) {
+        observation_begin();
+        return;
+    }
     detour_filter(FILTER_EQUAL, anchor_found.anchor.key, anchor_found.anchor.key_hash);
     phase_begin(VERIFIES);
     search.verified_at = search.unobserved + 2 * program_time(search.since);

@@ -36,6 +36,11 @@ void loader_no_stack(void) __attribute__((noreturn));
 void loader_handler_leave(ucontext_t *frame);
 void loader_call_again(struct call *call) __attribute__((noreturn));
 stack_t *loader_signal_stack(void);
+#ifdef __x86_64__
+bool loader_has_signal_frame(uintptr_t from, size_t bytes); /* of any thread, in that memory */
+#else
+#define loader_has_signal_frame(from, bytes) ((void)(from), (void)(bytes), false) /* Only anchors ask. */
+#endif
 
 /* native.c: a process that another one traces goes on without the gate. What may do that does not return. */
 bool loader_can_go_native(void);

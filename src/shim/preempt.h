@@ -105,7 +105,8 @@ uint64_t anchor_digest(const struct anchor *a, const struct visit *v);
 uint64_t anchor_key_value(uint64_t key, const struct visit *v);
 void anchor_take(struct anchor *a, const struct visit *v, uint64_t key);
 bool anchor_matches(const struct anchor *a, const struct visit *v);
-void anchor_check_words(struct anchor *a); /* drops those that are not mapped */
+void anchor_check_words(struct anchor *a);      /* drops those that are not mapped */
+bool anchor_drop_frame_words(struct anchor *a); /* drops those in signal frames; false: there were none */
 
 /* anchor_search.c: finds a visit whose state is unique since the thread's last record */
 struct anchor_search {

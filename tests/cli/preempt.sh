@@ -30,7 +30,7 @@ prints() {
     grep -q "$words" out || wrong "trace $*: no '$words'"
 }
 
-for mode in multiplies scans copies phases recurses waits timer urgent faults generates; do
+for mode in multiplies scans copies phases recurses waits timer urgent faults handles generates; do
     exact $mode -- "$node" $mode
     ! grep -q 'interrupted as' $mode.log || wrong "$mode: interrupted by time"
 done

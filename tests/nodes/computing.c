@@ -114,6 +114,25 @@ static void faults(void)
     __asm__ volatile("1: add (%%rsi), %0; dec %2; jnz 1b" : "+r"(sum), "+S"(pointer), "+r"(rounds) : : "cc");
 }
 
+/* Parts of a signal frame differ in a replay, as the result of rdrand does. The loop has the stack pointer of a
+ * restorer, and its registers are the same in each round. */
+static void frame_count_in(int signo, siginfo_t *info, void *context)
+{
+    (void)signo;
+    (void)info;
+    __asm__ volatile("rdrand %%rax; mov %%rax, (%1); xor %%eax, %%eax; mov %0, %%rsp\n"
+                     "1: incq (%1); incq (%2); jmp 1b"
+                     :
+                     : "r"(context), "r"(&((ucontext_t *)context)->uc_mcontext.__reserved1[7]), "r"(&progress)
+                     : "rax", "cc", "memory");
+}
+
+static void stays_in_handler(void)
+{
+    sigaction(SIGUSR1, &(struct sigaction){.sa_sigaction = frame_count_in, .sa_flags = SA_SIGINFO}, NULL);
+    raise(SIGUSR1);
+}
+
 /* Each instruction of this loop runs once per round. In memcpy that depends on the processor. */
 static void moves(void)
 {
@@ -248,6 +267,7 @@ int main(int argc, char **argv)
         {"urgent", multiplies, sample_urgently},
 #ifdef __x86_64__
         {"faults", faults, report},
+        {"handles", stays_in_handler, report},
         {"moves", moves, report},
         {"generates", generates_code, report},
         {"in-place", loops_in_place, report},

@@ -12,6 +12,7 @@
 #define FPU_ROOM 3072
 #define SMALL_STACK 8192
 #define FRAME_MOST 16384
+#define NESTING_MOST 8 /* After a longjmp out of a handler, the list of frames may have a cycle. */
 
 #ifndef SS_AUTODISARM
 #define SS_AUTODISARM (1u << 31)
@@ -85,6 +86,7 @@ bool loader_handler_enter(const struct kernel_sigaction *action, int signo, cons
     f.context.fpu = fpu ? (uint8_t *)fpu_at : NULL;
     f.context.outer_frame = self.handler_frame;
     f.context.frame_bytes = end - (uintptr_t)to;
+    memset(f.context.reserved, 0, sizeof f.context.reserved); /* They have what was on the gate's stack before. */
     if (shim_copy((void *)fpu_at, c->fpu, fpu) || shim_copy(to, &f, sizeof f))
         return false;
     if ((unsigned)other->ss_flags & SS_AUTODISARM)
@@ -121,6 +123,28 @@ static void frame_erase(const struct context *gate, struct context *left)
         loader_no_stack();
     left->fpu = gate->fpu;
     memset((void *)frame, 0, left->frame_bytes);
+}
+
+static bool frames_overlap(uintptr_t frame, uintptr_t from, size_t bytes)
+{
+    for (int depth = 0; frame && depth < NESTING_MOST; depth++) {
+        struct context c;
+        if (shim_copy(&c, &((struct signal_frame *)frame)->context, sizeof c) || c.frame_bytes > FRAME_MOST)
+            return false;
+        if (from < frame + c.frame_bytes && frame < from + bytes)
+            return true;
+        frame = c.outer_frame;
+    }
+    return false;
+}
+
+bool loader_has_signal_frame(uintptr_t from, size_t bytes)
+{
+    const struct slot *s;
+    for (uint32_t i = 0; (s = slot_number(i)); i++)
+        if (s->is_used && frames_overlap(s->state.handler_frame, from, bytes))
+            return true;
+    return false;
 }
 
 /* rt_sigreturn: the stack pointer stands where the handler's `ret` has left it, behind `back`. */
