@@ -78,6 +78,23 @@ static void repeats_note(uint64_t digest)
         *slot = digest;
 }
 
+/* The thread's processor time without the machine's pauses, which a look may add to at any moment. It never goes back.
+ */
+static uint64_t search_time(void)
+{
+    struct thread_preemption *p = &self.preemption;
+    uint64_t paused;
+    uint64_t now;
+    do {
+        paused = p->paused;
+        now = processor_time();
+    } while (paused != p->paused);
+
+    if (now - paused > p->search_time)
+        p->search_time = now - paused;
+    return p->search_time;
+}
+
 static bool is_new(uint64_t digest)
 {
     uint8_t *byte = &seen[digest >> 48];
@@ -96,10 +113,17 @@ static uint64_t program_time(uint64_t now)
     return elapsed > in_stub + least ? elapsed - in_stub : least;
 }
 
+static bool is_verified_at(uint64_t now)
+{
+    if (search.phase == VERIFIES)
+        return program_time(now) >= search.verified_at;
+    return search.phase == IS_DONE || anchor_found.waits;
+}
+
 static void phase_begin(enum phase phase)
 {
     search.phase = phase;
-    search.since = processor_time();
+    search.since = search_time();
 }
 
 /* ---- observing ---- */
@@ -136,7 +160,7 @@ static void key_learn(const struct visit *v)
 static void sample_begin(const struct visit *v)
 {
     const uint64_t key = key_of(search.key);
-    search.is_sampled = search.values[search.key] > KEY_VISITS / 4 && processor_time() - search.since < SAMPLE_TIME;
+    search.is_sampled = search.values[search.key] > KEY_VISITS / 4 && search_time() - search.since < SAMPLE_TIME;
     if (search.is_sampled)
         detour_filter(FILTER_SAMPLE, key, detour_hash(anchor_key_value(key, v)));
 }
@@ -184,7 +208,7 @@ static void take_any(bool waits)
 
 static void words_search_begin(uint64_t period, bool is_thorough)
 {
-    const uint64_t before = processor_time();
+    const uint64_t before = search_time();
     search.period = period;
     survey.phase = SURVEY_NONE;
     if (search.has_searched_all || !progress_begin(is_thorough)) {
@@ -245,7 +269,7 @@ static void observation_advance(uint64_t time, bool is_overdue)
 /* Reading the clock is too slow for every visit, so phases end at the first visit after a look. */
 static void phase_advance(bool is_overdue)
 {
-    const uint64_t now = processor_time();
+    const uint64_t now = search_time();
     const uint64_t time = now - search.since;
     const bool has_seen_period = time >= search.period + OBSERVE_TIME;
     switch (search.phase) {
@@ -256,7 +280,7 @@ static void phase_advance(bool is_overdue)
         break;
     case VERIFIES:
         search.is_anchor_fresh = time < CHOOSE_TIME;
-        if (anchor_search_is_verified(now)) {
+        if (is_verified_at(now)) {
             detour_filter(FILTER_NONE, 0, 0);
             phase_begin(IS_DONE);
         }
@@ -292,7 +316,7 @@ bool anchor_search_visit(const struct visit *v, bool is_after_look, bool is_over
     case VERIFIES:
         /* A repetition right after the anchor shows no period, or the state would not have been new. */
         if (!search.is_anchor_fresh && anchor_matches(&anchor_found.anchor, v))
-            words_search_begin(processor_time() - search.since, true);
+            words_search_begin(search_time() - search.since, true);
         return search.phase == VERIFIES && is_overdue && !survey.phase;
     case TAKES_ANY: /* Each reported visit becomes the anchor, so that a replay need not repeat a wait. */
         anchor_choose(v);
@@ -304,11 +328,9 @@ bool anchor_search_visit(const struct visit *v, bool is_after_look, bool is_over
     }
 }
 
-bool anchor_search_is_verified(uint64_t now)
+bool anchor_search_is_verified(void)
 {
-    if (search.phase == VERIFIES)
-        return program_time(now) >= search.verified_at;
-    return search.phase == IS_DONE || anchor_found.waits;
+    return is_verified_at(search_time());
 }
 
 bool anchor_search_has_repeats(void)
@@ -317,13 +339,13 @@ bool anchor_search_has_repeats(void)
 }
 
 /* A loop with several parts comes back to the site. That matters if its period is shorter than the unobserved time. */
-uint64_t anchor_search_patience(uint64_t now)
+uint64_t anchor_search_patience(void)
 {
     uint64_t ns = search.phase == IS_DONE ? 0 : search.unobserved / 4;
     if (search.phase == FINDS_PAGES || search.phase == FINDS_WORDS)
         return 2 * search.period + PATIENCE_LEAST;
     if (search.phase == VERIFIES)
-        ns = anchor_search_is_verified(now) ? 0 : PATIENCE_MOST;
+        ns = anchor_search_is_verified() ? 0 : PATIENCE_MOST;
     if (ns < PATIENCE_LEAST || !detour_visits())
         return PATIENCE_LEAST;
     return ns < PATIENCE_MOST ? ns : PATIENCE_MOST;
@@ -374,8 +396,8 @@ static void survey_end(void)
 
 uint64_t anchor_search_look(uint64_t waited_ns, bool is_overdue)
 {
-    const uint64_t now = processor_time();
-    if (has_own_words_search() || (detour && anchor_search_is_verified(now)))
+    const uint64_t now = search_time();
+    if (has_own_words_search() || (detour && is_verified_at(now)))
         return 0;
 
     const bool is_phase_over = now - survey.since >= SURVEY_PHASE;
@@ -386,13 +408,13 @@ uint64_t anchor_search_look(uint64_t waited_ns, bool is_overdue)
     } else if (survey.phase == SURVEY_FINDS_PAGES && is_phase_over) {
         progress_find_pages();
         survey.phase = SURVEY_FINDS_WORDS;
-        survey.since = processor_time();
+        survey.since = search_time();
     } else if (survey_is_due(waited_ns) && progress_begin(false)) {
         survey.phase = SURVEY_FINDS_PAGES;
-        survey.since = processor_time();
+        survey.since = search_time();
     }
 
-    const uint64_t cost = processor_time() - now;
+    const uint64_t cost = search_time() - now;
     search.began += cost;
     return cost;
 }

@@ -28,6 +28,7 @@
 #define COLD_COUNTED 3000000u
 #define PASSING_GAIN 2000000u /* by which a PREEMPTION_PASSES must shorten the unobserved time */
 #define LOOK_EVERY 1000000u
+#define PAUSE_LEAST 1250000u
 
 struct site {
     uintptr_t at;
@@ -41,6 +42,7 @@ static struct {
     uint64_t visited_after; /* processor time before the last visit */
     uint64_t visited_by;    /* and after it */
     bool needs_anchor;
+    bool is_searching; /* A timer brings the next look after LOOK_EVERY. */
     volatile bool is_looked_at, is_wanted, is_overdue;
 } watch;
 
@@ -216,9 +218,19 @@ static void debt_note(uint64_t now)
         debt = OVERDUE;
 }
 
+/* A virtual machine's pauses count as processor time. The search sees no visit during a pause, so that time must not
+ * count as observed. A look that is much later than its timer shows such a pause. */
+static void pause_note(uint64_t now)
+{
+    const uint64_t since_look = now - self.preemption.looked_at;
+    if (watch.is_searching && since_look > PAUSE_LEAST)
+        self.preemption.paused += since_look - LOOK_EVERY;
+}
+
 /* This may have interrupted preempt_visit, so it leaves the work to the next visit. */
 static void watch_update(uint64_t now)
 {
+    pause_note(now);
     const uint64_t visits = detour_visits();
     if (visits != watch.visits && watch.visits && now - watch.visited_by > self.preemption.site_gap)
         self.preemption.site_gap = now - watch.visited_by;
@@ -241,7 +253,7 @@ static bool is_cold(uintptr_t pc, uint64_t now)
     if (unvisited < self.preemption.site_gap * 3 / 2 && unvisited < COLD_MOST && watch.visits)
         return false;
     if (watch.needs_anchor)
-        return unvisited > anchor_search_patience(now);
+        return unvisited > anchor_search_patience();
     return unvisited > (watch.visits > 1 ? COLD_COUNTED : COLD_UNVISITED);
 }
 
@@ -250,7 +262,7 @@ static bool is_cold(uintptr_t pc, uint64_t now)
 static void site_leave(uint64_t now)
 {
     struct thread_preemption *p = &self.preemption;
-    const bool has_anchor = anchor_search_is_verified(now) && !anchor_search_has_repeats() && !anchor_found.waits;
+    const bool has_anchor = anchor_search_is_verified() && !anchor_search_has_repeats() && !anchor_found.waits;
     const bool is_known = watch.visits && (!watch.needs_anchor || has_anchor);
     if (is_known && !schedule && watch.visited_after > p->quiet_since + PASSING_GAIN) {
         point_write(NULL, now, PREEMPTION_PASSES);
@@ -329,8 +341,8 @@ bool preempt_look(ucontext_t *frame)
     if (self.preemption.quiet_events == stream.events)
         self.preemption.looked_at = now;
 
-    const bool is_searching = has_detour() && watch.needs_anchor && !anchor_search_is_verified(now);
-    if (is_searching || self.pending & PENDING_SIGNAL)
+    watch.is_searching = has_detour() && watch.needs_anchor && !anchor_search_is_verified();
+    if (watch.is_searching || self.pending & PENDING_SIGNAL)
         interrupt_after(has_detour() ? LOOK_EVERY : QUIET_LEAST);
     return true;
 }
@@ -369,7 +381,7 @@ void preempt_stop(ucontext_t *frame)
     self.depth++;
     const uint64_t now = processor_time();
     const bool yields = baton_is_asked() && baton_may_yield();
-    const bool is_unverified = watch.needs_anchor && (!anchor_search_is_verified(now) || anchor_search_has_repeats());
+    const bool is_unverified = watch.needs_anchor && (!anchor_search_is_verified() || anchor_search_has_repeats());
     if (watch.needs_anchor) {
         interrupt_after(0);
         wait_note();

@@ -122,9 +122,9 @@ uint64_t anchor_search_look(uint64_t waited_ns, bool is_overdue);
 void anchor_search_end(void); /* before a record */
 /* True: the thread can be stopped at this visit. */
 bool anchor_search_visit(const struct visit *v, bool is_after_look, bool is_overdue);
-bool anchor_search_is_verified(uint64_t now);
-bool anchor_search_has_repeats(void);          /* Other states recur, which weakens the verification. */
-uint64_t anchor_search_patience(uint64_t now); /* ns without a visit after which the site is given up */
+bool anchor_search_is_verified(void);
+bool anchor_search_has_repeats(void);  /* Other states recur, which weakens the verification. */
+uint64_t anchor_search_patience(void); /* ns without a visit after which the site is given up */
 
 /* progress.c: finds words of memory that change while the registers repeat. The calls come in this order. */
 bool progress_begin(bool is_thorough); /* else it reads only the first 16 MiB */
