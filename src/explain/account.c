@@ -375,7 +375,7 @@ static void tell_source(struct account *a)
         if (i && !strncmp(f->function, "testing.", 8)) /* Go's runner calls every test. */
             break;
         used += (size_t)snprintf(l->text + used, sizeof l->text - used, "%s%s", i ? " <- " : "",
-                                 f->function[0] ? verdict_function_name(f) : text_base_name(f->object));
+                                 f->function[0] ? verdict_function_name(f).text : text_base_name(f->object));
         if (f->line && !i && used < sizeof l->text)
             used +=
                 (size_t)snprintf(l->text + used, sizeof l->text - used, "  %s:%u ", text_base_name(f->file), f->line);

@@ -41,15 +41,18 @@ static struct words duration(uint64_t ns)
 }
 
 /* Go's names begin with the package's path, which the file's name makes unnecessary. */
-static const char *function_name(const struct diagnosis *d, const char *name)
+static struct function_name function_name(const struct diagnosis *d, const char *function)
 {
-    if (!d->is_go)
-        return *name ? name : "a function";
-    for (const char *at = name; *at && *at != '(' && *at != '['; at++)
-        if (*at == '/')
-            name = at + 1;
-    const char *dot = strchr(name, '.');
-    return dot ? dot + 1 : name;
+    struct function_name name;
+    if (!d->is_go) {
+        text_copy(*function ? function : "a function", name.text, sizeof name.text);
+        return name;
+    }
+
+    const struct function_name with_package = verdict_go_name(function);
+    const char *dot = strchr(with_package.text, '.');
+    text_copy(dot ? dot + 1 : with_package.text, name.text, sizeof name.text);
+    return name;
 }
 
 /* "line 72" in the file that the failure names, otherwise "store.go:72". */
@@ -66,7 +69,7 @@ static struct words line_name(const struct account *a, const struct diagnosis_fr
 static struct words frame_name(const struct diagnosis *d, const struct diagnosis_frame *f)
 {
     struct words w;
-    snprintf(w.text, sizeof w.text, "%s (%s:%u)", function_name(d, f->function), f->file, f->line);
+    snprintf(w.text, sizeof w.text, "%s (%s:%u)", function_name(d, f->function).text, f->file, f->line);
     return w;
 }
 
@@ -109,7 +112,7 @@ static void stack_tell(struct account *a, const struct diagnosis *d, enum excerp
     else if (s->test.line)
         say(a, "", "called by %s, from %s", frame_name(d, f).text, line_name(a, &s->test).text);
     else
-        say(a, "", "called by %s, from %s", frame_name(d, f).text, function_name(d, s->frame[outermost].function));
+        say(a, "", "called by %s, from %s", frame_name(d, f).text, function_name(d, s->frame[outermost].function).text);
     source_tell(a, EXCERPT_CALLER, f, 0);
 }
 
@@ -122,7 +125,7 @@ static struct words users_part(const struct diagnosis *d, struct diagnosis_stack
 
     struct words w;
     snprintf(w.text, sizeof w.text, "%.250s, inside %s", frame_name(d, &s->frame[first]).text,
-             function_name(d, s->frame[first - 1].function));
+             function_name(d, s->frame[first - 1].function).text);
     s->frames -= first;
     memmove(s->frame, s->frame + first, s->frames * sizeof *s->frame);
     return w;
@@ -210,7 +213,7 @@ static void timer_tell(struct account *a, const struct diagnosis *d)
         t->longer_ns ? "" : "probably ", users_part(d, &stack).text);
     stack_tell(a, d, EXCERPT_TIMER, &stack);
     if (*t->runs)
-        say(a, "", "It ran %s.", function_name(d, t->runs));
+        say(a, "", "It ran %s.", function_name(d, t->runs).text);
     if (!t->longer_ns)
         say(a, "", "The failure begins with the delay that lets it expire. But making only it longer did not help.");
 }

@@ -150,7 +150,11 @@ void verdict_event(const struct verdict *v, const struct raft_witness *w, char *
 const char *verdict_node(const struct verdict *v, const struct raft_side *side, const struct raft_witness *w);
 const char *verdict_how(const struct raft_witness *w); /* "its commit index reached this index" */
 size_t verdict_frame_first(const struct verdict *v); /* the first frame to show: the Raft library's, at a socket or disk call */
-const char *verdict_function_name(const struct replay_frame *f); /* without Go's import path */
+struct function_name {
+    char text[128];
+};
+struct function_name verdict_go_name(const char *function); /* without the import path and the type arguments */
+struct function_name verdict_function_name(const struct replay_frame *f); /* that, if the frame is Go's */
 const char *verdict_site_id(const struct verdict *v);    /* "socket_write"; NULL unless the stack is that of I/O */
 const char *verdict_site_words(const struct verdict *v); /* "socket write"; the same */
 void verdict_fold(const char *text, size_t width, FILE *out); /* fold.c: wraps long lines */

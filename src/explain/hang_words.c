@@ -69,7 +69,7 @@ static const char *noun_of(const struct hang *h)
 static const char *place_text(const struct replay_frame *f, char out[PLACE_MAX])
 {
     if (f->line)
-        snprintf(out, PLACE_MAX, "%s  %s:%u", verdict_function_name(f), text_base_name(f->file), f->line);
+        snprintf(out, PLACE_MAX, "%s  %s:%u", verdict_function_name(f).text, text_base_name(f->file), f->line);
     else
         snprintf(out, PLACE_MAX, "%s%s%s+0x%" PRIx64, f->function, *f->function ? "  " : "", f->object, f->offset);
     return out;
@@ -78,13 +78,11 @@ static const char *place_text(const struct replay_frame *f, char out[PLACE_MAX])
 void hang_title(const struct hang *h, char *out, size_t size)
 {
     const struct deadlock *d = &h->deadlock;
-    const char *first = verdict_function_name(&d->member[0]->frame[0]);
-    const char *second = verdict_function_name(&d->member[d->members > 1]->frame[0]);
-    if (strcmp(first, second) > 0) {
-        const char *earlier = second;
-        second = first;
-        first = earlier;
-    }
+    const struct function_name name[] = {verdict_function_name(&d->member[0]->frame[0]),
+                                         verdict_function_name(&d->member[d->members > 1]->frame[0])};
+    const bool is_reversed = strcmp(name[0].text, name[1].text) > 0;
+    const char *first = name[is_reversed].text;
+    const char *second = name[!is_reversed].text;
     bool has_two = *first && strcmp(first, second) != 0;
     snprintf(out, size, "deadlock%s%s%s%s", *first ? " in " : "", first, has_two ? " and " : "", has_two ? second : "");
 }

@@ -129,7 +129,7 @@ void place_print_excerpt(const struct excerpt *x, const struct verdict_style *st
 
     verdict_label("", style, out);
     fputs("called by ", out);
-    text_plain(verdict_function_name(&x->caller), out);
+    text_plain(verdict_function_name(&x->caller).text, out);
     fputs("  ", out);
     text_plain(text_base_name(x->caller.file), out);
     fprintf(out, ":%u\n", x->caller.line);

@@ -42,25 +42,51 @@ static bool is_plumbing(const struct replay_frame *f)
     return false;
 }
 
-/* Go names a function by its import path: "github.com/hashicorp/raft.(*Raft).run" is "raft.(*Raft).run" to people. */
-const char *verdict_function_name(const struct replay_frame *f)
+/* Returns what follows the bracket that closes the one at `open`. A long name may have been cut before that. */
+static const char *after_brackets(const char *open)
 {
-    const char *name = f->function;
-    size_t file = strlen(f->file);
-    if (file < 3 || strcmp(f->file + file - 3, ".go") != 0)
-        return name;
+    const char *at = open + 1;
+    for (int depth = 1; *at && depth; at++)
+        depth += (*at == '[') - (*at == ']');
+    return at;
+}
+
+/* Go's table has "github.com/nats-io/nats-server/v2/server.(*ipQueue[go.shape.*uint8]).pop". The compiler's shapes are
+ * not the types in the source, so Go's own stack traces leave them out too. */
+struct function_name verdict_go_name(const char *function)
+{
+    const char *name = function;
     for (const char *p = name; *p && *p != '(' && *p != '['; p++) {
         if (*p == '/')
             name = p + 1;
     }
-    return name;
+
+    struct function_name out;
+    const char *open = strchr(name, '[');
+    if (open)
+        snprintf(out.text, sizeof out.text, "%.*s[...]%s", (int)(open - name), name, after_brackets(open));
+    else
+        text_copy(name, out.text, sizeof out.text);
+    return out;
+}
+
+struct function_name verdict_function_name(const struct replay_frame *f)
+{
+    const size_t file = strlen(f->file);
+    if (file >= 3 && !strcmp(f->file + file - 3, ".go"))
+        return verdict_go_name(f->function);
+
+    struct function_name out;
+    text_copy(f->function, out.text, sizeof out.text);
+    return out;
 }
 
 enum relevance { OF_PLUMBING, OF_TRANSPORT, OF_PROGRAM, NAMED_AFTER_RAFT, OF_RAFT };
 
 static enum relevance relevance(const struct replay_frame *f)
 {
-    const char *name = verdict_function_name(f);
+    const struct function_name function = verdict_function_name(f);
+    const char *name = function.text;
     if (is_plumbing(f))
         return OF_PLUMBING;
     if (!strncmp(name, "raft.", 5) || strstr(name, "raft::"))
@@ -89,7 +115,7 @@ size_t verdict_frame_first(const struct verdict *v)
 
 static void print_frame(const struct replay_frame *f, bool with_place, FILE *out)
 {
-    text_plain(*f->function ? verdict_function_name(f) : f->object, out);
+    text_plain(*f->function ? verdict_function_name(f).text : f->object, out);
     if (!*f->function) {
         fprintf(out, "+0x%" PRIx64, f->offset);
         return;

@@ -37,7 +37,7 @@ void report_source(const struct excerpt *x, FILE *out)
     if (x->is_from_checkout)
         fputs("<p class=\"hint\">This source is from a checkout, and may be another version.</p>", out);
     if (x->called_by) {
-        html_printf(out, "called by %s %s:%u", verdict_function_name(&x->caller), text_base_name(x->caller.file),
+        html_printf(out, "called by %s %s:%u", verdict_function_name(&x->caller).text, text_base_name(x->caller.file),
                     x->caller.line);
         put_lines(x->called_by, out);
     }

@@ -67,7 +67,8 @@ static size_t thread_find(const struct threads *t, uint64_t task)
 /* Without a task, only the function identifies a thread. `where` may be NULL. */
 static size_t thread_add(struct threads *t, uint64_t task, const struct replay_frame *where, bool is_test)
 {
-    const char *function = where ? verdict_function_name(where) : "";
+    const struct function_name name = where ? verdict_function_name(where) : (struct function_name){""};
+    const char *function = name.text;
     size_t i = thread_find(t, task);
     for (size_t n = 0; i == NO_THREAD && n < t->threads; n++) {
         const struct thread *known = &t->thread[n];
@@ -222,7 +223,7 @@ static void add_accesses(struct threads *t, const struct failure_race *race)
 
         struct thread *thread = &t->thread[t->threads];
         text_copy(access->who, thread->name, sizeof thread->name);
-        text_copy(verdict_function_name(&place), thread->function, sizeof thread->function);
+        text_copy(verdict_function_name(&place).text, thread->function, sizeof thread->function);
         step_add(t, t->threads++, STEP_ACTS, EXCERPT_ACCESS, &place, "%s", access->what);
     }
 }
@@ -398,9 +399,9 @@ static void put_threads(const struct threads *t, FILE *out)
             html_printf(out, "%s:%u", text_base_name(step->place.file), step->place.line);
         else
             html_put(out, step->place.function);
-        const char *function = verdict_function_name(&step->place);
-        if (step->place.line && *function && strcmp(function, t->thread[step->thread].function) != 0)
-            html_printf(out, " in %s", function);
+        const struct function_name function = verdict_function_name(&step->place);
+        if (step->place.line && *function.text && strcmp(function.text, t->thread[step->thread].function) != 0)
+            html_printf(out, " in %s", function.text);
         fputs("</code>", out);
         put_line(t, step, out);
         fputs("</div></li>\n", out);

@@ -56,12 +56,29 @@ static void a_mark_keeps_its_own_frame(void **state)
     free(text);
 }
 
+static void generic_functions_lose_their_shapes(void **state)
+{
+    (void)state;
+    static const char *const name[][2] = {
+        {"example.org/kv/server.(*queue[go.shape.*uint8]).pop", "server.(*queue[...]).pop"},
+        {"example.org/kv.drain[go.shape.[]example.org/kv.entry,go.shape.int].func1", "kv.drain[...].func1"},
+        {"kv.(*queue[...]).pop", "kv.(*queue[...]).pop"},
+        {"kv.drain[go.shape.struct { Index uint64; Data []ui", "kv.drain[...]"},
+    };
+    for (size_t i = 0; i < sizeof name / sizeof *name; i++)
+        assert_string_equal(verdict_go_name(name[i][0]).text, name[i][1]);
+
+    const struct replay_frame cxx = {.function = "kv::Log::operator[]", .file = "/src/log.cc"};
+    assert_string_equal(verdict_function_name(&cxx).text, "kv::Log::operator[]");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_disk_write_begins_at_the_raft_library),
         cmocka_unit_test(the_storage_layer_is_second_best),
         cmocka_unit_test(a_mark_keeps_its_own_frame),
+        cmocka_unit_test(generic_functions_lose_their_shapes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
