@@ -317,6 +317,18 @@ static void delay_tell(struct account *a, const struct diagnosis *d, const struc
             line_name(a, &delay->test_to).text);
 }
 
+/* Whether delay_tell would print the same for both, apart from their lengths. */
+static bool is_same_delay(const struct diagnosis_delay *a, const struct diagnosis_delay *b)
+{
+    const bool is_same_task = a->process == b->process && a->stack.task == b->stack.task;
+    if (!is_same_task || !a->stack.frames || a->stack.frames != b->stack.frames)
+        return false;
+    for (size_t i = 0; i < a->stack.frames; i++)
+        if (!diagnosis_is_same_line(&a->stack.frame[i], &b->stack.frame[i]))
+            return false;
+    return diagnosis_is_same_line(&a->test_from, &b->test_from) && diagnosis_is_same_line(&a->test_to, &b->test_to);
+}
+
 static void threshold_tell(struct account *a, const struct diagnosis *d)
 {
     const char *which = d->delays > 1 ? "at the first place" : "there";
@@ -364,8 +376,12 @@ static void factors_tell(struct account *a, const struct diagnosis *d)
 
 void diagnosis_tell_delays(struct account *a, const struct diagnosis *d)
 {
-    for (size_t i = 0; i < d->delays; i++)
-        delay_tell(a, d, &d->delay[i]);
+    for (size_t i = 0; i < d->delays; i++) {
+        if (i && is_same_delay(&d->delay[i - 1], &d->delay[i]))
+            say(a, "", "They delayed it once more at that line, for %s.", duration(d->delay[i].ns).text);
+        else
+            delay_tell(a, d, &d->delay[i]);
+    }
     if (d->fails_ns)
         threshold_tell(a, d);
     factors_tell(a, d);
