@@ -9,7 +9,7 @@ rm -rf "$scratch"
 mkdir -p "$scratch/tmp" "$scratch/spool"
 cd "$scratch"
 export TMPDIR="$scratch/tmp" DRD_SPOOL_BASE="$scratch/spool" XDG_CACHE_HOME="$scratch/cache"
-unset DRD_NODE DRD_SPOOL DRD_CONTROL
+unset DRD DRD_NODE DRD_SPOOL DRD_CONTROL
 failed=0
 
 wrong() {
