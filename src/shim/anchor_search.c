@@ -78,8 +78,8 @@ static void repeats_note(uint64_t digest)
         *slot = digest;
 }
 
-/* The thread's processor time without the machine's pauses, which a look may add to at any moment. It never goes back.
- */
+/* The thread's processor time without the machine's pauses. A look may add a pause at any moment, so the result is kept
+ * from going back. */
 static uint64_t search_time(void)
 {
     struct thread_preemption *p = &self.preemption;
