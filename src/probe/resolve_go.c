@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "probe/resolve.h"
+#include "trace/slow.h"
 #include "util/alloc.h"
 #include "util/bytes.h"
 
@@ -61,10 +62,12 @@ static struct ending pattern_ending(const char *pattern)
     return ending_of(star ? star + 1 : pattern);
 }
 
+static bool ignores_endings; /* DRD_SLOW. Probes inside a process cannot read that variable, so names_list does. */
+
 /* Most names end differently. A large program has half a million of them, and each place looks at all. */
 static bool may_end_alike(struct ending a, struct ending b)
 {
-    return !((a.bytes ^ b.bytes) & a.mask & b.mask);
+    return ignores_endings || !((a.bytes ^ b.bytes) & a.mask & b.mask);
 }
 
 bool go_name_matches(const char *name, const char *pattern, const char *package)
@@ -205,6 +208,7 @@ static const struct go_name *names_list(struct program *p)
     if (p->go_name)
         return p->go_name;
 
+    ignores_endings = slow_is_chosen(getenv(SLOW_VARIABLE), "names");
     p->go_name = xcalloc(table->functions + 1, sizeof *p->go_name);
     struct pclntab_function f;
     for (uint64_t i = 0; pclntab_function_at(table, i, &f); i++) {

@@ -6,6 +6,7 @@
 
 #include "store/hosts.h"
 #include "store/internal.h"
+#include "trace/slow.h"
 
 struct stream {
     struct store *store;
@@ -20,6 +21,7 @@ struct stream {
     struct host_clock clock; /* applied to the times of events; `state` keeps those of the host */
     const uint8_t *plain_end; /* No record of the chunk that ends before it needs expanding or masking. */
     bool is_masked;          /* the chunk holds a secret or a placeholder */
+    bool copies_all;         /* DRD_SLOW: no record is decoded in place */
     bool is_once;            /* nobody will read it again */
 };
 
@@ -88,7 +90,7 @@ static const uint8_t *reference_find(const uint8_t *p, const uint8_t *end)
 
 static void plain_end_find(struct stream *st)
 {
-    if (st->is_masked)
+    if (st->is_masked || st->copies_all)
         st->plain_end = st->p;
     else
         st->plain_end = st->row.raw != st->row.length ? reference_find(st->p, st->end) : st->end;
@@ -104,6 +106,7 @@ static int load(struct stream *st, uint64_t sequence, bool before, struct drd_er
     st->state = st->row.state;
     st->chunk_end = st->row.state.sequence + st->row.records;
     st->is_masked = mask_occurs(st->store->mask, st->masking, st->chunk.data, st->chunk.length);
+    st->copies_all = slow_is_chosen(getenv(SLOW_VARIABLE), "records");
     st->p = st->chunk.data;
     st->end = st->p + st->chunk.length;
     plain_end_find(st);

@@ -10,6 +10,8 @@
  *   resident  drd evaluates the probes at each hit, and not the replayed process (probe/resident.h)
  *   reads     probes that drd evaluates keep no copies of memory, and search each field again (probe/value.h)
  *   layout    the model reads a run twice if its probed nodes share a process (raft/read.c)
+ *   names     each Go function's name is matched in full against a probe's place (probe/resolve_go.c)
+ *   records   each record of a stream is copied before it is decoded (store/stream.c)
  *   lines     a program's table of lines is built again for each run */
 #ifndef DRD_TRACE_SLOW_H
 #define DRD_TRACE_SLOW_H
