@@ -62,7 +62,7 @@ static struct ending pattern_ending(const char *pattern)
     return ending_of(star ? star + 1 : pattern);
 }
 
-static bool ignores_endings; /* DRD_SLOW. Probes inside a process cannot read that variable, so names_list does. */
+static bool ignores_endings; /* by DRD_SLOW; names_list sets it */
 
 /* Most names end differently. A large program has half a million of them, and each place looks at all. */
 static bool may_end_alike(struct ending a, struct ending b)

@@ -22,6 +22,13 @@ int *__errno_location(void)
     return &number;
 }
 
+/* The process's environment is that of the run, so it says nothing to the probes. */
+char *getenv(const char *name)
+{
+    (void)name;
+    return NULL;
+}
+
 /* ---- files, for go_open ---- */
 
 int open(const char *path, int flags, ...)
