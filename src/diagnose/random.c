@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "store/descriptors.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
 
@@ -15,32 +16,26 @@ struct draws {
     size_t count;
 };
 
-static bool is_random_device(const struct trace_bytes *path)
+static bool is_draw(const struct descriptors *descriptors, const struct trace_event *event)
 {
-    static const char *const device[] = {"/dev/urandom", "/dev/random"};
-    for (size_t i = 0; i < 2; i++)
-        if (path->data && path->length == strlen(device[i]) && !memcmp(path->data, device[i], path->length))
-            return true;
-    return false;
+    if (event->code != SYS_read)
+        return event->code == SYS_getrandom;
+    const struct open_file *file = descriptors_get(descriptors, descriptors_user(event), event->argument[0]);
+    return file && (!strcmp(file->path, "/dev/urandom") || !strcmp(file->path, "/dev/random"));
 }
 
 static void draws_read(struct draws *d, const struct session *s)
 {
     struct trace_event event;
-    int64_t device = -1;
+    struct descriptors *descriptors = descriptors_create(NULL);
     struct store *store = store_open(s->base_path, STORE_READ, NULL);
     struct stream *stream = store ? stream_open(store, s->test.process, NULL) : NULL;
     while (stream && stream_next(stream, &event, NULL) > 0 && event.sequence < s->test.event) {
-        const bool opens = (event.code == SYS_openat && is_random_device(&event.input[1])) ||
-                           (event.code == SYS_open && is_random_device(&event.input[0]));
-        if (opens)
-            device = event.result;
-        else if (event.code == SYS_close && event.argument[0] == device)
-            device = -1;
-        else if (event.result > 0 &&
-                 (event.code == SYS_getrandom || (event.code == SYS_read && event.argument[0] == device)))
+        descriptors_see(descriptors, &event);
+        if (event.result > 0 && is_draw(descriptors, &event))
             *ARRAY_ADD(d->event, d->count) = event.sequence;
     }
+    descriptors_destroy(descriptors);
     stream_close(stream);
     store_close(store);
 }

@@ -26,8 +26,8 @@
 
 struct reader_process {
     size_t inputs_at_effect; /* The run had this many inputs when the process last affected others. */
-    int64_t unnamed_socket;  /* + 1: bound to port 0 */
-    int64_t listener;        /* + 1: its open listening socket */
+    uint64_t unnamed_socket; /* the id in the flow of its socket that is bound to port 0; 0: none */
+    uint64_t listener;       /* the id of its open listening socket; 0: none */
     bool has_accepted;
     char line[128]; /* the unfinished line of its output */
 };
@@ -325,6 +325,12 @@ static unsigned port_of(struct trace_bytes address, bool *is_internet)
     return *is_internet ? (unsigned)address.data[2] << 8 | address.data[3] : 0;
 }
 
+/* The id of what the call's first argument refers to; 0: unknown. */
+static uint64_t target_id(const struct reader *r)
+{
+    return flow_lookup(r->flow, r->event->process, r->event->argument[0]).id;
+}
+
 static void see_bind(struct reader *r)
 {
     const struct trace_bytes address = r->event->input[1];
@@ -333,7 +339,7 @@ static void see_bind(struct reader *r)
     if (port) {
         hash_set_add(&r->noise->chosen_ports, port);
     } else if (is_internet) {
-        r->own->unnamed_socket = r->event->argument[0] + 1;
+        r->own->unnamed_socket = target_id(r);
     } else if (address.data && address.length > 2) { /* A Unix socket is a file that the run creates. */
         char *path = xstrndup((const char *)address.data + 2, address.length - 2);
         hash_set_add(&r->created, hash_of(text_base_name(path)));
@@ -344,13 +350,14 @@ static void see_bind(struct reader *r)
 static void see_socket_name(struct reader *r)
 {
     bool is_internet;
-    if (r->own->unnamed_socket == r->event->argument[0] + 1)
+    if (r->own->unnamed_socket && r->own->unnamed_socket == target_id(r))
         hash_set_add(&r->noise->assigned_ports, port_of(r->event->output[1], &is_internet));
 }
 
+/* A test listens for a moment to find a free port. The flow must not have seen the close yet. */
 static void see_close(struct reader *r)
 {
-    if (r->own->listener == r->event->argument[0] + 1) /* A test listens for a moment to find a free port. */
+    if (r->own->listener == target_id(r) && !flow_has_copy(r->flow, r->event, r->event->argument[0]))
         r->own->listener = 0;
 }
 
@@ -450,12 +457,11 @@ static void see_call(struct reader *r)
     case SYS_unlink:
     case SYS_rmdir: see_removal(r, 0); break;
     case SYS_unlinkat: see_removal(r, 1); break;
-    case SYS_close: see_close(r); break;
     case SYS_sendto: flow_tag(r->flow, event->process, event->argument[0], 0); break;
     case SYS_read: see_read(r, false); break;
     case SYS_pread64: see_read(r, true); break;
     case SYS_bind: see_bind(r); break;
-    case SYS_listen: r->own->listener = event->argument[0] + 1; break;
+    case SYS_listen: r->own->listener = target_id(r); break;
     case SYS_accept:
     case SYS_accept4: r->own->has_accepted = true; break;
     case SYS_getsockname: see_socket_name(r); break;
@@ -468,11 +474,13 @@ static void see_call(struct reader *r)
 static void see(struct reader *r, const struct trace_event *event)
 {
     r->event = event;
-    flow_event(r->flow, event);
     r->process = store_process_find(r->run->process, r->run->processes, event->process);
     if (!r->process || !r->process->number) /* Process 0 is the recorder. */
         return;
     r->own = &r->state[r->process - r->run->process];
+    if (event->code == SYS_close && event->complete)
+        see_close(r);
+    flow_event(r->flow, event);
 
     if (event->code == TRACE_START)
         see_start(r);

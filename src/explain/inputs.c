@@ -5,8 +5,10 @@
 #include <time.h>
 
 #include "explain/cause.h"
+#include "store/descriptors.h"
 #include "store/store.h"
 #include "trace/numbers.h"
+#include "util/text.h"
 
 /* How far back a draw is looked for. A node that draws less often than that draws for something else. */
 #define EVENTS_BACK 50000
@@ -81,7 +83,6 @@ static bool timer_add(struct chain_step *step, struct store *s, const struct sto
 
 /* --- what an apply took from outside --- */
 
-#define OPENED 16
 #define EVENTS_AFTER 1000
 
 struct taken {
@@ -89,11 +90,7 @@ struct taken {
     enum chain_took took;
     char what[80];
     bool after, ended; /* looked for from the step on, up to the next wait; else before the step */
-    struct {
-        int64_t descriptor;
-        char name[48]; /* of the file, without its folder */
-    } opened[OPENED];
-    size_t opens;
+    struct descriptors *descriptors;
 };
 
 static void taken_set(struct taken *t, const struct trace_event *event, enum chain_took took, const char *what,
@@ -110,38 +107,14 @@ static void taken_nothing(struct taken *t)
     taken_set(t, NULL, CHAIN_TOOK_NOTHING, "", "");
 }
 
-static void taken_open(struct taken *t, const struct trace_event *event)
-{
-    struct trace_bytes path = event->input[event->code == SYS_open || event->code == SYS_creat ? 0 : 1];
-    const uint8_t *slash = path.data ? memrchr(path.data, '/', path.length) : NULL;
-    size_t folder = slash ? (size_t)(slash + 1 - path.data) : 0, place = t->opens % OPENED;
-    if (event->result < 0 || !path.data)
-        return;
-    t->opens++;
-    t->opened[place].descriptor = event->result;
-    snprintf(t->opened[place].name, sizeof t->opened[place].name, "%.*s", (int)(path.length - folder),
-             (const char *)path.data + folder);
-}
-
-static void taken_close(struct taken *t, int64_t descriptor)
-{
-    for (size_t i = 0; i < OPENED; i++) {
-        if (t->opened[i].descriptor == descriptor)
-            t->opened[i].descriptor = -1;
-    }
-}
-
 /* Peers and clients are read by the same call: only what was opened by a name is a file. What a node hears is what it acts
  * on, and what it took before that went into something else. */
 static void taken_read(struct taken *t, const struct trace_event *event)
 {
-    for (size_t i = 0; i < OPENED && i < t->opens; i++) {
-        if (t->opened[i].descriptor == event->argument[0]) {
-            taken_set(t, event, CHAIN_TOOK_FILE, "read the file ", t->opened[i].name);
-            return;
-        }
-    }
-    if (!t->after)
+    const struct open_file *file = descriptors_get(t->descriptors, descriptors_user(event), event->argument[0]);
+    if (file && file->kind == OPEN_FILE)
+        taken_set(t, event, CHAIN_TOOK_FILE, "read the file ", text_base_name(file->path));
+    else if (!t->after)
         taken_nothing(t);
 }
 
@@ -173,16 +146,13 @@ static void taken_event(void *context, const struct trace_event *event)
     t->ended |= t->after && waits;
     if (t->ended)
         return;
+    descriptors_see(t->descriptors, event);
     if (is_draw(event))
         taken_set(t, event, CHAIN_TOOK_DRAW, "read a random number", "");
     else if (event->code == TRACE_TSC)
         taken_set(t, event, CHAIN_TOOK_OTHER, "read the processor's time stamp", "");
     else if (event->code == TRACE_CLOCK)
         taken_clock(t, event);
-    else if (event->code == SYS_open || event->code == SYS_openat || event->code == SYS_openat2 || event->code == SYS_creat)
-        taken_open(t, event);
-    else if (event->code == SYS_close)
-        taken_close(t, event->argument[0]);
     else if (call_gets_from(event->code, event->argument) == 0)
         taken_read(t, event);
     else if (waits || (event->code == TRACE_MARK && !t->after) ||
@@ -195,26 +165,34 @@ static void marked_event(void *context, const struct trace_event *event)
     *(bool *)context = event->code == TRACE_MARK;
 }
 
+static bool taken_find(struct taken *t, struct store *s, uint32_t process, uint64_t at, bool marked, struct drd_error *e)
+{
+    t->descriptors = descriptors_create(NULL);
+    bool good = events_each(s, process, at > EVENTS_BACK ? at - EVENTS_BACK : 0, at, taken_event, t, e);
+    if (good && !marked) {
+        taken_nothing(t);
+        t->after = true;
+        good = events_each(s, process, at + 1, at + EVENTS_AFTER, taken_event, t, e);
+    }
+    descriptors_destroy(t->descriptors);
+    return good;
+}
+
 /* A mark of an apply stands behind it. Without marks the cause is the event by which the node learnt that it may apply, and
  * the other steps are answers that tell the state later. */
 static bool taken_add(struct chain_step *step, bool cause, struct store *s, const struct store_process *p,
                       struct drd_error *e)
 {
     struct taken t = {.sequence = UINT64_MAX};
-    uint64_t at = step->at.sequence, first = at > EVENTS_BACK ? at - EVENTS_BACK : 0;
+    uint64_t at = step->at.sequence;
     bool marked = false;
     char name[96];
-    if (!events_each(s, p->number, at, at + 1, marked_event, &marked, e) ||
-        !events_each(s, p->number, first, at, taken_event, &t, e))
+    if (!events_each(s, p->number, at, at + 1, marked_event, &marked, e))
         return false;
     if (!marked && !cause)
         return true;
-    if (!marked) {
-        taken_nothing(&t);
-        t.after = true;
-        if (!events_each(s, p->number, at + 1, at + EVENTS_AFTER, taken_event, &t, e))
-            return false;
-    }
+    if (!taken_find(&t, s, p->number, at, marked, e))
+        return false;
     if (t.sequence == UINT64_MAX)
         return true;
     if (t.took == CHAIN_TOOK_DRAW)

@@ -11,14 +11,14 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "store/descriptors.h"
 #include "trace/msgpack.h"
 #include "trace/numbers.h"
 #include "trace/record.h"
 #include "util/alloc.h"
 #include "util/modified.h"
 
-#define DESCRIPTORS 256 /* the go command opens few files at a time */
-#define CALLS 65536     /* lines that are known; a power of two */
+#define CALLS 65536 /* lines that are known; a power of two */
 #define CALLS_MOST (CALLS / 4 * 3)
 #define LINE_MOST 512 /* bytes of a line that are looked at */
 #define SOURCE_MOST (4 << 20)
@@ -26,6 +26,7 @@
 
 /* A file that is being read, from its first byte on. */
 struct source_file {
+    struct open_file open;
     uint64_t name; /* hash of its name without folders; 0: none */
     unsigned line;
     size_t length;
@@ -33,11 +34,10 @@ struct source_file {
 };
 
 struct go_source {
-    struct source_file file[DESCRIPTORS];
-    size_t files;                /* those behind were never opened */
-    char directory[2][PATH_MAX]; /* where the process began, and where its program is */
-    int64_t started;             /* ms since 1970 */
-    struct source_call *call;    /* CALLS of them; NULL: no line of Go has been seen */
+    struct descriptors *descriptors; /* of the current process; NULL: it has opened no source yet */
+    char directory[2][PATH_MAX];     /* where the process began, and where its program is */
+    int64_t started;                 /* ms since 1970 */
+    struct source_call *call;        /* CALLS of them; NULL: no line of Go has been seen */
     size_t calls;
     bool is_loaded;
 };
@@ -55,8 +55,10 @@ struct go_source *go_source_create(void)
 
 void go_source_destroy(struct go_source *g)
 {
-    if (g)
-        free(g->call);
+    if (!g)
+        return;
+    descriptors_destroy(g->descriptors);
+    free(g->call);
     free(g);
 }
 
@@ -160,22 +162,26 @@ static void read_bytes(struct go_source *g, struct source_file *f, struct trace_
     }
 }
 
-static void see_open(struct go_source *g, const struct trace_event *event, struct trace_bytes path)
+static bool opens_source(const struct trace_event *event)
 {
     static const char suffix[] = ".go";
     const size_t end = sizeof suffix - 1;
-    if (event->result < 0 || event->result >= DESCRIPTORS)
-        return;
-    struct source_file *f = &g->file[event->result];
-    if ((size_t)event->result < g->files)
-        f->name = 0;
-    if (path.length <= end || memcmp(path.data + path.length - end, suffix, end) != 0)
-        return;
-    f->name = hash_name((const char *)path.data, path.length);
+    const bool opens = event->code == SYS_open || event->code == SYS_openat;
+    if (!opens || !event->complete || event->result < 0)
+        return false;
+    const struct trace_bytes path = event->input[event->code == SYS_openat];
+    return path.length > end && !memcmp(path.data + path.length - end, suffix, end);
+}
+
+static struct source_file *source_find(const struct go_source *g, const struct trace_event *event, int64_t fd)
+{
+    return (struct source_file *)descriptors_get(g->descriptors, descriptors_user(event), fd);
+}
+
+static void source_begin(struct go_source *g, struct source_file *f)
+{
+    f->name = hash_name(f->open.path, strlen(f->open.path));
     f->line = 1;
-    f->length = 0;
-    if ((size_t)event->result >= g->files)
-        g->files = (size_t)event->result + 1;
     add_place(g, place_of(f->name, WHOLE_FILE), GO_CALL_UNKNOWN);
 }
 
@@ -231,34 +237,33 @@ void go_source_see(struct go_source *g, const struct trace_event *event)
 {
     if (event->code == TRACE_START)
         see_start(g, event->field_bytes[0]);
-    const int64_t descriptor = event->argument[0];
-    const bool is_known = descriptor >= 0 && (size_t)descriptor < g->files && g->file[descriptor].name;
-    switch (event->call) {
-    case SYS_open: see_open(g, event, event->input[0]); break;
-    case SYS_openat: see_open(g, event, event->input[1]); break;
-    case SYS_read:
-        if (is_known && event->output[1].data)
-            read_bytes(g, &g->file[descriptor], event->output[1]);
-        break;
-    case SYS_lseek:
-    case SYS_close:
-        if (is_known)
-            g->file[descriptor].name = 0;
-        break;
-    default: break;
-    }
+    const bool is_new_source = opens_source(event);
+    if (is_new_source && !g->descriptors)
+        g->descriptors = descriptors_create(&(struct descriptors_reader){.size = sizeof(struct source_file)});
+    if (!g->descriptors)
+        return;
+
+    descriptors_see(g->descriptors, event);
+    struct source_file *f = source_find(g, event, is_new_source ? event->result : event->argument[0]);
+    if (!f)
+        return;
+    if (is_new_source)
+        source_begin(g, f);
+    else if (event->code == SYS_lseek)
+        f->name = 0;
+    else if (event->code == SYS_read && f->name && event->output[1].data)
+        read_bytes(g, f, event->output[1]);
 }
 
 bool go_source_is_open(const struct go_source *g)
 {
-    return g->files > 0;
+    return g->descriptors != NULL;
 }
 
 void go_source_end(struct go_source *g)
 {
-    for (size_t i = 0; i < g->files; i++)
-        g->file[i].name = 0;
-    g->files = 0;
+    descriptors_destroy(g->descriptors);
+    g->descriptors = NULL;
     g->directory[0][0] = g->directory[1][0] = '\0';
 }
 

@@ -1,7 +1,7 @@
 /* From calls to connections and files: who sent which bytes to whom, and what was written where.
  *
- * A flow is fed the events of a run in causal order. It keeps the descriptor table of every process (through dup, fork,
- * exec and close), pairs the two ends of a connection by their addresses, counts the bytes of each direction, and knows
+ * A flow is fed the events of a run in causal order. It follows descriptors with store/descriptors.h,
+ * pairs the two ends of a connection by their addresses, counts the bytes of each direction, and knows
  * the paths of files. What it finds it hands to a flow_handler. Memory: open descriptors, connections and files. */
 #ifndef DRD_FLOW_FLOW_H
 #define DRD_FLOW_FLOW_H

@@ -1,19 +1,15 @@
-/* What each system call does to descriptors, connections and files. One row per call at the end of this file. */
+/* What each system call does to connections and files. One row per call at the end of this file. */
 #include "flow/flow_internal.h"
 
 #include <fcntl.h>
-#include <linux/close_range.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/eventfd.h>
 #include <sys/file.h>
 #include <sys/socket.h>
 
 #include "trace/numbers.h"
 #include "util/alloc.h"
-
-#define TYPE_MASK 0xf /* of a socket's type: the rest are flags */
 
 /* --- bytes through connections --- */
 
@@ -31,7 +27,7 @@ static void end_bytes(struct flow *f, struct flow_end *end, enum flow_way way, c
 /* A blocking send: its bytes may arrive before it returns, so they count as sent from here on. */
 void flow_send_begun(struct flow *f, struct process *p, struct begun *b, const struct flow_at *at)
 {
-    struct description *d = table_get(p, b->argument[0]);
+    struct description *d = flow_description(p, b->argument[0]);
     struct trace_bytes data = b->input[1];
     bool is_plain = call_puts_to(b->call) == 0 && b->call != SYS_sendmmsg; /* which has several parts */
     if (!is_plain || !d || !d->end || !data.data)
@@ -111,7 +107,9 @@ static void on_read(struct call *c)
         end_bytes(c->flow, d->end, FLOW_RECEIVED, data.data, (size_t)c->result, &c->at);
     else if (d->file)
         flow_read_here(c, d, data);
-    const char *path = d->file ? d->file->path : d->label;
+    const char *path = d->file ? d->file->path : NULL;
+    if (d->open.call == SYS_timerfd_create)
+        path = "timerfd";
     if (!d->end && path && c->flow->on.file_read)
         c->flow->on.file_read(c->flow->on.context, path, data, &c->at);
 }
@@ -142,117 +140,19 @@ static void on_recvmsg(struct call *c)
                   &c->at);
 }
 
-/* --- descriptors --- */
+/* --- open files --- */
 
-static void socket_put(struct call *c, int64_t fd, int64_t type)
+static void on_socketpair(struct call *c)
 {
-    struct description *d = description_create(DESCRIPTION_SOCKET, c->at.sequence);
-    if (d)
-        d->datagram = (type & TYPE_MASK) != SOCK_STREAM && (type & TYPE_MASK) != SOCK_SEQPACKET;
-    table_put(c->flow, c->process, fd, d, type & SOCK_CLOEXEC, &c->at);
-}
-
-static void on_socket(struct call *c)
-{
-    if (c->result >= 0)
-        socket_put(c, c->result, c->argument[1]);
-}
-
-/* The record that names the ends (TRACE_CONNECTION) may stand just before this one. */
-static void on_accept(struct call *c)
-{
-    bool cloexec = c->event->code == SYS_accept4 && c->argument[3] & SOCK_CLOEXEC;
-    struct description *d = table_get(c->process, c->result);
-    if (c->result < 0)
-        return;
-    if (!d || !d->end || d->end->opened.sequence + 2 < c->at.sequence)
-        socket_put(c, c->result, SOCK_STREAM);
-    table_close_on_exec(c->process, c->result, cloexec);
-}
-
-static void other_put(struct call *c, int64_t fd, bool cloexec, const char *label)
-{
-    struct description *d = description_create(DESCRIPTION_OTHER, c->at.sequence);
-    if (d)
-        d->label = label;
-    table_put(c->flow, c->process, fd, d, cloexec, &c->at);
-}
-
-static void on_pair(struct call *c)
-{
-    bool sockets = c->event->code == SYS_socketpair;
-    struct trace_bytes out = c->output[sockets ? 3 : 0];
-    int64_t flags = sockets ? c->argument[1] : c->event->code == SYS_pipe2 ? c->argument[1] : 0;
+    struct trace_bytes out = c->output[3];
     if (c->result < 0 || !out.data || out.length < 8)
         return;
     struct description *end[2];
-    for (size_t i = 0; i < 2; i++) {
-        int32_t fd = (int32_t)le32(out.data + 4 * i);
-        if (sockets)
-            socket_put(c, fd, c->argument[1]);
-        else
-            other_put(c, fd, flags & O_CLOEXEC, NULL);
-        end[i] = table_get(c->process, fd);
-    }
-    if (sockets && end[0] && end[1] && !end[0]->datagram)
+    for (size_t i = 0; i < 2; i++)
+        end[i] = flow_description(c->process, (int32_t)le32(out.data + 4 * i));
+    const bool is_pair = end[0] && end[1] && end[0] != end[1];
+    if (is_pair && !end[0]->open.is_datagram)
         flow_pair_create(c->flow, end, &c->at);
-    if (!sockets && end[0] && end[1]) {
-        end[0]->pipe = end[1]->pipe = ++c->flow->pipes;
-        end[1]->writable = true;
-    }
-}
-
-static void on_other(struct call *c)
-{
-    static const struct { int32_t call; int flags; const char *label; } kinds[] = {
-        {SYS_timerfd_create, 1, "timerfd"}, {SYS_eventfd2, 1, NULL}, {SYS_epoll_create1, 0, NULL},
-        {SYS_signalfd4, 3, NULL}, {SYS_inotify_init1, 0, NULL}, {SYS_memfd_create, 1, NULL}, {SYS_mq_open, 1, NULL},
-    };
-    int64_t flags = c->event->code == SYS_pidfd_open || c->event->code == SYS_pidfd_getfd ? O_CLOEXEC : 0;
-    const char *label = NULL;
-    for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++)
-        if (kinds[i].call == c->event->code) {
-            flags = c->argument[kinds[i].flags];
-            label = kinds[i].label;
-        }
-    if (c->result >= 0)
-        other_put(c, c->result, flags & O_CLOEXEC, label);
-}
-
-static void on_close(struct call *c)
-{
-    table_close(c->flow, c->process, c->argument[0], &c->at); /* gone even if close failed */
-}
-
-static void on_close_range(struct call *c)
-{
-    int64_t first = (uint32_t)c->argument[0], last = (uint32_t)c->argument[1];
-    if (last >= c->process->table.capacity)
-        last = c->process->table.capacity - 1;
-    for (int64_t fd = first; c->result == 0 && fd <= last; fd++) {
-        if (c->argument[2] & CLOSE_RANGE_CLOEXEC)
-            table_close_on_exec(c->process, fd, true);
-        else
-            table_close(c->flow, c->process, fd, &c->at);
-    }
-}
-
-static void duplicate(struct call *c, bool cloexec)
-{
-    struct description *d = call_description(c, 0);
-    if (c->result < 0 || c->result == c->argument[0])
-        return;
-    if (!d) {
-        table_close(c->flow, c->process, c->result, &c->at);
-        return;
-    }
-    d->references++;
-    table_put(c->flow, c->process, c->result, d, cloexec, &c->at);
-}
-
-static void on_dup(struct call *c)
-{
-    duplicate(c, c->event->code == SYS_dup3 && c->argument[2] & O_CLOEXEC);
 }
 
 static void on_fcntl(struct call *c)
@@ -260,14 +160,6 @@ static void on_fcntl(struct call *c)
     struct description *d = call_description(c, 0);
     int64_t value = c->argument[2];
     switch (c->argument[1]) {
-    case F_DUPFD:
-    case F_DUPFD_CLOEXEC:
-        duplicate(c, c->argument[1] == F_DUPFD_CLOEXEC);
-        break;
-    case F_SETFD:
-        if (c->result == 0)
-            table_close_on_exec(c->process, c->argument[0], value & FD_CLOEXEC);
-        break;
     case F_SETFL:
         if (d && c->result == 0)
             d->append = value & O_APPEND;
@@ -303,52 +195,29 @@ static char *nameless_path(const struct call *c, char *directory)
     return name;
 }
 
-static void opened(struct call *c, int64_t directory, struct trace_bytes path, int64_t flags)
+static void on_open(struct call *c)
 {
-    if (c->result < 0)
+    struct description *d = flow_description(c->process, c->result);
+    if (!d)
         return;
-    struct description *d = description_create(DESCRIPTION_FILE, c->at.sequence);
-    char *name = flow_path(c->process, directory, path);
-    bool is_nameless = (flags & TRACE_O_TMPFILE) == TRACE_O_TMPFILE;
+    const bool at = c->event->code == SYS_openat || c->event->code == SYS_openat2;
+    const bool is_nameless = (d->open.flags & TRACE_O_TMPFILE) == TRACE_O_TMPFILE;
+    char *name = flow_path(c->process, at ? (int32_t)c->argument[0] : AT_FDCWD, c->input[at]);
     if (is_nameless)
         name = nameless_path(c, name);
-    if (d && name) {
-        d->file = flow_file_open(c->flow, name);
-        if (d->file)
-            d->file->nameless = is_nameless;
-        d->append = flags & O_APPEND;
-        d->writable = (flags & O_ACCMODE) != O_RDONLY;
-        d->dsync = flags & O_DSYNC; /* a bit of O_SYNC, too */
-    }
+    if (!name)
+        return;
+
+    d->file = flow_file_open(c->flow, name);
+    d->file->nameless = is_nameless;
+    d->append = d->open.flags & O_APPEND;
+    d->dsync = d->open.flags & O_DSYNC; /* a bit of O_SYNC, too */
     free(name);
-    table_put(c->flow, c->process, c->result, d, flags & O_CLOEXEC, &c->at);
-    if (d && d->file && flags & O_TRUNC) {
+    if (d->open.flags & O_TRUNC) {
         d->file->size = 0;
         if (c->flow->on.resized)
             c->flow->on.resized(c->flow->on.context, d->file, 0, &c->at);
     }
-}
-
-static void on_open(struct call *c)
-{
-    opened(c, AT_FDCWD, c->input[0], c->argument[1]);
-}
-
-static void on_creat(struct call *c)
-{
-    opened(c, AT_FDCWD, c->input[0], O_CREAT | O_WRONLY | O_TRUNC);
-}
-
-static void on_openat(struct call *c)
-{
-    int64_t flags = c->argument[2];
-    if (c->event->code == SYS_openat2) { /* struct open_how: flags are its first member */
-        uint64_t how = 0;
-        if (c->input[2].data && c->input[2].length >= sizeof how)
-            memcpy(&how, c->input[2].data, sizeof how);
-        flags = (int64_t)how;
-    }
-    opened(c, (int32_t)c->argument[0], c->input[1], flags);
 }
 
 static void on_lseek(struct call *c)
@@ -386,7 +255,7 @@ static struct flow_file *linked_file(const struct call *c)
     int fd = c->argument[4] & AT_EMPTY_PATH && !*path ? (int32_t)c->argument[0] : -1;
     if (c->argument[4] & AT_SYMLINK_FOLLOW && sscanf(path, "/proc/self/fd/%d", &fd) != 1)
         sscanf(path, "/proc/%*u/fd/%d", &fd);
-    struct description *d = fd < 0 ? NULL : table_get(c->process, fd);
+    struct description *d = fd < 0 ? NULL : flow_description(c->process, fd);
     return d ? d->file : NULL;
 }
 
@@ -443,14 +312,8 @@ static const flow_call_fn handlers[CALL_MAX] = {
     [SYS_copy_file_range] = flow_on_copy,
     [SYS_pwrite64] = flow_on_pwrite, [SYS_pwritev] = flow_on_pwrite, [SYS_pwritev2] = flow_on_pwrite,
     [SYS_pread64] = flow_on_pread, [SYS_preadv] = flow_on_pread, [SYS_preadv2] = flow_on_pread, [SYS_mmap] = flow_on_mmap,
-    [SYS_socket] = on_socket, [SYS_accept] = on_accept, [SYS_accept4] = on_accept,
-    [SYS_socketpair] = on_pair, [SYS_pipe] = on_pair, [SYS_pipe2] = on_pair,
-    [SYS_timerfd_create] = on_other, [SYS_eventfd] = on_other, [SYS_eventfd2] = on_other, [SYS_epoll_create] = on_other,
-    [SYS_epoll_create1] = on_other, [SYS_signalfd] = on_other, [SYS_signalfd4] = on_other, [SYS_inotify_init] = on_other,
-    [SYS_inotify_init1] = on_other, [SYS_memfd_create] = on_other,
-    [SYS_mq_open] = on_other, [SYS_pidfd_open] = on_other, [SYS_pidfd_getfd] = on_other, [SYS_perf_event_open] = on_other,
-    [SYS_close] = on_close, [SYS_close_range] = on_close_range, [SYS_dup] = on_dup, [SYS_dup2] = on_dup, [SYS_dup3] = on_dup,
-    [SYS_flock] = on_flock, [SYS_fcntl] = on_fcntl, [SYS_open] = on_open, [SYS_openat] = on_openat, [SYS_openat2] = on_openat, [SYS_creat] = on_creat,
+    [SYS_socketpair] = on_socketpair, [SYS_flock] = on_flock, [SYS_fcntl] = on_fcntl,
+    [SYS_open] = on_open, [SYS_openat] = on_open, [SYS_openat2] = on_open, [SYS_creat] = on_open,
     [SYS_lseek] = on_lseek, [SYS_fstat] = flow_on_stat, [SYS_newfstatat] = flow_on_stat, [SYS_statx] = flow_on_stat,
     [SYS_fsync] = flow_on_sync, [SYS_fdatasync] = flow_on_sync, [SYS_msync] = flow_on_msync,
     [SYS_sync] = flow_on_sync_all, [SYS_syncfs] = flow_on_sync_all, [SYS_ftruncate] = flow_on_ftruncate, [SYS_rename] = on_rename,

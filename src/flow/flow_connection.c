@@ -189,17 +189,9 @@ void flow_end_settle(struct flow *f, struct flow_end *e, enum flow_way way, cons
 
 void flow_connection_event(struct flow *f, struct process *p, const struct trace_event *event)
 {
-    int64_t fd = event->field[0];
-    struct flow_at at = flow_at(event);
-    if (event->field[1] == CONNECTION_LISTENING || fd < 0 || fd >= DESCRIPTOR_MAX)
-        return;
-    struct description *d = table_get(p, fd);
-    if (!d || d->kind != DESCRIPTION_SOCKET || d->end) {
-        d = description_create(DESCRIPTION_SOCKET, event->sequence);
-        table_put(f, p, fd, d, false, &at);
-        d = table_get(p, fd);
-    }
-    if (d && !d->datagram)
+    struct description *d = flow_description(p, event->field[CONNECTION_FD]);
+    const bool is_new_stream = d && !d->open.is_datagram && !d->end;
+    if (is_new_stream && event->field[CONNECTION_ROLE] != CONNECTION_LISTENING)
         d->end = end_create(f, event);
 }
 

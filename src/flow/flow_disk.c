@@ -117,7 +117,7 @@ void flow_on_copy(struct call *c)
 
 static void read_at(struct call *c, struct description *d, struct trace_bytes data, uint64_t offset)
 {
-    struct flow_read r = {d->file, offset, data.data, data.length, d->born, !d->writable, c->at};
+    struct flow_read r = {d->file, offset, data.data, data.length, d->open.born, !description_is_writable(d), c->at};
     if (data.data && data.length && c->flow->on.read)
         c->flow->on.read(c->flow->on.context, &r);
 }
@@ -267,7 +267,7 @@ static struct submission *submission_take(struct process *p, int64_t context, bo
 
 static void submission_free(struct call *c, struct submission *s)
 {
-    description_unref(c->flow, s->description, &c->at);
+    descriptors_release(c->flow->descriptors, (struct open_file *)s->description);
     free(s->data);
     free(s);
 }
@@ -285,7 +285,7 @@ static void submission_push(struct call *c, const struct iocb_seen *seen)
     struct submission *s = xcalloc(1, sizeof *s), **link = &c->process->submission;
     bool write = seen->opcode == IOCB_CMD_PWRITE || seen->opcode == IOCB_CMD_PWRITEV;
     s->context = c->argument[0];
-    s->description = table_get(c->process, seen->fd);
+    s->description = flow_description(c->process, seen->fd);
     s->opcode = seen->opcode;
     s->offset = seen->offset;
     s->durable = seen->durable;
@@ -296,7 +296,7 @@ static void submission_push(struct call *c, const struct iocb_seen *seen)
         s->length = seen->length;
     }
     if (s->description)
-        s->description->references++;
+        descriptors_hold(&s->description->open);
     if (c->process->submissions == SUBMISSIONS_MAX)
         submission_free(c, submission_take(c->process, 0, true));
     while (*link)
@@ -323,7 +323,7 @@ static bool iocb_next(const uint8_t **p, const uint8_t *end, struct iocb_seen *s
 /* The whole call was refused: none of it was submitted, the first one says which file. */
 static void submit_failed(struct call *c, const struct iocb_seen *seen)
 {
-    struct description *d = table_get(c->process, seen->fd);
+    struct description *d = flow_description(c->process, seen->fd);
     if (d && d->file)
         failure_tell(c, &(struct flow_failure){d->file, d->file->path, SYS_io_submit, c->result, seen->length, seen->offset,
                                                seen->data, seen->length, c->at});

@@ -55,7 +55,7 @@ static char *path_on_host(const struct process *p, char *path)
 
 static const char *path_base(const struct process *p, int64_t directory)
 {
-    struct description *d = directory == AT_FDCWD ? NULL : table_get(p, directory);
+    struct description *d = directory == AT_FDCWD ? NULL : flow_description(p, directory);
     if (d && d->file)
         return d->file->path;
     return p->cwd ? p->cwd : "";

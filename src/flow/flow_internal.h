@@ -2,42 +2,31 @@
 #ifndef DRD_FLOW_FLOW_INTERNAL_H
 #define DRD_FLOW_FLOW_INTERNAL_H
 
+#include <fcntl.h>
+
 #include "flow/flow.h"
+#include "store/descriptors.h"
 #include "util/bytes.h"
 #include "util/map.h"
 
 #define SUBMISSIONS_MAX 4096 /* in flight: completions read from the ring, without a call, are not seen */
 #define MAPPINGS_MAX 8
-#define DESCRIPTOR_MAX (1 << 20) /* numbers above are ignored: no program here has a million descriptors */
 
-enum description_kind { DESCRIPTION_OTHER, DESCRIPTION_SOCKET, DESCRIPTION_FILE };
-
-/* An open file description (open(2)): shared by dup and fork. */
+/* What the flow knows about an open file. */
 struct description {
-    unsigned references;
-    enum description_kind kind;
-    bool datagram;          /* a socket without a stream of bytes */
+    struct open_file open;
     bool append, dsync;     /* O_APPEND, O_DSYNC or O_SYNC */
-    bool writable;          /* O_WRONLY or O_RDWR */
     bool has_lock;          /* flock(2) or fcntl(2) locked its file */
-    uint64_t pipe;          /* the same number at both ends of a pipe; 0: it is none */
     uint64_t offset;        /* of a file */
     uint64_t tag;           /* flow_tag */
-    uint64_t born;          /* sequence number of the event that made it */
     struct flow_end *end;   /* of a connected socket */
     struct flow_file *file;
-    const char *label;      /* of DESCRIPTION_OTHER: static text for file_read, or NULL */
 };
 
-struct descriptor {
-    struct description *description; /* NULL: not open, or unknown */
-    bool close_on_exec;
-};
-
-struct table {
-    struct descriptor *slot;
-    int capacity;
-};
+static inline bool description_is_writable(const struct description *d)
+{
+    return (d->open.flags & O_ACCMODE) != O_RDONLY;
+}
 
 /* A call that was begun (TRACE_ENTER) and whose result is still to come. */
 struct begun {
@@ -70,36 +59,27 @@ struct mapping {
     uint64_t length;
 };
 
-/* The table of a program that vfork's child is about to become: found again when that program's stream starts. */
-struct inheritance {
-    struct inheritance *next;
-    int64_t pid; /* 0 while not known */
-    struct table table;
-    char *cwd;
-};
-
 struct process {
-    uint32_t number;
+    const struct descriptors *descriptors;
+    struct descriptors_user user; /* with the thread of its latest event */
     char *host; /* its name in a merged run, else NULL */
-    struct table table;
     char *cwd;
+    char *parent_cwd; /* while a child of vfork runs, which may change its own directory */
     struct begun *begun;
     struct submission *submission; /* oldest first */
     unsigned submissions;
-    struct inheritance *heirs;
     struct mapping mapping[MAPPINGS_MAX]; /* the newest */
     unsigned mappings;
-    bool in_vfork;
-    struct table parent_table; /* during vfork: what the parent sees again afterwards */
 };
 
 struct flow {
     struct flow_handler on;
+    struct descriptors *descriptors;
+    struct flow_at at;       /* the current event */
     struct map processes;    /* by number */
     struct map files;        /* by key of the path */
     struct map unpaired;     /* lists of connections waiting for their other end, by key of addresses and side */
     uint64_t connections;    /* ids given */
-    uint64_t pipes;          /* numbers given */
     uint64_t writes;         /* to all files: their numbers */
     /* Closed connections whose other end may still be accepted: the oldest are given up. */
     struct flow_connection *lingering[256];
@@ -124,18 +104,17 @@ static inline size_t call_moved(const struct call *c, size_t recorded)
     return c->result <= 0 ? 0 : (uint64_t)c->result < recorded ? (size_t)c->result : recorded;
 }
 
-/* flow_table.c */
+/* flow_process.c */
 struct process *flow_process(struct flow *f, uint32_t number); /* made when new */
-void flow_process_free(struct flow *f, struct process *p, const struct flow_at *at);
-struct description *table_get(const struct process *p, int64_t fd); /* NULL: unknown */
-void table_put(struct flow *f, struct process *p, int64_t fd, struct description *d, bool close_on_exec,
-               const struct flow_at *at); /* takes over one reference of d */
-void table_close(struct flow *f, struct process *p, int64_t fd, const struct flow_at *at);
-void table_release(struct flow *f, struct table *t, const struct flow_at *at);
-struct table table_copy(const struct table *t, bool for_exec);
-void table_close_on_exec(struct process *p, int64_t fd, bool value);
-struct description *description_create(enum description_kind kind, uint64_t born);
-void description_unref(struct flow *f, struct description *d, const struct flow_at *at);
+void flow_process_free(struct flow *f, struct process *p);
+void flow_begun_free(struct begun *b); /* with those after it */
+
+/* NULL: closed, or opened outside the recording. */
+static inline struct description *flow_description(const struct process *p, int64_t fd)
+{
+    struct open_file *file = descriptors_get(p->descriptors, p->user, fd);
+    return file && file->kind != OPEN_UNSEEN ? (struct description *)file : NULL;
+}
 
 /* flow_connection.c */
 void flow_connection_event(struct flow *f, struct process *p, const struct trace_event *event);
@@ -158,7 +137,7 @@ void flow_file_rename(struct flow *f, const char *from, const char *to);
 /* flow_disk.c: what calls do to the content of files */
 static inline struct description *call_description(const struct call *c, int index)
 {
-    return table_get(c->process, c->argument[index]);
+    return flow_description(c->process, c->argument[index]);
 }
 void flow_write_here(struct call *c, struct description *d, bool durable);
 void flow_read_here(struct call *c, struct description *d, struct trace_bytes data);

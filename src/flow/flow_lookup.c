@@ -5,12 +5,14 @@
 struct flow_target flow_lookup(const struct flow *f, uint32_t process, int64_t descriptor)
 {
     const struct process *p = map_get(&f->processes, process);
-    const struct description *d = p ? table_get(p, descriptor) : NULL;
+    const struct description *d = p ? flow_description(p, descriptor) : NULL;
     if (!d)
         return (struct flow_target){.is_known = false};
     return (struct flow_target){.is_known = true,
-                                .is_datagram = d->datagram,
-                                .is_pipe = d->pipe != 0,
+                                .id = d->open.id,
+                                .is_datagram = d->open.is_datagram,
+                                .is_pipe = d->open.pipe != 0,
+                                .pid = d->open.pid,
                                 .file = d->file,
                                 .end = d->end,
                                 .offset = d->offset,
@@ -20,7 +22,7 @@ struct flow_target flow_lookup(const struct flow *f, uint32_t process, int64_t d
 void flow_tag(struct flow *f, uint32_t process, int64_t descriptor, uint64_t tag)
 {
     const struct process *p = map_get(&f->processes, process);
-    struct description *d = p ? table_get(p, descriptor) : NULL;
+    struct description *d = p ? flow_description(p, descriptor) : NULL;
     if (d)
         d->tag = tag;
 }
@@ -35,16 +37,27 @@ struct trace_bytes flow_lookup_input(const struct flow *f, const struct trace_ev
     return event->input[argument];
 }
 
+bool flow_has_copy(const struct flow *f, const struct trace_event *event, int64_t descriptor)
+{
+    return descriptors_has_copy(f->descriptors, descriptors_user(event), descriptor);
+}
+
+static bool is_same_file(const struct description *a, const struct description *b)
+{
+    return a->file ? a->file == b->file : a->open.pipe && a->open.pipe == b->open.pipe;
+}
+
 bool flow_holds(const struct flow *f, uint32_t holder, enum flow_holding what, uint32_t process, int64_t descriptor)
 {
     const struct process *p = map_get(&f->processes, process);
     const struct process *other = map_get(&f->processes, holder);
-    const struct description *own = p ? table_get(p, descriptor) : NULL;
-    for (int fd = 0; own && other && fd < other->table.capacity; fd++) {
-        const struct description *d = other->table.slot[fd].description;
-        if (!d || d == own || !((d->file && d->file == own->file) || (d->pipe && d->pipe == own->pipe)))
+    const struct description *own = p ? flow_description(p, descriptor) : NULL;
+    const int limit = own && other ? descriptors_limit(f->descriptors, other->user) : 0;
+    for (int fd = 0; fd < limit; fd++) {
+        const struct description *d = flow_description(other, fd);
+        if (!d || d == own || !is_same_file(d, own))
             continue;
-        if (what == FLOW_HOLDS_LOCK ? d->has_lock : d->writable != own->writable)
+        if (what == FLOW_HOLDS_LOCK ? d->has_lock : description_is_writable(d) != description_is_writable(own))
             return true;
     }
     return false;

@@ -6,8 +6,10 @@
 
 struct flow_target {
     bool is_known;          /* false: closed, or inherited from outside the recording */
+    uint64_t id;            /* the same for all copies of a descriptor; 0: unknown */
     bool is_datagram;       /* a socket without a byte stream */
     bool is_pipe;           /* made by pipe(2); a FIFO is a file */
+    int64_t pid;            /* of a pidfd; 0: it is none */
     struct flow_file *file; /* NULL: no file */
     struct flow_end *end;   /* NULL: no connection */
     uint64_t offset;        /* in a file */
@@ -21,6 +23,9 @@ void flow_tag(struct flow *f, uint32_t process, int64_t descriptor, uint64_t tag
 
 /* An input of a call that the flow has not been given yet. A call that blocked has its inputs in an earlier event. */
 struct trace_bytes flow_lookup_input(const struct flow *f, const struct trace_event *event, int argument);
+
+/* Whether the event's process would still have the file or socket open without this descriptor. */
+bool flow_has_copy(const struct flow *f, const struct trace_event *event, int64_t descriptor);
 
 enum flow_holding { FLOW_HOLDS_LOCK, FLOW_HOLDS_OTHER_END };
 /* Whether `holder` has a lock on the file behind the descriptor, or the other end of that pipe or FIFO. A process that

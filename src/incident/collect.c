@@ -69,9 +69,6 @@ static void finish(struct collector *c, struct store *s, struct incidents *all)
     free(c->life);
     free(c->unaddressed);
     map_fini(&c->by_pid);
-    for (size_t i = 0; i < c->pidfds.capacity; i++)
-        free(c->pidfds.slot[i].value);
-    map_fini(&c->pidfds);
 }
 
 struct incidents *incidents_read(struct store *s, const struct store_process *process, size_t processes,

@@ -68,7 +68,7 @@ struct process_state {
 /* A bound or listening socket. */
 struct bound_socket {
     const struct store_process *process; /* NULL: unused */
-    int64_t descriptor;
+    uint64_t id;                         /* of the socket in the flow */
     char address[FLOW_ADDRESS_MAX];
     bool is_closed;
     uint64_t key; /* of its INCIDENT_LISTEN; 0: it does not listen */
@@ -87,7 +87,6 @@ struct collector {
     struct life *life;
     size_t lives;
     struct map by_pid; /* the last process that had the pid */
-    struct map pidfds; /* the pid (int64_t) behind a descriptor, by process and descriptor */
     struct flow *flow;
     const struct trace_event *event; /* the current one */
 

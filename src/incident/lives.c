@@ -201,36 +201,10 @@ static void see_signal(struct collector *c, int64_t pid, const struct sent_signa
         life->signal = *signal;
 }
 
-static void note_pidfd(struct collector *c, uint32_t process, int64_t descriptor, int64_t pid)
-{
-    const uint64_t key = shape_mix(process, (uint64_t)descriptor);
-    free(map_get(&c->pidfds, key));
-    map_put(&c->pidfds, key, xmemdup(&pid, sizeof pid));
-}
-
-/* Since version 1.23, Go gets a pidfd from clone(2), and signals and waits through it. The word that clone wrote for
- * the parent is that descriptor, unless it is the pid. */
-static void see_pidfd(struct collector *c, const struct trace_event *event)
-{
-    const unsigned pid = event->code == TRACE_FORK; /* the field */
-    const bool is_birth = event->code == TRACE_FORK || event->code == TRACE_VFORK_END;
-    if (event->code == SYS_pidfd_open && event->result >= 0)
-        note_pidfd(c, event->process, event->result, event->argument[0]);
-    else if (is_birth && event->fields > pid + 1 && event->field[pid + 1] != event->field[pid])
-        note_pidfd(c, event->process, event->field[pid + 1], event->field[pid]);
-}
-
-static int64_t pid_of_pidfd(const struct collector *c, const struct trace_event *event)
-{
-    const int64_t *pid = map_get(&c->pidfds, shape_mix(event->process, (uint64_t)event->argument[0]));
-    return pid ? *pid : 0;
-}
-
 void lives_see(struct collector *c, const struct store_process *p, const struct trace_event *event)
 {
     int64_t pid, number;
     int status;
-    see_pidfd(c, event);
     if (event->code == TRACE_START) {
         see_start(c, p, event);
         settings_see_start(c, p, event);
@@ -240,7 +214,7 @@ void lives_see(struct collector *c, const struct store_process *p, const struct 
             settings_forget(c, p);
     } else if (event->complete && event->result == 0 && trace_signals(event, &pid, &number)) {
         if (event->call == SYS_pidfd_send_signal)
-            pid = pid_of_pidfd(c, event);
+            pid = flow_lookup(c->flow, p->number, event->argument[0]).pid;
         see_signal(c, pid, &(struct sent_signal){(int)number, p, flow_at(event)});
     } else if (trace_waited(event, &pid, &status)) {
         struct process_state *child = map_get(&c->by_pid, pid_key(p, pid));

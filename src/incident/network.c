@@ -90,7 +90,7 @@ static struct bound_socket *add_socket(struct collector *c, const struct store_p
                                        const char *address)
 {
     struct bound_socket *s = &c->socket[c->sockets++ % COLLECTOR_SOCKETS];
-    *s = (struct bound_socket){.process = p, .descriptor = descriptor};
+    *s = (struct bound_socket){.process = p, .id = flow_lookup(c->flow, p->number, descriptor).id};
     snprintf(s->address, sizeof s->address, "%s", address);
     return s;
 }
@@ -121,31 +121,20 @@ static void see_listen(struct collector *c, const struct store_process *p, const
     snprintf(i->text, sizeof i->text, "%s", address);
 }
 
-/* A program may close the descriptor and keep a copy of it. Its next accept then opens the record again. */
 static void see_close(struct collector *c, const struct store_process *p, const struct trace_event *event)
 {
+    const uint64_t id = flow_lookup(c->flow, p->number, event->argument[0]).id;
+    if (!id || flow_has_copy(c->flow, event, event->argument[0]))
+        return;
+
     struct bound_socket *s;
     for (uint64_t age = 0; (s = socket_at(c, age)); age++) {
-        if (s->process != p || s->descriptor != event->argument[0] || s->is_closed)
+        if (s->process != p || s->id != id || s->is_closed)
             continue;
         s->is_closed = true;
         struct incident *i = records_find(c, s->key);
         if (i)
             i->until = event->time;
-    }
-}
-
-static void see_accepting(struct collector *c, const struct store_process *p, const char *address)
-{
-    struct bound_socket *s;
-    for (uint64_t age = 0; (s = socket_at(c, age)); age++) {
-        if (s->process != p || !s->key || !overlap(s->address, address))
-            continue;
-        struct incident *i = records_find(c, s->key);
-        if (i)
-            i->until = INCIDENT_NEVER;
-        s->is_closed = false;
-        return;
     }
 }
 
@@ -392,7 +381,6 @@ static void on_opened(void *context, struct flow_connection *pair, struct flow_e
     flow_address_text(&pair->end[FLOW_CONNECTED]->peer, address, sizeof address);
     collector_state(c, server)->life->accepts = true;
     collector_state(c, server)->life->accepts_others |= client != server;
-    see_accepting(c, server, address);
     records_close(c, failure_key(c, client, SYS_connect, address), end->opened.time);
 
     struct connection *connection = connection_of(pair);

@@ -1,38 +1,20 @@
 #include "replay/site.h"
 
+#include "store/descriptors.h"
 #include "trace/calls.h"
 #include "trace/numbers.h"
 
-#define DESCRIPTORS 4096 /* Higher descriptors count as inherited. */
+enum target { TARGET_OTHER, TARGET_SOCKET, TARGET_FILE };
 
-enum descriptor { DESCRIPTOR_UNKNOWN, DESCRIPTOR_SOCKET, DESCRIPTOR_FILE };
-
-static enum descriptor kind_of(const uint8_t *kind, int64_t fd)
+static enum target target_of(const struct descriptors *descriptors, const struct trace_event *event, int argument)
 {
-    return fd >= 0 && fd < DESCRIPTORS ? kind[fd] : DESCRIPTOR_UNKNOWN;
+    const struct open_file *file = descriptors_get(descriptors, descriptors_user(event), event->argument[argument]);
+    if (file && file->kind == OPEN_SOCKET)
+        return TARGET_SOCKET;
+    return file && file->kind == OPEN_FILE ? TARGET_FILE : TARGET_OTHER;
 }
 
-static void kind_set(uint8_t *kind, int64_t fd, enum descriptor value)
-{
-    if (fd >= 0 && fd < DESCRIPTORS)
-        kind[fd] = (uint8_t)value;
-}
-
-static void descriptors_follow(uint8_t *kind, const struct trace_event *event)
-{
-    switch (event->code) {
-    case SYS_socket:
-    case SYS_accept:
-    case SYS_accept4: kind_set(kind, event->result, DESCRIPTOR_SOCKET); break;
-    case SYS_open:
-    case SYS_openat:
-    case SYS_creat: kind_set(kind, event->result, DESCRIPTOR_FILE); break;
-    case SYS_close: kind_set(kind, event->argument[0], DESCRIPTOR_UNKNOWN); break;
-    default: break;
-    }
-}
-
-static enum replay_site site_of(const uint8_t *kind, const struct trace_event *event)
+static enum replay_site site_of(const struct descriptors *descriptors, const struct trace_event *event)
 {
     static const enum replay_site writes[] = {SITE_WRITE, SITE_SOCKET_WRITE, SITE_DISK_WRITE};
     static const enum replay_site reads[] = {SITE_READ, SITE_SOCKET_READ, SITE_DISK_READ};
@@ -43,21 +25,22 @@ static enum replay_site site_of(const uint8_t *kind, const struct trace_event *e
 
     int to = call_puts_to(event->call);
     if (to >= 0)
-        return writes[kind_of(kind, event->argument[to])];
+        return writes[target_of(descriptors, event, to)];
     int from = call_gets_from(event->call, event->argument);
-    return from >= 0 ? reads[kind_of(kind, event->argument[from])] : SITE_OTHER;
+    return from >= 0 ? reads[target_of(descriptors, event, from)] : SITE_OTHER;
 }
 
 bool replay_site_of(struct store *s, uint32_t process, uint64_t sequence, enum replay_site *site, struct drd_error *e)
 {
-    uint8_t kind[DESCRIPTORS] = {0};
+    struct descriptors *descriptors = descriptors_create(NULL);
     struct trace_event event;
     struct stream *stream = stream_open(s, process, e);
     int more = stream ? 1 : -1;
     while (more > 0 && (more = stream_next(stream, &event, e)) > 0 && event.sequence < sequence)
-        descriptors_follow(kind, &event);
+        descriptors_see(descriptors, &event);
 
-    *site = more > 0 ? site_of(kind, &event) : SITE_OTHER;
+    *site = more > 0 ? site_of(descriptors, &event) : SITE_OTHER;
     stream_close(stream);
+    descriptors_destroy(descriptors);
     return more >= 0;
 }

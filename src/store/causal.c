@@ -2,13 +2,13 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <xxhash.h>
 
 #include "store/connection.h"
+#include "store/descriptors.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
 
-#define BUCKETS 4096 /* connections and descriptors open at one time are hundreds */
+#define BUCKETS 4096 /* connections open at one time are hundreds */
 #define LEFT_MOST 4096
 
 /* One direction of a TCP connection. */
@@ -18,34 +18,28 @@ struct way {
     uint64_t sent, received;
     uint64_t expected; /* bytes that a process of another host is known to send in all */
     bool is_link;      /* between hosts, and its sender has come to its end of it */
-    unsigned users;   /* descriptors */
+    unsigned users;   /* sockets */
     unsigned senders; /* those of them that send this way */
     bool unseen;      /* bytes arrived that nobody sent: the sender is not recorded */
     bool is_left;     /* in causal.left */
     unsigned unclear; /* sends whose result is not known yet: anything may arrive */
 };
 
-struct descriptor {
-    struct descriptor *next;
-    uint32_t process;
-    int64_t fd;
+/* An open file, which is an end of a TCP connection if it has ways. */
+struct end {
+    struct open_file file;
     struct way *out, *in;
     bool unclear; /* counted in out->unclear */
 };
 
 struct causal {
     struct way *way[BUCKETS];
-    struct descriptor *descriptor[BUCKETS];
+    struct descriptors *descriptors;
     /* Ways that nobody has open, with bytes that were sent and not received: the receiver may come to its own end of the connection
      * later, by the times of its stream. The latest; NULL: none. */
     struct way *left[LEFT_MOST];
     size_t lefts;
 };
-
-struct causal *causal_create(void)
-{
-    return xcalloc(1, sizeof(struct causal));
-}
 
 /* ---- ways ---- */
 
@@ -99,89 +93,54 @@ static void way_leave(struct causal *c, struct way *way)
         way_free(c, before);
 }
 
-/* ---- descriptors ---- */
+/* ---- ends ---- */
 
-static struct descriptor **descriptor_place(const struct causal *c, uint32_t process, int64_t fd)
+/* NULL: the descriptor is no end of a connection. */
+static struct end *end_find(const struct causal *c, const struct trace_event *event, int64_t fd)
 {
-    const uint64_t key[2] = {process, (uint64_t)fd};
-    struct descriptor **at = (struct descriptor **)(uintptr_t)&c->descriptor[XXH3_64bits(key, sizeof key) % BUCKETS];
-    while (*at && ((*at)->process != process || (*at)->fd != fd))
-        at = &(*at)->next;
-    return at;
+    struct end *end = (struct end *)descriptors_get(c->descriptors, descriptors_user(event), fd);
+    return end && end->out ? end : NULL;
 }
 
-static void descriptor_remove(struct causal *c, struct descriptor **at)
+static void end_close(void *context, struct open_file *file)
 {
-    struct descriptor *d = *at;
-    *at = d->next;
-    if (d->unclear)
-        d->out->unclear--;
-    if (d->unclear && d->out->is_link) /* The sender was killed in a send: nobody must wait for those bytes. */
-        d->out->sent = INT64_MAX;
-    d->out->senders--;
-    way_leave(c, d->out);
-    way_leave(c, d->in);
-    free(d);
-}
-
-static void descriptor_drop(struct causal *c, uint32_t process, int64_t fd)
-{
-    struct descriptor **at = descriptor_place(c, process, fd);
-    if (*at)
-        descriptor_remove(c, at);
-}
-
-static struct descriptor *descriptor_add(struct causal *c, uint32_t process, int64_t fd, uint64_t out)
-{
-    descriptor_drop(c, process, fd);
-    struct descriptor *d = xmalloc(sizeof *d);
-    *d = (struct descriptor){.process = process, .fd = fd, .out = way_use(c, out, true), .in = way_use(c, out ^ 1, false)};
-    struct descriptor **at = descriptor_place(c, process, fd);
-    d->next = *at;
-    *at = d;
-    return d;
-}
-
-static void descriptor_copy(struct causal *c, uint32_t process, int64_t from, int64_t to)
-{
-    const struct descriptor *d = *descriptor_place(c, process, from);
-    if (from == to)
+    struct end *end = (struct end *)file;
+    if (!end->out)
         return;
-    if (!d) {
-        descriptor_drop(c, process, to);
-        return;
-    }
-    descriptor_add(c, process, to, d->out->key);
+
+    if (end->unclear)
+        end->out->unclear--;
+    if (end->unclear && end->out->is_link) /* The sender was killed in a send: nobody must wait for those bytes. */
+        end->out->sent = INT64_MAX;
+    end->out->senders--;
+    way_leave(context, end->out);
+    way_leave(context, end->in);
+    end->out = end->in = NULL;
+    end->unclear = false;
+}
+
+struct causal *causal_create(void)
+{
+    struct causal *c = xcalloc(1, sizeof *c);
+    c->descriptors = descriptors_create(&(struct descriptors_reader){sizeof(struct end), c, end_close});
+    return c;
 }
 
 void causal_forget(struct causal *c, uint32_t process)
 {
-    for (unsigned i = 0; i < BUCKETS; i++)
-        for (struct descriptor **at = &c->descriptor[i]; *at;)
-            if ((*at)->process == process)
-                descriptor_remove(c, at);
-            else
-                at = &(*at)->next;
+    descriptors_see_end_of_stream(c->descriptors, process);
 }
 
-void causal_inherit(struct causal *c, uint32_t child, uint32_t parent)
+bool causal_is_born(const struct causal *c, uint32_t child, uint32_t parent, int64_t pid)
 {
-    /* What is added lands behind, under another process number: it is passed over. */
-    for (unsigned i = 0; i < BUCKETS; i++)
-        for (const struct descriptor *d = c->descriptor[i], *next; d; d = next) {
-            next = d->next;
-            if (d->process == parent)
-                descriptor_add(c, child, d->fd, d->out->key);
-        }
+    return descriptors_is_born(c->descriptors, child, parent, pid);
 }
 
 void causal_destroy(struct causal *c)
 {
     if (!c)
         return;
-    for (unsigned i = 0; i < BUCKETS; i++)
-        while (c->descriptor[i])
-            descriptor_remove(c, &c->descriptor[i]);
+    descriptors_destroy(c->descriptors);
     for (unsigned i = 0; i < LEFT_MOST; i++)
         if (c->left[i])
             way_free(c, c->left[i]);
@@ -197,12 +156,16 @@ static void apply_connection(struct causal *c, const struct trace_event *event)
     if (role == CONNECTION_LISTENING || !connection_address(event->field_bytes[CONNECTION_LOCAL], address))
         return;
     const uint64_t key = connection_key(event);
-    if (!key)
+    struct end *end = (struct end *)descriptors_get(c->descriptors, descriptors_user(event), event->field[CONNECTION_FD]);
+    if (!key || !end)
         return;
 
-    const struct descriptor *d = descriptor_add(c, event->process, event->field[CONNECTION_FD], key ^ (role != CONNECTION_CONNECTED));
-    d->in->expected = (uint64_t)event->field[CONNECTION_EXPECTED];
-    d->out->is_link = event->field[CONNECTION_LINK] != 0;
+    const uint64_t out = key ^ (role != CONNECTION_CONNECTED);
+    end_close(c, &end->file); /* A datagram socket can connect again. */
+    end->out = way_use(c, out, true);
+    end->in = way_use(c, out ^ 1, false);
+    end->in->expected = (uint64_t)event->field[CONNECTION_EXPECTED];
+    end->out->is_link = event->field[CONNECTION_LINK] != 0;
 }
 
 static uint32_t number_at(struct trace_bytes bytes, size_t at)
@@ -257,89 +220,53 @@ enum causal_answer causal_ask(const struct causal *c, const struct trace_event *
     const int64_t source = moved ? source_of(event) : -1; /* most reads find nothing */
     if (source < 0)
         return CAUSAL_READY;
-    const struct descriptor *d = *descriptor_place(c, event->process, source);
-    if (!d || d->in->unclear || d->in->unseen || d->in->received + moved <= d->in->sent)
+    const struct end *end = end_find(c, event, source);
+    if (!end || end->in->unclear || end->in->unseen || end->in->received + moved <= end->in->sent)
         return CAUSAL_READY;
-    const bool has_sender_left = d->in->is_link && !d->in->senders;
-    if (d->in->received + moved <= d->in->expected && !has_sender_left)
+    const bool has_sender_left = end->in->is_link && !end->in->senders;
+    if (end->in->received + moved <= end->in->expected && !has_sender_left)
         return CAUSAL_CERTAIN;
-    return d->in->senders ? CAUSAL_EXPECTED : CAUSAL_UNKNOWN;
+    return end->in->senders ? CAUSAL_EXPECTED : CAUSAL_UNKNOWN;
 }
 
 static void apply_send(struct causal *c, const struct trace_event *event, int64_t target)
 {
-    struct descriptor *d = *descriptor_place(c, event->process, target);
-    if (!d)
+    struct end *end = end_find(c, event, target);
+    if (!end)
         return;
-    d->out->sent += bytes_moved(event);
-    if (d->unclear == !event->complete)
+    end->out->sent += bytes_moved(event);
+    if (end->unclear == !event->complete)
         return;
-    d->unclear = !event->complete;
-    if (d->unclear)
-        d->out->unclear++;
+    end->unclear = !event->complete;
+    if (end->unclear)
+        end->out->unclear++;
     else
-        d->out->unclear--;
+        end->out->unclear--;
 }
 
 static void apply_receive(struct causal *c, const struct trace_event *event, int64_t source)
 {
-    struct descriptor *d = *descriptor_place(c, event->process, source);
-    if (!d)
+    struct end *end = end_find(c, event, source);
+    if (!end)
         return;
-    d->in->received += bytes_moved(event);
-    if (d->in->sent >= d->in->received)
+    end->in->received += bytes_moved(event);
+    if (end->in->sent >= end->in->received)
         return;
-    d->in->sent = d->in->received; /* sent by somebody unseen; what comes next is counted from here */
-    d->in->unseen = !d->in->senders;
-}
-
-/* A new descriptor: what had its number is closed, seen or not. A program closes at exec what it was not to inherit, and no
- * event says so. */
-static void apply_open(struct causal *c, const struct trace_event *event)
-{
-    int pair[2];
-    if (call_opens(event->call, event->argument))
-        descriptor_drop(c, event->process, event->result);
-    switch (event->call) {
-    case SYS_pipe: case SYS_pipe2: case SYS_socketpair: {
-        struct trace_bytes out = event->output[event->call == SYS_socketpair ? 3 : 0];
-        if (out.length < sizeof pair)
-            break;
-        memcpy(pair, out.data, sizeof pair);
-        descriptor_drop(c, event->process, pair[0]);
-        descriptor_drop(c, event->process, pair[1]);
-        break;
-    }
-    default:
-        break;
-    }
-}
-
-static bool is_copy(const struct trace_event *event)
-{
-    return event->call == SYS_dup || event->call == SYS_dup2 || event->call == SYS_dup3 ||
-           (event->call == SYS_fcntl && call_opens(SYS_fcntl, event->argument));
+    end->in->sent = end->in->received; /* sent by somebody unseen; what comes next is counted from here */
+    end->in->unseen = !end->in->senders;
 }
 
 void causal_apply(struct causal *c, const struct trace_event *event)
 {
-    if (event->code == TRACE_CONNECTION) {
+    descriptors_see(c->descriptors, event);
+    if (event->code == TRACE_CONNECTION)
         apply_connection(c, event);
-        return;
-    }
     if (event->call < 0)
         return;
-    if (event->complete && event->result >= 0 && is_copy(event)) {
-        descriptor_copy(c, event->process, event->argument[0], event->result);
-        return;
-    }
+
     const int64_t target = target_of(event), source = event->complete && event->result > 0 ? source_of(event) : -1;
     if (target >= 0)
         apply_send(c, event, target);
     if (source >= 0)
         apply_receive(c, event, source);
-    if (event->call == SYS_close && event->complete)
-        descriptor_drop(c, event->process, event->argument[0]);
-    else if (event->complete && event->result >= 0)
-        apply_open(c, event);
 }

@@ -26,8 +26,9 @@ enum causal_answer {
 enum causal_answer causal_ask(const struct causal *c, const struct trace_event *event);
 /* It does. */
 void causal_apply(struct causal *c, const struct trace_event *event);
-/* A process begins with the descriptors of its parent, or ends. */
-void causal_inherit(struct causal *c, uint32_t child, uint32_t parent);
+/* The stream of the process has ended. */
 void causal_forget(struct causal *c, uint32_t process);
+/* Whether the parent's event that creates this child has been applied. */
+bool causal_is_born(const struct causal *c, uint32_t child, uint32_t parent, int64_t pid);
 
 #endif

@@ -19,23 +19,17 @@
 #define HOLD_EXPECTED_NS 200000000u
 #define HOLD_TO_THE_END (UINT64_MAX - 1) /* a deadline that passes only when no other event is left */
 
-/* The child of vfork runs in its parent's stream, with descriptors of its own. They are kept under this process number. */
-#define VFORK_CHILD(parent) ((parent) | 0x80000000u)
-
 struct lane {
     struct stream *stream;
     const struct store_process *process;
     struct trace_event event;
     uint64_t time; /* of event, never less than that of the lane's event before */
     bool release;  /* held back long enough */
-    bool in_vfork; /* the events of vfork_thread are those of a child */
-    uint32_t vfork_thread;
 };
 
 struct timeline {
     struct store *store;
     struct store_process *process; /* sorted by start and number */
-    bool *is_born;                 /* of each: it has inherited its parent's descriptors */
     size_t count, next;            /* next: first not yet opened */
     struct lane **heap;            /* binary heap, earliest first */
     size_t size;
@@ -85,11 +79,9 @@ static void lane_destroy(struct lane *lane)
 static int lane_advance(struct timeline *t, struct lane *lane, struct drd_error *e)
 {
     uint64_t before = lane->time;
-    bool exec = lane->event.code == TRACE_EXEC; /* then the descriptors go on to another process number */
     int more = stream_next(lane->stream, &lane->event, e);
     if (more != 1) {
-        if (!exec)
-            causal_forget(t->causal, lane->process->number);
+        causal_forget(t->causal, lane->process->number);
         lane_destroy(lane);
         return more;
     }
@@ -121,7 +113,6 @@ struct timeline *timeline_open(struct store *s, struct drd_error *e)
     }
     t->heap = xcalloc(t->count, sizeof *t->heap);
     t->held = xcalloc(t->count, sizeof *t->held);
-    t->is_born = xcalloc(t->count, sizeof *t->is_born);
     t->causal = causal_create();
     if (t->count)
         qsort(t->process, t->count, sizeof *t->process, by_start);
@@ -141,7 +132,6 @@ void timeline_close(struct timeline *t)
     store_processes_free(t->process, t->count);
     free(t->heap);
     free(t->held);
-    free(t->is_born);
     free(t);
 }
 
@@ -149,59 +139,6 @@ void timeline_close(struct timeline *t)
  *
  * A child inherits its descriptors at the parent's event that creates it. Its start time cannot tell when that is: the stamps
  * of the parent lag, so the parent may seem to have closed a connection before the child began. */
-
-static void bear(struct timeline *t, const struct store_process *child, uint32_t giver)
-{
-    bool *is_born = &t->is_born[child - t->process];
-    if (!*is_born && giver)
-        causal_inherit(t->causal, child->number, giver);
-    *is_born = true;
-}
-
-static bool creates(const struct trace_event *event, const struct store_process *p)
-{
-    if (p->parent != event->process)
-        return false;
-    if (event->code == TRACE_FORK)
-        return p->number == event->field[0];
-    return !p->forked && !p->same_pid && p->pid == event->field[0];
-}
-
-/* The child starts at about this time, so the search goes outwards from the next process to open. */
-static void bear_child_of(struct timeline *t, const struct trace_event *event, uint32_t giver)
-{
-    for (size_t step = 0; step < 2 * t->count; step++) {
-        const size_t i = step % 2 ? t->next - 1 - step / 2 : t->next + step / 2;
-        if (i < t->count && !t->is_born[i] && creates(event, &t->process[i])) {
-            bear(t, &t->process[i], giver);
-            return;
-        }
-    }
-}
-
-static void lane_apply(struct timeline *t, struct lane *lane, struct trace_event *event)
-{
-    const uint32_t own = event->process;
-    const uint32_t actor = lane->in_vfork && event->thread == lane->vfork_thread ? VFORK_CHILD(own) : own;
-    switch (event->code) {
-    case TRACE_START: bear(t, lane->process, lane->process->parent); return;
-    case TRACE_FORK: bear_child_of(t, event, actor); return;
-    case TRACE_VFORK_BEGIN:
-        causal_inherit(t->causal, VFORK_CHILD(own), own);
-        lane->in_vfork = true;
-        lane->vfork_thread = event->thread;
-        return;
-    case TRACE_VFORK_END:
-        bear_child_of(t, event, actor);
-        causal_forget(t->causal, VFORK_CHILD(own));
-        lane->in_vfork = false;
-        return;
-    default:
-        event->process = actor;
-        causal_apply(t->causal, event);
-        event->process = own;
-    }
-}
 
 static bool is_parent_before(struct lane *const *lanes, size_t count, const struct store_process *child)
 {
@@ -214,7 +151,7 @@ static bool is_parent_before(struct lane *const *lanes, size_t count, const stru
 /* The parent was held back, and has not come to the event that creates this process. */
 static bool awaits_birth(const struct timeline *t, const struct store_process *p)
 {
-    return p->parent && !t->is_born[p - t->process] &&
+    return p->parent && !causal_is_born(t->causal, p->number, p->parent, p->pid) &&
            (is_parent_before(t->held, t->held_count, p) || is_parent_before(t->heap, t->size, p));
 }
 
@@ -336,6 +273,6 @@ int timeline_next(struct timeline *t, struct trace_event *event, struct drd_erro
     *event = t->given->event;
     if (event->time < t->given->time)
         event->time = t->given->time; /* it happened after its cause */
-    lane_apply(t, t->given, event);
+    causal_apply(t->causal, event);
     return 1;
 }

@@ -66,6 +66,21 @@ expect 3 "$drd" record -o socket.drd -- /usr/bin/python3 sockets.py
 expect 2 "$drd" explain --no-source socket.drd
 says 'FAILED     .* exited with status 3 .*and printed no error message'
 
+# Neither are bytes that went into a pipe with such a number. A copy of stderr counts, whatever its number.
+cat >copies.py <<'EOT'
+import fcntl, os, sys
+if len(sys.argv) == 1:
+    os.dup(2), os.dup(2), os.dup(2)
+    os.execv(sys.executable, [sys.executable, sys.argv[0], "again"])
+os.write(fcntl.fcntl(2, fcntl.F_DUPFD, 300), b"error: n2 never joined\n")
+os.write(os.pipe()[1], b"panic: this is data for a worker\n")
+os._exit(3)
+EOT
+expect 3 "$drd" record -o copies.drd -- /usr/bin/python3 copies.py
+expect 2 "$drd" explain --no-source copies.drd
+says 'FAILED     .*n2 never joined'
+grep -q 'data for a worker' out && wrong "bytes in a pipe were taken for output"
+
 # Every test that failed is named, wherever the run is told of.
 mkdir several
 cat >several/test_ring.py <<'EOT'

@@ -106,6 +106,22 @@ EOT
 says 'n2 exited with status 1: listen on 7002: Address already in use'
 says 'n2 cannot bind 127.0.0.1:7002 (EADDRINUSE), 4 times; the address is in use by node other'
 
+# A server that closes its listening descriptor but keeps a copy still has the address.
+cat >copied.py <<'EOT'
+import os, socket, subprocess, sys
+if len(sys.argv) == 1:
+    server = socket.create_server(("127.0.0.1", 0))
+    port = server.getsockname()[1]
+    os.dup(server.fileno())
+    server.close()
+    sys.exit(subprocess.call([sys.executable, "-S", sys.argv[0], str(port)], env=dict(os.environ, DRD_NODE="n2")))
+socket.create_server(("127.0.0.1", int(sys.argv[1])))
+EOT
+name=copied
+expect 1 "$drd" record -o copied.drd -- env DRD_NODE=n1 /usr/bin/python3 -S copied.py
+explain
+says 'the address is in use by node n1'
+
 cat >lock.py <<'EOT'
 import fcntl, sys, time
 with open(sys.argv[1], "a") as file:

@@ -23,16 +23,16 @@ static struct trace_bytes bytes_of(const char *text, size_t length)
 /* In pieces of `piece` bytes. */
 static void read_file(struct go_source *g, const char *path, const char *text, size_t piece)
 {
-    struct trace_event open = {.call = SYS_openat, .result = 7, .complete = true};
+    struct trace_event open = {.code = SYS_openat, .call = SYS_openat, .result = 7, .complete = true};
     open.input[1] = bytes_of(path, strlen(path));
     go_source_see(g, &open);
     for (size_t at = 0; at < strlen(text); at += piece) {
         size_t rest = strlen(text) - at;
-        struct trace_event read = {.call = SYS_read, .argument = {7}, .complete = true};
+        struct trace_event read = {.code = SYS_read, .call = SYS_read, .argument = {7}, .complete = true};
         read.output[1] = bytes_of(text + at, rest < piece ? rest : piece);
         go_source_see(g, &read);
     }
-    const struct trace_event close = {.call = SYS_close, .argument = {7}, .complete = true};
+    const struct trace_event close = {.code = SYS_close, .call = SYS_close, .argument = {7}, .complete = true};
     go_source_see(g, &close);
 }
 

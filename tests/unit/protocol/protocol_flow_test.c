@@ -83,9 +83,12 @@ static void call(struct run *r, uint32_t process, int32_t nr, int64_t result, in
     feed(r, &e);
 }
 
+#define CHILD_PID 77
+
 static void start(struct run *r, uint32_t process, const char *how, uint32_t parent, bool same_pid, const char *cwd)
 {
-    uint8_t map[512], *p = pack_map_header(map, cwd ? 4 : 3);
+    uint8_t map[512], *p = pack_map_header(map, cwd ? 5 : 4);
+    p = pack_uint(mempcpy(pack_str_header(p, 3), "pid", 3), CHILD_PID);
     const char *words[] = {"how", how, "parent", "same_pid", "cwd", cwd};
     for (int i = 0; i < 6 && words[i]; i++) {
         p = pack_str_header(p, (uint32_t)strlen(words[i]));
@@ -377,7 +380,7 @@ static void exec_and_vfork(void **state)
     call(r, 1, SYS_close, 0, 5, 0, 0);
     feed(r, &(struct trace_event){.process = 1, .code = TRACE_EXEC, .call = -1, .sequence = r->sequence[1]++});
     struct trace_event end = event(r, 1, TRACE_VFORK_END, 0);
-    end.field[0] = 77;
+    end.field[0] = CHILD_PID;
     feed(r, &end);
     start(r, 4, "exec", 1, false, "/");
     send_bytes(r, 4, 1, "child", 5);  /* 4@1 through descriptor 1 */
@@ -457,6 +460,23 @@ static void append_and_rename(void **state)
     two_paths(r, 1, SYS_unlink, "/log", NULL);
     finish(r);
     rows(r, WRITES, "1 1 /log 0 4 5\n1 3 /log 4 4 5\n");
+}
+
+/* Go's exec.Cmd with a Dir changes the directory in the child of vfork. */
+static void directory_of_vfork_child(void **state)
+{
+    struct run *r = *state;
+    start(r, 1, "exec", 0, false, "/test");
+    call(r, 1, TRACE_VFORK_BEGIN, 0, 0, 0, 0);
+    struct trace_event change = event(r, 1, SYS_chdir, 0);
+    change.input[0] = text("/node");
+    feed(r, &change);
+    call(r, 1, TRACE_VFORK_END, 0, 0, 0, 0);
+    opened(r, 1, "log", O_WRONLY, 4);
+    written(r, 1, SYS_write, 4, "head", 4, 0);
+    call(r, 1, SYS_fsync, 0, 4, 0, 0);
+    finish(r);
+    rows(r, WRITES, "1 5 /test/log 0 4 6\n");
 }
 
 static void linked(struct run *r, int directory, const char *from, const char *to, int flags)
@@ -628,6 +648,7 @@ int main(void)
         IN_RUN(messages), IN_RUN(reconnect_with_the_same_ports), IN_RUN(never_accepted), IN_RUN(late_accept),
         IN_RUN(unix_sockets), IN_RUN(unix_clients_out_of_order), IN_RUN(only_one_end_recorded), IN_RUN(blocking_send), IN_RUN(fork_and_dup),
         IN_RUN(exec_and_vfork), IN_RUN(peek_and_sendfile), IN_RUN(durable_writes), IN_RUN(fsync_in_another_thread),
+        IN_RUN(directory_of_vfork_child),
         IN_RUN(append_and_rename), IN_RUN(named_when_complete), IN_RUN(asynchronous), IN_RUN(asynchronous_and_durable), IN_RUN(named_events), IN_RUN(strange_events),
         cmocka_unit_test(links_are_bounded),
     };

@@ -37,13 +37,29 @@ static void put_write(struct maker *m, int fd)
     maker_record(m, "iibi", I(SYS_write), I(fd), "x", (size_t)1, I(1));
 }
 
+static uint8_t *put_text(uint8_t *p, const char *text)
+{
+    return mempcpy(pack_str_header(p, (uint32_t)strlen(text)), text, strlen(text));
+}
+
+static void put_handler_start(bool forked, bool same_pid)
+{
+    struct maker *m = &stream[HANDLER];
+    uint8_t *p = pack_map_header(pack_int(pack_array_header(m->bytes, 2), TRACE_START), 4);
+    p = put_text(put_text(p, "how"), forked ? "fork" : "exec");
+    p = pack_int(put_text(p, "parent"), SERVER + 1);
+    p = pack_int(put_text(p, "same_pid"), same_pid);
+    p = pack_int(put_text(p, "pid"), HANDLER_PID);
+    m->length = (size_t)(p - m->bytes);
+}
+
 static int setup(void **unused)
 {
     (void)unused;
-    for (int i = 0; i < PROCESSES; i++) {
+    for (int i = 0; i < PROCESSES; i++)
         stream[i].length = 0;
-        maker_record(&stream[i], "i", I(TRACE_START));
-    }
+    maker_record(&stream[SERVER], "i", I(TRACE_START));
+    maker_record(&stream[CLIENT], "i", I(TRACE_START));
     put_connection(&stream[SERVER], true);
     put_connection(&stream[CLIENT], false);
     return 0;
@@ -59,6 +75,7 @@ static void assert_handler_follows_client(int fd, bool forked, bool same_pid)
     assert_non_null(mkdtemp(path));
     *slash = '/';
 
+    put_handler_start(forked, same_pid);
     put_read(&stream[HANDLER], fd);
     maker_record(&stream[CLIENT], "ii", I(TRACE_TIME), I(9000));
     put_write(&stream[CLIENT], CONNECTION);
