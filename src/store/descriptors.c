@@ -11,7 +11,7 @@
 struct vfork_child {
     struct vfork_child *older;
     uint32_t thread;
-    bool has_exited;
+    bool has_failed; /* It exited, or its last exec failed. Go's child then exits without a TRACE_END. */
     struct descriptor_table table;
 };
 
@@ -260,18 +260,27 @@ static void see_vfork_end(struct descriptors *all, struct process *p, const stru
     struct heir *earlier = map_remove(&all->heirs, key);
     const bool has_started = earlier && earlier->has_started;
     heir_free(all, earlier);
-    if (event->field[0] > 0 && !child->has_exited && !has_started)
+    if (event->field[0] > 0 && !child->has_failed && !has_started)
         heir_add(all, key, (struct heir){.table = table_copy(all, &child->table, FOR_EXEC)});
 
     vfork_remove(all, p, child);
     descriptors_see_clone(all, process_table(p, event->thread), event);
 }
 
+static void see_exec(struct process *p, const struct trace_event *event)
+{
+    struct vfork_child *child = vfork_find(p, event->thread);
+    if (child)
+        child->has_failed = event->code == TRACE_EXEC_FAILED;
+    else
+        p->is_in_exec = event->code == TRACE_EXEC;
+}
+
 static void see_exit(struct descriptors *all, struct process *p, uint32_t thread)
 {
     struct vfork_child *child = vfork_find(p, thread);
     if (child)
-        child->has_exited = true;
+        child->has_failed = true;
     else
         process_end(all, p);
 }
@@ -296,8 +305,8 @@ void descriptors_see(struct descriptors *all, const struct trace_event *event)
     case TRACE_FORK: see_fork(all, table, event); break;
     case TRACE_VFORK_BEGIN: see_vfork_begin(all, p, event->thread); break;
     case TRACE_VFORK_END: see_vfork_end(all, p, event); break;
-    case TRACE_EXEC: p->is_in_exec = table == &p->table; break;
-    case TRACE_EXEC_FAILED: p->is_in_exec = false; break;
+    case TRACE_EXEC:
+    case TRACE_EXEC_FAILED: see_exec(p, event); break;
     case TRACE_END: see_exit(all, p, event->thread); break;
     case TRACE_CONNECTION: descriptors_see_connection(all, table, event); break;
     default: descriptors_see_call(all, table, event); break;

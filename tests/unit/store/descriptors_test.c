@@ -232,6 +232,16 @@ static void a_spawned_program_may_start_before_the_vfork_ends(void **state)
     assert_int_equal(run.released, 1);
 }
 
+static void a_failed_spawn_keeps_nothing_open(void **state)
+{
+    (void)state;
+    spawn_with_log_as_output();
+    SEE_EVENT(EXEC_FAILED, 1, -ENOENT);
+    SEE_EVENT(VFORK_END, 1, CHILD_PID);
+    SEE_CALL(close, 0, 3);
+    assert_int_equal(run.released, 1);
+}
+
 static void other_threads_keep_the_parents_table_during_vfork(void **state)
 {
     (void)state;
@@ -340,6 +350,7 @@ int main(void)
         TEST(a_late_fork_does_not_revive_a_child),
         TEST(a_spawned_program_outlives_its_parent),
         TEST(a_spawned_program_may_start_before_the_vfork_ends),
+        TEST(a_failed_spawn_keeps_nothing_open),
         TEST(other_threads_keep_the_parents_table_during_vfork),
         TEST(copies_of_an_output_are_that_output),
         TEST(a_connection_may_be_recorded_before_its_accept),
