@@ -96,6 +96,29 @@ logs_newer_term() {
         grep -q 'raft: peer has newer term'
 }
 
+# shellcheck disable=SC2317 # called by the name in true_breaks
+# The node of EVENT sent AppendEntries in a term that it had received in a heartbeat. A property uses its cause's event.
+leads_in_term_of_heartbeat() {
+    event=$2
+    case $3 in *@*) ;; *) event=$(jq -r '.cause.event // empty' "$1.json") ;; esac
+    "$tools/facts" "$1" | awk -v node="${event%@*}" '
+        split($1, at, "@") != 2 || at[1] != node { next }
+        match($0, / term=[0-9]+/) { term = substr($0, RSTART + 6, RLENGTH - 6) + 0 }
+        / received AppendEntries .* name=heartbeat / { heard[term] }
+        / sent AppendEntries / && term in heard { leads = 1 }
+        END { exit !leads }'
+}
+
+# shellcheck disable=SC2317 # called by the name in true_breaks
+# At the first index that the line names, the node last wrote an entry of one term, and another node of a different term.
+conflicts_with_peer() {
+    index=$(echo "$3" | sed -n 's/.* entries from index \([0-9]*\) .*/\1/p')
+    "$tools/facts" "$1" | awk -v node="${2%@*}" -v event="${2#*@}" -v index_="$index" '
+        split($1, at, "@") != 2 || !/ append written / || (at[1] == node && at[2] + 0 > event + 0) { next }
+        { for (i = 2; i <= NF; i++) if ($i ~ /^[0-9]+:[0-9]+[a-z]#/ && split($i, entry, ":") && entry[1] == index_) term[at[1]] = entry[2] + 0 }
+        END { for (peer in term) if (node in term && term[peer] != term[node]) exit 0; exit 1 }'
+}
+
 # is_true PROGRAM RUN LINE: whether this line stands in true_breaks, and its check, if it has one, agrees.
 is_true() {
     while IFS='|' read -r program pattern check; do
