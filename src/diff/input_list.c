@@ -393,7 +393,7 @@ static void see_output(struct reader *r)
     const struct trace_bytes data = r->event->input[1];
     char *line = r->own->line;
     size_t used = strlen(line);
-    if (!data.data || r->event->argument[0] < 1 || r->event->argument[0] > 2)
+    if (!data.data || !flow_output(r->flow, r->process->number, r->event->argument[0]))
         return;
     for (size_t i = 0; i < data.length; i++) {
         if (data.data[i] == '\n') {

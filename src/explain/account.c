@@ -298,10 +298,7 @@ static void tell_end(struct account *a, const struct conclusion *c, const struct
         account_name_event(run, error->last.process, error->last.sequence, event, sizeof event);
     } else {
         error = NULL;
-        if (p == c->crashed)
-            text_copy(c->said, said, sizeof said);
-        else
-            ends_reason(run->store, p, said, sizeof said);
+        ends_last_line(run->store, p, p == c->crashed ? ENDS_ERRORS_FIRST : ENDS_NOT_HARMLESS, said, sizeof said);
         account_name_event(run, p->number, p->events ? p->events - 1 : 0, event, sizeof event);
     }
 

@@ -18,10 +18,17 @@ long ends_crash(const struct failure_endings *n, const struct store_process *pro
 long ends_left(const struct failure_endings *n, const struct store_process *process, size_t count, uint64_t until);
 /* "SIGSEGV", "exit 3" */
 void ends_status(int status, char *out, size_t size);
-/* The last line that the process wrote to stderr, or stdout; "" if there is none near its end. */
+/* The last line that the process wrote to descriptor 2, or else 1; "" if there is none near its end. Fingerprints are
+ * made from it, so it must not begin to read copies of these descriptors. */
 void ends_words(struct store *s, const struct store_process *p, char *out, size_t size);
-/* The last line that it wrote and that is no log's of something harmless; "" if there is none near its end. */
-void ends_reason(struct store *s, const struct store_process *p, char *out, size_t size);
+
+enum ends_choice {
+    ENDS_ERRORS_FIRST, /* any line of standard error, or else of standard output */
+    ENDS_NOT_HARMLESS, /* a line of either, unless it logs something harmless */
+};
+/* The last such line, also if it went through a copy of the descriptor; "" if there is none near the process's end. */
+void ends_last_line(struct store *s, const struct store_process *p, enum ends_choice choice, char *out, size_t size);
+
 /* The value of the first of these variables that the environment of the recorded command had; "" if it had none. */
 void ends_environment(struct store *s, const char *const *names, char *out, size_t size);
 

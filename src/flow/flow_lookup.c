@@ -19,6 +19,12 @@ struct flow_target flow_lookup(const struct flow *f, uint32_t process, int64_t d
                                 .tag = d->tag};
 }
 
+int flow_output(const struct flow *f, uint32_t process, int64_t descriptor)
+{
+    const struct process *p = map_get(&f->processes, process);
+    return descriptors_output(f->descriptors, p ? p->user : (struct descriptors_user){.process = process}, descriptor);
+}
+
 void flow_tag(struct flow *f, uint32_t process, int64_t descriptor, uint64_t tag)
 {
     const struct process *p = map_get(&f->processes, process);

@@ -18,6 +18,9 @@ struct flow_target {
 
 struct flow_target flow_lookup(const struct flow *f, uint32_t process, int64_t descriptor);
 
+/* 1 or 2 if the descriptor is standard output or standard error, or a copy of one of them; else 0. */
+int flow_output(const struct flow *f, uint32_t process, int64_t descriptor);
+
 /* Attaches a number to what the descriptor means. Its copies, also those in other processes, have the same number. */
 void flow_tag(struct flow *f, uint32_t process, int64_t descriptor, uint64_t tag);
 

@@ -96,8 +96,9 @@ static void target_describe(struct collector *c, const struct store_process *p, 
     const struct flow_target target = flow_lookup(c->flow, p->number, t->argument[0]);
     if (target.file)
         text_copy(files_path(target.file), i->text, sizeof i->text);
-    if (t->argument[0] == 1 || t->argument[0] == 2)
-        text_copy(t->argument[0] == 1 ? "standard output" : "standard error", i->detail, sizeof i->detail);
+    const int standard = flow_output(c->flow, p->number, t->argument[0]);
+    if (standard)
+        text_copy(standard == 1 ? "standard output" : "standard error", i->detail, sizeof i->detail);
 
     if (is_lock(t)) {
         i->target = INCIDENT_ON_LOCK;

@@ -16,7 +16,8 @@
 #define SHORT_LIVED MILLISECONDS(1000)
 #define TEXT_PROBE 256 /* bytes of a write that show whether it is text */
 
-/* The unfinished lines of a process: [0] of the file that it wrote last, [1] and [2] of these descriptors. */
+/* The unfinished lines of a process: [0] of the file that it wrote last, [1] and [2] of its standard output and error.
+ */
 struct output {
     struct lines lines[3];
     int64_t descriptor; /* of lines[0] */
@@ -150,23 +151,22 @@ void output_see(struct collector *c, const struct store_process *p, const struct
         data.length = (size_t)event->result;
 
     const int64_t descriptor = event->argument[0];
-    const bool is_standard = descriptor == 1 || descriptor == 2;
+    const int standard = flow_output(c->flow, p->number, descriptor);
     const struct flow_target target = flow_lookup(c->flow, p->number, descriptor);
-    if ((!is_standard && !target.file) || !is_text(data) || is_data(c, p, &target))
+    if ((!standard && !target.file) || !is_text(data) || is_data(c, p, &target))
         return;
-    if (is_standard && target.file && (collector_is_server(c, p) || descriptor == 2))
+    if (standard && target.file && (collector_is_server(c, p) || standard == 2))
         files_mark_log(c, target.file);
 
     struct process_state *state = collector_state(c, p);
     if (!state->output)
         state->output = xcalloc(1, sizeof *state->output);
-    if (!is_standard && state->output->descriptor != descriptor) {
+    if (!standard && state->output->descriptor != descriptor) {
         state->output->descriptor = descriptor;
         state->output->lines[0].length = 0;
     }
-    struct line_source from = {c, p, is_standard ? NULL : target.file};
-    lines_feed(&state->output->lines[is_standard ? descriptor : 0], data.data, data.length, event->sequence,
-               event->time, see_line, &from);
+    struct line_source from = {c, p, standard ? NULL : target.file};
+    lines_feed(&state->output->lines[standard], data.data, data.length, event->sequence, event->time, see_line, &from);
 }
 
 void output_end(struct collector *c, const struct store_process *p)
