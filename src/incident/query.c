@@ -180,7 +180,8 @@ const struct incident *incidents_last_error(const struct incidents *all, const s
     for (const struct incident *i = NULL; (i = incidents_next(all, i, INCIDENT_LOG_LINE, NULL));) {
         const uint64_t within = i->severity >= INCIDENT_ERROR ? LAST_WORDS : LAST_GUESS;
         const bool is_survived = i->severity < INCIDENT_FATAL && i->last.time > i->at.time + LAST_GUESS;
-        if (!is_same_life(i->process, p) || i->last.time + within < p->end || is_survived)
+        const bool is_of_launcher = i->last.time < p->start; /* which went on, and started this program */
+        if (!is_same_life(i->process, p) || i->last.time + within < p->end || is_survived || is_of_launcher)
             continue;
         if (!best || is_better_reason(i, best))
             best = i;

@@ -23,6 +23,7 @@ def serve(name):
     with open(name + ".conf") as conf:
         conf.read()
     listener = socket.create_server(("127.0.0.1", 0))
+    errors = os.dup(2)
     held = []
     accepted = threading.Semaphore(0)
     threading.Thread(target=accept, args=(listener, held, accepted), daemon=True).start()
@@ -38,6 +39,15 @@ def serve(name):
         elif verb == "log":
             with open(name + ".log", "a") as log:
                 log.write(rest + "\n")
+        elif verb == "copy":
+            os.write(errors, rest.encode() + b"\n")
+        elif verb == "device":
+            with open("/dev/stderr", "a") as device:
+                device.write(rest + "\n")
+        elif verb == "quit":
+            os.write(2, b"starting\n")
+            os.write(errors, rest.encode() + b"\n")
+            os._exit(3)
         elif verb == "send":
             held[0].send(rest.encode())
         elif verb == "lock":
@@ -45,7 +55,7 @@ def serve(name):
             fcntl.flock(held[-1], fcntl.LOCK_EX)
         elif verb == "flood":
             while True:
-                os.write(2, b"." * 999 + b"\n")
+                os.write(errors, b"." * 999 + b"\n")
         elif verb == "touch":
             with open("journal", "w+b") as journal:
                 journal.truncate(16384)
@@ -98,6 +108,13 @@ def test(scene):
         for attempt in range(4):
             n3.tell(f"log 2024-05-01T10:00:0{attempt}Z ERROR join {attempt} rejected by 127.0.0.1:{n1.port}: "
                     + "the realm of this node " * 8 + "does not match")
+    elif scene == "copies":
+        for _ in range(4):
+            n2.tell("copy error: the peer's certificate has expired")
+            n3.tell("device error: the peer's key is too short")
+    elif scene == "quits":
+        n2.tell("quit the directory belongs to another member")
+        n2.process.wait()
     elif scene == "minority":
         for node in n2, n3:
             node.process.kill()

@@ -5,7 +5,7 @@ here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 [ -x /usr/bin/python3 ] || exit 77
 
-for scene in healthy said settings minority lock pipe fault; do
+for scene in healthy said copies quits settings minority lock pipe fault; do
     mkdir $scene
     (cd $scene && "$drd" record -o ../$scene.drd -- /usr/bin/python3 -S "$here/clues.py" $scene >/dev/null 2>&1) &
 done
@@ -27,6 +27,24 @@ says 'SAID n3 logs "[^"]*join 0 rejected .* does not match" 4 times'
 says 'is an address of n1'
 omits 'ready to serve'
 
+explain copies.drd
+says 'n2 logs "[^"]*certificate has expired" 4 times'
+says 'n3 logs "[^"]*key is too short" 4 times'
+
+explain quits.drd
+says 'n2 exited with status 3: the directory belongs to another member'
+
+# A start script survives an error of its own, and becomes the server.
+cat >start.sh <<'EOT'
+echo "start.sh: error: cannot raise the limit of open files" >&2
+exec /usr/bin/python3 -S -c 'import socket, sys
+listener = socket.create_server(("127.0.0.1", 0))
+sys.exit("the directory belongs to another member")'
+EOT
+expect 1 "$drd" record -o launcher.drd -- sh -c 'DRD_NODE=n1 sh start.sh; echo "FAIL: n1 does not answer"; exit 1'
+explain launcher.drd
+says 'n1 exited with status 1: the directory belongs to another member'
+
 explain settings.drd
 says 'n2 and n3 have the same identity: --id n2'
 says 'n3 has --advertise [0-9.:]*, but does not listen on [0-9.:]*\. n1 listens there'
@@ -40,7 +58,7 @@ explain lock.drd
 says 'n2 was blocked for .* on the lock of [^ ]*shared.lock, .* n1 holds the lock'
 
 explain pipe.drd
-says 'n2 was blocked for .* in write on a pipe.* holds the other end'
+says 'n2 was blocked for .* in write on a pipe \(standard error\).* holds the other end'
 
 explain fault.drd
 says 'offset 8200 of the mapped file [^ ]*journal.*The file had only 100 bytes'
