@@ -36,25 +36,25 @@ event() { printf '{"Action":"%s","Package":"example.com/shop/ids"%s}\r\n' "$1" "
     event run TestFlaky && event fail TestFlaky && event fail
     event run TestFlaky && event pass TestFlaky && event pass
 } >report.json
-rm -r kept/runs kept/built kept/tags
+rm -r ../kept/runs ../kept/built ../kept/tags
 expect 1 "$drd" catch --failed report.json --runs 400 --json
 outcomes TestFlaky=failed
 holds '.failures[0].shrunk and (.failures[0].always | not)'
-[ "$(ls kept/runs | wc -l)" = 1 ] || wrong "not one run: $(ls kept/runs)"
-cp kept/runs/*.drd download.drd
-rm -r kept/runs kept/built kept/tags
+[ "$(ls ../kept/runs | wc -l)" = 1 ] || wrong "not one run: $(ls ../kept/runs)"
+cp ../kept/runs/*.drd download.drd
+rm -r ../kept/runs ../kept/built ../kept/tags
 expect 0 "$drd" replay download.drd
 expect 1 "$drd" explain --exit-code download.drd
 has '^SOURCE .*TestFlaky  *ids_test.go:'
 
 # Any other command is one test, and Ctrl-C prints what there is.
 "$drd" catch --for 1h -- sh -c "echo >>'$scratch/count'" >out 2>err &
-wait_for test -s count
+wait_for test -s ../count
 kill -INT $!
 wait $! || wrong "status $? after Ctrl-C"
 has '^1 test did not fail in'
 has '^The search was interrupted'
-[ -z "$(find kept -name 'catch-*')" ] || wrong "left its scratch directory"
+[ -z "$(find ../kept -name 'catch-*')" ] || wrong "left its scratch directory"
 expect 125 "$drd" catch --runs 5 -- ./no-such-program
 has '^UNCHECKED .*no-such-program'
 

@@ -28,7 +28,7 @@ END
 expect 0 "$drd" record --keep failure --no-pack -- $pytest --reruns 1 -k second
 has 'a test failed, so its run is kept' err
 
-rm -rf tmp/pytest-of-*
+rm -rf "$TMPDIR"/pytest-of-*
 refuse 5 '*selects no test*' "$drd" catch -- $pytest -k nothing
 echo 'import missing_module' >tests/test_bad.py
 refuse 125 'drd: the tests do not build: *missing_module*' "$drd" catch -- $pytest

@@ -18,6 +18,15 @@ wrong() {
     failed=1
 }
 
+# A test runner lists the folders below the current one, and fails if a file vanishes meanwhile. So a project gets a
+# folder of its own, apart from the spools, the temporary files and the store.
+enter_project() {
+    mkdir "$scratch/project"
+    cd "$scratch/project"
+}
+
+left_behind() { find "$scratch/spool" "$scratch/tmp" -mindepth 1; }
+
 # expect STATUS COMMAND...: leaves out and err.
 expect() {
     status=$1 got=0
@@ -39,7 +48,7 @@ refuse() {
     [ "$(wc -l <err)" -eq 1 ] || wrong "$*: not one line"
     [ ! -s out ] || wrong "$*: something on stdout"
     [ ! -e new.drd ] || wrong "$*: left a run file"
-    [ -z "$(find spool tmp -mindepth 1)" ] || wrong "$*: left something behind"
+    [ -z "$(left_behind)" ] || wrong "$*: left something behind"
 }
 
 # refuse_all STATUS WORDS FILE [FSCK]: what every command that reads a run says of this one; FSCK "": drd fsck is not asked.
@@ -74,6 +83,6 @@ being_recorded() {
 }
 
 leave() {
-    [ -z "$(find spool tmp -mindepth 1)" ] || wrong "left behind: $(find spool tmp -mindepth 1)"
+    [ -z "$(left_behind)" ] || wrong "left behind: $(left_behind)"
     exit $failed
 }

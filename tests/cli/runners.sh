@@ -5,7 +5,7 @@ here=$(cd "$(dirname "$0")" && pwd)
 command -v go >/dev/null || { echo "no go: see tests/lib/packages.sh"; exit 77; }
 GOCACHE=$(go env GOCACHE) # before lib.sh moves the caches
 . "$here/catch/lib.sh"
-export GOCACHE GOFLAGS='' GOTOOLCHAIN=local CGO_ENABLED=0 DRD_STORE=kept
+export GOCACHE GOFLAGS='' GOTOOLCHAIN=local CGO_ENABLED=0 DRD_STORE=../kept
 project go
 
 # The REPRODUCE line has the typed command, and the runs replay after Go has deleted its programs.
@@ -16,7 +16,7 @@ expect 0 "$drd" replay
 expect 0 "$drd" simulate -o both.drd -- go test ./... -run 'Steady|Meets'
 expect 0 env DRD_STORE="$scratch/kept" go test -exec "$drd simulate --" ./store -run Meets
 expect 0 "$drd" replay
-rm -r kept/built
+rm -r ../kept/built
 expect 0 "$drd" replay both.drd
 
 # Parallel tests meet, and a search without a failure leaves nothing to explain.

@@ -15,6 +15,7 @@ edit() {
     sed "s|// TOP|\n\n|; $1" "$here/verify/lease_test.go" >lease_test.go
 }
 
+enter_project
 printf 'module example.com/lease\ngo 1.19\n' >go.mod
 cp "$here/verify/lease_test.go" .
 go test -c -vet=off -o old.test

@@ -3,7 +3,10 @@
 . "$here/lib.sh"
 export DRD_STORE="$scratch/kept" DEBUGINFOD_URLS=''
 
-project() { cp -r "$here/catch/$1/." .; }
+project() {
+    enter_project
+    cp -r "$here/catch/$1/." .
+}
 has() { grep -q -- "$1" "${2-out}" || wrong "no '$1' in ${2-out}"; }
 holds() { jq -e "$1" out >/dev/null || wrong "not true: $1"; }
 
