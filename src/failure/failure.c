@@ -1,7 +1,7 @@
 #include "failure/internal.h"
 
 #include "failure/go_source.h"
-#include "replay/java_dump.h"
+#include "failure/java_dumpers.h"
 #include "store/descriptors.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"

@@ -1,4 +1,4 @@
-#include "replay/manifest.h"
+#include "replay/build_id.h"
 
 #include <elfutils/libdwelf.h>
 #include <errno.h>

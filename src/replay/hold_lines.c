@@ -10,8 +10,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "replay/build_id.h"
 #include "replay/hold_listing.h"
-#include "replay/manifest.h"
 #include "store/file_cache.h"
 #include "trace/slow.h"
 #include "util/alloc.h"

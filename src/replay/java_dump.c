@@ -5,12 +5,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "failure/java_dumpers.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
 #include "util/buffer.h"
 #include "util/text.h"
 
-#define DUMP_START "Full thread dump "
 #define DUMP_MOST (16u << 20)
 #define THREADS_MOST 4096
 
@@ -248,25 +248,6 @@ void java_dump_parse(char *text, struct waits *w)
 
 /* --- the stream --- */
 
-static bool write_starts(const struct trace_event *write, const char *text)
-{
-    const struct trace_bytes data = write->input[1];
-    return data.data && data.length >= strlen(text) && !memcmp(data.data, text, strlen(text));
-}
-
-/* One thread prints the stacks, and another one the heap's sizes. */
-bool java_dump_has(struct java_dumpers *d, const struct trace_event *write)
-{
-    for (size_t i = 0; i < d->count; i++) {
-        if (d->thread[i] == write->thread)
-            return true;
-    }
-    if (d->count == 2 || !write->thread || !write_starts(write, d->count ? "Heap" : DUMP_START))
-        return false;
-    d->thread[d->count++] = write->thread;
-    return true;
-}
-
 static bool is_write(const void *context, int32_t call)
 {
     (void)context;
@@ -282,7 +263,7 @@ void java_dump_read(struct waits *w, struct store *s)
     while (st && stream_next_wanted(st, &event, is_write, NULL, NULL) == 1) {
         if (event.call != SYS_write || !event.input[1].data || !java_dump_has(&dumpers, &event))
             continue;
-        if (write_starts(&event, DUMP_START)) {
+        if (java_dump_begins(&event)) {
             text.length = 0;
             w->event = event.sequence;
         }

@@ -3,16 +3,6 @@
 #define DRD_REPLAY_JAVA_DUMP_H
 
 #include "replay/waits.h"
-#include "trace/reader.h"
-
-/* Which threads of one process print dumps. They are the JVM's own, and print nothing of the program. */
-struct java_dumpers {
-    uint32_t thread[2];
-    size_t count;
-};
-
-/* Takes each write of a process in turn. Returns whether it is a part of a dump. */
-bool java_dump_has(struct java_dumpers *d, const struct trace_event *write);
 
 bool java_is_program(const char *exe);
 /* Whether the frame is in a class that Maven would take for a test. */
