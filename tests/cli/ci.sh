@@ -15,7 +15,7 @@ release=server/me/drd/releases/download/v0.1.0
 mkdir -p "$name/bin" $release
 printf '#!/bin/sh\nexec "%s" "$@"\n' "$drd" >"$name/bin/drd"
 chmod +x "$name/bin/drd"
-cp "$root/src/packaging/drd-ci" "$name/bin/"
+cp "$root/src/show/packaging/drd-ci" "$name/bin/"
 tar -czf "$release/$name.tar.gz" "$name"
 sha256sum "$release/$name.tar.gz" >"$release/$name.tar.gz.sha256"
 

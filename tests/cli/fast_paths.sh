@@ -1,5 +1,5 @@
 #!/bin/sh
-# A fast path changes no run (src/trace/slow.h): with DRD_SLOW, each stream has the same bytes.
+# A fast path changes no run (src/base/trace/slow.h): with DRD_SLOW, each stream has the same bytes.
 #   fast_paths.sh BUILD SCRATCH      SEEDS (default 4)
 here=$(cd "$(dirname "$0")" && pwd)
 build=$(cd "$1" && pwd)

@@ -59,7 +59,7 @@ drawn=$(printf '%d' "0x$("$drd" show exit.drd@node@26 --json | sed -n 's/.*"hex"
 debug exit.drd:node@22 drd-finish 'drd-goto 26' next 'print (unsigned char)drawn + 0' 'drd-finish' 'drd-goto 22' step 'print counter' next 'print counter'
 says '^node@22  write' '#0 .* in tell (step=step@entry=9)' '^node@26  getrandom' "^$(line states)" "= $drawn\$" 'drd: nothing to finish: the process is already in the node' '^node@22  write' \
     '^[0-9]' '= 9$' '^step (number=\|^[0-9]' '= \(9\|10\)$'
-! grep 'src/shim' out | grep -v '^#' || wrong "$run: stepped into the shim"
+! grep 'src/.*shim/' out | grep -v '^#' || wrong "$run: stepped into the shim"
 
 # the end: of a process that exits, of one that was killed; and back from there
 debug exit.drd:node@40 continue 'print 1' 'drd-goto 40' 'print counter'

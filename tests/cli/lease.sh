@@ -1,5 +1,5 @@
 #!/bin/sh
-# A lease changes no run (src/trace/lease.h): calls at random get the answers that the simulator gives when it is asked for each.
+# A lease changes no run (src/base/trace/lease.h): calls at random get the answers that the simulator gives when it is asked for each.
 #   lease.sh BUILD SCRATCH      SEEDS (default 3)
 . "$(dirname "$0")/lib.sh"
 build=$1

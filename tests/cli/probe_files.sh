@@ -105,7 +105,7 @@ if [ -d /usr/share/gocode/src/github.com/hashicorp/raft ] && [ -d /usr/share/goc
     [ "$(id -u)" -ne 0 ] || reader='setpriv --bounding-set -dac_override'
     expect 1 $reader "$drd" explain --no-passing locked.drd
     grep -q "$name" out || wrong "a read-only run has another fingerprint"
-    refuse 125 '*locked.drd is not writable*' $reader "$drd" probe --file "$sources/../../../src/probe/shipped/etcd.probes" locked.drd
+    refuse 125 '*locked.drd is not writable*' $reader "$drd" probe --file "$sources/../../../src/inspect/probe/shipped/etcd.probes" locked.drd
     cmp -s fresh.drd locked.drd || wrong "a read-only run was changed"
 
     # Before DRD had probes it gave the failed run this fingerprint. The run that passed has the same bug, and had none.
@@ -117,7 +117,7 @@ if [ -d /usr/share/gocode/src/github.com/hashicorp/raft ] && [ -d /usr/share/goc
 
     # Facts of another version of a shipped file are read again. The run keeps the fingerprint that it had with them.
     cp fresh.drd aged.drd
-    grep -v 'send\|receive\|vote' "$sources/../../../src/probe/shipped/etcd.probes" >old.probes
+    grep -v 'send\|receive\|vote' "$sources/../../../src/inspect/probe/shipped/etcd.probes" >old.probes
     expect 0 "$drd" probe --file old.probes aged.drd
     "$drd" triage --json --no-source aged.drd | jq -r '.groups[0].fingerprint.value' >known.txt
     [ "$(cat known.txt)" != "$name" ] || wrong "the old file gives the same fingerprint"

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 
 #include "explain/hang.h"
-#include "replay/java_dump.h"
+#include "waits/java_dump.h"
 #include "util/alloc.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

@@ -2,7 +2,7 @@
  * those that the input itself names. */
 #include <string.h>
 
-#include "replay/pclntab.h"
+#include "program/pclntab.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -40,7 +40,7 @@ lint)
     ;;
 types)
     need /usr/bin/mypy # Debian's, because it finds the stubs of python3-typeshed
-    # With these options src/debugger/gdb.py is the module src.debugger.gdb, and does not hide the module gdb.
+    # With these options src/inspect/debugger/gdb.py is the module src.inspect.debugger.gdb, and does not hide gdb.
     find src -name '*.py' -exec /usr/bin/mypy --strict --no-warn-unused-ignores --namespace-packages \
         --explicit-package-bases --cache-dir=/dev/null {} +
     ;;

@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "replay/tracer.h"
+#include "tracer/tracer.h"
 #include "util/monotonic.h"
 
 #define POINTS_MOST 1024

@@ -1,5 +1,6 @@
 /* Who may know whom: the #include lines of src/ must not point against the arrows of docs/dev/architecture.md. */
 #include <dirent.h>
+#include <glob.h>
 #include <limits.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -7,6 +8,20 @@
 #include <string.h>
 
 #include "lib/check.h"
+
+/* The areas of src/ with their folders. An area uses only those above it. */
+static const struct area {
+    const char *name, *folders;
+} areas[] = {
+    {"base", "util trace store"},
+    {"injected", "shim loader preload compat"},
+    {"run", "program record replay simulate runner jvm"},
+    {"read", "flow protocol checkout merge failure incident"},
+    {"inspect", "tracer waits probe hook resident source states debugger"},
+    {"judge", "raft history diff autopsy explain triage"},
+    {"search", "explore prove diagnose verify catch"},
+    {"show", "cli report export packaging"},
+};
 
 /* A folder, and the folders whose headers it may include beside its own and util. "*" is everybody. A folder inside
  * another is a room of its own: nobody else includes its headers. */
@@ -23,8 +38,11 @@ static const struct arrow {
     {"store", "trace"},
     {"runner", "store trace"},
     {"record", "store trace"},
-    {"replay", "store trace"},
-    {"simulate", "record replay store trace"},
+    {"program", "store trace"},
+    {"replay", "program store trace"},
+    {"tracer", "replay program store trace"},
+    {"waits", "tracer failure replay program store trace"},
+    {"simulate", "record replay program store trace"},
     {"flow", "store trace"},
     {"checkout", "flow store trace"},
     {"protocol", "flow store trace"},
@@ -34,23 +52,24 @@ static const struct arrow {
     {"raft", "protocol flow store trace"},
     {"raft/rules", "raft protocol flow store trace"},
     {"history", "raft protocol flow store trace"},
-    {"probe", "replay protocol flow store trace"},
-    {"resident", "hook probe replay protocol trace"},
-    {"states", "checkout probe replay protocol flow store trace"},
-    {"failure", "replay store trace"},
-    {"debugger", "failure replay store trace"},
+    {"probe", "tracer replay program protocol flow store trace"},
+    {"resident", "hook probe tracer replay program protocol trace"},
+    {"states", "checkout probe tracer replay program protocol flow store trace"},
+    {"failure", "program store trace"},
+    {"debugger", "waits tracer failure replay program store trace"},
     {"incident", "failure flow store trace"},
-    {"source", "probe failure replay store trace"},
-    {"explain",
-     "states source probe autopsy diff history raft protocol flow incident failure replay simulate store trace"},
+    {"source", "probe tracer failure replay program store trace"},
+    {"explain", "states source probe waits autopsy diff history raft protocol flow incident failure replay simulate "
+                "program store trace"},
     {"diff", "raft protocol flow store trace"},
     {"triage", "autopsy explain incident failure diff history raft protocol flow store trace"},
     {"report", "source autopsy explain incident failure diff history raft protocol flow store trace"},
-    {"explore", "diff triage simulate replay explain incident failure history raft protocol flow store trace"},
+    {"explore",
+     "diff triage simulate tracer replay program explain incident failure history raft protocol flow store trace"},
     {"prove", "explore triage simulate explain incident failure history raft protocol flow store trace"},
-    {"diagnose",
-     "source runner explore triage simulate replay explain incident failure history raft protocol flow store trace"},
-    {"verify", "diagnose explore triage simulate replay explain failure runner protocol store trace"},
+    {"diagnose", "source runner explore triage simulate tracer replay program explain incident failure history raft "
+                 "protocol flow store trace"},
+    {"verify", "diagnose explore triage simulate replay program explain failure runner protocol store trace"},
     {"export", "explain incident failure history raft protocol flow store trace"},
     {"catch", "explore triage explain runner record store trace"},
     {"jvm", ""},
@@ -59,7 +78,7 @@ static const struct arrow {
     {"packaging", ""}, /* no code */
 };
 
-/* The row of the innermost folder that a path below src/ is in, "raft/rules/votes.h"; NULL: none. */
+/* The row of the innermost folder that a path below an area is in, "raft/rules/votes.h"; NULL: none. */
 static const struct arrow *arrow_find(const char *path)
 {
     const struct arrow *found = NULL;
@@ -85,11 +104,22 @@ static bool listed(const char *list, const char *word)
     return false;
 }
 
+/* The area of the folder that a path begins with; NULL: none. */
+static const struct area *area_find(const char *path)
+{
+    char folder[64];
+    snprintf(folder, sizeof folder, "%.*s", (int)strcspn(path, "/"), path);
+    for (size_t i = 0; i < sizeof areas / sizeof *areas; i++)
+        if (listed(areas[i].folders, folder))
+            return &areas[i];
+    return NULL;
+}
+
 static bool allowed(const char *from, const char *to)
 {
     const struct arrow *a = arrow_find(from);
     const struct arrow *b = arrow_find(to);
-    if (!a || !b)
+    if (!a || !b || area_find(to) > area_find(from))
         return false;
     if (a == b)
         return true;
@@ -113,7 +143,7 @@ static bool adapter_allowed(const char *file, const char *header)
 
 static int violations;
 
-/* `file` and what it includes are told from src/ on. */
+/* `file` and what it includes are named from their folders on. */
 static void check_line(const char *file, int number, const char *line)
 {
     char header[PATH_MAX];
@@ -121,7 +151,7 @@ static void check_line(const char *file, int number, const char *line)
         return; /* a file beside it, or include/drd */
     if (allowed(file, header) && adapter_allowed(file, header))
         return;
-    print_error("src/%s:%d: may not know src/%s\n", file, number, header);
+    print_error("%s:%d: may not know %s\n", file, number, header);
     violations++;
 }
 
@@ -139,7 +169,7 @@ static void check_file(const char *file)
     char path[2 * PATH_MAX], line[1024];
     bool has_numbers = false, has_calls = false;
     int number = 0;
-    snprintf(path, sizeof path, "%s/src/%s", DRD_SOURCE_DIR, file);
+    snprintf(path, sizeof path, "%s/src/%s/%s", DRD_SOURCE_DIR, area_find(file)->name, file);
     FILE *f = fopen(path, "r");
     assert_non_null(f);
     while (fgets(line, sizeof line, f)) {
@@ -149,7 +179,7 @@ static void check_file(const char *file)
     }
     fclose(f);
     if (reads_with_own_numbers(file, has_numbers, has_calls)) {
-        print_error("src/%s: a run's numbers are in trace/numbers.h, not in <sys/syscall.h>\n", file);
+        print_error("%s: a run's numbers are in trace/numbers.h, not in <sys/syscall.h>\n", file);
         violations++;
     }
 }
@@ -157,7 +187,7 @@ static void check_file(const char *file)
 static void check_folder(const char *folder)
 {
     char path[PATH_MAX];
-    snprintf(path, sizeof path, "%s/src/%s", DRD_SOURCE_DIR, folder);
+    snprintf(path, sizeof path, "%s/src/%s/%s", DRD_SOURCE_DIR, area_find(folder)->name, folder);
     DIR *d = opendir(path);
     assert_non_null(d);
     for (struct dirent *entry; (entry = readdir(d));) {
@@ -175,17 +205,29 @@ static void check_folder(const char *folder)
 static void no_arrow_points_back(void **state)
 {
     (void)state;
-    DIR *d = opendir(DRD_SOURCE_DIR "/src");
-    assert_non_null(d);
-    for (struct dirent *entry; (entry = readdir(d));) {
-        if (*entry->d_name == '.')
-            continue;
-        if (!arrow_find(entry->d_name))
-            fail_msg("src/%s has no arrows: add it to this test and to docs/dev/architecture.md", entry->d_name);
-        check_folder(entry->d_name);
+    glob_t found;
+    assert_int_equal(glob(DRD_SOURCE_DIR "/src/*", 0, NULL, &found), 0);
+    assert_int_equal(found.gl_pathc, sizeof areas / sizeof *areas);
+    globfree(&found);
+
+    assert_int_equal(glob(DRD_SOURCE_DIR "/src/*/*", 0, NULL, &found), 0);
+    for (size_t i = 0; i < found.gl_pathc; i++) {
+        const char *folder = strrchr(found.gl_pathv[i], '/') + 1;
+        if (!arrow_find(folder) || !area_find(folder))
+            fail_msg("%s has no arrows or no area: add it to this test and to docs/dev/architecture.md", folder);
+        check_folder(folder);
     }
-    closedir(d);
+    globfree(&found);
     assert_int_equal(violations, 0);
+}
+
+static void arrows_keep_the_order_of_areas(void **state)
+{
+    (void)state;
+    for (const struct arrow *a = arrows; a < arrows + sizeof arrows / sizeof *arrows; a++)
+        for (const struct arrow *b = arrows; b < arrows + sizeof arrows / sizeof *arrows; b++)
+            if (listed(a->to, b->from) && area_find(b->from) > area_find(a->from))
+                fail_msg("%s may not use %s, which is in a later area", a->from, b->from);
 }
 
 static void the_test_itself_sees_violations(void **state)
@@ -212,6 +254,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(no_arrow_points_back),
+        cmocka_unit_test(arrows_keep_the_order_of_areas),
         cmocka_unit_test(the_test_itself_sees_violations),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,4 +1,4 @@
-/* Alignment of two sequences (src/diff/align.h): what is matched is equal and ascends, and nothing that could be is left out. */
+/* Alignment of two sequences (src/judge/diff/align.h): what is matched is equal and ascends, and nothing that could be is left out. */
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,4 +1,4 @@
-/* An array that is first memory and then a file (src/diff/spill.h): it stays where it is, and nothing of it is lost by a drop. */
+/* An array that is first memory and then a file (src/judge/diff/spill.h): it stays where it is, and nothing of it is lost by a drop. */
 #include <stdlib.h>
 #include <string.h>
 

@@ -88,7 +88,7 @@ static void shipped_files_parse(void **state)
 static void damaged_files_parse_or_get_a_message(void **state)
 {
     static const char noise[] = " \n()[]|,=\"#:?.*x1\\";
-    char *whole = textfile_read(DRD_SOURCE_DIR "/src/probe/shipped/etcd.probes", DRD_EXIT_FATAL, NULL);
+    char *whole = textfile_read(DRD_SOURCE_DIR "/src/inspect/probe/shipped/etcd.probes", DRD_EXIT_FATAL, NULL);
     unsigned seed = 1;
     (void)state;
     for (int round = 0; round < 500; round++) {

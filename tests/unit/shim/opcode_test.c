@@ -10,7 +10,7 @@
 static unsigned shim_slow;
 static uint8_t *opcode_search(uint8_t *from, const uint8_t *to, uint8_t second, uint8_t mask);
 #include "shim/arch/x86_64/opcode.c" /* NOLINT(bugprone-suspicious-include) */
-__asm__(".pushsection .text\n.include \"" DRD_SOURCE_DIR "/src/shim/arch/x86_64/opcode_sse2.S\"\n.popsection");
+__asm__(".pushsection .text\n.include \"" DRD_SOURCE_DIR "/src/injected/shim/arch/x86_64/opcode_sse2.S\"\n.popsection");
 
 #define TRIES 100000
 #define TEXT 96

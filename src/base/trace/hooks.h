@@ -1,0 +1,114 @@
+/* What drd shares with the code that it puts into a replayed process (src/inspect/hook). That code is part of drd and
+ * not of the run's loader, so everything here may change. docs/dev/tracer.md explains hooks. x86-64 only. */
+#ifndef DRD_TRACE_HOOKS_H
+#define DRD_TRACE_HOOKS_H
+
+/* Places in a gap of the loader's address plan, within 2 GiB of all libraries. hook.ld repeats the first. */
+#define HOOK_CODE 0x7e801d000000      /* begins with hook_enter */
+#define HOOK_STATE 0x7e801d080000     /* struct hook_state */
+#define HOOK_STACK_END 0x7e801d081000 /* This page is not mapped. */
+#define HOOK_STACK_TOP 0x7e801d180000 /* One stack is enough, since one thread runs at a time. */
+#define HOOK_MAILBOX 0x7e801d180000   /* struct hook_mailbox */
+#define HOOK_LIBRARY_STUBS 0x7e801d200000
+
+/* Places of the resident engine (src/inspect/resident), in another gap. */
+#define RESIDENT_ROOM 0x100000000     /* bytes of each */
+#define RESIDENT_START 0x7eb100000000 /* struct resident_start */
+#define RESIDENT_HEAP 0x7eb200000000  /* shared with drd */
+#define RESIDENT_PROGRAM 0x7eb300000000
+
+#ifndef __ASSEMBLER__
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#define HOOK_PAGE 4096
+#define HOOK_SITES 4096
+#define HOOK_SLOTS (2 * HOOK_SITES)
+#define HOOK_STUB_BYTES 128
+#define HOOK_STUBS_BYTES (HOOK_SITES * HOOK_STUB_BYTES)
+#define HOOK_STUB_SITE (HOOK_STUB_BYTES - 8)    /* A stub ends with the address of its site. */
+#define HOOK_STUB_SECOND (HOOK_STUB_BYTES - 17) /* a byte: the offset of a second moved instruction, or 0 */
+#define HOOK_TRAP 0xf4                          /* hlt. The shim sets no breakpoint of its own on an int3. */
+
+/* Private to the process. drd writes the fields before `path` and `path` itself, before the first hit. */
+struct hook_state {
+    uint64_t rax;           /* A stub has no stack yet when it needs a register. */
+    uint64_t syscall;       /* an instruction whose calls reach the kernel, followed by a return */
+    uint64_t program_stubs; /* near the program, as HOOK_LIBRARY_STUBS is near the libraries */
+    bool is_resident;       /* The process evaluates its hits itself. */
+    char path[600];         /* of the mailbox's file */
+
+    bool has_started;
+    void *fault_handler, *trap_handler; /* the shim's */
+};
+
+/* The stub and hook_enter push this. */
+struct hook_frame {
+    uint64_t xmm[16][2];
+    uint64_t rax, rdx, rcx, rbx, rsi, rdi, rbp, r8, r9, r10, r11, r12, r13, r14, r15;
+    uint64_t flags;
+    uint64_t stub; /* the return address */
+    uint64_t rsp;
+};
+
+struct hook_slot {
+    uint64_t site; /* 0: the slot is free */
+    uint64_t stub;
+    bool is_muted; /* Its hits are only counted. */
+    bool is_spare; /* No point is there yet, so it has no hits. */
+};
+
+enum hook_turn { HOOK_PROCESS_RUNS, HOOK_DRD_READS };
+
+/* What the resident engine asks of drd. */
+enum hook_call {
+    HOOK_OPEN_HEAP = 1, /* the descriptor of its memfd */
+    HOOK_SET_POINTS,    /* the address and the number of all its struct tracer_point */
+};
+
+/* What the resident engine knows of its process. The request of the tracer's client follows the switches. */
+struct resident_start {
+    uint64_t events; /* the address of the shim's count */
+    uint64_t base;   /* of the program */
+    char program[4096];
+    uint64_t switches;
+    struct resident_switch {
+        uint64_t first_event; /* that a hit in this thread precedes */
+        uint32_t thread;
+    } switched[];
+};
+
+/* Shared memory. The process may be hostile, so drd trusts nothing in it. */
+struct hook_mailbox {
+    uint32_t turn;       /* enum hook_turn; a futex */
+    uint64_t muted_hits; /* since drd's last turn */
+    uint64_t site;
+    struct hook_frame frame;
+    bool is_evaluating; /* The resident engine runs, and not the program. */
+    uint64_t call;      /* enum hook_call */
+    uint64_t argument[2];
+    struct hook_slot slot[HOOK_SLOTS];
+};
+
+_Static_assert(HOOK_MAILBOX + sizeof(struct hook_mailbox) <= HOOK_LIBRARY_STUBS, "the mailbox fits");
+
+/* As DWARF numbers them, up to the pc. */
+static inline void hook_registers_export(const struct hook_frame *f, uint64_t site, uint64_t out[17])
+{
+    const uint64_t value[] = {f->rax, f->rdx, f->rcx, f->rbx, f->rsi, f->rdi, f->rbp, f->rsp, f->r8,
+                              f->r9,  f->r10, f->r11, f->r12, f->r13, f->r14, f->r15, site};
+    __builtin_memcpy(out, value, sizeof value);
+}
+
+/* The slot of a site, or a free one. */
+static inline struct hook_slot *hook_slot_find(struct hook_mailbox *m, uint64_t site)
+{
+    uint32_t i = (uint32_t)(site * 0x9e3779b97f4a7c15u >> 40) % HOOK_SLOTS;
+    for (uint32_t tried = 0; tried < HOOK_SLOTS && m->slot[i].site && m->slot[i].site != site; tried++)
+        i = (i + 1) % HOOK_SLOTS;
+    return &m->slot[i];
+}
+
+#endif
+#endif

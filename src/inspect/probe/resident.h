@@ -1,0 +1,24 @@
+/* Has a replayed Go process apply probe files to itself, with the resident engine (src/inspect/resident). That saves
+ * two context switches and several reads of its memory at each hit. */
+#ifndef DRD_PROBE_RESIDENT_H
+#define DRD_PROBE_RESIDENT_H
+
+#include "probe/apply.h"
+
+struct resident_request {
+    uint64_t events; /* of the process */
+    enum probe_mode mode;
+    size_t files;
+    char text[]; /* the process's node and program, then the name and the text of each file; each ends with a zero */
+};
+
+/* It lies at the start of the engine's heap, and is complete after each hit. */
+struct resident_result {
+    struct nodes nodes;
+    struct probe_file *file[FILES_MOST];
+};
+
+/* The `offer` of a session whose context is a struct nodes. */
+enum session_offer resident_offer(void *nodes, struct tracer *t, const struct store_process *p, struct drd_error *e);
+
+#endif

@@ -1,0 +1,457 @@
+#include "source/values.h"
+
+#include <stdlib.h>
+
+#include "failure/failure.h"
+#include "failure/frames.h"
+#include "tracer/goroutines.h"
+#include "tracer/tracer_stack.h"
+#include "source/syntax.h"
+#include "source/variables.h"
+#include "util/alloc.h"
+#include "util/text.h"
+
+#define HITS_MOST 1000 /* of one excerpt's lines; then the replay skips most of the way that is left */
+#define PAUSES_MOST 6
+#define COPIES_MOST 64 /* of a line in an inlined function */
+#define TASKS_KEPT 32
+
+/* What one task saw at its latest visits. */
+struct sighting {
+    uint64_t task;
+    struct excerpt_line guard; /* at the condition, which it may have passed again since */
+    struct excerpt_line line[EXCERPT_LINES];
+};
+
+struct request {
+    struct excerpt *excerpt;
+    struct sites sites; /* those of the place's line, then those of its condition */
+    size_t main_sites;
+    size_t main;               /* indices into the excerpt's lines */
+    size_t guard;              /* equal to `main` if there is none */
+    struct sighting *sighting; /* the most recent first */
+    size_t sightings;
+    unsigned hits, pauses;
+    unsigned failures; /* calls of Fail from the line */
+    struct sighting *first_failure;
+    unsigned late_visits; /* since the anchor was set */
+    uint64_t anchor_task; /* Its sighting is frozen, since it has hit an anchor that names no task. */
+    uint64_t resumes;     /* Its points are off until this event. */
+    bool is_done;
+};
+
+/* A point of the tracer belongs to a site of a request, or else to its anchor. */
+struct owner {
+    struct request *request;
+    struct site *site;
+};
+
+struct pass {
+    struct tracer *tracer;
+    struct program *program;
+    struct unwinder *unwinder;
+    struct go_runtime runtime;
+    struct variables variables;
+    struct request *request;
+    size_t requests;
+    struct tracer_point *point;
+    struct owner *owner;
+    size_t points, owners;
+    uint64_t go_fail, go_panic; /* addresses; 0 in other languages */
+    bool needs_arming;
+    struct drd_error error;
+};
+
+/* ---- tasks and their visits ---- */
+
+/* The event at which the anchor is set. */
+static uint64_t anchor_event(const struct excerpt_visit *visit)
+{
+    return (visit->anchor_from ? visit->anchor_from : visit->event) - 1;
+}
+
+static uint64_t task_of(struct pass *p, const struct tracer_stop *stop)
+{
+    struct goroutine g;
+    if (!p->program->go)
+        return stop->thread + 1;
+    return goroutine_of_thread(&p->runtime, tracer_memory(p->tracer), &stop->registers, &g) ? g.id : 0;
+}
+
+static struct sighting *sighting_find(const struct request *q, uint64_t task)
+{
+    for (size_t i = 0; i < q->sightings; i++)
+        if (q->sighting[i].task == task)
+            return &q->sighting[i];
+    return NULL;
+}
+
+/* Moves the task's sighting to the front. A new one takes the place of the oldest. */
+static struct sighting *sighting_renew(struct request *q, uint64_t task)
+{
+    const struct sighting *known = sighting_find(q, task);
+    const struct sighting moved = known ? *known : (struct sighting){.task = task};
+    q->sightings += !known && q->sightings < TASKS_KEPT;
+    const size_t newer = known ? (size_t)(known - q->sighting) : q->sightings - 1;
+    memmove(q->sighting + 1, q->sighting, newer * sizeof *q->sighting);
+    *q->sighting = moved;
+    return q->sighting;
+}
+
+static void visit_read(struct pass *p, struct request *q, struct site *site, uint64_t task)
+{
+    const struct excerpt *x = q->excerpt;
+    const struct tracer_stop *stop = tracer_stopped(p->tracer);
+    const bool is_guard = site >= q->sites.site + q->main_sites;
+    const unsigned line = x->line[is_guard ? q->guard : q->main].number;
+    struct sighting *seen = sighting_renew(q, task);
+    if (is_guard) {
+        seen->guard = x->line[q->guard];
+        variables_read(&p->variables, site, line, &seen->guard);
+        return;
+    }
+
+    q->late_visits += stop->event > anchor_event(&x->visit);
+    seen->line[q->guard] = seen->guard;
+    for (size_t i = 0; i < q->main; i++) { /* The condition of a loop is read in its body. */
+        if (syntax_is_loop(x->line[i].text) && *x->line[q->main].text == ' ') {
+            seen->line[i] = x->line[i];
+            variables_read(&p->variables, site, line, &seen->line[i]);
+        }
+    }
+    for (size_t i = q->main; i < x->lines; i++) { /* The later lines continue its statement. */
+        seen->line[i] = x->line[i];
+        variables_read(&p->variables, site, line, &seen->line[i]);
+    }
+}
+
+/* Takes the values of a visit, which may be NULL. A value that the line above has already shown is left out. */
+static void request_finish(struct pass *p, struct request *q, const struct sighting *seen)
+{
+    struct excerpt *x = q->excerpt;
+    q->is_done = p->needs_arming = true;
+    for (size_t i = 0; seen && i < x->lines; i++) {
+        for (const struct excerpt_value *v = seen->line[i].value; v < seen->line[i].value + seen->line[i].values; v++) {
+            bool is_repeat = false;
+            for (const struct excerpt_line *above = x->line; above < x->line + i; above++)
+                for (size_t k = 0; k < above->values; k++)
+                    is_repeat |= !strcmp(above->value[k].name, v->name) && !strcmp(above->value[k].text, v->text);
+            if (!is_repeat)
+                x->line[i].value[x->line[i].values++] = *v;
+        }
+    }
+}
+
+/* ---- where the running task is ---- */
+
+static size_t stack_read_running(struct pass *p, const struct stack_frame **frames)
+{
+    const uint64_t *value = tracer_stopped(p->tracer)->registers.value;
+    const int memory = tracer_memory(p->tracer);
+    struct pclntab_function function;
+    struct stack_trace trace;
+    if (p->program->go && pclntab_find(&p->program->go->table, value[TRACER_PC], &function)) {
+        const struct go_place at = {
+            .pc = value[TRACER_PC], .stack = value[TRACER_SP], .base = value[RBP], .here = true};
+        stack_trace_go(p->program->go, memory, at, &trace);
+    } else {
+        unwinder_trace(p->unwinder, memory, value, &trace);
+    }
+    return unwinder_name(p->unwinder, &trace, frames);
+}
+
+static bool is_users(const struct stack_frame *f)
+{
+    return f->frame.line && stack_frame_is_own(f) && !frame_is_library(f->frame.file, strlen(f->frame.file), NULL, 0);
+}
+
+/* Whether the running task's stack has the excerpt's line. If so, the excerpt learns what the stack says about it. */
+static bool stack_match(struct pass *p, struct excerpt *x)
+{
+    const struct stack_frame *f;
+    const size_t frames = stack_read_running(p, &f);
+    const struct stack_frame *end = f + frames;
+    while (f < end && (f->frame.line != x->place.line ||
+                       strcmp(text_base_name(f->frame.file), text_base_name(x->place.file)) != 0))
+        f++;
+    if (f == end)
+        return false;
+
+    x->place = f->frame;
+    do
+        f++;
+    while (f < end && !is_users(f));
+    const size_t length = strlen(x->place.function);
+    const bool is_rust_harness = f < end && !strncmp(f->frame.function, x->place.function, length) &&
+                                 !strncmp(f->frame.function + length, "::{", 3) && f->frame.line <= x->place.line;
+    if (f < end && !is_rust_harness && x->role == EXCERPT_FAILURE)
+        x->caller = f->frame;
+    return true;
+}
+
+/* A field of the testing.T whose method Fail has just been called; NULL if it cannot be read. */
+static const char *test_text(struct pass *p, const char *field)
+{
+    struct type *common = type_of_go_name(&p->program->types, "common", "testing");
+    struct value v = value_at(common, tracer_stopped(p->tracer)->registers.value[RAX]);
+    const char *text;
+    size_t length;
+    reader_reset(&p->variables.reader);
+    return common && value_field(&p->variables.reader, v, field, &v) &&
+                   value_bytes(&p->variables.reader, v, &text, &length)
+               ? text
+               : NULL;
+}
+
+/* Several tests of a table can fail at one line, and one test can fail there several times. The right call is the first
+ * after which the test's output has the message. */
+static void fail_see(struct pass *p, struct request *q, uint64_t task)
+{
+    const struct failure_item *report = q->excerpt->visit.report;
+    const char *name = report ? test_text(p, "name") : NULL;
+    if ((name && strncmp(name, report->test, strlen(report->test)) != 0) || !stack_match(p, q->excerpt))
+        return;
+
+    const char *output = report ? test_text(p, "output") : NULL;
+    const struct sighting *seen = sighting_find(q, task);
+    if (output && strstr(output, report->message))
+        request_finish(p, q, seen);
+    else if (!q->failures++ && seen)
+        q->first_failure = xmemdup(seen, sizeof *seen);
+}
+
+/* Several nodes of one process may pass the same instruction between two events. */
+static void anchor_count(struct pass *p, struct request *q, uint64_t task)
+{
+    if (q->anchor_task)
+        request_finish(p, q, NULL);
+    q->anchor_task = task;
+}
+
+static void anchor_see(struct pass *p, struct request *q, uint64_t task)
+{
+    const struct excerpt_visit *visit = &q->excerpt->visit;
+    const bool is_fail = tracer_stopped(p->tracer)->registers.value[TRACER_PC] == p->go_fail;
+    if (!visit->anchor.address) {
+        if (is_fail)
+            fail_see(p, q, task);
+        else if (stack_match(p, q->excerpt)) /* a panic */
+            request_finish(p, q, sighting_find(q, task));
+    } else if (!visit->task) {
+        anchor_count(p, q, task);
+    } else if (task == visit->task && (!visit->anchor_from || q->late_visits)) {
+        request_finish(p, q, sighting_find(q, task));
+    }
+}
+
+/* ---- the pass ---- */
+
+static void point_add(struct pass *p, struct tracer_point point, struct request *q, struct site *site)
+{
+    *ARRAY_ADD(p->point, p->points) = point;
+    *ARRAY_ADD(p->owner, p->owners) = (struct owner){q, site};
+}
+
+/* Go's test runner prints a failure long after the call that reported it. */
+static void points_add(struct pass *p, struct request *q, uint64_t now)
+{
+    const struct excerpt *x = q->excerpt;
+    for (size_t i = 0; i < q->sites.count && now >= q->resumes; i++)
+        point_add(p, (struct tracer_point){.address = q->sites.site[i].address}, q, &q->sites.site[i]);
+    if (x->visit.anchor.address && now >= anchor_event(&x->visit))
+        point_add(p, x->visit.anchor, q, NULL);
+    if (x->role != EXCERPT_FAILURE || x->visit.task)
+        return;
+    if (p->go_fail)
+        point_add(p, (struct tracer_point){.address = p->go_fail}, q, NULL);
+    if (p->go_panic)
+        point_add(p, (struct tracer_point){.address = p->go_panic}, q, NULL);
+}
+
+/* Sets the points, and returns the next event at which they change. TRACER_NO_EVENT: all requests are done. */
+static uint64_t pass_arm(struct pass *p, uint64_t now)
+{
+    uint64_t next = TRACER_NO_EVENT;
+    p->points = p->owners = 0;
+    for (struct request *q = p->request; q < p->request + p->requests; q++) {
+        const struct excerpt_visit *visit = &q->excerpt->visit;
+        const bool awaits_anchor = visit->anchor.address && now < anchor_event(visit);
+        const uint64_t due = awaits_anchor ? anchor_event(visit) : visit->event;
+        if (q->is_done)
+            continue;
+        if (!visit->is_here)
+            points_add(p, q, now);
+        if (due < next)
+            next = due;
+        if (q->resumes > now && q->resumes < next)
+            next = q->resumes;
+    }
+    p->needs_arming = false;
+    return tracer_set_points(p->tracer, p->point, p->points, NULL) ? next : TRACER_NO_EVENT;
+}
+
+/* A visit during the pause would be missed, so what was seen before it no longer counts. */
+static void request_pause(struct pass *p, struct request *q, uint64_t now)
+{
+    const uint64_t left = q->excerpt->visit.event - now;
+    q->sightings = q->hits = 0;
+    q->resumes = left > 1 && ++q->pauses < PAUSES_MOST ? now + left - left / 8 - 1 : TRACER_NO_EVENT;
+    p->needs_arming = true;
+}
+
+static void hits_handle(struct pass *p, const struct tracer_stop *stop)
+{
+    const uint64_t task = task_of(p, stop);
+    for (size_t i = 0; i < stop->hits && task; i++) {
+        const struct owner owner = p->owner[stop->hit[i]];
+        struct request *q = owner.request;
+        const uint64_t wanted = q->excerpt->visit.task;
+        if (q->is_done)
+            continue;
+        if (!owner.site)
+            anchor_see(p, q, task);
+        else if (++q->hits > HITS_MOST)
+            request_pause(p, q, stop->event);
+        else if (!q->anchor_task && (!wanted || wanted == task))
+            visit_read(p, q, owner.site, task);
+    }
+}
+
+static void here_read(struct pass *p, struct request *q, const struct tracer_stop *stop, uint64_t task)
+{
+    const struct excerpt *x = q->excerpt;
+    resolve_dwarf_address(p->program, stop->registers.value[TRACER_PC], &q->sites);
+    q->main_sites = q->sites.count;
+    if (!q->sites.count)
+        return;
+    variables_add_globals(&p->variables, q->sites.site, x->line[q->main].text);
+    visit_read(p, q, q->sites.site, task);
+}
+
+static void event_handle(struct pass *p, const struct tracer_stop *stop, bool is_end)
+{
+    const uint64_t running = task_of(p, stop);
+    for (struct request *q = p->request; q < p->request + p->requests; q++) {
+        const struct excerpt_visit *visit = &q->excerpt->visit;
+        if (q->is_done || (visit->event > stop->event && !is_end))
+            continue;
+        if (visit->is_here && running == visit->task)
+            here_read(p, q, stop, running);
+
+        const bool has_single_visit = visit->anchor_from && q->late_visits == 1;
+        uint64_t task = visit->anchor.address && !has_single_visit ? q->anchor_task : visit->task;
+        const bool needs_stack = !visit->task || (q->excerpt->role == EXCERPT_FAILURE && running == visit->task);
+        if (needs_stack && !visit->anchor.address && stack_match(p, q->excerpt))
+            task = running;
+
+        /* Assertion libraries reformat their messages, so fail_see may not have found the message. */
+        const bool has_failed_once = !task && q->failures == 1;
+        request_finish(p, q, has_failed_once ? q->first_failure : sighting_find(q, task));
+    }
+    p->needs_arming = true;
+}
+
+static void pass_run(struct pass *p)
+{
+    const struct tracer_stop *stop = tracer_goto(p->tracer, 0, &p->error);
+    uint64_t until = 0;
+    p->needs_arming = true;
+    while (stop && stop->reason != TRACER_DIVERGED) {
+        if (p->needs_arming && (until = pass_arm(p, stop->event)) == TRACER_NO_EVENT)
+            return;
+        const bool has_arrived = stop->event > until || (stop->event == until && stop->is_at_event);
+        stop = has_arrived ? stop : tracer_continue(p->tracer, until, &p->error);
+        if (stop && stop->reason == TRACER_HIT && !has_arrived)
+            hits_handle(p, stop);
+        else if (stop && stop->reason != TRACER_DIVERGED)
+            event_handle(p, stop, stop->reason == TRACER_END);
+    }
+}
+
+/* ---- setting up ---- */
+
+/* A line of Go that only calls an inlined function, such as Lock, has a mark in Go's table but no statement in DWARF.
+ */
+static void marks_add(struct pass *p, const char *file, unsigned line, struct sites *out)
+{
+    uint64_t address[COPIES_MOST];
+    const size_t count = pclntab_addresses(&p->program->go->table, file, line, address, COPIES_MOST);
+    for (size_t i = 0; i < count && i < COPIES_MOST; i++)
+        resolve_dwarf_address(p->program, address[i], out);
+}
+
+static void sites_add(struct pass *p, struct request *q, size_t first, size_t end)
+{
+    const struct excerpt *x = q->excerpt;
+    const size_t before = q->sites.count;
+    resolve_dwarf_line(p->program, text_base_name(x->place.file), x->line[first].number, &q->sites);
+    if (q->sites.count == before && p->program->go)
+        marks_add(p, text_base_name(x->place.file), x->line[first].number, &q->sites);
+    for (size_t i = before; i < q->sites.count; i++)
+        for (size_t k = 0; k < end; k++)
+            if (k >= first || syntax_is_loop(x->line[k].text))
+                variables_add_globals(&p->variables, &q->sites.site[i], x->line[k].text);
+}
+
+/* The start of a loop's line is passed only before the first round, so its values would be out of date. */
+static void request_init(struct pass *p, struct request *q, struct excerpt *x)
+{
+    *q = (struct request){x, .sighting = xcalloc(TASKS_KEPT, sizeof *q->sighting)};
+    while (q->main + 1 < x->lines && x->line[q->main].number != x->place.line)
+        q->main++;
+    q->guard = q->main;
+    for (size_t i = 0; i < q->main; i++)
+        if (syntax_is_condition(x->line[i].text) && *x->line[q->main].text == ' ')
+            q->guard = i;
+    if (x->visit.is_here || syntax_is_loop(x->line[q->main].text))
+        return;
+
+    sites_add(p, q, q->main, x->lines);
+    q->main_sites = q->sites.count;
+    if (q->guard != q->main)
+        sites_add(p, q, q->guard, q->guard + 1);
+    q->is_done = !q->main_sites && x->role != EXCERPT_FAILURE;
+}
+
+static uint64_t go_function(const struct go_program *go, const char *name)
+{
+    struct pclntab_function function;
+    return go && pclntab_lookup(&go->table, name, &function) ? pclntab_body(&go->table, &function) : 0;
+}
+
+bool values_read(struct excerpt **x, size_t count, struct tracer *t, struct store *s)
+{
+    const struct tracer_object *object;
+    if (!tracer_hides_shim(t))
+        return true;
+
+    const size_t objects = tracer_objects(t, &object);
+    struct pass *p = xmalloc(sizeof *p);
+    *p = (struct pass){t, program_open(object, objects), tracer_unwinder(t),
+                       .request = xcalloc(count, sizeof *p->request)};
+    variables_init(&p->variables, p->program, t, s);
+    if (p->unwinder && (!p->program->go || go_runtime_init(&p->runtime, p->program->go))) {
+        program_read_dwarf(p->program);
+        p->go_fail = go_function(p->program->go, "testing.(*common).Fail");
+        p->go_panic = go_function(p->program->go, "runtime.gopanic");
+        for (; p->requests < count; p->requests++)
+            request_init(p, &p->request[p->requests], x[p->requests]);
+        pass_run(p);
+    }
+
+    const bool is_interrupted = p->error.exit_code > 128;
+    tracer_set_points(t, NULL, 0, NULL);
+    for (size_t i = 0; i < p->requests; i++) {
+        sites_fini(&p->request[i].sites);
+        free(p->request[i].sighting);
+        free(p->request[i].first_failure);
+    }
+    variables_fini(&p->variables);
+    unwinder_destroy(p->unwinder);
+    program_close(p->program);
+    free(p->request);
+    free(p->point);
+    free(p->owner);
+    free(p);
+    return !is_interrupted;
+}

@@ -1,0 +1,282 @@
+/* The format is that of HotSpot 8 to 25: services/threadService.cpp and runtime/vframe.cpp of OpenJDK. */
+#include "waits/java_dump.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "failure/java_dumpers.h"
+#include "trace/numbers.h"
+#include "util/alloc.h"
+#include "util/buffer.h"
+#include "util/text.h"
+
+#define DUMP_MOST (16u << 20)
+#define THREADS_MOST 4096
+
+struct thread {
+    struct waiter waiter;
+    struct replay_frame own; /* the latest frame of the program's own code */
+    uint64_t awaited;        /* the address of a lock; 0: none */
+    bool has_test_frame;
+};
+
+struct held_lock {
+    uint64_t address;
+    size_t thread;
+    struct replay_frame frame; /* `object` is "" until the frame that took the lock, or its caller, is known */
+};
+
+struct dump {
+    struct thread *thread;
+    size_t threads;
+    struct held_lock *held;
+    size_t locks;
+    bool is_in_thread;   /* The lines are of the last thread. */
+    bool is_in_deadlock; /* The JVM lists the cycles that it has found. */
+    uint64_t cycle_lock; /* there: the lock of the previous line */
+};
+
+static bool starts(const char *text, const char *prefix)
+{
+    return !strncmp(text, prefix, strlen(prefix));
+}
+
+/* --- frames --- */
+
+bool java_is_program(const char *exe)
+{
+    return !strcmp(text_base_name(exe), "java");
+}
+
+bool java_is_test(const struct replay_frame *f)
+{
+    const bool has_suffix = strstr(f->file, "Test.") || strstr(f->file, "Tests.") || strstr(f->file, "IT.");
+    return !strcmp(f->object, "java") && (has_suffix || starts(f->file, "Test"));
+}
+
+static bool is_platform(const char *function)
+{
+    static const char *const packages[] = {"java.",    "javax.",     "jdk.",        "sun.",
+                                           "com.sun.", "org.junit.", "org.testng.", "org.apache.maven."};
+    for (size_t i = 0; i < sizeof packages / sizeof *packages; i++) {
+        if (starts(function, packages[i]))
+            return true;
+    }
+    return strstr(function, "$$Lambda") != NULL;
+}
+
+/* The innermost frames of the platform show what a thread waits for. */
+static void kind_refine(struct waiter *w, const char *function)
+{
+    static const struct {
+        const char *part;
+        enum wait_kind kind;
+    } kinds[] = {
+        {"Thread.sleep", WAIT_SLEEP},     {"Thread.join", WAIT_JOIN},
+        {"Object.wait", WAIT_CONDITION},  {"ConditionObject.await", WAIT_CONDITION},
+        {"ReentrantLock.", WAIT_MUTEX},   {"$ReadLock.", WAIT_READ_LOCK},
+        {"$WriteLock.", WAIT_WRITE_LOCK}, {"sun.nio.ch.", WAIT_IO},
+    };
+    for (size_t i = 0; !w->frames && i < sizeof kinds / sizeof *kinds; i++) {
+        if (strstr(function, kinds[i].part) && w->kind != WAIT_MUTEX)
+            w->kind = kinds[i].kind;
+    }
+}
+
+/* "org.example.Node.append(app//Node.java:12)" */
+static struct replay_frame frame_parse(char *text)
+{
+    struct replay_frame f = {.object = "java"};
+    char *place = strchrnul(text, '(');
+    if (*place)
+        *place++ = '\0';
+    place[strcspn(place, ")")] = '\0';
+    char *colon = strrchr(place, ':');
+    if (colon) {
+        *colon = '\0';
+        f.line = (unsigned)strtoul(colon + 1, NULL, 10);
+        text_copy(text_base_name(place), f.file, sizeof f.file);
+    }
+
+    const char *method = strrchr(text, '.');
+    const char *class = method ? memrchr(text, '.', (size_t)(method - text)) : NULL;
+    text_copy(class ? class + 1 : text, f.function, sizeof f.function);
+    return f;
+}
+
+static void frame_add(struct dump *d, char *text)
+{
+    struct thread *t = &d->thread[d->threads - 1];
+    struct waiter *w = &t->waiter;
+    if (is_platform(text)) {
+        kind_refine(w, text);
+        *t->own.object = '\0';
+        return;
+    }
+
+    t->own = frame_parse(text);
+    for (size_t i = d->locks; i-- > 0 && d->held[i].thread == d->threads - 1 && !*d->held[i].frame.object;)
+        d->held[i].frame = t->own;
+
+    /* A test that waits deep inside a library is shown at its own line. */
+    const bool is_test = java_is_test(&t->own);
+    if (is_test && !t->has_test_frame && w->frames == WAIT_FRAMES)
+        w->frames = 0;
+    t->has_test_frame |= is_test;
+    if (w->frames < WAIT_FRAMES)
+        w->frame[w->frames++] = t->own;
+}
+
+/* --- lines --- */
+
+static uint64_t address_after(const char *line, const char *prefix)
+{
+    const char *at = strstr(line, prefix);
+    return at ? strtoull(at + strlen(prefix), NULL, 16) : 0;
+}
+
+/* "main" #1 prio=5 ...; the JVM's own threads have no number. */
+static void thread_begin(struct dump *d, char *line)
+{
+    char *end = strstr(line + 1, "\" #");
+    d->is_in_thread = end && d->threads < THREADS_MOST;
+    if (!d->is_in_thread)
+        return;
+
+    *end = '\0';
+    struct thread *t = ARRAY_ADD(d->thread, d->threads);
+    *t = (struct thread){.waiter = {.id = strtoull(end + 3, NULL, 10), .count = 1}};
+    text_copy(line + 1, t->waiter.name, sizeof t->waiter.name);
+}
+
+static void lock_line_parse(struct dump *d, const char *line)
+{
+    struct thread *t = &d->thread[d->threads - 1];
+    const uint64_t address = address_after(line, "<0x");
+    if (starts(line, "- waiting on ")) {
+        t->awaited = address; /* Object.wait has released this monitor. */
+    } else if (starts(line, "- waiting to ") || starts(line, "- parking to wait for ")) {
+        t->awaited = address;
+    } else if (address && address != t->awaited) { /* "- locked <0x...>", or an ownable synchronizer */
+        *ARRAY_ADD(d->held, d->locks) = (struct held_lock){address, d->threads - 1, {.line = 0}};
+        if (starts(line, "- locked "))
+            d->held[d->locks - 1].frame = t->own;
+    }
+}
+
+static void thread_line_parse(struct dump *d, char *line)
+{
+    struct waiter *w = &d->thread[d->threads - 1].waiter;
+    if (starts(line, "at ")) {
+        frame_add(d, line + 3);
+    } else if (starts(line, "- ")) {
+        lock_line_parse(d, line);
+    } else if (starts(line, "java.lang.Thread.State: ") && !strstr(line, "RUNNABLE")) {
+        w->kind = strstr(line, "BLOCKED") ? WAIT_MUTEX : WAIT_OTHER;
+        w->is_timed = strstr(line, "TIMED_WAITING") && !strstr(line, "sleeping");
+    }
+}
+
+/* Only this list names the holders of ReentrantLock and its like. Names are not unique, but a holder waits too. */
+static void deadlock_line_parse(struct dump *d, char *line)
+{
+    if (starts(line, "waiting ")) {
+        d->cycle_lock = address_after(line, "ownable synchronizer 0x");
+        return;
+    }
+    char *end = strrchr(line, '"');
+    if (!d->cycle_lock || !starts(line, "which is held by \"") || end == strchr(line, '"'))
+        return;
+
+    *end = '\0';
+    char name[sizeof d->thread->waiter.name];
+    text_copy(strchr(line, '"') + 1, name, sizeof name);
+    for (size_t i = 0; i < d->threads; i++) {
+        const struct thread *t = &d->thread[i];
+        if (!strcmp(t->waiter.name, name) && t->awaited != d->cycle_lock && wait_is_for_lock(t->waiter.kind)) {
+            *ARRAY_ADD(d->held, d->locks) = (struct held_lock){d->cycle_lock, i, {.line = 0}};
+            break;
+        }
+    }
+    d->cycle_lock = 0;
+}
+
+static void line_parse(struct dump *d, char *line)
+{
+    const size_t indent = strspn(line, " \t");
+    if (starts(line, "Found one Java-level deadlock"))
+        d->is_in_deadlock = true;
+    else if (d->is_in_deadlock)
+        deadlock_line_parse(d, line + indent);
+    else if (*line == '"')
+        thread_begin(d, line);
+    else if (d->is_in_thread && indent)
+        thread_line_parse(d, line + indent);
+}
+
+/* --- waiters --- */
+
+static void holder_link(struct dump *d, struct thread *t)
+{
+    struct waiter *w = &t->waiter;
+    /* The outermost frame that locked a monitor comes last. */
+    for (size_t i = d->locks; t->awaited && wait_is_for_lock(w->kind) && !w->links && i-- > 0;) {
+        const struct held_lock *held = &d->held[i];
+        if (held->address == t->awaited)
+            w->link[w->links++] =
+                (struct wait_link){.who = d->thread[held->thread].waiter.id, .role = ROLE_HOLDS, .frame = held->frame};
+    }
+}
+
+void java_dump_parse(char *text, struct waits *w)
+{
+    struct dump d = {0};
+    for (char *line; (line = strsep(&text, "\n"));)
+        line_parse(&d, line);
+
+    struct waiter *all = xcalloc(d.threads + 1, sizeof *all);
+    for (size_t i = 0; i < d.threads; i++) {
+        holder_link(&d, &d.thread[i]);
+        all[i] = d.thread[i].waiter;
+    }
+    waits_fold(w, all, d.threads);
+    free(all);
+    free(d.thread);
+    free(d.held);
+}
+
+/* --- the stream --- */
+
+static bool is_write(const void *context, int32_t call)
+{
+    (void)context;
+    return call == SYS_write;
+}
+
+void java_dump_read(struct waits *w, struct store *s)
+{
+    struct java_dumpers dumpers = {0};
+    struct buffer text = {0};
+    struct trace_event event;
+    struct stream *st = stream_open(s, w->process, NULL);
+    while (st && stream_next_wanted(st, &event, is_write, NULL, NULL) == 1) {
+        if (event.call != SYS_write || !event.input[1].data || !java_dump_has(&dumpers, &event))
+            continue;
+        if (java_dump_begins(&event)) {
+            text.length = 0;
+            w->event = event.sequence;
+        }
+        if (text.length < DUMP_MOST)
+            buffer_add(&text, event.input[1].data, event.input[1].length);
+    }
+    stream_close(st);
+
+    buffer_add(&text, "", 1);
+    java_dump_parse((char *)text.data, w);
+    free(text.data);
+    if (dumpers.count)
+        waits_store(w, s);
+    else
+        text_copy("its threads were not read: the JVM printed no thread dump", w->note, sizeof w->note);
+}

@@ -1,0 +1,630 @@
+#include "explain/account.h"
+
+#include <inttypes.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/wait.h>
+
+#include "explain/conclusion.h"
+#include "explain/diagnosis.h"
+#include "explain/ends.h"
+#include "explain/observed.h"
+#include "explain/panics.h"
+#include "failure/frames.h"
+#include "failure/problem.h"
+#include "program/rust.h"
+#include "store/redact.h"
+#include "util/alloc.h"
+#include "util/text.h"
+
+#define OTHERS_NAMED 10
+#define ROW_WIDTH 69        /* of 80 columns, after the label */
+#define EVENTS_MOST 3000000 /* what is read once more in a few seconds */
+
+void account_name_event(const struct conclusion_run *run, uint32_t process, uint64_t sequence, char *out, size_t size)
+{
+    const struct store_process *p = store_process_find(run->process, run->processes, process);
+    *out = '\0';
+    if (p)
+        event_name(p, sequence, out, size);
+}
+
+/* ---- the source ---- */
+
+/* The first function of the program's own that has a line: what its libraries put inline there says less. `frames`:
+ * none has one. */
+static size_t first_own(const struct replay_frame *frame, size_t frames)
+{
+    size_t first = frames;
+    for (size_t i = frames; i-- > 0;) {
+        if (frame[i].line)
+            first = i;
+    }
+    for (size_t i = first; i < frames; i++) {
+        if (frame[i].line && !frame_is_library(frame[i].file, strlen(frame[i].file), NULL, 0))
+            return i;
+    }
+    return first;
+}
+
+/* The frame that the words name, else the first that has a line. A test runner writes what its tests said some time
+ * later: then the stack is that of the runner, and of no use. */
+static size_t first_frame(const struct failure_item *item, const struct replay_frame *frame, size_t frames)
+{
+    for (size_t i = 0; item->line && i < frames; i++) {
+        bool is_named =
+            frame[i].line == item->line && !strcmp(text_base_name(frame[i].file), text_base_name(item->file));
+        if (is_named)
+            return i;
+    }
+    return item->line ? frames : first_own(frame, frames);
+}
+
+static void take_frames(struct account *a, const struct replay_frame *frame, size_t first, size_t found)
+{
+    for (size_t i = first; i < found && a->frames < ACCOUNT_FRAMES; i++)
+        a->frame[a->frames++] = frame[i];
+}
+
+/* A runner that stands in its library alone, as Go's threads do, says nothing of the test. */
+static void take_own(struct account *a, const struct replay_frame *frame, size_t first, size_t found)
+{
+    if (first < found && !frame_is_library(frame[first].file, strlen(frame[first].file), NULL, 0))
+        take_frames(a, frame, first, found);
+}
+
+/* What a shell prints is its script's: the place in the shell itself would help nobody. */
+static bool is_by_shell(const struct conclusion_run *run, uint32_t process)
+{
+    static const char *const shells[] = {"sh", "dash", "bash", "ksh", "mksh", "zsh", "busybox"};
+    const struct store_process *p = store_process_find(run->process, run->processes, process);
+    for (size_t i = 0; p && p->exe && i < sizeof shells / sizeof *shells; i++) {
+        if (!strcmp(text_base_name(p->exe), shells[i]))
+            return true;
+    }
+    return false;
+}
+
+static void add_source(struct account *a, const struct conclusion_run *run)
+{
+    struct replay_frame frame[FRAMES_MAX];
+    struct drd_error e = {0};
+    char note[256];
+    size_t found = 0;
+    const struct failure_item *item = a->item;
+    bool is_known = item->line && item->function[0];
+    bool has_only_begun = *item->test && !*item->message; /* The stack is that of its runner. */
+    if (!item->process || is_known || has_only_begun || a->frames || !store_has(run->store, STORE_STREAMS) ||
+        is_by_shell(run, item->process))
+        return;
+    if (replay_frames(run->store, run->process, run->processes, item->process, item->event, frame, FRAMES_MAX, &found,
+                      note, &e))
+        take_own(a, frame, first_frame(item, frame, found), found);
+}
+
+/* When Go's tests time out, the first test in the dump of goroutines may only wait for its subtest. */
+static void add_subtest(struct account *a)
+{
+    const struct hangs *all = a->verdict->hangs;
+    const struct waits *waits = all && all->count ? &all->item[0].waits : NULL;
+    const struct waiter *subtest = NULL;
+    bool names_parent = false;
+    if (!waits || waits->process != a->item->process || hangs_event(all))
+        return;
+
+    for (const struct waiter *w = waits->waiter; w < waits->waiter + waits->waiters; w++) {
+        names_parent |= w->test == TEST_AWAITS_OTHERS && first_frame(a->item, w->frame, w->frames) < w->frames;
+        if (w->test == TEST_RUNS && (!subtest || w->id > subtest->id))
+            subtest = w;
+    }
+    if (!a->item->line || !names_parent || !subtest)
+        return;
+    take_frames(a, subtest->frame, first_own(subtest->frame, subtest->frames), subtest->frames);
+    a->visit = (struct excerpt_visit){waits->process, subtest->id, .event = waits->event};
+}
+
+/* Who died by a signal of its own doing: a node, else the command or what it ran; or the command that timed out. */
+static const struct store_process *find_crashed(const struct conclusion *c, const struct conclusion_run *run,
+                                                int *signal)
+{
+    const struct failure_ending *crash = &c->failure.crash;
+    if (c->crashed && WIFSIGNALED(c->crash_status)) {
+        *signal = WTERMSIG(c->crash_status);
+        return c->crashed;
+    }
+    if (!c->crashed && !crash->process && c->failure.command.end == FAILURE_END_TIMEOUT) {
+        *signal = SIGTERM; /* it waits where it was ended */
+        return store_process_find(run->process, run->processes, c->failure.command.process);
+    }
+    if (c->crashed || !crash->process)
+        return NULL;
+    *signal = crash->status;
+    return store_process_find(run->process, run->processes, crash->process);
+}
+
+/* Where that was. A fault is no event, and stands behind the last one; abort() ends by sending itself a signal, which
+ * is the last. Words that name the failure have a place of their own. */
+static void add_fault(struct account *a, const struct conclusion *c, const struct conclusion_run *run)
+{
+    struct replay_frame frame[FRAMES_MAX];
+    struct drd_error e = {0};
+    char note[256];
+    size_t found = 0;
+    int signal = 0;
+    const struct store_process *p = find_crashed(c, run, &signal);
+    bool is_fault = signal == SIGTERM || signal == SIGSEGV || signal == SIGBUS || signal == SIGFPE || signal == SIGILL;
+    bool is_told = a->item && (a->item->line || (account_is_telling(a) && !is_fault));
+    if (!p || !p->events || is_told || (!is_fault && signal != SIGABRT) || !store_has(run->store, STORE_STREAMS))
+        return;
+
+    /* A replay has no full disk, and runs past the access. The library that maps the file made the last call. */
+    const bool replays = is_fault && signal != SIGBUS;
+    const uint64_t event = replays ? p->events : p->events - 1;
+    if (replay_frames(run->store, run->process, run->processes, p->number, event, frame, FRAMES_MAX, &found, note, &e))
+        take_frames(a, frame, signal == SIGBUS ? 0 : first_own(frame, found), found);
+    const struct replay_frame *top = a->frame;
+    if (signal == SIGTERM &&
+        (frame_is_library(top->file, strlen(top->file), NULL, 0) || rust_is_runtime(top->function)))
+        a->frames = 0;
+    if (a->frames)
+        a->visit = (struct excerpt_visit){p->number, .event = event};
+}
+
+/* ---- lines ---- */
+
+struct account_line *account_add_line(struct account *a, const char *label, const char *event)
+{
+    if (a->lines == ACCOUNT_LINES)
+        return NULL;
+    struct account_line *l = &a->line[a->lines++];
+    l->label = label;
+    snprintf(l->event, sizeof l->event, "%s", event);
+    return l;
+}
+
+void account_add_excerpt(struct account *a, enum excerpt_role role, const struct replay_frame *place,
+                         const struct excerpt_visit *visit)
+{
+    const struct excerpt *x = a->lines < ACCOUNT_LINES ? excerpts_want(a->excerpts, role, place, visit) : NULL;
+    if (!x)
+        return;
+    if (!a->lines || a->line[a->lines - 1].excerpt)
+        account_add_line(a, "", "");
+    a->line[a->lines - 1].excerpt = x;
+}
+
+static void describe_end(const struct failure_ending *end, uint64_t duration, char *out, size_t size)
+{
+    char after[TEXT_MAX + 8] = "", time[TEXT_MAX], signal[TEXT_MAX];
+    if (duration)
+        snprintf(after, sizeof after, " after %s", text_duration(duration, time, sizeof time));
+    switch (end->end) {
+    case FAILURE_END_EXIT: snprintf(out, size, "exited with status %d%s", end->status, after); break;
+    case FAILURE_END_SIGNAL:
+        snprintf(out, size, "was killed by %s%s", text_signal(end->status, signal, sizeof signal), after);
+        break;
+    case FAILURE_END_TIMEOUT: snprintf(out, size, "timed out%s (exit status %d)", after, end->status); break;
+    case FAILURE_END_UNKNOWN: snprintf(out, size, "had not ended when the recording stopped"); break;
+    }
+}
+
+void account_item(const struct failure_item *item, char *out, size_t size)
+{
+    char place[300] = "";
+    if (item->line && !strstr(item->message, item->file))
+        snprintf(place, sizeof place, "%s:%u: ", text_base_name(item->file), item->line);
+    snprintf(out, size, "%s%s%s%s", item->test, item->test[0] ? ": " : "", place,
+             item->message[0] ? item->message : "failed");
+}
+
+void account_title(const struct account *a, char *out, size_t size)
+{
+    char end[160];
+    *out = '\0';
+    if (!a || !a->failed)
+        return;
+    bool has_hung = a->failure->command.end == FAILURE_END_TIMEOUT && a->item && !a->item->message[0];
+    if (has_hung) {
+        snprintf(out, size, "%s: did not finish", a->item->test);
+        return;
+    }
+    if (a->is_stuck && !account_is_telling(a)) {
+        snprintf(out, size, "`%s` did not finish", a->command);
+        return;
+    }
+    if (a->item) {
+        account_item(a->item, out, size);
+        return;
+    }
+    describe_end(&a->failure->command, a->failure->duration, end, sizeof end);
+    if (a->frames && a->frame[0].line)
+        snprintf(out, size, "`%s` %s, in %s, %s:%u", a->command, end, a->frame[0].function,
+                 text_base_name(a->frame[0].file), a->frame[0].line);
+    else
+        snprintf(out, size, "`%s` %s, and printed no error message", a->command, end);
+}
+
+bool account_is_telling(const struct account *a)
+{
+    return a->item && a->item->kind != FAILURE_NONE && a->item->kind != FAILURE_LOG &&
+           a->item->kind != FAILURE_LAST_LINE;
+}
+
+static bool is_failed_test(const struct account *a, const struct store_process *p)
+{
+    return a->item && a->item->test[0] && a->item->process == p->number;
+}
+
+/* The node that failed: it crashed, or it exited with an error before the command ended. A test may only see that its
+ * cluster is incomplete. NULL: there is none. */
+static const struct store_process *find_failed_node(const struct account *a, const struct conclusion *c,
+                                                    const struct conclusion_run *run, int *status)
+{
+    const struct store_process *command = store_process_find(run->process, run->processes, a->failure->command.process);
+    const struct failure_endings *endings = &a->failure->endings;
+    if (c->crashed && WIFEXITED(c->crash_status) && is_failed_test(a, c->crashed))
+        return NULL; /* It holds the cluster, and exits as any failed test does. */
+    if (c->crashed) {
+        *status = c->crash_status;
+        return c->crashed;
+    }
+    const long which = command && command->end ? ends_left(endings, run->process, run->processes, command->end) : -1;
+    if (which >= 0) {
+        *status = endings->status[which];
+        return &run->process[which];
+    }
+    for (const struct incident *i = NULL; (i = incidents_next(a->incidents, i, INCIDENT_END, NULL));) {
+        if (!i->signal && i->status > 0 && i->process != command &&
+            !is_failed_test(a, i->process)) { /* a server without a name */
+            *status = i->status;
+            return i->process;
+        }
+    }
+    return NULL;
+}
+
+static void tell_end(struct account *a, const struct conclusion *c, const struct conclusion_run *run,
+                     const struct store_process *p, int status)
+{
+    char how[96], event[96], said[INCIDENT_TEXT] = "";
+    const struct failure_ending end = {.end = WIFSIGNALED(status) ? FAILURE_END_SIGNAL : FAILURE_END_EXIT,
+                                       .status = WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status)};
+    const struct incident *error = incidents_last_error(a->incidents, p);
+    const bool is_sudden = end.end == FAILURE_END_SIGNAL && end.status != SIGABRT;
+    if (error && (!is_sudden || error->severity == INCIDENT_FATAL)) {
+        a->quoted = error;
+        text_copy(error->text, said, sizeof said);
+        account_name_event(run, error->last.process, error->last.sequence, event, sizeof event);
+    } else {
+        error = NULL;
+        ends_last_line(run->store, p, p == c->crashed ? ENDS_ERRORS_FIRST : ENDS_NOT_HARMLESS, said, sizeof said);
+        account_name_event(run, p->number, p->events ? p->events - 1 : 0, event, sizeof event);
+    }
+
+    const char *message = a->item ? a->item->message : "";
+    const bool is_own_message = *message && a->item->process == p->number && account_is_telling(a);
+    if (strstr(message, said) || (is_own_message && strstr(said, message)))
+        *said = '\0';
+    describe_end(&end, 0, how, sizeof how);
+    struct account_line *l = account_add_line(a, "", event);
+    const char *between = is_sudden && !error ? "; its last line was: " : ": ";
+    if (l)
+        snprintf(l->text, sizeof l->text, "%.100s %s%s%s", p->node, how, *said ? between : "", said);
+}
+
+/* Every test that failed, not only the first. */
+static void tell_others(struct account *a, const struct conclusion_run *run)
+{
+    const struct failure *f = a->failure;
+    size_t others = 0;
+    for (size_t i = 0; i < f->items; i++) {
+        const struct failure_item *item = &f->item[i];
+        char event[96];
+        if (item == a->item || (!i && a->item == &a->reason) || !item->test[0] || others++ >= OTHERS_NAMED)
+            continue;
+        account_name_event(run, item->process, item->event, event, sizeof event);
+        struct account_line *l = account_add_line(a, "", event);
+        if (l)
+            account_item(item, l->text, sizeof l->text);
+    }
+    const uint64_t more = (others > OTHERS_NAMED ? others - OTHERS_NAMED : 0) + f->more;
+    struct account_line *l = more ? account_add_line(a, "", "") : NULL;
+    if (l)
+        snprintf(l->text, sizeof l->text, "%" PRIu64 " more failed: drd explain --json has %s", more,
+                 f->more ? "the first of them" : "all of them");
+}
+
+/* A node that could not write explains more than the client that it left without an answer. */
+static void tell_disk(struct account *a, const struct conclusion_run *run)
+{
+    for (const struct incident *i = NULL; (i = incidents_next(a->incidents, i, INCIDENT_CALL_FAILED, NULL));) {
+        char event[96];
+        if (!i->is_server || !incident_is_disk_error(i->error))
+            continue;
+        account_name_event(run, i->at.process, i->at.sequence, event, sizeof event);
+        struct account_line *l = account_add_line(a, "", event);
+        if (l)
+            incident_words(i, l->text, sizeof l->text);
+        return;
+    }
+}
+
+static void tell_source(struct account *a)
+{
+    struct account_line *l = a->frames || (a->item && a->item->line) ? account_add_line(a, "SOURCE", "") : NULL;
+    size_t used = 0;
+    if (!l)
+        return;
+    if (!a->frames) {
+        const bool is_long = strlen(a->item->function) + strlen(a->item->file) + strlen("  :12345") > ROW_WIDTH;
+        snprintf(l->text, sizeof l->text, "%s%s%s:%u", a->item->function, a->item->function[0] ? "  " : "",
+                 is_long ? text_base_name(a->item->file) : a->item->file, a->item->line);
+        struct replay_frame place = {.line = a->item->line};
+        text_copy(a->item->function, place.function, sizeof place.function);
+        text_copy(a->item->file, place.file, sizeof place.file);
+        if (!hangs_event(a->verdict->hangs)) /* DEADLOCK needs the room. */
+            account_add_excerpt(a, EXCERPT_FAILURE, &place, &a->visit);
+        return;
+    }
+    for (size_t i = 0; i < a->frames && used < sizeof l->text; i++) {
+        const struct replay_frame *f = &a->frame[i];
+        if (i && !strncmp(f->function, "testing.", 8)) /* Go's runner calls every test. */
+            break;
+        used += (size_t)snprintf(l->text + used, sizeof l->text - used, "%s%s", i ? " <- " : "",
+                                 f->function[0] ? verdict_function_name(f).text : text_base_name(f->object));
+        if (f->line && !i && used < sizeof l->text)
+            used +=
+                (size_t)snprintf(l->text + used, sizeof l->text - used, "  %s:%u ", text_base_name(f->file), f->line);
+    }
+    if (!hangs_event(a->verdict->hangs))
+        account_add_excerpt(a, EXCERPT_FAILURE, a->frame, &a->visit);
+}
+
+/* The command of a named test is mostly a path and that name again, and the first screen has little room. */
+static void tell_command(struct account *a, const char *end)
+{
+    struct account_line *l = account_add_line(a, "", "");
+    char *program = xstrndup(a->command, strcspn(a->command, " "));
+    const bool is_long = strlen(a->command) + strlen(end) + strlen("`` ") > ROW_WIDTH;
+    const bool is_test_program = strstr(a->command, "-test.run") || strstr(program, "/deps/");
+    if (is_long && is_test_program && a->item->test[0])
+        snprintf(l->text, sizeof l->text, "`%s ...` %s", text_base_name(program), end);
+    else
+        snprintf(l->text, sizeof l->text, "`%s` %s", a->command, end);
+    free(program);
+}
+
+static void tell_failure(struct account *a, const struct conclusion *c, const struct conclusion_run *run)
+{
+    char end[160];
+    struct account_line *l = account_add_line(a, "FAILED", a->event);
+    account_title(a, l->text, sizeof l->text);
+    describe_end(&a->failure->command, a->failure->duration, end, sizeof end);
+    if (a->item && !a->is_stuck)
+        tell_command(a, end);
+    char why[400];
+    if (!a->is_stuck && store_fact(run->store, "world_end_text", why, sizeof why))
+        snprintf(account_add_line(a, "", "")->text, sizeof l->text, "The simulator ended it: %s", why);
+    int status = 0;
+    const struct store_process *node = find_failed_node(a, c, run, &status);
+    if (node)
+        tell_end(a, c, run, node, status);
+    tell_others(a, run);
+    tell_disk(a, run);
+    tell_source(a);
+    account_add_race(a);
+
+    if (!node)
+        node = store_process_find(run->process, run->processes, a->failure->command.process);
+    const struct incident *node_end = node ? incidents_end_of(a->incidents, node) : NULL;
+    if (!c->verdict.finding || !c->verdict.cause.rule_break)
+        account_add_files(a, run, node_end);
+}
+
+static void tell_answers(struct account *a)
+{
+    for (size_t i = 0; i < a->answers; i++) {
+        const struct account_answer *answer = &a->answer[i];
+        char before[TEXT_MAX];
+        struct account_line *l = account_add_line(a, i ? "" : "ASKED", answer->event);
+        if (!l)
+            return;
+        text_duration(answer->before, before, sizeof before);
+        size_t used = (size_t)snprintf(l->text, sizeof l->text, "%s%s%s%s", answer->node, answer->state[0] ? ", " : "",
+                                       answer->state, answer->state[0] ? "," : "");
+        char *rest = l->text + used;
+        const size_t room = sizeof l->text - used;
+        const char *request = answer->request[0] ? answer->request : "a request";
+        const char *when = i ? "before" : "before the failure";
+        if (answer->is_answered)
+            snprintf(rest, room, " had answered %s%swith %s, %s %s", answer->request, answer->request[0] ? " " : "",
+                     answer->answer, before, when);
+        else if (answer->is_refused)
+            snprintf(rest, room, " had refused the connection %s %s", before, when);
+        else
+            snprintf(rest, room, " had not answered %s, sent %s %s", request, before, when);
+    }
+}
+
+static void tell_passing(struct account *a)
+{
+    if (!a->passing.run[0] || !a->passing.text[0])
+        return;
+    struct account_line *l = account_add_line(a, "PASSING", a->passing.event);
+    if (l)
+        snprintf(l->text, sizeof l->text, "%s", a->passing.text);
+}
+
+static void tell_experiments(struct account *a, const struct conclusion *c, const struct conclusion_run *run)
+{
+    struct diagnosis stored;
+    if (diagnosis_load(run->store, &stored)) {
+        a->diagnosis = xmemdup(&stored, sizeof stored);
+        diagnosis_tell_cause(a, a->diagnosis);
+    }
+    holds_tell(a, c, run);
+    if (a->diagnosis)
+        diagnosis_tell_delays(a, a->diagnosis);
+}
+
+/* ---- all ---- */
+
+static void choose_item(struct account *a, const struct conclusion *c)
+{
+    const struct failure_item *first = c->failure.items ? &c->failure.item[0] : NULL;
+    const bool is_named = c->item && c->item->test[0];
+    a->item = first && !is_named && (first->test[0] || !c->item) ? first : c->item;
+}
+
+/* A program may print its usage text or "exiting" after the error. The fingerprint stays that of the conclusion's item.
+ */
+static void choose_reason(struct account *a, const struct conclusion_run *run)
+{
+    const bool is_weak = a->item && !account_is_telling(a) && !a->item->test[0];
+    const struct store_process *p = is_weak ? store_process_find(run->process, run->processes, a->item->process) : NULL;
+    const struct incident *error = p && p->status ? incidents_last_error(a->incidents, p) : NULL;
+    if (!error || error->severity < INCIDENT_ERROR || strstr(a->item->message, error->text))
+        return;
+
+    struct problem last;
+    problem_read(a->item->message, &last);
+    const bool is_a_reason =
+        a->item->kind == FAILURE_LOG || (last.level != PROBLEM_NONE && error->severity < INCIDENT_FATAL);
+    if (is_a_reason && !problem_is_farewell(a->item->message))
+        return;
+
+    a->reason =
+        (struct failure_item){.kind = FAILURE_LOG, .process = error->last.process, .event = error->last.sequence};
+    text_copy(error->text, a->reason.message, sizeof a->reason.message);
+    a->item = &a->reason;
+    account_name_event(run, a->item->process, a->item->event, a->event, sizeof a->event);
+}
+
+/* A server's own message has a row among the incidents. The last row is then the end of the command. */
+static void make_last_row(struct account *a, const struct conclusion *c, const struct conclusion_run *run)
+{
+    char how[160];
+    const struct failure_ending *end = &a->failure->command;
+    const struct store_process *p = a->item ? store_process_find(run->process, run->processes, a->item->process) : NULL;
+    a->end = (struct key_event){.time = c->end, .is_failure = true};
+    if (p && store_process_is_helper(p) && account_is_telling(a) && end->end != FAILURE_END_TIMEOUT) {
+        stream_time(run->store, a->item->process, a->item->event, &a->end.time, NULL);
+        snprintf(a->end.text, sizeof a->end.text, "%s fails", a->item->test[0] ? a->item->test : "the check");
+        text_copy(a->event, a->end.event, sizeof a->end.event);
+    } else {
+        if (a->is_stuck)
+            snprintf(how, sizeof how, "cannot continue");
+        else if (end->end == FAILURE_END_TIMEOUT)
+            snprintf(how, sizeof how, "times out");
+        else
+            snprintf(how, sizeof how,
+                     end->end == FAILURE_END_SIGNAL ? "is killed by signal %d" : "exits with status %d", end->status);
+        snprintf(a->end.text, sizeof a->end.text, "the command %s", how);
+        if (end->process)
+            account_name_event(run, end->process, end->event, a->end.event, sizeof a->end.event);
+        const uint64_t finish = store_processes_begin(run->process, run->processes) + a->failure->duration;
+        a->end.time = a->failure->duration ? finish : c->end;
+    }
+    if (a->end.time < a->incidents->end && a->incidents->end != INCIDENT_NEVER)
+        a->end.time = a->incidents->end;
+}
+
+void account_add_timeline(struct account *a, const struct conclusion_run *run, const struct incidents *passed)
+{
+    struct key_events_input in = {a->incidents, passed, run->process, run->processes,
+                                  .end = a->failure->failed ? &a->end : NULL};
+    if (a->item)
+        in.message = (struct flow_at){.process = a->item->process, .sequence = a->item->event};
+    key_events_choose(&a->timeline, &in);
+}
+
+bool account_reads_again(const struct conclusion_run *run)
+{
+    uint64_t events = 0;
+    for (size_t i = 0; i < run->processes; i++)
+        events += run->process[i].events;
+    return events <= EVENTS_MOST && store_has(run->store, STORE_STREAMS);
+}
+
+static struct observed *observe(const struct conclusion_run *run, const struct failure_item *item)
+{
+    if (!account_reads_again(run))
+        return NULL;
+    return observed_read(run->store, run->process, run->processes, item->process, item->event);
+}
+
+/* The connections of a node that crashed are no questions of the test. */
+static bool is_by_server(const struct account *a, const struct conclusion_run *run)
+{
+    const struct store_process *p = store_process_find(run->process, run->processes, a->item->process);
+    return p && !store_process_is_helper(p) && incidents_next(a->incidents, NULL, INCIDENT_LISTEN, p->node) &&
+           !a->item->test[0];
+}
+
+/* What the command asked last, and what was different when it passed: that takes another pass over the run. */
+static void compare(struct account *a, const struct conclusion *c, const struct conclusion_run *run, unsigned wanted)
+{
+    struct observed *o = a->item && a->item->process ? observe(run, a->item) : NULL;
+    if (o)
+        o->incidents = a->incidents;
+    if (o && !is_by_server(a, run))
+        account_ask(a, c, o);
+    if (wanted & CONCLUSION_PASSING)
+        account_compare(a, c, run, o);
+    if (!a->passing.run[0])
+        account_add_timeline(a, run, NULL);
+    tell_failure(a, c, run);
+    observed_free(o);
+}
+
+struct account *account_make(struct conclusion *c, const struct conclusion_run *run, unsigned wanted)
+{
+    struct account *a = xcalloc(1, sizeof *a);
+    a->failure = &c->failure;
+    a->verdict = &c->verdict;
+    a->excerpts = &c->verdict.excerpts;
+    a->failed = c->failure.failed || c->crashed;
+    a->is_stuck = *c->world_end;
+    if (!a->failed)
+        return a;
+    store_fact(run->store, "command", a->command, sizeof a->command);
+    choose_item(a, c);
+    const struct failure_ending *end = &c->failure.command;
+    if (a->item)
+        account_name_event(run, a->item->process, a->item->event, a->event, sizeof a->event);
+    else if (end->process)
+        account_name_event(run, end->process, end->event, a->event, sizeof a->event);
+    if (c->verdict.finding && !account_is_telling(a) && !(wanted & CONCLUSION_UNSHOWN))
+        return a;
+    a->incidents = conclusion_incidents(c, run);
+    choose_reason(a, run);
+    a->is_by_shell = is_by_shell(run, a->item ? a->item->process : end->process);
+    make_last_row(a, c, run);
+    if (a->item)
+        a->visit = (struct excerpt_visit){a->item->process, .event = a->item->event, .report = a->item};
+    if (a->item)
+        add_subtest(a);
+    if (wanted & CONCLUSION_SOURCE)
+        add_fault(a, c, run);
+    if (!panics_choose(a, run, wanted & CONCLUSION_SOURCE) && a->item && wanted & CONCLUSION_SOURCE)
+        add_source(a, run);
+    compare(a, c, run, wanted);
+    panics_tell(a, c, run, wanted & CONCLUSION_SOURCE);
+    tell_experiments(a, c, run);
+    tell_answers(a);
+    tell_passing(a);
+    return a;
+}
+
+void account_free(struct account *a)
+{
+    if (a)
+        free(a->diagnosis);
+    free(a);
+}
+
+bool account_has_passed(const struct account *a)
+{
+    return a && !a->failed && a->failure->command.end != FAILURE_END_UNKNOWN;
+}

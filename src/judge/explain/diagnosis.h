@@ -1,0 +1,146 @@
+/* What the experiments of `drd shrink` found out about a failure. src/search/diagnose fills it and stores it in the
+ * reduced run, and `drd explain` prints it. Times are ns of simulated time. */
+#ifndef DRD_EXPLAIN_DIAGNOSIS_H
+#define DRD_EXPLAIN_DIAGNOSIS_H
+
+#include "store/store.h"
+#include "replay/frames.h"
+#include "trace/schedule.h"
+#include "util/json.h"
+
+#define DIAGNOSIS_FACT "diagnosis"
+#define DIAGNOSIS_FRAMES 6
+#define DIAGNOSIS_DELAYS 3
+#define DIAGNOSIS_SITES 3
+
+struct diagnosis_frame {
+    char function[128];
+    char file[SCHEDULE_PLACE]; /* its base name */
+    unsigned line;             /* 0: the frame is not known */
+    bool is_dependency;        /* its file is in a module or crate that the project depends on */
+    char path[256];            /* of the file, as the compiler was told */
+};
+
+/* Frames of the program's own code, innermost first. A deep stack lacks those before the last one. */
+struct diagnosis_stack {
+    struct diagnosis_frame frame[DIAGNOSIS_FRAMES];
+    size_t frames;
+    uint64_t task;               /* a goroutine's id, or a thread's number plus 1; 0: not known */
+    struct diagnosis_frame test; /* the line of the test function, if the test itself runs here */
+};
+
+struct diagnosis_count {
+    unsigned runs, passed;
+};
+
+enum diagnosis_factor { FACTOR_SCHEDULE, FACTOR_RANDOM, FACTOR_CLOCK, FACTORS };
+
+/* A delay without which the failure did not happen. */
+struct diagnosis_delay {
+    char place[SCHEDULE_PLACE]; /* FILE:LINE, or the name of a call */
+    uint32_t process;
+    uint32_t visit; /* as in a `sleep` step; 0 if only a `hold` step repeats the failure */
+    uint64_t ns;
+    struct diagnosis_stack stack;
+    struct diagnosis_frame test_from, test_to; /* where the test was when the delay began and ended */
+};
+
+/* The last line of the test before which a wait makes it pass. */
+struct diagnosis_wait {
+    unsigned lines_tried;
+    struct diagnosis_stack stack; /* no frames: no wait helped */
+    uint64_t ns;
+    struct diagnosis_count with, without;
+};
+
+/* The test went on waiting after the delay, and a further wait of `ns` did not help. */
+struct diagnosis_never {
+    struct diagnosis_frame frame;
+    uint64_t ns;
+};
+
+enum diagnosis_race_kind {
+    RACE_NONE,
+    RACE_READ_TOO_EARLY, /* the test read a value, and `late` changed it */
+    RACE_LATE_WRITE,     /* `early` used memory that the delayed thread changed afterwards */
+    RACE_LATE_READ,      /* `early` changed memory that the delayed thread read afterwards */
+    RACE_STALE_READ,     /* the delayed thread had read a value in `early`, and `late` changed it during the delay */
+    RACE_KINDS
+};
+
+/* Two accesses to the same memory. */
+struct diagnosis_race {
+    enum diagnosis_race_kind kind;
+    struct diagnosis_stack early, late;
+    uint64_t gap_ns;
+    bool is_update;         /* RACE_READ_TOO_EARLY: the test also changes the value */
+    uint32_t before, after; /* the value, if it is a small number; otherwise they are equal */
+};
+
+/* The test passed when this timer or sleep was longer. If `longer_ns` is 0 it did not, but the timer expires when the
+ * shortest delay that fails ends. */
+struct diagnosis_timer {
+    struct diagnosis_stack stack; /* no frames: none was found */
+    bool is_sleep;
+    uint64_t ns, longer_ns;
+    char runs[128]; /* the function that the timer called; may be "" */
+};
+
+enum diagnosis_input_kind {
+    INPUT_NONE,
+    INPUT_RANDOM_BYTES, /* the test passed when this call got other bytes */
+    INPUT_RANDOM_SEED,  /* the bytes that a process gets at its start matter; no site is known */
+    INPUT_MATH_RAND,    /* the same, and these are the last places at which Go used them */
+    INPUT_MAP_ORDER,
+    INPUT_SELECT,
+    INPUT_CLOCK,       /* the test passed when one of these calls read another time of day */
+    INPUT_FULL_SECOND, /* the same, and a second began between the first two */
+    INPUT_KINDS
+};
+
+struct diagnosis_input {
+    enum diagnosis_input_kind kind;
+    struct diagnosis_stack site[DIAGNOSIS_SITES];
+    size_t sites;
+};
+
+struct diagnosis {
+    bool is_complete;       /* false: shrink was stopped before all experiments had run */
+    bool is_go;             /* its threads are goroutines */
+    bool is_from_recording; /* the simulator repeated the failure of a recorded run */
+    unsigned runs;
+    struct diagnosis_count factor[FACTORS];         /* reruns in which only this factor was different */
+    struct diagnosis_delay delay[DIAGNOSIS_DELAYS]; /* the longest first */
+    size_t delays;
+    uint64_t survives_ns, fails_ns; /* of delay[0]: the longest that passed and the shortest that failed; or both 0 */
+    struct diagnosis_wait wait;
+    struct diagnosis_never never;
+    struct diagnosis_race race, stale;
+    struct diagnosis_timer timer;
+    struct diagnosis_input input;
+};
+
+bool diagnosis_is_same_line(const struct diagnosis_frame *a, const struct diagnosis_frame *b);
+
+/* Whether the reruns have found more than the delays. */
+bool diagnosis_has_cause(const struct diagnosis *d);
+/* The first frame that is not in a dependency; 0 if all are. */
+size_t diagnosis_users_frame(const struct diagnosis_stack *s);
+struct replay_frame diagnosis_place(const struct diagnosis_frame *f);
+
+/* False if the run has none. */
+bool diagnosis_load(struct store *s, struct diagnosis *d);
+bool diagnosis_parse(const char *json, struct diagnosis *d);
+bool diagnosis_store(struct store *s, const struct diagnosis *d, struct drd_error *e);
+/* Writes an object: "diagnosis" in docs/schemas/explain.schema.json. */
+void diagnosis_json(const struct diagnosis *d, struct json_writer *j);
+
+/* diagnosis_text.c: adds lines to an account. The first function tells the cause, and the second continues HOLDS. */
+struct account;
+void diagnosis_tell_cause(struct account *a, const struct diagnosis *d);
+void diagnosis_tell_delays(struct account *a, const struct diagnosis *d);
+/* Asks for the excerpts that these two show. */
+struct excerpts;
+void diagnosis_want_excerpts(const struct diagnosis *d, struct excerpts *all);
+
+#endif

@@ -1,0 +1,409 @@
+/* Chooses the processes whose waits are read, and names a run by its deadlock. */
+#include "explain/hang.h"
+
+#include <inttypes.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+#include <sys/wait.h>
+
+#include "explain/conclusion.h"
+#include "explain/inside.h"
+#include "explain/leak.h"
+#include "explain/panics.h"
+#include "incident/incident.h"
+#include "replay/allowance.h"
+#include "waits/java_dump.h"
+#include "store/redact.h"
+#include "trace/numbers.h"
+#include "util/alloc.h"
+#include "util/monotonic.h"
+#include "util/text.h"
+
+#define SECONDS_MOST 30 /* for all replays of one run */
+#define SECOND 1000000000u
+#define TEARDOWN_MOST (3ull * SECOND) /* from the signal of a timeout to the end of the command */
+#define STREAMS_MOST 64               /* that are read to choose the processes */
+
+struct search {
+    struct conclusion *c;
+    const struct conclusion_run *run;
+    struct hangs *all;
+    const struct failure_item *item;
+    const struct failure_leak *leak;  /* The failure is this report of leaked goroutines; or NULL. */
+    bool has_hung;                    /* the command was ended from outside */
+    bool is_asleep;                   /* Go's runtime reported that the process of `item` cannot go on */
+    bool is_timeout;                  /* one of these, or the error message names a timeout */
+    bool is_explained;                /* A stall with another cause explains the failure. */
+    bool wants_reporter, wants_nodes; /* to be inspected although nothing points to a hang */
+    struct stall *stall;
+    uint64_t time; /* ns: the moment that is shown */
+    struct allowance allowance;
+};
+
+/* ---- which processes, and when ---- */
+
+static uint64_t moment_of(const struct search *s)
+{
+    const struct conclusion *c = s->c;
+    uint64_t time = c->end;
+    if (s->has_hung)
+        return MAX(time, store_processes_begin(s->run->process, s->run->processes) + c->failure.duration);
+    if (s->item && conclusion_is_red(c))
+        stream_time(s->run->store, s->item->process, s->item->event, &time, NULL);
+    return s->stall ? MIN(time, s->stall->period.to) : time;
+}
+
+/* These only wait for the programs that they run. */
+static bool is_runner(const struct store_process *p)
+{
+    static const char *const names[] = {"sh",    "dash",      "bash",  "zsh",   "busybox",       "timeout",
+                                        "sleep", "go",        "cargo", "ctest", "cargo-nextest", "make",
+                                        "ninja", "gotestsum", "drd"};
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+        if (!strcmp(text_base_name(p->exe), names[i]))
+            return true;
+    return false;
+}
+
+/* The end of a killed process is that of its last event, which may be long before the kill. */
+static bool was_alive(const struct search *s, size_t index)
+{
+    const struct store_process *p = &s->run->process[index];
+    if (!p->number || !p->events || p->start > s->time)
+        return false;
+    for (const struct store_process *q = p + 1; q < s->run->process + s->run->processes; q++) {
+        bool is_restart = !strcmp(q->node, p->node) && q->incarnation > p->incarnation && q->start <= s->time;
+        if (is_restart || (q->same_pid && q->parent == p->number))
+            return false;
+    }
+
+    /* A server that was stopped earlier has not waited since then. */
+    const struct incidents *incidents = conclusion_incidents(s->c, s->run);
+    const struct incident *trouble = incidents_trouble(incidents, p->node, s->time);
+    uint64_t teardown = s->has_hung ? TEARDOWN_MOST : 0;
+    bool is_paused = trouble && (trouble->kind == INCIDENT_PAUSE ||
+                                 (trouble->kind == INCIDENT_FAULT && trouble->fault == FAULT_PAUSE));
+    if (is_paused || (trouble && incident_is_down(trouble) && trouble->at.time + teardown < s->time))
+        return false;
+
+    if (java_is_program(p->exe) && p->end + teardown >= s->time) /* A JVM handles SIGTERM, and exits by itself. */
+        return true;
+
+    int status = s->c->failure.endings.status[index];
+    return p->end >= s->time || status == -1 || (WIFSIGNALED(status) && !trace_is_crash(status)) ||
+           (s->has_hung && s->c->failure.endings.sent[index]);
+}
+
+/* Maven and Gradle run the tests in another JVM, and only wait for it. */
+static bool has_forked_jvm(const struct search *s, size_t index)
+{
+    const struct conclusion_run *run = s->run;
+    const struct store_process *p = &run->process[index];
+    for (size_t i = index + 1; java_is_program(p->exe) && i < run->processes; i++) {
+        const struct store_process *q = &run->process[i];
+        if (!java_is_program(q->exe) || !store_process_is_helper(q) || !was_alive(s, i))
+            continue;
+        while (q && q->parent > p->number && q->parent < q->number)
+            q = store_process_find(run->process, run->processes, q->parent);
+        if (q && q->parent == p->number)
+            return true;
+    }
+    return false;
+}
+
+/* Where to stop: at the moment, or at the signal that ends the process. False: it is not worth a replay. */
+static bool stop_choose(const struct search *s, const struct store_process *p, bool is_reporter, struct waits *w)
+{
+    *w = (struct waits){.process = p->number, .time = s->time};
+    struct trace_event event;
+    struct stream *st = stream_open(s->run->store, p->number, NULL);
+    bool has_threads = false;
+    int32_t last_call = -1;
+    uint64_t end = is_reporter && !s->has_hung ? s->item->event : p->events;
+    while (st && stream_next(st, &event, NULL) == 1 && event.sequence < end) {
+        bool is_ending = event.code == TRACE_SIGNAL && (event.field[0] == SIGTERM || event.field[0] == SIGQUIT);
+        if (is_ending || event.time > s->time)
+            end = event.sequence;
+        if (is_ending)
+            w->time = MIN(w->time, event.time);
+        has_threads |= event.thread != 0;
+        last_call = event.call >= 0 ? event.call : last_call;
+    }
+    stream_close(st);
+    w->event = end;
+    bool may_be_the_hang = *s->c->world_end && strncmp(p->exe ? p->exe : "", "/usr/bin/", 9) != 0;
+    return end && (has_threads || last_call == SYS_futex || may_be_the_hang);
+}
+
+/* A stored result that was cut short is replaced, if a replay gets at least as far. */
+static bool waits_complete(const struct search *s, struct hang *h, bool is_reporter, struct drd_error *e)
+{
+    const struct conclusion_run *run = s->run;
+    struct waits fresh;
+    if (!stop_choose(s, h->process, is_reporter, &fresh))
+        return true;
+    if (is_reporter && !s->has_hung)
+        panics_last_wait(s->c, run, s->item, &fresh.event, &fresh.time);
+    if (s->leak && is_reporter) {
+        fresh.is_leak = true;
+        fresh.reported = s->leak->goroutine;
+        fresh.reports = s->leak->goroutines;
+    }
+    const unsigned seconds = allowance_left(&s->allowance, monotonic_ns());
+    if (!seconds) {
+        s->all->is_incomplete = true;
+        return true;
+    }
+
+    const bool is_done = waits_inspect(&fresh, run->store, run->process, run->processes, seconds, e);
+    if (is_done && (fresh.waiters || !*fresh.note || !h->waits.process)) {
+        waits_fini(&h->waits);
+        h->waits = fresh;
+    } else {
+        waits_fini(&fresh);
+    }
+    s->all->is_incomplete |= *h->waits.note != '\0';
+    return is_done;
+}
+
+static bool hang_add(struct search *s, const struct store_process *p, bool may_replay, struct drd_error *e)
+{
+    const struct conclusion_run *run = s->run;
+    bool is_reporter = s->item && s->item->process == p->number;
+    struct hang *h = &s->all->item[s->all->count];
+    *h = (struct hang){.process = p};
+    const bool is_stored = waits_load(&h->waits, run->store, p->number);
+    const bool is_complete = is_stored && !*h->waits.note && (h->waits.is_leak || !s->leak || !is_reporter);
+    if (java_is_program(p->exe)) { /* A replay would show only the JVM's own frames. */
+        if (!is_stored && may_replay && s->has_hung) {
+            h->waits = (struct waits){.process = p->number, .time = s->time};
+            java_dump_read(&h->waits, run->store);
+        }
+    } else if (!is_complete && may_replay && !waits_complete(s, h, is_reporter, e)) {
+        waits_fini(&h->waits);
+        return false;
+    }
+    if (!h->waits.process)
+        return true;
+
+    bool is_command = p->number == s->c->failure.command.process;
+    h->is_awaited =
+        s->is_timeout && (is_reporter || is_command || *s->c->world_end || (s->has_hung && store_process_is_helper(p)));
+    bool is_final = (is_reporter && s->is_asleep) || (h->waits.is_all_blocked && s->has_hung && h->is_awaited);
+    deadlock_find(&h->deadlock, &h->waits, h->waits.time, is_final);
+    s->all->count++;
+    return true;
+}
+
+/* The process that reported the failure comes first, then the nodes, then the others. */
+static bool hangs_collect(struct search *s, struct drd_error *e)
+{
+    s->allowance = allowance_begin(SECONDS_MOST);
+    const bool has_streams = store_has(s->run->store, STORE_STREAMS);
+    const bool looks_at_all = s->stall || (s->is_timeout && !s->is_explained);
+    size_t read = 0;
+    for (int rank = 0; rank < 3; rank++) {
+        for (size_t i = 0; i < s->run->processes && s->all->count < HANG_PROCESSES && read < STREAMS_MOST; i++) {
+            const struct store_process *p = &s->run->process[i];
+            bool is_reporter = s->item && s->item->process == p->number;
+            if (rank != (is_reporter ? 0 : 1 + store_process_is_helper(p)) || is_runner(p) || has_forked_jvm(s, i))
+                continue;
+            const bool is_wanted =
+                (is_reporter && s->wants_reporter) || (s->wants_nodes && !store_process_is_helper(p));
+            if (!looks_at_all && !is_wanted)
+                continue;
+            if (has_streams && !is_reporter && !was_alive(s, i))
+                continue;
+            read += has_streams;
+            if (!hang_add(s, p, has_streams, e))
+                return false;
+        }
+    }
+    return true;
+}
+
+/* ---- the fingerprint ---- */
+
+static void place_name(const struct replay_frame *f, char *out, size_t size)
+{
+    if (*f->function)
+        snprintf(out, size, "%.100s in %.40s", f->function, text_base_name(f->file));
+    else
+        snprintf(out, size, "+%" PRIx64, f->offset);
+}
+
+static int by_text(const void *a, const void *b)
+{
+    return strcmp(a, b);
+}
+
+/* The functions in which the members wait and took their locks. Lines move with every edit, and thread numbers and the
+ * length of a ring of equal threads change from run to run. */
+static void deadlock_name(const struct deadlock *d, struct verdict_fingerprint *out)
+{
+    char part[DEADLOCK_MEMBERS][360], all[sizeof part + 64] = "deadlock";
+    for (size_t i = 0; i < d->members; i++) {
+        const struct wait_link *link = deadlock_link(d, i);
+        char waits[160], held[160] = "";
+        place_name(&d->member[i]->frame[0], waits, sizeof waits);
+        if (link && link->role <= ROLE_READS)
+            place_name(&link->frame, held, sizeof held);
+        snprintf(part[i], sizeof part[i], "%.20s %s%s%s", wait_kind_id(d->member[i]->kind), waits,
+                 *held ? " held " : "", held);
+    }
+    qsort(part, d->members, sizeof *part, by_text);
+    size_t used = strlen(all);
+    for (size_t i = 0; i < d->members; i++)
+        if (!i || strcmp(part[i], part[i - 1]) != 0)
+            used += (size_t)snprintf(all + used, sizeof all - used, "; %.359s", part[i]);
+
+    fingerprint_make_long(all, "DEADLOCK", out);
+}
+
+/* ---- a deadlocked node as the cause of a stall ---- */
+
+static bool is_of_stall(const struct search *s, const struct hang *h)
+{
+    const struct raft_model *m = s->c->model;
+    const struct stall_period *p = &s->stall->period;
+    for (int n = 0; (size_t)n < m->nodes; n++) {
+        bool matters = p->kind != STALL_MEMBER || n == p->member || n == p->reign.leader;
+        if (matters && m->node[n].cluster == p->cluster && m->node[n].process == h->process->number)
+            return true;
+    }
+    return false;
+}
+
+/* ---- all ---- */
+
+static bool names_a_hang(const char *message)
+{
+    static const char *const words[] = {" within ",    "deadlock",  "stuck",       " hung",   "not finish",
+                                        "not respond", "no answer", "no response", "Elapsed("};
+    for (size_t i = 0; i < sizeof words / sizeof *words; i++)
+        if (strcasestr(message, words[i]))
+            return true;
+    return phrase_is_timeout(message);
+}
+
+static void triggers_read(struct search *s)
+{
+    const struct conclusion *c = s->c;
+    struct stalls *stalls = c->verdict.stalls;
+    struct stall *first = stalls && stalls->count && !stalls->is_brief ? &stalls->item[0] : NULL;
+    bool is_unexplained = first && first->period.kind != STALL_SIMULATION && stall_may_be_deadlock(first);
+    s->stall = is_unexplained && (first->is_failure || first->period.is_open) ? first : NULL;
+
+    s->item = conclusion_is_red(c) && c->failure.items ? &c->failure.item[0] : NULL;
+    s->leak = leak_find(c, s->run);
+    if (s->leak && (!s->item || !*s->item->test))
+        s->item = &s->leak->item;
+    s->has_hung = *c->world_end || c->failure.command.end == FAILURE_END_TIMEOUT;
+    if (!store_has(s->run->store, STORE_STREAMS)) /* A redacted run has lost its words, but keeps its fingerprint. */
+        s->has_hung |= strstr(c->verdict.fingerprint.value, "-DEADLOCK") != NULL;
+    s->is_asleep = s->item && strstr(s->item->message, "all goroutines are asleep");
+    s->is_explained = first && first->is_failure && !stall_may_be_deadlock(first);
+    s->is_timeout = s->has_hung || s->is_asleep || (s->item && names_a_hang(s->item->message));
+    const struct failure_panic *last = panics_last(&c->failure, s->item);
+    s->is_timeout |= last && names_a_hang(last->item.message);
+}
+
+/* A process in which everything waits may only follow a deadlock elsewhere. So may a later deadlock. */
+static bool is_more_telling(const struct deadlock *a, const struct deadlock *b)
+{
+    if ((a->kind == DEADLOCK_ALL_WAIT) != (b->kind == DEADLOCK_ALL_WAIT))
+        return b->kind == DEADLOCK_ALL_WAIT;
+    return a->since_time < b->since_time;
+}
+
+static void fingerprint_replace(struct conclusion *c, const struct conclusion_run *run,
+                                const struct verdict_fingerprint *name)
+{
+    fingerprint_alias_add(c, &c->verdict.fingerprint);
+    c->verdict.fingerprint = *name;
+    fingerprint_restore(c, run->store);
+}
+
+/* Raft's own state says nothing about the failure, and the nodes have processes of their own. */
+static bool is_unexplained(const struct search *s)
+{
+    const struct conclusion *c = s->c;
+    bool has_nodes = false;
+    for (size_t i = 0; i < s->run->processes; i++)
+        has_nodes |= s->run->process[i].number && !store_process_is_helper(&s->run->process[i]);
+    return has_nodes && c->kind == CONCLUSION_CHECK && !cause_rule(c->model, true);
+}
+
+static void forsaken_find(struct hangs *all)
+{
+    for (const struct hang *h = all->item; h < all->item + all->count && !all->deadlock; h++) {
+        for (const struct waiter *w = h->waits.waiter; w < h->waits.waiter + h->waits.waiters; w++) {
+            if (waiter_is_forsaken(w, h->waits.time) && (!all->forsaken || w->since_time < all->forsaken->since_time)) {
+                all->blocked = h;
+                all->forsaken = w;
+            }
+        }
+    }
+}
+
+bool hangs_conclude(struct conclusion *c, const struct conclusion_run *run, unsigned wanted, struct drd_error *e)
+{
+    struct search s = {.c = c, .run = run};
+    triggers_read(&s);
+    const bool is_leak = s.leak && s.item == &s.leak->item; /* No test has a name for it. */
+    bool is_hang = s.is_timeout || s.stall || is_leak;
+    bool is_failed_test = s.item && *s.item->test && c->kind == CONCLUSION_CHECK;
+    s.wants_reporter = is_hang || (wanted & CONCLUSION_SOURCE && is_failed_test);
+    s.wants_nodes = wanted & (CONCLUSION_SOURCE | CONCLUSION_WAITS) && is_unexplained(&s);
+    if (c->verdict.finding || !(s.wants_reporter || s.wants_nodes))
+        return true;
+
+    if (is_leak && !c->crashed)
+        c->item = s.item;
+    struct hangs *all = s.all = c->verdict.hangs = xcalloc(1, sizeof *all);
+    s.time = moment_of(&s);
+    if (!hangs_collect(&s, e))
+        return false;
+    for (struct hang *h = all->item; h < all->item + all->count; h++) {
+        if (c->verdict.has_inside_faults && !inside_deadlock_counts(&h->deadlock))
+            h->deadlock.kind = DEADLOCK_NONE;
+        if (!h->deadlock.kind)
+            continue;
+        deadlock_name(&h->deadlock, &h->deadlock.name);
+        if (!all->deadlock || is_more_telling(&h->deadlock, &all->deadlock->deadlock))
+            all->deadlock = h;
+    }
+    all->is_incomplete &= s.wants_reporter;
+    forsaken_find(all);
+    hangs_say(all);
+
+    const struct hang *h = all->deadlock;
+    all->names_failure = h && is_hang && (!c->crashed || c->crashed == h->process);
+    struct verdict_fingerprint leak;
+    if (!all->names_failure && is_leak && c->kind == CONCLUSION_CHECK && all->count && leak_name(all->item, &leak))
+        fingerprint_replace(c, run, &leak);
+    if (!all->names_failure)
+        return true;
+    for (size_t i = all->count; s.stall && i-- > 0;) {
+        char title[200];
+        if (!all->item[i].deadlock.kind || !is_of_stall(&s, &all->item[i]))
+            continue;
+        hang_title(&all->item[i], title, sizeof title);
+        stall_add_deadlock(s.stall, all->item[i].process->node, title);
+    }
+    c->kind = CONCLUSION_HANG;
+    fingerprint_replace(c, run, &h->deadlock.name);
+    return true;
+}
+
+void hangs_free(struct hangs *all)
+{
+    for (size_t i = 0; all && i < all->count; i++)
+        waits_fini(&all->item[i].waits);
+    for (size_t i = 0; all && i < all->lines; i++)
+        free(all->line[i].text);
+    free(all ? all->line : NULL);
+    free(all);
+}

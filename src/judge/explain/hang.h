@@ -1,0 +1,93 @@
+/* Who waited for whom when a command hung or a cluster was stuck, and which waits are a deadlock: docs/hangs.md. */
+#ifndef DRD_EXPLAIN_HANG_H
+#define DRD_EXPLAIN_HANG_H
+
+#include <stdio.h>
+
+#include "explain/fingerprint.h"
+#include "waits/waits.h"
+#include "source/excerpt.h"
+#include "util/json.h"
+
+#define HANG_PROCESSES 8
+#define DEADLOCK_MEMBERS 16
+
+struct conclusion;
+struct conclusion_run;
+struct verdict_style;
+
+enum deadlock_kind {
+    DEADLOCK_NONE,
+    DEADLOCK_CYCLE,
+    DEADLOCK_CHANNEL_CYCLE, /* a cycle through a channel, which a goroutine that was not seen could still break */
+    DEADLOCK_ABANDONED,     /* the holder of a lock has ended */
+    DEADLOCK_ALL_WAIT,
+};
+
+struct deadlock {
+    enum deadlock_kind kind;
+    const struct waiter *member[DEADLOCK_MEMBERS]; /* each member of a cycle waits for the next */
+    size_t members;
+    uint64_t since, since_time; /* the event at which its last member began to wait; 0: not known */
+    struct verdict_fingerprint name;
+};
+
+struct hang {
+    const struct store_process *process;
+    struct waits waits;
+    struct deadlock deadlock;
+    bool is_awaited; /* The command waited for it, so all its waits matter. Of others, only long waits for locks do. */
+};
+
+struct hang_line {
+    const char *label; /* "DEADLOCK", "BLOCKED", "LEAKED", "WAITING", or "" */
+    unsigned indent;
+    char *text;
+    char event[96];                   /* "" if it has none */
+    const struct replay_frame *place; /* whose source is shown below it; NULL: none */
+    enum excerpt_role role;
+    struct excerpt_visit visit;
+    const struct excerpt *excerpt; /* of `place`; may be NULL */
+};
+
+struct hangs {
+    struct hang item[HANG_PROCESSES];
+    size_t count;
+    const struct hang *deadlock;   /* the one with the earliest deadlock, or NULL */
+    const struct hang *blocked;    /* has `forsaken`; NULL if there is none, or a deadlock */
+    const struct waiter *forsaken; /* the goroutine that has waited longest for a wake-up that cannot come */
+    bool names_failure;            /* That deadlock decides the kind and the fingerprint of the run. */
+    bool is_incomplete;            /* Another replay may find more, and with it another fingerprint. */
+    struct hang_line *line;
+    size_t lines;
+};
+
+/* Sets c->verdict.hangs if the run hung, after conclusion_judge. It replays processes unless the run has the results.
+ * A deadlock changes the kind and the fingerprint. With CONCLUSION_SOURCE or CONCLUSION_WAITS in `wanted`, it also
+ * looks at failures that are no timeouts, for display only. False if it was interrupted. */
+bool hangs_conclude(struct conclusion *c, const struct conclusion_run *run, unsigned wanted, struct drd_error *e);
+void hangs_free(struct hangs *all); /* accepts NULL */
+
+/* deadlock.c. `time`: ns of the moment. `is_final`: no thread of the process can run again. */
+void deadlock_find(struct deadlock *d, const struct waits *w, uint64_t time, bool is_final);
+bool waiter_has_waited_long(const struct waiter *w, uint64_t time);
+/* Whether it has waited for long, and those who could wake it are gone. */
+bool waiter_is_forsaken(const struct waiter *w, uint64_t time);
+const struct waiter *waiter_find(const struct waits *w, uint64_t id);
+/* The link by which a member waits for the next one, or for a holder that has ended. NULL if there is none. */
+const struct wait_link *deadlock_link(const struct deadlock *d, size_t member);
+
+/* hang_words.c. The functions that take `all` accept NULL, except the first. */
+void hangs_say(struct hangs *all);
+const char *wait_kind_id(enum wait_kind kind);
+const char *waiter_words(const struct waiter *w);              /* " for a mutex" */
+size_t waiter_own_frame(const struct waiter *w);               /* the first in the user's code, or else 0 */
+void hang_title(const struct hang *h, char *out, size_t size); /* "deadlock in append and snapshot" */
+/* One line about all->forsaken. False if there is none. */
+bool hangs_forsaken_text(const struct hangs *all, char *out, size_t size);
+const char *hangs_event(const struct hangs *all); /* where the deadlock was complete; NULL if there is none */
+/* Prints WAITING, or for the label DEADLOCK all other sections. */
+void hangs_print(const struct hangs *all, const char *label, const struct verdict_style *style, FILE *out);
+void hangs_json(const struct hangs *all, struct json_writer *j); /* the key "hangs" of an open object */
+
+#endif

@@ -1,0 +1,157 @@
+#include "explain/panics.h"
+
+#include <linux/futex.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "waits/panics.h"
+#include "store/redact.h"
+#include "trace/numbers.h"
+#include "util/text.h"
+
+#define PANICS_SHOWN 5
+
+static struct panics found_in(const struct conclusion_run *run, uint32_t process, bool may_replay)
+{
+    return panics_read(run->store, run->process, run->processes, process,
+                       may_replay && store_has(run->store, STORE_STREAMS));
+}
+
+/* The panic of the replay that was printed like this; NULL if there is none. Tasks on one thread can panic at one line.
+ */
+static const struct rust_panic *match(const struct panics *found, const struct failure *f,
+                                      const struct failure_panic *printed)
+{
+    for (const struct rust_panic *p = found->item; p < found->item + found->count; p++) {
+        size_t earlier = 0;
+        if (!failure_panic_is(printed, p->tid, p->file, p->line))
+            continue;
+        for (const struct failure_panic *other = f->panic; other < printed; other++)
+            earlier +=
+                other->item.process == printed->item.process && failure_panic_is(other, p->tid, p->file, p->line);
+        for (const struct rust_panic *same = p; same < found->item + found->count; same++)
+            if (failure_panic_is(printed, same->tid, same->file, same->line) && !earlier--)
+                return same;
+        break;
+    }
+    return NULL;
+}
+
+bool panics_choose(struct account *a, const struct conclusion_run *run, bool may_replay)
+{
+    const struct failure_panic *first = a->item ? failure_next_panic(a->failure, a->item, NULL) : NULL;
+    if (!first)
+        return false;
+
+    if (first->item.panic != a->item->panic) {
+        a->reason = first->item;
+        text_copy(a->item->test, a->reason.test, sizeof a->reason.test);
+        a->item = &a->reason;
+    }
+    struct panics found = found_in(run, first->item.process, may_replay);
+    const struct rust_panic *p = match(&found, a->failure, first);
+    for (size_t i = 0; p && i < p->frames && a->frames < ACCOUNT_FRAMES; i++)
+        a->frame[a->frames++] = p->frame[i];
+    if (p)
+        a->visit = (struct excerpt_visit){first->item.process, p->thread + 1, .event = p->event};
+    free(found.item);
+    return true;
+}
+
+/* "0.503 s  thread 'main' at log.rs:12: no commit" */
+static void line_add(struct account *a, const struct conclusion_run *run, uint32_t process, size_t shown,
+                     const struct rust_panic *p, const char *text)
+{
+    char event[96] = "", time[TEXT_MAX] = "";
+    if (p) {
+        const uint64_t begin = store_processes_begin(run->process, run->processes);
+        snprintf(time, sizeof time, "%.3f s  ", p->time > begin ? (double)(p->time - begin) / 1e9 : 0);
+        account_name_event(run, process, p->event, event, sizeof event);
+    }
+    struct account_line *l = account_add_line(a, shown ? "" : "PANICS", event);
+    if (l)
+        snprintf(l->text, sizeof l->text, "%s%s", time, text);
+}
+
+static void tell_printed(struct account *a, const struct conclusion_run *run, bool may_replay)
+{
+    struct panics found = found_in(run, a->item->process, may_replay);
+    const struct failure_panic *first = failure_next_panic(a->failure, a->item, NULL);
+    const struct failure_panic *last = panics_last(a->failure, a->item);
+    size_t shown = 0;
+    for (const struct failure_panic *p = first; p; p = failure_next_panic(a->failure, a->item, p)) {
+        const struct rust_panic *replayed = match(&found, a->failure, p);
+        const bool is_news =
+            first != last || (replayed && strcmp(p->thread, a->item->test) != 0 && strcmp(p->thread, "main") != 0);
+        char text[sizeof a->line->text - TEXT_MAX];
+        snprintf(text, sizeof text, "thread '%s' at %s:%u: %s", p->thread, text_base_name(p->raised.file),
+                 p->raised.line, p->item.message);
+        if (is_news && (shown + 1 < PANICS_SHOWN || p == last))
+            line_add(a, run, a->item->process, shown++, replayed, text);
+    }
+    free(found.item);
+}
+
+static void tell_unprinted(struct account *a, const struct conclusion_run *run, uint32_t process, bool may_replay)
+{
+    struct panics found = found_in(run, process, may_replay);
+    const size_t skipped = found.count > PANICS_SHOWN ? found.count - PANICS_SHOWN : 0;
+    for (size_t i = skipped; i < found.count; i++) {
+        const struct rust_panic *p = &found.item[i];
+        char text[sizeof a->line->text - TEXT_MAX];
+        snprintf(text, sizeof text, "thread %u at %s:%u%s%s", p->thread, text_base_name(p->file), p->line,
+                 *p->message ? ": " : "", p->message);
+        line_add(a, run, process, i - skipped, p, text);
+    }
+    free(found.item);
+}
+
+void panics_tell(struct account *a, const struct conclusion *c, const struct conclusion_run *run, bool may_replay)
+{
+    if (a->item && a->item->panic) {
+        tell_printed(a, run, may_replay);
+        return;
+    }
+
+    const struct hangs *all = c->verdict.hangs;
+    for (size_t i = 0; all && i < all->count; i++)
+        if (all->item[i].is_awaited && all->item[i].waits.is_rust)
+            tell_unprinted(a, run, all->item[i].process->number, may_replay);
+}
+
+const struct failure_panic *panics_last(const struct failure *f, const struct failure_item *item)
+{
+    const struct failure_panic *last = NULL;
+    for (const struct failure_panic *p = NULL; item && (p = failure_next_panic(f, item, p));)
+        last = p;
+    return last;
+}
+
+static bool is_wait(const struct trace_event *event)
+{
+    const int64_t operation = event->argument[1] & FUTEX_CMD_MASK;
+    if (event->call == SYS_futex)
+        return operation == FUTEX_WAIT || operation == FUTEX_WAIT_BITSET;
+    return (event->call == SYS_epoll_wait || event->call == SYS_epoll_pwait) && event->argument[3] != 0;
+}
+
+bool panics_last_wait(const struct conclusion *c, const struct conclusion_run *run, const struct failure_item *item,
+                      uint64_t *event, uint64_t *time)
+{
+    const struct failure_panic *last = panics_last(&c->failure, item);
+    struct panics found = last ? found_in(run, item->process, true) : (struct panics){0};
+    const struct rust_panic *p = last ? match(&found, &c->failure, last) : NULL;
+    struct stream *st = p ? stream_open(run->store, item->process, NULL) : NULL;
+    struct trace_event seen;
+    bool is_known = false;
+    while (st && stream_next(st, &seen, NULL) == 1 && seen.sequence < p->event) {
+        if (seen.thread == p->thread && is_wait(&seen)) {
+            *event = seen.sequence;
+            *time = p->time;
+            is_known = true;
+        }
+    }
+    stream_close(st);
+    free(found.item);
+    return is_known;
+}

@@ -1,0 +1,184 @@
+/* What the files of src/read/failure/ share. */
+#ifndef DRD_FAILURE_INTERNAL_H
+#define DRD_FAILURE_INTERNAL_H
+
+#include "failure/encoding.h"
+#include "failure/failure.h"
+#include "failure/grammar.h"
+#include "failure/lines.h"
+#include "failure/match.h"
+#include "failure/report.h"
+#include "failure/said.h"
+
+#define SIGNALLED 128 /* and the signal: how a shell says that a command was killed */
+
+/* ending.c: how the command and the processes ended. It sees every event of every process first. */
+struct endings {
+    const struct store_process *process;
+    size_t count;
+    int *status; /* as in struct failure_endings */
+    uint64_t *sent;
+};
+bool endings_init(struct endings *n, const struct store_process *process, size_t count);
+void endings_see(struct endings *n, size_t which, const struct trace_event *event);
+/* Before any event was seen: the command passed, no process crashed, and no event can say otherwise. */
+bool endings_are_calm(const struct endings *n, struct store *s);
+/* Fills in f->failed, ->command, ->crash and ->duration. */
+void endings_tell(const struct endings *n, struct store *s, struct failure *f);
+
+/* kill_notice.c */
+int kill_notice_signal(const char *line); /* 0: the line is not a shell's notice */
+/* The run itself sent the signal to each process that it ended. */
+bool kill_notice_is_harmless(const struct failure *f, const struct endings *n, int signal);
+
+/* choose.c: what was found, into f->item; sorts `found`. */
+void choose_items(struct failure *f, struct said_failure *found, size_t count, const struct endings *n);
+int choose_compare(const void *one, const void *other); /* of struct said_failure, for qsort */
+/* Runners spell one test in several ways: "TestRing.test_a", "ring.py::TestRing::test_a". */
+bool choose_same_test(const char *a, const char *b);
+
+/* ---- said.c, found.c ---- */
+
+#define FOUND_MOST 256
+#define VOICES 24 /* writers that are told apart at a time */
+#define ROWS_MOST 768
+#define SHAPES 65536
+#define LAST_LINES 8
+#define MARKS 9
+
+/* Whoever speaks: a process, or one of those whose output a tool prints behind their names. */
+struct voice {
+    char name[64]; /* "": the process itself */
+    uint64_t used;
+    enum grammar_state state[3]; /* by output */
+    unsigned since[3];           /* lines since that state began */
+    char test[256];              /* that runs, or is told of */
+    char failed[256];            /* that failed, and nothing is found for it yet */
+    char begun[256];             /* that its runner has begun, and not told the end of ... */
+    uint64_t begun_at;           /* ... at `order` */
+    struct said_failure *open;   /* the failure that is told; NULL: none */
+    bool is_cause;               /* the next failure was caused by it */
+    unsigned told;               /* lines since it began */
+    size_t heading;              /* bytes of its message up to the ':' that announces more; 0: there is none */
+    unsigned pair_at;            /* what it announces is "got: a": `told` of the line that may say "want: b"; 0: none */
+    bool has_marks;              /* what it announces is a difference or a list: "- a", "+ b" */
+    bool in_traceback;           /* Python's: the innermost frame comes last ... */
+    bool is_stamped;             /* ... and each of its lines has a time in front */
+    bool has_stamps;             /* each line has a time in front */
+    bool after_log[3]; /* by output: the last line but frames was an error in a log: what follows was caught */
+    struct {
+        char file[256], function[128];
+        unsigned line;
+        uint64_t at;    /* lines: when it was told */
+    } near, frame;      /* a place that will do; the last frame of a traceback */
+    uint64_t lines;     /* so far */
+    uint64_t stamps;    /* of them with a time in front ... */
+    bool has_gap;       /* ... and one blank more than usual */
+    char previous[512]; /* line */
+
+    struct failure_race *race;        /* whose report is being read; or NULL */
+    struct failure_place *race_place; /* that its next frame may give; or NULL */
+    struct failure_leak *leak;        /* whose report is being read; or NULL */
+};
+
+#define RETRIED_MOST 32
+
+/* What a runner that retries has reported. */
+struct retried {
+    struct retried_names {
+        char name[RETRIED_MOST][256];
+        size_t count;
+    } passed, failed_again; /* on a retry; in round `rerun` */
+    struct {
+        uint64_t from, until;
+    } attempts[RETRIED_MOST]; /* when the failed attempts of each test in `passed` ran, if that is known */
+    unsigned rerun;           /* gotestsum's last round of retries; 0: there was none */
+    char started[256];        /* the test that started last */
+    uint64_t first_start, last_start;
+};
+
+struct said {
+    int harmless_signal; /* A shell's notices of it are skipped. 0: none */
+    struct retried retried;
+    struct said_failure *found; /* FOUND_MOST; weight 0: free */
+    size_t founds, voices;      /* those behind were never used: to look at them would take memory */
+    uint64_t lost, order;
+    struct failure_race *race; /* room for FAILURE_ITEMS, or NULL */
+    struct failure_leak *leak; /* the same */
+    size_t races, leaks;
+    uint64_t shapes[SHAPES / 64]; /* of lines that were seen, by hash */
+    struct voice voice[VOICES];
+    struct lines lines[3]; /* by output */
+    bool has_names[3];     /* by output: all lines so far begin with who wrote them, "[n1] " */
+    struct encoding encoding[3];
+    struct report *report[3];
+    struct report_sink sink;
+    struct said_source from;
+    struct last_line {
+        struct said_failure found; /* weight 0: none */
+        uint64_t shape;
+        bool is_log, sounds_wrong;
+    } last[3]
+          [LAST_LINES]; /* of the process: text on standard error, a log on it, standard output. [0] is the very last */
+    struct row {
+        const struct grammar_row *grammar;
+        struct match_literal literal;
+    } row[ROWS_MOST];
+    size_t rows, begin[GRAMMAR_STATES + 1]; /* rows of a state: from begin[state] on */
+    struct match_literal mark[MARKS];
+    struct match_pairs pairs; /* of the line at hand */
+};
+
+/* said.c */
+struct voice *said_voice(struct said *w, const char *name);
+/* `whole`: the line with what a collector of logs put in front; `line` itself where there is nothing. */
+void said_line(struct said *w, struct voice *v, int output, const char *line, const char *whole);
+
+/* told.c: a test that failed, as a report tells it. */
+void told_take(struct said *w, const struct report_case *c);
+
+/* found.c: failures as they are put together */
+void found_text(char *out, size_t size, const char *text, size_t length);
+void found_message(struct said_failure *f, const char *text, size_t length);
+struct said_failure *found_begin(struct said *w, struct voice *v, enum failure_kind kind, int weight,
+                                 const struct match *m);
+void found_keep(struct said *w, const struct said_failure *f); /* as it is */
+void found_forget(struct said *w, struct said_failure *f);
+void found_add(struct voice *v, const struct match *m, bool replace);
+void found_join(struct voice *v, const char *between, const char *text, size_t length);
+void found_go_on(struct voice *v, const struct match *m); /* a sentence that stands in several lines */
+void found_frame(struct voice *v, const struct match *m);
+void found_passed(struct said *w, const char *test, size_t length);
+/* `is_end`: the test's name stands below all that it said. */
+void found_failed(struct said *w, struct voice *v, const struct match *m, bool is_end);
+void found_name(struct voice *v);                        /* its message is the name of its test */
+bool found_announced(struct voice *v, const char *line); /* what stands below a message that ends with ':' */
+void found_place(struct failure_item *item, const struct match *m);
+bool found_sounds_wrong(const char *text);
+bool found_is_tally(const char *text); /* "2 tests, 1 failure": how many failed, not why */
+
+/* go_line.c: a line that a Go test wrote. */
+void go_line_find(struct said *w, struct voice *v, const struct match *m);
+
+/* "starting cluster", "n1 stopped": among the first words is one of what somebody does, and not of what was found. */
+bool found_is_progress(const char *text);
+
+/* details.c: sees each line before and after the grammar. */
+void details_before(struct said *w, struct voice *v, const char *line);
+void details_after(struct said *w, struct voice *v, const char *line);
+/* When all output has been read: gives `f` its items, and their details. */
+void details_choose(struct failure *f, struct said *w, const struct endings *n);
+
+/* begun.c */
+void begun_see(struct said *w, struct voice *v, unsigned action, const struct match *m);
+void begun_find(struct said *w, struct said_failure *last); /* `last`: the process's last words; NULL: none */
+
+/* retried.c */
+void retried_see(struct said *w, const struct voice *v, unsigned action, const struct match *m);
+void retried_drop(struct said *w); /* when all output has been read */
+
+/* last.c */
+void last_add(struct said *w, int output, bool is_log, const struct match *m);
+struct said_failure *last_choose(struct said *w); /* NULL: it said nothing */
+
+#endif

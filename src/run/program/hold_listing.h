@@ -1,0 +1,46 @@
+/* A table of lines while it is built. Private to hold_lines.c, and to the two files that read a program's lines. */
+#ifndef DRD_PROGRAM_HOLD_LISTING_H
+#define DRD_PROGRAM_HOLD_LISTING_H
+
+#include <libelf.h>
+#include <stddef.h>
+
+#include "program/go.h"
+#include "trace/schedule.h"
+
+#define LISTING_REACH 32 /* bytes before a system call instruction that the loader may rewrite */
+#define LISTING_RECENT 1024
+
+struct listing {
+    const uint8_t *code; /* .text */
+    uint64_t low, high;
+    struct schedule_lines *head;
+    struct schedule_point *point;
+    size_t points;
+    struct schedule_test *test;
+    size_t tests;
+    char *text;
+    size_t text_size, text_capacity;
+    struct listing_file {
+        const char *path;
+        uint32_t name; /* offset in `text` */
+        bool is_own;
+    } recent[LISTING_RECENT];
+};
+
+/* Returns the new point, or NULL if the place gets none. */
+struct schedule_point *listing_add(struct listing *l, uint64_t address, const char *path, unsigned line);
+
+/* An instruction with a ModRM byte, of the few kinds that make up `count++` or `total += x`. */
+struct simple_instruction {
+    size_t length;      /* 0: it is none of them */
+    bool loads, stores; /* memory other than the stack frame */
+    bool reloads;       /* a register from the stack frame */
+    bool shuffles;      /* It only moves values among registers and the stack frame. */
+};
+struct simple_instruction simple_decode(const uint8_t *code);
+
+void listing_read_go(struct listing *l, const struct go_program *g);
+void listing_read_dwarf(struct listing *l, Elf *elf);
+
+#endif

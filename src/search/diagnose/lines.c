@@ -1,0 +1,91 @@
+#include "diagnose/lines.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include "program/hold_lines.h"
+#include "util/alloc.h"
+
+static struct schedule_lines *table_read(const char *file)
+{
+    const int fd = memfd_create("lines", MFD_CLOEXEC);
+    if (fd < 0)
+        return NULL;
+
+    const off_t size = hold_lines_write(file, fd) ? lseek(fd, 0, SEEK_END) : 0;
+    struct schedule_lines *table = size > 0 ? xmalloc((size_t)size) : NULL;
+    if (table && pread(fd, table, (size_t)size, 0) != size) {
+        free(table);
+        table = NULL;
+    }
+    close(fd);
+    return table;
+}
+
+static void table_add(struct lines *l, struct schedule_lines *table, uint64_t base)
+{
+    const uint32_t *index = (const uint32_t *)(table->point + table->points);
+    const char *text = (const char *)(index + table->points) + table->tests * sizeof(struct schedule_test);
+    l->table[l->tables++] = table;
+    l->line = xrealloc(l->line, (l->count + table->points + 1) * sizeof *l->line);
+    for (const struct schedule_point *p = table->point; p < table->point + table->points; p++)
+        if (p->flags & POINT_BEGINS)
+            l->line[l->count++] =
+                (struct line){base + p->address, text + p->file, p->key, p->line, (p->flags & POINT_FIRST) != 0};
+}
+
+static int by_address(const void *left, const void *right)
+{
+    const struct line *a = left;
+    const struct line *b = right;
+    return (a->address > b->address) - (a->address < b->address);
+}
+
+/* The shim sets no breakpoints in these. */
+static bool is_system_library(const char *path)
+{
+    return !strncmp(path, "/lib", 4) || !strncmp(path, "/usr/lib", 8) || strstr(path, "/drd_loader");
+}
+
+void lines_init(struct lines *l, struct tracer *t, uint32_t process)
+{
+    const struct tracer_object *object;
+    const size_t objects = tracer_objects(t, &object);
+    *l = (struct lines){.process = process};
+    for (size_t i = 0; i < objects && l->tables < LINES_OBJECTS; i++) {
+        struct schedule_lines *table = i && is_system_library(object[i].path) ? NULL : table_read(object[i].file);
+        if (table)
+            table_add(l, table, object[i].base);
+    }
+    if (l->tables > 1)
+        qsort(l->line, l->count, sizeof *l->line, by_address);
+}
+
+void lines_fini(struct lines *l)
+{
+    for (size_t i = 0; i < l->tables; i++)
+        free(l->table[i]);
+    free(l->line);
+    *l = (struct lines){0};
+}
+
+const struct line *lines_at(const struct lines *l, uint64_t address)
+{
+    size_t low = 0;
+    for (size_t high = l->count; low < high;) {
+        const size_t middle = low + (high - low) / 2;
+        if (l->line[middle].address <= address)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low ? &l->line[low - 1] : NULL;
+}
+
+void line_place(const struct line *line, char place[SCHEDULE_PLACE])
+{
+    snprintf(place, SCHEDULE_PLACE, "%s:%u", line->file, line->number);
+}

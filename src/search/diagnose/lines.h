@@ -1,0 +1,34 @@
+/* The lines of a process at which a plan can delay a thread, by the addresses at which the shim counts visits. */
+#ifndef DRD_DIAGNOSE_LINES_H
+#define DRD_DIAGNOSE_LINES_H
+
+#include "tracer/tracer.h"
+#include "trace/schedule.h"
+
+#define LINES_OBJECTS 8
+
+struct line {
+    uint64_t address;
+    const char *file; /* its base name */
+    uint32_t key;     /* schedule_key of its place */
+    uint32_t number : 24;
+    uint32_t is_first : 1; /* Each arrival is a new visit. */
+};
+
+struct lines {
+    uint32_t process;
+    struct line *line; /* by address */
+    size_t count;
+    void *table[LINES_OBJECTS]; /* they hold the files' names */
+    size_t tables;
+};
+
+void lines_init(struct lines *l, struct tracer *t, uint32_t process);
+void lines_fini(struct lines *l);
+
+/* The last line that begins at or before an address; NULL if there is none. */
+const struct line *lines_at(const struct lines *l, uint64_t address);
+/* Writes "FILE:LINE". */
+void line_place(const struct line *line, char place[SCHEDULE_PLACE]);
+
+#endif

@@ -1,0 +1,375 @@
+#include "verify/programs.h"
+
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/sendfile.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "failure/failure.h"
+#include "program/go.h"
+#include "replay/mapped.h"
+#include "replay/recorded_file.h"
+#include "store/pack.h"
+#include "util/alloc.h"
+#include "util/text.h"
+
+#define FD_PATH 32
+
+struct reading {
+    struct programs *programs;
+    struct store *store;
+};
+
+/* A run has the programs that were deleted before it ended, and a pack has all. */
+static int file_open(struct store *s, const char *path, const struct build_id *id)
+{
+    char hex[2 * BUILD_ID_MAX + 1] = "";
+    struct drd_error ignored;
+    int fd = recorded_file_open(s, path, id);
+    if (fd >= 0 || (fd = memfd_create("drd-program", MFD_CLOEXEC)) < 0)
+        return fd;
+    if (id->length)
+        build_id_text(id, hex, sizeof hex);
+    if (pack_extract_path(s, path, hex, fd, &ignored) > 0)
+        return fd;
+    close(fd);
+    return -1;
+}
+
+static void file_add(void *context, const char *path, uint64_t base, const struct build_id *id)
+{
+    struct reading *r = context;
+    struct programs *p = r->programs;
+    (void)base;
+    for (size_t i = 0; i < p->count; i++)
+        if (!strcmp(p->file[i].path, path))
+            return;
+    if (*path == '/')
+        *ARRAY_ADD(p->file, p->count) = (struct program_file){xstrdup(path), file_open(r->store, path, id),
+                                                              recorded_file_is_here(r->store, path, id)};
+}
+
+void programs_read(struct programs *p, const char *run)
+{
+    struct reading r = {p, store_open(run, STORE_READ, NULL)};
+    struct store_process *process = NULL;
+    *p = (struct programs){0};
+    if (r.store && store_processes(r.store, &process, &p->processes, NULL)) {
+        for (size_t i = 0; i < p->processes; i++) {
+            struct trace_event start;
+            struct stream *stream = process[i].forked ? NULL : stream_open(r.store, process[i].number, NULL);
+            if (stream && stream_next(stream, &start, NULL) > 0)
+                mapped_at_start(&start, file_add, &r);
+            stream_close(stream);
+        }
+        store_processes_free(process, p->processes);
+    }
+    store_close(r.store);
+}
+
+void programs_fini(struct programs *p)
+{
+    for (size_t i = 0; i < p->count; i++) {
+        free(p->file[i].path);
+        if (p->file[i].fd >= 0)
+            close(p->file[i].fd);
+    }
+    free(p->file);
+    *p = (struct programs){0};
+}
+
+/* ---- the old build ---- */
+
+/* The process that first wrote the test's message. */
+static uint32_t failed_test_find(struct store *s)
+{
+    struct store_process *process = NULL;
+    struct failure failure;
+    size_t count = 0;
+    uint32_t number = 0;
+    if (store_processes(s, &process, &count, NULL) && failure_read(&failure, s, process, count, NULL)) {
+        const struct store_process *p =
+            failure.items ? store_process_find(process, count, failure.item->process) : NULL;
+        if (p && p != process && !p->forked)
+            number = p->number;
+        failure_fini(&failure);
+    }
+    store_processes_free(process, count);
+    return number;
+}
+
+bool programs_failed_test(const char *run, struct words *command, char directory[PATH_MAX])
+{
+    struct store *s = store_open(run, STORE_READ, NULL);
+    const uint32_t number = s ? failed_test_find(s) : 0;
+    struct stream *stream = number ? stream_open(s, number, NULL) : NULL;
+    struct trace_event start;
+    struct manifest m;
+    const bool is_read = stream && stream_next(stream, &start, NULL) > 0 &&
+                         manifest_parse(&m, start.raw.data, start.raw.length, &(struct drd_error){0});
+    if (is_read) {
+        words_add(command, m.program);
+        for (char **word = m.argv + (*m.argv != NULL); *word; word++)
+            if (!text_starts(*word, "-test.testlogfile=")) /* Its directory is gone. */
+                words_add(command, *word);
+        text_copy(m.cwd, directory, PATH_MAX);
+        manifest_fini(&m);
+    }
+    stream_close(stream);
+    store_close(s);
+    return is_read;
+}
+
+/* The file may be deleted, so only its directory is resolved. */
+static bool word_names(const char *word, const char *directory, const char *path)
+{
+    char real[PATH_MAX];
+    char *whole = *word == '/' ? xstrdup(word) : xasprintf("%s/%s", *directory ? directory : ".", word);
+    bool is_same = !strcmp(whole, path) || (realpath(whole, real) && !strcmp(real, path));
+    if (!is_same && !strcmp(text_base_name(word), text_base_name(path))) {
+        *strrchr(whole, '/') = 0;
+        const size_t length = (size_t)(text_base_name(path) - path) - 1;
+        is_same = realpath(whole, real) && strlen(real) == length && !strncmp(real, path, length);
+    }
+    free(whole);
+    return is_same;
+}
+
+static void parents_make(char *path)
+{
+    for (char *slash = path; (slash = strchr(slash + 1, '/')); *slash = '/') {
+        *slash = 0;
+        mkdir(path, 0700);
+    }
+}
+
+static bool file_copy(int from, char *path)
+{
+    parents_make(path);
+    const int to = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0700);
+    if (to < 0)
+        return false;
+    off_t at = 0;
+    ssize_t copied;
+    while ((copied = sendfile(to, from, &at, 1 << 30)) > 0)
+        ;
+    return !close(to) && !copied;
+}
+
+static bool is_system_file(const char *path)
+{
+    return !strncmp(path, "/usr/lib", 8) || !strncmp(path, "/lib", 4) || !strncmp(path, "/usr/bin/", 9) ||
+           !strncmp(path, "/bin/", 5);
+}
+
+/* A run from another machine has another libc and shell. Those are not what the user changed, and the old libc may not
+ * fit this machine's ld.so. */
+void programs_restore(const struct programs *p, char **command, const char *directory, const char *copies)
+{
+    for (const struct program_file *f = p->file; f < p->file + p->count; f++) {
+        if (f->is_here || f->fd < 0 || is_system_file(f->path) || !pack_path_good(f->path))
+            continue;
+
+        char *copy = xasprintf("%s%s", copies, f->path);
+        const bool is_copied = file_copy(f->fd, copy);
+        for (char **word = command; is_copied && *word; word++) {
+            const bool is_in_path = word == command && !strcmp(*word, text_base_name(f->path));
+            if (!is_in_path && !word_names(*word, directory, f->path))
+                continue;
+            free(*word);
+            *word = xstrdup(copy);
+        }
+        free(copy);
+    }
+}
+
+/* ---- lines ---- */
+
+static const char *fd_path(const struct program_file *f, char path[FD_PATH])
+{
+    snprintf(path, FD_PATH, "/proc/self/fd/%d", f->fd);
+    return path;
+}
+
+static void anchor_add(struct verify_case *c, const struct anchor *a)
+{
+    for (size_t i = 0; i < c->anchors; i++)
+        if (!strcmp(c->anchor[i].place, a->place) && !strcmp(c->anchor[i].function, a->function))
+            return;
+    *ARRAY_ADD(c->anchor, c->anchors) = *a;
+}
+
+static bool is_first_at_place(const struct plan *p, size_t at)
+{
+    for (size_t i = 0; i < at; i++)
+        if (plan_is_delay(&p->step[i]) && !strcmp(p->step[i].words, p->step[at].words))
+            return false;
+    return true;
+}
+
+/* Whether the last part of a name is in a frame of the delayed thread at that place. */
+static bool is_diagnosed(const struct anchor *a, const struct diagnosis *d)
+{
+    const char *dot = strrchr(a->function, '.');
+    for (size_t i = 0; i < d->delays; i++) {
+        const struct diagnosis_stack *stack = &d->delay[i].stack;
+        if (stack->frames && !strcmp(d->delay[i].place, a->place) &&
+            strstr(stack->frame[0].function, dot ? dot + 1 : a->function))
+            return true;
+    }
+    return false;
+}
+
+static int anchor_rank(const struct anchor *a, const struct diagnosis *d)
+{
+    return 2 * is_diagnosed(a, d) + (go_library(a->function) == GO_PROGRAM);
+}
+
+/* A place has only the base name of its file. Of the anchors from `first` on, those stay that it most likely means. */
+static void namesakes_drop(struct verify_case *c, size_t first, const struct diagnosis *d)
+{
+    int best = 0;
+    size_t kept = first;
+    for (size_t i = first; i < c->anchors; i++) {
+        const int rank = anchor_rank(&c->anchor[i], d);
+        if (rank > best)
+            kept = first;
+        if (rank >= best) {
+            best = rank;
+            c->anchor[kept++] = c->anchor[i];
+        }
+    }
+    c->anchors = kept;
+}
+
+void programs_anchor(const struct programs *p, const struct diagnosis *d, struct verify_case *c)
+{
+    for (size_t s = 0; s < c->plan.count; s++) {
+        const struct plan_step *step = &c->plan.step[s];
+        char file[SCHEDULE_PLACE];
+        unsigned line;
+        if (!plan_is_delay(step) || !is_first_at_place(&c->plan, s) || !anchor_place_split(step->words, file, &line))
+            continue;
+
+        const size_t first = c->anchors;
+        for (size_t i = 0; i < p->count; i++) {
+            char path[FD_PATH];
+            struct outline o;
+            outline_read(&o, fd_path(&p->file[i], path), file);
+            for (size_t at = 0; at < o.count; at++) {
+                struct anchor a;
+                if (o.line[at].line != line)
+                    continue;
+                anchor_make(&a, &o, file, at);
+                anchor_add(c, &a);
+            }
+            outline_fini(&o);
+        }
+        namesakes_drop(c, first, d);
+    }
+}
+
+static bool anchor_find_in(const struct anchor *old, const char *program, const char *file, struct anchor *found)
+{
+    struct outline o;
+    size_t at;
+    outline_read(&o, program, file);
+    const bool is_found = anchor_find(old, &o, &at);
+    if (is_found)
+        anchor_make(found, &o, file, at);
+    outline_fini(&o);
+    return is_found;
+}
+
+static bool anchor_relocate(const struct programs *p, const struct anchor *old, struct anchor *found)
+{
+    char file[SCHEDULE_PLACE];
+    unsigned line;
+    if (!anchor_place_split(old->place, file, &line))
+        return false;
+
+    for (size_t i = 0; i < p->count; i++) {
+        char path[FD_PATH];
+        char home[SCHEDULE_PLACE];
+        const char *program = fd_path(&p->file[i], path);
+        if (anchor_find_in(old, program, file, found))
+            return true;
+        const bool has_moved = outline_file_of(program, old->function, home, sizeof home) && strcmp(home, file) != 0;
+        if (has_moved && anchor_find_in(old, program, home, found))
+            return true;
+    }
+    return false;
+}
+
+static void step_move(struct plan *to, const struct plan_step *step, const char *place)
+{
+    struct plan_step *moved = ARRAY_ADD(to->step, to->count);
+    *moved = *step;
+    text_copy(place, moved->words, SCHEDULE_PLACE);
+    if (step->kind == PLAN_SLEEP)
+        moved->sleep.key = schedule_key(place);
+    else
+        moved->hold.key = schedule_key(place);
+}
+
+static bool is_repeated(const struct place_move *move, size_t at)
+{
+    for (size_t i = 0; i < at; i++)
+        if (!strcmp(move[i].from, move[at].from) && !strcmp(move[i].to, move[at].to))
+            return true;
+    return false;
+}
+
+static bool has_move(const struct place_move *move, size_t count, const char *place)
+{
+    for (size_t i = 0; i < count; i++)
+        if (!strcmp(move[i].from, place))
+            return true;
+    return false;
+}
+
+/* A line without an anchor counts as gone: its number may mean any other line by now. */
+struct place_move *programs_relocate(const struct programs *p, struct verify_case *c, size_t *moves)
+{
+    struct place_move *move = NULL;
+    size_t kept = 0;
+    *moves = 0;
+    for (size_t i = 0; i < c->anchors; i++) {
+        struct anchor found;
+        struct place_move *m = ARRAY_ADD(move, *moves);
+        *m = (struct place_move){0};
+        memcpy(m->from, c->anchor[i].place, sizeof m->from);
+        memcpy(m->function, c->anchor[i].function, sizeof m->function);
+        if (!anchor_relocate(p, &c->anchor[i], &found))
+            continue;
+        memcpy(m->to, found.place, sizeof m->to);
+        memcpy(m->function, found.function, sizeof m->function);
+        c->anchor[kept++] = found;
+    }
+    c->anchors = kept;
+
+    struct plan plan = {0};
+    for (size_t s = 0; s < c->plan.count; s++) {
+        const struct plan_step *step = &c->plan.step[s];
+        char file[SCHEDULE_PLACE];
+        unsigned line;
+        if (!plan_is_delay(step) || !anchor_place_split(step->words, file, &line)) {
+            *ARRAY_ADD(plan.step, plan.count) = *step;
+            continue;
+        }
+        if (!has_move(move, *moves, step->words)) {
+            struct place_move *m = ARRAY_ADD(move, *moves);
+            *m = (struct place_move){0};
+            text_copy(step->words, m->from, sizeof m->from);
+        }
+        for (size_t i = 0; i < *moves; i++)
+            if (*move[i].to && !strcmp(move[i].from, step->words) && !is_repeated(move, i))
+                step_move(&plan, step, move[i].to);
+    }
+    plan_fini(&c->plan);
+    c->plan = plan;
+    return move;
+}

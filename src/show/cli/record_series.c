@@ -1,0 +1,267 @@
+#include "cli/record_series.h"
+
+#include <fcntl.h>
+#include <inttypes.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "cli/cmd.h"
+#include "cli/keep_failure.h"
+#include "cli/next.h"
+#include "cli/run_view.h"
+#include "program/hold_lines.h"
+#include "runner/output.h"
+#include "store/fruitless.h"
+#include "store/passed.h"
+#include "store/refs.h"
+#include "util/alloc.h"
+#include "util/monotonic.h"
+#include "util/term.h"
+#include "util/text.h"
+#include "util/workers.h"
+
+/* Without --timeout, a run hangs if it takes this much longer than the slowest run that passed. */
+#define HANG_SECONDS 10
+#define HANG_FACTOR 10
+#define WORKER_SECONDS (7 * 24 * 3600)
+
+/* What a worker reports. */
+struct outcome {
+    bool is_recorded, is_complete, has_failed_test;
+    int status;
+    double seconds;
+    struct drd_error error;
+};
+
+struct job {
+    uint64_t number;  /* from 0 */
+    uint64_t timeout; /* ms */
+    char run[PATH_MAX + 32], output[PATH_MAX + 32];
+};
+
+struct state {
+    const struct record_series *series;
+    struct workers *workers;
+    struct job job[WORKERS_MOST];
+    char scratch[PATH_MAX];
+    uint64_t started, done, failures;
+    double slowest; /* seconds, of the runs that passed */
+    bool has_passing;
+    struct job failed;
+    int status; /* of that job */
+    struct progress bar;
+    char progress[80];
+};
+
+struct schedule_options record_chaos_holds(uint64_t seed)
+{
+    return (struct schedule_options){.kind = schedule_kind_of(seed),
+                                     .seed = seed,
+                                     .list_lines = hold_lines_write,
+                                     .has_all_lines = true,
+                                     .has_delays = seed % 2 == 0,
+                                     .delay_seed = seed / 2};
+}
+
+/* ---- one run ---- */
+
+static bool has_holds(const struct record_series *series, const struct job *job)
+{
+    return series->has_chaos && (job->number || series->is_seed_given);
+}
+
+/* Runs in a worker process. */
+static void job_run(void *context, int place, void *result)
+{
+    const struct state *s = context;
+    const struct job *job = &s->job[place];
+    struct outcome *out = result;
+    const int nothing = open("/dev/null", O_RDONLY | O_CLOEXEC);
+    const int output = open(job->output, O_WRONLY | O_CREAT | O_TRUNC | O_APPEND | O_CLOEXEC, 0600);
+    if (nothing < 0 || output < 0 || dup2(nothing, 0) < 0 || dup2(output, 1) < 0 || dup2(output, 2) < 0) {
+        error_set_errno(&out->error, DRD_EXIT_CANNOT, "cannot write %s", job->output);
+        return;
+    }
+
+    struct recorder_options o = s->series->recorder;
+    struct recorder_result recorded;
+    o.output = job->run;
+    o.timeout = job->timeout;
+    o.keep_failures_only = false;
+    if (has_holds(s->series, job))
+        o.holds = record_chaos_holds(s->series->seed + job->number);
+    const double began = monotonic_seconds();
+    out->is_recorded = recorder_run(&o, &recorded, &out->error);
+    out->seconds = monotonic_seconds() - began;
+    out->status = recorded.exit_code;
+    out->has_failed_test = recorded.has_failed_test;
+    out->is_complete = recorded.summary.complete;
+}
+
+/* The first run goes alone: it tells how long the command takes, and builds what the others reuse. */
+static bool jobs_start(struct state *s, struct drd_error *e)
+{
+    const struct record_series *series = s->series;
+    while (s->started < series->runs && (s->done || !s->started) && workers_place(s->workers) >= 0) {
+        const int place = workers_place(s->workers);
+        struct job *job = &s->job[place];
+        job->number = s->started++;
+        job->timeout = series->recorder.timeout;
+        if (!job->timeout && s->slowest > 0)
+            job->timeout = 1000 * (HANG_SECONDS + (uint64_t)(HANG_FACTOR * s->slowest));
+        snprintf(job->run, sizeof job->run, "%s/%d.run", s->scratch, place);
+        snprintf(job->output, sizeof job->output, "%s/%d.output", s->scratch, place);
+        unlink(job->run);
+        if (!workers_start(s->workers, place, WORKER_SECONDS, job_run, s, e))
+            return false;
+    }
+    return true;
+}
+
+static void output_print(const char *path)
+{
+    char buffer[8192];
+    FILE *in = fopen(path, "re");
+    for (size_t n; in && (n = fread(buffer, 1, sizeof buffer, in));)
+        fwrite(buffer, 1, n, stdout);
+    if (in)
+        fclose(in);
+    fflush(stdout);
+}
+
+static void passing_keep(struct state *s, const struct job *job)
+{
+    char command[256] = "";
+    char kept[PATH_MAX];
+    struct drd_error ignored = {0};
+    struct store *run = store_open(job->run, STORE_READ, NULL);
+    if (run)
+        store_fact(run, "command", command, sizeof command);
+    store_close(run);
+    s->has_passing = *command && passed_keep(job->run, command, kept, &ignored);
+}
+
+static bool job_end(struct state *s, int place, struct drd_error *e)
+{
+    const struct job *job = &s->job[place];
+    const struct outcome *out = workers_result(s->workers, place);
+    const char *kept = s->series->recorder.output;
+    if (!out->is_recorded) {
+        *e = out->error;
+        return !e->exit_code && error_set(e, DRD_EXIT_CANNOT, "the recorder of run %" PRIu64 " died", job->number + 1);
+    }
+
+    if (!s->done && !output_check_tests_ran(job->run, s->series->recorder.command, e))
+        return false;
+
+    s->done++;
+    if (!out->status && !out->has_failed_test) {
+        s->slowest = out->seconds > s->slowest ? out->seconds : s->slowest;
+        if (!s->has_passing && s->series->is_in_store && out->is_complete)
+            passing_keep(s, job);
+        return true;
+    }
+    if (s->failures++)
+        return true;
+
+    s->failed = *job;
+    s->status = out->status;
+    progress_finish(&s->bar);
+    output_print(job->output);
+    char aside[PATH_MAX];
+    return store_step_aside(kept, aside, e) &&
+           (!rename(job->run, kept) || error_set_errno(e, DRD_EXIT_FATAL, "cannot write %s", kept));
+}
+
+/* ---- all runs ---- */
+
+static bool jobs_run(struct state *s, const volatile int *stop, struct drd_error *e)
+{
+    const struct record_series *series = s->series;
+    while (s->done < series->runs && !(series->until_failure && s->failures) && !*stop) {
+        struct worker_end end;
+        if (!jobs_start(s, e))
+            return false;
+        const int place = workers_wait(s->workers, 200, &end);
+        if (place >= 0 && !*stop && !job_end(s, place, e))
+            return false;
+        snprintf(s->progress, sizeof s->progress, "%" PRIu64 " runs, %" PRIu64 " failed", s->done, s->failures);
+        s->bar.what = s->progress;
+        progress_step(&s->bar, s->done, series->runs);
+    }
+    return true;
+}
+
+static void repeat_print(const struct state *s)
+{
+    const struct record_series *series = s->series;
+    if (!has_holds(series, &s->failed))
+        return;
+    const uint64_t seed = series->seed + s->failed.number;
+    fprintf(stderr,
+            "drd: run %" PRIu64 " delayed threads (%s holds); repeat the same delays with --chaos --seed %" PRIu64 "\n",
+            s->failed.number + 1, schedule_kind_name(schedule_kind_of(seed)), seed);
+}
+
+static void result_print(const struct state *s)
+{
+    const struct record_series *series = s->series;
+    const char *plural = s->done == 1 ? "" : "s";
+    char id[REFS_ID + 1];
+    if (!s->failures) {
+        fprintf(stderr, "drd: no failure in %" PRIu64 " run%s\n", s->done, plural);
+        return;
+    }
+    if (s->status == DRD_EXIT_TIMEOUT && s->failed.timeout && !series->recorder.timeout)
+        fprintf(stderr,
+                "drd: run %" PRIu64 " was stopped after %" PRIu64
+                " s and counts as a hang; --timeout sets this limit\n",
+                s->failed.number + 1, s->failed.timeout / 1000);
+    repeat_print(s);
+    fprintf(stderr, "drd: failed in %" PRIu64 " of %" PRIu64 " run%s; ", s->failures, s->done, plural);
+    next_print(series->is_in_store ? "@" : refs_name(series->recorder.output, id), stderr);
+}
+
+static void scratch_remove(const struct state *s)
+{
+    for (size_t i = 0; i < WORKERS_MOST && *s->job[i].run; i++) {
+        char journal[sizeof s->job[i].run + 16];
+        snprintf(journal, sizeof journal, "%s-journal", s->job[i].run);
+        unlink(journal);
+        unlink(s->job[i].run);
+        unlink(s->job[i].output);
+    }
+    rmdir(s->scratch);
+}
+
+int record_series_run(const struct record_series *series, struct drd_error *e)
+{
+    const char *kept = series->recorder.output;
+    const volatile int *stop = cmd_catch_stop();
+    struct state *s = xcalloc(1, sizeof *s);
+    s->series = series;
+    snprintf(s->scratch, sizeof s->scratch, "%.4000s-XXXXXX", kept); /* beside it, for rename(2) */
+    bool ok =
+        mkdtemp(s->scratch) || error_set_errno(e, DRD_EXIT_FATAL, "cannot create a file in the directory of %s", kept);
+    s->workers = ok ? workers_create(series->jobs, sizeof(struct outcome), e) : NULL;
+    ok = s->workers && jobs_run(s, stop, e);
+    progress_finish(&s->bar);
+    workers_destroy(s->workers);
+    scratch_remove(s);
+
+    if (ok && s->failures)
+        run_view_finish(kept);
+    if (ok && s->failures && series->packs)
+        keep_self_contained(kept);
+    if (ok && !s->failures && series->is_in_store)
+        fruitless_note();
+    if (ok)
+        result_print(s);
+    const int otherwise = *stop ? 128 + SIGINT : DRD_EXIT_OK;
+    const int status = s->failures ? DRD_EXIT_DIFFERS : otherwise;
+    free(s);
+    return status;
+}
