@@ -114,6 +114,17 @@ char *text_members(size_t nodes, size_t helpers, char *out, size_t size)
     return out;
 }
 
+bool text_starts(const char *text, const char *start)
+{
+    return !strncmp(text, start, strlen(start));
+}
+
+bool text_ends(const char *text, const char *end)
+{
+    const size_t length = strlen(text);
+    return length >= strlen(end) && !strcmp(text + length - strlen(end), end);
+}
+
 const char *text_base_name(const char *path)
 {
     const char *slash = path ? strrchr(path, '/') : NULL;

@@ -22,6 +22,8 @@ static inline bool text_is(const char *one, const char *other)
 {
     return *one == *other && strcmp(one, other) == 0;
 }
+bool text_starts(const char *text, const char *start);
+bool text_ends(const char *text, const char *end);
 
 /* "12,345,678" */
 char *text_count(uint64_t n, char *out, size_t size);

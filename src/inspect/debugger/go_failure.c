@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "debugger/debugger.h"
+#include "program/owner.h"
 #include "util/text.h"
 
 #define FRAMES_MOST 64
@@ -50,7 +51,7 @@ static bool is_failure(struct debugger *d, const struct failure_item *failure, u
     for (size_t i = count; i-- > 0;) {
         const bool is_line =
             frame[i].line == failure->line && !strcmp(text_base_name(frame[i].file), text_base_name(failure->file));
-        if (needs_line ? is_line : go_library(frame[i].function) == GO_PROGRAM)
+        if (needs_line ? is_line : program_owner(d->go, frame[i].file, frame[i].function) != CODE_RUNTIME)
             found = i;
         if (i && failure->kind == FAILURE_PANIC && !strcmp(frame[i].function, PANIC))
             return false;

@@ -29,7 +29,9 @@ struct search {
 
 static void frame_add(struct stack *s, const struct go_scope *scope, const struct hit *h, uint64_t pc)
 {
-    if (s->frames == FRAMES_MAX || go_library(scope->function) == GO_CARRIES || !strncmp(scope->function, "sync", 4))
+    const enum code_owner owner = program_owner(h->program->go, scope->file, scope->function);
+    const bool is_lock = owner == CODE_RUNTIME && text_starts(scope->function, "sync");
+    if (s->frames == FRAMES_MAX || function_carries_calls(owner, scope->function) || is_lock)
         return;
     struct replay_frame *f = &s->frame[s->frames++].frame;
     *f = (struct replay_frame){.line = scope->line, .offset = pc - h->program->go->bias};

@@ -4,7 +4,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "failure/frames.h"
+#include "program/owner.h"
 #include "replay/manifest.h"
 #include "store/origin.h"
 #include "trace/record.h"
@@ -91,10 +91,10 @@ static bool project_search(const char *directory, const char *recorded, char out
     return false;
 }
 
-/* A file of the project may have the same name as one of a library. -trimpath leaves only "module@version". */
+/* A file of the project may have the same name as one of a library. */
 static bool is_library(const char *file)
 {
-    return frame_is_library(file, strlen(file), NULL, 0) || strstr(file, "@v");
+    return owner_is_library(program_owner(NULL, file, NULL));
 }
 
 bool source_in_checkout(const char *recorded, char out[PATH_MAX])

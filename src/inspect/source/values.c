@@ -162,7 +162,7 @@ static size_t stack_read_running(struct pass *p, const struct stack_frame **fram
 
 static bool is_users(const struct stack_frame *f)
 {
-    return f->frame.line && stack_frame_is_own(f) && !frame_is_library(f->frame.file, strlen(f->frame.file), NULL, 0);
+    return f->frame.line && stack_frame_is_own(f) && !owner_is_library(f->owner);
 }
 
 /* Whether the running task's stack has the excerpt's line. If so, the excerpt learns what the stack says about it. */

@@ -1,7 +1,6 @@
 #include "tracer/tracer_stack.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "replay/session.h"
 #include "util/alloc.h"
@@ -34,8 +33,5 @@ void stack_trace_go(const struct go_program *g, int memory, struct go_place at, 
 
 bool stack_frame_is_own(const struct stack_frame *f)
 {
-    const char *file = f->frame.file;
-    bool is_python_library = strstr(file, "/lib/python3") && !strstr(file, "-packages/");
-    bool is_generated = strstr(file, "_testmain.go") || strstr(f->frame.function, ".gowrap");
-    return f->library == GO_PROGRAM && !is_python_library && !is_generated;
+    return !f->carries && f->owner != CODE_RUNTIME && f->owner != CODE_GENERATED;
 }

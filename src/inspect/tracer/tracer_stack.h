@@ -11,7 +11,7 @@ struct unwinder *tracer_unwinder(struct tracer *t);
 /* The stack of a goroutine that is at this place. `memory` is the process's /proc/PID/mem. */
 void stack_trace_go(const struct go_program *g, int memory, struct go_place at, struct stack_trace *out);
 
-/* Whether a frame is the program's own: not of the language's library, and not generated. */
+/* Whether a frame is of the project or of one of its libraries: not of the language's library, and not generated. */
 bool stack_frame_is_own(const struct stack_frame *f);
 
 #endif

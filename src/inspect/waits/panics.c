@@ -6,7 +6,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "program/rust.h"
 #include "waits/waits.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
@@ -149,7 +148,7 @@ static void hit_take(struct panics *all, struct tracer *t, struct unwinder *unwi
     unwinder_trace(unwinder, tracer_memory(t), stop->registers.value, &trace);
     const size_t frames = unwinder_name(unwinder, &trace, &frame);
     for (size_t i = 0; i < frames && panic->frames < PANIC_FRAMES; i++)
-        if (stack_frame_is_own(&frame[i]) && !rust_is_runtime(frame[i].frame.function))
+        if (stack_frame_is_own(&frame[i]) && !function_runs_tasks(frame[i].frame.function))
             panic->frame[panic->frames++] = frame[i].frame;
 }
 

@@ -2,6 +2,7 @@
 #include <linux/futex.h>
 #include <string.h>
 
+#include "util/text.h"
 #include "waits/waits_inspection.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
@@ -168,8 +169,8 @@ void tasks_read_threads(struct inspection *in)
         unwinder_trace(in->unwinder, memory, thread[i].registers.value, &t->trace);
         size_t frames = unwinder_name(in->unwinder, &t->trace, &frame);
         for (size_t k = 0; k < frames; k++)
-            in->out->is_rust |=
-                strstr(frame[k].frame.file, "library/std/") || strstr(frame[k].frame.function, "std::sys::");
+            in->out->is_rust |= frame[k].owner == CODE_RUNTIME && (text_ends(frame[k].frame.file, ".rs") ||
+                                                                   strstr(frame[k].frame.function, "std::sys::"));
         if (thread[i].call == SYS_futex)
             futex_read(in, t, &thread[i], thread_function(frame, frames));
         t->waiter.frames = frames_own(frame, frames, t->waiter.frame, WAIT_FRAMES);
@@ -202,7 +203,7 @@ bool goroutine_is_in(const struct inspection *in, const struct stack_trace *trac
         for (int depth = 0; depth < FRAMES_MAX && pc && go_scope(in->go.types.program, pc, &scope); depth++) {
             if (!strncmp(scope.function, name, strlen(name)))
                 return true;
-            if (go_library(scope.function) == GO_PROGRAM)
+            if (program_owner(in->go.types.program, scope.file, scope.function) != CODE_RUNTIME)
                 return false;
             pc = scope.caller;
         }

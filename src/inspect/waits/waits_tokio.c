@@ -7,7 +7,6 @@
 #include <unistd.h>
 
 #include "waits/futures.h"
-#include "program/rust.h"
 #include "program/scopes.h"
 #include "waits/waits_inspection.h"
 #include "util/alloc.h"
@@ -55,7 +54,8 @@ static void waiter_add(struct tokio *t, enum wait_unit unit, uint64_t id)
     for (int takes_libraries = 0; takes_libraries < 2 && !w->frames; takes_libraries++) {
         for (size_t i = stack->frames; i-- > 0 && w->frames < WAIT_FRAMES;) {
             const struct replay_frame *frame = &stack->frame[i];
-            if (!rust_is_runtime(frame->function) && (takes_libraries || !rust_is_dependency(frame->file)))
+            if (!function_runs_tasks(frame->function) &&
+                (takes_libraries || program_owner(NULL, frame->file, frame->function) != CODE_DEPENDENCY))
                 w->frame[w->frames++] = *frame;
         }
     }
@@ -296,7 +296,7 @@ static bool is_parked(const struct inspection *in, const struct wait_task *task)
     for (size_t i = 0; i < frames && !is_in_runtime; i++) {
         const char *function = frame[i].frame.function;
         is_in_runtime = strstr(function, "tokio::runtime::") != NULL;
-        if (stack_frame_is_own(&frame[i]) && *frame[i].frame.file && !rust_is_runtime(function) &&
+        if (stack_frame_is_own(&frame[i]) && *frame[i].frame.file && !function_runs_tasks(function) &&
             !strstr(frame[i].frame.object, "libc.so"))
             return false;
     }

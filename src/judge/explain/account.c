@@ -11,9 +11,8 @@
 #include "explain/ends.h"
 #include "explain/observed.h"
 #include "explain/panics.h"
-#include "failure/frames.h"
 #include "failure/problem.h"
-#include "program/rust.h"
+#include "program/owner.h"
 #include "store/redact.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -42,7 +41,7 @@ static size_t first_own(const struct replay_frame *frame, size_t frames)
             first = i;
     }
     for (size_t i = first; i < frames; i++) {
-        if (frame[i].line && !frame_is_library(frame[i].file, strlen(frame[i].file), NULL, 0))
+        if (frame[i].line && !replay_frame_is_library(&frame[i]))
             return i;
     }
     return first;
@@ -70,7 +69,7 @@ static void take_frames(struct account *a, const struct replay_frame *frame, siz
 /* A runner that stands in its library alone, as Go's threads do, says nothing of the test. */
 static void take_own(struct account *a, const struct replay_frame *frame, size_t first, size_t found)
 {
-    if (first < found && !frame_is_library(frame[first].file, strlen(frame[first].file), NULL, 0))
+    if (first < found && !replay_frame_is_library(&frame[first]))
         take_frames(a, frame, first, found);
 }
 
@@ -164,8 +163,7 @@ static void add_fault(struct account *a, const struct conclusion *c, const struc
     if (replay_frames(run->store, run->process, run->processes, p->number, event, frame, FRAMES_MAX, &found, note, &e))
         take_frames(a, frame, signal == SIGBUS ? 0 : first_own(frame, found), found);
     const struct replay_frame *top = a->frame;
-    if (signal == SIGTERM &&
-        (frame_is_library(top->file, strlen(top->file), NULL, 0) || rust_is_runtime(top->function)))
+    if (signal == SIGTERM && (replay_frame_is_library(top) || function_runs_tasks(top->function)))
         a->frames = 0;
     if (a->frames)
         a->visit = (struct excerpt_visit){p->number, .event = event};

@@ -155,8 +155,8 @@ static bool read_all(struct conclusion *c, const struct conclusion_run *run, uns
     world_end_read(c, run->store);
     if (c->exit_status) /* one pass is enough for most runs that passed */
         store_reads_again(run->store);
-    if (!failure_read(&c->failure, run->store, run->process, run->processes, e) || !read_model(c, run, wanted, e) ||
-        !missing_read(run->store, &v->missing, e) || !verdict_order(v, run->store, e))
+    if (!failure_read_by(&c->failure, run->store, run->process, run->processes, wanted & CONCLUSION_OLD_OWNERS, e) ||
+        !read_model(c, run, wanted, e) || !missing_read(run->store, &v->missing, e) || !verdict_order(v, run->store, e))
         return false;
     if (store_is_autopsy(run->store))
         return autopsy_judge(c, run, e);
@@ -213,6 +213,22 @@ void conclusion_prepare(const struct conclusion_run *run)
     conclusion_fini(&c);
 }
 
+/* A fingerprint may contain a frame. Earlier releases may have chosen another, and lists of known failures hold that.
+ */
+static void old_owners_alias(struct conclusion *c, const struct conclusion_run *run)
+{
+    const struct conclusion_run unobserved = {run->store, run->process, run->processes, NULL};
+    struct conclusion old;
+    if (!c->failure.has_changed_owners)
+        return;
+
+    if (read_held(&old, &unobserved, CONCLUSION_OLD_OWNERS, NULL)) {
+        failed_tests_conclude(&old, &unobserved);
+        failed_tests_alias(c, &old);
+    }
+    conclusion_fini(&old);
+}
+
 bool conclusion_read_unprobed(struct conclusion *unprobed, struct conclusion *c, const struct conclusion_run *run)
 {
     const struct conclusion_run unobserved = {run->store, run->process, run->processes, NULL};
@@ -244,6 +260,8 @@ bool conclusion_read(struct conclusion *c, const struct conclusion_run *run, uns
         add_parts(c, run, wanted);
     if (is_held && !store_commit(s, e))
         good = false;
+    if (good)
+        old_owners_alias(c, run);
     if (good)
         states_conclude(c, run, wanted);
     if (good && (wanted & (CONCLUSION_SOURCE | CONCLUSION_ACCOUNT)))

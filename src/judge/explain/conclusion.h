@@ -15,14 +15,15 @@ struct incidents;
 
 /* Parts that cost time and are made for those who show them. */
 enum conclusion_part {
-    CONCLUSION_INPUTS = 1 << 0,  /* the draws, clocks and files behind the steps of the cause */
-    CONCLUSION_SOURCE = 1 << 1,  /* the node is re-driven to the event of the cause, for its stack */
-    CONCLUSION_ACCOUNT = 1 << 2, /* what is told of a command that failed: verdict.account */
-    CONCLUSION_PASSING = 1 << 3, /* and the latest run of the same command that passed, compared */
-    CONCLUSION_UNSHOWN = 1 << 4, /* and what no page shows of it beside a violation of Raft: for JSON */
-    CONCLUSION_QUIET = 1 << 5,   /* no progress bar: several runs are judged at a time */
-    CONCLUSION_READS = 1 << 6,   /* a run that passed is probed too, if only probes can check its reads */
-    CONCLUSION_WAITS = 1 << 7,   /* after a failure without a cause, the nodes are replayed for their waits */
+    CONCLUSION_INPUTS = 1 << 0,     /* the draws, clocks and files behind the steps of the cause */
+    CONCLUSION_SOURCE = 1 << 1,     /* the node is re-driven to the event of the cause, for its stack */
+    CONCLUSION_ACCOUNT = 1 << 2,    /* what is told of a command that failed: verdict.account */
+    CONCLUSION_PASSING = 1 << 3,    /* and the latest run of the same command that passed, compared */
+    CONCLUSION_UNSHOWN = 1 << 4,    /* and what no page shows of it beside a violation of Raft: for JSON */
+    CONCLUSION_QUIET = 1 << 5,      /* no progress bar: several runs are judged at a time */
+    CONCLUSION_READS = 1 << 6,      /* a run that passed is probed too, if only probes can check its reads */
+    CONCLUSION_WAITS = 1 << 7,      /* after a failure without a cause, the nodes are replayed for their waits */
+    CONCLUSION_OLD_OWNERS = 1 << 8, /* frames are classified as in earlier releases: for aliases */
 };
 
 /* What is judged. All of it stays the caller's, and has to outlive the conclusion. */

@@ -142,6 +142,22 @@ void failed_tests_conclude(struct conclusion *c, const struct conclusion_run *ru
     }
 }
 
+static bool is_same_message(const struct failure_item *a, const struct failure_item *b)
+{
+    return a && b && a->process == b->process && a->event == b->event && !strcmp(a->test, b->test);
+}
+
+void failed_tests_alias(struct conclusion *c, const struct conclusion *old)
+{
+    struct verdict *v = &c->verdict;
+    const struct verdict *was = &old->verdict;
+    fingerprint_aliases_join(&v->fingerprint, c->aliases, &was->fingerprint, old->aliases);
+    for (struct failed_test *t = v->other; t < v->other + v->others; t++)
+        for (const struct failed_test *o = was->other; o < was->other + was->others; o++)
+            if (is_same_message(t->item, o->item))
+                fingerprint_aliases_join(&t->fingerprint, t->aliases, &o->fingerprint, o->aliases);
+}
+
 static size_t names_write(const struct verdict_fingerprint *f, const char *aliases, char *out)
 {
     const int length =

@@ -16,6 +16,8 @@ struct failed_test {
 
 /* Fills in c->verdict.other, once the kind of the conclusion is final. No two failures have the same fingerprint. */
 void failed_tests_conclude(struct conclusion *c, const struct conclusion_run *run);
+/* `old` is the same run, read by an earlier rule. Each of its fingerprints becomes an alias of the same failure. */
+void failed_tests_alias(struct conclusion *c, const struct conclusion *old);
 
 /* The fingerprints of a run, for its redacted copy: one line per failure, with the value and then its aliases. */
 #define FAILED_TESTS_NAMES ((FAILURE_ITEMS + 2) * FINGERPRINT_NAMES)

@@ -85,6 +85,16 @@ void fingerprint_aliases_add(struct conclusion *c, const char *list)
         fingerprint_alias_add(c, &alias);
 }
 
+void fingerprint_aliases_join(const struct verdict_fingerprint *own, char aliases[FINGERPRINT_ALIASES],
+                              const struct verdict_fingerprint *old, const char *old_aliases)
+{
+    struct verdict_fingerprint alias = *old;
+    do
+        if (strcmp(alias.value, own->value) != 0)
+            alias_append(aliases, &alias);
+    while (fingerprint_take(&old_aliases, &alias));
+}
+
 /* --- Raft --- */
 
 /* How the two sides of a violation differ: what two bugs with one property and no cause known have apart. */

@@ -36,6 +36,9 @@ bool fingerprint_take(const char **list, struct verdict_fingerprint *out);
 bool fingerprint_store(struct store *redacted, const char *names,
                        struct drd_error *e); /* its value, then its aliases */
 void fingerprint_restore(struct conclusion *c, struct store *run);
+/* Adds `old` and its own aliases to the aliases of `own`. */
+void fingerprint_aliases_join(const struct verdict_fingerprint *own, char aliases[FINGERPRINT_ALIASES],
+                              const struct verdict_fingerprint *old, const char *old_aliases);
 /* Notes a value that an earlier DRD gave this run, before it saw the cause. Lists of known failures may hold it. */
 void fingerprint_alias_add(struct conclusion *c, const struct verdict_fingerprint *alias);
 void fingerprint_aliases_add(struct conclusion *c, const char *list);

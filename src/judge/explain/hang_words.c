@@ -7,7 +7,6 @@
 #include "explain/hang.h"
 #include "explain/places.h"
 #include "explain/reason.h"
-#include "failure/frames.h"
 #include "waits/java_dump.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -112,7 +111,7 @@ static void place_show(struct hangs *all, const struct hang *h, enum excerpt_rol
 size_t waiter_own_frame(const struct waiter *w)
 {
     for (size_t i = 0; i < w->frames; i++)
-        if (!frame_is_library(w->frame[i].file, strlen(w->frame[i].file), NULL, 0))
+        if (!replay_frame_is_library(&w->frame[i]))
             return i;
     return 0;
 }
@@ -280,7 +279,7 @@ static void say_forsaken(struct hangs *all, const struct hang *h)
 /* Higher is shown first, and 0 is not shown. */
 static unsigned rank_of(const struct hangs *all, const struct hang *h, const struct waiter *w)
 {
-    const bool is_rust_harness = strstr(w->frame[0].file, "library/test/src/");
+    const bool is_rust_harness = strstr(w->frame[0].file, "library/test/src/") && replay_frame_is_library(w->frame);
     if (is_deadlocked(h, w) || w->is_leaked || is_rust_harness || w->test == TEST_AWAITS_OTHERS ||
         (all->forsaken && waiter_is_forsaken(w, h->waits.time)))
         return 0;

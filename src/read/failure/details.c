@@ -54,7 +54,7 @@ static void race_continue(struct voice *v, const char *line)
     struct failure_race *race = v->race;
     struct match m;
     if (frame_read(line, v->previous, &m)) {
-        const bool is_own = !frame_is_library(m.file.at, m.file.length, m.function.at, m.function.length);
+        const bool is_own = !frame_is_library(v->owners, m.file, m.function);
         if (v->race_place && (is_own || !v->race_place->line))
             place_set(v->race_place, &m);
         if (is_own)

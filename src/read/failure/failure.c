@@ -131,10 +131,13 @@ static bool read_all(struct failure *f, struct store *s, struct endings *n, stru
 static bool read_items(struct failure *f, struct store *s, struct endings *n, int harmless_signal, struct drd_error *e)
 {
     struct said *w = said_create();
-    if (w)
+    if (w) {
         w->harmless_signal = harmless_signal;
+        w->owners.is_old = f->has_old_owners;
+    }
     f->item = malloc(FAILURE_ITEMS * sizeof *f->item); /* each is written when it is added */
     bool good = w && f->item ? read_all(f, s, n, w, e) : error_set(e, DRD_EXIT_FATAL, "out of memory");
+    f->has_changed_owners = good && w->owners.has_changed;
     said_destroy(w);
     return good;
 }
@@ -149,8 +152,9 @@ static bool read_said(struct failure *f, struct store *s, struct endings *n, str
         return true;
 
     struct failure_item *notice = xmemdup(&f->item[0], sizeof *notice);
+    const bool has_old_owners = f->has_old_owners;
     failure_fini(f);
-    f->kill_notice = notice;
+    *f = (struct failure){.kill_notice = notice, .has_old_owners = has_old_owners};
     return read_items(f, s, n, signal, e);
 }
 
@@ -172,17 +176,23 @@ static bool read_run(struct failure *f, struct store *s, struct endings *n, stru
     return read_said(f, s, n, e);
 }
 
-bool failure_read(struct failure *f, struct store *s, const struct store_process *process, size_t count,
-                  struct drd_error *e)
+bool failure_read_by(struct failure *f, struct store *s, const struct store_process *process, size_t count,
+                     bool has_old_owners, struct drd_error *e)
 {
     struct endings n;
-    *f = (struct failure){0};
+    *f = (struct failure){.has_old_owners = has_old_owners};
     bool good = endings_init(&n, process, count) || error_set(e, DRD_EXIT_FATAL, "out of memory");
     good = good && read_run(f, s, &n, e);
     f->endings = (struct failure_endings){n.status, n.sent};
     if (!good)
         failure_fini(f);
     return good;
+}
+
+bool failure_read(struct failure *f, struct store *s, const struct store_process *process, size_t count,
+                  struct drd_error *e)
+{
+    return failure_read_by(f, s, process, count, false, e);
 }
 
 bool failure_pin(struct store *s, const struct store_process *process, size_t count, struct drd_error *e)

@@ -114,13 +114,17 @@ struct failure {
     struct failure_panic *panic; /* in the order in which they were printed */
     size_t panics;
     struct failure_endings endings;
-    char *go_calls; /* what Go source files said about the lines that printed; may be NULL */
+    char *go_calls;          /* what Go source files said about the lines that printed; may be NULL */
+    bool has_old_owners;     /* Frames were classified as in earlier releases. */
+    bool has_changed_owners; /* Those releases classified some frame differently. */
 };
 
 /* Find it in what the processes of a run wrote. Reads all their output, in constant memory. `process` is the
  * run's, as store_processes gives it. False: damaged run, out of memory; nothing needs to be freed then. */
 bool failure_read(struct failure *f, struct store *s, const struct store_process *process, size_t count,
                   struct drd_error *e);
+bool failure_read_by(struct failure *f, struct store *s, const struct store_process *process, size_t count,
+                     bool has_old_owners, struct drd_error *e);
 void failure_fini(struct failure *f);
 /* NULL unless the item is a data race, and both accesses are known. Accepts NULL. */
 const struct failure_race *failure_race(const struct failure *f, const struct failure_item *item);

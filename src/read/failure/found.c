@@ -165,7 +165,7 @@ struct said_failure *found_begin(struct said *w, struct voice *v, enum failure_k
     else
         memcpy(f->item.test, test, sizeof f->item.test);
     v->failed[0] = '\0';
-    if (m->file.at && !frame_is_library(m->file.at, m->file.length, NULL, 0)) {
+    if (m->file.at && !frame_is_library(v->owners, m->file, (struct match_text){0})) {
         found_place(&f->item, m);
     } else if (v->near.line) {
         memcpy(f->item.file, v->near.file, sizeof f->item.file);
@@ -198,7 +198,7 @@ void found_add(struct voice *v, const struct match *m, bool replace)
     if (is_part)
         found_text(f->item.test, sizeof f->item.test, m->test.at, m->test.length);
     bool is_better = replace || !f->item.line || f->is_near;
-    if (!m->file.at || !is_better || frame_is_library(m->file.at, m->file.length, NULL, 0))
+    if (!m->file.at || !is_better || frame_is_library(v->owners, m->file, (struct match_text){0}))
         return;
     found_place(&f->item, m);
     f->is_near = false;
@@ -312,7 +312,7 @@ void found_frame(struct voice *v, const struct match *m)
             f->weight = weight;
     }
     f->has_frames = true;
-    if (frame_is_library(m->file.at, m->file.length, m->function.at, m->function.length))
+    if (frame_is_library(v->owners, m->file, m->function))
         return;
     test_of_frame(&f->item, m);
     if (f->item.line && !f->is_near)

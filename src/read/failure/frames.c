@@ -1,6 +1,10 @@
 #include "failure/frames.h"
 
+#include <limits.h>
+#include <stdio.h>
 #include <string.h>
+
+#include "program/owner.h"
 
 #define GO_FRAMES 4 /* of these ... */
 #define INLINED 2   /* ... and this could be other text, too */
@@ -77,100 +81,14 @@ bool frame_read(const char *line, const char *previous, struct match *out)
     return false;
 }
 
-static bool has(const char *text, size_t length, const char *const *words)
+bool frame_is_library(struct frame_owners *owners, struct match_text file, struct match_text function)
 {
-    for (; *words; words++) {
-        if (memmem(text, length, *words, strlen(*words)))
-            return true;
-    }
-    return false;
-}
-
-/* A function of Go's own packages, wherever the toolchain lies: "time.goFunc" in "/opt/go/1.22/src/time/sleep.go", or
- * in "time/sleep.go" with -trimpath. */
-static bool is_go_standard(const char *file, size_t length, const char *function, size_t function_length)
-{
-    static const char packages[] =
-        " archive bufio bytes cmp compress container context crypto database debug embed encoding errors expvar flag "
-        "fmt go hash html image index internal io iter log maps math mime net os path plugin reflect regexp runtime "
-        "slices sort strconv strings sync syscall testing text time unicode unique weak ";
-    static const char source[] = "/src/";
-    const char *slash = memrchr(function, '/', function_length);
-    const char *from = slash ? slash : function;
-    const char *dot = memchr(from, '.', (size_t)(function + function_length - from));
-    const char *folder_end = memrchr(file, '/', length);
-    char first[24] = " ";
-    size_t path = dot ? (size_t)(dot - function) : 0, word = 0;
-    while (word < path && function[word] != '/')
-        word++;
-    if (!word || word + 3 > sizeof first || !folder_end || (size_t)(folder_end - file) < path)
-        return false;
-    memcpy(first + 1, function, word);
-    first[word + 1] = ' ';
-    const size_t before = (size_t)(folder_end - file) - path, mark = sizeof source - 1;
-    bool is_there = !before || (before >= mark && !memcmp(file + before - mark, source, mark));
-    return is_there && !memcmp(file + before, function, path) && strstr(packages, first);
-}
-
-bool frame_is_library(const char *file, size_t length, const char *function, size_t function_length)
-{
-    static const char *const files[] = {"/usr/lib/",       "/usr/include/",
-                                        "/usr/share/",     "/usr/local/go/",
-                                        "/usr/local/lib/", "/go-1.",
-                                        "/pkg/mod/",       "/src/testing/",
-                                        "/src/runtime/",   "_testmain.go",
-                                        "testing.go",      "runtime/panic.go",
-                                        "site-packages/",  "dist-packages/",
-                                        "/lib/python",     "<frozen ",
-                                        "node:",           "node_modules/",
-                                        "/rustc/",         ".cargo/registry",
-                                        "library/std/",    "library/core/",
-                                        "/sysdeps/",       "../csu/",
-                                        "libsanitizer/",   "compiler-rt/",
-                                        "/gems/",          "eunit_",
-                                        "test_server.erl", "(ex_unit",
-                                        "(elixir ",        "(stdlib ",
-                                        "(kernel ",        "(logger ",
-                                        "(mix ",           "vg_replace_malloc.c",
-                                        "vgpreload",       "/asan_",
-                                        "/tsan_",          "sanitizer_common",
-                                        "<built-in",       "/bits/",
-                                        "./nptl/",         "./stdlib/",
-                                        "./assert/",       NULL};
-    static const char *const functions[] = {"java.",
-                                            "javax.",
-                                            "jdk.",
-                                            "sun.",
-                                            "junit.",
-                                            "org.testng.",
-                                            "org.hamcrest.",
-                                            "org.assertj.",
-                                            "org.apache.maven.",
-                                            "org.gradle.",
-                                            "org.opentest4j.",
-                                            "com.google.common.truth",
-                                            "org.mockito.",
-                                            "scala.",
-                                            "org.scalatest.",
-                                            "kotlin.",
-                                            "worker.org.gradle",
-                                            "com.intellij.",
-                                            NULL};
-    if (has(file, length, files))
-        return true;
-    if (!function)
-        return false;
-    if (is_go_standard(file, length, function, function_length))
-        return true;
-    const char *slash = memchr(function, '/', function_length); /* "java.base/java.util.ArrayList.get" */
-    if (slash && slash[1]) {
-        function_length -= (size_t)(slash + 1 - function);
-        function = slash + 1;
-    }
-    for (const char *const *word = functions; *word; word++) {
-        bool is_start = strlen(*word) <= function_length && !memcmp(function, *word, strlen(*word));
-        if (is_start || (!strcmp(*word, "junit.") && memmem(function, function_length, "org.junit.", 10)))
-            return true;
-    }
-    return false;
+    char path[PATH_MAX];
+    char name[512];
+    snprintf(path, sizeof path, "%.*s", (int)file.length, file.at ? file.at : "");
+    snprintf(name, sizeof name, "%.*s", function.at ? (int)function.length : 0, function.at ? function.at : "");
+    const bool is_library = owner_is_library(program_owner(NULL, path, name));
+    const bool was_library = frame_was_library(path, name);
+    owners->has_changed |= is_library != was_library;
+    return owners->is_old ? was_library : is_library;
 }

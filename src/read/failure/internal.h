@@ -4,6 +4,7 @@
 
 #include "failure/encoding.h"
 #include "failure/failure.h"
+#include "failure/frames.h"
 #include "failure/grammar.h"
 #include "failure/lines.h"
 #include "failure/match.h"
@@ -50,6 +51,7 @@ bool choose_same_test(const char *a, const char *b);
 struct voice {
     char name[64]; /* "": the process itself */
     uint64_t used;
+    struct frame_owners *owners; /* of the whole run */
     enum grammar_state state[3]; /* by output */
     unsigned since[3];           /* lines since that state began */
     char test[256];              /* that runs, or is told of */
@@ -99,6 +101,7 @@ struct retried {
 
 struct said {
     int harmless_signal; /* A shell's notices of it are skipped. 0: none */
+    struct frame_owners owners;
     struct retried retried;
     struct said_failure *found; /* FOUND_MOST; weight 0: free */
     size_t founds, voices;      /* those behind were never used: to look at them would take memory */

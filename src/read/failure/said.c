@@ -45,7 +45,7 @@ struct said *said_create(void)
     struct said *w = calloc(1, sizeof *w);
     bool good = w && (w->found = malloc(FOUND_MOST * sizeof *w->found));
     if (good)
-        w->voices = 1;
+        w->voice[w->voices++].owners = &w->owners;
     for (int state = 0; good && state < GRAMMAR_STATES; state++) {
         good = add_rows(w, state, grammar_tests) && add_rows(w, state, grammar_programs);
         w->begin[state + 1] = w->rows;
@@ -113,7 +113,7 @@ static void act_on_test(struct said *w, struct voice *v, unsigned action, const 
 static void stand_near(struct voice *v, const struct match *m)
 {
     const struct match_text *name = m->file.at ? &m->file : &m->function;
-    if (!name->at || frame_is_library(name->at, name->length, NULL, 0))
+    if (!name->at || frame_is_library(v->owners, *name, (struct match_text){0}))
         return;
     found_text(v->near.file, sizeof v->near.file - 4, name->at, name->length);
     if (!m->file.at) /* Erlang names the module alone */
@@ -315,7 +315,7 @@ static bool read_traceback(struct said *w, struct voice *v, int output, const ch
         if (!v->in_traceback)
             v->frame.line = 0;
         v->in_traceback = true;
-        if (frame_is_library(m.file.at, m.file.length, NULL, 0) && v->frame.line)
+        if (frame_is_library(v->owners, m.file, (struct match_text){0}) && v->frame.line)
             return true;
         found_text(v->frame.file, sizeof v->frame.file, m.file.at, m.file.length);
         found_text(v->frame.function, sizeof v->frame.function, m.function.at ? m.function.at : "", m.function.length);
@@ -528,7 +528,7 @@ struct voice *said_voice(struct said *w, const char *name)
     }
     if (w->voices < VOICES)
         oldest = &w->voice[w->voices++];
-    *oldest = (struct voice){.used = ++w->order};
+    *oldest = (struct voice){.used = ++w->order, .owners = &w->owners};
     strcpy(oldest->name, name);
     return oldest;
 }
@@ -601,6 +601,7 @@ void said_end(struct said *w)
     memset(w->last, 0, sizeof w->last);
     memset(w->encoding, 0, sizeof w->encoding);
     memset(w->voice, 0, w->voices * sizeof *w->voice);
+    w->voice[0].owners = &w->owners;
     w->voices = 1;
 }
 

@@ -121,7 +121,7 @@ void told_take(struct said *w, const struct report_case *c)
     const char *const texts[] = {c->text, c->message, has_reason ? "" : c->output};
     const uint64_t used = v->used, order = w->order;
     struct said_failure *f = NULL;
-    *v = (struct voice){.name = VOICE, .used = used};
+    *v = (struct voice){.name = VOICE, .used = used, .owners = &w->owners};
     for (size_t i = 0; i < sizeof texts / sizeof *texts && !f; i++) {
         v->open = NULL;
         found_text(v->test, sizeof v->test, c->test, strlen(c->test));

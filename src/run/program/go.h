@@ -16,6 +16,8 @@ struct go_program {
     uint64_t trees;               /* for pclntab_call */
     uint64_t module;              /* runtime.firstmoduledata */
     struct go_range variables[2]; /* .data and .bss: the global variables that hold pointers */
+    char root[256];               /* GOROOT/src/; "" with -trimpath */
+    char main_module[256];        /* its path; "" if the program does not say */
     struct go_file *file;         /* private */
 };
 

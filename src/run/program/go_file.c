@@ -233,11 +233,35 @@ static struct go_range range_of(const struct go_program *g, const char *name)
     return s ? (struct go_range){g->bias + s->address, s->size} : (struct go_range){0};
 }
 
+static void root_read(struct go_program *g)
+{
+    static const char home[] = "runtime/proc.go";
+    struct pclntab_function f;
+    unsigned line;
+    const char *file =
+        pclntab_lookup(&g->table, "runtime.main", &f) ? pclntab_line(&g->table, &f, f.entry, &line) : NULL;
+    const size_t length = file ? strlen(file) - strlen(home) : SIZE_MAX;
+    if (length < sizeof g->root && !strcmp(file + length, home))
+        memcpy(g->root, file, length);
+}
+
+/* Since Go 1.18 the section holds the text that `go version -m` prints. */
+static void main_module_read(struct go_program *g, const struct section *info)
+{
+    static const char label[] = "\nmod\t";
+    const uint8_t *line = info->bytes ? memmem(info->bytes, info->size, label, strlen(label)) : NULL;
+    const uint8_t *name = line ? line + strlen(label) : NULL;
+    const uint8_t *end = name ? memchr(name, '\t', info->size - (size_t)(name - info->bytes)) : NULL;
+    if (end && (size_t)(end - name) < sizeof g->main_module)
+        memcpy(g->main_module, name, (size_t)(end - name));
+}
+
 static bool program_read(struct go_program *g)
 {
     struct go_file *f = g->file;
     sections_read(f);
-    if (!section_named(f, ".go.buildinfo"))
+    const struct section *info = section_named(f, ".go.buildinfo");
+    if (!info)
         return false;
 
     for (size_t i = 0; i < f->sections; i++)
@@ -247,6 +271,8 @@ static bool program_read(struct go_program *g)
         return false;
 
     g->trees = trees_find(g);
+    root_read(g);
+    main_module_read(g, info);
     g->variables[0] = range_of(g, ".data");
     g->variables[1] = range_of(g, ".bss");
     return true;

@@ -5,6 +5,8 @@
 #include <elfutils/libdw.h>
 #include <string.h>
 
+#include "program/scopes.h"
+
 #define DEPTH_MOST 64
 
 /* A line that only calls inlined library code, as an atomic operation does, has no row of its own. */
@@ -71,7 +73,9 @@ static void unit_list(struct listing *l, Dwarf_Die *unit)
         return;
     const uint64_t least = discarded_end(rows, count, unit, l->low);
     const char *name = dwarf_diename(unit);
-    if (name && !strstr(name, "library/") && !dwarf_getsrcfiles(unit, &files, NULL))
+    l->directory = scopes_directory(unit);
+    const bool is_of_rust = name && strstr(name, "library/") && unit_owner(l->directory, name, NULL) != CODE_PROJECT;
+    if (name && !is_of_rust && !dwarf_getsrcfiles(unit, &files, NULL))
         inlined_list(l, unit, files, least, 0);
 
     for (size_t i = 0; i < count; i++) {

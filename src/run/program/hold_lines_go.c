@@ -88,15 +88,6 @@ static bool is_safe(const struct listing *l, const struct pclntab_function *f, i
 
 /* ---- functions ---- */
 
-/* `root` is GOROOT/src/, or "" with -trimpath. Then the directory's name tells. */
-static bool is_go_distribution(const char *path, const char *root, size_t root_length)
-{
-    if (root_length)
-        return !strncmp(path, root, root_length);
-    return !strncmp(path, "cmd/", 4) || !strncmp(path, "go/", 3) ||
-           (strchr(path, '/') && go_library(path) != GO_PROGRAM);
-}
-
 static int by_line(const void *left, const void *right)
 {
     const struct stretch *a = left;
@@ -142,11 +133,11 @@ static uint32_t test_key(const char *name, const char *file, bool *is_literal)
 }
 
 static void function_list(struct listing *l, const struct pclntab *t, const struct pclntab_function *f,
-                          struct function_listing *fl, const char *root, size_t root_length)
+                          struct function_listing *fl)
 {
     unsigned line;
     const char *home = pclntab_line(t, f, f->entry, &line);
-    if (!home || is_go_distribution(home, root, root_length))
+    if (!home || listing_is_of_go(l, home))
         return;
 
     struct schedule_test test = {.entry = (uint32_t)f->entry, .first = (uint32_t)l->points};
@@ -156,8 +147,6 @@ static void function_list(struct listing *l, const struct pclntab *t, const stru
     struct pclntab_values calls = pclntab_table(t, f, PCLNTAB_CALLS);
     fl->stretches = 0;
     for (struct pclntab_lines row = pclntab_lines(t, f); pclntab_lines_next(t, &row);) {
-        if (!row.file || (row.file != home && is_go_distribution(row.file, root, root_length)))
-            continue;
         const uint64_t at = reloads_skip(l, row.start, row.end);
         struct schedule_point *p = listing_add(l, at, row.file, row.line);
         if (!p)
@@ -239,13 +228,10 @@ void listing_read_go(struct listing *l, const struct go_program *g)
     const struct pclntab *t = &g->table;
     struct function_listing fl = {0};
     struct pclntab_function f;
-    unsigned line;
-    const char *root = pclntab_lookup(t, "runtime.main", &f) ? pclntab_line(t, &f, f.entry, &line) : NULL;
-    const char *runtime = root ? strstr(root, "runtime/proc.go") : NULL;
-    const size_t root_length = runtime ? (size_t)(runtime - root) : 0;
+    l->go = g;
 
     for (uint64_t i = 0; pclntab_function_at(t, i, &f); i++)
-        function_list(l, t, &f, &fl, root, root_length);
+        function_list(l, t, &f, &fl);
     free(fl.stretch);
     l->head->is_go = true;
     if (l->points)

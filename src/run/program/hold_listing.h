@@ -6,13 +6,16 @@
 #include <stddef.h>
 
 #include "program/go.h"
+#include "program/owner.h"
 #include "trace/schedule.h"
 
 #define LISTING_REACH 32 /* bytes before a system call instruction that the loader may rewrite */
 #define LISTING_RECENT 1024
 
 struct listing {
-    const uint8_t *code; /* .text */
+    const struct go_program *go; /* NULL: it is no Go program */
+    const char *directory;       /* of the DWARF unit that is being read */
+    const uint8_t *code;         /* .text */
     uint64_t low, high;
     struct schedule_lines *head;
     struct schedule_point *point;
@@ -24,10 +27,13 @@ struct listing {
     struct listing_file {
         const char *path;
         uint32_t name; /* offset in `text` */
+        enum code_owner owner;
         bool is_own;
     } recent[LISTING_RECENT];
 };
 
+/* The file is part of Go itself. */
+bool listing_is_of_go(struct listing *l, const char *path);
 /* Returns the new point, or NULL if the place gets none. */
 struct schedule_point *listing_add(struct listing *l, uint64_t address, const char *path, unsigned line);
 

@@ -83,3 +83,9 @@ const char *scopes_name(Dwarf_Die *unit, Dwarf_Die *function, char *out, size_t 
     const char *symbol = linkage ? dwarf_formstring(linkage) : NULL;
     return symbol && rust_name(symbol, out, size) ? out : dwarf_diename(function);
 }
+
+const char *scopes_directory(Dwarf_Die *unit)
+{
+    Dwarf_Attribute attribute;
+    return dwarf_formstring(dwarf_attr(unit, DW_AT_comp_dir, &attribute));
+}

@@ -9,6 +9,9 @@
  * False if that is not here. */
 bool scopes_body(Dwarf_Die *unit, Dwarf_Die *body);
 
+/* The directory in which the unit was compiled, or NULL. */
+const char *scopes_directory(Dwarf_Die *unit);
+
 /* The functions around an address of the unit, innermost first, down to the one that has the frame. How many.
  * dwarf_getscopes does this for C; it passes over functions that stand in a namespace, where Rust has all of them. */
 size_t scopes_find(Dwarf_Die *unit, Dwarf_Addr pc, Dwarf_Die *function, size_t most);

@@ -10,6 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "program/owner.h"
 #include "store/store.h"
 
 #define FRAMES_MAX 64 /* as many as are kept of a stack */
@@ -21,6 +22,12 @@ struct replay_frame {
     char object[128];   /* base name of the ELF file */
     uint64_t offset;    /* in that file, as addr2line takes it; 0 for a frame of Python */
 };
+
+/* For a frame that was kept without its program. */
+static inline bool replay_frame_is_library(const struct replay_frame *f)
+{
+    return owner_is_library(program_owner(NULL, f->file, f->function));
+}
 
 /* The stack of the thread that makes event `sequence` of `process`, innermost first: without DRD's own frames, without those of
  * libc (or Go's library) above the first that is not libc's, with the functions that the compiler put inline. Of a CPython (3.11 to 3.14)

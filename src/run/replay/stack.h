@@ -4,6 +4,7 @@
 
 #include "replay/frames.h"
 #include "program/go.h"
+#include "program/owner.h"
 #include "replay/manifest.h"
 #include "replay/replay.h"
 #include "trace/spool.h"
@@ -20,7 +21,8 @@ struct stack_object {
 
 struct stack_frame {
     struct replay_frame frame;
-    enum go_library library;
+    enum code_owner owner;
+    bool carries; /* It only passes a call on, to the system or to the program. */
     const struct stack_object *object; /* where it would have a line if there were symbols; NULL for kept ones and Python */
 };
 

@@ -297,16 +297,6 @@ static Dwarf_Die *unit_at(Dwfl_Module *module, Dwarf_Addr address, Dwarf_Addr *b
     return NULL;
 }
 
-/* Of a library that is put inline everywhere: Rust's, C++'s. */
-static bool is_library_file(const char *file)
-{
-    static const char *const folders[] = {"/rustc/", "/library/core/", "/library/std/", "/library/alloc/", "/include/c++/"};
-    for (size_t i = 0; i < sizeof folders / sizeof *folders; i++)
-        if (strstr(file, folders[i]))
-            return true;
-    return false;
-}
-
 /* The line where only lines are known, and not what was put inline there: the last one of the program's own up to the address. */
 static void line_here(struct replay_frame *f, const struct place *place)
 {
@@ -317,13 +307,19 @@ static void line_here(struct replay_frame *f, const struct place *place)
     size_t count;
     if (!exact || dwarf_getsrclines(unit, &lines, &count))
         return;
+    const char *last = NULL;
+    bool is_own = false;
     for (size_t i = 0; i < count; i++) { /* by their addresses */
         int number;
         Dwarf_Line *line = dwarf_onesrcline(lines, i);
         if (dwarf_lineaddr(line, &at) || at > address - bias)
             break;
         const char *file = dwarf_linesrc(line, NULL, NULL);
-        if (file && !is_marks_file(file) && !is_library_file(file) && !dwarf_lineno(line, &number))
+        if (file != last) {
+            is_own = file && !is_marks_file(file) && unit_owner(scopes_directory(unit), file, NULL) != CODE_RUNTIME;
+            last = file;
+        }
+        if (is_own && !dwarf_lineno(line, &number))
             set_line(f, file, number);
     }
 }
@@ -407,7 +403,7 @@ static size_t marks_count(const struct stack *s)
 {
     size_t marks = 0;
     for (size_t i = 0; i + 1 < s->frames; i++) {
-        bool is_cgo = s->frame[i].library == GO_CARRIES && strstr(s->frame[i].frame.function, "._Cfunc_drd_");
+        bool is_cgo = strstr(s->frame[i].frame.function, "._Cfunc_drd_");
         if (is_cgo || is_mark(&s->frame[i].frame))
             marks = i + 1;
     }
@@ -418,7 +414,12 @@ static size_t marks_count(const struct stack *s)
 static bool is_below_main(const struct stack_frame *f)
 {
     return is_libc(f->object) || !strcmp(f->frame.function, "_start") || !strncmp(f->frame.function, "__libc_start_", 13) ||
-           (f->library && (!strcmp(f->frame.function, "runtime.main") || !strcmp(f->frame.function, "runtime.goexit")));
+           !strcmp(f->frame.function, "runtime.main") || !strcmp(f->frame.function, "runtime.goexit");
+}
+
+static int distance_from_program(const struct stack_frame *f)
+{
+    return f->carries ? 2 : f->owner == CODE_RUNTIME;
 }
 
 /* How many frames stand before the one that matters: the first of the program; where there is none, of what comes next to it. */
@@ -426,7 +427,7 @@ static size_t carrying(const struct stack *s)
 {
     size_t first = 0;
     for (size_t i = 1; i < s->frames; i++)
-        if (s->frame[i].library < s->frame[first].library)
+        if (distance_from_program(&s->frame[i]) < distance_from_program(&s->frame[first]))
             first = i;
     return first;
 }
@@ -442,7 +443,7 @@ static void rust_trim(struct stack *s)
 {
     for (size_t i = 1; i < s->frames; i++)
         if (rust_is_start(s->frame[i].frame.function)) {
-            for (s->frames = i; s->frames > 1 && s->frame[s->frames - 1].library; s->frames--) {
+            for (s->frames = i; s->frames > 1 && s->frame[s->frames - 1].carries; s->frames--) {
             }
             break;
         }
@@ -527,6 +528,24 @@ static void unwind_pass(struct unwind *u)
         dwfl_getthread_frames(u->dwfl, (pid_t)u->process->file->pid, see_frame, u);
 }
 
+/* Go's library does more than pass calls on: net/http and encoding/json have stacks of their own. */
+static void owner_set(struct stack_frame *f, const struct unwind *u, const struct place *place)
+{
+    if (place->module == u->go_module) {
+        f->owner = program_owner(u->go, f->frame.file, f->frame.function);
+        f->carries = function_carries_calls(f->owner, f->frame.function);
+        return;
+    }
+    Dwarf_Addr bias;
+    Dwarf_Die *unit = *f->frame.file ? unit_at(place->module, place->pc - !place->here, &bias) : NULL;
+    f->owner = unit_owner(unit ? scopes_directory(unit) : NULL, f->frame.file, f->frame.function);
+    if (is_cxx_library(f->object))
+        f->owner = CODE_RUNTIME;
+    else if (is_libc(f->object))
+        f->owner = CODE_SYSTEM;
+    f->carries = f->owner == CODE_RUNTIME;
+}
+
 static void name_places(struct unwind *u, size_t first)
 {
     struct stack *s = u->stack;
@@ -535,12 +554,8 @@ static void name_places(struct unwind *u, size_t first)
         size_t named = s->frames;
         if (!add_by_go(u, &u->place[i]) && !add_by_scopes(s, &u->place[i]))
             add_by_symbol(s, &u->place[i]);
-        for (; u->place[i].module == u->go_module && named < s->frames; named++)
-            s->frame[named].library = go_library(s->frame[named].frame.function);
         for (; named < s->frames; named++)
-            if (rust_is_library(s->frame[named].frame.function) || is_library_file(s->frame[named].frame.file) ||
-                is_cxx_library(s->frame[named].object))
-                s->frame[named].library = GO_CARRIES;
+            owner_set(&s->frame[named], u, &u->place[i]);
     }
 }
 
@@ -664,7 +679,7 @@ size_t unwinder_name(struct unwinder *w, const struct stack_trace *trace, const 
     rust_trim(s);
     for (size_t i = 0; i < s->frames; i++)
         if (is_below_main(&s->frame[i]) || !strncmp(s->frame[i].frame.object, "ld-musl", 7))
-            s->frame[i].library = GO_CARRIES;
+            s->frame[i].carries = true;
     *frames = s->frame;
     return s->frames;
 }
@@ -676,6 +691,8 @@ size_t unwinder_python(struct unwinder *w, int memory, uint64_t thread_pointer, 
     w->stack.frames = 0;
     if (w->python.runtime)
         stack_python(&w->stack, &w->process, &w->python);
+    for (struct stack_frame *f = w->stack.frame; f < w->stack.frame + w->stack.frames; f++)
+        f->owner = program_owner(NULL, f->frame.file, NULL);
     *frames = w->stack.frame;
     return w->stack.frames;
 }

@@ -8,6 +8,7 @@
 #include "runner/words.h"
 #include "util/alloc.h"
 #include "util/buffer.h"
+#include "util/text.h"
 #include "util/utf16.h"
 
 #define REPORT_GIB 1

@@ -6,6 +6,7 @@
 
 #include "runner/internal.h"
 #include "trace/numbers.h"
+#include "util/text.h"
 
 #define LINE_MOST 512 /* bytes that are looked at */
 #define PYTEST_NO_TESTS "5"

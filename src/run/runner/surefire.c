@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "util/alloc.h"
+#include "util/text.h"
 #include "util/utf16.h"
 
 #define UNIT_LENGTH 6 /* of "\u00e9" */

@@ -128,14 +128,3 @@ const char *words_value(char *const *word, const char *valued)
     }
     return value;
 }
-
-bool text_starts(const char *text, const char *start)
-{
-    return !strncmp(text, start, strlen(start));
-}
-
-bool text_ends(const char *text, const char *end)
-{
-    const size_t length = strlen(text);
-    return length >= strlen(end) && !strcmp(text + length - strlen(end), end);
-}

@@ -34,7 +34,4 @@ void words_add_except(struct words *w, char *const *word, const char *flags, con
 /* The value of the last of these options before "--", or NULL. */
 const char *words_value(char *const *word, const char *valued);
 
-bool text_starts(const char *text, const char *start);
-bool text_ends(const char *text, const char *end);
-
 #endif

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "failure/failure.h"
-#include "program/go.h"
+#include "program/owner.h"
 #include "replay/mapped.h"
 #include "replay/recorded_file.h"
 #include "store/pack.h"
@@ -225,7 +225,7 @@ static bool is_diagnosed(const struct anchor *a, const struct diagnosis *d)
 
 static int anchor_rank(const struct anchor *a, const struct diagnosis *d)
 {
-    return 2 * is_diagnosed(a, d) + (go_library(a->function) == GO_PROGRAM);
+    return 2 * is_diagnosed(a, d) + (go_function_owner(NULL, a->function) != CODE_RUNTIME);
 }
 
 /* A place has only the base name of its file. Of the anchors from `first` on, those stay that it most likely means. */

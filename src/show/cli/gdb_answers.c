@@ -324,7 +324,9 @@ static bool put_state(struct ask *q, struct drd_error *e)
 static bool put_own(struct ask *q, struct drd_error *e)
 {
     (void)e;
-    jw_put_bool(&q->json, "own", strchr(q->argument, '.') && go_library(q->argument) == GO_PROGRAM);
+    const enum code_owner owner = go_function_owner(q->d->go, q->argument);
+    const bool is_own = owner != CODE_RUNTIME && !function_carries_calls(owner, q->argument);
+    jw_put_bool(&q->json, "own", strchr(q->argument, '.') && is_own);
     return true;
 }
 

@@ -89,22 +89,6 @@ static void lines_of_noise(void **state)
     assert_int_equal(python_line(far, sizeof far, 7, 0), 7); /* before the first line of all */
 }
 
-static void libraries_of_go(void **state)
-{
-    (void)state;
-    static const struct { const char *function; enum go_library library; } wanted[] = {
-        { "main.main", GO_PROGRAM }, { "go.etcd.io/etcd/wal.(*WAL).Save", GO_PROGRAM }, { "raftnode/log.(*Log).Append", GO_PROGRAM },
-        { "io.example.org/os.Exit", GO_PROGRAM }, { "ostrich.Run", GO_PROGRAM }, { "", GO_PROGRAM },
-        { "net/http.(*conn).serve", GO_STANDARD }, { "encoding/json.Marshal", GO_STANDARD }, { "log.Print", GO_STANDARD },
-        { "sync.(*Map[go.shape.int,a/b.T]).Load", GO_STANDARD }, { "vendor/golang.org/x/net/idna.encode", GO_STANDARD },
-        { "net.(*conn).Write", GO_CARRIES }, { "internal/poll.(*FD).Write", GO_CARRIES }, { "os.(*File).Sync", GO_CARRIES },
-        { "golang.org/x/sys/unix.Fdatasync", GO_CARRIES }, { "runtime.asmcgocall", GO_CARRIES },
-        { "_cgo_6e4ef8668b85_Cfunc_say", GO_CARRIES }, { "main._Cfunc_say", GO_CARRIES },
-    };
-    for (size_t i = 0; i < sizeof wanted / sizeof *wanted; i++)
-        assert_int_equal(go_library(wanted[i].function), wanted[i].library);
-}
-
 /* A run of one process with three events, whose program is nowhere. */
 static struct store *make_run(const char *path, struct store_process **process, size_t *count)
 {
@@ -251,7 +235,7 @@ static int leave(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(lines_of_python), cmocka_unit_test(layouts_of_python), cmocka_unit_test(lines_of_noise), cmocka_unit_test(libraries_of_go),
+        cmocka_unit_test(lines_of_python), cmocka_unit_test(layouts_of_python), cmocka_unit_test(lines_of_noise),
         cmocka_unit_test(what_is_kept_is_given), cmocka_unit_test(where_a_node_acts), cmocka_unit_test(hostile_tables),
     };
     return cmocka_run_group_tests(tests, enter, leave);
