@@ -5,45 +5,78 @@
  * that could not be judged are skipped cases, broken rules pass. */
 #include "triage/junit.h"
 
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+
+#include "util/alloc.h"
 
 #define RUNS_SHOWN 20
 
 static void attribute(const char *name, const char *value, FILE *out)
 {
+    if (!value)
+        return;
     fprintf(out, " %s=\"", name);
     escape_xml(value, out);
     fputc('"', out);
 }
 
-static void line(const char *label, const char *value, FILE *out)
+void junit_case_begin(const char *class, const char *name, double seconds, FILE *out)
 {
-    if (!*value)
-        return;
-    fprintf(out, "%s: ", label);
-    escape_xml(value, out);
-    fputc('\n', out);
+    fputs("<testcase", out);
+    attribute("classname", class, out);
+    attribute("name", name, out);
+    if (seconds < 0)
+        fputs(" time=\"0\">\n", out);
+    else
+        fprintf(out, " time=\"%.3f\">\n", seconds);
 }
 
-void triage_junit_attachment(const struct triage_run *run, FILE *out)
+void junit_element(const char *element, const char *type, const char *message, const char *text, FILE *out)
 {
+    fprintf(out, "<%s", element);
+    attribute("type", type, out);
+    attribute("message", message, out);
+    if (!text) {
+        fputs("/>\n", out);
+        return;
+    }
+    fputc('>', out);
+    escape_xml(text, out);
+    fprintf(out, "</%s>\n", element);
+}
+
+void junit_failure(const struct triage_run *run, const char *text, FILE *out)
+{
+    const struct triage_result *r = &run->result;
+    junit_element("failure", triage_kinds[r->kind].id, *r->story ? r->story : r->title, text, out);
+
     char here[PATH_MAX];
-    size_t length = getcwd(here, sizeof here) ? strlen(here) : 0;
+    const size_t length = getcwd(here, sizeof here) ? strlen(here) : 0;
     if (!length || strncmp(run->path, here, length) != 0 || run->path[length] != '/')
         return;
-    fputs("<system-out>[[ATTACHMENT|", out);
-    escape_xml(run->path + length + 1, out);
-    fputs("]]</system-out>\n", out);
+    char *attachment = xasprintf("[[ATTACHMENT|%s]]", run->path + length + 1);
+    junit_element("system-out", NULL, NULL, attachment, out);
+    free(attachment);
 }
 
-static void content(const struct triage *t, const struct triage_group *g, FILE *out)
+/* ---- the report of drd triage ---- */
+
+static void line(const char *label, const char *value, FILE *out)
+{
+    if (*value)
+        fprintf(out, "%s: %s\n", label, value);
+}
+
+static char *group_text(const struct triage *t, const struct triage_group *g)
 {
     const struct triage_result *r = &g->least->result;
     char text[2 * PATH_MAX];
-    fprintf(out, "%s: ", triage_kinds[r->kind].title);
-    escape_xml(r->title, out);
-    fputc('\n', out);
+    char *all = NULL;
+    size_t size;
+    FILE *out = xopen_memstream(&all, &size);
+    fprintf(out, "%s: %s\n", triage_kinds[r->kind].title, r->title);
     line("Run", r->story, out);
     const char *rest = r->also;
     while (triage_also(&rest, text, sizeof text))
@@ -61,62 +94,49 @@ static void content(const struct triage *t, const struct triage_group *g, FILE *
         line("File", g->run[i]->name, out);
     if (g->runs > RUNS_SHOWN)
         fprintf(out, "and %zu more\n", g->runs - RUNS_SHOWN);
+    fclose(out);
+    return all;
 }
 
-static void open_case(const char *class, const char *first, const char *second, FILE *out)
+static void open_case(enum triage_kind kind, const char *first, const char *second, FILE *out)
 {
+    char class[64];
     char name[600];
+    snprintf(class, sizeof class, "drd.%s", triage_kinds[kind].id);
     snprintf(name, sizeof name, "%s%s%s", first, *second ? " " : "", second);
-    fprintf(out, "<testcase classname=\"drd.%s\"", class);
-    attribute("name", name, out);
-    fputs(" time=\"0\">\n", out);
+    junit_case_begin(class, name, JUNIT_UNTIMED, out);
 }
 
 static void put_group(const struct triage *t, const struct triage_group *g, FILE *out)
 {
     const struct triage_result *r = &g->least->result;
-    bool failed = triage_is_failure(t, g);
-    open_case(triage_kinds[r->kind].id, r->title, r->fingerprint, out);
-    if (failed && g->known) {
-        fputs("<skipped", out);
-        attribute("message", "known", out);
-        fputs("/>\n<system-out>", out);
-        content(t, g, out);
-        fputs("</system-out>\n", out);
-    } else if (failed) {
-        fputs("<failure", out);
-        attribute("type", triage_kinds[r->kind].id, out);
-        attribute("message", *r->story ? r->story : r->title, out);
-        fputc('>', out);
-        content(t, g, out);
-        fputs("</failure>\n", out);
-        triage_junit_attachment(g->least, out);
-    } else {
-        fputs("<system-out>", out);
-        content(t, g, out);
-        fputs("</system-out>\n", out);
-    }
-    fputs("</testcase>\n", out);
+    const bool failed = triage_is_failure(t, g);
+    char *text = group_text(t, g);
+    open_case(r->kind, r->title, r->fingerprint, out);
+    if (failed && g->known)
+        junit_element("skipped", NULL, "known", NULL, out);
+    if (failed && !g->known)
+        junit_failure(g->least, text, out);
+    else
+        junit_element("system-out", NULL, NULL, text, out);
+    fputs(JUNIT_CASE_END, out);
+    free(text);
 }
 
 /* An error where nothing at all could be judged. */
 static void put_broken(const struct triage_run *run, bool error, FILE *out)
 {
-    const char *element = error ? "error" : "skipped";
-    open_case("broken", run->path, "", out);
-    fprintf(out, "<%s%s", element, error ? " type=\"broken\"" : "");
-    attribute("message", run->result.note, out);
-    fputc('>', out);
-    escape_xml(run->result.note, out);
-    fprintf(out, "</%s>\n</testcase>\n", element);
+    open_case(TRIAGE_BROKEN, run->path, "", out);
+    junit_element(error ? "error" : "skipped", error ? "broken" : NULL, run->result.note, run->result.note, out);
+    fputs(JUNIT_CASE_END, out);
 }
 
 static void put_healthy(size_t count, FILE *out)
 {
     char text[64];
     snprintf(text, sizeof text, "%zu run%s", count, count == 1 ? "" : "s");
-    open_case("healthy", "nothing found in", text, out);
-    fputs("</testcase>\n", out);
+    open_case(TRIAGE_HEALTHY, "nothing found in", text, out);
+    fputs(JUNIT_CASE_END, out);
 }
 
 void triage_junit(const struct triage *t, FILE *out)
@@ -126,11 +146,11 @@ void triage_junit(const struct triage *t, FILE *out)
     for (size_t i = 0; i < t->groups; i++)
         known += triage_is_failure(t, &t->group[i]) && t->group[i].known;
     size_t tests = t->groups + broken + (healthy > 0);
-    fputs("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n", out);
-    fprintf(out, "<testsuites name=\"drd triage\" tests=\"%zu\" failures=\"%zu\" errors=\"%zu\" time=\"0\">\n", tests,
-            fresh, nothing ? broken : 0);
-    fprintf(out, "<testsuite name=\"drd triage\" tests=\"%zu\" failures=\"%zu\" errors=\"%zu\" skipped=\"%zu\" "
-                 "time=\"0\">\n", tests, fresh, nothing ? broken : 0, known + (nothing ? 0 : broken));
+    char *totals = xasprintf("name=\"drd triage\" tests=\"%zu\" failures=\"%zu\" errors=\"%zu\"", tests, fresh,
+                             nothing ? broken : 0);
+    fprintf(out, JUNIT_DECLARATION "<testsuites %s time=\"0\">\n<testsuite %s skipped=\"%zu\" time=\"0\">\n", totals,
+            totals, known + (nothing ? 0 : broken));
+    free(totals);
     for (size_t i = 0; i < t->groups; i++)
         put_group(t, &t->group[i], out);
     for (size_t i = 0; i < t->runs; i++)
@@ -138,5 +158,5 @@ void triage_junit(const struct triage *t, FILE *out)
             put_broken(&t->run[i], nothing, out);
     if (healthy)
         put_healthy(healthy, out);
-    fputs("</testsuite>\n</testsuites>\n", out);
+    fputs(JUNIT_END, out);
 }

@@ -106,30 +106,6 @@ static char *failure_text(const struct catch *c, const struct catch_failure *f)
     return text;
 }
 
-static void attribute(const char *name, const char *value, FILE *out)
-{
-    fprintf(out, " %s=\"", name);
-    escape_xml(value, out);
-    fputc('"', out);
-}
-
-static void junit_failure(const struct catch *c, const struct catch_failure *f, FILE *out)
-{
-    const struct triage_run run = run_of(f);
-    char *text = failure_text(c, f);
-    fputs("<failure", out);
-    attribute("type", triage_kinds[f->result.kind].id, out);
-    attribute("message", *f->result.story ? f->result.story : f->result.title, out);
-    fputc('>', out);
-    for (char *rest = text, *line; (line = strsep(&rest, "\n")) && rest;) {
-        escape_xml(line, out);
-        fputc('\n', out);
-    }
-    fputs("</failure>\n", out);
-    triage_junit_attachment(&run, out);
-    free(text);
-}
-
 static const char *skip_reason(const struct catch *c, size_t test)
 {
     static const char *const reason[CATCH_OUTCOMES] = {[CATCH_KNOWN] = "known",
@@ -142,19 +118,19 @@ static const char *skip_reason(const struct catch *c, size_t test)
 static void junit_case(const struct catch *c, size_t test, FILE *out)
 {
     const struct catch_test *t = &c->test[test];
-    fputs("<testcase", out);
-    attribute("classname", *t->runner->suite ? t->runner->suite : "drd", out);
-    attribute("name", t->runner->name, out);
-    fprintf(out, " time=\"%.3f\">\n", t->simulated.seconds + t->recorded.seconds);
-    for (const struct catch_failure *f = c->failure; f < c->failure + c->failures; f++)
-        if (f->test == test && f->stage == CATCH_DONE && !f->is_known)
-            junit_failure(c, f, out);
-    if (skip_reason(c, test)) {
-        fputs("<skipped", out);
-        attribute("message", skip_reason(c, test), out);
-        fputs("/>\n", out);
+    junit_case_begin(*t->runner->suite ? t->runner->suite : "drd", t->runner->name,
+                     t->simulated.seconds + t->recorded.seconds, out);
+    for (const struct catch_failure *f = c->failure; f < c->failure + c->failures; f++) {
+        if (f->test != test || f->stage != CATCH_DONE || f->is_known)
+            continue;
+        const struct triage_run run = run_of(f);
+        char *text = failure_text(c, f);
+        junit_failure(&run, text, out);
+        free(text);
     }
-    fputs("</testcase>\n", out);
+    if (skip_reason(c, test))
+        junit_element("skipped", NULL, skip_reason(c, test), NULL, out);
+    fputs(JUNIT_CASE_END, out);
 }
 
 void catch_junit(const struct catch *c, FILE *out)
@@ -162,14 +138,14 @@ void catch_junit(const struct catch *c, FILE *out)
     size_t skipped = 0;
     for (size_t i = 0; i < c->tests; i++)
         skipped += skip_reason(c, i) != NULL;
-    fputs("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites name=\"drd catch\">\n", out);
+    fputs(JUNIT_DECLARATION "<testsuites name=\"drd catch\">\n", out);
     fprintf(
         out,
         "<testsuite name=\"drd catch\" tests=\"%zu\" failures=\"%zu\" errors=\"0\" skipped=\"%zu\" time=\"%.3f\">\n",
         c->tests, catch_new(c), skipped, c->seconds);
     for (size_t i = 0; i < c->tests; i++)
         junit_case(c, i, out);
-    fputs("</testsuite>\n</testsuites>\n", out);
+    fputs(JUNIT_END, out);
 }
 
 /* ---- Markdown and annotations ---- */

@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "triage/junit.h"
 #include "util/alloc.h"
 #include "util/json.h"
 
@@ -110,25 +111,16 @@ static void junit_case(const struct verify_result *r, FILE *out)
     verify_print(r, false, memory);
     fclose(memory);
 
-    fputs("<testcase classname=\"", out);
-    escape_xml(r->name, out);
-    fputs("\" name=\"", out);
-    escape_xml(verify_title(r), out);
-    fprintf(out, "\" time=\"%.3f\">\n", r->seconds);
+    junit_case_begin(r->name, verify_title(r), r->seconds, out);
     if (r->verdict == VERIFY_UNKNOWN)
-        fputs("<skipped message=\"unknown\"/>\n", out);
-
-    const bool is_bad = r->verdict == VERIFY_FAILS || r->verdict == VERIFY_ERROR;
-    const char *element = r->verdict == VERIFY_FAILS ? "failure" : "error";
-    if (is_bad) {
-        fprintf(out, "<%s message=\"", element);
-        escape_xml(r->verdict == VERIFY_FAILS ? r->failure.failure.title : r->error.message, out);
-        fputs("\">", out);
-    } else {
-        fputs("<system-out>", out);
-    }
-    escape_xml(text, out);
-    fprintf(out, "</%s>\n</testcase>\n", is_bad ? element : "system-out");
+        junit_element("skipped", NULL, "unknown", NULL, out);
+    if (r->verdict == VERIFY_FAILS)
+        junit_element("failure", NULL, r->failure.failure.title, text, out);
+    else if (r->verdict == VERIFY_ERROR)
+        junit_element("error", NULL, r->error.message, text, out);
+    else
+        junit_element("system-out", NULL, NULL, text, out);
+    fputs(JUNIT_CASE_END, out);
     free(text);
 }
 
@@ -139,10 +131,10 @@ void verify_junit(const struct verify_result *r, size_t count, FILE *out)
         seconds += r[i].seconds;
     char *totals = xasprintf("name=\"drd verify\" tests=\"%zu\" failures=\"%zu\" errors=\"%zu\" time=\"%.3f\"", count,
                              verify_count(r, count, VERIFY_FAILS), verify_count(r, count, VERIFY_ERROR), seconds);
-    fprintf(out, "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites %s>\n<testsuite %s skipped=\"%zu\">\n",
-            totals, totals, verify_count(r, count, VERIFY_UNKNOWN));
+    fprintf(out, JUNIT_DECLARATION "<testsuites %s>\n<testsuite %s skipped=\"%zu\">\n", totals, totals,
+            verify_count(r, count, VERIFY_UNKNOWN));
     for (size_t i = 0; i < count; i++)
         junit_case(&r[i], out);
-    fputs("</testsuite>\n</testsuites>\n", out);
+    fputs(JUNIT_END, out);
     free(totals);
 }
