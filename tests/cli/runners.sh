@@ -41,6 +41,13 @@ has 'TestShelf'
 expect 0 "$drd" record --keep failure -o passed.drd -- sh -c 'echo "FAIL: is only a word here"'
 [ ! -e passed.drd ] || wrong "kept a passing run"
 
+# A copy of standard output is output too, also if it is inherited. Another file is not.
+print='import os; os.write(3, b"--- FAIL: TestCopy (0.00s)\n")'
+expect 0 "$drd" record --keep failure --no-pack -o copy.drd -- sh -c '(/usr/bin/python3 -c "$0") 3>&1; true' "$print"
+[ -e copy.drd ] || wrong "missed a failure on a copy of standard output"
+expect 0 "$drd" record --keep failure -o file.drd -- sh -c '(/usr/bin/python3 -c "$0") 3>file; true' "$print"
+[ ! -e file.drd ] || wrong "took a file for output"
+
 # In the simulator, the user's files belong to the user.
 set -- "$drd" simulate -o own.drd -- sh -c 'test -O go.mod && test -G go.mod'
 if [ "$(id -u)" = 0 ] && unshare --map-user=1000 --map-group=1000 true 2>/dev/null; then

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "runner/internal.h"
+#include "store/descriptors.h"
 #include "trace/numbers.h"
 #include "util/text.h"
 
@@ -116,9 +117,12 @@ static bool is_write(int32_t call)
     return call == SYS_write || call == SYS_writev;
 }
 
-static bool is_output(const struct trace_event *event)
+/* 1 or 2 if the event writes to standard output or standard error; else 0. */
+static int output_of(const struct descriptors *descriptors, const struct trace_event *event)
 {
-    return is_write(event->call) && (event->argument[0] == 1 || event->argument[0] == 2) && event->input[1].data;
+    if (!is_write(event->call) || !event->input[1].data)
+        return 0;
+    return descriptors_output(descriptors, descriptors_user(event), event->argument[0]);
 }
 
 static bool is_wait(int32_t call)
@@ -129,10 +133,10 @@ static bool is_wait(int32_t call)
 static bool is_of_interest(const void *context, int32_t call)
 {
     (void)context;
-    return is_write(call) || is_wait(call);
+    return is_write(call) || is_wait(call) || descriptors_wants(call);
 }
 
-static void process_read(struct reading *r, struct store *run, uint32_t process)
+static void process_read(struct reading *r, struct store *run, struct descriptors *descriptors, uint32_t process)
 {
     struct line line[2] = {0};
     struct trace_event event;
@@ -140,14 +144,17 @@ static void process_read(struct reading *r, struct store *run, uint32_t process)
     r->last = MEANS_SILENCE;
     struct stream *st = stream_open(run, process, NULL);
     while (st && stream_next_wanted(st, &event, is_of_interest, NULL, NULL) == 1) {
-        if (is_output(&event))
-            bytes_read(r, &line[event.argument[0] - 1], &event);
+        descriptors_see(descriptors, &event);
+        const int output = output_of(descriptors, &event);
+        if (output)
+            bytes_read(r, &line[output - 1], &event);
         if (is_wait(event.call) && event.complete && event.result >= 0) {
             has_waited = true;
             r->last = MEANS_SILENCE;
         }
     }
     stream_close(st);
+    descriptors_see_end_of_stream(descriptors, process);
 
     if (r->last != MEANS_SILENCE)
         r->has_other_ending = r->last == MEANS_NOTHING;
@@ -168,9 +175,15 @@ static struct reading run_read(struct store *run)
     size_t count = 0;
     if (!store_processes(run, &process, &count, NULL))
         return r;
-    for (size_t i = 0; i < count; i++)
-        if (!is_copy_of_parent(process, count, &process[i]))
-            process_read(&r, run, process[i].number);
+
+    /* The output of a copy does not count, but its children inherit its descriptors. */
+    struct reading ignored = {0};
+    struct descriptors *descriptors = descriptors_create(NULL);
+    for (size_t i = 0; i < count; i++) {
+        const bool is_copy = is_copy_of_parent(process, count, &process[i]);
+        process_read(is_copy ? &ignored : &r, run, descriptors, process[i].number);
+    }
+    descriptors_destroy(descriptors);
     store_processes_free(process, count);
     return r;
 }
