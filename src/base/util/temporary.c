@@ -1,9 +1,11 @@
 #include "util/temporary.h"
 
 #include <fcntl.h>
-#include <limits.h>
+#include <ftw.h>
 #include <stdlib.h>
 #include <unistd.h>
+
+#define OPEN_DIRECTORIES 16
 
 const char *temporary_directory(void)
 {
@@ -42,4 +44,26 @@ FILE *temporary_file(void)
     if (fd >= 0 && !file)
         close(fd);
     return file;
+}
+
+bool temporary_tree_create(const char *prefix, char out[PATH_MAX], struct drd_error *e)
+{
+    char path[PATH_MAX];
+    snprintf(path, sizeof path, "%.4000s-XXXXXX", prefix);
+    if (mkdtemp(path) && realpath(path, out))
+        return true;
+    *out = '\0';
+    return error_set_errno(e, DRD_EXIT_CANNOT, "cannot create %s", path);
+}
+
+static int entry_remove(const char *path, const struct stat *st, int kind, struct FTW *walk)
+{
+    (void)st, (void)kind, (void)walk;
+    remove(path);
+    return 0;
+}
+
+void temporary_tree_remove(const char *directory)
+{
+    nftw(directory, entry_remove, OPEN_DIRECTORIES, FTW_DEPTH | FTW_PHYS);
 }

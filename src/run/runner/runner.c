@@ -1,6 +1,5 @@
 #include "runner/internal.h"
 
-#include <ftw.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -188,19 +187,6 @@ static void tests_join(struct build *b, const char *name)
     build_add(b, "", name, b->directory)->command = command;
 }
 
-static int entry_remove(const char *path, const struct stat *st, int kind, struct FTW *walk)
-{
-    (void)st;
-    (void)kind;
-    (void)walk;
-    return remove(path);
-}
-
-void runner_scratch_remove(const char *directory)
-{
-    nftw(directory, entry_remove, 16, FTW_DEPTH | FTW_PHYS);
-}
-
 static bool runner_list(struct build *b, struct drd_error *e)
 {
     /* Cargo and `go test -exec` split the wrapper's path at blanks. */
@@ -211,7 +197,7 @@ static bool runner_list(struct build *b, struct drd_error *e)
         return error_set_errno(e, DRD_EXIT_CANNOT, "cannot create %s", b->scratch);
 
     const bool is_listed = b->runner->list(b, e);
-    runner_scratch_remove(b->scratch);
+    temporary_tree_remove(b->scratch);
     return is_listed;
 }
 

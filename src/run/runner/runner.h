@@ -40,8 +40,6 @@ void runner_tests_fini(struct runner_tests *tests);
 bool runner_compiles(char *const *command);
 /* The usual command for the project in the current directory, such as "go test ./...". False: none is known. */
 bool runner_guess(struct words *command);
-/* Removes a temporary directory with all that is in it. */
-void runner_scratch_remove(const char *directory);
 
 /* ---- go_program.c ---- */
 

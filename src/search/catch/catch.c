@@ -9,6 +9,7 @@
 #include "store/tags.h"
 #include "util/alloc.h"
 #include "util/monotonic.h"
+#include "util/temporary.h"
 #include "util/text.h"
 
 #define WAIT_MS 200
@@ -326,9 +327,8 @@ static bool scratch_make(struct catch *c, struct drd_error *e)
     struct refs_entry any;
     if (!refs_new(&any, e) || refs_directory(store, e) < 1) /* refs_new makes the store. */
         return false;
-    snprintf(path, sizeof path, "%.4000s/catch-XXXXXX", store);
-    return (mkdtemp(path) && realpath(path, c->scratch)) ||
-           error_set_errno(e, DRD_EXIT_CANNOT, "cannot create %s", path);
+    snprintf(path, sizeof path, "%.4000s/catch", store);
+    return temporary_tree_create(path, c->scratch, e);
 }
 
 bool catch_run(struct catch *c, struct drd_error *e)
@@ -338,6 +338,6 @@ bool catch_run(struct catch *c, struct drd_error *e)
     struct pool p = {.catch = c, .workers = workers_create(c->options.jobs, sizeof(struct job_result), e)};
     const bool is_good = p.workers && jobs_run(&p, e);
     workers_destroy(p.workers);
-    runner_scratch_remove(c->scratch);
+    temporary_tree_remove(c->scratch);
     return is_good;
 }

@@ -16,6 +16,7 @@
 #include "util/json.h"
 #include "util/monotonic.h"
 #include "util/processors.h"
+#include "util/temporary.h"
 #include "util/term.h"
 #include "util/text.h"
 #include "util/textfile.h"
@@ -160,16 +161,6 @@ static bool model_write(const struct shrink_origin *from, char path[PATH_MAX], c
     return textfile_write(path, from->model) || error_set_errno(e, DRD_EXIT_CANNOT, "cannot write %s", path);
 }
 
-/* Beside the run that comes of it, so that it can be renamed. */
-static bool scratch_make(const char *path, char scratch[PATH_MAX], struct drd_error *e)
-{
-    char relative[PATH_MAX];
-    snprintf(relative, PATH_MAX, "%.4000s-XXXXXX", path);
-    if (mkdtemp(relative) && realpath(relative, scratch)) /* the runs are made in the directory of the first one */
-        return true;
-    return *scratch = 0, error_set_errno(e, DRD_EXIT_CANNOT, "cannot create %s", relative);
-}
-
 /* --for limits the reduction and the experiments together. */
 static bool cause_find(const struct shrink_options *o, const char *path, struct shrink_result *r, struct drd_error *e)
 {
@@ -250,8 +241,9 @@ static int run_shrink(struct cmd_context *c)
     char path[PATH_MAX], scratch[PATH_MAX] = "";
     if (jobs < 0)
         return error_set(&c->error, DRD_EXIT_USAGE, "--jobs expects a number of at least 1"), cmd_failed(c);
+    /* The scratch directory is beside the target, so that a run can be renamed to it. */
     bool good = refs_resolve(c->argc ? c->argv[0] : "@", path, &c->error) && shrink_origin_read(&from, path, &c->error) &&
-                target_choose(&target, &c->error) && scratch_make(target.path, scratch, &c->error);
+                target_choose(&target, &c->error) && temporary_tree_create(target.path, scratch, &c->error);
     good = good && shrink_in(c, &from, target.path, scratch);
     if (*scratch)
         rmdir(scratch);

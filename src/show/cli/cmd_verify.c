@@ -16,6 +16,7 @@
 #include "util/alloc.h"
 #include "util/monotonic.h"
 #include "util/processors.h"
+#include "util/temporary.h"
 #include "util/term.h"
 #include "util/text.h"
 #include "verify/verify.h"
@@ -138,12 +139,7 @@ static bool inputs_read(struct session *s, struct drd_error *e)
 static bool scratch_make(struct session *s, struct drd_error *e)
 {
     struct refs_entry entry;
-    char relative[PATH_MAX];
-    if (!refs_new(&entry, e))
-        return false;
-    snprintf(relative, sizeof relative, "%.4000s-XXXXXX", entry.path);
-    return (mkdtemp(relative) && realpath(relative, s->scratch)) ||
-           error_set_errno(e, DRD_EXIT_CANNOT, "cannot create %s", relative);
+    return refs_new(&entry, e) && temporary_tree_create(entry.path, s->scratch, e);
 }
 
 /* ---- --save ---- */
@@ -304,7 +300,7 @@ static int run_verify(struct cmd_context *c)
     struct session s = {.context = c};
     const int code = session_run(&s, &c->error) ? verify_exit(s.result, s.results) : cmd_failed(c);
     if (*s.scratch)
-        runner_scratch_remove(s.scratch);
+        temporary_tree_remove(s.scratch);
     for (size_t i = 0; i < s.results; i++)
         verify_result_fini(&s.result[i]);
     free(s.result);
