@@ -9,9 +9,10 @@
  *   .  nothing      m  ModRM         b  1 byte       B  ModRM, 1 byte     w  2 bytes
  *   z  2 or 4 bytes Z  ModRM and z   q  z, or 8      t  ModRM, and b for test      T  ModRM, and z for test
  *   p  a prefix     v  VEX or EVEX   e  a second opcode byte
- *   x  invalid, or so rare in compiled code that it is a sign of data */
-static const char one_byte[] = "xmmmbzxxmmmmbzxe"
-                               "xmxmxxxxxmxmxxxx"
+ *   x  invalid, or so rare in compiled code that it is a sign of data
+ *   r  ModRM, and such a sign too */
+static const char one_byte[] = "rmmmbzxxmmmmbzxe"
+                               "rmrmxxxxrmrmxxxx"
                                "mmmmbzpxmmmmbzpx"
                                "mmmmbzpxmmmmbzpx"
                                "pppppppppppppppp"
@@ -83,7 +84,7 @@ static char form_take(const uint8_t **p)
 }
 
 /* 0: no instruction that compilers write. */
-static size_t instruction_length(const uint8_t *start)
+static size_t instruction_length(const uint8_t *start, bool may_be_data)
 {
     const uint8_t *p = start;
     bool is_short = false;
@@ -104,6 +105,7 @@ static size_t instruction_length(const uint8_t *start)
     case 'z': return so_far + word;
     case 'q': return so_far + (is_wide ? 8 : word);
     case 'm': return so_far + modrm_length(p);
+    case 'r': return may_be_data ? 0 : so_far + modrm_length(p);
     case 'B': return so_far + modrm_length(p) + 1;
     case 'Z': return so_far + modrm_length(p) + word;
     case 't': return so_far + modrm_length(p) + is_test;
@@ -113,8 +115,6 @@ static size_t instruction_length(const uint8_t *start)
 }
 
 /* ---- moving an instruction ---- */
-
-#define SECOND_MAP 0x100 /* added to an opcode behind 0f */
 
 static int32_t distance_read(const uint8_t *p)
 {
@@ -168,32 +168,32 @@ static bool is_patched_by_jvm(unsigned opcode, uint8_t modrm, size_t length)
 
 struct instruction instruction_read(const uint8_t *start)
 {
-    struct instruction i = {.flow = FLOW_UNKNOWN, .length = (uint8_t)instruction_length(start)};
-    if (!i.length)
+    const uint8_t *p = start;
+    while (one_byte[*p] == 'p' && p < start + PREFIXES_MOST + 1)
+        p++;
+    struct instruction i = {.flow = FLOW_UNKNOWN, .opcode_at = (uint8_t)(p - start)};
+    i.opcode = *p == 0x0f ? SECOND_MAP + p[1] : *p;
+    const size_t length = instruction_length(start, false);
+    if (!length || length > INSTRUCTION_MOST)
         return i;
 
-    const uint8_t *p = start;
-    while (one_byte[*p] == 'p')
-        p++;
-    const unsigned opcode = *p == 0x0f ? SECOND_MAP + p[1] : *p;
     const char form = form_take(&p);
-    i.flow = flow_of(opcode, *p);
-    if (i.flow == FLOW_UNKNOWN)
-        return i;
-    if (i.flow != FLOW_ON) {
-        i.is_movable = i.flow != FLOW_CALL;
-        i.condition = opcode & 15;
-        i.distance = form == 'b' ? (int8_t)*p : distance_read(p);
-        return i;
+    const bool has_modrm = form == 'm' || form == 'r' || form == 'B' || form == 'Z' || form == 't' || form == 'T';
+    i.length = (uint8_t)length;
+    i.modrm_at = has_modrm ? (uint8_t)(p - start) : 0;
+    if (has_modrm && (*p & 0xc7) == 5) {
+        i.distance_at = i.modrm_at + 1;
+        i.distance = distance_read(p + 1);
     }
 
-    /* A signal may come in the middle of a string instruction, which then seems to be visited twice. */
-    const bool is_string = (opcode >= 0xa4 && opcode <= 0xa7) || (opcode >= 0xaa && opcode <= 0xaf);
-    const bool has_modrm = form == 'm' || form == 'B' || form == 'Z' || form == 't' || form == 'T';
-    i.is_movable = !is_string && !is_patched_by_jvm(opcode, *p, i.length);
-    if (has_modrm && (*p & 0xc7) == 5) {
-        i.distance_at = (uint8_t)(p + 1 - start);
-        i.distance = distance_read(p + 1);
+    i.flow = form == 'r' ? FLOW_UNKNOWN : flow_of(i.opcode, *p);
+    if (i.flow == FLOW_ON) {
+        /* A signal may come in the middle of a string instruction, which then seems to be visited twice. */
+        i.is_movable = !instruction_is_string(&i) && !is_patched_by_jvm(i.opcode, *p, length);
+    } else if (i.flow != FLOW_UNKNOWN) {
+        i.is_movable = i.flow != FLOW_CALL;
+        i.condition = i.opcode & 15;
+        i.distance = form == 'b' ? (int8_t)*p : distance_read(p);
     }
     return i;
 }
@@ -212,7 +212,7 @@ bool instruction_starts_at(const uint8_t *text, const uint8_t *at)
 
     unsigned seen = FAILS;
     for (size_t distance = 1; distance <= farthest; distance++) {
-        const size_t length = instruction_length(at - distance);
+        const size_t length = instruction_length(at - distance, true);
         if (!length)
             outcome[distance] = FAILS;
         else

@@ -4,6 +4,7 @@
 #include <sys/ptrace.h>
 #include <sys/uio.h>
 
+#include "trace/instruction.h"
 #include "tracer/tracee.h"
 
 #ifdef __x86_64__
@@ -18,9 +19,6 @@
 static const uint8_t by_dwarf[REPLAY_REGISTERS] = {WORD(rax), WORD(rdx), WORD(rcx), WORD(rbx), WORD(rsi), WORD(rdi),
                                                    WORD(rbp), WORD(rsp), WORD(r8),  WORD(r9),  WORD(r10), WORD(r11),
                                                    WORD(r12), WORD(r13), WORD(r14), WORD(r15), WORD(rip)};
-static const uint8_t by_encoding[16] = {WORD(rax), WORD(rcx), WORD(rdx), WORD(rbx), WORD(rsp), WORD(rbp),
-                                        WORD(rsi), WORD(rdi), WORD(r8),  WORD(r9),  WORD(r10), WORD(r11),
-                                        WORD(r12), WORD(r13), WORD(r14), WORD(r15)};
 
 void cpu_export(pid_t pid, const union cpu_registers *r, struct tracer_registers *out)
 {
@@ -85,18 +83,13 @@ void cpu_keep_stepping(struct task *task)
 
 unsigned cpu_repeats(struct tracer *t, const struct task *task, bool has_not_moved)
 {
-    uint8_t code[4] = {0};
+    uint8_t code[INSTRUCTION_MOST] = {0};
     if (!has_not_moved && !(task->registers.named.eflags & FLAG_RESUME))
         return 0;
     tracer_read(t, task->registers.named.rip, code, sizeof code);
 
-    unsigned length = 0;
-    bool has_repeat_prefix = false;
-    for (; length < 3 && ((code[length] & 0xfe) == 0xf2 || code[length] == 0x66 || (code[length] & 0xf0) == 0x40);
-         length++)
-        has_repeat_prefix |= (code[length] & 0xfe) == 0xf2;
-    const bool is_string = code[length] >= 0xa4 && code[length] <= 0xaf && (code[length] & 0xfe) != 0xa8;
-    return has_repeat_prefix && is_string ? length + 1 : 0;
+    const struct instruction i = instruction_read(code);
+    return instruction_is_string(&i) && instruction_operands(code, &i).repeat ? i.opcode_at + 1u : 0;
 }
 
 static uint64_t mix(const union cpu_registers *r, const uint8_t *word, size_t count)
@@ -118,44 +111,17 @@ uint64_t cpu_digest(const union cpu_registers *r, bool of_all)
 
 /* ---- A step over a breakpoint costs as much as the hit. These instructions need none. ---- */
 
-struct operands {
-    unsigned length;  /* of the ModRM byte and what follows it */
-    uint64_t *reg;    /* in the reg field */
-    uint64_t *other;  /* the other register, or NULL for memory */
-    uint64_t address; /* of that memory */
-};
-
-/* `code` is at the ModRM byte, which is at `place` in the process. */
-static struct operands operands_decode(union cpu_registers *r, unsigned rex, const uint8_t *code, uint64_t place)
+static uint64_t *register_at(union cpu_registers *r, unsigned number)
 {
-    const unsigned mode = code[0] >> 6;
-    unsigned base = code[0] & 7;
-    struct operands o = {.length = 1, .reg = &r->word[by_encoding[(code[0] >> 3 & 7) | (rex & 4) << 1]]};
-    if (mode == 3) {
-        o.other = &r->word[by_encoding[base | (rex & 1) << 3]];
-        return o;
-    }
+    return &r->word[by_dwarf[number]];
+}
 
-    const bool has_index_byte = base == 4;
-    if (has_index_byte) {
-        const unsigned index = (code[1] >> 3 & 7) | (rex & 2) << 2;
-        o.address = index == 4 ? 0 : r->word[by_encoding[index]] << (code[1] >> 6);
-        base = code[o.length++] & 7;
-    }
-    const bool has_base = mode || base != 5;
-    if (has_base)
-        o.address += r->word[by_encoding[base | (rex & 1) << 3]];
-    if (mode == 1) {
-        o.address += (uint64_t)(int8_t)code[o.length++];
-    } else if (mode == 2 || !has_base) {
-        int32_t displacement;
-        memcpy(&displacement, code + o.length, sizeof displacement);
-        o.address += (uint64_t)(int64_t)displacement;
-        o.length += 4;
-    }
-    if (!has_base && !has_index_byte)
-        o.address += place + o.length;
-    return o;
+static uint64_t address_of(const struct operands *o, const union cpu_registers *r)
+{
+    uint64_t value[X86_REGISTERS];
+    for (size_t k = 0; k < X86_REGISTERS; k++)
+        value[k] = r->word[by_dwarf[k]];
+    return operands_address(o, value);
 }
 
 /* Unlike /proc/PID/mem, these respect the protection of pages. An instruction that would fault is stepped. */
@@ -172,26 +138,6 @@ static bool store(const struct task *task, uint64_t address, uint64_t value, siz
     return address % size == 0 && process_vm_writev(task->pid, &local, 1, &remote, 1, 0) == (ssize_t)size;
 }
 
-/* mov and lea of 4 or 8 bytes. Returns the length from the opcode on, or 0. */
-static unsigned move_emulate(const struct task *task, union cpu_registers *r, unsigned rex, const uint8_t *code)
-{
-    const size_t size = rex & 8 ? 8 : 4;
-    const uint64_t mask = rex & 8 ? UINT64_MAX : UINT32_MAX;
-    const struct operands o = operands_decode(r, rex, code + 1, r->named.rip + (rex ? 2 : 1));
-    bool ok = true;
-    if (code[0] == 0x8d && !o.other)
-        *o.reg = o.address & mask;
-    else if (code[0] == 0x89 && o.other)
-        *o.other = *o.reg & mask;
-    else if (code[0] == 0x89)
-        ok = store(task, o.address, *o.reg, size);
-    else if (code[0] == 0x8b && o.other)
-        *o.reg = *o.other & mask;
-    else
-        ok = code[0] == 0x8b && load(task, o.address, o.reg, size);
-    return ok ? 1 + o.length : 0;
-}
-
 /* Returns a - b, and sets the flags as sub and cmp do. */
 static uint64_t subtract(union cpu_registers *r, uint64_t a, uint64_t b)
 {
@@ -204,59 +150,88 @@ static uint64_t subtract(union cpu_registers *r, uint64_t a, uint64_t b)
     return result;
 }
 
-/* sub $N, %rsp begins most functions, and in Go the cmp of the stack check comes before it. The operands have 8 bytes.
- */
-static unsigned prologue_emulate(const struct task *task, union cpu_registers *r, unsigned rex, const uint8_t *code)
+/* mov and lea of 4 or 8 bytes. */
+static bool move_emulate(const struct task *task, union cpu_registers *r, unsigned opcode, const struct operands *o)
 {
-    const struct operands o = operands_decode(r, rex, code + 1, r->named.rip + 2);
-    uint64_t value;
-    if (code[0] == 0x3b) {
-        if (o.other || !load(task, o.address, &value, 8))
-            return 0;
-        subtract(r, *o.reg, value);
-        return 1 + o.length;
+    const uint64_t mask = o->word == 8 ? UINT64_MAX : UINT32_MAX;
+    uint64_t *reg = register_at(r, o->reg);
+    if (o->kind == RM_REGISTER) {
+        uint64_t *other = register_at(r, o->base);
+        if (opcode == 0x89)
+            *other = *reg & mask;
+        else
+            *reg = *other & mask;
+        return opcode != 0x8d;
     }
-    if (rex != 0x48 || code[1] != 0xec)
-        return 0;
 
-    int32_t size = (int8_t)code[2];
-    if (code[0] == 0x81)
-        memcpy(&size, code + 2, sizeof size);
-    r->named.rsp = subtract(r, r->named.rsp, (uint64_t)(int64_t)size);
-    return code[0] == 0x81 ? 6 : 3;
+    const uint64_t address = address_of(o, r);
+    switch (opcode) {
+    case 0x89: return store(task, address, *reg, o->word);
+    case 0x8b: return load(task, address, reg, o->word);
+    default: *reg = address & mask; return true;
+    }
+}
+
+/* In Go the cmp of the stack check begins most functions. */
+static bool compare_emulate(const struct task *task, union cpu_registers *r, const struct operands *o)
+{
+    uint64_t value;
+    if (o->word != 8 || o->kind != RM_MEMORY || !load(task, address_of(o, r), &value, 8))
+        return false;
+    subtract(r, *register_at(r, o->reg), value);
+    return true;
+}
+
+/* sub $N, %rsp */
+static bool frame_emulate(union cpu_registers *r, const struct operands *o)
+{
+    const bool is_on_stack_pointer = o->word == 8 && o->kind == RM_REGISTER && o->base == X86_RSP;
+    if (!is_on_stack_pointer || o->operation != 5)
+        return false;
+    r->named.rsp = subtract(r, r->named.rsp, (uint64_t)(int64_t)o->immediate);
+    return true;
+}
+
+/* `next` is the address after the instruction, and a return changes it. */
+static bool instruction_emulate(const struct task *task, union cpu_registers *r, const struct instruction *i,
+                                const struct operands *o, uint64_t *next)
+{
+    const uint64_t top = r->named.rsp;
+    uint64_t pushed;
+    switch (i->opcode) {
+    case 0x50 ... 0x57:
+        pushed = *register_at(r, o->reg);
+        r->named.rsp -= 8;
+        return store(task, top - 8, pushed, 8);
+    case 0xc3: r->named.rsp += 8; return load(task, top, next, 8);
+    case 0x90: return i->length == 1; /* With a REX it may be an xchg. */
+    case 0x89:
+    case 0x8b:
+    case 0x8d: return move_emulate(task, r, i->opcode, o);
+    case 0x3b: return compare_emulate(task, r, o);
+    case 0x81:
+    case 0x83: return frame_emulate(r, o);
+    default: return false;
+    }
 }
 
 bool cpu_emulate(struct tracer *t, struct task *task)
 {
-    uint8_t bytes[8];
+    uint8_t code[INSTRUCTION_MOST] = {0};
     union cpu_registers r = task->registers;
-    if (tracer_read(t, r.named.rip, bytes, sizeof bytes) != sizeof bytes)
-        return false;
-    const unsigned rex = (bytes[0] & 0xf0) == 0x40 ? bytes[0] : 0;
-    const uint8_t *code = rex ? bytes + 1 : bytes;
-
-    unsigned length = 0;
-    uint64_t next = r.named.rip + (rex != 0);
-    if (!memcmp(bytes, "\xf3\x0f\x1e\xfa", 4)) { /* endbr64 */
-        length = 4;
-    } else if (bytes[0] == 0x90) { /* nop */
-        length = 1;
-    } else if ((code[0] & 0xf8) == 0x50) { /* push */
-        length = store(task, r.named.rsp - 8, r.word[by_encoding[(code[0] & 7) | (rex & 1) << 3]], 8);
-        r.named.rsp -= 8;
-    } else if (bytes[0] == 0xc3) { /* ret */
-        length = load(task, r.named.rsp, &next, 8);
-        next--;
-        r.named.rsp += 8;
-    } else if (code[0] == 0x89 || code[0] == 0x8b || code[0] == 0x8d) {
-        length = move_emulate(task, &r, rex, code);
-    } else if (rex & 8 && (code[0] == 0x3b || code[0] == 0x81 || code[0] == 0x83)) {
-        length = prologue_emulate(task, &r, rex, code);
-    }
-    if (!length)
+    const size_t readable = tracer_read(t, r.named.rip, code, sizeof code);
+    const struct instruction i = instruction_read(code);
+    if (!i.length || i.length > readable)
         return false;
 
-    r.named.rip = next + length;
+    uint64_t next = r.named.rip + i.length;
+    const struct operands o = instruction_operands(code, &i);
+    const bool is_endbr64 = !memcmp(code, "\xf3\x0f\x1e\xfa", 4);
+    const bool is_done = o.has_prefix ? is_endbr64 : instruction_emulate(task, &r, &i, &o, &next);
+    if (!is_done)
+        return false;
+
+    r.named.rip = next;
     task->registers = r;
     task_set(task->pid, &r);
     return true;

@@ -135,20 +135,15 @@ static bool put_instruction(struct stub *s, const uint8_t *code, const struct in
     }
 
     /* An indirect call becomes a jump. The push would shift an operand that is relative to the stack pointer. */
-    const size_t opcode_at = (*code & 0xf0) == 0x40;
-    const uint8_t modrm = code[opcode_at + 1];
-    const bool is_call = code[opcode_at] == 0xff && (modrm & 0x38) == 0x10;
-    const bool has_index_byte = modrm < 0xc0 && (modrm & 7) == 4;
-    if (!i->length || !is_call || has_index_byte)
+    const struct operands o = instruction_operands(code, i);
+    const bool is_call = i->opcode == 0xff && o.operation == 2 && !o.has_prefix;
+    if (!is_call || o.base == X86_RSP)
         return false;
     put_return_address(s, next);
     put(s, code, i->length);
-    s->byte[s->used - i->length + opcode_at + 1] ^= 0x30;
-    if ((modrm & 0xc7) == 5) { /* relative to %rip */
-        int32_t distance;
-        memcpy(&distance, code + i->length - sizeof distance, sizeof distance);
-        distance_set(s, s->used - sizeof distance, next + (uint64_t)(int64_t)distance);
-    }
+    s->byte[s->used - i->length + i->modrm_at] ^= 0x30; /* Operation 2 becomes 4. */
+    if (i->distance_at)
+        distance_set(s, s->used - i->length + i->distance_at, target);
     return true;
 }
 

@@ -2,10 +2,9 @@
 #ifndef DRD_DIAGNOSE_OPERAND_H
 #define DRD_DIAGNOSE_OPERAND_H
 
-#include <stdbool.h>
-#include <stdint.h>
+#include "trace/instruction.h"
 
-#define OPERAND_CODE 24 /* bytes that operand_find may read */
+#define OPERAND_CODE INSTRUCTION_MOST /* bytes that operand_find may read */
 
 struct operand {
     uint64_t address;
@@ -15,6 +14,6 @@ struct operand {
 
 /* `registers` are in DWARF's order, with the instruction's address last. False if the instruction has no memory
  * operand, or is of a kind that compilers do not use for variables: AVX, x87, strings, thread-local storage. */
-bool operand_find(const uint8_t code[OPERAND_CODE], const uint64_t registers[17], struct operand *out);
+bool operand_find(const uint8_t code[OPERAND_CODE], const uint64_t registers[X86_REGISTERS], struct operand *out);
 
 #endif
