@@ -120,11 +120,22 @@ static void sequence_recognize(struct type *t, struct type *parameter)
     }
 }
 
+/* Rust's Arc and Rc. The arc of a graph may have the same name. */
+static bool is_counted_pointer(const struct type *t)
+{
+    const bool has_name = begins(t->name, "Arc<") || begins(t->name, "Rc<");
+    for (size_t i = 0; has_name && i < t->fields; i++) {
+        if (begins(t->field[i].type->name, "NonNull<"))
+            return true;
+    }
+    return false;
+}
+
 /* These stand for what they hold. */
 static void wrapper_recognize(struct type *t)
 {
     uint64_t at = 0, data_at = 0;
-    const bool is_counted = begins(t->name, "Arc<") || begins(t->name, "Rc<");
+    const bool is_counted = is_counted_pointer(t);
     const bool is_smart = is_counted || begins(t->name, "unique_ptr<") || begins(t->name, "shared_ptr<");
     struct type *pointer = is_smart ? inner_find(t, NULL, &at, 0) : NULL;
     struct type *vector = !strcmp(t->name, "String") ? inner_find(t, "vec", &at, 0) : NULL;

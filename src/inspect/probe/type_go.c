@@ -7,15 +7,7 @@
 #include "util/alloc.h"
 #include "util/bytes.h"
 
-enum {
-    TYPE_FLAGS = 20,
-    MAP_KEY = 48,
-    MAP_ELEMENT = 56,
-    MAP_GROUP = 64,
-    METHOD_COUNT = 64,
-    STRUCT_END = 80,
-    FLAG_UNCOMMON = 1
-};
+enum { MAP_KEY = 48, MAP_ELEMENT = 56, MAP_GROUP = 64, METHOD_COUNT = 64 };
 
 /* An embedded field has the name of its type. */
 static bool is_embedded(const struct type_field *f)
@@ -91,15 +83,7 @@ struct type *type_of_go(struct types *all, uint64_t descriptor)
 
 bool type_go_package(struct types *all, uint64_t descriptor, char out[GO_NAME])
 {
-    const uint8_t *type = go_bytes(all->go.program, descriptor, STRUCT_END + 4);
-    if (!type || !(type[TYPE_FLAGS] & FLAG_UNCOMMON))
-        return false;
-    const uint64_t name = all->go.range.start + le32(type + STRUCT_END);
-    const uint8_t *head = go_bytes(all->go.program, name, 2);
-    const uint8_t *letters = head && head[1] < 128 ? go_bytes(all->go.program, name + 2, head[1]) : NULL;
-    if (letters)
-        snprintf(out, GO_NAME, "%.*s", head[1], (const char *)letters);
-    return letters != NULL;
+    return go_struct_package(&all->go, descriptor, out);
 }
 
 /* A group has an array `slots` of keys with their elements. With GOEXPERIMENT=mapsplitgroup it has the two arrays

@@ -2,6 +2,7 @@
  * Go's sync, time and container/list, hashicorp's go-immutable-radix and go-memdb, google/btree and tidwall/btree. */
 #include <string.h>
 
+#include "program/owner.h"
 #include "states/walk.h"
 
 #define COUNT(array) (sizeof(array) / sizeof *(array))
@@ -234,72 +235,143 @@ static bool btree_read(struct walk *w, struct value v, struct item *out)
     return true;
 }
 
-/* ---- the table ---- */
+/* ---- Rust's locks ---- */
 
-static const struct container containers[] = {
-    {"time.Time", time_read},     {"atomic.Pointer", atomic_pointer_read},
-    {"list.List", list_read},     {"sync.Map", sync_map_read},
-    {"iradix.Tree", radix_read},  {"radix.Tree", radix_read},
-    {"memdb.MemDB", memdb_read},  {"btree.BTree", btree_read},
-    {"btree.BTreeG", btree_read}, {"btree.Map", btree_read},
-    {"bolt.DB", bolt_walk},       {"bbolt.DB", bolt_walk},
-    {"sql.DB", sqlite_walk},
+/* The data are in one field, which tokio calls `c`. */
+static bool is_guarded(const struct type *lock, const struct type_field *f)
+{
+    (void)lock;
+    return f->is_embedded || !strcmp(f->name, "c");
+}
+
+static bool lock_read(struct walk *w, struct value v, struct item *out)
+{
+    *out = walk_fields(w, v, is_guarded);
+    return true;
+}
+
+/* ---- the tables ---- */
+
+#define GUESS .is_guess = true
+
+/* The first row that matches decides. An import path stands for all its major versions. */
+static const struct container go_containers[] = {
+    {"time", "Time", .read = time_read},
+    {"sync/atomic", "Pointer", .read = atomic_pointer_read},
+    {"container/list", "List", .read = list_read},
+    {"sync", "Map", .read = sync_map_read},
+    {"database/sql", "DB", .read = sqlite_walk},
+    {"github.com/hashicorp/go-immutable-radix github.com/armon/go-radix", "Tree", .read = radix_read},
+    {"github.com/hashicorp/go-memdb", "MemDB", .read = memdb_read},
+    {"github.com/google/btree github.com/tidwall/btree", "BTree BTreeG Map", .read = btree_read},
+    {"go.etcd.io/bbolt github.com/etcd-io/bbolt github.com/coreos/bbolt github.com/boltdb/bolt", "DB",
+     .read = bolt_walk},
+
+    /* Locks, timers, channels and protobuf's bookkeeping hold no data. */
+    {"sync internal/sync", .names = NULL},
+    {"time", .names = "Timer Ticker"},
+    {"", .names = "hchan"},
+    {"google.golang.org/protobuf/internal/impl", .names = "MessageState MessageInfo"},
+
+    /* These are left out to save time, and so that one node does not lead to the others. */
+    {"context crypto/tls log log/slog net/http os reflect regexp runtime runtime/metrics testing", NULL, GUESS},
+    {"time", "Location", GUESS},
+    {"net", "netFD", GUESS},
+    {"database/sql", "Conn Tx Stmt", GUESS},
+    {"github.com/hashicorp/raft", "Raft", GUESS},
+    {"go.etcd.io/raft go.etcd.io/etcd/raft github.com/coreos/etcd/raft", "raft node", GUESS},
+    {"github.com/lni/dragonboat", "NodeHost", GUESS},
+    {"github.com/hashicorp/serf/serf", "Serf", GUESS},
+    {"github.com/hashicorp/memberlist google.golang.org/grpc", NULL, GUESS},
+    {"github.com/hashicorp/go-hclog go.uber.org/zap github.com/sirupsen/logrus github.com/Sirupsen/logrus "
+     "github.com/go-kit/log github.com/go-kit/kit/log golang.org/x/exp/slog",
+     NULL, GUESS},
+    {"github.com/armon/go-metrics github.com/hashicorp/go-metrics github.com/rcrowley/go-metrics "
+     "github.com/VictoriaMetrics/metrics github.com/prometheus/client_golang/prometheus",
+     NULL, GUESS},
 };
 
-/* These are left out to save time, and so that one node does not lead to the others. The snapshot would not hold them.
- */
-static const char *const machinery[] = {
-    "sync.",
-    "raft.Raft",
-    "raft.raft",
-    "raft.node",
-    "log.",
-    "slog.",
-    "hclog.",
-    "zap.",
-    "logrus.",
-    "os.",
-    "net.netFD",
-    "http.",
-    "context.",
-    "testing.",
-    "time.Ti",
-    "time.Loc",
-    "reflect.",
-    "runtime.",
-    "metrics.",
-    "prometheus.",
-    "tls.",
-    "sql.Conn",
-    "sql.Tx",
-    "sql.Stmt",
-    "grpc.",
-    "impl.Message",
-    "serf.Serf",
-    "Sender<",
-    "Receiver<",
-    "memberlist.",
-    "dragonboat.NodeHost",
-    "regexp.",
-    "hchan<",
+static const struct container rust_containers[] = {
+    {"std tokio lock_api async_lock async_std futures_util spin", "Mutex RwLock", .read = lock_read},
+    {"std tokio crossbeam_channel futures_channel async_channel flume", "Sender Receiver", GUESS},
 };
+
+static bool is_listed(const char *words, const char *text, size_t length)
+{
+    for (const char *word = words;; word++) {
+        const size_t word_length = strcspn(word, " ");
+        if (word_length == length && !memcmp(word, text, length))
+            return true;
+        word += word_length;
+        if (!*word)
+            return false;
+    }
+}
+
+/* Without modules, the path of a vendored package begins with its folder. Go's own packages, whose paths have no host
+ * name, are never vendored. */
+static bool is_of_packages(const char *packages, const char *path)
+{
+    for (const char *below = path; (below = strstr(below, "/vendor/")) != NULL;) {
+        below += strlen("/vendor/");
+        path = below[strcspn(below, "./")] == '.' ? below : path;
+    }
+    const char *last = strrchr(path, '/');
+    const bool has_host = path[strcspn(path, "./")] == '.';
+    const bool has_version = has_host && last && last[1] == 'v' && last[2] && !last[2 + strspn(last + 2, "0123456789")];
+    return is_listed(packages, path, has_version ? (size_t)(last - path) : strlen(path));
+}
+
+static const struct container *row_find(const struct container *row, size_t rows, const struct type_name *n)
+{
+    for (size_t i = 0; i < rows; i++) {
+        const bool has_name = !row[i].names || is_listed(row[i].names, n->name, strcspn(n->name, "[<"));
+        if (has_name && is_of_packages(row[i].packages, n->package))
+            return &row[i];
+    }
+    return NULL;
+}
+
+/* A fork of a library has another import path. Its reader checks the layout. */
+static const struct container *fork_find(const struct type *t)
+{
+    static const struct container forks[] = {
+        {.names = "iradix.Tree radix.Tree", .read = radix_read},
+        {.names = "memdb.MemDB", .read = memdb_read},
+        {.names = "btree.BTree btree.BTreeG btree.Map", .read = btree_read},
+        {.names = "bolt.DB bbolt.DB", .read = bolt_walk},
+    };
+    for (size_t i = 0; i < COUNT(forks); i++) {
+        if (is_listed(forks[i].names, t->name, strcspn(t->name, "[")))
+            return &forks[i];
+    }
+    return NULL;
+}
+
+static const struct container *go_container_find(const struct type *t, const struct type_name *n)
+{
+    const struct go_program *go = t->owner->go.program;
+    const enum code_owner owner = package_owner(go, n->package);
+    const struct container *row = row_find(go_containers, COUNT(go_containers), n);
+    if (!row)
+        return owner == CODE_DEPENDENCY ? fork_find(t) : NULL;
+
+    /* The project may be one of these libraries. Without build information, every library counts as the project. */
+    const bool is_own = go && *go->main_module && owner == CODE_PROJECT;
+    return is_own && row->is_guess ? NULL : row;
+}
 
 const struct container *container_find(const struct type *t)
 {
-    static const struct container opaque = {"", NULL};
-    static const struct container tree = {"", tree_walk};
+    static const struct container tree = {.read = tree_walk};
+    struct type_name n;
     if (t->kind != TYPE_STRUCT)
         return NULL;
-    for (size_t i = 0; i < COUNT(containers); i++) {
-        const size_t length = strlen(containers[i].name);
-        if (!strncmp(t->name, containers[i].name, length) && (!t->name[length] || t->name[length] == '['))
-            return &containers[i];
-    }
-    for (size_t i = 0; i < COUNT(machinery); i++) {
-        const size_t length = strlen(machinery[i]);
-        const bool is_whole = !strncmp(machinery[i], "raft.", 5); /* Applications call their packages raft too. */
-        if (!strncmp(t->name, machinery[i], length) && (!is_whole || !t->name[length]))
-            return &opaque;
-    }
+
+    type_name_read(t, &n);
+    const struct container *row =
+        n.is_go ? go_container_find(t, &n) : row_find(rust_containers, COUNT(rust_containers), &n);
+    if (row)
+        return row;
     return tree_is_node(t) ? &tree : NULL;
 }

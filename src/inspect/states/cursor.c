@@ -286,6 +286,7 @@ struct image *cursor_image(struct cursor *c, struct replica *r)
     }
     if (image->lacks_database)
         check_gap(c->check, STATES_DATABASE, 0, r->name);
+    states_skips_add(c->check->report, image);
     r->values = image->cost > r->values ? image->cost : r->values;
     return image;
 }

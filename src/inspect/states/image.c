@@ -4,11 +4,13 @@
 #include "states/states.h"
 #include "states/walk.h"
 #include "util/alloc.h"
+#include "util/text.h"
 
 #define BLOCK_LEAST 4096
 #define BLOCK_MOST (1u << 20)
 #define BYTES_MOST ((size_t)STATES_MEBIBYTES_MOST << 20)
 #define KEY_ELEMENTS 64 /* that are printed of a key that is no text */
+#define WALKS_MOST 8    /* for one image: each finds the false trees that are inside those of the walk before */
 
 struct pending_item {
     struct item *item;
@@ -54,6 +56,17 @@ bool walk_goes_on(struct walk *w)
 {
     w->is_too_large |= ++w->image->items > STATES_VALUES_MOST;
     return !w->is_too_large;
+}
+
+void walk_skip_count(struct walk *w, const struct type *t, enum image_part part, uint64_t count)
+{
+    struct image *image = w->image;
+    size_t i = 0;
+    while (i < image->skips && image->skip[i].type != t)
+        i++;
+    if (i == image->skips)
+        *ARRAY_ADD(image->skip, image->skips) = (struct image_skip){t, part, 0};
+    image->skip[i].count += count;
 }
 
 /* ---- lists ---- */
@@ -147,21 +160,26 @@ static struct item list_walk(struct walk *w, struct value v)
     return out;
 }
 
-/* Protobuf writes a message's size cache when it encodes the message. Rust's locks hold their data in one field. */
-static bool is_content(const struct type *t, const struct type_field *f)
+/* Protobuf writes a message's size cache when it encodes the message. */
+static bool is_size_cache(const struct type *t, const struct type_field *f)
 {
-    const bool is_lock = !strncmp(t->name, "Mutex<", 6) || !strncmp(t->name, "RwLock<", 7);
-    if (is_lock)
-        return f->is_embedded || !strcmp(f->name, "c");
-    return f->type && !f->bits && strcmp(f->name, "sizeCache") != 0 && strcmp(f->name, "XXX_sizecache") != 0;
+    if (!strcmp(f->name, "sizeCache"))
+        return text_ends(t->field[0].type->name, "impl.MessageState");
+    return !strcmp(f->name, "XXX_sizecache");
 }
 
-static struct item struct_walk(struct walk *w, struct value v)
+static bool is_content(const struct type *t, const struct type_field *f)
+{
+    return f->type && !f->bits && !is_size_cache(t, f);
+}
+
+struct item walk_fields(struct walk *w, struct value v,
+                        bool (*is_kept)(const struct type *t, const struct type_field *f))
 {
     struct item out = {.shape = ITEM_RECORD, .address = v.address};
     out.child = arena_allocate(&w->image->arena, v.type->fields * sizeof out);
     for (const struct type_field *f = v.type->field; f < v.type->field + v.type->fields; f++) {
-        if (!is_content(v.type, f))
+        if (!is_kept(v.type, f))
             continue;
         out.child[out.count] = walk_value(w, value_part(v, f->type, f->offset));
         out.child[out.count++].label = (struct label){f->name, (uint32_t)strlen(f->name), LABEL_FIELD};
@@ -217,6 +235,8 @@ struct item walk_pointer(struct walk *w, struct value target, uint64_t address)
     const struct container *container = container_of(w, target.type);
     const uint64_t identity[2] = {target.address, (uintptr_t)target.type};
     const uint64_t key = map_key(identity, sizeof identity);
+    if (container && container->is_guess && target.address)
+        walk_skip_count(w, target.type, IMAGE_VALUES, 1);
     if (target.type->kind == TYPE_OPAQUE || (container && !container->read))
         return (struct item){.shape = ITEM_OPAQUE};
     if (!target.address)
@@ -291,9 +311,11 @@ static struct item kind_walk(struct walk *w, struct value v)
     case TYPE_VARIANT: return value_deref(w->reader, v, &v) ? walk_value(w, v) : out;
     case TYPE_STRUCT:
         container = container_of(w, v.type);
+        if (container && container->is_guess)
+            walk_skip_count(w, v.type, IMAGE_VALUES, 1);
         if (container && (!container->read || container->read(w, v, &out)))
             return out;
-        return struct_walk(w, v);
+        return walk_fields(w, v, is_content);
     case TYPE_OPAQUE: break;
     }
     return out;
@@ -309,42 +331,65 @@ struct item walk_value(struct walk *w, struct value v)
     return out;
 }
 
-struct image *image_take(struct reader *r, const struct image_files *files, const struct image_root *root, size_t roots)
+static void roots_walk(struct walk *w, const struct image_root *root, size_t roots)
 {
-    struct image *image = xcalloc(1, sizeof *image);
-    struct walk w = {.reader = r, .files = files, .image = image};
-    struct store *store = r->store;
-    r->store = NULL; /* Masking would make different secrets equal. */
+    struct image *image = w->image;
     if (root->name) {
         image->root = (struct item){.shape = ITEM_RECORD, .count = (uint32_t)roots};
         image->root.child = arena_allocate(&image->arena, roots * sizeof image->root);
         for (size_t i = 0; i < roots; i++) {
-            image->root.child[i] = walk_value(&w, root[i].value);
+            image->root.child[i] = walk_value(w, root[i].value);
             image->root.child[i].label = (struct label){root[i].name, (uint32_t)strlen(root[i].name), LABEL_FIELD};
         }
     } else {
-        image->root = walk_value(&w, root->value);
+        image->root = walk_value(w, root->value);
     }
-    for (size_t i = 0; i < w.pendings && walk_has_room(&w, 1, 1); i++) {
-        const struct pending_item next = w.pending[i];
-        *next.item = walk_value(&w, next.value);
+    for (size_t i = 0; i < w->pendings && walk_has_room(w, 1, 1); i++) {
+        const struct pending_item next = w->pending[i];
+        *next.item = walk_value(w, next.value);
+    }
+    image->cost = image->arena.total / sizeof image->root;
+}
+
+static void walk_fini(struct walk *w)
+{
+    map_fini(&w->seen);
+    map_fini(&w->readers);
+    forest_fini(&w->forest);
+    free(w->pending);
+}
+
+/* Only a whole walk shows which structs are no trees. The walk is then repeated. */
+struct image *image_take(struct reader *r, const struct image_files *files, const struct image_root *root, size_t roots)
+{
+    struct store *store = r->store;
+    struct map plain_nodes = {0};
+    struct image *image = NULL;
+    bool is_too_large = false;
+    r->store = NULL; /* Masking would make different secrets equal. */
+    for (int walks = 1; !image && !is_too_large; walks++) {
+        struct walk w = {.reader = r, .files = files, .image = xcalloc(1, sizeof *image)};
+        w.plain_nodes = walks < WALKS_MOST ? &plain_nodes : NULL;
+        roots_walk(&w, root, roots);
+        const bool is_settled = forest_settle(&w);
+        is_too_large = w.is_too_large;
+        if (is_settled && !is_too_large)
+            image = w.image;
+        else
+            image_free(w.image);
+        walk_fini(&w);
     }
 
     r->store = store;
-    image->cost = image->arena.total / sizeof image->root;
-    map_fini(&w.seen);
-    map_fini(&w.readers);
-    map_fini(&w.tree_nodes);
-    free(w.pending);
-    if (!w.is_too_large)
-        return image;
-    image_free(image);
-    return NULL;
+    map_fini(&plain_nodes);
+    return image;
 }
 
 void image_free(struct image *image)
 {
-    if (image)
-        arena_fini(&image->arena);
+    if (!image)
+        return;
+    arena_fini(&image->arena);
+    free(image->skip);
     free(image);
 }

@@ -60,11 +60,22 @@ struct item {
     bool is_indirect; /* `address` is that of a pointer or an interface that leads to the value. */
 };
 
+enum image_part { IMAGE_VALUES, IMAGE_LINKS /* of the nodes of a tree */ };
+
+/* What a guess left out. */
+struct image_skip {
+    const struct type *type;
+    enum image_part part;
+    uint64_t count; /* of values or nodes */
+};
+
 struct image {
     struct item root;
     size_t items;
     size_t cost;         /* of taking it, in values */
     bool lacks_database; /* It reaches an SQL database that could not be read. */
+    struct image_skip *skip;
+    size_t skips;
     struct arena arena;
 };
 
@@ -85,6 +96,13 @@ struct image *image_take(struct reader *r, const struct image_files *files, cons
 void image_free(struct image *image); /* accepts NULL */
 
 uint64_t image_time(struct reader *r, struct value time); /* of a time.Time, as in an item */
+
+/* type_names.c: the name of a struct with its import path or crate. */
+void type_name_text(const struct type *t, char *out, size_t size);
+
+/* report.c: adds what the image left out. */
+struct states_report;
+void states_skips_add(struct states_report *report, const struct image *image);
 
 /* ---- path.c ---- */
 

@@ -3,8 +3,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "states/image.h"
 #include "states/states.h"
 #include "util/alloc.h"
+#include "util/search.h"
 #include "util/text.h"
 
 static const char *const input_names[STATES_INPUT_KINDS] = {"random", "map_order", "local_field", "environment",
@@ -16,9 +18,27 @@ static const char *const gap_names[STATES_GAP_KINDS] = {
 
 void states_report_free(struct states_report *report)
 {
-    if (report)
-        free(report->difference);
+    if (!report)
+        return;
+    free(report->difference);
+    free(report->skip);
     free(report);
+}
+
+void states_skips_add(struct states_report *report, const struct image *image)
+{
+    for (size_t i = 0; i < image->skips; i++) {
+        struct states_skip skip = {.count = image->skip[i].count, .is_tree = image->skip[i].part == IMAGE_LINKS};
+        type_name_text(image->skip[i].type, skip.type, sizeof skip.type);
+        const size_t at = COUNT_BEFORE(k, report->skips, strcmp(report->skip[k].type, skip.type) < 0);
+        if (at == report->skips || strcmp(report->skip[at].type, skip.type) != 0) {
+            *ARRAY_ADD(report->skip, report->skips) = skip;
+            memmove(&report->skip[at + 1], &report->skip[at], (report->skips - 1 - at) * sizeof skip);
+            report->skip[at] = skip;
+        } else if (skip.count > report->skip[at].count) {
+            report->skip[at].count = skip.count;
+        }
+    }
 }
 
 static void line_json(const struct states_line *l, struct json_writer *j)
@@ -77,6 +97,15 @@ void states_report_json(const struct states_report *report, struct json_writer *
         jw_put_string(j, "reason", gap_names[kind]);
         jw_put_uint(j, "count", report->gap[kind].count);
         jw_put_text(j, "detail", report->gap[kind].detail);
+        jw_end(j);
+    }
+    jw_end(j);
+    jw_put_array(j, "skipped_types");
+    for (size_t i = 0; i < report->skips; i++) {
+        jw_object(j);
+        jw_put_string(j, "type", report->skip[i].type);
+        jw_put_uint(j, "count", report->skip[i].count);
+        jw_put_bool(j, "only_links", report->skip[i].is_tree);
         jw_end(j);
     }
     jw_end(j);
@@ -161,6 +190,7 @@ struct states_report *states_report_parse(const char *text)
 
     const json_t *differences = json_object_get(all, "differences");
     const json_t *gaps = json_object_get(all, "not_compared");
+    const json_t *skips = json_object_get(all, "skipped_types");
     struct states_report *report = xcalloc(1, sizeof *report);
     report->is_explained = flag_of(all, "explained");
     report->nodes = number_of(all, "nodes");
@@ -173,6 +203,12 @@ struct states_report *states_report_parse(const char *text)
         struct states_gap *gap = &report->gap[choice_of(stored, "reason", gap_names, STATES_GAP_KINDS)];
         *gap = (struct states_gap){true, number_of(stored, "count"), ""};
         TEXT_READ(stored, "detail", gap->detail);
+    }
+    for (size_t i = 0; i < json_array_size(skips); i++) {
+        const json_t *stored = json_array_get(skips, i);
+        struct states_skip *skip = ARRAY_ADD(report->skip, report->skips);
+        *skip = (struct states_skip){.count = number_of(stored, "count"), .is_tree = flag_of(stored, "only_links")};
+        TEXT_READ(stored, "type", skip->type);
     }
     json_decref(all);
     return report;

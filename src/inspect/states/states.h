@@ -96,6 +96,13 @@ struct states_gap {
     char detail[STATES_PATH];
 };
 
+/* A type that a guess left out of the comparison. */
+struct states_skip {
+    char type[STATES_PATH]; /* with its import path or crate */
+    uint64_t count;         /* the most values in one state */
+    bool is_tree;           /* Its elements were compared in order, and only the links between them were skipped. */
+};
+
 struct states_report {
     struct states_difference *difference; /* one per kind, by index */
     size_t differences;
@@ -103,6 +110,8 @@ struct states_report {
     uint64_t common_indexes; /* that could have been */
     bool is_explained;       /* as in the request */
     struct states_gap gap[STATES_GAP_KINDS];
+    struct states_skip *skip; /* by name */
+    size_t skips;
 };
 
 struct states_request {

@@ -9,6 +9,7 @@
 #include "util/text.h"
 
 #define ALSO_SHOWN 6
+#define SKIPS_SHOWN 5
 #define PLACE 300
 
 static const char *place(const struct states_line *l, char out[PLACE])
@@ -271,6 +272,25 @@ void states_print(const struct verdict *v, const char *run, const struct verdict
     others_print(s, style, out);
 }
 
+static void skips_print(const struct states_report *r, bool of_trees, const struct verdict_style *style, FILE *out)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < r->skips; i++) {
+        if (r->skip[i].is_tree != of_trees || count++ >= SKIPS_SHOWN)
+            continue;
+        char values[TEXT_MAX];
+        verdict_label("", style, out);
+        fputs(of_trees ? "skipped the links of " : "skipped ", out);
+        text_plain(r->skip[i].type, out);
+        fprintf(out, " (%s %s%s)\n", text_count(r->skip[i].count, values, sizeof values), of_trees ? "node" : "value",
+                r->skip[i].count == 1 ? "" : "s");
+    }
+    if (count > SKIPS_SHOWN) {
+        verdict_label("", style, out);
+        fprintf(out, "and %zu more (drd explain --json)\n", count - SKIPS_SHOWN);
+    }
+}
+
 void states_checked_print(const struct verdict *v, const struct verdict_style *style, FILE *out)
 {
     const struct states_report *r = v->states ? v->states->report : NULL;
@@ -283,6 +303,8 @@ void states_checked_print(const struct verdict *v, const struct verdict_style *s
     if (r->differences > v->states->count)
         fprintf(out, "; known differences: %zu", r->differences - v->states->count);
     fputc('\n', out);
+    skips_print(r, false, style, out);
+    skips_print(r, true, style, out);
 }
 
 /* ---- NOT SEEN ---- */

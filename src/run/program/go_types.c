@@ -6,7 +6,7 @@
 enum { TYPE_FLAGS = 20, TYPE_KIND = 23, TYPE_NAME = 40, TYPE_ELEMENT = 48 };
 enum { STRUCT_FIELDS = 56, TYPE_COUNT = 64, STRUCT_CAPACITY = 72, STRUCT_SIZE = 80 };
 enum { FIELD_TYPE = 8, FIELD_OFFSET = 16, FIELD_SIZE = 24 };
-enum { KIND_MASK = 31, FLAG_EXTRA_STAR = 2, FIELDS_MOST = 65536 };
+enum { KIND_MASK = 31, FLAG_UNCOMMON = 1, FLAG_EXTRA_STAR = 2, FIELDS_MOST = 65536 };
 
 static uint64_t number_of(const uint8_t *bytes, size_t width)
 {
@@ -84,6 +84,15 @@ bool go_type_read(const struct go_types *types, uint64_t type, struct go_type *o
     if (kind == GO_ARRAY || kind == GO_STRUCT)
         out->count = number_at(types, type + TYPE_COUNT);
     return kind != GO_INVALID && kind <= GO_UNSAFE_POINTER && type_name_read(types, bytes, out->name);
+}
+
+/* A named type goes on with an UncommonType, which begins with the offset of its package's path. */
+bool go_struct_package(const struct go_types *types, uint64_t type, char out[GO_NAME])
+{
+    const uint8_t *bytes = go_bytes(types->program, type, STRUCT_SIZE + 4);
+    if (!bytes || !(bytes[TYPE_FLAGS] & FLAG_UNCOMMON))
+        return false;
+    return name_read(types, types->range.start + number_of(bytes + STRUCT_SIZE, 4), 0, out);
 }
 
 bool go_field_at(const struct go_types *types, uint64_t type, uint64_t i, struct go_field *out)

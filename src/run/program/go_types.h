@@ -65,6 +65,8 @@ bool go_types_init(struct go_types *types, const struct go_program *g);
  * with the same last name have types of the same name. NULL is any name. Takes some milliseconds in a large program. */
 uint64_t go_struct_find(const struct go_types *types, const char *name, uint64_t after);
 bool go_type_read(const struct go_types *types, uint64_t type, struct go_type *out);
+/* The import path of the package that declares a struct. False if the struct has no name. */
+bool go_struct_package(const struct go_types *types, uint64_t type, char out[GO_NAME]);
 bool go_field_at(const struct go_types *types, uint64_t type, uint64_t i, struct go_field *out);
 /* A direct field. An embedded struct is a field with the name of its type. */
 bool go_field_find(const struct go_types *types, uint64_t type, const char *name, struct go_field *out);
