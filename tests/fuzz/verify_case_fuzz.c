@@ -17,7 +17,7 @@ static char *rewrite(const char *text)
     size_t size;
     if (case_parse(&c, text, &e)) {
         FILE *out = xopen_memstream(&written, &size);
-        case_delays_scale(&c.plan, case_main_delay(&c.plan));
+        plan_delays_scale(&c.plan, plan_longest_ns(&c.plan));
         case_print(&c, out);
         fclose(out);
     } else if (!e.exit_code || !*e.message) {

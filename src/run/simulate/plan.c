@@ -419,8 +419,35 @@ bool plan_add(struct plan *p, const struct plan_step *step, struct drd_error *e)
 {
     if (p->count == STEPS_MOST)
         return error_set(e, DRD_EXIT_USAGE, "the plan has more than %u steps", STEPS_MOST);
-    *ARRAY_ADD(p->step, p->count) = *step;
+    plan_append(p, step);
     return true;
+}
+
+void plan_append(struct plan *p, const struct plan_step *step)
+{
+    *ARRAY_ADD(p->step, p->count) = *step;
+}
+
+struct plan plan_without(const struct plan *p, bool (*is_left_out)(const struct plan_step *))
+{
+    struct plan copy = {0};
+    for (size_t i = 0; i < p->count; i++)
+        if (!is_left_out || !is_left_out(&p->step[i]))
+            plan_append(&copy, &p->step[i]);
+    return copy;
+}
+
+struct plan plan_copy(const struct plan *p)
+{
+    return plan_without(p, NULL);
+}
+
+size_t plan_count(const struct plan *p, bool (*counts)(const struct plan_step *))
+{
+    size_t count = 0;
+    for (size_t i = 0; i < p->count; i++)
+        count += counts(&p->step[i]);
+    return count;
 }
 
 struct plan_step *plan_find(const struct plan *p, enum plan_kind kind)
@@ -437,7 +464,7 @@ void plan_set(struct plan *p, const struct plan_step *step)
     if (old)
         *old = *step;
     else
-        *ARRAY_ADD(p->step, p->count) = *step;
+        plan_append(p, step);
 }
 
 bool plan_has_faults(const struct plan *p)
@@ -463,10 +490,70 @@ struct plan_step plan_sleep(const char *place, uint32_t visit, uint64_t ns)
     return s;
 }
 
+struct plan_step plan_sleep_in(uint32_t process, const char *place, uint32_t visit, uint64_t ns)
+{
+    struct plan_step s = plan_sleep(place, visit, ns);
+    s.sleep.process = process;
+    return s;
+}
+
+struct plan_step plan_hold(const char *place, const struct schedule_hold *hold)
+{
+    struct plan_step s = {.kind = PLAN_HOLD, .hold = *hold};
+    snprintf(s.words, SCHEDULE_PLACE, "%s", place);
+    return s;
+}
+
 void plan_fini(struct plan *p)
 {
     free(p->step);
     *p = (struct plan){0};
+}
+
+/* ---- delays ---- */
+
+uint64_t plan_delay_ns(const struct plan_step *s)
+{
+    return s->kind == PLAN_HOLD ? s->hold.ns : s->sleep.ns;
+}
+
+void plan_delay_set(struct plan_step *s, uint64_t ns)
+{
+    if (s->kind == PLAN_HOLD)
+        s->hold.ns = ns < UINT32_MAX ? (uint32_t)ns : UINT32_MAX;
+    else
+        s->sleep.ns = ns;
+}
+
+size_t plan_delays(const struct plan *p)
+{
+    return plan_count(p, plan_is_delay);
+}
+
+struct plan_step *plan_longest(const struct plan *p)
+{
+    struct plan_step *longest = NULL;
+    for (size_t i = 0; i < p->count; i++)
+        if (plan_is_delay(&p->step[i]) && (!longest || plan_delay_ns(&p->step[i]) > plan_delay_ns(longest)))
+            longest = &p->step[i];
+    return longest;
+}
+
+uint64_t plan_longest_ns(const struct plan *p)
+{
+    const struct plan_step *longest = plan_longest(p);
+    return longest ? plan_delay_ns(longest) : 0;
+}
+
+void plan_delays_scale(struct plan *p, uint64_t ns)
+{
+    const uint64_t longest = plan_longest_ns(p);
+    for (size_t i = 0; longest && i < p->count; i++) {
+        if (!plan_is_delay(&p->step[i]))
+            continue;
+        const uint64_t share = (uint64_t)((unsigned __int128)plan_delay_ns(&p->step[i]) * ns / longest);
+        plan_delay_set(&p->step[i], share ? share : 1); /* plan_read refuses a sleep of 0 ns. */
+    }
 }
 
 /* ---- writing ---- */

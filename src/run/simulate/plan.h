@@ -127,12 +127,27 @@ static inline bool plan_at_moment(const struct plan_step *s)
 bool plan_read(struct plan *p, const char *text, struct drd_error *e); /* the error names line and word */
 char *plan_text(const struct plan *p);                                 /* to be freed */
 size_t plan_bytes(const struct plan_step *s, uint8_t out[100]);        /* of READ; how many */
-bool plan_add(struct plan *p, const struct plan_step *step, struct drd_error *e);
+bool plan_add(struct plan *p, const struct plan_step *step, struct drd_error *e); /* refuses more steps than plan_read accepts */
+void plan_append(struct plan *p, const struct plan_step *step);                   /* for a plan that DRD makes from another */
+struct plan plan_copy(const struct plan *p);
+struct plan plan_without(const struct plan *p, bool (*is_left_out)(const struct plan_step *)); /* a copy of the other steps */
+size_t plan_count(const struct plan *p, bool (*counts)(const struct plan_step *));
 struct plan_step *plan_find(const struct plan *p, enum plan_kind kind); /* the last one, which counts; NULL: none. `p` may be NULL */
 void plan_set(struct plan *p, const struct plan_step *step);            /* replaces the step that plan_find returns, or adds it */
 struct plan_step plan_sleep(const char *place, uint32_t visit, uint64_t ns);
+struct plan_step plan_sleep_in(uint32_t process, const char *place, uint32_t visit, uint64_t ns); /* process 0: in each */
+struct plan_step plan_hold(const char *place, const struct schedule_hold *hold);
 bool plan_has_faults(const struct plan *p); /* or other steps that change messages, calls or processes */
 bool plan_has_inside(const struct plan *p); /* faults inside a process. `p` may be NULL */
 void plan_fini(struct plan *p);
+
+/* ---- delays: the steps for which plan_is_delay is true ---- */
+
+uint64_t plan_delay_ns(const struct plan_step *s);
+void plan_delay_set(struct plan_step *s, uint64_t ns); /* A hold lasts at most UINT32_MAX ns. */
+size_t plan_delays(const struct plan *p);
+struct plan_step *plan_longest(const struct plan *p); /* the first of the longest delays; NULL if there is no delay */
+uint64_t plan_longest_ns(const struct plan *p);       /* 0 if there is no delay */
+void plan_delays_scale(struct plan *p, uint64_t ns);  /* scales all delays so that the longest lasts `ns` */
 
 #endif

@@ -11,19 +11,6 @@
 #define COMFORTABLE (20 * MILLISECOND) /* With such a delay a failure no longer depends on the exact schedule. */
 #define BISECTIONS 8
 
-static uint64_t length_of(const struct plan_step *step)
-{
-    return step->kind == PLAN_HOLD ? step->hold.ns : step->sleep.ns;
-}
-
-static void length_set(struct plan_step *step, uint64_t ns)
-{
-    if (step->kind == PLAN_HOLD)
-        step->hold.ns = (uint32_t)MIN(ns, UINT32_MAX);
-    else
-        step->sleep.ns = ns;
-}
-
 static uint32_t process_of(const struct session *s, const struct plan_step *step)
 {
     const uint32_t process = step->kind == PLAN_HOLD ? step->hold.process : step->sleep.process;
@@ -39,7 +26,7 @@ static size_t delays_list(struct session *s)
         if (!plan_is_delay(&s->base.step[i]))
             continue;
         size_t at = MIN(all, DIAGNOSIS_DELAYS);
-        for (; at && length_of(&s->base.step[index[at - 1]]) < length_of(&s->base.step[i]); at--)
+        for (; at && plan_delay_ns(&s->base.step[index[at - 1]]) < plan_delay_ns(&s->base.step[i]); at--)
             if (at < DIAGNOSIS_DELAYS)
                 index[at] = index[at - 1];
         if (at < DIAGNOSIS_DELAYS)
@@ -64,9 +51,7 @@ static bool hold_convert(struct session *s, struct plan_step *step)
     if (!visit)
         return false;
 
-    struct plan_step sleep = plan_sleep(step->words, visit, step->hold.ns);
-    sleep.sleep.process = step->hold.process;
-    *step = sleep;
+    *step = plan_sleep_in(step->hold.process, step->words, visit, step->hold.ns);
     return true;
 }
 
@@ -102,7 +87,7 @@ static void holds_convert(struct session *s)
 static struct rerun rerun_with_length(const struct session *s, uint64_t ns)
 {
     struct rerun r = rerun_of_base(s);
-    length_set(&r.plan.step[s->delay_step[0]], ns);
+    plan_delay_set(&r.plan.step[s->delay_step[0]], ns);
     return r;
 }
 
@@ -122,7 +107,7 @@ static bool is_precise(uint64_t survives, uint64_t fails)
 
 static void threshold_find(struct session *s)
 {
-    uint64_t fails = length_of(&s->base.step[s->delay_step[0]]);
+    uint64_t fails = plan_delay_ns(&s->base.step[s->delay_step[0]]);
     uint64_t survives = 0;
     for (int i = 0; i < BISECTIONS && fails > SHORTEST && !is_precise(survives, fails); i++) {
         /* Until a rerun has passed, the steps grow: a timer's length is near the delay, and a plain race far below. */
@@ -139,7 +124,7 @@ static void threshold_find(struct session *s)
 /* A delay near the threshold would make every change look like a cure, and a very long one trips other timers. */
 static void length_settle(struct session *s)
 {
-    const uint64_t now = length_of(&s->base.step[s->delay_step[0]]);
+    const uint64_t now = plan_delay_ns(&s->base.step[s->delay_step[0]]);
     const uint64_t wanted = MAX(s->result.fails_ns + s->result.fails_ns / 2, COMFORTABLE);
     if (!s->result.fails_ns || (now >= wanted - wanted / 8 && now <= 2 * wanted))
         return;
@@ -205,7 +190,7 @@ void delays_describe(struct session *s)
     for (size_t i = 0; i < s->result.delays; i++) {
         const struct plan_step *step = &s->base.step[s->delay_step[i]];
         struct diagnosis_delay *d = &s->result.delay[i];
-        *d = (struct diagnosis_delay){.process = process_of(s, step), .ns = length_of(step)};
+        *d = (struct diagnosis_delay){.process = process_of(s, step), .ns = plan_delay_ns(step)};
         d->visit = step->kind == PLAN_SLEEP ? step->sleep.visit : 0;
         text_copy(step->words, d->place, sizeof d->place);
         if (in.number != d->process) {

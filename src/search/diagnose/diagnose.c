@@ -55,8 +55,7 @@ static bool session_begin(struct session *s, const char *path)
         return false;
 
     char end[16] = "";
-    for (size_t i = 0; i < s->origin.plan.count; i++)
-        plan_add(&s->base, &s->origin.plan.step[i], NULL);
+    s->base = plan_copy(&s->origin.plan);
     text_copy(s->origin.path, s->base_path, sizeof s->base_path);
     s->test.process = test_process_choose(s, store);
     s->result.is_from_recording = store_fact(store, DIAGNOSE_RECORDING_FACT, NULL, 0);

@@ -57,23 +57,18 @@ static struct plan *plain_attempt_add(struct search *x)
     if (x->from->is_recorded)
         return attempt_add(x, 1, "none");
 
-    const struct plan *own = &x->from->plan;
     struct attempt *a = ARRAY_ADD(x->attempt, x->attempts);
-    *a = (struct attempt){.seed = x->from->seed};
-    for (size_t i = 0; i < own->count; i++)
-        if (!plan_is_scheduling(&own->step[i]))
-            plan_add(&a->plan, &own->step[i], NULL);
+    *a = (struct attempt){x->from->seed, plan_without(&x->from->plan, plan_is_scheduling)};
     return &a->plan;
 }
 
 static void listed_holds_add(struct search *x, const struct run_hold *hold, size_t count)
 {
     struct plan *plan = plain_attempt_add(x);
-    plan_add(plan, &(struct plan_step){.kind = PLAN_HOLDS, .holds = SCHEDULE_ONLY_LISTED, .value = 1}, NULL);
+    plan_append(plan, &(struct plan_step){.kind = PLAN_HOLDS, .holds = SCHEDULE_ONLY_LISTED, .value = 1});
     for (size_t i = count - MIN(count, SCHEDULE_LISTED); i < count; i++) {
-        struct plan_step step = {.kind = PLAN_HOLD, .hold = hold[i].hold};
-        memcpy(step.words, hold[i].place, sizeof hold[i].place);
-        plan_add(plan, &step, NULL);
+        const struct plan_step step = plan_hold(hold[i].place, &hold[i].hold);
+        plan_append(plan, &step);
     }
 }
 
@@ -105,10 +100,10 @@ static void sleeps_add(struct search *x, struct inspector *in, const struct run_
     for (size_t k = 0; k < lengths * count; k++) {
         const size_t i = k % count;
         const uint64_t ns = k < count ? 2 * hold[i].ns : x->sum + x->sum / 4;
-        struct plan_step step = plan_sleep(hold[i].place, number[i], MAX(ns, SLEEP_LEAST));
-        step.sleep.process = x->from->is_recorded ? 0 : in->number;
+        const uint32_t process = x->from->is_recorded ? 0 : in->number;
+        const struct plan_step step = plan_sleep_in(process, hold[i].place, number[i], MAX(ns, SLEEP_LEAST));
         if (number[i] && visits_are_exact(&visits, hold[i].hold.key))
-            plan_add(plain_attempt_add(x), &step, NULL);
+            plan_append(plain_attempt_add(x), &step);
     }
     visits_fini(&visits);
     free(number);
@@ -260,7 +255,7 @@ static struct delays delays_count(const struct plan *plan)
             continue;
         all.count++;
         all.holds += step->kind == PLAN_HOLD;
-        all.sum += step->kind == PLAN_HOLD ? step->hold.ns : step->sleep.ns;
+        all.sum += plan_delay_ns(step);
     }
     return all;
 }

@@ -29,15 +29,12 @@ void rerun_add(struct rerun *r, struct plan_step step)
     if (replaces)
         plan_set(&r->plan, &step);
     else
-        plan_add(&r->plan, &step, NULL);
+        plan_append(&r->plan, &step);
 }
 
 struct rerun rerun_of_base(const struct session *s)
 {
-    struct rerun r = {0};
-    for (size_t i = 0; i < s->base.count; i++)
-        plan_add(&r.plan, &s->base.step[i], NULL);
-    return r;
+    return (struct rerun){.plan = plan_copy(&s->base)};
 }
 
 static enum rerun_result result_of(const struct session *s, const struct explore_outcome *outcome)

@@ -37,14 +37,6 @@ static bool is_rest(const struct plan_step *step)
     return step->kind == PLAN_REST;
 }
 
-static size_t steps_of(const struct plan *p, bool (*of)(const struct plan_step *))
-{
-    size_t count = 0;
-    for (size_t i = 0; i < p->count; i++)
-        count += of(&p->step[i]);
-    return count;
-}
-
 static size_t terms_now(struct shrinker *s)
 {
     const struct explore_outcome *out = &s->outcome;
@@ -65,7 +57,7 @@ static size_t time_now(struct shrinker *s)
 
 static size_t faults_now(struct shrinker *s)
 {
-    return steps_of(&s->best, is_fault);
+    return plan_count(&s->best, is_fault);
 }
 
 static size_t messages_now(struct shrinker *s)
@@ -75,12 +67,12 @@ static size_t messages_now(struct shrinker *s)
 
 static size_t timers_now(struct shrinker *s)
 {
-    return steps_of(&s->best, is_timer);
+    return plan_count(&s->best, is_timer);
 }
 
 static size_t deliveries_now(struct shrinker *s)
 {
-    return steps_of(&s->best, is_delivery);
+    return plan_count(&s->best, is_delivery);
 }
 
 static size_t late_now(struct shrinker *s)
@@ -190,9 +182,9 @@ static void tail_close(struct shrinker *s)
  * or faults inside a process, which begin at lines as delays do. */
 static bool is_flaky_test(const struct shrinker *s)
 {
-    if (plan_has_inside(&s->best) && !steps_of(&s->best, is_fault))
+    if (plan_has_inside(&s->best) && !plan_count(&s->best, is_fault))
         return true;
-    const bool has_delay = steps_of(&s->best, plan_is_delay) > 0;
+    const bool has_delay = plan_delays(&s->best) > 0;
     return !plan_has_faults(&s->best) && !s->o->count && !s->outcome.failed && (has_delay || !s->outcome.messages);
 }
 
@@ -231,9 +223,7 @@ static void refuse_origin(struct shrinker *s, const char *parting)
 /* What is to be made smaller must come out again as it is; where only its failure does, that is said. */
 static bool origin_try(struct shrinker *s, char *parting, size_t size)
 {
-    struct trial all = {0};
-    for (size_t i = 0; i < s->best.count; i++)
-        shrinker_add(s, &all.plan, &s->best.step[i]);
+    struct trial all = {.plan = plan_copy(&s->best)};
     s->goal = GOAL_SAME;
     bool again = !s->failed && trials_run(s, &all, 1) == 0 && !s->failed;
     if (!s->failed && (again || !shrinker_over(s)))
@@ -262,7 +252,7 @@ static void result_fill(struct shrinker *s, struct shrink_result *r)
 {
     r->plan = s->best;
     r->command = s->command;
-    r->after = (struct shrink_size){s->outcome.result.events, s->outcome.messages, steps_of(&s->best, is_fault)};
+    r->after = (struct shrink_size){s->outcome.result.events, s->outcome.messages, plan_count(&s->best, is_fault)};
     r->tries = s->tries;
     r->known = s->known;
     r->stopped = !s->failed && shrinker_over(s);
@@ -282,10 +272,9 @@ bool shrink(const struct shrink_origin *from, const struct shrink_options *o, co
     bool wrong = !s->command || count_is_wrong(s, e);
     s->pool = wrong ? NULL : explore_pool_create(&s->setting, o->jobs, o->scratch, e);
     s->failed = !s->pool;
-    for (size_t i = 0; i < from->plan.count; i++)
-        shrinker_add(s, &s->best, &from->plan.step[i]);
+    s->best = plan_copy(&from->plan);
     if (!s->failed && origin_try(s, r->parting, sizeof r->parting)) {
-        r->before = (struct shrink_size){s->outcome.result.events, s->outcome.messages, steps_of(&s->best, is_fault)};
+        r->before = (struct shrink_size){s->outcome.result.events, s->outcome.messages, plan_count(&s->best, is_fault)};
         if (*r->parting && o->parts)
             o->parts(o->context, r->parting);
         s->patience = 20 + 10 * (monotonic_seconds() - s->begun);

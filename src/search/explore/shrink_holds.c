@@ -77,14 +77,6 @@ static const struct explore_outcome *side_run(struct shrinker *s, const struct p
     return explore_pool_outcome(s->pool, place);
 }
 
-/* Adds the steps of the best plan that delay no thread. */
-static void undelayed_add(struct shrinker *s, struct plan *out)
-{
-    for (size_t i = 0; i < s->best.count; i++)
-        if (!plan_is_scheduling(&s->best.step[i]))
-            shrinker_add(s, out, &s->best.step[i]);
-}
-
 struct plan_step shrink_limit(uint64_t length)
 {
     return (struct plan_step){.kind = PLAN_LIMIT, .value = (int64_t)(2 * length / SECOND_NS + HANG_MARGIN) * SECOND_NS};
@@ -94,19 +86,16 @@ struct plan_step shrink_limit(uint64_t length)
 static void limit_lower(struct shrinker *s)
 {
     const struct plan_step *limit = plan_find(&s->best, PLAN_LIMIT);
-    struct plan plain = {0};
-    undelayed_add(s, &plain);
+    struct plan plain = plan_without(&s->best, plan_is_scheduling);
     const struct explore_outcome *out = limit && s->outcome.is_overdue ? side_run(s, &plain, NULL) : NULL;
     plan_fini(&plain);
     if (!out || !out->done || out->is_overdue)
         return;
 
-    struct trial trial = {0};
     const struct plan_step lower = shrink_limit(out->world);
     if (2 * lower.value > limit->value)
         return;
-    for (size_t i = 0; i < s->best.count; i++)
-        shrinker_add(s, &trial.plan, &s->best.step[i]);
+    struct trial trial = {.plan = plan_copy(&s->best)};
     plan_set(&trial.plan, &lower);
     trials_run(s, &trial, 1);
 }
@@ -120,11 +109,10 @@ static int by_length(const void *left, const void *right)
     return (a->time < b->time) - (a->time > b->time);
 }
 
-static void sleep_add(struct shrinker *s, struct plan *out, const struct run_hold *hold)
+static void sleep_add(struct plan *out, const struct run_hold *hold)
 {
-    struct plan_step step = plan_sleep(hold->place, hold->hold.visit, hold->ns);
-    step.sleep.process = hold->hold.process;
-    shrinker_add(s, out, &step);
+    const struct plan_step step = plan_sleep_in(hold->hold.process, hold->place, hold->hold.visit, hold->ns);
+    plan_append(out, &step);
 }
 
 /* Replaces a `delays` step. The trials have no delays at all, one of the longest sleeps, all sleeps, only the holds,
@@ -142,19 +130,19 @@ static void sleeps_list(struct shrinker *s)
     const size_t singles = sleeps < LONGEST_SLEEPS ? sleeps : LONGEST_SLEEPS;
     struct trial *together = &trial[1 + singles];
     for (struct trial *t = trial; t <= together; t++)
-        undelayed_add(s, &t->plan);
+        t->plan = plan_without(&s->best, plan_is_scheduling);
     for (const struct plan_step *step = s->best.step; step < s->best.step + s->best.count; step++)
         for (size_t i = 1; i <= 2 && step->kind != PLAN_DELAYS && step->kind != PLAN_SLEEP; i++)
-            shrinker_add(s, &together[i].plan, step);
+            plan_append(&together[i].plan, step);
     for (size_t i = 0; i < sleeps; i++) {
-        sleep_add(s, &together[0].plan, &hold[i]);
-        sleep_add(s, &together[2].plan, &hold[i]);
+        sleep_add(&together[0].plan, &hold[i]);
+        sleep_add(&together[2].plan, &hold[i]);
     }
 
     if (sleeps)
         qsort(hold, sleeps, sizeof *hold, by_length);
     for (size_t i = 0; i < singles; i++)
-        sleep_add(s, &trial[1 + i].plan, &hold[i]);
+        sleep_add(&trial[1 + i].plan, &hold[i]);
     free(hold);
     trials_run(s, trial, singles + 4);
 }
@@ -179,15 +167,14 @@ static void holds_list(struct shrinker *s)
     for (size_t i = 0; i < s->best.count; i++) {
         struct plan_step step = s->best.step[i];
         if (!plan_is_hold(&step) && step.kind != PLAN_LINES)
-            shrinker_add(s, &trial[0].plan, &step);
+            plan_append(&trial[0].plan, &step);
         step.holds = step.kind == PLAN_HOLDS ? SCHEDULE_ONLY_LISTED : step.holds;
-        shrinker_add(s, &trial[1].plan, &step);
+        plan_append(&trial[1].plan, &step);
     }
     for (size_t i = 0; i < count && i < SCHEDULE_LISTED; i++) {
-        struct plan_step step = {.kind = PLAN_HOLD, .hold = hold[i].hold};
-        memcpy(step.words, hold[i].place, sizeof hold[i].place);
+        const struct plan_step step = plan_hold(hold[i].place, &hold[i].hold);
         if (hold[i].kind != HOLD_SLEEP)
-            shrinker_add(s, &trial[1].plan, &step);
+            plan_append(&trial[1].plan, &step);
     }
     free(hold);
     trials_run(s, trial, 2);
@@ -199,7 +186,7 @@ static void holds_build(struct selection *x, const bool *kept, struct plan *out)
     const size_t *element = x->data;
     for (size_t i = 0; i < x->base.count; i++)
         if (!plan_is_delay(&x->base.step[i]) || kept[element[i]])
-            shrinker_add(x->s, out, &x->base.step[i]);
+            plan_append(out, &x->base.step[i]);
 }
 
 static void holds_select(struct shrinker *s, bool by_place)
@@ -225,21 +212,17 @@ static void holds_select(struct shrinker *s, bool by_place)
 static void holds_try_singly(struct shrinker *s)
 {
     struct trial trial[FEW_HOLDS * FIRST_VISITS] = {0};
-    size_t holds = 0;
+    const size_t holds = plan_count(&s->best, is_hold);
     size_t count = 0;
-    for (size_t i = 0; i < s->best.count; i++)
-        holds += is_hold(&s->best.step[i]);
     if (holds < 2 || holds > FEW_HOLDS)
         return;
 
     for (size_t i = s->best.count; i--;) {
         struct plan_step alone = s->best.step[i];
         for (uint32_t visit = 1; is_hold(&alone) && visit <= FIRST_VISITS; visit++, count++) {
-            for (size_t k = 0; k < s->best.count; k++)
-                if (!is_hold(&s->best.step[k]))
-                    shrinker_add(s, &trial[count].plan, &s->best.step[k]);
+            trial[count].plan = plan_without(&s->best, is_hold);
             alone.hold.visit = visit;
-            shrinker_add(s, &trial[count].plan, &alone);
+            plan_append(&trial[count].plan, &alone);
         }
     }
     trials_run(s, trial, count);
@@ -256,7 +239,7 @@ static void holds_shorten(struct shrinker *s)
             step.hold.ns = SCHEDULE_SHORT_MOST / 4;
             has_long = true;
         }
-        shrinker_add(s, &trial.plan, &step);
+        plan_append(&trial.plan, &step);
     }
     if (has_long)
         trials_run(s, &trial, 1);

@@ -81,8 +81,7 @@ static bool count_set(struct shrinker *s, struct trial *t, uint64_t value)
     char *text = xasprintf("%.*s%" PRIu64, (int)(digits - *word), *word, value);
     free(*word);
     *word = text;
-    for (size_t i = 0; i < s->best.count; i++)
-        shrinker_add(s, &t->plan, &s->best.step[i]);
+    t->plan = plan_copy(&s->best);
     return !s->failed;
 }
 
@@ -99,7 +98,7 @@ static bool count_lower(struct shrinker *s)
             count++;
         last = less;
     }
-    return trials_run(s, trial, s->failed ? 0 : count) < count && !s->failed;
+    return trials_run(s, trial, count) < count && !s->failed;
 }
 
 void shrink_count(struct shrinker *s)
@@ -186,8 +185,7 @@ static size_t slices_make(struct shrinker *s, struct slices *t)
 static void rests_build(struct selection *x, const bool *kept, struct plan *out)
 {
     const struct slices *t = x->data;
-    for (size_t i = 0; i < x->base.count; i++)
-        shrinker_add(x->s, out, &x->base.step[i]);
+    *out = plan_copy(&x->base);
     for (size_t i = 0; i < x->count; i++) {
         const struct slice *first = &t->slice[i];
         if (kept[i])
@@ -197,7 +195,7 @@ static void rests_build(struct selection *x, const bool *kept, struct plan *out)
         bool for_good = i + 1 == x->count || t->slice[i + 1].process != first->process;
         const struct plan_step rest = {.kind = PLAN_REST, .at = first->begin, .process = first->process,
                                        .value = (int64_t)(for_good ? t->last : t->slice[i].end)};
-        shrinker_add(x->s, out, &rest);
+        plan_append(out, &rest);
     }
 }
 
@@ -228,10 +226,10 @@ static bool rest_shorten(struct shrinker *s)
             for (size_t k = 0; k < s->best.count; k++) {
                 struct plan_step step = s->best.step[k];
                 step.value = k == i ? (int64_t)(rest->at + length * parts[p] / 8) : step.value;
-                shrinker_add(s, &trial[count].plan, &step);
+                plan_append(&trial[count].plan, &step);
             }
     }
-    return trials_run(s, trial, s->failed ? 0 : count) < count && !s->failed;
+    return trials_run(s, trial, count) < count && !s->failed;
 }
 
 void shrink_rest_times(struct shrinker *s)
@@ -256,11 +254,11 @@ static bool delay_halve(struct shrinker *s, bool (*of)(const struct plan_step *)
         for (size_t k = 0; k < s->best.count; k++) {
             struct plan_step other = s->best.step[k];
             other.value = k == i ? other.value / 2 : other.value;
-            shrinker_add(s, &trial[count].plan, &other);
+            plan_append(&trial[count].plan, &other);
         }
         count++;
     }
-    return trials_run(s, trial, s->failed ? 0 : count) < count && !s->failed;
+    return trials_run(s, trial, count) < count && !s->failed;
 }
 
 void shrink_delays(struct shrinker *s, bool (*of)(const struct plan_step *))

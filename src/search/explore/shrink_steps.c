@@ -22,7 +22,7 @@ static void build(struct selection *x, const bool *kept, struct plan *out)
     const size_t *element = x->data;
     for (size_t i = 0; i < x->base.count; i++)
         if (element[i] == NO_ELEMENT || kept[element[i]])
-            shrinker_add(x->s, out, &x->base.step[i]);
+            plan_append(out, &x->base.step[i]);
 }
 
 static void select_elements(struct shrinker *s, size_t *element, size_t count)
@@ -122,7 +122,7 @@ static bool names_drop_one(struct shrinker *s)
         struct plan_step shorter = s->best.step[i];
         for (int nth = 0; count < DDMIN_CANDIDATES && name_drop(&shorter, nth); nth++) {
             for (size_t k = 0; k < s->best.count; k++)
-                shrinker_add(s, &trial[count].plan, k == i ? &shorter : &s->best.step[k]);
+                plan_append(&trial[count].plan, k == i ? &shorter : &s->best.step[k]);
             count++;
             shorter = s->best.step[i];
         }

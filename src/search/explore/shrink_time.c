@@ -8,12 +8,12 @@ bool step_has_moment(const struct plan_step *step)
     return plan_at_moment(step) && step->kind != PLAN_END;
 }
 
-static void moved(struct shrinker *s, struct plan *out, struct plan_step step, uint64_t ns)
+static void moved(struct plan *out, struct plan_step step, uint64_t ns)
 {
     step.at -= ns;
     if (step.kind == PLAN_REST || step.kind == PLAN_CALM)
         step.value -= (int64_t)ns;
-    shrinker_add(s, out, &step);
+    plan_append(out, &step);
 }
 
 /* ---- behind the failure ---- */
@@ -30,11 +30,11 @@ bool shrink_tail(struct shrinker *s)
         const struct plan_step end = {.kind = PLAN_END, .at = s->outcome.failed + later[i]};
         for (size_t k = 0; k < s->best.count; k++)
             if (s->best.step[k].kind != PLAN_END && (!plan_at_moment(&s->best.step[k]) || s->best.step[k].at < end.at))
-                shrinker_add(s, &trial[i].plan, &s->best.step[k]);
-        shrinker_add(s, &trial[i].plan, &end);
+                plan_append(&trial[i].plan, &s->best.step[k]);
+        plan_append(&trial[i].plan, &end);
     }
     s->goal = GOAL_SAME;
-    return trials_run(s, trial, s->failed ? 0 : count) < count && !s->failed;
+    return trials_run(s, trial, count) < count && !s->failed;
 }
 
 /* ---- whole terms ---- */
@@ -58,7 +58,7 @@ static void terms_build(struct selection *x, const bool *kept, struct plan *out)
                 gone += t->begin[k + 1] - t->begin[k];
         }
         if (!inside)
-            moved(x->s, out, *step, gone);
+            moved(out, *step, gone);
     }
 }
 
@@ -82,8 +82,7 @@ void shrink_terms(struct shrinker *s)
 static void calms_build(struct selection *x, const bool *kept, struct plan *out)
 {
     const uint64_t until = *(const uint64_t *)x->data;
-    for (size_t i = 0; i < x->base.count; i++)
-        shrinker_add(x->s, out, &x->base.step[i]);
+    *out = plan_copy(&x->base);
     for (size_t i = 0; i < x->count; i++) {
         struct plan_step calm = {.kind = PLAN_CALM, .at = until * i / x->count};
         if (kept[i])
@@ -91,7 +90,7 @@ static void calms_build(struct selection *x, const bool *kept, struct plan *out)
         while (i + 1 < x->count && !kept[i + 1])
             i++;
         calm.value = (int64_t)(i + 1 == x->count ? 4 * until + SECOND_NS : until * (i + 1) / x->count);
-        shrinker_add(x->s, out, &calm);
+        plan_append(out, &calm);
     }
 }
 
@@ -129,12 +128,12 @@ static bool gap_shorten(struct shrinker *s)
             for (size_t k = 0; k < s->best.count; k++) {
                 const struct plan_step *other = &s->best.step[k];
                 bool later = step_has_moment(other) && other->at >= step->at;
-                moved(s, &trial[count].plan, *other, later ? gap / part - (part == 1 ? MILLISECOND_NS : 0) : 0);
+                moved(&trial[count].plan, *other, later ? gap / part - (part == 1 ? MILLISECOND_NS : 0) : 0);
             }
             count++;
         }
     }
-    return trials_run(s, trial, s->failed ? 0 : count) < count && !s->failed;
+    return trials_run(s, trial, count) < count && !s->failed;
 }
 
 void shrink_gaps(struct shrinker *s)

@@ -19,14 +19,6 @@ bool shrinker_over(const struct shrinker *s)
     return s->failed || *s->o->stop || (s->o->seconds && monotonic_seconds() - s->begun >= (double)s->o->seconds);
 }
 
-bool shrinker_add(struct shrinker *s, struct plan *p, const struct plan_step *step)
-{
-    if (s->failed || plan_add(p, step, s->e))
-        return !s->failed;
-    s->failed = true;
-    return false;
-}
-
 void command_free(char **command)
 {
     for (size_t i = 0; command && command[i]; i++)
@@ -55,14 +47,6 @@ static void trial_fini(struct trial *t)
 
 /* ---- one trial ---- */
 
-static bool has_end(const struct plan *p)
-{
-    for (size_t i = 0; i < p->count; i++)
-        if (p->step[i].kind == PLAN_END)
-            return true;
-    return false;
-}
-
 /* Its text and name. Where runs are cut behind the failure a trial has a while more: the failure may come later. */
 static bool trial_make(struct shrinker *s, struct trial *t)
 {
@@ -74,10 +58,9 @@ static bool trial_make(struct shrinker *s, struct trial *t)
         t->key = XXH3_64bits_withSeed(*word, strlen(*word) + 1, t->key);
     t->key += s->goal;
     t->key += !t->key;
-    if (!s->cut || has_end(&t->plan))
+    if (!s->cut || plan_find(&t->plan, PLAN_END))
         return true;
-    if (!shrinker_add(s, &t->plan, &end))
-        return false;
+    plan_append(&t->plan, &end);
     free(t->text);
     t->text = plan_text(&t->plan);
     t->plan.count--; /* it is no part of the plan that is looked for */
@@ -237,8 +220,7 @@ size_t selection_run(struct selection *x)
     bool *kept = xcalloc(x->count + 1, sizeof *kept);
     size_t left = 0;
     struct ddmin d = {kept, x->count, selection_fails, selection_over, x};
-    for (size_t i = 0; i < s->best.count; i++)
-        shrinker_add(s, &x->base, &s->best.step[i]);
+    x->base = plan_copy(&s->best);
     memset(kept, true, x->count);
     if (!s->failed)
         ddmin_run(&d);

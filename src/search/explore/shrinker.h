@@ -50,7 +50,6 @@ struct shrinker {
 /* The index of the first that succeeds; it becomes the best. `count`: none. All are freed. */
 size_t trials_run(struct shrinker *s, struct trial *trial, size_t count);
 bool shrinker_over(const struct shrinker *s);
-bool shrinker_add(struct shrinker *s, struct plan *p, const struct plan_step *step);
 uint64_t shrinker_size(const struct shrinker *s, const struct explore_outcome *out);
 char **command_copy(char *const *command);
 void command_free(char **command);

@@ -10,6 +10,7 @@
 #include "explore/reach.h"
 #include "explore/search_plan.h"
 #include "simulate/chance.h"
+#include "simulate/plan.h"
 #include "util/alloc.h"
 
 #define SPREAD_NS 20000000u /* how long after the new situation chance changes, at most */
@@ -46,9 +47,14 @@ static void moments_take(struct search_entry *n, const struct search_case *c, bo
     }
 }
 
-static bool has_holds(const char *plan)
+static bool has_holds(const char *text)
 {
-    return plan && (strstr(plan, "holds ") || strstr(plan, "delays "));
+    struct plan plan;
+    if (!text || !plan_read(&plan, text, &(struct drd_error){0}))
+        return false;
+    const bool has_step = plan_find(&plan, PLAN_HOLDS) || plan_find(&plan, PLAN_DELAYS);
+    plan_fini(&plan);
+    return has_step;
 }
 
 /* New seeds change nothing in a program that has no choice left. Go draws its own random numbers from a seed that it

@@ -371,8 +371,10 @@ static void judge(struct store *run, const struct explore_setting *s, const stru
 {
     const char *path = store_path(run);
     struct look l = {.coverage = coverage_create(out->feature, &out->features), .out = out};
-    if (t->plan && strstr(t->plan, "inside "))
+    struct plan plan = {0};
+    if (t->plan && plan_read(&plan, t->plan, &(struct drd_error){0}) && plan_has_inside(&plan))
         coverage_tell_apart(l.coverage);
+    plan_fini(&plan);
     l.finder = opening_finder_create(&out->openings, t->tactic ? t->aimed_at : UINT64_MAX);
     const struct triage_watch watch = {&l, look_begin, look_fact, look_end, &out->world, s->known, s->checks | t->checks};
     triage_judge_store(run, l.coverage ? &watch : NULL, &out->result);

@@ -60,7 +60,7 @@ static void delays_diagnose(struct baseline *b, const char *reduced)
 {
     const struct diagnose_options o = {.jobs = b->options->jobs, .stop = b->options->stop, .only_delays = true};
     const bool can_run = !b->reruns.setting.overlay || b->programs.processes == 1;
-    if (can_run && case_delays(&b->subject->plan) && diagnose(reduced, &o, &(struct drd_error){0})) {
+    if (can_run && plan_delays(&b->subject->plan) && diagnose(reduced, &o, &(struct drd_error){0})) {
         struct store *run = store_open(reduced, STORE_READ, NULL);
         if (run)
             diagnosis_load(run, &b->diagnosis);
@@ -84,7 +84,7 @@ static bool plan_reduce(struct baseline *b, struct drd_error *e)
     from.command = b->command.word;
     if (diagnose_reduce(&from, &o, path, &r, &(struct drd_error){0})) {
         plan_fini(&b->subject->plan);
-        b->subject->plan = case_plan_copy(&r.plan);
+        b->subject->plan = plan_copy(&r.plan);
         b->subject->seed = r.seed;
         delays_diagnose(b, path);
     }
@@ -132,7 +132,7 @@ static bool sleeps_adopt(struct baseline *b, struct drd_error *e)
     const struct diagnosis *d = &b->diagnosis;
     struct plan *plan = &b->subject->plan;
     struct plan holds = *plan;
-    bool has_sleeps = plan_find(plan, PLAN_HOLD) && d->delays == case_delays(plan);
+    bool has_sleeps = plan_find(plan, PLAN_HOLD) && d->delays == plan_delays(plan);
     for (size_t i = 0; i < d->delays; i++)
         has_sleeps = has_sleeps && d->delay[i].visit;
 
@@ -163,12 +163,12 @@ static bool threshold_find(struct baseline *b, uint64_t *fails, struct drd_error
 {
     struct verify_case *c = b->subject;
     const struct diagnosis *d = &b->diagnosis;
-    if (d->fails_ns && !strcmp(d->delay[0].place, case_main_step(&c->plan)->words)) {
+    if (d->fails_ns && !strcmp(d->delay[0].place, plan_longest(&c->plan)->words)) {
         c->survived = d->survives_ns;
         *fails = d->fails_ns;
         return true;
     }
-    *fails = case_main_delay(&c->plan);
+    *fails = plan_longest_ns(&c->plan);
     b->reruns.stage = "shortening the delay";
     return reruns_bisect(&b->reruns, 1, &c->survived, fails, e);
 }
@@ -179,7 +179,7 @@ static bool delay_choose(struct baseline *b, uint64_t fails, struct tally *pilot
 {
     struct plan *plan = &b->subject->plan;
     const uint64_t candidate[] = {b->options->delay ? b->options->delay : MAX(2 * fails, 100 * MILLISECOND),
-                                  MAX(2 * fails, 10 * MILLISECOND), MAX(2 * fails, MILLISECOND), case_main_delay(plan)};
+                                  MAX(2 * fails, 10 * MILLISECOND), MAX(2 * fails, MILLISECOND), plan_longest_ns(plan)};
     const size_t last = b->options->delay ? 0 : sizeof candidate / sizeof *candidate - 1;
     b->reruns.stage = "lengthening the delay";
     for (size_t i = 0; i <= last; i++) {
@@ -187,7 +187,7 @@ static bool delay_choose(struct baseline *b, uint64_t fails, struct tally *pilot
             continue;
 
         *pilot = (struct tally){0};
-        case_delays_scale(plan, candidate[i]);
+        plan_delays_scale(plan, candidate[i]);
         if (!reruns_range(&b->reruns, 0, PILOT_RUNS, 0, RERUN_ALL, pilot, e))
             return false;
         if (pilot->same > pilot->unknown)
@@ -256,7 +256,7 @@ static bool provoked_count(struct baseline *b, struct drd_error *e)
     struct tally t = {0};
     uint64_t fails = 0;
     bool is_good;
-    if (case_delays(&b->subject->plan))
+    if (plan_delays(&b->subject->plan))
         is_good = threshold_find(b, &fails, e) && delay_choose(b, fails, &t, e);
     else
         is_good = reruns_range(&b->reruns, 0, PILOT_RUNS, 0, RERUN_ALL, &t, e);
@@ -294,7 +294,7 @@ static bool old_build_measure(struct baseline *b, struct drd_error *e)
         !fails_again(b, &(struct variant){.clock = -(int64_t)SECOND / 2}, &ignores_clock, e))
         return false;
     c->needs_clock = !ignores_clock;
-    return case_delays(&c->plan) || plan_has_faults(&c->plan) ? provoked_count(b, e) : unprovoked_count(b, e);
+    return plan_delays(&c->plan) || plan_has_faults(&c->plan) ? provoked_count(b, e) : unprovoked_count(b, e);
 }
 
 /* ---- all of it ---- */
@@ -340,7 +340,7 @@ static void case_fill(struct verify_case *c, const struct shrink_origin *o)
     c->failure = case_failure_make(o->result.kind, o->result.fingerprint, o->result.title);
     c->seed = o->seed;
     c->recovery = o->recovery;
-    c->plan = case_plan_copy(&o->plan);
+    c->plan = plan_copy(&o->plan);
 }
 
 /* A run from another machine may name a directory that is not here. */
@@ -380,8 +380,8 @@ static bool baseline_make(struct baseline *b, const char *run, struct drd_error 
     programs_anchor(&b->programs, &b->diagnosis, c);
     if (!old_build_measure(b, e))
         return false;
-    if (!c->runs && case_delays(&c->plan))
-        case_delays_scale(&c->plan, b->options->delay ? b->options->delay : 2 * case_main_delay(&c->plan));
+    if (!c->runs && plan_delays(&c->plan))
+        plan_delays_scale(&c->plan, b->options->delay ? b->options->delay : 2 * plan_longest_ns(&c->plan));
     return true;
 }
 

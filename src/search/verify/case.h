@@ -56,17 +56,6 @@ bool case_is_other(const struct verify_case *c, const struct case_failure *f);
 /* Whether the old build failed so often that as many passing runs are no accident. */
 bool case_is_reliable(const struct verify_case *c);
 
-/* ---- the delays of a plan: its sleeps and listed holds ---- */
-
-size_t case_delays(const struct plan *p);
-/* The step with the longest delay; NULL if there is none. */
-struct plan_step *case_main_step(const struct plan *p);
-uint64_t case_main_delay(const struct plan *p); /* ns; 0 if there is none */
-/* Scales all delays so that the longest takes `ns`. */
-void case_delays_scale(struct plan *p, uint64_t ns);
-void case_delays_remove(struct plan *p);
-struct plan case_plan_copy(const struct plan *p);
-
 /* ---- case_file.c ---- */
 
 /* The error names the line. `c` must be finished in any case. */

@@ -120,7 +120,7 @@ static bool has_gone_line(const struct verify_result *r)
 static bool lines_find(struct check *k, struct drd_error *e)
 {
     struct tally t = {0};
-    if (!case_delays(&k->subject.plan) && k->subject.failure.kind != TRIAGE_HANG)
+    if (!plan_delays(&k->subject.plan) && k->subject.failure.kind != TRIAGE_HANG)
         return true;
 
     k->reruns.stage = "finding the delayed lines";
@@ -193,7 +193,7 @@ static bool nearby_run(struct check *k, enum verify_stage stage, const struct va
 /* A change that cures nothing can still make the line run more or less often before the visit that matters. */
 static bool visits_try(struct check *k, struct drd_error *e)
 {
-    const struct plan_step *step = case_main_step(&k->subject.plan);
+    const struct plan_step *step = plan_longest(&k->subject.plan);
     if (!step || step->kind != PLAN_SLEEP || !step->sleep.visit || step->sleep.last)
         return true;
 
@@ -295,7 +295,7 @@ static bool search_afresh(struct check *k, struct drd_error *e)
 static bool wants_search(const struct check *k)
 {
     const struct verify_case *c = &k->subject;
-    return k->result->doubt || (c->variation == VARY_SCHEDULE && !case_delays(&c->plan));
+    return k->result->doubt || (c->variation == VARY_SCHEDULE && !plan_delays(&c->plan));
 }
 
 /* ---- how long a delay the new build survives ---- */
@@ -312,13 +312,13 @@ static unsigned survival_variants(const struct check *k)
 static bool survival_measure(struct check *k, struct drd_error *e)
 {
     struct verify_result *r = k->result;
-    const uint64_t delay = case_main_delay(&k->subject.plan);
+    const uint64_t delay = plan_longest_ns(&k->subject.plan);
     const bool is_cured = r->verdict == VERIFY_CURED;
     uint64_t survives = delay;
     uint64_t fails = delay;
     uint64_t first = 2 * k->subject.survived;
     if (is_cured) {
-        const bool is_sleep = delay && case_main_step(&k->subject.plan)->kind == PLAN_SLEEP;
+        const bool is_sleep = delay && plan_longest(&k->subject.plan)->kind == PLAN_SLEEP;
         const uint64_t most = 4 * delay > SURVIVAL_MOST ? 4 * delay : SURVIVAL_MOST;
         first = is_sleep ? most : 4000 * MILLISECOND; /* A hold cannot be longer. */
     }
@@ -371,7 +371,7 @@ bool verify_check(struct verify_result *r, const struct verify_options *o, struc
 {
     struct target target;
     struct check k = {.result = r, .subject = r->subject, .options = o};
-    k.subject.plan = case_plan_copy(&r->subject.plan);
+    k.subject.plan = plan_copy(&r->subject.plan);
     k.subject.anchor = xmemdup(r->subject.anchor, r->subject.anchors * sizeof *r->subject.anchor);
 
     struct known others = {.word = xcalloc(r->subject.others + 1, sizeof *others.word), .words = r->subject.others};

@@ -75,7 +75,7 @@ static void counts_print(const struct verify_result *r, FILE *out)
 
 static void survival_print(const struct verify_result *r, FILE *out)
 {
-    const struct plan_step *step = case_main_step(&r->subject.plan);
+    const struct plan_step *step = plan_longest(&r->subject.plan);
     const struct place_move *move = move_find(r, step);
     char text[TEXT_MAX];
     if (!r->survives || !step)
@@ -93,7 +93,7 @@ static void place_print(const struct verify_result *r, const struct plan_step *s
 {
     const struct place_move *move = move_find(r, step);
     char text[TEXT_MAX];
-    delay_text(step->kind == PLAN_SLEEP ? step->sleep.ns : step->hold.ns, text);
+    delay_text(plan_delay_ns(step), text);
     if (step->kind == PLAN_SLEEP && step->sleep.fault.kind)
         fprintf(out, "FAULT      %s for %s at ", inside_kind_name(step->sleep.fault.kind), text);
     else
@@ -150,7 +150,7 @@ static void doubt_print(const struct verify_result *r, FILE *out)
     case DOUBT_GONE: gone_print(r, out); break;
     case DOUBT_UNREACHED:
         fprintf(out, "The %s is no longer reached (in %u of %u runs).\n",
-                case_delays(&r->subject.plan) ? "delayed line" : "moment of a fault", r->runs - r->reached, r->runs);
+                plan_delays(&r->subject.plan) ? "delayed line" : "moment of a fault", r->runs - r->reached, r->runs);
         break;
     case DOUBT_RARE: fputs("The old build failed too seldom for a comparison.\n", out); break;
     case DOUBT_NO_OLD_BUILD:

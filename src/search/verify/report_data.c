@@ -71,7 +71,7 @@ static void json_result(struct json_writer *j, const struct verify_result *r)
     jw_put_text(j, "test", c->test);
     jw_put_text(j, "fingerprint", c->failure.fingerprint);
     jw_put_text(j, "title", c->failure.title);
-    jw_put_known(j, "delay_ns", case_main_delay(&c->plan));
+    jw_put_known(j, "delay_ns", plan_longest_ns(&c->plan));
     json_places(j, r);
     jw_put_string(j, "varied", case_variation_names[c->variation]);
 

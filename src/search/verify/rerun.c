@@ -61,23 +61,25 @@ static void clock_shift(struct plan *p, int64_t ns)
 static void delay_set(struct plan *p, uint64_t ns)
 {
     struct plan_step *limit = plan_find(p, PLAN_LIMIT);
-    case_delays_scale(p, ns);
+    plan_delays_scale(p, ns);
     if (limit && (uint64_t)limit->value < 4 * ns)
         limit->value += (int64_t)(4 * ns);
 }
 
 static char *plan_make(const struct verify_case *c, const struct variant *v)
 {
-    struct plan p = case_plan_copy(&c->plan);
+    struct plan p = plan_copy(&c->plan);
     seeds_vary(&p, c, v->number);
     if (v->delay)
         delay_set(&p, v->delay);
     if (v->visits)
-        case_main_step(&p)->sleep.visit += (uint32_t)v->visits;
+        plan_longest(&p)->sleep.visit += (uint32_t)v->visits;
     if (v->clock)
         clock_shift(&p, v->clock);
     if (v->is_undelayed) {
-        case_delays_remove(&p);
+        struct plan delayed = p;
+        p = plan_without(&delayed, plan_is_delay);
+        plan_fini(&delayed);
         struct plan_step *limit = plan_find(&p, PLAN_LIMIT);
         if (limit && limit->value < SEARCH_LIMIT * SECOND)
             limit->value = SEARCH_LIMIT * SECOND;

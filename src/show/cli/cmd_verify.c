@@ -206,10 +206,10 @@ static bool subject_read(struct session *s, struct verify_result *r)
         return false;
 
     /* The figures of the old build hold for a longer delay too. */
-    if (s->options.delay && s->options.delay < case_main_delay(&c->plan))
+    if (s->options.delay && s->options.delay < plan_longest_ns(&c->plan))
         c->runs = c->failed = 0;
     if (s->options.delay)
-        case_delays_scale(&c->plan, s->options.delay);
+        plan_delays_scale(&c->plan, s->options.delay);
     return true;
 }
 

@@ -158,6 +158,36 @@ static void reads_times_and_errors(void **state)
     assert_int_equal(fault_errno("-5"), 0);
 }
 
+static void says(const struct plan *p, const char *expected)
+{
+    char *text = plan_text(p);
+    assert_string_equal(text, expected);
+    free(text);
+}
+
+static void scales_the_delays_of_a_copy(void **state)
+{
+    (void)state;
+    struct plan p;
+    assert_true(plan_read(&p, "hold 1 a.c:1 1 1 2000\nlonger a.c:2 1 9\nsleep a.c:3 1 4us\nsleep a.c:4 1 0.000000001\n", NULL));
+    assert_int_equal(plan_delays(&p), 3);
+    assert_ptr_equal(plan_longest(&p), &p.step[2]);
+
+    struct plan copy = plan_copy(&p);
+    plan_delays_scale(&copy, 400);
+    says(&copy, "hold 1 a.c:1 1 1 200\nlonger a.c:2 1 9.000000000\nsleep a.c:3 1 0.000000400\nsleep a.c:4 1 0.000000001\n");
+    plan_delays_scale(&copy, UINT64_C(60000000000));
+    assert_int_equal(plan_delay_ns(&copy.step[0]), UINT32_MAX);
+    assert_int_equal(plan_longest_ns(&p), 4000);
+
+    struct plan undelayed = plan_without(&p, plan_is_delay);
+    says(&undelayed, "longer a.c:2 1 9.000000000\n");
+    assert_int_equal(plan_longest_ns(&undelayed), 0);
+    plan_fini(&undelayed);
+    plan_fini(&copy);
+    plan_fini(&p);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -166,6 +196,7 @@ int main(void)
         cmocka_unit_test(names_what_is_wrong),
         cmocka_unit_test(reads_moments_with_units),
         cmocka_unit_test(reads_times_and_errors),
+        cmocka_unit_test(scales_the_delays_of_a_copy),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
