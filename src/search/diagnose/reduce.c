@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "diagnose/visits.h"
+#include "explore/again.h"
 #include "explore/search_plan.h"
 #include "failure/failure.h"
 #include "runner/runner.h"
@@ -20,18 +21,12 @@
 #define LONGEST_HOLDS 4
 #define NEW_SEEDS 100
 
-struct attempt {
-    uint64_t seed;
-    struct plan plan;
-};
-
 struct search {
     const struct shrink_origin *from;
     const struct shrink_options *o;
     char path[PATH_MAX]; /* of the run that repeats the failure */
-    struct attempt *attempt;
+    struct again_job *attempt;
     size_t attempts;
-    size_t at[EXPLORE_JOBS];
     size_t found; /* the first attempt that succeeded, or `attempts` */
     uint64_t runs, events;
     uint64_t sum; /* of many delays, which one sleep is to replace; 0: they are few */
@@ -43,9 +38,9 @@ struct search {
 static struct plan *attempt_add(struct search *x, uint64_t seed, const char *holds)
 {
     const uint64_t limit = MAX(SEARCH_LIMIT, 4 * x->from->world / SECOND);
-    struct attempt *a = ARRAY_ADD(x->attempt, x->attempts);
+    struct again_job *a = ARRAY_ADD(x->attempt, x->attempts);
     char *text = search_plan_text(&(struct search_plan){.holds = holds, .limit = limit}, seed);
-    *a = (struct attempt){.seed = seed};
+    *a = (struct again_job){.seed = seed};
     plan_read(&a->plan, text, NULL);
     free(text);
     return &a->plan;
@@ -57,8 +52,8 @@ static struct plan *plain_attempt_add(struct search *x)
     if (x->from->is_recorded)
         return attempt_add(x, 1, "none");
 
-    struct attempt *a = ARRAY_ADD(x->attempt, x->attempts);
-    *a = (struct attempt){x->from->seed, plan_without(&x->from->plan, plan_is_scheduling)};
+    struct again_job *a = ARRAY_ADD(x->attempt, x->attempts);
+    *a = (struct again_job){.seed = x->from->seed, .plan = plan_without(&x->from->plan, plan_is_scheduling)};
     return &a->plan;
 }
 
@@ -178,54 +173,35 @@ static void attempts_list(struct search *x)
 
 /* ---- trying ---- */
 
-static bool attempt_start(struct search *x, struct explore_pool *pool, size_t index, struct drd_error *e)
+static bool attempt_make(void *context, size_t which, struct again_job *job)
 {
-    const int place = explore_pool_free(pool);
-    char *text = plan_text(&x->attempt[index].plan);
-    const struct explore_try next = {.seed = x->attempt[index].seed, .plan = text, .command = x->from->command};
-    x->at[place] = index;
-    const bool has_started = explore_pool_start(pool, place, &next, e);
-    free(text);
-    return has_started;
-}
-
-static bool attempt_end(struct search *x, struct explore_pool *pool, int place, struct drd_error *e)
-{
-    const struct explore_outcome *out = explore_pool_outcome(pool, place);
-    x->runs += !out->stopped;
-    if (x->o->trial)
-        x->o->trial(x->o->context, x->runs, x->attempts - x->runs);
-    if (!out->done && !out->stopped && !x->at[place] && x->from->is_recorded)
-        return error_set(e, DRD_EXIT_CANNOT, "the simulator cannot run the recorded command: %s", out->why);
-    if (!out->done || out->stopped || x->at[place] > x->found || !shrink_is_same(x->from, &out->result))
-        return true;
-
-    x->found = x->at[place];
-    x->events = out->result.events;
-    return !rename(explore_pool_path(pool, place), x->path) ||
-           error_set_errno(e, DRD_EXIT_CANNOT, "cannot write %s", x->path);
+    const struct search *x = context;
+    const struct again_job *a = &x->attempt[which];
+    *job = (struct again_job){.seed = a->seed, .plan = plan_copy(&a->plan), .command = x->from->command};
+    return true;
 }
 
 /* The first attempt that succeeds is taken, so the result does not depend on the number of jobs. */
-static bool attempts_run(struct search *x, struct drd_error *e)
+static enum again_next attempt_ended(void *context, size_t which, const struct explore_outcome *out, const char *path,
+                                     struct drd_error *e)
 {
-    const double begun = monotonic_seconds();
-    struct explore_setting setting = x->o->setting;
-    setting.is_confined = x->from->is_foreign;
-    struct explore_pool *pool = explore_pool_create(&setting, x->o->jobs, x->o->scratch, e);
-    bool is_well = pool != NULL;
-    for (size_t next = 0; is_well && (next < x->found || explore_pool_running(pool));) {
-        if (*x->o->stop || (x->o->seconds && monotonic_seconds() - begun >= (double)x->o->seconds))
-            break;
-        if (next < x->found && explore_pool_free(pool) >= 0) {
-            is_well = attempt_start(x, pool, next++, e);
-            continue;
-        }
-        const int place = explore_pool_wait(pool, 200);
-        is_well = place < 0 || attempt_end(x, pool, place, e);
+    struct search *x = context;
+    x->runs += !out->stopped;
+    if (x->o->trial)
+        x->o->trial(x->o->context, x->runs, x->attempts - x->runs);
+    if (!out->done && !out->stopped && !which && x->from->is_recorded) {
+        error_set(e, DRD_EXIT_CANNOT, "the simulator cannot run the recorded command: %s", out->why);
+        return AGAIN_ERROR;
     }
-    explore_pool_destroy(pool);
-    return is_well;
+    if (!out->done || out->stopped || which > x->found || !shrink_is_same(x->from, &out->result))
+        return AGAIN_GO_ON;
+
+    x->found = which;
+    x->events = out->result.events;
+    if (!rename(path, x->path))
+        return AGAIN_ENOUGH;
+    error_set_errno(e, DRD_EXIT_CANNOT, "cannot write %s", x->path);
+    return AGAIN_ERROR;
 }
 
 /* False on an error. x->found tells the result. */
@@ -233,7 +209,16 @@ static bool search_run(struct search *x, struct drd_error *e)
 {
     snprintf(x->path, sizeof x->path, "%.4000s/repeated.drd", x->o->scratch);
     attempts_list(x);
-    const bool has_run = attempts_run(x, e);
+    struct again again = {.setting = x->o->setting,
+                          .jobs = x->o->jobs,
+                          .scratch = x->o->scratch,
+                          .stop = x->o->stop,
+                          .deadline = x->o->seconds ? monotonic_seconds() + (double)x->o->seconds : 0,
+                          .make = attempt_make,
+                          .ended = attempt_ended,
+                          .context = x};
+    again.setting.is_confined = x->from->is_foreign;
+    const bool has_run = again_run(&again, x->attempts, e);
     for (size_t i = 0; i < x->attempts; i++)
         plan_fini(&x->attempt[i].plan);
     free(x->attempt);

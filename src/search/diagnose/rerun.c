@@ -2,10 +2,8 @@
 #include "diagnose/session.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <sys/param.h>
 
-#include "util/alloc.h"
 #include "util/monotonic.h"
 #include "util/text.h"
 
@@ -46,8 +44,15 @@ static enum rerun_result result_of(const struct session *s, const struct explore
     return triage_kinds[outcome->result.kind].failure ? RERUN_OTHER_FAILURE : RERUN_PASSED;
 }
 
-static bool rerun_ended(void *context, size_t job, const struct explore_outcome *outcome, const char *path,
-                        struct drd_error *e)
+static bool rerun_make(void *context, size_t job, struct again_job *out)
+{
+    const struct batch *b = context;
+    *out = (struct again_job){.seed = b->session->origin.seed, .plan = plan_copy(&b->rerun[job].plan)};
+    return true;
+}
+
+static enum again_next rerun_ended(void *context, size_t job, const struct explore_outcome *outcome, const char *path,
+                                   struct drd_error *e)
 {
     const struct batch *b = context;
     struct session *s = b->session;
@@ -59,26 +64,24 @@ static bool rerun_ended(void *context, size_t job, const struct explore_outcome 
     if (s->options->progress)
         s->options->progress(s->options->context, s->experiment, s->result.runs);
     if (!r->keep || r->result == RERUN_UNKNOWN || !rename(path, s->kept[r->keep]))
-        return true;
-    return error_set_errno(e, DRD_EXIT_CANNOT, "cannot write %s", s->kept[r->keep]);
+        return AGAIN_GO_ON;
+    error_set_errno(e, DRD_EXIT_CANNOT, "cannot write %s", s->kept[r->keep]);
+    return AGAIN_ERROR;
 }
 
 static void batch_run(struct session *s, struct rerun *r, size_t count)
 {
     struct batch batch = {s, r};
-    const struct again again = {.origin = &s->origin,
+    const struct again again = {.setting = again_setting_of(&s->origin),
                                 .jobs = s->options->jobs,
                                 .stop = s->options->stop,
+                                .make = rerun_make,
                                 .ended = rerun_ended,
                                 .context = &batch};
-    struct again_job *job = xcalloc(count + 1, sizeof *job);
-    for (size_t i = 0; i < count; i++) {
-        job[i].plan = &r[i].plan;
+    for (size_t i = 0; i < count; i++)
         r[i].result = RERUN_UNKNOWN;
-    }
     if (!session_is_over(s))
-        s->has_failed = !again_run(&again, job, count, s->e);
-    free(job);
+        s->has_failed = !again_run(&again, count, s->e);
 }
 
 /* Each rerun that hangs runs up to the limit. One that passes shows how long is enough. */

@@ -79,11 +79,12 @@ struct explore_try {
     uint64_t aimed_at;       /* its openings come after this time */
     uint64_t census_until;   /* its calls from `aimed_at` to this time are listed; 0: none */
     unsigned checks;         /* CONCLUSION_READS and CONCLUSION_WAITS, in addition to those of the setting */
+    unsigned patience;       /* seconds of this machine, if fewer than the setting allows; 0: no further limit */
 };
 
 struct explore_outcome {
     bool done;               /* it was judged: else `why` */
-    bool stopped;            /* by explore_pool_stop */
+    bool stopped;            /* it was cancelled, or took too long */
     int status;              /* of drd simulate, where it left no run: 125 to 129 */
     char why[400];           /* one line of drd simulate about that */
     struct triage_result result;
@@ -131,6 +132,6 @@ int explore_pool_wait(struct explore_pool *p, int ms);
 struct explore_outcome *explore_pool_outcome(struct explore_pool *p, int place);
 const char *explore_pool_path(const struct explore_pool *p, int place); /* of the run file */
 unsigned explore_pool_running(const struct explore_pool *p);
-void explore_pool_stop(struct explore_pool *p, int place); /* it ends soon, and is waited for as any other */
+void explore_pool_cancel(struct explore_pool *p, int place); /* it ends soon without being judged, and is waited for as any other */
 
 #endif

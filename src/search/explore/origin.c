@@ -17,6 +17,9 @@
 #include "store/store.h"
 #include "util/alloc.h"
 
+#define FOLLOW_MARGIN 60    /* seconds of simulated time for a run that follows a recording, plus ten times its length */
+#define FOLLOW_PATIENCE 120 /* seconds of real time for such a run */
+
 static bool command_read(struct shrink_origin *o, const char *text, struct drd_error *e)
 {
     json_t *list = json_loads(text, 0, NULL);
@@ -144,6 +147,34 @@ bool shrink_origin_read(struct shrink_origin *o, const char *path, struct drd_er
 bool again_origin_read(struct shrink_origin *o, const char *path, struct drd_error *e)
 {
     return origin_read(o, path, true, e);
+}
+
+struct explore_setting again_setting_of(const struct shrink_origin *o)
+{
+    return (struct explore_setting){.command = o->command,
+                                    .directory = *o->directory ? o->directory : NULL,
+                                    .environment = *o->environment ? o->environment : NULL,
+                                    .recovery = o->recovery,
+                                    .is_confined = o->is_foreign,
+                                    .follow = *o->recording ? o->recording : NULL,
+                                    .patience = *o->recording ? FOLLOW_PATIENCE : 0,
+                                    .limit = *o->recording ? FOLLOW_MARGIN + 10 * o->world / 1000000000u : 0};
+}
+
+struct again_job again_job_of(const struct shrink_origin *o, const struct again_change *c)
+{
+    const struct plan *plan = c->plan ? c->plan : &o->plan;
+    const struct plan_step fresh = {
+        .kind = PLAN_FRESH, .at = c->from, .process = c->process, .event = c->event, .value = (int64_t)c->fresh};
+    struct again_job job = {.seed = *o->recording ? c->fresh : o->seed, .process = c->process, .event = c->event};
+    for (size_t i = 0; i < plan->count; i++)
+        if (i + 1 != c->without)
+            plan_append(&job.plan, &plan->step[i]);
+    for (size_t i = 0; c->more && i < c->more->count; i++)
+        plan_append(&job.plan, &c->more->step[i]);
+    if (c->fresh && !*o->recording)
+        plan_append(&job.plan, &fresh);
+    return job;
 }
 
 void shrink_origin_fini(struct shrink_origin *o)

@@ -101,6 +101,8 @@ int explore_pool_free(const struct explore_pool *p)
 bool explore_pool_start(struct explore_pool *p, int place, const struct explore_try *t, struct drd_error *e)
 {
     unsigned seconds = p->setting->patience ? p->setting->patience : SECONDS;
+    if (t->patience && t->patience < seconds)
+        seconds = t->patience;
     p->next = t;
     return workers_start(p->workers, place, seconds, work, p, e);
 }
@@ -120,8 +122,9 @@ int explore_pool_wait(struct explore_pool *p, int ms)
     return place;
 }
 
-void explore_pool_stop(struct explore_pool *p, int place)
+void explore_pool_cancel(struct explore_pool *p, int place)
 {
+    explore_pool_outcome(p, place)->stopped = true; /* Nobody will read its verdict. */
     workers_stop(p->workers, place);
 }
 
@@ -145,8 +148,8 @@ void explore_pool_destroy(struct explore_pool *p)
     if (!p)
         return;
     unsigned jobs = workers_jobs(p->workers);
-    for (unsigned i = 0; i < jobs; i++) /* Nobody will read their verdicts. */
-        explore_pool_outcome(p, (int)i)->stopped = true;
+    for (unsigned i = 0; i < jobs; i++)
+        explore_pool_cancel(p, (int)i);
     workers_destroy(p->workers);
     for (unsigned i = 0; i < jobs; i++)
         unlink(p->path[i]);

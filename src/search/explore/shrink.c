@@ -211,7 +211,7 @@ static void stages_run(struct shrinker *s)
 
 static void refuse_origin(struct shrinker *s, const char *parting)
 {
-    const struct explore_outcome *out = explore_pool_outcome(s->pool, 0);
+    const struct explore_outcome *out = s->last;
     error_set(s->e, DRD_EXIT_CANNOT, "the failure %s did not recur; the rerun's result is: %.200s%s%s",
               s->from->result.fingerprint,
               *out->result.fingerprint ? out->result.fingerprint
@@ -227,7 +227,7 @@ static bool origin_try(struct shrinker *s, char *parting, size_t size)
     s->goal = GOAL_SAME;
     bool again = !s->failed && trials_run(s, &all, 1) == 0 && !s->failed;
     if (!s->failed && (again || !shrinker_over(s)))
-        if (parting_find(s->from->path, again ? s->path : explore_pool_path(s->pool, 0), parting, size, NULL) <= 0)
+        if (parting_find(s->from->path, again ? s->path : s->last_path, parting, size, NULL) <= 0)
             *parting = 0;
     if (again)
         return true;
@@ -277,7 +277,7 @@ bool shrink(const struct shrink_origin *from, const struct shrink_options *o, co
         r->before = (struct shrink_size){s->outcome.result.events, s->outcome.messages, plan_count(&s->best, is_fault)};
         if (*r->parting && o->parts)
             o->parts(o->context, r->parting);
-        s->patience = 20 + 10 * (monotonic_seconds() - s->begun);
+        s->patience = 20 + (unsigned)(10 * (monotonic_seconds() - s->begun));
         stages_run(s);
     }
     explore_pool_destroy(s->pool);

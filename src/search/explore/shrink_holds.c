@@ -56,27 +56,6 @@ static bool has_seeded_holds(const struct plan *p)
     return false;
 }
 
-/* Runs one plan that does not become the best. NULL if it could not be started. */
-static const struct explore_outcome *side_run(struct shrinker *s, const struct plan *plan, const char **path)
-{
-    char *text = plan_text(plan);
-    const struct explore_try next = {.seed = s->from->seed, .plan = text, .command = s->command};
-    const int place = explore_pool_free(s->pool);
-    const bool has_started = place >= 0 && explore_pool_start(s->pool, place, &next, s->e);
-    while (has_started && explore_pool_running(s->pool))
-        if (explore_pool_wait(s->pool, 500) < 0 && shrinker_over(s))
-            explore_pool_stop(s->pool, place);
-    free(text);
-    s->failed |= !has_started;
-    if (!has_started)
-        return NULL;
-
-    s->tries++;
-    if (path)
-        *path = explore_pool_path(s->pool, place);
-    return explore_pool_outcome(s->pool, place);
-}
-
 struct plan_step shrink_limit(uint64_t length)
 {
     return (struct plan_step){.kind = PLAN_LIMIT, .value = (int64_t)(2 * length / SECOND_NS + HANG_MARGIN) * SECOND_NS};
@@ -86,13 +65,16 @@ struct plan_step shrink_limit(uint64_t length)
 static void limit_lower(struct shrinker *s)
 {
     const struct plan_step *limit = plan_find(&s->best, PLAN_LIMIT);
-    struct plan plain = plan_without(&s->best, plan_is_scheduling);
-    const struct explore_outcome *out = limit && s->outcome.is_overdue ? side_run(s, &plain, NULL) : NULL;
-    plan_fini(&plain);
-    if (!out || !out->done || out->is_overdue)
+    if (!limit || !s->outcome.is_overdue)
         return;
 
-    const struct plan_step lower = shrink_limit(out->world);
+    struct plan plain = plan_without(&s->best, plan_is_scheduling);
+    const bool has_run = trial_aside(s, &plain);
+    plan_fini(&plain);
+    if (!has_run || !s->last->done || s->last->is_overdue)
+        return;
+
+    const struct plan_step lower = shrink_limit(s->last->world);
     if (2 * lower.value > limit->value)
         return;
     struct trial trial = {.plan = plan_copy(&s->best)};
@@ -271,16 +253,15 @@ void shrink_holds(struct shrinker *s)
  * a thread from running. */
 static bool fails_with_fence(struct shrinker *s, struct plan_step *step, uint32_t fence, char stopped[SCHEDULE_PLACE])
 {
-    const char *path;
     step->hold.fence = fence;
-    const struct explore_outcome *out = side_run(s, &s->best, &path);
+    const bool has_run = trial_aside(s, &s->best);
     step->hold.fence = 0;
-    if (!out)
+    if (!has_run)
         return false;
-    if (out->done && !strcmp(out->result.fingerprint, s->outcome.result.fingerprint))
+    if (s->last->done && !strcmp(s->last->result.fingerprint, s->outcome.result.fingerprint))
         return true;
     size_t count;
-    struct run_hold *hold = holds_of_run(path, &count);
+    struct run_hold *hold = holds_of_run(s->last_path, &count);
     *stopped = 0;
     for (size_t i = 0; i < count && !*stopped; i++)
         if (hold[i].kind == HOLD_FENCED)

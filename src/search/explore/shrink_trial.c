@@ -1,22 +1,26 @@
-/* Plans on trial: each is a run of its own, several at a time. Of those that succeed the first in their order is taken, so that the
- * result does not depend on how many those are. What did not succeed is remembered: a smaller plan is reached on many ways. */
+/* Plans on trial. The first in order that succeeds is taken, so the result does not depend on the number of jobs.
+ * Trials that did not succeed are remembered, because the stages reach the same smaller plan in many ways. */
 #include "explore/shrinker.h"
 
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
-#include <unistd.h>
 #include <xxhash.h>
 
+#include "explore/again.h"
 #include "util/alloc.h"
 #include "util/monotonic.h"
 
-#define SLACK 16    /* one step less may cost a run this part of its events */
+#define SLACK 16   /* one step less may cost a run this part of its events */
 #define CLEARLY 64 /* a run with fewer events has this part less, at least */
+
+static double deadline_of(const struct shrinker *s)
+{
+    return s->o->seconds ? s->begun + (double)s->o->seconds : 0;
+}
 
 bool shrinker_over(const struct shrinker *s)
 {
-    return s->failed || *s->o->stop || (s->o->seconds && monotonic_seconds() - s->begun >= (double)s->o->seconds);
+    return s->failed || *s->o->stop || (s->o->seconds && monotonic_seconds() >= deadline_of(s));
 }
 
 void command_free(char **command)
@@ -41,30 +45,20 @@ static void trial_fini(struct trial *t)
 {
     plan_fini(&t->plan);
     command_free(t->command);
-    free(t->text);
     *t = (struct trial){0};
 }
 
 /* ---- one trial ---- */
 
-/* Its text and name. Where runs are cut behind the failure a trial has a while more: the failure may come later. */
-static bool trial_make(struct shrinker *s, struct trial *t)
+static uint64_t key_of(const struct shrinker *s, const struct plan *plan, char *const *command)
 {
-    const struct plan_step end = {.kind = PLAN_END, .at = s->outcome.failed + s->outcome.failed / 4 + SECOND_NS / 2};
-    t->text = plan_text(&t->plan);
-    char **command = t->command ? t->command : s->command;
-    t->key = XXH3_64bits(t->text, strlen(t->text));
-    for (char **word = command; *word; word++)
-        t->key = XXH3_64bits_withSeed(*word, strlen(*word) + 1, t->key);
-    t->key += s->goal;
-    t->key += !t->key;
-    if (!s->cut || plan_find(&t->plan, PLAN_END))
-        return true;
-    plan_append(&t->plan, &end);
-    free(t->text);
-    t->text = plan_text(&t->plan);
-    t->plan.count--; /* it is no part of the plan that is looked for */
-    return true;
+    char *text = plan_text(plan);
+    uint64_t key = XXH3_64bits(text, strlen(text));
+    free(text);
+    for (char *const *word = command; *word; word++)
+        key = XXH3_64bits_withSeed(*word, strlen(*word) + 1, key);
+    key += s->goal;
+    return key ? key : 1;
 }
 
 uint64_t shrinker_size(const struct shrinker *s, const struct explore_outcome *out)
@@ -77,7 +71,8 @@ bool shrink_is_same(const struct shrink_origin *from, const struct triage_result
 {
     const char *wanted = from->result.fingerprint;
     const char *rule = strchr(r->before, ':'), *value = strchr(wanted, ':');
-    return !strcmp(r->fingerprint, wanted) || (rule && value && strstr(value, "-T") && !strstr(value, "-T00") && !strcmp(rule, value));
+    return !strcmp(r->fingerprint, wanted) ||
+           (rule && value && strstr(value, "-T") && !strstr(value, "-T00") && !strcmp(rule, value));
 }
 
 static bool succeeded(const struct shrinker *s, const struct explore_outcome *out)
@@ -94,107 +89,130 @@ static bool succeeded(const struct shrinker *s, const struct explore_outcome *ou
 
 /* ---- several ---- */
 
-/* Which trial runs where, and the first that succeeded. */
 struct round {
+    struct shrinker *s;
     struct trial *trial;
-    size_t count, next;
-    size_t at[EXPLORE_JOBS];
-    double since[EXPLORE_JOBS];
-    size_t found; /* `count`: none yet */
+    size_t found; /* the first trial that succeeded, or the number of trials */
 };
 
-static void round_start(struct shrinker *s, struct round *r)
+/* If runs are cut after the failure, a trial gets some more time, because its failure may come later. */
+static bool trial_make(void *context, size_t which, struct again_job *job)
 {
-    for (int place; r->next < r->count && r->next < r->found && (place = explore_pool_free(s->pool)) >= 0; r->next++) {
-        struct trial *t = &r->trial[r->next];
-        if (!trial_make(s, t))
-            return;
-        if (s->goal != GOAL_SAME && hash_set_has(&s->failed_trials, t->key)) {
-            s->known++;
-            continue;
-        }
-        const struct explore_try next = {
-            .seed = s->from->seed, .plan = t->text, .command = t->command ? t->command : s->command};
-        if (!explore_pool_start(s->pool, place, &next, s->e)) {
-            s->failed = true;
-            return;
-        }
-        r->at[place] = r->next;
-        r->since[place] = monotonic_seconds();
+    const struct round *r = context;
+    struct shrinker *s = r->s;
+    struct trial *t = &r->trial[which];
+    char *const *command = t->command ? t->command : s->command;
+    t->key = key_of(s, &t->plan, command);
+    if (s->goal != GOAL_SAME && hash_set_has(&s->failed_trials, t->key)) {
+        s->known++;
+        return false;
     }
+
+    const struct plan_step end = {.kind = PLAN_END, .at = s->outcome.failed + s->outcome.failed / 4 + SECOND_NS / 2};
+    *job = (struct again_job){.seed = s->from->seed, .plan = plan_copy(&t->plan), .command = command};
+    if (s->cut && !plan_find(&t->plan, PLAN_END))
+        plan_append(&job->plan, &end);
+    return true;
 }
 
-static void round_end(struct shrinker *s, struct round *r, int place)
+static void run_note(struct shrinker *s, const struct explore_outcome *out, const char *path)
 {
-    const struct explore_outcome *out = explore_pool_outcome(s->pool, place);
-    size_t which = r->at[place];
     s->tries += !out->stopped;
-    if (!out->stopped && !succeeded(s, out))
-        hash_set_add(&s->failed_trials, r->trial[which].key);
-    if (which >= r->found || !succeeded(s, out))
-        return;
-    if (rename(explore_pool_path(s->pool, place), s->path)) {
-        s->failed = true;
-        error_set_errno(s->e, DRD_EXIT_CANNOT, "cannot write %s", s->path);
-        return;
+    s->last = out;
+    s->last_path = path;
+}
+
+static enum again_next trial_ended(void *context, size_t which, const struct explore_outcome *out, const char *path,
+                                   struct drd_error *e)
+{
+    struct round *r = context;
+    struct shrinker *s = r->s;
+    run_note(s, out, path);
+    if (!succeeded(s, out)) {
+        if (!out->stopped)
+            hash_set_add(&s->failed_trials, r->trial[which].key);
+        return AGAIN_GO_ON;
+    }
+    if (rename(path, s->path)) {
+        error_set_errno(e, DRD_EXIT_CANNOT, "cannot write %s", s->path);
+        return AGAIN_ERROR;
     }
     r->found = which;
-    for (int i = 0; i < (int)s->o->jobs; i++) /* later ones are of no use any more */
-        if (r->at[i] > r->found)
-            explore_pool_stop(s->pool, i);
-    memcpy(&s->outcome, out, sizeof s->outcome);
+    s->outcome = *out;
+    return AGAIN_FOUND;
 }
 
-/* A world can be busy for ever at one moment of its time. */
-static void round_look(struct shrinker *s, const struct round *r)
+static void trials_show(void *context)
 {
-    for (int i = 0; i < (int)s->o->jobs; i++)
-        if (s->patience > 0 && r->at[i] != SIZE_MAX && monotonic_seconds() - r->since[i] > s->patience)
-            explore_pool_stop(s->pool, i);
+    const struct shrinker *s = ((const struct round *)context)->s;
+    if (s->o->trial)
+        s->o->trial(s->o->context, s->tries, s->best.count);
 }
 
-/* The trial taken becomes the best. All are freed. */
-static void round_take(struct shrinker *s, struct round *r)
+static void batch_run(struct shrinker *s, struct again a, size_t count)
 {
-    if (r->found < r->count) {
-        struct trial *t = &r->trial[r->found];
-        plan_fini(&s->best);
-        s->best = t->plan;
-        t->plan = (struct plan){0};
-        s->events = shrinker_size(s, &s->outcome);
-        if (t->command) {
-            command_free(s->command);
-            s->command = t->command;
-            t->command = NULL;
-        }
+    a.pool = s->pool;
+    a.stop = s->o->stop;
+    a.deadline = deadline_of(s);
+    if (!s->failed)
+        s->failed = !again_run(&a, count, s->e);
+}
+
+static void trial_adopt(struct shrinker *s, struct trial *t)
+{
+    plan_fini(&s->best);
+    s->best = t->plan;
+    t->plan = (struct plan){0};
+    s->events = shrinker_size(s, &s->outcome);
+    if (t->command) {
+        command_free(s->command);
+        s->command = t->command;
+        t->command = NULL;
     }
-    for (size_t i = 0; i < r->count; i++)
-        trial_fini(&r->trial[i]);
 }
 
 size_t trials_run(struct shrinker *s, struct trial *trial, size_t count)
 {
-    struct round r = {.trial = trial, .count = count, .found = count};
-    memset(r.at, 0xff, sizeof r.at);
-    while (!shrinker_over(s) && ((r.next < count && r.next < r.found) || explore_pool_running(s->pool))) {
-        round_start(s, &r);
-        if (!explore_pool_running(s->pool))
-            break;
-        int place = explore_pool_wait(s->pool, 500);
-        if (place >= 0)
-            round_end(s, &r, place);
-        else
-            round_look(s, &r);
-        if (s->o->trial)
-            s->o->trial(s->o->context, s->tries, s->best.count);
-    }
-    for (int i = 0; i < (int)s->o->jobs; i++)
-        explore_pool_stop(s->pool, i);
-    for (int place; explore_pool_running(s->pool);)
-        if ((place = explore_pool_wait(s->pool, 500)) >= 0)
-            round_end(s, &r, place);
-    round_take(s, &r);
+    struct round r = {s, trial, count};
+    const struct again a = {
+        .patience = s->patience, .make = trial_make, .ended = trial_ended, .progress = trials_show, .context = &r};
+    batch_run(s, a, count);
+    if (r.found < count)
+        trial_adopt(s, &trial[r.found]);
+    for (size_t i = 0; i < count; i++)
+        trial_fini(&trial[i]);
     return r.found;
+}
+
+/* ---- a run that does not become the best ---- */
+
+struct aside {
+    struct shrinker *s;
+    const struct plan *plan;
+};
+
+static bool aside_make(void *context, size_t which, struct again_job *job)
+{
+    const struct aside *x = context;
+    (void)which;
+    *job = (struct again_job){.seed = x->s->from->seed, .plan = plan_copy(x->plan), .command = x->s->command};
+    return true;
+}
+
+static enum again_next aside_ended(void *context, size_t which, const struct explore_outcome *out, const char *path,
+                                   struct drd_error *e)
+{
+    (void)which;
+    (void)e;
+    run_note(((struct aside *)context)->s, out, path);
+    return AGAIN_GO_ON;
+}
+
+bool trial_aside(struct shrinker *s, const struct plan *plan)
+{
+    s->last = NULL;
+    batch_run(s, (struct again){.make = aside_make, .ended = aside_ended, .context = &(struct aside){s, plan}}, 1);
+    return s->last != NULL;
 }
 
 /* ---- delta debugging by trials ---- */
@@ -203,9 +221,9 @@ static size_t selection_fails(void *context, const bool *kept, size_t candidates
 {
     struct selection *x = context;
     struct trial trial[DDMIN_CANDIDATES] = {0};
-    for (size_t i = 0; i < candidates && !x->s->failed; i++)
+    for (size_t i = 0; i < candidates; i++)
         x->build(x, kept + i * x->count, &trial[i].plan);
-    size_t found = trials_run(x->s, trial, x->s->failed ? 0 : candidates);
+    size_t found = trials_run(x->s, trial, candidates);
     return x->s->failed ? candidates : found;
 }
 

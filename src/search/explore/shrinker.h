@@ -22,7 +22,6 @@ enum shrink_goal {
 struct trial {
     struct plan plan;
     char **command; /* NULL: as before; owned */
-    char *text;
     uint64_t key;   /* of plan and command */
 };
 
@@ -41,7 +40,10 @@ struct shrinker {
     uint64_t tries, known;          /* runs; trials that need none, since they were tried before */
     struct hash_set failed_trials;  /* by their keys */
     size_t late;                    /* parts of the time in which messages are late as chance will have it */
-    double begun, patience;         /* seconds: a trial that takes longer is stopped, and is none that succeeds */
+    double begun;
+    unsigned patience;              /* seconds for a trial: a simulation can be busy for ever at one moment of its time */
+    const struct explore_outcome *last; /* of the run that ended last; valid until the next one starts */
+    const char *last_path;
     struct drd_error *e;
     bool failed;
 };
@@ -49,6 +51,8 @@ struct shrinker {
 /* ---- shrink_trial.c ---- */
 /* The index of the first that succeeds; it becomes the best. `count`: none. All are freed. */
 size_t trials_run(struct shrinker *s, struct trial *trial, size_t count);
+/* Runs a plan that does not become the best, and sets `last` and `last_path`. False: it did not run to its end. */
+bool trial_aside(struct shrinker *s, const struct plan *plan);
 bool shrinker_over(const struct shrinker *s);
 uint64_t shrinker_size(const struct shrinker *s, const struct explore_outcome *out);
 char **command_copy(char *const *command);

@@ -15,7 +15,8 @@ struct proving {
     struct shrink_origin origin;
     struct prove_target target;
     struct proof *proof;
-    struct prove_run run[2 * PROOF_TIMES]; /* of the batch at hand */
+    struct again_change change;            /* of the first run of the batch at hand; the new seeds count on */
+    struct prove_run run[2 * PROOF_TIMES]; /* of that batch */
     char why[400];           /* the last run that came to nothing */
     struct prove_status status;
 };
@@ -32,7 +33,16 @@ static void tell(void *context)
         p->options->progress(p->options->context, &p->status);
 }
 
-static bool run_ended(void *context, size_t which, const struct explore_outcome *o, const char *path, struct drd_error *e)
+static bool run_make(void *context, size_t which, struct again_job *job)
+{
+    const struct proving *p = context;
+    struct again_change change = p->change;
+    change.fresh += which;
+    *job = again_job_of(&p->origin, &change);
+    return true;
+}
+
+static enum again_next run_ended(void *context, size_t which, const struct explore_outcome *o, const char *path, struct drd_error *e)
 {
     struct proving *p = context;
     (void)path;
@@ -41,8 +51,15 @@ static bool run_ended(void *context, size_t which, const struct explore_outcome 
     if (!o->done)
         memcpy(p->why, o->why, sizeof p->why);
     p->status.runs++;
-    tell(p);
-    return true;
+    return AGAIN_GO_ON;
+}
+
+static bool runs_make(struct proving *p, struct again_change change, size_t count, struct drd_error *e)
+{
+    const struct again a = {.setting = again_setting_of(&p->origin), .jobs = p->options->jobs, .stop = p->options->stop,
+                            .make = run_make, .ended = run_ended, .progress = tell, .context = p};
+    p->change = change;
+    return again_run(&a, count, e);
 }
 
 static bool is_recorded(const struct proving *p)
@@ -67,15 +84,11 @@ static struct plan change_plan(const struct prove_change *change, struct plan_st
 static bool batch(struct proving *p, const struct prove_change *change, const struct prove_change *at, unsigned first, unsigned last,
                   struct drd_error *e)
 {
-    struct again_job job[2 * PROOF_TIMES];
     struct plan_step step[PROVE_STEPS];
     struct plan one = change_plan(change, step);
-    bool timed = !at->step.process;
-    const struct again a = {.origin = &p->origin, .jobs = p->options->jobs, .stop = p->options->stop, .ended = run_ended, .waits = tell,
-                            .context = p};
-    for (unsigned i = first; i < last; i++)
-        job[i - first] = (struct again_job){&one, change ? change->without : 0, i + 1, timed ? 0 : at->step.process, at->step.event, at->from, NULL};
-    return again_run(&a, job, last - first, e);
+    const struct again_change c = {.more = &one, .without = change ? change->without : 0, .fresh = first + 1,
+                                   .process = at->step.process, .event = at->step.event, .from = at->from};
+    return runs_make(p, c, last - first, e);
 }
 
 /* ---- the proof ---- */
@@ -230,9 +243,8 @@ static bool target_init(struct proving *p, struct drd_error *e)
 static bool come_again(struct proving *p, struct drd_error *e)
 {
     const struct raft_witness *at = &p->subject->verdict->cause.rule_break->at;
-    const struct again_job job = {.process = is_recorded(p) ? at->process : 0, .event = is_recorded(p) ? at->sequence : 0};
-    const struct again a = {.origin = &p->origin, .jobs = 1, .stop = p->options->stop, .ended = run_ended, .waits = tell, .context = p};
-    if (!again_run(&a, &job, 1, e))
+    const struct again_change none = {.process = is_recorded(p) ? at->process : 0, .event = is_recorded(p) ? at->sequence : 0};
+    if (!runs_make(p, none, 1, e))
         return false;
     if (!is_stopped(p) && p->run[0].end != PROVE_SAME && is_recorded(p))
         return error_set(e, DRD_EXIT_CANNOT, "%s: resumed from %s, it %s", p->options->path, p->proof->cause,

@@ -4,13 +4,13 @@
 #include <string.h>
 
 #include "explain/holds.h"
+#include "explore/again.h"
 #include "explore/search_plan.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
 #define SECOND INT64_C(1000000000)
-#define LOOK_MS 200 /* how soon an interruption is noticed */
-#define HOPELESS 3  /* runs that cannot be judged, before any that can */
+#define HOPELESS 3 /* runs that cannot be judged, before any that can */
 
 bool reruns_open(struct reruns *r, struct drd_error *e)
 {
@@ -66,7 +66,7 @@ static void delay_set(struct plan *p, uint64_t ns)
         limit->value += (int64_t)(4 * ns);
 }
 
-static char *plan_make(const struct verify_case *c, const struct variant *v)
+static struct plan plan_make(const struct verify_case *c, const struct variant *v)
 {
     struct plan p = plan_copy(&c->plan);
     seeds_vary(&p, c, v->number);
@@ -84,10 +84,7 @@ static char *plan_make(const struct verify_case *c, const struct variant *v)
         if (limit && limit->value < SEARCH_LIMIT * SECOND)
             limit->value = SEARCH_LIMIT * SECOND;
     }
-
-    char *text = plan_text(&p);
-    plan_fini(&p);
-    return text;
+    return p;
 }
 
 /* ---- one that has ended ---- */
@@ -126,10 +123,9 @@ static bool faults_came(const struct plan *p, uint64_t length)
     return true;
 }
 
-static bool outcome_count(struct reruns *r, int place, struct tally *t, struct drd_error *e)
+static bool outcome_count(struct reruns *r, const struct explore_outcome *o, const char *path, struct tally *t,
+                          struct drd_error *e)
 {
-    const struct explore_outcome *o = explore_pool_outcome(r->pool, place);
-    const char *path = explore_pool_path(r->pool, place);
     if (o->is_unplaced) {
         t->unplaced++;
         return true;
@@ -154,48 +150,55 @@ static bool outcome_count(struct reruns *r, int place, struct tally *t, struct d
 
 /* ---- several ---- */
 
-static bool variant_start(struct reruns *r, int place, const struct variant *v, struct drd_error *e)
+struct batch {
+    struct reruns *reruns;
+    const struct variant *variant;
+    size_t count, ended;
+    enum rerun_end end;
+    struct tally *tally;
+};
+
+static bool variant_make(void *context, size_t job, struct again_job *out)
 {
-    const struct verify_case *c = r->subject;
-    char *plan = plan_make(c, v);
-    const struct explore_try t = {.seed = c->variation == VARY_SEED ? seed_vary(c->seed, v->number) : c->seed,
-                                  .plan = plan};
-    const bool is_started = explore_pool_start(r->pool, place, &t, e);
-    free(plan);
-    return is_started;
+    const struct batch *b = context;
+    const struct verify_case *c = b->reruns->subject;
+    const struct variant *v = &b->variant[job];
+    out->seed = c->variation == VARY_SEED ? seed_vary(c->seed, v->number) : c->seed;
+    out->plan = plan_make(c, v);
+    return true;
 }
 
-static bool has_ended(enum rerun_end end, const struct tally *t)
+static enum again_next variant_ended(void *context, size_t job, const struct explore_outcome *o, const char *path,
+                                     struct drd_error *e)
 {
-    return (end == RERUN_UNTIL_SAME && t->same) || (end == RERUN_UNTIL_FAILURE && tally_failed(t));
+    struct batch *b = context;
+    (void)job;
+    b->ended++;
+    if (!outcome_count(b->reruns, o, path, b->tally, e))
+        return AGAIN_ERROR;
+    if (b->end == RERUN_UNTIL_SAME && b->tally->same)
+        return AGAIN_ENOUGH;
+    return b->end == RERUN_UNTIL_FAILURE && tally_failed(b->tally) ? AGAIN_ENOUGH : AGAIN_GO_ON;
+}
+
+static void batch_show(void *context)
+{
+    const struct batch *b = context;
+    const struct verify_options *o = b->reruns->options;
+    o->progress(o->context, b->reruns->stage, b->ended, b->count);
 }
 
 bool reruns_run(struct reruns *r, const struct variant *v, size_t count, enum rerun_end end, struct tally *t,
                 struct drd_error *e)
 {
-    const struct verify_options *o = r->options;
-    size_t started = 0;
-    size_t ended = 0;
-    for (;;) {
-        const bool has_more = started < count && !has_ended(end, t);
-        if (!has_more && ended == started)
-            return true;
-
-        int place = has_more ? explore_pool_free(r->pool) : -1;
-        if (place >= 0) {
-            if (!variant_start(r, place, &v[started++], e))
-                return false;
-            continue;
-        }
-
-        place = explore_pool_wait(r->pool, LOOK_MS);
-        if (*o->stop)
-            return error_set(e, DRD_EXIT_CANNOT, "interrupted");
-        ended += place >= 0;
-        if (place >= 0 && !outcome_count(r, place, t, e))
-            return false;
-        o->progress(o->context, r->stage, ended, count);
-    }
+    struct batch batch = {.reruns = r, .variant = v, .count = count, .end = end, .tally = t};
+    const struct again again = {.pool = r->pool,
+                                .stop = r->options->stop,
+                                .make = variant_make,
+                                .ended = variant_ended,
+                                .progress = batch_show,
+                                .context = &batch};
+    return again_run(&again, count, e) && (!*r->options->stop || error_set(e, DRD_EXIT_CANNOT, "interrupted"));
 }
 
 bool reruns_range(struct reruns *r, unsigned first, unsigned last, uint64_t delay, enum rerun_end end, struct tally *t,

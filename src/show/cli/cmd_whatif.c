@@ -289,7 +289,7 @@ static bool changes_read(struct whatif *w, struct drd_error *e)
 struct running {
     struct whatif *w;
     const char *fingerprint;
-    const struct again_job *job;
+    const struct again_change *job;
     struct tally *tally; /* [2], by whether it is changed */
 };
 
@@ -327,42 +327,49 @@ static bool file_move(const char *from, const char *to, struct drd_error *e)
     return good || error_set_errno(e, DRD_EXIT_CANNOT, "%s", to);
 }
 
-static bool keep_run(const char *path, const struct again_job *j, struct drd_error *e)
+static bool keep_run(const char *path, const struct again_change *j, struct drd_error *e)
 {
     char name[PATH_MAX];
     if (!keep_in)
         return true;
-    snprintf(name, sizeof name, "%s/%s-%" PRIu64 ".drd", keep_in, j->change ? "changed" : "same", j->fresh);
+    snprintf(name, sizeof name, "%s/%s-%" PRIu64 ".drd", keep_in, j->more ? "changed" : "same", j->fresh);
     if (!file_move(path, name, e))
         return false;
     protocol_index_kept(name);
     return true;
 }
 
-static bool run_ended(void *context, size_t which, const struct explore_outcome *o, const char *path, struct drd_error *e)
+static bool run_make(void *context, size_t which, struct again_job *out)
+{
+    const struct running *r = context;
+    *out = again_job_of(&r->w->origin, &r->job[which]);
+    return true;
+}
+
+static enum again_next run_ended(void *context, size_t which, const struct explore_outcome *o, const char *path, struct drd_error *e)
 {
     struct running *r = context;
-    const struct again_job *j = &r->job[which];
-    count(&r->tally[j->change != NULL], o, r->fingerprint);
-    return keep_run(path, j, e);
+    const struct again_change *j = &r->job[which];
+    count(&r->tally[j->more != NULL], o, r->fingerprint);
+    return keep_run(path, j, e) ? AGAIN_GO_ON : AGAIN_ERROR;
 }
 
 /* With the change and without it, in turns. */
 static bool run_all(struct whatif *w, const char *fingerprint, struct tally tally[2], struct drd_error *e)
 {
     size_t each = seeds > 0 ? (size_t)seeds : 1, sides = has_change(w) ? 2 : 1;
-    struct again_job *job = xcalloc(sides * each, sizeof *job);
+    struct again_change *job = xcalloc(sides * each, sizeof *job);
     struct running r = {w, fingerprint, job, tally};
-    const struct again a = {.origin = &w->origin, .jobs = jobs > 0 && jobs < EXPLORE_JOBS ? (unsigned)jobs : 0, .ended = run_ended,
-                            .context = &r};
+    const struct again a = {.setting = again_setting_of(&w->origin), .jobs = jobs > 0 && jobs < EXPLORE_JOBS ? (unsigned)jobs : 0,
+                            .make = run_make, .ended = run_ended, .context = &r};
     for (size_t i = 0; i < sides * each; i++)
-        job[i] = (struct again_job){.change = i % sides ? &w->change : NULL, .fresh = seeds > 0 ? i / sides + 1 : 0, .process = w->process,
+        job[i] = (struct again_change){.more = i % sides ? &w->change : NULL, .fresh = seeds > 0 ? i / sides + 1 : 0, .process = w->process,
                                      .event = w->event};
     struct plan listed = {0};
     inside_plan_list(&w->origin.plan, w->inside, &listed);
     for (size_t i = 1; w->inside && i < sides * each; i += sides)
         job[i].plan = &listed;
-    bool ok = again_run(&a, job, sides * each, e);
+    bool ok = again_run(&a, sides * each, e);
     plan_fini(&listed);
     free(job);
     return ok;
