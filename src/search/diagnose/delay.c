@@ -4,12 +4,11 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "diagnose/delay_search.h"
 #include "diagnose/visits.h"
 #include "util/text.h"
 
-#define SHORTEST (10 * MICROSECOND)
 #define COMFORTABLE (20 * MILLISECOND) /* With such a delay a failure no longer depends on the exact schedule. */
-#define BISECTIONS 8
 
 static uint32_t process_of(const struct session *s, const struct plan_step *step)
 {
@@ -55,31 +54,21 @@ static bool hold_convert(struct session *s, struct plan_step *step)
     return true;
 }
 
-/* The seed of the `holds` step also decides how many processors Go sees. */
-static bool sleeps_adopt(struct session *s, const struct plan *sleeps, bool keeps_seed, uint64_t least)
+static enum delay_result sleeps_adopt(void *session, struct plan plan)
 {
-    struct rerun r = {0};
-    for (size_t i = 0; i < sleeps->count; i++) {
-        struct plan_step step = sleeps->step[i];
-        if (step.kind == PLAN_SLEEP)
-            step.sleep.ns = MAX(step.sleep.ns, least);
-        if (keeps_seed || step.kind != PLAN_HOLDS)
-            rerun_add(&r, step);
-    }
-    return rerun_adopt(s, &r);
+    return rerun_adopt(session, &(struct rerun){.plan = plan}) ? DELAY_FAILS : DELAY_SURVIVED;
 }
 
 static void holds_convert(struct session *s)
 {
-    struct rerun sleeps = rerun_of_base(s);
+    struct plan sleeps = plan_copy(&s->base);
     bool is_converted = plan_find(&s->base, PLAN_HOLD) != NULL;
-    for (size_t i = 0; i < sleeps.plan.count && is_converted; i++)
-        if (sleeps.plan.step[i].kind == PLAN_HOLD)
-            is_converted = hold_convert(s, &sleeps.plan.step[i]);
-    for (int attempt = 0; is_converted && attempt < 4; attempt++)
-        if (sleeps_adopt(s, &sleeps.plan, attempt & 2, attempt & 1 ? 0 : COMFORTABLE))
-            break;
-    plan_fini(&sleeps.plan);
+    for (size_t i = 0; i < sleeps.count && is_converted; i++)
+        if (sleeps.step[i].kind == PLAN_HOLD)
+            is_converted = hold_convert(s, &sleeps.step[i]);
+    if (is_converted)
+        sleeps_try(&sleeps, COMFORTABLE, sleeps_adopt, s);
+    plan_fini(&sleeps);
 }
 
 /* ---- how long ---- */
@@ -91,34 +80,21 @@ static struct rerun rerun_with_length(const struct session *s, uint64_t ns)
     return r;
 }
 
-/* The geometric mean, since the answer may be microseconds or seconds. */
-static uint64_t middle_of(uint64_t low, uint64_t high)
+static enum delay_result length_try(void *session, uint64_t ns)
 {
-    uint64_t middle = high / 2;
-    for (int i = 0; i < 20; i++)
-        middle = (middle + (uint64_t)((double)low * (double)high / (double)middle)) / 2;
-    return middle;
-}
-
-static bool is_precise(uint64_t survives, uint64_t fails)
-{
-    return fails < MILLISECOND ? fails <= 5 * survives : fails - survives <= fails / 8;
+    struct rerun r = rerun_with_length(session, ns);
+    if (rerun_run(session, &r) == RERUN_UNKNOWN)
+        return DELAY_UNKNOWN;
+    return r.result == RERUN_PASSED ? DELAY_SURVIVED : DELAY_FAILS;
 }
 
 static void threshold_find(struct session *s)
 {
-    uint64_t fails = plan_delay_ns(&s->base.step[s->delay_step[0]]);
-    uint64_t survives = 0;
-    for (int i = 0; i < BISECTIONS && fails > SHORTEST && !is_precise(survives, fails); i++) {
-        /* Until a rerun has passed, the steps grow: a timer's length is near the delay, and a plain race far below. */
-        const uint64_t ns = survives ? middle_of(survives, fails) : MAX(fails >> (2 + 3 * i), SHORTEST);
-        struct rerun r = rerun_with_length(s, ns);
-        if (rerun_run(s, &r) == RERUN_UNKNOWN)
-            return;
-        *(r.result == RERUN_PASSED ? &survives : &fails) = ns;
-    }
-    s->result.survives_ns = survives;
-    s->result.fails_ns = fails;
+    struct threshold t = {.fails = plan_longest_ns(&s->base)};
+    if (!threshold_narrow(&t, THRESHOLD_FEW, length_try, s))
+        return;
+    s->result.survives_ns = t.survives;
+    s->result.fails_ns = t.fails;
 }
 
 /* A delay near the threshold would make every change look like a cure, and a very long one trips other timers. */

@@ -6,6 +6,7 @@
 #include <sys/param.h>
 #include <unistd.h>
 
+#include "diagnose/delay_search.h"
 #include "diagnose/diagnose.h"
 #include "explain/holds.h"
 #include "explore/search_plan.h"
@@ -125,38 +126,43 @@ static bool fails_again(struct baseline *b, const struct variant *v, bool *does,
     return is_good;
 }
 
-/* A hold belongs to a period of time, so it misses its moment under other seeds. A sleep belongs to a visit. The
- * `holds` step also decides how many processors Go sees, and goes only if the failure does not need it. */
+struct adoption {
+    struct baseline *baseline;
+    struct drd_error *e;
+};
+
+/* The case keeps the plan if the old build fails with it. */
+static enum delay_result plan_adopt(void *context, struct plan plan)
+{
+    const struct adoption *a = context;
+    struct verify_case *c = a->baseline->subject;
+    struct plan before = c->plan;
+    bool is_repeated;
+    c->plan = plan;
+    const bool is_good = fails_again(a->baseline, &(struct variant){0}, &is_repeated, a->e);
+    c->plan = is_repeated ? plan : before;
+    plan_fini(is_repeated ? &before : &plan);
+    if (!is_good)
+        return DELAY_UNKNOWN;
+    return is_repeated ? DELAY_FAILS : DELAY_SURVIVED;
+}
+
+/* The diagnosis has found the visit of each hold. */
 static bool sleeps_adopt(struct baseline *b, struct drd_error *e)
 {
     const struct diagnosis *d = &b->diagnosis;
-    struct plan *plan = &b->subject->plan;
-    struct plan holds = *plan;
-    bool has_sleeps = plan_find(plan, PLAN_HOLD) && d->delays == plan_delays(plan);
-    for (size_t i = 0; i < d->delays; i++)
-        has_sleeps = has_sleeps && d->delay[i].visit;
-
-    for (int keeps_seed = 0; has_sleeps && keeps_seed < 2; keeps_seed++) {
-        bool is_repeated = false;
-        *plan = (struct plan){0};
-        for (const struct plan_step *s = holds.step; s < holds.step + holds.count; s++)
-            if (!plan_is_delay(s) && (keeps_seed || s->kind != PLAN_HOLDS))
-                *ARRAY_ADD(plan->step, plan->count) = *s;
-        for (size_t i = 0; i < d->delays; i++) {
-            struct plan_step *s = ARRAY_ADD(plan->step, plan->count);
-            *s = plan_sleep(d->delay[i].place, d->delay[i].visit, d->delay[i].ns);
-            s->sleep.process = d->delay[i].process;
-        }
-
-        const bool is_good = fails_again(b, &(struct variant){0}, &is_repeated, e);
-        plan_fini(is_repeated ? &holds : plan);
-        if (is_repeated)
-            return true;
-        *plan = holds;
-        if (!is_good)
-            return false;
+    const struct plan *holds = &b->subject->plan;
+    struct plan sleeps = plan_without(holds, plan_is_delay);
+    bool has_sleeps = plan_find(holds, PLAN_HOLD) && d->delays == plan_delays(holds);
+    for (const struct diagnosis_delay *delay = d->delay; delay < d->delay + d->delays; delay++) {
+        const struct plan_step sleep = plan_sleep_in(delay->process, delay->place, delay->visit, delay->ns);
+        plan_append(&sleeps, &sleep);
+        has_sleeps = has_sleeps && delay->visit;
     }
-    return true;
+
+    const bool is_good = !has_sleeps || sleeps_try(&sleeps, 0, plan_adopt, &(struct adoption){b, e}) != DELAY_UNKNOWN;
+    plan_fini(&sleeps);
+    return is_good;
 }
 
 static bool threshold_find(struct baseline *b, uint64_t *fails, struct drd_error *e)

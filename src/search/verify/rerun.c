@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "diagnose/delay_search.h"
 #include "explain/holds.h"
 #include "explore/again.h"
 #include "explore/search_plan.h"
@@ -213,36 +214,29 @@ bool reruns_range(struct reruns *r, unsigned first, unsigned last, uint64_t dela
     return is_good;
 }
 
-/* The geometric mean, cut to two digits. */
-static uint64_t delay_between(uint64_t low, uint64_t high)
-{
-    double root = (double)high;
-    for (int i = 0; i < 40; i++) /* Heron's method; DRD does not link libm. */
-        root = (root + (double)low * (double)high / root) / 2;
+struct bisection {
+    struct reruns *reruns;
+    unsigned variants;
+    struct drd_error *e;
+    bool is_good;
+};
 
-    const uint64_t mean = (uint64_t)root;
-    uint64_t unit = 1;
-    while (mean / unit >= 100)
-        unit *= 10;
-    return mean - mean % unit;
+static enum delay_result delay_try(void *context, uint64_t ns)
+{
+    struct bisection *b = context;
+    struct tally t = {0};
+    b->is_good = reruns_range(b->reruns, 0, b->variants, ns, RERUN_UNTIL_FAILURE, &t, b->e);
+    if (!b->is_good || !t.runs)
+        return DELAY_UNKNOWN;
+    return tally_failed(&t) || t.other == t.runs ? DELAY_FAILS : DELAY_SURVIVED;
 }
 
 bool reruns_bisect(struct reruns *r, unsigned variants, uint64_t *survives, uint64_t *fails, struct drd_error *e)
 {
-    for (;;) {
-        const uint64_t low = *survives > RERUN_DELAY_LEAST ? *survives : RERUN_DELAY_LEAST;
-        if (*fails <= low + low / 4)
-            return true;
-
-        struct tally t = {0};
-        const uint64_t delay = delay_between(low, *fails);
-        if (!reruns_range(r, 0, variants, delay, RERUN_UNTIL_FAILURE, &t, e))
-            return false;
-        if (delay <= low || !t.runs)
-            return true;
-        if (tally_failed(&t) || t.other == t.runs)
-            *fails = delay;
-        else
-            *survives = delay;
-    }
+    struct bisection b = {r, variants, e, true};
+    struct threshold t = {*survives, *fails};
+    threshold_narrow(&t, THRESHOLD_ROUND, delay_try, &b);
+    *survives = t.survives;
+    *fails = t.fails;
+    return b.is_good;
 }

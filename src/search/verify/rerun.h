@@ -5,8 +5,6 @@
 #include "explore/explore.h"
 #include "verify/verify.h"
 
-#define RERUN_DELAY_LEAST 1000u /* ns; a shorter sleep is like none */
-
 struct reruns {
     const struct verify_case *subject;
     const struct verify_options *options;
