@@ -1,6 +1,7 @@
 #!/bin/sh
 # The tracer sees every hit once, stops at every event, and finds the same registers on the way back.
 #   tracer.sh BUILD SCRATCH
+source=$(cd "$(dirname "$0")/../nodes" && pwd)/traced_node.c
 . "$(dirname "$0")/lib.sh"
 trace=$1/tests/tools/trace
 node=$1/tests/nodes/traced_node
@@ -47,6 +48,12 @@ prints '^150 events' events turns.drd n@1
 prints ' events$' events spins.drd n@1
 prints '^150 events' events simulated.drd n@1
 prints '^150 events' events held.drd n@1
+
+# A checkpoint that became due just before a hold once moved the stop to the thread that ran during the hold.
+echo "sleep traced_node.c:$(grep -n '/\* pays \*/' "$source" | cut -d: -f1) 20 0.01" >plan
+"$drd" simulate --plan plan -o slept.drd -- env DRD_NODE=n "$node" locks >/dev/null 2>err
+prints '^the same stop' late slept.drd "$("$drd" log slept.drd | sed -n 's/ .* for 10.00 ms at .*//p')"
+
 prints '^1[0-9][0-9] moves back, 0 inexact' back maps.drd n@20 "$visit"
 prints '^1[0-9][0-9] moves back, 0 inexact' back turns.drd n@20 "w$(address visited)"
 leave

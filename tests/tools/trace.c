@@ -3,6 +3,7 @@
  *   trace hits RUN EVENT POINT...    runs the event's process to its end, and prints the hits and the waiting threads
  *   trace hooks RUN EVENT POINT...   prints the state at each hit of a hook; half of the points are set at a later hit
  *   trace events RUN EVENT           stops at every event from this one on, forwards and then backwards
+ *   trace late RUN EVENT             goes back to an event as on a busy machine, and checks that the stop is the same
  *   trace back RUN EVENT POINT...    moves on from the event by hits and steps, and checks that the way back is the
  * same
  */
@@ -20,11 +21,14 @@
 #define ROUNDS 3
 #define HITS_PER_ROUND 5
 #define STEPS_PER_ROUND 40
+#define LATE_EVENTS 3     /* before its goal, from which on the tracer is late */
+#define LATENESS 70000000 /* ns: more than the tracer's tick, and than its interval between checkpoints */
 
 static struct drd_error error;
 static struct tracer_point point[POINTS_MOST];
 static size_t points;
 static unsigned inexact;
+static bool is_late;
 
 static const struct tracer_stop *must(const struct tracer_stop *stop)
 {
@@ -113,8 +117,10 @@ static bool is_same(const struct tracer_stop *a, const struct tracer_stop *b)
 
 static int differs(const char *move, const struct tracer_stop *wanted, const struct tracer_stop *got)
 {
-    printf("%s: wanted event %" PRIu64 " at %" PRIx64 ", got event %" PRIu64 " at %" PRIx64 " (reason %d)\n", move,
-           wanted->event, wanted->registers.value[TRACER_PC], got->event, got->registers.value[TRACER_PC], got->reason);
+    printf("%s: wanted event %" PRIu64 " in thread %u at %" PRIx64 "\n", move, wanted->event, wanted->thread,
+           wanted->registers.value[TRACER_PC]);
+    printf("got event %" PRIu64 " in thread %u at %" PRIx64 " (reason %d)\n", got->event, got->thread,
+           got->registers.value[TRACER_PC], got->reason);
     return 1;
 }
 
@@ -135,6 +141,28 @@ static int visit_events(struct tracer *t, uint64_t first)
             return differs("goto", &seen[i - 1], stop);
     }
     printf("%zu events\n", count);
+    return 0;
+}
+
+/* This waits for nothing. It makes a tick and a checkpoint due after every stop of the process. */
+static void fall_behind(void *context, uint64_t events)
+{
+    (void)context;
+    (void)events;
+    if (is_late)
+        nanosleep(&(struct timespec){.tv_nsec = LATENESS}, NULL);
+}
+
+static int visit_late(struct tracer *t, uint64_t event)
+{
+    const struct tracer_stop seen = *must(tracer_goto(t, event, &error));
+    must(tracer_goto(t, event - LATE_EVENTS, &error));
+    is_late = true;
+    fall_behind(NULL, 0);
+    const struct tracer_stop *stop = must(tracer_goto(t, event, &error));
+    if (!is_same(stop, &seen))
+        return differs("late goto", &seen, stop);
+    printf("the same stop\n");
     return 0;
 }
 
@@ -203,13 +231,15 @@ static int trace(struct tracer *t, const char *mode, uint64_t event)
         must(NULL);
     if (!strcmp(mode, "hits"))
         return count_hits(t);
+    if (!strcmp(mode, "late"))
+        return visit_late(t, event);
     return strcmp(mode, "events") ? check_way_back(t, event) : visit_events(t, event);
 }
 
 int main(int argc, char **argv)
 {
     struct store_process *process = NULL;
-    struct tracer_options options = {0};
+    struct tracer_options options = {.progress = fall_behind};
     size_t count = 0;
     uint64_t event = 0;
     if (argc < 4 || argc > 4 + POINTS_MOST)

@@ -45,11 +45,14 @@ static bool is_in_drd(const struct tracer *t, uint64_t pc)
     return gate_has_code(&t->gate, pc) || detour_has_code(t, pc);
 }
 
+/* 0 asks the shim for any event. But it stops at a hold only if `until` is exactly that event (shim/hold.c), so after
+ * the sure stop, 0 would let it pass the goal and give the turn to another thread. */
 static void until_set(const struct run *r)
 {
     struct tracer *t = r->t;
-    uint64_t until = tracee_events(t) < r->sure ? r->sure : r->until;
-    if (r->wants_event || is_timed(t))
+    const bool is_before_sure_stop = tracee_events(t) < r->sure;
+    uint64_t until = is_before_sure_stop ? r->sure : r->until;
+    if ((r->wants_event && is_before_sure_stop) || is_timed(t))
         until = 0;
     __atomic_store_n(&t->file->until, until, __ATOMIC_RELEASE);
 }

@@ -37,9 +37,8 @@ static void stream_read(struct inspector *in)
 
 static bool program_open(struct inspector *in)
 {
-    /* The user has chosen to execute this command, so the replay is not implicit. It keeps no checkpoints: going
-     * back to a hold by way of one has shown another thread's stack. */
-    const struct tracer_options options = {.process = in->number, .longest = REPLAY_SECONDS};
+    /* The user has chosen to execute this command, so the replay is not implicit. */
+    const struct tracer_options options = {.process = in->number, .goes_back = true, .longest = REPLAY_SECONDS};
     in->tracer = tracer_open(in->store, in->process, in->processes, &options, &in->error);
     in->unwinder = in->tracer && tracer_hides_shim(in->tracer) ? tracer_unwinder(in->tracer) : NULL;
     if (!in->unwinder)
