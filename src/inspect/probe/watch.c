@@ -5,6 +5,7 @@
 
 #include "probe/layout.h"
 #include "probe/source.h"
+#include "tracer/inspector.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -40,7 +41,7 @@ struct watch {
     bool has_too_many;
     struct reader reader;
     struct hit hit;
-    struct drd_error error; /* It is not shown: SOURCE has another stack then. */
+    struct inspector *in; /* Its errors are not shown: SOURCE has another stack then. */
 };
 
 struct scored_layout {
@@ -159,58 +160,56 @@ static bool is_global(const struct site *site)
     return site->variables && site->variable[0].is_global;
 }
 
-static bool stop_take(struct watch *w, const struct tracer_stop *stop)
+static bool hit_next(struct watch *w, uint64_t until)
 {
-    w->hit.machine.stop = stop;
     reader_reset(&w->reader);
-    return stop && stop->reason != TRACER_DIVERGED;
+    return inspector_next_hit(w->in, until);
 }
 
 static void globals_read(struct watch *w)
 {
+    reader_reset(&w->reader);
     for (size_t i = 0; i < w->sites.count; i++) {
         if (is_global(&w->sites.site[i]))
             site_read(w, &w->sites.site[i]);
     }
 }
 
-/* Finds the node in the arguments of the calls near the decision, and in global variables. */
+/* Finds the node in the arguments of the calls near the decision, and returns to the beginning. */
+static bool calls_read(struct watch *w)
+{
+    const uint64_t event = w->wanted->event;
+    if (!inspector_goto(w->in, event > EVENTS_BEFORE ? event - EVENTS_BEFORE : 0))
+        return false;
+
+    for (size_t i = 0; i < w->sites.count; i++) {
+        if (!is_global(&w->sites.site[i]))
+            inspector_point(w->in, (struct tracer_point){.address = w->sites.site[i].address}, i);
+    }
+    for (int calls = 0; calls < CALLS_MOST && hit_next(w, event + 1); calls++) {
+        for (size_t i = 0; i < w->in->stop->hits; i++)
+            site_read(w, &w->sites.site[inspector_hit_tag(w->in, i)]);
+    }
+    if (inspector_is_lost(w->in))
+        return false;
+
+    globals_read(w);
+    inspector_keep_points(w->in, 0);
+    reader_reset(&w->reader);
+    return inspector_goto(w->in, 0);
+}
+
+/* A node that is a global struct has its address from the beginning. */
 static bool candidates_find(struct watch *w)
 {
-    struct tracer *t = w->hit.machine.tracer;
-    const uint64_t event = w->wanted->event;
-    struct tracer_point *point = xcalloc(w->sites.count + 1, sizeof *point);
-    const struct site **site = xcalloc(w->sites.count + 1, sizeof *site);
-    size_t points = 0;
     bool is_static = true;
-    for (const struct site *s = w->sites.site; s < w->sites.site + w->sites.count; s++) {
+    for (const struct site *s = w->sites.site; s < w->sites.site + w->sites.count; s++)
         is_static = is_static && is_global(s) && type_ready(s->variable->type)->kind == TYPE_STRUCT;
-        site[points] = s;
-        point[points].address = s->address;
-        points += !is_global(s);
-    }
-    if (is_static && stop_take(w, tracer_stopped(t)))
+    if (is_static)
         globals_read(w);
-
-    bool is_alive =
-        w->nodes || (stop_take(w, tracer_goto(t, event > EVENTS_BEFORE ? event - EVENTS_BEFORE : 0, &w->error)) &&
-                     tracer_set_points(t, point, points, &w->error));
-    const bool has_moved = !w->nodes;
-    for (int calls = 0; is_alive && has_moved && calls < CALLS_MOST; calls++) {
-        const struct tracer_stop *stop = tracer_continue(t, event + 1, &w->error);
-        is_alive = stop_take(w, stop);
-        if (!is_alive || stop->reason != TRACER_HIT)
-            break;
-        for (size_t i = 0; i < stop->hits; i++)
-            site_read(w, site[stop->hit[i]]);
-    }
-    if (is_alive && has_moved) {
-        globals_read(w);
-        is_alive = tracer_set_points(t, NULL, 0, &w->error) && stop_take(w, tracer_goto(t, 0, &w->error));
-    }
-    free(point);
-    free(site);
-    return is_alive && w->nodes && !w->has_too_many;
+    if (!w->nodes && !calls_read(w))
+        return false;
+    return w->nodes && !w->has_too_many;
 }
 
 /* ---- writes ---- */
@@ -331,40 +330,31 @@ static void write_see(struct watch *w, struct candidate *c)
 }
 
 /* A string and an Option have two words that matter. */
-static size_t points_of(const struct candidate *c, struct tracer_point *point)
+static void points_add(struct watch *w, size_t node)
 {
+    const struct candidate *c = &w->node[node];
     const struct type *t = c->field.type;
     unsigned length = 8;
     while (length > t->size || c->field.address % length)
         length /= 2;
     const bool is_pair = (t->kind == TYPE_SEQUENCE || t->kind == TYPE_VARIANT) && t->size >= 16 && length == 8;
-    point[0] = (struct tracer_point){TRACER_WRITE, length, c->field.address};
-    point[1] = (struct tracer_point){TRACER_WRITE, length, c->field.address + 8};
-    return is_pair ? 2 : 1;
+    inspector_point(w->in, (struct tracer_point){TRACER_WRITE, length, c->field.address}, node);
+    if (is_pair)
+        inspector_point(w->in, (struct tracer_point){TRACER_WRITE, length, c->field.address + 8}, node);
 }
 
 static bool writes_follow(struct watch *w)
 {
-    struct tracer *t = w->hit.machine.tracer;
-    struct tracer_point point[2 * NODES_MOST];
-    struct candidate *owner[2 * NODES_MOST];
-    size_t points = 0;
     for (struct candidate *c = w->node; c < w->node + w->nodes; c++) {
-        owner[points] = owner[points + 1] = c;
-        points += c->field.type->size ? points_of(c, point + points) : 0;
+        if (c->field.type->size)
+            points_add(w, (size_t)(c - w->node));
         c->counts_from_zero = number_read(w, c->field, &c->value) && c->value == -1;
     }
-    if (!tracer_set_points(t, point, points, &w->error))
-        return false;
-    for (;;) {
-        const struct tracer_stop *stop = tracer_continue(t, w->wanted->event + EVENTS_AFTER, &w->error);
-        if (!stop_take(w, stop))
-            return false;
-        if (stop->reason != TRACER_HIT)
-            return true;
-        for (size_t i = 0; i < stop->hits; i++)
-            write_see(w, owner[stop->hit[i]]);
+    while (hit_next(w, w->wanted->event + EVENTS_AFTER)) {
+        for (size_t i = 0; i < w->in->stop->hits; i++)
+            write_see(w, &w->node[inspector_hit_tag(w->in, i)]);
     }
+    return !inspector_is_lost(w->in);
 }
 
 /* If two structs fit the decision, it is not known which one made it. */
@@ -389,12 +379,14 @@ static size_t memory_read(void *tracer, uint64_t address, void *to, size_t size)
     return tracer_read(tracer, address, to, size);
 }
 
-static void watch_run(struct watch *w, struct tracer *t, struct stack *out)
+static void watch_run(struct watch *w, struct stack *out)
 {
+    struct tracer *t = w->in->tracer;
     const struct tracer_object *file;
     const size_t files = tracer_objects(t, &file);
     struct program *p = w->hit.program = program_open(file, files);
     w->hit.machine.tracer = t;
+    w->hit.machine.stop = w->in->stop;
     w->reader = (struct reader){&p->types, memory_read, .context = t};
     if (!p->go) {
         program_read_dwarf(p);
@@ -425,18 +417,19 @@ void source_watch(const struct probe_request *r, const struct probe_decision *d,
         [PROBE_VOTED] = MEANS_VOTE, [PROBE_LED] = MEANS_ROLE, [PROBE_COMMITTED] = MEANS_COMMIT};
     const struct tracer_options options = {d->process, .is_implicit = true, .longest = SECONDS_MOST};
     struct drd_error ignored = {0};
-    struct tracer *t = NULL;
+    struct inspector *in = NULL;
     if (d->kind <= PROBE_COMMITTED)
-        t = tracer_open(r->store, r->process, r->processes, &options, &ignored);
-    if (!t)
+        in = inspector_open(r->store, r->process, r->processes, &options, &ignored);
+    if (!in)
         return;
     struct watch *w = xcalloc(1, sizeof *w);
+    w->in = in;
     w->wanted = d;
     w->meaning = fields[d->kind];
     w->hit.process = store_process_find(r->process, r->processes, d->process);
     layout_names_init(&w->names);
-    watch_run(w, t, out);
+    watch_run(w, out);
     layout_names_fini(&w->names);
     free(w);
-    tracer_close(t);
+    inspector_close(in);
 }

@@ -13,6 +13,7 @@
 #define EXCERPT_TEXT 200
 
 struct failure_item;
+struct inspector;
 
 enum excerpt_role {
     EXCERPT_FAILURE, /* the check that failed, or the crash */
@@ -100,7 +101,7 @@ const char *excerpt_values_text(const struct excerpt_line *line, char out[EXCERP
 /* Reads the lines and values that the wanted excerpts lack, and stores them in the run. The replays take ten seconds at
  * most. */
 void excerpts_complete(struct excerpts *all, struct store *s, const struct store_process *process, size_t processes);
-/* The same for a caller whose tracer is open, without storing. It moves the tracer and clears its points. */
-void excerpts_complete_with(struct excerpts *all, struct store *s, struct tracer *t, uint32_t process);
+/* The same for a caller whose inspector is open, without storing. It moves the inspector and clears its points. */
+void excerpts_complete_with(struct excerpts *all, struct inspector *in);
 
 #endif

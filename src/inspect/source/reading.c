@@ -49,10 +49,8 @@ static bool lacks_go_path(const struct excerpt *x)
     return !x->lines && ending && !strcmp(ending, ".go") && !strchr(x->place.file, '/');
 }
 
-static void go_path_find(struct excerpt *x, struct store *s, struct tracer *t)
+static void go_path_find(struct excerpt *x, struct store *s, const struct go_program *go)
 {
-    const struct tracer_object *object;
-    struct go_program *go = tracer_objects(t, &object) ? go_open(object->file, object->base) : NULL;
     struct go_scope scope;
     uint64_t address;
     const bool has_line = go && pclntab_addresses(&go->table, x->place.file, x->place.line, &address, 1);
@@ -60,7 +58,6 @@ static void go_path_find(struct excerpt *x, struct store *s, struct tracer *t)
         text_copy(scope.file, x->place.file, sizeof x->place.file);
         lines_read(x, s);
     }
-    go_close(go);
 }
 
 static bool needs_replay(const struct excerpt *x, uint32_t process)
@@ -83,19 +80,20 @@ static void path_confirm(struct excerpt *x, struct store *s)
     free(again);
 }
 
-void excerpts_complete_with(struct excerpts *all, struct store *s, struct tracer *t, uint32_t process)
+void excerpts_complete_with(struct excerpts *all, struct inspector *in)
 {
+    struct store *s = in->store;
     struct excerpt **chosen = NULL;
     size_t count = 0;
     all_lines_read(all, s);
     for (size_t i = 0; i < all->count; i++) {
         struct excerpt *x = all->item[i];
-        if (needs_replay(x, process) && lacks_go_path(x))
-            go_path_find(x, s, t);
-        if (needs_replay(x, process) && x->lines)
+        if (needs_replay(x, in->number) && lacks_go_path(x))
+            go_path_find(x, s, in->go);
+        if (needs_replay(x, in->number) && x->lines)
             *ARRAY_ADD(chosen, count) = x;
     }
-    const bool is_read = count && values_read(chosen, count, t, s);
+    const bool is_read = count && values_read(chosen, count, in);
     for (size_t i = 0; i < count && is_read; i++) {
         chosen[i]->has_replayed = true;
         if (chosen[i]->role == EXCERPT_FAILURE)
@@ -121,10 +119,10 @@ void excerpts_complete(struct excerpts *all, struct store *s, const struct store
 
         const struct tracer_options options = {.process = p->number, .is_implicit = true, .longest = left};
         struct drd_error ignored = {0};
-        struct tracer *t = tracer_open(s, process, processes, &options, &ignored);
-        if (t)
-            excerpts_complete_with(all, s, t, p->number);
-        tracer_close(t);
+        struct inspector *in = inspector_open(s, process, processes, &options, &ignored);
+        if (in)
+            excerpts_complete_with(all, in);
+        inspector_close(in);
     }
     excerpts_store(all, s);
 }

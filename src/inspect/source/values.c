@@ -4,8 +4,6 @@
 
 #include "failure/failure.h"
 #include "failure/frames.h"
-#include "tracer/goroutines.h"
-#include "tracer/tracer_stack.h"
 #include "source/syntax.h"
 #include "source/variables.h"
 #include "util/alloc.h"
@@ -47,19 +45,15 @@ struct owner {
 };
 
 struct pass {
-    struct tracer *tracer;
+    struct inspector *in;
     struct program *program;
-    struct unwinder *unwinder;
-    struct go_runtime runtime;
     struct variables variables;
     struct request *request;
     size_t requests;
-    struct tracer_point *point;
-    struct owner *owner;
-    size_t points, owners;
+    struct owner *owner; /* by the tag of a point */
+    size_t owners;
     uint64_t go_fail, go_panic; /* addresses; 0 in other languages */
     bool needs_arming;
-    struct drd_error error;
 };
 
 /* ---- tasks and their visits ---- */
@@ -68,14 +62,6 @@ struct pass {
 static uint64_t anchor_event(const struct excerpt_visit *visit)
 {
     return (visit->anchor_from ? visit->anchor_from : visit->event) - 1;
-}
-
-static uint64_t task_of(struct pass *p, const struct tracer_stop *stop)
-{
-    struct goroutine g;
-    if (!p->program->go)
-        return stop->thread + 1;
-    return goroutine_of_thread(&p->runtime, tracer_memory(p->tracer), &stop->registers, &g) ? g.id : 0;
 }
 
 static struct sighting *sighting_find(const struct request *q, uint64_t task)
@@ -101,7 +87,6 @@ static struct sighting *sighting_renew(struct request *q, uint64_t task)
 static void visit_read(struct pass *p, struct request *q, struct site *site, uint64_t task)
 {
     const struct excerpt *x = q->excerpt;
-    const struct tracer_stop *stop = tracer_stopped(p->tracer);
     const bool is_guard = site >= q->sites.site + q->main_sites;
     const unsigned line = x->line[is_guard ? q->guard : q->main].number;
     struct sighting *seen = sighting_renew(q, task);
@@ -111,7 +96,7 @@ static void visit_read(struct pass *p, struct request *q, struct site *site, uin
         return;
     }
 
-    q->late_visits += stop->event > anchor_event(&x->visit);
+    q->late_visits += p->in->stop->event > anchor_event(&x->visit);
     seen->line[q->guard] = seen->guard;
     for (size_t i = 0; i < q->main; i++) { /* The condition of a loop is read in its body. */
         if (syntax_is_loop(x->line[i].text) && *x->line[q->main].text == ' ') {
@@ -144,22 +129,6 @@ static void request_finish(struct pass *p, struct request *q, const struct sight
 
 /* ---- where the running task is ---- */
 
-static size_t stack_read_running(struct pass *p, const struct stack_frame **frames)
-{
-    const uint64_t *value = tracer_stopped(p->tracer)->registers.value;
-    const int memory = tracer_memory(p->tracer);
-    struct pclntab_function function;
-    struct stack_trace trace;
-    if (p->program->go && pclntab_find(&p->program->go->table, value[TRACER_PC], &function)) {
-        const struct go_place at = {
-            .pc = value[TRACER_PC], .stack = value[TRACER_SP], .base = value[RBP], .here = true};
-        stack_trace_go(p->program->go, memory, at, &trace);
-    } else {
-        unwinder_trace(p->unwinder, memory, value, &trace);
-    }
-    return unwinder_name(p->unwinder, &trace, frames);
-}
-
 static bool is_users(const struct stack_frame *f)
 {
     return f->frame.line && stack_frame_is_own(f) && !owner_is_library(f->owner);
@@ -169,7 +138,7 @@ static bool is_users(const struct stack_frame *f)
 static bool stack_match(struct pass *p, struct excerpt *x)
 {
     const struct stack_frame *f;
-    const size_t frames = stack_read_running(p, &f);
+    const size_t frames = inspector_frames(p->in, false, &f);
     const struct stack_frame *end = f + frames;
     while (f < end && (f->frame.line != x->place.line ||
                        strcmp(text_base_name(f->frame.file), text_base_name(x->place.file)) != 0))
@@ -181,10 +150,7 @@ static bool stack_match(struct pass *p, struct excerpt *x)
     do
         f++;
     while (f < end && !is_users(f));
-    const size_t length = strlen(x->place.function);
-    const bool is_rust_harness = f < end && !strncmp(f->frame.function, x->place.function, length) &&
-                                 !strncmp(f->frame.function + length, "::{", 3) && f->frame.line <= x->place.line;
-    if (f < end && !is_rust_harness && x->role == EXCERPT_FAILURE)
+    if (f < end && !inspector_is_harness(&f->frame, &x->place) && x->role == EXCERPT_FAILURE)
         x->caller = f->frame;
     return true;
 }
@@ -193,7 +159,7 @@ static bool stack_match(struct pass *p, struct excerpt *x)
 static const char *test_text(struct pass *p, const char *field)
 {
     struct type *common = type_of_go_name(&p->program->types, "common", "testing");
-    struct value v = value_at(common, tracer_stopped(p->tracer)->registers.value[RAX]);
+    struct value v = value_at(common, inspector_argument(p->in, 0));
     const char *text;
     size_t length;
     reader_reset(&p->variables.reader);
@@ -231,7 +197,7 @@ static void anchor_count(struct pass *p, struct request *q, uint64_t task)
 static void anchor_see(struct pass *p, struct request *q, uint64_t task)
 {
     const struct excerpt_visit *visit = &q->excerpt->visit;
-    const bool is_fail = tracer_stopped(p->tracer)->registers.value[TRACER_PC] == p->go_fail;
+    const bool is_fail = inspector_pc(p->in) == p->go_fail;
     if (!visit->anchor.address) {
         if (is_fail)
             fail_see(p, q, task);
@@ -248,7 +214,7 @@ static void anchor_see(struct pass *p, struct request *q, uint64_t task)
 
 static void point_add(struct pass *p, struct tracer_point point, struct request *q, struct site *site)
 {
-    *ARRAY_ADD(p->point, p->points) = point;
+    inspector_point(p->in, point, p->owners);
     *ARRAY_ADD(p->owner, p->owners) = (struct owner){q, site};
 }
 
@@ -262,17 +228,16 @@ static void points_add(struct pass *p, struct request *q, uint64_t now)
         point_add(p, x->visit.anchor, q, NULL);
     if (x->role != EXCERPT_FAILURE || x->visit.task)
         return;
-    if (p->go_fail)
-        point_add(p, (struct tracer_point){.address = p->go_fail}, q, NULL);
-    if (p->go_panic)
-        point_add(p, (struct tracer_point){.address = p->go_panic}, q, NULL);
+    point_add(p, (struct tracer_point){.address = p->go_fail}, q, NULL);
+    point_add(p, (struct tracer_point){.address = p->go_panic}, q, NULL);
 }
 
 /* Sets the points, and returns the next event at which they change. TRACER_NO_EVENT: all requests are done. */
 static uint64_t pass_arm(struct pass *p, uint64_t now)
 {
     uint64_t next = TRACER_NO_EVENT;
-    p->points = p->owners = 0;
+    p->owners = 0;
+    inspector_keep_points(p->in, 0);
     for (struct request *q = p->request; q < p->request + p->requests; q++) {
         const struct excerpt_visit *visit = &q->excerpt->visit;
         const bool awaits_anchor = visit->anchor.address && now < anchor_event(visit);
@@ -287,7 +252,7 @@ static uint64_t pass_arm(struct pass *p, uint64_t now)
             next = q->resumes;
     }
     p->needs_arming = false;
-    return tracer_set_points(p->tracer, p->point, p->points, NULL) ? next : TRACER_NO_EVENT;
+    return next;
 }
 
 /* A visit during the pause would be missed, so what was seen before it no longer counts. */
@@ -301,9 +266,9 @@ static void request_pause(struct pass *p, struct request *q, uint64_t now)
 
 static void hits_handle(struct pass *p, const struct tracer_stop *stop)
 {
-    const uint64_t task = task_of(p, stop);
+    const uint64_t task = inspector_task(p->in);
     for (size_t i = 0; i < stop->hits && task; i++) {
-        const struct owner owner = p->owner[stop->hit[i]];
+        const struct owner owner = p->owner[inspector_hit_tag(p->in, i)];
         struct request *q = owner.request;
         const uint64_t wanted = q->excerpt->visit.task;
         if (q->is_done)
@@ -330,7 +295,7 @@ static void here_read(struct pass *p, struct request *q, const struct tracer_sto
 
 static void event_handle(struct pass *p, const struct tracer_stop *stop, bool is_end)
 {
-    const uint64_t running = task_of(p, stop);
+    const uint64_t running = inspector_task(p->in);
     for (struct request *q = p->request; q < p->request + p->requests; q++) {
         const struct excerpt_visit *visit = &q->excerpt->visit;
         if (q->is_done || (visit->event > stop->event && !is_end))
@@ -353,17 +318,16 @@ static void event_handle(struct pass *p, const struct tracer_stop *stop, bool is
 
 static void pass_run(struct pass *p)
 {
-    const struct tracer_stop *stop = tracer_goto(p->tracer, 0, &p->error);
+    const struct tracer_stop *stop = p->in->stop;
     uint64_t until = 0;
     p->needs_arming = true;
-    while (stop && stop->reason != TRACER_DIVERGED) {
+    inspector_goto(p->in, 0);
+    while (!inspector_is_lost(p->in)) {
         if (p->needs_arming && (until = pass_arm(p, stop->event)) == TRACER_NO_EVENT)
             return;
-        const bool has_arrived = stop->event > until || (stop->event == until && stop->is_at_event);
-        stop = has_arrived ? stop : tracer_continue(p->tracer, until, &p->error);
-        if (stop && stop->reason == TRACER_HIT && !has_arrived)
+        if (inspector_next_hit(p->in, until))
             hits_handle(p, stop);
-        else if (stop && stop->reason != TRACER_DIVERGED)
+        else if (!inspector_is_lost(p->in))
             event_handle(p, stop, stop->reason == TRACER_END);
     }
 }
@@ -413,44 +377,33 @@ static void request_init(struct pass *p, struct request *q, struct excerpt *x)
     q->is_done = !q->main_sites && x->role != EXCERPT_FAILURE;
 }
 
-static uint64_t go_function(const struct go_program *go, const char *name)
-{
-    struct pclntab_function function;
-    return go && pclntab_lookup(&go->table, name, &function) ? pclntab_body(&go->table, &function) : 0;
-}
-
-bool values_read(struct excerpt **x, size_t count, struct tracer *t, struct store *s)
+bool values_read(struct excerpt **x, size_t count, struct inspector *in)
 {
     const struct tracer_object *object;
-    if (!tracer_hides_shim(t))
+    if (!inspector_knows_tasks(in))
         return true;
 
-    const size_t objects = tracer_objects(t, &object);
+    const size_t objects = tracer_objects(in->tracer, &object);
     struct pass *p = xmalloc(sizeof *p);
-    *p = (struct pass){t, program_open(object, objects), tracer_unwinder(t),
-                       .request = xcalloc(count, sizeof *p->request)};
-    variables_init(&p->variables, p->program, t, s);
-    if (p->unwinder && (!p->program->go || go_runtime_init(&p->runtime, p->program->go))) {
-        program_read_dwarf(p->program);
-        p->go_fail = go_function(p->program->go, "testing.(*common).Fail");
-        p->go_panic = go_function(p->program->go, "runtime.gopanic");
-        for (; p->requests < count; p->requests++)
-            request_init(p, &p->request[p->requests], x[p->requests]);
-        pass_run(p);
-    }
+    *p = (struct pass){in, program_open(object, objects), .request = xcalloc(count, sizeof *p->request)};
+    variables_init(&p->variables, p->program, in->tracer, in->store);
+    program_read_dwarf(p->program);
+    p->go_fail = inspector_go_function(in, "testing.(*common).Fail");
+    p->go_panic = inspector_go_function(in, "runtime.gopanic");
+    for (; p->requests < count; p->requests++)
+        request_init(p, &p->request[p->requests], x[p->requests]);
+    pass_run(p);
 
-    const bool is_interrupted = p->error.exit_code > 128;
-    tracer_set_points(t, NULL, 0, NULL);
+    const bool is_interrupted = in->has_failed && in->error.exit_code > 128;
+    inspector_keep_points(in, 0);
     for (size_t i = 0; i < p->requests; i++) {
         sites_fini(&p->request[i].sites);
         free(p->request[i].sighting);
         free(p->request[i].first_failure);
     }
     variables_fini(&p->variables);
-    unwinder_destroy(p->unwinder);
     program_close(p->program);
     free(p->request);
-    free(p->point);
     free(p->owner);
     free(p);
     return !is_interrupted;

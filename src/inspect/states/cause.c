@@ -64,7 +64,7 @@ static void write_note(struct inquiry *q, bool is_inside, bool is_after)
         return;
     q->out->write = at;
     q->out->is_outside = !is_inside;
-    event_name(q->cursor->process, q->cursor->stop->event, q->out->event, sizeof q->out->event);
+    event_name(q->cursor->process, q->cursor->in->stop->event, q->out->event, sizeof q->out->event);
     for (size_t i = 0; is_inside && i < q->candidates; i++)
         q->candidate[i].is_before_write |= q->is_seen[i];
 }
@@ -86,18 +86,18 @@ static bool is_file_write(const struct inquiry *q)
 {
     struct cursor *c = q->cursor;
     const struct path *path = &q->finding->path;
-    const char *function = cursor_function_name(c, cursor_pc(c));
+    const char *function = inspector_go_name(c->in, inspector_pc(c->in));
     char text[TEXT_LOOKED_AT];
     for (size_t i = 0; i < sizeof file_writes / sizeof *file_writes; i++) {
         const bool is_query = q->finding->file == FILE_SQLITE;
         if (strcmp(function, file_writes[i].function) != 0 || is_query != (strstr(function, "sql") != NULL))
             continue;
-        const uint64_t length = cursor_argument(c, file_writes[i].text + 1);
+        const uint64_t length = inspector_argument(c->in, file_writes[i].text + 1);
         const size_t read = length < sizeof text ? length : sizeof text;
         const struct label *key = &path->label[path->labels - 1];
         while (is_query && key > path->label && key->kind != LABEL_TABLE)
             key--;
-        return key->text && reader_read(&c->reader, cursor_argument(c, file_writes[i].text), text, read) &&
+        return key->text && reader_read(&c->reader, inspector_argument(c->in, file_writes[i].text), text, read) &&
                (is_query || length == key->length) && memmem(text, read, key->text, key->length);
     }
     return false;
@@ -108,8 +108,8 @@ static void observe(void *context, struct cursor *c)
     struct inquiry *q = context;
     const struct replica *r = q->side->replica;
     const struct moment *end = &r->moment[q->side->moment];
-    const bool is_inside = (r->now.is_inside || r->now.is_always_inside) && cursor_task(c) == r->now.task;
-    if (cursor_has_hit(c, q->watchpoint) || cursor_has_hit(c, q->byte_watchpoint))
+    const bool is_inside = (r->now.is_inside || r->now.is_always_inside) && inspector_task(c->in) == r->now.task;
+    if (inspector_has_hit(c->in, q->watchpoint) || inspector_has_hit(c->in, q->byte_watchpoint))
         write_note(q, is_inside, true);
     if (q->finding->file && is_file_write(q) && (is_inside || !q->shares_process))
         write_note(q, is_inside, false);
@@ -120,7 +120,7 @@ static void observe(void *context, struct cursor *c)
     struct candidate *added = s ? candidate_add(q, s->kind, NULL) : NULL;
     if (added)
         added->can_be_altered = s->alteration != ALTER_NOTHING;
-    q->arrivals += cursor_pc(c) == end->pc;
+    q->arrivals += inspector_pc(c->in) == end->pc;
 }
 
 /* ---- experiments ---- */
@@ -132,7 +132,7 @@ static struct rerun rerun_of(const struct inquiry *q)
 
 static bool apply_rewind(struct inquiry *q)
 {
-    cursor_keep_points(q->cursor, 0);
+    inspector_keep_points(q->cursor->in, 0);
     return q->bookmark != SIZE_MAX && cursor_return(q->cursor, q->bookmark);
 }
 
@@ -203,7 +203,7 @@ static void locals_watch(struct inquiry *q, const struct image *before, size_t *
     }
     while (count && rerun_continues(&r)) {
         for (size_t i = 0; i < count; i++) {
-            if (cursor_has_hit(q->cursor, i))
+            if (inspector_has_hit(q->cursor->in, i))
                 candidate_add(q, STATES_LOCAL_FIELD, watched[i]);
         }
     }
@@ -277,18 +277,18 @@ static void side_replay(struct inquiry *q, size_t start)
 {
     struct cursor *c = q->cursor;
     const struct finding_side *s = q->side;
-    const uint64_t address = s->is_map ? cursor_word(c, s->address) : s->address;
-    q->watchpoint = address ? cursor_point(c, TRACER_WRITE, address, s->size) : SIZE_MAX;
-    const uint64_t bytes = s->is_byte_slice ? cursor_word(c, s->address - 8) : 0;
-    q->byte_watchpoint = bytes ? cursor_point(c, TRACER_WRITE, bytes + s->byte, 1) : SIZE_MAX;
+    const uint64_t address = s->is_map ? inspector_word(c->in, s->address) : s->address;
+    q->watchpoint = cursor_watchpoint(c, TRACER_WRITE, address, s->size);
+    const uint64_t bytes = s->is_byte_slice ? inspector_word(c->in, s->address - 8) : 0;
+    q->byte_watchpoint = bytes ? cursor_watchpoint(c, TRACER_WRITE, bytes + s->byte, 1) : SIZE_MAX;
     inputs_break(c);
     for (size_t i = 0; q->finding->file && i < sizeof file_writes / sizeof *file_writes; i++)
-        cursor_break(c, cursor_body(c, cursor_function(c, file_writes[i].function)));
+        inspector_break(c->in, inspector_go_function(c->in, file_writes[i].function));
     c->observe = observe;
     c->context = q;
     if (!cursor_seek_apply(c, s->replica))
         return;
-    q->bookmark = tracer_bookmark(c->tracer);
+    q->bookmark = tracer_bookmark(c->in->tracer);
     if (!cursor_seek(c, s->replica, s->moment) || q->arrivals != s->moment - start)
         q->bookmark = SIZE_MAX;
     for (size_t i = 0; !q->out->write.line && i < q->candidates; i++)

@@ -384,7 +384,6 @@ static void check_fini(struct check *c)
     }
     for (size_t i = 0; i < c->binaries; i++) {
         program_close(c->binary[i]->program);
-        map_fini(&c->binary[i]->functions);
         map_fini(&c->binary[i]->itabs);
         sites_fini(&c->binary[i]->clocks);
         free(c->binary[i]);

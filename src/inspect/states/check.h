@@ -74,9 +74,8 @@ struct replica {
 struct binary {
     struct program *program;
     uint64_t key;
-    bool has_registers;          /* Go passes arguments in registers since 1.17. */
     const struct driver *driver; /* NULL: it has no state machine */
-    struct map functions, itabs;
+    struct map itabs;
     struct sites clocks;       /* inputs.c */
     struct state_sites *sites; /* driver_file.c */
 };

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "replay/stack.h"
+#include "program/rust.h"
 #include "util/alloc.h"
 #include "util/monotonic.h"
 #include "util/text.h"
@@ -36,10 +36,10 @@ static size_t memory_read(void *context, uint64_t address, void *to, size_t size
     const uint64_t start = address - address % PAGE;
     struct page *p = &c->page[start / PAGE % PAGES];
     if (size > PAGE - (address - start))
-        return tracer_read(c->tracer, address, to, size);
+        return tracer_read(c->in->tracer, address, to, size);
     if (p->address != start || p->age != c->age) {
         p->address = start;
-        p->age = tracer_read(c->tracer, start, p->byte, PAGE) == PAGE ? c->age : 0;
+        p->age = tracer_read(c->in->tracer, start, p->byte, PAGE) == PAGE ? c->age : 0;
     }
     memcpy(to, p->byte + (address - start), size);
     return p->age ? size : 0;
@@ -53,17 +53,14 @@ static struct binary *binary_get(struct cursor *c)
     if (b)
         return b;
 
-    const size_t files = tracer_objects(c->tracer, &file);
+    const size_t files = tracer_objects(c->in->tracer, &file);
     const uint64_t key =
         files ? map_key(file->path, strlen(file->path)) + file->base + map_key(file->id.byte, file->id.length) : 0;
     for (size_t i = 0; i < check->binaries; i++)
         b = check->binary[i]->key == key ? check->binary[i] : b;
     if (!b) {
-        struct pclntab_function f;
         b = xcalloc(1, sizeof *b);
         *b = (struct binary){program_open(file, files), .key = key};
-        b->has_registers = b->program->go && pclntab_lookup(&b->program->go->table, "runtime.spillArgs", &f);
-        b->has_registers |= b->program->go && b->program->go->table.version >= PCLNTAB_1_18;
         b->driver = driver_of(check->file, b->program);
         *ARRAY_ADD(check->binary, check->binaries) = b;
     }
@@ -118,14 +115,13 @@ struct cursor *cursor_open(struct check *check, const struct store_process *proc
     const struct tracer_options options = {process->number, run->is_implicit,          .goes_back = goes_back,
                                            .longest = left, .progress = progress_pass, .context = c};
     *c = (struct cursor){check, process, .page = xcalloc(PAGES, sizeof *c->page), .age = 1};
-    c->tracer = tracer_open(run->store, run->process, run->processes, &options, &e);
-    if (!c->tracer) {
+    c->in = inspector_open(run->store, run->process, run->processes, &options, &e);
+    if (!c->in) {
         failure_note(c, e.message);
         interruption_note(c, &e);
         cursor_close(c);
         return NULL;
     }
-    c->stop = tracer_stopped(c->tracer);
     c->binary = binary_get(c);
     c->reader = (struct reader){&c->binary->program->types, memory_read, c, .store = run->store};
     for (size_t i = 0; i < check->replicas; i++)
@@ -139,88 +135,51 @@ void cursor_close(struct cursor *c)
 {
     if (!c)
         return;
-    unwinder_destroy(c->unwinder);
-    tracer_close(c->tracer);
+    inspector_close(c->in);
     reader_reset(&c->reader);
     free(c->page);
-    free(c->point);
     free(c->replica);
     free(c);
 }
 
-/* ---- points ---- */
-
-size_t cursor_point(struct cursor *c, enum tracer_point_kind kind, uint64_t address, unsigned length)
-{
-    const struct tracer_point point = {kind, length, length ? address - address % length : address};
-    for (size_t i = 0; kind == TRACER_BREAK && i < c->points; i++) {
-        if (c->point[i].kind == TRACER_BREAK && c->point[i].address == address)
-            return i;
-    }
-    ARRAY_GROW(c->point, c->points + 1, c->point_room);
-    c->point[c->points] = point;
-    c->has_new_points = true;
-    return c->points++;
-}
-
-void cursor_break(struct cursor *c, uint64_t address)
-{
-    if (address)
-        cursor_point(c, TRACER_BREAK, address, 0);
-}
-
-void cursor_keep_points(struct cursor *c, size_t count)
-{
-    c->has_new_points |= count != c->points;
-    c->points = count;
-}
-
-bool cursor_is_at_breakpoint(const struct cursor *c)
-{
-    for (size_t i = 0; i < c->stop->hits; i++) {
-        if (c->point[c->stop->hit[i]].kind == TRACER_BREAK)
-            return true;
-    }
-    return false;
-}
-
-bool cursor_has_hit(const struct cursor *c, size_t point)
-{
-    for (size_t i = 0; i < c->stop->hits; i++) {
-        if (c->stop->hit[i] == point)
-            return true;
-    }
-    return false;
-}
-
 /* ---- moves ---- */
+
+static void memory_forget(struct cursor *c)
+{
+    c->age++;
+    reader_reset(&c->reader);
+}
+
+static void move_end(struct cursor *c)
+{
+    c->has_failed = c->in->has_failed;
+    memory_forget(c);
+    if (c->has_failed)
+        interruption_note(c, &c->in->error);
+}
 
 bool cursor_move(struct cursor *c)
 {
-    struct drd_error e = {0};
-    if (!c->stop || is_late(c->check))
+    struct inspector *in = c->in;
+    if (c->has_failed || is_late(c->check))
         return false;
 
-    const bool has_points = !c->has_new_points || tracer_set_points(c->tracer, c->point, c->points, &e);
-    c->has_new_points = false;
-    c->stop = has_points ? tracer_continue(c->tracer, TRACER_NO_EVENT, &e) : NULL;
-    c->age++;
-    reader_reset(&c->reader);
-    interruption_note(c, &e);
-    if (!has_points || (!c->is_altered && (!c->stop || c->stop->reason == TRACER_DIVERGED)))
-        failure_note(c, c->stop ? c->stop->what : e.message);
-    return c->stop && c->stop->reason == TRACER_HIT;
+    const bool may_diverge = inspector_arm(in) && in->is_altered;
+    const bool is_hit = inspector_next_hit(in, TRACER_NO_EVENT);
+    move_end(c);
+    if (inspector_is_lost(in) && !may_diverge)
+        failure_note(c, in->has_failed ? in->error.message : in->stop->what);
+    return is_hit;
 }
 
 bool cursor_return(struct cursor *c, size_t bookmark)
 {
-    struct drd_error e = {0};
-    c->stop = is_late(c->check) ? NULL : tracer_return(c->tracer, bookmark, &e);
-    interruption_note(c, &e);
-    c->age++;
-    c->is_altered = false;
-    reader_reset(&c->reader);
-    return c->stop != NULL;
+    c->has_failed = is_late(c->check);
+    if (c->has_failed)
+        return false;
+    inspector_return(c->in, bookmark);
+    move_end(c);
+    return !c->has_failed;
 }
 
 /* Returns the replica that has reached a moment at this hit, if any. */
@@ -228,14 +187,14 @@ static struct replica *hit_handle(struct cursor *c)
 {
     if (c->observe)
         c->observe(c->context, c);
-    struct replica *r = cursor_is_at_breakpoint(c) ? c->binary->driver->hit(c) : NULL;
+    struct replica *r = inspector_is_at_breakpoint(c->in) ? c->binary->driver->hit(c) : NULL;
     if (!r || (!c->check->is_listing && r->now.reached == r->moments))
         return NULL;
 
     struct moment *m = r->now.is_before_apply ? &r->now.before : &r->now.next;
-    m->event = c->stop->event;
-    m->pc = cursor_pc(c);
-    m->task = cursor_task(c);
+    m->event = c->in->stop->event;
+    m->pc = inspector_pc(c->in);
+    m->task = inspector_task(c->in);
     if (c->check->is_listing)
         *ARRAY_ADD(r->moment, r->moments) = *m;
     r->now.is_before_apply = false;
@@ -246,7 +205,7 @@ static struct replica *hit_handle(struct cursor *c)
 struct replica *cursor_advance(struct cursor *c)
 {
     struct replica *r = NULL;
-    while (!r && c->points && cursor_move(c))
+    while (!r && c->in->points && cursor_move(c))
         r = hit_handle(c);
     return r;
 }
@@ -289,6 +248,52 @@ struct image *cursor_image(struct cursor *c, struct replica *r)
     states_skips_add(c->check->report, image);
     r->values = image->cost > r->values ? image->cost : r->values;
     return image;
+}
+
+/* ---- the stopped process ---- */
+
+size_t cursor_watchpoint(struct cursor *c, enum tracer_point_kind kind, uint64_t address, unsigned length)
+{
+    return inspector_point(c->in, (struct tracer_point){kind, length, length ? address - address % length : address},
+                           0);
+}
+
+void cursor_write(struct cursor *c, uint64_t address, const void *from, size_t size)
+{
+    inspector_write(c->in, address, from, size);
+    memory_forget(c);
+}
+
+/* A line in a library of containers or ids says nothing about the application. */
+static bool is_application(const struct cursor *c, const struct stack_frame *f)
+{
+    static const char *const libraries[] = {"radix",           "go-memdb", "uuid",          "/ulid",      "/xid",
+                                            "/btree",          "bolt.",    "golang.org/x/", "go-metrics", "go-hclog",
+                                            "go.uber.org/zap", "protobuf"};
+    const char *function = f->frame.function;
+    if (!c->in->go)
+        return stack_frame_is_own(f) && !rust_is_runtime(function);
+    for (size_t i = 0; i < sizeof libraries / sizeof *libraries; i++) {
+        if (strstr(function, libraries[i]) && strchr(function, '/'))
+            return false;
+    }
+    /* Some of the runtime's assembly has no package. */
+    return go_library(function) == GO_PROGRAM && strchr(function, '.');
+}
+
+bool cursor_line(struct cursor *c, bool is_after, struct states_line *out)
+{
+    const struct stack_frame *frame;
+    const size_t frames = inspector_frames(c->in, is_after, &frame);
+    *out = (struct states_line){0};
+    for (size_t i = 0; i < frames && !out->line; i++) {
+        if (!is_application(c, &frame[i]))
+            continue;
+        text_copy(frame[i].frame.function, out->function, sizeof out->function);
+        text_copy(frame[i].frame.file, out->file, sizeof out->file);
+        out->line = frame[i].frame.line;
+    }
+    return out->line != 0;
 }
 
 /* ---- for drivers ---- */

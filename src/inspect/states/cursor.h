@@ -3,24 +3,19 @@
 #define DRD_STATES_CURSOR_H
 
 #include "states/check.h"
+#include "tracer/inspector.h"
 
 #define CURSOR_ROOTS 8
-#define CURSOR_ARGUMENTS 9 /* Go's integer registers */
 
 struct cursor {
     struct check *check;
     const struct store_process *process;
-    struct tracer *tracer;
-    const struct tracer_stop *stop; /* NULL after a failure */
+    struct inspector *in; /* Move it and write to it only through the cursor, which keeps copies of its memory. */
+    bool has_failed;      /* The latest move failed, or the time is over. */
     struct binary *binary;
-    struct unwinder *unwinder; /* made at its first use */
     struct reader reader;
     struct page *page;
     uint64_t age;
-    struct tracer_point *point;
-    size_t points, point_room;
-    bool has_new_points;
-    bool is_altered;          /* The process was changed, so it may diverge. */
     struct replica **replica; /* those that have begun */
     size_t replicas;
     /* Sees each hit before the drivers do. May be NULL. */
@@ -62,12 +57,11 @@ struct image *cursor_image(struct cursor *c, struct replica *r);
 /* files.c: image_take, with the files of the node as they are now. */
 struct image *cursor_image_with_files(struct cursor *c, const struct image_root *root, size_t roots);
 
-/* Returns the index of the point. To remove points, call cursor_keep_points with an earlier number of them. */
-size_t cursor_point(struct cursor *c, enum tracer_point_kind kind, uint64_t address, unsigned length);
-void cursor_break(struct cursor *c, uint64_t address); /* accepts 0 */
-void cursor_keep_points(struct cursor *c, size_t count);
-bool cursor_is_at_breakpoint(const struct cursor *c);
-bool cursor_has_hit(const struct cursor *c, size_t point);
+/* Watches the aligned bytes around an address, and returns the index of the point. */
+size_t cursor_watchpoint(struct cursor *c, enum tracer_point_kind kind, uint64_t address, unsigned length);
+void cursor_write(struct cursor *c, uint64_t address, const void *from, size_t size);
+/* The innermost line that is the application's. With `is_after`, the instruction before the stop counts. */
+bool cursor_line(struct cursor *c, bool is_after, struct states_line *out);
 
 /* trial.c. The item at the end of a path, or the pointer to it if only that has an address. */
 const struct item *item_watchable(const struct item *root, const struct path *path);
@@ -78,29 +72,6 @@ bool cursor_alter(struct cursor *c, const struct item *item);
 /* For drivers. A later replay gets the replicas of the first one again. */
 struct replica *cursor_replica_begin(struct cursor *c, const struct driver *driver, uint64_t object);
 void replica_entry_add(struct cursor *c, struct replica *r, struct applied_entry entry);
-
-/* ---- go_calls.c: the stopped goroutine ---- */
-
-uint64_t cursor_pc(const struct cursor *c);
-uint64_t cursor_task(struct cursor *c); /* the goroutine, or else the thread */
-uint64_t cursor_word(struct cursor *c, uint64_t address);
-const char *cursor_function_name(const struct cursor *c, uint64_t pc); /* "" outside Go's code */
-uint64_t cursor_function(struct cursor *c, const char *name);          /* its entry, or 0 */
-uint64_t cursor_body(const struct cursor *c, uint64_t entry);          /* see pclntab_body; accepts 0 */
-/* These work at the entry of a function and at its body. */
-uint64_t cursor_argument(struct cursor *c, unsigned i);
-uint64_t cursor_return_address(struct cursor *c);
-/* Just after the return of a function with so many words of arguments. */
-uint64_t cursor_result(struct cursor *c, unsigned arguments, unsigned i);
-void cursor_result_set(struct cursor *c, unsigned arguments, unsigned i, uint64_t word);
-void cursor_write(struct cursor *c, uint64_t address, const void *from, size_t size);
-/* Continues at `pc` with this stack pointer. The words go to the registers, or else to the stack at `words_at`. */
-void cursor_jump(struct cursor *c, uint64_t pc, uint64_t stack, uint64_t words_at, const uint64_t *word, size_t words);
-/* An itab of this interface; one whose first method has a name that begins with `method`. 0 if there is none. */
-uint64_t cursor_itab(struct cursor *c, const char *interface, const char *method);
-uint64_t cursor_method(struct cursor *c, uint64_t itab, unsigned i); /* Methods are sorted by name. */
-/* The innermost line that is the application's. With `is_after`, the instruction before the stop counts. */
-bool cursor_line(struct cursor *c, bool is_after, struct states_line *out);
 
 /* ---- injection.c: calls a function of the program, without an event ---- */
 
@@ -126,5 +97,9 @@ void injection_stub(struct injection *call, uint64_t entry, unsigned arguments, 
 /* Makes this Read of a nil receiver return `output`. */
 void injection_reader(struct injection *call, uint64_t entry);
 bool injection_call(struct injection *call, uint64_t entry, const uint64_t *argument, size_t arguments);
+
+/* An itab of this interface; one whose first method has a name that begins with `method`. 0 if there is none. */
+uint64_t cursor_itab(struct cursor *c, const char *interface, const char *method);
+uint64_t cursor_method(struct cursor *c, uint64_t itab, unsigned i); /* Methods are sorted by name. */
 
 #endif

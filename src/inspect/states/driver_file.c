@@ -81,7 +81,7 @@ static void bind(struct cursor *c)
 {
     const struct probe_file *file = c->check->file;
     struct state_sites *all = c->binary->sites;
-    tracer_objects(c->tracer, &c->binary->program->file); /* Those of an earlier replay are gone. */
+    tracer_objects(c->in->tracer, &c->binary->program->file); /* Those of an earlier replay are gone. */
     if (!all) {
         all = c->binary->sites = xcalloc(1, sizeof *all);
         for (const struct state_section *s = file->state; s < file->state + file->states; s++) {
@@ -93,7 +93,7 @@ static void bind(struct cursor *c)
     }
     for (size_t i = 0; i < all->count && !c->check->report->gap[STATES_BAD_FILE].is_set; i++) {
         for (size_t k = 0; k < all->site[i].sites.count; k++)
-            cursor_break(c, all->site[i].sites.site[k].address);
+            inspector_break(c->in, all->site[i].sites.site[k].address);
     }
 }
 
@@ -286,13 +286,13 @@ static struct replica *call_begin(struct scope *s, struct replica *r, const stru
     for (size_t i = 0; !p->is_restore && i < entries; i++)
         replica_entry_add(c, r, entry[i]);
 
-    r->now.task = cursor_task(c);
+    r->now.task = inspector_task(c->in);
     r->now.is_always_inside = !p->is_after;
     if (!p->is_after)
         return call_end(r);
     r->now.is_inside = true;
-    r->now.returns_to = cursor_word(c, s->machine.base - 8);
-    cursor_break(c, r->now.returns_to);
+    r->now.returns_to = inspector_word(c->in, s->machine.base - 8);
+    inspector_break(c->in, r->now.returns_to);
     return r->now.is_before_apply ? r : NULL;
 }
 
@@ -310,8 +310,8 @@ static bool commands_count(struct replica *r, const struct state_place *p, struc
 
 static struct replica *site_hit(struct cursor *c, const struct state_site *at, const struct site *site)
 {
-    const uint64_t *registers = c->stop->registers.value;
-    struct scope s = {c, site, .machine = {c->tracer, c->stop, 0}};
+    const uint64_t *registers = c->in->stop->registers.value;
+    struct scope s = {c, site, .machine = {c->in->tracer, c->in->stop, 0}};
     struct applied_entry *entry = NULL;
     size_t entries = 0;
     struct value object;
@@ -336,9 +336,9 @@ static struct replica *site_hit(struct cursor *c, const struct state_site *at, c
 static struct replica *hit(struct cursor *c)
 {
     const struct state_sites *all = c->binary->sites;
-    const uint64_t pc = cursor_pc(c);
+    const uint64_t pc = inspector_pc(c->in);
     for (size_t i = 0; i < c->replicas; i++) {
-        if (c->replica[i]->now.returns_to == pc && c->replica[i]->now.task == cursor_task(c))
+        if (c->replica[i]->now.returns_to == pc && c->replica[i]->now.task == inspector_task(c->in))
             return call_end(c->replica[i]);
     }
     for (const struct state_site *s = all->site; s < all->site + all->count; s++) {
@@ -357,9 +357,9 @@ static bool has_snapshot(const struct replica *r)
     return r->section->snapshot_steps > 0;
 }
 
-static void argument_set(const struct variable *v, const uint64_t word[2], uint64_t argument[CURSOR_ARGUMENTS])
+static void argument_set(const struct variable *v, const uint64_t word[2], uint64_t argument[INSPECTOR_ARGUMENTS])
 {
-    static const uint8_t registers[CURSOR_ARGUMENTS] = {RAX, RBX, RCX, RDI, RSI, 8, 9, 10, 11};
+    static const uint8_t registers[INSPECTOR_ARGUMENTS] = {RAX, RBX, RCX, RDI, RSI, 8, 9, 10, 11};
     for (size_t i = 0; v->where == IN_REGISTERS && i < v->pieces && i < 2; i++) {
         const uint8_t *at = memchr(registers, v->piece[i].reg, sizeof registers);
         if (at)
@@ -371,16 +371,16 @@ static void argument_set(const struct variable *v, const uint64_t word[2], uint6
 static void writer_make(struct injection *call, uint64_t writer[2])
 {
     struct cursor *c = call->cursor;
-    const uint64_t write = cursor_function(c, "os.(*File).Write");
+    const uint64_t write = inspector_go_entry(c->in, "os.(*File).Write");
     writer[0] = cursor_itab(c, "io.Writer", "os.(*File).Write");
     injection_stub(call, write, 4, 3);
-    injection_stub(call, cursor_function(c, "os.(*File).WriteString"), 3, 3);
+    injection_stub(call, inspector_go_entry(c->in, "os.(*File).WriteString"), 3, 3);
 }
 
 /* The first argument is the receiver. One may be the writer, and one the result of the step before. The others are
  * zero. Returns whether there is a writer. */
 static bool arguments_make(struct injection *call, const struct state_call *step, const struct site *site,
-                           uint64_t receiver, const uint64_t previous[2], uint64_t argument[CURSOR_ARGUMENTS])
+                           uint64_t receiver, const uint64_t previous[2], uint64_t argument[INSPECTOR_ARGUMENTS])
 {
     static const uint64_t zeros[2];
     bool has_writer = false;
@@ -402,7 +402,7 @@ static bool arguments_make(struct injection *call, const struct state_call *step
 static bool result_take(struct injection *call, const struct site *site)
 {
     struct cursor *c = call->cursor;
-    const struct machine machine = {c->tracer, c->stop, c->stop->registers.value[TRACER_SP]};
+    const struct machine machine = {c->in->tracer, c->in->stop, inspector_register(c->in, TRACER_SP)};
     const struct variable *v = site->variable;
     struct image_root root = {0};
     while (v < site->variable + site->variables && !v->is_result)
@@ -460,12 +460,12 @@ static bool step_resolve(struct cursor *c, const struct replica *r, struct snaps
 
 static bool step_call(struct injection *call, const struct snapshot_step *step, bool is_last, uint64_t result[2])
 {
-    uint64_t argument[CURSOR_ARGUMENTS] = {0};
+    uint64_t argument[INSPECTOR_ARGUMENTS] = {0};
     const bool has_writer = arguments_make(call, step->line, step->sites.site, step->receiver, result, argument);
-    if (!injection_call(call, step->entry, argument, CURSOR_ARGUMENTS))
+    if (!injection_call(call, step->entry, argument, INSPECTOR_ARGUMENTS))
         return false;
     for (unsigned i = 0; i < 2; i++)
-        result[i] = cursor_result(call->cursor, 0, i);
+        result[i] = inspector_result(call->cursor->in, 0, i);
     if (has_writer || !is_last || result_take(call, step->sites.site))
         return true;
     misfit_note(call->cursor, step->line->line, "the signature needs an io.Writer or a result");

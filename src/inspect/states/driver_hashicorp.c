@@ -27,7 +27,7 @@ static bool fits(const struct probe_file *file, struct program *p)
 
 static void bind(struct cursor *c)
 {
-    cursor_break(c, cursor_body(c, cursor_function(c, RUN_FSM)));
+    inspector_break(c->in, inspector_go_function(c->in, RUN_FSM));
 }
 
 static struct value struct_at(struct cursor *c, const char *type, uint64_t address)
@@ -58,10 +58,10 @@ static size_t roots(struct cursor *c, const struct replica *r, struct image_root
 /* Another method of the type that has this Apply. */
 static uint64_t sibling_find(struct cursor *c, uint64_t apply, const char *method)
 {
-    const char *name = cursor_function_name(c, apply);
+    const char *name = inspector_go_name(c->in, apply);
     const char *dot = strrchr(name, '.');
     char *sibling = xasprintf("%.*s.%s", dot ? (int)(dot - name) : 0, name, method);
-    const uint64_t entry = cursor_function(c, sibling);
+    const uint64_t entry = inspector_go_entry(c->in, sibling);
     free(sibling);
     return entry;
 }
@@ -87,24 +87,24 @@ static void replica_describe(struct cursor *c, struct replica *r, struct value r
 /* NewRaft has restored the latest snapshot by now. */
 static struct replica *replica_begin(struct cursor *c)
 {
-    const struct value raft = struct_at(c, "Raft", cursor_argument(c, 0));
+    const struct value raft = struct_at(c, "Raft", inspector_argument(c->in, 0));
     const struct value fsm = field_of(c, raft, "fsm");
     const struct value snapshots = field_of(c, raft, "snapshots");
     if (!fsm.type || !snapshots.type)
         return NULL;
 
     struct replica *r = cursor_replica_begin(c, &driver_hashicorp, raft.address);
-    const uint64_t itab = cursor_word(c, fsm.address);
+    const uint64_t itab = inspector_word(c->in, fsm.address);
     const uint64_t apply = cursor_method(c, itab, FSM_APPLY);
-    r->now.task = cursor_task(c);
+    r->now.task = inspector_task(c->in);
     r->now.function[CALL_APPLY] = apply;
     r->now.function[CALL_BATCH] = sibling_find(c, apply, "ApplyBatch");
     r->now.function[CALL_CONFIGURATION] = sibling_find(c, apply, "StoreConfiguration");
-    r->now.function[CALL_OPEN] = cursor_method(c, cursor_word(c, snapshots.address), STORE_OPEN);
+    r->now.function[CALL_OPEN] = cursor_method(c, inspector_word(c->in, snapshots.address), STORE_OPEN);
     r->now.function[CALL_RESTORE] = cursor_method(c, itab, FSM_RESTORE);
     for (int i = 0; i < CALLS; i++) {
-        r->now.function[i] = cursor_body(c, r->now.function[i]);
-        cursor_break(c, r->now.function[i]);
+        r->now.function[i] = inspector_go_body(c->in, r->now.function[i]);
+        inspector_break(c->in, r->now.function[i]);
     }
 
     r->now.next =
@@ -132,18 +132,18 @@ static void entry_add(struct cursor *c, struct replica *r, uint64_t address)
 static void call_begin(struct cursor *c, struct replica *r, enum call call)
 {
     r->now.call = call;
-    r->now.returns_to = cursor_return_address(c);
+    r->now.returns_to = inspector_return_address(c->in);
     r->now.is_inside = call != CALL_OPEN;
-    cursor_break(c, r->now.returns_to);
+    inspector_break(c->in, r->now.returns_to);
     if (call != CALL_RESTORE)
         r->now.next = (struct moment){.origin = call == CALL_OPEN ? STATES_RESTORED : STATES_APPLIED};
 
     if (call == CALL_APPLY)
-        entry_add(c, r, cursor_argument(c, 1));
+        entry_add(c, r, inspector_argument(c->in, 1));
     else if (call == CALL_CONFIGURATION)
-        replica_entry_add(c, r, (struct applied_entry){.index = cursor_argument(c, 1)});
-    for (uint64_t i = 0; call == CALL_BATCH && i < cursor_argument(c, 2); i++)
-        entry_add(c, r, cursor_word(c, cursor_argument(c, 1) + 8 * i));
+        replica_entry_add(c, r, (struct applied_entry){.index = inspector_argument(c->in, 1)});
+    for (uint64_t i = 0; call == CALL_BATCH && i < inspector_argument(c->in, 2); i++)
+        entry_add(c, r, inspector_word(c->in, inspector_argument(c->in, 1) + 8 * i));
 }
 
 /* Restore is not told its index, but the library opens the snapshot just before. */
@@ -153,32 +153,33 @@ static struct replica *call_end(struct cursor *c, struct replica *r)
     r->now.returns_to = 0;
     r->now.is_inside = false;
     if (r->now.call == CALL_OPEN) {
-        const struct value meta = struct_at(c, "SnapshotMeta", cursor_result(c, arguments, 0));
+        const struct value meta = struct_at(c, "SnapshotMeta", inspector_result(c->in, arguments, 0));
         r->now.next.index = number_of(c, meta, "Index");
         r->now.next.term = number_of(c, meta, "Term");
         return NULL;
     }
-    const bool has_failed = r->now.call == CALL_RESTORE && cursor_result(c, arguments, 0);
+    const bool has_failed = r->now.call == CALL_RESTORE && inspector_result(c->in, arguments, 0);
     return r->now.next.index && !has_failed ? r : NULL;
 }
 
 static struct replica *hit(struct cursor *c)
 {
-    const uint64_t pc = cursor_pc(c);
-    const uint64_t task = cursor_task(c);
+    const uint64_t pc = inspector_pc(c->in);
+    const uint64_t task = inspector_task(c->in);
     struct replica *r = NULL;
-    if (pc == cursor_body(c, cursor_function(c, RUN_FSM)))
+    if (pc == inspector_go_function(c->in, RUN_FSM))
         return replica_begin(c);
-    for (size_t i = c->replicas; !r && i-- > 0;) /* Go reuses the goroutines that have ended. */
+    for (size_t i = 0; !r && i < c->replicas; i++)
         r = c->replica[i]->now.task == task ? c->replica[i] : NULL;
     if (!r)
         return NULL;
     if (r->now.returns_to)
         return pc == r->now.returns_to ? call_end(c, r) : NULL;
 
-    /* The application may call these too, from a goroutine that reuses this one. */
-    const bool is_library = !strncmp(cursor_function_name(c, cursor_return_address(c)), PACKAGE ".", sizeof PACKAGE);
-    const bool is_own_state_machine = strstr(cursor_function_name(c, cursor_return_address(c)), "runFSM") ||
+    /* The application may call these too. */
+    const bool is_library =
+        !strncmp(inspector_go_name(c->in, inspector_return_address(c->in)), PACKAGE ".", sizeof PACKAGE);
+    const bool is_own_state_machine = strstr(inspector_go_name(c->in, inspector_return_address(c->in)), "runFSM") ||
                                       (r->now.call == CALL_OPEN && pc == r->now.function[CALL_RESTORE]);
     for (enum call call = 0; is_library && is_own_state_machine && call < CALLS; call++) {
         if (pc == r->now.function[call])
@@ -198,20 +199,20 @@ static enum snapshot_end snapshot(struct injection *call, const struct replica *
 {
     struct cursor *c = call->cursor;
     const uint64_t fsm = field_of(c, struct_at(c, "Raft", r->now.object), "fsm").address;
-    const uint64_t receiver = cursor_word(c, fsm + 8);
+    const uint64_t receiver = inspector_word(c->in, fsm + 8);
     const uint64_t sink = cursor_itab(c, "raft.SnapshotSink", "");
-    if (!injection_call(call, cursor_method(c, cursor_word(c, fsm), FSM_SNAPSHOT), &receiver, 1))
+    if (!injection_call(call, cursor_method(c, inspector_word(c->in, fsm), FSM_SNAPSHOT), &receiver, 1))
         return SNAPSHOT_FAILED;
-    if (!cursor_result(c, 1, 0))
+    if (!inspector_result(c->in, 1, 0))
         return SNAPSHOT_REFUSED;
     if (!sink)
         return SNAPSHOT_FAILED;
 
-    const uint64_t arguments[] = {cursor_result(c, 1, 1), sink, 0};
+    const uint64_t arguments[] = {inspector_result(c->in, 1, 1), sink, 0};
     for (unsigned method = SINK_CANCEL; method <= SINK_ID; method++)
         injection_stub(call, cursor_method(c, sink, method), 1, 2);
     injection_stub(call, cursor_method(c, sink, SINK_WRITE), 4, 3);
-    const uint64_t persist = cursor_method(c, cursor_result(c, 1, 0), SNAPSHOT_PERSIST);
+    const uint64_t persist = cursor_method(c, inspector_result(c->in, 1, 0), SNAPSHOT_PERSIST);
     return injection_call(call, persist, arguments, 3) ? SNAPSHOT_RETURNED : SNAPSHOT_FAILED;
 }
 
@@ -221,18 +222,18 @@ static bool restore(struct injection *call, const struct replica *r)
     struct cursor *c = call->cursor;
     struct buffer bytes = {0};
     const uint64_t fsm = field_of(c, struct_at(c, "Raft", r->now.object), "fsm").address;
-    uint64_t arguments[] = {cursor_word(c, fsm + 8), cursor_itab(c, "io.ReadCloser", PACKAGE "."), 0};
+    uint64_t arguments[] = {inspector_word(c->in, fsm + 8), cursor_itab(c, "io.ReadCloser", PACKAGE "."), 0};
     if (!arguments[1])
         arguments[1] = cursor_itab(c, "io.ReadCloser", "io.(*nopCloser).");
 
     call->output = &bytes;
     bool is_restored =
-        arguments[1] && snapshot(call, r) == SNAPSHOT_RETURNED && !cursor_result(c, 3, 0) && bytes.length;
+        arguments[1] && snapshot(call, r) == SNAPSHOT_RETURNED && !inspector_result(c->in, 3, 0) && bytes.length;
     if (is_restored) {
         injection_stub(call, cursor_method(c, arguments[1], READER_CLOSE), 1, 2);
         injection_reader(call, cursor_method(c, arguments[1], READER_READ));
-        is_restored = injection_call(call, cursor_method(c, cursor_word(c, fsm), FSM_RESTORE), arguments, 3) &&
-                      !cursor_result(c, 3, 0);
+        is_restored = injection_call(call, cursor_method(c, inspector_word(c->in, fsm), FSM_RESTORE), arguments, 3) &&
+                      !inspector_result(c->in, 3, 0);
     }
     call->output = NULL;
     free(bytes.data);

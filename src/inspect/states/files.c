@@ -27,7 +27,7 @@ static void files_write(struct node_files *f)
         *f->directory = 0;
         return;
     }
-    const struct checkout_request request = {c->process->number, c->stop->event - 1, f->directory, false};
+    const struct checkout_request request = {c->process->number, c->in->stop->event - 1, f->directory, false};
     if (!checkout_write(c->check->request->run.store, &request, &f->checkout, NULL)) {
         checkout_fini(&f->checkout);
         f->checkout = (struct checkout){0};

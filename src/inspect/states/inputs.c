@@ -43,7 +43,7 @@ bool lines_equal(const struct states_line *a, const struct states_line *b)
 
 static uint64_t source_address(struct cursor *c, const struct input_source *s)
 {
-    return cursor_body(c, cursor_function(c, s->function));
+    return inspector_go_function(c->in, s->function);
 }
 
 /* Of other languages only Rust's clocks are known, by their mangled names. */
@@ -57,9 +57,9 @@ void inputs_break(struct cursor *c)
         symbols_resolve(b->program, "7Instant3now", &b->clocks);
     }
     for (size_t i = 0; i < b->clocks.count; i++)
-        cursor_break(c, b->clocks.site[i].address);
+        inspector_break(c->in, b->clocks.site[i].address);
     for (size_t i = 0; i < COUNT(sources); i++)
-        cursor_break(c, source_address(c, &sources[i]));
+        inspector_break(c->in, source_address(c, &sources[i]));
 }
 
 /* Encoders and fmt iterate through reflect, and most of them sort. A map with one element has one order. */
@@ -67,27 +67,27 @@ static bool can_differ(struct cursor *c, const struct input_source *s)
 {
     if (strncmp(s->function, "runtime.map", 11) != 0)
         return true;
-    const char *caller = cursor_function_name(c, cursor_return_address(c));
-    return strncmp(caller, "reflect.", 8) != 0 && cursor_word(c, cursor_argument(c, 1)) > 1;
+    const char *caller = inspector_go_name(c->in, inspector_return_address(c->in));
+    return strncmp(caller, "reflect.", 8) != 0 && inspector_word(c->in, inspector_argument(c->in, 1)) > 1;
 }
 
 const struct input_source *input_here(struct cursor *c)
 {
-    const char *function = cursor_function_name(c, cursor_pc(c));
+    const char *function = inspector_go_name(c->in, inspector_pc(c->in));
     for (const struct input_source *s = sources; s < sources + COUNT(sources); s++) {
-        if (!strcmp(s->function, function) && source_address(c, s) == cursor_pc(c))
+        if (!strcmp(s->function, function) && source_address(c, s) == inspector_pc(c->in))
             return can_differ(c, s) ? s : NULL;
     }
-    return sites_have(&c->binary->clocks, cursor_pc(c)) ? &rust_clock : NULL;
+    return sites_have(&c->binary->clocks, inspector_pc(c->in)) ? &rust_clock : NULL;
 }
 
 bool rerun_continues(struct rerun *r)
 {
-    cursor_break(r->cursor, r->end->pc);
+    inspector_break(r->cursor->in, r->end->pc);
     while (cursor_move(r->cursor)) {
-        if (cursor_task(r->cursor) != r->end->task)
+        if (inspector_task(r->cursor->in) != r->end->task)
             continue;
-        r->applies -= cursor_pc(r->cursor) == r->end->pc;
+        r->applies -= inspector_pc(r->cursor->in) == r->end->pc;
         return r->applies > 0;
     }
     return false;
@@ -96,16 +96,16 @@ bool rerun_continues(struct rerun *r)
 static void result_alter(struct cursor *c, const struct input_source *s, const uint64_t buffer[2], int64_t sign)
 {
     const int64_t seconds = sign * CLOCK_SHIFT_SECONDS;
-    const uint64_t first = cursor_result(c, s->arguments, 0);
+    const uint64_t first = inspector_result(c->in, s->arguments, 0);
     uint8_t bytes[BUFFER_MOST];
     const size_t length = buffer[1] < sizeof bytes ? buffer[1] : sizeof bytes;
     if (s->alteration == ALTER_TIME) { /* time.Now has its seconds in the first word, and a monotonic reading. */
-        cursor_result_set(c, 0, 1, cursor_result(c, 0, 1) + (uint64_t)(seconds * 1000000000));
-        cursor_result_set(c, 0, 0, (first + ((uint64_t)seconds << 30)) & ~(first & -first & 0x3fffffff));
+        inspector_result_set(c->in, 0, 1, inspector_result(c->in, 0, 1) + (uint64_t)(seconds * 1000000000));
+        inspector_result_set(c->in, 0, 0, (first + ((uint64_t)seconds << 30)) & ~(first & -first & 0x3fffffff));
     } else if (s->alteration == ALTER_DURATION) {
-        cursor_result_set(c, s->arguments, 0, first + (uint64_t)(seconds * 1000000007));
+        inspector_result_set(c->in, s->arguments, 0, first + (uint64_t)(seconds * 1000000007));
     } else if (s->alteration == ALTER_NUMBER) {
-        cursor_result_set(c, s->arguments, 0, (first + (uint64_t)sign * RANDOM_SHIFT) & INT64_MAX);
+        inspector_result_set(c->in, s->arguments, 0, (first + (uint64_t)sign * RANDOM_SHIFT) & INT64_MAX);
     } else if (reader_read(&c->reader, buffer[0], bytes, length)) {
         for (size_t i = 0; i < length; i++)
             bytes[i] += (uint8_t)(sign * 37);
@@ -122,16 +122,16 @@ void rerun_alter(struct rerun *r, enum states_input_kind kind, const struct stat
     while (rerun_continues(r)) {
         const struct input_source *s = open ? NULL : input_here(c);
         struct states_line at;
-        if (open && cursor_pc(c) == returns_to) {
+        if (open && inspector_pc(c->in) == returns_to) {
             result_alter(c, open, buffer, sign);
             open = NULL;
         } else if (s && s->alteration && s->kind == kind &&
                    (!line || (cursor_line(c, false, &at) && lines_equal(&at, line)))) {
             open = s;
-            returns_to = cursor_return_address(c);
-            buffer[0] = cursor_argument(c, s->arguments);
-            buffer[1] = cursor_argument(c, s->arguments + 1);
-            cursor_break(c, returns_to);
+            returns_to = inspector_return_address(c->in);
+            buffer[0] = inspector_argument(c->in, s->arguments);
+            buffer[1] = inspector_argument(c->in, s->arguments + 1);
+            inspector_break(c->in, returns_to);
         }
     }
 }

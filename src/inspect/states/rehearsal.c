@@ -39,23 +39,23 @@ static void clock_observe(void *context, struct cursor *c)
 {
     struct rehearsal *h = context;
     const struct replica_position *now = &h->replica->now;
-    const bool is_inside = (now->is_inside || now->is_always_inside) && cursor_task(c) == now->task;
+    const bool is_inside = (now->is_inside || now->is_always_inside) && inspector_task(c->in) == now->task;
     const struct input_source *s = is_inside ? input_here(c) : NULL;
     if (s && s->kind == STATES_CLOCK && s->alteration)
-        h->path = h->path * 31 + cursor_return_address(c);
+        h->path = h->path * 31 + inspector_return_address(c->in);
 }
 
 static void clock_rehearse(struct rehearsal *h, size_t moment, size_t begin)
 {
     struct cursor *c = h->cursor;
     struct rerun rerun = {c, &h->replica->moment[moment], 1};
-    const size_t end = tracer_bookmark(c->tracer);
-    const size_t points = c->points;
+    const size_t end = tracer_bookmark(c->in->tracer);
+    const size_t points = c->in->points;
     struct image *real = cursor_image(c, h->replica);
     if (cursor_return(c, begin))
         rerun_alter(&rerun, STATES_CLOCK, NULL, 1);
     twin_compare(h, moment, STATES_OTHER_CLOCK, real, rerun.applies ? NULL : cursor_image(c, h->replica));
-    cursor_keep_points(c, points);
+    inspector_keep_points(c->in, points);
     cursor_return(c, end);
     h->count++;
 }
@@ -65,7 +65,7 @@ static bool restore_rehearse(struct rehearsal *h, size_t moment)
     struct cursor *c = h->cursor;
     struct injection call;
     struct image *real = cursor_image(c, h->replica);
-    cursor_keep_points(c, 0);
+    inspector_keep_points(c->in, 0);
     injection_init(&call, c);
     const bool is_restored = h->replica->driver->restore(&call, h->replica);
     injection_fini(&call);
@@ -85,7 +85,7 @@ static bool replica_rehearse(struct check *check, struct replica *r, size_t last
         c->context = &h;
     }
     for (size_t moment = 1; is_at_moment && moment <= last; moment++) {
-        const size_t begin = cursor_seek_apply(c, r) ? tracer_bookmark(c->tracer) : SIZE_MAX;
+        const size_t begin = cursor_seek_apply(c, r) ? tracer_bookmark(c->in->tracer) : SIZE_MAX;
         h.path = 0;
         is_at_moment = begin != SIZE_MAX && cursor_seek(c, r, moment);
         const uintptr_t times = (uintptr_t)map_get(&h.tried, h.path);
@@ -95,7 +95,7 @@ static bool replica_rehearse(struct check *check, struct replica *r, size_t last
             clock_rehearse(&h, moment, begin);
         }
     }
-    const bool is_done = !is_at_moment || !c->stop || !r->driver->restore || restore_rehearse(&h, last);
+    const bool is_done = !is_at_moment || c->has_failed || !r->driver->restore || restore_rehearse(&h, last);
     map_fini(&h.tried);
     cursor_close(c);
     return is_done;

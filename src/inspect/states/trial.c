@@ -33,7 +33,7 @@ static struct outcome snapshot_call(const struct trial *t)
     if (call.has_panicked && !call.bytes && !memchr(call.is_read, true, sizeof call.is_read))
         out.end = SNAPSHOT_REFUSED; /* "not implemented" */
     injection_fini(&call);
-    cursor_keep_points(t->cursor, 0);
+    inspector_keep_points(t->cursor->in, 0);
     if (!cursor_return(t->cursor, t->bookmark))
         out = (struct outcome){.end = SNAPSHOT_FAILED};
     return out;
@@ -57,13 +57,13 @@ const struct item *item_watchable(const struct item *root, const struct path *pa
 size_t cursor_watch(struct cursor *c, enum tracer_point_kind kind, const struct item *item)
 {
     const bool is_small = item->shape == ITEM_NUMBER && !item->is_indirect && item->type->size < 8;
-    return cursor_point(c, kind, item->address, is_small ? (unsigned)item->type->size : 8);
+    return cursor_watchpoint(c, kind, item->address, is_small ? (unsigned)item->type->size : 8);
 }
 
 bool cursor_alter(struct cursor *c, const struct item *item)
 {
     const enum type_kind kind = item->type && !item->is_indirect ? item->type->kind : TYPE_OPAQUE;
-    uint64_t word[2] = {cursor_word(c, item->address), cursor_word(c, item->address + 8)};
+    uint64_t word[2] = {inspector_word(c->in, item->address), inspector_word(c->in, item->address + 8)};
     if (kind == TYPE_OPAQUE)
         return false;
     if (item->shape == ITEM_TIME) { /* Its seconds are in one of two words. */
@@ -111,7 +111,7 @@ static void batch_try(const struct trial *t, const struct image *image, size_t *
     struct anchor *watched[TRACER_WATCHPOINTS];
     const struct item *item[TRACER_WATCHPOINTS];
     size_t count = 0;
-    cursor_keep_points(t->cursor, 0);
+    inspector_keep_points(t->cursor->in, 0);
     for (; *next < t->check->anchors && count < TRACER_WATCHPOINTS; ++*next) {
         struct anchor *a = t->check->anchor[*next];
         const bool is_wanted = needs_trial(a) && !strcmp(a->replica->type, t->replica->type);
@@ -130,7 +130,7 @@ static void batch_try(const struct trial *t, const struct image *image, size_t *
 
     const struct outcome o = snapshot_call(t);
     stub_note(t->check, &o);
-    for (size_t i = 0; i < count && t->cursor->stop; i++)
+    for (size_t i = 0; i < count && !t->cursor->has_failed; i++)
         anchor_judge(t, watched[i], item[i], &o, o.is_read[i]);
     if (o.end == SNAPSHOT_FAILED && ++t->check->failed_calls % TRIALS_MOST == 0)
         *next = t->check->anchors; /* This moment is of no use. */
@@ -153,8 +153,8 @@ static bool trial_begin(struct trial *t, struct check *c, const struct replica *
     *t = (struct trial){c, moment == SIZE_MAX ? NULL : cursor_open(c, r->process, true), r, 0};
     if (!t->cursor || !cursor_seek(t->cursor, r, moment))
         return false;
-    t->bookmark = tracer_bookmark(t->cursor->tracer);
-    cursor_keep_points(t->cursor, 0);
+    t->bookmark = tracer_bookmark(t->cursor->in->tracer);
+    inspector_keep_points(t->cursor->in, 0);
     return true;
 }
 
@@ -164,7 +164,7 @@ static void moment_try(struct check *c, struct replica *r, size_t moment)
     struct trial t;
     struct image *image = trial_begin(&t, c, r, moment) ? cursor_image(t.cursor, r) : NULL;
     for (int round = 0; image && round < 2; round++) {
-        for (size_t next = 0; next < c->anchors && t.cursor->stop;)
+        for (size_t next = 0; next < c->anchors && !t.cursor->has_failed;)
             batch_try(&t, image, &next);
     }
     image_free(image);

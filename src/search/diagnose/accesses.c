@@ -15,6 +15,7 @@
 
 struct follower {
     struct inspector *inspector;
+    const struct lines *lines;
     struct accesses *out;
     uint64_t task;
     uint64_t object[OBJECTS_MOST];
@@ -41,12 +42,6 @@ void accesses_fini(struct accesses *a)
 
 /* ---- which code is followed ---- */
 
-static const char *go_name(const struct inspector *in, uint64_t address)
-{
-    struct pclntab_function function;
-    return pclntab_find(&in->go->table, address, &function) ? pclntab_name(&in->go->table, &function) : "runtime.";
-}
-
 static bool begins_with_any(const char *name, const char *const *prefix)
 {
     while (*prefix && strncmp(name, *prefix, strlen(*prefix)) != 0)
@@ -54,7 +49,7 @@ static bool begins_with_any(const char *name, const char *const *prefix)
     return *prefix != NULL;
 }
 
-static bool is_followed(const struct inspector *in, uint64_t address)
+static bool is_followed(const struct follower *f, uint64_t address)
 {
     static const char *const containers[] = {"runtime.map",       "internal/runtime/maps.",
                                              "runtime.chansend",  "runtime.chanrecv",
@@ -63,13 +58,13 @@ static bool is_followed(const struct inspector *in, uint64_t address)
                                              "sync.(*Map)",       "container/",
                                              "slices.",           "maps.",
                                              "bytes.(*Buffer)",   NULL};
-    if (in->go) {
-        const char *name = go_name(in, address);
-        return go_library(name) == GO_PROGRAM || begins_with_any(name, containers);
+    if (f->inspector->go) {
+        const char *name = inspector_go_name(f->inspector, address);
+        return (*name && go_library(name) == GO_PROGRAM) || begins_with_any(name, containers);
     }
 
     /* The libraries of C++ and Rust are mostly compiled into the program. */
-    const struct line *line = lines_at(in->lines, address + CODE_NEAR);
+    const struct line *line = lines_at(f->lines, address + CODE_NEAR);
     return line && line->address + CODE_NEAR > address;
 }
 
@@ -77,7 +72,7 @@ static bool allocates(const struct inspector *in, uint64_t address)
 {
     static const char *const allocators[] = {"runtime.newobject", "runtime.mallocgc", "runtime.make",
                                              "runtime.growslice", NULL};
-    return in->go && begins_with_any(go_name(in, address), allocators);
+    return begins_with_any(inspector_go_name(in, address), allocators);
 }
 
 /* ---- one instruction ---- */
@@ -111,7 +106,7 @@ static size_t access_note(struct follower *f, uint64_t address, unsigned size, b
                          .is_read = !is_store,
                          .is_private = is_private(f, address),
                          .time = inspector_now(f->inspector),
-                         .event = tracer_stopped(f->inspector->tracer)->event};
+                         .event = f->inspector->stop->event};
     a->before = a->after = access_value(a, f->inspector);
     inspector_trace(f->inspector, false, &a->first);
     return out->count - 1;
@@ -120,7 +115,7 @@ static size_t access_note(struct follower *f, uint64_t address, unsigned size, b
 static bool step(struct follower *f)
 {
     struct inspector *in = f->inspector;
-    const struct tracer_stop *stop = tracer_stopped(in->tracer);
+    const struct tracer_stop *stop = in->stop;
     const uint64_t event = stop->event;
     uint8_t code[OPERAND_CODE] = {0};
     struct operand operand;
@@ -132,9 +127,10 @@ static bool step(struct follower *f)
             index[parts] =
                 access_note(f, operand.address + 8 * parts, operand.size < 8 ? operand.size : 8, operand.is_store);
 
-    stop = tracer_step(in->tracer, stop->tid, &in->error);
-    if (!stop || stop->reason != TRACER_STEPPED || stop->event != event) /* Other tasks may have run. */
-        return stop && stop->reason == TRACER_STEPPED;
+    if (!inspector_step(in))
+        return false;
+    if (stop->event != event) /* Other tasks may have run. */
+        return true;
     for (size_t i = 0; i < parts; i++) {
         struct access *a = &f->out->access[index[i]];
         const uint64_t value = access_value(a, in);
@@ -151,30 +147,30 @@ static bool step(struct follower *f)
 static bool call_skip(struct follower *f, uint64_t until)
 {
     struct inspector *in = f->inspector;
-    const bool is_allocation = allocates(in, inspector_register(in, TRACER_PC));
+    const bool is_allocation = allocates(in, inspector_pc(in));
     const uint64_t back = inspector_word(in, inspector_register(in, TRACER_SP));
-    if (!is_followed(in, back) || !inspector_run_to(in, f->task, back, until))
+    if (!is_followed(f, back) || !inspector_run_to(in, f->task, back, until))
         return false;
     if (is_allocation && f->objects < OBJECTS_MOST)
         f->object[f->objects++] = inspector_register(in, REGISTER_AX);
     return true;
 }
 
-void accesses_follow(struct accesses *a, struct inspector *in, const struct accesses_limit *limit)
+void accesses_follow(struct accesses *a, struct review *review, const struct accesses_limit *limit)
 {
-    struct follower f = {.inspector = in, .out = a, .task = inspector_task(in)};
+    struct inspector *in = review->in;
+    struct follower f = {.inspector = in, .lines = review->lines, .out = a, .task = inspector_task(in)};
     *a = (struct accesses){0};
-    if (!inspector_set_points(in, NULL, 0))
-        return;
+    inspector_keep_points(in, 0);
 
     const uint64_t until =
         limit->event < inspector_event_at(in, limit->time) ? limit->event : inspector_event_at(in, limit->time);
     for (unsigned i = 0; i < limit->instructions && a->count < ACCESSES_MOST; i++) {
-        const uint64_t address = inspector_register(in, TRACER_PC);
-        const bool is_over = tracer_stopped(in->tracer)->event > until || inspector_task(in) != f.task;
+        const uint64_t address = inspector_pc(in);
+        const bool is_over = in->stop->event > until || inspector_task(in) != f.task;
         if (is_over || (i && limit->ends_at && limit->ends_at(limit->context, address)))
             return;
-        if (!(is_followed(in, address) ? step(&f) : call_skip(&f, until)))
+        if (!(is_followed(&f, address) ? step(&f) : call_skip(&f, until)))
             return;
     }
 }

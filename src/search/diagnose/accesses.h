@@ -2,7 +2,7 @@
 #ifndef DRD_DIAGNOSE_ACCESSES_H
 #define DRD_DIAGNOSE_ACCESSES_H
 
-#include "diagnose/inspector.h"
+#include "diagnose/review.h"
 
 /* One place in memory, of up to 8 bytes. */
 struct access {
@@ -31,7 +31,7 @@ struct accesses_limit {
 };
 
 /* Follows the running task. It steps over the language's library, except for Go's maps and channels. */
-void accesses_follow(struct accesses *a, struct inspector *in, const struct accesses_limit *limit);
+void accesses_follow(struct accesses *a, struct review *review, const struct accesses_limit *limit);
 void accesses_fini(struct accesses *a);
 
 uint64_t access_value(const struct access *a, struct inspector *in); /* now */

@@ -101,12 +101,12 @@ struct site {
 };
 
 /* The first read of each line. A seed is read early. */
-static size_t sites_list(struct inspector *in, const struct reads *r, struct site *site)
+static size_t sites_list(struct review *review, const struct reads *r, struct site *site)
 {
     size_t sites = 0;
     for (size_t i = 0; i < r->count && i < STACKS_MOST && sites < SINGLE_READS; i++) {
         const struct diagnosis_frame *at = &site[sites].stack.frame[0];
-        if (!inspector_goto(in, r->read[i].event) || !inspector_stack(in, false, &site[sites].stack))
+        if (!review_stack_at(review, r->read[i].event, &site[sites].stack))
             continue;
 
         bool is_new = true;
@@ -121,13 +121,13 @@ static size_t sites_list(struct inspector *in, const struct reads *r, struct sit
 static void single_reads_try(struct session *s, struct reads *r, uint64_t passing_shift)
 {
     struct diagnosis_input *input = &s->result.input;
-    struct inspector in;
-    if (!inspector_open(&in, &s->subject, s->base_path, s->test.process))
+    struct review review;
+    if (!review_open(&review, &s->subject, s->base_path, s->test.process))
         return;
     struct site *site = xcalloc(SINGLE_READS, sizeof *site);
     qsort(r->read, r->count, sizeof *r->read, by_event);
-    const size_t sites = sites_list(&in, r, site);
-    inspector_close(&in);
+    const size_t sites = sites_list(&review, r, site);
+    review_close(&review);
 
     for (size_t i = 0; i < sites && input->sites < DIAGNOSIS_SITES; i++) {
         const struct plan_step step = {.kind = PLAN_CLOCK,
@@ -143,12 +143,12 @@ static void single_reads_try(struct session *s, struct reads *r, uint64_t passin
 static bool second_describe(struct session *s, const uint64_t event[2])
 {
     struct diagnosis_input found = {.kind = INPUT_FULL_SECOND};
-    struct inspector in;
-    if (session_is_over(s) || !inspector_open(&in, &s->subject, s->base_path, s->test.process))
+    struct review review;
+    if (session_is_over(s) || !review_open(&review, &s->subject, s->base_path, s->test.process))
         return false;
     for (size_t i = 0; i < 2; i++)
-        found.sites += inspector_goto(&in, event[i]) && inspector_stack(&in, false, &found.site[i]);
-    inspector_close(&in);
+        found.sites += review_stack_at(&review, event[i], &found.site[i]);
+    review_close(&review);
     if (found.sites == 2)
         s->result.input = found;
     return found.sites == 2;

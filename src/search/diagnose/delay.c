@@ -41,12 +41,12 @@ static size_t delays_list(struct session *s)
 /* A hold is named by its round, which is a period of time, so it misses its visit if the test waits earlier. */
 static bool hold_convert(struct session *s, struct plan_step *step)
 {
-    struct inspector in;
-    if (!strchr(step->words, ':') || !inspector_open(&in, &s->subject, s->base_path, step->hold.process))
+    struct review review;
+    if (!strchr(step->words, ':') || !review_open(&review, &s->subject, s->base_path, step->hold.process))
         return false;
-    const struct run_hold *hold = inspector_hold_of(&in, step);
-    const uint32_t visit = hold ? visits_before(&in, step->hold.key, hold->event) : 0;
-    inspector_close(&in);
+    const struct run_hold *hold = review_hold_of(&review, step);
+    const uint32_t visit = hold ? visits_before(&review, step->hold.key, hold->event) : 0;
+    review_close(&review);
     if (!visit)
         return false;
 
@@ -131,21 +131,21 @@ static void test_line_at(const struct test *t, uint64_t time, struct diagnosis_f
     *out = stack.test;
 }
 
-static void delay_describe(struct session *s, struct inspector *in, size_t index)
+static void delay_describe(struct session *s, struct review *review, size_t index)
 {
     const struct plan_step *step = &s->base.step[s->delay_step[index]];
-    const struct run_hold *hold = inspector_hold_of(in, step);
+    const struct run_hold *hold = review_hold_of(review, step);
     struct diagnosis_delay *d = &s->result.delay[index];
     if (!hold)
         return;
 
-    if (inspector_goto(in, hold->event) && inspector_stack(in, false, &d->stack)) {
+    if (review_stack_at(review, hold->event, &d->stack)) {
         const size_t frame = diagnosis_users_frame(&d->stack);
         const struct stack_frame *top;
-        const bool is_here = inspector_frames_at(in, inspector_register(in, TRACER_PC), &top) &&
+        const bool is_here = inspector_frames_at(review->in, inspector_pc(review->in), &top) &&
                              top->frame.line == d->stack.frame[frame].line;
-        inspector_values(in, EXCERPT_DELAY, &d->stack, frame,
-                         (struct excerpt_visit){.task = d->stack.task, .event = hold->event, .is_here = is_here});
+        review_values(review, EXCERPT_DELAY, &d->stack, frame,
+                      (struct excerpt_visit){.task = d->stack.task, .event = hold->event, .is_here = is_here});
     }
     test_line_at(&s->test, hold->time, &d->test_from);
     test_line_at(&s->test, hold->time + d->ns, &d->test_to);
@@ -157,10 +157,10 @@ static void delay_describe(struct session *s, struct inspector *in, size_t index
 
 void delays_describe(struct session *s)
 {
-    struct inspector in;
-    if (inspector_open(&in, &s->subject, s->base_path, s->test.process)) {
-        s->result.is_go = in.go != NULL;
-        test_read(s, &in);
+    struct review review;
+    if (review_open(&review, &s->subject, s->base_path, s->test.process)) {
+        s->result.is_go = review.in->go != NULL;
+        test_read(s, &review);
     }
 
     for (size_t i = 0; i < s->result.delays; i++) {
@@ -169,13 +169,13 @@ void delays_describe(struct session *s)
         *d = (struct diagnosis_delay){.process = process_of(s, step), .ns = plan_delay_ns(step)};
         d->visit = step->kind == PLAN_SLEEP ? step->sleep.visit : 0;
         text_copy(step->words, d->place, sizeof d->place);
-        if (in.number != d->process) {
-            inspector_close(&in);
-            if (!inspector_open(&in, &s->subject, s->base_path, d->process))
+        if (!review.in || review.in->number != d->process) {
+            review_close(&review);
+            if (!review_open(&review, &s->subject, s->base_path, d->process))
                 continue;
-            s->result.is_go = in.go != NULL;
+            s->result.is_go = review.in->go != NULL;
         }
-        delay_describe(s, &in, i);
+        delay_describe(s, &review, i);
     }
-    inspector_close(&in);
+    review_close(&review);
 }

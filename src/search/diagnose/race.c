@@ -2,12 +2,10 @@
  * instruction. Then watchpoints show what other tasks did with its memory while it slept. */
 #include "diagnose/session.h"
 
-#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
 #include "diagnose/accesses.h"
-#include "util/alloc.h"
 
 #define INSTRUCTIONS 6000
 #define WATCHED_MOST 48
@@ -41,21 +39,21 @@ struct watch {
 };
 
 /* Leaves the task at the end of its pause. */
-static bool pause_find(struct inspector *in, const struct plan_step *step, struct pause *p)
+static bool pause_find(struct review *review, const struct plan_step *step, struct pause *p)
 {
-    const struct run_hold *hold = inspector_hold_of(in, step);
-    if (!hold || !inspector_goto(in, hold->event))
+    const struct run_hold *hold = review_hold_of(review, step);
+    if (!hold || !inspector_goto(review->in, hold->event))
         return false;
-    *p = (struct pause){.task = inspector_task(in),
-                        .address = inspector_register(in, TRACER_PC),
+    *p = (struct pause){.task = inspector_task(review->in),
+                        .address = inspector_pc(review->in),
                         .first_event = hold->event,
                         .begins = hold->time};
     do {
-        if (!inspector_run_to(in, p->task, p->address, in->events - 1))
+        if (!inspector_run_to(review->in, p->task, p->address, review->in->events - 1))
             return false;
-    } while (inspector_now(in) < hold->time + hold->ns);
-    p->last_event = tracer_stopped(in->tracer)->event;
-    p->ends = inspector_now(in);
+    } while (inspector_now(review->in) < hold->time + hold->ns);
+    p->last_event = review->in->stop->event;
+    p->ends = inspector_now(review->in);
     return true;
 }
 
@@ -66,7 +64,7 @@ static bool is_in_lock(struct inspector *in, const struct stack_trace *trace)
                                         "::Mutex",       "::RwLock",        "::poison",      "::Arc<",    "pthread_",
                                         "_Sp_counted",   "runtime.lock",    "runtime.unlock"};
     const struct stack_frame *frame;
-    const size_t frames = unwinder_name(in->unwinder, trace, &frame);
+    const size_t frames = inspector_name(in, trace, &frame);
     for (size_t i = 0; i < frames && !stack_frame_is_own(&frame[i]); i++)
         for (size_t k = 0; k < sizeof names / sizeof *names; k++)
             if (strstr(frame[i].frame.function, names[k]))
@@ -99,50 +97,48 @@ static void changed_reads_add(struct watch *w, struct inspector *in, const struc
 }
 
 /* Runs through the pause once, and notes the first use of each access by another task. */
-static void watch_pass(struct inspector *in, const struct pause *p, const struct watch *w, size_t first,
+static void watch_pass(struct review *review, const struct pause *p, const struct watch *w, size_t first,
                        struct meeting met[TRACER_WATCHPOINTS])
 {
     const size_t count = MIN(TRACER_WATCHPOINTS, w->count - first);
-    struct tracer_point point[TRACER_WATCHPOINTS];
     uint64_t value[TRACER_WATCHPOINTS];
-    const uint64_t event = MAX(p->first_event, w->from ? inspector_event_at(in, w->from) - 1 : 0);
-    if (!inspector_goto(in, event))
+    const uint64_t event = MAX(p->first_event, w->from ? inspector_event_at(review->in, w->from) - 1 : 0);
+    if (!inspector_goto(review->in, event))
         return;
     for (size_t i = 0; i < count; i++) {
-        point[i] = access_watchpoint(w->access[first + i], w->kind);
-        value[i] = access_value(w->access[first + i], in);
+        inspector_point(review->in, access_watchpoint(w->access[first + i], w->kind), i);
+        value[i] = access_value(w->access[first + i], review->in);
     }
-    if (!inspector_set_points(in, point, count))
-        return;
 
-    const struct tracer_stop *stop;
-    for (int hits = 0; hits < HITS_MOST && (stop = inspector_next_hit(in, p->last_event)); hits++) {
-        const uint64_t task = inspector_task(in);
+    const struct tracer_stop *stop = review->in->stop;
+    for (int hits = 0; hits < HITS_MOST && inspector_next_hit(review->in, p->last_event); hits++) {
+        const uint64_t task = inspector_task(review->in);
         struct stack_trace trace;
-        for (const size_t *hit = stop->hit; task && task != p->task && hit < stop->hit + stop->hits; hit++) {
-            const struct access *a = w->access[first + *hit];
-            struct meeting *m = &met[*hit];
+        for (size_t hit = 0; task && task != p->task && hit < stop->hits; hit++) {
+            const size_t i = inspector_hit_tag(review->in, hit);
+            const struct access *a = w->access[first + i];
+            struct meeting *m = &met[i];
             const bool is_better = !m->access || (task == w->preferred_task && m->task != task);
-            if (!is_better || (w->kind == TRACER_WRITE && access_value(a, in) == value[*hit]))
+            if (!is_better || (w->kind == TRACER_WRITE && access_value(a, review->in) == value[i]))
                 continue;
-            inspector_trace(in, true, &trace);
-            struct meeting found = {.access = a, .task = task, .time = inspector_now(in), .event = stop->event};
-            found.before = value[*hit];
-            found.after = access_value(a, in);
-            if (!is_in_lock(in, &trace) && inspector_name(in, &trace, task, &found.stack) &&
+            inspector_trace(review->in, true, &trace);
+            struct meeting found = {.access = a, .task = task, .time = inspector_now(review->in), .event = stop->event};
+            found.before = value[i];
+            found.after = access_value(a, review->in);
+            if (!is_in_lock(review->in, &trace) && review_name(review, &trace, task, &found.stack) &&
                 has_users_frame(&found.stack))
                 *m = found;
         }
     }
-    inspector_set_points(in, NULL, 0);
+    inspector_keep_points(review->in, 0);
 }
 
-static bool meeting_find(struct inspector *in, const struct pause *p, const struct watch *w, struct meeting *out)
+static bool meeting_find(struct review *review, const struct pause *p, const struct watch *w, struct meeting *out)
 {
     out->access = NULL;
     for (size_t first = 0; first < w->count; first += TRACER_WATCHPOINTS) {
         struct meeting met[TRACER_WATCHPOINTS] = {0};
-        watch_pass(in, p, w, first, met);
+        watch_pass(review, p, w, first, met);
         for (const struct meeting *m = met; m < met + TRACER_WATCHPOINTS; m++) {
             const bool is_preferred = m->access && (!w->preferred_task || m->task == w->preferred_task);
             if (is_preferred || !out->access)
@@ -164,10 +160,10 @@ static void change_note(struct diagnosis_race *race, uint64_t before, uint64_t a
 }
 
 /* Reads the values of the line in which a task used the memory, just before the event. */
-static void access_values(struct inspector *in, enum excerpt_role role, const struct diagnosis_stack *stack,
+static void access_values(struct review *review, enum excerpt_role role, const struct diagnosis_stack *stack,
                           struct tracer_point use, uint64_t event)
 {
-    inspector_values(in, role, stack, 0, (struct excerpt_visit){.task = stack->task, .event = event, .anchor = use});
+    review_values(review, role, stack, 0, (struct excerpt_visit){.task = stack->task, .event = event, .anchor = use});
 }
 
 /* ---- what the test read too early ---- */
@@ -183,60 +179,60 @@ static bool leaves_failing_lines(const void *context, uint64_t address)
     return is_near && failed->line >= s->wait->frame.line;
 }
 
-static uint64_t delayed_task(const struct session *s, struct inspector *in)
+static uint64_t delayed_task(const struct session *s, struct review *review)
 {
-    const bool is_here = s->result.delays && s->result.delay[0].process == in->number;
-    const struct run_hold *hold = is_here ? inspector_hold_of(in, &s->base.step[s->delay_step[0]]) : NULL;
-    return hold && inspector_goto(in, hold->event) ? inspector_task(in) : 0;
+    const bool is_here = s->result.delays && s->result.delay[0].process == review->in->number;
+    const struct run_hold *hold = is_here ? review_hold_of(review, &s->base.step[s->delay_step[0]]) : NULL;
+    return hold && inspector_goto(review->in, hold->event) ? inspector_task(review->in) : 0;
 }
 
 /* The read was found in the run that passed, but only the run that failed has the wrong value. */
 static void early_values_read(struct session *s, struct tracer_point read)
 {
-    struct inspector in;
-    if (!inspector_open(&in, &s->subject, s->base_path, s->test.process))
+    struct review review;
+    if (!review_open(&review, &s->subject, s->base_path, s->test.process))
         return;
-    inspector_values(
-        &in, EXCERPT_EARLY, &s->result.race.early, 0,
+    review_values(
+        &review, EXCERPT_EARLY, &s->result.race.early, 0,
         (struct excerpt_visit){
             .task = s->subject.test_task, .event = s->test.event, .anchor = read, .anchor_from = s->wait->event});
-    inspector_close(&in);
+    review_close(&review);
 }
 
 /* In the run that passed with a wait, the value changes during the wait. */
 static bool early_read_find(struct session *s)
 {
     const struct plan_step sleep = test_step_sleep(&s->test, s->wait, s->result.wait.ns);
-    struct inspector in;
+    struct review review;
     struct pause pause;
     struct accesses reads = {0};
     struct meeting write = {0};
-    if (!inspector_open(&in, &s->subject, s->kept[KEPT_PASSING], s->test.process))
+    if (!review_open(&review, &s->subject, s->kept[KEPT_PASSING], s->test.process))
         return false;
 
-    struct watch watch = {.from = s->delay_ends, .preferred_task = delayed_task(s, &in)};
-    if (pause_find(&in, &sleep, &pause)) {
-        const struct accesses_limit limit = {INSTRUCTIONS, in.events - 1, pause.ends + FOLLOWED_TIME,
+    struct watch watch = {.from = s->delay_ends, .preferred_task = delayed_task(s, &review)};
+    if (pause_find(&review, &sleep, &pause)) {
+        const struct accesses_limit limit = {INSTRUCTIONS, review.in->events - 1, pause.ends + FOLLOWED_TIME,
                                              leaves_failing_lines, s};
-        accesses_follow(&reads, &in, &limit);
+        accesses_follow(&reads, &review, &limit);
     }
-    if (reads.count && inspector_goto(&in, pause.first_event))
-        changed_reads_add(&watch, &in, &reads);
+    if (reads.count && inspector_goto(review.in, pause.first_event))
+        changed_reads_add(&watch, review.in, &reads);
 
     struct diagnosis_race race = {.kind = RACE_READ_TOO_EARLY};
     struct tracer_point read = {0};
-    if (meeting_find(&in, &pause, &watch, &write) &&
-        inspector_name(&in, &write.access->first, pause.task, &race.early)) {
+    if (meeting_find(&review, &pause, &watch, &write) &&
+        review_name(&review, &write.access->first, pause.task, &race.early)) {
         read = access_watchpoint(write.access, TRACER_ACCESS);
         race.late = write.stack;
         race.is_update = write.access->change.depth > 0;
         race.gap_ns = write.time - pause.begins;
         change_note(&race, write.before, write.after);
         s->result.race = race;
-        access_values(&in, EXCERPT_LATE, &race.late, access_watchpoint(write.access, TRACER_WRITE), write.event);
+        access_values(&review, EXCERPT_LATE, &race.late, access_watchpoint(write.access, TRACER_WRITE), write.event);
     }
     accesses_fini(&reads);
-    inspector_close(&in);
+    review_close(&review);
     if (s->result.race.kind == RACE_READ_TOO_EARLY)
         early_values_read(s, read);
     return s->result.race.kind != RACE_NONE;
@@ -244,36 +240,36 @@ static bool early_read_find(struct session *s)
 
 /* ---- what happened during the delay ---- */
 
-static void late_access_find(struct session *s, struct inspector *in, const struct pause *p)
+static void late_access_find(struct session *s, struct review *review, const struct pause *p)
 {
     const struct accesses_limit limit = {
-        .instructions = INSTRUCTIONS, .event = in->events - 1, .time = p->ends + FOLLOWED_TIME};
+        .instructions = INSTRUCTIONS, .event = review->in->events - 1, .time = p->ends + FOLLOWED_TIME};
     struct accesses all;
-    accesses_follow(&all, in, &limit);
+    accesses_follow(&all, review, &limit);
 
     /* If a wait helps, the other access comes after the line of that wait. */
     struct watch writes = {.kind = TRACER_ACCESS, .from = s->wait ? s->wait->time : 0};
     struct watch reads = {.from = writes.from};
     for (const struct access *a = all.access; a < all.access + all.count; a++)
         if (a->change.depth && a->after != a->before && !a->is_private)
-            watch_add(&writes, in, a);
-    if (inspector_goto(in, p->first_event))
-        changed_reads_add(&reads, in, &all);
+            watch_add(&writes, review->in, a);
+    if (inspector_goto(review->in, p->first_event))
+        changed_reads_add(&reads, review->in, &all);
 
     struct meeting write;
     struct meeting read;
-    meeting_find(in, p, &writes, &write);
-    meeting_find(in, p, &reads, &read);
+    meeting_find(review, p, &writes, &write);
+    meeting_find(review, p, &reads, &read);
     const bool is_write = write.access && (!read.access || write.access <= read.access || s->wait);
     const struct meeting *m = is_write ? &write : &read;
     struct diagnosis_race race = {.kind = is_write ? RACE_LATE_WRITE : RACE_LATE_READ, .early = m->stack};
-    if (m->access && inspector_name(in, is_write ? &m->access->change : &m->access->first, p->task, &race.late)) {
+    if (m->access && review_name(review, is_write ? &m->access->change : &m->access->first, p->task, &race.late)) {
         race.gap_ns = m->access->time - m->time;
         change_note(&race, is_write ? m->access->before : m->before, is_write ? m->access->after : m->after);
         s->result.race = race;
-        access_values(in, EXCERPT_EARLY, &race.early, access_watchpoint(m->access, is_write ? writes.kind : reads.kind),
-                      m->event);
-        access_values(in, EXCERPT_LATE, &race.late,
+        access_values(review, EXCERPT_EARLY, &race.early,
+                      access_watchpoint(m->access, is_write ? writes.kind : reads.kind), m->event);
+        access_values(review, EXCERPT_LATE, &race.late,
                       access_watchpoint(m->access, is_write ? TRACER_WRITE : TRACER_ACCESS),
                       is_write ? m->access->change_event : m->access->event);
     }
@@ -281,56 +277,53 @@ static void late_access_find(struct session *s, struct inspector *in, const stru
 }
 
 /* Goes back by a few lines of the delayed function. */
-static bool lines_back(struct inspector *in, const struct pause *p)
+static bool lines_back(struct review *review, const struct pause *p)
 {
     const struct line *line;
-    const size_t lines = inspector_function_lines(in, p->address, &line);
-    struct tracer_point *point = xcalloc(lines + 1, sizeof *point);
+    const size_t lines = review_function_lines(review, p->address, &line);
     size_t bookmark[LINES_BEFORE + 1];
     size_t hits = 0;
-    size_t points = 0;
     for (size_t i = 0; i < lines; i++)
         if (line[i].is_first)
-            point[points++].address = line[i].address;
+            inspector_break(review->in, line[i].address);
 
     const uint64_t first = p->first_event > EVENTS_BEFORE ? p->first_event - EVENTS_BEFORE : 0;
-    const bool is_armed = inspector_goto(in, first) && inspector_set_points(in, point, points);
-    for (int all = 0; is_armed && all < 10 * HITS_MOST && inspector_next_hit(in, p->first_event); all++)
-        if (inspector_task(in) == p->task)
-            bookmark[hits++ % (LINES_BEFORE + 1)] = tracer_bookmark(in->tracer);
-    free(point);
+    const bool is_before = inspector_goto(review->in, first);
+    for (int all = 0; is_before && all < 10 * HITS_MOST && inspector_next_hit(review->in, p->first_event); all++)
+        if (inspector_task(review->in) == p->task)
+            bookmark[hits++ % (LINES_BEFORE + 1)] = tracer_bookmark(review->in->tracer);
+    inspector_keep_points(review->in, 0);
 
-    const bool has_arrived = tracer_stopped(in->tracer)->event == p->first_event;
+    const bool has_arrived = review->in->stop->event == p->first_event;
     const size_t oldest = hits > LINES_BEFORE ? hits % (LINES_BEFORE + 1) : 0;
-    return inspector_set_points(in, NULL, 0) && hits && has_arrived &&
-           tracer_return(in->tracer, bookmark[oldest], &in->error);
+    return hits && has_arrived && inspector_return(review->in, bookmark[oldest]);
 }
 
 /* The delayed task had read a value, and went on with it although it had changed. */
-static void stale_read_find(struct session *s, struct inspector *in, const struct pause *p)
+static void stale_read_find(struct session *s, struct review *review, const struct pause *p)
 {
     const struct accesses_limit limit = {.instructions = INSTRUCTIONS, .event = p->first_event, .time = UINT64_MAX};
     struct accesses all = {0};
     struct watch watch = {.kind = TRACER_WRITE, .from = s->wait ? s->wait->time : 0};
-    if (lines_back(in, p))
-        accesses_follow(&all, in, &limit);
-    const bool is_complete = all.count && tracer_stopped(in->tracer)->event >= p->first_event;
-    if (is_complete && inspector_goto(in, p->last_event - 1))
+    if (lines_back(review, p))
+        accesses_follow(&all, review, &limit);
+    const bool is_complete = all.count && review->in->stop->event >= p->first_event;
+    if (is_complete && inspector_goto(review->in, p->last_event - 1))
         for (const struct access *a = all.access + all.count; a-- > all.access;)
             if (a->is_read && !a->change.depth && a->time + FOLLOWED_TIME / 10 >= p->begins &&
-                access_value(a, in) != a->before)
-                watch_add(&watch, in, a);
+                access_value(a, review->in) != a->before)
+                watch_add(&watch, review->in, a);
 
     struct meeting write;
     struct diagnosis_race race = {.kind = RACE_STALE_READ};
-    if (meeting_find(in, p, &watch, &write) && inspector_name(in, &write.access->first, p->task, &race.early)) {
+    if (meeting_find(review, p, &watch, &write) && review_name(review, &write.access->first, p->task, &race.early)) {
         race.late = write.stack;
         race.gap_ns = write.time - p->begins;
         change_note(&race, write.before, write.after);
         s->result.stale = race;
-        access_values(in, EXCERPT_STALE, &race.early, access_watchpoint(write.access, TRACER_ACCESS),
+        access_values(review, EXCERPT_STALE, &race.early, access_watchpoint(write.access, TRACER_ACCESS),
                       write.access->event);
-        access_values(in, EXCERPT_CHANGE, &race.late, access_watchpoint(write.access, TRACER_WRITE), write.event);
+        access_values(review, EXCERPT_CHANGE, &race.late, access_watchpoint(write.access, TRACER_WRITE), write.event);
     }
     accesses_fini(&all);
 }
@@ -342,16 +335,16 @@ static bool order_find(struct session *s)
     const struct plan_step *step = &s->base.step[s->delay_step[0]];
     bool has_ended = false;
     for (size_t i = 0; i < 2 && !has_ended && s->result.delays && s->result.delay[0].stack.frames; i++) {
-        struct inspector in;
+        struct review review;
         struct pause pause;
-        if (!inspector_open(&in, &s->subject, run[i], s->result.delay[0].process))
+        if (!review_open(&review, &s->subject, run[i], s->result.delay[0].process))
             continue;
-        has_ended = pause_find(&in, step, &pause);
+        has_ended = pause_find(&review, step, &pause);
         if (has_ended) {
-            late_access_find(s, &in, &pause);
-            stale_read_find(s, &in, &pause);
+            late_access_find(s, &review, &pause);
+            stale_read_find(s, &review, &pause);
         }
-        inspector_close(&in);
+        review_close(&review);
     }
     return s->result.race.kind || s->result.stale.kind;
 }

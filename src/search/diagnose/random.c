@@ -100,28 +100,22 @@ static bool is_called_directly(struct inspector *in, const struct stack_trace *t
     return trace->depth > 1 && inspector_frames_at(in, trace->pc[1], &frame) && stack_frame_is_own(frame);
 }
 
-static void uses_find(struct session *s, struct inspector *in)
+static void uses_find(struct session *s, struct review *review)
 {
     struct diagnosis_input *found = xcalloc(INPUT_KINDS, sizeof *found);
-    struct tracer_point point[USES];
-    const struct use *use[USES];
-    size_t points = 0;
-    for (const struct use *u = uses; u < uses + USES; u++) {
-        use[points] = u;
-        point[points] = (struct tracer_point){.address = inspector_go_function(in, u->function)};
-        points += point[points].address != 0;
-    }
+    for (size_t i = 0; i < USES; i++)
+        inspector_point(review->in,
+                        (struct tracer_point){.address = inspector_go_function(review->in, uses[i].function)}, i);
 
     const uint64_t first = s->test.steps ? s->test.step[0].event : 0;
-    const bool is_armed = inspector_goto(in, first ? first - 1 : 0) && inspector_set_points(in, point, points);
-    const struct tracer_stop *stop;
-    for (int hits = 0; is_armed && hits < USES_MOST && (stop = inspector_next_hit(in, s->test.event)); hits++) {
-        const enum diagnosis_input_kind kind = use[stop->hit[0]]->kind;
+    const bool is_before = inspector_goto(review->in, first ? first - 1 : 0);
+    for (int hits = 0; is_before && hits < USES_MOST && inspector_next_hit(review->in, s->test.event); hits++) {
+        const enum diagnosis_input_kind kind = uses[inspector_hit_tag(review->in, 0)].kind;
         struct stack_trace trace;
         struct diagnosis_stack stack;
-        inspector_trace(in, false, &trace);
-        if ((kind == INPUT_MATH_RAND || is_called_directly(in, &trace)) &&
-            inspector_name(in, &trace, inspector_task(in), &stack))
+        inspector_trace(review->in, false, &trace);
+        if ((kind == INPUT_MATH_RAND || is_called_directly(review->in, &trace)) &&
+            review_name(review, &trace, inspector_task(review->in), &stack))
             site_add(&found[kind], &stack);
     }
 
@@ -137,17 +131,17 @@ void random_find(struct session *s)
 {
     struct diagnosis_input *input = &s->result.input;
     struct draws draws = {0};
-    struct inspector in;
+    struct review review;
     draws_read(&draws, s);
     const uint64_t *draw = draw_find(s, &draws);
     if (!session_is_over(s))
         input->kind = INPUT_RANDOM_SEED;
-    if (input->kind && inspector_open(&in, &s->subject, s->base_path, s->test.process)) {
-        if (draw && inspector_goto(&in, *draw) && inspector_stack(&in, false, &input->site[0]))
+    if (input->kind && review_open(&review, &s->subject, s->base_path, s->test.process)) {
+        if (draw && review_stack_at(&review, *draw, &input->site[0]))
             *input = (struct diagnosis_input){INPUT_RANDOM_BYTES, {input->site[0]}, 1};
-        else if (in.go)
-            uses_find(s, &in);
-        inspector_close(&in);
+        else if (review.in->go)
+            uses_find(s, &review);
+        review_close(&review);
     }
     free(draws.event);
 }

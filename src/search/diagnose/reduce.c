@@ -75,27 +75,27 @@ static int by_length(const void *left, const void *right)
 }
 
 /* Rounds are periods of time, and time runs differently in the simulator. But a line's visits are counted alike. */
-static void sleeps_add(struct search *x, struct inspector *in, const struct run_hold *hold, size_t count)
+static void sleeps_add(struct search *x, struct review *review, const struct run_hold *hold, size_t count)
 {
     struct visits visits;
     struct visit visit;
     uint32_t *number = xcalloc(count, sizeof *number);
     uint64_t last = 0;
-    visits_init(&visits, in);
+    visits_init(&visits, review);
     for (size_t i = 0; i < count; i++) {
         visits_add(&visits, hold[i].hold.key);
         last = MAX(last, hold[i].event);
     }
     while (visits_next(&visits, last, &visit))
         for (size_t i = 0; i < count; i++)
-            if (hold[i].hold.key == visit.line->key && tracer_stopped(in->tracer)->event <= hold[i].event)
+            if (hold[i].hold.key == visit.line->key && review->in->stop->event <= hold[i].event)
                 number[i] = visit.number;
 
     const size_t lengths = x->sum ? 2 : 1;
     for (size_t k = 0; k < lengths * count; k++) {
         const size_t i = k % count;
         const uint64_t ns = k < count ? 2 * hold[i].ns : x->sum + x->sum / 4;
-        const uint32_t process = x->from->is_recorded ? 0 : in->number;
+        const uint32_t process = x->from->is_recorded ? 0 : review->in->number;
         const struct plan_step step = plan_sleep_in(process, hold[i].place, number[i], MAX(ns, SLEEP_LEAST));
         if (number[i] && visits_are_exact(&visits, hold[i].hold.key))
             plan_append(plain_attempt_add(x), &step);
@@ -122,10 +122,10 @@ static void single_holds_add(struct search *x, const struct run_hold *all, size_
     free(hold);
 
     struct subject subject = {0};
-    struct inspector in;
-    if (picked && inspector_open(&in, &subject, x->from->path, process)) {
-        sleeps_add(x, &in, chosen, picked);
-        inspector_close(&in);
+    struct review review;
+    if (picked && review_open(&review, &subject, x->from->path, process)) {
+        sleeps_add(x, &review, chosen, picked);
+        review_close(&review);
     }
     lines_fini(&subject.lines);
 }

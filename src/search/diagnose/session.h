@@ -3,7 +3,7 @@
 #define DRD_DIAGNOSE_SESSION_H
 
 #include "diagnose/diagnose.h"
-#include "diagnose/inspector.h"
+#include "diagnose/review.h"
 #include "explore/again.h"
 
 #define MICROSECOND UINT64_C(1000)
@@ -89,7 +89,7 @@ struct diagnosis_count rerun_confirm(struct session *s, const struct plan_step *
 /* ---- test_steps.c ---- */
 
 /* Fills s->test from a replay of the base run. */
-void test_read(struct session *s, struct inspector *in);
+void test_read(struct session *s, struct review *review);
 const struct test_step *test_step_at(const struct test *t, uint64_t time); /* NULL: before its first step */
 /* Its frame, followed by the lines of the test that called it. */
 void test_step_stack(const struct test *t, const struct test_step *step, struct diagnosis_stack *out);

@@ -21,170 +21,162 @@ struct sighting {
     uint64_t task, event;
 };
 
-static bool has_own_frame(struct inspector *in, const struct stack_trace *trace)
+static bool has_own_frame(struct review *review, const struct stack_trace *trace)
 {
     struct diagnosis_stack stack;
-    return inspector_name(in, trace, 0, &stack);
+    return review_name(review, trace, 0, &stack);
 }
 
 static void sighting_take(struct inspector *in, struct sighting *out)
 {
     inspector_trace(in, false, &out->trace);
     out->task = inspector_task(in);
-    out->event = tracer_stopped(in->tracer)->event;
+    out->event = in->stop->event;
 }
 
 /* ---- Go ---- */
 
 static bool trace_has(const struct inspector *in, const struct stack_trace *trace, const char *name)
 {
-    struct pclntab_function function;
     for (size_t i = 0; i < trace->depth; i++)
-        if (pclntab_find(&in->go->table, trace->pc[i], &function) &&
-            !strcmp(pclntab_name(&in->go->table, &function), name))
+        if (!strcmp(inspector_go_name(in, trace->pc[i]), name))
             return true;
     return false;
 }
 
 /* The youngest test is the innermost subtest. A program without tests has its main goroutine. */
-static void go_test_choose(struct inspector *in, struct sighting *out)
+static void go_test_choose(struct review *review, struct sighting *out)
 {
-    const int memory = tracer_memory(in->tracer);
+    const int memory = tracer_memory(review->in->tracer);
     struct goroutine *g;
-    const size_t count = goroutines_read(&in->runtime, memory, &g);
+    const size_t count = goroutines_read(&review->in->runtime, memory, &g);
     const struct sighting running = *out;
     out->task = 0;
     for (size_t i = 0; i < count; i++) {
         struct stack_trace trace = running.trace;
         if (g[i].id != running.task)
-            stack_trace_go(in->go, memory, g[i].place, &trace);
-        const bool is_test = g[i].id == 1 || trace_has(in, &trace, "testing.tRunner");
-        if (is_test && g[i].id > out->task && has_own_frame(in, &trace))
+            stack_trace_go(review->in->go, memory, g[i].place, &trace);
+        const bool is_test = g[i].id == 1 || trace_has(review->in, &trace, "testing.tRunner");
+        if (is_test && g[i].id > out->task && has_own_frame(review, &trace))
             *out = (struct sighting){trace, g[i].id, running.event};
     }
     free(g);
 }
 
-static void go_test_find(struct inspector *in, struct sighting *out)
+static void go_test_find(struct review *review, struct sighting *out)
 {
-    static const char *const failing[] = {"testing.(*common).Fail", "runtime.fatalpanic"};
-    struct tracer_point point[2];
-    size_t points = 0;
-    for (size_t i = 0; i < 2; i++) {
-        point[points] = (struct tracer_point){.address = inspector_go_function(in, failing[i])};
-        points += point[points].address != 0;
-    }
-    if (!inspector_set_points(in, point, points))
-        return;
-
-    const bool has_failed = inspector_next_hit(in, in->events - 1) != NULL;
-    sighting_take(in, out);
-    if (!has_failed || !trace_has(in, &out->trace, "testing.tRunner"))
-        go_test_choose(in, out);
+    inspector_break(review->in, inspector_go_function(review->in, "testing.(*common).Fail"));
+    inspector_break(review->in, inspector_go_function(review->in, "runtime.fatalpanic"));
+    const bool has_failed = inspector_next_hit(review->in, review->in->events - 1);
+    inspector_keep_points(review->in, 0);
+    sighting_take(review->in, out);
+    if (!has_failed || !trace_has(review->in, &out->trace, "testing.tRunner"))
+        go_test_choose(review, out);
 }
 
 /* ---- other languages ---- */
 
 /* Some test runners print a failure much later, and from another thread. */
-static void reported_line_find(struct inspector *in, const struct failure_item *item, struct sighting *out)
+static void reported_line_find(struct review *review, const struct failure_item *item, struct sighting *out)
 {
     char place[SCHEDULE_PLACE];
     struct visits visits;
     struct visit visit;
     snprintf(place, sizeof place, "%.80s:%u", text_base_name(item->file), item->line);
-    visits_init(&visits, in);
+    visits_init(&visits, review);
     visits_add(&visits, schedule_key(place));
     while (visits_next(&visits, item->event, &visit))
-        sighting_take(in, out);
+        sighting_take(review->in, out);
     if (!visits_are_exact(&visits, schedule_key(place)))
         out->task = 0;
     visits_fini(&visits);
 }
 
-static void first_thread_find(struct inspector *in, struct sighting *out)
+static void first_thread_find(struct review *review, struct sighting *out)
 {
     const struct tracer_thread *thread;
-    const size_t threads = tracer_threads(in->tracer, &thread);
+    const size_t threads = tracer_threads(review->in->tracer, &thread);
     for (size_t i = 0; i < threads && !out->task; i++) {
-        unwinder_trace(in->unwinder, tracer_memory(in->tracer), thread[i].registers.value, &out->trace);
-        out->task = has_own_frame(in, &out->trace) ? thread[i].number + 1 : 0;
+        inspector_thread_trace(review->in, &thread[i].registers, &out->trace);
+        out->task = has_own_frame(review, &out->trace) ? thread[i].number + 1 : 0;
     }
 }
 
 /* For a program that fails by returning from main. */
-static void main_find(struct inspector *in, struct sighting *out)
+static void main_find(struct review *review, struct sighting *out)
 {
-    for (size_t i = 0; i < in->lines->count && i < MAIN_SEARCH_LINES && !out->task; i++) {
+    for (size_t i = 0; i < review->lines->count && i < MAIN_SEARCH_LINES && !out->task; i++) {
         const struct stack_frame *frame;
-        const uint64_t address = in->lines->line[i].address;
-        if (inspector_frames_at(in, address, &frame) == 1 && !strcmp(frame->frame.function, "main"))
+        const uint64_t address = review->lines->line[i].address;
+        if (inspector_frames_at(review->in, address, &frame) == 1 && !strcmp(frame->frame.function, "main"))
             *out = (struct sighting){{.pc = {address}, .depth = 1}, 1, out->event};
     }
 }
 
-static void thread_find(struct inspector *in, bool has_hung, struct sighting *out)
+static void thread_find(struct review *review, bool has_hung, struct sighting *out)
 {
     struct failure failure;
-    uint64_t event = in->events - 1;
-    if (!has_hung && failure_read(&failure, in->store, in->process, in->processes, NULL)) {
-        const struct failure_item *item = failure.items && failure.item->process == in->number ? failure.item : NULL;
+    uint64_t event = review->in->events - 1;
+    if (!has_hung && failure_read(&failure, review->store, review->process, review->processes, NULL)) {
+        const struct failure_item *item =
+            failure.items && failure.item->process == review->in->number ? failure.item : NULL;
         if (item && item->line)
-            reported_line_find(in, item, out);
+            reported_line_find(review, item, out);
         event = item ? item->event : event;
         failure_fini(&failure);
     }
-    if (out->task || !inspector_goto(in, event))
+    if (out->task || !inspector_goto(review->in, event))
         return;
 
-    sighting_take(in, out);
-    if (has_hung || !has_own_frame(in, &out->trace))
+    sighting_take(review->in, out);
+    if (has_hung || !has_own_frame(review, &out->trace))
         out->task = 0;
     if (has_hung)
-        first_thread_find(in, out);
+        first_thread_find(review, out);
     if (!out->task)
-        main_find(in, out);
+        main_find(review, out);
 }
 
 /* ---- its steps ---- */
 
 /* The frame of the failure's stack that has a line, counted from the outermost one; -1 if there is none. */
-static int level_of(struct inspector *in, const struct diagnosis_stack *stack, const struct line *line,
+static int level_of(struct review *review, const struct diagnosis_stack *stack, const struct line *line,
                     struct diagnosis_frame *out)
 {
     const struct stack_frame *frame;
-    const size_t frames = inspector_frames_at(in, line->address, &frame);
+    const size_t frames = inspector_frames_at(review->in, line->address, &frame);
     for (const struct stack_frame *f = frame; f < frame + frames; f++) {
         for (size_t i = stack->frames; f->frame.line == line->number && i--;) {
             if (strcmp(f->frame.function, stack->frame[i].function) != 0)
                 continue;
             if (out)
-                inspector_frame(&f->frame, out);
+                review_frame(f, out);
             return (int)(stack->frames - 1 - i);
         }
     }
     return -1;
 }
 
-static void lines_choose(struct inspector *in, const struct test *t, const struct stack_trace *trace, struct visits *v)
+static void lines_choose(struct review *review, const struct test *t, const struct stack_trace *trace, struct visits *v)
 {
     for (size_t i = 0; i < trace->depth; i++) {
         const struct line *line;
-        const bool is_own = has_own_frame(in, &(struct stack_trace){.pc = {trace->pc[i]}, .depth = 1});
-        const size_t lines = is_own ? inspector_function_lines(in, trace->pc[i], &line) : 0;
+        const bool is_own = has_own_frame(review, &(struct stack_trace){.pc = {trace->pc[i]}, .depth = 1});
+        const size_t lines = is_own ? review_function_lines(review, trace->pc[i], &line) : 0;
         for (size_t k = 0; k < lines; k++)
-            if (level_of(in, &t->stack, &line[k], NULL) >= 0)
+            if (level_of(review, &t->stack, &line[k], NULL) >= 0)
                 visits_add(v, line[k].key);
     }
 }
 
 /* Only the last call of each helper is kept: the one in which the test failed. */
-static void step_add(struct test *t, struct inspector *in, const struct visit *visit)
+static void step_add(struct test *t, struct review *review, const struct visit *visit)
 {
     struct test_step step = {.address = visit->line->address,
-                             .time = inspector_now(in),
-                             .event = tracer_stopped(in->tracer)->event,
+                             .time = inspector_now(review->in),
+                             .event = review->in->stop->event,
                              .visit = visit->number};
-    const int level = level_of(in, &t->stack, visit->line, NULL);
+    const int level = level_of(review, &t->stack, visit->line, NULL);
     if (level < 0)
         return;
 
@@ -197,7 +189,7 @@ static void step_add(struct test *t, struct inspector *in, const struct visit *v
 }
 
 /* Naming an address is slow, so a repeated line copies its frame. */
-static void steps_name(struct test *t, struct inspector *in)
+static void steps_name(struct test *t, struct review *review)
 {
     for (size_t i = 0; i < t->steps; i++) {
         size_t same = i;
@@ -206,7 +198,7 @@ static void steps_name(struct test *t, struct inspector *in)
         if (same)
             t->step[i].frame = t->step[same - 1].frame;
         else
-            level_of(in, &t->stack, lines_at(in->lines, t->step[i].address), &t->step[i].frame);
+            level_of(review, &t->stack, lines_at(review->lines, t->step[i].address), &t->step[i].frame);
     }
 }
 
@@ -226,41 +218,41 @@ static void quick_helpers_drop(struct test *t)
 static bool is_failing_line(const struct test *t, const struct inspector *in, const struct line *line)
 {
     const struct diagnosis_frame *failed = &t->stack.frame[0];
-    return tracer_stopped(in->tracer)->event == t->event && line->number == failed->line &&
-           !strcmp(line->file, failed->file);
+    return in->stop->event == t->event && line->number == failed->line && !strcmp(line->file, failed->file);
 }
 
-void test_read(struct session *s, struct inspector *in)
+void test_read(struct session *s, struct review *review)
 {
     struct test *t = &s->test;
-    struct sighting failure = {.event = in->events - 1};
-    if (in->go)
-        go_test_find(in, &failure);
-    else if (in->lines->count)
-        thread_find(in, s->has_hung, &failure);
-    t->event = failure.event < in->events ? failure.event : in->events - 1;
-    t->time = in->time[t->event ? t->event - 1 : 0];
-    s->subject.test_process = in->number;
+    struct sighting failure = {.event = review->in->events - 1};
+    if (review->in->go)
+        go_test_find(review, &failure);
+    else if (review->lines->count)
+        thread_find(review, s->has_hung, &failure);
+    t->event = failure.event < review->in->events ? failure.event : review->in->events - 1;
+    t->time = review->in->time[t->event ? t->event - 1 : 0];
+    s->subject.test_process = review->in->number;
     s->subject.test_task = failure.task;
-    if (!failure.task || !inspector_name(in, &failure.trace, failure.task, &t->stack) || !inspector_goto(in, 0))
+    if (!failure.task || !review_name(review, &failure.trace, failure.task, &t->stack) ||
+        !inspector_goto(review->in, 0))
         return;
 
     struct visits visits;
     struct visit visit;
     size_t failing_steps = 0;
-    visits_init(&visits, in);
-    lines_choose(in, t, &failure.trace, &visits);
+    visits_init(&visits, review);
+    lines_choose(review, t, &failure.trace, &visits);
     while (visits_next(&visits, t->event, &visit)) {
         if (visit.task != failure.task)
             continue;
-        step_add(t, in, &visit);
-        if (is_failing_line(t, in, visit.line))
+        step_add(t, review, &visit);
+        if (is_failing_line(t, review->in, visit.line))
             failing_steps = t->steps;
     }
     t->steps = failing_steps ? MIN(failing_steps, t->steps) : t->steps;
     visits_fini(&visits);
     quick_helpers_drop(t);
-    steps_name(t, in);
+    steps_name(t, review);
 }
 
 const struct test_step *test_step_at(const struct test *t, uint64_t time)

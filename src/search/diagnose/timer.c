@@ -66,13 +66,14 @@ static void candidate_add(struct search *x, const struct candidate *c)
 
 /* A Go timer is named by its line, from the first one that the delay can affect on. A sleep of the test is lengthened
  * only once, since it may be in a loop. */
-static bool step_make(struct inspector *in, struct candidate *c, uint64_t first_event)
+static bool step_make(struct review *review, struct candidate *c, uint64_t first_event)
 {
     const struct diagnosis_frame *at = &c->stack.frame[0];
     char place[SCHEDULE_PLACE];
-    if (!in->go) {
-        c->step = (struct plan_step){
-            .kind = PLAN_TIMER, .process = in->number, .event = question_event(in->store, in->number, c->timer.event)};
+    if (!review->in->go) {
+        c->step = (struct plan_step){.kind = PLAN_TIMER,
+                                     .process = review->in->number,
+                                     .event = question_event(review->store, review->in->number, c->timer.event)};
         return true;
     }
 
@@ -80,9 +81,9 @@ static bool step_make(struct inspector *in, struct candidate *c, uint64_t first_
     struct visit visit;
     uint32_t first = 0;
     snprintf(place, sizeof place, "%.80s:%u", at->file, at->line);
-    if (!inspector_goto(in, 0))
+    if (!inspector_goto(review->in, 0))
         return false;
-    visits_init(&visits, in);
+    visits_init(&visits, review);
     visits_add(&visits, schedule_key(place));
     while (visits_next(&visits, first_event, &visit))
         first = visit.task == c->timer.task ? visit.number : first;
@@ -90,7 +91,7 @@ static bool step_make(struct inspector *in, struct candidate *c, uint64_t first_
     visits_fini(&visits);
 
     c->step = plan_sleep(place, first, 0);
-    c->step.sleep.process = in->number;
+    c->step.sleep.process = review->in->number;
     if (!c->timer.is_sleep) {
         c->step.sleep.is_timer = true;
         c->step.sleep.last = UINT32_MAX;
@@ -98,27 +99,27 @@ static bool step_make(struct inspector *in, struct candidate *c, uint64_t first_
     return is_known;
 }
 
-static bool steps_make(struct inspector *in, const struct timers *all, struct candidate *c)
+static bool steps_make(struct review *review, const struct timers *all, struct candidate *c)
 {
-    for (const struct timer *t = all->timer; !c->timer.is_sleep && in->go && t < all->timer + all->count; t++) {
+    for (const struct timer *t = all->timer; !c->timer.is_sleep && review->in->go && t < all->timer + all->count; t++) {
         struct diagnosis_stack stack;
         if (t->event >= c->timer.event)
             break;
-        if (inspector_name(in, &t->trace, t->task, &stack) && is_same_site(&stack, &c->stack)) {
+        if (review_name(review, &t->trace, t->task, &stack) && is_same_site(&stack, &c->stack)) {
             struct candidate first = {.timer = *t, .stack = stack};
-            const bool is_made = step_make(in, &first, t->event);
+            const bool is_made = step_make(review, &first, t->event);
             c->step = first.step;
             return is_made;
         }
     }
-    return step_make(in, c, c->timer.event);
+    return step_make(review, c, c->timer.event);
 }
 
-static void own_lines_add(struct visits *visits, struct inspector *in, const struct stack_trace *trace)
+static void own_lines_add(struct visits *visits, struct review *review, const struct stack_trace *trace)
 {
     for (size_t i = 0; i < trace->depth; i++) {
         const struct line *line;
-        const size_t lines = inspector_function_lines(in, trace->pc[i], &line);
+        const size_t lines = review_function_lines(review, trace->pc[i], &line);
         for (size_t k = 0; k < lines; k++)
             visits_add(visits, line[k].key);
     }
@@ -126,16 +127,16 @@ static void own_lines_add(struct visits *visits, struct inspector *in, const str
 
 /* A line that only has an inlined call, such as `case <-time.After(time.Second):`, may begin after its timer is set.
  * Then the goroutine's previous line takes its place: the timer is the next to read the clock. */
-static void step_borrow(struct inspector *in, struct candidate *c)
+static void step_borrow(struct review *review, struct candidate *c)
 {
-    if (c->has_step || !c->stack.frames || !inspector_goto(in, 0))
+    if (c->has_step || !c->stack.frames || !inspector_goto(review->in, 0))
         return;
 
     struct visits visits;
     struct visit visit;
     struct visit last = {0};
-    visits_init(&visits, in);
-    own_lines_add(&visits, in, &c->timer.trace);
+    visits_init(&visits, review);
+    own_lines_add(&visits, review, &c->timer.trace);
     while (visits_next(&visits, c->timer.event - 1, &visit))
         if (visit.task == c->timer.task)
             last = visit;
@@ -147,22 +148,22 @@ static void step_borrow(struct inspector *in, struct candidate *c)
     char place[SCHEDULE_PLACE];
     line_place(last.line, place);
     c->step = plan_sleep(place, last.number, 0);
-    c->step.sleep.process = in->number;
+    c->step.sleep.process = review->in->number;
     c->step.sleep.is_timer = !c->timer.is_sleep;
 }
 
 static void candidates_list(struct search *x)
 {
     struct session *s = x->session;
-    struct inspector in;
+    struct review review;
     struct timers all;
-    if (!inspector_open(&in, &s->subject, s->base_path, s->test.process))
+    if (!review_open(&review, &s->subject, s->base_path, s->test.process))
         return;
 
-    timers_read(&all, &in, s->delay_begins, s->test.event);
+    timers_read(&all, review.in, s->delay_begins, s->test.event);
     for (const struct timer *t = all.timer; t < all.timer + all.count; t++) {
         struct candidate c = {.timer = *t, .distance = distance_of(s, t)};
-        if (!inspector_name(&in, &t->trace, t->task, &c.stack))
+        if (!review_name(&review, &t->trace, t->task, &c.stack))
             continue;
         const bool is_test = c.stack.test.line != 0;
         if (is_test && t->ends >= x->last_of_test.timer.ends)
@@ -177,14 +178,14 @@ static void candidates_list(struct search *x)
     }
 
     for (size_t i = 0; i < x->count; i++)
-        x->candidate[i].has_step = steps_make(&in, &all, &x->candidate[i]);
+        x->candidate[i].has_step = steps_make(&review, &all, &x->candidate[i]);
     if (x->last_of_test.stack.frames)
-        x->last_of_test.has_step = step_make(&in, &x->last_of_test, x->last_of_test.timer.event);
+        x->last_of_test.has_step = step_make(&review, &x->last_of_test, x->last_of_test.timer.event);
     for (size_t i = 0; i < x->count; i++)
-        step_borrow(&in, &x->candidate[i]);
-    step_borrow(&in, &x->last_of_test);
+        step_borrow(&review, &x->candidate[i]);
+    step_borrow(&review, &x->last_of_test);
     timers_fini(&all);
-    inspector_close(&in);
+    review_close(&review);
 }
 
 static struct plan_step step_longer(const struct candidate *c, uint64_t extra)

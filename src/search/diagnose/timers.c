@@ -27,17 +27,17 @@ enum go_role {
 static const struct go_function {
     const char *name;
     enum go_role role;
-    unsigned argument; /* the register with the time, or with the callback */
+    unsigned argument; /* the word with the time, or with the callback */
 } go_functions[] = {
-    {"time.Sleep", GO_SLEEPS, REGISTER_AX},
-    {"time.newTimer", GO_SETS_TIME, REGISTER_AX},
-    {"time.resetTimer", GO_SETS_TIME, REGISTER_BX},
-    {"time.modTimer", GO_SETS_TIME, REGISTER_BX},
-    {"time.startTimer", GO_STARTS_TIMER, REGISTER_AX},
-    {"internal/poll.runtime_pollSetDeadline", GO_SETS_DURATION, REGISTER_BX},
+    {"time.Sleep", GO_SLEEPS, 0},
+    {"time.newTimer", GO_SETS_TIME, 0},
+    {"time.resetTimer", GO_SETS_TIME, 1},
+    {"time.modTimer", GO_SETS_TIME, 1},
+    {"time.startTimer", GO_STARTS_TIMER, 0},
+    {"internal/poll.runtime_pollSetDeadline", GO_SETS_DURATION, 1},
     {"time.sendTime", GO_FIRES, 0},
     {"runtime.netpolldeadlineimpl", GO_FIRES, 0},
-    {"time.goFunc", GO_RUNS_CALLBACK, REGISTER_BX},
+    {"time.goFunc", GO_RUNS_CALLBACK, 1},
 };
 #define GO_FUNCTIONS (sizeof go_functions / sizeof *go_functions)
 
@@ -54,17 +54,17 @@ static void go_timer_add(struct timers *t, struct inspector *in, const struct go
                          uint64_t to)
 {
     const uint64_t now = inspector_now(in);
-    uint64_t value = inspector_register(in, f->argument);
+    uint64_t value = inspector_argument(in, f->argument);
     if (f->role == GO_STARTS_TIMER)
         value = inspector_word(in, value + OLD_TIMER_WHEN);
     const bool is_relative = f->role == GO_SLEEPS || f->role == GO_SETS_DURATION;
-    const uint64_t ends = is_relative ? now + value : value - store_processes_begin(in->process, in->processes);
+    const uint64_t ends = is_relative ? now + value : value - in->begin;
     if ((int64_t)value <= 0 || ends <= now || ends < from || ends > to)
         return;
 
     struct timer *timer = ARRAY_ADD(t->timer, t->count);
     *timer = (struct timer){.task = inspector_task(in),
-                            .event = tracer_stopped(in->tracer)->event,
+                            .event = in->stop->event,
                             .ns = length_round(ends - now),
                             .ends = ends,
                             .is_sleep = f->role == GO_SLEEPS,
@@ -87,38 +87,28 @@ static void go_timer_fired(struct timers *t, struct inspector *in, const struct 
     if (!due)
         return;
 
-    struct pclntab_function callback;
     due->has_fired = true;
-    if (f->role == GO_RUNS_CALLBACK &&
-        pclntab_find(&in->go->table, inspector_word(in, inspector_register(in, f->argument)), &callback)) {
-        const char *name = pclntab_name(&in->go->table, &callback);
-        const char *wrapper = strstr(name, "-fm");
-        if (go_library(name) == GO_PROGRAM && !strstr(name, ".func"))
-            snprintf(due->callback, sizeof due->callback, "%.*s", (int)(wrapper ? wrapper - name : 127), name);
-    }
+    if (f->role != GO_RUNS_CALLBACK)
+        return;
+
+    const char *name = inspector_go_name(in, inspector_word(in, inspector_argument(in, f->argument)));
+    const char *wrapper = strstr(name, "-fm");
+    if (go_library(name) == GO_PROGRAM && !strstr(name, ".func"))
+        snprintf(due->callback, sizeof due->callback, "%.*s", (int)(wrapper ? wrapper - name : 127), name);
 }
 
 static void go_timers_read(struct timers *t, struct inspector *in, uint64_t from, uint64_t until)
 {
-    struct tracer_point point[GO_FUNCTIONS];
-    const struct go_function *function[GO_FUNCTIONS];
-    size_t points = 0;
-    for (const struct go_function *f = go_functions; f < go_functions + GO_FUNCTIONS; f++) {
-        function[points] = f;
-        point[points] = (struct tracer_point){.address = inspector_go_function(in, f->name)};
-        points += point[points].address != 0;
-    }
-    if (!inspector_set_points(in, point, points))
-        return;
-
-    for (const struct tracer_stop *stop; t->count < TIMERS_MOST && (stop = inspector_next_hit(in, until));) {
-        const struct go_function *f = function[stop->hit[0]];
+    for (size_t i = 0; i < GO_FUNCTIONS; i++)
+        inspector_point(in, (struct tracer_point){.address = inspector_go_function(in, go_functions[i].name)}, i);
+    while (t->count < TIMERS_MOST && inspector_next_hit(in, until)) {
+        const struct go_function *f = &go_functions[inspector_hit_tag(in, 0)];
         if (f->role < GO_FIRES)
             go_timer_add(t, in, f, from, in->time[until]);
         else if (inspector_now(in) >= from)
             go_timer_fired(t, in, f);
     }
-    inspector_set_points(in, NULL, 0);
+    inspector_keep_points(in, 0);
 
     size_t kept = 0;
     for (size_t i = 0; i < t->count; i++)

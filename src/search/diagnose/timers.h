@@ -2,7 +2,7 @@
 #ifndef DRD_DIAGNOSE_TIMERS_H
 #define DRD_DIAGNOSE_TIMERS_H
 
-#include "diagnose/inspector.h"
+#include "tracer/inspector.h"
 
 struct timer {
     struct stack_trace trace; /* of the call that set it */

@@ -19,9 +19,9 @@ struct visits_counter {
     size_t passages;
 };
 
-void visits_init(struct visits *v, struct inspector *in)
+void visits_init(struct visits *v, struct review *review)
 {
-    *v = (struct visits){.inspector = in};
+    *v = (struct visits){.review = review};
 }
 
 void visits_fini(struct visits *v)
@@ -29,8 +29,7 @@ void visits_fini(struct visits *v)
     for (size_t i = 0; i < v->counters; i++)
         free(v->counter[i].passage);
     free(v->counter);
-    free(v->point);
-    inspector_set_points(v->inspector, NULL, 0);
+    inspector_keep_points(v->review->in, 0);
 }
 
 static int by_key(const void *left, const void *right)
@@ -60,17 +59,14 @@ bool visits_are_exact(const struct visits *v, uint32_t key)
     return c && c->hits < HITS_MOST;
 }
 
-static bool arm(struct visits *v)
+static void arm(struct visits *v)
 {
-    const struct lines *lines = v->inspector->lines;
-    free(v->point);
-    v->point = NULL;
-    v->points = 0;
+    const struct lines *lines = v->review->lines;
+    inspector_keep_points(v->review->in, 0);
     for (const struct line *l = lines->line; l < lines->line + lines->count; l++)
         if (visits_are_exact(v, l->key))
-            *ARRAY_ADD(v->point, v->points) = (struct tracer_point){.address = l->address};
-    v->is_armed = inspector_set_points(v->inspector, v->point, v->points);
-    return v->is_armed;
+            inspector_point(v->review->in, (struct tracer_point){.address = l->address}, 0);
+    v->is_armed = true;
 }
 
 static struct passage *passage_of(struct visits_counter *c, uint64_t task)
@@ -86,10 +82,10 @@ static struct passage *passage_of(struct visits_counter *c, uint64_t task)
 /* The next hold at one of the lines, if it comes up to the event `until`. */
 static const struct run_hold *hold_next(struct visits *v, uint64_t until)
 {
-    const struct inspector *in = v->inspector;
-    while (v->hold < in->holds && !counter_find(v, in->hold[v->hold].hold.key))
+    const struct review *r = v->review;
+    while (v->hold < r->holds && !counter_find(v, r->hold[v->hold].hold.key))
         v->hold++;
-    return v->hold < in->holds && in->hold[v->hold].event <= until ? &in->hold[v->hold] : NULL;
+    return v->hold < r->holds && r->hold[v->hold].event <= until ? &r->hold[v->hold] : NULL;
 }
 
 /* A task that is held at a line hits the breakpoint only when it goes on, but its visit began before the hold. */
@@ -97,22 +93,22 @@ static bool arrive(struct visits *v, uint64_t until, bool *is_held)
 {
     const struct run_hold *hold = hold_next(v, until);
     *is_held = false;
-    if (!v->is_armed && !arm(v))
-        return false;
-    if (inspector_next_hit(v->inspector, hold ? hold->event : until))
+    if (!v->is_armed)
+        arm(v);
+    if (inspector_next_hit(v->review->in, hold ? hold->event : until))
         return true;
 
-    *is_held = hold && tracer_stopped(v->inspector->tracer)->event == hold->event;
+    *is_held = hold && v->review->in->stop->event == hold->event;
     v->hold += *is_held;
     return *is_held;
 }
 
 bool visits_next(struct visits *v, uint64_t until, struct visit *out)
 {
-    struct inspector *in = v->inspector;
+    struct inspector *in = v->review->in;
     for (bool is_held; arrive(v, until, &is_held);) {
-        const uint64_t address = inspector_register(in, TRACER_PC);
-        const struct line *line = lines_at(in->lines, address);
+        const uint64_t address = inspector_pc(in);
+        const struct line *line = lines_at(v->review->lines, address);
         struct visits_counter *c = line && line->address == address ? counter_find(v, line->key) : NULL;
         if (!c)
             continue;
@@ -131,19 +127,20 @@ bool visits_next(struct visits *v, uint64_t until, struct visit *out)
     return false;
 }
 
-uint32_t visits_before(struct inspector *in, uint32_t key, uint64_t event)
+uint32_t visits_before(struct review *review, uint32_t key, uint64_t event)
 {
+    struct inspector *in = review->in;
     struct visits v;
     struct visit visit;
     uint32_t number = 0;
     if (!inspector_goto(in, 0))
         return 0;
 
-    visits_init(&v, in);
+    visits_init(&v, review);
     visits_add(&v, key);
     while (visits_next(&v, event, &visit)) {
     }
-    if (visits_are_exact(&v, key) && tracer_stopped(in->tracer)->event == event)
+    if (visits_are_exact(&v, key) && in->stop->event == event)
         number = passage_of(counter_find(&v, key), inspector_task(in))->visit;
     visits_fini(&v);
     return number;

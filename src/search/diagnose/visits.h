@@ -2,7 +2,7 @@
 #ifndef DRD_DIAGNOSE_VISITS_H
 #define DRD_DIAGNOSE_VISITS_H
 
-#include "diagnose/inspector.h"
+#include "diagnose/review.h"
 
 struct visit {
     const struct line *line;
@@ -11,17 +11,15 @@ struct visit {
 };
 
 struct visits {
-    struct inspector *inspector;
+    struct review *review;
     struct visits_counter *counter; /* by key */
     size_t counters;
-    struct tracer_point *point;
-    size_t points;
-    size_t hold; /* the next of the inspector's holds */
+    size_t hold; /* the next of the review's holds */
     bool is_armed;
 };
 
 /* The inspector must be at the beginning of the process. Add the lines before the first visits_next. */
-void visits_init(struct visits *v, struct inspector *in);
+void visits_init(struct visits *v, struct review *review);
 void visits_add(struct visits *v, uint32_t key);
 /* Runs to the next visit before the event `until`. A line that runs very often is no longer counted. */
 bool visits_next(struct visits *v, uint64_t until, struct visit *out);
@@ -29,6 +27,6 @@ bool visits_are_exact(const struct visits *v, uint32_t key); /* False if the lin
 void visits_fini(struct visits *v);
 
 /* The number of the last visit of a line before an event, by the task that runs at that event; 0 if it is not known. */
-uint32_t visits_before(struct inspector *in, uint32_t key, uint64_t event);
+uint32_t visits_before(struct review *review, uint32_t key, uint64_t event);
 
 #endif

@@ -4,9 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "program/go.h"
-#include "tracer/tracer.h"
-#include "store/store.h"
+#include "tracer/inspector.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -27,8 +25,7 @@ struct count {
     const struct opening_finder *finder;
     const struct store_process *process;
     uint64_t from;
-    uint64_t *time; /* of each event up to the end of the period, since the run began */
-    size_t events;
+    struct inspector *in;
     struct function *function;
     size_t functions;
 };
@@ -42,7 +39,7 @@ static bool is_wanted(const char *name, const char *file)
     return is_of_raft && !is_generated && go_library(name) == GO_PROGRAM;
 }
 
-static void functions_list(struct count *c, const struct go_program *go, uint64_t base)
+static void functions_list(struct count *c, const struct go_program *go)
 {
     struct pclntab_function f;
     for (uint64_t i = 0; pclntab_function_at(&go->table, i, &f); i++) {
@@ -50,17 +47,8 @@ static void functions_list(struct count *c, const struct go_program *go, uint64_
         const char *file = pclntab_line(&go->table, &f, f.entry, &line);
         if (file && is_wanted(pclntab_name(&go->table, &f), file))
             *ARRAY_ADD(c->function, c->functions) =
-                (struct function){.entry = base + f.entry, .file = text_base_name(file), .line = line};
+                (struct function){.entry = f.entry, .file = text_base_name(file), .line = line};
     }
-}
-
-static void times_read(struct count *c, struct store *s, uint64_t begin, uint64_t until)
-{
-    struct trace_event event;
-    struct stream *st = stream_open(s, c->process->number, NULL);
-    while (st && stream_next(st, &event, NULL) > 0 && event.time <= begin + until)
-        *ARRAY_ADD(c->time, c->events) = event.time > begin ? event.time - begin : 0;
-    stream_close(st);
 }
 
 static bool is_listed(const struct call_census *all, const struct census_call *call)
@@ -71,9 +59,9 @@ static bool is_listed(const struct call_census *all, const struct census_call *c
     return false;
 }
 
-static void call_note(struct count *c, struct function *f, uint64_t event)
+static void call_note(struct count *c, struct function *f)
 {
-    const uint64_t time = event && event <= c->events ? c->time[event - 1] : 0;
+    const uint64_t time = inspector_now(c->in);
     const char *leader = opening_finder_leader(c->finder, time);
     f->visits++;
     if (time < c->from || !leader)
@@ -91,44 +79,31 @@ static void call_note(struct count *c, struct function *f, uint64_t event)
 }
 
 /* Runs until a function is given up. False at the end of the period. */
-static bool calls_count(struct count *c, struct tracer *t)
+static bool calls_count(struct count *c, uint64_t end)
 {
-    struct tracer_point *point = xcalloc(c->functions, sizeof *point);
-    size_t *armed = xcalloc(c->functions, sizeof *armed);
-    size_t points = 0;
-    for (size_t i = 0; i < c->functions; i++) {
-        if (c->function[i].visits < CENSUS_OFTEN) {
-            armed[points] = i;
-            point[points++].address = c->function[i].entry;
-        }
-    }
+    inspector_keep_points(c->in, 0);
+    for (size_t i = 0; i < c->functions; i++)
+        if (c->function[i].visits < CENSUS_OFTEN)
+            inspector_point(c->in, (struct tracer_point){.address = c->function[i].entry}, i);
 
-    bool goes_on = tracer_set_points(t, point, points, NULL);
-    for (bool is_same = true; goes_on && is_same;) {
-        const struct tracer_stop *stop = tracer_continue(t, c->events, NULL);
-        goes_on = stop && stop->reason == TRACER_HIT;
-        if (!goes_on)
-            break;
-        struct function *f = &c->function[armed[stop->hit[0]]];
-        call_note(c, f, stop->event);
-        is_same = f->visits < CENSUS_OFTEN;
+    while (inspector_next_hit(c->in, end)) {
+        struct function *f = &c->function[inspector_hit_tag(c->in, 0)];
+        call_note(c, f);
+        if (f->visits == CENSUS_OFTEN)
+            return true;
     }
-    free(armed);
-    free(point);
-    return goes_on;
+    return false;
 }
 
-static void process_replay(struct count *c, struct store *s, const struct store_process *all, size_t count,
-                           const struct go_program *go)
+static void process_replay(struct count *c, uint64_t until)
 {
-    const struct tracer_options options = {.process = c->process->number, .is_implicit = true, .longest = SECONDS_MOST};
-    struct tracer *t = tracer_open(s, all, count, &options, NULL);
-    const struct tracer_object *program;
-    if (t && tracer_objects(t, &program))
-        functions_list(c, go, program->base);
-    while (c->functions && calls_count(c, t)) {
+    struct inspector *in = c->in;
+    functions_list(c, in->go);
+    inspector_read_times(in);
+    const bool outlives_period = in->events && in->time[in->events - 1] > until;
+    const uint64_t end = outlives_period ? inspector_event_at(in, until + 1) : in->events;
+    while (c->functions && calls_count(c, end)) {
     }
-    tracer_close(t);
 
     for (const struct function *f = c->function; f < c->function + c->functions; f++)
         for (size_t role = 0; role < 2; role++)
@@ -155,14 +130,15 @@ void call_census_take(struct call_census *out, const char *path, const struct op
         struct go_program *go = is_alive && is_node ? go_open(p->exe, 0) : NULL;
         if (!go)
             continue;
-
-        struct count c = {out, finder, p, .from = from};
-        times_read(&c, s, begin, until);
-        process_replay(&c, s, all, count, go);
-        replays++;
-        free(c.time);
-        free(c.function);
         go_close(go);
+
+        const struct tracer_options options = {.process = p->number, .is_implicit = true, .longest = SECONDS_MOST};
+        struct count c = {out, finder, p, from, .in = inspector_open(s, all, count, &options, NULL)};
+        if (c.in && c.in->go)
+            process_replay(&c, until);
+        replays++;
+        inspector_close(c.in);
+        free(c.function);
     }
     store_processes_free(all, count);
     store_close(s);
