@@ -95,6 +95,17 @@ sed 's/^[0-9]*:/1:/' known >old
 triage 1 --known old runs
 grep -q 'another version of the algorithm' out || wrong "an old baseline goes unnoticed"
 
+# An earlier release named this panic by its vendored frame.
+mkdir vendored
+printf 'panic: no quorum\n\ngoroutine 7 [running]:\n%s\n\t%s\n%s\n\t%s\n' \
+    'github.com/lib/raft.(*Log).Append(0x0)' '/src/kv/vendor/github.com/lib/raft/log.go:41 +0x1d' \
+    'example.org/kv.(*Store).Put(0x0)' '/src/kv/store.go:12 +0x2f' >panic
+"$drd" record -o vendored/a.drd -- sh -c 'cat panic >&2; exit 2' 2>/dev/null || true
+triage 1 --json vendored
+jq -r '.groups[0].fingerprint.text' out | grep -q 'Store).Put' || wrong "a vendored frame names the panic"
+echo 4:db1989-CHECK >released
+triage 0 --known released vendored
+
 # One group.
 triage 1 --fingerprint "$(sed -n '/SIGABRT/s/ .*//p' known)" runs
 grep -q 'RUNS.*crash2.drd\|RUNS.*crash1.drd' out || wrong "no runs of the group"

@@ -15,9 +15,10 @@
 
 #define SCHEDULE_FILE "/schedule" /* in the spool: struct schedule */
 #define SCHEDULE_LINES "/lines."  /* in the spool, with an index into schedule.object: struct schedule_lines */
-#define SCHEDULE_FACT "holds"     /* of a run: the name of the kind */
-#define SCHEDULE_ROUND 200000000u /* ns */
-#define SCHEDULE_SHORTEST 4000u   /* ns */
+#define SCHEDULE_LINES_FACT "project_lines" /* of a run whose seed chose delays: "some" or "none" */
+#define SCHEDULE_FACT "holds"               /* of a run: the name of the kind */
+#define SCHEDULE_ROUND 200000000u           /* ns */
+#define SCHEDULE_SHORTEST 4000u             /* ns */
 #define SCHEDULE_SHORT_MOST (SCHEDULE_SHORTEST << 10)
 #define SCHEDULE_BUCKETS 1024 /* Places are selected by the bucket of their key. */
 #define SCHEDULE_LISTED 4096
@@ -95,6 +96,7 @@ struct schedule {
     struct schedule_sleep sleep[SCHEDULE_SLEEPS];
     uint8_t hold_state[SCHEDULE_LISTED], sleep_state[SCHEDULE_SLEEPS]; /* enum schedule_state */
     struct inside_shared inside;
+    uint32_t has_project_lines; /* One of the objects has some. */
 };
 
 enum schedule_point_flag {
@@ -133,8 +135,9 @@ struct schedule_go {
 /* The points are sorted by address. Their indexes follow, sorted by bucket, then the tests, and then the text. */
 struct schedule_lines {
     uint32_t points, tests;
-    uint32_t sampled; /* points with POINT_SAMPLED */
-    uint32_t lines;   /* points with POINT_FIRST, outside tests */
+    uint32_t sampled;        /* points with POINT_SAMPLED */
+    uint32_t lines;          /* points with POINT_FIRST, outside tests */
+    uint32_t project_points; /* The others are in dependencies. */
     uint32_t is_go;
     struct schedule_go go;
     uint32_t bucket[SCHEDULE_BUCKETS + 1]; /* where each begins among the indexes */

@@ -125,6 +125,12 @@ bool text_ends(const char *text, const char *end)
     return length >= strlen(end) && !strcmp(text + length - strlen(end), end);
 }
 
+bool text_ends_path(const char *path, const char *end)
+{
+    const size_t before = strlen(path) - strlen(end);
+    return text_ends(path, end) && (!before || path[before - 1] == '/');
+}
+
 const char *text_base_name(const char *path)
 {
     const char *slash = path ? strrchr(path, '/') : NULL;

@@ -24,6 +24,7 @@ static inline bool text_is(const char *one, const char *other)
 }
 bool text_starts(const char *text, const char *start);
 bool text_ends(const char *text, const char *end);
+bool text_ends_path(const char *path, const char *end); /* with whole components: "raft/node.go", but not "ode.go" */
 
 /* "12,345,678" */
 char *text_count(uint64_t n, char *out, size_t size);

@@ -286,14 +286,17 @@ static bool is_the_commit(const struct probe_decision *d, const struct candidate
     return d->is_lowered ? c->value == index && before > index : before < index && index <= c->value;
 }
 
+static bool is_library(const struct replay_frame *f)
+{
+    const enum code_owner owner = program_owner(NULL, f->file, f->function);
+    return owner == CODE_RUNTIME || owner == CODE_SYSTEM || text_starts(f->object, "libstdc++");
+}
+
 /* The innermost frames may be those of atomics and strings. */
 static void library_frames_drop(struct stack *s)
 {
     size_t first = 0;
-    while (first < s->frames && (strstr(s->frame[first].frame.file, "/include/c++/") ||
-                                 strstr(s->frame[first].frame.file, "/library/core/") ||
-                                 strstr(s->frame[first].frame.file, "/usr/include/") ||
-                                 !strncmp(s->frame[first].frame.object, "libstdc++", 9)))
+    while (first < s->frames && is_library(&s->frame[first].frame))
         first++;
     s->frames -= first;
     memmove(s->frame, s->frame + first, s->frames * sizeof *s->frame);

@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "program/rust.h"
 #include "util/alloc.h"
 #include "util/monotonic.h"
 #include "util/text.h"
@@ -272,13 +271,12 @@ static bool is_application(const struct cursor *c, const struct stack_frame *f)
                                             "go.uber.org/zap", "protobuf"};
     const char *function = f->frame.function;
     if (!c->in->go)
-        return stack_frame_is_own(f) && !rust_is_runtime(function);
-    for (size_t i = 0; i < sizeof libraries / sizeof *libraries; i++) {
-        if (strstr(function, libraries[i]) && strchr(function, '/'))
+        return stack_frame_is_own(f) && !function_runs_tasks(function);
+    for (size_t i = 0; f->owner != CODE_PROJECT && i < sizeof libraries / sizeof *libraries; i++) {
+        if (strstr(function, libraries[i]))
             return false;
     }
-    /* Some of the runtime's assembly has no package. */
-    return go_library(function) == GO_PROGRAM && strchr(function, '.');
+    return f->owner != CODE_RUNTIME && !f->carries;
 }
 
 bool cursor_line(struct cursor *c, bool is_after, struct states_line *out)

@@ -69,39 +69,3 @@ bool go_scope(const struct go_program *g, uint64_t pc, struct go_scope *scope)
         scope->function = pclntab_name(&g->table, &f);
     return true;
 }
-
-/* ---- what is the program's own ---- */
-
-/* Is it of one of these packages, or of one below it? A function is called after its package: "net/http.(*conn).serve".
- * That of "log.example.org/raft.Step" is not log. */
-static bool is_of(const char *function, const char *const *package, size_t count)
-{
-    char end = memchr(function, '/', strcspn(function, "([")) ? '/' : '.';
-    for (size_t i = 0; i < count; i++) {
-        size_t length = strlen(package[i]);
-        if (!strncmp(function, package[i], length) && function[length] == end)
-            return true;
-    }
-    return false;
-}
-
-enum go_library go_library(const char *function)
-{
-    static const char *const carries[] =
-        {
-            "runtime", "internal", "syscall", "os", "io", "bufio", "golang.org/x/sys",
-        },
-                             *const standard[] = {
-                                 /* the rest of GOROOT/src */
-                                 "archive",  "bytes",  "cmp",     "compress", "container", "context", "crypto",
-                                 "database", "debug",  "embed",   "encoding", "errors",    "expvar",  "flag",
-                                 "fmt",      "hash",   "html",    "image",    "index",     "iter",    "log",
-                                 "maps",     "math",   "mime",    "net",      "path",      "plugin",  "reflect",
-                                 "regexp",   "slices", "sort",    "strconv",  "strings",   "sync",    "testing",
-                                 "text",     "time",   "unicode", "unique",   "vendor",    "weak",
-                             };
-    bool is_cgo = !strncmp(function, "x_cgo_", 6) || !strncmp(function, "_cgo_", 5) || strstr(function, "._Cfunc_");
-    if (is_cgo || !strncmp(function, "net.", 4) || is_of(function, carries, sizeof carries / sizeof *carries))
-        return GO_CARRIES;
-    return is_of(function, standard, sizeof standard / sizeof *standard) ? GO_STANDARD : GO_PROGRAM;
-}

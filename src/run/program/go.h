@@ -58,12 +58,4 @@ bool go_caller(const struct go_program *g, int memory, struct go_place *at);
 /* A word of the process's memory; 0 if it cannot be read. */
 uint64_t go_word(int memory, uint64_t address);
 
-/* Whose a function is. */
-enum go_library {
-    GO_PROGRAM,  /* the program's own, or not Go at all */
-    GO_STANDARD, /* Go's standard library */
-    GO_CARRIES,  /* the part of that library which passes calls to the system, as libc does for C */
-};
-enum go_library go_library(const char *function);
-
 #endif

@@ -13,14 +13,15 @@
 #include "program/build_id.h"
 #include "program/hold_listing.h"
 #include "store/file_cache.h"
+#include "trace/instruction.h"
 #include "trace/slow.h"
 #include "util/alloc.h"
+#include "util/text.h"
 
 #define SAMPLE_MOST 400000 /* Without `lines all`, a seed's holds use a fixed sample of a larger program's lines. */
 #define NAME_MOST (SCHEDULE_PLACE - 16)
 #define CACHED_LEAST (256 * 1024L) /* bytes of a program */
-#define TEXT_MOST (1u << 24)
-#define LINE_SPREAD 16 /* points among which the stretches of one execution of a line usually are */
+#define LINE_SPREAD 16             /* points among which the stretches of one execution of a line usually are */
 
 /* A dependency's lines count: a Raft library has races, too. Files without a suffix are headers of C++. */
 static bool can_be_delayed(enum code_owner owner, const char *path)
@@ -30,10 +31,11 @@ static bool can_be_delayed(enum code_owner owner, const char *path)
 }
 
 /* A name is one word of a plan, and is printed. */
-static uint32_t name_add(struct listing *l, const char *path)
+uint32_t listing_name_add(struct listing *l, const char *name)
 {
-    const char *slash = strrchr(path, '/');
-    const char *name = slash ? slash + 1 : path;
+    while (strlen(name) > NAME_MOST && strchr(name, '/'))
+        name = strchr(name, '/') + 1;
+
     const size_t length = strnlen(name, NAME_MOST);
     const size_t at = l->text_size;
     ARRAY_GROW(l->text, at + length + 1, l->text_capacity);
@@ -50,7 +52,9 @@ static const struct listing_file *file_find(struct listing *l, const char *path)
     if (f->path != path) {
         const enum code_owner owner = l->go ? program_owner(l->go, path, NULL) : unit_owner(l->directory, path, NULL);
         *f = (struct listing_file){.path = path, .owner = owner, .is_own = can_be_delayed(owner, path)};
-        f->name = f->is_own ? name_add(l, path) : 0;
+        f->name = f->is_own ? listing_name_add(l, text_base_name(path)) : 0;
+        if (f->is_own && l->has_paths)
+            places_note(l, f);
     }
     return f;
 }
@@ -73,11 +77,12 @@ static bool can_break_at(const struct listing *l, uint64_t address)
 
 struct schedule_point *listing_add(struct listing *l, uint64_t address, const char *path, unsigned line)
 {
-    if (!path || !line || line >> 24 || l->text_size >= TEXT_MOST || !can_break_at(l, address))
+    if (!path || !line || line >> 24 || l->text_size >= LISTING_TEXT_MOST || !can_break_at(l, address))
         return NULL;
     const struct listing_file *f = file_find(l, path);
     if (!f->is_own)
         return NULL;
+    l->head->project_points += f->owner == CODE_PROJECT;
     const uint32_t order = (uint32_t)l->points; /* in place of the key, until the points are sorted */
     struct schedule_point *p = ARRAY_ADD(l->point, l->points);
     *p = (struct schedule_point){(uint32_t)address, order, f->name, 0, line, l->code[address - l->low]};
@@ -86,25 +91,24 @@ struct schedule_point *listing_add(struct listing *l, uint64_t address, const ch
 
 struct simple_instruction simple_decode(const uint8_t *code)
 {
-    const size_t prefix = (code[0] & 0xf0) == 0x40;
-    const uint8_t opcode = code[prefix];
-    const bool is_arithmetic = opcode < 0x38 && (opcode & 5) == 1;
-    const bool is_move = opcode == 0x89 || opcode == 0x8b || opcode == 0x63;
-    if (!is_arithmetic && !is_move && opcode != 0x8d && opcode != 0x83)
+    const struct instruction i = instruction_read(code);
+    const struct operands o = instruction_operands(code, &i);
+    const bool is_arithmetic = i.opcode < 0x38 && (i.opcode & 5) == 1;
+    const bool is_move = i.opcode == 0x89 || i.opcode == 0x8b || i.opcode == 0x63;
+    const bool is_simple = is_arithmetic || is_move || i.opcode == 0x8d || i.opcode == 0x83;
+    if (!is_simple || o.has_prefix)
         return (struct simple_instruction){0};
 
-    const unsigned mode = code[prefix + 1] >> 6;
-    const bool has_index = mode != 3 && (code[prefix + 1] & 7) == 4;
-    const unsigned base = code[prefix + 1 + has_index] & 7;
-    const bool is_absolute = mode == 0 && base == 5;
-    const bool is_extended = prefix && code[0] & 1;
-    const bool is_frame = !is_absolute && !is_extended && (base == 4 || base == 5);
-    const bool is_shared = mode != 3 && !is_frame;
-    size_t length = prefix + 2 + has_index + (mode == 1) + (opcode == 0x83);
-    length += mode == 2 || is_absolute ? 4 : 0;
-    return (struct simple_instruction){length, is_shared && opcode == 0x8b, is_shared && opcode == 0x89,
-                                       mode != 3 && is_frame && opcode == 0x8b,
-                                       opcode == 0x8d || (is_move && !is_shared) || (opcode == 0x31 && mode == 3)};
+    const bool is_memory = o.kind == RM_MEMORY;
+    const bool is_frame = is_memory && (o.base == X86_RSP || o.base == X86_RBP);
+    const bool is_shared = is_memory && !is_frame;
+    return (struct simple_instruction){
+        .length = i.length,
+        .loads = is_shared && i.opcode == 0x8b,
+        .stores = is_shared && i.opcode == 0x89,
+        .reloads = is_frame && i.opcode == 0x8b,
+        .shuffles = i.opcode == 0x8d || (is_move && !is_shared) || (i.opcode == 0x31 && !is_memory),
+    };
 }
 
 /* ---- the table ---- */
@@ -208,12 +212,13 @@ static bool text_find(struct listing *l, Elf *elf)
     return false;
 }
 
-static bool table_build(const char *path, int fd, int output)
+static bool table_build(const char *path, bool has_paths, int fd, int output)
 {
     elf_version(EV_CURRENT);
     Elf *elf = elf_begin(fd, ELF_C_READ_MMAP, NULL);
     struct listing *l = xcalloc(1, sizeof *l);
     l->head = xcalloc(1, sizeof *l->head);
+    l->has_paths = has_paths;
 
     bool is_written = text_find(l, elf);
     if (is_written) {
@@ -223,6 +228,7 @@ static bool table_build(const char *path, int fd, int output)
         else
             listing_read_dwarf(l, elf);
         go_close(g);
+        places_rename(l);
         points_finish(l);
         is_written = table_write(l, output);
     }
@@ -248,7 +254,7 @@ static void build_id_of(const char *path, char *text, size_t size)
 
 /* A table depends on the program and on this build of DRD. A stripped program keeps its build id, but not its size.
  * False: the table is not worth keeping, or there is no way to name it. */
-static bool cache_key(const char *path, int fd, char key[FILE_CACHE_KEY])
+static bool cache_key(const char *path, bool has_paths, int fd, char key[FILE_CACHE_KEY])
 {
     char id[FILE_CACHE_KEY];
     char own[FILE_CACHE_KEY];
@@ -261,7 +267,8 @@ static bool cache_key(const char *path, int fd, char key[FILE_CACHE_KEY])
     build_id_of("/proc/self/exe", own, sizeof own);
     if (!*own || !file_cache_key(fd, id, program))
         return false;
-    snprintf(key, FILE_CACHE_KEY, "lines-%.16s-%" PRIx64 "-%.100s", own, (uint64_t)st.st_size, program);
+    snprintf(key, FILE_CACHE_KEY, "%s-%.16s-%" PRIx64 "-%.100s", has_paths ? "paths" : "lines", own,
+             (uint64_t)st.st_size, program);
     return true;
 }
 
@@ -279,16 +286,16 @@ static int cache_copy(const char *key, int output)
     return copied ? -1 : 1;
 }
 
-bool hold_lines_write(const char *path, int output)
+bool hold_lines_write(const char *path, bool has_paths, int output)
 {
     const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     if (fd < 0)
         return false;
 
     char key[FILE_CACHE_KEY];
-    const bool has_key = cache_key(path, fd, key);
+    const bool has_key = cache_key(path, has_paths, fd, key);
     const int copied = has_key ? cache_copy(key, output) : 0;
-    const bool is_built = !copied && table_build(path, fd, output);
+    const bool is_built = !copied && table_build(path, has_paths, fd, output);
     if (is_built && has_key)
         file_cache_put(key, output);
     close(fd);

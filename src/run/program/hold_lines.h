@@ -4,7 +4,8 @@
 
 #include <stdbool.h>
 
-/* Writes a struct schedule_lines (trace/schedule.h). False: `path` is no x86-64 ELF file, or the write failed. */
-bool hold_lines_write(const char *path, int output);
+/* Writes a struct schedule_lines (trace/schedule.h). False: `path` is no x86-64 ELF file, or the write failed.
+ * A place has the base name of its file. With `has_paths`, files that share that name get folders too. */
+bool hold_lines_write(const char *path, bool has_paths, int output);
 
 #endif

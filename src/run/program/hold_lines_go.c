@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "program/go_types.h"
+#include "trace/instruction.h"
 #include "util/alloc.h"
 
 #define REGISTERS_SAVED (16 * 8) /* bytes of a sleeping goroutine's frame */
@@ -58,7 +59,7 @@ static size_t shuffle_length(const uint8_t *code)
     const size_t escape = (code[0] & 0xf0) == 0x40 || code[0] == 0x66;
     const bool is_nop = code[escape] == 0x0f && code[escape + 1] == 0x1f;
     if (is_nop || (code[escape] == 0x0f && code[escape + 1] == 0xb6)) {
-        const uint8_t mov[] = {0x8b, code[escape + 2], code[escape + 3]};
+        const uint8_t mov[INSTRUCTION_MOST] = {0x8b, code[escape + 2], code[escape + 3]};
         const struct simple_instruction in = simple_decode(mov);
         return is_nop || in.shuffles ? escape + 1 + in.length : 0;
     }

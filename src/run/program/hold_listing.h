@@ -1,4 +1,4 @@
-/* A table of lines while it is built. Private to hold_lines.c, and to the two files that read a program's lines. */
+/* A table of lines while it is built. Private to the files hold_*.c. */
 #ifndef DRD_PROGRAM_HOLD_LISTING_H
 #define DRD_PROGRAM_HOLD_LISTING_H
 
@@ -11,6 +11,7 @@
 
 #define LISTING_REACH 32 /* bytes before a system call instruction that the loader may rewrite */
 #define LISTING_RECENT 1024
+#define LISTING_TEXT_MOST (1u << 24)
 
 struct listing {
     const struct go_program *go; /* NULL: it is no Go program */
@@ -30,8 +31,18 @@ struct listing {
         enum code_owner owner;
         bool is_own;
     } recent[LISTING_RECENT];
+    bool has_paths;
+    struct listing_source { /* with `has_paths`: one for each name in `text` */
+        char *path;
+        uint32_t name;
+        unsigned depth;
+        bool is_project;
+    } *source;
+    size_t sources;
 };
 
+/* Returns the offset in `text`. */
+uint32_t listing_name_add(struct listing *l, const char *name);
 /* The file is part of Go itself. */
 bool listing_is_of_go(struct listing *l, const char *path);
 /* Returns the new point, or NULL if the place gets none. */
@@ -45,6 +56,9 @@ struct simple_instruction {
     bool shuffles;      /* It only moves values among registers and the stack frame. */
 };
 struct simple_instruction simple_decode(const uint8_t *code);
+
+void places_note(struct listing *l, const struct listing_file *f);
+void places_rename(struct listing *l); /* after all points were added; frees the notes */
 
 void listing_read_go(struct listing *l, const struct go_program *g);
 void listing_read_dwarf(struct listing *l, Elf *elf);

@@ -284,6 +284,11 @@ bool function_runs_tasks(const char *function)
            strstr(function, " as core::ops::function::");
 }
 
+bool path_is_rust_harness(const char *path)
+{
+    return path_owner(path) == CODE_DEPENDENCY && glob_matches("library/test/src/*", path);
+}
+
 bool function_carries_calls(enum code_owner owner, const char *function)
 {
     char package[PATH_MAX];

@@ -15,10 +15,11 @@
 
 struct schedule_server {
     struct schedule *shared;
-    bool (*list_lines)(const char *path, int output);
+    bool (*list_lines)(const char *path, bool has_paths, int output);
     bool (*find_sites)(const char *path, struct inside_sites *out);
     const char *spool;
     uv_thread_t thread;
+    bool has_paths;
     bool ends;
 };
 
@@ -47,8 +48,11 @@ static void object_answer(const struct schedule_server *s, uint32_t number)
     snprintf(path, sizeof path, "%s" SCHEDULE_LINES "%u", s->spool, number);
 
     const int fd = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-    if (fd >= 0 && !s->list_lines(program, fd))
+    struct schedule_lines head;
+    if (fd >= 0 && !s->list_lines(program, s->has_paths, fd))
         unlink(path);
+    else if (fd >= 0 && pread(fd, &head, sizeof head, 0) == sizeof head)
+        s->shared->has_project_lines |= head.project_points != 0;
     if (fd >= 0)
         close(fd);
     sites_write(s, program, number);
@@ -116,8 +120,11 @@ struct schedule_server *schedule_server_create(const struct schedule_options *op
     struct schedule_server *s = calloc(1, sizeof *s);
     struct schedule *shared = s ? shared_create(spool) : NULL;
     if (shared) {
-        *s = (struct schedule_server){
-            .shared = shared, .list_lines = options->list_lines, .find_sites = options->find_sites, .spool = spool};
+        *s = (struct schedule_server){.shared = shared,
+                                      .list_lines = options->list_lines,
+                                      .find_sites = options->find_sites,
+                                      .spool = spool,
+                                      .has_paths = options->has_paths};
         shared_fill(shared, options);
         if (!uv_thread_create(&s->thread, serve, s))
             return s;

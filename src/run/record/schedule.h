@@ -14,12 +14,12 @@ struct schedule_options {
     size_t holds;
     const struct schedule_sleep *sleep;
     size_t sleeps;
-    bool has_all_lines, has_delays, has_timed_loops;
+    bool has_all_lines, has_delays, has_timed_loops, has_paths;
     uint64_t delay_seed;
     bool has_inside, has_inside_seed; /* trace/inside.h */
     uint64_t inside_seed;
     /* Writes the struct schedule_lines of an ELF file. */
-    bool (*list_lines)(const char *path, int output);
+    bool (*list_lines)(const char *path, bool has_paths, int output);
     bool (*find_sites)(const char *path, struct inside_sites *out); /* with `has_inside`; may be NULL */
 };
 

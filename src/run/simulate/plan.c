@@ -263,7 +263,7 @@ static bool is_line(const char *place)
 {
     const char *colon = strrchr(place, ':');
     const bool has_number = colon && colon[1] && !colon[1 + strspn(colon + 1, "0123456789")];
-    return has_number && colon > place && !strchr(place, '/') && strlen(place) < SCHEDULE_PLACE;
+    return has_number && colon > place && *place != '/' && strlen(place) < SCHEDULE_PLACE;
 }
 
 /* "2" or "1,3". */
@@ -299,7 +299,7 @@ static bool read_sleep(const char *step, char *rest, struct plan_step *s, struct
 {
     const char *word = word_next(&rest);
     if (!word || !is_line(word))
-        return wrong(e, word, "a line; expected FILE:LINE, without a directory");
+        return wrong(e, word, "a line; expected FILE:LINE, without an absolute path");
     *s = plan_sleep(word, 0, 0);
     s->sleep.is_timer = !strcmp(step, "longer");
     word = word_next(&rest);
@@ -329,7 +329,7 @@ static const struct setting {
     {"schedule", PLAN_SCHEDULE, SETTING_SEED, NULL}, {"random", PLAN_RANDOM, SETTING_SEED, NULL},
     {"clock", PLAN_START, SETTING_TIME, NULL},       {"files", PLAN_FILES, SETTING_SEED, NULL},
     {"loops", PLAN_LOOPS, SETTING_WORD, "timed"},    {"limit", PLAN_LIMIT, SETTING_TIME, NULL},
-    {"skews", PLAN_SKEWS, SETTING_SEED, NULL},
+    {"skews", PLAN_SKEWS, SETTING_SEED, NULL},       {"places", PLAN_PLACES, SETTING_WORD, "paths"},
     {"inside", PLAN_INSIDE, SETTING_SEED, NULL},     {"test", PLAN_TEST, SETTING_NAME, NULL},
     {"events", PLAN_EVENTS, SETTING_SEED, NULL},
 };
@@ -351,6 +351,8 @@ static bool read_setting(const struct setting *setting, char *rest, struct plan_
         return wrong(e, word, s->kind == PLAN_EVENTS ? "a number of events" : "a seed");
     if (setting->value == SETTING_TIME && !(word && moment_read(word, (uint64_t *)&s->value)))
         return wrong(e, word, "a time in seconds");
+    if (s->kind == PLAN_PLACES && !(word && !strcmp(word, setting->choice)))
+        return wrong(e, word, "a way to name places; expected paths");
     if (setting->value == SETTING_WORD && !(word && !strcmp(word, setting->choice)))
         return wrong(e, word, s->kind == PLAN_LINES ? "a choice of lines; expected all" : "a kind of loops; expected timed");
     if (setting->value == SETTING_NAME && !(word && strlen(word) < sizeof s->words))
@@ -473,6 +475,17 @@ bool plan_has_faults(const struct plan *p)
         if (!plan_is_hold(step) && !plan_is_setting(step) && step->kind != PLAN_FRESH && step->kind != PLAN_CALM)
             return true;
     return plan_has_inside(p);
+}
+
+bool plan_has_paths(const struct plan *p)
+{
+    for (size_t i = 0; p && i < p->count; i++) {
+        const struct plan_step *s = &p->step[i];
+        const bool has_place = s->kind == PLAN_HOLD || s->kind == PLAN_SLEEP;
+        if (s->kind == PLAN_PLACES || (has_place && strchr(s->words, '/')))
+            return true;
+    }
+    return false;
 }
 
 bool plan_has_inside(const struct plan *p)

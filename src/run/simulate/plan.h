@@ -32,6 +32,7 @@
  *   longer vote.c:40 1.. 0.25 12    the timer or deadline that this line computes from the monotonic clock lasts 0.25 s longer
  *   delays 7                        a few long sleeps, where this seed says (trace/delay.h)
  *   lines all                       holds use every line of a large program, and their rounds begin with the test
+ *   places paths                    files that share a base name get folders in their places, such as other/node.go:20
  *   schedule 7                      the order of threads and the times of network and disks follow from this seed
  *   random 7 1.5                    random bytes follow from this seed; with a time: from then on
  *   clock 0.734                     the time of day starts this much later
@@ -66,7 +67,7 @@
 enum plan_kind { PLAN_FAULT, PLAN_TIMER, PLAN_DRAW, PLAN_DROP, PLAN_DELAY, PLAN_FAIL, PLAN_CRASH, PLAN_CLOCK, PLAN_READ, PLAN_AFTER, PLAN_FRESH,
                  PLAN_REST, PLAN_CALM, PLAN_STRIKE, PLAN_END, PLAN_HOLDS, PLAN_HOLD,
                  PLAN_SLEEP, PLAN_DELAYS, PLAN_LINES, PLAN_SCHEDULE, PLAN_RANDOM, PLAN_START, PLAN_FILES, PLAN_LOOPS,
-                 PLAN_INSIDE, PLAN_EVENTS, PLAN_SKEWS, PLAN_TEST, PLAN_LIMIT };
+                 PLAN_PLACES, PLAN_INSIDE, PLAN_EVENTS, PLAN_SKEWS, PLAN_TEST, PLAN_LIMIT };
 
 struct plan_step {
     enum plan_kind kind;
@@ -139,6 +140,7 @@ struct plan_step plan_sleep_in(uint32_t process, const char *place, uint32_t vis
 struct plan_step plan_hold(const char *place, const struct schedule_hold *hold);
 bool plan_has_faults(const struct plan *p); /* or other steps that change messages, calls or processes */
 bool plan_has_inside(const struct plan *p); /* faults inside a process. `p` may be NULL */
+bool plan_has_paths(const struct plan *p);  /* `places paths`, or a place with a folder, which implies it. `p` may be NULL */
 void plan_fini(struct plan *p);
 
 /* ---- delays: the steps for which plan_is_delay is true ---- */

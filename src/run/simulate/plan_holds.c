@@ -15,7 +15,8 @@ void plan_holds_init(struct schedule_options *options, const struct plan *plan)
 {
     struct schedule_hold *hold = NULL;
     struct schedule_sleep *sleep = NULL;
-    *options = (struct schedule_options){.list_lines = hold_lines_write, .has_inside = plan_has_inside(plan)};
+    *options = (struct schedule_options){
+        .list_lines = hold_lines_write, .has_inside = plan_has_inside(plan), .has_paths = plan_has_paths(plan)};
     for (size_t i = 0; plan && i < plan->count; i++) {
         const struct plan_step *s = &plan->step[i];
         switch (s->kind) {
@@ -93,6 +94,8 @@ bool plan_holds_check(struct machine *m, struct drd_error *e)
     if (!shared)
         return true;
     const struct plan_step *unplaced = states_apply(m, shared);
+    if (shared->has_delays || shared->kind == SCHEDULE_SHORT || shared->kind == SCHEDULE_LONG)
+        m->project_lines = shared->has_project_lines ? "some" : "none";
     munmap(shared, sizeof *shared);
 
     const bool has_ended_early = m->cut_short || m->stopped || m->failure.exit_code; /* Its program may be missing. */
@@ -101,6 +104,7 @@ bool plan_holds_check(struct machine *m, struct drd_error *e)
     *e = (struct drd_error){0};
     return error_set(e, DRD_EXIT_CANNOT,
                      "plan: cannot delay a thread at %s: no program has code at that line; "
-                     "check the line, and build C, C++ and Rust with -g",
-                     unplaced->words);
+                     "%scheck the line, and build C, C++ and Rust with -g",
+                     unplaced->words,
+                     strchr(unplaced->words, '/') ? "give a folder only if two files share the name, " : "");
 }

@@ -150,6 +150,8 @@ static bool run(void *context, struct drd_error *e)
     if (!ok)
         fact_end(s, e->message);
     fact_missed(s);
+    if (s->machine->project_lines)
+        fact(s, SCHEDULE_LINES_FACT, xstrdup(s->machine->project_lines), &more);
     if (inside_faults(s->machine))
         fact(s, INSIDE_FACT, xasprintf("%u", inside_faults(s->machine)), &more);
     inside_end(s->machine);

@@ -70,6 +70,8 @@ static void simulations_take(struct catch_test *t, const struct job_result *r)
     t->searched += r->tally.runs + r->unchecked;
     t->world += r->world;
     t->debt += inside_debt(r->tally.seconds, (double)r->new_states / (double)(r->tally.runs ? r->tally.runs : 1));
+    if (r->project_lines > t->project_lines)
+        t->project_lines = r->project_lines;
     t->lacks_cluster = r->lacks_cluster;
     if (r->lacks_cluster)
         note_set(t, "it got no faults: DRD found no cluster that it can strike");

@@ -17,12 +17,13 @@ struct catch_tally {
 struct catch_test {
     const struct runner_test *runner;
     struct catch_tally simulated, recorded, native;
-    uint64_t searched;    /* simulated runs in its journal, including those that could not be checked */
-    uint64_t recordings;  /* likewise */
-    uint64_t world;       /* ns of simulated time */
-    double slowest;       /* seconds, of the recordings that passed */
-    double debt;          /* with faults: its seconds, less a discount for new states */
-    bool lacks_cluster;   /* with faults: it has no nodes that faults could strike */
+    uint64_t searched;   /* simulated runs in its journal, including those that could not be checked */
+    uint64_t recordings; /* likewise */
+    uint64_t world;      /* ns of simulated time */
+    double slowest;      /* seconds, of the recordings that passed */
+    double debt;         /* with faults: its seconds, less a discount for new states */
+    bool lacks_cluster;  /* with faults: it has no nodes that faults could strike */
+    enum project_lines project_lines;
     unsigned overruns;    /* jobs that were stopped before their first run had ended */
     bool skips_simulator; /* it is only recorded */
     bool is_busy, is_over;

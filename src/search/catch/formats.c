@@ -41,6 +41,7 @@ static void json_test(struct json_writer *j, const struct catch *c, size_t index
     json_tally(j, "recorded", &t->recorded);
     json_tally(j, "native", &t->native);
     jw_put_string(j, "note", t->note);
+    jw_put_bool(j, "no_project_lines", t->project_lines == PROJECT_LINES_NONE);
     jw_end(j);
 }
 

@@ -149,6 +149,7 @@ static void simulate(const struct catch *c, const struct job *job, struct job_re
     out->new_states = s.search.seen.count - states_before;
     out->lacks_cluster = is_good && out->tally.runs && o.setting.faults && !inside_is_wanted(&s.search) &&
                          s.search.inside.test->shape != CLUSTER_SEPARATE;
+    out->project_lines = s.search.project_lines;
     out->unchecked += !is_good;
     text_copy(is_good ? s.search.note : e.message, out->note, sizeof out->note);
     search_close(&s.search);

@@ -27,6 +27,7 @@ struct job_result {
     uint64_t world;
     uint64_t new_states;
     bool lacks_cluster;
+    enum project_lines project_lines;
     bool has_failure; /* a new one, whose run is at job_path(..., JOB_FOUND) */
     bool is_shrunk;
     struct triage_result result;

@@ -139,6 +139,7 @@ static void passed_print(const struct catch *c, bool has_others, FILE *out)
 {
     size_t count = 0;
     size_t only_recorded = 0;
+    size_t undelayed = 0;
     uint64_t fewest = UINT64_MAX;
     uint64_t most = 0;
     for (size_t i = 0; i < c->tests; i++) {
@@ -147,6 +148,7 @@ static void passed_print(const struct catch *c, bool has_others, FILE *out)
             continue;
         count++;
         only_recorded += !c->test[i].simulated.runs;
+        undelayed += c->test[i].project_lines == PROJECT_LINES_NONE;
         fewest = runs < fewest ? runs : fewest;
         most = runs > most ? runs : most;
     }
@@ -164,6 +166,13 @@ static void passed_print(const struct catch *c, bool has_others, FILE *out)
     else if (only_recorded)
         fprintf(out, " %zu of them %s recorded, not simulated.", only_recorded, only_recorded == 1 ? "was" : "were");
     fputc('\n', out);
+    if (!undelayed)
+        return;
+
+    fputs("DRD could delay no line of the project", out);
+    if (undelayed < count)
+        fprintf(out, " in %zu of these tests", undelayed);
+    fputs(", so it can miss races between threads.\n" PROJECT_LINES_ADVICE "\n", out);
 }
 
 static void clusterless_print(const struct catch *c, FILE *out)

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "diagnose/operand.h"
+#include "program/owner.h"
 #include "util/alloc.h"
 
 #define ACCESSES_MOST 1500
@@ -60,7 +61,9 @@ static bool is_followed(const struct follower *f, uint64_t address)
                                              "bytes.(*Buffer)",   NULL};
     if (f->inspector->go) {
         const char *name = inspector_go_name(f->inspector, address);
-        return (*name && go_library(name) == GO_PROGRAM) || begins_with_any(name, containers);
+        const enum code_owner owner = go_function_owner(f->inspector->go, name);
+        const bool is_own = *name && owner != CODE_RUNTIME && !function_carries_calls(owner, name);
+        return is_own || begins_with_any(name, containers);
     }
 
     /* The libraries of C++ and Rust are mostly compiled into the program. */

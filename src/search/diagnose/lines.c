@@ -8,14 +8,15 @@
 
 #include "program/hold_lines.h"
 #include "util/alloc.h"
+#include "util/text.h"
 
-static struct schedule_lines *table_read(const char *file)
+static struct schedule_lines *table_read(const char *file, bool has_paths)
 {
     const int fd = memfd_create("lines", MFD_CLOEXEC);
     if (fd < 0)
         return NULL;
 
-    const off_t size = hold_lines_write(file, fd) ? lseek(fd, 0, SEEK_END) : 0;
+    const off_t size = hold_lines_write(file, has_paths, fd) ? lseek(fd, 0, SEEK_END) : 0;
     struct schedule_lines *table = size > 0 ? xmalloc((size_t)size) : NULL;
     if (table && pread(fd, table, (size_t)size, 0) != size) {
         free(table);
@@ -50,13 +51,14 @@ static bool is_system_library(const char *path)
     return !strncmp(path, "/lib", 4) || !strncmp(path, "/usr/lib", 8) || strstr(path, "/drd_loader");
 }
 
-void lines_init(struct lines *l, struct tracer *t, uint32_t process)
+void lines_init(struct lines *l, struct tracer *t, uint32_t process, bool has_paths)
 {
     const struct tracer_object *object;
     const size_t objects = tracer_objects(t, &object);
-    *l = (struct lines){.process = process};
+    *l = (struct lines){.process = process, .has_paths = has_paths};
     for (size_t i = 0; i < objects && l->tables < LINES_OBJECTS; i++) {
-        struct schedule_lines *table = i && is_system_library(object[i].path) ? NULL : table_read(object[i].file);
+        struct schedule_lines *table =
+            i && is_system_library(object[i].path) ? NULL : table_read(object[i].file, has_paths);
         if (table)
             table_add(l, table, object[i].base);
     }
@@ -88,4 +90,15 @@ const struct line *lines_at(const struct lines *l, uint64_t address)
 void line_place(const struct line *line, char place[SCHEDULE_PLACE])
 {
     snprintf(place, SCHEDULE_PLACE, "%s:%u", line->file, line->number);
+}
+
+void lines_place(const struct lines *l, const char *path, unsigned number, char place[SCHEDULE_PLACE])
+{
+    const char *name = text_base_name(path);
+    for (size_t i = 0; l->has_paths && i < l->count; i++) {
+        const struct line *line = &l->line[i];
+        if (line->number == number && strlen(line->file) > strlen(name) && text_ends_path(path, line->file))
+            name = line->file;
+    }
+    snprintf(place, SCHEDULE_PLACE, "%.80s:%u", name, number);
 }

@@ -39,7 +39,8 @@ static struct plan *attempt_add(struct search *x, uint64_t seed, const char *hol
 {
     const uint64_t limit = MAX(SEARCH_LIMIT, 4 * x->from->world / SECOND);
     struct again_job *a = ARRAY_ADD(x->attempt, x->attempts);
-    char *text = search_plan_text(&(struct search_plan){.holds = holds, .limit = limit}, seed);
+    const struct search_plan wanted = {.holds = holds, .limit = limit, .has_paths = plan_has_paths(&x->from->plan)};
+    char *text = search_plan_text(&wanted, seed);
     *a = (struct again_job){.seed = seed};
     plan_read(&a->plan, text, NULL);
     free(text);

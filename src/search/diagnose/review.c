@@ -24,6 +24,16 @@ static void holds_select(struct review *r)
     }
 }
 
+static bool run_has_paths(struct store *s)
+{
+    struct plan plan = {0};
+    char *text = store_fact_text(s, "plan");
+    const bool has_paths = text && plan_read(&plan, text, NULL) && plan_has_paths(&plan);
+    plan_fini(&plan);
+    free(text);
+    return has_paths;
+}
+
 bool review_open(struct review *r, struct subject *subject, const char *path, uint32_t process)
 {
     /* The user has chosen to execute this command, so the replay is not implicit. */
@@ -40,9 +50,10 @@ bool review_open(struct review *r, struct subject *subject, const char *path, ui
     }
 
     holds_select(r);
-    if (subject->lines.process != process) {
+    const bool has_paths = run_has_paths(r->store);
+    if (subject->lines.process != process || subject->lines.has_paths != has_paths) {
         lines_fini(&subject->lines);
-        lines_init(&subject->lines, r->in->tracer, process);
+        lines_init(&subject->lines, r->in->tracer, process, has_paths);
     }
     return true;
 }
@@ -58,25 +69,13 @@ void review_close(struct review *r)
 
 /* ---- names ---- */
 
-static bool is_dependency(const struct replay_frame *f)
-{
-    return strstr(f->file, "/pkg/mod/") || strstr(f->file, "/vendor/") || strstr(f->file, "/registry/src/");
-}
-
 void review_frame(const struct stack_frame *from, struct diagnosis_frame *out)
 {
     const struct replay_frame *f = &from->frame;
-    *out = (struct diagnosis_frame){.line = f->line, .is_dependency = is_dependency(f)};
+    *out = (struct diagnosis_frame){.line = f->line, .is_dependency = from->owner == CODE_DEPENDENCY};
     text_copy(f->function, out->function, sizeof out->function);
     text_copy(text_base_name(f->file), out->file, sizeof out->file);
     text_copy(f->file, out->path, sizeof out->path);
-}
-
-/* The functions of Rust's library that the compiler instantiates for a closure have the closure's name. */
-static bool is_rust_library(const struct stack_frame *f)
-{
-    const char *file = f->frame.file;
-    return strstr(file, "library/core/") || strstr(file, "library/std/") || strstr(file, "library/test/");
 }
 
 bool review_name(struct review *r, const struct stack_trace *trace, uint64_t task, struct diagnosis_stack *out)
@@ -86,12 +85,12 @@ bool review_name(struct review *r, const struct stack_trace *trace, uint64_t tas
     const struct stack_frame *last = NULL;
     *out = (struct diagnosis_stack){.task = task};
     for (const struct stack_frame *f = frame; f < frame + frames; f++) {
-        if (!stack_frame_is_own(f) || !f->frame.line || is_rust_library(f) ||
+        if (!stack_frame_is_own(f) || !f->frame.line || path_is_rust_harness(f->frame.file) ||
             (last && inspector_is_harness(&f->frame, &last->frame)))
             continue;
 
         /* A library gets two frames, its first and its last, so that the user's code has room. */
-        const bool is_inside_library = out->frames > 1 && is_dependency(&f->frame) && is_dependency(&last->frame);
+        const bool is_inside_library = out->frames > 1 && f->owner == CODE_DEPENDENCY && last->owner == CODE_DEPENDENCY;
         out->frames += !is_inside_library && out->frames < DIAGNOSIS_FRAMES;
         review_frame(f, &out->frame[out->frames - 1]);
         last = f;

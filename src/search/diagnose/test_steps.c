@@ -82,7 +82,7 @@ static void reported_line_find(struct review *review, const struct failure_item 
     char place[SCHEDULE_PLACE];
     struct visits visits;
     struct visit visit;
-    snprintf(place, sizeof place, "%.80s:%u", text_base_name(item->file), item->line);
+    lines_place(review->lines, item->file, item->line, place);
     visits_init(&visits, review);
     visits_add(&visits, schedule_key(place));
     while (visits_next(&visits, item->event, &visit))

@@ -80,7 +80,7 @@ static bool step_make(struct review *review, struct candidate *c, uint64_t first
     struct visits visits;
     struct visit visit;
     uint32_t first = 0;
-    snprintf(place, sizeof place, "%.80s:%u", at->file, at->line);
+    lines_place(review->lines, at->path, at->line, place);
     if (!inspector_goto(review->in, 0))
         return false;
     visits_init(&visits, review);

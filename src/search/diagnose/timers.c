@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "program/owner.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -93,7 +94,7 @@ static void go_timer_fired(struct timers *t, struct inspector *in, const struct 
 
     const char *name = inspector_go_name(in, inspector_word(in, inspector_argument(in, f->argument)));
     const char *wrapper = strstr(name, "-fm");
-    if (go_library(name) == GO_PROGRAM && !strstr(name, ".func"))
+    if (go_function_owner(in->go, name) != CODE_RUNTIME && !strstr(name, ".func"))
         snprintf(due->callback, sizeof due->callback, "%.*s", (int)(wrapper ? wrapper - name : 127), name);
 }
 

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "program/owner.h"
 #include "tracer/inspector.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -31,12 +32,13 @@ struct count {
 };
 
 /* A function literal shares its first line with the code around it, whose visits would be counted too. */
-static bool is_wanted(const char *name, const char *file)
+static bool is_wanted(const struct go_program *go, const char *name, const char *file)
 {
     const bool is_of_raft = strcasestr(name, "raft") || !strncmp(name, "main.", strlen("main."));
-    const bool is_generated = strstr(name, "wrap") || strstr(name, "-fm") || strstr(name, ".init") ||
-                              strstr(name, ".func") || strstr(file, ".pb.go") || !strstr(file, ".go");
-    return is_of_raft && !is_generated && go_library(name) == GO_PROGRAM;
+    const enum code_owner owner = program_owner(go, file, name);
+    const bool is_declared = !strstr(name, "-fm") && !strstr(name, ".init") && !strstr(name, ".func") &&
+                             !strstr(name, ".deferwrap") && text_ends(file, ".go");
+    return is_of_raft && is_declared && (owner == CODE_PROJECT || owner == CODE_DEPENDENCY);
 }
 
 static void functions_list(struct count *c, const struct go_program *go)
@@ -45,7 +47,7 @@ static void functions_list(struct count *c, const struct go_program *go)
     for (uint64_t i = 0; pclntab_function_at(&go->table, i, &f); i++) {
         unsigned line;
         const char *file = pclntab_line(&go->table, &f, f.entry, &line);
-        if (file && is_wanted(pclntab_name(&go->table, &f), file))
+        if (file && is_wanted(go, pclntab_name(&go->table, &f), file))
             *ARRAY_ADD(c->function, c->functions) =
                 (struct function){.entry = f.entry, .file = text_base_name(file), .line = line};
     }

@@ -82,6 +82,10 @@ struct explore_try {
     unsigned patience;       /* seconds of this machine, if fewer than the setting allows; 0: no further limit */
 };
 
+/* Whether delays could reach the project's code. Of several runs, the highest value counts. */
+enum project_lines { PROJECT_LINES_UNTRIED, PROJECT_LINES_NONE, PROJECT_LINES_SOME };
+#define PROJECT_LINES_ADVICE "Build C, C++ and Rust with -g. Java and interpreted code have no such lines."
+
 struct explore_outcome {
     bool done;               /* it was judged: else `why` */
     bool stopped;            /* it was cancelled, or took too long */
@@ -103,6 +107,7 @@ struct explore_outcome {
     size_t terms;
     struct openings openings;
     enum cluster_shape shape;
+    enum project_lines project_lines;
     struct call_census census;
     unsigned reached;        /* enum reach_goal */
     size_t features;

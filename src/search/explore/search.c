@@ -227,6 +227,8 @@ static bool ended(struct search *s, const char *path, const struct explore_outco
                   struct drd_error *e)
 {
     case_make(c, s, o);
+    if (o->project_lines > s->project_lines)
+        s->project_lines = o->project_lines;
     if (c->kind == TRIAGE_BROKEN)
         snprintf(s->note, sizeof s->note, "%.399s", o->done ? o->result.note : o->why);
     if (c->kind == TRIAGE_BROKEN && s->done + 1 >= HOPELESS && s->count[TRIAGE_BROKEN] == s->done)

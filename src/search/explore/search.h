@@ -110,6 +110,7 @@ struct search {
     struct inside_search inside;
     uint64_t aimed;          /* of `started` */
     unsigned reached;        /* by any run (enum reach_goal) */
+    enum project_lines project_lines;
     size_t count[TRIAGE_KINDS];
     uint64_t world;          /* ns that passed in all worlds */
     double real;             /* seconds, of this start */

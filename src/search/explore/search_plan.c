@@ -59,6 +59,8 @@ char *search_plan_text(const struct search_plan *o, uint64_t seed)
     FILE *out = xopen_memstream(&text, &size);
     if (o->inside)
         fputs(o->inside, out);
+    if (o->has_paths)
+        fputs("places paths\n", out);
     if (mix.holds)
         fprintf(out, "holds %s %" PRIu64 "\nlines all\n", schedule_kind_name(mix.holds), seed);
     if (mix.has_delays)

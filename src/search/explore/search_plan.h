@@ -12,6 +12,7 @@ struct search_plan {
     /* "mixed": holds and long delays; "delays": only the latter; "short" or "long": only such holds; "none" or NULL */
     const char *holds;
     bool has_faults;
+    bool has_paths;     /* `places paths` */
     uint64_t limit;     /* seconds; 0: SEARCH_LIMIT */
     const char *inside; /* steps of inside_steps, which take the place of mixed holds and delays; may be NULL */
 };

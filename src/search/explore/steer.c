@@ -275,8 +275,9 @@ static bool try_choose(struct search *s, struct explore_try *t, char **plan)
     t->seed = s->next_seed;
     s->next_seed += search_stride(o);
     char *inside = inside_steps(s, t->seed);
+    /* A search with faults names places by the base names in its census of calls. */
     const struct search_plan standard = {
-        .holds = o->holds, .has_faults = o->setting.faults, .limit = limit_of(s), .inside = inside};
+        .has_paths = !o->setting.faults && !inside, .holds = o->holds, .has_faults = o->setting.faults, .limit = limit_of(s), .inside = inside};
     t->plan = *plan = o->holds ? search_plan_text(&standard, t->seed) : NULL;
     free(inside);
     return true;

@@ -354,6 +354,8 @@ static void look_times(struct look *l, struct store *s)
     char text[16];
     const bool is_held = store_hold(s);
     l->out->missed = store_fact(s, "plan_missed", text, sizeof text);
+    if (store_fact(s, SCHEDULE_LINES_FACT, text, sizeof text))
+        l->out->project_lines = strcmp(text, "none") ? PROJECT_LINES_SOME : PROJECT_LINES_NONE;
     l->out->violated = time_of(s, l, &l->violation);
     for (size_t i = 0; i < l->out->breaks; i++)
         l->out->broken[i].time = time_of(s, l, &l->broken[i]);

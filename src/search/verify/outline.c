@@ -85,7 +85,7 @@ static void code_add(struct piece *p, const uint8_t *code, uint64_t address, uin
 
 static bool is_file(const char *path, const char *file)
 {
-    return path && text_is(text_base_name(path), file);
+    return path && text_ends_path(path, file);
 }
 
 /* ---- Go ---- */

@@ -228,7 +228,7 @@ static int anchor_rank(const struct anchor *a, const struct diagnosis *d)
     return 2 * is_diagnosed(a, d) + (go_function_owner(NULL, a->function) != CODE_RUNTIME);
 }
 
-/* A place has only the base name of its file. Of the anchors from `first` on, those stay that it most likely means. */
+/* A base name may fit several files. Keeps the anchors from `first` on that the place most likely means. */
 static void namesakes_drop(struct verify_case *c, size_t first, const struct diagnosis *d)
 {
     int best = 0;

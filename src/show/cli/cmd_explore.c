@@ -251,6 +251,8 @@ static void print_sum(const struct cmd_context *c, const struct search *s)
            text_duration(s->world, world, sizeof world), text_duration((uint64_t)(s->real * 1e9), length, sizeof length),
            s->seen.count);
     printf(s->resumed ? ", %" PRIu64 " runs from the earlier search\n" : "\n", s->resumed);
+    if (!found && s->project_lines == PROJECT_LINES_NONE)
+        puts("DRD could delay no line of the project, so it can miss races between threads.\n" PROJECT_LINES_ADVICE);
     if (*s->note) {
         printf("Not judged: ");
         escape_terminal(s->note, stdout);
@@ -321,6 +323,7 @@ static void print_json(const struct search *s, const struct merged *m, int code)
     for (size_t i = 0, count = reach_missing(s->reached, missing); i < count; i++)
         jw_string(&j, missing[i]->id);
     jw_end(&j);
+    jw_put_bool(&j, "no_project_lines", s->project_lines == PROJECT_LINES_NONE);
     jw_put_array(&j, "groups");
     for (size_t i = 0; i < s->groups; i++)
         json_group(&j, s, &s->group[i]);
