@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "util/alloc.h"
 #include "util/text.h"
 
 #define EXACT (INT64_C(1) << 53) /* integers up to here survive a double */
@@ -234,4 +235,19 @@ void jw_put_bool(struct json_writer *j, const char *key, bool value)
 {
     jw_key(j, key);
     jw_bool(j, value);
+}
+
+char *jw_words_text(char *const *word)
+{
+    char *text = NULL;
+    size_t size;
+    struct json_writer j;
+    FILE *out = xopen_memstream(&text, &size);
+    jw_init(&j, out);
+    jw_array(&j);
+    for (; word && *word; word++)
+        jw_string(&j, *word);
+    jw_end(&j);
+    fclose(out);
+    return text;
 }

@@ -53,4 +53,7 @@ void jw_put_known(struct json_writer *j, const char *key, uint64_t value);
 void jw_put_digest(struct json_writer *j, const char *key, uint64_t digest);
 void jw_put_bool(struct json_writer *j, const char *key, bool value);
 
+/* Returns a list that ends with NULL as a JSON array, to be freed. `word` may be NULL. */
+char *jw_words_text(char *const *word);
+
 #endif

@@ -1,6 +1,7 @@
 #include "util/map.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include <xxhash.h>
 
@@ -76,4 +77,23 @@ void *map_remove(struct map *m, uint64_t key)
 uint64_t map_key(const void *bytes, size_t length)
 {
     return XXH3_64bits(bytes, length);
+}
+
+uint64_t map_text_key(const char *text)
+{
+    return map_key(text, strlen(text));
+}
+
+uint64_t map_pair_key(uint64_t a, uint64_t b)
+{
+    const uint64_t parts[] = {a, b};
+    return map_key(parts, sizeof parts);
+}
+
+void map_free(struct map *m)
+{
+    for (size_t i = 0; i < m->capacity; i++)
+        free(m->slot[i].value);
+    map_fini(m);
+    *m = (struct map){0};
 }

@@ -18,9 +18,12 @@ struct map {
 };
 
 void map_fini(struct map *m);                              /* not the values */
+void map_free(struct map *m);                              /* the values too */
 void *map_get(const struct map *m, uint64_t key);          /* NULL if absent */
 void map_put(struct map *m, uint64_t key, void *value);    /* replaces; value must not be NULL */
 void *map_remove(struct map *m, uint64_t key);             /* what was there, or NULL */
 uint64_t map_key(const void *bytes, size_t length);
+uint64_t map_text_key(const char *text);
+uint64_t map_pair_key(uint64_t a, uint64_t b);
 
 #endif

@@ -3,6 +3,15 @@
 #define DRD_UTIL_SEARCH_H
 
 #include <stddef.h>
+#include <stdint.h>
+
+/* Compares two uint64_t for qsort. */
+static inline int number_order(const void *a, const void *b)
+{
+    const uint64_t x = *(const uint64_t *)a;
+    const uint64_t y = *(const uint64_t *)b;
+    return (x > y) - (x < y);
+}
 
 /* How many of `count` items come before a place. `is_before` says it of the item with index `at`, a name that the
  * caller chooses; of the items behind the first for which it is false, it is false too. */

@@ -9,8 +9,7 @@
 #include <unistd.h>
 
 #include "util/monotonic.h"
-
-#define SECOND 1000000000ull
+#include "util/units.h"
 
 static bool is_set(const char *variable)
 {
@@ -158,4 +157,9 @@ void progress_finish(struct progress *p)
     if (p->visible)
         fprintf(stderr, "\r\033[K");
     p->visible = false;
+}
+
+void progress_report(void *progress, uint64_t done, uint64_t total)
+{
+    progress_step(progress, done, total);
 }

@@ -39,6 +39,7 @@ struct progress {
     bool visible;
 };
 void progress_step(struct progress *p, uint64_t done, uint64_t total);
+void progress_report(void *progress, uint64_t done, uint64_t total); /* the same as a callback */
 void progress_finish(struct progress *p); /* takes the bar away */
 
 #endif

@@ -119,6 +119,70 @@ bool text_starts(const char *text, const char *start)
     return !strncmp(text, start, strlen(start));
 }
 
+bool text_starts_any(const char *text, const char *const *start)
+{
+    while (*start && !text_starts(text, *start))
+        start++;
+    return *start != NULL;
+}
+
+bool text_mentions_any(const char *text, const char *const *word)
+{
+    while (*word && !strcasestr(text, *word))
+        word++;
+    return *word != NULL;
+}
+
+int text_order(const void *a, const void *b)
+{
+    return strcmp(*(char *const *)a, *(char *const *)b);
+}
+
+int text_version_order(const void *a, const void *b)
+{
+    return strverscmp(*(char *const *)a, *(char *const *)b);
+}
+
+void words_free(char **word)
+{
+    for (char **at = word; at && *at; at++)
+        free(*at);
+    free(word);
+}
+
+const char *text_short_duration(uint64_t ns, char out[TEXT_MAX])
+{
+    static const char *const unit[] = {"ns", "us", "ms", "s"};
+    double value = (double)ns;
+    size_t i = 0;
+    for (; i < 3 && value >= 999.5; i++)
+        value /= 1000;
+    snprintf(out, TEXT_MAX, value < 10 ? "%.2g %s" : "%.0f %s", value, unit[i]);
+    return out;
+}
+
+void text_path_normalize(char *path)
+{
+    char *out = path;
+    for (char *in = path; *in;) {
+        while (*in == '/')
+            in++;
+        size_t n = strcspn(in, "/");
+        if (n == 2 && in[0] == '.' && in[1] == '.') {
+            while (out > path && *--out != '/')
+                ;
+        } else if (n && !(n == 1 && in[0] == '.')) {
+            *out++ = '/';
+            memmove(out, in, n);
+            out += n;
+        }
+        in += n;
+    }
+    if (out == path)
+        *out++ = '/';
+    *out = '\0';
+}
+
 bool text_ends(const char *text, const char *end)
 {
     const size_t length = strlen(text);

@@ -23,14 +23,24 @@ static inline bool text_is(const char *one, const char *other)
     return *one == *other && strcmp(one, other) == 0;
 }
 bool text_starts(const char *text, const char *start);
+bool text_starts_any(const char *text, const char *const *start);  /* The list ends with NULL. */
+bool text_mentions_any(const char *text, const char *const *word); /* likewise; anywhere, in either case */
 bool text_ends(const char *text, const char *end);
 bool text_ends_path(const char *path, const char *end); /* with whole components: "raft/node.go", but not "ode.go" */
+/* These sort pointers to strings with qsort. The second puts "n9" before "n10". */
+int text_order(const void *a, const void *b);
+int text_version_order(const void *a, const void *b);
+void words_free(char **word); /* a list that ends with NULL, and its strings; accepts NULL */
 
+/* "1.2 ms", "340 us": two or three digits */
+const char *text_short_duration(uint64_t ns, char out[TEXT_MAX]);
 /* "12,345,678" */
 char *text_count(uint64_t n, char *out, size_t size);
 /* Who took part in a run: "3 nodes and 40 helpers", "1 node"; "43 processes" where nobody has a name */
 char *text_members(size_t nodes, size_t helpers, char *out, size_t size);
 
+/* Removes "//", "/./" and "/../" from an absolute path. Symbolic links are not followed. */
+void text_path_normalize(char *path);
 /* The last part of a path; "" for NULL. */
 const char *text_base_name(const char *path);
 

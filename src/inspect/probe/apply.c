@@ -124,7 +124,7 @@ static bool programs_ask(const struct probe_request *r, uint64_t question, bool 
     bool is_any = false;
     for (size_t i = 0; i < r->processes; i++) {
         const struct store_process *p = &r->process[i];
-        const uint64_t key = map_key(p->exe, strlen(p->exe));
+        const uint64_t key = map_text_key(p->exe);
         if (!p->forked && !map_get(&seen, key))
             map_put(&seen, key, program_answer(r, p, question, fn, context) ? &yes : &no);
         const bool is_accepted = !p->forked && map_get(&seen, key) == &yes;

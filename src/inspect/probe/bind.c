@@ -347,9 +347,7 @@ void binding_free(struct binding *b)
         free(k ? k->bytes : NULL);
         free(k);
     }
-    for (size_t i = 0; i < b->requests.capacity; i++)
-        free(b->requests.slot[i].value);
-    map_fini(&b->requests);
+    map_free(&b->requests);
     map_fini(&b->owners);
     map_fini(&b->lets);
     sites_fini(&b->reuse.sites);

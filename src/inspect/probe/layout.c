@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "util/text.h"
+
 #define DEPTH_MOST 3  /* of named structs inside the node's */
 #define LEVELS_MOST 8 /* the same with wrappers and base classes */
 #define DEPTH_COST 3
@@ -95,11 +97,6 @@ bool layout_name_is_promising(const char *name)
 
 /* ---- types ---- */
 
-static bool begins(const char *name, const char *start)
-{
-    return !strncmp(name, start, strlen(start));
-}
-
 static struct type *pointed(struct type *t)
 {
     t = type_ready(t);
@@ -129,7 +126,7 @@ static bool is_number(struct type *t)
 /* The []byte of Go holds snapshots and other bulk. */
 static bool is_text(struct type *t)
 {
-    return value_is_text(value_at(t, 0)) && !begins(t->name, "[]");
+    return value_is_text(value_at(t, 0)) && !text_starts(t->name, "[]");
 }
 
 static bool is_lock(struct type *t)
@@ -224,9 +221,9 @@ static void field_add(struct layout *l, const struct layout_names *names, const 
     struct layout_field field = {.type = type_ready(f->type)};
     char name[LAYOUT_NAME];
     name_simplify(f->name, name);
-    l->has_channel |= begins(field.type->name, "chan ");
+    l->has_channel |= text_starts(field.type->name, "chan ");
     if (l->fields == LAYOUT_FIELDS || !*name || f->bits || f->name[expr_name_length(f->name)] ||
-        begins(field.type->name, "time.") || !kind_find(field.type, &field.kind) ||
+        text_starts(field.type->name, "time.") || !kind_find(field.type, &field.kind) ||
         !path_join(in->path, f->name, field.path))
         return;
     for (int m = 0; m < MEANINGS; m++)
@@ -247,9 +244,9 @@ static void struct_add(struct layout *l, const struct layout_names *names, const
             name_simplify(f->name, next.name);
         struct type *inner =
             f->is_embedded || matches(&names->inner, next.name) ? pointed(f->type) : type_ready(f->type);
-        const bool is_library = begins(inner->name, "sync.") || begins(inner->name, "time.") ||
+        const bool is_library = text_starts(inner->name, "sync.") || text_starts(inner->name, "time.") ||
                                 strcasestr(inner->name, "atomic") || strcasestr(inner->name, "logger") ||
-                                begins(inner->name, "os.") || is_lock(inner);
+                                text_starts(inner->name, "os.") || is_lock(inner);
         const bool is_near = next.depth <= DEPTH_MOST && next.levels <= LEVELS_MOST;
         if (inner->kind == TYPE_STRUCT && inner != l->type && !is_library && is_near &&
             path_join(in->path, f->name, next.path))

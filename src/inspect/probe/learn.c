@@ -93,9 +93,7 @@ void samples_destroy(struct samples *s)
         free((void *)x->value);
         free(x);
     }
-    for (size_t i = 0; i < s->texts.capacity; i++)
-        free(s->texts.slot[i].value);
-    map_fini(&s->texts);
+    map_free(&s->texts);
     map_fini(&s->latest);
     free(s);
 }

@@ -28,7 +28,7 @@ void nodes_note(struct nodes *n, const char *format, ...)
 
 static uint64_t let_key(uint64_t task, const char *name)
 {
-    return map_key(name, strlen(name)) + task;
+    return map_text_key(name) + task;
 }
 
 /* A `let` under `node` names an expression, which may use the names above it. */

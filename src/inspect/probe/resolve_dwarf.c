@@ -8,6 +8,7 @@
 #include "probe/resolve.h"
 #include "program/scopes.h"
 #include "util/alloc.h"
+#include "util/text.h"
 
 #define SCOPES_MOST 64
 #define DEPTH_MOST 64
@@ -96,9 +97,7 @@ static struct site *site_make(struct program *p, const struct debug_object *o, u
 
 static bool is_file(const char *path, const char *file)
 {
-    const size_t whole = path ? strlen(path) : 0, length = strlen(file);
-    return path && whole >= length && !strcmp(path + whole - length, file) &&
-           (whole == length || path[whole - length - 1] == '/');
+    return path && text_ends_path(path, file);
 }
 
 static bool unit_has_file(Dwarf_Die *unit, const char *file)

@@ -294,11 +294,6 @@ static bool trace(struct session *s, const struct store_process *p, struct drd_e
     }
 }
 
-static size_t memory_read(void *tracer, uint64_t address, void *to, size_t size)
-{
-    return tracer_read(tracer, address, to, size);
-}
-
 static void progress_pass(void *context, uint64_t events)
 {
     const struct session *s = context;
@@ -344,7 +339,7 @@ static void process_forget(struct session *s)
 static bool process_begin(struct session *s, const struct store_process *p, struct drd_error *e)
 {
     program_choose(s);
-    s->reader = (struct reader){&s->program->types, memory_read, s->tracer, .store = s->run->store};
+    s->reader = (struct reader){&s->program->types, tracer_reader, s->tracer, .store = s->run->store};
     s->until = TRACER_NO_EVENT;
     return s->client->begin(s->client->context, s, s->program, p, e);
 }
@@ -391,7 +386,7 @@ static bool process_offer(struct session *s, const struct store_process *p, stru
 
 static bool process_probe(struct session *s, const struct store_process *p, struct drd_error *e)
 {
-    const uint64_t key = map_key(p->exe, strlen(p->exe));
+    const uint64_t key = map_text_key(p->exe);
     const bool is_drd = !p->number || recorded_by_lost_command(s->run->store, p); /* Process 0 holds the faults. */
     if (is_drd || !p->events || map_get(&s->barren, key))
         return true;

@@ -210,9 +210,7 @@ static void threads_read(struct tests *t)
             map_put(&t->origin, thread, map_remove(&made, tid));
         }
     }
-    for (size_t i = 0; i < made.capacity; i++)
-        free(made.slot[i].value);
-    map_fini(&made);
+    map_free(&made);
     map_fini(&started);
     stream_close(stream);
 }

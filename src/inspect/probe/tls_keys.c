@@ -190,9 +190,7 @@ static enum session_next on_hit(void *context, void *cookie, struct hit *h, stru
 static void on_end(void *context)
 {
     struct reading *r = context;
-    for (size_t i = 0; i < r->latest.capacity; i++)
-        free(r->latest.slot[i].value);
-    map_fini(&r->latest);
+    map_free(&r->latest);
     sites_fini(&r->sites);
 }
 

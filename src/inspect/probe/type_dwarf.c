@@ -5,6 +5,7 @@
 
 #include "probe/type.h"
 #include "util/alloc.h"
+#include "util/text.h"
 
 #define DEPTH_MOST 32
 
@@ -27,11 +28,6 @@ static bool flag(Dwarf_Die *die, unsigned code)
     bool is_set = false;
     dwarf_formflag(dwarf_attr(die, code, &attribute), &is_set);
     return is_set;
-}
-
-static bool begins(const char *name, const char *start)
-{
-    return !strncmp(name, start, strlen(start));
 }
 
 static struct type_field field_of(struct types *all, Dwarf_Die *member)
@@ -106,7 +102,7 @@ static void sequence_recognize(struct type *t, struct type *parameter)
     const bool is_go_string = number(&t->die, AT_GO_KIND) == GO_STRING;
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         uint64_t data_at, length_at;
-        bool fits = begins(t->name, rows[i].name) || (i == 0 && is_go_string) || (i == 1 && is_go_slice);
+        bool fits = text_starts(t->name, rows[i].name) || (i == 0 && is_go_string) || (i == 1 && is_go_slice);
         struct type *data = fits ? inner_find(t, rows[i].data, &data_at, 0) : NULL;
         struct type *length = data ? inner_find(t, rows[i].length, &length_at, 0) : NULL;
         if (!length || data->kind != TYPE_POINTER)
@@ -123,9 +119,9 @@ static void sequence_recognize(struct type *t, struct type *parameter)
 /* Rust's Arc and Rc. The arc of a graph may have the same name. */
 static bool is_counted_pointer(const struct type *t)
 {
-    const bool has_name = begins(t->name, "Arc<") || begins(t->name, "Rc<");
+    const bool has_name = text_starts(t->name, "Arc<") || text_starts(t->name, "Rc<");
     for (size_t i = 0; has_name && i < t->fields; i++) {
-        if (begins(t->field[i].type->name, "NonNull<"))
+        if (text_starts(t->field[i].type->name, "NonNull<"))
             return true;
     }
     return false;
@@ -136,7 +132,7 @@ static void wrapper_recognize(struct type *t)
 {
     uint64_t at = 0, data_at = 0;
     const bool is_counted = is_counted_pointer(t);
-    const bool is_smart = is_counted || begins(t->name, "unique_ptr<") || begins(t->name, "shared_ptr<");
+    const bool is_smart = is_counted || text_starts(t->name, "unique_ptr<") || text_starts(t->name, "shared_ptr<");
     struct type *pointer = is_smart ? inner_find(t, NULL, &at, 0) : NULL;
     struct type *vector = !strcmp(t->name, "String") ? inner_find(t, "vec", &at, 0) : NULL;
     if (vector && vector->kind == TYPE_SEQUENCE) {
@@ -153,7 +149,7 @@ static void wrapper_recognize(struct type *t)
         t->data_at = at;
         t->length_at = data_at;
     }
-    const bool is_cell = strstr(t->name, "Cell<") || begins(t->name, "Mutex<") || begins(t->name, "RwLock<");
+    const bool is_cell = strstr(t->name, "Cell<") || text_starts(t->name, "Mutex<") || text_starts(t->name, "RwLock<");
     for (size_t i = 0; is_cell && i < t->fields; i++)
         t->field[i].is_embedded |= !strcmp(t->field[i].name, "data") || !strcmp(t->field[i].name, "value");
 }
@@ -162,13 +158,13 @@ static void wrapper_recognize(struct type *t)
 static void container_recognize(struct type *t, struct type *parameter)
 {
     uint64_t at, engaged_at;
-    struct type *elements = begins(t->name, "array<") ? inner_find(t, "_M_elems", &at, 0) : NULL;
+    struct type *elements = text_starts(t->name, "array<") ? inner_find(t, "_M_elems", &at, 0) : NULL;
     if (elements && elements->kind == TYPE_ARRAY) {
         t->kind = TYPE_ARRAY;
         t->element = elements->element;
         t->count = elements->count;
     }
-    if (!begins(t->name, "optional<") || !parameter || !inner_find(t, "_M_engaged", &engaged_at, 0))
+    if (!text_starts(t->name, "optional<") || !parameter || !inner_find(t, "_M_engaged", &engaged_at, 0))
         return;
 
     struct type *some = type_make(t->owner, TYPE_STRUCT, "Some", t->size);

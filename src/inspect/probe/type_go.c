@@ -206,7 +206,7 @@ static void structs_list(struct types *all)
     struct go_type read;
     for (uint64_t at = 0; (at = go_struct_find(&all->go, NULL, at)) != 0;) {
         if (go_type_read(&all->go, at, &read))
-            *ARRAY_ADD(all->go_struct, all->go_structs) = (struct go_struct){at, map_key(read.name, strlen(read.name))};
+            *ARRAY_ADD(all->go_struct, all->go_structs) = (struct go_struct){at, map_text_key(read.name)};
     }
 }
 
@@ -220,8 +220,8 @@ static struct type *struct_named(struct types *all, const char *text, const char
     else
         snprintf(name, sizeof name, "%s.%s", own, text);
 
-    const uint64_t name_key = map_key(name, strlen(name));
-    const uint64_t key = name_key ^ map_key(package, strlen(package));
+    const uint64_t name_key = map_text_key(name);
+    const uint64_t key = name_key ^ map_text_key(package);
     struct type *known = map_get(&all->known, key);
     if (known)
         return known;

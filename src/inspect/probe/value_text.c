@@ -8,6 +8,7 @@
 #include "probe/value.h"
 #include "store/mask.h"
 #include "util/alloc.h"
+#include "util/text.h"
 
 #define DEPTH_MOST 5
 #define BYTES_PER_ELEMENT 16 /* a string may have so many times `most` bytes */
@@ -145,11 +146,6 @@ static bool print_list(const struct printer *p, struct value v, int depth)
     return true;
 }
 
-static int by_text(const void *a, const void *b)
-{
-    return strverscmp(*(char *const *)a, *(char *const *)b);
-}
-
 static bool print_map(const struct printer *p, struct value v, int depth)
 {
     struct value_pair *pair;
@@ -169,7 +165,7 @@ static bool print_map(const struct printer *p, struct value v, int depth)
         entry[i] = (char *)text.data;
     }
     if (v.type->layout != MAP_RING)
-        qsort(entry, count, sizeof *entry, by_text);
+        qsort(entry, count, sizeof *entry, text_version_order);
     put(p, v.type->is_set ? "[" : "map[");
     for (size_t i = 0; i < count; i++) {
         put(p, i && i < p->most ? " " : "");

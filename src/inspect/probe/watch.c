@@ -377,11 +377,6 @@ static void stack_choose(const struct watch *w, struct stack *out)
     memcpy(out->frame, found->frame, found->frames * sizeof *found->frame);
 }
 
-static size_t memory_read(void *tracer, uint64_t address, void *to, size_t size)
-{
-    return tracer_read(tracer, address, to, size);
-}
-
 static void watch_run(struct watch *w, struct stack *out)
 {
     struct tracer *t = w->in->tracer;
@@ -390,7 +385,7 @@ static void watch_run(struct watch *w, struct stack *out)
     struct program *p = w->hit.program = program_open(file, files);
     w->hit.machine.tracer = t;
     w->hit.machine.stop = w->in->stop;
-    w->reader = (struct reader){&p->types, memory_read, .context = t};
+    w->reader = (struct reader){&p->types, tracer_reader, .context = t};
     if (!p->go) {
         program_read_dwarf(p);
         resolve_dwarf_holders(p, is_node_type, w, &w->sites);

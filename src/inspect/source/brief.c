@@ -17,21 +17,14 @@
 
 static bool write_value(struct reader *r, struct value v, const char *name, bool is_field, char out[BRIEF]);
 
-static bool begins_with_any(const char *name, const char *const *prefix)
-{
-    while (*prefix && strncmp(name, *prefix, strlen(*prefix)) != 0)
-        prefix++;
-    return *prefix != NULL;
-}
-
 /* The fields of these types are their library's business. */
 static bool is_private(const struct type *t)
 {
     static const char *const types[] = {"sync.",  "internal/", "testing.", "context.", "time.T", "os.",     "net.",
                                         "bufio.", "reflect.",  "runtime.", "pthread_", "_IO_",   "Condvar", NULL};
     static const char *const fields[] = {"__data", "__size", "_M_", NULL};
-    return begins_with_any(t->name, types) ||
-           (t->kind == TYPE_STRUCT && t->fields && begins_with_any(t->field->name, fields));
+    return text_starts_any(t->name, types) ||
+           (t->kind == TYPE_STRUCT && t->fields && text_starts_any(t->field->name, fields));
 }
 
 static bool is_atomic(const struct type *t)

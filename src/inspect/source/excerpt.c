@@ -6,6 +6,7 @@
 
 #include "replay/stack.h"
 #include "util/alloc.h"
+#include "util/json_read.h"
 #include "util/text.h"
 
 #define EXCERPTS_MOST 256
@@ -169,15 +170,10 @@ static uint64_t number_get(const json_t *object, const char *key)
     return value > 0 ? (uint64_t)value : 0;
 }
 
-static void text_get(const json_t *object, const char *key, char *out, size_t size)
-{
-    text_copy(json_string_value(json_object_get(object, key)) ?: "", out, size);
-}
-
 static void place_read(const json_t *object, struct replay_frame *place)
 {
-    text_get(object, "function", place->function, sizeof place->function);
-    text_get(object, "file", place->file, sizeof place->file);
+    jr_text_copy(object, "function", place->function, sizeof place->function);
+    jr_text_copy(object, "file", place->file, sizeof place->file);
     place->line = (unsigned)number_get(object, "line");
 }
 
@@ -185,11 +181,11 @@ static void line_read(const json_t *object, struct excerpt_line *line)
 {
     const json_t *values = json_object_get(object, "values");
     line->number = (unsigned)number_get(object, "line");
-    text_get(object, "text", line->text, sizeof line->text);
+    jr_text_copy(object, "text", line->text, sizeof line->text);
     for (; line->values < json_array_size(values) && line->values < EXCERPT_VALUES; line->values++) {
         struct excerpt_value *v = &line->value[line->values];
-        text_get(json_array_get(values, line->values), "name", v->name, sizeof v->name);
-        text_get(json_array_get(values, line->values), "value", v->text, sizeof v->text);
+        jr_text_copy(json_array_get(values, line->values), "name", v->name, sizeof v->name);
+        jr_text_copy(json_array_get(values, line->values), "value", v->text, sizeof v->text);
     }
 }
 
@@ -197,7 +193,7 @@ static void excerpt_read(const json_t *object, struct excerpts *all)
 {
     char name[16];
     size_t role = 0;
-    text_get(object, "role", name, sizeof name);
+    jr_text_copy(object, "role", name, sizeof name);
     while (role < EXCERPT_ROLES && strcmp(name, role_name[role]) != 0)
         role++;
     if (role == EXCERPT_ROLES)

@@ -103,14 +103,9 @@ void variables_add_globals(struct variables *all, struct site *site, const char 
     }
 }
 
-static size_t memory_read(void *tracer, uint64_t address, void *to, size_t size)
-{
-    return tracer_read(tracer, address, to, size);
-}
-
 void variables_init(struct variables *all, struct program *p, struct tracer *t, struct store *s)
 {
-    *all = (struct variables){p, t, .reader = {.types = &p->types, .read = memory_read, .context = t, .store = s}};
+    *all = (struct variables){p, t, .reader = {.types = &p->types, .read = tracer_reader, .context = t, .store = s}};
 }
 
 void variables_fini(struct variables *all)

@@ -1,5 +1,4 @@
 /* The files of the cursor's node at its stop, in a temporary directory. */
-#include <ftw.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -9,7 +8,6 @@
 #include "util/alloc.h"
 #include "util/temporary.h"
 
-#define OPEN_DIRECTORIES 16
 #define CHECKOUT_COST 20000 /* in values that could be copied in the same time, apart from reading the run */
 
 struct node_files {
@@ -68,12 +66,6 @@ static const char *file_find(void *context, const char *name)
     return f->path;
 }
 
-static int entry_remove(const char *path, const struct stat *st, int flag, struct FTW *walk)
-{
-    (void)st, (void)flag, (void)walk;
-    return remove(path);
-}
-
 struct image *cursor_image_with_files(struct cursor *c, const struct image_root *root, size_t roots)
 {
     const struct probe_request *run = &c->check->request->run;
@@ -85,7 +77,7 @@ struct image *cursor_image_with_files(struct cursor *c, const struct image_root 
             image->cost += run->process[i].events;
     }
     if (f.directory && *f.directory)
-        nftw(f.directory, entry_remove, OPEN_DIRECTORIES, FTW_DEPTH | FTW_PHYS);
+        temporary_tree_remove(f.directory);
     checkout_fini(&f.checkout);
     free(f.directory);
     free(f.path);

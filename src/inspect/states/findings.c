@@ -160,7 +160,7 @@ static void mismatch_add(void *context, const struct mismatch *m)
         return;
 
     const struct label *field;
-    const uint64_t type_key = map_key(type, strlen(type));
+    const uint64_t type_key = map_text_key(type);
     uint64_t key = path_hash(type_key, &m->path, kind_path(m, &field), false);
     struct anchor *outer = anchor_get(p, m, path_hash(type_key, &m->path, m->anchor, false), m->anchor);
     struct anchor *anchor = outer;

@@ -197,7 +197,7 @@ static uint64_t itab_search(const struct go_types *types, const char *interface,
 uint64_t cursor_itab(struct cursor *c, const char *interface, const char *method)
 {
     struct binary *b = c->binary;
-    const uint64_t key = map_key(interface, strlen(interface)) + map_key(method, strlen(method));
+    const uint64_t key = map_text_key(interface) + map_text_key(method);
     if (!map_get(&b->itabs, key)) /* The lowest bit marks it as known. */
         map_put(&b->itabs, key, (void *)(uintptr_t)(itab_search(&b->program->types.go, interface, method) | 1));
     return (uintptr_t)map_get(&b->itabs, key) - 1;

@@ -6,6 +6,7 @@
 #include "states/image.h"
 #include "states/states.h"
 #include "util/alloc.h"
+#include "util/json_read.h"
 #include "util/search.h"
 #include "util/text.h"
 
@@ -113,25 +114,7 @@ void states_report_json(const struct states_report *report, struct json_writer *
 
 /* ---- reading ---- */
 
-static uint64_t number_of(const json_t *object, const char *key)
-{
-    const json_t *value = json_object_get(object, key);
-    return json_is_string(value) ? strtoull(json_string_value(value), NULL, 10) : (uint64_t)json_integer_value(value);
-}
-
-static bool flag_of(const json_t *object, const char *key)
-{
-    const json_t *value = json_object_get(object, key);
-    return json_is_true(value);
-}
-
-#define TEXT_READ(object, key, out) text_read(object, key, out, sizeof(out))
-static void text_read(const json_t *object, const char *key, char *out, size_t size)
-{
-    const char *text = json_string_value(json_object_get(object, key));
-    text_copy(text ? text : "", out, size);
-}
-
+#define TEXT_READ(object, key, out) jr_text_copy(object, key, out, sizeof(out))
 /* An unknown name is the first one. */
 static unsigned choice_of(const json_t *object, const char *key, const char *const *names, unsigned count)
 {
@@ -147,38 +130,39 @@ static void line_read(const json_t *object, struct states_line *l)
 {
     TEXT_READ(object, "function", l->function);
     TEXT_READ(object, "file", l->file);
-    l->line = (unsigned)number_of(object, "line");
+    l->line = (unsigned)jr_wide_uint(object, "line");
 }
 
 static void difference_read(const json_t *object, struct states_difference *d)
 {
     const json_t *inputs = json_object_get(object, "inputs");
-    *d = (struct states_difference){.index = number_of(object, "index"), .is_first = flag_of(object, "is_first_index")};
-    d->is_count = flag_of(object, "counts_commands");
+    *d = (struct states_difference){.index = jr_wide_uint(object, "index"),
+                                    .is_first = jr_bool(object, "is_first_index")};
+    d->is_count = jr_bool(object, "counts_commands");
     TEXT_READ(object, "path", d->path);
     TEXT_READ(object, "kind", d->kind);
-    d->is_explained = flag_of(object, "explained");
+    d->is_explained = jr_bool(object, "explained");
     for (size_t i = 0; i < 2; i++) {
         const json_t *side = json_array_get(json_object_get(object, "sides"), i);
         struct states_side *s = &d->side[i];
         TEXT_READ(side, "node", s->node);
-        s->process = (uint32_t)number_of(side, "process");
+        s->process = (uint32_t)jr_wide_uint(side, "process");
         TEXT_READ(side, "event", s->event);
         TEXT_READ(side, "value", s->value);
         s->origin = choice_of(side, "after", origin_names, STATES_ORIGINS);
         line_read(side, &s->write);
-        s->is_outside = flag_of(side, "outside_apply");
+        s->is_outside = jr_bool(side, "outside_apply");
     }
     for (; d->inputs < STATES_INPUTS && d->inputs < json_array_size(inputs); d->inputs++) {
         const json_t *stored = json_array_get(inputs, d->inputs);
         struct states_input *input = &d->input[d->inputs];
         input->kind = choice_of(stored, "kind", input_names, STATES_INPUT_KINDS);
         line_read(stored, &input->at);
-        input->is_proved = flag_of(stored, "proved");
+        input->is_proved = jr_bool(stored, "proved");
         TEXT_READ(stored, "path", input->path);
         TEXT_READ(stored, "first_value", input->value[0]);
         TEXT_READ(stored, "second_value", input->value[1]);
-        input->is_lost_by_restore = flag_of(stored, "lost_by_restore");
+        input->is_lost_by_restore = jr_bool(stored, "lost_by_restore");
     }
 }
 
@@ -192,22 +176,22 @@ struct states_report *states_report_parse(const char *text)
     const json_t *gaps = json_object_get(all, "not_compared");
     const json_t *skips = json_object_get(all, "skipped_types");
     struct states_report *report = xcalloc(1, sizeof *report);
-    report->is_explained = flag_of(all, "explained");
-    report->nodes = number_of(all, "nodes");
-    report->indexes = number_of(all, "indexes");
-    report->common_indexes = number_of(all, "common_indexes");
+    report->is_explained = jr_bool(all, "explained");
+    report->nodes = jr_wide_uint(all, "nodes");
+    report->indexes = jr_wide_uint(all, "indexes");
+    report->common_indexes = jr_wide_uint(all, "common_indexes");
     for (size_t i = 0; i < json_array_size(differences) && i < STATES_KINDS_MOST; i++)
         difference_read(json_array_get(differences, i), ARRAY_ADD(report->difference, report->differences));
     for (size_t i = 0; i < json_array_size(gaps); i++) {
         const json_t *stored = json_array_get(gaps, i);
         struct states_gap *gap = &report->gap[choice_of(stored, "reason", gap_names, STATES_GAP_KINDS)];
-        *gap = (struct states_gap){true, number_of(stored, "count"), ""};
+        *gap = (struct states_gap){true, jr_wide_uint(stored, "count"), ""};
         TEXT_READ(stored, "detail", gap->detail);
     }
     for (size_t i = 0; i < json_array_size(skips); i++) {
         const json_t *stored = json_array_get(skips, i);
         struct states_skip *skip = ARRAY_ADD(report->skip, report->skips);
-        *skip = (struct states_skip){.count = number_of(stored, "count"), .is_tree = flag_of(stored, "only_links")};
+        *skip = (struct states_skip){.count = jr_wide_uint(stored, "count"), .is_tree = jr_bool(stored, "only_links")};
         TEXT_READ(stored, "type", skip->type);
     }
     json_decref(all);

@@ -146,7 +146,7 @@ bool sqlite_walk(struct walk *w, struct value db, struct item *out)
         return false;
 
     char *name = w->files ? file_name(w, db) : NULL;
-    const uint64_t key = name ? map_key(name, strlen(name)) : 0;
+    const uint64_t key = name ? map_text_key(name) : 0;
     *out = (struct item){.shape = ITEM_OPAQUE};
     if (!map_get(&w->seen, key)) { /* A program may have one pool for reading and one for writing. */
         const char *path = name ? w->files->find(w->files->context, name) : NULL;

@@ -23,7 +23,7 @@ static void entries_list(struct inspector *in)
     struct pclntab_function f;
     for (uint64_t i = 0; pclntab_function_at(table, i, &f); i++) {
         const char *name = pclntab_name(table, &f);
-        const uint64_t key = map_key(name, strlen(name));
+        const uint64_t key = map_text_key(name);
         const uint64_t known = (uintptr_t)map_get(&in->entries, key);
         if (!known || is_wrapper(table, known))
             map_put(&in->entries, key, (void *)(uintptr_t)f.entry);
@@ -34,7 +34,7 @@ uint64_t inspector_go_entry(struct inspector *in, const char *name)
 {
     if (in->go && !in->entries.count)
         entries_list(in);
-    return (uintptr_t)map_get(&in->entries, map_key(name, strlen(name)));
+    return (uintptr_t)map_get(&in->entries, map_text_key(name));
 }
 
 uint64_t inspector_go_body(const struct inspector *in, uint64_t entry)

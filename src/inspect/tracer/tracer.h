@@ -186,4 +186,10 @@ const struct replay_file *tracer_file(const struct tracer *t);
 pid_t tracer_pid(const struct tracer *t);
 int tracer_memory(const struct tracer *t);
 
+/* tracer_read as a callback */
+static inline size_t tracer_reader(void *tracer, uint64_t address, void *to, size_t size)
+{
+    return tracer_read(tracer, address, to, size);
+}
+
 #endif

@@ -45,9 +45,7 @@ struct futures *futures_create(Dwfl *dwfl, int memory)
 
 void futures_destroy(struct futures *f)
 {
-    for (size_t i = 0; i < f->frames.capacity; i++)
-        free(f->frames.slot[i].value);
-    map_fini(&f->frames);
+    map_free(&f->frames);
     free(f);
 }
 
@@ -56,11 +54,6 @@ void futures_destroy(struct futures *f)
 static const char *name_of(Dwarf_Die *die)
 {
     return dwarf_diename(die) ?: "";
-}
-
-static bool begins_with(const char *text, const char *prefix)
-{
-    return !strncmp(text, prefix, strlen(prefix));
 }
 
 static bool number_of(Dwarf_Die *die, unsigned name, uint64_t *out)
@@ -140,8 +133,8 @@ static bool variant_find(const struct walk *w, Dwarf_Die *part, uint64_t address
 
 static bool is_async_function(const char *type)
 {
-    return begins_with(type, "{async_fn_env#") || begins_with(type, "{async_block_env#") ||
-           begins_with(type, "{async_closure_env#");
+    return text_starts(type, "{async_fn_env#") || text_starts(type, "{async_block_env#") ||
+           text_starts(type, "{async_closure_env#");
 }
 
 /* The type is in a namespace such as node::{impl#2}::run::{async_fn#0}, which becomes "node::run". */
@@ -245,7 +238,7 @@ static void kind_note(struct walk *w, const char *name)
         {"Sleep", WAIT_SLEEP},
     };
     for (size_t i = 0; i < sizeof kinds / sizeof *kinds && !w->has_leaf; i++) {
-        w->has_leaf = begins_with(name, kinds[i].prefix);
+        w->has_leaf = text_starts(name, kinds[i].prefix);
         if (w->has_leaf)
             w->out->kind = kinds[i].kind;
     }
@@ -258,7 +251,7 @@ static bool async_function_walk(struct walk *w, struct rust_value value, Dwarf_D
     Dwarf_Die member;
     struct rust_value state;
     if (w->out->frames == FUTURE_FRAMES || !variant_find(w, part, value.address, &member) ||
-        !member_value(&member, value.address, &state) || !begins_with(name_of(&state.type), "Suspend"))
+        !member_value(&member, value.address, &state) || !text_starts(name_of(&state.type), "Suspend"))
         return false;
 
     if (!w->out->frames)
@@ -286,7 +279,7 @@ static bool dynamic_walk(struct walk *w, uint64_t address, struct distance dista
 
     /* The parameter of an async function's body has no name. */
     return child_find(&poll, DW_TAG_formal_parameter, NULL, &self) && rust_type_of(&self, &pinned.type) &&
-           begins_with(name_of(&pinned.type), "Pin<") && value_walk(w, pinned, distance);
+           text_starts(name_of(&pinned.type), "Pin<") && value_walk(w, pinned, distance);
 }
 
 static bool slice_walk(struct walk *w, struct rust_value slice, struct distance distance)
@@ -307,7 +300,7 @@ static bool slice_walk(struct walk *w, struct rust_value slice, struct distance 
 /* A future owns or borrows mutably what it polls. Shared references and raw pointers lead elsewhere. */
 static bool is_exclusive(const char *pointer)
 {
-    return begins_with(pointer, "&mut ") || begins_with(pointer, "alloc::boxed::Box<");
+    return text_starts(pointer, "&mut ") || text_starts(pointer, "alloc::boxed::Box<");
 }
 
 static bool pointer_walk(struct walk *w, struct rust_value value, struct distance distance)
@@ -330,7 +323,7 @@ static bool pointer_walk(struct walk *w, struct rust_value value, struct distanc
 static bool is_select(Dwarf_Die *type)
 {
     Dwarf_Die member;
-    return begins_with(name_of(type), "{closure_env#") && child_find(type, DW_TAG_member, "_ref__disabled", &member);
+    return text_starts(name_of(type), "{closure_env#") && child_find(type, DW_TAG_member, "_ref__disabled", &member);
 }
 
 /* True if it has found what the value waits for. */
@@ -358,7 +351,7 @@ static bool value_walk(struct walk *w, struct rust_value value, struct distance 
         w->out->kind = WAIT_SELECT;
         return w->has_leaf = true;
     }
-    if (begins_with(name, "Timeout<") && rust_field(&value, "value")) {
+    if (text_starts(name, "Timeout<") && rust_field(&value, "value")) {
         w->out->is_timed = true;
         return value_walk(w, value, distance);
     }

@@ -37,11 +37,6 @@ struct dump {
     uint64_t cycle_lock; /* there: the lock of the previous line */
 };
 
-static bool starts(const char *text, const char *prefix)
-{
-    return !strncmp(text, prefix, strlen(prefix));
-}
-
 /* --- frames --- */
 
 bool java_is_program(const char *exe)
@@ -52,7 +47,7 @@ bool java_is_program(const char *exe)
 bool java_is_test(const struct replay_frame *f)
 {
     const bool has_suffix = strstr(f->file, "Test.") || strstr(f->file, "Tests.") || strstr(f->file, "IT.");
-    return !strcmp(f->object, "java") && (has_suffix || starts(f->file, "Test"));
+    return !strcmp(f->object, "java") && (has_suffix || text_starts(f->file, "Test"));
 }
 
 static bool is_platform(const char *function)
@@ -60,7 +55,7 @@ static bool is_platform(const char *function)
     static const char *const packages[] = {"java.",    "javax.",     "jdk.",        "sun.",
                                            "com.sun.", "org.junit.", "org.testng.", "org.apache.maven."};
     for (size_t i = 0; i < sizeof packages / sizeof *packages; i++) {
-        if (starts(function, packages[i]))
+        if (text_starts(function, packages[i]))
             return true;
     }
     return strstr(function, "$$Lambda") != NULL;
@@ -154,13 +149,13 @@ static void lock_line_parse(struct dump *d, const char *line)
 {
     struct thread *t = &d->thread[d->threads - 1];
     const uint64_t address = address_after(line, "<0x");
-    if (starts(line, "- waiting on ")) {
+    if (text_starts(line, "- waiting on ")) {
         t->awaited = address; /* Object.wait has released this monitor. */
-    } else if (starts(line, "- waiting to ") || starts(line, "- parking to wait for ")) {
+    } else if (text_starts(line, "- waiting to ") || text_starts(line, "- parking to wait for ")) {
         t->awaited = address;
     } else if (address && address != t->awaited) { /* "- locked <0x...>", or an ownable synchronizer */
         *ARRAY_ADD(d->held, d->locks) = (struct held_lock){address, d->threads - 1, {.line = 0}};
-        if (starts(line, "- locked "))
+        if (text_starts(line, "- locked "))
             d->held[d->locks - 1].frame = t->own;
     }
 }
@@ -168,11 +163,11 @@ static void lock_line_parse(struct dump *d, const char *line)
 static void thread_line_parse(struct dump *d, char *line)
 {
     struct waiter *w = &d->thread[d->threads - 1].waiter;
-    if (starts(line, "at ")) {
+    if (text_starts(line, "at ")) {
         frame_add(d, line + 3);
-    } else if (starts(line, "- ")) {
+    } else if (text_starts(line, "- ")) {
         lock_line_parse(d, line);
-    } else if (starts(line, "java.lang.Thread.State: ") && !strstr(line, "RUNNABLE")) {
+    } else if (text_starts(line, "java.lang.Thread.State: ") && !strstr(line, "RUNNABLE")) {
         w->kind = strstr(line, "BLOCKED") ? WAIT_MUTEX : WAIT_OTHER;
         w->is_timed = strstr(line, "TIMED_WAITING") && !strstr(line, "sleeping");
     }
@@ -181,12 +176,12 @@ static void thread_line_parse(struct dump *d, char *line)
 /* Only this list names the holders of ReentrantLock and its like. Names are not unique, but a holder waits too. */
 static void deadlock_line_parse(struct dump *d, char *line)
 {
-    if (starts(line, "waiting ")) {
+    if (text_starts(line, "waiting ")) {
         d->cycle_lock = address_after(line, "ownable synchronizer 0x");
         return;
     }
     char *end = strrchr(line, '"');
-    if (!d->cycle_lock || !starts(line, "which is held by \"") || end == strchr(line, '"'))
+    if (!d->cycle_lock || !text_starts(line, "which is held by \"") || end == strchr(line, '"'))
         return;
 
     *end = '\0';
@@ -205,7 +200,7 @@ static void deadlock_line_parse(struct dump *d, char *line)
 static void line_parse(struct dump *d, char *line)
 {
     const size_t indent = strspn(line, " \t");
-    if (starts(line, "Found one Java-level deadlock"))
+    if (text_starts(line, "Found one Java-level deadlock"))
         d->is_in_deadlock = true;
     else if (d->is_in_deadlock)
         deadlock_line_parse(d, line + indent);

@@ -1,14 +1,10 @@
 /* The goroutines that a leak check found, and who could have woken them. */
 #include <string.h>
 
+#include "util/text.h"
 #include "waits/waits_inspection.h"
 
 #define MAIN_GOROUTINE 1
-
-static bool begins_with(const char *text, const char *prefix)
-{
-    return !strncmp(text, prefix, strlen(prefix));
-}
 
 /* A report that lists goroutines has left out those that the project accepts. */
 static bool is_reported(const struct waits *w, uint64_t id)
@@ -21,8 +17,8 @@ static bool is_reported(const struct waits *w, uint64_t id)
 
 static bool is_of_go_itself(const struct replay_frame *started)
 {
-    return begins_with(started->function, "runtime.") || begins_with(started->function, "testing.") ||
-           begins_with(started->function, "os/signal.") || begins_with(started->function, "unique.");
+    return text_starts(started->function, "runtime.") || text_starts(started->function, "testing.") ||
+           text_starts(started->function, "os/signal.") || text_starts(started->function, "unique.");
 }
 
 static struct replay_frame start_of(struct inspection *in, const struct goroutine *g)
@@ -38,7 +34,7 @@ static void library_frame_take(struct inspection *in, struct wait_task *t)
     const struct stack_frame *frame;
     for (size_t i = unwinder_name(in->unwinder, &t->trace, &frame); i-- > 0 && !t->waiter.frames;) {
         const char *function = frame[i].frame.function;
-        if (!begins_with(function, "runtime.") && !strstr(function, ".gowrap"))
+        if (!text_starts(function, "runtime.") && !strstr(function, ".gowrap"))
             t->waiter.frame[t->waiter.frames++] = frame[i].frame;
     }
 }

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "replay/stack.h"
+#include "util/json_read.h"
 #include "waits/waits.h"
 #include "util/alloc.h"
 #include "util/json.h"
@@ -101,32 +102,13 @@ void waits_store(const struct waits *w, struct store *s)
     kept_change(s, row_write, w);
 }
 
-/* Numbers above 2^53 are written as strings. */
-static uint64_t number_of(const json_t *object, const char *key)
-{
-    const json_t *value = json_object_get(object, key);
-    return json_is_string(value) ? strtoull(json_string_value(value), NULL, 10) : (uint64_t)json_integer_value(value);
-}
-
-static bool flag_of(const json_t *object, const char *key)
-{
-    const json_t *value = json_object_get(object, key);
-    return json_is_true(value);
-}
-
-static void text_of(const json_t *object, const char *key, char *out, size_t size)
-{
-    const char *text = json_string_value(json_object_get(object, key));
-    text_copy(text ? text : "", out, size);
-}
-
 static void frame_read(struct replay_frame *f, const json_t *object)
 {
-    text_of(object, "function", f->function, sizeof f->function);
-    text_of(object, "file", f->file, sizeof f->file);
-    text_of(object, "object", f->object, sizeof f->object);
-    f->line = (unsigned)number_of(object, "line");
-    f->offset = number_of(object, "offset");
+    jr_text_copy(object, "function", f->function, sizeof f->function);
+    jr_text_copy(object, "file", f->file, sizeof f->file);
+    jr_text_copy(object, "object", f->object, sizeof f->object);
+    f->line = (unsigned)jr_wide_uint(object, "line");
+    f->offset = jr_wide_uint(object, "offset");
 }
 
 size_t waits_frames_read(const json_t *object, struct replay_frame *frame, size_t most)
@@ -140,31 +122,31 @@ size_t waits_frames_read(const json_t *object, struct replay_frame *frame, size_
 
 static void waiter_read(struct waiter *w, const json_t *object)
 {
-    uint64_t kind = number_of(object, "kind");
-    *w = (struct waiter){.id = number_of(object, "id"),
-                         .count = number_of(object, "count"),
+    uint64_t kind = jr_wide_uint(object, "kind");
+    *w = (struct waiter){.id = jr_wide_uint(object, "id"),
+                         .count = jr_wide_uint(object, "count"),
                          .kind = kind < WAIT_KINDS ? (enum wait_kind)kind : WAIT_OTHER,
-                         .is_timed = flag_of(object, "timed"),
-                         .is_handed_over = flag_of(object, "handed_over"),
-                         .since = number_of(object, "since"),
-                         .since_time = number_of(object, "since_time"),
-                         .is_at_least = flag_of(object, "at_least")};
-    text_of(object, "name", w->name, sizeof w->name);
-    const uint64_t test = number_of(object, "test");
+                         .is_timed = jr_bool(object, "timed"),
+                         .is_handed_over = jr_bool(object, "handed_over"),
+                         .since = jr_wide_uint(object, "since"),
+                         .since_time = jr_wide_uint(object, "since_time"),
+                         .is_at_least = jr_bool(object, "at_least")};
+    jr_text_copy(object, "name", w->name, sizeof w->name);
+    const uint64_t test = jr_wide_uint(object, "test");
     w->test = test <= TEST_AWAITS_OTHERS ? test : TEST_NONE;
     w->is_leaked = json_object_get(object, "started") != NULL;
-    w->has_no_waker = flag_of(object, "no_waker");
+    w->has_no_waker = jr_bool(object, "no_waker");
     frame_read(&w->started, json_object_get(object, "started"));
-    w->unit = (enum wait_unit)(number_of(object, "unit") % WAIT_UNITS);
+    w->unit = (enum wait_unit)(jr_wide_uint(object, "unit") % WAIT_UNITS);
     w->frames = waits_frames_read(object, w->frame, WAIT_FRAMES);
     const json_t *links = json_object_get(object, "links");
     for (size_t i = 0; i < WAIT_LINKS && i < json_array_size(links); i++) {
         const json_t *link = json_array_get(links, i);
-        if (number_of(link, "role") >= WAIT_ROLES)
+        if (jr_wide_uint(link, "role") >= WAIT_ROLES)
             continue;
-        w->link[w->links] = (struct wait_link){.who = number_of(link, "who"),
-                                               .role = (enum wait_role)number_of(link, "role"),
-                                               .has_ended = flag_of(link, "ended")};
+        w->link[w->links] = (struct wait_link){.who = jr_wide_uint(link, "who"),
+                                               .role = (enum wait_role)jr_wide_uint(link, "role"),
+                                               .has_ended = jr_bool(link, "ended")};
         frame_read(&w->link[w->links++].frame, link);
     }
 }
@@ -181,13 +163,13 @@ bool waits_load(struct waits *w, struct store *s, uint32_t process)
         return false;
 
     *w = (struct waits){.process = process,
-                        .event = number_of(all, "event"),
-                        .time = number_of(all, "time"),
-                        .is_rust = flag_of(all, "rust"),
-                        .is_leak = flag_of(all, "leak"),
-                        .is_go = flag_of(all, "go"),
-                        .is_all_blocked = flag_of(all, "all_blocked")};
-    text_of(all, "note", w->note, sizeof w->note);
+                        .event = jr_wide_uint(all, "event"),
+                        .time = jr_wide_uint(all, "time"),
+                        .is_rust = jr_bool(all, "rust"),
+                        .is_leak = jr_bool(all, "leak"),
+                        .is_go = jr_bool(all, "go"),
+                        .is_all_blocked = jr_bool(all, "all_blocked")};
+    jr_text_copy(all, "note", w->note, sizeof w->note);
     const json_t *waiters = json_object_get(all, "waiters");
     for (size_t i = 0; i < json_array_size(waiters); i++)
         waiter_read(ARRAY_ADD(w->waiter, w->waiters), json_array_get(waiters, i));

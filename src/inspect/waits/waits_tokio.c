@@ -324,9 +324,7 @@ void tasks_read_tokio(struct inspection *in)
         if (in->task[i].is_parked)
             in->task[i].waiter.frames = 0;
 
-    for (size_t i = 0; i < t->polls.capacity; i++)
-        free(t->polls.slot[i].value);
-    map_fini(&t->polls);
+    map_free(&t->polls);
     map_fini(&t->tables);
     futures_destroy(t->futures);
     free(t);

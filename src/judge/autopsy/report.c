@@ -195,11 +195,6 @@ static void nodes_print(struct printer *p, const struct autopsy_table *t)
     }
 }
 
-static int by_text(const void *a, const void *b)
-{
-    return strverscmp(*(char *const *)a, *(char *const *)b);
-}
-
 char *autopsy_members(const struct autopsy_report *r, size_t disk)
 {
     const struct autopsy_table *t = &r->members;
@@ -216,7 +211,7 @@ char *autopsy_members(const struct autopsy_report *r, size_t disk)
         free(id);
     }
     if (count)
-        qsort(member, count, sizeof *member, by_text);
+        qsort(member, count, sizeof *member, text_version_order);
 
     char *text = NULL;
     size_t length;

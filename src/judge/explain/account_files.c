@@ -104,13 +104,10 @@ static bool names_file(const char *message, const char *path)
 
 static bool is_about_stored_data(const char *message)
 {
-    static const char *const words[] = {"corrupt", "checksum", "crc",      "truncat", "short read", "unexpected EOF",
-                                        "magic",   "wal:",     "snapshot", "segment", "database",   "on disk"};
-    for (size_t i = 0; i < sizeof words / sizeof *words; i++) {
-        if (strcasestr(message, words[i]))
-            return true;
-    }
-    return false;
+    static const char *const words[] = {"corrupt",        "checksum", "crc",  "truncat",  "short read",
+                                        "unexpected EOF", "magic",    "wal:", "snapshot", "segment",
+                                        "database",       "on disk",  NULL};
+    return text_mentions_any(message, words);
 }
 
 /* The file that the message names. If it names none and speaks of damage, the last file that the node read. */

@@ -10,11 +10,6 @@
 
 #define CLUSTERS_SHOWN 6
 
-static int by_name(const void *a, const void *b)
-{
-    return strverscmp(*(const char *const *)a, *(const char *const *)b);
-}
-
 /* Returns the sorted names of a cluster's nodes. The caller frees the array. */
 static const char **cluster_names(const struct verdict *v, size_t cluster, size_t *count)
 {
@@ -24,7 +19,7 @@ static const char **cluster_names(const struct verdict *v, size_t cluster, size_
         if (v->model->node[i].cluster == cluster && verdict_member(v, i))
             name[(*count)++] = v->model->node[i].name;
     }
-    qsort(name, *count, sizeof *name, by_name);
+    qsort(name, *count, sizeof *name, text_version_order);
     return name;
 }
 

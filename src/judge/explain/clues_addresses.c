@@ -5,8 +5,8 @@
 
 #include "explain/clue_search.h"
 #include "trace/numbers.h"
+#include "util/units.h"
 
-#define SECOND UINT64_C(1000000000)
 #define DIGITS "0123456789"
 #define LINES_MOST 3 /* of each kind */
 

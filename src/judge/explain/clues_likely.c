@@ -5,8 +5,8 @@
 
 #include "explain/activity_reasons.h"
 #include "explain/clue_search.h"
+#include "util/units.h"
 
-#define SECOND UINT64_C(1000000000)
 #define LAST_PERIOD (5 * SECOND) /* before the end, in which a node's activity is examined */
 
 /* The nodes that run one program and dial each other. */

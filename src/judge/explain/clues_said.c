@@ -5,8 +5,8 @@
 
 #include "explain/clue_search.h"
 #include "util/alloc.h"
+#include "util/units.h"
 
-#define SECOND UINT64_C(1000000000)
 #define LINES_MOST 5
 #define LINES_FILLED 3 /* up to this many lines, a weak complaint is shown if it lasts to the end */
 #define WEAKEST 30

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "util/alloc.h"
+#include "util/json_read.h"
 #include "util/text.h"
 
 static const char *const factor_name[FACTORS] = {"schedule", "random", "clock"};
@@ -212,31 +213,21 @@ static uint64_t number_get(const json_t *object, const char *key)
     return value > 0 ? (uint64_t)value : 0;
 }
 
-static const char *string_get(const json_t *object, const char *key)
-{
-    return json_string_value(json_object_get(object, key)) ?: "";
-}
-
-static bool flag_get(const json_t *object, const char *key)
-{
-    return json_is_true(json_object_get(object, key));
-}
-
 static unsigned kind_get(const json_t *object, const char *const *name, unsigned names)
 {
     for (unsigned i = 0; i < names; i++)
-        if (!strcmp(string_get(object, "kind"), name[i]))
+        if (!strcmp(jr_text(object, "kind"), name[i]))
             return i;
     return 0;
 }
 
 static void frame_read(const json_t *object, struct diagnosis_frame *f)
 {
-    text_copy(string_get(object, "function"), f->function, sizeof f->function);
-    text_copy(string_get(object, "file"), f->file, sizeof f->file);
-    text_copy(string_get(object, "path"), f->path, sizeof f->path);
+    text_copy(jr_text(object, "function"), f->function, sizeof f->function);
+    text_copy(jr_text(object, "file"), f->file, sizeof f->file);
+    text_copy(jr_text(object, "path"), f->path, sizeof f->path);
     f->line = (unsigned)number_get(object, "line");
-    f->is_dependency = flag_get(object, "dependency");
+    f->is_dependency = jr_bool(object, "dependency");
 }
 
 static void stack_read(const json_t *object, struct diagnosis_stack *s)
@@ -260,7 +251,7 @@ static void delays_read(const json_t *root, struct diagnosis *d)
     for (; d->delays < json_array_size(delays) && d->delays < DIAGNOSIS_DELAYS; d->delays++) {
         const json_t *object = json_array_get(delays, d->delays);
         struct diagnosis_delay *delay = &d->delay[d->delays];
-        text_copy(string_get(object, "place"), delay->place, sizeof delay->place);
+        text_copy(jr_text(object, "place"), delay->place, sizeof delay->place);
         delay->process = (uint32_t)number_get(object, "process");
         delay->visit = (uint32_t)number_get(object, "visit");
         delay->ns = number_get(object, "ns");
@@ -292,7 +283,7 @@ static void race_read(const json_t *object, struct diagnosis_race *race)
     stack_read(json_object_get(object, "early"), &race->early);
     stack_read(json_object_get(object, "late"), &race->late);
     race->gap_ns = number_get(object, "gap_ns");
-    race->is_update = flag_get(object, "update");
+    race->is_update = jr_bool(object, "update");
     race->before = (uint32_t)number_get(object, "before");
     race->after = (uint32_t)number_get(object, "after");
 }
@@ -304,10 +295,10 @@ static void causes_read(const json_t *root, struct diagnosis *d)
 
     const json_t *timer = json_object_get(root, "timer");
     stack_read(json_object_get(timer, "stack"), &d->timer.stack);
-    d->timer.is_sleep = flag_get(timer, "is_sleep");
+    d->timer.is_sleep = jr_bool(timer, "is_sleep");
     d->timer.ns = number_get(timer, "ns");
     d->timer.longer_ns = number_get(timer, "longer_ns");
-    text_copy(string_get(timer, "runs"), d->timer.runs, sizeof d->timer.runs);
+    text_copy(jr_text(timer, "runs"), d->timer.runs, sizeof d->timer.runs);
 
     const json_t *input = json_object_get(root, "input");
     const json_t *sites = json_object_get(input, "sites");
@@ -321,9 +312,9 @@ bool diagnosis_parse(const char *json, struct diagnosis *d)
     json_t *root = json_loads(json, 0, NULL);
     const bool is_object = json_is_object(root);
     memset(d, 0, sizeof *d);
-    d->is_complete = flag_get(root, "complete");
-    d->is_go = flag_get(root, "go");
-    d->is_from_recording = flag_get(root, "from_recording");
+    d->is_complete = jr_bool(root, "complete");
+    d->is_go = jr_bool(root, "go");
+    d->is_from_recording = jr_bool(root, "from_recording");
     d->runs = (unsigned)number_get(root, "runs");
     for (size_t i = 0; i < FACTORS; i++)
         d->factor[i] = count_get(json_object_get(root, "factors"), factor_name[i]);

@@ -30,13 +30,8 @@ __attribute__((format(printf, 3, 4))) static void say(struct account *a, const c
 /* Two or three digits: the figures come from a bisection. */
 static struct words duration(uint64_t ns)
 {
-    static const char *const unit[] = {"ns", "us", "ms", "s"};
     struct words w;
-    double value = (double)ns;
-    size_t i = 0;
-    for (; i < 3 && value >= 999.5; i++)
-        value /= 1000;
-    snprintf(w.text, sizeof w.text, value < 10 ? "%.2g %s" : "%.0f %s", value, unit[i]);
+    text_short_duration(ns, w.text);
     return w;
 }
 

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "explain/explain.h"
+#include "util/text.h"
 
 #define LABEL_WIDTH 11
 #define TABLE_WIDTH 32 /* The columns of a table, such as a time and an event, end before this column. */
@@ -37,19 +38,14 @@ static size_t last_cell(const char *line, const char *end)
     return cell;
 }
 
-static bool begins_with(const char *text, const char *prefix)
-{
-    return !strncmp(text, prefix, strlen(prefix));
-}
-
 /* Returns the indent for the rest of a wrapped line, or 0 if the line must stay whole: a grid, or a command to copy. */
 static size_t hanging_indent(const char *heading, const char *line, const char *end)
 {
     bool has_command = memmem(line, (size_t)(end - line), "drd replay ", strlen("drd replay ")) != NULL;
-    if (begins_with(heading, "LOGS") ||
-        ((begins_with(heading, "REPRODUCE") || begins_with(heading, "OTHER TEST")) && has_command))
+    if (text_starts(heading, "LOGS") ||
+        ((text_starts(heading, "REPRODUCE") || text_starts(heading, "OTHER TEST")) && has_command))
         return 0;
-    if (begins_with(heading, "SOURCE") || begins_with(heading, "FAILED"))
+    if (text_starts(heading, "SOURCE") || text_starts(heading, "FAILED"))
         return LABEL_WIDTH;
     return last_cell(line, end);
 }
@@ -68,7 +64,7 @@ static bool is_tie(const char *line, const char *blank)
         return ends_with(line, blank, "term") || ends_with(line, blank, "index");
 
     for (size_t i = 0; i < sizeof units / sizeof *units && isdigit((unsigned char)blank[-1]); i++) {
-        if (begins_with(blank + 1, units[i]) && !isalnum((unsigned char)blank[1 + strlen(units[i])]))
+        if (text_starts(blank + 1, units[i]) && !isalnum((unsigned char)blank[1 + strlen(units[i])]))
             return true;
     }
     return false;

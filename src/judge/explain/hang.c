@@ -280,12 +280,9 @@ static bool is_of_stall(const struct search *s, const struct hang *h)
 
 static bool names_a_hang(const char *message)
 {
-    static const char *const words[] = {" within ",    "deadlock",  "stuck",       " hung",   "not finish",
-                                        "not respond", "no answer", "no response", "Elapsed("};
-    for (size_t i = 0; i < sizeof words / sizeof *words; i++)
-        if (strcasestr(message, words[i]))
-            return true;
-    return phrase_is_timeout(message);
+    static const char *const words[] = {" within ",    "deadlock",  "stuck",       " hung",    "not finish",
+                                        "not respond", "no answer", "no response", "Elapsed(", NULL};
+    return text_mentions_any(message, words) || phrase_is_timeout(message);
 }
 
 static void triggers_read(struct search *s)

@@ -93,11 +93,8 @@ struct run_hold *holds_read(struct store *s, size_t *count)
 
 bool holds_is_timeout(const char *message)
 {
-    static const char *const words[] = {"timeout", "timed out", "time-out", "deadline"};
-    for (size_t i = 0; i < sizeof words / sizeof *words; i++)
-        if (strcasestr(message, words[i]))
-            return true;
-    return false;
+    static const char *const words[] = {"timeout", "timed out", "time-out", "deadline", NULL};
+    return text_mentions_any(message, words);
 }
 
 static bool is_timeout(const struct account *a, const struct conclusion *c)

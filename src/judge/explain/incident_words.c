@@ -64,16 +64,11 @@ char *incident_seconds(uint64_t ns, char *out, size_t size)
     return out;
 }
 
-static int by_name(const void *a, const void *b)
-{
-    return strverscmp(*(const char *const *)a, *(const char *const *)b);
-}
-
 /* "n1, n2 and n3", sorted and without repeats. Returns how many different names there are. */
 static size_t list_names(const char **name, size_t count, char *out, size_t size)
 {
     size_t different = 0, used = 0;
-    qsort((void *)name, count, sizeof *name, by_name);
+    qsort((void *)name, count, sizeof *name, text_version_order);
     for (size_t i = 0; i < count; i++) {
         if (!different || strcmp(name[different - 1], name[i]) != 0)
             name[different++] = name[i];

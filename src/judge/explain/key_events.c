@@ -10,8 +10,8 @@
 #include "trace/numbers.h"
 #include "util/alloc.h"
 #include "util/text.h"
+#include "util/units.h"
 
-#define SECOND UINT64_C(1000000000)
 #define LINES_MOST 12   /* of the terminal, without the row of the failure */
 #define LINE_COLUMNS 66 /* of text in a line, less what wrapping between words wastes */
 #define WORTH_SHOWING 50
@@ -127,24 +127,17 @@ static bool is_startup_noise(const struct ranking *r, const struct incident *lin
 
 static bool names_damage(const char *text)
 {
-    static const char *const words[] = {"corrupt", "checksum", "crc", "mismatch", "truncat", "no space", "quorum"};
-    for (size_t i = 0; i < sizeof words / sizeof *words; i++) {
-        if (strcasestr(text, words[i]))
-            return true;
-    }
-    return false;
+    static const char *const words[] = {"corrupt", "checksum", "crc",    "mismatch",
+                                        "truncat", "no space", "quorum", NULL};
+    return text_mentions_any(text, words);
 }
 
 /* Failed calls and lost connections have records of their own, which also name the peer. */
 static bool names_broken_connection(const char *text)
 {
-    static const char *const words[] = {"connection refused", "connection reset", "broken pipe", "EOF",
-                                        "lost the TCP",       "connection closed"};
-    for (size_t i = 0; i < sizeof words / sizeof *words; i++) {
-        if (strcasestr(text, words[i]))
-            return true;
-    }
-    return false;
+    static const char *const words[] = {"connection refused", "connection reset",  "broken pipe", "EOF",
+                                        "lost the TCP",       "connection closed", NULL};
+    return text_mentions_any(text, words);
 }
 
 /* The same message is often written twice: by the logger, and then by the panic. */

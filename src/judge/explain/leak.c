@@ -5,6 +5,7 @@
 #include <sys/wait.h>
 
 #include "util/alloc.h"
+#include "util/text.h"
 
 static bool is_reason(const struct failure_item *item)
 {
@@ -45,11 +46,6 @@ const struct failure_leak *leak_find(const struct conclusion *c, const struct co
     return NULL;
 }
 
-static int by_text(const void *a, const void *b)
-{
-    return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
-
 /* The line at which a goroutine waits differs from run to run if it is in a loop. The function that started it does
  * not.
  */
@@ -63,7 +59,7 @@ bool leak_name(const struct hang *h, struct verdict_fingerprint *out)
     if (!count)
         return false;
 
-    qsort(starter, count, sizeof *starter, by_text);
+    qsort(starter, count, sizeof *starter, text_order);
     char *text = NULL;
     size_t length;
     FILE *all = xopen_memstream(&text, &length);

@@ -9,6 +9,7 @@
 #include "explain/explain.h"
 #include "store/store.h"
 #include "util/alloc.h"
+#include "util/json_read.h"
 
 #define KEY "proof"
 #define LENGTH_MOST (256 * 1024)
@@ -115,12 +116,6 @@ static unsigned number(const json_t *object, const char *key)
     return value < 0 || value > 1000000 ? 0 : (unsigned)value;
 }
 
-static void text_get(const json_t *object, const char *key, char *out, size_t size)
-{
-    const char *text = json_string_value(json_object_get(object, key));
-    snprintf(out, size, "%s", text ? text : "");
-}
-
 static struct proof_count count_get(const json_t *object, const char *key)
 {
     const json_t *c = json_object_get(object, key);
@@ -133,8 +128,8 @@ static void trials_get(struct proof *p, const json_t *list)
     for (size_t i = 0; i < json_array_size(list) && p->trials < PROOF_TRIALS; i++) {
         const json_t *one = json_array_get(list, i);
         struct proof_trial *t = &p->trial[p->trials++];
-        text_get(one, "option", t->option, sizeof t->option);
-        text_get(one, "text", t->text, sizeof t->text);
+        jr_text_copy(one, "option", t->option, sizeof t->option);
+        jr_text_copy(one, "text", t->text, sizeof t->text);
         t->decision = json_is_true(json_object_get(one, "decision"));
         t->changed = count_get(one, "changed");
         t->unchanged = count_get(one, "unchanged");
@@ -147,7 +142,7 @@ static void points_get(struct proof *p, const json_t *list)
         const json_t *one = json_array_get(list, i);
         struct proof_point *point = &p->point[p->points++];
         point->step = number(one, "step");
-        text_get(one, "event", point->event, sizeof point->event);
+        jr_text_copy(one, "event", point->event, sizeof point->event);
         point->count = count_get(one, "continuations");
     }
 }
@@ -167,8 +162,8 @@ static bool proof_get(struct proof *p, const char *text)
     p->state = state_get(object);
     p->times = number(object, "times");
     p->stopped = json_is_true(json_object_get(object, "stopped"));
-    text_get(object, "cause", p->cause, sizeof p->cause);
-    text_get(object, "fingerprint", p->fingerprint, sizeof p->fingerprint);
+    jr_text_copy(object, "cause", p->cause, sizeof p->cause);
+    jr_text_copy(object, "fingerprint", p->fingerprint, sizeof p->fingerprint);
     trials_get(p, json_object_get(object, "tried"));
     points_get(p, json_object_get(object, "decided"));
     p->proving = number(object, "proving");

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "util/alloc.h"
+#include "util/text.h"
 
 #define REASON_SHAPE_ID(name, id) id,
 const char *const reason_shape_ids[REASON_SHAPE_COUNT] = {REASON_SHAPES(REASON_SHAPE_ID)};
@@ -79,17 +80,12 @@ void reasons_move(struct reasons *all, size_t first, size_t to)
     }
 }
 
-static int by_name(const void *a, const void *b)
-{
-    return strverscmp(*(const char *const *)a, *(const char *const *)b);
-}
-
 const char *reasons_names(struct reasons *all, const char **name, size_t count)
 {
     char *text = NULL;
     size_t length = 0;
     FILE *out = xopen_memstream(&text, &length);
-    qsort((void *)name, count, sizeof *name, by_name);
+    qsort((void *)name, count, sizeof *name, text_version_order);
     for (size_t i = 0; i < count; i++) {
         if (!i || strcmp(name[i - 1], name[i]) != 0)
             fprintf(out, "%s\n", name[i]);

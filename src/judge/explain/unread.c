@@ -99,11 +99,6 @@ static struct unread_sum sum_of(const struct verdict *v, const struct protocol_u
     return sum;
 }
 
-static int by_name(const void *a, const void *b)
-{
-    return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
-
 /* "n1, n2 and n3", "n1, n2, n3, n4, n5 and others" */
 static void names_write(const struct unread_sum *sum, FILE *out)
 {
@@ -180,7 +175,7 @@ void verdict_unread(struct verdict *v, const struct protocol_unread *u)
     if (!sum.messages || (!sum.may_be_raft && !v->model->nodes))
         return;
 
-    qsort(sum.name, sum.names, sizeof *sum.name, by_name);
+    qsort(sum.name, sum.names, sizeof *sum.name, text_order);
     v->is_unread = v->model->nodes == 0;
     if (!v->is_unread) { /* else it stands in the place of "no Raft in this run", the first gap there */
         v->gaps += v->gaps < VERDICT_GAPS;

@@ -46,12 +46,6 @@ struct search {
     struct frame furthest;
 };
 
-static uint64_t mix(uint64_t a, uint64_t b)
-{
-    const uint64_t parts[] = {a, b};
-    return map_key(parts, sizeof parts);
-}
-
 /* --- the key --- */
 
 static bool accepts(const struct history_op *op, uint64_t value)
@@ -202,11 +196,11 @@ static bool move_make(struct search *s, const struct frame *f, struct frame *aft
     const struct history_op *op = &s->op[f->move];
     *after = *f;
     apply(op, &after->state);
-    after->placed ^= mix(f->move, 0);
+    after->placed ^= map_pair_key(f->move, 0);
     if (op->kind == HISTORY_WRITE || (op->kind == HISTORY_READ && op->saw))
         after->witness = f->move;
 
-    uint64_t configuration = mix(after->placed + after->state.may_expire, after->state.value);
+    uint64_t configuration = map_pair_key(after->placed + after->state.may_expire, after->state.value);
     if (map_get(&s->tried, configuration))
         return false;
     if (s->tried.count < TRIED_MOST)

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "util/alloc.h"
+#include "util/map.h"
 
 #define ONCE_ANSWERED UINTPTR_MAX
 
@@ -26,7 +27,7 @@ struct request {
 
 static uint64_t text_key(const char *text, uint64_t owner)
 {
-    return map_key(text, strlen(text)) + owner;
+    return map_text_key(text) + owner;
 }
 
 static struct cluster_history *cluster_of(struct history_collector *c, size_t cluster)
@@ -281,20 +282,13 @@ void history_collect(struct history_collector *c, const struct raft_observation 
         request_close(c, seen, name);
 }
 
-static void requests_free(struct map *requests)
-{
-    for (size_t i = 0; i < requests->capacity; i++)
-        free(requests->slot[i].value);
-    map_fini(requests);
-}
-
 void history_collect_finish(struct history_collector *c, const struct raft_model *m)
 {
     for (size_t i = 0; i < c->open.capacity; i++) {
         if (c->open.slot[i].value)
             unanswered_add(c, m, c->open.slot[i].value);
     }
-    requests_free(&c->open);
+    map_free(&c->open);
     map_fini(&c->by_entry);
 }
 
@@ -320,8 +314,8 @@ void history_collector_fini(struct history_collector *c)
         free(c->cluster[i]);
     }
     free(c->cluster);
-    requests_free(&c->open);
-    requests_free(&c->ranges);
+    map_free(&c->open);
+    map_free(&c->ranges);
     map_fini(&c->by_entry);
     map_fini(&c->once);
     map_fini(&c->covered);

@@ -109,9 +109,7 @@ void key_search_end(struct key_search *search, struct key_difference *d)
         memcpy(d->side, first->side, sizeof d->side);
     }
 
-    for (size_t i = 0; i < search->keys.capacity; i++)
-        free(search->keys.slot[i].value);
-    map_fini(&search->keys);
+    map_free(&search->keys);
     free(search);
 }
 

@@ -559,11 +559,6 @@ struct store *triage_open(const char *path, struct triage_result *out)
     return NULL;
 }
 
-void triage_judge(const char *path, struct store *store, bool where, struct triage_result *out)
-{
-    judge_store(path, store, where, NULL, false, out);
-}
-
 size_t triage_judge_each(const char *path, struct store *store, bool where, struct triage_result out[TRIAGE_FAILURES])
 {
     return judge_store(path, store, where, NULL, true, out);

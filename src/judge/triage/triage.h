@@ -114,10 +114,8 @@ bool triage_collect(struct triage *t, char **path, size_t paths, struct drd_erro
 void triage_fini(struct triage *t);
 
 /* judge.c: judge one run. Does not fail: what stops it is the finding. With `locate` the node of the cause is
- * re-driven to say where in its program it was. */
+ * re-driven to say where in its program it was. Each failed test gets a result. Returns how many there are, at least 1. */
 struct store;
-void triage_judge(const char *path, struct store *store, bool locate, struct triage_result *out);
-/* The same with a result for each test that failed. Returns how many there are, at least 1. */
 size_t triage_judge_each(const char *path, struct store *store, bool locate, struct triage_result out[TRIAGE_FAILURES]);
 /* Gives the run these results. */
 void triage_run_set(struct triage_run *run, const struct triage_result *result, size_t count);

@@ -23,7 +23,7 @@ static struct disk_name *name_make(struct names *n, const char *path)
 
     name = xcalloc(1, sizeof *name);
     name->path = xstrdup(path);
-    map_put(&n->by_path, map_key(path, strlen(path)), name);
+    map_put(&n->by_path, map_text_key(path), name);
     return name;
 }
 

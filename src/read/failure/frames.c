@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "program/owner.h"
+#include "util/text.h"
 
 #define GO_FRAMES 4 /* of these ... */
 #define INLINED 2   /* ... and this could be other text, too */
@@ -37,25 +38,20 @@ static const char *const patterns[] = {
     "#%N %P(%L): %f", /* PHP */
 };
 
-static bool begins(const char *text, const char *word)
-{
-    return strncmp(text, word, strlen(word)) == 0;
-}
-
 /* Of Elixir's and Erlang's own applications the file alone does not tell whose it is. */
 static void mark_elixir(const char *app, struct match *out)
 {
     static const char *const own[] = {"(elixir ", "(stdlib ", "(kernel ", "(ex_unit ", "(logger ", "(mix "};
     for (size_t i = 0; i < sizeof own / sizeof *own; i++) {
-        if (begins(app, own[i]))
+        if (text_starts(app, own[i]))
             out->file = (struct match_text){app, (size_t)(out->file.at + out->file.length - app)};
     }
 }
 
 bool frame_read(const char *line, const char *previous, struct match *out)
 {
-    bool may_be =
-        (strchr(" \t=#", *line) && strchr(line, ':')) || begins(line, "in function ") || begins(line, "in call from ");
+    bool may_be = (strchr(" \t=#", *line) && strchr(line, ':')) || text_starts(line, "in function ") ||
+                  text_starts(line, "in call from ");
     if (!may_be)
         return false;
     for (size_t i = 0; i < sizeof patterns / sizeof *patterns; i++) {
@@ -65,7 +61,7 @@ bool frame_read(const char *line, const char *previous, struct match *out)
             static const char created[] = "created by ";
             previous += strspn(previous, " \t");
             const char *end = strrchr(previous, '(');
-            if (begins(previous, created)) { /* "created by time.goFunc in goroutine 7" */
+            if (text_starts(previous, created)) { /* "created by time.goFunc in goroutine 7" */
                 previous += sizeof created - 1;
                 end = previous + strcspn(previous, " ");
             }

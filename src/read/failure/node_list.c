@@ -6,6 +6,7 @@
 
 #include "failure/lines.h"
 #include "util/alloc.h"
+#include "util/text.h"
 
 #define LABEL_MOST 24
 
@@ -47,11 +48,6 @@ static size_t last_item_length(const char *item)
     return length;
 }
 
-static int by_text(const void *a, const void *b)
-{
-    return strcmp(*(char *const *)a, *(char *const *)b);
-}
-
 /* The result is never longer than the list was. */
 static void list_sort(char *list, const char *joint)
 {
@@ -67,7 +63,7 @@ static void list_sort(char *list, const char *joint)
     *ARRAY_ADD(item, count) = last;
     const char *rest = list + (last - copy) + strlen(last);
 
-    qsort(item, count, sizeof *item, by_text);
+    qsort(item, count, sizeof *item, text_order);
     for (size_t i = 0; i < count; i++) {
         if (i && !strcmp(item[i], item[i - 1]))
             continue;

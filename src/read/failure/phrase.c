@@ -6,6 +6,7 @@
 #include <strings.h>
 
 #include "store/store.h"
+#include "util/text.h"
 
 struct phrase {
     const struct store_process *process;
@@ -294,11 +295,7 @@ bool phrase_is_common(const char *phrase)
 
 bool phrase_is_timeout(const char *phrase)
 {
-    static const char *const words[] = {"timed out", "timeout",           "time-out",
-                                        "time out",  "deadline exceeded", "deadline has elapsed"};
-    for (size_t i = 0; i < sizeof words / sizeof *words; i++) {
-        if (strcasestr(phrase, words[i]))
-            return true;
-    }
-    return false;
+    static const char *const words[] = {
+        "timed out", "timeout", "time-out", "time out", "deadline exceeded", "deadline has elapsed", NULL};
+    return text_mentions_any(phrase, words);
 }

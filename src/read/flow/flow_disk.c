@@ -35,7 +35,7 @@ static void call_failed(struct call *c, struct flow_file *file)
 
 void flow_rename_failed(struct call *c, const char *from)
 {
-    failure_tell(c, &(struct flow_failure){.file = map_get(&c->flow->files, map_key(from, strlen(from))), .path = from,
+    failure_tell(c, &(struct flow_failure){.file = map_get(&c->flow->files, map_text_key(from)), .path = from,
                                            .call = c->event->code, .result = c->result, .at = c->at});
 }
 

@@ -6,29 +6,8 @@
 #include <string.h>
 
 #include "util/alloc.h"
-
-/* Remove "//", "/./" and "/../" in place; the path is absolute. Symbolic links are not known here. */
-static void path_normalize(char *path)
-{
-    char *out = path;
-    for (char *in = path; *in;) {
-        while (*in == '/')
-            in++;
-        size_t n = strcspn(in, "/");
-        if (n == 2 && in[0] == '.' && in[1] == '.') {
-            while (out > path && *--out != '/')
-                ;
-        } else if (n && !(n == 1 && in[0] == '.')) {
-            *out++ = '/';
-            memmove(out, in, n);
-            out += n;
-        }
-        in += n;
-    }
-    if (out == path)
-        *out++ = '/';
-    *out = '\0';
-}
+#include "util/map.h"
+#include "util/text.h"
 
 const char *flow_path_local(const char *path)
 {
@@ -75,23 +54,18 @@ char *flow_path(const struct process *p, int64_t directory, struct trace_bytes p
     if (length)
         memcpy(absolute + base_length + 2, path.data, length);
     absolute[base_length + length + 2] = '\0';
-    path_normalize(absolute);
+    text_path_normalize(absolute);
     return path_on_host(p, absolute);
-}
-
-static uint64_t path_key(const char *path)
-{
-    return map_key(path, strlen(path));
 }
 
 struct flow_file *flow_file_open(struct flow *f, const char *path)
 {
-    struct flow_file *file = map_get(&f->files, path_key(path));
+    struct flow_file *file = map_get(&f->files, map_text_key(path));
     if (file)
         return file->references++, file;
     file = xcalloc(1, sizeof *file);
     *file = (struct flow_file){.path = xstrdup(path), .named = true, .references = 1};
-    map_put(&f->files, path_key(path), file);
+    map_put(&f->files, map_text_key(path), file);
     return file;
 }
 
@@ -100,7 +74,7 @@ void flow_file_unref(struct flow *f, struct flow_file *file)
     if (!file || --file->references)
         return;
     if (file->named)
-        map_remove(&f->files, path_key(file->path));
+        map_remove(&f->files, map_text_key(file->path));
     if (f->on.file_freed)
         f->on.file_freed(f->on.context, file);
     free(file->path);
@@ -109,7 +83,7 @@ void flow_file_unref(struct flow *f, struct flow_file *file)
 
 void flow_file_forget(struct flow *f, const char *path)
 {
-    struct flow_file *file = map_remove(&f->files, path_key(path));
+    struct flow_file *file = map_remove(&f->files, map_text_key(path));
     if (file)
         file->named = false;
 }
@@ -117,10 +91,10 @@ void flow_file_forget(struct flow *f, const char *path)
 void flow_file_rename(struct flow *f, const char *from, const char *to)
 {
     flow_file_forget(f, to);
-    struct flow_file *file = map_remove(&f->files, path_key(from));
+    struct flow_file *file = map_remove(&f->files, map_text_key(from));
     if (!file)
         return;
-    map_put(&f->files, path_key(to), file);
+    map_put(&f->files, map_text_key(to), file);
     char *path = xstrdup(to);
     free(file->path);
     file->path = path;

@@ -4,8 +4,8 @@
 #include <sys/param.h>
 
 #include "trace/numbers.h"
+#include "util/units.h"
 
-#define SECOND UINT64_C(1000000000)
 #define SYNC_LONG (SECOND / 2)
 #define GIVES_UP (5 * SECOND)      /* a node may stop working this long after its only failed write */
 #define LONG_ENOUGH (4 * SECOND)   /* this much of a long period explains it */

@@ -116,7 +116,7 @@ void disk_see_sync(struct collector *c, const struct store_process *p, const cha
     if (duration < SLOW_SYNC)
         return;
 
-    const uint64_t key = records_key(c, INCIDENT_SLOW_SYNC, p, map_key(path, strlen(path)));
+    const uint64_t key = records_key(c, INCIDENT_SLOW_SYNC, p, map_text_key(path));
     struct incident *i = records_fold(c, INCIDENT_SLOW_SYNC, p, key, at);
     if (duration <= i->duration)
         return;

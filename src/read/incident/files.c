@@ -8,6 +8,7 @@
 #include "incident/collector.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
+#include "util/map.h"
 
 #define FILES_MOST 65536
 #define CONFIGURATION_LONGEST 65536 /* bytes */
@@ -34,11 +35,6 @@ struct tracked_file {
     uint64_t digest, old_digest; /* of what was written since, and before, the file was last emptied */
     uint64_t counted;            /* the key of the last record that counted this file */
 };
-
-static uint64_t path_key(const char *path)
-{
-    return map_key(path, strlen(path));
-}
 
 static bool is_below(const char *path, const char *directory)
 {
@@ -68,13 +64,13 @@ static void release(struct tracked_file *f)
 /* NULL: the file is not tracked. */
 static struct tracked_file *track_path(struct collector *c, const char *path)
 {
-    struct tracked_file *f = map_get(&c->files, path_key(path));
+    struct tracked_file *f = map_get(&c->files, map_text_key(path));
     if (f || c->files.count >= FILES_MOST || files_is_system(path))
         return f;
 
     f = xmalloc(sizeof *f);
     *f = (struct tracked_file){.path = xstrdup(path), .references = 1};
-    map_put(&c->files, path_key(path), f);
+    map_put(&c->files, map_text_key(path), f);
     return f;
 }
 
@@ -98,7 +94,7 @@ const char *files_path(const struct flow_file *file)
 
 bool files_is_fifo(const struct collector *c, const struct flow_file *file)
 {
-    const struct tracked_file *f = map_get(&c->files, path_key(file->path));
+    const struct tracked_file *f = map_get(&c->files, map_text_key(file->path));
     return f && f->is_fifo;
 }
 
@@ -270,7 +266,7 @@ static void on_read(void *context, const struct flow_read *r)
 static void on_removed(void *context, const char *path, const struct flow_at *at)
 {
     struct collector *c = context;
-    struct tracked_file *f = map_get(&c->files, path_key(path));
+    struct tracked_file *f = map_get(&c->files, map_text_key(path));
     if (!f || f->is_removed)
         return;
 
@@ -278,7 +274,7 @@ static void on_removed(void *context, const char *path, const struct flow_at *at
     f->is_removed = true;
     f->writer = NULL;
     if (see_change(c, f, INCIDENT_FILE_REMOVED, at))
-        release(map_remove(&c->files, path_key(path)));
+        release(map_remove(&c->files, map_text_key(path)));
 }
 
 static void move(struct collector *c, struct tracked_file *f, const char *to, const struct flow_at *at)
@@ -288,7 +284,7 @@ static void move(struct collector *c, struct tracked_file *f, const char *to, co
         on_removed(c, f->path, at);
         f = NULL;
     }
-    struct tracked_file *old = map_get(&c->files, path_key(to));
+    struct tracked_file *old = map_get(&c->files, map_text_key(to));
     if (old && is_foreign(c, old, p)) {
         old->is_removed = false;
         see_change(c, old, INCIDENT_FILE_REPLACED, at);
@@ -297,11 +293,11 @@ static void move(struct collector *c, struct tracked_file *f, const char *to, co
     if (!f)
         return;
 
-    release(map_remove(&c->files, path_key(to)));
-    map_remove(&c->files, path_key(f->path));
+    release(map_remove(&c->files, map_text_key(to)));
+    map_remove(&c->files, map_text_key(f->path));
     free(f->path);
     f->path = xstrdup(to);
-    map_put(&c->files, path_key(to), f);
+    map_put(&c->files, map_text_key(to), f);
 }
 
 static void move_directory(struct collector *c, const char *from, const char *to, const struct flow_at *at)
@@ -318,7 +314,7 @@ static void move_directory(struct collector *c, const char *from, const char *to
     }
     for (size_t i = 0; i < count; i++) {
         char *path = xasprintf("%s%s", to, inside[i] + strlen(from));
-        struct tracked_file *f = map_get(&c->files, path_key(inside[i]));
+        struct tracked_file *f = map_get(&c->files, map_text_key(inside[i]));
         if (f)
             move(c, f, path, at);
         free(path);
@@ -330,7 +326,7 @@ static void move_directory(struct collector *c, const char *from, const char *to
 static void on_renamed(void *context, const char *from, const char *to, const struct flow_at *at)
 {
     struct collector *c = context;
-    struct tracked_file *f = map_get(&c->files, path_key(from));
+    struct tracked_file *f = map_get(&c->files, map_text_key(from));
     if (f)
         move(c, f, to, at);
     else

@@ -67,7 +67,7 @@ void lives_init(struct collector *c)
     c->life = xcalloc(c->processes + 1, sizeof *c->life);
     for (size_t i = 0; i < c->processes; i++) {
         const struct store_process *p = &c->process[i];
-        const uint64_t key = shape_mix(map_key(p->node, strlen(p->node)), p->number ? p->incarnation : UINT64_MAX);
+        const uint64_t key = shape_mix(map_text_key(p->node), p->number ? p->incarnation : UINT64_MAX);
         struct life *life = map_get(&by_name, key);
         if (!life) {
             life = &c->life[c->lives++];
@@ -113,7 +113,7 @@ static void add_word(void *context, const char *word)
 static void see_program(struct collector *c, const struct store_process *p, const struct trace_event *event)
 {
     const struct flow_at at = flow_at(event);
-    const uint64_t key = shape_mix(INCIDENT_PROGRAM, map_key(p->exe, strlen(p->exe)));
+    const uint64_t key = shape_mix(INCIDENT_PROGRAM, map_text_key(p->exe));
     struct incident *i = records_fold(c, INCIDENT_PROGRAM, p, key, &at);
     char line[INCIDENT_TEXT] = "";
     if (at.time <= i->at.time + MILLISECONDS(1000))
@@ -290,7 +290,7 @@ static void add_end(struct collector *c, struct life *life, uint64_t end)
 static bool runs_server_program(const struct collector *c, const struct map *programs, const struct store_process *p)
 {
     const int status = collector_state(c, p)->status;
-    return status > 0 && !p->forked && p->exe && map_get(programs, map_key(p->exe, strlen(p->exe)));
+    return status > 0 && !p->forked && p->exe && map_get(programs, map_text_key(p->exe));
 }
 
 void lives_finish(struct collector *c, uint64_t end)
@@ -298,7 +298,7 @@ void lives_finish(struct collector *c, uint64_t end)
     struct map programs = {0};
     for (struct life *life = c->life; life < c->life + c->lives; life++) {
         if (life->accepts_others && life->main->exe && store_process_is_helper(life->main))
-            map_put(&programs, map_key(life->main->exe, strlen(life->main->exe)), life);
+            map_put(&programs, map_text_key(life->main->exe), life);
     }
     for (struct life *life = c->life; life < c->life + c->lives; life++) {
         const bool talks_to_itself = store_process_is_helper(life->main) && life->accepts && !life->accepts_others;

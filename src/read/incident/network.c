@@ -14,6 +14,7 @@
 #include "trace/numbers.h"
 #include "trace/sizes.h"
 #include "util/alloc.h"
+#include "util/map.h"
 
 #define HTTP_LOOKED_AT 2048
 
@@ -35,11 +36,6 @@ static struct connection *connection_of(struct flow_connection *connection)
 static const struct store_process *owner_of(const struct collector *c, const struct flow_end *end)
 {
     return end ? collector_process(c, end->opened.process) : NULL;
-}
-
-static uint64_t text_key(const char *text)
-{
-    return map_key(text, strlen(text));
 }
 
 /* ---- addresses ---- */
@@ -115,7 +111,7 @@ static void see_listen(struct collector *c, const struct store_process *p, const
     collector_state(c, p)->listens = true;
 
     struct bound_socket *s = add_socket(c, p, event->field[0], address);
-    s->key = records_key(c, INCIDENT_LISTEN, p, text_key(address));
+    s->key = records_key(c, INCIDENT_LISTEN, p, map_text_key(address));
     records_close(c, s->key, at.time);
     struct incident *i = records_fold(c, INCIDENT_LISTEN, p, s->key, &at);
     snprintf(i->text, sizeof i->text, "%s", address);
@@ -142,7 +138,7 @@ static void see_close(struct collector *c, const struct store_process *p, const 
 
 static uint64_t failure_key(const struct collector *c, const struct store_process *p, int call, const char *address)
 {
-    return records_key(c, INCIDENT_CALL_FAILED, p, shape_mix((uint64_t)call, text_key(address)));
+    return records_key(c, INCIDENT_CALL_FAILED, p, shape_mix((uint64_t)call, map_text_key(address)));
 }
 
 static struct incident *add_failure(struct collector *c, const struct store_process *p, int call, int error,
@@ -384,7 +380,7 @@ static void on_opened(void *context, struct flow_connection *pair, struct flow_e
     records_close(c, failure_key(c, client, SYS_connect, address), end->opened.time);
 
     struct connection *connection = connection_of(pair);
-    connection->key = records_key(c, INCIDENT_CONNECTED, client, shape_mix(server->number, text_key(address)));
+    connection->key = records_key(c, INCIDENT_CONNECTED, client, shape_mix(server->number, map_text_key(address)));
     struct incident *i =
         records_fold(c, INCIDENT_CONNECTED, client, connection->key, &pair->end[FLOW_CONNECTED]->opened);
     i->other = server;

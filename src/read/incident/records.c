@@ -61,7 +61,7 @@ uint64_t records_key(const struct collector *c, enum incident_kind kind, const s
     if (collector_is_server(c, p))
         subject = collector_state(c, p)->life->first->number;
     else if (p && p->exe)
-        subject = map_key(p->exe, strlen(p->exe));
+        subject = map_text_key(p->exe);
     return shape_mix(shape_mix(kind, subject), what);
 }
 

@@ -128,7 +128,7 @@ void settings_see_read(struct collector *c, const struct store_process *p, const
     if (!all || r->offset + r->length > FILE_LONGEST || !may_hold_settings(r))
         return;
 
-    const uint64_t key = map_key(r->file->path, strlen(r->file->path));
+    const uint64_t key = map_text_key(r->file->path);
     if (files_is_data(c, key))
         return;
     struct settings_file *f = all->file;

@@ -46,15 +46,9 @@ static bool is_same(const uint8_t *a, const uint8_t *b)
     return !memcmp(a, b, CONNECTION_ADDRESS);
 }
 
-static uint64_t key_of_two(uint64_t a, uint64_t b)
-{
-    const uint64_t both[] = {a, b};
-    return map_key(both, sizeof both);
-}
-
 static uint64_t route_key(const struct merge_end *client, const struct merge_end *server)
 {
-    return key_of_two(map_key(client->server, CONNECTION_ADDRESS), (uintptr_t)server->recording);
+    return map_pair_key(map_key(client->server, CONNECTION_ADDRESS), (uintptr_t)server->recording);
 }
 
 static const struct traffic *to_server(const struct merge_end *end)
@@ -81,12 +75,12 @@ static uint64_t round_key(enum round round, const struct merge_end *end)
     const uint64_t server = map_key(end->server, CONNECTION_ADDRESS);
     const uint64_t first_bytes = first_bytes_key(end);
     switch (round) {
-    case ROUND_ADDRESSES: return key_of_two(map_key(end->client, CONNECTION_ADDRESS), server);
+    case ROUND_ADDRESSES: return map_pair_key(map_key(end->client, CONNECTION_ADDRESS), server);
     case ROUND_CLIENT_PORT: return map_key(end->client + IP, CONNECTION_ADDRESS - IP);
-    case ROUND_SERVER: return first_bytes ? key_of_two(server, first_bytes) : 0;
+    case ROUND_SERVER: return first_bytes ? map_pair_key(server, first_bytes) : 0;
     case ROUND_CONTENT:
         return merge_end_bytes(end) >= TRAFFIC_HEAD
-                   ? key_of_two(traffic_digest(to_server(end)), traffic_digest(to_client(end)))
+                   ? map_pair_key(traffic_digest(to_server(end)), traffic_digest(to_client(end)))
                    : 0;
     default: return first_bytes;
     }
@@ -237,7 +231,7 @@ static bool anchor_allows(struct matcher *x, struct merge_end *client, const str
 {
     const struct merge_end *lower = client->recording < server->recording ? client : server;
     const struct merge_end *upper = lower == client ? server : client;
-    const uint64_t key = key_of_two((uintptr_t)lower->recording, (uintptr_t)upper->recording);
+    const uint64_t key = map_pair_key((uintptr_t)lower->recording, (uintptr_t)upper->recording);
     const struct merge_end *anchor = map_get(&x->anchors, key);
     if (!anchor) {
         map_put(&x->anchors, key, client);

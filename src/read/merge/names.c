@@ -283,8 +283,6 @@ bool names_assign(struct merge *m, struct drd_error *e)
         }
     }
 
-    for (size_t i = 0; i < uses.capacity; i++)
-        free(uses.slot[i].value);
-    map_fini(&uses);
+    map_free(&uses);
     return true;
 }

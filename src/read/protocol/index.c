@@ -115,7 +115,7 @@ static int64_t index_number(struct map *m, uint64_t key, bool *is_new)
 static int64_t index_typed_name(struct index *x, const char *text, const char *type)
 {
     bool is_new;
-    uint64_t key = 3 * map_key(text, strlen(text)) + map_key(type, strlen(type));
+    uint64_t key = 3 * map_text_key(text) + map_text_key(type);
     int64_t number = index_number(&x->names, key, &is_new);
     if (!is_new || x->failed)
         return number;
@@ -135,7 +135,7 @@ static int64_t index_name(struct index *x, const char *text)
 static int64_t index_path(struct index *x, const char *path)
 {
     bool is_new;
-    int64_t number = index_number(&x->paths, map_key(path, strlen(path)), &is_new);
+    int64_t number = index_number(&x->paths, map_text_key(path), &is_new);
     if (!is_new || x->failed)
         return number;
     bind(x, INSERT_PATH, 1, (uint64_t)number);

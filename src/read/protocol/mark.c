@@ -108,7 +108,7 @@ static const struct client_mark *client_mark_find(int64_t kind)
 
 static uint64_t condition_key(const struct flow_at *at, const struct author *by, uint64_t request)
 {
-    const uint64_t parts[] = {at->process, map_key(by->self, strlen(by->self)), by->group, request};
+    const uint64_t parts[] = {at->process, map_text_key(by->self), by->group, request};
     return map_key(parts, sizeof parts);
 }
 
@@ -244,9 +244,7 @@ static void marks_destroy(void *state)
         map_fini(&m->group);
         map_fini(&m->conditions);
         map_fini(&m->nodes);
-        for (size_t i = 0; i < m->names.capacity; i++)
-            free(m->names.slot[i].value);
-        map_fini(&m->names);
+        map_free(&m->names);
     }
     free(m);
 }

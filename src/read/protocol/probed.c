@@ -47,8 +47,8 @@ static uint64_t content_key(const struct raft_fact *f)
 {
     const struct raft_message *m = f->message;
     const uint64_t part[] = {f->group,
-                             map_key(m->from, strlen(m->from)),
-                             map_key(m->to, strlen(m->to)),
+                             map_text_key(m->from),
+                             map_text_key(m->to),
                              m->type,
                              m->pre_vote,
                              m->success,

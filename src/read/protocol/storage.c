@@ -25,11 +25,6 @@ struct storage_pass {
     struct map files; /* by path */
 };
 
-static uint64_t path_key(const char *path)
-{
-    return map_key(path, strlen(path));
-}
-
 static void file_free(struct stored_file *file)
 {
     if (file)
@@ -39,11 +34,11 @@ static void file_free(struct stored_file *file)
 
 static void file_own(struct storage_pass *pass, const char *path, uint32_t process)
 {
-    struct stored_file *file = map_get(&pass->files, path_key(path));
+    struct stored_file *file = map_get(&pass->files, map_text_key(path));
     if (!file) {
         file = xcalloc(1, sizeof *file);
         file->path = xstrdup(path);
-        map_put(&pass->files, path_key(path), file);
+        map_put(&pass->files, map_text_key(path), file);
     }
     if (file->writer[0] == process)
         return;
@@ -79,7 +74,7 @@ static void on_read(void *context, const struct flow_read *read)
     if (!read->file->named)
         return;
 
-    const struct stored_file *file = map_get(&pass->files, path_key(read->file->path));
+    const struct stored_file *file = map_get(&pass->files, map_text_key(read->file->path));
     for (size_t i = 0; file && i < WRITERS_KEPT && file->writer[i]; i++) {
         if (file->writer[i] != read->at.process)
             link_add(pass, file->writer[i], read->at.process);
@@ -92,7 +87,7 @@ static void on_removed(void *context, const char *path, const struct flow_at *at
 {
     struct storage_pass *pass = context;
     (void)at;
-    file_free(map_remove(&pass->files, path_key(path)));
+    file_free(map_remove(&pass->files, map_text_key(path)));
 }
 
 static void on_resized(void *context, struct flow_file *file, uint64_t size, const struct flow_at *at)
@@ -107,11 +102,11 @@ static void file_move(struct storage_pass *pass, struct stored_file *file, size_
     char *path = xmalloc(size);
     snprintf(path, size, "%s%s", new_prefix, file->path + old_prefix);
 
-    map_remove(&pass->files, path_key(file->path));
-    file_free(map_remove(&pass->files, path_key(path)));
+    map_remove(&pass->files, map_text_key(file->path));
+    file_free(map_remove(&pass->files, map_text_key(path)));
     free(file->path);
     file->path = path;
-    map_put(&pass->files, path_key(path), file);
+    map_put(&pass->files, map_text_key(path), file);
 }
 
 static void on_renamed(void *context, const char *from, const char *to, const struct flow_at *at)
@@ -119,7 +114,7 @@ static void on_renamed(void *context, const char *from, const char *to, const st
     struct storage_pass *pass = context;
     size_t length = strlen(from);
     on_removed(pass, to, at);
-    struct stored_file *file = map_get(&pass->files, path_key(from));
+    struct stored_file *file = map_get(&pass->files, map_text_key(from));
     if (file) {
         file_move(pass, file, length, to);
         return;

@@ -2,18 +2,13 @@
 
 #include <stdlib.h>
 
-static void forget(struct map *m)
-{
-    for (size_t i = 0; i < m->capacity; i++)
-        free(m->slot[i].value);
-    map_fini(m);
-}
+#include "util/map.h"
 
 void transit_put(struct transit *t, uint64_t id, void *value)
 {
     free(transit_take(t, id));
     if (t->young.count >= TRANSIT_LEAST) {
-        forget(&t->old);
+        map_free(&t->old);
         t->old = t->young;
         t->young = (struct map){.capacity = 0};
     }
@@ -28,6 +23,6 @@ void *transit_take(struct transit *t, uint64_t id)
 
 void transit_fini(struct transit *t)
 {
-    forget(&t->young);
-    forget(&t->old);
+    map_free(&t->young);
+    map_free(&t->old);
 }

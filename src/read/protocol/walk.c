@@ -142,7 +142,7 @@ void walk_address(struct walk *w, const char *address, const char *id)
 {
     if (w->stored)
         w->stored->address(w->stored->context, address, id);
-    uint64_t key = map_key(address, strlen(address));
+    uint64_t key = map_text_key(address);
     if (w->addresses.count < ADDRESSES_MAX || map_get(&w->addresses, key))
         name_put(&w->addresses, key, id);
 }
@@ -159,7 +159,7 @@ static const char *own_name(const struct walk *w, struct flow_end *end)
         return "";
     if (!end->local_key) {
         flow_address_text(&end->local, address, sizeof address);
-        end->local_key = map_key(address, strlen(address));
+        end->local_key = map_text_key(address);
     }
     return name_get(&w->addresses, end->local_key);
 }
@@ -171,7 +171,7 @@ static const char *peer_name(const struct walk *w, struct flow_end *end)
     if (!end->peer_key) { /* once a connection, not once a message */
         if (end->side == FLOW_CONNECTED)
             flow_address_text(&end->peer, address, sizeof address);
-        end->peer_key = map_key(address, strlen(address));
+        end->peer_key = map_text_key(address);
     }
     const char *name = name_get(&w->addresses, end->peer_key);
     struct flow_end *other = end->connection ? end->connection->end[!end->side] : NULL;
@@ -785,13 +785,6 @@ struct walk *walk_create(const struct walk_listener *listener)
     return w;
 }
 
-static void names_fini(struct map *m)
-{
-    for (size_t i = 0; i < m->capacity; i++)
-        free(m->slot[i].value);
-    map_fini(m);
-}
-
 void walk_destroy(struct walk *w)
 {
     if (!w)
@@ -802,10 +795,10 @@ void walk_destroy(struct walk *w)
     for (size_t i = 0; i < ADAPTERS; i++)
         if (protocol_adapters[i]->destroy)
             protocol_adapters[i]->destroy(w->state[i]);
-    names_fini(&w->nodes);
-    names_fini(&w->clusters);
-    names_fini(&w->addresses);
-    names_fini(&w->programs);
+    map_free(&w->nodes);
+    map_free(&w->clusters);
+    map_free(&w->addresses);
+    map_free(&w->programs);
     free(w);
 }
 

@@ -12,35 +12,17 @@
 #include "util/map.h"
 #include "util/text.h"
 
-/* Units name one header in many ways, such as "../include/log.h". Returns the number of components. */
-static unsigned path_normalize(char *path)
-{
-    char *end = path;
-    char *rest;
-    unsigned depth = 0;
-    char copy[PATH_MAX];
-    text_copy(path, copy, sizeof copy);
-    for (const char *part = strtok_r(copy, "/", &rest); part; part = strtok_r(NULL, "/", &rest)) {
-        if (!strcmp(part, "..") && depth) {
-            end = --depth ? memrchr(path, '/', (size_t)(end - path)) : path;
-        } else if (strcmp(part, ".") != 0 && strcmp(part, "..") != 0) {
-            if (depth++)
-                *end++ = '/';
-            end = stpcpy(end, part);
-        }
-    }
-    *end = 0;
-    return depth;
-}
-
 void places_note(struct listing *l, const struct listing_file *f)
 {
     char whole[PATH_MAX];
     const bool is_relative = l->directory && *f->path != '/';
-    snprintf(whole, sizeof whole, "%s/%s", is_relative ? l->directory : "", f->path);
-    const unsigned depth = path_normalize(whole);
+    snprintf(whole, sizeof whole, "/%s/%s", is_relative ? l->directory : "", f->path);
+    text_path_normalize(whole); /* Units name one header in many ways, such as "../include/log.h". */
+    unsigned depth = 0;
+    for (const char *at = whole; *at; at++)
+        depth += *at == '/';
     *ARRAY_ADD(l->source, l->sources) =
-        (struct listing_source){xstrdup(whole), f->name, depth, f->owner == CODE_PROJECT};
+        (struct listing_source){xstrdup(whole + 1), f->name, depth, f->owner == CODE_PROJECT};
 }
 
 static int by_base_name(const void *left, const void *right)

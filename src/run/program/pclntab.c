@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "util/bytes.h"
+#include "util/text.h"
 
 enum { HEADER_MINIMUM = 6, HEADER_POINTER = 7, HEADER_WORDS = 8 }; /* the smallest instruction; the size of a pointer */
 
@@ -343,13 +344,6 @@ const char *pclntab_called(const struct pclntab *t, const struct pclntab_functio
 
 /* ---- addresses of a line ---- */
 
-static bool is_path_of(const char *path, const char *file)
-{
-    size_t whole = strlen(path), length = strlen(file);
-    return whole >= length && !strcmp(path + whole - length, file) &&
-           (whole == length || path[whole - length - 1] == '/');
-}
-
 /* Adds a copy to those that were seen. False if it is among them. */
 static bool copy_add(int32_t copy[COPIES_MOST], size_t *copies, int32_t call)
 {
@@ -373,7 +367,7 @@ size_t pclntab_addresses(const struct pclntab *t, const char *file, unsigned lin
             continue;
 
         for (struct pclntab_lines l = pclntab_lines(t, &f); pclntab_lines_next(t, &l);) {
-            if (l.line != line || !is_path_of(l.file, file) || !copy_add(copy, &copies, call_at(t, &f, l.start)))
+            if (l.line != line || !text_ends_path(l.file, file) || !copy_add(copy, &copies, call_at(t, &f, l.start)))
                 continue;
             if (found < most)
                 address[found] = l.start == f.entry ? pclntab_body(t, &f) : l.start;

@@ -10,6 +10,7 @@
 #include "record/launch.h"
 #include "trace/mailbox.h"
 #include "util/term.h"
+#include "util/text.h"
 
 bool child_prepare_command(struct child *c, char *const *argv, struct drd_error *e)
 {
@@ -87,7 +88,7 @@ bool child_start(struct child *c, const struct child_setting *setting, unsigned 
     for (int i = 0; i < 2; i++)
         if (descriptor[i] >= 0)
             close(descriptor[i]);
-    launch_environment_free(environment);
+    words_free(environment);
     if (c->pid < 0)
         return false;
     c->running = true;

@@ -12,7 +12,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#define SECOND 1000000000ull
+#include "util/units.h"
 
 static bool read_file(pid_t pid, const char *name, char *out, size_t size)
 {

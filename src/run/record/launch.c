@@ -13,6 +13,7 @@
 #include "trace/mailbox.h"
 #include "trace/spool.h"
 #include "util/installed.h"
+#include "util/text.h"
 
 /* OpenSSL without rdtsc, rdrand and rdseed: their values reach the program without a call that could be recorded.
  * Source: OPENSSL_ia32cap(3). */
@@ -117,30 +118,18 @@ const char *launch_unrecordable(const char *path)
 static const char *const replaced[] = {"LD_PRELOAD=", "GLIBC_TUNABLES=", "OPENSSL_ia32cap=", "GOMAXPROCS=",
                                        SPOOL_ENV_DIR "=", SPOOL_ENV_CONTROL "="};
 
-static bool has_name(const char *entry, const char *name_and_sign)
-{
-    return !strncmp(entry, name_and_sign, strlen(name_and_sign));
-}
-
 static bool is_replaced(const char *entry, bool node)
 {
     for (size_t i = 0; i < sizeof replaced / sizeof *replaced; i++)
-        if (has_name(entry, replaced[i]))
+        if (text_starts(entry, replaced[i]))
             return true;
-    return node && has_name(entry, SPOOL_ENV_NODE "=");
+    return node && text_starts(entry, SPOOL_ENV_NODE "=");
 }
 
 static char *entry(const char *name, const char *value, const char *between, const char *more)
 {
     char *text;
     return asprintf(&text, "%s=%s%s%s", name, value, more && *more ? between : "", more && *more ? more : "") < 0 ? NULL : text;
-}
-
-void launch_environment_free(char **environment)
-{
-    for (char **p = environment; p && *p; p++)
-        free(*p);
-    free(environment);
 }
 
 static const char *value_of(char *const *from, const char *name)
@@ -172,7 +161,7 @@ size_t launch_environment_before(char **word, size_t count)
     size_t left = 0;
     bool has_spool = false; /* else DRD's loader started it, and all but one word is the user's */
     for (size_t i = 0; i < count; i++)
-        has_spool |= has_name(word[i], SPOOL_ENV_DIR "=");
+        has_spool |= text_starts(word[i], SPOOL_ENV_DIR "=");
     for (size_t i = 0; i < count; i++) {
         bool is_ours = has_spool ? is_replaced(word[i], false) : !strcmp(word[i], OWN_IA32CAP);
         if (!is_ours || (has_spool && word_before(word[i])))
@@ -204,7 +193,7 @@ char **launch_environment(char *const *from, const char *node)
         count++;
     char **out = calloc(count + 3, sizeof *out);
     for (size_t i = 0; out && i < count; i++)
-        if (!has_name(own[i], "OPENSSL_ia32cap=") && !(node && has_name(own[i], SPOOL_ENV_NODE "=")))
+        if (!text_starts(own[i], "OPENSSL_ia32cap=") && !(node && text_starts(own[i], SPOOL_ENV_NODE "=")))
             out[n++] = strdup(own[i]);
     if (!out)
         return NULL;
@@ -222,7 +211,7 @@ char **launch_environment_back(char *const *from, const char *shim, const char *
     while (own && own[count])
         count++;
     if (!own || !(out = calloc(count + 4, sizeof *out))) {
-        launch_environment_free(own);
+        words_free(own);
         return NULL;
     }
     const char *preload = value_of(own, "LD_PRELOAD");
@@ -231,8 +220,8 @@ char **launch_environment_back(char *const *from, const char *shim, const char *
     out[n++] = entry(SPOOL_ENV_DIR, spool, "", NULL);
     out[n++] = entry(SPOOL_ENV_CONTROL, control, "", NULL);
     for (size_t i = 0; i < count; i++)
-        if (has_name(own[i], SPOOL_ENV_DIR "=") || has_name(own[i], SPOOL_ENV_CONTROL "=") ||
-            (is_preloadable(shim) && has_name(own[i], "LD_PRELOAD=")))
+        if (text_starts(own[i], SPOOL_ENV_DIR "=") || text_starts(own[i], SPOOL_ENV_CONTROL "=") ||
+            (is_preloadable(shim) && text_starts(own[i], "LD_PRELOAD=")))
             free(own[i]);
         else
             out[n++] = own[i];

@@ -40,14 +40,13 @@ struct launch {
 pid_t launch_start(const struct launch *l, struct drd_error *e);
 
 /* The environment of recorded programs: `from`, NULL: environ, but that OpenSSL does without the processor's chance. `node` is DRD_NODE or
- * NULL. Free with launch_environment_free. */
+ * NULL. Free with words_free. */
 char **launch_environment(char *const *from, const char *node);
 /* The same for a program that goes unrecorded: what it starts finds the way back (preload/back.c). */
 char **launch_environment_back(char *const *from, const char *shim, const char *spool, const char *control,
                                const char *node);
 /* The other way round: what it was made from, of `count` words of such an environment. In place; returns how many are left. */
 size_t launch_environment_before(char **word, size_t count);
-void launch_environment_free(char **environment);
 
 /* The words of a command line if no shell is needed to read it, NULL if one is. Free the array and [0]. */
 char **launch_words(const char *command);

@@ -36,8 +36,8 @@
 #include "store/carried.h"
 #include "util/installed.h"
 #include "util/text.h"
+#include "util/units.h"
 
-#define SECOND 1000000000ull
 #define COMMIT_EVERY (SECOND / 2)
 #define COMMIT_BYTES (SPOOL_POOL * SPOOL_SEGMENT / 2) /* or so many: then a node finds segments to use again */
 #define DUMP_TIME (2 * SECOND)  /* for a JVM to print its threads before a timeout */

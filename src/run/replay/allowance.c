@@ -6,9 +6,9 @@
 #include <unistd.h>
 
 #include "util/monotonic.h"
+#include "util/units.h"
 
 #define STRETCH_MOST 6
-#define SECOND UINT64_C(1000000000)
 
 uint64_t allowance_used_by(pid_t pid)
 {

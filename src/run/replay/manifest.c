@@ -11,18 +11,12 @@
 #include "trace/record.h"
 #include "util/alloc.h"
 #include "util/mp.h"
+#include "util/text.h"
 
 /* Newer than the headers of Debian 12: the stack a signal frame needs, which grows with the vector registers. */
 #ifndef AT_MINSIGSTKSZ
 #define AT_MINSIGSTKSZ 51
 #endif
-
-static void list_free(char **list)
-{
-    for (char **s = list; s && *s; s++)
-        free(*s);
-    free(list);
-}
 
 static void objects_free(struct manifest *m)
 {
@@ -46,7 +40,7 @@ static char **list_of(const msgpack_object *o)
     char **list = xcalloc((size_t)o->via.array.size + 1, sizeof *list);
     for (uint32_t i = 0; i < o->via.array.size; i++) {
         if (!(list[i] = text_of(&o->via.array.ptr[i]))) {
-            list_free(list);
+            words_free(list);
             return NULL;
         }
     }
@@ -156,8 +150,8 @@ void manifest_fini(struct manifest *m)
     free(m->exe);
     free(m->program);
     free(m->cwd);
-    list_free(m->argv);
-    list_free(m->env);
+    words_free(m->argv);
+    words_free(m->env);
     objects_free(m);
     free(m->auxv);
     free(m->cpuid);

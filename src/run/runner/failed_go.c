@@ -6,18 +6,13 @@
 #include <string.h>
 
 #include "runner/words.h"
+#include "util/json_read.h"
 
 struct reader {
     struct failed_tests *failed;
     json_t *packages; /* of each package that has not ended: {"failed": true, "running": {TEST: true}} */
     size_t events;
 };
-
-static const char *text_of(const json_t *event, const char *key)
-{
-    const char *text = json_string_value(json_object_get(event, key));
-    return text ? text : "";
-}
 
 static json_t *member(json_t *object, const char *key)
 {
@@ -39,9 +34,9 @@ static void package_failed(struct reader *r, const char *name, json_t *package)
 
 static void event_see(struct reader *r, const json_t *event)
 {
-    const char *action = text_of(event, "Action");
-    const char *name = text_of(event, "Package");
-    const char *test = text_of(event, "Test");
+    const char *action = jr_text(event, "Action");
+    const char *name = jr_text(event, "Package");
+    const char *test = jr_text(event, "Test");
     const bool is_start = words_listed("start run cont", action, strlen(action));
     const bool is_end = words_listed("pass fail skip pause", action, strlen(action));
     if (!is_start && !is_end)
@@ -81,7 +76,7 @@ static bool line_read(struct reader *r, const char *line, size_t length)
     }
 
     json_t *event = json_loadb(line, length, JSON_ALLOW_NUL, NULL);
-    const bool is_event = *text_of(event, "Action") != '\0';
+    const bool is_event = *jr_text(event, "Action") != '\0';
     const bool is_damaged = !event && (r->events || memmem(line, length, "\"Action\"", 8));
     r->events += is_event;
     if (is_event)

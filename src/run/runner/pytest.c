@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "util/alloc.h"
+#include "util/json_read.h"
 #include "util/text.h"
 #include "util/textfile.h"
 
@@ -54,12 +55,6 @@ static bool plugin_install(struct build *b, struct words *command, struct drd_er
     return true;
 }
 
-static const char *member_text(const json_t *object, const char *key)
-{
-    const char *text = json_string_value(json_object_get(object, key));
-    return text ? text : "";
-}
-
 /* A path may also be the value of an option, as in "--cov src src". It is none after a word without a dash. */
 static size_t path_find(const struct words *w, const char *path)
 {
@@ -96,11 +91,11 @@ static void tests_add(struct build *b, const json_t *listing)
     const json_t *tests = json_object_get(listing, "tests");
     for (size_t i = 0; i < json_array_size(tests); i++) {
         const json_t *test = json_array_get(tests, i);
-        if (!build_wants(b, member_text(test, "classname"), member_text(test, "name")))
+        if (!build_wants(b, jr_text(test, "classname"), jr_text(test, "name")))
             continue;
-        struct runner_test *t = build_add(b, "", member_text(test, "id"), b->directory);
+        struct runner_test *t = build_add(b, "", jr_text(test, "id"), b->directory);
         words_add_json(&t->command, json_object_get(listing, "command"));
-        words_add(&t->command, member_text(test, "argument"));
+        words_add(&t->command, jr_text(test, "argument"));
         words_add_all(&t->command, options.word);
         for (size_t v = 0; v < environment.count; v++)
             build_environment_add(b, &t->environment, environment.word[v]);

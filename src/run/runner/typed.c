@@ -8,28 +8,13 @@
 #include "util/json.h"
 #include "util/text.h"
 
-static char *words_json(char *const *word)
-{
-    char *text = NULL;
-    size_t size;
-    struct json_writer j;
-    FILE *out = xopen_memstream(&text, &size);
-    jw_init(&j, out);
-    jw_array(&j);
-    for (; *word; word++)
-        jw_string(&j, *word);
-    jw_end(&j);
-    fclose(out);
-    return text;
-}
-
 bool typed_write(const char *run, char *const *command, const struct runner_test *test, struct drd_error *e)
 {
     char directory[PATH_MAX];
     if (!getcwd(directory, sizeof directory))
         return error_set_errno(e, DRD_EXIT_CANNOT, "cannot find the current directory");
 
-    char *argv = words_json(command);
+    char *argv = jw_words_text(command);
     struct store *s = store_open(run, STORE_WRITE, e);
     const bool is_written = s && store_fact_set(s, "runner_argv", argv, e) &&
                             store_fact_set(s, "runner_directory", directory, e) &&

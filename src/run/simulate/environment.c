@@ -8,13 +8,7 @@
 #include "store/store.h"
 #include "util/alloc.h"
 #include "util/mp.h"
-
-void environment_free(char **word)
-{
-    for (char **w = word; w && *w; w++)
-        free(*w);
-    free(word);
-}
+#include "util/text.h"
 
 /* Returns the strings of an array, and skips other values. */
 static char **words_read(struct trace_bytes facts, const char *key, size_t *count)
@@ -64,7 +58,7 @@ char **environment_command(struct store *s, struct drd_error *e)
     stream_close(st);
     if (count)
         return word;
-    environment_free(word);
+    words_free(word);
     error_set(e, DRD_EXIT_CANNOT, "it does not contain its command, so it cannot be run again");
     return NULL;
 }

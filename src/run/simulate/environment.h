@@ -13,6 +13,5 @@ char **environment_of(const char *path, struct drd_error *e);
 bool environment_ignored(const char *path, uint64_t *ignored);
 /* The arguments with which a recording's first program was started, in the same form. */
 char **environment_command(struct store *s, struct drd_error *e);
-void environment_free(char **word); /* accepts NULL */
 
 #endif

@@ -18,11 +18,10 @@
 #include "simulate/plan.h"
 #include "trace/mailbox.h"
 #include "util/error.h"
+#include "util/units.h"
 
 #define ANSWER_WAIT LONG_MIN
 #define NEVER UINT64_MAX
-#define MILLISECOND 1000000ull
-#define SECOND 1000000000ull
 
 #define BEGINNING SECOND /* of a world that begins anew */
 #define MACHINE_NODES 64

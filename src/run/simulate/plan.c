@@ -9,8 +9,8 @@
 
 #include "store/fault.h"
 #include "util/alloc.h"
+#include "util/units.h"
 
-#define SECOND 1000000000ull
 #define STEPS_MOST 1000000u
 
 static const char *const change_word[] = {

@@ -18,7 +18,6 @@
 #include "util/alloc.h"
 
 #define ALWAYS (POLLERR | POLLHUP)
-#define NO_WAIT 0
 
 static uint32_t file_ready(struct machine *m, struct file *f)
 {

@@ -32,21 +32,6 @@ static bool fact(struct simulation *s, const char *name, char *text, struct drd_
     return ok;
 }
 
-static char *words_json(char *const *word)
-{
-    char *text = NULL;
-    size_t size = 0;
-    struct json_writer j;
-    FILE *out = xopen_memstream(&text, &size);
-    jw_init(&j, out);
-    jw_array(&j);
-    for (; word && *word; word++)
-        jw_string(&j, *word);
-    jw_end(&j);
-    fclose(out);
-    return text;
-}
-
 static char *seed_text(uint64_t seed)
 {
     return xasprintf("%" PRIu64, seed);
@@ -68,7 +53,7 @@ static bool facts_begin(struct simulation *s, struct drd_error *e)
         return false;
     if (s->options.follow)
         return facts_followed(s, e);
-    return fact(s, "seed", seed_text(s->options.seed), e) && fact(s, "argv", words_json(s->command), e) &&
+    return fact(s, "seed", seed_text(s->options.seed), e) && fact(s, "argv", jw_words_text(s->command), e) &&
            (!s->options.plan || fact(s, "plan", plan_text(s->options.plan), e));
 }
 

@@ -16,6 +16,7 @@
 #include "record/launch.h"
 #include "trace/mailbox.h"
 #include "util/alloc.h"
+#include "util/text.h"
 
 #define WORDS_MOST 4096
 
@@ -27,13 +28,6 @@ struct start {
     uint32_t pid; /* had before: a script that keeps it finds the node there again */
     bool wanted;
 };
-
-static void words_free(char **word)
-{
-    for (char **w = word; w && *w; w++)
-        free(*w);
-    free(word);
-}
 
 static bool can_be_had_twice(const struct file *f)
 {

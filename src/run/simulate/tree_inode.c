@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "util/alloc.h"
+#include "util/text.h"
 #include "util/textfile.h"
 
 struct timespec tree_time(const struct machine *m)
@@ -204,11 +205,6 @@ struct inode *entry_get(struct machine *m, struct inode *d, const char *name)
     return i;
 }
 
-static int by_name(const void *a, const void *b)
-{
-    return strcmp(*(char *const *)a, *(char *const *)b);
-}
-
 /* The names of the host, in an order that is the same everywhere. */
 void directory_list(struct machine *m, struct inode *d)
 {
@@ -224,7 +220,7 @@ void directory_list(struct machine *m, struct inode *d)
     if (host)
         closedir(host);
     if (count)
-        qsort(name, count, sizeof *name, by_name);
+        qsort(name, count, sizeof *name, text_order);
     for (size_t i = 0; i < count; i++) {
         entry_get(m, d, name[i]);
         free(name[i]);

@@ -6,6 +6,7 @@
 #include "diagnose/operand.h"
 #include "program/owner.h"
 #include "util/alloc.h"
+#include "util/text.h"
 
 #define ACCESSES_MOST 1500
 #define G_SIZE 1024       /* Every function of Go reads its runtime.g. */
@@ -43,13 +44,6 @@ void accesses_fini(struct accesses *a)
 
 /* ---- which code is followed ---- */
 
-static bool begins_with_any(const char *name, const char *const *prefix)
-{
-    while (*prefix && strncmp(name, *prefix, strlen(*prefix)) != 0)
-        prefix++;
-    return *prefix != NULL;
-}
-
 static bool is_followed(const struct follower *f, uint64_t address)
 {
     static const char *const containers[] = {"runtime.map",       "internal/runtime/maps.",
@@ -63,7 +57,7 @@ static bool is_followed(const struct follower *f, uint64_t address)
         const char *name = inspector_go_name(f->inspector, address);
         const enum code_owner owner = go_function_owner(f->inspector->go, name);
         const bool is_own = *name && owner != CODE_RUNTIME && !function_carries_calls(owner, name);
-        return is_own || begins_with_any(name, containers);
+        return is_own || text_starts_any(name, containers);
     }
 
     /* The libraries of C++ and Rust are mostly compiled into the program. */
@@ -75,7 +69,7 @@ static bool allocates(const struct inspector *in, uint64_t address)
 {
     static const char *const allocators[] = {"runtime.newobject", "runtime.mallocgc", "runtime.make",
                                              "runtime.growslice", NULL};
-    return begins_with_any(inspector_go_name(in, address), allocators);
+    return text_starts_any(inspector_go_name(in, address), allocators);
 }
 
 /* ---- one instruction ---- */

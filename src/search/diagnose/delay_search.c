@@ -2,7 +2,8 @@
 
 #include <sys/param.h>
 
-#define MILLISECOND UINT64_C(1000000)
+#include "util/units.h"
+
 #define FEW_RUNS 8
 #define FEW_LEAST UINT64_C(10000)  /* ns */
 #define ROUND_LEAST UINT64_C(1000) /* ns; a shorter sleep is like none */

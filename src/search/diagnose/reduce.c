@@ -14,8 +14,8 @@
 #include "util/alloc.h"
 #include "util/monotonic.h"
 #include "util/text.h"
+#include "util/units.h"
 
-#define SECOND UINT64_C(1000000000)
 #define SLEEP_LEAST (SECOND / 50)
 #define LATEST_HOLDS 12
 #define LONGEST_HOLDS 4

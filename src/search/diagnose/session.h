@@ -5,10 +5,9 @@
 #include "diagnose/diagnose.h"
 #include "diagnose/review.h"
 #include "explore/again.h"
+#include "util/units.h"
 
 #define MICROSECOND UINT64_C(1000)
-#define MILLISECOND UINT64_C(1000000)
-#define SECOND UINT64_C(1000000000)
 #define CONFIRMATIONS 3 /* reruns with other seeds that a finding has to pass */
 
 /* The test begins one of its lines. */

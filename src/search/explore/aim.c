@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "util/alloc.h"
+#include "util/search.h"
 
 #define ALIKE_MOST 12 /* targets with the same traits */
 #define EARLY_ROUNDS 5
@@ -71,12 +72,6 @@ void aim_learn_timeout(struct aim *a, uint64_t timeout)
         a->timeout[a->timeouts++ % AIM_TIMEOUTS] = timeout;
 }
 
-static int by_value(const void *a, const void *b)
-{
-    const uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
-    return (x > y) - (x < y);
-}
-
 /* The median, because faults distort single samples. Much shorter ones are left out: a partition that ends before
  * any election tests nothing. Until there is a sample, the model's partitions are the only hint. */
 static uint64_t election_timeout(const struct aim *a, const struct model *model)
@@ -87,7 +82,7 @@ static uint64_t election_timeout(const struct aim *a, const struct model *model)
 
     uint64_t sorted[AIM_TIMEOUTS];
     memcpy(sorted, a->timeout, sizeof sorted);
-    qsort(sorted, count, sizeof *sorted, by_value);
+    qsort(sorted, count, sizeof *sorted, number_order);
 
     size_t first = 0;
     while (sorted[first] < sorted[count / 2] / SHORT_SAMPLE)

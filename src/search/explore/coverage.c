@@ -11,6 +11,7 @@
 #include "raft/rule.h"
 #include "store/store.h"
 #include "util/alloc.h"
+#include "util/search.h"
 
 #define NODES 16 /* more are not told apart */
 
@@ -98,12 +99,6 @@ static struct member *member_of(struct coverage *c, const struct raft_fact *f, b
     return &c->member[c->members++];
 }
 
-static int by_value(const void *a, const void *b)
-{
-    uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
-    return (x > y) - (x < y);
-}
-
 static uint64_t compare(uint64_t a, uint64_t b)
 {
     return a < b ? 0 : a == b ? 1 : 2;
@@ -120,7 +115,7 @@ static uint64_t company(const struct coverage *c, const struct member *m)
         if (o != m && o->group == m->group)
             seen[n++] = (uint64_t)o->role * 9 + compare(o->term, m->term) * 3 + log;
     }
-    qsort(seen, n, sizeof *seen, by_value);
+    qsort(seen, n, sizeof *seen, number_order);
     return XXH3_64bits(seen, n * sizeof *seen);
 }
 

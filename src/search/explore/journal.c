@@ -12,12 +12,7 @@
 #include "explore/reach.h"
 #include "util/alloc.h"
 #include "util/json.h"
-
-static const char *text_of(const json_t *line, const char *key)
-{
-    const char *text = json_string_value(json_object_get(line, key));
-    return text ? text : "";
-}
+#include "util/json_read.h"
 
 /* What the writer wrote as a string because JSON's numbers are too small. */
 static uint64_t number_in(const json_t *value)
@@ -49,7 +44,7 @@ static void fresh_read(struct search_case *c, const json_t *line)
 static void aim_read(struct search_case *c, const json_t *line)
 {
     const json_t *list = json_object_get(line, "openings");
-    snprintf(c->tactic, sizeof c->tactic, "%s", text_of(line, "tactic"));
+    snprintf(c->tactic, sizeof c->tactic, "%s", jr_text(line, "tactic"));
     c->election_timeout = number_of(line, "election_timeout");
     for (size_t i = 0; i < json_array_size(list) && i < OPENINGS_MOST; i++) {
         const json_t *item = json_array_get(list, i);
@@ -72,31 +67,32 @@ static bool is_plain_word(const char *text)
 
 static bool case_read(struct search_case *c, const json_t *line)
 {
-    const char *kind = text_of(line, "kind"), *plan = text_of(line, "plan");
+    const char *kind = jr_text(line, "kind"), *plan = jr_text(line, "plan");
     size_t k = 0;
     while (k < TRIAGE_KINDS && strcmp(triage_kinds[k].id, kind))
         k++;
     /* The fingerprint becomes a file name, and the journal of a shard comes from another machine. */
-    if (k == TRIAGE_KINDS || !is_plain_word(text_of(line, "fingerprint")) || !is_plain_word(text_of(line, "run")))
+    if (k == TRIAGE_KINDS || !is_plain_word(jr_text(line, "fingerprint")) || !is_plain_word(jr_text(line, "run")))
         return false;
     *c = (struct search_case){.kind = (enum triage_kind)k,
                               .number = number_of(line, "case"),
                               .seed = number_of(line, "seed"),
                               .events = number_of(line, "events"),
                               .world = number_of(line, "world")};
-    snprintf(c->fingerprint, sizeof c->fingerprint, "%s", text_of(line, "fingerprint"));
+    snprintf(c->fingerprint, sizeof c->fingerprint, "%s", jr_text(line, "fingerprint"));
     if (!strncmp(c->fingerprint, "3:", 2) && strstr(c->fingerprint, "-T") && !strstr(c->fingerprint, "-T00"))
         *c->fingerprint = '4'; /* of a cause both algorithms make one value: the search goes on with the same groups */
-    snprintf(c->fingerprint_text, sizeof c->fingerprint_text, "%s", text_of(line, "fingerprint_text"));
-    snprintf(c->aliases, sizeof c->aliases, "%s", text_of(line, "aliases"));
-    snprintf(c->title, sizeof c->title, "%s", text_of(line, "title"));
-    snprintf(c->story, sizeof c->story, "%s", text_of(line, "text"));
-    snprintf(c->cause, sizeof c->cause, "%s", text_of(line, "cause"));
-    snprintf(c->reference, sizeof c->reference, "%s", text_of(line, "reference"));
-    snprintf(c->run, sizeof c->run, "%s", text_of(line, "run"));
+    snprintf(c->fingerprint_text, sizeof c->fingerprint_text, "%s", jr_text(line, "fingerprint_text"));
+    snprintf(c->aliases, sizeof c->aliases, "%s", jr_text(line, "aliases"));
+    snprintf(c->title, sizeof c->title, "%s", jr_text(line, "title"));
+    snprintf(c->story, sizeof c->story, "%s", jr_text(line, "text"));
+    snprintf(c->cause, sizeof c->cause, "%s", jr_text(line, "cause"));
+    snprintf(c->reference, sizeof c->reference, "%s", jr_text(line, "reference"));
+    snprintf(c->run, sizeof c->run, "%s", jr_text(line, "run"));
     c->plan = *plan ? xstrdup(plan) : NULL;
     c->shape = number_of(line, "cluster") <= CLUSTER_STRUCK ? number_of(line, "cluster") : CLUSTER_NONE;
     c->reached = json_object_get(line, "reached") ? (unsigned)number_of(line, "reached") : REACH_UNKNOWN;
+    c->project_lines = (enum project_lines)number_of(line, "project_lines");
     fresh_read(c, line);
     aim_read(c, line);
     return true;
@@ -196,6 +192,7 @@ bool journal_write(struct search *s, const struct search_case *c)
     jw_put_uint(&j, "world", c->world);
     jw_put_uint(&j, "cluster", c->shape);
     jw_put_uint(&j, "reached", c->reached);
+    jw_put_uint(&j, "project_lines", c->project_lines);
     aim_write(&j, c);
     jw_put_array(&j, "new");
     for (size_t i = 0; i < c->fresh_count; i++) {

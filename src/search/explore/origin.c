@@ -16,6 +16,7 @@
 #include "store/own_probes.h"
 #include "store/store.h"
 #include "util/alloc.h"
+#include "util/text.h"
 
 #define FOLLOW_MARGIN 60    /* seconds of simulated time for a run that follows a recording, plus ten times its length */
 #define FOLLOW_PATIENCE 120 /* seconds of real time for such a run */
@@ -68,7 +69,7 @@ static void environment_find(struct shrink_origin *o, const char *path)
         snprintf(o->path, sizeof o->path, "%s", path);
     if (environment)
         memcpy(o->environment, o->path, sizeof o->environment);
-    environment_free(environment);
+    words_free(environment);
 }
 
 bool shrink_origin_counts(const struct shrink_origin *o, const char *name)
@@ -82,7 +83,7 @@ bool shrink_origin_counts(const struct shrink_origin *o, const char *name)
             const char *digits = *word + length + 1;
             found = *digits && !digits[strspn(digits, "0123456789")];
         }
-    environment_free(environment);
+    words_free(environment);
     return found;
 }
 

@@ -17,7 +17,7 @@ static const struct reach_row rows[REACH_ROWS] = {
  * `members` is NULL if it could not be read. */
 static void see_configuration(struct reach *r, struct reach_group *g, uint64_t index, const char *members)
 {
-    const uint64_t digest = members ? map_key(members, strlen(members)) : 0;
+    const uint64_t digest = members ? map_text_key(members) : 0;
     const bool is_other = !members || (g->members && digest != g->members);
     if (is_other && g->first_command && index > g->first_command)
         r->goals |= REACH_MEMBERSHIP;

@@ -106,6 +106,8 @@ void search_take(struct search *s, struct search_case *c)
         group_take(s, c);
     search_learn(s, c);
     s->reached |= c->reached;
+    if (c->project_lines > s->project_lines)
+        s->project_lines = c->project_lines;
     s->done++;
     s->count[c->kind]++;
     s->world += c->world;
@@ -221,14 +223,13 @@ static void case_make(struct search_case *c, const struct search *s, const struc
     c->world = o->world;
     c->shape = o->shape;
     c->reached = o->reached;
+    c->project_lines = o->project_lines;
 }
 
 static bool ended(struct search *s, const char *path, const struct explore_outcome *o, struct search_case *c,
                   struct drd_error *e)
 {
     case_make(c, s, o);
-    if (o->project_lines > s->project_lines)
-        s->project_lines = o->project_lines;
     if (c->kind == TRIAGE_BROKEN)
         snprintf(s->note, sizeof s->note, "%.399s", o->done ? o->result.note : o->why);
     if (c->kind == TRIAGE_BROKEN && s->done + 1 >= HOPELESS && s->count[TRIAGE_BROKEN] == s->done)

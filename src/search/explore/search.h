@@ -34,6 +34,7 @@ struct search_case {
     size_t openings;
     uint64_t election_timeout; /* of an aimed run; 0: not seen */
     unsigned reached;          /* enum reach_goal */
+    enum project_lines project_lines;
 };
 
 /* Cases with one fingerprint. */

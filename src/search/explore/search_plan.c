@@ -6,8 +6,7 @@
 #include "simulate/plan.h"
 #include "store/states_option.h"
 #include "util/alloc.h"
-
-#define SECOND UINT64_C(1000000000)
+#include "util/units.h"
 
 struct mix {
     enum schedule_kind holds;

@@ -13,6 +13,7 @@
 #include "protocol/protocol.h"
 #include "util/alloc.h"
 #include "util/monotonic.h"
+#include "util/temporary.h"
 #include "util/text.h"
 
 #define POLL_SECONDS 10 /* between two looks at the other shards; each look opens two files per shard */
@@ -152,20 +153,6 @@ static int sync_entry(const char *path, const struct stat *file, int type, struc
     return is_synced ? 0 : -1;
 }
 
-static int remove_entry(const char *path, const struct stat *file, int type, struct FTW *where)
-{
-    (void)file;
-    (void)type;
-    (void)where;
-    remove(path);
-    return 0;
-}
-
-static void remove_tree(const char *path)
-{
-    nftw(path, remove_entry, OPEN_DIRECTORIES, FTW_DEPTH | FTW_PHYS);
-}
-
 /* Once the part is there, no attempt of this shard can count. One that still runs will report the part. */
 static void remove_attempts(const struct shard *shard)
 {
@@ -173,7 +160,7 @@ static void remove_attempts(const struct shard *shard)
     parts_list(&list, shard->directory, NULL);
     for (size_t i = 0; i < list.count; i++)
         if (!list.part[i].is_finished && list.part[i].index == shard->index)
-            remove_tree(list.part[i].path);
+            temporary_tree_remove(list.part[i].path);
     parts_fini(&list);
 }
 
@@ -221,7 +208,7 @@ static bool run_attempt(struct shard *shard, const struct search_options *option
         return false; /* The next attempt continues from this one. */
 
     /* Another attempt of this shard may have won. Also, NFS can report an error for a rename that it has done. */
-    remove_tree(shard->attempt);
+    temporary_tree_remove(shard->attempt);
     if (!is_published(shard))
         return false;
     *e = (struct drd_error){0};

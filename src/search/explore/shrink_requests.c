@@ -9,6 +9,7 @@
 #include "simulate/environment.h"
 #include "store/store.h"
 #include "util/alloc.h"
+#include "util/text.h"
 
 /* ---- a number in the command ---- */
 
@@ -43,7 +44,7 @@ static char *count_outside(const struct shrinker *s)
     const char *digits;
     char **word = environment ? count_word(environment, s->o->count, &digits) : NULL;
     char *found = word && digits > *word && digits[-1] == '=' ? xstrdup(*word) : NULL;
-    environment_free(environment);
+    words_free(environment);
     return found;
 }
 

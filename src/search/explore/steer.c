@@ -12,6 +12,7 @@
 #include "simulate/chance.h"
 #include "simulate/plan.h"
 #include "util/alloc.h"
+#include "util/search.h"
 
 #define SPREAD_NS 20000000u /* how long after the new situation chance changes, at most */
 #define LIMIT_LEAST 40 /* seconds; more than the 30 of many network timeouts */
@@ -249,19 +250,13 @@ static bool aim_at(struct search *s, struct chance *c, struct explore_try *t, ch
     return true;
 }
 
-static int by_value(const void *a, const void *b)
-{
-    const uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
-    return (x > y) - (x < y);
-}
-
 static bool try_choose(struct search *s, struct explore_try *t, char **plan)
 {
     const struct search_options *o = &s->options;
     struct chance c;
     *t = (struct explore_try){0};
     *plan = NULL;
-    while (s->finished && bsearch(&s->next_seed, s->finished, s->finished_count, sizeof *s->finished, by_value))
+    while (s->finished && bsearch(&s->next_seed, s->finished, s->finished_count, sizeof *s->finished, number_order))
         s->next_seed += search_stride(o);
     if (o->has_range ? s->next_seed > o->to : s->started >= search_planned_runs(o))
         return false;

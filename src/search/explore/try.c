@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <ftw.h>
 #include <libgen.h>
 #include <inttypes.h>
 #include <signal.h>
@@ -29,6 +28,7 @@
 #include "trace/slow.h"
 #include "util/alloc.h"
 #include "util/installed.h"
+#include "util/temporary.h"
 #include "util/textfile.h"
 
 #define WORDS_MOST 4096
@@ -103,14 +103,6 @@ static bool simulator_confine(const char *path, const char *spool)
     const bool is_available = confine_is_available();
     const bool hides_settings = confine_proc();
     return (confine_self(&confinement) && hides_settings) || !is_available;
-}
-
-static int entry_remove(const char *path, const struct stat *st, int kind, struct FTW *walk)
-{
-    (void)st;
-    (void)kind;
-    (void)walk;
-    return remove(path);
 }
 
 static int (*simulator)(int argc, char **argv);
@@ -429,7 +421,7 @@ void explore_try(const struct explore_setting *s, const struct explore_try *t, c
         become(s, word, errors, spool);
     out->status = pid < 0 ? DRD_EXIT_CANNOT : await(pid);
     if (s->is_confined)
-        nftw(spool, entry_remove, 16, FTW_DEPTH | FTW_PHYS);
+        temporary_tree_remove(spool);
     const bool has_run = !access(path, R_OK);
     struct triage_result unreadable;
     struct store *run = has_run ? triage_open(path, &unreadable) : NULL;

@@ -14,10 +14,9 @@
 #include "simulate/environment.h"
 #include "util/alloc.h"
 #include "util/text.h"
+#include "util/units.h"
 #include "verify/rerun.h"
 
-#define MILLISECOND UINT64_C(1000000)
-#define SECOND UINT64_C(1000000000)
 #define PILOT_RUNS 6
 #define RARE_FACTOR 10 /* a rare failure gets up to this many times the usual runs */
 #define OTHERS_MOST 8
@@ -404,7 +403,7 @@ bool verify_baseline(struct verify_result *r, const char *run, const struct veri
     /* On another machine, nearly all variables are different. */
     char **environment = is_good && !r->is_foreign ? environment_of(run, &(struct drd_error){0}) : NULL;
     words_add_all(&r->environment, environment);
-    environment_free(environment);
+    words_free(environment);
 
     reruns_close(&b->reruns);
     words_fini(&b->command);

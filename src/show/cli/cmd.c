@@ -304,11 +304,6 @@ static int dispatch(int argc, char **argv)
     return argc > 1 ? run_command(command, argc - 1, argv + 1) : run_command(command, 1, (char *[]){ "help", NULL });
 }
 
-static void warn(const char *text)
-{
-    cmd_warn("%s", text);
-}
-
 /* Runs in a process that a search has forked. Its output is already set up, and so are its probes. */
 static int simulate_forked(int argc, char **argv)
 {
@@ -325,7 +320,7 @@ static int simulate_forked(int argc, char **argv)
 int cmd_main(int argc, char **argv)
 {
     explore_simulate_by(simulate_forked);
-    confine_warn_by(warn);
+    confine_warn_by(cmd_warn_text);
     return flush_output(dispatch(argc, argv));
 }
 
@@ -351,3 +346,14 @@ const struct drd_command cmd_help = {
     .help = "Lists all commands. With COMMAND, prints the same as 'drd COMMAND --help'.\n",
     .run = run_help,
 };
+
+void cmd_warn_text(const char *text)
+{
+    cmd_warn("%s", text);
+}
+
+void cmd_warn_line(void *unused, const char *line)
+{
+    (void)unused;
+    cmd_warn_text(line);
+}

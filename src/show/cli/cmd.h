@@ -72,6 +72,8 @@ struct verdict_style cmd_style(const struct cmd_context *c);
 
 /* "drd: warning: ..." on stderr. */
 void cmd_warn(const char *format, ...) __attribute__((format(printf, 1, 2)));
+void cmd_warn_text(const char *text); /* These two are callbacks. */
+void cmd_warn_line(void *unused, const char *line);
 
 /* Options of more than one command. */
 extern const struct args_option cmd_common_options[], cmd_json_options[], cmd_pager_options[];

@@ -57,24 +57,13 @@ static bool unfinished_handle(const char *path, struct drd_error *e)
     return !has_spool || record_repair(path, &report, e);
 }
 
-static void on_progress(void *context, uint64_t done, uint64_t total)
-{
-    progress_step(context, done, total);
-}
-
-static void on_warning(void *context, const char *line)
-{
-    (void)context;
-    cmd_warn("%s", line);
-}
-
 /* The run gets its name only when it is whole. */
 static bool run_make(const struct merge_input *input, size_t inputs, const char *path, struct merge_result *result,
                      struct drd_error *e)
 {
     struct progress progress = {.what = "merging"};
-    const struct merge_options how = {input,       inputs,     options.force, cmd_catch_stop(),
-                                      on_progress, on_warning, &progress};
+    const struct merge_options how = {input,           inputs,        options.force, cmd_catch_stop(),
+                                      progress_report, cmd_warn_line, &progress};
     char *part = xasprintf("%s.part-%d", path, (int)getpid());
     struct store *out = store_create(part, e);
     bool ok = out && merge_runs(&how, out, result, e);

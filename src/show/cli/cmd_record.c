@@ -55,11 +55,6 @@ static const struct args_option options[] = {
     {0},
 };
 
-static void print_warning(const char *text)
-{
-    cmd_warn("%s", text);
-}
-
 /* All of --only, a line each, as the shim reads them. */
 static bool join_only(char *out, size_t size, struct drd_error *e)
 {
@@ -83,7 +78,7 @@ static bool read_options(struct cmd_context *c, struct recorder_options *o, stru
         .carries = true,
         .only = wanted, .keep_failures_only = !strcmp(keep, "failure"), .max_size = max_size, .strict = strict,
         .masked = masked.item, .maskeds = masked.count, .keeps_secrets = no_mask,
-        .command = c->argc ? c->argv : NULL, .warn = print_warning,
+        .command = c->argc ? c->argv : NULL, .warn = cmd_warn_text,
     };
     if (timeout < 0 || timeout / 1000 > INT_MAX)
         return error_set(&c->error, DRD_EXIT_USAGE, "--timeout expects a number of seconds");

@@ -114,12 +114,6 @@ static void show_progress(void *context, uint64_t events)
     progress_step(&job->progress, events, job->total);
 }
 
-static void show_notice(void *context, const char *line)
-{
-    (void)context;
-    cmd_warn("%s", line);
-}
-
 static void show_listening(void *context, const char *address, const char *program)
 {
     (void)context;
@@ -145,7 +139,7 @@ static bool debug(struct job *job, struct drd_error *e)
         .client = option.gdb ? DEBUGGER_GDB : DEBUGGER_SERVER, .words = job->words.we_wordv ? job->words.we_wordv : none,
         .address = option.listen ? option.listen : "0", .process = job->replay.until_process, .event = job->replay.until,
         .echo = option.echo, .force = option.force, .patience = (unsigned)option.timeout,
-        .notice = show_notice, .listening = show_listening, .answer = answer, .context = job,
+        .notice = cmd_warn_line, .listening = show_listening, .answer = answer, .context = job,
     };
     if (option.dlv) /* also after --gdb, so that it can be added to a command that drd explain printed */
         debugger.client = DEBUGGER_DELVE;
@@ -177,7 +171,7 @@ static bool prepare(struct job *job, const char *path, const char *event, struct
     job->replay.jobs = (unsigned)option.jobs;
     job->replay.patience = (unsigned)option.timeout;
     job->replay.progress = show_progress;
-    job->replay.notice = show_notice;
+    job->replay.notice = cmd_warn_line;
     job->replay.context = job;
     job->progress.what = "replaying";
     return true;

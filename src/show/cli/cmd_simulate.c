@@ -48,11 +48,6 @@ static const struct args_option options[] = {
     {0},
 };
 
-static void print_warning(const char *text)
-{
-    cmd_warn("%s", text);
-}
-
 static bool plan_load(struct plan *plan, const char *path, struct drd_error *e)
 {
     char *text = plan_file_text(path, e);
@@ -134,7 +129,7 @@ static int run(struct cmd_context *c)
 {
     struct recorder_options o = {.carries = !no_loader, .keep_failures_only = !strcmp(keep, "failure"),
                                  .masked = masked.item, .maskeds = masked.count, .keeps_secrets = no_mask,
-                                 .command = c->argc ? c->argv : NULL, .warn = print_warning};
+                                 .command = c->argc ? c->argv : NULL, .warn = cmd_warn_text};
     struct recorder_result result;
     struct refs_entry entry = {0};
     struct plan plan = {0};
@@ -174,7 +169,7 @@ static int run(struct cmd_context *c)
     if (ok && result.kept && test.directory)
         typed_write(o.output, c->argv, NULL, NULL);
     plan_fini(&plan);
-    environment_free(environment);
+    words_free(environment);
     follow_close(s.follow);
     if (ok && result.kept && !no_rows)
         run_view_finish(o.output);

@@ -33,11 +33,6 @@ static const struct args_option rows[] = {
     { 0 },
 };
 
-static void show_progress(void *context, uint64_t done, uint64_t total)
-{
-    progress_step(context, done, total);
-}
-
 /* Everybody but the group that was asked for. */
 static bool select_group(struct triage *t, const char *value, struct drd_error *e)
 {
@@ -61,7 +56,7 @@ static bool judge(struct triage *t, struct drd_error *e)
     struct progress bar = { .what = "explaining" };
     const char *kept = no_cache ? NULL : cache ? cache : triage_cache_default(standard) ? standard : NULL;
     unsigned workers = jobs > 0 ? (unsigned)(jobs < 64 ? jobs : 64) : processors_usable();
-    bool good = triage_judge_all(t, workers, kept, show_progress, &bar, e);
+    bool good = triage_judge_all(t, workers, kept, progress_report, &bar, e);
     progress_finish(&bar);
     if (good)
         triage_group_all(t);

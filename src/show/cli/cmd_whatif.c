@@ -92,20 +92,6 @@ static bool time_read(const char *text, int64_t *ns)
     return false;
 }
 
-static bool error_read(const char *text, int64_t *number)
-{
-    char *end;
-    *number = strtol(text, &end, 10);
-    if (end != text && !*end)
-        return *number > 0 && *number < 4096;
-    for (int i = 1; i < 134; i++) {
-        const char *name = strerrorname_np(i);
-        if (name && !strcmp(name, text))
-            return *number = i, true;
-    }
-    return false;
-}
-
 /* Up to 99 bytes, into the digits of a plan. */
 static bool text_read(const char *text, char digits[200])
 {
@@ -133,7 +119,7 @@ static bool value_read(enum plan_kind kind, const char *text, struct plan_step *
     if (kind == PLAN_TIMER || kind == PLAN_DELAY)
         return time_read(text, value) && (kind == PLAN_TIMER || *value > 0);
     if (kind == PLAN_FAIL)
-        return error_read(text, value);
+        return (*value = fault_errno(text)) != 0;
     errno = 0;
     *value = strtoll(text, &end, 0);
     return end != text && !*end && !errno;

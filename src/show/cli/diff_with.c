@@ -188,12 +188,6 @@ static bool departs(void *context, const struct replay_file *file)
     return true;
 }
 
-static void on_notice(void *context, const char *line)
-{
-    (void)context;
-    cmd_warn("%s", line);
-}
-
 static bool is_departure(enum replay_outcome outcome)
 {
     return outcome == REPLAY_DIFFERS || outcome == REPLAY_DIED || outcome == REPLAY_HUNG;
@@ -229,7 +223,7 @@ static bool drive_one(struct with *w, size_t index, struct drd_error *e)
     bool *only = xcalloc(w->view.count, sizeof *only);
     only[index] = true;
     struct replay_options options = {
-        .wanted = only, .other_build = w->binary, .departs = departs, .notice = on_notice,
+        .wanted = only, .other_build = w->binary, .departs = departs, .notice = cmd_warn_line,
         .context = w, .jobs = 1,
     };
     w->now = (struct departure){.process = &w->view.process[index]};

@@ -2,7 +2,8 @@
 
 #include <inttypes.h>
 
-#define SECOND UINT64_C(1000000000)
+#include "util/units.h"
+
 #define TERMINAL_INTERVAL (SECOND / 5)
 #define LOG_INTERVAL (10 * SECOND)
 

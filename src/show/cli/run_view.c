@@ -53,17 +53,12 @@ void run_view_close(struct run_view *v)
     memset(v, 0, sizeof *v);
 }
 
-static void draw_progress(void *context, uint64_t done, uint64_t total)
-{
-    progress_step(context, done, total);
-}
-
 static bool make_rows(struct run_view *v, struct drd_error *e)
 {
     struct progress progress = { .what = "indexing" };
     store_close(v->store);
     v->store = store_open(v->path, STORE_WRITE, e);
-    bool ok = v->store && protocol_index(v->store, draw_progress, &progress, e);
+    bool ok = v->store && protocol_index(v->store, progress_report, &progress, e);
     progress_finish(&progress);
     store_close(v->store);
     v->store = ok ? store_open(v->path, STORE_READ, e) : NULL;
@@ -126,7 +121,7 @@ bool run_view_rows(struct run_view *v, struct drd_error *e)
         return false;
     if (protocol_is_indexed(v->store) || !store_has(v->store, STORE_STREAMS))
         return true;
-    bool ok = protocol_index_session(v->store, draw_progress, &progress, e);
+    bool ok = protocol_index_session(v->store, progress_report, &progress, e);
     progress_finish(&progress);
     return ok;
 }

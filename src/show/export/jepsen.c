@@ -405,9 +405,7 @@ static void on_after(void *context, const struct trace_event *event)
 
 static void jepsen_fini(struct jepsen *x)
 {
-    for (size_t i = 0; i < x->open.capacity; i++)
-        free(x->open.slot[i].value);
-    map_fini(&x->open);
+    map_free(&x->open);
     for (struct line *l = x->first, *next; l; l = next) {
         next = l->next;
         free(l);

@@ -403,9 +403,7 @@ static bool pcapng_write(const struct export_run *run, FILE *out, struct export_
     if (x.cut)
         snprintf(result->note, sizeof result->note,
                  "%" PRIu64 " messages are empty in the capture, because their bytes were not recorded", x.cut);
-    for (size_t i = 0; i < x.connections.capacity; i++)
-        free(x.connections.slot[i].value);
-    map_fini(&x.connections);
+    map_free(&x.connections);
     run_nodes_fini(&x.nodes);
     return good;
 }

@@ -74,17 +74,12 @@ static void add_incident(struct graph *g, const struct incident *i)
     }
 }
 
-static int by_name(const void *a, const void *b)
-{
-    return strverscmp(*(const char *const *)a, *(const char *const *)b);
-}
-
 /* Servers come first, by name. */
 static void build(struct graph *g, const struct incidents *all)
 {
     for (const struct incident *i = NULL; (i = incidents_next(all, i, INCIDENT_LISTEN, NULL));)
         find_peer(g, incident_actor(i->process, true), true);
-    qsort((void *)g->name, g->peers, sizeof *g->name, by_name);
+    qsort((void *)g->name, g->peers, sizeof *g->name, text_version_order);
     for (size_t n = 0; n < all->count; n++)
         add_incident(g, &all->item[n]);
 }

@@ -43,18 +43,6 @@ struct threads {
     size_t steps;
 };
 
-/* Two digits are enough, and fit a narrow lane. */
-static const char *duration_words(uint64_t ns, char out[TEXT_MAX])
-{
-    static const char *const unit[] = {"ns", "us", "ms", "s"};
-    double value = (double)ns;
-    size_t i = 0;
-    for (; i < 3 && value >= 999.5; i++)
-        value /= 1000;
-    snprintf(out, TEXT_MAX, value < 10 ? "%.2g %s" : "%.0f %s", value, unit[i]);
-    return out;
-}
-
 static size_t thread_find(const struct threads *t, uint64_t task)
 {
     for (size_t i = 0; task && i < t->threads; i++) {
@@ -165,7 +153,7 @@ static void add_race(struct threads *t, const struct diagnosis_race *r)
         return;
 
     snprintf(words, sizeof words, "%s it, %s later", r->kind == RACE_LATE_READ ? "reads" : "changes",
-             duration_words(r->gap_ns, gap));
+             text_short_duration(r->gap_ns, gap));
     add_stack(t, &r->early, STEP_ACTS, EXCERPT_EARLY, early[r->kind]);
     add_stack(t, &r->late, STEP_ACTS, EXCERPT_LATE, words);
     if (r->kind == RACE_READ_TOO_EARLY && t->steps > 2 && t->step[t->steps - 1].role == EXCERPT_LATE)
@@ -179,7 +167,7 @@ static void add_experiments(struct threads *t, const struct diagnosis *d)
     t->order = "The steps are in the order of the reruns that drd shrink made.";
     if (d->stale.kind)
         add_stack(t, &d->stale.early, STEP_ACTS, EXCERPT_STALE, "reads a value");
-    snprintf(words, sizeof words, "is delayed for %s before this line", duration_words(delay->ns, length));
+    snprintf(words, sizeof words, "is delayed for %s before this line", text_short_duration(delay->ns, length));
     if (d->delays)
         add_stack(t, &delay->stack, STEP_IS_DELAYED, EXCERPT_DELAY, words);
 
@@ -187,7 +175,7 @@ static void add_experiments(struct threads *t, const struct diagnosis *d)
     if (d->stale.kind)
         add_stack(t, &d->stale.late, STEP_ACTS, EXCERPT_CHANGE, "changes that value");
     snprintf(words, sizeof words, "its %s of %s %sends too soon", d->timer.is_sleep ? "sleep" : "timer",
-             duration_words(d->timer.ns, length), d->timer.longer_ns ? "" : "probably ");
+             text_short_duration(d->timer.ns, length), d->timer.longer_ns ? "" : "probably ");
     add_stack(t, &d->timer.stack, STEP_ACTS, EXCERPT_TIMER, words);
     add_race(t, &d->race);
 
@@ -206,7 +194,7 @@ static void note_delays(struct threads *t, const struct diagnosis *d, size_t fir
         const size_t i = is_known ? thread_of(t, &delay->stack) : NO_THREAD;
         if (i != NO_THREAD)
             snprintf(t->thread[i].note, sizeof t->thread[i].note, "delayed for %s at %s",
-                     duration_words(delay->ns, length), delay->place);
+                     text_short_duration(delay->ns, length), delay->place);
     }
 }
 
@@ -298,7 +286,7 @@ static void add_waits(struct threads *t, const struct hang *h)
         const bool is_timed = w->since && h->waits.time > w->since_time + 1000000;
         char length[TEXT_MAX] = "";
         if (is_timed)
-            duration_words(h->waits.time - w->since_time, length);
+            text_short_duration(h->waits.time - w->since_time, length);
         step_add(t, waiter_thread(t, w->id, place), STEP_WAITS, EXCERPT_WAITER, place, "waits%s%s%s%s", waiter_words(w),
                  is_timed ? ", for " : "", is_timed && w->is_at_least ? "at least " : "", length);
     }

@@ -54,11 +54,6 @@ static bool is_in_lane(const struct chart *c, const struct incident *i, size_t l
     return true;
 }
 
-static int by_name(const void *a, const void *b)
-{
-    return strverscmp(*(const char *const *)a, *(const char *const *)b);
-}
-
 /* The lane of the test if the node has none. */
 static size_t lane_of(const struct chart *c, const char *node)
 {
@@ -85,7 +80,7 @@ static void find_lanes(struct chart *c)
         if (i->kind == INCIDENT_START || i->kind == INCIDENT_LISTEN)
             lane_add(c, i->process->node);
     }
-    qsort((void *)c->lane, c->lanes, sizeof *c->lane, by_name);
+    qsort((void *)c->lane, c->lanes, sizeof *c->lane, text_version_order);
     c->lanes++;
 }
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "raft/parts.h"
+#include "raft/progress.h"
 #include "raft/rule.h"
 
 /* A RequestVote that is to be disregarded. */
@@ -323,11 +324,6 @@ static void answers_leader(struct hearer *p, const struct raft_message *m)
         p->heard = p->call;
 }
 
-static bool is_request(const struct raft_message *m)
-{
-    return m->type == RAFT_APPEND_ENTRIES || m->type == RAFT_INSTALL_SNAPSHOT;
-}
-
 static void known(struct hearer *p, uint64_t term)
 {
     if (term > p->known)
@@ -350,7 +346,7 @@ static void sent(struct step *s, struct hearers *t, struct hearer *p, const stru
     }
     if (result)
         check_pre_vote(s, t, p, m);
-    if (is_request(m) && !m->queued) /* one that waited may have been made before it stepped down */
+    if (raft_message_is_from_leader(m) && !m->queued) /* one that waited may have been made before it stepped down */
         still_leads(s, p, m);
     if (m->pre_vote)
         return;
@@ -377,7 +373,7 @@ static void received(struct step *s, struct hearers *t, struct hearer *p, const 
         p->disruption.asked.how = RAFT_HOW_NONE; /* this one must be followed */
     if (!m->pre_vote)
         known(p, m->term);
-    if (is_request(m))
+    if (raft_message_is_from_leader(m))
         append_received(s, t, p, m);
 }
 

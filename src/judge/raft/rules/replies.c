@@ -15,7 +15,7 @@ struct reply_sent {
 
 static uint64_t key_of(const struct step *s, const char *peer)
 {
-    return map_key(peer, strlen(peer)) + (uint64_t)(s->node - s->model->node);
+    return map_text_key(peer) + (uint64_t)(s->node - s->model->node);
 }
 
 /* A reply to a heartbeat is RAFT_OTHER. */
@@ -72,9 +72,7 @@ void replies_see(struct step *s, struct replies *all)
 void replies_fini(struct replies *all)
 {
     free(all->on_way);
-    for (size_t i = 0; i < all->latest.capacity; i++)
-        free(all->latest.slot[i].value);
-    map_fini(&all->latest);
+    map_free(&all->latest);
 }
 
 /* ---- counting ---- */

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "raft/parts.h"
+#include "raft/progress.h"
 #include "raft/rule.h"
 
 /* A message that was read may wait in a queue, and one that is sent may have waited in one: only who sends in the old term,
@@ -43,11 +44,6 @@ static struct speaker *speaker_of(struct step *s, struct terms *t)
     return each_of(s, &t->speaker, sizeof(struct speaker));
 }
 
-static bool is_request(const struct raft_message *m)
-{
-    return m->type == RAFT_APPEND_ENTRIES || m->type == RAFT_INSTALL_SNAPSHOT;
-}
-
 static bool is_result(const struct raft_message *m)
 {
     return m->type == RAFT_APPEND_ENTRIES_RESULT || m->type == RAFT_INSTALL_SNAPSHOT_RESULT;
@@ -78,7 +74,7 @@ static void higher_received(struct step *s, struct speaker *p, const struct raft
             h->told = step_witness(s, RAFT_HOW_HEARD, true);
         return;
     }
-    if ((!is_result(m) && !is_request(m)) || !n->leading || n->leading != n->term ||
+    if ((!is_result(m) && !raft_message_is_from_leader(m)) || !n->leading || n->leading != n->term ||
         m->term <= n->leading || p->known > n->leading)
         return;
     *h = (struct higher){.at = step_witness(s, RAFT_HOW_HEARD, true), .term = m->term, .old = n->leading,
@@ -105,7 +101,7 @@ static void leader_goes_on(struct step *s, const struct higher *h)
 static void higher_sent(struct step *s, struct speaker *p, const struct raft_message *m)
 {
     struct higher *h = &p->higher;
-    if (h->at.how == RAFT_HOW_NONE || !is_request(m) || m->term != h->old || (m->queued && m->commit <= h->commit))
+    if (h->at.how == RAFT_HOW_NONE || !raft_message_is_from_leader(m) || m->term != h->old || (m->queued && m->commit <= h->commit))
         return;
     if (!h->turns || h->heard_since)
         h->turns++;

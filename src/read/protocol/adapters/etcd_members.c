@@ -121,7 +121,7 @@ static struct request request_read(const uint8_t *change, size_t length)
     const char *url = json_string_value(json_array_get(json_object_get(member, "peerURLs"), 0));
     struct request r = {.promotes = json_is_true(json_object_get(member, "isPromote"))};
     r.is_from_server = json_object_get(member, "id") && json_object_get(member, "peerURLs");
-    r.url = url ? map_key(url, strlen(url)) : 0;
+    r.url = url ? map_text_key(url) : 0;
     json_decref(member);
     return r;
 }

@@ -226,4 +226,3 @@ bool etcd_message(struct raft_message *m, const uint8_t *data, size_t length)
     }
     return f.type != ETCD_SNAPSHOT || (f.snapshot && snapshot_read(m, f.snapshot, f.snapshot_length));
 }
-

@@ -9,6 +9,7 @@
 
 #include "protocol/adapters/hashicorp.h"
 #include "util/alloc.h"
+#include "util/json_read.h"
 
 #define META_JSON_MAX (1u << 20)
 
@@ -120,7 +121,7 @@ static bool server_read(const json_t *object, struct hashicorp_server *server)
         return false;
 
     address_name(server->address, (const uint8_t *)address, strlen(address));
-    server->id = id && *id ? map_key(id, strlen(id)) : 0;
+    server->id = id && *id ? map_text_key(id) : 0;
     if (server->id)
         address_name(server->name, (const uint8_t *)id, strlen(id));
     server->votes = !json_integer_value(json_object_get(object, "Suffrage"));
@@ -140,16 +141,11 @@ static char *members_of(struct walk *w, const json_t *list)
     return text;
 }
 
-static uint64_t json_number(const json_t *object, const char *key)
-{
-    return (uint64_t)json_integer_value(json_object_get(object, key));
-}
-
 /* All snapshots that are there are read at start, in any order, and those that the node has taken itself later. */
 void hashicorp_snapshot_found(struct hashicorp *s, struct walk *w, const json_t *meta, bool read, uint32_t process)
 {
     struct raft_fact fact = {
-        .kind = RAFT_FACT_SNAPSHOT, .index = json_number(meta, "Index"), .term = json_number(meta, "Term")};
+        .kind = RAFT_FACT_SNAPSHOT, .index = jr_uint(meta, "Index"), .term = jr_uint(meta, "Term")};
     uint64_t loaded = hashicorp_index(&s->loaded, process), own = hashicorp_index(&s->snapshots, process);
     if (!fact.index || (read && (fact.index <= loaded || own)))
         return;
@@ -159,7 +155,7 @@ void hashicorp_snapshot_found(struct hashicorp *s, struct walk *w, const json_t 
     }
     char *members = members_of(w, json_object_get(json_object_get(meta, "Configuration"), "Servers"));
     fact = (struct raft_fact){
-        .kind = RAFT_FACT_CONFIGURATION, .index = json_number(meta, "ConfigurationIndex"), .text = members};
+        .kind = RAFT_FACT_CONFIGURATION, .index = jr_uint(meta, "ConfigurationIndex"), .text = members};
     if (members && *members && fact.index)
         walk_file_fact(w, &fact);
     free(members);

@@ -11,6 +11,7 @@
 #include "protocol/adapters/hashicorp.h"
 #include "protocol/stored.h"
 #include "util/alloc.h"
+#include "util/map.h"
 #include "util/text.h"
 
 #define NAMES_MAX 65536 /* in each map: addresses come from untrusted bytes */
@@ -26,11 +27,6 @@ static struct hashicorp_names *names_of(struct walk *w)
 {
     struct hashicorp *state = walk_state(w, &adapter_hashicorp);
     return &state->names;
-}
-
-static uint64_t key_of(const char *text)
-{
-    return map_key(text, strlen(text));
 }
 
 static void name_put(struct map *m, uint64_t key, const char *name)
@@ -55,7 +51,7 @@ void hashicorp_names_fini(struct hashicorp_names *names)
 
 void hashicorp_name(struct walk *w, char address[RAFT_NODE_NAME])
 {
-    const char *name = map_get(&names_of(w)->addresses, key_of(address));
+    const char *name = map_get(&names_of(w)->addresses, map_text_key(address));
     if (name)
         text_copy(name, address, RAFT_NODE_NAME);
 }
@@ -83,10 +79,10 @@ void hashicorp_own_address(struct walk *w, uint32_t process, const char *address
         return;
 
     p->is_named = true;
-    const char *name = map_get(&names->addresses, key_of(address));
+    const char *name = map_get(&names->addresses, map_text_key(address));
     const char *earlier = p->has_resumed ? map_get(&names->directories, p->directory) : NULL;
     if (!name && earlier)
-        name_put(&names->addresses, key_of(address), earlier);
+        name_put(&names->addresses, map_text_key(address), earlier);
     else
         name_put(&names->directories, p->directory, name ? name : address);
 }
@@ -95,7 +91,7 @@ void hashicorp_own_address(struct walk *w, uint32_t process, const char *address
 
 static uint64_t server_key(const struct hashicorp_server *server)
 {
-    const uint64_t parts[] = {server->id, key_of(server->address)};
+    const uint64_t parts[] = {server->id, map_text_key(server->address)};
     return map_key(parts, sizeof parts);
 }
 
@@ -120,7 +116,7 @@ static void server_add(struct hashicorp_names *names, struct hashicorp_server *s
 {
     const char *name = count > 1 ? map_get(&names->seats, seat_key(all, server)) : NULL;
     if (!name)
-        name = map_get(&names->addresses, key_of(server->address));
+        name = map_get(&names->addresses, map_text_key(server->address));
     if (!name || is_taken(servers, count, name))
         name = server->address;
 
@@ -132,7 +128,7 @@ static void server_add(struct hashicorp_names *names, struct hashicorp_server *s
 
     memcpy(server->name, unique, sizeof unique);
     name_put(&names->servers, server_key(server), server->name);
-    name_put(&names->addresses, key_of(server->address), server->name);
+    name_put(&names->addresses, map_text_key(server->address), server->name);
 }
 
 static int by_name(const void *left, const void *right)

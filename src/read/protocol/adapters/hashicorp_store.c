@@ -66,7 +66,7 @@ static struct hashicorp_store *store_make(struct hashicorp *state, uint64_t key)
 
 struct hashicorp_store *hashicorp_store_open(struct hashicorp *state, const char *path)
 {
-    uint64_t key = map_key(path, strlen(path));
+    uint64_t key = map_text_key(path);
     struct hashicorp_store *s = map_get(&state->stores, key);
     s = s ? s : store_make(state, key);
     if (!s)

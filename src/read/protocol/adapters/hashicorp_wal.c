@@ -9,6 +9,7 @@
 #include "util/alloc.h"
 #include "util/bytes.h"
 #include "util/checksum.h"
+#include "util/json_read.h"
 #include "util/text.h"
 
 #define MAGIC 0x58eb6b0du
@@ -173,11 +174,6 @@ static void batch_take(void *context, size_t offset, size_t length)
     frames(s->state, s->walk, &s->segment, &content, true);
 }
 
-static uint64_t listed_number(const json_t *object, const char *key)
-{
-    return (uint64_t)json_integer_value(json_object_get(object, key));
-}
-
 /* Sets the bounds that wal-meta.db gives the segment. False: the segment was deleted, and only its file is left. */
 static bool segment_bound(const json_t *meta, const char *path, struct hashicorp_segment *s)
 {
@@ -186,14 +182,14 @@ static bool segment_bound(const json_t *meta, const char *path, struct hashicorp
     const json_t *list = json_object_get(meta, "Segments");
     for (size_t i = 0; i < json_array_size(list); i++) {
         const json_t *listed = json_array_get(list, i);
-        if (listed_number(listed, "ID") != id)
+        if (jr_uint(listed, "ID") != id)
             continue;
-        const uint64_t first = listed_number(listed, "MinIndex");
+        const uint64_t first = jr_uint(listed, "MinIndex");
         s->loaded = first ? first - 1 : 0;
-        s->sealed = listed_number(listed, "MaxIndex");
+        s->sealed = jr_uint(listed, "MaxIndex");
         return true;
     }
-    return id >= listed_number(meta, "NextSegmentID");
+    return id >= jr_uint(meta, "NextSegmentID");
 }
 
 void hashicorp_segment_stored_read(void *state, struct walk *w, struct stored_file *f)

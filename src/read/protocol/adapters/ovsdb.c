@@ -6,25 +6,16 @@
 #include <string.h>
 
 #include "protocol/adapters/ovsdb.h"
+#include "util/json_read.h"
 #include "util/map.h"
 #include "util/alloc.h"
+#include "util/text.h"
 
 #define REQUESTS_MAX 65536 /* that wait for their results */
 #define FILES_MAX 4096    /* whose terms as read back are remembered */
 #define HEADER_MAX 128 /* "OVSDB CLUSTER <length> <40 hex digits>\n" is far shorter */
 
 /* --- JSON --- */
-
-static const char *get_text(const json_t *object, const char *key)
-{
-    const char *text = json_string_value(json_object_get(object, key));
-    return text ? text : "";
-}
-
-static uint64_t get_number(const json_t *object, const char *key)
-{
-    return (uint64_t)json_integer_value(json_object_get(object, key));
-}
 
 static void copy_name(char out[RAFT_NODE_NAME], const char *text)
 {
@@ -39,11 +30,6 @@ static char *canonical(const json_t *value)
 
 /* --- entries --- */
 
-static int by_text(const void *left, const void *right)
-{
-    return strcmp(*(const char *const *)left, *(const char *const *)right);
-}
-
 /* The keys of an object in one order: on the wire and on disk they stand in another. Free the array. */
 static const char **keys_sorted(const json_t *object, size_t *count)
 {
@@ -52,7 +38,7 @@ static const char **keys_sorted(const json_t *object, size_t *count)
     for (void *i = json_object_iter((json_t *)object); i; i = json_object_iter_next((json_t *)object, i))
         key[(*count)++] = json_object_iter_key(i);
     if (*count)
-        qsort(key, *count, sizeof *key, by_text);
+        qsort(key, *count, sizeof *key, text_order);
     return key;
 }
 
@@ -101,7 +87,7 @@ static char *servers_text(const json_t *servers, bool addresses)
     const char **key = keys_sorted(servers, &count);
     FILE *f = xopen_memstream(&out, &length);
     for (size_t i = 0; i < count; i++)
-        fprintf(f, "%s%s%s%s", i ? " " : "", key[i], addresses ? " " : "", addresses ? get_text(servers, key[i]) : "");
+        fprintf(f, "%s%s%s%s", i ? " " : "", key[i], addresses ? " " : "", addresses ? jr_text(servers, key[i]) : "");
     fclose(f);
     free(key);
     return out;
@@ -222,7 +208,7 @@ static void decode_entries(struct walk *w, const json_t *log, struct raft_messag
     for (size_t i = 0; entry && i < n; i++) {
         const json_t *e = json_array_get(log, i);
         entry[i].index = m->prev_index + 1 + i;
-        entry[i].term = get_number(e, "term");
+        entry[i].term = jr_uint(e, "term");
         entry_fill(w, &entry[i], e);
     }
     m->entries = entry ? n : 0;
@@ -233,24 +219,24 @@ static void decode_entries(struct walk *w, const json_t *log, struct raft_messag
 
 static void decode_append(struct walk *w, const json_t *args, struct raft_message *m)
 {
-    m->prev_index = get_number(args, "prev_log_index");
-    m->prev_term = get_number(args, "prev_log_term");
+    m->prev_index = jr_uint(args, "prev_log_index");
+    m->prev_term = jr_uint(args, "prev_log_term");
     if (m->type == RAFT_APPEND_ENTRIES) {
-        m->commit = get_number(args, "leader_commit");
+        m->commit = jr_uint(args, "leader_commit");
         decode_entries(w, json_object_get(args, "log"), m);
         return;
     }
-    m->success = !strcmp(get_text(args, "result"), "OK");
-    uint64_t end = get_number(args, "log_end");
-    m->match = m->success ? m->prev_index + get_number(args, "n_entries") : end ? end - 1 : 0;
+    m->success = !strcmp(jr_text(args, "result"), "OK");
+    uint64_t end = jr_uint(args, "log_end");
+    m->match = m->success ? m->prev_index + jr_uint(args, "n_entries") : end ? end - 1 : 0;
 }
 
 /* The configuration as of the snapshot, as an entry. */
 static void decode_snapshot(struct walk *w, const json_t *args, struct raft_message *m)
 {
     const json_t *servers = json_object_get(args, "last_servers");
-    m->prev_index = get_number(args, "last_index");
-    m->prev_term = get_number(args, "last_term");
+    m->prev_index = jr_uint(args, "last_index");
+    m->prev_term = jr_uint(args, "last_term");
     m->match = m->prev_index;
     m->success = m->type == RAFT_INSTALL_SNAPSHOT_RESULT;
     struct raft_entry *entry = json_is_object(servers) ? xcalloc(1, sizeof *entry) : NULL;
@@ -268,21 +254,21 @@ static void decode_vote(const json_t *args, struct raft_message *m)
 {
     m->pre_vote = json_is_true(json_object_get(args, "is_prevote"));
     if (m->type == RAFT_REQUEST_VOTE) {
-        m->prev_index = get_number(args, "last_log_index");
-        m->prev_term = get_number(args, "last_log_term");
+        m->prev_index = jr_uint(args, "last_log_index");
+        m->prev_term = jr_uint(args, "last_log_term");
         m->may_disregard = !m->pre_vote && !json_is_true(json_object_get(args, "leadership_transfer"));
         return;
     }
     /* A refusal names whom the sender voted for instead. */
-    copy_name(m->vote, get_text(args, "vote"));
+    copy_name(m->vote, jr_text(args, "vote"));
     m->success = *m->to && !strcmp(m->vote, m->to);
 }
 
 static void decode_args(struct walk *w, const json_t *args, struct raft_message *m)
 {
-    copy_name(m->from, get_text(args, "from"));
-    copy_name(m->to, get_text(args, "to"));
-    m->term = get_number(args, "term");
+    copy_name(m->from, jr_text(args, "from"));
+    copy_name(m->to, jr_text(args, "to"));
+    m->term = jr_uint(args, "term");
     switch (m->type) {
     case RAFT_APPEND_ENTRIES: case RAFT_APPEND_ENTRIES_RESULT:
         decode_append(w, args, m);
@@ -308,7 +294,7 @@ static void raft_notification(struct walk *w, struct way *way, const json_t *obj
     if (*m.from)
         snprintf(way->sender, sizeof way->sender, "%s", m.from);
     char cluster[RAFT_NODE_NAME];
-    copy_name(cluster, get_text(args, "cluster"));
+    copy_name(cluster, jr_text(args, "cluster"));
     if (*m.from && way->direction == FLOW_SENT)
         walk_member(w, &adapter_ovsdb, at, m.from, cluster);
     walk_message(w, way, at, &m, whole);
@@ -339,21 +325,13 @@ static void *create(void)
     return xcalloc(1, sizeof(struct state));
 }
 
-static void map_forget(struct map *m)
-{
-    for (size_t i = 0; i < m->capacity; i++)
-        free(m->slot[i].value);
-    map_fini(m);
-    *m = (struct map){NULL, 0, 0};
-}
-
 static void destroy(void *pointer)
 {
     struct state *s = pointer;
     if (!s)
         return;
-    map_forget(&s->requests);
-    map_forget(&s->resumed);
+    map_free(&s->requests);
+    map_free(&s->resumed);
     free(s);
 }
 
@@ -366,7 +344,7 @@ static void request_name(const struct way *way, const json_t *object, char out[4
     if (id && strlen(out) + strlen(id) < 48)
         strcat(out, id);
     else if (id)
-        snprintf(out + strlen(out), 48 - strlen(out), "%016llx", (unsigned long long)map_key(id, strlen(id)));
+        snprintf(out + strlen(out), 48 - strlen(out), "%016llx", (unsigned long long)map_text_key(id));
     free(id);
 }
 
@@ -381,7 +359,7 @@ static bool operation_reads(const json_t *operation)
 {
     static const char *const reads[] = {"select", "wait", "comment", "assert", "abort"};
     for (size_t i = 0; i < sizeof reads / sizeof *reads; i++)
-        if (!strcmp(get_text(operation, "op"), reads[i]))
+        if (!strcmp(jr_text(operation, "op"), reads[i]))
             return true;
     return false;
 }
@@ -393,7 +371,7 @@ static void operations_look(const json_t *params, struct request *r)
     r->read = true;
     for (size_t i = 1; i < json_array_size(params); i++) {
         const json_t *operation = json_array_get(params, i);
-        const char *name = get_text(operation, "table");
+        const char *name = jr_text(operation, "table");
         r->read &= operation_reads(operation);
         if (*name && *table && strcmp(name, table))
             return;
@@ -406,7 +384,7 @@ static void request_put(struct state *s, uint64_t key, const struct request *r)
 {
     struct request *copy = xmalloc(sizeof *copy);
     if (s->requests.count >= REQUESTS_MAX)
-        map_forget(&s->requests); /* clients that are gone without an answer */
+        map_free(&s->requests); /* clients that are gone without an answer */
     *copy = *r;
     free(map_remove(&s->requests, key));
     map_put(&s->requests, key, copy);
@@ -450,7 +428,7 @@ static void client_result(struct state *s, struct walk *w, struct way *way, cons
     char *text = r->read ? canonical(json_object_get(object, "result")) : NULL;
     m.success = result_good(object);
     m.client.read = r->read;
-    m.client.value = text ? map_key(text, strlen(text)) : 0;
+    m.client.value = text ? map_text_key(text) : 0;
     memcpy(m.client.key, r->key, sizeof m.client.key);
     free(text);
     free(r);
@@ -465,7 +443,7 @@ static bool message(void *state, struct walk *w, struct way *way, const uint8_t 
     json_t *object = json_loadb((const char *)bytes, length, JSON_REJECT_DUPLICATES, NULL);
     if (!object)
         return false;
-    const char *method = get_text(object, "method");
+    const char *method = jr_text(object, "method");
     const struct kind *kind = kind_find(method);
     entry_text(name, 32, *method ? method : "reply", *method ? strlen(method) : 5);
     if (kind)
@@ -520,14 +498,14 @@ static void configuration_fact(struct walk *w, uint64_t index, const json_t *ser
 static void header_facts(struct walk *w, const json_t *record)
 {
     char cluster[RAFT_NODE_NAME]; /* A server that has not joined yet may not know it. */
-    copy_name(cluster, get_text(record, "cluster_id"));
+    copy_name(cluster, jr_text(record, "cluster_id"));
     struct raft_fact node = {.kind = RAFT_FACT_NODE, .text = *cluster ? cluster : NULL};
-    copy_name(node.peer, get_text(record, "server_id"));
+    copy_name(node.peer, jr_text(record, "server_id"));
     walk_file_fact(w, &node);
     if (!json_object_get(record, "prev_index"))
         return;
-    struct raft_fact snapshot = {.kind = RAFT_FACT_SNAPSHOT, .index = get_number(record, "prev_index"),
-                                 .term = get_number(record, "prev_term")};
+    struct raft_fact snapshot = {.kind = RAFT_FACT_SNAPSHOT, .index = jr_uint(record, "prev_index"),
+                                 .term = jr_uint(record, "prev_term")};
     walk_file_fact(w, &snapshot);
     configuration_fact(w, snapshot.index, json_object_get(record, "prev_servers"));
 }
@@ -543,22 +521,22 @@ static void term_fact(struct walk *w, uint64_t *highest, uint64_t term)
 
 void ovsdb_record_facts(struct walk *w, uint64_t *term, const json_t *record)
 {
-    struct raft_fact fact = {.term = get_number(record, "term")};
+    struct raft_fact fact = {.term = jr_uint(record, "term")};
     if (json_object_get(record, "server_id")) {
         header_facts(w, record);
     } else if (json_object_get(record, "vote")) {
         term_fact(w, term, fact.term);
         fact.kind = RAFT_FACT_VOTE;
-        copy_name(fact.peer, get_text(record, "vote"));
+        copy_name(fact.peer, jr_text(record, "vote"));
         walk_file_fact(w, &fact);
     } else if (json_object_get(record, "commit_index")) {
         fact.kind = RAFT_FACT_COMMIT;
-        fact.index = get_number(record, "commit_index");
+        fact.index = jr_uint(record, "commit_index");
         walk_file_fact(w, &fact);
     } else if (json_object_get(record, "index")) {
         term_fact(w, term, fact.term);
         fact.kind = RAFT_FACT_APPEND;
-        fact.index = fact.entry.index = get_number(record, "index");
+        fact.index = fact.entry.index = jr_uint(record, "index");
         fact.entry.term = fact.term;
         entry_fill(w, &fact.entry, record);
         walk_file_fact(w, &fact);
@@ -633,10 +611,10 @@ static void file_records(struct walk *w, struct file *f)
 
 static void resumed_put(struct state *s, const struct flow_write *read, uint64_t term)
 {
-    uint64_t key = map_key(read->file->path, strlen(read->file->path));
+    uint64_t key = map_text_key(read->file->path);
     struct resumed *r = map_get(&s->resumed, key);
     if (!r && s->resumed.count >= FILES_MAX)
-        map_forget(&s->resumed);
+        map_free(&s->resumed);
     if (!r) {
         r = xcalloc(1, sizeof *r);
         map_put(&s->resumed, key, r);
@@ -649,7 +627,7 @@ static void resumed_put(struct state *s, const struct flow_write *read, uint64_t
 static void file_resume(struct state *s, struct file *f, const struct flow_write *write)
 {
     const char *path = write->file->path;
-    const struct resumed *r = f->writer ? map_get(&s->resumed, map_key(path, strlen(path))) : NULL;
+    const struct resumed *r = f->writer ? map_get(&s->resumed, map_text_key(path)) : NULL;
     if (r && r->process == write->done.process)
         f->term = r->term;
 }

@@ -183,7 +183,7 @@ static void id_at(const struct flow_address *a, const char *style, char id[RAFT_
 
 static void address_put(struct state *s, struct walk *w, const char *address, const char *id, bool stated)
 {
-    uint64_t key = map_key(address, strlen(address));
+    uint64_t key = map_text_key(address);
     if (!*id || (!stated && map_get(&s->addressed, key)) || s->addressed.count >= ADDRESSES_MAX)
         return;
     map_put(&s->addressed, key, &known);

@@ -8,6 +8,7 @@
 
 #include "protocol/client.h"
 #include "util/alloc.h"
+#include "util/map.h"
 #include "util/text.h"
 
 #define REQUESTS_MAX 65536 /* not answered; then all are forgotten */
@@ -84,17 +85,9 @@ static uint64_t request_key(const struct way *way, const char *tag)
     return map_key(text, (size_t)n);
 }
 
-static void requests_forget(struct map *requests)
-{
-    for (size_t i = 0; i < requests->capacity; i++)
-        free(requests->slot[i].value);
-    map_fini(requests);
-    *requests = (struct map){.count = 0};
-}
-
 void raftkv_client_fini(struct raftkv *s)
 {
-    requests_forget(&s->requests);
+    map_free(&s->requests);
 }
 
 static void request_keep(struct raftkv *s, const struct way *way, const char *tag, const struct request *request)
@@ -102,7 +95,7 @@ static void request_keep(struct raftkv *s, const struct way *way, const char *ta
     uint64_t key = request_key(way, tag);
     struct request *r = xmalloc(sizeof *r);
     if (s->requests.count >= REQUESTS_MAX)
-        requests_forget(&s->requests);
+        map_free(&s->requests);
     free(map_remove(&s->requests, key));
     *r = *request;
     map_put(&s->requests, key, r);

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "util/alloc.h"
+#include "util/map.h"
 
 /* Records whose ends are remembered: only the end of a log is cut, and what is older was compacted long ago. */
 #define RECORDS_KEPT 65536
@@ -21,11 +22,6 @@ struct raftkv_shape {
     bool cut;      /* older records were let go of */
 };
 
-static uint64_t path_key(const char *path)
-{
-    return map_key(path, strlen(path));
-}
-
 static void shape_free(struct raftkv_shape *s)
 {
     if (s)
@@ -35,7 +31,7 @@ static void shape_free(struct raftkv_shape *s)
 
 static void shape_forget(struct raftkv *r, const char *path)
 {
-    shape_free(map_remove(&r->shapes, path_key(path)));
+    shape_free(map_remove(&r->shapes, map_text_key(path)));
 }
 
 void raftkv_shapes_fini(struct raftkv *r)
@@ -51,7 +47,7 @@ void raftkv_shape_begin(struct raftkv *r, const char *path, uint64_t base, uint6
     struct raftkv_shape *s = xcalloc(1, sizeof *s);
     s->base = base;
     s->base_term = base_term;
-    map_put(&r->shapes, path_key(path), s);
+    map_put(&r->shapes, map_text_key(path), s);
 }
 
 static void shape_reserve(struct raftkv_shape *s)
@@ -66,7 +62,7 @@ static void shape_reserve(struct raftkv_shape *s)
 
 void raftkv_shape_record(struct raftkv *r, const char *path, uint64_t end, uint64_t last)
 {
-    struct raftkv_shape *s = map_get(&r->shapes, path_key(path));
+    struct raftkv_shape *s = map_get(&r->shapes, map_text_key(path));
     if (!s)
         return;
     shape_reserve(s);
@@ -88,7 +84,7 @@ static bool is_log(const char *path)
 void raftkv_resized(void *state, struct walk *w, const char *path, uint64_t size, const struct flow_at *at)
 {
     struct raftkv *r = state;
-    struct raftkv_shape *s = map_get(&r->shapes, path_key(path));
+    struct raftkv_shape *s = map_get(&r->shapes, map_text_key(path));
     if (!s)
         return;
     uint64_t last = shape_last(s);
@@ -106,7 +102,7 @@ void raftkv_resized(void *state, struct walk *w, const char *path, uint64_t size
 void raftkv_renamed(void *state, struct walk *w, const char *from, const char *to, const struct flow_at *at)
 {
     struct raftkv *r = state;
-    struct raftkv_shape *s = map_remove(&r->shapes, path_key(from));
+    struct raftkv_shape *s = map_remove(&r->shapes, map_text_key(from));
     shape_forget(r, to);
     if (!s)
         return;
@@ -114,7 +110,7 @@ void raftkv_renamed(void *state, struct walk *w, const char *from, const char *t
     fact.entry.index = shape_last(s);
     if (is_log(to))
         walk_fact(w, &adapter_raftkv, at, &fact);
-    map_put(&r->shapes, path_key(to), s);
+    map_put(&r->shapes, map_text_key(to), s);
 }
 
 void raftkv_removed(void *state, struct walk *w, const char *path, const struct flow_at *at)
