@@ -71,7 +71,7 @@ static const struct arrow {
                  "protocol flow store trace"},
     {"verify", "diagnose explore triage simulate replay program explain failure runner protocol store trace"},
     {"export", "explain incident failure history raft protocol flow store trace"},
-    {"catch", "explore triage explain runner record store trace"},
+    {"catch", "explore triage explain runner record program store trace"},
     {"jvm", ""},
     {"jvm/agent", "jvm"},
     {"cli", "*"},

@@ -63,7 +63,6 @@ struct catch_options {
     unsigned shard_index, shards; /* from 0; no shards: all tests */
     bool are_flaky;               /* the tests are known to have failed outside the simulator */
     const volatile int *stop;
-    struct schedule_options (*holds)(uint64_t seed);             /* for a recording */
     void (*finish)(const char *run);                             /* makes a run self-contained; called in a worker */
     void (*found)(void *context, const struct catch_failure *f); /* at CATCH_DONE */
     void (*progress)(void *context);

@@ -1,6 +1,5 @@
 #include "catch/job.h"
 
-#include <fcntl.h>
 #include <sched.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -8,17 +7,14 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "record/recorder.h"
+#include "catch/repetition.h"
 #include "runner/native.h"
 #include "runner/output.h"
 #include "runner/typed.h"
-#include "store/passed.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
-/* A recording hangs if it takes this much longer than the slowest recording that passed. */
-#define HANG_SECONDS 20
-#define HANG_FACTOR 10
+#define HANG_MARGIN 20 /* seconds */
 #define NATIVE_RUNS 5
 #define NATIVE_QUICK_RUNS 10 /* if they fit into NATIVE_QUICK_SECONDS */
 #define NATIVE_QUICK_SECONDS 3
@@ -163,16 +159,6 @@ static void simulate(const struct catch *c, const struct job *job, struct job_re
 
 /* ---- recordings ---- */
 
-static bool output_discard(void)
-{
-    const int nothing = open("/dev/null", O_RDWR | O_CLOEXEC);
-    const bool is_done = nothing >= 0 && dup2(nothing, STDIN_FILENO) >= 0 && dup2(nothing, STDOUT_FILENO) >= 0 &&
-                         dup2(nothing, STDERR_FILENO) >= 0;
-    if (nothing > STDERR_FILENO)
-        close(nothing);
-    return is_done;
-}
-
 static void warning_ignore(const char *text)
 {
     (void)text;
@@ -184,14 +170,14 @@ static bool recording_make(const struct catch *c, const struct catch_test *t, co
         .output = path, .carries = true, .command = t->runner->command.word, .warn = warning_ignore};
     const uint64_t seed = search_first_seed(&c->options.search) + t->recordings;
     if (t->recordings) /* The first recording shows how the test behaves by itself, and how long it takes. */
-        o.holds = c->options.holds(seed);
+        o.holds = repetition_holds(seed);
     if (t->recorded.passes)
-        o.timeout = 1000 * (HANG_SECONDS + (uint64_t)(HANG_FACTOR * t->slowest));
+        o.timeout = repetition_timeout(t->slowest, HANG_MARGIN);
 
     struct recorder_result result;
-    if (!output_discard() || !native_enter(t->runner->directory, t->runner->environment.word))
+    if (!native_enter(t->runner->directory, t->runner->environment.word))
         return error_set_errno(e, DRD_EXIT_CANNOT, "cannot enter %s", t->runner->directory);
-    return recorder_run(&o, &result, e);
+    return repetition_record(&o, NULL, &result, e);
 }
 
 static void record(const struct catch *c, const struct job *job, struct job_result *out)
@@ -291,16 +277,10 @@ static void passing_keep(const struct catch *c, size_t test)
 {
     char path[PATH_MAX];
     char kept[PATH_MAX];
-    char command[256] = "";
     job_path(c, test, JOB_PASSED, path);
     if (c->runner && !access(path, F_OK))
         typed_shorten(path, c->test[test].runner->command.word, NULL);
-    struct store *run = store_open(path, STORE_READ, NULL);
-    if (run)
-        store_fact(run, "command", command, sizeof command);
-    store_close(run);
-    if (*command)
-        passed_keep(path, command, kept, NULL);
+    repetition_keep_passing(path, kept);
 }
 
 /* The screen does not end with a line that announces the next ones. */

@@ -9,7 +9,6 @@
 #include "cli/ci_output.h"
 #include "cli/duration.h"
 #include "cli/keep_failure.h"
-#include "cli/record_series.h"
 #include "cli/run_view.h"
 #include "explain/explain.h"
 #include "store/fruitless.h"
@@ -184,7 +183,6 @@ static int run_catch(struct cmd_context *c)
     struct session s = {.cmd = c};
     struct catch_options o = {.search = {.holds = "mixed"},
                               .stop = cmd_catch_stop(),
-                              .holds = record_chaos_holds,
                               .finish = run_finish,
                               .found = failure_print,
                               .progress = progress_show,

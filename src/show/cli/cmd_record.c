@@ -5,6 +5,7 @@
 #include <sys/random.h>
 #include <unistd.h>
 
+#include "catch/repetition.h"
 #include "cli/cmd.h"
 #include "cli/keep_failure.h"
 #include "cli/next.h"
@@ -143,13 +144,7 @@ static void run_unrecorded(struct cmd_context *c, const struct recorder_options 
 /* Without -o a run that passed is kept aside: drd explain compares a failure with the latest. */
 static void put_aside(const struct recorder_options *o, struct recorder_result *result, char kept[PATH_MAX])
 {
-    struct drd_error e = {0};
-    char command[256] = "";
-    struct store *s = store_open(o->output, STORE_READ, NULL);
-    if (s)
-        store_fact(s, "command", command, sizeof command);
-    store_close(s);
-    if (!result->summary.complete || !*command || !passed_keep(o->output, command, kept, &e)) {
+    if (!result->summary.complete || !repetition_keep_passing(o->output, kept)) {
         unlink(o->output);
         *kept = '\0';
     }
@@ -205,7 +200,7 @@ static int run_once(struct cmd_context *c)
     char passing[PATH_MAX] = "";
     bool ok = read_options(c, &o, &entry);
     if (chaos)
-        o.holds = record_chaos_holds(seed_choose());
+        o.holds = repetition_holds(seed_choose());
     ok = ok && recorder_run(&o, &result, &c->error);
     if (ok && chaos)
         fprintf(stderr, "drd: threads were delayed (%s holds); repeat the same delays with --chaos --seed %llu\n",

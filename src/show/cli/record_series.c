@@ -1,6 +1,5 @@
 #include "cli/record_series.h"
 
-#include <fcntl.h>
 #include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
@@ -8,14 +7,13 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "catch/repetition.h"
 #include "cli/cmd.h"
 #include "cli/keep_failure.h"
 #include "cli/next.h"
 #include "cli/run_view.h"
-#include "program/hold_lines.h"
 #include "runner/output.h"
 #include "store/fruitless.h"
-#include "store/passed.h"
 #include "store/refs.h"
 #include "util/alloc.h"
 #include "util/monotonic.h"
@@ -23,9 +21,7 @@
 #include "util/text.h"
 #include "util/workers.h"
 
-/* Without --timeout, a run hangs if it takes this much longer than the slowest run that passed. */
-#define HANG_SECONDS 10
-#define HANG_FACTOR 10
+#define HANG_MARGIN 10 /* seconds; it applies without --timeout */
 #define WORKER_SECONDS (7 * 24 * 3600)
 
 /* What a worker reports. */
@@ -56,16 +52,6 @@ struct state {
     char progress[80];
 };
 
-struct schedule_options record_chaos_holds(uint64_t seed)
-{
-    return (struct schedule_options){.kind = schedule_kind_of(seed),
-                                     .seed = seed,
-                                     .list_lines = hold_lines_write,
-                                     .has_all_lines = true,
-                                     .has_delays = seed % 2 == 0,
-                                     .delay_seed = seed / 2};
-}
-
 /* ---- one run ---- */
 
 static bool has_holds(const struct record_series *series, const struct job *job)
@@ -79,22 +65,15 @@ static void job_run(void *context, int place, void *result)
     const struct state *s = context;
     const struct job *job = &s->job[place];
     struct outcome *out = result;
-    const int nothing = open("/dev/null", O_RDONLY | O_CLOEXEC);
-    const int output = open(job->output, O_WRONLY | O_CREAT | O_TRUNC | O_APPEND | O_CLOEXEC, 0600);
-    if (nothing < 0 || output < 0 || dup2(nothing, 0) < 0 || dup2(output, 1) < 0 || dup2(output, 2) < 0) {
-        error_set_errno(&out->error, DRD_EXIT_CANNOT, "cannot write %s", job->output);
-        return;
-    }
-
     struct recorder_options o = s->series->recorder;
-    struct recorder_result recorded;
+    struct recorder_result recorded = {0};
     o.output = job->run;
     o.timeout = job->timeout;
     o.keep_failures_only = false;
     if (has_holds(s->series, job))
-        o.holds = record_chaos_holds(s->series->seed + job->number);
+        o.holds = repetition_holds(s->series->seed + job->number);
     const double began = monotonic_seconds();
-    out->is_recorded = recorder_run(&o, &recorded, &out->error);
+    out->is_recorded = repetition_record(&o, job->output, &recorded, &out->error);
     out->seconds = monotonic_seconds() - began;
     out->status = recorded.exit_code;
     out->has_failed_test = recorded.has_failed_test;
@@ -111,7 +90,7 @@ static bool jobs_start(struct state *s, struct drd_error *e)
         job->number = s->started++;
         job->timeout = series->recorder.timeout;
         if (!job->timeout && s->slowest > 0)
-            job->timeout = 1000 * (HANG_SECONDS + (uint64_t)(HANG_FACTOR * s->slowest));
+            job->timeout = repetition_timeout(s->slowest, HANG_MARGIN);
         snprintf(job->run, sizeof job->run, "%s/%d.run", s->scratch, place);
         snprintf(job->output, sizeof job->output, "%s/%d.output", s->scratch, place);
         unlink(job->run);
@@ -132,18 +111,6 @@ static void output_print(const char *path)
     fflush(stdout);
 }
 
-static void passing_keep(struct state *s, const struct job *job)
-{
-    char command[256] = "";
-    char kept[PATH_MAX];
-    struct drd_error ignored = {0};
-    struct store *run = store_open(job->run, STORE_READ, NULL);
-    if (run)
-        store_fact(run, "command", command, sizeof command);
-    store_close(run);
-    s->has_passing = *command && passed_keep(job->run, command, kept, &ignored);
-}
-
 static bool job_end(struct state *s, int place, struct drd_error *e)
 {
     const struct job *job = &s->job[place];
@@ -161,7 +128,7 @@ static bool job_end(struct state *s, int place, struct drd_error *e)
     if (!out->status && !out->has_failed_test) {
         s->slowest = out->seconds > s->slowest ? out->seconds : s->slowest;
         if (!s->has_passing && s->series->is_in_store && out->is_complete)
-            passing_keep(s, job);
+            s->has_passing = repetition_keep_passing(job->run, (char[PATH_MAX]){0});
         return true;
     }
     if (s->failures++)

@@ -20,6 +20,4 @@ struct record_series {
  * set, the series could not be made. */
 int record_series_run(const struct record_series *series, struct drd_error *e);
 
-struct schedule_options record_chaos_holds(uint64_t seed);
-
 #endif
