@@ -76,4 +76,12 @@ for command in "catch --runs 6" "explore --runs 6"; do
     expect 0 "$drd" $command -- ./lined
     ! grep -q 'could delay no line' out || wrong "$command: a program with lines has none"
 done
+
+# A library's own tests are the project, even where the library is installed.
+mkdir copy@v1.0.0
+cp "$example/go.mod" copy@v1.0.0
+printf 'package flaky\nimport "testing"\nfunc TestLog(t *testing.T) { t.Log(1) }\n' >copy@v1.0.0/log_test.go
+(cd copy@v1.0.0 && go test -c -vet=off -o "$scratch/t") || wrong "the installed copy does not build"
+expect 0 "$drd" explore --runs 6 -- ./t
+! grep -q 'could delay no line' out || wrong "the tests of an installed library have no lines"
 leave

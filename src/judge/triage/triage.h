@@ -113,8 +113,8 @@ struct triage {
 bool triage_collect(struct triage *t, char **path, size_t paths, struct drd_error *e);
 void triage_fini(struct triage *t);
 
-/* judge.c: judge one run. Does not fail: what stops it is the finding. With `locate` the node of the cause is
- * re-driven to say where in its program it was. Each failed test gets a result. Returns how many there are, at least 1. */
+/* judge.c: classifies one run, with a result for each failed test. Returns the number of results, at least 1. An error
+ * becomes a result too. With `locate`, it replays the node of the cause to find the place in its program. */
 struct store;
 size_t triage_judge_each(const char *path, struct store *store, bool locate, struct triage_result out[TRIAGE_FAILURES]);
 /* Gives the run these results. */

@@ -52,6 +52,8 @@ static const struct listing_file *file_find(struct listing *l, const char *path)
     if (f->path != path) {
         const enum code_owner owner = l->go ? program_owner(l->go, path, NULL) : unit_owner(l->directory, path, NULL);
         *f = (struct listing_file){.path = path, .owner = owner, .is_own = can_be_delayed(owner, path)};
+        /* Go links only the tests of the package under test, wherever that package is installed. */
+        f->is_under_test = owner == CODE_PROJECT || text_ends(path, "_test.go");
         f->name = f->is_own ? listing_name_add(l, text_base_name(path)) : 0;
         if (f->is_own && l->has_paths)
             places_note(l, f);
@@ -82,7 +84,7 @@ struct schedule_point *listing_add(struct listing *l, uint64_t address, const ch
     const struct listing_file *f = file_find(l, path);
     if (!f->is_own)
         return NULL;
-    l->head->project_points += f->owner == CODE_PROJECT;
+    l->head->project_points += f->is_under_test;
     const uint32_t order = (uint32_t)l->points; /* in place of the key, until the points are sorted */
     struct schedule_point *p = ARRAY_ADD(l->point, l->points);
     *p = (struct schedule_point){(uint32_t)address, order, f->name, 0, line, l->code[address - l->low]};

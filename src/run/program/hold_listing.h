@@ -29,7 +29,7 @@ struct listing {
         const char *path;
         uint32_t name; /* offset in `text` */
         enum code_owner owner;
-        bool is_own;
+        bool is_own, is_under_test;
     } recent[LISTING_RECENT];
     bool has_paths;
     struct listing_source { /* with `has_paths`: one for each name in `text` */
