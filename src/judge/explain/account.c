@@ -12,13 +12,11 @@
 #include "explain/observed.h"
 #include "explain/panics.h"
 #include "failure/problem.h"
-#include "program/owner.h"
 #include "store/redact.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
 #define OTHERS_NAMED 10
-#define ROW_WIDTH 69        /* of 80 columns, after the label */
 #define EVENTS_MOST 3000000 /* what is read once more in a few seconds */
 
 void account_name_event(const struct conclusion_run *run, uint32_t process, uint64_t sequence, char *out, size_t size)
@@ -29,154 +27,14 @@ void account_name_event(const struct conclusion_run *run, uint32_t process, uint
         event_name(p, sequence, out, size);
 }
 
-/* ---- the source ---- */
-
-/* The first function of the program's own that has a line: what its libraries put inline there says less. `frames`:
- * none has one. */
-static size_t first_own(const struct replay_frame *frame, size_t frames)
-{
-    size_t first = frames;
-    for (size_t i = frames; i-- > 0;) {
-        if (frame[i].line)
-            first = i;
-    }
-    for (size_t i = first; i < frames; i++) {
-        if (frame[i].line && !replay_frame_is_library(&frame[i]))
-            return i;
-    }
-    return first;
-}
-
-/* The frame that the words name, else the first that has a line. A test runner writes what its tests said some time
- * later: then the stack is that of the runner, and of no use. */
-static size_t first_frame(const struct failure_item *item, const struct replay_frame *frame, size_t frames)
-{
-    for (size_t i = 0; item->line && i < frames; i++) {
-        bool is_named =
-            frame[i].line == item->line && !strcmp(text_base_name(frame[i].file), text_base_name(item->file));
-        if (is_named)
-            return i;
-    }
-    return item->line ? frames : first_own(frame, frames);
-}
-
-static void take_frames(struct account *a, const struct replay_frame *frame, size_t first, size_t found)
-{
-    for (size_t i = first; i < found && a->frames < ACCOUNT_FRAMES; i++)
-        a->frame[a->frames++] = frame[i];
-}
-
-/* A runner that stands in its library alone, as Go's threads do, says nothing of the test. */
-static void take_own(struct account *a, const struct replay_frame *frame, size_t first, size_t found)
-{
-    if (first < found && !replay_frame_is_library(&frame[first]))
-        take_frames(a, frame, first, found);
-}
-
-/* What a shell prints is its script's: the place in the shell itself would help nobody. */
-static bool is_by_shell(const struct conclusion_run *run, uint32_t process)
-{
-    static const char *const shells[] = {"sh", "dash", "bash", "ksh", "mksh", "zsh", "busybox"};
-    const struct store_process *p = store_process_find(run->process, run->processes, process);
-    for (size_t i = 0; p && p->exe && i < sizeof shells / sizeof *shells; i++) {
-        if (!strcmp(text_base_name(p->exe), shells[i]))
-            return true;
-    }
-    return false;
-}
-
-static void add_source(struct account *a, const struct conclusion_run *run)
-{
-    struct replay_frame frame[FRAMES_MAX];
-    struct drd_error e = {0};
-    char note[256];
-    size_t found = 0;
-    const struct failure_item *item = a->item;
-    bool is_known = item->line && item->function[0];
-    bool has_only_begun = *item->test && !*item->message; /* The stack is that of its runner. */
-    if (!item->process || is_known || has_only_begun || a->frames || !store_has(run->store, STORE_STREAMS) ||
-        is_by_shell(run, item->process))
-        return;
-    if (replay_frames(run->store, run->process, run->processes, item->process, item->event, frame, FRAMES_MAX, &found,
-                      note, &e))
-        take_own(a, frame, first_frame(item, frame, found), found);
-}
-
-/* When Go's tests time out, the first test in the dump of goroutines may only wait for its subtest. */
-static void add_subtest(struct account *a)
-{
-    const struct hangs *all = a->verdict->hangs;
-    const struct waits *waits = all && all->count ? &all->item[0].waits : NULL;
-    const struct waiter *subtest = NULL;
-    bool names_parent = false;
-    if (!waits || waits->process != a->item->process || hangs_event(all))
-        return;
-
-    for (const struct waiter *w = waits->waiter; w < waits->waiter + waits->waiters; w++) {
-        names_parent |= w->test == TEST_AWAITS_OTHERS && first_frame(a->item, w->frame, w->frames) < w->frames;
-        if (w->test == TEST_RUNS && (!subtest || w->id > subtest->id))
-            subtest = w;
-    }
-    if (!a->item->line || !names_parent || !subtest)
-        return;
-    take_frames(a, subtest->frame, first_own(subtest->frame, subtest->frames), subtest->frames);
-    a->visit = (struct excerpt_visit){waits->process, subtest->id, .event = waits->event};
-}
-
-/* Who died by a signal of its own doing: a node, else the command or what it ran; or the command that timed out. */
-static const struct store_process *find_crashed(const struct conclusion *c, const struct conclusion_run *run,
-                                                int *signal)
-{
-    const struct failure_ending *crash = &c->failure.crash;
-    if (c->crashed && WIFSIGNALED(c->crash_status)) {
-        *signal = WTERMSIG(c->crash_status);
-        return c->crashed;
-    }
-    if (!c->crashed && !crash->process && c->failure.command.end == FAILURE_END_TIMEOUT) {
-        *signal = SIGTERM; /* it waits where it was ended */
-        return store_process_find(run->process, run->processes, c->failure.command.process);
-    }
-    if (c->crashed || !crash->process)
-        return NULL;
-    *signal = crash->status;
-    return store_process_find(run->process, run->processes, crash->process);
-}
-
-/* Where that was. A fault is no event, and stands behind the last one; abort() ends by sending itself a signal, which
- * is the last. Words that name the failure have a place of their own. */
-static void add_fault(struct account *a, const struct conclusion *c, const struct conclusion_run *run)
-{
-    struct replay_frame frame[FRAMES_MAX];
-    struct drd_error e = {0};
-    char note[256];
-    size_t found = 0;
-    int signal = 0;
-    const struct store_process *p = find_crashed(c, run, &signal);
-    bool is_fault = signal == SIGTERM || signal == SIGSEGV || signal == SIGBUS || signal == SIGFPE || signal == SIGILL;
-    bool is_told = a->item && (a->item->line || (account_is_telling(a) && !is_fault));
-    if (!p || !p->events || is_told || (!is_fault && signal != SIGABRT) || !store_has(run->store, STORE_STREAMS))
-        return;
-
-    /* A replay has no full disk, and runs past the access. The library that maps the file made the last call. */
-    const bool replays = is_fault && signal != SIGBUS;
-    const uint64_t event = replays ? p->events : p->events - 1;
-    if (replay_frames(run->store, run->process, run->processes, p->number, event, frame, FRAMES_MAX, &found, note, &e))
-        take_frames(a, frame, signal == SIGBUS ? 0 : first_own(frame, found), found);
-    const struct replay_frame *top = a->frame;
-    if (signal == SIGTERM && (replay_frame_is_library(top) || function_runs_tasks(top->function)))
-        a->frames = 0;
-    if (a->frames)
-        a->visit = (struct excerpt_visit){p->number, .event = event};
-}
-
 /* ---- lines ---- */
 
-struct account_line *account_add_line(struct account *a, const char *label, const char *event)
+struct account_line *account_add_line(struct account *a, enum section section, const char *event)
 {
     if (a->lines == ACCOUNT_LINES)
         return NULL;
     struct account_line *l = &a->line[a->lines++];
-    l->label = label;
+    l->section = section;
     snprintf(l->event, sizeof l->event, "%s", event);
     return l;
 }
@@ -188,7 +46,7 @@ void account_add_excerpt(struct account *a, enum excerpt_role role, const struct
     if (!x)
         return;
     if (!a->lines || a->line[a->lines - 1].excerpt)
-        account_add_line(a, "", "");
+        account_add_line(a, SECTION_CONTINUED, "");
     a->line[a->lines - 1].excerpt = x;
 }
 
@@ -305,7 +163,7 @@ static void tell_end(struct account *a, const struct conclusion *c, const struct
     if (strstr(message, said) || (is_own_message && strstr(said, message)))
         *said = '\0';
     describe_end(&end, 0, how, sizeof how);
-    struct account_line *l = account_add_line(a, "", event);
+    struct account_line *l = account_add_line(a, SECTION_CONTINUED, event);
     const char *between = is_sudden && !error ? "; its last line was: " : ": ";
     if (l)
         snprintf(l->text, sizeof l->text, "%.100s %s%s%s", p->node, how, *said ? between : "", said);
@@ -322,12 +180,12 @@ static void tell_others(struct account *a, const struct conclusion_run *run)
         if (item == a->item || (!i && a->item == &a->reason) || !item->test[0] || others++ >= OTHERS_NAMED)
             continue;
         account_name_event(run, item->process, item->event, event, sizeof event);
-        struct account_line *l = account_add_line(a, "", event);
+        struct account_line *l = account_add_line(a, SECTION_CONTINUED, event);
         if (l)
             account_item(item, l->text, sizeof l->text);
     }
     const uint64_t more = (others > OTHERS_NAMED ? others - OTHERS_NAMED : 0) + f->more;
-    struct account_line *l = more ? account_add_line(a, "", "") : NULL;
+    struct account_line *l = more ? account_add_line(a, SECTION_CONTINUED, "") : NULL;
     if (l)
         snprintf(l->text, sizeof l->text, "%" PRIu64 " more failed: drd explain --json has %s", more,
                  f->more ? "the first of them" : "all of them");
@@ -341,50 +199,19 @@ static void tell_disk(struct account *a, const struct conclusion_run *run)
         if (!i->is_server || !incident_is_disk_error(i->error))
             continue;
         account_name_event(run, i->at.process, i->at.sequence, event, sizeof event);
-        struct account_line *l = account_add_line(a, "", event);
+        struct account_line *l = account_add_line(a, SECTION_CONTINUED, event);
         if (l)
             incident_words(i, l->text, sizeof l->text);
         return;
     }
 }
 
-static void tell_source(struct account *a)
-{
-    struct account_line *l = a->frames || (a->item && a->item->line) ? account_add_line(a, "SOURCE", "") : NULL;
-    size_t used = 0;
-    if (!l)
-        return;
-    if (!a->frames) {
-        const bool is_long = strlen(a->item->function) + strlen(a->item->file) + strlen("  :12345") > ROW_WIDTH;
-        snprintf(l->text, sizeof l->text, "%s%s%s:%u", a->item->function, a->item->function[0] ? "  " : "",
-                 is_long ? text_base_name(a->item->file) : a->item->file, a->item->line);
-        struct replay_frame place = {.line = a->item->line};
-        text_copy(a->item->function, place.function, sizeof place.function);
-        text_copy(a->item->file, place.file, sizeof place.file);
-        if (!hangs_event(a->verdict->hangs)) /* DEADLOCK needs the room. */
-            account_add_excerpt(a, EXCERPT_FAILURE, &place, &a->visit);
-        return;
-    }
-    for (size_t i = 0; i < a->frames && used < sizeof l->text; i++) {
-        const struct replay_frame *f = &a->frame[i];
-        if (i && !strncmp(f->function, "testing.", 8)) /* Go's runner calls every test. */
-            break;
-        used += (size_t)snprintf(l->text + used, sizeof l->text - used, "%s%s", i ? " <- " : "",
-                                 f->function[0] ? verdict_function_name(f).text : text_base_name(f->object));
-        if (f->line && !i && used < sizeof l->text)
-            used +=
-                (size_t)snprintf(l->text + used, sizeof l->text - used, "  %s:%u ", text_base_name(f->file), f->line);
-    }
-    if (!hangs_event(a->verdict->hangs))
-        account_add_excerpt(a, EXCERPT_FAILURE, a->frame, &a->visit);
-}
-
 /* The command of a named test is mostly a path and that name again, and the first screen has little room. */
 static void tell_command(struct account *a, const char *end)
 {
-    struct account_line *l = account_add_line(a, "", "");
+    struct account_line *l = account_add_line(a, SECTION_CONTINUED, "");
     char *program = xstrndup(a->command, strcspn(a->command, " "));
-    const bool is_long = strlen(a->command) + strlen(end) + strlen("`` ") > ROW_WIDTH;
+    const bool is_long = strlen(a->command) + strlen(end) + strlen("`` ") > ACCOUNT_ROW;
     const bool is_test_program = strstr(a->command, "-test.run") || strstr(program, "/deps/");
     if (is_long && is_test_program && a->item->test[0])
         snprintf(l->text, sizeof l->text, "`%s ...` %s", text_base_name(program), end);
@@ -396,21 +223,21 @@ static void tell_command(struct account *a, const char *end)
 static void tell_failure(struct account *a, const struct conclusion *c, const struct conclusion_run *run)
 {
     char end[160];
-    struct account_line *l = account_add_line(a, "FAILED", a->event);
+    struct account_line *l = account_add_line(a, SECTION_FAILED, a->event);
     account_title(a, l->text, sizeof l->text);
     describe_end(&a->failure->command, a->failure->duration, end, sizeof end);
     if (a->item && !a->is_stuck)
         tell_command(a, end);
     char why[400];
     if (!a->is_stuck && store_fact(run->store, "world_end_text", why, sizeof why))
-        snprintf(account_add_line(a, "", "")->text, sizeof l->text, "The simulator ended it: %s", why);
+        snprintf(account_add_line(a, SECTION_CONTINUED, "")->text, sizeof l->text, "The simulator ended it: %s", why);
     int status = 0;
     const struct store_process *node = find_failed_node(a, c, run, &status);
     if (node)
         tell_end(a, c, run, node, status);
     tell_others(a, run);
     tell_disk(a, run);
-    tell_source(a);
+    account_add_source(a);
     account_add_race(a);
 
     if (!node)
@@ -425,7 +252,7 @@ static void tell_answers(struct account *a)
     for (size_t i = 0; i < a->answers; i++) {
         const struct account_answer *answer = &a->answer[i];
         char before[TEXT_MAX];
-        struct account_line *l = account_add_line(a, i ? "" : "ASKED", answer->event);
+        struct account_line *l = account_add_line(a, i ? SECTION_CONTINUED : SECTION_ASKED, answer->event);
         if (!l)
             return;
         text_duration(answer->before, before, sizeof before);
@@ -449,7 +276,7 @@ static void tell_passing(struct account *a)
 {
     if (!a->passing.run[0] || !a->passing.text[0])
         return;
-    struct account_line *l = account_add_line(a, "PASSING", a->passing.event);
+    struct account_line *l = account_add_line(a, SECTION_PASSING, a->passing.event);
     if (l)
         snprintf(l->text, sizeof l->text, "%s", a->passing.text);
 }
@@ -597,16 +424,9 @@ struct account *account_make(struct conclusion *c, const struct conclusion_run *
         return a;
     a->incidents = conclusion_incidents(c, run);
     choose_reason(a, run);
-    a->is_by_shell = is_by_shell(run, a->item ? a->item->process : end->process);
+    a->is_by_shell = account_is_by_shell(run, a->item ? a->item->process : end->process);
     make_last_row(a, c, run);
-    if (a->item)
-        a->visit = (struct excerpt_visit){a->item->process, .event = a->item->event, .report = a->item};
-    if (a->item)
-        add_subtest(a);
-    if (wanted & CONCLUSION_SOURCE)
-        add_fault(a, c, run);
-    if (!panics_choose(a, run, wanted & CONCLUSION_SOURCE) && a->item && wanted & CONCLUSION_SOURCE)
-        add_source(a, run);
+    account_find_source(a, c, run, wanted & CONCLUSION_SOURCE);
     compare(a, c, run, wanted);
     panics_tell(a, c, run, wanted & CONCLUSION_SOURCE);
     tell_experiments(a, c, run);

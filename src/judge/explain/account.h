@@ -8,6 +8,7 @@
 
 #include "explain/holds.h"
 #include "explain/key_events.h"
+#include "explain/sections.h"
 #include "failure/failure.h"
 #include "replay/frames.h"
 #include "source/excerpt.h"
@@ -16,6 +17,7 @@
 #define ACCOUNT_LINES 64
 #define ACCOUNT_FRAMES 6
 #define ACCOUNT_ANSWERS 3
+#define ACCOUNT_ROW 69 /* of 80 columns, after the heading */
 
 struct conclusion;
 struct conclusion_run;
@@ -45,7 +47,7 @@ struct account_passing {
 
 /* One line of the account. */
 struct account_line {
-    const char *label; /* "FAILED", "" where it goes on */
+    enum section section;
     char text[1100];
     char event[96];                /* "" none */
     const struct excerpt *excerpt; /* shown below the text, which may be empty; NULL: none */
@@ -98,10 +100,15 @@ bool account_is_telling(const struct account *a);
 void account_json(const struct account *a, struct json_writer *j);
 
 /* For account_files.c, asked.c and passing.c. */
-struct account_line *account_add_line(struct account *a, const char *label, const char *event); /* NULL: no room */
+struct account_line *account_add_line(struct account *a, enum section section, const char *event); /* NULL: no room */
 /* Shows the source of a place below the last line. `visit` may be NULL. */
 void account_add_excerpt(struct account *a, enum excerpt_role role, const struct replay_frame *place,
                          const struct excerpt_visit *visit);
+/* account_source.c. The first function sets `frame` and `visit`, and the second adds their lines. */
+void account_find_source(struct account *a, const struct conclusion *c, const struct conclusion_run *run,
+                         bool may_replay);
+void account_add_source(struct account *a);
+bool account_is_by_shell(const struct conclusion_run *run, uint32_t process);
 /* `end`: of the node that failed; NULL: none did. */
 void account_add_files(struct account *a, const struct conclusion_run *run, const struct incident *end);
 /* `passed`: the incidents of a passing run; NULL: there is none. */

@@ -11,20 +11,20 @@
 #define STARTUP UINT64_C(10000000000) /* ns in which a node is taken to be loading its files */
 #define NAME_SHORTEST 4               /* "db" or "1" can be in a message by accident */
 
-struct section {
+struct files_section {
     struct account *account;
     const struct conclusion_run *run;
     const struct incidents *incidents;
     size_t lines;
 };
 
-static struct account_line *add_line(struct section *s, const struct flow_at *at)
+static struct account_line *add_line(struct files_section *s, const struct flow_at *at)
 {
     char event[96] = "";
     const struct store_process *p = at ? store_process_find(s->run->process, s->run->processes, at->process) : NULL;
     if (p)
         event_name(p, at->sequence, event, sizeof event);
-    return account_add_line(s->account, s->lines++ ? "" : "FILES", event);
+    return account_add_line(s->account, s->lines++ ? SECTION_CONTINUED : SECTION_FILES, event);
 }
 
 static bool is_same_node(const struct store_process *a, const struct store_process *b)
@@ -37,7 +37,7 @@ static bool is_same_node(const struct store_process *a, const struct store_proce
 
 /* ---- changes by other processes ---- */
 
-static void describe_change(struct section *s, const struct incident *i)
+static void describe_change(struct files_section *s, const struct incident *i)
 {
     static const char *const verbs[INCIDENT_KINDS] = {[INCIDENT_FILE_REMOVED] = "removed",
                                                       [INCIDENT_FILE_REPLACED] = "replaced",
@@ -61,7 +61,7 @@ static void describe_change(struct section *s, const struct incident *i)
 }
 
 /* Returns whether there were any. */
-static bool describe_changes(struct section *s, const struct incident *end)
+static bool describe_changes(struct files_section *s, const struct incident *end)
 {
     const struct incident *latest[CHANGES_SHOWN];
     size_t count = 0;
@@ -75,7 +75,7 @@ static bool describe_changes(struct section *s, const struct incident *end)
     return count > 0;
 }
 
-static bool describe_start(struct section *s, const struct incident *end)
+static bool describe_start(struct files_section *s, const struct incident *end)
 {
     const struct incident *start = NULL;
     while ((start = incidents_next(s->incidents, start, INCIDENT_START, NULL)) && start->process != end->process)
@@ -111,7 +111,8 @@ static bool is_about_stored_data(const char *message)
 }
 
 /* The file that the message names. If it names none and speaks of damage, the last file that the node read. */
-static const struct incident_file *find_file(const struct section *s, const struct incident *error, bool *is_named)
+static const struct incident_file *find_file(const struct files_section *s, const struct incident *error,
+                                             bool *is_named)
 {
     const struct incident_file *found = NULL;
     const bool may_guess = is_about_stored_data(error->text) && error->at.time < error->process->start + STARTUP;
@@ -129,7 +130,7 @@ static const struct incident_file *find_file(const struct section *s, const stru
     return found;
 }
 
-static void describe_file(struct section *s, const struct incident *end, bool has_changes)
+static void describe_file(struct files_section *s, const struct incident *end, bool has_changes)
 {
     char path[INCIDENT_TEXT], size[TEXT_MAX];
     bool is_named;
@@ -147,7 +148,7 @@ static void describe_file(struct section *s, const struct incident *end, bool ha
 
 /* ---- power failures ---- */
 
-static void describe_others(struct section *s, const struct incident *shown)
+static void describe_others(struct files_section *s, const struct incident *shown)
 {
     const char *name[INCIDENT_GROUP];
     size_t count = 0;
@@ -165,7 +166,7 @@ static void describe_others(struct section *s, const struct incident *shown)
 }
 
 /* The latest power failure of the node; of any node if it is NULL. Returns whether there was one. */
-static bool describe_unsynced(struct section *s, const char *node)
+static bool describe_unsynced(struct files_section *s, const char *node)
 {
     char path[INCIDENT_TEXT + 4], bytes[TEXT_MAX], count[TEXT_MAX], files[TEXT_MAX + 16] = "";
     const struct incident *latest = NULL;
@@ -188,7 +189,7 @@ static bool describe_unsynced(struct section *s, const char *node)
 
 void account_add_files(struct account *a, const struct conclusion_run *run, const struct incident *end)
 {
-    struct section s = {.account = a, .run = run, .incidents = a->incidents};
+    struct files_section s = {.account = a, .run = run, .incidents = a->incidents};
     if (!end) {
         describe_unsynced(&s, NULL);
         return;

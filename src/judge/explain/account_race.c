@@ -17,7 +17,7 @@ void account_add_race(struct account *a)
     const struct failure_race *race = failure_race(a->failure, a->item);
     for (size_t i = 0; race && i < 2; i++) {
         const struct failure_access *access = &race->access[i];
-        struct account_line *l = account_add_line(a, i ? "" : "RACE", "");
+        struct account_line *l = account_add_line(a, i ? SECTION_CONTINUED : SECTION_RACE, "");
         if (!l)
             return;
         snprintf(l->text, sizeof l->text, "%s%s by %s", i ? "earlier " : "", access->what, access->who);
@@ -28,7 +28,7 @@ void account_add_race(struct account *a)
         text_copy(access->place.file, place.file, sizeof place.file);
         account_add_excerpt(a, EXCERPT_ACCESS, &place, NULL);
 
-        l = access->started.line ? account_add_line(a, "", "") : NULL;
+        l = access->started.line ? account_add_line(a, SECTION_CONTINUED, "") : NULL;
         if (l)
             place_append(l, "  started in ", &access->started);
     }

@@ -43,21 +43,21 @@ static void print_pieces(const struct verdict *v, const struct verdict_style *st
         fputc('\n', out);
         if (!text[n])
             break;
-        verdict_label("", style, out);
+        verdict_label(SECTION_CONTINUED, style, out);
         b->step(b->context, step, true, out);
         fprintf(out, "%*s", STEP, "");
     }
 }
 
-static const char *print_heads(const struct verdict *v, const struct verdict_style *style, FILE *out)
+static enum section print_heads(const struct verdict *v, const struct verdict_style *style, FILE *out)
 {
     const struct verdict_beside *b = v->beside;
     for (size_t i = 0; b && i < b->heads; i++) {
-        verdict_label(i ? "" : "CHAIN", style, out);
+        verdict_label(i ? SECTION_CONTINUED : SECTION_CHAIN, style, out);
         b->head(b->context, i, out);
         fputc('\n', out);
     }
-    return b && b->heads ? "" : "CHAIN";
+    return b && b->heads ? SECTION_CONTINUED : SECTION_CHAIN;
 }
 
 /* The step that the others lead to, or come from. */
@@ -87,13 +87,13 @@ static void step_text(const struct verdict *v, const struct chain_step *step, ch
 
 void verdict_chain_print(const struct verdict *v, const struct verdict_style *style, FILE *out)
 {
-    const char *label = v->cause.steps ? print_heads(v, style, out) : "";
-    for (size_t i = 0; i < v->cause.steps; i++, label = "") {
+    enum section section = v->cause.steps ? print_heads(v, style, out) : SECTION_CONTINUED;
+    for (size_t i = 0; i < v->cause.steps; i++, section = SECTION_CONTINUED) {
         const struct chain_step *step = &v->cause.step[i];
         char event[RAFT_NODE_NAME + 32], text[SENTENCE_MAX];
         verdict_event(v, &step->at, event, sizeof event);
         step_text(v, step, text);
-        verdict_label(label, style, out);
+        verdict_label(section, style, out);
         if (v->beside)
             v->beside->step(v->beside->context, i, false, out);
         fprintf(out, "%-2zu%c %-12s ", i + 1, is_cause(v, step) ? '>' : ' ', event);
@@ -109,7 +109,7 @@ void verdict_chain_print(const struct verdict *v, const struct verdict_style *st
 void verdict_cause_print(const struct verdict *v, const struct verdict_style *style, FILE *out)
 {
     const struct raft_break *b = v->cause.rule_break;
-    verdict_label(v->finding ? "CAUSE" : "RULE", style, out);
+    verdict_label(v->finding ? SECTION_CAUSE : SECTION_RULE, style, out);
     if (!b && v->finding && v->finding->is_from_start) {
         fprintf(out, "unknown: it happened before the recording began\n");
         return;
@@ -123,11 +123,11 @@ void verdict_cause_print(const struct verdict *v, const struct verdict_style *st
     if (v->cause.certainty == CERTAINTY_PROVED)
         fprintf(out, "%sproved:%s ", style->good, style->plain);
     print_class(v, b, out);
-    verdict_label("", style, out);
+    verdict_label(SECTION_CONTINUED, style, out);
     fprintf(out, "%s%s%s\n", style->faint, raft_classes[b->class].rule, style->plain);
     if (!sentence_is_empty(&v->cause.settle)) {
         char settle[SENTENCE_MAX];
-        verdict_label("", style, out);
+        verdict_label(SECTION_CONTINUED, style, out);
         fputs("not certain: ", out);
         text_plain(sentence_text(&v->cause.settle, settle, sizeof settle), out);
         fputc('\n', out);
@@ -141,11 +141,11 @@ void verdict_breaks_print(const struct verdict *v, const struct verdict_style *s
         const struct raft_break *b = &v->model->rule_break[i];
         if (b == v->cause.rule_break)
             continue;
-        verdict_label(shown++ ? "" : "ALSO SEEN", style, out);
+        verdict_label(shown++ ? SECTION_CONTINUED : SECTION_ALSO_SEEN, style, out);
         print_class(v, b, out);
     }
     if (v->model->breaks > shown + (v->cause.rule_break != NULL)) {
-        verdict_label("", style, out);
+        verdict_label(SECTION_CONTINUED, style, out);
         fprintf(out, "and more (drd explain --json)\n");
     }
 }

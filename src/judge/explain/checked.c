@@ -134,7 +134,7 @@ static void print_clusters(const struct verdict *v, const size_t *order, size_t 
 {
     for (size_t i = 0; i < count && i < CLUSTERS_SHOWN; i++) {
         const char *id = v->model->cluster[order[i]].id;
-        verdict_label("", style, out);
+        verdict_label(SECTION_CONTINUED, style, out);
         fprintf(out, "%-9s ", verdict_status_names[cluster_status(v, order[i])]);
         print_cluster(v, order[i], out);
         const uint32_t group = v->model->cluster[order[i]].named_group;
@@ -146,7 +146,7 @@ static void print_clusters(const struct verdict *v, const size_t *order, size_t 
         fputc('\n', out);
     }
     if (count > CLUSTERS_SHOWN) {
-        verdict_label("", style, out);
+        verdict_label(SECTION_CONTINUED, style, out);
         fprintf(out, "and %zu more (drd explain --json)\n", count - CLUSTERS_SHOWN);
     }
 }
@@ -196,7 +196,7 @@ void verdict_checked_print(const struct verdict *v, const struct verdict_style *
     size_t count;
     size_t *order = clusters_sorted(v, &count);
     if (count > 1 || (count && !v->finding)) {
-        verdict_label("CHECKED", style, out);
+        verdict_label(SECTION_CHECKED, style, out);
         if (count == 1)
             print_cluster(v, order[0], out);
         else if (is_one_node(v))
@@ -213,7 +213,7 @@ void verdict_checked_print(const struct verdict *v, const struct verdict_style *
         print_clusters(v, order, count, style, out);
     const bool has_compared = v->model->messages || v->model->committed || v->evidence.writes;
     if (count && !v->finding && has_compared) {
-        verdict_label("", style, out);
+        verdict_label(SECTION_CONTINUED, style, out);
         print_compared(v, out);
     }
     free(order);

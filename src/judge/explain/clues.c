@@ -8,10 +8,10 @@
 #include "util/text.h"
 
 const struct clue_names clue_names[CLUE_SECTIONS] = {
-    [CLUE_LIKELY] = {"CAUSE", "likely", "Likely cause"},
-    [CLUE_SAID] = {"SAID", "said", "What the nodes logged"},
-    [CLUE_ADDRESSES] = {"ADDRESSES", "addresses", "Addresses and ids"},
-    [CLUE_PEERS] = {"SETTINGS", "settings", "Settings that differ"},
+    [CLUE_LIKELY] = {SECTION_CAUSE, "likely", "Likely cause"},
+    [CLUE_SAID] = {SECTION_SAID, "said", "What the nodes logged"},
+    [CLUE_ADDRESSES] = {SECTION_ADDRESSES, "addresses", "Addresses and ids"},
+    [CLUE_PEERS] = {SECTION_SETTINGS, "settings", "Settings that differ"},
 };
 
 static const struct stalls *stalls_with_causes(const struct conclusion *c)
@@ -127,7 +127,7 @@ void clues_free(struct clues *all)
 void clues_print(const struct clues *all, const struct verdict_style *style, FILE *out)
 {
     for (size_t i = 0; all && i < CLUE_SECTIONS; i++)
-        reasons_print(&all->section[i], clue_names[i].label, STALL_LINES, style, out);
+        reasons_print(&all->section[i], clue_names[i].section, STALL_LINES, style, out);
 }
 
 void clues_json(const struct clues *all, struct json_writer *j)

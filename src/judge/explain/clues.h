@@ -4,6 +4,7 @@
 #define DRD_EXPLAIN_CLUES_H
 
 #include "explain/reason.h"
+#include "explain/sections.h"
 
 struct conclusion;
 struct conclusion_run;
@@ -22,7 +23,8 @@ struct clues {
 };
 
 extern const struct clue_names {
-    const char *label, *key, *title; /* in text, in JSON, on the page */
+    enum section section;
+    const char *key, *title; /* in JSON, on the page */
 } clue_names[CLUE_SECTIONS];
 
 /* Call it after the stalls and the account are made. NULL: there are none. */

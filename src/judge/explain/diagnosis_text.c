@@ -16,9 +16,9 @@ struct words {
     char text[400];
 };
 
-__attribute__((format(printf, 3, 4))) static void say(struct account *a, const char *label, const char *format, ...)
+__attribute__((format(printf, 3, 4))) static void say(struct account *a, enum section section, const char *format, ...)
 {
-    struct account_line *line = account_add_line(a, label, "");
+    struct account_line *line = account_add_line(a, section, "");
     if (!line)
         return;
     va_list arguments;
@@ -103,11 +103,12 @@ static void stack_tell(struct account *a, const struct diagnosis *d, enum excerp
         outermost--;
     const struct diagnosis_frame *f = &s->frame[caller];
     if (outermost == caller)
-        say(a, "", "called by %s", frame_name(d, f).text);
+        say(a, SECTION_CONTINUED, "called by %s", frame_name(d, f).text);
     else if (s->test.line)
-        say(a, "", "called by %s, from %s", frame_name(d, f).text, line_name(a, &s->test).text);
+        say(a, SECTION_CONTINUED, "called by %s, from %s", frame_name(d, f).text, line_name(a, &s->test).text);
     else
-        say(a, "", "called by %s, from %s", frame_name(d, f).text, function_name(d, s->frame[outermost].function).text);
+        say(a, SECTION_CONTINUED, "called by %s, from %s", frame_name(d, f).text,
+            function_name(d, s->frame[outermost].function).text);
     source_tell(a, EXCERPT_CALLER, f, 0);
 }
 
@@ -166,14 +167,14 @@ static void early_read_tell(struct account *a, const struct diagnosis *d)
         if (!strcmp(r->early.frame[i].function, d->wait.stack.frame[0].function))
             test = &r->early.frame[i];
     if (diagnosis_is_same_line(test, read))
-        say(a, "TOO EARLY", "At %s, %s %s a value.", line_name(a, test).text, tester(a), verb);
+        say(a, SECTION_TOO_EARLY, "At %s, %s %s a value.", line_name(a, test).text, tester(a), verb);
     else
-        say(a, "TOO EARLY", "At %s, %s %s a value in %s.", line_name(a, test).text, tester(a), verb,
+        say(a, SECTION_TOO_EARLY, "At %s, %s %s a value in %s.", line_name(a, test).text, tester(a), verb,
             frame_name(d, read).text);
     if (!diagnosis_is_same_line(test, read))
         source_tell(a, EXCERPT_CALLER, test, 0);
     source_tell(a, EXCERPT_EARLY, read, r->early.task);
-    say(a, "LATER", "%s changed it %s later%s.", side_name(d, r, &r->late).text, duration(r->gap_ns).text,
+    say(a, SECTION_LATER, "%s changed it %s later%s.", side_name(d, r, &r->late).text, duration(r->gap_ns).text,
         change_words(a, r, EXCERPT_LATE).text);
     stack_tell(a, d, EXCERPT_LATE, &r->late);
 }
@@ -182,10 +183,10 @@ static void order_tell(struct account *a, const struct diagnosis *d)
 {
     const struct diagnosis_race *r = &d->race;
     const bool is_write = r->kind == RACE_LATE_WRITE;
-    say(a, "ORDER", "%s %s a value during the delay%s.", side_name(d, r, &r->early).text, is_write ? "used" : "changed",
-        is_write ? "" : change_words(a, r, EXCERPT_EARLY).text);
+    say(a, SECTION_ORDER, "%s %s a value during the delay%s.", side_name(d, r, &r->early).text,
+        is_write ? "used" : "changed", is_write ? "" : change_words(a, r, EXCERPT_EARLY).text);
     stack_tell(a, d, EXCERPT_EARLY, &r->early);
-    say(a, "LATER", "%s %s it %s later%s.", side_name(d, r, &r->late).text, is_write ? "changed" : "read",
+    say(a, SECTION_LATER, "%s %s it %s later%s.", side_name(d, r, &r->late).text, is_write ? "changed" : "read",
         duration(r->gap_ns).text, is_write ? change_words(a, r, EXCERPT_LATE).text : "");
     stack_tell(a, d, EXCERPT_LATE, &r->late);
 }
@@ -193,9 +194,9 @@ static void order_tell(struct account *a, const struct diagnosis *d)
 static void stale_tell(struct account *a, const struct diagnosis *d)
 {
     const struct diagnosis_race *r = &d->stale;
-    say(a, "STALE", "%s read a value before the delay.", side_name(d, r, &r->early).text);
+    say(a, SECTION_STALE, "%s read a value before the delay.", side_name(d, r, &r->early).text);
     source_tell(a, EXCERPT_STALE, &r->early.frame[0], r->early.task);
-    say(a, "", "%s changed it during the delay%s.", side_name(d, r, &r->late).text,
+    say(a, SECTION_CONTINUED, "%s changed it during the delay%s.", side_name(d, r, &r->late).text,
         change_words(a, r, EXCERPT_CHANGE).text);
     stack_tell(a, d, EXCERPT_CHANGE, &r->late);
 }
@@ -204,13 +205,14 @@ static void timer_tell(struct account *a, const struct diagnosis *d)
 {
     const struct diagnosis_timer *t = &d->timer;
     struct diagnosis_stack stack = t->stack;
-    say(a, "TIMER", "A %s of %s %sended too soon, in %s.", t->is_sleep ? "sleep" : "timer", duration(t->ns).text,
+    say(a, SECTION_TIMER, "A %s of %s %sended too soon, in %s.", t->is_sleep ? "sleep" : "timer", duration(t->ns).text,
         t->longer_ns ? "" : "probably ", users_part(d, &stack).text);
     stack_tell(a, d, EXCERPT_TIMER, &stack);
     if (*t->runs)
-        say(a, "", "It ran %s.", function_name(d, t->runs).text);
+        say(a, SECTION_CONTINUED, "It ran %s.", function_name(d, t->runs).text);
     if (!t->longer_ns)
-        say(a, "", "The failure begins with the delay that lets it expire. But making only it longer did not help.");
+        say(a, SECTION_CONTINUED,
+            "The failure begins with the delay that lets it expire. But making only it longer did not help.");
 }
 
 static void input_tell(struct account *a, const struct diagnosis *d)
@@ -224,9 +226,9 @@ static void input_tell(struct account *a, const struct diagnosis *d)
         [INPUT_CLOCK] = "The failure depends on the time of day that was read here:",
         [INPUT_FULL_SECOND] = "A full second began between these two reads of the clock:",
     };
-    say(a, d->input.kind >= INPUT_CLOCK ? "CLOCK" : "RANDOM", "%s", headline[d->input.kind]);
+    say(a, d->input.kind >= INPUT_CLOCK ? SECTION_CLOCK : SECTION_RANDOM, "%s", headline[d->input.kind]);
     for (const struct diagnosis_stack *s = d->input.site; s < d->input.site + d->input.sites; s++) {
-        say(a, "", "%s", frame_name(d, &s->frame[0]).text);
+        say(a, SECTION_CONTINUED, "%s", frame_name(d, &s->frame[0]).text);
         stack_tell(a, d, EXCERPT_INPUT, s);
     }
 }
@@ -237,16 +239,16 @@ static void wait_tell(struct account *a, const struct diagnosis *d)
     const struct diagnosis_frame *at = &w->stack.frame[0];
     const bool is_in_helper = w->stack.test.line && !diagnosis_is_same_line(&w->stack.test, at);
     if (is_in_helper)
-        say(a, "PASSES", "if %s waits before %s:%u, in the call at %s.", tester(a), at->file, at->line,
+        say(a, SECTION_PASSES, "if %s waits before %s:%u, in the call at %s.", tester(a), at->file, at->line,
             line_name(a, &w->stack.test).text);
     else
-        say(a, "PASSES", "if %s waits before %s.", tester(a), line_name(a, at).text);
+        say(a, SECTION_PASSES, "if %s waits before %s.", tester(a), line_name(a, at).text);
     if (d->race.kind != RACE_READ_TOO_EARLY || !diagnosis_is_same_line(&d->race.early.test, at))
         source_tell(a, EXCERPT_WAIT, at, 0);
 
     const bool may_be_chance = w->without.runs && w->without.passed + 1 >= w->without.runs;
-    say(a, "", "%u of %u reruns passed with the wait, and %u of %u without it%s.", w->with.passed, w->with.runs,
-        w->without.passed, w->without.runs, may_be_chance ? ", so this may be chance" : "");
+    say(a, SECTION_CONTINUED, "%u of %u reruns passed with the wait, and %u of %u without it%s.", w->with.passed,
+        w->with.runs, w->without.passed, w->without.runs, may_be_chance ? ", so this may be chance" : "");
 }
 
 static void passes_tell(struct account *a, const struct diagnosis *d)
@@ -256,12 +258,13 @@ static void passes_tell(struct account *a, const struct diagnosis *d)
     if (has_wait)
         wait_tell(a, d);
     if (has_timer)
-        say(a, has_wait ? "" : "PASSES", "%s that %s lasts %s.", has_wait ? "It also passes if" : "if",
-            d->timer.is_sleep ? "sleep" : "timer", duration(d->timer.longer_ns).text);
+        say(a, has_wait ? SECTION_CONTINUED : SECTION_PASSES, "%s that %s lasts %s.",
+            has_wait ? "It also passes if" : "if", d->timer.is_sleep ? "sleep" : "timer",
+            duration(d->timer.longer_ns).text);
     if (has_wait || has_timer)
-        say(a, "", "Such a change can also hide a bug in the code under test.");
+        say(a, SECTION_CONTINUED, "Such a change can also hide a bug in the code under test.");
     if (!has_wait && d->wait.lines_tried && !d->input.kind)
-        say(a, "NO WAIT", "A wait did not help before any of %u lines of %s.", d->wait.lines_tried, tester(a));
+        say(a, SECTION_NO_WAIT, "A wait did not help before any of %u lines of %s.", d->wait.lines_tried, tester(a));
 }
 
 void diagnosis_tell_cause(struct account *a, const struct diagnosis *d)
@@ -270,7 +273,7 @@ void diagnosis_tell_cause(struct account *a, const struct diagnosis *d)
         input_tell(a, d);
     const bool has_deadlock = a->verdict && hangs_event(a->verdict->hangs);
     if (d->never.ns && !has_deadlock)
-        say(a, "NEVER", "What %s waits for at %s does not come, even in %s more.", tester(a),
+        say(a, SECTION_NEVER, "What %s waits for at %s does not come, even in %s more.", tester(a),
             line_name(a, &d->never.frame).text, duration(d->never.ns).text);
     const bool is_timer_first = d->timer.stack.frames && !d->wait.stack.frames;
     if (is_timer_first)
@@ -297,18 +300,19 @@ static void delay_tell(struct account *a, const struct diagnosis *d, const struc
         return;
     const struct words where = users_part(d, &stack);
     if (s->test.line)
-        say(a, "", "The reruns delayed %s itself for %s, in %s.", tester(a), duration(delay->ns).text, where.text);
+        say(a, SECTION_CONTINUED, "The reruns delayed %s itself for %s, in %s.", tester(a), duration(delay->ns).text,
+            where.text);
     else
-        say(a, "", "The reruns delayed a %s for %s, in %s.", d->is_go ? "goroutine" : "thread",
+        say(a, SECTION_CONTINUED, "The reruns delayed a %s for %s, in %s.", d->is_go ? "goroutine" : "thread",
             duration(delay->ns).text, where.text);
     stack_tell(a, d, EXCERPT_DELAY, s);
 
     if (s->test.line || !delay->test_to.line)
         return;
     if (!delay->test_from.line || diagnosis_is_same_line(&delay->test_from, &delay->test_to))
-        say(a, "", "Meanwhile %s was at %s.", tester(a), line_name(a, &delay->test_to).text);
+        say(a, SECTION_CONTINUED, "Meanwhile %s was at %s.", tester(a), line_name(a, &delay->test_to).text);
     else
-        say(a, "", "Meanwhile %s went from %s to %s.", tester(a), line_name(a, &delay->test_from).text,
+        say(a, SECTION_CONTINUED, "Meanwhile %s went from %s to %s.", tester(a), line_name(a, &delay->test_from).text,
             line_name(a, &delay->test_to).text);
 }
 
@@ -328,12 +332,12 @@ static void threshold_tell(struct account *a, const struct diagnosis *d)
 {
     const char *which = d->delays > 1 ? "at the first place" : "there";
     if (d->survives_ns)
-        say(a, "", "It passes with a delay of %s %s, and fails with %s.", duration(d->survives_ns).text, which,
-            duration(d->fails_ns).text);
+        say(a, SECTION_CONTINUED, "It passes with a delay of %s %s, and fails with %s.", duration(d->survives_ns).text,
+            which, duration(d->fails_ns).text);
     else
-        say(a, "", "Even a delay of %s %s is enough.", duration(d->fails_ns).text, which);
+        say(a, SECTION_CONTINUED, "Even a delay of %s %s is enough.", duration(d->fails_ns).text, which);
     if (d->survives_ns >= BUSY_MACHINE_NS)
-        say(a, "", "So the failure needs a slow or busy machine%s.",
+        say(a, SECTION_CONTINUED, "So the failure needs a slow or busy machine%s.",
             d->is_from_recording ? ", or DRD's own cost while recording" : "");
 }
 
@@ -352,28 +356,28 @@ static void factors_tell(struct account *a, const struct diagnosis *d)
     }
 
     if (all.passed)
-        say(a, "RERUNS", "Passed%s: %s.", d->delays ? " despite the delay" : "", text);
+        say(a, SECTION_RERUNS, "Passed%s: %s.", d->delays ? " despite the delay" : "", text);
     else if (all.runs && d->delays)
-        say(a, "RERUNS",
+        say(a, SECTION_RERUNS,
             "The delay decides: all %u reruns with another schedule, other random bytes or another time of "
             "day failed too.",
             all.runs);
     else if (all.runs)
-        say(a, "RERUNS",
+        say(a, SECTION_RERUNS,
             "All %u reruns with another schedule, other random bytes or another time of day failed too. "
             "In the simulator this failure is not flaky.",
             all.runs);
     if (d->is_from_recording)
-        say(a, used ? "" : "RERUNS", "This run repeats a recorded failure in the simulator.");
+        say(a, used ? SECTION_CONTINUED : SECTION_RERUNS, "This run repeats a recorded failure in the simulator.");
     if (!d->is_complete)
-        say(a, used ? "" : "RERUNS", "drd shrink was stopped before it had run all experiments.");
+        say(a, used ? SECTION_CONTINUED : SECTION_RERUNS, "drd shrink was stopped before it had run all experiments.");
 }
 
 void diagnosis_tell_delays(struct account *a, const struct diagnosis *d)
 {
     for (size_t i = 0; i < d->delays; i++) {
         if (i && is_same_delay(&d->delay[i - 1], &d->delay[i]))
-            say(a, "", "They delayed it once more at that line, for %s.", duration(d->delay[i].ns).text);
+            say(a, SECTION_CONTINUED, "They delayed it once more at that line, for %s.", duration(d->delay[i].ns).text);
         else
             delay_tell(a, d, &d->delay[i]);
     }

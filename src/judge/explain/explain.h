@@ -159,7 +159,7 @@ const char *verdict_site_id(const struct verdict *v);    /* "socket_write"; NULL
 const char *verdict_site_words(const struct verdict *v); /* "socket write"; the same */
 void verdict_fold(const char *text, size_t width, FILE *out); /* fold.c: wraps long lines */
 /* Sections of verdict_print. */
-void verdict_label(const char *label, const struct verdict_style *style, FILE *out); /* "" continues a section */
+void verdict_label(enum section section, const struct verdict_style *style, FILE *out);
 void verdict_cause_print(const struct verdict *v, const struct verdict_style *style, FILE *out);
 void verdict_source_print(const struct verdict *v, const struct verdict_style *style, FILE *out);
 void verdict_chain_print(const struct verdict *v, const struct verdict_style *style, FILE *out);

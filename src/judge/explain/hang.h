@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "explain/fingerprint.h"
+#include "explain/sections.h"
 #include "waits/waits.h"
 #include "source/excerpt.h"
 #include "util/json.h"
@@ -40,7 +41,7 @@ struct hang {
 };
 
 struct hang_line {
-    const char *label; /* "DEADLOCK", "BLOCKED", "LEAKED", "WAITING", or "" */
+    enum section section;
     unsigned indent;
     char *text;
     char event[96];                   /* "" if it has none */
@@ -86,8 +87,8 @@ void hang_title(const struct hang *h, char *out, size_t size); /* "deadlock in a
 /* One line about all->forsaken. False if there is none. */
 bool hangs_forsaken_text(const struct hangs *all, char *out, size_t size);
 const char *hangs_event(const struct hangs *all); /* where the deadlock was complete; NULL if there is none */
-/* Prints WAITING, or for the label DEADLOCK all other sections. */
-void hangs_print(const struct hangs *all, const char *label, const struct verdict_style *style, FILE *out);
+/* Prints WAITING, or for SECTION_DEADLOCK all other sections. */
+void hangs_print(const struct hangs *all, enum section section, const struct verdict_style *style, FILE *out);
 void hangs_json(const struct hangs *all, struct json_writer *j); /* the key "hangs" of an open object */
 
 #endif

@@ -89,10 +89,10 @@ void hang_title(const struct hang *h, char *out, size_t size)
 /* ---- lines ---- */
 
 /* Takes `text` over. */
-static struct hang_line *line_add(struct hangs *all, const char *label, unsigned indent, char *text)
+static struct hang_line *line_add(struct hangs *all, enum section section, unsigned indent, char *text)
 {
     struct hang_line *line = ARRAY_ADD(all->line, all->lines);
-    *line = (struct hang_line){.label = label, .indent = indent};
+    *line = (struct hang_line){.section = section, .indent = indent};
     line->text = text;
     return line;
 }
@@ -157,14 +157,15 @@ static void say_waiter(struct hangs *all, const struct hang *h, const struct wai
                  reason_duration_text(h->waits.time - w->since_time, span));
     else
         snprintf(verb, sizeof verb, "%s", is_plural ? "wait" : "waits");
-    line_add(all, "", 0,
+    line_add(all, SECTION_CONTINUED, 0,
              xasprintf("%s %" PRIu64 "%s %s%s%s", w->unit ? units[w->unit].words : noun_of(h), w->id, more, verb,
                        waiter_words(w), w->is_timed ? ", with a timeout" : ""));
 
     /* A test often waits in a helper, and then its own line says more. */
     const size_t own = waiter_own_frame(w);
     for (size_t i = 0; i < w->frames && (i < frames || i <= own); i++) {
-        line_add(all, "", 2, xasprintf("%s %s", i ? "called by" : "in", place_text(&w->frame[i], place)));
+        line_add(all, SECTION_CONTINUED, 2,
+                 xasprintf("%s %s", i ? "called by" : "in", place_text(&w->frame[i], place)));
         if (i == own)
             place_show(all, h, EXCERPT_WAITER, &w->frame[i], w->unit ? NULL : &w->id);
         else if (i > own && strstr(w->frame[i].function, ".Test"))
@@ -172,7 +173,7 @@ static void say_waiter(struct hangs *all, const struct hang *h, const struct wai
     }
     for (const struct wait_link *link = w->link; link < w->link + w->links; link++) {
         bool has_place = *link->frame.object;
-        line_add(all, "", 2,
+        line_add(all, SECTION_CONTINUED, 2,
                  xasprintf("%s %" PRIu64 " %s%s%s%s", noun_of(h), link->who, link->has_ended ? "(ended) " : "",
                            roles[link->role].words, has_place ? roles[link->role].place : "",
                            has_place ? place_text(&link->frame, place) : ""));
@@ -180,9 +181,9 @@ static void say_waiter(struct hangs *all, const struct hang *h, const struct wai
             place_show(all, h, EXCERPT_HOLDER, &link->frame, link_visitor(h, link));
     }
     if (w->has_no_waker)
-        line_add(all, "", 2, xstrdup(no_waker_text(w->kind)));
+        line_add(all, SECTION_CONTINUED, 2, xstrdup(no_waker_text(w->kind)));
     if (*w->started.object)
-        line_add(all, "", 2, xasprintf("started in %s", place_text(&w->started, place)));
+        line_add(all, SECTION_CONTINUED, 2, xasprintf("started in %s", place_text(&w->started, place)));
 }
 
 static char *deadlock_headline(const struct hang *h)
@@ -202,7 +203,7 @@ static char *deadlock_headline(const struct hang *h)
 static void say_deadlock(struct hangs *all, const struct hang *h)
 {
     const struct deadlock *d = &h->deadlock;
-    struct hang_line *line = line_add(all, "DEADLOCK", 0, deadlock_headline(h));
+    struct hang_line *line = line_add(all, SECTION_DEADLOCK, 0, deadlock_headline(h));
     /* Goroutines were seen to wait after that event. A thread is in its wait at that event. */
     bool is_after = h->waits.is_go && d->since + 1 < h->waits.event;
     if (d->since)
@@ -236,7 +237,7 @@ static void say_leaked(struct hangs *all, const struct hang *h)
     if (!total)
         return;
 
-    line_add(all, "LEAKED", 0,
+    line_add(all, SECTION_LEAKED, 0,
              xasprintf("%" PRIu64 "%s goroutine%s of %s had not ended:", total, h->deadlock.kind ? " more" : "",
                        total == 1 ? "" : "s", h->process->node));
     size_t shown = 0;
@@ -249,7 +250,7 @@ static void say_leaked(struct hangs *all, const struct hang *h)
         }
     }
     if (total)
-        line_add(all, "", 0, xasprintf("and %" PRIu64 " more (drd explain --json)", total));
+        line_add(all, SECTION_CONTINUED, 0, xasprintf("and %" PRIu64 " more (drd explain --json)", total));
 }
 
 bool hangs_forsaken_text(const struct hangs *all, char *out, size_t size)
@@ -269,7 +270,7 @@ static void say_forsaken(struct hangs *all, const struct hang *h)
         if (!waiter_is_forsaken(w, h->waits.time) || shown++ >= WAITING_SHOWN / 2)
             continue;
         if (shown == 1)
-            line_add(all, "BLOCKED", 0,
+            line_add(all, SECTION_BLOCKED, 0,
                      xasprintf("In %s, all goroutines that received from a channel have ended, and a sender waits.",
                                h->process->node));
         say_waiter(all, h, w, 2);
@@ -309,7 +310,7 @@ static void say_waiting(struct hangs *all, const struct hang *h)
             if (rank[i] != wanted)
                 continue;
             if (!shown)
-                line_add(all, "WAITING", 0, xasprintf("In %s:", h->process->node));
+                line_add(all, SECTION_WAITING, 0, xasprintf("In %s:", h->process->node));
             if (shown++ < (all->deadlock ? WAITING_SHOWN / 2 : WAITING_SHOWN))
                 say_waiter(all, h, &h->waits.waiter[i], 2);
             else
@@ -318,9 +319,10 @@ static void say_waiting(struct hangs *all, const struct hang *h)
     }
     free(rank);
     if (more)
-        line_add(all, "", 0, xasprintf("and %" PRIu64 " more (drd explain --json)", more));
+        line_add(all, SECTION_CONTINUED, 0, xasprintf("and %" PRIu64 " more (drd explain --json)", more));
     if (*h->waits.note && (shown || h->is_awaited || h->waits.is_leak))
-        line_add(all, shown ? "" : "WAITING", 0, xasprintf("%s: %s", h->process->node, h->waits.note));
+        line_add(all, shown ? SECTION_CONTINUED : SECTION_WAITING, 0,
+                 xasprintf("%s: %s", h->process->node, h->waits.note));
 }
 
 /* Whether it has the same deadlock as the process that is shown first. */
@@ -336,7 +338,7 @@ void hangs_say(struct hangs *all)
         say_deadlock(all, all->deadlock);
     for (const struct hang *h = all->item; h < end; h++)
         if (is_repeat(all, h))
-            line_add(all, "", 0, xasprintf("%s has the same deadlock.", h->process->node));
+            line_add(all, SECTION_CONTINUED, 0, xasprintf("%s has the same deadlock.", h->process->node));
     for (const struct hang *h = all->item; h < end; h++)
         if (h->deadlock.kind && h != all->deadlock && !is_repeat(all, h))
             say_deadlock(all, h);
@@ -354,16 +356,16 @@ const char *hangs_event(const struct hangs *all)
     return all && all->names_failure && *all->line[0].event ? all->line[0].event : NULL;
 }
 
-void hangs_print(const struct hangs *all, const char *label, const struct verdict_style *style, FILE *out)
+void hangs_print(const struct hangs *all, enum section section, const struct verdict_style *style, FILE *out)
 {
     bool is_wanted = false;
     for (size_t i = 0; all && i < all->lines; i++) {
         const struct hang_line *line = &all->line[i];
-        if (*line->label)
-            is_wanted = !strcmp(line->label, "WAITING") == !strcmp(label, "WAITING");
+        if (line->section)
+            is_wanted = (line->section == SECTION_WAITING) == (section == SECTION_WAITING);
         if (!is_wanted)
             continue;
-        verdict_label(line->label, style, out);
+        verdict_label(line->section, style, out);
         fprintf(out, "%*s", (int)line->indent, "");
         text_plain(line->text, out);
         if (*line->event) {

@@ -143,18 +143,18 @@ static void summarize(struct account *a, const struct conclusion *c, const struc
 
 /* ---- words ---- */
 
-#define SAY(a, label, event, ...)                                                                                      \
+#define SAY(a, section, event, ...)                                                                                    \
     do {                                                                                                               \
-        struct account_line *said = line_add(a, label, event);                                                         \
+        struct account_line *said = line_add(a, section, event);                                                       \
         snprintf(said->text, sizeof said->text, __VA_ARGS__);                                                          \
     } while (0)
 
 /* If the account is full, its last line is replaced. */
-static struct account_line *line_add(struct account *a, const char *label, const char *event)
+static struct account_line *line_add(struct account *a, enum section section, const char *event)
 {
     a->lines += a->lines < ACCOUNT_LINES;
     struct account_line *l = &a->line[a->lines - 1];
-    l->label = label;
+    l->section = section;
     l->excerpt = NULL;
     snprintf(l->event, sizeof l->event, "%s", event);
     return l;
@@ -186,8 +186,8 @@ static void needed_tell(struct account *a)
 {
     const struct account_holds *h = &a->holds;
     char *places = places_text(h->last, h->lasts);
-    SAY(a, "HOLDS", h->event[0], "Fails when %s delayed %s%s%s.", h->count == 1 ? "a thread is" : "threads are", places,
-        *h->other ? ", while another runs " : "", h->other);
+    SAY(a, SECTION_HOLDS, h->event[0], "Fails when %s delayed %s%s%s.", h->count == 1 ? "a thread is" : "threads are",
+        places, *h->other ? ", while another runs " : "", h->other);
     free(places);
 }
 
@@ -196,12 +196,13 @@ static void last_tell(struct account *a)
     const struct account_holds *h = &a->holds;
     char length[TEXT_MAX];
     if (h->count == 1)
-        SAY(a, "HOLDS", "", "DRD delayed a thread once before the failure:");
+        SAY(a, SECTION_HOLDS, "", "DRD delayed a thread once before the failure:");
     else
-        SAY(a, "HOLDS", "", "DRD delayed threads %zu times before the failure. The last places:", h->count);
+        SAY(a, SECTION_HOLDS, "", "DRD delayed threads %zu times before the failure. The last places:", h->count);
     for (size_t i = h->lasts; i--;) {
         char *place = places_text(&h->last[i], 1);
-        SAY(a, "", h->event[i], "%s, for %s", place, text_duration(h->last[i].ns, length, sizeof length));
+        SAY(a, SECTION_CONTINUED, h->event[i], "%s, for %s", place,
+            text_duration(h->last[i].ns, length, sizeof length));
         free(place);
     }
 }
@@ -219,15 +220,15 @@ void holds_tell(struct account *a, const struct conclusion *c, const struct conc
     else
         last_tell(a);
     if (!a->diagnosis && !h->are_needed)
-        SAY(a, "", "", "drd shrink finds the delay that matters, and why it does.");
+        SAY(a, SECTION_CONTINUED, "", "drd shrink finds the delay that matters, and why it does.");
     if (a->diagnosis && a->diagnosis->fails_ns) /* The diagnosis tells how long a delay has to be. */
         return;
     if (h->may_cause_timeout)
-        SAY(a, "", "",
+        SAY(a, SECTION_CONTINUED, "",
             "The timeout occurred while DRD delayed threads for up to %s. These delays may be its only cause.",
             text_duration(h->longest, length, sizeof length));
     else if (h->longest > SCHEDULE_SHORT_MOST)
-        SAY(a, "", "", "The longest delay was %s. That alone can fail a test with a tight deadline.",
+        SAY(a, SECTION_CONTINUED, "", "The longest delay was %s. That alone can fail a test with a tight deadline.",
             text_duration(h->longest, length, sizeof length));
 }
 

@@ -156,7 +156,7 @@ void inside_print(const struct verdict *v, const struct verdict_style *style, FI
     if (!r)
         return;
 
-    verdict_label("FAULTS", style, out);
+    verdict_label(SECTION_FAULTS, style, out);
     fprintf(out, "DRD injected %zu fault%s inside the process, so the test's own checks do not count.\n", r->faults,
             r->faults == 1 ? "" : "s");
     for (size_t i = r->faults > PRINTED_MOST ? r->faults - PRINTED_MOST : 0; !r->are_in_chain && i < r->faults; i++) {
@@ -164,7 +164,7 @@ void inside_print(const struct verdict *v, const struct verdict_style *style, FI
         char text[SENTENCE_MAX];
         char event[RAFT_NODE_NAME + 32];
         event_of(v, &r->fault[i], event, sizeof event);
-        verdict_label("", style, out);
+        verdict_label(SECTION_CONTINUED, style, out);
         text_plain(sentence_text(&says, text, sizeof text), out);
         fputs("   ", out);
         text_plain(event, out);
@@ -172,7 +172,7 @@ void inside_print(const struct verdict *v, const struct verdict_style *style, FI
     }
     if (!v->fingerprint.algorithm || r->faults < 2)
         return;
-    verdict_label("", style, out);
+    verdict_label(SECTION_CONTINUED, style, out);
     fputs(r->are_needed ? "Without any one of them, the failure did not occur.\n"
                         : "drd shrink finds those that matter.\n",
           out);

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "explain/sections.h"
 #include "failure/problem.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
@@ -392,7 +393,7 @@ void key_events_print(const struct key_events *k, const char *strong, const char
 {
     if (!k->rows)
         return;
-    fprintf(out, "%sTIMELINE%s", strong, plain);
+    fprintf(out, "%s%s%s", strong, section_heading(SECTION_TIMELINE), plain);
     if (k->left_out)
         fprintf(out, "   %zu more fault%s not shown (drd report draws all)", k->left_out,
                 k->left_out == 1 ? ", stop or restart is" : "s, stops and restarts are");

@@ -68,7 +68,7 @@ static void line_add(struct account *a, const struct conclusion_run *run, uint32
         snprintf(time, sizeof time, "%.3f s  ", p->time > begin ? (double)(p->time - begin) / 1e9 : 0);
         account_name_event(run, process, p->event, event, sizeof event);
     }
-    struct account_line *l = account_add_line(a, shown ? "" : "PANICS", event);
+    struct account_line *l = account_add_line(a, shown ? SECTION_CONTINUED : SECTION_PANICS, event);
     if (l)
         snprintf(l->text, sizeof l->text, "%s%s", time, text);
 }

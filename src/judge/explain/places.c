@@ -5,7 +5,7 @@
 #include "explain/conclusion.h"
 #include "util/text.h"
 
-#define GUTTER 11 /* columns before the text, as under a label */
+#define GUTTER 11 /* columns before the text, as under a heading */
 #define SCREEN_WIDTH 80
 
 static void cause_want(struct verdict *v)
@@ -127,7 +127,7 @@ void place_print_excerpt(const struct excerpt *x, const struct verdict_style *st
     if (!x->called_by)
         return;
 
-    verdict_label("", style, out);
+    verdict_label(SECTION_CONTINUED, style, out);
     fputs("called by ", out);
     text_plain(verdict_function_name(&x->caller).text, out);
     fputs("  ", out);
@@ -141,7 +141,7 @@ void places_print_note(const struct verdict *v, const struct verdict_style *styl
     for (size_t i = 0; i < v->excerpts.count; i++) {
         const struct excerpt *x = v->excerpts.item[i];
         if (x->is_wanted && x->lines && x->is_from_checkout) {
-            verdict_label("NOTE", style, out);
+            verdict_label(SECTION_NOTE, style, out);
             fputs("The source lines are from this checkout. The run may be of another version.\n", out);
             return;
         }

@@ -4,14 +4,8 @@
 #include "explain/explain.h"
 #include "util/text.h"
 
-#define LABEL "%-11s"
 #define CURVE 10
 #define TRIED_SHOWN 6
-
-static void print_label(const char *label, const struct verdict_style *style, FILE *out)
-{
-    fprintf(out, "%s" LABEL "%s", style->strong, label, style->plain);
-}
 
 static unsigned runs_all(const struct proof *p)
 {
@@ -69,11 +63,11 @@ static void print_tried(const struct proof *p, const struct verdict_style *style
         if (p->state == PROOF_PROVED && i == p->proving)
             continue;
         if (shown == TRIED_SHOWN) {
-            print_label("", style, out);
+            verdict_label(SECTION_CONTINUED, style, out);
             fprintf(out, "and more (drd explain --json)\n");
             return;
         }
-        print_label("", style, out);
+        verdict_label(SECTION_CONTINUED, style, out);
         fputs(shown++ ? "       " : "tried  ", out);
         print_trial(&p->trial[i], out);
     }
@@ -84,7 +78,7 @@ static void print_end(const struct proof_trial *t, const struct verdict_style *s
 {
     if (t->changed.passed == t->changed.runs)
         return;
-    print_label("", style, out);
+    verdict_label(SECTION_CONTINUED, style, out);
     fprintf(out, "each of these runs continued past that point%s; the command succeeded in %u\n",
             t->decision ? "" : ", and the rule was not broken", t->changed.passed);
 }
@@ -110,7 +104,7 @@ static void print_whatif(const struct proof_trial *t, const char *run, const str
     snprintf(option, sizeof option, "%s", t->option);
     if (style->redacted || !are_options(t->option))
         return;
-    print_label("", style, out);
+    verdict_label(SECTION_CONTINUED, style, out);
     fputs("drd whatif ", out);
     text_shell(run, out);
     while ((word = strsep(&rest, " "))) {
@@ -127,7 +121,7 @@ static void print_proof(const struct proof *p, const char *run, const struct ver
 {
     char words[2 * PROOF_WORDS];
     proof_words(p, words, sizeof words);
-    print_label("PROOF", style, out);
+    verdict_label(SECTION_PROOF, style, out);
     fputs(p->state == PROOF_PROVED ? style->good : "", out);
     text_plain(words, out);
     fprintf(out, "%s%s\n", p->state == PROOF_PROVED ? style->plain : "", p->stopped ? " (stopped early)" : "");
@@ -164,10 +158,10 @@ static void print_decided(const struct proof *p, const struct verdict_style *sty
 {
     if (!p->points)
         return;
-    print_label("DECIDED", style, out);
+    verdict_label(SECTION_DECIDED, style, out);
     fprintf(out, "share of runs that still fail when resumed from each step with new seeds\n");
     for (size_t i = 0; i < p->points; i++) {
-        print_label("", style, out);
+        verdict_label(SECTION_CONTINUED, style, out);
         print_point(&p->point[i], out);
     }
 }

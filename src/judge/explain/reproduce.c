@@ -41,7 +41,7 @@ static const char *node_event(const struct verdict *v)
         return event;
 
     const struct account *a = v->account;
-    for (size_t i = 0; i < a->lines && (!i || !*a->line[i].label); i++) {
+    for (size_t i = 0; i < a->lines && (!i || !a->line[i].section); i++) {
         if (is_of_node(v, a->line[i].event))
             return a->line[i].event;
     }

@@ -134,24 +134,24 @@ static void print_frame(const struct replay_frame *f, bool with_place, FILE *out
 void verdict_source_print(const struct verdict *v, const struct verdict_style *style, FILE *out)
 {
     const size_t first = verdict_frame_first(v);
-    const char *label = "SOURCE";
+    enum section section = SECTION_SOURCE;
     if (v->frames) {
-        verdict_label(label, style, out);
+        verdict_label(section, style, out);
         for (size_t i = first; i < v->frames && i < first + FRAMES_SHOWN; i++) {
             fputs(i > first ? " <- " : "", out);
             print_frame(&v->frame[i], i == first, out);
         }
         fputc('\n', out);
         place_print_excerpt(v->excerpt, style, out);
-        label = "";
+        section = SECTION_CONTINUED;
     }
     if (verdict_site_words(v)) {
-        verdict_label(label, style, out);
+        verdict_label(section, style, out);
         fprintf(out, "%sThis is the stack of the %s. The bug may be elsewhere.%s\n", style->faint,
                 verdict_site_words(v), style->plain);
     }
     if (*v->frames_note && !(v->frames && v->frame[first].line)) {
-        verdict_label(label, style, out);
+        verdict_label(section, style, out);
         text_plain(v->frames_note, out);
         fputc('\n', out);
     }

@@ -34,7 +34,7 @@ static void quote_print(const struct verdict *v, const struct http_quote *q, con
     size_t length = strlen(q->value);
     while (length && q->value[length - 1] == '\n')
         length--;
-    verdict_label("", style, out);
+    verdict_label(SECTION_CONTINUED, style, out);
     text_plain(q->request, out);
     if (q->status == 404)
         fprintf(out, " %s 404", verb);
@@ -49,11 +49,11 @@ void stale_lead_print(const struct verdict *v, const struct verdict_style *style
 {
     if (!v->stale_read)
         return;
-    verdict_label("LEAD", style, out);
+    verdict_label(SECTION_LEAD, style, out);
     fputs("likely a stale read: it began after this write was acknowledged, and missed it\n", out);
     quote_print(v, &v->stale_read->missed_write, "wrote", style, out);
     quote_print(v, &v->stale_read->read, "returned", style, out);
-    verdict_label("", style, out);
+    verdict_label(SECTION_CONTINUED, style, out);
     fputs("A node must confirm its leadership and apply what is committed before it reads.\n", out);
 }
 

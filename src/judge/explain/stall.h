@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "explain/reason.h"
+#include "explain/sections.h"
 #include "raft/rule.h"
 #include "raft/stall.h"
 #include "util/json.h"
@@ -52,10 +53,10 @@ void stall_add_deadlock(struct stall *s, const char *node, const char *title);
 
 /* stall_print.c. The functions that take `all` accept NULL. */
 const char *stall_kind_id(const struct stall *s); /* "no_leader" */
-const char *stall_label(const struct stall *s);   /* "STUCK", "STALL", "ELECTION" or "BEHIND" */
-const char *stall_title(const struct stall *s);   /* the same for all runs with this stall */
-/* Prints at most `most` lines, the first one under the label. */
-void reasons_print(const struct reasons *all, const char *label, size_t most, const struct verdict_style *style,
+enum section stall_section(const struct stall *s);
+const char *stall_title(const struct stall *s); /* the same for all runs with this stall */
+/* Prints at most `most` lines, the first one under the heading. */
+void reasons_print(const struct reasons *all, enum section section, size_t most, const struct verdict_style *style,
                    FILE *out);
 void stalls_print(const struct stalls *all, const struct verdict_style *style, FILE *out);
 void stalls_json(const struct stalls *all, struct json_writer *j); /* the key "stalls" of an open object */

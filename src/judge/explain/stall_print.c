@@ -20,13 +20,13 @@ const char *stall_kind_id(const struct stall *s)
     return kinds[s->period.kind].id;
 }
 
-const char *stall_label(const struct stall *s)
+enum section stall_section(const struct stall *s)
 {
     if (s->period.kind == STALL_MEMBER)
-        return "BEHIND";
+        return SECTION_BEHIND;
     if (s->period.kind == STALL_LEADER_LOST)
-        return "ELECTION";
-    return s->period.is_open || s->is_failure ? "STUCK" : "STALL";
+        return SECTION_ELECTION;
+    return s->period.is_open || s->is_failure ? SECTION_STUCK : SECTION_STALL;
 }
 
 const char *stall_title(const struct stall *s)
@@ -36,12 +36,12 @@ const char *stall_title(const struct stall *s)
 
 /* ---- text ---- */
 
-void reasons_print(const struct reasons *all, const char *label, size_t most, const struct verdict_style *style,
+void reasons_print(const struct reasons *all, enum section section, size_t most, const struct verdict_style *style,
                    FILE *out)
 {
     size_t lines = 0;
     for (struct reason_line line = {0}; reasons_next_line(all, &line); lines++) {
-        verdict_label(lines ? "" : label, style, out);
+        verdict_label(lines ? SECTION_CONTINUED : section, style, out);
         if (lines == most) {
             fputs("and more (drd explain --json)\n", out);
             return;
@@ -59,19 +59,19 @@ void reasons_print(const struct reasons *all, const char *label, size_t most, co
 static void print_stall(const struct stall *s, const struct verdict_style *style, FILE *out)
 {
     char text[REASON_TEXT];
-    verdict_label(stall_label(s), style, out);
+    verdict_label(stall_section(s), style, out);
     text_plain(reasons_first_line(&s->headline, text, sizeof text), out);
     if (s->class)
         fprintf(out, "  %s[%s]%s", style->faint, raft_classes[s->class].id, style->plain);
     fputc('\n', out);
-    reasons_print(&s->cause, "CAUSE", STALL_LINES, style, out);
+    reasons_print(&s->cause, SECTION_CAUSE, STALL_LINES, style, out);
 }
 
 static void print_briefly(const struct stalls *all, const struct verdict_style *style, FILE *out)
 {
     const size_t others = all->count + all->more - 1;
     const struct stall_period *p = &all->item[0].period;
-    verdict_label("STALL", style, out);
+    verdict_label(SECTION_STALL, style, out);
     fprintf(out, "%s for %.1f s from %.1f s on", p->kind == STALL_NO_LEADER ? "No leader" : "No commit",
             (double)(p->to - p->from) / 1e9, (double)(p->from - all->begin) / 1e9);
     if (others)
@@ -89,7 +89,7 @@ void stalls_print(const struct stalls *all, const struct verdict_style *style, F
     }
 
     if (all->recovery) {
-        verdict_label("FAILED", style, out);
+        verdict_label(SECTION_FAILED, style, out);
         fprintf(out, "%sThe cluster did not recover within %.0f s after the last fault had healed.%s\n", style->bad,
                 (double)all->recovery / 1e9, style->plain);
     }

@@ -206,10 +206,11 @@ void states_cause(const struct states_difference *d, char *out, size_t size)
 
 /* ---- sections ---- */
 
-static void lines_print(const char *label, char *text, const char *color, const struct verdict_style *style, FILE *out)
+static void lines_print(enum section section, char *text, const char *color, const struct verdict_style *style,
+                        FILE *out)
 {
-    for (char *rest = text, *line; (line = strsep(&rest, "\n")) != NULL && *line; label = "") {
-        verdict_label(label, style, out);
+    for (char *rest = text, *line; (line = strsep(&rest, "\n")) != NULL && *line; section = SECTION_CONTINUED) {
+        verdict_label(section, style, out);
         fputs(color, out);
         text_plain(line, out);
         fprintf(out, "%s\n", *color ? style->plain : "");
@@ -228,7 +229,7 @@ static void others_print(const struct compared_states *s, const struct verdict_s
 {
     for (size_t i = 1; i < s->count && i <= ALSO_SHOWN; i++) {
         char *values = text_of(values_write, s->shown[i]);
-        verdict_label(i == 1 ? "ALSO" : "", style, out);
+        verdict_label(i == 1 ? SECTION_ALSO : SECTION_CONTINUED, style, out);
         fingerprint_print("", s->shown[i], " ", out);
         fprintf(out, "after %s %" PRIu64 "%s: ", unit(s->shown[i]), s->shown[i]->index,
                 states_culprit(s->shown[i])->origin == STATES_RESTORED ? " and a restore" : "");
@@ -236,10 +237,10 @@ static void others_print(const struct compared_states *s, const struct verdict_s
         fputc('\n', out);
         free(values);
         if (s->shown[i]->is_explained && states_culprit(s->shown[i])->origin == STATES_APPLIED)
-            lines_print("", text_of(cause_write, s->shown[i]), "", style, out);
+            lines_print(SECTION_CONTINUED, text_of(cause_write, s->shown[i]), "", style, out);
     }
     if (s->count > ALSO_SHOWN + 1) {
-        verdict_label("", style, out);
+        verdict_label(SECTION_CONTINUED, style, out);
         fprintf(out, "and %zu more (drd explain --json)\n", s->count - ALSO_SHOWN - 1);
     }
 }
@@ -251,19 +252,19 @@ void states_print(const struct verdict *v, const char *run, const struct verdict
         return;
 
     const struct states_difference *d = s->shown[0];
-    lines_print(s->is_verdict ? "VERDICT" : "LEAD", text_of(claim_write, d), s->is_verdict ? style->bad : "", style,
-                out);
-    lines_print("", text_of(values_write, d), "", style, out);
-    lines_print(s->is_verdict ? "CAUSE" : "", text_of(cause_write, d), "", style, out);
+    lines_print(s->is_verdict ? SECTION_VERDICT : SECTION_LEAD, text_of(claim_write, d),
+                s->is_verdict ? style->bad : "", style, out);
+    lines_print(SECTION_CONTINUED, text_of(values_write, d), "", style, out);
+    lines_print(s->is_verdict ? SECTION_CAUSE : SECTION_CONTINUED, text_of(cause_write, d), "", style, out);
     place_print_excerpt(s->excerpt, style, out);
     if (!s->is_verdict) {
-        verdict_label("", style, out);
+        verdict_label(SECTION_CONTINUED, style, out);
         fingerprint_print("This may be unrelated to the failure (", d, "). ", out);
         fprintf(out, "See `drd explain --states`%s.\n", s->count > 1 ? " for the other differences" : "");
         return;
     }
 
-    verdict_label("REPRODUCE", style, out);
+    verdict_label(SECTION_REPRODUCE, style, out);
     fputs("drd replay ", out);
     text_shell(run, out);
     fputs(" --until ", out);
@@ -279,14 +280,14 @@ static void skips_print(const struct states_report *r, bool of_trees, const stru
         if (r->skip[i].is_tree != of_trees || count++ >= SKIPS_SHOWN)
             continue;
         char values[TEXT_MAX];
-        verdict_label("", style, out);
+        verdict_label(SECTION_CONTINUED, style, out);
         fputs(of_trees ? "skipped the links of " : "skipped ", out);
         text_plain(r->skip[i].type, out);
         fprintf(out, " (%s %s%s)\n", text_count(r->skip[i].count, values, sizeof values), of_trees ? "node" : "value",
                 r->skip[i].count == 1 ? "" : "s");
     }
     if (count > SKIPS_SHOWN) {
-        verdict_label("", style, out);
+        verdict_label(SECTION_CONTINUED, style, out);
         fprintf(out, "and %zu more (drd explain --json)\n", count - SKIPS_SHOWN);
     }
 }
@@ -297,7 +298,7 @@ void states_checked_print(const struct verdict *v, const struct verdict_style *s
     char indexes[TEXT_MAX], common[TEXT_MAX];
     if (!r || !r->indexes)
         return;
-    verdict_label("STATES", style, out);
+    verdict_label(SECTION_STATES, style, out);
     fprintf(out, "compared the data of %" PRIu64 " nodes at %s of %s common indexes", r->nodes,
             text_count(r->indexes, indexes, sizeof indexes), text_count(r->common_indexes, common, sizeof common));
     if (r->differences > v->states->count)

@@ -24,9 +24,9 @@
 #define SCREEN_COLUMNS 80
 #define SCREEN_ROWS 24
 
-void verdict_label(const char *label, const struct verdict_style *style, FILE *out)
+void verdict_label(enum section section, const struct verdict_style *style, FILE *out)
 {
-    fprintf(out, "%s" LABEL "%s", style->strong, label, style->plain);
+    fprintf(out, "%s" LABEL "%s", style->strong, section_heading(section), style->plain);
 }
 
 /* ---- The events that show it ---- */
@@ -45,11 +45,11 @@ static void print_event(const struct verdict *v, const struct raft_side *side, c
 
 static void print_events(const struct verdict *v, const struct verdict_style *style, FILE *out)
 {
-    const char *label = "EVENTS";
+    enum section section = SECTION_EVENTS;
     for (size_t i = 0; i < v->finding->sides; i++) {
         const struct raft_side *side = &v->finding->side[i];
-        for (size_t w = 0; w < side->witnesses; w++, label = "") {
-            verdict_label(label, style, out);
+        for (size_t w = 0; w < side->witnesses; w++, section = SECTION_CONTINUED) {
+            verdict_label(section, style, out);
             print_event(v, side, &side->witness[w], out);
         }
     }
@@ -87,15 +87,15 @@ static void print_leader(const struct verdict *v, const struct raft_term *t, con
 static void print_leaders(const struct verdict *v, const struct verdict_style *style, FILE *out)
 {
     const struct raft_cluster *c = &v->model->cluster[v->finding->cluster];
-    const char *label = "LEADERS";
+    enum section section = SECTION_LEADERS;
     size_t end = c->terms, first, shown = 0;
     while (end && (!c->term[end - 1].leaders || c->term[end - 1].leader[0].witness.order > v->finding->order))
         end--;
     for (first = end; first && shown < TERMS_SHOWN; first--)
         shown += c->term[first - 1].leaders > 0;
     for (; first < end; first++) {
-        for (size_t i = 0; i < c->term[first].leaders; i++, label = "") {
-            verdict_label(label, style, out);
+        for (size_t i = 0; i < c->term[first].leaders; i++, section = SECTION_CONTINUED) {
+            verdict_label(section, style, out);
             print_leader(v, &c->term[first], &c->term[first].leader[i], out);
         }
     }
@@ -149,7 +149,7 @@ static void print_grid_row(const struct verdict *v, size_t row, const struct ver
     const struct raft_finding *f = v->finding;
     size_t order[GRID_NODES], columns = grid_order(v, order);
     bool here = f->grid_first + row == f->index;
-    verdict_label("", style, out);
+    verdict_label(SECTION_CONTINUED, style, out);
     fprintf(out, "%s%c %6" PRIu64 "  ", here ? style->bad : "", here ? '>' : ' ', f->grid_first + row);
     for (size_t i = 0; i < columns; i++) {
         char text[64];
@@ -165,7 +165,7 @@ static void print_grid(const struct verdict *v, const struct verdict_style *styl
     size_t order[GRID_NODES], columns = f->grid ? grid_order(v, order) : 0;
     if (!columns)
         return;
-    verdict_label("LOGS", style, out);
+    verdict_label(SECTION_LOGS, style, out);
     fprintf(out, "   index  ");
     for (size_t i = 0; i < columns; i++) {
         /* Long names differ at their ends, as addresses do. */
@@ -179,7 +179,7 @@ static void print_grid(const struct verdict *v, const struct verdict_style *styl
         if (grid_has_row(f, row))
             print_grid_row(v, row, style, out);
     }
-    verdict_label("", style, out);
+    verdict_label(SECTION_CONTINUED, style, out);
     fprintf(out, "%sterm and entry; c committed, a applied, . absent or unknown%s\n", style->faint,
             style->plain);
 }
@@ -188,19 +188,19 @@ static void print_grid(const struct verdict *v, const struct verdict_style *styl
 
 static void print_also(const struct verdict *v, const struct verdict_style *style, FILE *out)
 {
-    const char *label = "ALSO";
+    enum section section = SECTION_ALSO;
     size_t shown = 0;
     for (size_t i = 0; i < v->model->findings && shown < ALSO_SHOWN; i++) {
         if (&v->model->finding[i] == v->finding)
             continue;
-        verdict_label(label, style, out);
+        verdict_label(section, style, out);
         verdict_headline(v, &v->model->finding[i], out);
         fputc('\n', out);
-        label = "";
+        section = SECTION_CONTINUED;
         shown++;
     }
     if (v->model->findings > shown + 1) {
-        verdict_label(label, style, out);
+        verdict_label(section, style, out);
         fprintf(out, "and more (drd explain --json)\n");
     }
 }
@@ -210,7 +210,7 @@ static void print_gaps(const struct verdict *v, const struct verdict_style *styl
     /* Without any Raft, the first gap repeats the VERDICT line. */
     const size_t first = !v->model->nodes && !v->is_unread && !v->has_library && !v->model->shared.nobodys;
     for (size_t i = first; i < v->gaps; i++) {
-        verdict_label(i > first ? "" : "NOT SEEN", style, out);
+        verdict_label(i > first ? SECTION_CONTINUED : SECTION_NOT_SEEN, style, out);
         text_plain(v->gap[i].text, out);
         fputc('\n', out);
     }
@@ -223,7 +223,7 @@ static void print_reproduce(const struct verdict *v, const char *run, const stru
     if (!verdict_stop(v, w))
         return;
     verdict_event(v, w, event, sizeof event);
-    verdict_label("REPRODUCE", style, out);
+    verdict_label(SECTION_REPRODUCE, style, out);
     if (style->redacted) {
         fputs("from the original run: a redacted run cannot be replayed\n", out);
     } else {
@@ -236,7 +236,7 @@ static void print_reproduce(const struct verdict *v, const char *run, const stru
         }
         fputs(" --gdb\n", out);
         if (style->obstacle && *style->obstacle) {
-            verdict_label("", style, out);
+            verdict_label(SECTION_CONTINUED, style, out);
             fputs("cannot replay here: ", out);
             text_plain(style->obstacle, out);
             fputs(style->never_here ? "\n" : ". Or pack the run where it was recorded (drd pack)\n", out);
@@ -249,7 +249,7 @@ static void print_fingerprint(const struct verdict *v, const struct verdict_styl
     struct verdict_fingerprint f;
     if (!verdict_fingerprint(v, &f))
         return;
-    verdict_label("SAME BUG", style, out);
+    verdict_label(SECTION_SAME_BUG, style, out);
     fprintf(out, "fingerprint %d:%s\n", f.algorithm, f.value);
 }
 
@@ -261,7 +261,7 @@ static void print_missing_nodes(const struct verdict *v, const struct verdict_st
         if (!*v->missing.item[i].node || v->missing.item[i].reason == SPOOL_REASON_UNHANDLED)
             continue;
         missing_text(&v->missing.item[i], text, sizeof text);
-        verdict_label("MISSING", style, out);
+        verdict_label(SECTION_MISSING, style, out);
         fprintf(out, "%s%s%s\n", style->warn, text, style->plain);
     }
 }
@@ -269,12 +269,9 @@ static void print_missing_nodes(const struct verdict *v, const struct verdict_st
 /* The account's sections from this line on are details, which follow the command to type. */
 static size_t account_details(const struct account *a)
 {
-    static const char *const detail[] = {"ASKED", "PASSING"};
     for (size_t i = 0; i < a->lines; i++) {
-        for (size_t d = 0; d < sizeof detail / sizeof *detail; d++) {
-            if (!strcmp(a->line[i].label, detail[d]))
-                return i;
-        }
+        if (a->line[i].section == SECTION_ASKED || a->line[i].section == SECTION_PASSING)
+            return i;
     }
     return a->lines;
 }
@@ -287,7 +284,7 @@ static void print_account(const struct account *a, size_t first, size_t end, con
             place_print_excerpt(l->excerpt, style, out);
             continue;
         }
-        verdict_label(l->label, style, out);
+        verdict_label(l->section, style, out);
         fputs(i ? "" : style->bad, out);
         text_plain(l->text, out);
         fputs(i ? "" : style->plain, out);
@@ -301,11 +298,11 @@ static void print_account(const struct account *a, size_t first, size_t end, con
     }
 }
 
-static void print_replay(const char *label, const char *event, const char *run, const struct verdict_style *style, FILE *out)
+static void print_replay(enum section section, const char *event, const char *run, const struct verdict_style *style, FILE *out)
 {
     if (!*event || style->redacted)
         return;
-    verdict_label(label, style, out);
+    verdict_label(section, style, out);
     fputs("drd replay ", out);
     text_shell(run, out);
     fputs(" --until ", out);
@@ -342,14 +339,14 @@ static bool is_safety_aside(const struct verdict *v, const struct verdict_style 
 
 static void print_verdict(const struct verdict *v, const char *color, const struct verdict_style *style, FILE *out)
 {
-    verdict_label("VERDICT", style, out);
+    verdict_label(SECTION_VERDICT, style, out);
     const bool has_more = is_safety_aside(v, style) && (v->model->nodes || v->gaps > 1);
     fprintf(out, "%s%s%s%s\n", color, verdict_summary(v), *color ? style->plain : "", has_more ? " (-v for details)" : "");
 }
 
 static void print_violation(const struct verdict *v, const char *run, const struct verdict_style *style, FILE *out)
 {
-    verdict_label("VERDICT", style, out);
+    verdict_label(SECTION_VERDICT, style, out);
     fputs(style->bad, out);
     if (v->status == VERDICT_UNKNOWN)
         fprintf(out, "unknown; if %s: ",
@@ -413,20 +410,20 @@ struct layout {
 static void print_screen(const struct verdict *v, struct layout l, const char *run, struct verdict_style style, FILE *out)
 {
     size_t failed = 1; /* the lines of FAILED, and its SOURCE */
-    while (failed < l.end && (!*v->account->line[failed].label || !strcmp(v->account->line[failed].label, "SOURCE")))
+    while (failed < l.end && (!v->account->line[failed].section || v->account->line[failed].section == SECTION_SOURCE))
         failed++;
     style.is_tight = l.is_tight && style.width;
     print_account(v->account, 0, failed, &style, out);
     if (l.is_command_first)
-        print_replay("REPRODUCE", reproduce_event(v), run, &style, out);
+        print_replay(SECTION_REPRODUCE, reproduce_event(v), run, &style, out);
     if (!has_tested_cause(v->account))
         stalls_print(v->stalls, &style, out);
-    hangs_print(v->hangs, "DEADLOCK", &style, out);
+    hangs_print(v->hangs, SECTION_DEADLOCK, &style, out);
     print_account(v->account, failed, l.end, &style, out);
     if (!has_tested_cause(v->account))
         clues_print(v->clues, &style, out);
     if (!l.is_command_first)
-        print_replay("REPRODUCE", reproduce_event(v), run, &style, out);
+        print_replay(SECTION_REPRODUCE, reproduce_event(v), run, &style, out);
 }
 
 static bool fits_screen(const struct verdict *v, struct layout l, const char *run)
@@ -448,10 +445,10 @@ static bool fits_screen(const struct verdict *v, struct layout l, const char *ru
 }
 
 /* If the screen is too full, it ends before this section. */
-static void layout_cut(const struct verdict *v, struct layout *l, const char *label, const char *run)
+static void layout_cut(const struct verdict *v, struct layout *l, enum section section, const char *run)
 {
     for (size_t i = 0; i < l->end; i++) {
-        if (!strcmp(v->account->line[i].label, label) && !fits_screen(v, *l, run))
+        if (v->account->line[i].section == section && !fits_screen(v, *l, run))
             l->end = i;
     }
 }
@@ -461,13 +458,13 @@ static struct layout layout_choose(const struct verdict *v, const char *run)
 {
     const bool has_cause = has_tested_cause(v->account) || hangs_event(v->hangs);
     struct layout l = {.end = account_details(v->account)};
-    layout_cut(v, &l, "RERUNS", run);
+    layout_cut(v, &l, SECTION_RERUNS, run);
     if (has_cause)
-        layout_cut(v, &l, "HOLDS", run);
+        layout_cut(v, &l, SECTION_HOLDS, run);
     l.is_tight = !fits_screen(v, l, run);
-    layout_cut(v, &l, "HOLDS", run);
-    layout_cut(v, &l, "NO WAIT", run);
-    layout_cut(v, &l, "PASSES", run);
+    layout_cut(v, &l, SECTION_HOLDS, run);
+    layout_cut(v, &l, SECTION_NO_WAIT, run);
+    layout_cut(v, &l, SECTION_PASSES, run);
     l.is_command_first = has_cause && !fits_screen(v, l, run);
     return l;
 }
@@ -484,7 +481,7 @@ static void print_failure(const struct verdict *v, const char *run, const struct
         stalls_print(stalls_failure(v->stalls) || !style->is_short ? v->stalls : NULL, style, out);
         clues_print(v->clues, style, out);
     }
-    hangs_print(v->hangs, "WAITING", style, out);
+    hangs_print(v->hangs, SECTION_WAITING, style, out);
 
     print_rule(v, run, style, out);
     key_events_print(&v->account->timeline, style->strong, style->plain, out);
@@ -504,9 +501,9 @@ static void print_pass(const struct verdict *v, const char *run, const struct ve
     const char *color = v->model->nodes || v->is_unread ? style->warn : "";
     const bool is_stuck = v->stalls && !v->stalls->is_brief;
     stalls_print(is_stuck ? v->stalls : NULL, style, out);
-    hangs_print(v->hangs, "DEADLOCK", style, out);
+    hangs_print(v->hangs, SECTION_DEADLOCK, style, out);
     clues_print(v->clues, style, out);
-    hangs_print(v->hangs, "WAITING", style, out);
+    hangs_print(v->hangs, SECTION_WAITING, style, out);
     print_verdict(v, v->status == VERDICT_NONE ? style->good : color, style, out);
     stalls_print(is_stuck ? NULL : v->stalls, style, out);
     print_rule(v, run, style, out);
@@ -518,7 +515,7 @@ static void print_other_tests(const struct verdict *v, const char *run, const st
         const struct failed_test *t = &v->other[i];
         if (t->difference)
             continue;
-        verdict_label("OTHER TEST", style, out);
+        verdict_label(SECTION_OTHER_TEST, style, out);
         text_plain(t->item && *t->item->test ? t->item->test : t->fingerprint.text, out);
         if (t->item && t->item->line) {
             fputs(" at ", out);
@@ -526,7 +523,7 @@ static void print_other_tests(const struct verdict *v, const char *run, const st
             fprintf(out, ":%u", t->item->line);
         }
         fprintf(out, ": fingerprint %d:%s\n", t->fingerprint.algorithm, t->fingerprint.value);
-        print_replay("", t->event, run, style, out);
+        print_replay(SECTION_CONTINUED, t->event, run, style, out);
     }
 }
 

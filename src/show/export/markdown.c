@@ -82,8 +82,8 @@ static void put_account(FILE *out, const struct verdict *v)
             continue;
         }
         fprintf(out, "%s- ", i > 1 ? "" : "\n");
-        if (a->line[i].label[0])
-            fprintf(out, "%s: ", a->line[i].label);
+        if (a->line[i].section)
+            fprintf(out, "%s: ", section_heading(a->line[i].section));
         put_text(out, a->line[i].text);
         if (a->line[i].event[0]) {
             fputs(" \\(", out);

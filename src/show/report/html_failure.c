@@ -60,7 +60,7 @@ static bool shows_account(const struct verdict *v)
 static size_t section_end(const struct account *a, size_t first)
 {
     size_t end = first + 1;
-    while (end < a->lines && !*a->line[end].label)
+    while (end < a->lines && !a->line[end].section)
         end++;
     return end;
 }
@@ -99,61 +99,27 @@ static void put_stall(const struct verdict *v, const struct stall *s, FILE *out)
     fputs(s->cause.count ? "</ul></div>\n" : "</div>\n", out);
 }
 
-static const char *hang_heading(const char *label)
-{
-    if (!strcmp(label, "LEAKED"))
-        return "Leaked.";
-    return strcmp(label, "DEADLOCK") ? "Waiting." : "Deadlock.";
-}
-
 /* A card for each heading, an item for each thread, and a line for each of its details. */
 static void put_hangs(const struct hangs *all, FILE *out)
 {
     for (size_t i = 0; all && i < all->lines; i++) {
         const struct hang_line *line = &all->line[i];
         const struct hang_line *next = i + 1 < all->lines ? line + 1 : NULL;
-        if (*line->label)
-            fprintf(out, "<div class=\"card\"><h3>%s ", hang_heading(line->label));
+        if (line->section)
+            fprintf(out, "<div class=\"card\"><h3>%s. ", section_title(line->section));
         else
             fputs(line->indent ? "<div><code>" : "<li>", out);
         html_put(out, line->text);
         put_event(line->event, out);
         fputs(line->indent ? "</code></div>" : "", out);
         report_source(line->excerpt, out);
-        if (*line->label)
+        if (line->section)
             fputs("</h3>\n<ul>\n", out);
         else if (!next || !next->indent)
             fputs("</li>\n", out);
-        if (!next || *next->label)
+        if (!next || next->section)
             fputs("</ul></div>\n", out);
     }
-}
-
-static const char *title_of(const char *label)
-{
-    static const char *const titles[][2] = {{"FILES", "What happened to the files"},
-                                            {"SOURCE", "Where in the program"},
-                                            {"RACE", "Data race"},
-                                            {"TOO EARLY", "Too early"},
-                                            {"LATER", "Later"},
-                                            {"ORDER", "Wrong order"},
-                                            {"STALE", "A stale value"},
-                                            {"NEVER", "It never comes"},
-                                            {"TIMER", "A timer"},
-                                            {"RANDOM", "Random numbers"},
-                                            {"CLOCK", "The time of day"},
-                                            {"PASSES", "The test passes"},
-                                            {"NO WAIT", "No wait helps"},
-                                            {"HOLDS", "Delays"},
-                                            {"RERUNS", "Reruns"},
-                                            {"PANICS", "Panics"},
-                                            {"ASKED", "The last requests before the failure"},
-                                            {"PASSING", "Difference from the passing run"}};
-    for (size_t i = 0; i < sizeof titles / sizeof *titles; i++) {
-        if (!strcmp(label, titles[i][0]))
-            return titles[i][1];
-    }
-    return label;
 }
 
 /* A card for each section of the account after the first: for those that name a cause, or for the others. */
@@ -164,10 +130,10 @@ static void put_sections(const struct verdict *v, bool wants_causes, FILE *out)
         return;
 
     for (size_t first = section_end(a, 0); first < a->lines; first = section_end(a, first)) {
-        const bool is_cause = !strcmp(a->line[first].label, "FILES");
+        const bool is_cause = a->line[first].section == SECTION_FILES;
         if (is_cause != wants_causes)
             continue;
-        fprintf(out, "<div class=\"card\"><h3>%s</h3>\n<ul>\n", title_of(a->line[first].label));
+        fprintf(out, "<div class=\"card\"><h3>%s</h3>\n<ul>\n", section_title(a->line[first].section));
         for (size_t i = first; i < section_end(a, first); i++)
             put_line(&a->line[i], out);
         fputs("</ul></div>\n", out);
