@@ -80,7 +80,7 @@ says '^node diverges from the recording at node@25: the data differs' 'recorded 
 # what cannot be done is one line, and changes nothing
 debug exit.drd:node@22 'drd-next nonsense' 'drd-goto 4711' 'drd-goto other@1' 'drd-goto' 'drd-goto x' 'drd-goto 1@' 'drd-next fault' 'drd-message' \
     'drd-goto -1' 'drd-back AppendEntries' 'drd-event 99' 'drd-next mark' 'drd-next mark' 'drd-message 3' drd-event
-for words in "unknown event kind 'nonsense'" 'no event 4711 in node node: it has 54' 'no node other in the run; it has node' \
+for words in "unknown event kind 'nonsense'" 'no event 4711 in node node: it has 54' 'no such node: other (the run has node)' \
     'expected an event, such as node@317 or 317' 'x: not an event' '1@: not an event' 'node has no fault from here on, at node@22' \
     'node@22 is not a message' '-1: not an event' 'node has no AppendEntries before node@22' 'no event 99 in node' \
     'node has no mark from here on, at node@36'; do

@@ -333,14 +333,48 @@ static const char *at_number(const char *text)
     return at;
 }
 
+static bool is_file(const char *text, const char *end)
+{
+    char path[PATH_MAX];
+    struct stat st;
+    snprintf(path, sizeof path, "%.*s", (int)(end - text), text);
+    return !stat(path, &st) && S_ISREG(st.st_mode);
+}
+
+/* The name of a node may have a slash, "raft.test#1/0", but no '@'. */
+static const char *node_start(const char *text, const char *end)
+{
+    const char *node = end;
+    while (node > text && node[-1] != '@' && (node[-1] != '/' || !is_file(text, node - 1)))
+        node--;
+    return node;
+}
+
+/* Both a path and a node, "t/127.0.0.1:4001", may have colons. Other references to runs have none. */
+const char *refs_node_colon(const char *text)
+{
+    if (!access(text, F_OK))
+        return NULL;
+    for (const char *colon = strchr(text, ':'); colon; colon = strchr(colon + 1, ':')) {
+        if (colon[1] && is_file(text, colon))
+            return colon;
+    }
+
+    const char *colon = strchr(text, ':');
+    if (!colon || !colon[1])
+        return NULL;
+    const char *slash = strchr(text, '/'), *at = strchr(text + 1, '@');
+    const bool is_in_event = (at && at < colon) || (slash && slash < colon && at_number(text));
+    return is_in_event ? NULL : colon;
+}
+
 bool refs_split(const char *text, char run[PATH_MAX], char event[PATH_MAX], struct drd_error *e)
 {
     if (strlen(text) >= PATH_MAX)
         return error_set(e, DRD_EXIT_USAGE, "the name of the run is too long");
     const char *number = at_number(text), *node = NULL;
     if (number && access(text, F_OK) && number > text)
-        for (node = number; node > text && node[-1] != '@' && node[-1] != '/'; node--) {
-        }
+        node = node_start(text, number);
     if (!node || node == number) {
         strcpy(run, text);
         *event = '\0';

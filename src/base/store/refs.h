@@ -46,6 +46,9 @@ bool refs_resolve(const char *reference, char path[PATH_MAX], struct drd_error *
 /* RUN@n2@4711 in two: `run` is a run reference ("@" where none was given), `event` is "n2@4711" or "". */
 bool refs_split(const char *text, char run[PATH_MAX], char event[PATH_MAX], struct drd_error *e);
 
+/* The colon of RUN:NODE or RUN:NODE@EVENT. NULL: there is none, or `text` is a file or RUN@EVENT. */
+const char *refs_node_colon(const char *text);
+
 /* Whether the run is outside the store but can be found by its id, which `id` then receives. */
 bool refs_downloaded_id(const char *path, char id[REFS_ID + 1]);
 

@@ -105,6 +105,22 @@ bool sentence_names(const struct sentence *s, const char *node)
     return false;
 }
 
+struct sentence sentence_map(const struct sentence *s, sentence_mapping *map, const void *context)
+{
+    struct sentence mapped = {0};
+    for (const struct sentence_part *part = s->part; part < s->part + s->parts; part++) {
+        if (part->kind == SENTENCE_WORDS || is_number(part->kind)) {
+            mapped.part[mapped.parts++] = *part;
+            continue;
+        }
+        char words[SENTENCE_NAMES + 1], room[SENTENCE_NAMES + 1];
+        snprintf(words, sizeof words, "%.*s", (int)part->length, s->names + part->at);
+        const char *name = map(context, part->kind, words, room, sizeof room);
+        add_name(&mapped, part->kind, name, strlen(name));
+    }
+    return mapped;
+}
+
 const char *sentence_words(const struct sentence *s, size_t i, char number[24], size_t *length)
 {
     const struct sentence_part *part = &s->part[i];

@@ -133,6 +133,11 @@ static inline bool sentence_is_empty(const struct sentence *s)
 /* Does it name this node, as a part of its own? Events and entries do not count. */
 bool sentence_names(const struct sentence *s, const char *node);
 
+/* A copy in which `map` has replaced each name and text. `map` may return `words`, `out` or a string that lives on. */
+typedef const char *sentence_mapping(const void *context, enum sentence_kind kind, const char *words, char *out,
+                                     size_t size);
+struct sentence sentence_map(const struct sentence *s, sentence_mapping *map, const void *context);
+
 /* The words of one part; `number` is for those that are numbers. Not terminated. */
 const char *sentence_words(const struct sentence *s, size_t part, char number[24], size_t *length);
 

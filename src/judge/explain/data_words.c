@@ -16,7 +16,7 @@ static const struct {
 
 static const char *side_node(const struct verdict *v, const struct raft_finding *f, size_t side)
 {
-    return v->model->node[f->side[side].witness[0].node].name;
+    return verdict_node(v, NULL, &f->side[side].witness[0]);
 }
 
 struct sentence data_side_says(const struct raft_finding *f, size_t side)

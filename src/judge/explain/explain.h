@@ -65,6 +65,7 @@ struct verdict {
     struct verdict_fingerprint fingerprint;   /* of the whole run (conclusion_read); algorithm 0: what broke in Raft is named */
     struct proof *proof;                      /* owned (verdict_proof); NULL: the run keeps none of this cause */
     const struct verdict_beside *beside; /* for verdict_print; NULL: none */
+    bool has_short_names; /* for verdict_node and verdict_event; explain/names.c sets it in a copy */
     struct verdict_gap gap[VERDICT_GAPS];
     size_t gaps;
     struct evidence evidence;

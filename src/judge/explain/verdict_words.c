@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "explain/data_words.h"
+#include "explain/names.h"
 #include "protocol/fact_words.h"
 #include "util/alloc.h"
 
@@ -20,7 +21,9 @@ void verdict_entry(const struct raft_variant *entry, char *out, size_t size)
 void verdict_event(const struct verdict *v, const struct raft_witness *w, char *out, size_t size)
 {
     const struct store_process *p = store_process_find(v->process, v->processes, w->process);
-    if (p)
+    if (v->has_short_names)
+        verdict_short_event(v, w, out, size);
+    else if (p)
         event_name(p, w->sequence, out, size);
     else
         snprintf(out, size, "%s@%" PRIu64, v->model->node[w->node].name, w->sequence);
@@ -28,7 +31,8 @@ void verdict_event(const struct verdict *v, const struct raft_witness *w, char *
 
 const char *verdict_node(const struct verdict *v, const struct raft_side *side, const struct raft_witness *w)
 {
-    return side && side->id[0] ? side->id : v->model->node[w->node].name;
+    const char *name = side && side->id[0] ? side->id : v->model->node[w->node].name;
+    return v->has_short_names ? verdict_short_name(v, name) : name;
 }
 
 const char *verdict_how(const struct raft_witness *w)

@@ -59,6 +59,7 @@ void raft_model_destroy(struct raft_model *m)
     free(m->process);
     free(m->node);
     free(m->cluster);
+    short_names_fini(&m->short_names);
     raft_shared_fini(&m->shared);
     raft_groups_fini(&m->groups);
     free(m);
@@ -676,4 +677,6 @@ void raft_model_finish(struct raft_model *m)
             term_finish(m, i, &m->cluster[i].term[t]);
     }
     rules_finish(m);
+    short_names_fini(&m->short_names);
+    short_names_init(&m->short_names, m);
 }

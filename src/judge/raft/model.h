@@ -20,6 +20,7 @@
 #include "raft/pages.h"
 #include "raft/settled.h"
 #include "raft/shared.h"
+#include "raft/short_names.h"
 #include "raft/witness.h"
 
 /* One entry that was seen at one index. Two of them at an index differ in term, or in content (which Raft excludes). */
@@ -190,6 +191,7 @@ struct raft_model {
     size_t processes;
     struct raft_node *node;
     size_t nodes;
+    struct short_names short_names; /* of the finished model */
     struct raft_cluster *cluster;
     size_t clusters;
     struct raft_finding *finding;

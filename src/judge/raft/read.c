@@ -149,7 +149,12 @@ struct raft_model *raft_read(const struct raft_reading *r, struct drd_error *e)
 {
     if (r->like) {
         const struct layout borrowed = {.shared = r->like->shared, .groups = r->like->groups};
-        return pass_run(r, &borrowed, NULL, e);
+        struct raft_model *m = pass_run(r, &borrowed, NULL, e);
+        if (m) { /* A part of the facts may lack nodes, which would number the others differently. */
+            short_names_fini(&m->short_names);
+            short_names_copy(&m->short_names, &r->like->short_names);
+        }
+        return m;
     }
 
     struct layout layout = {0};

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "checkout/checkout.h"
+#include "cli/node_names.h"
 #include "cli/run_view.h"
 #include "util/json.h"
 #include "util/text.h"
@@ -73,7 +74,7 @@ static void print_json(const struct checkout *result, const char *event, const c
 static bool check_out(struct cmd_context *c, const struct run_view *v)
 {
     struct checkout_request request = {.directory = c->argv[1], .is_durable = options.durable};
-    if (!event_find(v->store, v->event, &request.process, &request.sequence, &c->error))
+    if (!named_event_find(v->store, v->event, &request.process, &request.sequence, &c->error))
         return false;
 
     struct checkout result;

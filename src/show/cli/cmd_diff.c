@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "cli/diff_with.h"
+#include "cli/node_names.h"
 #include "cli/run_view.h"
 #include "diff/diff.h"
 #include "diff/inputs.h"
@@ -58,10 +59,10 @@ static void fact(const struct side *s, const char *key, char *out, size_t size)
 /* RUN:NODE in two, unless there is a file of that name. */
 static void split_node(const char *word, char run[PATH_MAX], char node[RAFT_NODE_NAME])
 {
-    const char *colon = strrchr(word, ':');
+    const char *colon = refs_node_colon(word);
     *node = '\0';
     snprintf(run, PATH_MAX, "%s", word);
-    if (!colon || !colon[1] || strchr(colon, '/') || access(word, F_OK) == 0 || strlen(colon) > RAFT_NODE_NAME)
+    if (!colon || strlen(colon) > RAFT_NODE_NAME)
         return;
     snprintf(run, PATH_MAX, "%.*s", (int)(colon - word), word);
     snprintf(node, RAFT_NODE_NAME, "%s", colon + 1);
@@ -90,7 +91,7 @@ static bool side_open(struct side *s, const char *word, struct drd_error *e)
     fact(s, "drd_version", s->version, sizeof s->version);
     fact(s, "state", s->state, sizeof s->state);
     fact(s, "exit_status", s->status, sizeof s->status);
-    return check_state(s, e) && (!*s->node || run_view_has_node(&s->view, s->node, e));
+    return check_state(s, e);
 }
 
 static void *side_read(void *context)
@@ -177,12 +178,40 @@ static bool check_options(struct diff_options *o, struct drd_error *e)
     return true;
 }
 
-static bool check_nodes(const struct side side[2], struct drd_error *e)
+/* What diff calls a node. It has names of its own for nodes whose ids are random. NULL: there is no such node. */
+static const char *node_resolve(const struct side *s, const char *name, struct drd_error *e)
 {
+    struct named_node named;
+    if (diff_run_node(&s->run, name) < s->run.nodes)
+        return name;
+    if (!named_node_find(s->view.store, name, &named, e))
+        return NULL;
+
+    for (const struct diff_node *n = s->run.node; *named.id && n < s->run.node + s->run.nodes; n++) {
+        const bool is_same = text_is(n->self, named.id) || text_is(named.node, named.process);
+        if (is_same && diff_node_is(n, named.process))
+            return n->name;
+    }
+    if (!*named.id)
+        return name;
+    error_set(e, DRD_EXIT_USAGE, "diff cannot tell %s from the other nodes of %s: compare the whole runs", name, named.process);
+    return NULL;
+}
+
+static bool nodes_resolve(struct side side[2], struct drd_error *e)
+{
+    for (struct side *s = side; s < side + 2 && *s->node; s++) {
+        const char *name = node_resolve(s, s->node, e);
+        if (!name)
+            return false;
+        if (name != s->node)
+            text_copy(name, s->node, sizeof s->node);
+    }
     for (size_t i = 0; i < options.nodes.count; i++) {
         struct drd_error first = {0};
-        if (!run_view_has_node(&side[0].view, options.nodes.item[i], &first) &&
-            !run_view_has_node(&side[1].view, options.nodes.item[i], e))
+        const char *name = node_resolve(&side[0], options.nodes.item[i], &first);
+        options.nodes.item[i] = name ? name : node_resolve(&side[1], options.nodes.item[i], e);
+        if (!options.nodes.item[i])
             return false;
     }
     return true;
@@ -330,7 +359,7 @@ static int run_two(struct cmd_context *c)
     int code = -1;
     if (check_options(&o, &c->error) && side_open(&side[0], c->argv[0], &c->error) &&
         side_open(&side[1], c->argv[1], &c->error) &&
-        check_words(c, side) && check_nodes(side, &c->error) && sides_read(side, &c->error))
+        check_words(c, side) && sides_read(side, &c->error) && nodes_resolve(side, &c->error))
         code = *side[0].node ? compare_logs(c, side) : compare_runs(c, side, &o);
     else
         code = cmd_failed(c);

@@ -10,6 +10,7 @@
 #include "cli/event_text.h"
 #include "cli/log_facts.h"
 #include "cli/log_graph.h"
+#include "cli/node_names.h"
 #include "cli/run_view.h"
 #include "replay/symbols.h"
 #include "util/alloc.h"
@@ -67,7 +68,7 @@ static bool bound_parse(struct log *l, const char *option, const char *text, str
     out->given = true;
     if (strchr(text, '@')) {
         out->is_event = true;
-        return event_find(l->view.store, text, &out->process, &out->sequence, e);
+        return named_event_find(l->view.store, text, &out->process, &out->sequence, e);
     }
     double seconds;
     if (!args_duration(text, &seconds) || seconds > 1e9)
@@ -79,9 +80,8 @@ static bool bound_parse(struct log *l, const char *option, const char *text, str
 
 static bool check_filters(struct log *l)
 {
-    for (size_t i = 0; i < options.nodes.count; i++)
-        if (!run_view_has_node(&l->view, options.nodes.item[i], &l->c->error))
-            return false;
+    if (!named_nodes_to_processes(l->view.store, l->view.process, l->view.count, &options.nodes, &l->c->error))
+        return false;
     for (size_t i = 0; i < options.kinds.count; i++)
         if (!trace_code_exists(options.kinds.item[i]))
             return error_set(&l->c->error, DRD_EXIT_USAGE, "unknown event kind '%s' (docs/drd-log.md lists them)",

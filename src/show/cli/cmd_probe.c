@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cli/node_names.h"
 #include "cli/probe_print.h"
 #include "probe/probe.h"
 #include "store/derived.h"
@@ -45,7 +46,7 @@ static bool bound_parse(const struct run_view *v, const char *option, const char
     if (!text)
         return true;
     if (strchr(text, '@'))
-        return event_find(v->store, text, &out->process, &out->sequence, e);
+        return named_event_find(v->store, text, &out->process, &out->sequence, e);
     if (!args_duration(text, &seconds) || seconds > 1e9)
         return error_set(e, DRD_EXIT_USAGE, "--%s expects an event such as n2@4711 or seconds such as 12.5, not '%s'",
                          option, text);
@@ -60,10 +61,8 @@ static bool ranges_choose(const struct run_view *v, uint64_t *first, uint64_t *e
     if (!bound_parse(v, "from", options.from, &from, e) || !bound_parse(v, "to", options.to, &to, e) ||
         (is_bounded && !probe_range(v, from, to, first, end, e)))
         return false;
-    for (size_t k = 0; k < options.nodes.count; k++) {
-        if (!run_view_has_node(v, options.nodes.item[k], e))
-            return false;
-    }
+    if (!named_nodes_to_processes(v->store, v->process, v->count, &options.nodes, e))
+        return false;
     for (size_t i = 0; i < v->count; i++) {
         bool is_chosen = !options.nodes.count;
         for (size_t k = 0; k < options.nodes.count; k++)

@@ -7,6 +7,7 @@
 
 #include "cli/cmd.h"
 #include "cli/gdb_answers.h"
+#include "cli/node_names.h"
 #include "cli/replay_print.h"
 #include "store/machine.h"
 #include "store/mask.h"
@@ -63,17 +64,17 @@ static bool debugs(void)
 
 static bool want_node(struct job *job, const char *node, struct drd_error *e)
 {
-    bool found = false;
+    struct named_node named;
+    if (!named_node_find(job->store, node, &named, e))
+        return error_wrap(e, "%s", store_path(job->store));
     for (size_t i = 0; i < job->count; i++)
-        if (!strcmp(job->process[i].node, node))
-            found = job->wanted[i] = true;
-    return found || error_set(e, DRD_EXIT_FATAL, "%s: the run has no node '%s' (drd show lists them)",
-                              store_path(job->store), node);
+        job->wanted[i] |= !strcmp(job->process[i].node, named.process);
+    return true;
 }
 
 static bool want_event(struct job *job, const char *event, struct drd_error *e)
 {
-    if (!event_find(job->store, event, &job->replay.until_process, &job->replay.until, e))
+    if (!named_event_find(job->store, event, &job->replay.until_process, &job->replay.until, e))
         return false;
     for (size_t i = 0; i < job->count; i++)
         job->wanted[i] |= job->process[i].number == job->replay.until_process;
@@ -223,8 +224,8 @@ static void job_fini(struct job *job)
 static const char *take_node(const char *word, char plain[PATH_MAX])
 {
     static const char *node;
-    const char *colon = strrchr(word, ':');
-    if (!colon || !colon[1] || strchr(colon, '/') || strlen(word) + 2 > PATH_MAX || access(word, F_OK) == 0)
+    const char *colon = refs_node_colon(word);
+    if (!colon || strlen(word) + 2 > PATH_MAX)
         return word;
     bool event = strchr(colon, '@');
     snprintf(plain, PATH_MAX, "%.*s%s%s", colon == word ? 1 : (int)(colon - word), colon == word ? "@" : word, event ? "@" : "",

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "cli/event_text.h"
+#include "cli/node_names.h"
 #include "cli/show.h"
 #include "replay/symbols.h"
 #include "util/alloc.h"
@@ -81,7 +82,7 @@ static bool show_event(struct cmd_context *c, struct run_view *v)
     uint32_t number;
     uint64_t sequence;
     struct trace_event event;
-    if (!event_find(v->store, v->event, &number, &sequence, &c->error))
+    if (!named_event_find(v->store, v->event, &number, &sequence, &c->error))
         return false;
     const struct store_process *p = run_view_process(v, number);
     struct stream *st = p ? stream_open(v->store, number, &c->error) : NULL;

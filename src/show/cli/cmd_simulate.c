@@ -8,6 +8,7 @@
 #include "cli/cmd.h"
 #include "cli/keep_failure.h"
 #include "cli/next.h"
+#include "cli/node_names.h"
 #include "cli/plan_file.h"
 #include "cli/run_view.h"
 #include "cli/test_command.h"
@@ -69,7 +70,7 @@ static bool follow_from(const char *run, uint32_t *process, uint64_t *event, str
     if (sscanf(follow_event, "%" SCNu32 "@%" SCNu64 "%n", process, event, &end) == 2 && !follow_event[end])
         return true;
     struct store *s = store_open(run, STORE_READ, e);
-    bool ok = s && event_find(s, follow_event, process, event, e);
+    bool ok = s && named_event_find(s, follow_event, process, event, e);
     store_close(s);
     return ok;
 }

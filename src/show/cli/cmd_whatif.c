@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "cli/cmd.h"
+#include "cli/node_names.h"
 #include "cli/run_view.h"
 #include "explain/inside.h"
 #include "explore/again.h"
@@ -213,7 +214,7 @@ static bool change_add(struct whatif *w, enum plan_kind kind, const char *word, 
     snprintf(name, sizeof name, "%.*s", (int)(equals ? equals - text : (long)strlen(text)), text);
     if (with_value && !value_read(kind, equals + 1, &s))
         return error_set(e, DRD_EXIT_USAGE, "--%s %s: '%s' is not a valid value", word, text, equals + 1);
-    if (!event_find(w->view.store, name, &s.process, &s.event, e))
+    if (!named_event_find(w->view.store, name, &s.process, &s.event, e))
         return false;
     if (w->whats < 8)
         snprintf(w->what[w->whats++], sizeof w->what[0], "%s %s", word, text);
@@ -227,7 +228,7 @@ static bool order_add(struct whatif *w, const char *first, const char *second, s
 {
     struct plan_step s = {.kind = PLAN_AFTER};
     uint64_t other;
-    if (!event_find(w->view.store, first, &s.other, &other, e) || !event_find(w->view.store, second, &s.process, &s.event, e))
+    if (!named_event_find(w->view.store, first, &s.other, &other, e) || !named_event_find(w->view.store, second, &s.process, &s.event, e))
         return false;
     bool one = s.other == s.process;
     s.value = (int64_t)other;
@@ -264,7 +265,7 @@ static bool changes_read(struct whatif *w, struct drd_error *e)
     uint64_t event;
     if (!orders_read(w, e))
         return false;
-    if (from_event && (!event_find(w->view.store, from_event, &process, &event, e) || !from_set(w, process, event, e)))
+    if (from_event && (!named_event_find(w->view.store, from_event, &process, &event, e) || !from_set(w, process, event, e)))
         return false;
     return w->process || !*w->origin.recording ||
            error_set(e, DRD_EXIT_USAGE, "a recorded run needs a change or --from EVENT, to say where the simulation starts");

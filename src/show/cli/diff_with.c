@@ -9,6 +9,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "cli/node_names.h"
 #include "cli/run_view.h"
 #include "diff/meaning.h"
 #include "record/launch.h"
@@ -420,11 +421,12 @@ static bool state_ok(const struct with *w, struct drd_error *e)
 
 int diff_with(struct cmd_context *c, const char *binary, const char *run, const char *node)
 {
-    struct with w = {.node = node};
+    struct named_node named = {0};
+    struct with w = {.node = named.process};
     char id[REFS_ID + 1];
     int code = DRD_EXIT_OK;
     bool good = run_view_open(&w.view, run, &c->error);
-    good = good && state_ok(&w, &c->error) && (!*node || run_view_has_node(&w.view, node, &c->error)) &&
+    good = good && state_ok(&w, &c->error) && (!*node || named_node_find(w.view.store, node, &named, &c->error)) &&
            check_binary(&w, binary, &c->error) && choose(&w, &c->error) && drive(&w, &c->error);
     if (good) {
         const char *name = refs_name(w.view.path, id);

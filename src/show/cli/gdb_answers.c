@@ -9,6 +9,7 @@
 
 #include "cli/event_text.h"
 #include "cli/gdb_find.h"
+#include "cli/node_names.h"
 #include "cli/show.h"
 #include "explain/conclusion.h"
 #include "replay/frames.h"
@@ -104,7 +105,7 @@ static bool sequence_parse(const struct ask *q, const char *text, uint64_t *sequ
     if (!*text)
         return error_set(e, DRD_EXIT_USAGE, "expected an event, such as %s@317 or 317", own->node);
     snprintf(name, sizeof name, "%s%s%s", strchr(text, '@') ? "" : own->node, strchr(text, '@') ? "" : "@", text);
-    if (!event_find(q->a->store, name, &process, sequence, e))
+    if (!named_event_find(q->a->store, name, &process, sequence, e))
         return false;
     char first[128], last[128];
     return process == own->number ||

@@ -175,16 +175,3 @@ const struct store_process *run_view_process(const struct run_view *v, uint32_t 
 {
     return store_process_find(v->process, v->count, number);
 }
-
-bool run_view_has_node(const struct run_view *v, const char *node, struct drd_error *e)
-{
-    char known[300] = "";
-    for (size_t i = 0; i < v->count; i++) {
-        size_t used = strlen(known);
-        if (!strcmp(v->process[i].node, node))
-            return true;
-        if (v->process[i].incarnation == 1)
-            snprintf(known + used, sizeof known - used, "%s%s", used ? ", " : "", v->process[i].node);
-    }
-    return error_set(e, DRD_EXIT_FATAL, "no such node: %s (the run has %s)", node, *known ? known : "none");
-}

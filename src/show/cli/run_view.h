@@ -42,7 +42,4 @@ uint64_t run_view_since(const struct run_view *v, uint64_t time);
 /* The process with this number, NULL if there is none. */
 const struct store_process *run_view_process(const struct run_view *v, uint32_t number);
 
-/* Is there a node of this name? If not, `e` lists those there are. */
-bool run_view_has_node(const struct run_view *v, const char *node, struct drd_error *e);
-
 #endif
