@@ -21,18 +21,31 @@ static bool is_same_line(const struct replay_frame *a, const struct replay_frame
     return a->line == b->line && (text_ends_path(a->file, b->file) || text_ends_path(b->file, a->file));
 }
 
-void diagnostic_place(struct diagnostic *d, const struct replay_frame *frame, const struct excerpt *excerpt,
-                      const char *format, ...)
+bool diagnostic_shows(const struct diagnostic *d, const struct replay_frame *place)
+{
+    for (size_t i = 0; d && i < d->places; i++) {
+        if (d->place[i].lines && is_same_line(&d->place[i].frame, place))
+            return true;
+    }
+    return false;
+}
+
+struct diagnostic_place *diagnostic_place(struct diagnostic *d, const struct replay_frame *frame,
+                                          const struct excerpt *excerpt, const char *format, ...)
 {
     struct diagnostic_place *p = d->place;
     while (p < d->place + d->places && !is_same_line(&p->frame, frame))
         p++;
     if (!frame->line || p == d->place + DIAGNOSTIC_PLACES)
-        return;
-    if (p == d->place + d->places)
+        return NULL;
+    if (p == d->place + d->places) {
         d->place[d->places++] = (struct diagnostic_place){.frame = *frame};
-    if (!p->excerpt || !p->excerpt->lines)
-        p->excerpt = excerpt;
+        text_copy(text_base_name(frame->file), p->name, sizeof p->name);
+    }
+    if (excerpt && !p->lines) {
+        memcpy(p->line, excerpt->line, sizeof p->line);
+        p->lines = excerpt->lines;
+    }
 
     char label[DIAGNOSTIC_TEXT];
     va_list arguments;
@@ -41,17 +54,65 @@ void diagnostic_place(struct diagnostic *d, const struct replay_frame *frame, co
     va_end(arguments);
     const size_t used = strlen(p->label);
     snprintf(p->label + used, sizeof p->label - used, "%s%s", used && *label ? "; " : "", label);
+    return p;
 }
 
 void diagnostic_note(struct diagnostic *d, enum diagnostic_note_kind kind, const char *format, ...)
 {
-    if (d->notes == DIAGNOSTIC_NOTES)
+    if (d->notes == DIAGNOSTIC_NOTES && d->note[d->notes - 1].kind <= kind)
         return;
+    if (d->notes == DIAGNOSTIC_NOTES)
+        d->notes--;
 
     struct diagnostic_note *note = &d->note[d->notes++];
+    for (; note > d->note && note[-1].kind > kind; note--)
+        note[0] = note[-1];
     note->kind = kind;
     va_list arguments;
     va_start(arguments, format);
     vsnprintf(note->text, sizeof note->text, format, arguments);
     va_end(arguments);
+}
+
+static void place_json(const struct diagnostic_place *p, struct json_writer *j)
+{
+    jw_object(j);
+    jw_put_text(j, "function", p->frame.function);
+    jw_put_string(j, "file", p->frame.file);
+    jw_put_uint(j, "line", p->frame.line);
+    jw_put_text(j, "label", p->label);
+    jw_end(j);
+}
+
+void diagnostic_json(const struct diagnostic *d, struct json_writer *j)
+{
+    static const char *const kinds[NOTE_KINDS] = {"harm", "evidence", "rule", "possible", "help", "detail"};
+    jw_put_object(j, "diagnostic");
+    jw_put_string(j, "level", diagnostic_level(d));
+    jw_put_string(j, "class", d->class ? raft_classes[d->class].id : NULL);
+    jw_put_string(j, "title", d->title);
+    jw_put_string(j, "evidence", d->evidence == CLAIM_POSSIBLE ? NULL : claim_evidence_id(d->evidence));
+    jw_put_array(j, "places");
+    for (size_t i = 0; i < d->places; i++)
+        place_json(&d->place[i], j);
+    jw_end(j);
+
+    jw_put_array(j, "notes");
+    for (const struct diagnostic_note *note = d->note; note < d->note + d->notes; note++) {
+        jw_object(j);
+        jw_put_string(j, "kind", kinds[note->kind]);
+        jw_put_string(j, "text", note->text);
+        jw_end(j);
+    }
+    jw_end(j);
+
+    jw_put_array(j, "commands");
+    for (const struct diagnostic_command *command = d->command; command < d->command + d->commands; command++) {
+        jw_object(j);
+        jw_put_string(j, "label", command->label);
+        jw_put_string(j, "command", command->text);
+        jw_end(j);
+    }
+    jw_end(j);
+    jw_end(j);
 }

@@ -2,44 +2,55 @@
  * it. Its texts may hold any character of the recorded program.
  *
  *     error: TestOrder fails if a goroutine pauses before this send            title
- *       --> apply_test.go:20, in Commit                                        place
- *     19 | n.mu.Unlock()
- *     20 | n.applied <- index
- *        | ^ index = 1: one goroutine paused here for 10 us                    its values and its label
- *
- *       --> apply_test.go:27, in TestOrder                                     the place of the failure
- *     27 | if first := <-n.applied; first != 1 {
- *        | ^ first = 2
+ *       --> apply_test.go:20, in flaky.(*node).Commit                          place
+ *       19 | n.mu.Unlock()
+ *     > 20 | n.applied <- index   [index = 1]
+ *          | ^ one goroutine paused here for 10 us                             its label
  *
  *     TestOrder failed: entry 2 was applied before entry 1                     notes
  *     proved: with the pause 9 of 9 reruns failed, and without it none
  *
  *     stop at the pause:  drd replay 4620ec1 --until t@412 --gdb               commands
+ *
+ * It points into no verdict, so a worker can pass it through shared memory.
  */
 #ifndef DRD_EXPLAIN_DIAGNOSTIC_H
 #define DRD_EXPLAIN_DIAGNOSTIC_H
 
+#include <limits.h>
+
 #include "explain/claim.h"
+#include "raft/properties.h"
+#include "raft/rule.h"
 #include "source/excerpt.h"
 
 #define DIAGNOSTIC_PLACES 4
 #define DIAGNOSTIC_NOTES 16
+#define DIAGNOSTIC_COMMANDS 2
+#define DIAGNOSTIC_LOGS 5
 #define DIAGNOSTIC_TEXT 600
+#define DIAGNOSTIC_COLUMNS 80
+#define DIAGNOSTIC_ROWS 22 /* A screen of 24 also holds the line above it, and the prompt. */
 
 struct verdict;
+struct verdict_style;
 
 struct diagnostic_place {
     struct replay_frame frame;
-    const struct excerpt *excerpt; /* its source lines and their values; may be NULL */
-    char label[DIAGNOSTIC_TEXT];   /* what happened at the line; may be "" */
+    char name[256];                          /* of its file, as it is shown */
+    struct excerpt_line line[EXCERPT_LINES]; /* none: the source was not found */
+    size_t lines;
+    char label[DIAGNOSTIC_TEXT]; /* what happened at the line; may be "" */
+    bool is_context;             /* It is the first to go if the screen is too full. */
 };
 
 /* Notes are drawn in this order. A screen that is too full loses notes of the later kinds first. */
 enum diagnostic_note_kind {
     NOTE_HARM,     /* what followed from the cause, and how the test failed; it has no prefix */
     NOTE_EVIDENCE, /* how DRD knows the cause; its prefix is "proved:" or "seen:" */
+    NOTE_RULE,     /* "rule:" what Raft requires */
     NOTE_POSSIBLE, /* "possible:" a cause without evidence */
-    NOTE_HELP,     /* "help:" what makes the test pass, or the rule to follow */
+    NOTE_HELP,     /* "help:" what makes the test pass */
     NOTE_DETAIL,   /* "note:" */
     NOTE_KINDS
 };
@@ -49,28 +60,80 @@ struct diagnostic_note {
     char text[DIAGNOSTIC_TEXT]; /* begins in lower case if it has a prefix */
 };
 
+/* The terms of the nodes' entries around a violation. */
+struct diagnostic_logs {
+    uint64_t first, marked; /* indexes */
+    size_t indexes, nodes;
+    struct diagnostic_log {
+        char node[RAFT_NODE_NAME];
+        uint64_t term[RAFT_GRID_ROWS]; /* 0: no entry is known */
+        uint64_t committed;            /* the last of these indexes that it had committed; 0: none */
+    } log[DIAGNOSTIC_LOGS];
+};
+
+struct diagnostic_command {
+    char label[32];
+    char text[2 * PATH_MAX]; /* quoted for a shell */
+};
+
 struct diagnostic {
-    char title[DIAGNOSTIC_TEXT];  /* the cause, if one is proved or seen; otherwise what failed */
+    char title[DIAGNOSTIC_TEXT];  /* the cause, if one is proved or seen; otherwise what failed; "": nothing did */
     enum claim_evidence evidence; /* of the title; CLAIM_POSSIBLE: it names no cause */
+    bool is_warning;              /* The command passed, and no property of Raft is known to be violated. */
+    enum raft_class class;        /* RAFT_T00: none */
     struct diagnostic_place place[DIAGNOSTIC_PLACES];
     size_t places;
     struct diagnostic_note note[DIAGNOSTIC_NOTES];
     size_t notes;
-    const char *stop_label; /* "stop at the pause"; NULL: the replay stops at the failure */
+    struct diagnostic_logs logs;
+    const char *stop_label; /* a constant: "stop at the pause"; NULL: the replay stops at the failure */
     char stop_event[96];    /* where that replay stops */
+    struct diagnostic_command command[DIAGNOSTIC_COMMANDS];
+    size_t commands;
+    bool names_nodes; /* It uses the short names of nodes. */
+    bool is_tight;    /* Places are drawn without blank rows between them. */
 };
+
+/* diagnostic_make.c. The verdict must have its account. `run` is the name of the run in a command, and `replays` says
+ * whether this machine can repeat it. The result fits the screen. False: the run has nothing to report. */
+bool diagnostic_make(struct diagnostic *d, const struct verdict *v, const char *run, bool replays);
+/* The same for a run that is not open. It reads the run as `drd explain` does. False, too, if that fails. */
+bool diagnostic_read(struct diagnostic *d, const char *path, const char *run);
+
+/* diagnostic_text.c */
+void diagnostic_print(const struct diagnostic *d, const struct verdict_style *style, FILE *out);
+char *diagnostic_text(const struct diagnostic *d);        /* 80 columns, without colors; to be freed */
+void diagnostic_fit(struct diagnostic *d);                /* removes what matters least, until it has DIAGNOSTIC_ROWS */
+const char *diagnostic_level(const struct diagnostic *d); /* "error" or "warning" */
+const char *diagnostic_prefix(const struct diagnostic *d, enum diagnostic_note_kind kind); /* "help"; may be "" */
+
+/* Whether it has the source of this place. Accepts NULL for `d`. */
+bool diagnostic_shows(const struct diagnostic *d, const struct replay_frame *place);
+void diagnostic_json(const struct diagnostic *d, struct json_writer *j); /* the key "diagnostic" of an open object */
 
 /* For the files that fill a diagnostic. What does not fit is left out. */
 void diagnostic_title(struct diagnostic *d, enum claim_evidence evidence, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
-/* Adds the label to a place that is already there. Does nothing if the frame has no line. */
-void diagnostic_place(struct diagnostic *d, const struct replay_frame *frame, const struct excerpt *excerpt,
-                      const char *format, ...) __attribute__((format(printf, 4, 5)));
+/* Adds the label to a place that is already there. NULL if the frame has no line, or there is no room. */
+struct diagnostic_place *diagnostic_place(struct diagnostic *d, const struct replay_frame *frame,
+                                          const struct excerpt *excerpt, const char *format, ...)
+    __attribute__((format(printf, 4, 5)));
 void diagnostic_note(struct diagnostic *d, enum diagnostic_note_kind kind, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
 /* diagnostic_flaky.c: the cause that reruns found, or the delays that may be one. The caller adds the failed check, its
  * message and the commands. True: it has set the title. */
 bool diagnostic_from_reruns(struct diagnostic *d, const struct verdict *v);
+/* diagnostic_raft.c: a violation, a broken rule, or different data. */
+bool diagnostic_from_raft(struct diagnostic *d, const struct verdict *v);
+/* diagnostic_waits.c: a deadlock or a leak. The second function adds the waits that may explain another failure. */
+bool diagnostic_from_waits(struct diagnostic *d, const struct verdict *v);
+void diagnostic_add_waits(struct diagnostic *d, const struct verdict *v);
+/* diagnostic_cluster.c: a cluster that was stuck. The second function adds the causes that are only possible. */
+bool diagnostic_from_cluster(struct diagnostic *d, const struct verdict *v);
+void diagnostic_add_leads(struct diagnostic *d, const struct verdict *v);
+/* diagnostic_failure.c: a data race; and the failure itself, which is the title if no cause is known. */
+bool diagnostic_from_race(struct diagnostic *d, const struct verdict *v);
+void diagnostic_add_failure(struct diagnostic *d, const struct verdict *v);
 
 #endif

@@ -131,14 +131,16 @@ struct verdict_style {
     bool redacted; /* the run does not replay */
     const char *obstacle; /* why it does not replay here, or "" */
     bool is_short;        /* if another question was answered, Raft's safety gets one line */
-    bool is_tight;        /* The source lines of callers are left out, so that the first screen fits. */
     bool never_here;      /* it would not as a pack either */
+    const struct diagnostic *diagnostic; /* printed before the sections, which do not repeat its source; may be NULL */
     size_t width;  /* of the terminal; 0: it goes elsewhere, and lines are as long as they are */
 };
 void verdict_print(const struct verdict *v, const char *run, const struct verdict_style *style, FILE *out);
 /* For programs, docs/schemas/explain.schema.json. */
 void verdict_json(const struct verdict *v, const char *run, struct json_writer *j);
 
+/* Why a violation is not certain, as a condition: "the guessed probe file is right". NULL: it is certain. */
+const char *verdict_doubt(const struct verdict *v);
 const char *verdict_summary(const struct verdict *v); /* the VERDICT line of a run without a finding */
 
 /* Parts of the above (verdict_words.c). */

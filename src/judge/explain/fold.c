@@ -1,11 +1,15 @@
 /* Wraps an explanation between words, for a terminal. A wrapped line continues under its text, not under its label. */
+#include "explain/fold.h"
+
 #include <ctype.h>
 #include <string.h>
 
 #include "explain/explain.h"
+#include "util/term.h"
 #include "util/text.h"
 
 #define LABEL_WIDTH 11
+#define WIDTH_LEAST 50 /* A narrower terminal breaks lines itself. */
 #define TABLE_WIDTH 32 /* The columns of a table, such as a time and an event, end before this column. */
 
 /* Escape sequences take no column. */
@@ -86,6 +90,29 @@ static const char *piece_end(const char *line, const char *end, size_t column, s
             comma = p + 1;
     }
     return end;
+}
+
+size_t verdict_width(void)
+{
+    return term_screen() && term_width() >= WIDTH_LEAST ? (size_t)term_width() : 0;
+}
+
+size_t fold_row(const char *text, size_t columns)
+{
+    size_t length = 0;
+    size_t word_end = 0;
+    for (size_t used = 0; text[length];) {
+        char character[5] = {text[length]};
+        for (size_t i = 1; i < 4 && !takes_column(text[length + i]); i++)
+            character[i] = text[length + i];
+        if (length && *character == ' ' && text[length - 1] != ' ' && !is_tie(text, text + length))
+            word_end = length;
+        used += text_columns(character);
+        if (used > columns && length)
+            return word_end ? word_end : length;
+        length += strlen(character);
+    }
+    return length;
 }
 
 void verdict_fold(const char *text, size_t width, FILE *out)

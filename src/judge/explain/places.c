@@ -3,10 +3,12 @@
 #include <stdlib.h>
 
 #include "explain/conclusion.h"
+#include "explain/diagnostic.h"
+#include "explain/fold.h"
 #include "util/text.h"
 
 #define GUTTER 11 /* columns before the text, as under a heading */
-#define SCREEN_WIDTH 80
+#define WRAP_INDENT 4
 
 static void cause_want(struct verdict *v)
 {
@@ -78,24 +80,33 @@ void places_conclude(struct verdict *v, const struct conclusion_run *run, bool m
 
 /* ---- words ---- */
 
-/* Values that do not fit beside their line go below it, as many in a row as fit. */
-static void values_print(const struct excerpt_line *line, size_t column, const struct verdict_style *style, FILE *out)
+/* Starts a row below a source line. */
+static void gutter_print(size_t gutter, FILE *out)
 {
-    const size_t width = style->width ? style->width : SCREEN_WIDTH;
+    fprintf(out, "\n%*s| ", (int)gutter - 2, "");
+}
+
+/* Values that do not fit beside their line go below it, as many in a row as fit. */
+static void values_print(const struct excerpt_line *line, size_t gutter, size_t column,
+                         const struct verdict_style *style, FILE *out)
+{
+    const size_t width = style->width ? style->width : DIAGNOSTIC_COLUMNS;
     char all[EXCERPT_VALUES_TEXT];
     const bool is_beside = column + text_columns(excerpt_values_text(line, all)) + strlen("   []") <= width;
     for (size_t i = 0; i < line->values; i++) {
         char plain[sizeof *line->value + 4];
         snprintf(plain, sizeof plain, "%s = %s", line->value[i].name, line->value[i].text);
-        char *text = text_visible(plain, strlen(plain), style->width ? width - GUTTER - strlen("  []") : 0);
+        char *text = text_visible(plain, strlen(plain), style->width ? width - gutter - strlen("  []") : 0);
         const bool fits = is_beside || (i && column + text_columns(text) + strlen(", ]") <= width);
         if (fits && i) {
             fputs(", ", out);
         } else if (fits) {
             fprintf(out, "   %s[", style->faint);
         } else {
-            fprintf(out, "%s%s\n%*s|   %s[", i ? "]" : "", i ? style->plain : "", GUTTER - 2, "", style->faint);
-            column = GUTTER + 1;
+            fprintf(out, "%s%s", i ? "]" : "", i ? style->plain : "");
+            gutter_print(gutter, out);
+            fprintf(out, "  %s[", style->faint);
+            column = gutter + 1;
         }
         fputs(text, out);
         column += text_columns(text) + 2;
@@ -105,25 +116,44 @@ static void values_print(const struct excerpt_line *line, size_t column, const s
         fprintf(out, "]%s", style->plain);
 }
 
-static void lines_print(const struct excerpt *x, const struct verdict_style *style, FILE *out)
+/* A long line wraps, since the bug may be at its end. Returns the column at which it ends. */
+static size_t code_print(const char *code, size_t gutter, size_t width, FILE *out)
 {
-    for (const struct excerpt_line *line = x->line; line < x->line + x->lines; line++) {
-        const bool is_marked = x->lines > 1 && line->number == x->place.line;
+    char *text = text_visible(code, strlen(code), 0);
+    size_t column = gutter;
+    for (char *row = text;; column = gutter + WRAP_INDENT) {
+        const size_t length = width ? fold_row(row, width - column) : strlen(row);
+        fwrite(row, 1, length, out);
+        if (!row[length]) {
+            column += text_columns(row);
+            break;
+        }
+        row += length + strspn(row + length, " ");
+        gutter_print(gutter, out);
+        fprintf(out, "%*s", WRAP_INDENT, "");
+    }
+    free(text);
+    return column;
+}
+
+void place_print_lines(const struct excerpt_line *lines, size_t count, unsigned marked, size_t gutter,
+                       const struct verdict_style *style, FILE *out)
+{
+    for (const struct excerpt_line *line = lines; line < lines + count; line++) {
         char number[24];
-        char *text = text_visible(line->text, strlen(line->text), style->width ? style->width - GUTTER : 0);
-        snprintf(number, sizeof number, "%s%u", is_marked ? "> " : "", line->number);
-        fprintf(out, " %*s | %s", GUTTER - 4, number, text);
-        values_print(line, GUTTER + text_columns(text), style, out);
+        snprintf(number, sizeof number, "%s%u", count > 1 && line->number == marked ? "> " : "", line->number);
+        fprintf(out, "%*s | ", (int)gutter - 3, number);
+        values_print(line, gutter, code_print(line->text, gutter, style->width, out), style, out);
         fputc('\n', out);
-        free(text);
     }
 }
 
 void place_print_excerpt(const struct excerpt *x, const struct verdict_style *style, FILE *out)
 {
-    if (!x || (x->role == EXCERPT_CALLER && style->is_tight))
+    if (!x)
         return;
-    lines_print(x, style, out);
+    if (!diagnostic_shows(style->diagnostic, &x->place))
+        place_print_lines(x->line, x->lines, x->place.line, GUTTER, style, out);
     if (!x->called_by)
         return;
 

@@ -14,7 +14,10 @@ struct verdict_style;
  * that the run lacks from the source files and from replays. */
 void places_conclude(struct verdict *v, const struct conclusion_run *run, bool may_read);
 
-/* Prints nothing for NULL, or if the source was not found. */
+/* Prints source lines with their values. `gutter` is the column of the code. */
+void place_print_lines(const struct excerpt_line *lines, size_t count, unsigned marked, size_t gutter,
+                       const struct verdict_style *style, FILE *out);
+/* Prints no lines for NULL, if the source was not found, or if the first screen has them. */
 void place_print_excerpt(const struct excerpt *x, const struct verdict_style *style, FILE *out);
 /* A warning, if some lines come from a checkout that may be another version. */
 void places_print_note(const struct verdict *v, const struct verdict_style *style, FILE *out);

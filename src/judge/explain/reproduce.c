@@ -5,9 +5,13 @@
 #include "explain/clues.h"
 #include "explain/explain.h"
 #include "explain/stall.h"
+#include "replay/recorded_by.h"
+#include "store/machine.h"
+#include "store/objects.h"
+#include "store/redact.h"
+#include "util/installed.h"
 
-/* Whether the event belongs to a named node, and not to another process or to an injected fault. */
-static bool is_of_node(const struct verdict *v, const char *event)
+bool event_is_of_node(const struct verdict *v, const char *event)
 {
     for (size_t i = 0; i < v->processes; i++) {
         const struct store_process *p = &v->process[i];
@@ -23,7 +27,7 @@ static const char *reasons_event(const struct verdict *v, const struct reasons *
 {
     const char *event = NULL;
     for (const struct reason *r = all->item; r < all->item + all->count; r++) {
-        if (r->is_hidden || r->continues || !is_of_node(v, r->event))
+        if (r->is_hidden || r->continues || !event_is_of_node(v, r->event))
             continue;
         if (event)
             return r->explains ? r->event : event;
@@ -42,7 +46,7 @@ static const char *node_event(const struct verdict *v)
 
     const struct account *a = v->account;
     for (size_t i = 0; i < a->lines && (!i || !a->line[i].section); i++) {
-        if (is_of_node(v, a->line[i].event))
+        if (event_is_of_node(v, a->line[i].event))
             return a->line[i].event;
     }
     for (size_t i = 0; v->clues && !event && i < CLUE_SECTIONS; i++)
@@ -63,4 +67,41 @@ const char *reproduce_event(const struct verdict *v)
         return a->event;
     const char *event = node_event(v);
     return event ? event : "";
+}
+
+/* A forked child began in the middle of its parent's program, whose first record names the files. */
+static const struct store_process *program_of(const struct verdict *v, uint32_t number)
+{
+    const struct store_process *p = store_process_find(v->process, v->processes, number);
+    while (p && p->forked && p->parent < p->number)
+        p = store_process_find(v->process, v->processes, p->parent);
+    return p;
+}
+
+static uint32_t process_of_interest(const struct verdict *v)
+{
+    struct raft_witness at;
+    if (verdict_stop(v, &at))
+        return at.process;
+    return v->account->item ? v->account->item->process : v->account->failure->command.process;
+}
+
+bool reproduce_is_possible(const struct verdict *v, struct store *s, struct drd_error *obstacle)
+{
+    if (v->autopsy || redact_is(s) || !installed_drives(obstacle) || !machine_runs(s, obstacle))
+        return false;
+
+    const struct store_process *p = program_of(v, process_of_interest(v));
+    const bool is_packed = pack_is_table(s, "packed_file", NULL) == 1;
+    struct stream *st = p && !is_packed ? stream_open(s, p->number, NULL) : NULL;
+    struct trace_event start;
+    struct manifest m;
+    bool has_files = true;
+    if (st && stream_next(st, &start, NULL) > 0 && manifest_parse(&m, start.raw.data, start.raw.length, NULL)) {
+        recorded_by_anything(&m);
+        has_files = manifest_check_files(&m, obstacle);
+        manifest_fini(&m);
+    }
+    stream_close(st);
+    return has_files;
 }

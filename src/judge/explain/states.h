@@ -4,6 +4,7 @@
 #ifndef DRD_EXPLAIN_STATES_H
 #define DRD_EXPLAIN_STATES_H
 
+#include "explain/claim.h"
 #include "explain/conclusion.h"
 #include "states/states.h"
 
@@ -35,6 +36,8 @@ void states_gaps_add(struct verdict *v);
 /* One line each. The cause is "" if it was not looked for. */
 void states_headline(const struct states_difference *d, char *out, size_t size);
 void states_cause(const struct states_difference *d, char *out, size_t size);
+void states_first_cause(const struct states_difference *d, char *out, size_t size); /* its first input or step alone */
+enum claim_evidence states_evidence(const struct states_difference *d);             /* of that cause */
 /* The side whose event a replay should stop at. */
 const struct states_side *states_culprit(const struct states_difference *d);
 

@@ -204,6 +204,23 @@ void states_cause(const struct states_difference *d, char *out, size_t size)
     }
 }
 
+void states_first_cause(const struct states_difference *d, char *out, size_t size)
+{
+    char *text = text_of(cause_write, d);
+    snprintf(out, size, "%.*s", (int)strcspn(text, "\n"), text);
+    free(text);
+}
+
+enum claim_evidence states_evidence(const struct states_difference *d)
+{
+    const struct states_side *s = states_culprit(d);
+    if (s->origin == STATES_STARTED)
+        return CLAIM_POSSIBLE;
+    if (s->origin != STATES_APPLIED || s->is_outside)
+        return CLAIM_SEEN;
+    return d->inputs && d->input->is_proved ? CLAIM_PROVED : CLAIM_POSSIBLE;
+}
+
 /* ---- sections ---- */
 
 static void lines_print(enum section section, char *text, const char *color, const struct verdict_style *style,

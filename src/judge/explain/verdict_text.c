@@ -7,6 +7,7 @@
 #include "explain/clues.h"
 #include "autopsy/report.h"
 #include "explain/diagnosis.h"
+#include "explain/diagnostic.h"
 #include "explain/failed_tests.h"
 #include "explain/inside.h"
 #include "explain/places.h"
@@ -21,8 +22,6 @@
 #define ALSO_SHOWN 6
 #define GRID_NODES 8
 #define CELL 20
-#define SCREEN_COLUMNS 80
-#define SCREEN_ROWS 24
 
 void verdict_label(enum section section, const struct verdict_style *style, FILE *out)
 {
@@ -266,7 +265,7 @@ static void print_missing_nodes(const struct verdict *v, const struct verdict_st
     }
 }
 
-/* The account's sections from this line on are details, which follow the command to type. */
+/* The account's sections from this line on are details, which follow the timeline. */
 static size_t account_details(const struct account *a)
 {
     for (size_t i = 0; i < a->lines; i++) {
@@ -310,6 +309,14 @@ static void print_replay(enum section section, const char *event, const char *ru
     fputs(" --gdb\n", out);
 }
 
+const char *verdict_doubt(const struct verdict *v)
+{
+    if (!v->finding || v->status != VERDICT_UNKNOWN)
+        return NULL;
+    const bool may_be_several = *v->model->cluster[v->finding->cluster].doubt || v->model->late;
+    return may_be_several ? "all these nodes are one cluster" : "the guessed probe file is right";
+}
+
 const char *verdict_summary(const struct verdict *v)
 {
     if (states_are_verdict(v))
@@ -348,10 +355,8 @@ static void print_violation(const struct verdict *v, const char *run, const stru
 {
     verdict_label(SECTION_VERDICT, style, out);
     fputs(style->bad, out);
-    if (v->status == VERDICT_UNKNOWN)
-        fprintf(out, "unknown; if %s: ",
-                *v->model->cluster[v->finding->cluster].doubt || v->model->late ? "all these nodes are one cluster"
-                                                                                : "the guessed probe file is right");
+    if (verdict_doubt(v))
+        fprintf(out, "unknown; if %s: ", verdict_doubt(v));
     verdict_headline(v, v->finding, out);
     fprintf(out, "%s%s\n", v->finding->seen ? "" : " (inferred)", style->plain);
     verdict_cause_print(v, style, out);
@@ -400,83 +405,29 @@ static bool has_tested_cause(const struct account *a)
     return a->diagnosis && diagnosis_has_cause(a->diagnosis);
 }
 
-/* The first screen of a failure. */
-struct layout {
-    size_t end;            /* The account's lines from here on follow REPRODUCE. */
-    bool is_tight;         /* as in verdict_style */
-    bool is_command_first; /* REPRODUCE comes before the cause, which alone is too long. */
-};
-
-static void print_screen(const struct verdict *v, struct layout l, const char *run, struct verdict_style style, FILE *out)
+/* The lines of FAILED and of its SOURCE end before this one. */
+static size_t account_failure_end(const struct account *a)
 {
-    size_t failed = 1; /* the lines of FAILED, and its SOURCE */
-    while (failed < l.end && (!v->account->line[failed].section || v->account->line[failed].section == SECTION_SOURCE))
-        failed++;
-    style.is_tight = l.is_tight && style.width;
-    print_account(v->account, 0, failed, &style, out);
-    if (l.is_command_first)
-        print_replay(SECTION_REPRODUCE, reproduce_event(v), run, &style, out);
-    if (!has_tested_cause(v->account))
-        stalls_print(v->stalls, &style, out);
-    hangs_print(v->hangs, SECTION_DEADLOCK, &style, out);
-    print_account(v->account, failed, l.end, &style, out);
-    if (!has_tested_cause(v->account))
-        clues_print(v->clues, &style, out);
-    if (!l.is_command_first)
-        print_replay(SECTION_REPRODUCE, reproduce_event(v), run, &style, out);
-}
-
-static bool fits_screen(const struct verdict *v, struct layout l, const char *run)
-{
-    char *text = NULL, *folded = NULL;
-    size_t length, rows = 0;
-    FILE *out = xopen_memstream(&text, &length);
-    print_screen(v, l, run, (struct verdict_style){"", "", "", "", "", "", .width = SCREEN_COLUMNS}, out);
-    fclose(out);
-    out = xopen_memstream(&folded, &length);
-    verdict_fold(text, SCREEN_COLUMNS, out);
-    fclose(out);
-
-    for (const char *line = folded, *next; (next = strchr(line, '\n')); line = next + 1)
-        rows += 1 + ((size_t)(next - line) > SCREEN_COLUMNS); /* A command is not folded. */
-    free(text);
-    free(folded);
-    return rows <= SCREEN_ROWS;
-}
-
-/* If the screen is too full, it ends before this section. */
-static void layout_cut(const struct verdict *v, struct layout *l, enum section section, const char *run)
-{
-    for (size_t i = 0; i < l->end; i++) {
-        if (v->account->line[i].section == section && !fits_screen(v, *l, run))
-            l->end = i;
-    }
-}
-
-/* Makes room step by step, first by moving the sections on how the failure was provoked and tested. */
-static struct layout layout_choose(const struct verdict *v, const char *run)
-{
-    const bool has_cause = has_tested_cause(v->account) || hangs_event(v->hangs);
-    struct layout l = {.end = account_details(v->account)};
-    layout_cut(v, &l, SECTION_RERUNS, run);
-    if (has_cause)
-        layout_cut(v, &l, SECTION_HOLDS, run);
-    l.is_tight = !fits_screen(v, l, run);
-    layout_cut(v, &l, SECTION_HOLDS, run);
-    layout_cut(v, &l, SECTION_NO_WAIT, run);
-    layout_cut(v, &l, SECTION_PASSES, run);
-    l.is_command_first = has_cause && !fits_screen(v, l, run);
-    return l;
+    size_t end = 1;
+    while (end < a->lines && (!a->line[end].section || a->line[end].section == SECTION_SOURCE))
+        end++;
+    return end;
 }
 
 static void print_failure(const struct verdict *v, const char *run, const struct verdict_style *style, FILE *out)
 {
     const size_t details = account_details(v->account);
-    const struct layout layout = layout_choose(v, run);
-    print_screen(v, layout, run, *style, out);
+    const size_t failure_end = account_failure_end(v->account);
+    print_account(v->account, 0, failure_end, style, out);
+    if (!has_tested_cause(v->account))
+        stalls_print(v->stalls, style, out);
+    hangs_print(v->hangs, SECTION_DEADLOCK, style, out);
+    print_account(v->account, failure_end, details, style, out);
+    if (!has_tested_cause(v->account))
+        clues_print(v->clues, style, out);
+    print_replay(SECTION_REPRODUCE, reproduce_event(v), run, style, out);
     states_print(v, run, style, out);
     stale_lead_print(v, style, out);
-    print_account(v->account, layout.end, details, style, out);
     if (has_tested_cause(v->account)) {
         stalls_print(stalls_failure(v->stalls) || !style->is_short ? v->stalls : NULL, style, out);
         clues_print(v->clues, style, out);
@@ -527,7 +478,6 @@ static void print_other_tests(const struct verdict *v, const char *run, const st
     }
 }
 
-/* The first lines say what failed, why, where, and what to type next. Details follow. */
 static void print_all(const struct verdict *v, const char *run, const struct verdict_style *style, FILE *out)
 {
     if (v->autopsy) {
@@ -564,6 +514,10 @@ void verdict_print(const struct verdict *v, const char *run, const struct verdic
 {
     char *text = NULL;
     size_t length;
+    if (style->diagnostic) {
+        diagnostic_print(style->diagnostic, style, out);
+        fputc('\n', out);
+    }
     if (!style->width) {
         print_all(v, run, style, out);
         return;

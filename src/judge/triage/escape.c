@@ -153,3 +153,10 @@ void escape_terminal(const char *text, FILE *out)
             fwrite(text, 1, n, out);
     }
 }
+
+/* No text can end an indented block. */
+void escape_block(const char *text, FILE *out)
+{
+    for (size_t length; text[length = strcspn(text, "\r\n")]; text += length + 1)
+        fprintf(out, "%s%.*s\n", length ? "    " : "", (int)length, text);
+}

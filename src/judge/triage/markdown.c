@@ -5,10 +5,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "explain/diagnostic.h"
 #include "util/alloc.h"
 
 #define ROWS_MAX 100          /* of the table */
 #define BROKEN_MAX 50
+#define SCREENS_MAX 20
 #define TAIL 2000             /* kept free for what ends the page */
 
 static void cell(const char *text, FILE *out)
@@ -69,6 +71,10 @@ static void put_group(const struct triage *t, const struct triage_group *g, FILE
     fputs("### ", out);
     escape_markdown(r->title, out);
     fprintf(out, " (%s)\n\n", triage_state(t, g));
+    if (g->screen) {
+        escape_block(g->screen, out);
+        fputc('\n', out);
+    }
     item("Kind", triage_kinds[r->kind].title, false, out);
     item("Run", r->story, false, out);
     const char *rest = r->also;
@@ -136,6 +142,18 @@ static bool append_part(const struct triage *t, const struct triage_group *g, vo
         part(t, f);
     fclose(f);
     return append(text, size, left, out);
+}
+
+void triage_screens_read(struct triage *t)
+{
+    struct diagnostic *d = xmalloc(sizeof *d);
+    for (size_t i = 0; i < t->groups && i < SCREENS_MAX; i++) {
+        struct triage_group *g = &t->group[i];
+        const bool is_explained = !g->known && !g->least->result.is_other; /* A screen is about a run's first failure. */
+        if (is_explained && diagnostic_read(d, g->least->path, g->least->name))
+            g->screen = diagnostic_text(d);
+    }
+    free(d);
 }
 
 void triage_markdown(const struct triage *t, FILE *out)

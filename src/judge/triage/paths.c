@@ -139,8 +139,10 @@ bool triage_collect(struct triage *t, char **path, size_t paths, struct drd_erro
 
 void triage_fini(struct triage *t)
 {
-    for (size_t i = 0; i < t->groups; i++)
+    for (size_t i = 0; i < t->groups; i++) {
         free(t->group[i].run);
+        free(t->group[i].screen);
+    }
     for (size_t i = 0; i < t->runs; i++)
         free(t->run[i].other);
     free(t->group);

@@ -86,6 +86,7 @@ struct triage_group {
     size_t runs;
     struct triage_run *least; /* the smallest run, of the worst kind in the group */
     bool known, flaky;
+    char *screen; /* owned: the first screen of `least` (triage_screens_read); NULL: none */
 };
 
 /* A line of the baseline that the algorithm before made, and what is to stand in its place. */
@@ -172,6 +173,9 @@ void triage_cache_prune(const char *cache, int64_t now, size_t most);
 /* "$XDG_CACHE_HOME/drd/triage", "~/.cache/drd/triage"; false: neither is set. */
 bool triage_cache_default(char out[PATH_MAX]);
 
+/* markdown.c: explains the smallest run of the first new groups, for triage_markdown. That replays them. */
+void triage_screens_read(struct triage *t);
+
 /* group.c */
 void triage_group_all(struct triage *t);
 int triage_by_importance(const void *a, const void *b); /* of struct triage_group: what is told first */
@@ -213,6 +217,7 @@ void triage_github(const struct triage *t, FILE *out);   /* TRIAGE_ANNOTATIONS a
 void escape_xml(const char *text, FILE *out);        /* content and attributes */
 void escape_markdown(const char *text, FILE *out);   /* running text: no mark-up, no HTML, no line break */
 void escape_code(const char *text, FILE *out);       /* `text`, as a span of code that holds */
+void escape_block(const char *text, FILE *out);      /* lines, as a block of code */
 void escape_annotation(const char *text, FILE *out); /* the message */
 void escape_property(const char *text, FILE *out);   /* title=... of an annotation */
 void escape_terminal(const char *text, FILE *out);   /* no control characters */

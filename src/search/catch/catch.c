@@ -43,7 +43,7 @@ void catch_fini(struct catch *c)
     for (size_t i = 0; i < c->tests; i++)
         free(c->test[i].note);
     for (size_t i = 0; i < c->failures; i++)
-        free(c->failure[i].explanation);
+        free(c->failure[i].diagnostic);
     free(c->test);
     free(c->failure);
     *c = (struct catch){0};
@@ -165,7 +165,7 @@ static void failure_done(struct catch *c, struct catch_failure *f, const struct 
     struct stat st;
     if (r->is_done && triage_kinds[r->result.kind].failure)
         f->result = r->result;
-    f->explanation = xstrdup(r->screen);
+    f->diagnostic = xmemdup(&r->diagnostic, sizeof r->diagnostic);
     f->bytes = stat(f->run.path, &st) ? 0 : (uint64_t)st.st_size;
     f->stage = CATCH_DONE;
     /* A known failure must not hide a new one. */

@@ -5,6 +5,7 @@
 #ifndef DRD_CATCH_CATCH_H
 #define DRD_CATCH_CATCH_H
 
+#include "explain/diagnostic.h"
 #include "explore/search.h"
 #include "record/schedule.h"
 #include "runner/runner.h"
@@ -51,7 +52,7 @@ struct catch_failure {
     bool is_suspect;       /* the test failed in all simulated runs, and in no other */
     struct refs_entry run; /* in the store from CATCH_DONE on */
     uint64_t bytes;
-    char *explanation; /* the first screen of drd explain; NULL before CATCH_DONE */
+    struct diagnostic *diagnostic; /* NULL before CATCH_DONE; its title is "" if the run could not be read */
 };
 
 struct catch_options {

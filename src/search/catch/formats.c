@@ -10,7 +10,7 @@
 #include "util/json.h"
 #include "util/text.h"
 
-#define MARKDOWN_FAILURES 100 /* of at most CATCH_SCREEN bytes each: GitHub takes 1 MiB for a step */
+#define MARKDOWN_FAILURES 100 /* of one screen each: GitHub takes 1 MiB for a step */
 
 static struct triage_run run_of(const struct catch_failure *f)
 {
@@ -65,7 +65,11 @@ static void json_failure(struct json_writer *j, const struct catch *c, const str
     jw_put_text(j, "text", f->result.story);
     jw_put_text(j, "cause", f->result.cause);
     jw_put_text(j, "place", f->result.place);
-    jw_put_string(j, "explanation", f->explanation);
+    char *explanation = *f->diagnostic->title ? diagnostic_text(f->diagnostic) : xstrdup("");
+    jw_put_string(j, "explanation", explanation);
+    free(explanation);
+    if (*f->diagnostic->title)
+        diagnostic_json(f->diagnostic, j);
     jw_put_string(j, "run", f->run.id);
     jw_put_string(j, "path", f->run.path);
     jw_put_uint(j, "bytes", f->bytes);
@@ -98,7 +102,7 @@ void catch_json(const struct catch *c, FILE *out)
 
 static char *failure_text(const struct catch *c, const struct catch_failure *f)
 {
-    static const struct verdict_style plain = {.strong = "", .bad = "", .warn = "", .plain = ""};
+    static const struct verdict_style plain = {.strong = "", .bad = "", .warn = "", .faint = "", .plain = ""};
     char *text = NULL;
     size_t size;
     FILE *out = xopen_memstream(&text, &size);
@@ -151,13 +155,6 @@ void catch_junit(const struct catch *c, FILE *out)
 
 /* ---- Markdown and annotations ---- */
 
-/* No text can end an indented block. */
-static void code_block(char *text, FILE *out)
-{
-    for (char *rest = text, *line; (line = strsep(&rest, "\r\n")) && rest;)
-        fprintf(out, "%s%s\n", *line ? "    " : "", line);
-}
-
 void catch_markdown(const struct catch *c, FILE *out)
 {
     const size_t fresh = catch_new(c);
@@ -171,7 +168,7 @@ void catch_markdown(const struct catch *c, FILE *out)
         fputs("### ", out);
         escape_markdown(c->test[f->test].runner->name, out);
         fprintf(out, " (%s)\n\n", f->is_known ? "known" : "new");
-        code_block(text, out);
+        escape_block(text, out);
         free(text);
     }
     if (count > MARKDOWN_FAILURES)
@@ -183,7 +180,7 @@ void catch_markdown(const struct catch *c, FILE *out)
     catch_text_end(c, memory);
     fclose(memory);
     fputs(count && size ? "### Other tests\n\n" : "", out);
-    code_block(end, out);
+    escape_block(end, out);
     fputc('\n', out);
     free(end);
 }

@@ -18,7 +18,6 @@
 #define NATIVE_RUNS 5
 #define NATIVE_QUICK_RUNS 10 /* if they fit into NATIVE_QUICK_SECONDS */
 #define NATIVE_QUICK_SECONDS 3
-#define SCREEN_LINES 22
 #define TEST_SEEDS 1000 /* A seed chooses lines of the library, so tests with equal seeds would get like faults. */
 
 static volatile int stop;
@@ -283,25 +282,6 @@ static void passing_keep(const struct catch *c, size_t test)
     repetition_keep_passing(path, kept);
 }
 
-/* The screen does not end with a line that announces the next ones. */
-static void screen_copy(const char *text, char out[CATCH_SCREEN])
-{
-    size_t length = 0;
-    size_t last_line = 0;
-    for (int line = 0; line < SCREEN_LINES && text[length]; line++) {
-        const size_t end = length + strcspn(text + length, "\n");
-        if (!text[end] || end + 1 >= CATCH_SCREEN)
-            break;
-        last_line = length;
-        length = end + 1;
-    }
-    if (last_line && text[length] == ' ' && text[last_line] != ' ' && text[length - 2] == ':')
-        length = last_line;
-    while (length > 1 && text[length - 2] == '\n')
-        length--;
-    snprintf(out, CATCH_SCREEN, "%.*s", (int)length, text);
-}
-
 /* Events and source lines are now those of the kept run. Other tests may have failed in it too. */
 static void result_refresh(const char *path, struct triage_result *result)
 {
@@ -325,11 +305,7 @@ static void keep(const struct catch *c, const struct job *job, struct job_result
         passing_keep(c, job->test);
     c->options.finish(f.run.path);
 
-    struct native_result r;
-    char *word[] = {NULL, "explain", "--color=never", f.run.path, NULL};
-    if (drd_run(word, NULL, &r))
-        screen_copy(*r.output ? r.output : r.errors, out->screen);
-    native_result_fini(&r);
+    diagnostic_read(&out->diagnostic, f.run.path, f.run.id);
 
     out->result = f.result;
     result_refresh(f.run.path, &out->result);

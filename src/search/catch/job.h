@@ -5,7 +5,6 @@
 #include "catch/catch.h"
 
 #define CATCH_CONTROL_RUNS 8
-#define CATCH_SCREEN 4096 /* bytes */
 
 enum job_kind { JOB_SIMULATE, JOB_RECORD, JOB_NATIVE, JOB_CONTROL, JOB_SHRINK, JOB_KEEP };
 
@@ -32,7 +31,7 @@ struct job_result {
     bool is_shrunk;
     struct triage_result result;
     char note[512]; /* why a run was not checked, or the job failed */
-    char screen[CATCH_SCREEN];
+    struct diagnostic diagnostic;
 };
 
 /* The files of a test in the scratch directory. */

@@ -11,6 +11,7 @@
 #include "cli/keep_failure.h"
 #include "cli/run_view.h"
 #include "explain/explain.h"
+#include "explain/fold.h"
 #include "store/fruitless.h"
 #include "util/processors.h"
 #include "util/term.h"
@@ -77,7 +78,8 @@ static void progress_show(void *context)
 static void failure_print(void *context, const struct catch_failure *f)
 {
     struct session *s = context;
-    const struct verdict_style style = cmd_style(s->cmd);
+    struct verdict_style style = cmd_style(s->cmd);
+    style.width = verdict_width();
     progress_finish(&s->bar);
     if (!s->cmd->json)
         catch_text_failure(&s->catch, f, &style, stdout);

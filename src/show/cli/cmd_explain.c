@@ -12,6 +12,9 @@
 #include "cli/proof_progress.h"
 #include "cli/run_view.h"
 #include "explain/conclusion.h"
+#include "explain/diagnostic.h"
+#include "explain/fold.h"
+#include "explain/reproduce.h"
 #include "explain/states.h"
 #include "prove/prove.h"
 #include "triage/known.h"
@@ -29,7 +32,6 @@
 #define FINGERPRINT_NAME 48
 
 #define TIMES_STANDARD 5
-#define WIDTH_LEAST 50 /* columns: a narrower terminal breaks lines itself */
 
 static bool verbose, no_source, no_probes, no_passing, any_failure, ascii, bisect, prove_it;
 static const char *lanes = "auto", *same, *known;
@@ -61,15 +63,15 @@ static void print_verdict(const struct cmd_context *c, const struct run_view *v,
     char id[REFS_ID + 1];
     const char *name = refs_name(v->path, id);
     struct drd_error obstacle = {0};
-    const struct raft_witness *at = verdict->cause.rule_break ? &verdict->cause.rule_break->at : verdict->finding ? verdict_first(verdict->finding) : NULL;
-    if (at && !c->json && !redact_is(v->store))
-        run_view_replays(v, at->process, &obstacle);
+    const bool replays = reproduce_is_possible(verdict, v->store, &obstacle);
+    struct diagnostic diagnostic;
     struct verdict_style style = cmd_style(c);
+    style.diagnostic = diagnostic_make(&diagnostic, verdict, name, replays) ? &diagnostic : NULL;
     style.is_short = !verbose;
     style.redacted = redact_is(v->store);
     style.obstacle = obstacle.message;
     style.never_here = !installed_drives(NULL) || !machine_runs(v->store, NULL);
-    style.width = term_screen() && term_width() >= WIDTH_LEAST ? (size_t)term_width() : 0;
+    style.width = verdict_width();
     struct explain_lanes drawing;
     bool wanted = !strcmp(lanes, "always") || (!strcmp(lanes, "auto") && term_screen() && term_width() >= EXPLAIN_LANES_WIDTH);
     if (!c->json && wanted && explain_lanes_init(&drawing, verdict, (size_t)term_width(), c->color, ascii || !term_utf8()))

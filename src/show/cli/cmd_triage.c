@@ -110,6 +110,8 @@ static int run_triage(struct cmd_context *c)
         print(c, &t);
         if (xml)
             triage_junit(&t, xml);
+        if (summary && !no_source)
+            triage_screens_read(&t);
         if (summary)
             triage_markdown(&t, summary);
     }

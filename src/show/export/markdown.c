@@ -46,7 +46,9 @@ static void put_verdict(FILE *out, const struct verdict *v)
 {
     char *headline = v->finding ? verdict_headline_text(v, v->finding) : NULL, title[1100] = "";
     account_title(v->account, title, sizeof title);
-    fputs(v->finding && v->status == VERDICT_UNKNOWN ? "**Unknown; if all these nodes are one cluster: " : "**", out);
+    fputs("**", out);
+    if (verdict_doubt(v))
+        fprintf(out, "Unknown; if %s: ", verdict_doubt(v));
     if (headline)
         put_text(out, headline);
     else if (*title)

@@ -65,28 +65,11 @@ static size_t section_end(const struct account *a, size_t first)
     return end;
 }
 
-void report_failure_lines(const struct verdict *v, FILE *out)
-{
-    const struct account *a = v->account;
-    const size_t first = v->finding ? 0 : 1; /* without a violation, the first line is the page's heading */
-    if (!shows_account(v) || !a->lines || first >= section_end(a, 0))
-        return;
-
-    fputs("<ul class=\"outcome\">\n", out);
-    for (size_t i = first; i < section_end(a, 0); i++)
-        put_line(&a->line[i], out);
-    fputs("</ul>\n", out);
-}
-
-static void put_stall(const struct verdict *v, const struct stall *s, FILE *out)
+static void put_stall(const struct stall *s, FILE *out)
 {
     char text[SENTENCE_MAX];
-    const bool is_page_heading = !v->finding && !shows_account(v) && s == stalls_failure(v->stalls);
-    if (is_page_heading && !s->class && !s->cause.count)
-        return;
-
     fputs("<div class=\"card stall\"><h3>", out);
-    html_put(out, is_page_heading ? "Cause" : reasons_first_line(&s->headline, text, sizeof text));
+    html_put(out, reasons_first_line(&s->headline, text, sizeof text));
     fputs("</h3>\n", out);
     if (s->class) {
         fputs("<p class=\"hint\">", out);
@@ -122,14 +105,14 @@ static void put_hangs(const struct hangs *all, FILE *out)
     }
 }
 
-/* A card for each section of the account after the first: for those that name a cause, or for the others. */
+/* A card for each section of the account: for those that name a cause, or for the others. */
 static void put_sections(const struct verdict *v, bool wants_causes, FILE *out)
 {
     const struct account *a = v->account;
     if (!shows_account(v))
         return;
 
-    for (size_t first = section_end(a, 0); first < a->lines; first = section_end(a, first)) {
+    for (size_t first = 0; first < a->lines; first = section_end(a, first)) {
         const bool is_cause = a->line[first].section == SECTION_FILES;
         if (is_cause != wants_causes)
             continue;
@@ -173,7 +156,7 @@ static void put_causes(const struct verdict *v, FILE *out)
 {
     put_differences(v, out);
     for (size_t i = 0; v->stalls && i < v->stalls->count; i++)
-        put_stall(v, &v->stalls->item[i], out);
+        put_stall(&v->stalls->item[i], out);
     put_hangs(v->hangs, out);
     put_clues(v->clues, out);
     put_sections(v, true, out);

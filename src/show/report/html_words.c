@@ -4,11 +4,13 @@
 #include <string.h>
 
 #include "autopsy/report.h"
-#include "explain/reproduce.h"
+#include "explain/diagnostic.h"
 #include "explain/stall.h"
 #include "explain/states.h"
 #include "raft/conflict.h"
 #include "report/html.h"
+#include "store/redact.h"
+#include "util/alloc.h"
 #include "util/text.h"
 
 #define FRAMES_SHOWN 4
@@ -106,8 +108,8 @@ static void put_summary(const struct report_run *run, FILE *out)
         html_put(out, text);
         return;
     }
-    if (v->finding && v->status == VERDICT_UNKNOWN)
-        fputs("Unknown; if all these nodes are one cluster: ", out);
+    if (verdict_doubt(v))
+        fprintf(out, "Unknown; if %s: ", verdict_doubt(v));
     if (v->finding) {
         put_headline(run, v->finding, out);
     } else if (!has_failed(v) && stalls_failure(v->stalls)) {
@@ -159,34 +161,12 @@ void report_word(const char *word, FILE *out)
     fputs("&#39;", out);
 }
 
-static void put_command(const struct report *r, size_t run, FILE *out)
+static void put_replay(const struct report *r, size_t run, FILE *out)
 {
-    const struct verdict *v = r->run[run].verdict;
-    struct raft_witness at, *w = verdict_stop(v, &at) ? &at : NULL;
-    const char *stop = *reproduce_event(v) ? reproduce_event(v) : NULL;
-    char event[RAFT_NODE_NAME + 64];
-    fprintf(out, "<div class=\"reproduce\"><span class=\"label\" id=\"reproduce%zu\">%s</span><code id=\"command%zu\">", run,
-            w || stop ? "Reproduce" : "Replay", run);
-    if (w) {
-        event_of(r, run, w->process, w->sequence, event, sizeof event);
-        fputs("drd replay ", out);
-        report_word(r->run[run].name, out);
-        fputs(" --node ", out);
-        report_word(v->model->node[w->node].name, out);
-        fputs(" --until ", out);
-        report_word(event, out);
-        fputs(" --gdb", out);
-    } else if (stop) {
-        fputs("drd replay ", out);
-        report_word(r->run[run].name, out);
-        fputs(" --until ", out);
-        report_word(stop, out);
-        fputs(" --gdb", out);
-    } else {
-        fputs("drd replay ", out);
-        report_word(r->run[run].name, out);
-    }
-    fprintf(out, "</code><button type=\"button\" class=\"copy\" data-copy=\"command%zu\" hidden>Copy</button></div>\n", run);
+    char name[PATH_MAX];
+    char *command = xasprintf("drd replay %s", text_shell_word(r->run[run].name, name, sizeof name));
+    report_command("Replay", command, run * DIAGNOSTIC_COMMANDS, out);
+    free(command);
 }
 
 static void put_badges(const struct verdict *v, FILE *out)
@@ -213,6 +193,9 @@ static void put_badges(const struct verdict *v, FILE *out)
 void report_verdict(const struct report *r, size_t run, FILE *out)
 {
     const struct verdict *v = r->run[run].verdict;
+    struct diagnostic diagnostic;
+    /* The page may be read on a machine that has the programs, even if this one has not. */
+    const bool has_diagnostic = diagnostic_make(&diagnostic, v, r->run[run].name, !redact_is(r->run[run].store));
     fprintf(out, "<section class=\"verdict %s\" aria-label=\"Verdict\">\n", verdict_class(v));
     if (r->runs > 1) {
         fprintf(out, "<p class=\"side\">%c: ", run ? 'B' : 'A');
@@ -221,19 +204,15 @@ void report_verdict(const struct report *r, size_t run, FILE *out)
     }
     put_badges(v, out);
     fputs(r->runs > 1 ? "<h2>" : "<h1>", out);
-    put_summary(&r->run[run], out);
+    if (has_diagnostic)
+        html_put(out, diagnostic.title);
+    else
+        put_summary(&r->run[run], out);
     fputs(r->runs > 1 ? "</h2>\n" : "</h1>\n", out);
-    if (v->cause.rule_break && !v->autopsy) {
-        fprintf(out, "<p class=\"because\">%s ", v->cause.certainty == CERTAINTY_LIKELY ? "Likely because"
-                : v->cause.certainty == CERTAINTY_PROVED && v->finding ? "Proved: because" : v->finding ? "Because" : "A rule was broken:");
-        put_sentence(&v->cause.rule_break->says, out);
-        fputs(" (", out);
-        report_link(r, run, &v->cause.rule_break->at, out);
-        fputs(").</p>\n", out);
-    }
-    report_failure_lines(v, out);
-    if (!v->autopsy)
-        put_command(r, run, out);
+    if (has_diagnostic)
+        report_diagnostic(r, run, &diagnostic, out);
+    else if (!v->autopsy)
+        put_replay(r, run, out);
     fputs("</section>\n", out);
 }
 

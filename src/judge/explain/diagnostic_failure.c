@@ -1,0 +1,120 @@
+/* What the first screen says about the failure itself: the check, the crash or the data race, and its message. */
+#include <string.h>
+
+#include "explain/diagnostic.h"
+#include "explain/explain.h"
+#include "explain/reproduce.h"
+#include "util/text.h"
+
+#define NODE_LINES 2
+
+static const struct excerpt *excerpt_find(const struct verdict *v, enum excerpt_role role, unsigned line)
+{
+    for (size_t i = 0; i < v->excerpts.count; i++) {
+        const struct excerpt *x = v->excerpts.item[i];
+        if (x->is_wanted && x->role == role && x->place.line == line)
+            return x;
+    }
+    return NULL;
+}
+
+static struct replay_frame frame_of(const char *function, const char *file, unsigned line)
+{
+    struct replay_frame frame = {.line = line};
+    text_copy(function, frame.function, sizeof frame.function);
+    text_copy(file, frame.file, sizeof frame.file);
+    return frame;
+}
+
+bool diagnostic_from_race(struct diagnostic *d, const struct verdict *v)
+{
+    const struct failure_race *race = v->account->failed ? failure_race(v->account->failure, v->account->item) : NULL;
+    if (!race)
+        return false;
+
+    diagnostic_title(d, CLAIM_SEEN, "data race: nothing orders these two accesses to the same memory");
+    for (size_t i = 0; i < 2; i++) {
+        const struct failure_access *access = &race->access[i];
+        const struct replay_frame frame = frame_of(access->place.function, access->place.file, access->place.line);
+        diagnostic_place(d, &frame, excerpt_find(v, EXCERPT_ACCESS, frame.line), "%s%s by %s", i ? "earlier " : "",
+                         access->what, access->who);
+    }
+    diagnostic_note(d, NOTE_EVIDENCE, "the race detector reported both accesses");
+    return true;
+}
+
+static struct replay_frame failure_place(const struct account *a)
+{
+    if (a->frames)
+        return a->frame[0];
+    return a->item ? frame_of(a->item->function, a->item->file, a->item->line) : (struct replay_frame){0};
+}
+
+/* Returns whether the screen has the place now. */
+static bool place_describe(struct diagnostic *d, const struct verdict *v, bool has_cause)
+{
+    const struct replay_frame frame = failure_place(v->account);
+    const struct excerpt *x = excerpt_find(v, EXCERPT_FAILURE, frame.line);
+    const bool has_source = x && x->lines;
+    if (has_cause && !has_source)
+        return false;
+    /* The replay has found the function, and the path of the file. */
+    if (!diagnostic_place(d, has_source ? &x->place : &frame, x, "%s", has_cause ? "the failure" : ""))
+        return false;
+
+    const size_t places = d->places;
+    if (x && x->called_by && diagnostic_place(d, &x->caller, x->called_by, "%s", "") && d->places > places) {
+        d->place[places].is_context = true;
+        text_copy("called from here", d->place[places].label, sizeof d->place->label);
+    }
+    return true;
+}
+
+static void failure_words(const struct account *a, bool has_place, char *out, size_t size)
+{
+    const struct failure_item *item = a->item;
+    if (!item || !*item->message || (a->is_stuck && !account_is_telling(a))) {
+        account_title(a, out, size);
+        return;
+    }
+
+    char place[300] = "";
+    if (item->line && !has_place && !strstr(item->message, item->file))
+        snprintf(place, sizeof place, " at %s:%u", text_base_name(item->file), item->line);
+    const struct store_process *p = store_process_find(a->verdict->process, a->verdict->processes, item->process);
+    const char *who = p && !store_process_is_helper(p) ? p->node : "the command";
+    snprintf(out, size, "%s failed%s: %s", *item->test ? item->test : who, place, item->message);
+}
+
+/* The later lines of FAILED say how a node ended, and which of its writes failed. */
+static void nodes_describe(struct diagnostic *d, const struct verdict *v)
+{
+    const struct account *a = v->account;
+    size_t count = 0;
+    for (size_t i = 1; i < a->lines && !a->line[i].section && count < NODE_LINES; i++) {
+        if (!event_is_of_node(v, a->line[i].event))
+            continue;
+        diagnostic_note(d, NOTE_HARM, "%s", a->line[i].text);
+        count++;
+    }
+}
+
+void diagnostic_add_failure(struct diagnostic *d, const struct verdict *v)
+{
+    const struct account *a = v->account;
+    const bool has_title = *d->title;
+    const bool is_about_raft = v->finding || v->inside;
+    if (!a->failed || (is_about_raft && has_title && !account_is_telling(a)))
+        return;
+
+    char words[2 * DIAGNOSTIC_TEXT];
+    const bool wants_place = !has_title || !(is_about_raft || failure_race(a->failure, a->item));
+    failure_words(a, wants_place && place_describe(d, v, has_title), words, sizeof words);
+    if (has_title)
+        diagnostic_note(d, NOTE_HARM, "%s", words);
+    else
+        diagnostic_title(d, CLAIM_POSSIBLE, "%s", words);
+    nodes_describe(d, v);
+    if (v->others)
+        diagnostic_note(d, NOTE_DETAIL, "the run has %zu other failure%s", v->others, v->others == 1 ? "" : "s");
+}

@@ -1,0 +1,139 @@
+/* Chooses what the first screen is about, and what the user should type next. */
+#include <inttypes.h>
+#include <stdarg.h>
+#include <string.h>
+
+#include "explain/conclusion.h"
+#include "explain/diagnostic.h"
+#include "explain/explain.h"
+#include "explain/inside.h"
+#include "explain/names.h"
+#include "explain/reproduce.h"
+#include "explain/states.h"
+#include "util/text.h"
+
+__attribute__((weak)) bool diagnostic_from_reruns(struct diagnostic *d, const struct verdict *v)
+{
+    (void)d, (void)v;
+    return false;
+}
+
+/* The first source that knows a cause sets the title. */
+static bool cause_describe(struct diagnostic *d, const struct verdict *v)
+{
+    static bool (*const sources[])(struct diagnostic *, const struct verdict *) = {
+        diagnostic_from_raft,   diagnostic_from_waits,   diagnostic_from_race,
+        diagnostic_from_reruns, diagnostic_from_cluster,
+    };
+    for (size_t i = 0; i < sizeof sources / sizeof *sources; i++) {
+        if (sources[i](d, v))
+            return true;
+    }
+    return false;
+}
+
+__attribute__((format(printf, 3, 4))) static void command_add(struct diagnostic *d, const char *label,
+                                                              const char *format, ...)
+{
+    struct diagnostic_command *command = &d->command[d->commands++];
+    text_copy(label, command->label, sizeof command->label);
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(command->text, sizeof command->text, format, arguments);
+    va_end(arguments);
+}
+
+static void replay_add(struct diagnostic *d, const struct verdict *v, const char *run)
+{
+    char event[sizeof d->stop_event * 4];
+    const char *stop = *d->stop_event ? d->stop_event : reproduce_event(v);
+    if (*stop)
+        command_add(d, d->stop_label ? d->stop_label : "stop at the failure", "drd replay %s --until %s --gdb", run,
+                    text_shell_word(stop, event, sizeof event));
+}
+
+/* The one command that is most likely to find a cause. */
+static void search_add(struct diagnostic *d, const struct verdict *v, const char *run, bool replays)
+{
+    const struct account *a = v->account;
+    char passing[PATH_MAX];
+    const bool has_state_lead = v->states && v->states->count && !v->states->is_verdict;
+    if (v->finding && v->finding->index)
+        command_add(d, "follow the entry", "drd blame %s %" PRIu64, run, v->finding->index);
+    else if (has_state_lead && replays)
+        command_add(d, "compare the data", "drd explain --states %s", run);
+    else if (a->passing.is_before && *a->passing.text)
+        command_add(d, "compare with a pass", "drd diff %s %s",
+                    text_shell_word(a->passing.run, passing, sizeof passing), run);
+    else if (replays && a->failed && !a->diagnosis)
+        command_add(d, "search for the cause", "drd shrink %s", run);
+    else
+        command_add(d, "see the whole run", "drd report %s", run);
+}
+
+static void commands_add(struct diagnostic *d, const struct verdict *v, const char *name, bool replays)
+{
+    char run[PATH_MAX];
+    text_shell_word(name, run, sizeof run);
+    if (d->evidence == CLAIM_POSSIBLE || !replays)
+        search_add(d, v, run, replays);
+    if (replays)
+        replay_add(d, v, run);
+    if (d->evidence != CLAIM_POSSIBLE && replays && !d->is_warning)
+        command_add(d, "after your fix", "drd verify %s", run);
+}
+
+static void missing_describe(struct diagnostic *d, const struct verdict *v)
+{
+    for (size_t i = 0; i < v->missing.count; i++) {
+        char text[DIAGNOSTIC_TEXT];
+        if (!*v->missing.item[i].node || v->missing.item[i].reason == SPOOL_REASON_UNHANDLED)
+            continue;
+        missing_text(&v->missing.item[i], text, sizeof text);
+        diagnostic_note(d, NOTE_DETAIL, "%s", text);
+        return;
+    }
+}
+
+bool diagnostic_make(struct diagnostic *d, const struct verdict *v, const char *run, bool replays)
+{
+    memset(d, 0, sizeof *d);
+    if (v->autopsy)
+        return false;
+    missing_describe(d, v);
+    if (!cause_describe(d, v) && !v->account->failed)
+        return false;
+
+    diagnostic_add_failure(d, v);
+    if (d->evidence == CLAIM_POSSIBLE && !v->finding && !states_are_verdict(v)) {
+        diagnostic_note(d, NOTE_HARM, "DRD found no cause.");
+        diagnostic_add_waits(d, v);
+        diagnostic_add_leads(d, v);
+    }
+    char legend[DIAGNOSTIC_COLUMNS - sizeof "note:"];
+    if (d->names_nodes && verdict_names_legend(v, legend, sizeof legend))
+        diagnostic_note(d, NOTE_DETAIL, "%s", legend);
+    commands_add(d, v, run, replays);
+    diagnostic_fit(d);
+    return true;
+}
+
+bool diagnostic_read(struct diagnostic *d, const char *path, const char *run)
+{
+    const unsigned wanted =
+        CONCLUSION_INPUTS | CONCLUSION_ACCOUNT | CONCLUSION_SOURCE | CONCLUSION_READS | CONCLUSION_PASSING;
+    struct store *s = store_open(path, STORE_READ, NULL);
+    struct store_process *process = NULL;
+    size_t count = 0;
+    struct conclusion c;
+    bool is_made = false;
+    memset(d, 0, sizeof *d);
+    if (s && store_processes(s, &process, &count, NULL) &&
+        conclusion_read(&c, &(struct conclusion_run){s, process, count, NULL}, wanted, NULL)) {
+        is_made = diagnostic_make(d, &c.verdict, run, reproduce_is_possible(&c.verdict, s, NULL));
+        conclusion_fini(&c);
+    }
+    store_processes_free(process, count);
+    store_close(s);
+    return is_made;
+}

@@ -1,0 +1,14 @@
+/* Breaks text into rows. */
+#ifndef DRD_EXPLAIN_FOLD_H
+#define DRD_EXPLAIN_FOLD_H
+
+#include <stddef.h>
+
+/* Returns how many bytes of `text` go on a row of `columns`, at least one character. The row ends between words, unless
+ * one word is longer than the row. The text must be valid UTF-8 without control characters. */
+size_t fold_row(const char *text, size_t columns);
+
+/* The width for a verdict_style on standard output. */
+size_t verdict_width(void);
+
+#endif

@@ -1,0 +1,59 @@
+/* The top of the page: the first screen of `drd explain`, below its title. */
+#include "explain/diagnostic.h"
+#include "report/html.h"
+
+static void put_place(const struct diagnostic_place *p, FILE *out)
+{
+    fputs("<div class=\"place\"><code>", out);
+    html_printf(out, "%s:%u", p->name, p->frame.line);
+    fputs("</code>", out);
+    if (*p->frame.function)
+        html_printf(out, ", in %s", verdict_function_name(&p->frame).text);
+    if (*p->label)
+        html_printf(out, ": %s", p->label);
+    fputs(p->lines ? "<div class=\"source\">" : "", out);
+    for (const struct excerpt_line *line = p->line; line < p->line + p->lines; line++)
+        report_source_line(line, p->lines > 1 && line->number == p->frame.line, out);
+    fputs(p->lines ? "</div></div>\n" : "</div>\n", out);
+}
+
+static void put_notes(const struct diagnostic *d, FILE *out)
+{
+    if (!d->notes)
+        return;
+
+    fputs("<ul class=\"outcome\">\n", out);
+    for (const struct diagnostic_note *note = d->note; note < d->note + d->notes; note++) {
+        const char *prefix = diagnostic_prefix(d, note->kind);
+        fputs("<li>", out);
+        if (*prefix)
+            fprintf(out, "<strong>%s:</strong> ", prefix);
+        report_text(note->text, out);
+        fputs("</li>\n", out);
+    }
+    fputs("</ul>\n", out);
+}
+
+void report_command(const char *label, const char *command, size_t number, FILE *out)
+{
+    fprintf(out, "<div class=\"reproduce\"><span class=\"label\">%s</span><code id=\"command%zu\">", label, number);
+    html_put(out, command);
+    fprintf(out, "</code><button type=\"button\" class=\"copy\" data-copy=\"command%zu\" hidden>Copy</button></div>\n",
+            number);
+}
+
+/* The page has a larger table of the logs than the diagnostic. */
+void report_diagnostic(const struct report *r, size_t run, const struct diagnostic *d, FILE *out)
+{
+    const struct raft_break *b = r->run[run].verdict->cause.rule_break;
+    for (size_t i = 0; i < d->places; i++)
+        put_place(&d->place[i], out);
+    put_notes(d, out);
+    if (b && b->class == d->class) {
+        fputs("<p class=\"because\">The decision is event ", out);
+        report_link(r, run, &b->at, out);
+        fputs(".</p>\n", out);
+    }
+    for (size_t i = 0; i < d->commands; i++)
+        report_command(d->command[i].label, d->command[i].text, run * DIAGNOSTIC_COMMANDS + i, out);
+}
