@@ -16,16 +16,18 @@ void diagnostic_title(struct diagnostic *d, enum claim_evidence evidence, const 
 }
 
 /* A runner prints the base name of a file, and debug information has its path. */
-static bool is_same_line(const struct replay_frame *a, const struct replay_frame *b)
+static bool is_same_file(const struct replay_frame *a, const struct replay_frame *b)
 {
-    return a->line == b->line && (text_ends_path(a->file, b->file) || text_ends_path(b->file, a->file));
+    return text_ends_path(a->file, b->file) || text_ends_path(b->file, a->file);
 }
 
 bool diagnostic_shows(const struct diagnostic *d, const struct replay_frame *place)
 {
     for (size_t i = 0; d && i < d->places; i++) {
-        if (d->place[i].lines && is_same_line(&d->place[i].frame, place))
-            return true;
+        for (size_t k = 0; k < d->place[i].lines; k++) {
+            if (d->place[i].line[k].number == place->line && is_same_file(&d->place[i].frame, place))
+                return true;
+        }
     }
     return false;
 }
@@ -34,7 +36,7 @@ struct diagnostic_place *diagnostic_place(struct diagnostic *d, const struct rep
                                           const struct excerpt *excerpt, const char *format, ...)
 {
     struct diagnostic_place *p = d->place;
-    while (p < d->place + d->places && !is_same_line(&p->frame, frame))
+    while (p < d->place + d->places && (p->frame.line != frame->line || !is_same_file(&p->frame, frame)))
         p++;
     if (!frame->line || p == d->place + DIAGNOSTIC_PLACES)
         return NULL;

@@ -141,7 +141,7 @@ void place_print_lines(const struct excerpt_line *lines, size_t count, unsigned 
 {
     for (const struct excerpt_line *line = lines; line < lines + count; line++) {
         char number[24];
-        snprintf(number, sizeof number, "%s%u", count > 1 && line->number == marked ? "> " : "", line->number);
+        snprintf(number, sizeof number, "%s%u", line->number == marked ? "> " : "", line->number);
         fprintf(out, "%*s | ", (int)gutter - 3, number);
         values_print(line, gutter, code_print(line->text, gutter, style->width, out), style, out);
         fputc('\n', out);
@@ -153,7 +153,7 @@ void place_print_excerpt(const struct excerpt *x, const struct verdict_style *st
     if (!x)
         return;
     if (!diagnostic_shows(style->diagnostic, &x->place))
-        place_print_lines(x->line, x->lines, x->place.line, GUTTER, style, out);
+        place_print_lines(x->line, x->lines, x->lines > 1 ? x->place.line : 0, GUTTER, style, out);
     if (!x->called_by)
         return;
 

@@ -14,7 +14,8 @@ struct verdict_style;
  * that the run lacks from the source files and from replays. */
 void places_conclude(struct verdict *v, const struct conclusion_run *run, bool may_read);
 
-/* Prints source lines with their values. `gutter` is the column of the code. */
+/* Prints source lines with their values. `marked` is the line that gets an arrow, or 0. `gutter` is the column of the
+ * code. */
 void place_print_lines(const struct excerpt_line *lines, size_t count, unsigned marked, size_t gutter,
                        const struct verdict_style *style, FILE *out);
 /* Prints no lines for NULL, if the source was not found, or if the first screen has them. */

@@ -204,10 +204,15 @@ static void print_also(const struct verdict *v, const struct verdict_style *styl
     }
 }
 
+static bool has_raft(const struct verdict *v)
+{
+    return v->model->nodes || v->is_unread || v->has_library || v->model->shared.nobodys;
+}
+
 static void print_gaps(const struct verdict *v, const struct verdict_style *style, FILE *out)
 {
-    /* Without any Raft, the first gap repeats the VERDICT line. */
-    const size_t first = !v->model->nodes && !v->is_unread && !v->has_library && !v->model->shared.nobodys;
+    /* Without any Raft, the first gap only says so. */
+    const size_t first = !has_raft(v);
     for (size_t i = first; i < v->gaps; i++) {
         verdict_label(i > first ? SECTION_CONTINUED : SECTION_NOT_SEEN, style, out);
         text_plain(v->gap[i].text, out);
@@ -437,7 +442,8 @@ static void print_failure(const struct verdict *v, const char *run, const struct
     print_rule(v, run, style, out);
     key_events_print(&v->account->timeline, style->strong, style->plain, out);
     print_account(v->account, details, v->account->lines, style, out);
-    print_verdict(v, "", style, out);
+    if (has_raft(v))
+        print_verdict(v, "", style, out);
 }
 
 static void print_difference(const struct verdict *v, const char *run, const struct verdict_style *style, FILE *out)

@@ -92,11 +92,15 @@ void catch_text_failure(const struct catch *c, const struct catch_failure *f, co
     char *headline = catch_headline(c, f);
     char *first = xasprintf("%s%-10s%s %s\n", f->is_known ? style->warn : style->bad, f->is_known ? "KNOWN" : "FAILED",
                             style->plain, headline);
-    verdict_fold(first, style->width ? style->width : SIZE_MAX, out);
+    char *last =
+        xasprintf("%s%-10s%s %s (%s), fingerprint %s; for more, run drd explain %s\n\n", style->strong, "KEPT",
+                  style->plain, f->run.id, text_size(f->bytes, size, sizeof size), f->result.fingerprint, f->run.id);
+    const size_t width = style->width ? style->width : SIZE_MAX;
+    verdict_fold(first, width, out);
     if (!f->is_known && *f->diagnostic->title)
         diagnostic_print(f->diagnostic, style, out);
-    fprintf(out, "%s%-10s%s %s (%s), fingerprint %s; see drd explain %s\n\n", style->strong, "KEPT", style->plain,
-            f->run.id, text_size(f->bytes, size, sizeof size), f->result.fingerprint, f->run.id);
+    verdict_fold(last, width, out);
+    free(last);
     free(first);
     free(headline);
 }

@@ -1,0 +1,132 @@
+/* How the first screen is drawn, and what it loses when it is too full. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "explain/diagnostic.h"
+#include "lib/check.h"
+#include "util/text.h"
+
+static struct diagnostic d;
+
+static void place_add(const char *file, unsigned line, const char *before, const char *code, const char *label)
+{
+    struct replay_frame frame = {.function = "step", .line = line};
+    struct excerpt x = {.line = {{.number = line - 1}, {.number = line}}, .lines = 2};
+    text_copy(file, frame.file, sizeof frame.file);
+    text_copy(before, x.line[0].text, EXCERPT_TEXT);
+    text_copy(code, x.line[1].text, EXCERPT_TEXT);
+    x.line[1].value[x.line[1].values++] = (struct excerpt_value){"term", "3"};
+    diagnostic_place(&d, &frame, &x, "%s", label);
+}
+
+static void assert_fits(const char *text)
+{
+    size_t rows = 0;
+    for (const char *row = text; *row; row += strcspn(row, "\n") + 1, rows++) {
+        char *copy = strndup(row, strcspn(row, "\n"));
+        assert_in_range(text_columns(copy), 0, DIAGNOSTIC_COLUMNS);
+        free(copy);
+    }
+    assert_in_range(rows, 1, DIAGNOSTIC_ROWS);
+    assert_null(strchr(text, '\033'));
+}
+
+static void the_parts_have_a_fixed_order(void **state)
+{
+    (void)state;
+    d = (struct diagnostic){.class = RAFT_T04, .command = {{"stop at the vote", "drd replay a1"}}, .commands = 1};
+    diagnostic_title(&d, CLAIM_PROVED, "n1 voted for n2");
+    diagnostic_note(&d, NOTE_DETAIL, "a detail");
+    diagnostic_note(&d, NOTE_EVIDENCE, "5 of 5 reruns passed");
+    diagnostic_note(&d, NOTE_HARM, "TestVote failed");
+    place_add("/src/vote.c", 10, "if (is_behind)", "  grant(term);", "the vote");
+    place_add("vote.c", 10, "", "", "its reply");
+
+    char *text = diagnostic_text(&d);
+    assert_string_equal(text, "error[T04]: n1 voted for n2\n"
+                              "    --> vote.c:10, in step\n"
+                              "   9 | if (is_behind)\n"
+                              "> 10 |   grant(term);   [term = 3]\n"
+                              "     | ^ the vote; its reply\n"
+                              "\n"
+                              "TestVote failed\n"
+                              "proved: 5 of 5 reruns passed\n"
+                              "note: a detail\n"
+                              "\n"
+                              "stop at the vote:  drd replay a1\n");
+    free(text);
+}
+
+static void a_long_source_line_keeps_its_end(void **state)
+{
+    (void)state;
+    d = (struct diagnostic){.title = "a vote"};
+    place_add("vote.go", 120, "last := len(log) - 1",
+              "if args.LastLogTerm > rf.log[last].Term || args.LastLogTerm == rf.log[last].Term && "
+              "args.LastLogIndex >= last || args.Candidate == rf.votedFor || is_the_bug {",
+              "");
+    char *text = diagnostic_text(&d);
+    assert_fits(text);
+    assert_non_null(strstr(text, "is_the_bug {"));
+    assert_null(strstr(text, "..."));
+    free(text);
+}
+
+static void namesake_files_are_different_places(void **state)
+{
+    (void)state;
+    d = (struct diagnostic){0};
+    place_add("/src/a/node.go", 20, "a", "b", "");
+    place_add("/src/b/node.go", 20, "a", "b", "");
+    assert_int_equal(d.places, 2);
+    assert_true(diagnostic_shows(&d, &(struct replay_frame){.file = "/src/a/node.go", .line = 19}));
+    assert_false(diagnostic_shows(&d, &(struct replay_frame){.file = "/src/c/node.go", .line = 20}));
+    assert_false(diagnostic_shows(&d, &(struct replay_frame){.file = "/src/a/node.go", .line = 21}));
+}
+
+/* Words, long names, wide characters and escape sequences. */
+static const char *random_text(unsigned *seed, char *out, size_t most)
+{
+    static const char *const pieces[] = {" ",       " ",    "vote", "a_very_long_identifier", "\xe6\x97\xa5",
+                                         "\033[2J", "12 ms"};
+    *out = '\0';
+    for (size_t length = 1 + (size_t)rand_r(seed) % (most - 32); strlen(out) < length;)
+        strncat(out, pieces[(size_t)rand_r(seed) % (sizeof pieces / sizeof *pieces)], most - strlen(out) - 1);
+    return out;
+}
+
+static void any_screen_fits_and_keeps_its_first_place(void **state)
+{
+    (void)state;
+    char text[3][DIAGNOSTIC_TEXT];
+    for (unsigned round = 1; round <= 200; round++) {
+        unsigned seed = round;
+        d = (struct diagnostic){.command = {{"stop", "drd replay a1"}, {"then", "drd verify a1"}}, .commands = 2};
+        diagnostic_title(&d, CLAIM_SEEN, "%s", random_text(&seed, text[0], DIAGNOSTIC_TEXT));
+        diagnostic_note(&d, NOTE_HARM, "the harm");
+        for (unsigned i = 0; i < round % 6; i++)
+            place_add("a.c", 100 + 10 * i, random_text(&seed, text[0], EXCERPT_TEXT),
+                      random_text(&seed, text[1], EXCERPT_TEXT), random_text(&seed, text[2], DIAGNOSTIC_TEXT));
+        for (unsigned i = 0; i < round % 23; i++)
+            diagnostic_note(&d, (unsigned)rand_r(&seed) % NOTE_KINDS, "%s", random_text(&seed, text[0], 200));
+        diagnostic_fit(&d);
+
+        char *screen = diagnostic_text(&d);
+        assert_fits(screen);
+        assert_non_null(strstr(screen, "the harm"));
+        assert_non_null(strstr(screen, "drd verify a1"));
+        assert_true(round % 6 == 0 || strstr(screen, "100 | "));
+        free(screen);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_parts_have_a_fixed_order),
+        cmocka_unit_test(a_long_source_line_keeps_its_end),
+        cmocka_unit_test(namesake_files_are_different_places),
+        cmocka_unit_test(any_screen_fits_and_keeps_its_first_place),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
