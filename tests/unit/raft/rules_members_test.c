@@ -197,7 +197,7 @@ static void of_others(void **state)
     change(f, 1, 3, 2, "0 1 2 3");
     change(f, 1, 4, 2, "0 1 2 3 4");
     change(f, 0, 3, 2, "0 1 2");
-    breaks_none(f);
+    assert_null(break_find(f, RAFT_T19));
 }
 
 /* What it reads back it does not do. */

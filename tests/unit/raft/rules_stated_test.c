@@ -113,6 +113,76 @@ static void a_follower_of_one_of_two_leaders(void **state)
     assert_null(break_find(f, RAFT_T11));
 }
 
+static void a_follower_that_appends_before_its_leader(void **state)
+{
+    struct facts *f = *state;
+    leads(f, 0, 2);
+    facts_append(f, 2, false, 2, 2, "own");
+    const uint64_t event = f->sequence[2];
+    facts_append(f, 2, false, 3, 2, "more");
+    facts_append(f, 0, false, 2, 2, "a");
+    break_is_at(f, RAFT_T11, 2, event, "s2 appended an entry of its own at index 2 in term 2, which s0 leads");
+}
+
+/* A leader may send an entry before it reports it. */
+static void a_follower_that_reports_the_leaders_entry_first(void **state)
+{
+    struct facts *f = *state;
+    leads(f, 0, 2);
+    facts_append(f, 2, false, 2, 2, "a");
+    facts_append(f, 0, false, 2, 2, "a");
+    breaks_none(f);
+}
+
+static void a_former_leader_that_appends_two_entries(void **state)
+{
+    struct facts *f = *state;
+    leads(f, 2, 2);
+    leads(f, 0, 3);
+    facts_append(f, 2, false, 2, 3, "own");
+    const uint64_t event = f->sequence[2];
+    facts_append(f, 2, false, 3, 3, "more");
+    facts_append(f, 0, false, 2, 3, "a");
+    break_is_at(f, RAFT_T18, 2, event,
+                "s2 appended an entry of its own at index 2 in term 3, which s0 leads: it had led term 2");
+}
+
+/* s2 has the indexes 2 to 4 of term 2, and installs a snapshot that ends at index 3. Returns that event. */
+static uint64_t installs_over_its_log(struct facts *f, uint64_t snapshot_term)
+{
+    for (uint64_t index = 2; index <= 4; index++)
+        facts_append(f, 2, false, index, 2, "old");
+    return moves_state(f, 2, RAFT_FACT_SNAPSHOT, false, 3, snapshot_term);
+}
+
+static void an_entry_that_outlives_a_conflicting_snapshot(void **state)
+{
+    struct facts *f = *state;
+    const uint64_t event = installs_over_its_log(f, 5);
+    facts_apply(f, 2, 4, 2, 0);
+    const struct raft_break *b = break_is_at(f, RAFT_T16, 2, event,
+                                             "s2 kept its log up to index 4 when it installed a snapshot up to index 3 "
+                                             "of term 5, where it had an entry of term 2");
+    assert_false(b->harmless);
+}
+
+static void a_new_entry_after_a_conflicting_snapshot(void **state)
+{
+    struct facts *f = *state;
+    installs_over_its_log(f, 5);
+    facts_append(f, 2, false, 4, 5, "new");
+    facts_apply(f, 2, 4, 5, 0);
+    breaks_none(f);
+}
+
+static void an_entry_that_continues_a_snapshot(void **state)
+{
+    struct facts *f = *state;
+    installs_over_its_log(f, 2);
+    facts_apply(f, 2, 4, 2, 0);
+    breaks_none(f);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, facts_teardown)
 
 int main(void)
@@ -126,6 +196,12 @@ int main(void)
         TEST(a_follower_that_commits_another_entry),
         TEST(a_follower_that_appends_another_entry),
         TEST(a_follower_of_one_of_two_leaders),
+        TEST(a_follower_that_appends_before_its_leader),
+        TEST(a_follower_that_reports_the_leaders_entry_first),
+        TEST(a_former_leader_that_appends_two_entries),
+        TEST(an_entry_that_outlives_a_conflicting_snapshot),
+        TEST(a_new_entry_after_a_conflicting_snapshot),
+        TEST(an_entry_that_continues_a_snapshot),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -25,8 +25,20 @@ struct stale_tail {
     struct raft_witness acknowledged;
 };
 
+#define TAIL_TERMS 32
+
+/* The entries that followed a conflicting entry at the end of a snapshot, where no message shows that it was sent. */
+struct stated_tail {
+    struct raft_witness at;    /* the snapshot; how is RAFT_HOW_NONE: there is no such tail */
+    struct raft_witness had;   /* shows the conflicting entry */
+    uint64_t index, log_term;  /* of the snapshot's last entry */
+    uint64_t had_term, last;   /* of the conflicting entry; the end of the log */
+    uint64_t term[TAIL_TERMS]; /* of the first entries after `index`; 0: not known */
+};
+
 struct snapshots {
     struct offer offer;
+    struct stated_tail stated;
     struct stale_tail tail; /* It survives a restart. */
 };
 
@@ -230,6 +242,64 @@ static void tail_changed(struct stale_tail *tail, const struct raft_fact *f)
         tail->first = 0;
 }
 
+/* --- the same, if only marks are seen --- */
+
+/* A wrong term at a committed index is a wrong label, which rules/log.c reports. */
+static void stated_tail_note(struct step *s, struct stated_tail *tail)
+{
+    const struct raft_fact *f = s->fact;
+    struct raft_node *n = s->node;
+    const struct raft_slot *slot = raft_node_slot(n, f->index);
+    const bool conflicts = slot && f->term && slot->variant->term != f->term && f->index > n->commit;
+    if (!conflicts || n->last == f->index || n->book.exchanges)
+        return;
+
+    *tail = (struct stated_tail){.at = step_witness(s, RAFT_HOW_SNAPSHOT, true),
+                                 .had = slot->witness,
+                                 .index = f->index,
+                                 .log_term = f->term,
+                                 .had_term = slot->variant->term,
+                                 .last = n->last};
+    for (size_t i = 0; i < TAIL_TERMS; i++) {
+        const struct raft_slot *next = raft_node_slot(n, f->index + 1 + i);
+        tail->term[i] = next ? next->variant->term : 0;
+    }
+}
+
+/* By Log Matching, no log has both the snapshot's last entry and an entry of the tail. So the node did not get the
+ * entry again from a leader. */
+static bool is_of_stated_tail(const struct stated_tail *tail, const struct raft_entry *e)
+{
+    if (tail->at.how == RAFT_HOW_NONE || !e->term || e->index <= tail->index || e->index > tail->last)
+        return false;
+    const uint64_t place = e->index - tail->index - 1;
+    return place < TAIL_TERMS ? e->term == tail->term[place] : e->term < tail->log_term;
+}
+
+static void check_stated_tail(struct step *s, struct stated_tail *tail)
+{
+    const struct raft_entry *e = &s->fact->entry;
+    const bool is_applied = s->fact->kind == RAFT_FACT_APPLY;
+    if (s->fact->written || s->fact->loaded || s->fact->again || !is_of_stated_tail(tail, e))
+        return;
+
+    const struct raft_witness at = tail->at, shows = step_witness(s, RAFT_HOW_STATED, true);
+    struct raft_break *b = break_add(s, RAFT_T16, RAFT_SPOILS_LOG, s->node->term, tail->index + 1, "");
+    tail->at.how = RAFT_HOW_NONE;
+    if (!b)
+        return;
+    break_text(b, "kept",
+               "{} kept its log up to index {} when it installed a snapshot up to index {} of term {}, where it had an "
+               "entry of term {}",
+               say_subject(s->node->name), say_index(tail->last), say_index(tail->index), say_term(tail->log_term),
+               say_term(tail->had_term));
+    break_reason(b, &tail->had, "has index {} of term {} in its log", say_index(tail->index), say_term(tail->had_term));
+    break_reason(b, &shows, is_applied ? "applies its old index {} of term {}" : "still has index {} of term {}",
+                 say_index(e->index), say_term(e->term));
+    b->at = at;
+    b->harmless = !is_applied; /* The node may be about to cut its log. */
+}
+
 static void before(struct step *s, void *state)
 {
     const struct raft_fact *f = s->fact;
@@ -254,7 +324,12 @@ static void before(struct step *s, void *state)
         tail_sent(s, &all->tail, m);
     } else if (f->kind == RAFT_FACT_TRUNCATE || f->kind == RAFT_FACT_APPEND) {
         tail_changed(&all->tail, f);
+        if (f->kind == RAFT_FACT_APPEND)
+            check_stated_tail(s, &all->stated);
+    } else if (f->kind == RAFT_FACT_APPLY) {
+        check_stated_tail(s, &all->stated);
     } else if (f->kind == RAFT_FACT_SNAPSHOT && !f->loaded && !f->again) {
+        stated_tail_note(s, &all->stated);
         if (f->index == offer->index && f->term == offer->log_term)
             installed_late(s);
         else

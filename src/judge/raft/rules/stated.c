@@ -146,21 +146,56 @@ static void late_broken(struct step *of, const struct late *late, const char *le
         b->at = late->at;
 }
 
-/* T18: the leader of the term has another entry there, so this one was the node's own. */
-static void check_late(struct step *s, const struct each *all)
+static bool has_break_at(const struct raft_model *m, const struct raft_witness *at)
+{
+    for (const struct raft_break *b = m->rule_break; b < m->rule_break + m->breaks; b++) {
+        if (b->at.order == at->order)
+            return true;
+    }
+    return false;
+}
+
+/* The shape is that of check_append: which node appends first is a matter of timing. */
+static void own_entry_broken(struct step *of, const struct raft_variant *own, const struct step *leader)
+{
+    if (has_break_at(of->model, &own->shown))
+        return;
+    struct raft_break *b = break_add(of, RAFT_T11, RAFT_SPOILS_LOG, own->term, own->index, "");
+    break_text(b, "other", "{} appended an entry of its own at index {} in term {}, which {} leads",
+               say_subject(of->node->name), say_index(own->index), say_term(own->term), say_node(leader->node->name));
+    if (!b)
+        return;
+    const struct raft_witness leaders = step_witness(leader, RAFT_HOW_STATED, true);
+    b->at = own->shown;
+    b->harmless = true;
+    break_reason(b, &leaders, "appends a different entry at index {}", say_index(own->index));
+}
+
+/* Whether a node appended the entry before any message carried it. */
+static bool is_made_by_holder(const struct raft_variant *v)
+{
+    const bool is_appended = v->shown.how == RAFT_HOW_STATED || v->shown.how == RAFT_HOW_WRITTEN;
+    return is_appended && v->shown.exact && !v->offered;
+}
+
+/* Only the leader creates the entries of a term. It appends one, so a different entry that another node had at that
+ * index before was that node's own: T18 if the node still took itself for a leader, else T11. */
+static void check_own_entries(struct step *s, const struct each *all, const struct raft_slot *slot)
 {
     const struct raft_entry *e = &s->fact->entry;
-    const struct raft_slot *slot = raft_node_slot(s->node, e->index);
-    for (size_t i = 0; slot && i < s->model->nodes; i++) {
-        struct step of = *s;
-        of.node = &s->model->node[i];
-        const struct late *late = of.node == s->node || of.node->cluster != s->node->cluster ? NULL : each_at(all, i);
-        const struct raft_slot *own = late ? raft_node_slot(of.node, e->index) : NULL;
-        if (!own || late->index != e->index || late->term != e->term || !slot->witness.exact || !own->witness.exact ||
-            own->variant->term != e->term ||
-            !raft_entries_differ(slot->variant, &slot->witness, own->variant, &own->witness))
+    for (const struct raft_variant *v = raft_cluster_entries(s->cluster, e->index); v; v = v->next) {
+        if (v == slot->variant || v->term != e->term || !is_made_by_holder(v))
             continue;
-        late_broken(&of, late, s->node->name);
+        struct step of = *s;
+        of.node = &s->model->node[v->shown.node];
+        if (of.node == s->node)
+            continue;
+
+        const struct late *late = each_at(all, v->shown.node);
+        if (late && late->term == e->term && late->index >= e->index)
+            late_broken(&of, &(struct late){e->index, e->term, late->led, v->shown}, s->node->name);
+        else
+            own_entry_broken(&of, v, s);
     }
 }
 
@@ -177,12 +212,15 @@ static void check_append(struct step *s, struct each *all)
     const struct raft_entry *e = &s->fact->entry;
     const struct raft_slot *slot = raft_node_slot(s->node, e->index);
     struct raft_model *m = s->model;
-    if (!is_stated_append(s->fact) || !slot || s->node->book.exchanges || has_two_leaders(s, e->term))
+    if (s->fact->kind != RAFT_FACT_APPEND || s->fact->loaded || s->fact->again || !slot || has_two_leaders(s, e->term))
         return;
     if (s->node->leading == e->term) {
-        check_late(s, all);
+        if (e->term && slot->witness.exact)
+            check_own_entries(s, all, slot);
         return;
     }
+    if (!is_stated_append(s->fact) || s->node->book.exchanges)
+        return;
     const struct late *late = remember_late(s, all);
     for (size_t i = 0; i < m->nodes; i++) {
         struct raft_node *leader = &m->node[i];
