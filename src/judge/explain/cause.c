@@ -226,6 +226,12 @@ static bool has_consequence(const struct raft_model *m, const struct raft_break 
 
 enum link { LINK_NONE, LINK_POSSIBLE, LINK_TRACED };
 
+/* The break is the recorded difference between the states. Its class is inferred, for lack of another explanation. */
+static bool is_violation_itself(const struct raft_break *b)
+{
+    return (b->class == RAFT_T24 && b->likely) || b->other == RAFT_T24;
+}
+
 /* How well a break explains a violation. A wrong term matters only in terms that existed then, and only once the node
  * acts in it. Wrong entries can cause any wrong read or state, even if the entries themselves were never compared. */
 static enum link link_of(const struct raft_model *m, const struct raft_finding *f, const struct raft_break *b)
@@ -235,8 +241,7 @@ static enum link link_of(const struct raft_model *m, const struct raft_finding *
         bool may_harm = spoils_entries(b) && !b->harmless && !b->is_latent;
         return is_downstream && is_open_before(f, b) && may_harm ? LINK_POSSIBLE : LINK_NONE;
     }
-    /* These are inferred from the violation itself, for lack of another explanation. */
-    if ((b->class == RAFT_T24 && b->likely) || b->other == RAFT_T24)
+    if (is_violation_itself(b))
         return LINK_POSSIBLE;
     if (b->spoils != RAFT_SPOILS_TERM || f->property == RAFT_TERM_MONOTONIC)
         return LINK_TRACED;
@@ -264,22 +269,33 @@ static void doubt_add(struct cause *c, const struct sentence *why)
     sentence_say(&c->settle, sentence_is_empty(&c->settle) ? "{}" : "; {}", say_sentence(why));
 }
 
+static bool is_linked(const struct raft_model *m, const struct raft_finding *f, const struct raft_break *b)
+{
+    return link_of(m, f, b) == LINK_TRACED || (is_violation_itself(b) && cause_depends(m, f, b));
+}
+
+bool cause_is_only_possible(const struct cause *c, const struct raft_finding *f)
+{
+    return f && c->rule_break && c->evidence == CLAIM_POSSIBLE;
+}
+
 /* A cause is known only if the break, its class, the violation and the link between them were all observed. */
 static void judge(struct cause *c, const struct raft_model *m, const struct raft_finding *f)
 {
     const struct raft_break *b = c->rule_break;
     struct sentence why = {0};
     c->certainty = CERTAINTY_KNOWN;
+    c->evidence = f && is_linked(m, f, b) ? CLAIM_SEEN : CLAIM_POSSIBLE;
     if (b->other) {
         struct sentence other = {0};
         sentence_say(&other, "{} is also possible: {}", say_text(raft_classes[b->other].id), say_text(b->other_why));
         doubt_add(c, &other);
     }
 
-    if (b->likely)
-        why = b->settle;
-    else if (f && b->other != RAFT_T24 && link_of(m, f, b) != LINK_TRACED)
+    if (cause_is_only_possible(c, f))
         sentence_say(&why, "this broken rule came before the violation, but no link between them was observed");
+    else if (b->likely)
+        why = b->settle;
     else if (f && !f->seen)
         sentence_say(
             &why, "one side of the violation is inferred, not seen; instrumenting the commit index would confirm it");

@@ -3,6 +3,7 @@
 #ifndef DRD_EXPLAIN_CAUSE_H
 #define DRD_EXPLAIN_CAUSE_H
 
+#include "explain/claim.h"
 #include "raft/properties.h"
 #include "raft/rule.h"
 
@@ -37,6 +38,7 @@ struct chain_step {
 struct cause {
     const struct raft_break *rule_break; /* NULL: unknown */
     enum certainty certainty;
+    enum claim_evidence evidence; /* that the break caused the violation; CLAIM_POSSIBLE if either is missing */
     struct sentence settle; /* what would make a likely cause known; empty: nothing is open */
     struct chain_step step[CHAIN_STEPS];
     size_t steps;
@@ -45,6 +47,8 @@ struct cause {
 /* The cause of a finding; without one (NULL) the first break of the run, as what it is. `precedes` says of each break
  * whether it happens before an event of the finding (cause_order); NULL: that is not known. */
 void cause_find(struct cause *c, const struct raft_model *m, const struct raft_finding *f, const bool *precedes);
+/* A broken rule came before the violation `f`, and no recorded events link the two. It must not be called the cause. */
+bool cause_is_only_possible(const struct cause *c, const struct raft_finding *f);
 /* The first broken rule that is certain, and spoils something if it is to explain a harm. What is only likely, and did none, may be a
  * machine that was busy: it does not stand before what is in every run of one mistake. NULL: none. */
 const struct raft_break *cause_rule(const struct raft_model *m, bool harmful);

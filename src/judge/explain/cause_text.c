@@ -114,11 +114,14 @@ void verdict_cause_print(const struct verdict *v, const struct verdict_style *st
         fprintf(out, "unknown: it happened before the recording began\n");
         return;
     }
-    if (!b) {
+    const bool is_only_possible = cause_is_only_possible(&v->cause, v->finding);
+    if (!b || is_only_possible)
         fprintf(out, "unknown: DRD saw no rule violation that leads to this\n");
+    if (!b)
         return;
-    }
-    if (v->cause.certainty == CERTAINTY_LIKELY)
+    if (is_only_possible)
+        verdict_label(SECTION_POSSIBLE, style, out);
+    else if (v->cause.certainty == CERTAINTY_LIKELY)
         fprintf(out, "%slikely:%s ", style->warn, style->plain);
     if (v->cause.certainty == CERTAINTY_PROVED)
         fprintf(out, "%sproved:%s ", style->good, style->plain);

@@ -416,6 +416,7 @@ void verdict_proof(struct verdict *v, struct proof *p)
     if (!p || p->state != PROOF_PROVED)
         return;
     v->cause.certainty = CERTAINTY_PROVED;
+    v->cause.evidence = CLAIM_PROVED;
     v->cause.settle = (struct sentence){0};
 }
 

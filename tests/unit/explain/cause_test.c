@@ -99,6 +99,7 @@ static void assert_cause(const struct verdict *v, enum raft_class class, unsigne
     assert_int_equal(v->cause.rule_break->at.node, node);
     assert_int_equal(v->cause.rule_break->at.sequence, sequence);
     assert_int_equal(v->cause.certainty, certainty);
+    assert_int_equal(v->cause.evidence, CLAIM_SEEN);
     assert_chain(v);
 }
 
@@ -277,6 +278,29 @@ static void a_lost_term_long_before(void **state)
     uint64_t told = figure_8(f);
     explain(f, &v);
     assert_cause(&v, RAFT_T07, 0, told, CERTAINTY_KNOWN);
+}
+
+/* The same lost term, and no other broken rule. */
+static void a_break_without_a_link_is_only_possible(void **state)
+{
+    struct facts *f = *state;
+    struct verdict v;
+    struct raft_fact fact = {.process = f->process[2], .sequence = f->sequence[2]};
+    struct step s = {f->model, &f->model->node[2], &f->model->cluster[0], &fact};
+    break_text(break_add(&s, RAFT_T15, RAFT_SPOILS_TERM, 1, 0, ""), "lost", "s2 lost its term");
+    facts_append(f, 0, false, 2, 2, "A");
+    facts_apply(f, 0, 2, 2, 0);
+    facts_append(f, 1, false, 2, 4, "B");
+    facts_apply(f, 1, 2, 4, 0);
+    explain(f, &v);
+    assert_true(cause_is_only_possible(&v.cause, v.finding));
+
+    char text[1024] = "";
+    FILE *out = fmemopen(text, sizeof text - 1, "w");
+    verdict_cause_print(&v, &(struct verdict_style){"", "", "", "", "", "", .obstacle = ""}, out);
+    fclose(out);
+    assert_non_null(strstr(text, "CAUSE      unknown: "));
+    assert_non_null(strstr(text, "\nPOSSIBLE   s2 lost its term"));
 }
 
 /* s2 restarts, reads its term and vote back, resets its file, and votes again. */
@@ -498,7 +522,8 @@ int main(void)
         TEST(one_after_it), TEST(one_of_another_term), TEST(a_vote_that_elected_nobody), TEST(nothing_was_seen_to_break), TEST(a_member_that_is_not_recorded),
         TEST(a_break_that_hurt_nobody), TEST(harmless_by_itself), TEST(harmless_until_it_was_relied_on),
         TEST(the_chain_ends_with_the_violation), TEST(a_term_led_in_two_lives),
-        TEST(a_lost_term_long_before), TEST(two_classes_fit), TEST(a_lost_term_explains_the_second_vote),
+        TEST(a_lost_term_long_before),
+        TEST(a_break_without_a_link_is_only_possible), TEST(two_classes_fit), TEST(a_lost_term_explains_the_second_vote),
         TEST(a_new_cause_keeps_the_old_fingerprint),
         TEST(a_leader_that_stays_has_one_fingerprint), TEST(a_transfer_is_no_timeout),
     };
