@@ -93,6 +93,15 @@ has two.html '<h1>The runs diverged: n3, messages to n1</h1>'
 has two.html '<a class="event" href="#A:n3@168">n3@168</a>'
 expect 0 "$drd" report "$root/traces/T05.drd" "$root/traces/T07.drd"
 has T05-T07.html 'These runs cannot be compared'
+for size in 3 4; do
+    echo "pool=$size" >app.ini
+    expect 0 "$drd" record -o "pool$size.drd" -- grep -q pool app.ini
+done
+expect 0 "$drd" report -o pools.html pool3.drd pool4.drd
+has pools.html '<h1>The inputs of the runs differ</h1>'
+has pools.html 'pool=4.*app.ini'
+expect 0 "$drd" report -o same.html pool3.drd pool3.drd
+has same.html '<h1>No Raft in these runs, and no input differs</h1>'
 
 # ---- names and words of a node that means no good ----
 expect 0 "$drd" record -o hostile.drd -- "$build/tests/nodes/hostile"

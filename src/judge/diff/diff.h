@@ -153,6 +153,8 @@ struct diff_view {
 void diff_print(const struct diff_view *v, FILE *out);
 /* The INPUT lines: the first few differences, up to rank `worst`. Returns the number of lines. */
 size_t diff_print_inputs(const struct inputs *inputs, enum inputs_rank worst, const struct diff_style *style, FILE *out);
+/* How many of the first differences that is. */
+size_t diff_inputs_shown(const struct inputs *inputs, enum inputs_rank worst);
 void diff_print_stat(const struct diff_view *v, FILE *out);
 void diff_json(const struct diff_view *v, struct json_writer *j);
 

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 
 #include "diff/input_list.h"
+#include "store/redact.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -345,4 +346,9 @@ bool inputs_are_few(const struct inputs_run run[2])
             events += run[side].process[i].events;
     }
     return events <= INPUTS_EVENTS_MOST;
+}
+
+bool inputs_are_cheap(const struct inputs_run run[2])
+{
+    return store_has(run[0].store, STORE_STREAMS) && store_has(run[1].store, STORE_STREAMS) && inputs_are_few(run);
 }

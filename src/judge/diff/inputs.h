@@ -66,6 +66,7 @@ void inputs_text(const struct inputs_difference *d, const char *const name[2], c
 bool inputs_same_output(const struct inputs *in, const char *a, const char *b);
 void inputs_hide_secrets(const struct inputs *in, char *text, size_t size);
 
-bool inputs_are_few(const struct inputs_run run[2]); /* at most INPUTS_EVENTS_MOST events */
+bool inputs_are_few(const struct inputs_run run[2]);   /* at most INPUTS_EVENTS_MOST events */
+bool inputs_are_cheap(const struct inputs_run run[2]); /* They are few, and neither run is redacted. */
 
 #endif

@@ -222,15 +222,25 @@ static void print_logs(const struct diff_view *v, FILE *out)
         diff_logs(column, columns, v->lines ? LOG_ROWS : SIZE_MAX, 1, &v->style, out);
 }
 
+size_t diff_inputs_shown(const struct inputs *inputs, enum inputs_rank worst)
+{
+    size_t count = 0;
+    for (const struct inputs_difference *d; count < INPUTS_SHOWN && (d = inputs_difference(inputs, count)); count++) {
+        const bool is_effect_of_first = count && d->rank >= INPUTS_INDIRECT;
+        if (d->rank > worst || is_effect_of_first)
+            break;
+    }
+    return count;
+}
+
 size_t diff_print_inputs(const struct inputs *inputs, enum inputs_rank worst, const struct diff_style *style, FILE *out)
 {
     static const char *const names[2] = {"A", "B"};
-    const struct inputs_difference *d;
+    const size_t shown = diff_inputs_shown(inputs, worst);
     size_t lines = 0;
-    for (size_t i = 0; i < INPUTS_SHOWN && (d = inputs_difference(inputs, i)) && d->rank <= worst; i++) {
+    for (size_t i = 0; i < shown; i++) {
+        const struct inputs_difference *d = inputs_difference(inputs, i);
         char text[INPUTS_TEXT];
-        if (i && d->rank >= INPUTS_INDIRECT) /* probably an effect of the first */
-            break;
         inputs_text(d, names, text, sizeof text);
         fprintf(out, "%sINPUT%s  ", style->strong, style->plain);
         text_plain(text, out);

@@ -25,6 +25,15 @@ const char *const diff_kind_names[DIFF_KINDS] = {
 
 /* --- processes and nodes --- */
 
+bool diff_run_has_raft(const struct diff_run *r)
+{
+    for (size_t i = 0; i < r->nodes; i++) {
+        if (r->node[i].raft && i != r->outside)
+            return true;
+    }
+    return false;
+}
+
 size_t diff_run_node(const struct diff_run *r, const char *name)
 {
     size_t i = 0;

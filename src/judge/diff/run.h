@@ -148,6 +148,7 @@ const struct diff_event *diff_run_entry(struct diff_run *r, size_t node, uint64_
 void diff_run_drop(const struct diff_run *r);
 /* Whether this is the name of the node, or of the process that it is in. */
 bool diff_node_is(const struct diff_node *n, const char *name);
+bool diff_run_has_raft(const struct diff_run *r);
 /* The node of this name, or nodes. */
 size_t diff_run_node(const struct diff_run *r, const char *name);
 

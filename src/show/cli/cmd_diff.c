@@ -13,7 +13,6 @@
 #include "cli/run_view.h"
 #include "diff/diff.h"
 #include "diff/inputs.h"
-#include "store/redact.h"
 #include "util/term.h"
 #include "util/text.h"
 
@@ -242,14 +241,6 @@ static struct inputs_run inputs_run_of(const struct side *s)
     return (struct inputs_run){.store = s->view.store, .process = s->view.process, .processes = s->view.count};
 }
 
-/* A different input often explains why two clusters diverged. NULL: the inputs are not available. */
-static struct inputs *read_inputs(const struct side side[2])
-{
-    const struct inputs_run run[2] = {inputs_run_of(&side[0]), inputs_run_of(&side[1])};
-    const bool has_streams = store_has(run[0].store, STORE_STREAMS) && store_has(run[1].store, STORE_STREAMS);
-    return has_streams && inputs_are_few(run) ? inputs_create(run, NULL) : NULL;
-}
-
 static void print(struct cmd_context *c, struct side side[2], struct diff *d)
 {
     struct diff_view v = {
@@ -265,20 +256,12 @@ static void print(struct cmd_context *c, struct side side[2], struct diff *d)
     } else if (options.stat) {
         diff_print_stat(&v, stdout);
     } else {
-        struct inputs *inputs = d->lanes ? read_inputs(side) : NULL;
+        const struct inputs_run run[2] = {inputs_run_of(&side[0]), inputs_run_of(&side[1])};
+        struct inputs *inputs = d->lanes && inputs_are_cheap(run) ? inputs_create(run, NULL) : NULL;
         v.inputs = inputs;
         diff_print(&v, stdout);
         inputs_destroy(inputs);
     }
-}
-
-static bool has_raft(const struct diff_run *r)
-{
-    for (size_t i = 0; i < r->nodes; i++) {
-        if (r->node[i].raft && i != r->outside)
-            return true;
-    }
-    return false;
 }
 
 /* Neither run has Raft, so only their inputs can be compared. */
@@ -304,7 +287,7 @@ static int compare_runs(struct cmd_context *c, struct side side[2], const struct
     struct diff d;
     char words[300];
     enum diff_problem problem = diff_check(&side[0].run, &side[1].run, words, sizeof words);
-    bool none = problem == DIFF_NO_RAFT && !has_raft(&side[0].run) && !has_raft(&side[1].run);
+    bool none = problem == DIFF_NO_RAFT && !diff_run_has_raft(&side[0].run) && !diff_run_has_raft(&side[1].run);
     if (none && !c->json && !options.stat)
         return compare_inputs(c, side);
     if (problem != DIFF_COMPARABLE) {

@@ -142,6 +142,15 @@ static bool write_report(struct report *r, struct drd_error *e)
 
 /* --- two --- */
 
+/* NULL: the runs are too long, redacted or damaged. */
+static struct inputs *sides_inputs(const struct side side[2])
+{
+    struct inputs_run run[2];
+    for (int i = 0; i < 2; i++)
+        run[i] = (struct inputs_run){.store = side[i].view.store, .process = side[i].view.process, .processes = side[i].view.count};
+    return inputs_are_cheap(run) ? inputs_create(run, NULL) : NULL;
+}
+
 static bool sides_compare(struct side side[2], struct report *r, struct diff *d, struct drd_error *e)
 {
     static const struct diff_options all = {.ignored = 0};
@@ -150,10 +159,13 @@ static bool sides_compare(struct side side[2], struct report *r, struct diff *d,
             return false;
         side[i].diff_read = true;
     }
-    if (diff_check(&side[0].diff, &side[1].diff, r->apart, sizeof r->apart) != DIFF_COMPARABLE)
-        return true;
-    diff_init(d, &side[0].diff, &side[1].diff, &all);
-    r->diff = d;
+    if (diff_check(&side[0].diff, &side[1].diff, r->apart, sizeof r->apart) == DIFF_COMPARABLE) {
+        diff_init(d, &side[0].diff, &side[1].diff, &all);
+        r->diff = d;
+    }
+    const bool has_raft = diff_run_has_raft(&side[0].diff) || diff_run_has_raft(&side[1].diff);
+    if (r->diff ? d->lanes > 0 : !has_raft)
+        r->inputs = sides_inputs(side);
     return true;
 }
 
@@ -171,6 +183,7 @@ static int run_report(struct cmd_context *c)
     if (good && r->runs == 2)
         good = sides_compare(side, r, &d, &c->error);
     good = good && write_report(r, &c->error);
+    inputs_destroy(r->inputs);
     if (r->diff)
         diff_fini(&d);
     for (size_t i = 0; i < 2; i++)

@@ -32,6 +32,7 @@ struct report {
     size_t runs;
     const struct diff *diff;   /* of two; NULL: they could not be compared, and why */
     char apart[300];
+    struct inputs *inputs; /* of two; NULL: not read. Without `diff`, neither run has Raft. */
     uint64_t max_size;
     int write_errno;           /* out: why the page could not be written; 0: it could */
 };

@@ -24,10 +24,30 @@ static void put_event(const struct report *r, int side, FILE *out)
     fputs("</p>\n", out);
 }
 
+static void put_inputs(const struct inputs *inputs, size_t count, FILE *out)
+{
+    static const char *const names[2] = {"A", "B"};
+    for (size_t i = 0; i < count; i++) {
+        const struct inputs_difference *d = inputs_difference(inputs, i);
+        char text[INPUTS_TEXT];
+        inputs_text(d, names, text, sizeof text);
+        fputs("<p>Input: ", out);
+        html_put(out, text);
+        for (int side = 0; side < 2 && d->kind != INPUTS_DREW; side++) {
+            if (*d->event[side])
+                html_printf(out, side ? " (B: %s)" : " (A: %s)", d->event[side]);
+        }
+        fputs("</p>\n", out);
+    }
+}
+
 void report_apart(const struct report *r, FILE *out)
 {
     fputs("<section class=\"parted\" aria-label=\"Where the runs diverged\">\n", out);
-    if (!r->diff) {
+    const size_t inputs = r->inputs ? diff_inputs_shown(r->inputs, r->diff ? INPUTS_ENVIRONMENT : INPUTS_RUNTIME) : 0;
+    if (!r->diff && r->inputs) {
+        fputs(inputs ? "<h1>The inputs of the runs differ</h1>\n" : "<h1>No Raft in these runs, and no input differs</h1>\n", out);
+    } else if (!r->diff) {
         fputs("<h1>These runs cannot be compared</h1>\n<p>", out);
         html_put(out, r->apart);
         fputs("</p>\n", out);
@@ -43,6 +63,7 @@ void report_apart(const struct report *r, FILE *out)
         html_put(out, r->diff->first.why);
         fputs("</p>\n", out);
     }
+    put_inputs(r->inputs, inputs, out);
     fputs("</section>\n", out);
 }
 
