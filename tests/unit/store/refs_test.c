@@ -150,6 +150,15 @@ static void splits_events_off(void **state)
     splits("server#2@1", "@", "server#2@1");
     splits("dir@x/a.drd", "dir@x/a.drd", "");
     splits("7f3@n2", "7f3@n2", "");
+    splits("dir/a.drd@test#1/0@12", "dir/a.drd", "test#1/0@12");
+    splits("t/127.0.0.1:4001@12", "@", "t/127.0.0.1:4001@12");
+    assert_string_equal(refs_node_colon("7f3:t/127.0.0.1:4001@12"), ":t/127.0.0.1:4001@12");
+    assert_string_equal(refs_node_colon("@~1:n1"), ":n1");
+    assert_null(refs_node_colon("7f3@t/127.0.0.1:4001@12"));
+    assert_null(refs_node_colon("t/127.0.0.1:4001@12"));
+    make_file("at-12:30.drd");
+    assert_null(refs_node_colon("at-12:30.drd"));
+    assert_string_equal(refs_node_colon("at-12:30.drd:n1"), ":n1");
     make_file("odd@7");
     splits("odd@7", "odd@7", "");
 }

@@ -1,0 +1,66 @@
+#!/bin/sh
+# Short names of nodes: how they are chosen, and that the commands accept them as well as the long names.
+root=$(cd "$(dirname "$0")/../.." && pwd)
+. "$(dirname "$0")/lib.sh"
+
+# Each argument is NUMBER or NUMBER=NAME. The nodes share the process, and each has its own entry at index 1.
+cat >nodes.c <<'END'
+#include <drd/drd.h>
+#include <stdlib.h>
+#include <string.h>
+int main(int count, char **word)
+{
+    for (int i = 1; i < count; i++) {
+        const char *name = strchr(word[i], '=');
+        drd_mark(DRD_MARK_NODE, strtoul(word[i], NULL, 10), 0, 0, name ? name + 1 : NULL, name ? DRD_MARK_STRING : 0);
+        drd_term(i);
+        drd_append_entry(1, i, "x", 1);
+    }
+    return 0;
+}
+END
+cc -I"$root/include" nodes.c -o nodes || { echo "no compiler here"; exit 77; }
+
+# named RUN NAMES: the error for an unknown node lists the short names first.
+named() {
+    refuse 128 "drd: no such node: nobody (the run has $2*" "$drd" log --node nobody "$1"
+}
+
+expect 0 "$drd" record -o numbers.drd -- ./nodes 10 2 7
+named numbers.drd "n2, n7, n10, nodes#1"
+expect 0 "$drd" record -o words.drd -- ./nodes 1=S-1 2=S-2
+named words.drd "S-1, S-2, nodes#1"
+expect 0 "$drd" record -o addresses.drd -- env DRD_NODE=n1 ./nodes 1=127.0.0.1:4002 2=127.0.0.1:4001
+named addresses.drd "n2, n3, "
+expect 0 "$drd" record -o twice.drd -- sh -c './nodes 1 2; ./nodes 1 2; true'
+named twice.drd "n1.1, n2.1, n1.2, n2.2, "
+expect 0 "$drd" record -o long.drd -- sh -c 'DRD_NODE=server-in-the-east ./nodes 4; DRD_NODE=west ./nodes 5; true'
+named long.drd "n4, sh#1"
+
+# resolves EVENT SHOWN
+resolves() {
+    expect 0 "$drd" show "$1"
+    [ "$(awk '{ print $1; exit }' out)" = "$2" ] || wrong "$1 is not $2"
+}
+
+resolves numbers.drd@n7@1 'nodes#1@1'
+resolves 'numbers.drd@nodes#1/7@1' 'nodes#1@1'
+resolves twice.drd@n1.2@1 'nodes#2@1'
+resolves long.drd@n4@1 server-in-the-east@1
+resolves addresses.drd@127.0.0.1:4001@1 n1@1
+refuse 128 "drd: no such node: n3 *" "$drd" show numbers.drd@n3@1
+refuse 128 "drd: no event 99999 in node nodes#1*" "$drd" show numbers.drd@n2@99999
+
+for name in n2 n1/127.0.0.1:4001; do
+    expect 0 "$drd" replay "addresses.drd:$name"
+    expect 0 "$drd" replay "addresses.drd:$name@2"
+    expect 0 "$drd" replay addresses.drd --node "$name" --until "$name@2"
+    refuse 5 "drd: n1 had written no file*" "$drd" checkout "addresses.drd@$name@2" files
+done
+expect 0 "$drd" log numbers.drd --node n2 --from n2@1 --to n10@2
+grep -q "n2 shares the process nodes#1" err || wrong "log does not say that it shows the whole process"
+expect 0 "$drd" log long.drd --node n4
+[ "$(cut -d @ -f 1 out | grep -v '^ ' | sort -u)" = server-in-the-east ] || wrong "log shows other nodes than n4"
+expect 0 "$drd" diff long.drd:n4 long.drd:server-in-the-east
+refuse 129 "drd: diff cannot tell n7 from the other nodes of nodes#1*" "$drd" diff long.drd:n4 numbers.drd:n7
+leave
