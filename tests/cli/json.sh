@@ -65,7 +65,7 @@ lines() {
 
 # drd NAME --json has NAME.schema.json; docs/scripts.md lists the schemas of anything else.
 commands=
-for command in $("$drd" help | awk '/^  [a-z]/ { print $1 }'); do
+for command in $("$drd" help --all | awk '/^  [a-z]/ { print $1 }'); do
     "$drd" "$command" --help | grep -q '^ *--json ' || continue
     commands="$commands $command"
     [ "$command" = log ] || [ -e "$docs/schemas/$command.schema.json" ] || wrong "drd $command --json: no docs/schemas/$command.schema.json"

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Man pages without a complaint; completions asked as shells ask them: all that `drd help` and `drd NAME --help` list is offered.
+# Man pages without a complaint; completions asked as shells ask them: all that `drd help --all [NAME]` lists is offered.
 . "$(dirname "$0")/lib.sh"
 manuals=$(dirname "$drd")/manuals
 
@@ -37,9 +37,9 @@ offers() {
     done
 }
 
-commands=$("$drd" help | awk '/^  [a-z]/ { print $1 }')
+commands=$("$drd" help --all | awk '/^  [a-z]/ { print $1 }')
 options_of() {
-    "$drd" "$1" --help | sed -n 's/^  \(-., \|    \)\(--[a-z-]*\).*/\2/p'
+    "$drd" help --all "$1" | sed -n 's/^  \(-., \|    \)\(--[a-z-]*\).*/\2/p'
 }
 
 mkdir -p .drd/runs .drd/tags sub

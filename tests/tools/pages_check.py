@@ -248,8 +248,8 @@ def check_messages() -> None:
 
 def check_named_options() -> None:
     """An option that a command's page names by itself, as in `--seeds K`, is in the help of some command."""
-    names = re.findall(r"^  ([a-z]+) ", subprocess.check_output([drd, "help"], text=True), re.M)
-    helps = "".join(subprocess.check_output([drd, name, "--help"], text=True) for name in names)
+    names = re.findall(r"^  ([a-z]+) ", subprocess.check_output([drd, "help", "--all"], text=True), re.M)
+    helps = "".join(subprocess.check_output([drd, "help", "--all", name], text=True) for name in names)
     options = set(re.findall(r"--[a-z-]+", helps))
     for page in pages():
         for option in re.findall(r"`(--[a-z-]+)(?: [A-Z/]+)?`", prose(page)):

@@ -28,6 +28,8 @@ static void parser_init(struct parser *p, const struct args_option *const *table
     for (; *tables; tables++)
         for (const struct args_option *o = *tables; o->type != ARGS_END && p->count < OPTIONS_MAX; o++) {
             int has_value = o->type == ARGS_FLAG ? no_argument : required_argument;
+            if (o->type == ARGS_OPTIONAL_CHOICE)
+                has_value = optional_argument;
             p->longs[p->count] = (struct option){ o->name, has_value, NULL, LONG_ONLY + p->count };
             p->row[p->count++] = o;
             if (o->letter) {
@@ -87,6 +89,30 @@ static bool choice_has(const char *choices, const char *value)
             break;
     }
     return false;
+}
+
+/* The word of `choices` that `value` stands for. NULL: there is none. */
+static const char *choice_find(const char *choices, const char *value)
+{
+    static const char *const synonyms[][2] = {{"failures", "failure"}, {"all", "always"}};
+    if (choice_has(choices, value))
+        return value;
+    for (size_t i = 0; i < sizeof synonyms / sizeof *synonyms; i++)
+        if (!strcmp(value, synonyms[i][0]) && choice_has(choices, synonyms[i][1]))
+            return synonyms[i][1];
+    return NULL;
+}
+
+/* getopt takes an optional value only after "=". The next word is the value too, if it is one of the choices. */
+static const char *optional_value(const struct args_option *o, int row, int argc, char **argv)
+{
+    if (optarg)
+        return optarg;
+    if (optind < argc && choice_has(o->argument, argv[optind]))
+        return argv[optind++];
+    static char first[OPTIONS_MAX][32]; /* It must live as long as argv. */
+    snprintf(first[row], sizeof first[row], "%.*s", (int)strcspn(o->argument, "|"), o->argument);
+    return first[row];
 }
 
 static bool option_int(const struct args_option *o, const char *value, struct drd_error *e)
@@ -177,8 +203,9 @@ static bool option_store(const struct args_option *o, const char *value, struct 
     case ARGS_LIST:
         return list_add(o->target, value, e);
     case ARGS_CHOICE:
-        if (choice_has(o->argument, value)) {
-            *(const char **)o->target = value;
+    case ARGS_OPTIONAL_CHOICE:
+        if (choice_find(o->argument, value)) {
+            *(const char **)o->target = choice_find(o->argument, value);
             return true;
         }
         return error_set(e, DRD_EXIT_USAGE, "--%s takes %s, not '%s'", o->name, o->argument, value);
@@ -216,7 +243,7 @@ bool args_parse(const struct args_option *const *tables, bool command, int *argc
         const struct args_option *o = found == '?' || found == ':' ? NULL : parser_row(&p, found);
         if (!o)
             return refuse(&p, found, *argv, e);
-        if (!option_store(o, optarg, e))
+        if (!option_store(o, o->type == ARGS_OPTIONAL_CHOICE ? optional_value(o, found - LONG_ONLY, *argc, *argv) : optarg, e))
             return false;
         if (!takes_two(o))
             continue;
@@ -248,7 +275,8 @@ void args_help(const struct args_option *table, FILE *out)
         char left[80], letter[8] = "    ";
         if (o->letter)
             snprintf(letter, sizeof letter, "-%c, ", o->letter);
-        snprintf(left, sizeof left, "  %s--%s%s%s", letter, o->name, o->argument ? " " : "", o->argument ? o->argument : "");
+        snprintf(left, sizeof left, o->type == ARGS_OPTIONAL_CHOICE ? "  %s--%s%s[%s]" : "  %s--%s%s%s", letter, o->name,
+                 o->argument ? " " : "", o->argument ? o->argument : "");
         if (strlen(left) + 2 > HELP_COLUMN)
             fprintf(out, "%s\n%*s", left, HELP_COLUMN, "");
         else

@@ -19,6 +19,7 @@ enum args_type {
     ARGS_SIZE,   /* target: uint64_t; bytes, with K, M, G or T behind the number */
     ARGS_LIST,   /* target: struct args_list; may be given several times. `argument` of two words: two values each time */
     ARGS_CHOICE, /* target: const char *; `argument` lists the words: "always|failure" */
+    ARGS_OPTIONAL_CHOICE, /* the same, but the option alone means the first word; it has no letter */
 };
 
 /* The values of a repeated option. They point into argv; the array itself lives until the program ends. */
@@ -36,7 +37,7 @@ struct args_option {
     void *target;         /* keeps what it holds where the option is not given */
 };
 
-#define ARGS_TABLES 5 /* tables one parse can take */
+#define ARGS_TABLES 7 /* tables one parse can take */
 
 /* Parse argv[1..] by the rows of all `tables` (closed by NULL). With `command` set, options end at the first word that
  * is none: what follows belongs to somebody else. On success argc and argv are what is left after options and "--".

@@ -28,7 +28,7 @@ static const struct {
     {"until_class", "--until"},
     {"recover_within", "--recover-within"},
     {"keep_all", "--keep"},
-    {"holds", "--holds"},
+    {"holds", "--chaos"},
 };
 
 static bool name_read(struct part *p, const char *name)

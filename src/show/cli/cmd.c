@@ -22,7 +22,7 @@
 
 /* What the common options set; there is one command in one program. */
 static struct {
-    bool help, version, json, no_pager, jvm, states;
+    bool help, version, json, no_pager, jvm, states, all;
     const char *color, *probes, *jvm_probes;
 } common = { .color = "auto" };
 
@@ -79,6 +79,8 @@ void cmd_options(const struct drd_command *command, const struct args_option *ta
     if (command->flags & CMD_PAGER)
         *tables++ = cmd_pager_options;
     *tables++ = cmd_common_options;
+    if (command->hidden)
+        *tables++ = command->hidden;
     *tables = NULL;
 }
 
@@ -164,7 +166,7 @@ static int unknown_command(const char *name)
     if (nearest)
         fprintf(stderr, "; did you mean '%s'?\n", nearest);
     else
-        fprintf(stderr, "; 'drd help' lists them\n");
+        fprintf(stderr, "; 'drd help --all' lists them\n");
     return DRD_EXIT_USAGE;
 }
 
@@ -172,14 +174,22 @@ static void print_overview(FILE *out)
 {
     const struct cmd_group *group = cmd_groups;
     fputs("drd: a deterministic replay debugger for Raft clusters\n\nusage: drd COMMAND [OPTION]... [ARGUMENT]...\n", out);
+    bool is_shown = false;
+    size_t hidden = 0;
     for (size_t i = 0; i < cmd_count; i++) {
         if (group->first == cmd_table[i]) {
-            fprintf(out, "\n%s\n", group->title);
+            is_shown = common.all || !group->is_hidden;
+            if (is_shown)
+                fprintf(out, "\n%s\n", group->title);
             group++;
         }
-        fprintf(out, "  %-10s %s\n", cmd_table[i]->name, cmd_table[i]->summary);
+        if (is_shown)
+            fprintf(out, "  %-10s %s\n", cmd_table[i]->name, cmd_table[i]->summary);
+        hidden += !is_shown;
     }
     fputs("\nRun 'drd COMMAND --help' for details. docs/scripts.md lists the exit codes.\n", out);
+    if (hidden)
+        fprintf(out, "'drd help --all' lists %zu more commands.\n", hidden);
 }
 
 static void print_help(const struct drd_command *command)
@@ -188,8 +198,12 @@ static void print_help(const struct drd_command *command)
            *command->positional ? " " : "", command->positional, command->help);
     const struct args_option *tables[ARGS_TABLES + 1];
     cmd_options(command, tables);
-    for (size_t i = 0; tables[i]; i++)
+    for (size_t i = 0; tables[i] && tables[i] != command->hidden; i++)
         args_help(tables[i], stdout);
+    if (command->hidden && common.all) {
+        puts("\nOther names of options, and options that DRD passes to its own reruns:");
+        args_help(command->hidden, stdout);
+    }
 }
 
 /* The error as one line, whatever stands in it. */
@@ -337,13 +351,19 @@ static int run_help(struct cmd_context *c)
     return DRD_EXIT_OK;
 }
 
+static const struct args_option help_options[] = {
+    { ARGS_FLAG, 'a', "all", NULL, "also list the hidden commands, or the hidden options of COMMAND", &common.all },
+    { 0 },
+};
+
 const struct drd_command cmd_help = {
     .name = "help",
     .summary = "list the commands, or describe one",
     .positional = "[COMMAND]",
     .max = 1,
     .flags = CMD_PAGER,
-    .help = "Lists all commands. With COMMAND, prints the same as 'drd COMMAND --help'.\n",
+    .options = help_options,
+    .help = "Lists the main commands. With COMMAND, prints the same as 'drd COMMAND --help'.\n",
     .run = run_help,
 };
 

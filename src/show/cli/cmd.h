@@ -41,6 +41,7 @@ struct drd_command {
     int min, max;                       /* how many of those; max -1: any number */
     unsigned flags;                     /* enum cmd_flag */
     const struct args_option *options;  /* closed by { 0 }; NULL for none */
+    const struct args_option *hidden;   /* the same, for other names of options and those that only DRD's reruns use */
     const char *help;                   /* some lines for `drd NAME --help`, each ended by a newline */
     int (*run)(struct cmd_context *c);
 };
@@ -53,6 +54,7 @@ extern const size_t cmd_count;
 struct cmd_group {
     const char *title;
     const struct drd_command *first;
+    bool is_hidden; /* only `drd help --all` lists its commands */
 };
 extern const struct cmd_group cmd_groups[];
 
@@ -78,7 +80,7 @@ void cmd_warn_line(void *unused, const char *line);
 /* Options of more than one command. */
 extern const struct args_option cmd_common_options[], cmd_json_options[], cmd_pager_options[];
 
-/* All tables of options that a command takes, its own first, closed by NULL. */
+/* All tables of options that a command takes, its own first and the hidden one last, closed by NULL. */
 void cmd_options(const struct drd_command *command, const struct args_option *tables[ARGS_TABLES + 1]);
 
 #endif

@@ -37,22 +37,27 @@ static const struct args_option options[] = {
     {ARGS_STRING, 't', "for", "DURATION", "stop after this time, such as 90s, 10min or 2h", &duration},
     {ARGS_STRING, 'u', "until", "WHAT",
       "stop at the first failure, violation, or cause of one class such as T07", &until},
-    {ARGS_FLAG, 0, "until-failure", NULL, "do the same as --until failure", &until_failure},
     {ARGS_INT, 0, "first", "SEED", "start with this seed (default: 1)", &first},
     {ARGS_INT, 'j', "jobs", "N", "run N at a time (default: one per processor)", &jobs},
-    {ARGS_CHOICE, 0, "holds", "mixed|none|short|long|delays",
+    {ARGS_OPTIONAL_CHOICE, 0, "chaos", "mixed|none|short|long|delays",
       "delay threads at random lines (default: mixed; delays with --seeds)", &holds},
     {ARGS_FLAG, 'f', "faults", NULL, "inject random faults, using the built-in model", &faults},
     {ARGS_STRING, 'm', "model", "FILE", "inject random faults, using the model in FILE", &model},
     {ARGS_SECONDS, 0, "recover-within", "SECONDS", "fail if the cluster stalls this long after the last fault; 0: never (default: 30)", &recovery},
     {ARGS_SECONDS, 0, "limit", "SECONDS", "count a run as a hang after this much simulated time (default: 40 to 120)", &limit},
     {ARGS_STRING, 0, "known", "FILE", "ignore the fingerprints in FILE, one per line", &known},
-    {ARGS_CHOICE, 0, "keep", "failures|all",
-      "keep a few runs of each failure, or all runs (default: failures)", &keep},
+    {ARGS_CHOICE, 0, "keep", "always|failure",
+      "keep all runs, or a few runs of each failure (default: failure)", &keep},
     {ARGS_FLAG, 'r', "resume", NULL, "continue the last search with this command and model", &resume},
     {ARGS_STRING, 0, "shard", "I/N", "do share I of N of the search, and write its result into the directory of -o", &shard},
     {ARGS_STRING, 'o', "output", "DIR", "with --shard, the directory for the results of all shards", &output},
     {ARGS_STRING, 0, "merge", "DIR", "print the joint result of the shards in DIR", &merge},
+    {0},
+};
+
+static const struct args_option hidden_options[] = {
+    {ARGS_FLAG, 0, "until-failure", NULL, "do the same as --until failure", &until_failure},
+    {ARGS_OPTIONAL_CHOICE, 0, "holds", "mixed|none|short|long|delays", "do the same as --chaos", &holds},
     {0},
 };
 
@@ -435,7 +440,7 @@ static int run_search(struct cmd_context *c, const struct known *baseline)
     struct watch w = {.search = &s, .typed = c->argv};
     struct search_options o = {
         .setting = {.command = c->argv, .model = model, .faults = faults || model},
-        .keep_all = keep && !strcmp(keep, "all"),
+        .keep_all = keep && !strcmp(keep, "always"),
         .known = baseline,
         .resume = resume,
         .stop = cmd_catch_stop(),
@@ -477,6 +482,7 @@ const struct drd_command cmd_explore = {
     .max = -1,
     .flags = CMD_COMMAND | CMD_JSON | CMD_DRIVES | CMD_PROBES,
     .options = options,
+    .hidden = hidden_options,
     .help = "Simulates CMD many times and explains each run. Runs that reach a new cluster\n"
             "state are continued with new seeds. Most early runs with faults aim them by\n"
             "the nodes' roles and logs. Ctrl-C stops the search and prints the results so\n"

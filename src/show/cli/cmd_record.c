@@ -24,7 +24,7 @@
 #define RUNS_STANDARD 1000
 #define NO_NUMBER INT64_MIN
 
-static const char *output, *procfile, *until, *keep = "always";
+static const char *output, *procfile, *until, *holds, *keep = "always";
 static struct args_list nodes, only, masked;
 static uint64_t max_size;
 static int64_t timeout; /* ms */
@@ -35,9 +35,8 @@ static const struct args_option options[] = {
     {ARGS_STRING, 'o', "output", "FILE", "write the run to FILE (default: into .drd/, as @)", &output},
     {ARGS_FLAG, 0, "chaos", NULL, "delay threads at random lines, to make rare failures frequent", &chaos},
     {ARGS_INT, 0, "seed", "N", "with --chaos, repeat the delays of this seed", &seed},
-    {ARGS_FLAG, 0, "until-failure", NULL, "repeat CMD until it fails", &until_failure},
-    {ARGS_CHOICE, 0, "until", "failure", "do the same as --until-failure", &until},
-    {ARGS_INT, 0, "runs", "N", "repeat CMD N times (default with --until-failure: 1000)", &runs},
+    {ARGS_CHOICE, 0, "until", "failure", "repeat CMD until it fails", &until},
+    {ARGS_INT, 0, "runs", "N", "repeat CMD N times (default with --until failure: 1000)", &runs},
     {ARGS_INT, 'j', "jobs", "N", "when repeating, run N at a time (default: 1)", &jobs},
     {ARGS_LIST, 0, "node", "NAME=CMD",
       "start this node, prefix its output, and stop it at the end (repeatable)", &nodes},
@@ -53,6 +52,12 @@ static const struct args_option options[] = {
     {ARGS_FLAG, 0, "strict", NULL, "exit with 125 if something cannot be recorded", &strict},
     {ARGS_MILLISECONDS, 0, "timeout", "SECONDS",
       "stop CMD and all nodes after this time, and exit with 124", &timeout},
+    {0},
+};
+
+static const struct args_option hidden_options[] = {
+    {ARGS_FLAG, 0, "until-failure", NULL, "do the same as --until failure", &until_failure},
+    {ARGS_OPTIONAL_CHOICE, 0, "holds", "mixed|none", "with mixed, do the same as --chaos", &holds},
     {0},
 };
 
@@ -163,7 +168,7 @@ static bool series_options_fit(struct cmd_context *c)
     if (runs != NO_NUMBER && runs < 1)
         return error_set(&c->error, DRD_EXIT_USAGE, "--runs expects a number of at least 1");
     if (jobs != NO_NUMBER && (jobs < 1 || !is_series()))
-        return error_set(&c->error, DRD_EXIT_USAGE, "--jobs needs --runs or --until-failure, and a number of at least 1");
+        return error_set(&c->error, DRD_EXIT_USAGE, "--jobs needs --runs or --until failure, and a number of at least 1");
     if (is_series() && !c->argc)
         return error_set(&c->error, DRD_EXIT_USAGE, "nothing to repeat: give a command after --");
     return true;
@@ -226,6 +231,7 @@ static int run(struct cmd_context *c)
     if (all_cpu_features)
         setenv(CPU_ENV_FEATURES, "all", 1);
     until_failure = until_failure || until;
+    chaos = chaos || (holds && !strcmp(holds, "mixed"));
     if (!series_options_fit(c))
         return cmd_failed(c);
 
@@ -253,7 +259,8 @@ const struct drd_command cmd_record = {
     .max = -1,
     .flags = CMD_COMMAND | CMD_DRIVES | CMD_PROBES,
     .options = options,
-    .help = "Records CMD and exits with its status. With --runs or --until-failure, keeps the\n"
+    .hidden = hidden_options,
+    .help = "Records CMD and exits with its status. With --runs or --until failure, keeps the\n"
             "first failing run and a passing run, and exits with 1 if a run failed.\n"
             "\n"
             "Set DRD_NODE in a process's environment to name it as a node. A process that\n"

@@ -31,21 +31,25 @@ static const struct args_option options[] = {
     {ARGS_STRING, 'p', "plan", "FILE", "read scheduled faults and overrides from FILE", &plan_file},
     {ARGS_FLAG, 'f', "faults", NULL, "inject random faults, using the built-in model", &faults},
     {ARGS_STRING, 'm', "model", "FILE", "inject random faults, using the model in FILE", &model_file},
-    {ARGS_STRING, 0, "environment", "RUN", "give CMD the environment that it had in RUN", &like},
-    {ARGS_STRING, 0, "overlay", "DIR", "let CMD see each file DIR/PATH in place of /PATH", &overlay},
     {ARGS_SECONDS, 0, "limit", "SECONDS", "stop after this much simulated time", &limit},
     {ARGS_SECONDS, 0, "patience", "SECONDS",
       "let a program compute this long without a system call (default: 10)", &patience},
     {ARGS_SECONDS, 0, "recover-within", "SECONDS", "make explain and triage report a stall this long after the last fault", &recovery},
-    {ARGS_STRING, 0, "follow", "RUN", "resume from this recording instead of starting CMD", &follow_run},
-    {ARGS_STRING, 0, "from", "EVENT", "with --follow, simulate from this event on", &follow_event},
-    {ARGS_FLAG, 0, "no-rows", NULL, "build the tables for drd sql later, when needed", &no_rows},
-    {ARGS_FLAG, 0, "no-loader", NULL, "do not store the loader, so that only this build of DRD replays the run", &no_loader},
     {ARGS_CHOICE, 0, "keep", "always|failure",
       "with failure, make a failed run self-contained, and delete a passing run (default: always)", &keep},
     {ARGS_LIST, 0, "mask", "NAME", "mask this environment variable too, like those named TOKEN or SECRET (repeatable)", &masked},
     {ARGS_FLAG, 0, "no-mask", NULL, "store the real values of secret environment variables", &no_mask},
     {ARGS_FLAG, 0, "no-pack", NULL, "with --keep failure, do not store programs and libraries in a failed run", &no_pack},
+    {0},
+};
+
+static const struct args_option hidden_options[] = {
+    {ARGS_STRING, 0, "environment", "RUN", "give CMD the environment that it had in RUN", &like},
+    {ARGS_STRING, 0, "overlay", "DIR", "let CMD see each file DIR/PATH in place of /PATH", &overlay},
+    {ARGS_STRING, 0, "follow", "RUN", "resume from this recording instead of starting CMD", &follow_run},
+    {ARGS_STRING, 0, "from", "EVENT", "with --follow, simulate from this event on", &follow_event},
+    {ARGS_FLAG, 0, "no-rows", NULL, "build the tables for drd sql later, when needed", &no_rows},
+    {ARGS_FLAG, 0, "no-loader", NULL, "do not store the loader, so that only this build of DRD replays the run", &no_loader},
     {0},
 };
 
@@ -194,6 +198,7 @@ const struct drd_command cmd_simulate = {
     .max = -1,
     .flags = CMD_COMMAND | CMD_DRIVES | CMD_PROBES,
     .options = options,
+    .hidden = hidden_options,
     .help = "Runs CMD in the simulator and records it. Time, network, disks and random\n"
             "numbers are simulated, and one thread runs at a time. The same seed gives the\n"
             "same run.\n",

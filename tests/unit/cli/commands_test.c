@@ -79,6 +79,7 @@ static void every_command_is_documented(void **state)
         const struct drd_command *c = cmd_table[i];
         check_page(c->name);
         check_table(c, c->options);
+        check_table(c, c->hidden);
         if (c->flags & CMD_JSON)
             check_table(c, cmd_json_options);
     }
@@ -100,7 +101,7 @@ static void the_program_answers(void **state)
 {
     (void)state;
     char out[8192];
-    assert_int_equal(drd("", out, sizeof out), 0);
+    assert_int_equal(drd("help --all", out, sizeof out), 0);
     for (size_t i = 0; i < cmd_count; i++)
         assert_non_null(strstr(out, cmd_table[i]->name));
     assert_int_equal(drd("--version", out, sizeof out), 0);
@@ -108,7 +109,7 @@ static void the_program_answers(void **state)
     assert_int_equal(drd("shwo", out, sizeof out), 129);
     assert_string_equal(out, "drd: 'shwo' is not a drd command; did you mean 'show'?\n");
     assert_int_equal(drd("xyzzy", out, sizeof out), 129);
-    assert_string_equal(out, "drd: 'xyzzy' is not a drd command; 'drd help' lists them\n");
+    assert_string_equal(out, "drd: 'xyzzy' is not a drd command; 'drd help --all' lists them\n");
     assert_int_equal(drd("help --bogus", out, sizeof out), 129);
     assert_string_equal(out, "drd help: unknown option '--bogus' (see 'drd help --help')\n");
     assert_int_equal(drd("help one two", out, sizeof out), 129);
@@ -130,6 +131,45 @@ static void every_command_has_help(void **state)
     }
 }
 
+static void help_shows_only_the_main_commands(void **state)
+{
+    (void)state;
+    char out[8192], line[64];
+    size_t shown = 0;
+    assert_int_equal(drd("", out, sizeof out), 0);
+    for (size_t i = 0; i < cmd_count; i++) {
+        snprintf(line, sizeof line, "\n  %s ", cmd_table[i]->name);
+        shown += strstr(out, line) != NULL;
+    }
+    assert_int_equal(shown, 8);
+    assert_non_null(strstr(out, "\n  catch "));
+    assert_non_null(strstr(out, "drd help --all"));
+}
+
+static void hidden_options_are_listed_only_on_request(void **state)
+{
+    (void)state;
+    char out[8192];
+    assert_int_equal(drd("simulate --no-rows --help", out, sizeof out), 0);
+    assert_null(strstr(out, "--no-rows"));
+    assert_int_equal(drd("help --all simulate", out, sizeof out), 0);
+    assert_non_null(strstr(out, "--no-rows"));
+}
+
+static void options_have_both_names(void **state)
+{
+    (void)state;
+    static const char *const options[] = {"--chaos", "--holds", "--holds none", "--until failure", "--until-failure",
+                                          "--keep failure", "--keep failures", "--keep all", "--keep always"};
+    char out[8192], words[64];
+    for (size_t i = 0; i < 2 * sizeof options / sizeof *options; i++) {
+        snprintf(words, sizeof words, "%s %s --help", i % 2 ? "record" : "explore", options[i / 2]);
+        assert_int_equal(drd(words, out, sizeof out), 0);
+        assert_null(strstr(out, "--holds"));
+        assert_null(strstr(out, "--until-failure"));
+    }
+}
+
 static void assert_fits(const char *words)
 {
     char out[8192];
@@ -145,8 +185,9 @@ static void help_fits_80_columns(void **state)
     (void)state;
     char words[64];
     assert_fits("help");
+    assert_fits("help --all");
     for (size_t i = 0; i < cmd_count; i++) {
-        snprintf(words, sizeof words, "%s --help", cmd_table[i]->name);
+        snprintf(words, sizeof words, "help --all %s", cmd_table[i]->name);
         assert_fits(words);
     }
 }
@@ -166,7 +207,8 @@ int main(void)
         cmocka_unit_test(every_command_is_found_by_its_name), cmocka_unit_test(every_command_describes_itself),
         cmocka_unit_test(every_command_is_documented),  cmocka_unit_test(the_program_answers),
         cmocka_unit_test(every_command_has_help),       cmocka_unit_test(the_calls_are_listed),
-        cmocka_unit_test(help_fits_80_columns),
+        cmocka_unit_test(help_fits_80_columns),         cmocka_unit_test(help_shows_only_the_main_commands),
+        cmocka_unit_test(hidden_options_are_listed_only_on_request), cmocka_unit_test(options_have_both_names),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -7,7 +7,7 @@
 
 static struct {
     bool strict;
-    const char *output, *keep;
+    const char *output, *keep, *chaos;
     int64_t jobs, timeout;
     uint64_t limit;
     struct args_list nodes;
@@ -20,6 +20,7 @@ static const struct args_option options[] = {
     { ARGS_MILLISECONDS, 0, "timeout", "T", "h", &got.timeout },
     { ARGS_SIZE, 0, "max-size", "N", "h", &got.limit },
     { ARGS_CHOICE, 0, "keep", "always|failure", "h", &got.keep },
+    { ARGS_OPTIONAL_CHOICE, 0, "chaos", "mixed|none", "h", &got.chaos },
     { ARGS_LIST, 0, "node", "NAME=CMD", "h", &got.nodes },
     { 0 },
 };
@@ -127,6 +128,21 @@ static void says_what_is_wrong(void **state)
     refuse("--keep fail", "--keep takes always|failure, not 'fail'");
 }
 
+static void a_choice_may_be_optional(void **state)
+{
+    (void)state;
+    assert_true(parse(true, "--chaos none program"));
+    assert_string_equal(got.chaos, "none");
+    assert_string_equal(*rest, "program");
+    assert_true(parse(true, "--chaos program"));
+    assert_string_equal(got.chaos, "mixed");
+    assert_string_equal(*rest, "program");
+    assert_true(parse(true, "--keep failures --chaos"));
+    assert_string_equal(got.chaos, "mixed");
+    assert_string_equal(got.keep, "failure");
+    refuse("--chaos=some", "--chaos takes mixed|none, not 'some'");
+}
+
 static void sizes(void **state)
 {
     (void)state;
@@ -160,7 +176,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(takes_every_type), cmocka_unit_test(takes_times),   cmocka_unit_test(finds_options_behind_words),
         cmocka_unit_test(leaves_a_command_alone), cmocka_unit_test(says_what_is_wrong),
-        cmocka_unit_test(sizes),              cmocka_unit_test(help_names_every_option),
+        cmocka_unit_test(sizes), cmocka_unit_test(a_choice_may_be_optional),              cmocka_unit_test(help_names_every_option),
     };
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
     free(got.nodes.item);

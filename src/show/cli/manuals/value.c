@@ -25,7 +25,7 @@ static enum value meaning(const char *text)
 
 enum value value_of_option(const struct args_option *o)
 {
-    if (o->type == ARGS_CHOICE)
+    if (o->type == ARGS_CHOICE || o->type == ARGS_OPTIONAL_CHOICE)
         return VALUE_WORDS;
     return o->argument ? meaning(o->argument) : VALUE_NONE;
 }
