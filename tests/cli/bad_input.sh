@@ -35,7 +35,7 @@ cmp half.drd before.drd || wrong "a damaged run was changed"
 refuse 128 "drd: *damaged*" "$drd" record -o half.drd -- true
 cmp half.drd before.drd || wrong "a damaged run was recorded over"
 
-refuse 128 "drd: *no node 'n9'*" "$drd" replay run.drd --node n9
+refuse 128 "drd: *no such node: n9*" "$drd" replay run.drd --node n9
 refuse 128 "drd: no such node: n9 (the run has echo#1)" "$drd" log run.drd --node n9
 refuse 128 "drd: *n9*" "$drd" show run.drd@n9@1
 refuse 128 "drd: *n9*" "$drd" log run.drd --from n9@1

@@ -55,7 +55,7 @@ says 0 "^1 process," "$drd" replay run.drd --node sh#2
 says 0 "!sh#1" "$drd" replay -v run.drd --node sh#2
 says 0 "^2 processes," "$drd" replay run.drd --node sh#2 --node echo#1
 says 0 "^1 process," "$drd" replay run.drd:sh#2
-says 128 "no node 'nobody'" "$drd" replay run.drd:nobody
+says 128 "no such node: nobody" "$drd" replay run.drd:nobody
 
 # up to an event, by option and behind the run's name
 says 0 "^sh#1, process 1: identical up to sh#1@20, stopped there" "$drd" replay run.drd --until sh#1@20

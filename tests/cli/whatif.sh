@@ -74,10 +74,10 @@ expect 125 "$drd" whatif --before n2@5 "$cause" base.drd
 grep -q 'the change was not applied' out || wrong "before what was before: $(cat out)"
 refuse 125 "drd: --before n1@5 n1@9: the events are already in this order" "$drd" whatif --before n1@5 n1@9 base.drd
 refuse 125 'drd: --before n1@99 n1@5: both events are in one process*' "$drd" whatif --before n1@99 n1@5 base.drd
-refuse 128 'drd: no node n9 *' "$drd" whatif --before n1@9 n9@1 base.drd
+refuse 128 'drd: no such node: n9 *' "$drd" whatif --before n1@9 n9@1 base.drd
 refuse 129 'drd whatif: --before expects two values*' "$drd" whatif base.drd --before n1@9
 
-refuse 128 'drd: no node n9 *' "$drd" whatif --drop n9@1 base.drd
+refuse 128 'drd: no such node: n9 *' "$drd" whatif --drop n9@1 base.drd
 refuse 129 "drd: --fail *'EFOO' is not a valid value*" "$drd" whatif --fail "$cause=EFOO" base.drd
 refuse 129 'drd: --drop *' "$drd" whatif --drop "$cause=1" base.drd
 refuse 129 'drd: --seeds *' "$drd" whatif --seeds -1 --drop "$cause" base.drd

@@ -71,7 +71,7 @@ grep -q '^NEW FROM   n2@100, ' out || wrong "from: $(cat out)"
 rm -f same-?.drd changed-?.drd one.drd two.drd whole.drd
 
 # what cannot be done is said, and no run is left
-refuse 128 'drd: no node n9 *' "$drd" simulate --follow base.drd --from n9@1 -o new.drd
+refuse 128 'drd: no such node: n9 *' "$drd" simulate --follow base.drd --from n9@1 -o new.drd
 refuse 128 'drd: *' "$drd" simulate --follow base.drd --from n1@99999999 -o new.drd
 refuse 129 'drd: no command to run*' "$drd" simulate -o new.drd
 refuse 129 'drd: --follow resumes*' "$drd" simulate --follow base.drd -o new.drd -- true
