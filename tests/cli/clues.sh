@@ -18,7 +18,7 @@ says() { grep -qE "$1" out || wrong "no '$1'"; }
 omits() { ! grep -qE "$1" out || wrong "'$1'"; }
 
 explain healthy.drd
-omits 'CAUSE|SAID|ADDRESSES|SETTINGS'
+omits 'CAUSE|POSSIBLE|SAID|ADDRESSES|SETTINGS'
 expect 0 "$drd" log --grep needle healthy.drd
 says '^n1@.* sendto .*xxx'
 
@@ -51,7 +51,8 @@ says 'n3 has --advertise [0-9.:]*, but does not listen on [0-9.:]*\. n1 listens 
 says 'n3 has quota = 7\. n1 and n2 have quota = 100'
 
 explain minority.drd
-says 'CAUSE likely: n1 is only 1 of 3 nodes\. A majority is 2'
+says 'POSSIBLE n1 is only 1 of 3 nodes\. A majority is 2'
+omits CAUSE
 says 'n3 was killed'
 
 explain lock.drd

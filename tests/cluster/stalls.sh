@@ -31,7 +31,7 @@ agree() {
 # A test that fails: the stall follows FAILED, and is no violation.
 expect 1 env STALL=leaderless STATUS=1 "$drd" simulate -o failed.drd -- sh "$workload" "$build"
 expect 0 "$drd" explain --no-source --no-passing failed.drd
-[ "$(grep -o '^[A-Z][A-Z]*' out | head -n 3 | tr -d ' \n')" = FAILEDSTUCKCAUSE ] || wrong "STUCK does not follow FAILED"
+[ "$(grep -o '^[A-Z][A-Z]* ' out | head -n 3 | tr -d ' \n')" = FAILEDSTUCKCAUSE ] || wrong "STUCK does not follow FAILED"
 says '^STUCK      No leader for 12\.[0-9] s, since the leader n1 stopped.*\[L05\]'
 ! grep -q '^CHECKED' out || wrong "CHECKED is printed without -v"
 expect 0 "$drd" explain -v --no-source --no-passing failed.drd
@@ -44,6 +44,30 @@ wait='{"wait":{"lines_tried":1,"stack":{"frames":[{"file":"kv.go","line":7}]},"w
 expect 0 "$build/tests/tools/run_sql" tested.drd "INSERT INTO fact VALUES('diagnosis', '$wait')"
 expect 0 "$drd" explain --no-source --no-passing tested.drd
 [ "$(grep -o '^FAILED\|^PASSES\|^STUCK' out | tr -d '\n')" = FAILEDPASSESSTUCK ] || wrong "STUCK comes before the tested cause"
+
+# evidence SCENE MESSAGE EVIDENCE: a stall is a cause only if something links it to the failure.
+evidence() {
+    rm -f linked.drd
+    expect 1 env STALL="$1" STATUS=1 MESSAGE="$2" "$drd" simulate -o linked.drd -- sh "$workload" "$build"
+    "$drd" explain --json --no-source --no-passing linked.drd >out 2>err || true
+    is '.stalls[0].evidence' "$3"
+    [ "$3" = seen ] || is '.stalls[0] | [.failure, .causes == [], .possible_causes != []] | join(" ")' 'false true true'
+    expect 0 "$drd" explain --no-source --no-passing linked.drd
+    if [ "$3" = seen ]; then says '^CAUSE'; else ! grep -q '^CAUSE' out || wrong "$1, $2: a cause is claimed"; fi
+}
+evidence leaderless 'nobody was elected' seen
+evidence leaderless 'the key is still missing after 12 s' seen
+evidence replaced 'leadership lost' seen
+evidence replaced 'the export timed out' possible
+evidence isolated 'the selection has 2 rows' possible
+evidence leaderless 'the selection has 2 rows' possible
+says '^POSSIBLE'
+
+# Earlier releases named that failure after the stall.
+expect 1 "$drd" triage --json --no-cache --no-source linked.drd
+is '.groups[0].kind' check
+echo "$fingerprint" >known.txt
+expect 0 "$drd" triage --no-cache --known known.txt linked.drd
 
 # The same stall at the end of a run in which nothing fails.
 expect 0 env STALL=leaderless "$drd" simulate -o stopped.drd -- sh "$workload" "$build"

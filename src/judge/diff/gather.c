@@ -213,7 +213,8 @@ static void append_fact(const struct gather *at)
         /* The only member of a cluster sends no messages, so it is not seen to lead. */
         bool is_follower = n->role == 0 && at->run->peers > 1;
         bool is_bootstrap = entry.index == 1 || (entry.type == 'm' && entry.term == 1);
-        bool unsent = is_follower && !is_bootstrap && entry.index > n->verified;
+        /* Probes and marks may show a log without the messages that filled it. */
+        bool unsent = is_follower && !is_bootstrap && at->run->messages && entry.index > n->verified;
         event->flags = (uint8_t)((entry.index <= n->last ? DIFF_BACK : 0) | (unsent ? DIFF_BEYOND : 0));
         content_set(at, event, &entry);
         log_end(n, entry.index);

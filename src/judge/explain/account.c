@@ -125,7 +125,9 @@ static const struct store_process *find_failed_node(const struct account *a, con
         *status = c->crash_status;
         return c->crashed;
     }
-    const long which = command && command->end ? ends_left(endings, run->process, run->processes, command->end) : -1;
+    const uint64_t command_end = command ? command->end : 0;
+    const uint64_t until = c->moment.source == MOMENT_CALL ? c->moment.at.time : command_end;
+    const long which = until ? ends_left(endings, run->process, run->processes, until) : -1;
     if (which >= 0) {
         *status = endings->status[which];
         return &run->process[which];
@@ -326,6 +328,12 @@ static void choose_reason(struct account *a, const struct conclusion_run *run)
     account_name_event(run, a->item->process, a->item->event, a->event, sizeof a->event);
 }
 
+/* Whether the account is about the failure whose call a replay has found. */
+static bool is_at_call(const struct account *a, const struct conclusion *c)
+{
+    return c->moment.source == MOMENT_CALL && a->item && a->item->process == c->moment.at.process;
+}
+
 /* A server's own message has a row among the incidents. The last row is then the end of the command. */
 static void make_last_row(struct account *a, const struct conclusion *c, const struct conclusion_run *run)
 {
@@ -333,6 +341,12 @@ static void make_last_row(struct account *a, const struct conclusion *c, const s
     const struct failure_ending *end = &a->failure->command;
     const struct store_process *p = a->item ? store_process_find(run->process, run->processes, a->item->process) : NULL;
     a->end = (struct key_event){.time = c->end, .is_failure = true};
+    if (is_at_call(a, c)) {
+        a->end.time = c->moment.at.time;
+        snprintf(a->end.text, sizeof a->end.text, "%s fails", a->item->test[0] ? a->item->test : "the check");
+        account_name_event(run, c->moment.at.process, c->moment.at.sequence, a->end.event, sizeof a->end.event);
+        return;
+    }
     if (p && store_process_is_helper(p) && account_is_telling(a) && end->end != FAILURE_END_TIMEOUT) {
         stream_time(run->store, a->item->process, a->item->event, &a->end.time, NULL);
         snprintf(a->end.text, sizeof a->end.text, "%s fails", a->item->test[0] ? a->item->test : "the check");
@@ -372,11 +386,12 @@ bool account_reads_again(const struct conclusion_run *run)
     return events <= EVENTS_MOST && store_has(run->store, STORE_STREAMS);
 }
 
-static struct observed *observe(const struct conclusion_run *run, const struct failure_item *item)
+static struct observed *observe(const struct account *a, const struct conclusion *c, const struct conclusion_run *run)
 {
     if (!account_reads_again(run))
         return NULL;
-    return observed_read(run->store, run->process, run->processes, item->process, item->event);
+    const uint64_t until = is_at_call(a, c) ? c->moment.at.sequence : a->item->event;
+    return observed_read(run->store, run->process, run->processes, a->item->process, until);
 }
 
 /* The connections of a node that crashed are no questions of the test. */
@@ -390,7 +405,7 @@ static bool is_by_server(const struct account *a, const struct conclusion_run *r
 /* What the command asked last, and what was different when it passed: that takes another pass over the run. */
 static void compare(struct account *a, const struct conclusion *c, const struct conclusion_run *run, unsigned wanted)
 {
-    struct observed *o = a->item && a->item->process ? observe(run, a->item) : NULL;
+    struct observed *o = a->item && a->item->process ? observe(a, c, run) : NULL;
     if (o)
         o->incidents = a->incidents;
     if (o && !is_by_server(a, run))

@@ -100,6 +100,7 @@ void account_json(const struct account *a, struct json_writer *j)
     jw_put_text(j, "event", a->event);
     jw_put_text(j, "command", a->command);
     put_end(j, a->failure);
+    moment_json(&a->verdict->moment, a->verdict->process, a->verdict->processes, j);
     jw_put_array(j, "others");
     for (size_t i = 0; i < a->failure->items; i++) {
         if (&a->failure->item[i] == a->item || (i == 0 && a->item == &a->reason))

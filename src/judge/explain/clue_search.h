@@ -9,7 +9,7 @@
 #define CLUE_NODES 64
 
 struct clue_search {
-    const struct conclusion *conclusion;
+    struct conclusion *conclusion;
     const struct incidents *incidents;
     const struct incident_server *node[CLUE_NODES]; /* the latest life of each server */
     size_t nodes;
@@ -31,7 +31,7 @@ char *clue_setting_text(const struct incident_setting *setting);
 
 void clues_add_said(struct clue_search *s);
 void clues_add_crash(const struct clue_search *s, const struct conclusion_run *run);
-void clues_add_likely(const struct clue_search *s);
+void clues_add_likely(const struct clue_search *s, const struct conclusion_run *run);
 void clues_add_addresses(const struct clue_search *s);
 void clues_add_peers(const struct clue_search *s);
 

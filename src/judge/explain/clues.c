@@ -8,10 +8,11 @@
 #include "util/text.h"
 
 const struct clue_names clue_names[CLUE_SECTIONS] = {
-    [CLUE_LIKELY] = {SECTION_CAUSE, "likely", "Likely cause"},
-    [CLUE_SAID] = {SECTION_SAID, "said", "What the nodes logged"},
-    [CLUE_ADDRESSES] = {SECTION_ADDRESSES, "addresses", "Addresses and ids"},
-    [CLUE_PEERS] = {SECTION_SETTINGS, "settings", "Settings that differ"},
+    [CLUE_CAUSE] = {SECTION_CAUSE, CLAIM_SEEN, "likely", "Cause"},
+    [CLUE_POSSIBLE] = {SECTION_POSSIBLE, CLAIM_POSSIBLE, "possible", "Possible cause"},
+    [CLUE_SAID] = {SECTION_SAID, CLAIM_POSSIBLE, "said", "What the nodes logged"},
+    [CLUE_ADDRESSES] = {SECTION_ADDRESSES, CLAIM_POSSIBLE, "addresses", "Addresses and ids"},
+    [CLUE_PEERS] = {SECTION_SETTINGS, CLAIM_POSSIBLE, "settings", "Settings that differ"},
 };
 
 static const struct stalls *stalls_with_causes(const struct conclusion *c)
@@ -106,11 +107,11 @@ struct clues *clues_find(struct conclusion *c, const struct conclusion_run *run)
     nodes_list(&s);
     clues_add_said(&s);
     clues_add_crash(&s, run);
-    clues_add_likely(&s);
+    clues_add_likely(&s, run);
     clues_add_addresses(&s);
     clues_add_peers(&s);
 
-    const bool shows_symptom = s.onset || s.out->section[CLUE_LIKELY].count;
+    const bool shows_symptom = s.onset || s.out->section[CLUE_CAUSE].count || s.out->section[CLUE_POSSIBLE].count;
     if (!is_empty(s.out) && (has_symptom || shows_symptom))
         return s.out;
     clues_free(s.out);
@@ -137,7 +138,7 @@ void clues_json(const struct clues *all, struct json_writer *j)
     jw_put_object(j, "clues");
     for (size_t i = 0; i < CLUE_SECTIONS; i++) {
         jw_key(j, clue_names[i].key);
-        reasons_json(&all->section[i], j);
+        reasons_json(&all->section[i], clue_names[i].evidence, j);
     }
     jw_end(j);
 }

@@ -3,6 +3,7 @@
 #ifndef DRD_EXPLAIN_CLUES_H
 #define DRD_EXPLAIN_CLUES_H
 
+#include "explain/claim.h"
 #include "explain/reason.h"
 #include "explain/sections.h"
 
@@ -11,7 +12,8 @@ struct conclusion_run;
 struct verdict_style;
 
 enum clue_section {
-    CLUE_LIKELY,    /* if Raft shows no cause: too few nodes are up, or a node is held up */
+    CLUE_CAUSE,     /* if Raft shows no cause: what a node accessed when it crashed, or what held up its answer */
+    CLUE_POSSIBLE,  /* the same without a link to the failure; or too few nodes are up */
     CLUE_SAID,      /* what the nodes complained about */
     CLUE_ADDRESSES, /* addresses and ids that do not fit together */
     CLUE_PEERS,     /* how a node's settings differ from those of its peers, or of its earlier start */
@@ -24,7 +26,8 @@ struct clues {
 
 extern const struct clue_names {
     enum section section;
-    const char *key, *title; /* in JSON, on the page */
+    enum claim_evidence evidence; /* that these clues caused the failure */
+    const char *key, *title;      /* in JSON, on the page */
 } clue_names[CLUE_SECTIONS];
 
 /* Call it after the stalls and the account are made. NULL: there are none. */

@@ -34,12 +34,15 @@ static void add_file(struct reasons *out, const char *rest, struct reason r)
 
 void clues_add_crash(const struct clue_search *s, const struct conclusion_run *run)
 {
-    for (size_t i = 0; i < run->processes && !s->out->section[CLUE_LIKELY].count; i++) {
+    const struct conclusion *c = s->conclusion;
+    for (size_t i = 0; i < run->processes && !s->out->section[CLUE_CAUSE].count; i++) {
         const struct store_process *p = &run->process[i];
         char name[32];
         char text[1024];
         snprintf(name, sizeof name, HANDED_FAULT_FACT, p->number);
-        if (s->conclusion->failure.endings.status[i] <= 0 || !store_fact(run->store, name, text, sizeof text))
+        if (c->failure.endings.status[i] <= 0 || !store_fact(run->store, name, text, sizeof text))
+            continue;
+        if (c->has_late_crash && moment_precedes(&c->moment, run->store, p->number, p->events - 1))
             continue;
 
         char *rest;
@@ -50,8 +53,8 @@ void clues_add_crash(const struct clue_search *s, const struct conclusion_run *r
                                  .node = p->node,
                                  .detail = address};
         if (*rest)
-            add_file(&s->out->section[CLUE_LIKELY], rest, r);
+            add_file(&s->out->section[CLUE_CAUSE], rest, r);
         else
-            reasons_add(&s->out->section[CLUE_LIKELY], r);
+            reasons_add(&s->out->section[CLUE_CAUSE], r);
     }
 }

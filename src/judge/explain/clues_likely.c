@@ -1,4 +1,4 @@
-/* A likely cause where Raft's messages show none: too few nodes are left, or a node is held up. */
+/* A cause where Raft's messages show none: too few nodes are left, or a node is held up. */
 #include <errno.h>
 #include <string.h>
 #include <sys/param.h>
@@ -77,7 +77,7 @@ static bool commits_after_losses(const struct clue_search *s, const struct clust
 
 static bool add_minority(const struct clue_search *s, const struct cluster *c)
 {
-    struct reasons *out = &s->out->section[CLUE_LIKELY];
+    struct reasons *out = &s->out->section[CLUE_POSSIBLE];
     const char *name[CLUE_NODES];
     size_t best = 0;
     for (size_t i = 1; i < c->nodes; i++) {
@@ -93,8 +93,7 @@ static bool add_minority(const struct clue_search *s, const struct cluster *c)
                                      .nodes = reasons_names(out, name, up),
                                      .count = up,
                                      .total = c->nodes,
-                                     .majority = c->nodes / 2 + 1,
-                                     .is_likely = true});
+                                     .majority = c->nodes / 2 + 1});
     for (size_t i = 0; i < c->nodes; i++) {
         const size_t first = out->count;
         const struct incident *cut =
@@ -123,23 +122,23 @@ static bool is_routine(const struct activity *a)
     return serves_client || is_over || (i->kind == INCIDENT_CALL_RETRIED && i->error == ENOENT);
 }
 
-static bool add_held_nodes(const struct clue_search *s)
+static bool add_held_nodes(const struct clue_search *s, const struct conclusion_run *run)
 {
-    struct reasons *out = &s->out->section[CLUE_LIKELY];
     const uint64_t end = s->incidents->end;
     for (size_t i = 0; i < s->nodes; i++) {
         const char *name = s->node[i]->process->node;
         const struct activity_period period = {MAX(end - MIN(end, LAST_PERIOD), s->node[i]->start), end, 0};
         const struct activity a = activity_find(s->incidents, name, period, ACTIVITY_ANY);
-        const size_t first = out->count;
         const bool is_own_trouble =
             a.state > ACTIVITY_PAUSED && !is_routine(&a) && !clue_is_in_stall(s, a.incident, NULL);
         const bool only_waits =
             !s->node[i]->listens && a.state == ACTIVITY_BLOCKED && a.incident->target != INCIDENT_ON_LOCK;
-        if (is_own_trouble && !only_waits && activity_follow(out, s->incidents, name, period, 0) && out->count > first)
-            out->item[first].is_likely = !first;
+        if (!is_own_trouble || only_waits)
+            continue;
+        const bool is_linked = link_of_node(s->conclusion, run, name, a.incident->at.time) != LINK_NONE;
+        activity_follow(&s->out->section[is_linked ? CLUE_CAUSE : CLUE_POSSIBLE], s->incidents, name, period, 0);
     }
-    return out->count > 0;
+    return s->out->section[CLUE_CAUSE].count || s->out->section[CLUE_POSSIBLE].count;
 }
 
 static bool has_stall_at_end(const struct conclusion *c)
@@ -163,9 +162,9 @@ static uint64_t time_of_setup(const struct clue_search *s)
     return latest;
 }
 
-void clues_add_likely(const struct clue_search *s)
+void clues_add_likely(const struct clue_search *s, const struct conclusion_run *run)
 {
-    if (has_stall_at_end(s->conclusion) || s->out->section[CLUE_LIKELY].count || s->incidents->end == INCIDENT_NEVER)
+    if (has_stall_at_end(s->conclusion) || s->out->section[CLUE_CAUSE].count || s->incidents->end == INCIDENT_NEVER)
         return;
 
     bool has_cluster = false;
@@ -178,6 +177,6 @@ void clues_add_likely(const struct clue_search *s)
             return;
     }
     const bool is_unexplained = !clue_has_stall_cause(s) && !s->conclusion->verdict.account->quoted;
-    if (!add_held_nodes(s) && has_cluster && s->onset && is_unexplained)
-        activity_add_suspects(&s->out->section[CLUE_LIKELY], s->incidents, time_of_setup(s), s->onset);
+    if (!add_held_nodes(s, run) && has_cluster && s->onset && is_unexplained)
+        activity_add_suspects(&s->out->section[CLUE_POSSIBLE], s->incidents, time_of_setup(s), s->onset);
 }

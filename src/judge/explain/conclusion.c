@@ -9,6 +9,7 @@
 #include "explain/failed_tests.h"
 #include "explain/holds.h"
 #include "explain/inside.h"
+#include "explain/observed.h"
 #include "explain/places.h"
 #include "explain/probing.h"
 #include "explain/stale_lead.h"
@@ -50,31 +51,23 @@ static uint64_t end_of(const struct conclusion *c, const struct conclusion_run *
     return end;
 }
 
-/* The event in which the test reported its failure. A node's own error does not end the test, and neither does a line
- * that is merely the last one of some program. False: there is no such event. */
-static bool find_report(const struct conclusion *c, const struct conclusion_run *run, struct flow_at *at)
+static struct moment_run moment_run_of(const struct conclusion *c, const struct conclusion_run *run)
 {
-    const struct failure_item *item = c->failure.items ? &c->failure.item[0] : NULL;
-    const struct store_process *p = item ? store_process_find(run->process, run->processes, item->process) : NULL;
-    if (!p || !store_process_is_helper(p) || !item->message[0]) /* a test that hung has only the event of its start */
-        return false;
-
-    *at = (struct flow_at){.process = item->process, .sequence = item->event};
-    return item->test[0] || item->kind == FAILURE_ASSERTION || item->kind == FAILURE_RUNNER;
+    return (struct moment_run){run->store, run->process, run->processes, &c->failure};
 }
 
-static uint64_t failure_time(const struct conclusion *c, const struct conclusion_run *run)
+static void moment_read(struct conclusion *c, const struct conclusion_run *run)
 {
-    struct flow_at at;
-    const bool is_known = find_report(c, run, &at) && stream_time(run->store, at.process, at.sequence, &at.time, NULL);
-    return is_known ? at.time : INCIDENT_NEVER;
+    const struct moment_run failed = moment_run_of(c, run);
+    if (conclusion_is_red(c))
+        c->moment = c->is_of_old_release ? moment_of_message(&failed) : moment_load(&failed);
 }
 
 /* What follows the failure, or the end of the command, is teardown. */
 static uint64_t progress_until(const struct conclusion *c, const struct conclusion_run *run)
 {
     const struct store_process *command = store_process_find(run->process, run->processes, c->failure.command.process);
-    const uint64_t reported = conclusion_is_red(c) ? failure_time(c, run) : INCIDENT_NEVER;
+    const uint64_t reported = c->moment.at.process ? c->moment.at.time : INCIDENT_NEVER;
     /* The end of a process that was killed while it waited is that of its last event. */
     const bool has_exited = command && command->end && c->failure.command.end == FAILURE_END_EXIT && !*c->world_end;
     return has_exited && command->end < reported ? command->end : reported;
@@ -120,6 +113,7 @@ static bool read_model(struct conclusion *c, const struct conclusion_run *run, u
         verdict_init(&c->verdict, c->model, run->process, run->processes, c->state);
         c->verdict.has_inside_faults = has_inside_faults;
         c->verdict.history = history;
+        c->verdict.moment = c->moment;
         c->has_tls = unread.has_tls;
         verdict_unread(&c->verdict, &unread);
         verdict_evidence(&c->verdict, &evidence);
@@ -155,8 +149,10 @@ static bool read_all(struct conclusion *c, const struct conclusion_run *run, uns
     world_end_read(c, run->store);
     if (c->exit_status) /* one pass is enough for most runs that passed */
         store_reads_again(run->store);
-    if (!failure_read_by(&c->failure, run->store, run->process, run->processes, wanted & CONCLUSION_OLD_OWNERS, e) ||
-        !read_model(c, run, wanted, e) || !missing_read(run->store, &v->missing, e) || !verdict_order(v, run->store, e))
+    if (!failure_read_by(&c->failure, run->store, run->process, run->processes, wanted & CONCLUSION_OLD_OWNERS, e))
+        return false;
+    moment_read(c, run);
+    if (!read_model(c, run, wanted, e) || !missing_read(run->store, &v->missing, e) || !verdict_order(v, run->store, e))
         return false;
     if (store_is_autopsy(run->store))
         return autopsy_judge(c, run, e);
@@ -187,17 +183,30 @@ static void add_parts(struct conclusion *c, const struct conclusion_run *run, un
 
 static bool read_held(struct conclusion *c, const struct conclusion_run *run, unsigned wanted, struct drd_error *e)
 {
-    *c = (struct conclusion){0};
+    *c = (struct conclusion){.is_of_old_release = wanted & CONCLUSION_OLD_MOMENT};
     const bool is_held = store_hold(run->store);
     const bool good = read_all(c, run, wanted, e);
     return (!is_held || store_commit(run->store, good ? e : NULL)) && good;
+}
+
+/* Searches judge many runs. They replay a test only if the kind or the fingerprint of its failure may depend on it. */
+static bool moment_extend(const struct conclusion *c, const struct conclusion_run *run, unsigned wanted)
+{
+    const struct moment_run failed = moment_run_of(c, run);
+    const bool is_shown = wanted & (CONCLUSION_ACCOUNT | CONCLUSION_SOURCE | CONCLUSION_WAITS);
+    const bool has_other_crash = c->crashed && c->failure.items && c->crashed->number != c->failure.item[0].process;
+    const bool has_cluster = c->progress.clusters && !c->verdict.has_inside_faults;
+    if (c->moment.awaits_replay && (is_shown || has_cluster || has_other_crash || hangs_are_suspected(c)))
+        return moment_seek(&failed, &c->moment);
+    return c->asks_for_wait && moment_seek_wait(&failed, &c->moment);
 }
 
 /* The file is not held during a replay, which stores its results in it. */
 static bool read_probed(struct conclusion *c, const struct conclusion_run *run, unsigned wanted, struct drd_error *e)
 {
     while (read_held(c, run, wanted, e)) {
-        if (!probing_extend(c, run, wanted))
+        const bool has_facts = probing_extend(c, run, wanted);
+        if (!moment_extend(c, run, wanted) && !has_facts)
             return true;
         conclusion_fini(c);
     }
@@ -213,20 +222,26 @@ void conclusion_prepare(const struct conclusion_run *run)
     conclusion_fini(&c);
 }
 
-/* A fingerprint may contain a frame. Earlier releases may have chosen another, and lists of known failures hold that.
- */
-static void old_owners_alias(struct conclusion *c, const struct conclusion_run *run)
+static void old_release_alias(struct conclusion *c, const struct conclusion_run *run, unsigned as_then)
 {
     const struct conclusion_run unobserved = {run->store, run->process, run->processes, NULL};
     struct conclusion old;
-    if (!c->failure.has_changed_owners)
-        return;
-
-    if (read_held(&old, &unobserved, CONCLUSION_OLD_OWNERS, NULL)) {
+    if (read_held(&old, &unobserved, as_then, NULL)) {
         failed_tests_conclude(&old, &unobserved);
         failed_tests_alias(c, &old);
     }
     conclusion_fini(&old);
+}
+
+/* Lists of known failures hold the fingerprints of earlier releases. Those may have chosen another frame, and may have
+ * named a failure after the test's cleanup, or after a stall that has no link to it. */
+static void old_releases_alias(struct conclusion *c, const struct conclusion_run *run)
+{
+    const bool is_earlier = c->moment.source == MOMENT_CALL && c->progress.clusters;
+    if (is_earlier || c->has_unlinked_stall || c->has_late_crash)
+        old_release_alias(c, run, CONCLUSION_OLD_MOMENT);
+    if (c->failure.has_changed_owners)
+        old_release_alias(c, run, CONCLUSION_OLD_MOMENT | CONCLUSION_OLD_OWNERS);
 }
 
 bool conclusion_read_unprobed(struct conclusion *unprobed, struct conclusion *c, const struct conclusion_run *run)
@@ -261,7 +276,7 @@ bool conclusion_read(struct conclusion *c, const struct conclusion_run *run, uns
     if (is_held && !store_commit(s, e))
         good = false;
     if (good)
-        old_owners_alias(c, run);
+        old_releases_alias(c, run);
     if (good)
         states_conclude(c, run, wanted);
     if (good && (wanted & (CONCLUSION_SOURCE | CONCLUSION_ACCOUNT)))
@@ -279,20 +294,30 @@ void conclusion_fini(struct conclusion *c)
     raft_progress_fini(&c->progress);
     roles_fini(&c->roles);
     incidents_free(c->incidents);
+    observed_free(c->requests);
     *c = (struct conclusion){0};
 }
 
 const struct incidents *conclusion_incidents(struct conclusion *c, const struct conclusion_run *run)
 {
-    struct flow_at report;
     if (!c->incidents)
-        c->incidents = incidents_read(run->store, run->process, run->processes,
-                                      find_report(c, run, &report) ? &report : NULL, NULL);
+        c->incidents =
+            incidents_read(run->store, run->process, run->processes, c->moment.at.process ? &c->moment.at : NULL, NULL);
     if (!c->incidents) {
         c->incidents = xcalloc(1, sizeof *c->incidents);
         c->incidents->end = c->end;
     }
     return c->incidents;
+}
+
+const struct observed *conclusion_requests(struct conclusion *c, const struct conclusion_run *run)
+{
+    const struct flow_at *at = &c->moment.at;
+    if (!c->requests && account_reads_again(run))
+        c->requests = observed_read(run->store, run->process, run->processes, at->process, at->sequence);
+    if (c->requests)
+        c->requests->incidents = conclusion_incidents(c, run);
+    return c->requests;
 }
 
 bool conclusion_is_red(const struct conclusion *c)

@@ -5,6 +5,7 @@
 #define DRD_EXPLAIN_CONCLUSION_H
 
 #include "explain/explain.h"
+#include "explain/moment.h"
 #include "explain/roles.h"
 #include "failure/failure.h"
 #include "raft/progress.h"
@@ -12,6 +13,7 @@
 #define CONCLUSION_TIMED_OUT 124 /* the exit status of timeout(1), and of drd record --timeout */
 
 struct incidents;
+struct observed;
 
 /* Parts that cost time and are made for those who show them. */
 enum conclusion_part {
@@ -24,6 +26,7 @@ enum conclusion_part {
     CONCLUSION_READS = 1 << 6,      /* a run that passed is probed too, if only probes can check its reads */
     CONCLUSION_WAITS = 1 << 7,      /* after a failure without a cause, the nodes are replayed for their waits */
     CONCLUSION_OLD_OWNERS = 1 << 8, /* frames are classified as in earlier releases: for aliases */
+    CONCLUSION_OLD_MOMENT = 1 << 9, /* likewise, a test fails when it prints, and a stall needs no link to it */
 };
 
 /* What is judged. All of it stays the caller's, and has to outlive the conclusion. */
@@ -48,6 +51,7 @@ struct conclusion {
     struct raft_model *model;
     struct verdict verdict;
     struct failure failure; /* what the user saw fail */
+    struct moment moment;   /* when that was. A search does not replay the test for it if nothing depends on it. */
     enum conclusion_kind kind;
     char state[64];  /* of the run: "complete", "recording", ...; "" if it is not known */
     int exit_status; /* of the command; -1: not recorded */
@@ -64,6 +68,11 @@ struct conclusion {
     struct raft_progress progress;
     struct roles roles;          /* for the account */
     struct incidents *incidents; /* NULL until conclusion_incidents has read them */
+    struct observed *requests;   /* NULL until conclusion_requests has read them */
+    bool is_of_old_release;      /* CONCLUSION_OLD_MOMENT */
+    bool has_unlinked_stall;     /* Earlier releases named the failure after it. */
+    bool has_late_crash;         /* A node crashed after the moment. The same holds for that. */
+    bool asks_for_wait;          /* A stall has no link, unless moment.wait gives one. */
 };
 
 /* An incomplete verdict is completed by a replay with probes (probing.h), unless derived_hide was called. False: the
@@ -79,6 +88,8 @@ bool conclusion_read_unprobed(struct conclusion *unprobed, struct conclusion *c,
 /* What happened to processes, connections and files, up to the failure or the test's teardown. The first call reads
  * the run once more. Never NULL: a run that cannot be read has no incidents. */
 const struct incidents *conclusion_incidents(struct conclusion *c, const struct conclusion_run *run);
+/* The last requests before the failure. The first call reads the run once more. NULL: the run is too large for that. */
+const struct observed *conclusion_requests(struct conclusion *c, const struct conclusion_run *run);
 
 /* Whether the recorded command failed. */
 bool conclusion_is_red(const struct conclusion *c);

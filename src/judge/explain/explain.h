@@ -10,6 +10,7 @@
 #include "explain/evidence.h"
 #include "explain/fingerprint.h"
 #include "explain/hang.h"
+#include "explain/moment.h"
 #include "explain/proof.h"
 #include "explain/stall.h"
 #include "history/audit.h"
@@ -53,6 +54,8 @@ struct verdict {
     const struct store_process *process;      /* of the run; not owned */
     size_t processes;
     const struct raft_finding *finding;       /* the one to tell first, or NULL */
+    struct moment moment;                     /* when the test failed */
+    bool is_after_failure; /* The finding and its cause, or else the broken rule, came later: they did not fail the test. */
     struct cause cause;                       /* of it; without one, of the first break of a rule */
     struct replay_frame frame[FRAMES_MAX];    /* where the node was at the event of the cause, innermost first */
     size_t frames;

@@ -51,7 +51,7 @@ static const struct failure_item *test_after(const struct conclusion *c, const s
             continue;
         /* A test that hung has only the event of its start. */
         const uint64_t reported = *item->message ? event_time(run, item->process, item->event) : UINT64_MAX;
-        if (reported < time)
+        if (reported < time || (item == c->failure.item && c->verdict.finding && c->verdict.is_after_failure))
             continue;
 
         const int nearer = best ? (item->process == process) - (best->process == process) : 1;

@@ -44,13 +44,21 @@ struct search {
 
 /* ---- which processes, and when ---- */
 
+/* Whether the reporter is inspected at the call that failed the test. A leak is about what the cleanup left behind. */
+static bool is_at_call(const struct search *s)
+{
+    return s->c->moment.source == MOMENT_CALL && !s->has_hung && !s->leak;
+}
+
 static uint64_t moment_of(const struct search *s)
 {
     const struct conclusion *c = s->c;
     uint64_t time = c->end;
     if (s->has_hung)
         return MAX(time, store_processes_begin(s->run->process, s->run->processes) + c->failure.duration);
-    if (s->item && conclusion_is_red(c))
+    if (is_at_call(s))
+        time = c->moment.at.time;
+    else if (s->item && conclusion_is_red(c))
         stream_time(s->run->store, s->item->process, s->item->event, &time, NULL);
     return s->stall ? MIN(time, s->stall->period.to) : time;
 }
@@ -122,6 +130,8 @@ static bool stop_choose(const struct search *s, const struct store_process *p, b
     bool has_threads = false;
     int32_t last_call = -1;
     uint64_t end = is_reporter && !s->has_hung ? s->item->event : p->events;
+    if (is_reporter && is_at_call(s))
+        end = s->c->moment.at.sequence;
     while (st && stream_next(st, &event, NULL) == 1 && event.sequence < end) {
         bool is_ending = event.code == TRACE_SIGNAL && (event.field[0] == SIGTERM || event.field[0] == SIGQUIT);
         if (is_ending || event.time > s->time)
@@ -174,7 +184,12 @@ static bool hang_add(struct search *s, const struct store_process *p, bool may_r
     bool is_reporter = s->item && s->item->process == p->number;
     struct hang *h = &s->all->item[s->all->count];
     *h = (struct hang){.process = p};
-    const bool is_stored = waits_load(&h->waits, run->store, p->number);
+    bool is_stored = waits_load(&h->waits, run->store, p->number);
+    if (is_stored && may_replay && is_at_call(s) && h->waits.time > s->c->moment.at.time + SECOND / 1000) {
+        waits_fini(&h->waits); /* An earlier release looked after the cleanup. */
+        h->waits = (struct waits){0};
+        is_stored = false;
+    }
     const bool is_complete = is_stored && !*h->waits.note && (h->waits.is_leak || !s->leak || !is_reporter);
     if (java_is_program(p->exe)) { /* A replay would show only the JVM's own frames. */
         if (!is_stored && may_replay && s->has_hung) {
@@ -285,6 +300,17 @@ static bool names_a_hang(const char *message)
     return text_mentions_any(message, words) || phrase_is_timeout(message);
 }
 
+static bool reports_hang(const struct conclusion *c, const struct failure_item *item)
+{
+    const struct failure_panic *last = panics_last(&c->failure, item);
+    return (item && names_a_hang(item->message)) || (last && names_a_hang(last->item.message));
+}
+
+bool hangs_are_suspected(const struct conclusion *c)
+{
+    return c->failure.items && reports_hang(c, &c->failure.item[0]);
+}
+
 static void triggers_read(struct search *s)
 {
     const struct conclusion *c = s->c;
@@ -302,9 +328,7 @@ static void triggers_read(struct search *s)
         s->has_hung |= strstr(c->verdict.fingerprint.value, "-DEADLOCK") != NULL;
     s->is_asleep = s->item && strstr(s->item->message, "all goroutines are asleep");
     s->is_explained = first && first->is_failure && !stall_may_be_deadlock(first);
-    s->is_timeout = s->has_hung || s->is_asleep || (s->item && names_a_hang(s->item->message));
-    const struct failure_panic *last = panics_last(&c->failure, s->item);
-    s->is_timeout |= last && names_a_hang(last->item.message);
+    s->is_timeout = s->has_hung || s->is_asleep || reports_hang(c, s->item);
 }
 
 /* A process in which everything waits may only follow a deadlock elsewhere. So may a later deadlock. */

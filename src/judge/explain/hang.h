@@ -67,6 +67,8 @@ struct hangs {
  * A deadlock changes the kind and the fingerprint. With CONCLUSION_SOURCE or CONCLUSION_WAITS in `wanted`, it also
  * looks at failures that are no timeouts, for display only. False if it was interrupted. */
 bool hangs_conclude(struct conclusion *c, const struct conclusion_run *run, unsigned wanted, struct drd_error *e);
+/* Whether the error message reports a wait that ran out. */
+bool hangs_are_suspected(const struct conclusion *c);
 void hangs_free(struct hangs *all); /* accepts NULL */
 
 /* deadlock.c. `time`: ns of the moment. `is_final`: no thread of the process can run again. */

@@ -44,10 +44,24 @@ static bool reports_failed_check(const struct conclusion *c, const struct store_
     return false;
 }
 
+/* A node that crashes in the test's cleanup did not fail the test. A node may be slow to exit after its last words. */
+static bool is_after_moment(const struct conclusion *c, const struct conclusion_run *run, const struct store_process *p)
+{
+    const struct failure_item *words = item_of(c, run, p);
+    if (c->moment.source != MOMENT_CALL || p->number == c->moment.at.process || !p->events)
+        return false;
+    return words ? moment_precedes(&c->moment, run->store, words->process, words->event)
+                 : moment_precedes(&c->moment, run->store, p->number, p->events - 1);
+}
+
 static bool is_crash(struct conclusion *c, const struct conclusion_run *run, const bool *member)
 {
     const struct failure_endings *endings = &c->failure.endings;
     long which = ends_crash(endings, run->process, run->processes, member, conclusion_is_red(c));
+    if (which >= 0 && is_after_moment(c, run, &run->process[which])) {
+        c->has_late_crash = true;
+        return false;
+    }
     if (which >= 0) {
         c->crashed = &run->process[which];
         c->crash_status = endings->status[which];
@@ -154,8 +168,24 @@ static void former_simulated_name_keep(struct conclusion *c, const struct conclu
     free(unseen.sent);
 }
 
+static bool is_after_failure(const struct conclusion *c, const struct conclusion_run *run)
+{
+    const struct raft_break *b = c->verdict.cause.rule_break;
+    const struct raft_finding *f = c->verdict.finding;
+    if (b)
+        return moment_precedes(&c->moment, run->store, b->at.process, b->at.sequence);
+
+    for (size_t i = 0; f && i < f->sides; i++) {
+        const struct raft_witness *w = &f->side[i].witness[0];
+        if (f->side[i].witnesses && moment_precedes(&c->moment, run->store, w->process, w->sequence))
+            return true;
+    }
+    return false;
+}
+
 void conclusion_judge(struct conclusion *c, const struct conclusion_run *run)
 {
+    c->verdict.is_after_failure = !c->is_of_old_release && is_after_failure(c, run);
     c->verdict.stalls = c->verdict.has_inside_faults ? NULL : stalls_find(c, run);
     if (c->verdict.status != VERDICT_VIOLATED && store_fact(run->store, "seed", NULL, 0))
         former_simulated_name_keep(c, run);

@@ -3,6 +3,7 @@
 #ifndef DRD_EXPLAIN_REASON_H
 #define DRD_EXPLAIN_REASON_H
 
+#include "explain/claim.h"
 #include "flow/flow.h"
 #include "store/store.h"
 #include "util/json.h"
@@ -132,8 +133,8 @@ struct reason_line {
 /* Advances a line that began as {0}. False: there are no more. */
 bool reasons_next_line(const struct reasons *all, struct reason_line *line);
 char *reasons_first_line(const struct reasons *all, char *out, size_t size); /* "" if there is none */
-/* An array of lines, each with its text, its event and its reasons. */
-void reasons_json(const struct reasons *all, struct json_writer *j);
+/* An array of lines, each with its text, its event, its evidence and its reasons. */
+void reasons_json(const struct reasons *all, enum claim_evidence evidence, struct json_writer *j);
 
 #define REASON_WORD 64
 const char *reason_duration_text(uint64_t ns, char out[REASON_WORD]); /* "350 ms", "4.0 s" */

@@ -315,13 +315,14 @@ static void json_reason(const struct reasons *all, size_t index, struct json_wri
     jw_end(j);
 }
 
-void reasons_json(const struct reasons *all, struct json_writer *j)
+void reasons_json(const struct reasons *all, enum claim_evidence evidence, struct json_writer *j)
 {
     jw_array(j);
     for (struct reason_line line = {0}; reasons_next_line(all, &line);) {
         jw_object(j);
         jw_put_string(j, "text", line.text);
         jw_put_text(j, "event", line.event);
+        jw_put_string(j, "evidence", claim_evidence_id(evidence));
         jw_put_array(j, "reasons");
         for (size_t i = line.first; i < line.end; i++) {
             if (!all->item[i].is_hidden)

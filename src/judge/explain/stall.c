@@ -173,7 +173,7 @@ void stall_fini(struct stall *s)
 
 static struct stall stall_of(const struct search *s, const struct stall_period *p)
 {
-    struct stall stall = {.period = *p};
+    struct stall stall = {.period = *p, .link = LINK_ITSELF, .evidence = CLAIM_SEEN};
     reasons_init(&stall.headline, s->run->process, s->run->processes, s->out->begin);
     reasons_init(&stall.cause, s->run->process, s->run->processes, s->out->begin);
     return stall;
@@ -305,8 +305,39 @@ static void suspect_failure(struct search *s)
     }
 }
 
+/* The leader may have been asked to step down, and DRD does not see that. */
+static bool is_unforced(const struct stall *stall)
+{
+    const bool is_unexplained = stall->period.kind == STALL_LEADER_LOST && !stall->class;
+    return is_unexplained && stall->cause.count && stall->cause.item[0].kind == REASON_UNFORCED;
+}
+
+static void stall_link(struct search *s, struct stall *stall)
+{
+    struct conclusion *c = s->conclusion;
+    if (c->is_of_old_release)
+        return;
+    stall->link = link_of_stall(c, s->run, stall);
+    if (stall->link && !is_unforced(stall))
+        return;
+    c->has_unlinked_stall |= stall->is_failure;
+    stall->evidence = CLAIM_POSSIBLE;
+    stall->is_failure = false;
+}
+
+static void suspects_link(struct search *s)
+{
+    for (struct suspect *x = s->suspect; x < s->suspect + s->suspects; x++) {
+        if (!x->is_confirmed)
+            continue;
+        stall_link(s, &x->stall);
+        const bool is_handover = is_unforced(&x->stall) && x->stall.period.next.term;
+        x->is_confirmed = x->stall.link || !is_handover;
+    }
+}
+
 /* Lower is more important. A node that founded its own cluster has no leader there, but that is not the news. */
-static unsigned rank_of(const struct stall *stall)
+static unsigned rank_of_kind(const struct stall *stall)
 {
     if (stall->is_failure)
         return stall->class == RAFT_L13 ? 0 : 1 + stall->period.kind;
@@ -315,6 +346,11 @@ static unsigned rank_of(const struct stall *stall)
     if (!stall->class || stall->class == RAFT_L16)
         return 4 + STALL_KINDS;
     return 2 + STALL_KINDS + stall->is_injected;
+}
+
+static unsigned rank_of(const struct stall *stall)
+{
+    return rank_of_kind(stall) + (stall->evidence == CLAIM_POSSIBLE ? 5 + STALL_KINDS : 0);
 }
 
 /* A stall that explains the failure stands alone, but for other members that are left behind. */
@@ -361,7 +397,8 @@ static void report_split(struct search *s)
     const uint64_t end = MIN(conclusion_incidents(c, s->run)->end, MIN(c->progress.until, c->end));
     s->out->item[0] = stall_of(s, &(struct stall_period){0});
     const struct stall_inquiry q = inquiry_of(s, &s->out->item[0], NULL);
-    s->out->count += stall_explain_split(&q, end);
+    if (stall_explain_split(&q, end))
+        stall_link(s, &s->out->item[s->out->count++]);
 }
 
 /* ---- a run that passed ---- */
@@ -468,7 +505,9 @@ static void report_simulation(struct stalls *all, const struct conclusion *c)
     all->is_brief = false;
     memmove(all->item + 1, all->item, all->count++ * sizeof *all->item);
     all->item[0] = (struct stall){.period = {.kind = STALL_SIMULATION, .from = c->end, .to = c->end, .is_open = true},
-                                  .is_failure = true};
+                                  .is_failure = true,
+                                  .link = LINK_ITSELF,
+                                  .evidence = CLAIM_SEEN};
     reasons_add(&all->item[0].headline, (struct reason){.kind = REASON_SIMULATION_ENDED, .text = c->world_end});
 }
 
@@ -500,6 +539,7 @@ struct stalls *stalls_find(struct conclusion *c, const struct conclusion_run *ru
         periods_cut_at_teardown(&s);
         suspect_failure(&s);
         suspects_examine(&s);
+        suspects_link(&s);
         suspects_report(&s);
     } else if (s.periods.count) {
         s.out->recovery = recovery_read(run->store);

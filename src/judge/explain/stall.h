@@ -5,6 +5,8 @@
 
 #include <stdio.h>
 
+#include "explain/claim.h"
+#include "explain/link.h"
 #include "explain/reason.h"
 #include "explain/sections.h"
 #include "raft/rule.h"
@@ -20,11 +22,13 @@ struct verdict_style;
 
 struct stall {
     struct stall_period period;
-    enum raft_class class;   /* RAFT_T00: the cause was not looked for, or is not visible */
-    enum reason_shape shape; /* which variant of its class */
-    bool is_injected;        /* a fault that was in force is enough to explain it */
-    bool is_failure;         /* it is why the run counts as a hang */
-    struct reasons headline; /* one line */
+    enum raft_class class;        /* RAFT_T00: the cause was not looked for, or is not visible */
+    enum reason_shape shape;      /* which variant of its class */
+    bool is_injected;             /* a fault that was in force is enough to explain it */
+    bool is_failure;              /* it is why the run counts as a hang */
+    enum link_kind link;          /* to the failure */
+    enum claim_evidence evidence; /* that it caused the failure; `cause` is a cause only if it is seen or proved */
+    struct reasons headline;      /* one line */
     struct reasons cause;
 };
 

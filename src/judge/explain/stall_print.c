@@ -64,7 +64,7 @@ static void print_stall(const struct stall *s, const struct verdict_style *style
     if (s->class)
         fprintf(out, "  %s[%s]%s", style->faint, raft_classes[s->class].id, style->plain);
     fputc('\n', out);
-    reasons_print(&s->cause, SECTION_CAUSE, STALL_LINES, style, out);
+    reasons_print(&s->cause, s->evidence == CLAIM_POSSIBLE ? SECTION_POSSIBLE : SECTION_CAUSE, STALL_LINES, style, out);
 }
 
 static void print_briefly(const struct stalls *all, const struct verdict_style *style, FILE *out)
@@ -113,8 +113,14 @@ static void json_stall(const struct stalls *all, const struct stall *s, struct j
     jw_put_bool(j, "open", p->is_open);
     jw_put_uint(j, "from_ns", from > all->begin ? from - all->begin : 0);
     jw_put_uint(j, "to_ns", p->to > all->begin ? p->to - all->begin : 0);
-    jw_key(j, "causes");
-    reasons_json(&s->cause, j);
+    jw_put_string(j, "evidence", claim_evidence_id(s->evidence));
+    jw_put_string(j, "link", link_id(s->link));
+    if (s->evidence == CLAIM_POSSIBLE) {
+        jw_put_array(j, "causes");
+        jw_end(j);
+    }
+    jw_key(j, s->evidence == CLAIM_POSSIBLE ? "possible_causes" : "causes");
+    reasons_json(&s->cause, s->evidence, j);
     jw_end(j);
 }
 

@@ -103,9 +103,11 @@ static int foreign_node(const struct stall_inquiry *q, const char *id, int owner
 /* Only a cluster id proves that two nodes which exchange no message are in different clusters. */
 static bool has_other_cluster_id(const struct stall_inquiry *q, int node)
 {
-    const char *ours = q->model->cluster[q->evidence->cluster].id;
-    const char *theirs = q->model->cluster[q->model->node[node].cluster].id;
-    return *ours && *theirs && strcmp(ours, theirs) != 0;
+    const struct raft_cluster *ours = &q->model->cluster[q->evidence->cluster];
+    const struct raft_cluster *theirs = &q->model->cluster[q->model->node[node].cluster];
+    if (ours->named_group || theirs->named_group) /* One server is a member of many groups. */
+        return false;
+    return *ours->id && *theirs->id && strcmp(ours->id, theirs->id) != 0;
 }
 
 static bool has_node_without_id(const struct stall_inquiry *q)

@@ -302,6 +302,8 @@ void verdict_json(const struct verdict *v, const char *run, struct json_writer *
     json_verdict(j, v);
     jw_key(j, "failure");
     account_json(v->account, j);
+    if (v->is_after_failure)
+        jw_put_bool(j, "after_failure", true);
     stalls_json(v->stalls, j);
     clues_json(v->clues, j);
     inside_json(v, j);

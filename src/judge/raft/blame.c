@@ -414,6 +414,13 @@ static void majorities_forget(struct blame *b)
     }
 }
 
+/* Probes and marks may show a commit without any of the acknowledgements that led to it. */
+static void majorities_doubt(struct blame *b)
+{
+    for (struct blame_event *e = b->event; e < b->event + b->events; e++)
+        e->is_uncounted = e->kind == BLAME_COMMITTED && !e->majority;
+}
+
 bool blame_run(struct blame *b, struct store *s, const struct store_process *process, size_t processes, uint64_t index,
                struct drd_error *e)
 {
@@ -424,6 +431,8 @@ bool blame_run(struct blame *b, struct store *s, const struct store_process *pro
     b->order = 0;
     if (store_is_autopsy(s))
         majorities_forget(b);
+    if (b->model && !b->model->messages)
+        majorities_doubt(b);
     bool good = b->model && (!b->events || protocol_walk(s, feed_client, b, e));
     if (!good)
         blame_fini(b);

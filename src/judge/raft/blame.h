@@ -30,6 +30,7 @@ struct blame_event {
     char counted[256];             /* COMMITTED by a leader: who had acknowledged, and the leader, separated by ", " */
     unsigned count, voters;        /* of these, the voters; all voters, 0: not known */
     bool majority;                 /* they are one */
+    bool is_uncounted;             /* The run shows no messages, so acknowledgements could not be seen. */
     bool alone;                    /* no entry of the leader's own term could be committed with it (section 5.4.2) */
 };
 

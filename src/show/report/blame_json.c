@@ -36,7 +36,8 @@ static void put_commit(struct json_writer *j, const struct blame_event *e)
     jw_put_uint(j, "leader_of", e->term);
     put_names(j, "by", e->counted);
     jw_put_uint(j, "voters", e->voters);
-    jw_put_bool(j, "majority", e->majority);
+    if (!e->is_uncounted)
+        jw_put_bool(j, "majority", e->majority);
     jw_put_bool(j, "with_own_term", !e->alone);
 }
 

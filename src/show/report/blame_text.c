@@ -92,8 +92,12 @@ static void say_committed(const struct blame_report *r, const struct blame_line 
     fprintf(out, "%s: %s", l->node, verdict_how(&e->at));
     if (!e->term)
         return;
-    fprintf(out, "; leader of term %" PRIu64 ", %s %u of %u: %s", e->term, e->majority ? "majority" : "NO majority seen:",
-            e->count, e->voters, *e->counted ? e->counted : "nobody");
+    fprintf(out, "; leader of term %" PRIu64, e->term);
+    if (e->is_uncounted)
+        fputs(", acknowledgements are not visible in this run", out);
+    else
+        fprintf(out, ", %s %u of %u: %s", e->majority ? "majority" : "NO majority seen:", e->count, e->voters,
+                *e->counted ? e->counted : "nobody");
     if (e->alone)
         fprintf(out, "; NO entry of term %" PRIu64 " on a majority (section 5.4.2)", e->term);
 }

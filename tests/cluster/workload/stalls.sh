@@ -5,6 +5,8 @@
 #   isolated    all nodes stay partitioned, with an entry that waits
 #   idle        a follower is partitioned and healed; then nobody asks anything for 12 s
 #   slow        each sync takes 2 s, and the last command is still waiting at the end
+#   replaced    the leader is partitioned, n2 is elected, and the partition heals
+# With MESSAGE the test prints that as its failure.
 BUG=none
 HEARTBEAT=200
 . "$(dirname "$0")/../raftkv/moves.sh"
@@ -24,6 +26,15 @@ isolated)
     put_late 1 y B
     sleep 12
     ;;
+replaced)
+    part 1 2
+    part 1 3
+    sleep 1
+    lead 2
+    join 1 2 3
+    put 2 y B
+    sleep 1
+    ;;
 idle)
     part 1 2
     sleep 1
@@ -38,4 +49,5 @@ slow)
     sleep 1.5
     ;;
 esac
+[ -z "${MESSAGE:-}" ] || echo "FAIL: $MESSAGE"
 exit "${STATUS:-0}"

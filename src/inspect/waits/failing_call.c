@@ -1,0 +1,272 @@
+#include "waits/failing_call.h"
+
+#include <elfutils/libdwfl.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "tracer/inspector.h"
+#include "util/alloc.h"
+#include "util/text.h"
+#include "waits/panics.h"
+
+#define SECONDS_MOST 60
+#define GO_PANIC "runtime.gopanic"
+
+/* How well a stack fits the printed failure. The values add up. */
+enum { FITS_TEST = 1, FITS_LINE = 2 };
+
+/* The calls that fit best so far, in their order. */
+struct candidates {
+    struct failing_call *call;
+    size_t count;
+    unsigned fit;
+};
+
+/* ---- stacks ---- */
+
+static bool is_failing_line(const struct failure_item *item, const struct replay_frame *f)
+{
+    return item->line && f->line == item->line && !strcmp(text_base_name(f->file), text_base_name(item->file));
+}
+
+static bool has_word(const char *text, const char *word, size_t length)
+{
+    for (const char *p = text; *p;) {
+        const size_t own = strcspn(p, "./:[( ");
+        if (own == length && !strncmp(p, word, length))
+            return true;
+        p += own + (p[own] != '\0');
+    }
+    return false;
+}
+
+/* "kv.TestPut.func1" is of "TestPut/large", and "Store.test_put" is of "test_kv.py::Store::test_put[3]". */
+static bool is_of_test(const char *test, const char *function)
+{
+    for (const char *p = text_base_name(function); *p;) {
+        const size_t length = strcspn(p, ".");
+        if (!strncasecmp(p, "test", strlen("test")) && has_word(test, p, length))
+            return true;
+        p += length + (p[length] != '\0');
+    }
+    return false;
+}
+
+static unsigned fit_of(const struct failure_item *item, const struct stack_frame *frame, size_t frames)
+{
+    unsigned fit = 0;
+    for (size_t i = 0; i < frames; i++) {
+        fit |= is_failing_line(item, &frame[i].frame) ? FITS_LINE : 0;
+        fit |= is_of_test(item->test, frame[i].frame.function) ? FITS_TEST : 0;
+    }
+    return fit;
+}
+
+static void candidate_add(struct candidates *all, const struct inspector *in, unsigned fit)
+{
+    if (fit < all->fit)
+        return;
+    if (fit > all->fit)
+        all->count = 0;
+    all->fit = fit;
+    *ARRAY_ADD(all->call, all->count) = (struct failing_call){in->stop->event, inspector_task(in)};
+}
+
+/* ---- Go ---- */
+
+static size_t failed_tests(const struct failing_test *t)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < t->failure->items; i++)
+        count += t->failure->item[i].process == t->item->process && *t->failure->item[i].test;
+    return count;
+}
+
+/* Error, Fatal and all assertion libraries end in Fail. A test may call it from a goroutine without any of its frames.
+ * With -v the message comes just before the call. */
+static struct failing_call go_fail_find(const struct failing_test *t, struct inspector *in, struct candidates *all)
+{
+    all->fit = failed_tests(t) > 1 ? FITS_TEST : 0;
+    inspector_break(in, inspector_go_function(in, "testing.(*common).Fail"));
+    while (in->points && all->fit < FITS_LINE + FITS_TEST && inspector_next_hit(in, TRACER_NO_EVENT)) {
+        const struct stack_frame *frame;
+        const size_t frames = inspector_frames(in, false, &frame);
+        candidate_add(all, in, fit_of(t->item, frame, frames));
+    }
+    return all->count ? all->call[0] : (struct failing_call){0};
+}
+
+/* Earlier panics at that line were recovered. The package testing panics again after the test's cleanup. */
+static struct failing_call go_panic_find(const struct failing_test *t, struct inspector *in, struct candidates *all)
+{
+    inspector_break(in, inspector_go_function(in, GO_PANIC));
+    while (in->points && inspector_next_hit(in, t->item->event)) {
+        const struct stack_frame *frame;
+        const size_t frames = inspector_frames(in, false, &frame);
+        size_t own = frames > 0;
+        while (own < frames && strcmp(frame[own].frame.function, GO_PANIC) != 0)
+            own++;
+        const unsigned fit = fit_of(t->item, frame, own);
+        if (own == frames || (fit & FITS_LINE))
+            candidate_add(all, in, fit);
+    }
+    return all->count ? all->call[all->count - 1] : (struct failing_call){0};
+}
+
+/* ---- Python ---- */
+
+/* CPython calls this function for each frame that an exception reaches. */
+static int python_points_add(Dwfl_Module *module, void **mine, const char *name, Dwarf_Addr start, void *inspector)
+{
+    (void)mine, (void)start;
+    for (int i = 1, count = strstr(text_base_name(name), "python") ? dwfl_module_getsymtab(module) : 0; i < count;
+         i++) {
+        GElf_Sym symbol;
+        GElf_Addr address;
+        const char *function = dwfl_module_getsym_info(module, i, &symbol, &address, NULL, NULL, NULL);
+        if (function && symbol.st_shndx != SHN_UNDEF && !strcmp(function, "PyTraceBack_Here"))
+            inspector_break(inspector, address);
+    }
+    return DWARF_CB_OK;
+}
+
+static size_t python_frames(struct inspector *in, uint64_t thread_pointer, const struct stack_frame **frame)
+{
+    return unwinder_python(in->unwinder, tracer_memory(in->tracer), thread_pointer, frame);
+}
+
+/* The other tests that fail at this line, and whose calls fit as well: the cases of a parametrized test. */
+static size_t later_cases(const struct failing_test *t, unsigned fit)
+{
+    const size_t name = strcspn(t->item->test, "[(");
+    size_t count = 0;
+    for (const struct failure_item *other = t->item + 1; other < t->failure->item + t->failure->items; other++) {
+        const bool is_same_line = other->line == t->item->line && !strcmp(other->file, t->item->file);
+        const bool is_same_test = strcspn(other->test, "[(") == name && !strncmp(other->test, t->item->test, name);
+        count += is_same_line && (is_same_test || !(fit & FITS_TEST));
+    }
+    return count;
+}
+
+/* A retry loop has caught the earlier exceptions of that line. */
+static struct failing_call python_raise_find(const struct failing_test *t, struct inspector *in, struct candidates *all)
+{
+    dwfl_getmodules(unwinder_dwfl(in->unwinder), python_points_add, in, 0);
+    while (in->points && inspector_next_hit(in, t->item->event)) {
+        const struct stack_frame *frame;
+        const size_t frames = python_frames(in, in->stop->registers.thread_pointer, &frame);
+        if (frames && is_failing_line(t->item, &frame->frame))
+            candidate_add(all, in, fit_of(t->item, frame, frames));
+    }
+    const size_t later = later_cases(t, all->fit);
+    if (!all->count || (later && all->count != later + 1)) /* Retries and cases cannot be told apart. */
+        return (struct failing_call){0};
+    return all->call[all->count - 1 - later];
+}
+
+/* ---- Rust ---- */
+
+/* A panic in another thread does not end the test. A panic after the test's own comes from its cleanup. */
+static const struct failure_panic *rust_ending_panic(const struct failing_test *t)
+{
+    const struct failure_panic *last = NULL;
+    for (const struct failure_panic *p = NULL; (p = failure_next_panic(t->failure, t->item, p));) {
+        if (!strcmp(p->thread, t->item->test) || !strcmp(p->thread, "main"))
+            return p;
+        last = p;
+    }
+    return last;
+}
+
+static bool rust_panic_find(const struct failing_test *t, struct failing_call *out)
+{
+    const struct failure_panic *printed = rust_ending_panic(t);
+    struct panics found = panics_read(t->store, t->process, t->processes, t->item->process, true);
+    for (const struct rust_panic *p = found.item; printed && p < found.item + found.count && !out->event; p++) {
+        if (failure_panic_is(printed, p->tid, p->file, p->line))
+            *out = (struct failing_call){p->event, p->thread + 1};
+    }
+    free(found.item);
+    return found.count > 0;
+}
+
+/* ---- all ---- */
+
+enum failing_language failing_language(const struct failing_test *t)
+{
+    const struct store_process *p = store_process_find(t->process, t->processes, t->item->process);
+    if (t->item->panic)
+        return FAILING_RUST;
+    if (text_ends(t->item->file, ".py"))
+        return FAILING_PYTHON;
+    const bool has_go_name = !*t->item->file && text_starts(t->item->test, "Test");
+    return text_ends(t->item->file, ".go") || has_go_name || (p && failure_is_go_test(p)) ? FAILING_GO : FAILING_OTHER;
+}
+
+static struct inspector *replay_open(const struct failing_test *t)
+{
+    const struct tracer_options options = {.process = t->item->process, .is_implicit = true, .longest = SECONDS_MOST};
+    struct drd_error ignored = {0};
+    return inspector_open(t->store, t->process, t->processes, &options, &ignored);
+}
+
+bool failing_call_find(const struct failing_test *t, struct failing_call *out)
+{
+    const enum failing_language language = failing_language(t);
+    *out = (struct failing_call){0};
+    if (language == FAILING_RUST)
+        return rust_panic_find(t, out);
+
+    struct inspector *in = replay_open(t);
+    if (!in)
+        return false;
+
+    struct candidates all = {0};
+    if (in->go)
+        *out = t->item->kind == FAILURE_PANIC ? go_panic_find(t, in, &all) : go_fail_find(t, in, &all);
+    else if (language == FAILING_PYTHON && inspector_knows_tasks(in))
+        *out = python_raise_find(t, in, &all);
+    const bool is_complete = !inspector_is_lost(in);
+    free(all.call);
+    inspector_close(in);
+    return is_complete;
+}
+
+static size_t task_frames(struct inspector *in, uint64_t task, const struct stack_frame **frame)
+{
+    if (!in->go) {
+        const struct tracer_thread *thread;
+        for (size_t i = tracer_threads(in->tracer, &thread); i-- > 0;) {
+            if (thread[i].number + 1 == task)
+                return python_frames(in, thread[i].registers.thread_pointer, frame);
+        }
+        return 0;
+    }
+    if (inspector_task(in) == task)
+        return inspector_frames(in, false, frame);
+
+    struct goroutine *g;
+    struct stack_trace trace = {0};
+    for (size_t i = goroutines_read(&in->runtime, tracer_memory(in->tracer), &g); i-- > 0;) {
+        if (g[i].id == task)
+            stack_trace_go(in->go, tracer_memory(in->tracer), g[i].place, &trace);
+    }
+    free(g);
+    return inspector_name(in, &trace, frame);
+}
+
+bool failing_line_was_running(const struct failing_test *t, uint64_t task, uint64_t time)
+{
+    struct inspector *in = failing_language(t) == FAILING_RUST ? NULL : replay_open(t);
+    if (!in)
+        return false;
+
+    const struct stack_frame *frame = NULL;
+    inspector_read_times(in);
+    const uint64_t next = time > in->begin ? inspector_event_at(in, time - in->begin) : 0;
+    const bool is_there = next && inspector_knows_tasks(in) && inspector_goto(in, next - 1);
+    const size_t frames = is_there ? task_frames(in, task, &frame) : 0;
+    const bool was_running = fit_of(t->item, frame, frames) & FITS_LINE;
+    inspector_close(in);
+    return was_running;
+}

@@ -1,0 +1,29 @@
+/* Whether recorded events link trouble in the cluster to the test's failure. Without a link, the trouble is only a
+ * possible cause. See docs/no-leader.md. */
+#ifndef DRD_EXPLAIN_LINK_H
+#define DRD_EXPLAIN_LINK_H
+
+#include <stdint.h>
+
+struct conclusion;
+struct conclusion_run;
+struct stall;
+
+enum link_kind {
+    LINK_NONE,
+    LINK_ITSELF,  /* No test failed: the trouble is what DRD reports. */
+    LINK_TIMEOUT, /* The command ran out of time in the stall. */
+    LINK_REQUEST, /* The test's last request got no answer, or an error. */
+    LINK_WAIT,    /* The test waited in the stall, and gave up. */
+    LINK_MESSAGE, /* The error message is about the leader, or the member, that was missing. */
+    LINK_EXIT,    /* The command gave no message, and exited in a long stall that it had not injected. */
+};
+
+enum link_kind link_of_stall(struct conclusion *c, const struct conclusion_run *run, const struct stall *s);
+/* The same for a node that was held up from this time until the failure. */
+enum link_kind link_of_node(struct conclusion *c, const struct conclusion_run *run, const char *node, uint64_t from);
+
+const char *link_id(enum link_kind link);          /* "request"; NULL for LINK_NONE and LINK_ITSELF */
+const char *link_description(enum link_kind link); /* "the test's last request failed in that time"; likewise */
+
+#endif

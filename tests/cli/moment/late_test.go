@@ -1,0 +1,52 @@
+// Each test fails after 2 s, and then cleans up for 5 s.
+package late
+
+import (
+	"testing"
+	"time"
+)
+
+func begin(t *testing.T) {
+	t.Cleanup(func() { time.Sleep(5 * time.Second) })
+	time.Sleep(time.Second)
+}
+
+func check(t *testing.T, got int) {
+	t.Helper()
+	if got != 4 {
+		t.Errorf("got %d rows, want 4", got)
+	}
+}
+
+func TestFatal(t *testing.T) {
+	begin(t)
+	time.Sleep(time.Second)
+	t.Fatal("wrong sum")
+}
+
+func TestHelper(t *testing.T) {
+	begin(t)
+	check(new(testing.T), 1)
+	time.Sleep(time.Second)
+	t.Run("rows", func(t *testing.T) { check(t, 3) })
+}
+
+func TestSilent(t *testing.T) {
+	begin(t)
+	time.Sleep(time.Second)
+	t.FailNow()
+}
+
+func first(rows []int) int {
+	return rows[0]
+}
+
+func TestPanic(t *testing.T) {
+	begin(t)
+	func() {
+		defer func() { _ = recover() }()
+		first(nil)
+	}()
+	time.Sleep(time.Second)
+	first(nil)
+}
