@@ -136,7 +136,7 @@ static const struct late *remember_late(struct step *s, struct each *all)
     return late;
 }
 
-static void late_broken(struct step *of, const struct late *late, const char *leader)
+static struct raft_break *late_broken(struct step *of, const struct late *late, const char *leader)
 {
     struct raft_break *b = break_add(of, RAFT_T18, RAFT_SPOILS_LOG, late->term, late->index, "");
     break_text(b, "late", "{} appended an entry of its own at index {} in term {}, which {} leads: it had led term {}",
@@ -144,6 +144,7 @@ static void late_broken(struct step *of, const struct late *late, const char *le
                say_term(late->led));
     if (b)
         b->at = late->at;
+    return b;
 }
 
 static bool has_break_at(const struct raft_model *m, const struct raft_witness *at)
@@ -192,10 +193,14 @@ static void check_own_entries(struct step *s, const struct each *all, const stru
             continue;
 
         const struct late *late = each_at(all, v->shown.node);
-        if (late && late->term == e->term && late->index >= e->index)
-            late_broken(&of, &(struct late){e->index, e->term, late->led, v->shown}, s->node->name);
-        else
+        if (!late || late->term != e->term || late->index < e->index) {
             own_entry_broken(&of, v, s);
+            continue;
+        }
+        const struct raft_slot *held = raft_node_slot(of.node, e->index);
+        struct raft_break *b = late_broken(&of, &(struct late){e->index, e->term, late->led, v->shown}, s->node->name);
+        if (b) /* Only of its latest entry is it known that the node appended it as a leader. */
+            b->harmless = late->index != e->index || !held || held->variant != v;
     }
 }
 
