@@ -220,6 +220,16 @@ static void json_frames(struct json_writer *j, const struct verdict *v)
     jw_put_string(j, "frames_site", verdict_site_id(v));
 }
 
+static void json_possible_cause(struct json_writer *j, const struct verdict *v)
+{
+    jw_put_object(j, "possible_cause");
+    json_class(j, v, v->cause.rule_break);
+    json_sentence(j, "settle", &v->cause.settle);
+    json_alternative(j, v->cause.rule_break);
+    json_frames(j, v);
+    jw_end(j);
+}
+
 static void json_cause(struct json_writer *j, const struct verdict *v)
 {
     static const char *const certainty[] = {
@@ -232,10 +242,22 @@ static void json_cause(struct json_writer *j, const struct verdict *v)
     for (size_t i = 0; !v->cause.rule_break && i < sizeof absent / sizeof *absent; i++)
         jw_put_string(j, absent[i], NULL);
     jw_put_string(j, "certainty", certainty[v->cause.certainty]);
+    const bool explains_violation = v->finding && v->cause.rule_break;
+    jw_put_string(j, "evidence", explains_violation ? claim_evidence_id(v->cause.evidence) : NULL);
     json_sentence(j, "settle", &v->cause.settle);
     json_alternative(j, v->cause.rule_break);
     json_frames(j, v);
     jw_end(j);
+}
+
+/* A broken rule that is only a possible cause has a member of its own, and "cause" is unknown. */
+static void json_causes(struct json_writer *j, const struct verdict *v)
+{
+    static const struct verdict unexplained;
+    const bool is_only_possible = cause_is_only_possible(&v->cause, v->finding);
+    json_cause(j, is_only_possible ? &unexplained : v);
+    if (is_only_possible)
+        json_possible_cause(j, v);
     json_chain(j, v);
 }
 
@@ -311,7 +333,7 @@ void verdict_json(const struct verdict *v, const char *run, struct json_writer *
     excerpts_json(&v->excerpts, j);
     states_json(v, j);
     stale_lead_json(v, j);
-    json_cause(j, v);
+    json_causes(j, v);
     if (v->proof) {
         jw_key(j, "proof");
         proof_json(v->proof, j);
