@@ -21,15 +21,15 @@ static bool is_same_file(const struct replay_frame *a, const struct replay_frame
     return text_ends_path(a->file, b->file) || text_ends_path(b->file, a->file);
 }
 
-bool diagnostic_shows(const struct diagnostic *d, const struct replay_frame *place)
+const struct excerpt_line *diagnostic_line(const struct diagnostic *d, const struct replay_frame *place)
 {
     for (size_t i = 0; d && i < d->places; i++) {
         for (size_t k = 0; k < d->place[i].lines; k++) {
             if (d->place[i].line[k].number == place->line && is_same_file(&d->place[i].frame, place))
-                return true;
+                return &d->place[i].line[k];
         }
     }
-    return false;
+    return NULL;
 }
 
 struct diagnostic_place *diagnostic_place(struct diagnostic *d, const struct replay_frame *frame,

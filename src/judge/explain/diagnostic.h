@@ -107,8 +107,8 @@ void diagnostic_fit(struct diagnostic *d);                /* removes what matter
 const char *diagnostic_level(const struct diagnostic *d); /* "error" or "warning" */
 const char *diagnostic_prefix(const struct diagnostic *d, enum diagnostic_note_kind kind); /* "help"; may be "" */
 
-/* Whether it has the source of this place. Accepts NULL for `d`. */
-bool diagnostic_shows(const struct diagnostic *d, const struct replay_frame *place);
+/* Returns the source line of a place, or NULL if the screen does not show it. Accepts NULL for `d`. */
+const struct excerpt_line *diagnostic_line(const struct diagnostic *d, const struct replay_frame *place);
 void diagnostic_json(const struct diagnostic *d, struct json_writer *j); /* the key "diagnostic" of an open object */
 
 /* For the files that fill a diagnostic. What does not fit is left out. */
@@ -135,5 +135,6 @@ void diagnostic_add_leads(struct diagnostic *d, const struct verdict *v);
 /* diagnostic_failure.c: a data race; and the failure itself, which is the title if no cause is known. */
 bool diagnostic_from_race(struct diagnostic *d, const struct verdict *v);
 void diagnostic_add_failure(struct diagnostic *d, const struct verdict *v);
+bool diagnostic_is_crash(const struct verdict *v); /* by a signal or a panic */
 
 #endif

@@ -70,9 +70,32 @@ static bool place_describe(struct diagnostic *d, const struct verdict *v, bool h
     return true;
 }
 
+/* The process that died of a signal without an error message of its own. NULL: there is none. */
+static const struct store_process *silent_crash(const struct account *a)
+{
+    const struct failure_ending *crash = &a->failure->crash;
+    if (!crash->process || !a->frames || a->visit.process != crash->process)
+        return NULL;
+    if (account_is_telling(a) && a->item->process == crash->process)
+        return NULL;
+    return store_process_find(a->verdict->process, a->verdict->processes, crash->process);
+}
+
+static bool is_panic(const struct account *a)
+{
+    return a->item && a->item->kind == FAILURE_PANIC && a->failure->command.end != FAILURE_END_TIMEOUT;
+}
+
 static void failure_words(const struct account *a, bool has_place, char *out, size_t size)
 {
     const struct failure_item *item = a->item;
+    char signal[TEXT_MAX];
+    if (silent_crash(a)) {
+        snprintf(out, size, "%s crashed with %s%s%s", silent_crash(a)->node,
+                 text_signal(a->failure->crash.status, signal, sizeof signal), *a->frame->function ? " in " : "",
+                 verdict_function_name(a->frame).text);
+        return;
+    }
     if (!item || !*item->message || (a->is_stuck && !account_is_telling(a))) {
         account_title(a, out, size);
         return;
@@ -114,7 +137,15 @@ void diagnostic_add_failure(struct diagnostic *d, const struct verdict *v)
         diagnostic_note(d, NOTE_HARM, "%s", words);
     else
         diagnostic_title(d, CLAIM_POSSIBLE, "%s", words);
-    nodes_describe(d, v);
+    if (!silent_crash(a))
+        nodes_describe(d, v);
+    else if (a->item && *a->item->test)
+        diagnostic_note(d, NOTE_HARM, "%s failed: %s", a->item->test, a->item->message);
     if (v->others)
         diagnostic_note(d, NOTE_DETAIL, "the run has %zu other failure%s", v->others, v->others == 1 ? "" : "s");
+}
+
+bool diagnostic_is_crash(const struct verdict *v)
+{
+    return v->account->failed && (silent_crash(v->account) || is_panic(v->account));
 }

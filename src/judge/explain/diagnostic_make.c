@@ -106,7 +106,7 @@ bool diagnostic_make(struct diagnostic *d, const struct verdict *v, const char *
 
     diagnostic_add_failure(d, v);
     if (d->evidence == CLAIM_POSSIBLE && !v->finding && !states_are_verdict(v)) {
-        diagnostic_note(d, NOTE_HARM, "DRD found no cause.");
+        diagnostic_note(d, NOTE_HARM, "DRD found no cause%s.", d->places && diagnostic_is_crash(v) ? " beyond this line" : "");
         diagnostic_add_waits(d, v);
         diagnostic_add_leads(d, v);
     }

@@ -36,7 +36,7 @@ static void waiter_describe(struct diagnostic *d, const struct hangs *all, const
                     verdict_function_name(place).text);
 }
 
-static void link_words(const struct hang *h, const struct wait_link *link, char *out, size_t size)
+static void link_words(const struct hang *h, enum wait_kind kind, const struct wait_link *link, char *out, size_t size)
 {
     static const char *const verbs[WAIT_ROLES] = {
         [ROLE_HOLDS] = "holds",
@@ -46,7 +46,9 @@ static void link_words(const struct hang *h, const struct wait_link *link, char 
         [ROLE_RECEIVED] = "received from",
     };
     *out = '\0';
-    if (link && link->role == ROLE_IS_JOINED)
+    if (link && link->has_ended && wait_is_for_lock(kind))
+        snprintf(out, size, " that %s %" PRIu64 " never released", noun_of(h, NULL), link->who);
+    else if (link && link->role == ROLE_IS_JOINED)
         snprintf(out, size, ": %s %" PRIu64, noun_of(h, NULL), link->who);
     else if (link && verbs[link->role])
         snprintf(out, size, " that %s %" PRIu64 " %s", noun_of(h, NULL), link->who, verbs[link->role]);
@@ -72,7 +74,7 @@ static void members_describe(struct diagnostic *d, const struct hangs *all)
     const struct hang *h = all->deadlock;
     for (size_t i = 0; i < h->deadlock.members; i++) {
         char reason[128];
-        link_words(h, deadlock_link(&h->deadlock, i), reason, sizeof reason);
+        link_words(h, h->deadlock.member[i]->kind, deadlock_link(&h->deadlock, i), reason, sizeof reason);
         waiter_describe(d, all, h, h->deadlock.member[i], reason);
     }
     for (size_t i = 0; i < h->deadlock.members; i++) {
@@ -167,7 +169,7 @@ void diagnostic_add_waits(struct diagnostic *d, const struct verdict *v)
     const struct waiter *w = first_waiter(all, SECTION_WAITING, &h);
     if (!w)
         return;
-    link_words(h, w->links ? w->link : NULL, text, sizeof text);
+    link_words(h, w->kind, w->links ? w->link : NULL, text, sizeof text);
     waiter_describe(d, all, h, w, text);
     if (w->links)
         diagnostic_place(d, &w->link->frame, excerpt_of(all, &w->link->frame), "%s %" PRIu64 " %s", noun_of(h, NULL),

@@ -148,11 +148,29 @@ void place_print_lines(const struct excerpt_line *lines, size_t count, unsigned 
     }
 }
 
+/* The first screen has the line, but perhaps with the values of another thread or visit. */
+static void other_values_print(const struct excerpt *x, const struct verdict_style *style, FILE *out)
+{
+    const struct excerpt_line *shown = diagnostic_line(style->diagnostic, &x->place);
+    for (const struct excerpt_line *line = x->line; line < x->line + x->lines; line++) {
+        char values[2][EXCERPT_VALUES_TEXT];
+        if (line->number != shown->number || !line->values)
+            continue;
+        if (!strcmp(excerpt_values_text(line, values[0]), excerpt_values_text(shown, values[1])))
+            continue;
+        fprintf(out, "%*s|", GUTTER - 2, "");
+        values_print(line, GUTTER, GUTTER - 1, style, out);
+        fputc('\n', out);
+    }
+}
+
 void place_print_excerpt(const struct excerpt *x, const struct verdict_style *style, FILE *out)
 {
     if (!x)
         return;
-    if (!diagnostic_shows(style->diagnostic, &x->place))
+    if (diagnostic_line(style->diagnostic, &x->place))
+        other_values_print(x, style, out);
+    else
         place_print_lines(x->line, x->lines, x->lines > 1 ? x->place.line : 0, GUTTER, style, out);
     if (!x->called_by)
         return;

@@ -79,9 +79,9 @@ static void namesake_files_are_different_places(void **state)
     place_add("/src/a/node.go", 20, "a", "b", "");
     place_add("/src/b/node.go", 20, "a", "b", "");
     assert_int_equal(d.places, 2);
-    assert_true(diagnostic_shows(&d, &(struct replay_frame){.file = "/src/a/node.go", .line = 19}));
-    assert_false(diagnostic_shows(&d, &(struct replay_frame){.file = "/src/c/node.go", .line = 20}));
-    assert_false(diagnostic_shows(&d, &(struct replay_frame){.file = "/src/a/node.go", .line = 21}));
+    assert_non_null(diagnostic_line(&d, &(struct replay_frame){.file = "/src/a/node.go", .line = 19}));
+    assert_null(diagnostic_line(&d, &(struct replay_frame){.file = "/src/c/node.go", .line = 20}));
+    assert_null(diagnostic_line(&d, &(struct replay_frame){.file = "/src/a/node.go", .line = 21}));
 }
 
 /* Words, long names, wide characters and escape sequences. */

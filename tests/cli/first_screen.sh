@@ -1,0 +1,99 @@
+#!/bin/sh
+# The first screen of each kind of failure fits 80 by 24, and every command shows the same one.
+#   first_screen.sh BUILD SCRATCH
+here=$(cd "$(dirname "$0")" && pwd)
+root=$here/../..
+. "$here/lib.sh"
+[ "$(uname -m)" = x86_64 ] || exit 77
+export DRD_STORE="$scratch/store" DRD_PAGER='' DEBUGINFOD_URLS=''
+
+# Leaves the first screen of a run in `screen`, and the sections in `sections`.
+explain() {
+    run=$1
+    "$drd" explain "$run" >out 2>err || true
+    sed -E '/^[A-Z]{4,}( [A-Z]+)? /,$d' out | sed '$d' >screen
+    sed -E -n '/^[A-Z]{4,}( [A-Z]+)? /,$p' out >sections
+    grep -q '^\(error\|warning\)' screen || wrong "$run: no diagnostic"
+    [ "$(wc -l <screen)" -le 22 ] || wrong "$run: the first screen has $(wc -l <screen) rows"
+    [ "$(wc -L <screen)" -le 80 ] || wrong "$run: the first screen has $(wc -L <screen) columns"
+    tail -n 1 screen | grep -q ' drd [a-z]' || wrong "$run: no command ends the first screen"
+}
+
+simulate() {
+    name=$1
+    shift
+    ! "$drd" simulate --seed 1 -o "$name.drd" -- "$@" >out 2>err || wrong "$name passed"
+    explain "$name.drd"
+}
+
+shows() {
+    for pattern; do
+        grep -q -e "$pattern" screen || wrong "$run: the first screen lacks '$pattern'"
+    done
+}
+
+# ---- Raft: the cause is the title ----
+for trace in "$root"/traces/T*.drd; do
+    cp "$trace" .
+    explain "$(basename "$trace")"
+    class=$(basename "$trace" .drd)
+    grep -q '^possible:' screen || shows "^[a-z]*\[$class\]: " '^rule: '
+done
+explain T04.drd
+shows '^Result: State Machine Safety violated' '^    n1  *1  2  2  \. '
+! grep -q 'drd replay' screen || wrong "a replay is offered although the programs are missing"
+
+# ---- a deadlock ----
+cc -g -pthread -o threads "$here/deadlocks/threads.c"
+simulate deadlock ./threads order
+shows '^error: deadlock: 2 threads' 'thread 0 waits for a mutex that thread 1 holds' 'thread 1 took its lock here' \
+    '^seen: ' '^after your fix: *drd verify deadlock.drd$'
+grep -q '^DEADLOCK' sections || wrong "no section DEADLOCK"
+! grep -q 'pthread_mutex_lock(' sections || wrong "the sections repeat the source"
+
+# ---- a crash, and a failure without a cause ----
+cat >crash.c <<'END'
+struct entry { int term; };
+static int term_of(const struct entry *last)
+{
+    return last->term;
+}
+int main(void) { return term_of(0); }
+END
+cc -g -o crash crash.c
+simulate crash sh -c 'DRD_NODE=n1 ./crash'
+shows '^error: n1 crashed with SIGSEGV in term_of$' 'return last->term; .*last = NULL'
+simulate check sh -c 'echo "FAIL: 3 columns, want 4" >&2; exit 1'
+shows '^error: .*3 columns, want 4' '^DRD found no cause\.$' '^search for the cause: *drd shrink check.drd$'
+! grep -q '^\(seen\|proved\):' screen || wrong "evidence without a cause"
+! grep -q '^VERDICT' sections || wrong "a verdict on Raft for a run without Raft"
+[ "$("$drd" explain --json check.drd | jq -c .diagnostic.evidence)" = null ] || wrong "JSON has evidence without a cause"
+expect 0 "$drd" simulate -o passed.drd -- true
+expect 2 "$drd" explain passed.drd
+! grep -q '^\(error\|warning\)' out || wrong "a diagnostic for a run that passed"
+
+# ---- catch, the CI summaries, JSON and the report draw the same diagnostic ----
+expect 1 "$drd" catch -j 1 --runs 3 --markdown catch.md -- ./threads order
+[ "$(grep -c '^FAILED' out)" -eq 1 ] || wrong "catch does not print FAILED once"
+sed '1,/^FAILED/d; /^KEPT/,$d' out >caught
+explain @
+cmp -s caught screen || wrong "catch and explain differ: $(diff caught screen)"
+expect 1 "$drd" triage --markdown triage.md "$DRD_STORE"
+for summary in catch.md triage.md; do
+    sed -n 's/^    //p' $summary >block
+    ! grep -v '^$' screen | grep -q -v -x -F -f block || wrong "$summary lacks a row of the first screen"
+done
+title=$(sed -n '1s/^error: //p' screen)
+[ "$("$drd" explain --json | jq -r '.diagnostic | "\(.evidence) \(.title)"')" = "seen $title" ] || wrong "JSON has another title"
+expect 0 "$drd" report -o page.html
+sed '/<\/section>/q' page.html | sed '1,/<body/d' >top
+grep -q -F "<h1>$title</h1>" top || wrong "the report has another title"
+grep -q 'pthread_mutex_lock(&amp;journal)' top || wrong "the top of the report has no source"
+
+# ---- the manual lists every section ----
+sed -n 's/^SECTION([A-Z_]*, "\([^"]*\)".*/\1/p' "$root/src/judge/explain/sections.def" >headings
+[ "$(wc -l <headings)" -ge 50 ] || wrong "the table of sections was not read"
+while read -r heading; do
+    grep -q "^|.*\`$heading\`.*|.*|\$" "$root/docs/drd-explain.md" || wrong "docs/drd-explain.md lacks $heading"
+done <headings
+leave
