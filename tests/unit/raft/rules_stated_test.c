@@ -2,6 +2,7 @@
 #include <stdio.h>
 
 #include "lib/breaks.h"
+#include "raft/parts.h"
 
 static int setup(void **state)
 {
@@ -124,6 +125,20 @@ static void a_follower_that_appends_before_its_leader(void **state)
     break_is_at(f, RAFT_T11, 2, event, "s2 appended an entry of its own at index 2 in term 2, which s0 leads");
 }
 
+static void an_own_entry_that_another_rule_explains(void **state)
+{
+    struct facts *f = *state;
+    leads(f, 0, 2);
+    facts_append(f, 2, false, 2, 2, "own");
+    facts_append(f, 0, false, 2, 2, "a");
+    struct raft_fact fact = {.process = f->process[2], .sequence = f->sequence[2]};
+    struct step s = {f->model, &f->model->node[2], &f->model->cluster[0], &fact};
+    assert_non_null(break_add(&s, RAFT_T18, RAFT_SPOILS_LOG, 2, 2, ""));
+    raft_model_finish(f->model);
+    assert_null(break_find(f, RAFT_T11));
+    assert_non_null(break_find(f, RAFT_T18));
+}
+
 /* A leader may send an entry before it reports it. */
 static void a_follower_that_reports_the_leaders_entry_first(void **state)
 {
@@ -197,6 +212,7 @@ int main(void)
         TEST(a_follower_that_appends_another_entry),
         TEST(a_follower_of_one_of_two_leaders),
         TEST(a_follower_that_appends_before_its_leader),
+        TEST(an_own_entry_that_another_rule_explains),
         TEST(a_follower_that_reports_the_leaders_entry_first),
         TEST(a_former_leader_that_appends_two_entries),
         TEST(an_entry_that_outlives_a_conflicting_snapshot),

@@ -9,6 +9,7 @@
 #include "raft/rules/families.h"
 
 #define LOOKED_AHEAD 10000 /* entries behind the one that is committed, for one of the leader's own term */
+#define OWN_ENTRY_KEY "own entry"
 
 static const char settle[] =
     "Raft messages were not read, only what the nodes report about their logs: a node may have held the entry "
@@ -147,21 +148,10 @@ static struct raft_break *late_broken(struct step *of, const struct late *late, 
     return b;
 }
 
-static bool has_break_at(const struct raft_model *m, const struct raft_witness *at)
-{
-    for (const struct raft_break *b = m->rule_break; b < m->rule_break + m->breaks; b++) {
-        if (b->at.order == at->order)
-            return true;
-    }
-    return false;
-}
-
 /* The shape is that of check_append: which node appends first is a matter of timing. */
 static void own_entry_broken(struct step *of, const struct raft_variant *own, const struct step *leader)
 {
-    if (has_break_at(of->model, &own->shown))
-        return;
-    struct raft_break *b = break_add(of, RAFT_T11, RAFT_SPOILS_LOG, own->term, own->index, "");
+    struct raft_break *b = break_add(of, RAFT_T11, RAFT_SPOILS_LOG, own->term, own->index, OWN_ENTRY_KEY);
     break_text(b, "other", "{} appended an entry of its own at index {} in term {}, which {} leads",
                say_subject(of->node->name), say_index(own->index), say_term(own->term), say_node(leader->node->name));
     if (!b)
@@ -282,6 +272,27 @@ static void after(struct step *s, void *state)
         check_append(s, state);
 }
 
+/* Another rule may know more about a node's own entry, even from a later event such as the entry's write. */
+static bool is_explained_better(const struct raft_model *m, const struct raft_break *own)
+{
+    for (const struct raft_break *b = m->rule_break; b < m->rule_break + m->breaks; b++) {
+        const bool is_of_entry = b->spoils == RAFT_SPOILS_LOG && b->term == own->term && b->index <= own->index;
+        if (b != own && b->at.node == own->at.node && (is_of_entry || b->at.order == own->at.order))
+            return true;
+    }
+    return false;
+}
+
+static void finish(struct raft_model *m, void *state)
+{
+    (void)state;
+    for (size_t i = m->breaks; i-- > 0;) {
+        struct raft_break *b = &m->rule_break[i];
+        if (strcmp(b->peer, OWN_ENTRY_KEY) == 0 && is_explained_better(m, b))
+            memmove(b, b + 1, (--m->breaks - i) * sizeof *b);
+    }
+}
+
 const struct raft_rules rules_stated = {
     .name = "stated",
     .size = sizeof(struct each),
@@ -289,6 +300,7 @@ const struct raft_rules rules_stated = {
     .forgets = true,
     .before = before,
     .after = after,
+    .finish = finish,
 };
 
 void stated_follower(struct step *s, uint64_t index)
