@@ -4,6 +4,7 @@
 #include "explain/clues.h"
 #include "explain/diagnostic.h"
 #include "explain/explain.h"
+#include "explain/names.h"
 #include "explain/stale_lead.h"
 #include "explain/states.h"
 #include "history/http_reads.h"
@@ -11,32 +12,66 @@
 
 #define REASONS_MOST 5
 
-/* Adds a note for each of the first lines, from the one after `line` on. */
-static void reasons_describe(struct diagnostic *d, enum diagnostic_note_kind kind, const struct reasons *all,
-                             struct reason_line line, size_t most)
+/* Adds a note for each of the first lines. With evidence, the first line is the title instead. Returns their number. */
+static size_t reasons_describe(struct diagnostic *d, const struct verdict *v, const struct reasons *all,
+                               enum claim_evidence evidence, size_t most)
 {
-    for (size_t count = 0; count < most && reasons_next_line(all, &line); count++)
-        diagnostic_note(d, kind, "%s", line.text);
+    struct reasons renamed;
+    size_t count = 0;
+    verdict_short_reasons(v, all, &renamed);
+    for (struct reason_line line = {0}; count < most && reasons_next_line(&renamed, &line); count++) {
+        if (evidence != CLAIM_POSSIBLE && !count)
+            diagnostic_title(d, evidence, "%s", line.text);
+        else
+            diagnostic_note(d, evidence == CLAIM_POSSIBLE ? NOTE_POSSIBLE : NOTE_EVIDENCE, "%s", line.text);
+    }
+    reasons_fini(&renamed);
+    d->names_nodes |= count > 0;
+    return count;
+}
+
+static const char *stall_headline(const struct verdict *v, const struct stall *s, char out[REASON_TEXT])
+{
+    struct reasons renamed;
+    verdict_short_reasons(v, &s->headline, &renamed);
+    reasons_first_line(&renamed, out, REASON_TEXT);
+    reasons_fini(&renamed);
+    return out;
+}
+
+static void stall_describe(struct diagnostic *d, const struct verdict *v, const struct stall *s)
+{
+    char headline[REASON_TEXT];
+    d->class = s->class;
+    d->names_nodes = true;
+    if (reasons_describe(d, v, &s->cause, s->evidence, REASONS_MOST))
+        diagnostic_note(d, NOTE_HARM, "%s", stall_headline(v, s, headline));
+    else
+        diagnostic_title(d, CLAIM_POSSIBLE, "%s", stall_headline(v, s, headline));
+    if (link_description(s->link))
+        diagnostic_note(d, NOTE_EVIDENCE, "%s", link_description(s->link));
 }
 
 bool diagnostic_from_cluster(struct diagnostic *d, const struct verdict *v)
 {
-    const struct stall *s = stalls_failure(v->stalls);
-    struct reason_line first = {0};
-    char headline[REASON_TEXT];
-    if (!s)
-        return false;
-
-    d->class = s->class;
-    reasons_first_line(&s->headline, headline, sizeof headline);
-    if (!reasons_next_line(&s->cause, &first)) {
-        diagnostic_title(d, CLAIM_POSSIBLE, "%s", headline);
+    const bool has_stall = v->stalls && v->stalls->count && !v->stalls->is_brief;
+    const bool has_failed = v->account->failed || stalls_failure(v->stalls);
+    if (has_stall && has_failed && v->stalls->item[0].evidence != CLAIM_POSSIBLE) {
+        stall_describe(d, v, &v->stalls->item[0]);
         return true;
     }
-    diagnostic_title(d, CLAIM_SEEN, "%s", first.text);
-    diagnostic_note(d, NOTE_HARM, "%s", headline);
-    reasons_describe(d, NOTE_EVIDENCE, &s->cause, first, REASONS_MOST);
-    return true;
+    return has_failed && v->clues && reasons_describe(d, v, &v->clues->section[CLUE_CAUSE], CLAIM_SEEN, REASONS_MOST);
+}
+
+static void stall_leads(struct diagnostic *d, const struct verdict *v)
+{
+    char headline[REASON_TEXT];
+    const struct stall *s = v->stalls && v->stalls->count && !v->stalls->is_brief ? v->stalls->item : NULL;
+    if (!s || s->evidence != CLAIM_POSSIBLE)
+        return;
+    diagnostic_note(d, NOTE_POSSIBLE, "%s", stall_headline(v, s, headline));
+    reasons_describe(d, v, &s->cause, CLAIM_POSSIBLE, 1);
+    d->names_nodes = true;
 }
 
 static void account_leads(struct diagnostic *d, const struct account *a)
@@ -65,9 +100,12 @@ void diagnostic_add_leads(struct diagnostic *d, const struct verdict *v)
 {
     char text[SENTENCE_MAX];
     const struct raft_break *b = v->cause.rule_break;
-    if (b && !v->finding)
+    if (b && !v->is_after_failure) {
+        const struct sentence says = verdict_short_sentence(v, &b->says);
         diagnostic_note(d, NOTE_POSSIBLE, "a broken rule of Raft [%s]: %s", raft_classes[b->class].id,
-                        sentence_text(&b->says, text, sizeof text));
+                        sentence_text(&says, text, sizeof text));
+        d->names_nodes = true;
+    }
     if (v->stale_read)
         stale_read_describe(d, v->stale_read);
     if (v->states && v->states->count && !v->states->is_verdict) {
@@ -75,6 +113,7 @@ void diagnostic_add_leads(struct diagnostic *d, const struct verdict *v)
         diagnostic_note(d, NOTE_POSSIBLE, "%s", text);
     }
     account_leads(d, v->account);
-    for (size_t i = 0; v->clues && i < CLUE_SECTIONS; i++)
-        reasons_describe(d, NOTE_POSSIBLE, &v->clues->section[i], (struct reason_line){0}, 2);
+    stall_leads(d, v);
+    for (size_t i = CLUE_POSSIBLE; v->clues && i < CLUE_SECTIONS; i++)
+        reasons_describe(d, v, &v->clues->section[i], CLAIM_POSSIBLE, 2);
 }

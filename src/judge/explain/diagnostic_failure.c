@@ -133,7 +133,9 @@ void diagnostic_add_failure(struct diagnostic *d, const struct verdict *v)
     char words[2 * DIAGNOSTIC_TEXT];
     const bool wants_place = !has_title || !(is_about_raft || failure_race(a->failure, a->item));
     failure_words(a, wants_place && place_describe(d, v, has_title), words, sizeof words);
-    if (has_title)
+    if (has_title && v->finding && v->is_after_failure)
+        diagnostic_note(d, NOTE_HARM, "Before that, and for another reason, %s", words);
+    else if (has_title)
         diagnostic_note(d, NOTE_HARM, "%s", words);
     else
         diagnostic_title(d, CLAIM_POSSIBLE, "%s", words);
@@ -141,7 +143,10 @@ void diagnostic_add_failure(struct diagnostic *d, const struct verdict *v)
         nodes_describe(d, v);
     else if (a->item && *a->item->test)
         diagnostic_note(d, NOTE_HARM, "%s failed: %s", a->item->test, a->item->message);
-    if (v->others)
+    if (v->moment.source == MOMENT_UNKNOWN)
+        diagnostic_note(d, NOTE_DETAIL,
+                        "DRD could not find when the test failed, so it claims no cause from the end of the run");
+    if (v->others && !v->is_after_failure)
         diagnostic_note(d, NOTE_DETAIL, "the run has %zu other failure%s", v->others, v->others == 1 ? "" : "s");
 }
 

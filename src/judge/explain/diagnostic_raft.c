@@ -178,13 +178,16 @@ static void break_describe(struct diagnostic *d, const struct verdict *v, enum c
 static void violation_describe(struct diagnostic *d, const struct verdict *v)
 {
     const struct raft_break *b = v->cause.rule_break;
-    const enum claim_evidence evidence = v->cause.certainty == CERTAINTY_PROVED ? CLAIM_PROVED : CLAIM_SEEN;
+    char says[SENTENCE_MAX];
     char *headline = verdict_short_headline(v, v->finding);
     const char *inferred = v->finding->seen ? "" : " (inferred)";
     if (verdict_doubt(v))
         diagnostic_note(d, NOTE_DETAIL, "this is a violation only if %s", verdict_doubt(v));
-    if (b) {
-        break_describe(d, v, evidence);
+    if (cause_is_only_possible(&v->cause, v->finding))
+        diagnostic_note(d, NOTE_POSSIBLE, "an earlier broken rule [%s]: %s", raft_classes[b->class].id,
+                        short_text(v, &b->says, says));
+    if (v->cause.evidence != CLAIM_POSSIBLE) {
+        break_describe(d, v, v->cause.evidence);
         diagnostic_note(d, NOTE_HARM, "Result: %s%s", headline, inferred);
     } else {
         diagnostic_title(d, CLAIM_POSSIBLE, "%s%s", headline, inferred);
@@ -223,7 +226,7 @@ bool diagnostic_from_raft(struct diagnostic *d, const struct verdict *v)
     struct raft_witness at;
     d->names_nodes = true;
     if (verdict_stop(v, &at)) {
-        d->stop_label = d->class ? "stop at the decision" : "stop at the violation";
+        d->stop_label = v->cause.rule_break ? "stop at the decision" : "stop at the violation";
         verdict_short_event(v, &at, d->stop_event, sizeof d->stop_event);
     }
     if (v->inside)

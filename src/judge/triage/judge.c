@@ -153,7 +153,7 @@ static void tell_violation(struct judged *j)
     char *headline = verdict_headline_text(v, v->finding);
     snprintf(out->story, sizeof out->story, "%s", headline);
     free(headline);
-    if (b) {
+    if (b && !cause_is_only_possible(&v->cause, v->finding)) {
         snprintf(out->title, sizeof out->title, "%s", raft_classes[b->class].title);
         tell_cause(j);
     } else {

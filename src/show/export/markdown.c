@@ -136,7 +136,10 @@ static void put_cause(FILE *out, const struct verdict *v)
         fputs("Unknown: DRD saw no rule violation that leads to this.\n", out);
         return;
     }
-    fputs(v->cause.certainty == CERTAINTY_LIKELY ? "Likely: " : "", out);
+    if (cause_is_only_possible(&v->cause, v->finding))
+        fputs("Unknown. Possible: ", out);
+    else if (v->cause.certainty == CERTAINTY_LIKELY)
+        fputs("Likely: ", out);
     put_text(out, sentence_text(&b->says, text, sizeof text));
     fputs(" at ", out);
     put_event(out, v, &b->at);

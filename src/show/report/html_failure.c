@@ -76,6 +76,8 @@ static void put_stall(const struct stall *s, FILE *out)
         html_printf(out, "%s: %s", raft_classes[s->class].id, stall_title(s));
         fputs("</p>\n", out);
     }
+    if (s->evidence == CLAIM_POSSIBLE && s->cause.count)
+        fputs("<p class=\"hint\">Only possible: no recorded events link this to the failure.</p>\n", out);
     fputs(s->cause.count ? "<ul>\n" : "", out);
     for (struct reason_line line = {0}; reasons_next_line(&s->cause, &line);)
         put_item(line.text, line.event, out);

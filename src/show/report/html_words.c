@@ -180,7 +180,7 @@ static void put_badges(const struct verdict *v, FILE *out)
     if (v->autopsy)
         word = v->autopsy->problems ? "Problems" : "No problem";
     fprintf(out, "<p class=\"badges\"><span class=\"badge status\">%s</span>", word);
-    if (v->cause.rule_break && !v->autopsy)
+    if (v->cause.rule_break && !v->autopsy && !cause_is_only_possible(&v->cause, v->finding))
         fprintf(out, "<span class=\"badge\">rule %s</span>", raft_classes[v->cause.rule_break->class].id);
     if (verdict_fingerprint(v, &f)) {
         fputs("<span class=\"badge\" title=\"the same bug has the same fingerprint in every run\">fingerprint ", out);
@@ -236,6 +236,8 @@ static void put_rule(const struct verdict *v, FILE *out)
         fputs(v->finding ? "<p><strong>Cause unknown.</strong> DRD found no broken rule that led to this violation.</p>\n" : "", out);
         return;
     }
+    if (cause_is_only_possible(&v->cause, v->finding))
+        fputs("<p><strong>Cause unknown.</strong> No recorded events link this broken rule to the violation.</p>\n", out);
     fprintf(out, "<p><strong>Rule %s</strong>%s:</p>\n<blockquote><p>", raft_classes[b->class].id,
             v->finding ? "" : ", broken without a violation");
     html_put(out, raft_classes[b->class].rule);
