@@ -10,7 +10,7 @@ cp "$here/flaky/$source" .
 cc -g -pthread -o t $source
 
 with_plan "sleep $(at syncer) 1 0.1" ./t early
-says "^TOO EARLY  At $(at check), the program read a value in synced_read"
+says "^TOO EARLY  At $(at check), the program read log->synced in synced_read"
 says "^LATER      syncer ($(at synced)) changed it"
 says "^TIMER      A sleep of 2.* ms ended too soon, in test_early"
 says "^PASSES     if the program waits before $(at check)"

@@ -1,7 +1,7 @@
 #!/bin/sh
 # drd shrink finds the cause of flaky Go tests of several kinds, and drd explain prints it.
 #   flaky_go.sh BUILD SCRATCH
-# long: twelve failures, with some thirty reruns each
+# long: seventeen failures, with some thirty reruns each
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 . "$here/flaky/lib.sh"
@@ -12,16 +12,18 @@ cp "$here/flaky/$source" .
 go test -c -vet=off -o t $source
 
 with_plan "sleep $(at follower) 1 0.1" ./t -test.run FollowerIsCurrent
-says "^TOO EARLY  At line $(line check), the test read a value in (\*follower).length"
+says "^TOO EARLY  At line $(line check), the test read f.entries in (\*follower).length"
 says "^LATER      (\*follower).run ($(at append)) changed it"
 says "^PASSES     if the test waits before line $(line check)"
 says "can also hide a bug in the code under test"
 says "Meanwhile the test"
+says "^error: the test reads f.entries before"
 says "^ *$(line append) | f.entries = append"
 says 'f.entries = \[\], entry = "x=1"'
 
 with_plan "sleep $(at renewal) 2 0.1" ./t -test.run LeaseIsRenewed
 says "^TIMER      A timer of 50 ms ended too soon, in TestLeaseIsRenewed ($(at lease))"
+says "^error: TestLeaseIsRenewed fails if it is slower than this timer of 50 ms"
 says "It ran (\*lease).expire"
 says "delayed the test itself"
 says "It passes with a delay of \(1[789]\|20\) ms"
@@ -41,18 +43,43 @@ for plan in "sleep $(at prepare) 1 0.3" "$(seq -f "sleep $(at prepare) %g 0.03" 
 done
 
 with_plan "sleep $(at store) 1 0.1" ./t -test.run NoIndexIsLost
-says "^STALE      .*($(at load)) read a value before the delay"
+says "^STALE      .*($(at load)) read next before the delay"
 says "^ *Goroutine [0-9]* in .*($(at store)) changed it during the delay"
 says 'next = 0'
+says "^error: TestNoIndexIsLost fails if a goroutine pauses after it reads next"
 lacks '^ORDER'
 
 with_plan "sleep $(at waiter) 1 0.1" ./t -test.run WakeUpArrives
+says "^error: .* runs this line without waiting for another goroutine"
+says "^Waiting 5 s longer at line [0-9]* does not help"
 says "^NEVER "
-says "^ORDER      TestWakeUpArrives ($(at waker)) used a value"
+says "^ORDER      TestWakeUpArrives ($(at waker)) used waiting "
 says "^LATER      .*($(at waiter)) changed it"
 says "^PASSES     if the test waits before line $(line waker)"
 
+with_plan "sleep $(at flusher) 1 0.1" ./t -test.run JournalIsFlushed
+says "^TOO EARLY  At line $(line flushed), the test read j.flushed"
+says "^LATER      .*($(at flusher)) changed it .*(seen)"
+lacks "$(at discard)\|$(at reset)\|^STALE\|^ORDER"
+
+with_plan "sleep $(at revoke) 1 0.1" ./t -test.run NobodyVotes
+says "It also failed when line [0-9]* lasted 5 s longer"
+lacks "^NEVER\|^Waiting"
+
+with_plan "sleep $(at ballot) 1 0.1" ./t -test.run VoteIsPolled
+says "^NEVER "
+
+with_plan "" ./t -test.run WorkerSeesTheJob
+says "^PASSES     if the test waits before line $(line withdraw). (proved)"
+lacks "^NO WAIT\|not flaky"
+
+with_plan "" ./t -test.run SumIsWrong
+says "^NO WAIT    A wait of 50 ms did not help before any of the last [0-9] lines"
+says "^DRD found no cause"
+lacks "^PASSES\|proved"
+
 with_plan "clock 0.99" ./t -test.run TokenIsFresh
+says "^error: .* fails if a new second begins"
 says "^CLOCK      A full second began"
 says "($(at issue))"
 says "($(at verify))"
@@ -73,6 +100,7 @@ says "^CLOCK      The failure depends on the time of day"
 says "($(at seed))"
 
 with_search ./t -test.run FirstPeer
-says "^RANDOM .*a map's order"
+says "^RANDOM .*a map's order.*(possible)"
+says "possible: the seed decides this map's order"
 says "($(at range))"
 leave

@@ -11,7 +11,7 @@ cp "$here/flaky/$source" .
 rustc -g --test -o t $source
 
 with_plan "sleep $(at applier) 1 0.1" ./t entry_is_applied
-says "^TOO EARLY  At line $(line check), the test read a value"
+says "^TOO EARLY  At line $(line check), the test read "
 says "^LATER      flaky::apply ($(at push)) changed it"
 says "^PASSES     if the test waits before line $(line check)"
 

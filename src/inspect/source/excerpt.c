@@ -61,6 +61,14 @@ void excerpts_fini(struct excerpts *all)
     *all = (struct excerpts){0};
 }
 
+const char *excerpt_text(const struct excerpt *x)
+{
+    for (size_t i = 0; x && i < x->lines; i++)
+        if (x->line[i].number == x->place.line)
+            return x->line[i].text;
+    return "";
+}
+
 const char *excerpt_values_text(const struct excerpt_line *line, char out[EXCERPT_VALUES_TEXT])
 {
     size_t used = 0;

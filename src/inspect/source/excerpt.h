@@ -92,6 +92,9 @@ void excerpts_store(const struct excerpts *all, struct store *s);
 /* The key "places" of an open object, if any are wanted and have lines. */
 void excerpts_json(const struct excerpts *all, struct json_writer *j);
 
+/* The text of the place's own line; "" if `x` is NULL, or if its source was not found. */
+const char *excerpt_text(const struct excerpt *x);
+
 /* "a = 1, b = 2"; "" if the line has no values. */
 #define EXCERPT_VALUES_TEXT (EXCERPT_VALUES * (sizeof(struct excerpt_value) + 5))
 const char *excerpt_values_text(const struct excerpt_line *line, char out[EXCERPT_VALUES_TEXT]);

@@ -167,6 +167,113 @@ bool syntax_operand_shorten(struct line_operand *operand)
     return last != NULL;
 }
 
+/* ---- the variable that two lines share ---- */
+
+/* Leaves the container of "len(s.log)", "s.log.len()" and "s.log[i]". */
+static void operand_to_container(struct line_operand *operand)
+{
+    char *text = operand->text;
+    if (text_ends(text, "()"))
+        text[strlen(text) - 2] = '\0';
+    else if (!text_ends(text, "]") && !text_ends(text, ")"))
+        return;
+    while (syntax_operand_shorten(operand) && text_ends(text, "]")) {
+    }
+}
+
+static const char *last_name(const char *operand)
+{
+    const char *name = operand + strlen(operand);
+    while (name > operand && !strchr(".>", name[-1]))
+        name--;
+    return name;
+}
+
+/* The next place after `from` at which the line has the whole operand; NULL if there is none. */
+static const char *operand_next(const char *line, const char *from, const char *operand)
+{
+    for (const char *at = strstr(from, operand); at; at = strstr(at + 1, operand)) {
+        const bool begins = at == line || !(isalnum((unsigned char)at[-1]) || strchr("_.", at[-1]));
+        const char after = at[strlen(operand)];
+        if (begins && !isalnum((unsigned char)after) && after != '_')
+            return at;
+    }
+    return NULL;
+}
+
+/* A call of these packages of Go changes its argument, but looks like the call of a method. */
+static bool is_package(const char *operand)
+{
+    static const char *const words[] = {"atomic", "heap", "maps", "slices", "sort", NULL};
+    return begins_with_word(operand, words);
+}
+
+static bool is_declared(const char *line, const char *operand)
+{
+    const char *at = operand_next(line, line, operand);
+    const bool is_plain = last_name(operand) == operand;
+    return at && is_plain && is_assigned(at) && (strstr(at, ":=") || expr_word(&line, "let"));
+}
+
+/* Whether the line assigns to the operand, uses it as a channel, takes its address, or calls a method of it. */
+static bool may_be_changed(const char *line, const char *operand)
+{
+    static const char *const before[] = {"&",       "&mut ",  "<-",    "++",     "--", "close(",
+                                         "delete(", "clear(", "copy(", "range ", NULL};
+    static const char *const after[] = {"= ", "+=", "-=", "*=", "|=", "&=", "^=", "++", "--", "<-", NULL};
+    for (const char *at = operand_next(line, line, operand); at; at = operand_next(line, at + 1, operand)) {
+        const char *rest = at + strlen(operand);
+        while (*rest == '[' && selector_length(rest))
+            rest += selector_length(rest);
+        const bool has_method = selector_length(rest) && rest[selector_length(rest)] == '(';
+        if (has_method || text_starts_any(rest + strspn(rest, " "), after))
+            return true;
+        for (const char *const *sign = before; *sign && !selector_length(rest); sign++)
+            if ((size_t)(at - line) >= strlen(*sign) && text_starts(at - strlen(*sign), *sign))
+                return true;
+    }
+    return false;
+}
+
+/* The receiver may have another name in each function, so a field is compared by its own name. */
+static bool has_namesake(const char *line, const char *operand)
+{
+    struct line_operand all[LINE_OPERANDS];
+    const size_t count = syntax_operands(line, all);
+    for (size_t i = 0; i < count; i++) {
+        operand_to_container(&all[i]);
+        if (!strcmp(last_name(all[i].text), last_name(operand)) && !is_declared(line, all[i].text))
+            return true;
+    }
+    return false;
+}
+
+bool syntax_shared_variable(const struct line_pair *pair, struct line_operand *out)
+{
+    const char *writer = pair->writer;
+    struct line_operand all[LINE_OPERANDS];
+    const size_t count = syntax_operands(writer, all);
+    int best = 0;
+    bool is_unique = false;
+    for (struct line_operand *operand = all; operand < all + count; operand++) {
+        operand_to_container(operand);
+        if (is_package(operand->text) || is_declared(writer, operand->text) || !may_be_changed(writer, operand->text))
+            continue;
+
+        /* A plain name may be a local variable, so it counts only if both lines have it. */
+        const bool is_field = last_name(operand->text) != operand->text;
+        const int rank = has_namesake(pair->other, operand->text) ? 2 + is_field : is_field && pair->is_direct;
+        if (rank && rank == best && strcmp(operand->text, out->text) != 0)
+            is_unique = false;
+        if (rank > best) {
+            best = rank;
+            is_unique = true;
+            *out = *operand;
+        }
+    }
+    return is_unique;
+}
+
 /* ---- the lines around a place ---- */
 
 struct window_line {
@@ -236,7 +343,7 @@ static bool goes_on(const struct window_line *l)
 }
 
 /* A check says little without the condition that led to it, and without the statement that made the checked value. A
- * select is defined by its cases. */
+ * select is defined by its cases, and a delay is between two statements. */
 static void context_choose(enum excerpt_role role, struct window_line *window, struct window_line *line)
 {
     const bool is_main = role == EXCERPT_FAILURE || role == EXCERPT_CAUSE;
@@ -257,8 +364,8 @@ static void context_choose(enum excerpt_role role, struct window_line *window, s
         room -= l->is_chosen;
     }
 
-    struct window_line *previous = previous_find(window, guard && guard + 1 == line ? guard : line);
-    if (previous && room && is_main)
+    struct window_line *previous = previous_find(window, is_main && guard && guard + 1 == line ? guard : line);
+    if (previous && room && (is_main || role == EXCERPT_DELAY))
         previous->is_chosen = true;
 }
 

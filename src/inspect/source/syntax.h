@@ -18,6 +18,16 @@ size_t syntax_operands(const char *line, struct line_operand out[LINE_OPERANDS])
 /* Drops the last field or index, or a len() around it. False for a plain variable. */
 bool syntax_operand_shorten(struct line_operand *operand);
 
+/* Two lines that access the same memory. */
+struct line_pair {
+    const char *writer, *other;
+    bool is_direct; /* Neither does so in a call, so `other` may have another name for that memory. */
+};
+
+/* The variable that the writer changes and the other line uses, as the writer has it. False if the texts leave that
+ * open. */
+bool syntax_shared_variable(const struct line_pair *pair, struct line_operand *out);
+
 /* Whether the line begins with `if`, after any "} else". Its start is then passed once before each run of its body. */
 bool syntax_is_condition(const char *line);
 bool syntax_is_loop(const char *line);

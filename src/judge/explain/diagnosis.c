@@ -15,7 +15,8 @@ static const char *const input_name[INPUT_KINDS] = {"none",      "random_bytes",
 
 bool diagnosis_is_same_line(const struct diagnosis_frame *a, const struct diagnosis_frame *b)
 {
-    return a->line == b->line && !strcmp(a->file, b->file);
+    const bool are_namesakes = *a->path && *b->path && strcmp(a->path, b->path) != 0;
+    return a->line == b->line && !strcmp(a->file, b->file) && !are_namesakes;
 }
 
 bool diagnosis_has_cause(const struct diagnosis *d)
@@ -27,9 +28,26 @@ bool diagnosis_has_cause(const struct diagnosis *d)
 size_t diagnosis_users_frame(const struct diagnosis_stack *s)
 {
     for (size_t i = 0; i < s->frames; i++)
+        if (!s->frame[i].is_dependency && !s->frame[i].is_helper)
+            return i;
+    for (size_t i = 0; i < s->frames; i++)
         if (!s->frame[i].is_dependency)
             return i;
     return 0;
+}
+
+const struct diagnosis_frame *diagnosis_reading_line(const struct diagnosis *d)
+{
+    const struct diagnosis_stack *read = &d->race.early;
+    for (size_t i = 0; i < read->frames; i++)
+        if (!strcmp(read->frame[i].function, d->wait.stack.frame[0].function))
+            return &read->frame[i];
+    return read->test.line ? &read->test : &read->frame[0];
+}
+
+const char *diagnosis_file(const struct diagnosis_frame *f)
+{
+    return *f->short_path ? f->short_path : f->file;
 }
 
 struct replay_frame diagnosis_place(const struct diagnosis_frame *f)
@@ -40,7 +58,40 @@ struct replay_frame diagnosis_place(const struct diagnosis_frame *f)
     return place;
 }
 
+/* ---- evidence ---- */
+
+enum claim_evidence diagnosis_delay_evidence(const struct diagnosis *d, size_t index)
+{
+    const bool has_passed = d->delay[index].without.passed || (!index && d->survives_ns);
+
+    /* Earlier releases stored no count. Their shrink had tried to remove each delay too, unless it was stopped. */
+    const bool was_kept = !d->delay[index].without.runs && d->is_complete;
+    return has_passed || was_kept ? CLAIM_PROVED : CLAIM_POSSIBLE;
+}
+
+/* The count without the wait includes the run that failed, so one failure in it means that new seeds alone helped. */
+enum claim_evidence diagnosis_wait_evidence(const struct diagnosis_wait *w)
+{
+    return w->without.passed + 1 >= w->without.runs ? CLAIM_POSSIBLE : CLAIM_PROVED;
+}
+
+enum claim_evidence diagnosis_timer_evidence(const struct diagnosis_timer *t)
+{
+    return t->longer_ns ? CLAIM_PROVED : CLAIM_POSSIBLE;
+}
+
+enum claim_evidence diagnosis_input_evidence(const struct diagnosis_input *input)
+{
+    const bool is_guess = input->kind >= INPUT_MATH_RAND && input->kind <= INPUT_SELECT;
+    return is_guess ? CLAIM_POSSIBLE : CLAIM_PROVED;
+}
+
 /* ---- writing ---- */
+
+static void evidence_put(struct json_writer *j, enum claim_evidence evidence)
+{
+    jw_put_string(j, "evidence", claim_evidence_id(evidence));
+}
 
 static void frame_write(struct json_writer *j, const struct diagnosis_frame *f)
 {
@@ -50,8 +101,12 @@ static void frame_write(struct json_writer *j, const struct diagnosis_frame *f)
     jw_put_uint(j, "line", f->line);
     if (f->is_dependency)
         jw_put_bool(j, "dependency", true);
+    if (f->is_helper)
+        jw_put_bool(j, "helper", true);
     if (*f->path)
         jw_put_string(j, "path", f->path);
+    if (*f->short_path)
+        jw_put_string(j, "short_path", f->short_path);
     jw_end(j);
 }
 
@@ -103,9 +158,14 @@ static void delays_put(struct json_writer *j, const struct diagnosis *d)
         stack_put(j, "stack", &delay->stack);
         frame_put(j, "test_from", &delay->test_from);
         frame_put(j, "test_to", &delay->test_to);
+        count_put(j, "without", delay->without);
+        evidence_put(j, diagnosis_delay_evidence(d, (size_t)(delay - d->delay)));
         jw_end(j);
     }
     jw_end(j);
+    if (d->more_delays)
+        jw_put_uint(j, "more_delays", d->more_delays);
+    stack_put(j, "overtaker", &d->overtaker);
     if (d->fails_ns) {
         jw_put_uint(j, "survives_ns", d->survives_ns);
         jw_put_uint(j, "fails_ns", d->fails_ns);
@@ -119,12 +179,18 @@ static void wait_put(struct json_writer *j, const struct diagnosis *d)
         jw_put_uint(j, "lines_tried", d->wait.lines_tried);
         stack_put(j, "stack", &d->wait.stack);
         jw_put_uint(j, "ns", d->wait.ns);
+        if (d->wait.is_during_delay)
+            jw_put_bool(j, "during_delay", true);
         count_put(j, "with", d->wait.with);
         count_put(j, "without", d->wait.without);
+        if (d->wait.stack.frames)
+            evidence_put(j, diagnosis_wait_evidence(&d->wait));
+        else
+            jw_put_bool(j, "exhaustive", d->wait.is_exhaustive);
         jw_end(j);
     }
     if (d->never.ns) {
-        jw_put_object(j, "never");
+        jw_put_object(j, d->never.is_awaited ? "never" : "longer_wait");
         frame_put(j, "frame", &d->never.frame);
         jw_put_uint(j, "ns", d->never.ns);
         jw_end(j);
@@ -137,6 +203,9 @@ static void race_put(struct json_writer *j, const char *key, const struct diagno
         return;
     jw_put_object(j, key);
     jw_put_string(j, "kind", race_name[race->kind]);
+    evidence_put(j, race->evidence);
+    if (*race->variable)
+        jw_put_string(j, "variable", race->variable);
     stack_put(j, "early", &race->early);
     stack_put(j, "late", &race->late);
     jw_put_uint(j, "gap_ns", race->gap_ns);
@@ -160,11 +229,13 @@ static void causes_put(struct json_writer *j, const struct diagnosis *d)
         jw_put_uint(j, "ns", d->timer.ns);
         jw_put_uint(j, "longer_ns", d->timer.longer_ns);
         jw_put_text(j, "runs", d->timer.runs);
+        evidence_put(j, diagnosis_timer_evidence(&d->timer));
         jw_end(j);
     }
     if (d->input.kind) {
         jw_put_object(j, "input");
         jw_put_string(j, "kind", input_name[d->input.kind]);
+        evidence_put(j, diagnosis_input_evidence(&d->input));
         jw_put_array(j, "sites");
         for (size_t i = 0; i < d->input.sites; i++)
             stack_write(j, &d->input.site[i]);
@@ -228,6 +299,8 @@ static void frame_read(const json_t *object, struct diagnosis_frame *f)
     text_copy(jr_text(object, "path"), f->path, sizeof f->path);
     f->line = (unsigned)number_get(object, "line");
     f->is_dependency = jr_bool(object, "dependency");
+    f->is_helper = jr_bool(object, "helper");
+    text_copy(jr_text(object, "short_path"), f->short_path, sizeof f->short_path);
 }
 
 static void stack_read(const json_t *object, struct diagnosis_stack *s)
@@ -258,7 +331,10 @@ static void delays_read(const json_t *root, struct diagnosis *d)
         stack_read(json_object_get(object, "stack"), &delay->stack);
         frame_read(json_object_get(object, "test_from"), &delay->test_from);
         frame_read(json_object_get(object, "test_to"), &delay->test_to);
+        delay->without = count_get(object, "without");
     }
+    d->more_delays = number_get(root, "more_delays");
+    stack_read(json_object_get(root, "overtaker"), &d->overtaker);
     d->survives_ns = number_get(root, "survives_ns");
     d->fails_ns = number_get(root, "fails_ns");
 }
@@ -271,8 +347,11 @@ static void wait_read(const json_t *root, struct diagnosis *d)
     d->wait.ns = number_get(wait, "ns");
     d->wait.with = count_get(wait, "with");
     d->wait.without = count_get(wait, "without");
+    d->wait.is_during_delay = jr_bool(wait, "during_delay");
+    d->wait.is_exhaustive = jr_bool(wait, "exhaustive");
 
-    const json_t *never = json_object_get(root, "never");
+    d->never.is_awaited = json_object_get(root, "never") != NULL;
+    const json_t *never = json_object_get(root, d->never.is_awaited ? "never" : "longer_wait");
     frame_read(json_object_get(never, "frame"), &d->never.frame);
     d->never.ns = number_get(never, "ns");
 }
@@ -280,6 +359,9 @@ static void wait_read(const json_t *root, struct diagnosis *d)
 static void race_read(const json_t *object, struct diagnosis_race *race)
 {
     race->kind = kind_get(object, race_name, RACE_KINDS);
+    const bool is_seen = !strcmp(jr_text(object, "evidence"), claim_evidence_id(CLAIM_SEEN));
+    race->evidence = is_seen ? CLAIM_SEEN : CLAIM_POSSIBLE;
+    text_copy(jr_text(object, "variable"), race->variable, sizeof race->variable);
     stack_read(json_object_get(object, "early"), &race->early);
     stack_read(json_object_get(object, "late"), &race->late);
     race->gap_ns = number_get(object, "gap_ns");

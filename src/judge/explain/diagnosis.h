@@ -3,6 +3,7 @@
 #ifndef DRD_EXPLAIN_DIAGNOSIS_H
 #define DRD_EXPLAIN_DIAGNOSIS_H
 
+#include "explain/claim.h"
 #include "store/store.h"
 #include "replay/frames.h"
 #include "trace/schedule.h"
@@ -12,13 +13,16 @@
 #define DIAGNOSIS_FRAMES 6
 #define DIAGNOSIS_DELAYS 3
 #define DIAGNOSIS_SITES 3
+#define DIAGNOSIS_VARIABLE 48
 
 struct diagnosis_frame {
     char function[128];
-    char file[SCHEDULE_PLACE]; /* its base name */
-    unsigned line;             /* 0: the frame is not known */
-    bool is_dependency;        /* its file is in a module or crate that the project depends on */
-    char path[256];            /* of the file, as the compiler was told */
+    char file[SCHEDULE_PLACE];       /* its base name */
+    unsigned line;                   /* 0: the frame is not known */
+    bool is_dependency;              /* its file is in a module or crate that the project depends on */
+    bool is_helper;                  /* it is a logger, a mock or the like, so the line of its caller says more */
+    char path[256];                  /* of the file, as the compiler was told */
+    char short_path[SCHEDULE_PLACE]; /* "other/node.go" if another file has the same base name; otherwise "" */
 };
 
 /* Frames of the program's own code, innermost first. A deep stack lacks those before the last one. */
@@ -35,7 +39,7 @@ struct diagnosis_count {
 
 enum diagnosis_factor { FACTOR_SCHEDULE, FACTOR_RANDOM, FACTOR_CLOCK, FACTORS };
 
-/* A delay without which the failure did not happen. */
+/* A delay that remained when the run was reduced. */
 struct diagnosis_delay {
     char place[SCHEDULE_PLACE]; /* FILE:LINE, or the name of a call */
     uint32_t process;
@@ -43,12 +47,15 @@ struct diagnosis_delay {
     uint64_t ns;
     struct diagnosis_stack stack;
     struct diagnosis_frame test_from, test_to; /* where the test was when the delay began and ended */
+    struct diagnosis_count without;            /* reruns without this delay */
 };
 
 /* The last line of the test before which a wait makes it pass. */
 struct diagnosis_wait {
     unsigned lines_tried;
+    bool is_exhaustive;           /* The test failed with a wait at each line that it ran from the first delay on. */
     struct diagnosis_stack stack; /* no frames: no wait helped */
+    bool is_during_delay;         /* The test reached the line after delay[0] had begun. */
     uint64_t ns;
     struct diagnosis_count with, without;
 };
@@ -57,6 +64,7 @@ struct diagnosis_wait {
 struct diagnosis_never {
     struct diagnosis_frame frame;
     uint64_t ns;
+    bool is_awaited; /* The wait ends earlier in a run that passes. Otherwise the test may only let time go by. */
 };
 
 enum diagnosis_race_kind {
@@ -71,7 +79,9 @@ enum diagnosis_race_kind {
 /* Two accesses to the same memory. */
 struct diagnosis_race {
     enum diagnosis_race_kind kind;
+    enum claim_evidence evidence; /* seen: the change that makes the test pass reverses the two accesses */
     struct diagnosis_stack early, late;
+    char variable[DIAGNOSIS_VARIABLE]; /* as the line that changes it has it; "": not known */
     uint64_t gap_ns;
     bool is_update;         /* RACE_READ_TOO_EARLY: the test also changes the value */
     uint32_t before, after; /* the value, if it is a small number; otherwise they are equal */
@@ -112,6 +122,9 @@ struct diagnosis {
     struct diagnosis_count factor[FACTORS];         /* reruns in which only this factor was different */
     struct diagnosis_delay delay[DIAGNOSIS_DELAYS]; /* the longest first */
     size_t delays;
+    size_t more_delays; /* that the plan has besides */
+    /* Another task ran this line during delay[0]. It is the delayed line, or the line of HOLDS_OTHER_FACT. */
+    struct diagnosis_stack overtaker;
     uint64_t survives_ns, fails_ns; /* of delay[0]: the longest that passed and the shortest that failed; or both 0 */
     struct diagnosis_wait wait;
     struct diagnosis_never never;
@@ -124,9 +137,19 @@ bool diagnosis_is_same_line(const struct diagnosis_frame *a, const struct diagno
 
 /* Whether the reruns have found more than the delays. */
 bool diagnosis_has_cause(const struct diagnosis *d);
-/* The first frame that is not in a dependency; 0 if all are. */
+/* The first frame that is neither in a dependency nor in a helper; or else the first that is not in a dependency; or 0.
+ */
 size_t diagnosis_users_frame(const struct diagnosis_stack *s);
+/* RACE_READ_TOO_EARLY: the line of the read in the function in which a wait helped. */
+const struct diagnosis_frame *diagnosis_reading_line(const struct diagnosis *d);
+const char *diagnosis_file(const struct diagnosis_frame *f); /* the name to show */
 struct replay_frame diagnosis_place(const struct diagnosis_frame *f);
+
+enum claim_evidence diagnosis_delay_evidence(const struct diagnosis *d, size_t index);
+enum claim_evidence diagnosis_wait_evidence(const struct diagnosis_wait *w);
+enum claim_evidence diagnosis_timer_evidence(const struct diagnosis_timer *t);
+/* This is about the lines. That the input itself matters is always proved. */
+enum claim_evidence diagnosis_input_evidence(const struct diagnosis_input *input);
 
 /* False if the run has none. */
 bool diagnosis_load(struct store *s, struct diagnosis *d);

@@ -1,20 +1,14 @@
-/* The words for a diagnosis. They report what the reruns showed, and blame neither the test nor the code under test. */
+/* The words for a diagnosis. They report what the reruns showed, and blame neither the test nor the code under test.
+ * The sentence that completes a claim ends with its evidence. */
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdlib.h>
 
 #include "explain/account.h"
-#include "explain/diagnosis.h"
+#include "explain/diagnosis_words.h"
 #include "explain/explain.h"
 #include "util/alloc.h"
 #include "util/text.h"
-
-#define BUSY_MACHINE_NS 10000000u /* A scheduler delays a thread this long only under load. */
-
-/* Returned by value, so that a sentence can use several. */
-struct words {
-    char text[400];
-};
 
 __attribute__((format(printf, 3, 4))) static void say(struct account *a, enum section section, const char *format, ...)
 {
@@ -27,50 +21,9 @@ __attribute__((format(printf, 3, 4))) static void say(struct account *a, enum se
     va_end(arguments);
 }
 
-/* Two or three digits: the figures come from a bisection. */
-static struct words duration(uint64_t ns)
+static struct wording frame_name(const struct diagnosis *d, const struct diagnosis_frame *f)
 {
-    struct words w;
-    text_short_duration(ns, w.text);
-    return w;
-}
-
-/* Go's names begin with the package's path, which the file's name makes unnecessary. */
-static struct function_name function_name(const struct diagnosis *d, const char *function)
-{
-    struct function_name name;
-    if (!d->is_go) {
-        text_copy(*function ? function : "a function", name.text, sizeof name.text);
-        return name;
-    }
-
-    const struct function_name with_package = verdict_go_name(function);
-    const char *dot = strchr(with_package.text, '.');
-    text_copy(dot ? dot + 1 : with_package.text, name.text, sizeof name.text);
-    return name;
-}
-
-/* "line 72" in the file that the failure names, otherwise "store.go:72". */
-static struct words line_name(const struct account *a, const struct diagnosis_frame *f)
-{
-    struct words w;
-    if (a->item && a->item->test[0] && !strcmp(text_base_name(a->item->file), f->file))
-        snprintf(w.text, sizeof w.text, "line %u", f->line);
-    else
-        snprintf(w.text, sizeof w.text, "%s:%u", f->file, f->line);
-    return w;
-}
-
-static struct words frame_name(const struct diagnosis *d, const struct diagnosis_frame *f)
-{
-    struct words w;
-    snprintf(w.text, sizeof w.text, "%s (%s:%u)", function_name(d, f->function).text, f->file, f->line);
-    return w;
-}
-
-static const char *tester(const struct account *a)
-{
-    return !a->item || a->item->test[0] ? "the test" : "the program";
+    return wording_of("%s (%s:%u)", wording_function(d, f->function).text, diagnosis_file(f), f->line);
 }
 
 static void source_tell(struct account *a, enum excerpt_role role, const struct diagnosis_frame *f, uint64_t task)
@@ -85,74 +38,78 @@ static bool is_closure(const struct diagnosis_frame *f)
     return strstr(f->function, ".func") || strstr(f->function, "-range") || strstr(f->function, "{{closure}}");
 }
 
-/* The innermost line, its first caller in the user's code, and the outermost function, which says what thread it is. */
-static void stack_tell(struct account *a, const struct diagnosis *d, enum excerpt_role role,
-                       const struct diagnosis_stack *s)
+/* The stack without the frames of dependencies and helpers that the project's code has called. */
+static struct diagnosis_stack users_part(const struct diagnosis_stack *whole)
 {
-    size_t caller = 1;
-    source_tell(a, role, &s->frame[0], s->task);
-    while (caller < s->frames && s->frame[caller].is_dependency)
-        caller++;
-    if (caller >= s->frames)
-        caller = 1;
-    if (caller >= s->frames)
-        return;
-
-    size_t outermost = s->frames - 1;
-    while (outermost > caller && is_closure(&s->frame[outermost]) && !s->test.line)
-        outermost--;
-    const struct diagnosis_frame *f = &s->frame[caller];
-    if (outermost == caller)
-        say(a, SECTION_CONTINUED, "called by %s", frame_name(d, f).text);
-    else if (s->test.line)
-        say(a, SECTION_CONTINUED, "called by %s, from %s", frame_name(d, f).text, line_name(a, &s->test).text);
-    else
-        say(a, SECTION_CONTINUED, "called by %s, from %s", frame_name(d, f).text,
-            function_name(d, s->frame[outermost].function).text);
-    source_tell(a, EXCERPT_CALLER, f, 0);
+    const size_t first = diagnosis_users_frame(whole);
+    struct diagnosis_stack s = *whole;
+    s.frames -= first;
+    memmove(s.frame, s.frame + first, s.frames * sizeof *s.frame);
+    return s;
 }
 
-/* Drops the frames of dependencies that the user's code has called, and names the function that it called. */
-static struct words users_part(const struct diagnosis *d, struct diagnosis_stack *s)
+/* The project's frame, and the function that it called if the stack begins further in. */
+static struct wording stack_name(const struct diagnosis *d, const struct diagnosis_stack *s)
 {
     const size_t first = diagnosis_users_frame(s);
     if (!first)
         return frame_name(d, &s->frame[0]);
+    return wording_of("%s, inside %s", frame_name(d, &s->frame[first]).text,
+                      wording_function(d, s->frame[first - 1].function).text);
+}
 
-    struct words w;
-    snprintf(w.text, sizeof w.text, "%.250s, inside %s", frame_name(d, &s->frame[first]).text,
-             function_name(d, s->frame[first - 1].function).text);
-    s->frames -= first;
-    memmove(s->frame, s->frame + first, s->frames * sizeof *s->frame);
-    return w;
+/* The project's line, its first caller in the project, and the outermost function, which says what thread it is. */
+static void stack_tell(struct account *a, const struct diagnosis *d, enum excerpt_role role,
+                       const struct diagnosis_stack *whole)
+{
+    const struct diagnosis_stack s = users_part(whole);
+    size_t caller = 1;
+    source_tell(a, role, &s.frame[0], s.task);
+    while (caller < s.frames && s.frame[caller].is_dependency)
+        caller++;
+    if (caller >= s.frames)
+        caller = 1;
+    if (caller >= s.frames)
+        return;
+
+    size_t outermost = s.frames - 1;
+    while (outermost > caller && is_closure(&s.frame[outermost]) && !s.test.line)
+        outermost--;
+    const struct diagnosis_frame *f = &s.frame[caller];
+    if (outermost == caller)
+        say(a, SECTION_CONTINUED, "called by %s", frame_name(d, f).text);
+    else
+        say(a, SECTION_CONTINUED, "called by %s, from %s", frame_name(d, f).text,
+            s.test.line ? wording_line(a, &s.test).text : wording_function(d, s.frame[outermost].function).text);
+    source_tell(a, EXCERPT_CALLER, f, 0);
 }
 
 /* ---- the cause ---- */
 
 /* One side of a race. If both are in the same function, only their tasks tell them apart. */
-static struct words side_name(const struct diagnosis *d, const struct diagnosis_race *r,
-                              const struct diagnosis_stack *s)
+static struct wording side_name(const struct diagnosis *d, const struct diagnosis_race *r,
+                                const struct diagnosis_stack *s)
 {
-    const struct words name = frame_name(d, &s->frame[0]);
-    struct words w;
-    if (!s->task || strcmp(r->early.frame[0].function, r->late.frame[0].function) != 0)
+    const struct wording name = frame_name(d, &s->frame[diagnosis_users_frame(s)]);
+    const char *early = r->early.frame[diagnosis_users_frame(&r->early)].function;
+    const char *late = r->late.frame[diagnosis_users_frame(&r->late)].function;
+    if (!s->task || strcmp(early, late) != 0)
         return name;
-    snprintf(w.text, sizeof w.text, "%s %" PRIu64 " in %.350s", d->is_go ? "Goroutine" : "Thread", s->task - !d->is_go,
-             name.text);
-    return w;
+    return wording_of("%s %" PRIu64 " in %s", d->is_go ? "Goroutine" : "Thread", s->task - !d->is_go, name.text);
 }
 
 /* The number may be a part of something, such as a length. So it is shown only if the line has no named values. */
-static struct words change_words(struct account *a, const struct diagnosis_race *r, enum excerpt_role role)
+static struct wording change_words(struct account *a, const struct diagnosis_race *r, enum excerpt_role role)
 {
     const struct diagnosis_stack *writer = role == EXCERPT_EARLY ? &r->early : &r->late;
-    const struct replay_frame place = diagnosis_place(writer->frame);
+    const struct replay_frame place = diagnosis_place(&writer->frame[diagnosis_users_frame(writer)]);
     const struct excerpt *x = excerpts_want(a->excerpts, role, &place, &(struct excerpt_visit){.task = writer->task});
-    struct words w = {""};
+    struct wording w = {""};
     for (size_t i = 0; x && i < x->lines; i++)
         if (x->line[i].values)
             return w;
-    if (r->before != r->after)
+    const bool is_channel = strstr(excerpt_text(x), "<-") != NULL; /* The number is one of the runtime's. */
+    if (r->before != r->after && !is_channel)
         snprintf(w.text, sizeof w.text, " (from %u to %u)", r->before, r->after);
     return w;
 }
@@ -160,22 +117,17 @@ static struct words change_words(struct account *a, const struct diagnosis_race 
 static void early_read_tell(struct account *a, const struct diagnosis *d)
 {
     const struct diagnosis_race *r = &d->race;
-    const struct diagnosis_frame *read = &r->early.frame[0];
-    const struct diagnosis_frame *test = r->early.test.line ? &r->early.test : read;
-    const char *verb = r->is_update ? "used" : "read";
-    for (size_t i = r->early.frames; i--;) /* The function in which the wait helped may be a helper. */
-        if (!strcmp(r->early.frame[i].function, d->wait.stack.frame[0].function))
-            test = &r->early.frame[i];
-    if (diagnosis_is_same_line(test, read))
-        say(a, SECTION_TOO_EARLY, "At %s, %s %s a value.", line_name(a, test).text, tester(a), verb);
-    else
-        say(a, SECTION_TOO_EARLY, "At %s, %s %s a value in %s.", line_name(a, test).text, tester(a), verb,
-            frame_name(d, read).text);
-    if (!diagnosis_is_same_line(test, read))
+    const struct diagnosis_frame *read = &r->early.frame[diagnosis_users_frame(&r->early)];
+    const struct diagnosis_frame *test = diagnosis_reading_line(d);
+    const bool is_in_call = !diagnosis_is_same_line(test, read);
+    say(a, SECTION_TOO_EARLY, "At %s, %s %s %s%s%s.", wording_line(a, test).text, wording_tester(a),
+        r->is_update ? "used" : "read", wording_variable(r), is_in_call ? " in " : "",
+        is_in_call ? frame_name(d, read).text : "");
+    if (is_in_call)
         source_tell(a, EXCERPT_CALLER, test, 0);
     source_tell(a, EXCERPT_EARLY, read, r->early.task);
-    say(a, SECTION_LATER, "%s changed it %s later%s.", side_name(d, r, &r->late).text, duration(r->gap_ns).text,
-        change_words(a, r, EXCERPT_LATE).text);
+    say(a, SECTION_LATER, "%s changed it %s later%s. (%s)", side_name(d, r, &r->late).text,
+        wording_duration(r->gap_ns).text, change_words(a, r, EXCERPT_LATE).text, claim_evidence_id(r->evidence));
     stack_tell(a, d, EXCERPT_LATE, &r->late);
 }
 
@@ -183,52 +135,54 @@ static void order_tell(struct account *a, const struct diagnosis *d)
 {
     const struct diagnosis_race *r = &d->race;
     const bool is_write = r->kind == RACE_LATE_WRITE;
-    say(a, SECTION_ORDER, "%s %s a value during the delay%s.", side_name(d, r, &r->early).text,
-        is_write ? "used" : "changed", is_write ? "" : change_words(a, r, EXCERPT_EARLY).text);
+    say(a, SECTION_ORDER, "%s %s %s during the delay%s.", side_name(d, r, &r->early).text,
+        is_write ? "used" : "changed", wording_variable(r), is_write ? "" : change_words(a, r, EXCERPT_EARLY).text);
     stack_tell(a, d, EXCERPT_EARLY, &r->early);
-    say(a, SECTION_LATER, "%s %s it %s later%s.", side_name(d, r, &r->late).text, is_write ? "changed" : "read",
-        duration(r->gap_ns).text, is_write ? change_words(a, r, EXCERPT_LATE).text : "");
+    say(a, SECTION_LATER, "%s %s it %s later%s. (%s)", side_name(d, r, &r->late).text, is_write ? "changed" : "read",
+        wording_duration(r->gap_ns).text, is_write ? change_words(a, r, EXCERPT_LATE).text : "",
+        claim_evidence_id(r->evidence));
     stack_tell(a, d, EXCERPT_LATE, &r->late);
 }
 
 static void stale_tell(struct account *a, const struct diagnosis *d)
 {
     const struct diagnosis_race *r = &d->stale;
-    say(a, SECTION_STALE, "%s read a value before the delay.", side_name(d, r, &r->early).text);
-    source_tell(a, EXCERPT_STALE, &r->early.frame[0], r->early.task);
-    say(a, SECTION_CONTINUED, "%s changed it during the delay%s.", side_name(d, r, &r->late).text,
-        change_words(a, r, EXCERPT_CHANGE).text);
+    say(a, SECTION_STALE, "%s read %s before the delay.", side_name(d, r, &r->early).text, wording_variable(r));
+    source_tell(a, EXCERPT_STALE, &r->early.frame[diagnosis_users_frame(&r->early)], r->early.task);
+    say(a, SECTION_CONTINUED, "%s changed it during the delay%s. (%s)", side_name(d, r, &r->late).text,
+        change_words(a, r, EXCERPT_CHANGE).text, claim_evidence_id(r->evidence));
     stack_tell(a, d, EXCERPT_CHANGE, &r->late);
 }
 
 static void timer_tell(struct account *a, const struct diagnosis *d)
 {
     const struct diagnosis_timer *t = &d->timer;
-    struct diagnosis_stack stack = t->stack;
-    say(a, SECTION_TIMER, "A %s of %s %sended too soon, in %s.", t->is_sleep ? "sleep" : "timer", duration(t->ns).text,
-        t->longer_ns ? "" : "probably ", users_part(d, &stack).text);
-    stack_tell(a, d, EXCERPT_TIMER, &stack);
+    say(a, SECTION_TIMER, "A %s of %s %sended too soon, in %s. (%s)", t->is_sleep ? "sleep" : "timer",
+        wording_duration(t->ns).text, t->longer_ns ? "" : "may have ", stack_name(d, &t->stack).text,
+        claim_evidence_id(diagnosis_timer_evidence(t)));
+    stack_tell(a, d, EXCERPT_TIMER, &t->stack);
     if (*t->runs)
-        say(a, SECTION_CONTINUED, "It ran %s.", function_name(d, t->runs).text);
+        say(a, SECTION_CONTINUED, "It ran %s.", wording_function(d, t->runs).text);
     if (!t->longer_ns)
         say(a, SECTION_CONTINUED,
-            "The failure begins with the delay that lets it expire. But making only it longer did not help.");
+            "It ends when the shortest delay that fails does. No rerun showed that a longer one helps.");
 }
 
 static void input_tell(struct account *a, const struct diagnosis *d)
 {
     static const char *const headline[INPUT_KINDS] = {
         [INPUT_RANDOM_BYTES] = "The failure depends on the random bytes that this line drew:",
-        [INPUT_RANDOM_SEED] = "The failure depends on the random bytes that the process got at its start.",
+        [INPUT_RANDOM_SEED] = "The failure depends on random bytes. DRD did not find the line that uses them.",
         [INPUT_MATH_RAND] = "The failure depends on Go's random seed, probably through math/rand here:",
         [INPUT_MAP_ORDER] = "The failure depends on Go's random seed, probably through a map's order here:",
         [INPUT_SELECT] = "The failure depends on Go's random seed, probably through a select here:",
         [INPUT_CLOCK] = "The failure depends on the time of day that was read here:",
         [INPUT_FULL_SECOND] = "A full second began between these two reads of the clock:",
     };
-    say(a, d->input.kind >= INPUT_CLOCK ? SECTION_CLOCK : SECTION_RANDOM, "%s", headline[d->input.kind]);
+    say(a, d->input.kind >= INPUT_CLOCK ? SECTION_CLOCK : SECTION_RANDOM, "%s (%s)", headline[d->input.kind],
+        claim_evidence_id(diagnosis_input_evidence(&d->input)));
     for (const struct diagnosis_stack *s = d->input.site; s < d->input.site + d->input.sites; s++) {
-        say(a, SECTION_CONTINUED, "%s", frame_name(d, &s->frame[0]).text);
+        say(a, SECTION_CONTINUED, "%s", stack_name(d, s).text);
         stack_tell(a, d, EXCERPT_INPUT, s);
     }
 }
@@ -237,18 +191,26 @@ static void wait_tell(struct account *a, const struct diagnosis *d)
 {
     const struct diagnosis_wait *w = &d->wait;
     const struct diagnosis_frame *at = &w->stack.frame[0];
+    const enum claim_evidence evidence = diagnosis_wait_evidence(w);
     const bool is_in_helper = w->stack.test.line && !diagnosis_is_same_line(&w->stack.test, at);
     if (is_in_helper)
-        say(a, SECTION_PASSES, "if %s waits before %s:%u, in the call at %s.", tester(a), at->file, at->line,
-            line_name(a, &w->stack.test).text);
+        say(a, SECTION_PASSES, "if %s waits before %s:%u, in the call at %s. (%s)", wording_tester(a),
+            diagnosis_file(at), at->line, wording_line(a, &w->stack.test).text, claim_evidence_id(evidence));
     else
-        say(a, SECTION_PASSES, "if %s waits before %s.", tester(a), line_name(a, at).text);
-    if (d->race.kind != RACE_READ_TOO_EARLY || !diagnosis_is_same_line(&d->race.early.test, at))
+        say(a, SECTION_PASSES, "if %s waits before %s. (%s)", wording_tester(a), wording_line(a, at).text,
+            claim_evidence_id(evidence));
+    if (d->race.kind != RACE_READ_TOO_EARLY || !diagnosis_is_same_line(diagnosis_reading_line(d), at))
         source_tell(a, EXCERPT_WAIT, at, 0);
 
-    const bool may_be_chance = w->without.runs && w->without.passed + 1 >= w->without.runs;
     say(a, SECTION_CONTINUED, "%u of %u reruns passed with the wait, and %u of %u without it%s.", w->with.passed,
-        w->with.runs, w->without.passed, w->without.runs, may_be_chance ? ", so this may be chance" : "");
+        w->with.runs, w->without.passed, w->without.runs, evidence == CLAIM_POSSIBLE ? ", so this may be chance" : "");
+}
+
+/* A longer sleep of the test is a wait too, at a visit that the search for a wait may not have tried. */
+static bool has_no_wait(const struct diagnosis *d)
+{
+    const bool has_longer_sleep = d->timer.longer_ns && d->timer.is_sleep && d->timer.stack.test.line;
+    return d->wait.is_exhaustive && !d->wait.stack.frames && !has_longer_sleep && !d->input.kind;
 }
 
 static void passes_tell(struct account *a, const struct diagnosis *d)
@@ -260,11 +222,12 @@ static void passes_tell(struct account *a, const struct diagnosis *d)
     if (has_timer)
         say(a, has_wait ? SECTION_CONTINUED : SECTION_PASSES, "%s that %s lasts %s.",
             has_wait ? "It also passes if" : "if", d->timer.is_sleep ? "sleep" : "timer",
-            duration(d->timer.longer_ns).text);
+            wording_duration(d->timer.longer_ns).text);
     if (has_wait || has_timer)
         say(a, SECTION_CONTINUED, "Such a change can also hide a bug in the code under test.");
-    if (!has_wait && d->wait.lines_tried && !d->input.kind)
-        say(a, SECTION_NO_WAIT, "A wait did not help before any of %u lines of %s.", d->wait.lines_tried, tester(a));
+    if (has_no_wait(d))
+        say(a, SECTION_NO_WAIT, "A wait of %s did not help before any of the last %u lines of %s.",
+            wording_duration(d->wait.ns).text, d->wait.lines_tried, wording_tester(a));
 }
 
 void diagnosis_tell_cause(struct account *a, const struct diagnosis *d)
@@ -272,9 +235,9 @@ void diagnosis_tell_cause(struct account *a, const struct diagnosis *d)
     if (d->input.kind)
         input_tell(a, d);
     const bool has_deadlock = a->verdict && hangs_event(a->verdict->hangs);
-    if (d->never.ns && !has_deadlock)
-        say(a, SECTION_NEVER, "What %s waits for at %s does not come, even in %s more.", tester(a),
-            line_name(a, &d->never.frame).text, duration(d->never.ns).text);
+    if (d->never.ns && d->never.is_awaited && !has_deadlock)
+        say(a, SECTION_NEVER, "What %s waits for at %s did not come, even in %s more.", wording_tester(a),
+            wording_line(a, &d->never.frame).text, wording_duration(d->never.ns).text);
     const bool is_timer_first = d->timer.stack.frames && !d->wait.stack.frames;
     if (is_timer_first)
         timer_tell(a, d);
@@ -292,28 +255,32 @@ void diagnosis_tell_cause(struct account *a, const struct diagnosis *d)
 
 /* ---- delays and factors ---- */
 
-static void delay_tell(struct account *a, const struct diagnosis *d, const struct diagnosis_delay *delay)
+static void delay_tell(struct account *a, const struct diagnosis *d, size_t index)
 {
-    struct diagnosis_stack stack = delay->stack;
-    const struct diagnosis_stack *s = &stack;
+    const struct diagnosis_delay *delay = &d->delay[index];
+    const struct diagnosis_stack *s = &delay->stack;
+    const struct wording who = s->test.line ? wording_of("%s itself", wording_tester(a))
+                                            : wording_of("a %s", d->is_go ? "goroutine" : "thread");
+    const struct wording where =
+        s->frames ? wording_of("in %s", stack_name(d, s).text) : wording_hold_place(delay->place);
+    say(a, SECTION_CONTINUED, "The reruns delayed %s for %s, %s. (%s)", who.text, wording_duration(delay->ns).text,
+        where.text, claim_evidence_id(diagnosis_delay_evidence(d, index)));
     if (!s->frames)
         return;
-    const struct words where = users_part(d, &stack);
-    if (s->test.line)
-        say(a, SECTION_CONTINUED, "The reruns delayed %s itself for %s, in %s.", tester(a), duration(delay->ns).text,
-            where.text);
-    else
-        say(a, SECTION_CONTINUED, "The reruns delayed a %s for %s, in %s.", d->is_go ? "goroutine" : "thread",
-            duration(delay->ns).text, where.text);
-    stack_tell(a, d, EXCERPT_DELAY, s);
 
+    stack_tell(a, d, EXCERPT_DELAY, s);
+    if (!index && d->overtaker.frames && d->race.evidence != CLAIM_SEEN && !d->stale.kind && !d->timer.stack.frames) {
+        say(a, SECTION_CONTINUED, "Meanwhile another %s ran %s.", d->is_go ? "goroutine" : "thread",
+            stack_name(d, &d->overtaker).text);
+        source_tell(a, EXCERPT_EARLY, &d->overtaker.frame[diagnosis_users_frame(&d->overtaker)], d->overtaker.task);
+    }
     if (s->test.line || !delay->test_to.line)
         return;
     if (!delay->test_from.line || diagnosis_is_same_line(&delay->test_from, &delay->test_to))
-        say(a, SECTION_CONTINUED, "Meanwhile %s was at %s.", tester(a), line_name(a, &delay->test_to).text);
+        say(a, SECTION_CONTINUED, "Meanwhile %s was at %s.", wording_tester(a), wording_line(a, &delay->test_to).text);
     else
-        say(a, SECTION_CONTINUED, "Meanwhile %s went from %s to %s.", tester(a), line_name(a, &delay->test_from).text,
-            line_name(a, &delay->test_to).text);
+        say(a, SECTION_CONTINUED, "Meanwhile %s went from %s to %s.", wording_tester(a),
+            wording_line(a, &delay->test_from).text, wording_line(a, &delay->test_to).text);
 }
 
 /* Whether delay_tell would print the same for both, apart from their lengths. */
@@ -330,15 +297,24 @@ static bool is_same_delay(const struct diagnosis_delay *a, const struct diagnosi
 
 static void threshold_tell(struct account *a, const struct diagnosis *d)
 {
-    const char *which = d->delays > 1 ? "at the first place" : "there";
+    const struct wording place = wording_hold_place(d->delay[0].place);
+    const char *which = d->delays > 1 ? place.text : "there";
     if (d->survives_ns)
-        say(a, SECTION_CONTINUED, "It passes with a delay of %s %s, and fails with %s.", duration(d->survives_ns).text,
-            which, duration(d->fails_ns).text);
+        say(a, SECTION_CONTINUED, "It passes with a delay of %s %s, and fails with %s.",
+            wording_duration(d->survives_ns).text, which, wording_duration(d->fails_ns).text);
     else
-        say(a, SECTION_CONTINUED, "Even a delay of %s %s is enough.", duration(d->fails_ns).text, which);
-    if (d->survives_ns >= BUSY_MACHINE_NS)
-        say(a, SECTION_CONTINUED, "So the failure needs a slow or busy machine%s.",
+        say(a, SECTION_CONTINUED, "Even a delay of %s %s is enough.", wording_duration(d->fails_ns).text, which);
+    if (d->survives_ns >= DIAGNOSIS_BUSY_NS)
+        say(a, SECTION_CONTINUED, "Such a delay needs a slow or busy machine%s.",
             d->is_from_recording ? ", or DRD's own cost while recording" : "");
+}
+
+static enum section reruns_section(const struct account *a)
+{
+    for (size_t i = 0; i < a->lines; i++)
+        if (a->line[i].section == SECTION_RERUNS)
+            return SECTION_CONTINUED;
+    return SECTION_RERUNS;
 }
 
 static void factors_tell(struct account *a, const struct diagnosis *d)
@@ -356,34 +332,41 @@ static void factors_tell(struct account *a, const struct diagnosis *d)
     }
 
     if (all.passed)
-        say(a, SECTION_RERUNS, "Passed%s: %s.", d->delays ? " despite the delay" : "", text);
-    else if (all.runs && d->delays)
-        say(a, SECTION_RERUNS,
-            "The delay decides: all %u reruns with another schedule, other random bytes or another time of "
-            "day failed too.",
-            all.runs);
+        say(a, reruns_section(a), "Passed%s: %s.", d->delays ? " despite the delay" : "", text);
     else if (all.runs)
-        say(a, SECTION_RERUNS,
-            "All %u reruns with another schedule, other random bytes or another time of day failed too. "
-            "In the simulator this failure is not flaky.",
-            all.runs);
+        say(a, reruns_section(a),
+            "%s %u reruns with another schedule, other random bytes or another time of day failed too.",
+            d->delays && diagnosis_delay_evidence(d, 0) == CLAIM_PROVED ? "The delay decides: all" : "All", all.runs);
+}
+
+/* Experiments that did not make the test pass, but that rule nothing out. */
+static void attempts_tell(struct account *a, const struct diagnosis *d)
+{
+    if (d->never.ns && !d->never.is_awaited)
+        say(a, reruns_section(a), "It also failed when %s lasted %s longer.", wording_line(a, &d->never.frame).text,
+            wording_duration(d->never.ns).text);
+    if (d->wait.lines_tried && !d->wait.is_exhaustive && !diagnosis_has_cause(d))
+        say(a, reruns_section(a), "Waits before %u lines of %s did not cure it, but a wait may still be missing.",
+            d->wait.lines_tried, wording_tester(a));
     if (d->is_from_recording)
-        say(a, used ? SECTION_CONTINUED : SECTION_RERUNS, "This run repeats a recorded failure in the simulator.");
+        say(a, reruns_section(a), "This run repeats a recorded failure in the simulator.");
     if (!d->is_complete)
-        say(a, used ? SECTION_CONTINUED : SECTION_RERUNS, "drd shrink was stopped before it had run all experiments.");
+        say(a, reruns_section(a), "drd shrink was stopped before it had run all experiments.");
 }
 
 void diagnosis_tell_delays(struct account *a, const struct diagnosis *d)
 {
     for (size_t i = 0; i < d->delays; i++) {
         if (i && is_same_delay(&d->delay[i - 1], &d->delay[i]))
-            say(a, SECTION_CONTINUED, "They delayed it once more at that line, for %s.", duration(d->delay[i].ns).text);
+            say(a, SECTION_CONTINUED, "They delayed it once more at that line, for %s.",
+                wording_duration(d->delay[i].ns).text);
         else
-            delay_tell(a, d, &d->delay[i]);
+            delay_tell(a, d, i);
     }
     if (d->fails_ns)
         threshold_tell(a, d);
     factors_tell(a, d);
+    attempts_tell(a, d);
 }
 
 void diagnosis_want_excerpts(const struct diagnosis *d, struct excerpts *all)

@@ -5,7 +5,7 @@
 
 #include "explain/account.h"
 #include "explain/conclusion.h"
-#include "explain/diagnosis.h"
+#include "explain/diagnosis_words.h"
 #include "trace/delay.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -117,16 +117,17 @@ static void summarize(struct account *a, const struct conclusion *c, const struc
     struct account_holds *h = &a->holds;
     size_t count;
     struct run_hold *hold = holds_read(run->store, &count);
-    uint64_t failed = UINT64_MAX;
+    struct flow_at failed = c->moment.at;
     h->are_needed = count && store_fact(run->store, HOLDS_NEEDED_FACT, NULL, 0);
-    if (count && a->item && a->item->message[0] && !h->are_needed)
-        stream_time(run->store, a->item->process, a->item->event, &failed, NULL);
+    if (count && !failed.process && a->item && a->item->message[0]) {
+        failed = (struct flow_at){.process = a->item->process, .sequence = a->item->event, .time = UINT64_MAX};
+        stream_time(run->store, failed.process, failed.sequence, &failed.time, NULL);
+    }
 
     for (size_t i = count; i--;) {
         const bool is_later =
-            hold[i].time > failed ||
-            (failed != UINT64_MAX && hold[i].hold.process == a->item->process && hold[i].event > a->item->event);
-        if (is_later)
+            hold[i].hold.process == failed.process ? hold[i].event >= failed.sequence : hold[i].time > failed.time;
+        if (is_later && failed.process && !h->are_needed)
             continue;
         h->count++;
         if (hold[i].ns > h->longest)
@@ -160,22 +161,13 @@ static struct account_line *line_add(struct account *a, enum section section, co
     return l;
 }
 
-/* A place is FILE:LINE, a system call, or a lock function with its caller after '<'. */
-static void place_print(const char *place, FILE *out)
-{
-    if (strchr(place, ':'))
-        fprintf(out, "at %s", place);
-    else
-        fprintf(out, "before %.*s()", (int)strcspn(place, "<"), place);
-}
-
 static char *places_text(const struct run_hold *hold, size_t count)
 {
     char *text = NULL;
     size_t size;
     FILE *out = xopen_memstream(&text, &size);
     for (size_t i = count; i--;) {
-        place_print(hold[i].place, out);
+        fputs(wording_hold_place(hold[i].place).text, out);
         fputs(i ? " and " : "", out);
     }
     fclose(out);
@@ -200,10 +192,8 @@ static void last_tell(struct account *a)
     else
         SAY(a, SECTION_HOLDS, "", "DRD delayed threads %zu times before the failure. The last places:", h->count);
     for (size_t i = h->lasts; i--;) {
-        char *place = places_text(&h->last[i], 1);
-        SAY(a, SECTION_CONTINUED, h->event[i], "%s, for %s", place,
+        SAY(a, SECTION_CONTINUED, h->event[i], "%s, for %s", wording_hold_place(h->last[i].place).text,
             text_duration(h->last[i].ns, length, sizeof length));
-        free(place);
     }
 }
 
@@ -220,7 +210,7 @@ void holds_tell(struct account *a, const struct conclusion *c, const struct conc
     else
         last_tell(a);
     if (!a->diagnosis && !h->are_needed)
-        SAY(a, SECTION_CONTINUED, "", "drd shrink finds the delay that matters, and why it does.");
+        SAY(a, SECTION_CONTINUED, "", "These are only possible causes. drd shrink tests which of them matter.");
     if (a->diagnosis && a->diagnosis->fails_ns) /* The diagnosis tells how long a delay has to be. */
         return;
     if (h->may_cause_timeout)
@@ -240,6 +230,7 @@ void holds_json(const struct account_holds *h, struct json_writer *j)
     jw_put_uint(j, "count", h->count);
     jw_put_uint(j, "longest_ns", h->longest);
     jw_put_bool(j, "needed", h->are_needed);
+    jw_put_string(j, "evidence", claim_evidence_id(h->are_needed ? CLAIM_PROVED : CLAIM_POSSIBLE));
     jw_put_bool(j, "may_cause_timeout", h->may_cause_timeout);
     jw_put_text(j, "other", h->other);
     jw_put_array(j, "last");

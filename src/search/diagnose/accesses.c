@@ -46,13 +46,21 @@ void accesses_fini(struct accesses *a)
 
 static bool is_followed(const struct follower *f, uint64_t address)
 {
-    static const char *const containers[] = {"runtime.map",       "internal/runtime/maps.",
-                                             "runtime.chansend",  "runtime.chanrecv",
-                                             "runtime.selectnb",  "runtime.selectgo",
-                                             "runtime.closechan", "sync/atomic.",
-                                             "sync.(*Map)",       "container/",
-                                             "slices.",           "maps.",
-                                             "bytes.(*Buffer)",   NULL};
+    static const char *const containers[] = {"runtime.map",
+                                             "internal/runtime/maps.",
+                                             "runtime.chansend",
+                                             "runtime.chanrecv",
+                                             "runtime.selectnb",
+                                             "runtime.selectgo",
+                                             "runtime.closechan",
+                                             "runtime.chanlen",
+                                             "sync/atomic.",
+                                             "sync.(*Map)",
+                                             "container/",
+                                             "slices.",
+                                             "maps.",
+                                             "bytes.(*Buffer)",
+                                             NULL};
     if (f->inspector->go) {
         const char *name = inspector_go_name(f->inspector, address);
         const enum code_owner owner = go_function_owner(f->inspector->go, name);

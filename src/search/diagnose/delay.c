@@ -33,6 +33,7 @@ static size_t delays_list(struct session *s)
         all++;
     }
     s->result.delays = MIN(all, DIAGNOSIS_DELAYS);
+    s->result.more_delays = all - s->result.delays;
     return all;
 }
 
@@ -119,6 +120,20 @@ void delays_find(struct session *s)
     length_settle(s);
 }
 
+/* ---- whether ---- */
+
+void delays_prove(struct session *s)
+{
+    for (size_t i = 0; i < s->result.delays; i++) {
+        struct rerun r = {.keep = i ? KEPT_NONE : KEPT_UNDELAYED};
+        for (size_t k = 0; k < s->base.count; k++)
+            if (k != s->delay_step[i])
+                plan_append(&r.plan, &s->base.step[k]);
+        rerun_run(s, &r);
+        s->result.delay[i].without = rerun_tally(&r, 1);
+    }
+}
+
 /* ---- where ---- */
 
 static void test_line_at(const struct test *t, uint64_t time, struct diagnosis_frame *out)
@@ -131,6 +146,45 @@ static void test_line_at(const struct test *t, uint64_t time, struct diagnosis_f
     *out = stack.test;
 }
 
+/* A goroutine that has not yet called its function is in a wrapper, which has the line of the go statement. */
+static void starting_line_take(struct review *review, struct diagnosis_stack *out)
+{
+    const struct stack_frame *top;
+    if (!inspector_frames_at(review->in, inspector_pc(review->in), &top) || !top->frame.line)
+        return;
+    review_frame(top, &out->frame[0]);
+    out->frames = 1;
+}
+
+static void overtaker_find(struct session *s, struct review *review, const struct run_hold *hold)
+{
+    const struct diagnosis_delay *d = &s->result.delay[0];
+    char place[SCHEDULE_PLACE];
+    struct visits visits;
+    struct visit visit;
+    text_copy(*s->other_place && s->result.delays == 1 ? s->other_place : d->place, place, sizeof place);
+    if (!d->stack.frames || !strchr(place, ':') || !inspector_goto(review->in, hold->event))
+        return;
+
+    const uint64_t resumes = inspector_event_at(review->in, hold->time + d->ns);
+    const uint64_t until = MIN(resumes, test_failure_event(&s->test, review));
+    bool is_found = false;
+    visits_init(&visits, review);
+    visits_add(&visits, schedule_key(place));
+    while (!is_found && visits_next(&visits, until, &visit))
+        is_found = visit.task != d->stack.task && review->in->stop->event > hold->event;
+    visits_fini(&visits);
+    if (!is_found)
+        return;
+
+    struct stack_trace trace;
+    struct diagnosis_stack *stack = &s->result.overtaker;
+    const uint64_t event = review->in->stop->event;
+    inspector_trace(review->in, false, &trace);
+    if (review_name(review, &trace, visit.task, stack))
+        review_values(review, EXCERPT_EARLY, stack, (struct excerpt_visit){.task = visit.task, .event = event});
+}
+
 static void delay_describe(struct session *s, struct review *review, size_t index)
 {
     const struct plan_step *step = &s->base.step[s->delay_step[index]];
@@ -140,24 +194,27 @@ static void delay_describe(struct session *s, struct review *review, size_t inde
         return;
 
     if (review_stack_at(review, hold->event, &d->stack)) {
-        const size_t frame = diagnosis_users_frame(&d->stack);
         const struct stack_frame *top;
         const bool is_here = inspector_frames_at(review->in, inspector_pc(review->in), &top) &&
-                             top->frame.line == d->stack.frame[frame].line;
-        review_values(review, EXCERPT_DELAY, &d->stack, frame,
+                             top->frame.line == d->stack.frame[diagnosis_users_frame(&d->stack)].line;
+        review_values(review, EXCERPT_DELAY, &d->stack,
                       (struct excerpt_visit){.task = d->stack.task, .event = hold->event, .is_here = is_here});
+    } else if (review->in->go && strchr(d->place, ':') && !inspector_is_lost(review->in)) {
+        starting_line_take(review, &d->stack);
     }
     test_line_at(&s->test, hold->time, &d->test_from);
     test_line_at(&s->test, hold->time + d->ns, &d->test_to);
     s->delay_begins = s->delay_ends ? MIN(s->delay_begins, hold->time) : hold->time;
     s->delay_ends = MAX(s->delay_ends, hold->time + d->ns);
+    s->begins[index] = hold->time;
     if (!index)
-        s->main_begins = hold->time;
+        overtaker_find(s, review, hold);
 }
 
 void delays_describe(struct session *s)
 {
     struct review review;
+    test_moment_find(s);
     if (review_open(&review, &s->subject, s->base_path, s->test.process)) {
         s->result.is_go = review.in->go != NULL;
         test_read(s, &review);

@@ -59,6 +59,7 @@ static bool session_begin(struct session *s, const char *path)
     text_copy(s->origin.path, s->base_path, sizeof s->base_path);
     s->test.process = test_process_choose(s, store);
     s->result.is_from_recording = store_fact(store, DIAGNOSE_RECORDING_FACT, NULL, 0);
+    store_fact(store, HOLDS_OTHER_FACT, s->other_place, sizeof s->other_place);
     store_fact(store, "world_end", end, sizeof end);
     s->has_hung |= !strcmp(end, simulate_end_names[SIMULATE_LIMIT]);
     store_close(store);
@@ -118,7 +119,10 @@ static void experiments_run(struct session *s)
     }
     delays_find(s);
     delays_describe(s);
-    if (s->options->only_delays || s->origin.result.kind == TRIAGE_VIOLATION || s->origin.result.kind == TRIAGE_RULE)
+    if (s->options->only_delays)
+        return;
+    delays_prove(s);
+    if (s->origin.result.kind == TRIAGE_VIOLATION || s->origin.result.kind == TRIAGE_RULE)
         return;
 
     if (begins(s, "schedule, random bytes and clock"))
@@ -146,6 +150,7 @@ static void experiments_run(struct session *s)
 static bool result_store(struct session *s, const char *path)
 {
     s->result.is_complete = !session_is_over(s);
+    files_name(s);
     struct store *store = store_open(path, STORE_WRITE, s->e);
     const bool is_stored = store && diagnosis_store(store, &s->result, s->e);
     if (is_stored) {

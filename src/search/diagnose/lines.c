@@ -92,13 +92,19 @@ void line_place(const struct line *line, char place[SCHEDULE_PLACE])
     snprintf(place, SCHEDULE_PLACE, "%s:%u", line->file, line->number);
 }
 
-void lines_place(const struct lines *l, const char *path, unsigned number, char place[SCHEDULE_PLACE])
+const char *lines_file_name(const struct lines *l, const char *path)
 {
     const char *name = text_base_name(path);
     for (size_t i = 0; l->has_paths && i < l->count; i++) {
-        const struct line *line = &l->line[i];
-        if (line->number == number && strlen(line->file) > strlen(name) && text_ends_path(path, line->file))
-            name = line->file;
+        const char *file = l->line[i].file;
+        const bool is_new = !i || file != l->line[i - 1].file;
+        if (is_new && strlen(file) > strlen(name) && text_ends_path(path, file))
+            name = file;
     }
-    snprintf(place, SCHEDULE_PLACE, "%.80s:%u", name, number);
+    return name;
+}
+
+void lines_place(const struct lines *l, const char *path, unsigned number, char place[SCHEDULE_PLACE])
+{
+    snprintf(place, SCHEDULE_PLACE, "%.80s:%u", lines_file_name(l, path), number);
 }

@@ -29,6 +29,8 @@ void lines_fini(struct lines *l);
 
 /* The last line that begins at or before an address; NULL if there is none. */
 const struct line *lines_at(const struct lines *l, uint64_t address);
+/* The name that places give a file: its base name, with as many folders as tell it from its namesakes. */
+const char *lines_file_name(const struct lines *l, const char *path);
 /* Writes "FILE:LINE". */
 void line_place(const struct line *line, char place[SCHEDULE_PLACE]);
 /* The same for a line that is known by the path of its file. */

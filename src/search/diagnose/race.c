@@ -6,6 +6,7 @@
 #include <sys/param.h>
 
 #include "diagnose/accesses.h"
+#include "util/text.h"
 
 #define INSTRUCTIONS 6000
 #define WATCHED_MOST 48
@@ -20,6 +21,8 @@ struct pause {
     uint64_t task, address;
     uint64_t first_event, last_event;
     uint64_t begins, ends;
+    uint64_t watched_until; /* an event: the end of the pause, or the failure if that comes first */
+    uint64_t failing_call;  /* Watching also ends at this address; 0: none. */
 };
 
 /* What another task did with one of the accesses. */
@@ -52,24 +55,37 @@ static bool pause_find(struct review *review, const struct plan_step *step, stru
         if (!inspector_run_to(review->in, p->task, p->address, review->in->events - 1))
             return false;
     } while (inspector_now(review->in) < hold->time + hold->ns);
-    p->last_event = review->in->stop->event;
+    p->last_event = p->watched_until = review->in->stop->event;
     p->ends = inspector_now(review->in);
     return true;
+}
+
+/* Whether the program's innermost call is to a function that has one of these names in its own. */
+static bool is_in_any(struct inspector *in, const struct stack_trace *trace, const char *const *names)
+{
+    const struct stack_frame *frame;
+    const size_t frames = inspector_name(in, trace, &frame);
+    for (size_t i = 0; i < frames && !stack_frame_is_own(&frame[i]); i++)
+        for (const char *const *name = names; *name; name++)
+            if (strstr(frame[i].frame.function, *name))
+                return true;
+    return false;
 }
 
 /* A lock changes all the time, and says nothing about the data. */
 static bool is_in_lock(struct inspector *in, const struct stack_trace *trace)
 {
-    static const char *const names[] = {"sync.(*Mutex)", "sync.(*RWMutex)", "sync.(*Pool)",  "sys::sync", "sys::locks",
-                                        "::Mutex",       "::RwLock",        "::poison",      "::Arc<",    "pthread_",
-                                        "_Sp_counted",   "runtime.lock",    "runtime.unlock"};
-    const struct stack_frame *frame;
-    const size_t frames = inspector_name(in, trace, &frame);
-    for (size_t i = 0; i < frames && !stack_frame_is_own(&frame[i]); i++)
-        for (size_t k = 0; k < sizeof names / sizeof *names; k++)
-            if (strstr(frame[i].frame.function, names[k]))
-                return true;
-    return false;
+    static const char *const names[] = {"sync.(*Mutex)", "sync.(*RWMutex)", "sync.(*Pool)",   "sys::sync", "sys::locks",
+                                        "::Mutex",       "::RwLock",        "::poison",       "::Arc<",    "pthread_",
+                                        "_Sp_counted",   "runtime.lock",    "runtime.unlock", NULL};
+    return is_in_any(in, trace, names);
+}
+
+/* A send or a receive reads the state of its channel, but the goroutine keeps nothing of that. */
+static bool is_in_channel(struct inspector *in, const struct stack_trace *trace)
+{
+    static const char *const names[] = {"runtime.chansend", "runtime.chanrecv", "runtime.select", NULL};
+    return is_in_any(in, trace, names);
 }
 
 /* What a dependency's own goroutine does with its own data is seldom the answer. */
@@ -103,7 +119,7 @@ static void watch_pass(struct review *review, const struct pause *p, const struc
     const size_t count = MIN(TRACER_WATCHPOINTS, w->count - first);
     uint64_t value[TRACER_WATCHPOINTS];
     const uint64_t event = MAX(p->first_event, w->from ? inspector_event_at(review->in, w->from) - 1 : 0);
-    if (!inspector_goto(review->in, event))
+    if (event >= p->watched_until || !inspector_goto(review->in, event))
         return;
     for (size_t i = 0; i < count; i++) {
         inspector_point(review->in, access_watchpoint(w->access[first + i], w->kind), i);
@@ -111,7 +127,14 @@ static void watch_pass(struct review *review, const struct pause *p, const struc
     }
 
     const struct tracer_stop *stop = review->in->stop;
-    for (int hits = 0; hits < HITS_MOST && inspector_next_hit(review->in, p->last_event); hits++) {
+    const size_t failure = inspector_break(review->in, p->failing_call);
+    for (int hits = 0; hits < HITS_MOST && inspector_next_hit(review->in, p->watched_until); hits++) {
+        const bool is_failure = p->failing_call && inspector_has_hit(review->in, failure);
+        if (is_failure && stop->event >= p->watched_until)
+            break;
+        if (is_failure)
+            continue;
+
         const uint64_t task = inspector_task(review->in);
         struct stack_trace trace;
         for (size_t hit = 0; task && task != p->task && hit < stop->hits; hit++) {
@@ -163,7 +186,7 @@ static void change_note(struct diagnosis_race *race, uint64_t before, uint64_t a
 static void access_values(struct review *review, enum excerpt_role role, const struct diagnosis_stack *stack,
                           struct tracer_point use, uint64_t event)
 {
-    review_values(review, role, stack, 0, (struct excerpt_visit){.task = stack->task, .event = event, .anchor = use});
+    review_values(review, role, stack, (struct excerpt_visit){.task = stack->task, .event = event, .anchor = use});
 }
 
 /* ---- what the test read too early ---- */
@@ -193,10 +216,25 @@ static void early_values_read(struct session *s, struct tracer_point read)
     if (!review_open(&review, &s->subject, s->base_path, s->test.process))
         return;
     review_values(
-        &review, EXCERPT_EARLY, &s->result.race.early, 0,
+        &review, EXCERPT_EARLY, &s->result.race.early,
         (struct excerpt_visit){
             .task = s->subject.test_task, .event = s->test.event, .anchor = read, .anchor_from = s->wait->event});
+    variable_name(s, &s->result.race);
     review_close(&review);
+}
+
+/* A wait directly before a later line has not helped. So a read in such a line is too early only if the wait had to
+ * stay outside of a lock. Otherwise the wait has changed something else, and the read only shows the result. */
+static bool is_read_at_wait(struct session *s, struct review *review)
+{
+    const struct diagnosis *d = &s->result;
+    if (diagnosis_is_same_line(diagnosis_reading_line(d), &s->wait->frame))
+        return true;
+
+    const struct replay_frame place = diagnosis_place(&s->wait->frame);
+    const struct excerpt *x = excerpts_want(&s->subject.excerpts, EXCERPT_WAIT, &place, NULL);
+    excerpts_complete_with(&s->subject.excerpts, review->in);
+    return text_mentions_any(excerpt_text(x), (const char *const[]){"lock", NULL});
 }
 
 /* In the run that passed with a wait, the value changes during the wait. */
@@ -219,7 +257,7 @@ static bool early_read_find(struct session *s)
     if (reads.count && inspector_goto(review.in, pause.first_event))
         changed_reads_add(&watch, review.in, &reads);
 
-    struct diagnosis_race race = {.kind = RACE_READ_TOO_EARLY};
+    struct diagnosis_race race = {.kind = RACE_READ_TOO_EARLY, .evidence = CLAIM_POSSIBLE};
     struct tracer_point read = {0};
     if (meeting_find(&review, &pause, &watch, &write) &&
         review_name(&review, &write.access->first, pause.task, &race.early)) {
@@ -228,9 +266,16 @@ static bool early_read_find(struct session *s)
         race.is_update = write.access->change.depth > 0;
         race.gap_ns = write.time - pause.begins;
         change_note(&race, write.before, write.after);
+        const struct diagnosis_race order = s->result.race;
         s->result.race = race;
-        access_values(&review, EXCERPT_LATE, &race.late, access_watchpoint(write.access, TRACER_WRITE), write.event);
+        if (is_read_at_wait(s, &review))
+            s->result.race.evidence =
+                diagnosis_wait_evidence(&s->result.wait) == CLAIM_PROVED ? CLAIM_SEEN : CLAIM_POSSIBLE;
+        else if (order.kind)
+            s->result.race = order;
     }
+    if (s->result.race.kind == RACE_READ_TOO_EARLY)
+        access_values(&review, EXCERPT_LATE, &race.late, access_watchpoint(write.access, TRACER_WRITE), write.event);
     accesses_fini(&reads);
     review_close(&review);
     if (s->result.race.kind == RACE_READ_TOO_EARLY)
@@ -240,7 +285,13 @@ static bool early_read_find(struct session *s)
 
 /* ---- what happened during the delay ---- */
 
-static void late_access_find(struct session *s, struct review *review, const struct pause *p)
+static enum claim_evidence order_evidence(const struct session *s)
+{
+    return diagnosis_delay_evidence(&s->result, 0) == CLAIM_PROVED ? CLAIM_SEEN : CLAIM_POSSIBLE;
+}
+
+/* A write after the failure is one that the test missed. But a read after the failure has no part in it. */
+static void late_access_find(struct session *s, struct review *review, const struct pause *p, bool ends_in_time)
 {
     const struct accesses_limit limit = {
         .instructions = INSTRUCTIONS, .event = review->in->events - 1, .time = p->ends + FOLLOWED_TIME};
@@ -253,7 +304,7 @@ static void late_access_find(struct session *s, struct review *review, const str
     for (const struct access *a = all.access; a < all.access + all.count; a++)
         if (a->change.depth && a->after != a->before && !a->is_private)
             watch_add(&writes, review->in, a);
-    if (inspector_goto(review->in, p->first_event))
+    if (ends_in_time && inspector_goto(review->in, p->first_event))
         changed_reads_add(&reads, review->in, &all);
 
     struct meeting write;
@@ -264,6 +315,7 @@ static void late_access_find(struct session *s, struct review *review, const str
     const struct meeting *m = is_write ? &write : &read;
     struct diagnosis_race race = {.kind = is_write ? RACE_LATE_WRITE : RACE_LATE_READ, .early = m->stack};
     if (m->access && review_name(review, is_write ? &m->access->change : &m->access->first, p->task, &race.late)) {
+        race.evidence = order_evidence(s);
         race.gap_ns = m->access->time - m->time;
         change_note(&race, is_write ? m->access->before : m->before, is_write ? m->access->after : m->after);
         s->result.race = race;
@@ -272,6 +324,7 @@ static void late_access_find(struct session *s, struct review *review, const str
         access_values(review, EXCERPT_LATE, &race.late,
                       access_watchpoint(m->access, is_write ? TRACER_WRITE : TRACER_ACCESS),
                       is_write ? m->access->change_event : m->access->event);
+        variable_name(s, &s->result.race);
     }
     accesses_fini(&all);
 }
@@ -309,13 +362,14 @@ static void stale_read_find(struct session *s, struct review *review, const stru
         accesses_follow(&all, review, &limit);
     const bool is_complete = all.count && review->in->stop->event >= p->first_event;
     if (is_complete && inspector_goto(review->in, p->last_event - 1))
-        for (const struct access *a = all.access + all.count; a-- > all.access;)
-            if (a->is_read && !a->change.depth && a->time + FOLLOWED_TIME / 10 >= p->begins &&
-                access_value(a, review->in) != a->before)
+        for (const struct access *a = all.access + all.count; a-- > all.access;) {
+            const bool is_recent_read = a->is_read && !a->change.depth && a->time + FOLLOWED_TIME / 10 >= p->begins;
+            if (is_recent_read && access_value(a, review->in) != a->before && !is_in_channel(review->in, &a->first))
                 watch_add(&watch, review->in, a);
+        }
 
     struct meeting write;
-    struct diagnosis_race race = {.kind = RACE_STALE_READ};
+    struct diagnosis_race race = {.kind = RACE_STALE_READ, .evidence = order_evidence(s)};
     if (meeting_find(review, p, &watch, &write) && review_name(review, &write.access->first, p->task, &race.early)) {
         race.late = write.stack;
         race.gap_ns = write.time - p->begins;
@@ -324,28 +378,45 @@ static void stale_read_find(struct session *s, struct review *review, const stru
         access_values(review, EXCERPT_STALE, &race.early, access_watchpoint(write.access, TRACER_ACCESS),
                       write.access->event);
         access_values(review, EXCERPT_CHANGE, &race.late, access_watchpoint(write.access, TRACER_WRITE), write.event);
+        variable_name(s, &s->result.stale);
     }
     accesses_fini(&all);
 }
 
-/* A test that fails during the delay ends its process. Then a run is needed in which it waits before it does. */
-static bool order_find(struct session *s)
+/* False if the delay does not end in this run. `wait` is the step before which the run has a wait; NULL: none. */
+static bool order_find_in(struct session *s, const char *path, const struct test_step *wait)
 {
-    const char *const run[] = {s->base_path, s->kept[KEPT_FAILING]};
-    const struct plan_step *step = &s->base.step[s->delay_step[0]];
-    bool has_ended = false;
-    for (size_t i = 0; i < 2 && !has_ended && s->result.delays && s->result.delay[0].stack.frames; i++) {
-        struct review review;
-        struct pause pause;
-        if (!review_open(&review, &s->subject, run[i], s->result.delay[0].process))
-            continue;
-        has_ended = pause_find(&review, step, &pause);
-        if (has_ended) {
-            late_access_find(s, &review, &pause);
+    struct review review;
+    struct pause pause;
+    if (!review_open(&review, &s->subject, path, s->result.delay[0].process))
+        return false;
+
+    const bool has_ended = pause_find(&review, &s->base.step[s->delay_step[0]], &pause);
+    if (has_ended) {
+        const bool is_tests_process = review.in->number == s->test.process;
+        const uint64_t failure = wait && is_tests_process ? wait->event : test_failure_event(&s->test, &review);
+        const bool ends_in_time = pause.last_event <= failure;
+        pause.watched_until = MIN(pause.last_event, failure);
+        pause.failing_call = is_tests_process ? s->test.failing_call : 0;
+        late_access_find(s, &review, &pause, ends_in_time);
+        if (ends_in_time)
             stale_read_find(s, &review, &pause);
-        }
-        review_close(&review);
     }
+    review_close(&review);
+    return has_ended;
+}
+
+/* A test that fails during the delay cleans up and ends its process. In the run in which it waits before it fails, the
+ * delayed task goes on undisturbed. */
+static bool order_find(struct session *s, bool outlived_delay)
+{
+    if (!s->result.delays || !s->result.delay[0].stack.frames)
+        return false;
+
+    const bool prefers_wait = s->vain_wait && !outlived_delay && !s->has_hung;
+    const bool is_done = prefers_wait && order_find_in(s, s->kept[KEPT_FAILING], s->vain_wait);
+    if (!is_done && !order_find_in(s, s->base_path, NULL) && s->vain_wait && !prefers_wait)
+        order_find_in(s, s->kept[KEPT_FAILING], s->vain_wait);
     return s->result.race.kind || s->result.stale.kind;
 }
 
@@ -353,10 +424,10 @@ void race_find(struct session *s)
 {
     /* If the result never comes or an update was lost, the line of the wait is an action, not a check. */
     const bool outlived_delay = s->delay_ends && s->test.time >= s->delay_ends && !s->has_hung;
-    if (outlived_delay && order_find(s) && (s->result.never.ns || s->result.stale.kind))
+    if (outlived_delay && order_find(s, true) && (s->result.never.ns || s->result.stale.kind))
         return;
     if (s->wait && early_read_find(s))
         return;
     if (!outlived_delay)
-        order_find(s);
+        order_find(s, false);
 }

@@ -137,10 +137,10 @@ size_t review_function_lines(struct review *r, uint64_t address, const struct li
 }
 
 /* The explanation knows the excerpt by its role, place and task, since the process and event are those of a rerun. */
-void review_values(struct review *r, enum excerpt_role role, const struct diagnosis_stack *stack, size_t frame,
+void review_values(struct review *r, enum excerpt_role role, const struct diagnosis_stack *stack,
                    struct excerpt_visit visit)
 {
-    const struct replay_frame place = diagnosis_place(&stack->frame[frame]);
+    const struct replay_frame place = diagnosis_place(&stack->frame[diagnosis_users_frame(stack)]);
     const struct excerpt_visit known = {.task = stack->task};
     struct excerpt *x = excerpts_want(&r->subject->excerpts, role, &place, &known);
     if (!x)

@@ -40,8 +40,9 @@ void review_frame(const struct stack_frame *from, struct diagnosis_frame *out);
 /* The lines of the machine-code function that contains an address. Returns how many. */
 size_t review_function_lines(struct review *r, uint64_t address, const struct line **first);
 
-/* Reads the values of a line of the stack for the explanation. It moves the inspector. The visit needs no process. */
-void review_values(struct review *r, enum excerpt_role role, const struct diagnosis_stack *stack, size_t frame,
+/* Reads the values of the stack's line that diagnosis_users_frame chooses, for the explanation. It moves the inspector.
+ * The visit needs no process. */
+void review_values(struct review *r, enum excerpt_role role, const struct diagnosis_stack *stack,
                    struct excerpt_visit visit);
 
 /* The hold or sleep that a step of the plan caused; NULL if it did not happen. */

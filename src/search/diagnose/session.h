@@ -4,6 +4,7 @@
 
 #include "diagnose/diagnose.h"
 #include "diagnose/review.h"
+#include "explain/moment.h"
 #include "explore/again.h"
 #include "util/units.h"
 
@@ -22,14 +23,16 @@ struct test_step {
 /* The test is the goroutine or thread that reported the failure, or that hung. */
 struct test {
     uint32_t process;
+    struct moment moment;         /* of the base run */
     struct diagnosis_stack stack; /* at the failure; no frames: the test was not found */
     uint64_t time, event;         /* of the failure */
+    uint64_t failing_call;        /* the address at which the test reports it, before that event; 0: not known */
     struct test_step *step;       /* up to the failure */
     size_t steps, capacity;
 };
 
 /* The files of the reruns that are kept for a replay. */
-enum kept_run { KEPT_NONE, KEPT_BASE, KEPT_TRIAL, KEPT_PASSING, KEPT_FAILING, KEPT_RUNS };
+enum kept_run { KEPT_NONE, KEPT_BASE, KEPT_TRIAL, KEPT_UNDELAYED, KEPT_PASSING, KEPT_FAILING, KEPT_RUNS };
 
 struct session {
     const struct diagnose_options *options;
@@ -44,10 +47,13 @@ struct session {
     char base_path[PATH_MAX];
     size_t delay_step[DIAGNOSIS_DELAYS]; /* for each of result.delay, its index in the plan */
     uint64_t delay_begins, delay_ends;   /* the first beginning and the last end; both 0 without delays */
-    uint64_t main_begins;                /* of result.delay[0] */
+    uint64_t begins[DIAGNOSIS_DELAYS];   /* of each of result.delay */
 
-    const struct test_step *wait; /* a wait before it makes the test pass; NULL: none does */
-    bool random_matters;          /* the test passed with other random bytes, and not with another schedule */
+    char other_place[SCHEDULE_PLACE]; /* HOLDS_OTHER_FACT */
+
+    const struct test_step *wait;      /* a wait before it makes the test pass; NULL: none does */
+    const struct test_step *vain_wait; /* KEPT_FAILING has a wait before it */
+    bool random_matters;               /* the test passed with other random bytes, and not with another schedule */
 
     char directory[PATH_MAX];
     char kept[KEPT_RUNS][PATH_MAX];
@@ -87,8 +93,11 @@ struct diagnosis_count rerun_confirm(struct session *s, const struct plan_step *
 
 /* ---- test_steps.c ---- */
 
-/* Fills s->test from a replay of the base run. */
+/* These two fill s->test from replays of the base run. No review may be open during the first. */
+void test_moment_find(struct session *s);
 void test_read(struct session *s, struct review *review);
+/* The first event after the failure in a replay of any process of the base run. */
+uint64_t test_failure_event(const struct test *t, const struct review *review);
 const struct test_step *test_step_at(const struct test *t, uint64_t time); /* NULL: before its first step */
 /* Its frame, followed by the lines of the test that called it. */
 void test_step_stack(const struct test *t, const struct test_step *step, struct diagnosis_stack *out);
@@ -98,6 +107,7 @@ struct plan_step test_step_sleep(const struct test *t, const struct test_step *s
 
 void delays_find(struct session *s);     /* delay.c: turns holds into sleeps, and finds how long they must be */
 void delays_describe(struct session *s); /* their stacks, and the test's lines meanwhile; calls test_read */
+void delays_prove(struct session *s);    /* reruns without each of them */
 void factors_vary(struct session *s);    /* factors.c */
 struct plan_step clock_step(const struct session *s, uint64_t shift); /* makes the time of day later */
 void random_find(struct session *s);                                  /* random.c */
@@ -106,5 +116,11 @@ void clock_find(struct session *s, uint64_t passing_shift);
 void wait_find(struct session *s);  /* wait.c */
 void timer_find(struct session *s); /* timer.c */
 void race_find(struct session *s);  /* race.c */
+
+/* ---- names.c ---- */
+
+/* The excerpts of both accesses must have been read. */
+void variable_name(struct session *s, struct diagnosis_race *race);
+void files_name(struct session *s); /* gives namesake files their folders */
 
 #endif

@@ -19,6 +19,7 @@
 struct sighting {
     struct stack_trace trace;
     uint64_t task, event;
+    uint64_t call; /* the address of the call that reported the failure; 0: not known */
 };
 
 static bool has_own_frame(struct review *review, const struct stack_trace *trace)
@@ -58,18 +59,24 @@ static void go_test_choose(struct review *review, struct sighting *out)
             stack_trace_go(review->in->go, memory, g[i].place, &trace);
         const bool is_test = g[i].id == 1 || trace_has(review->in, &trace, "testing.tRunner");
         if (is_test && g[i].id > out->task && has_own_frame(review, &trace))
-            *out = (struct sighting){trace, g[i].id, running.event};
+            *out = (struct sighting){trace, g[i].id, running.event, running.call};
     }
     free(g);
 }
 
-static void go_test_find(struct review *review, struct sighting *out)
+/* Goes to the call that the moment names. Without one, the first failure of any test stands in. */
+static void go_test_find(struct review *review, const struct moment *m, struct sighting *out)
 {
-    inspector_break(review->in, inspector_go_function(review->in, "testing.(*common).Fail"));
-    inspector_break(review->in, inspector_go_function(review->in, "runtime.fatalpanic"));
-    const bool has_failed = inspector_next_hit(review->in, review->in->events - 1);
+    struct inspector *in = review->in;
+    const bool is_known = m->source == MOMENT_CALL && m->at.process == in->number;
+    bool has_failed = false;
+    inspector_break(in, inspector_go_function(in, "testing.(*common).Fail"));
+    inspector_break(in, inspector_go_function(in, is_known ? "runtime.gopanic" : "runtime.fatalpanic"));
+    while (!has_failed && inspector_next_hit(in, is_known ? m->at.sequence : in->events - 1))
+        has_failed = !is_known || (in->stop->event == m->at.sequence && inspector_task(in) == m->task);
     inspector_keep_points(review->in, 0);
     sighting_take(review->in, out);
+    out->call = has_failed ? inspector_pc(review->in) : 0;
     if (!has_failed || !trace_has(review->in, &out->trace, "testing.tRunner"))
         go_test_choose(review, out);
 }
@@ -77,7 +84,8 @@ static void go_test_find(struct review *review, struct sighting *out)
 /* ---- other languages ---- */
 
 /* Some test runners print a failure much later, and from another thread. */
-static void reported_line_find(struct review *review, const struct failure_item *item, struct sighting *out)
+static void reported_line_find(struct review *review, const struct failure_item *item, uint64_t until,
+                               struct sighting *out)
 {
     char place[SCHEDULE_PLACE];
     struct visits visits;
@@ -85,7 +93,7 @@ static void reported_line_find(struct review *review, const struct failure_item 
     lines_place(review->lines, item->file, item->line, place);
     visits_init(&visits, review);
     visits_add(&visits, schedule_key(place));
-    while (visits_next(&visits, item->event, &visit))
+    while (visits_next(&visits, until, &visit))
         sighting_take(review->in, out);
     if (!visits_are_exact(&visits, schedule_key(place)))
         out->task = 0;
@@ -109,20 +117,21 @@ static void main_find(struct review *review, struct sighting *out)
         const struct stack_frame *frame;
         const uint64_t address = review->lines->line[i].address;
         if (inspector_frames_at(review->in, address, &frame) == 1 && !strcmp(frame->frame.function, "main"))
-            *out = (struct sighting){{.pc = {address}, .depth = 1}, 1, out->event};
+            *out = (struct sighting){{.pc = {address}, .depth = 1}, 1, out->event, 0};
     }
 }
 
-static void thread_find(struct review *review, bool has_hung, struct sighting *out)
+static void thread_find(struct review *review, const struct moment *m, bool has_hung, struct sighting *out)
 {
     struct failure failure;
     uint64_t event = review->in->events - 1;
     if (!has_hung && failure_read(&failure, review->store, review->process, review->processes, NULL)) {
         const struct failure_item *item =
             failure.items && failure.item->process == review->in->number ? failure.item : NULL;
+        if (item)
+            event = m->source == MOMENT_CALL ? m->at.sequence : item->event;
         if (item && item->line)
-            reported_line_find(review, item, out);
-        event = item ? item->event : event;
+            reported_line_find(review, item, event, out);
         failure_fini(&failure);
     }
     if (out->task || !inspector_goto(review->in, event))
@@ -221,16 +230,28 @@ static bool is_failing_line(const struct test *t, const struct inspector *in, co
     return in->stop->event == t->event && line->number == failed->line && !strcmp(line->file, failed->file);
 }
 
+void test_moment_find(struct session *s)
+{
+    struct store_process *process = NULL;
+    size_t count = 0;
+    struct store *store = store_open(s->base_path, STORE_READ, NULL);
+    if (store && store_processes(store, &process, &count, NULL))
+        s->test.moment = moment_find(store, process, count);
+    store_processes_free(process, count);
+    store_close(store);
+}
+
 void test_read(struct session *s, struct review *review)
 {
     struct test *t = &s->test;
     struct sighting failure = {.event = review->in->events - 1};
     if (review->in->go)
-        go_test_find(review, &failure);
+        go_test_find(review, &t->moment, &failure);
     else if (review->lines->count)
-        thread_find(review, s->has_hung, &failure);
+        thread_find(review, &t->moment, s->has_hung, &failure);
     t->event = failure.event < review->in->events ? failure.event : review->in->events - 1;
     t->time = review->in->time[t->event ? t->event - 1 : 0];
+    t->failing_call = failure.call;
     s->subject.test_process = review->in->number;
     s->subject.test_task = failure.task;
     if (!failure.task || !review_name(review, &failure.trace, failure.task, &t->stack) ||
@@ -253,6 +274,13 @@ void test_read(struct session *s, struct review *review)
     visits_fini(&visits);
     quick_helpers_drop(t);
     steps_name(t, review);
+}
+
+uint64_t test_failure_event(const struct test *t, const struct review *review)
+{
+    if (!t->event)
+        return review->in->events - 1;
+    return review->in->number == t->process ? t->event : inspector_event_at(review->in, t->time);
 }
 
 const struct test_step *test_step_at(const struct test *t, uint64_t time)

@@ -14,6 +14,7 @@
 #define THRESHOLD_LEAST (5 * MILLISECOND) /* Many things take less time than this. */
 #define NEAR_WAIT (20 * MILLISECOND)
 #define CHECK_LINES 4
+#define POLL_LINES 3
 #define PATIENT (5 * SECOND)
 
 struct candidate {
@@ -29,6 +30,7 @@ struct search {
     struct candidate candidate[SITES_MOST + 1]; /* the nearest first */
     size_t count;
     struct candidate last_of_test; /* the test's latest wait before the failure */
+    size_t rounds;                 /* how often that wait expired */
 };
 
 static bool is_same_site(const struct diagnosis_stack *a, const struct diagnosis_stack *b)
@@ -40,7 +42,7 @@ static bool is_same_site(const struct diagnosis_stack *a, const struct diagnosis
  * harmless delay comes last. */
 static uint64_t distance_of(const struct session *s, const struct timer *t)
 {
-    const uint64_t expected = s->result.fails_ns ? s->main_begins + s->result.fails_ns : s->test.time;
+    const uint64_t expected = s->result.fails_ns ? s->begins[0] + s->result.fails_ns : s->test.time;
     const uint64_t distance = t->ends > expected ? t->ends - expected : expected - t->ends;
     return t->ns < s->result.survives_ns / 2 ? distance + s->result.fails_ns : distance;
 }
@@ -152,6 +154,18 @@ static void step_borrow(struct review *review, struct candidate *c)
     c->step.sleep.is_timer = !c->timer.is_sleep;
 }
 
+/* How often the test's timer of these lines expired. */
+static size_t rounds_count(struct review *review, const struct timers *all, const struct diagnosis_stack *site)
+{
+    size_t rounds = 0;
+    for (const struct timer *t = all->timer; t < all->timer + all->count; t++) {
+        struct diagnosis_stack stack;
+        rounds += review_name(review, &t->trace, t->task, &stack) && is_same_site(&stack, site) &&
+                  diagnosis_is_same_line(&stack.frame[stack.frames - 1], &site->test);
+    }
+    return rounds;
+}
+
 static void candidates_list(struct search *x)
 {
     struct session *s = x->session;
@@ -171,12 +185,13 @@ static void candidates_list(struct search *x)
 
         /* A timer cannot be the cause if the test also failed with a delay that was over before it. Once a wait is
          * known to help, only the test's own timers near that wait say more. An earlier one changes the whole run. */
-        const bool ends_in_time = t->ends + MILLISECOND >= s->main_begins + s->result.survives_ns;
+        const bool ends_in_time = t->ends + MILLISECOND >= s->begins[0] + s->result.survives_ns;
         const bool is_near_wait = s->wait && is_test && t->ends + NEAR_WAIT >= s->wait->time;
         if (ends_in_time && (is_near_wait || !s->wait))
             candidate_add(x, &c);
     }
 
+    x->rounds = rounds_count(&review, &all, &x->last_of_test.stack);
     for (size_t i = 0; i < x->count; i++)
         x->candidate[i].has_step = steps_make(&review, &all, &x->candidate[i]);
     if (x->last_of_test.stack.frames)
@@ -221,6 +236,41 @@ static void candidate_try(struct session *s, const struct candidate *c, uint64_t
         candidate_take(s, c, c->timer.ns + extra);
 }
 
+/* A test that waits for something stops waiting when it comes: its timeout does not expire, or it polls less often. A
+ * test that sleeps and then checks that nothing happened does not. */
+static bool ends_earlier_in_passing_run(const struct search *x)
+{
+    struct session *s = x->session;
+    const bool is_undelayed = s->result.delays && s->result.delay[0].without.passed;
+    struct review review;
+    struct timers all;
+    if (!is_undelayed && !s->wait)
+        return false;
+    if (!review_open(&review, &s->subject, s->kept[is_undelayed ? KEPT_UNDELAYED : KEPT_PASSING], s->test.process))
+        return false;
+
+    timers_read(&all, review.in, s->delay_begins, review.in->events - 1);
+    const bool is_whole = !all.is_cut && !inspector_is_lost(review.in);
+    const bool is_earlier = is_whole && rounds_count(&review, &all, &x->last_of_test.stack) < x->rounds;
+    timers_fini(&all);
+    review_close(&review);
+    return is_earlier;
+}
+
+/* A loop that polls until a deadline does not look again after its last sleep, however long that is. So the wait is
+ * also tried before the other lines of its last round. */
+static bool last_round_fails(const struct search *x, const struct test_step *sleep)
+{
+    struct session *s = x->session;
+    const struct test_step *first = sleep;
+    while (x->rounds > 1 && first > s->test.step && sleep - first < POLL_LINES && first[-1].address != sleep->address)
+        first--;
+    for (const struct test_step *step = first; step < sleep; step++)
+        if (rerun_with(s, test_step_sleep(&s->test, step, PATIENT), KEPT_NONE) != RERUN_SAME_FAILURE)
+            return false;
+    return true;
+}
+
 /* The test outwaited the delay, and then gave up. */
 static void never_check(struct search *x)
 {
@@ -237,8 +287,8 @@ static void never_check(struct search *x)
 
     /* A sleep is a wait for something only if the check is beside it. Otherwise it just paces the test. */
     const bool is_pacing = c->timer.is_sleep && abs((int)stack.test.line - (int)s->test.stack.test.line) > CHECK_LINES;
-    if (result == RERUN_SAME_FAILURE && !is_pacing)
-        s->result.never = (struct diagnosis_never){stack.test, PATIENT};
+    if (result == RERUN_SAME_FAILURE && !is_pacing && last_round_fails(x, step))
+        s->result.never = (struct diagnosis_never){stack.test, PATIENT, ends_earlier_in_passing_run(x)};
     else if (result == RERUN_PASSED)
         candidate_try(s, c, PATIENT);
 }

@@ -110,6 +110,7 @@ static void go_timers_read(struct timers *t, struct inspector *in, uint64_t from
             go_timer_fired(t, in, f);
     }
     inspector_keep_points(in, 0);
+    t->is_cut = t->count == TIMERS_MOST;
 
     size_t kept = 0;
     for (size_t i = 0; i < t->count; i++)
@@ -151,6 +152,7 @@ static void waits_list(struct timers *t, struct inspector *in, uint64_t from, ui
         if (event.code != TRACE_SWITCH && event.code != TRACE_TIME)
             ran[event.thread] = event.code >= 0 ? ends : in->time[event.sequence];
     }
+    t->is_cut = t->count == WAITS_MOST;
     stream_close(stream);
     free(ran);
 }

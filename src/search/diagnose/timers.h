@@ -17,6 +17,7 @@ struct timer {
 struct timers {
     struct timer *timer; /* in the order in which they were set */
     size_t count;
+    bool is_cut; /* There were too many to list. */
 };
 
 /* Lists those that expired after the time `from` and before the event `until`. The inspector must be at the

@@ -5,19 +5,25 @@
 #include <sys/param.h>
 
 #define CANDIDATES_MOST 256
-#define NEAREST 5      /* lines that are tried one by one before a bisection */
-#define LINEAR_MOST 14 /* lines that are tried one by one in all */
+#define NEAREST 5      /* lines that are tried one by one at first */
+#define LINEAR_MOST 14 /* A test with no more lines than this gets no bisection. */
+#define TRIES_LEAST 20 /* Between these two, the number of lines that are tried falls with the length of a run. */
+#define TRIES_MOST 96
+#define EVENTS_IN_ALL 400000
 #define BEFORE_DELAY 4 /* lines that are tried although the test ran them before the delay began */
 #define REFUTED_MOST 2 /* lines that passed once and then failed with other seeds */
 #define MARGIN (50 * MILLISECOND)
 #define LONG_WAIT (2 * SECOND)
 
+enum trial { UNTRIED, FAILED, PASSED };
+
 struct search {
     struct session *session;
     const struct test_step *candidate[CANDIDATES_MOST]; /* the latest first */
-    bool was_tried[CANDIDATES_MOST];
+    enum trial trial[CANDIDATES_MOST];
     size_t count;
     size_t during_delay; /* so many began after the first delay had */
+    bool has_skipped;    /* The test ran more steps in that time than these. */
     uint64_t ns;
     unsigned refuted;
 };
@@ -26,11 +32,13 @@ struct search {
 static void candidates_list(struct search *x)
 {
     const struct session *s = x->session;
-    for (size_t i = s->test.steps; i-- && x->count < CANDIDATES_MOST;) {
+    for (size_t i = s->test.steps; i--;) {
         const struct test_step *step = &s->test.step[i];
-        bool is_new = true;
-        for (size_t k = 0; k < x->count; k++)
-            is_new &= x->candidate[k]->address != step->address;
+        const bool is_during_delay = step->time > s->delay_begins;
+        bool is_new = x->count < CANDIDATES_MOST;
+        for (size_t k = 0; k < x->count && is_new; k++)
+            is_new = x->candidate[k]->address != step->address;
+        x->has_skipped |= !is_new && is_during_delay;
         const bool is_foreign = step->frame.is_dependency && !s->test.stack.test.is_dependency;
         if (!is_new || is_foreign)
             continue;
@@ -38,8 +46,17 @@ static void candidates_list(struct search *x)
         if (s->delay_ends && x->count == x->during_delay + BEFORE_DELAY)
             return;
         x->candidate[x->count++] = step;
-        x->during_delay += step->time > s->delay_begins;
+        x->during_delay += is_during_delay;
     }
+}
+
+/* How many candidates began after a moment. */
+static size_t count_after(const struct search *x, uint64_t time)
+{
+    size_t count = 0;
+    while (count < x->count && x->candidate[count]->time > time)
+        count++;
+    return count;
 }
 
 /* Keeps the passing run, and the failing run with the earliest wait: the search for the race reads them. */
@@ -50,14 +67,19 @@ static bool passes(struct search *x, size_t index)
     r.keep = KEPT_TRIAL;
     rerun_add(&r, test_step_sleep(&s->test, x->candidate[index], x->ns));
     const enum rerun_result result = rerun_run(s, &r);
-    s->result.wait.lines_tried += !x->was_tried[index] && result != RERUN_UNKNOWN;
-    x->was_tried[index] = true;
-    if (r.has_missed && index >= x->during_delay) /* The wait has only made the delay miss its place. */
+    if (result == RERUN_UNKNOWN)
+        return false;
+
+    s->result.wait.lines_tried += x->trial[index] == UNTRIED;
+    x->trial[index] = x->trial[index] == PASSED || result == RERUN_PASSED ? PASSED : FAILED;
+    if (r.has_missed && index >= count_after(x, s->begins[0])) /* The wait has only made the delay miss its place. */
         return false;
     if (result == RERUN_PASSED)
         kept_move(s, KEPT_TRIAL, KEPT_PASSING);
-    else if (result == RERUN_SAME_FAILURE && !index)
+    if (result == RERUN_SAME_FAILURE && !index) {
         kept_move(s, KEPT_TRIAL, KEPT_FAILING);
+        s->vain_wait = x->candidate[index];
+    }
     return result == RERUN_PASSED;
 }
 
@@ -78,57 +100,121 @@ static bool confirm(struct search *x, size_t index)
     s->wait = step;
     test_step_stack(&s->test, step, &w->stack);
     w->ns = x->ns;
+    w->is_during_delay = s->result.delays && step->time > s->begins[0];
     w->with = (struct diagnosis_count){with.runs + 1, with.passed + 1};
     w->without = rerun_confirm(s, NULL, from);
     w->without.runs++;
     return true;
 }
 
+static bool may_go_on(const struct search *x)
+{
+    return x->refuted < REFUTED_MOST && !session_is_over(x->session);
+}
+
 static bool scan(struct search *x, size_t from, size_t to)
 {
-    for (size_t i = from; i < MIN(to, x->count) && x->refuted < REFUTED_MOST && !session_is_over(x->session); i++)
+    for (size_t i = from; i < MIN(to, x->count) && may_go_on(x); i++)
         if (passes(x, i) && confirm(x, i))
             return true;
     return false;
 }
 
-/* A wait directly after the delay has begun undoes the delay. The wanted line is between that one and the check. */
-static bool bisect(struct search *x)
+/* If a wait helps at this candidate, the wanted line is between it and the next later one that was tried. */
+static bool bisect_from(struct search *x, size_t passing)
 {
-    size_t fails = NEAREST - 1;
-    size_t passing = x->during_delay - 1;
-    if (!passes(x, passing))
+    if (x->trial[passing] != UNTRIED || !may_go_on(x) || !passes(x, passing))
         return false;
-    while (passing - fails > 1 && !session_is_over(x->session)) {
-        const size_t middle = fails + (passing - fails) / 2;
-        *(passes(x, middle) ? &passing : &fails) = middle;
+
+    size_t first = passing;
+    while (first && x->trial[first - 1] == UNTRIED)
+        first--;
+    while (first < passing && !session_is_over(x->session)) {
+        const size_t middle = first + (passing - first) / 2;
+        if (passes(x, middle))
+            passing = middle;
+        else
+            first = middle + 1;
     }
     return confirm(x, passing);
 }
 
+/* The middle of the longest row of untried candidates; x->count if all were tried. */
+static size_t widest_gap_middle(const struct search *x)
+{
+    size_t middle = x->count;
+    size_t widest = 0;
+    for (size_t i = 0, width = 0; i < x->count; i++) {
+        width = x->trial[i] == UNTRIED ? width + 1 : 0;
+        if (width > widest) {
+            widest = width;
+            middle = i - width / 2;
+        }
+    }
+    return middle;
+}
+
+/* A wait may help in only a few lines: after the start of a thread, and before the call that needs it. */
+static bool gaps_search(struct search *x)
+{
+    const struct session *s = x->session;
+    const uint64_t tries = MAX(TRIES_LEAST, MIN(TRIES_MOST, EVENTS_IN_ALL / (s->test.event + 1)));
+    for (uint64_t i = s->result.wait.lines_tried; i < tries && may_go_on(x); i++) {
+        const size_t middle = widest_gap_middle(x);
+        if (middle == x->count)
+            return false;
+        if (bisect_from(x, middle))
+            return true;
+    }
+    return false;
+}
+
 static bool search(struct search *x)
 {
+    const struct session *s = x->session;
+    if (x->count <= LINEAR_MOST)
+        return scan(x, 0, x->count);
     if (scan(x, 0, NEAREST))
         return true;
-    if (x->during_delay <= 2 * (size_t)NEAREST)
-        return scan(x, NEAREST, LINEAR_MOST);
-    return bisect(x) || scan(x, NEAREST, LINEAR_MOST - BEFORE_DELAY) || scan(x, x->during_delay, x->count);
+
+    /* A wait directly after a delay has begun undoes that delay, unless it is a delay of the test itself. */
+    for (size_t i = 0; i < s->result.delays; i++) {
+        const size_t after = count_after(x, s->begins[i]);
+        if (after && !s->result.delay[i].stack.test.line && bisect_from(x, after - 1))
+            return true;
+    }
+    for (size_t i = x->during_delay; i < x->count && s->result.delays; i++)
+        if (bisect_from(x, i))
+            return true;
+    return gaps_search(x);
+}
+
+static bool has_tried_all(const struct search *x)
+{
+    for (size_t i = 0; i < x->count; i++)
+        if (x->trial[i] != FAILED)
+            return false;
+    return x->count && !x->has_skipped;
+}
+
+/* The delayed thread may have missed a periodic timer, and do its work only at the next one. */
+static void long_wait_search(struct search *x)
+{
+    x->ns = LONG_WAIT;
+    x->refuted = 0;
+    scan(x, 0, MIN(NEAREST, x->during_delay));
 }
 
 void wait_find(struct session *s)
 {
     struct search x = {.session = s, .ns = (s->delay_ends - s->delay_begins) * 5 / 4 + MARGIN};
-    const struct diagnosis *d = &s->result;
+    struct diagnosis *d = &s->result;
+    const bool is_test_slow = d->delays == 1 && d->delay[0].stack.test.line; /* Then a wait is unlikely to help. */
+    d->wait.ns = x.ns;
     candidates_list(&x);
-    if (d->delays == 1 && d->delay[0].stack.test.line) { /* The test is too slow, so a wait is unlikely to help. */
+    if (is_test_slow)
         scan(&x, 0, MIN(NEAREST, x.during_delay));
-        return;
-    }
-    if (search(&x) || x.ns >= LONG_WAIT)
-        return;
-
-    /* The delayed thread may have missed a periodic timer, and do its work only at the next one. */
-    x.ns = LONG_WAIT;
-    x.refuted = 0;
-    scan(&x, 0, MIN(NEAREST, x.during_delay));
+    else if (!search(&x) && x.ns < LONG_WAIT)
+        long_wait_search(&x);
+    d->wait.is_exhaustive = !s->wait && has_tried_all(&x);
 }

@@ -192,3 +192,93 @@ func TestFirstNodeKnows(t *testing.T) {
 		t.Fatal("the first node lacks the entry")
 	}
 }
+
+type journal struct {
+	generation int64
+	flushed    int64
+}
+
+func (j *journal) flush() {
+	generation := atomic.LoadInt64(&j.generation)
+	atomic.StoreInt64(&j.flushed, generation) // at: flusher
+}
+
+func (j *journal) discard() {
+	atomic.AddInt64(&j.generation, 1) // at: discard
+	atomic.StoreInt64(&j.flushed, -1) // at: reset
+	time.Sleep(time.Second)
+}
+
+// After the failure, and before its next system call, the test changes all that the delayed goroutine uses.
+func TestJournalIsFlushed(t *testing.T) {
+	j := &journal{generation: 1}
+	go j.flush()
+	time.Sleep(5 * time.Millisecond)
+	if atomic.LoadInt64(&j.flushed) != 1 { // at: flushed
+		t.Error("nothing was flushed")
+	}
+	j.discard()
+}
+
+var votes int32
+
+func voteUnlessRevoked(revoked *int32) {
+	time.Sleep(3 * time.Millisecond)
+	atomic.StoreInt32(&votes, 1-atomic.LoadInt32(revoked)) // at: ballot
+}
+
+// The timer only lets time go by. The test waits for nothing.
+func TestNobodyVotes(t *testing.T) {
+	var revoked int32
+	go voteUnlessRevoked(&revoked)
+	atomic.StoreInt32(&revoked, 1) // at: revoke
+	<-time.After(400 * time.Millisecond)
+	if atomic.LoadInt32(&votes) != 0 {
+		t.Fatal("somebody voted")
+	}
+}
+
+func TestVoteIsPolled(t *testing.T) {
+	revoked := int32(0)
+	go voteUnlessRevoked(&revoked)
+	time.Sleep(5 * time.Millisecond)
+	atomic.StoreInt32(&revoked, 1)
+	for round := 0; atomic.LoadInt32(&votes) == 0; round++ {
+		if round == 8 {
+			t.Fatal("nobody voted")
+		}
+		time.Sleep(50 * time.Millisecond)
+	}
+}
+
+// A wait helps at only two lines, and both are far from the check and from the start.
+func TestWorkerSeesTheJob(t *testing.T) {
+	var steps, job, seen int32
+	atomic.AddInt32(&steps, 1)
+	atomic.AddInt32(&steps, 2)
+	atomic.AddInt32(&steps, 3)
+	atomic.StoreInt32(&job, 1)
+	time.AfterFunc(time.Millisecond, func() { atomic.StoreInt32(&seen, atomic.LoadInt32(&job)) })
+	atomic.AddInt32(&steps, 4)
+	atomic.StoreInt32(&job, 0) // at: withdraw
+	atomic.AddInt32(&steps, 5)
+	atomic.AddInt32(&steps, 6)
+	atomic.AddInt32(&steps, 7)
+	atomic.AddInt32(&steps, 8)
+	atomic.AddInt32(&steps, 9)
+	atomic.AddInt32(&steps, 10)
+	atomic.AddInt32(&steps, 11)
+	atomic.AddInt32(&steps, 12)
+	atomic.AddInt32(&steps, 13)
+	time.Sleep(10 * time.Millisecond)
+	if atomic.LoadInt32(&seen) != 1 {
+		t.Fatal("the worker saw no job")
+	}
+}
+
+func TestSumIsWrong(t *testing.T) {
+	atomic.AddInt64(&prepared, 1)
+	if atomic.LoadInt64(&prepared) != 2 {
+		t.Fatal("the sum is wrong")
+	}
+}

@@ -40,6 +40,32 @@ static void shortens_an_operand_to_its_variable(void **state)
     assert_false(syntax_operand_shorten(&operand));
 }
 
+static void names_the_variable_that_two_lines_share(void **state)
+{
+    static const struct {
+        struct line_pair pair;
+        const char *variable;
+    } cases[] = {
+        {{"r.out <- term", "if got := <-node.out; got != term {", true}, "r.out"},
+        {{"r.log = append(r.log, e)", "return len(peer.log)", true}, "r.log"},
+        {{"r.match[id]++", "low := r.match[0]", true}, "r.match"},
+        {{"atomic.AddInt32(&open, step)", "step := atomic.LoadInt32(&open)", true}, "open"},
+        {{"err = r.store.Put(k)", "v, err := r.store.Get(k)", false}, "r.store"},
+        {{"node->term = term;", "return *p;", true}, "node->term"},
+        {{"self.queue.push(x);", "assert_eq!(s.queue.len(), 1);", true}, "self.queue"},
+        {{"r.sent = flush()", "check()", false}, ""},
+        {{"atomic.StoreInt32(p, 1)", "if atomic.LoadInt32(p) == 0 {", true}, ""},
+        {{"r.a++; r.b++", "return r.a + r.b", true}, ""},
+        {{"apply(t, n)", "count(t, n)", true}, ""},
+        {{"", "", true}, ""},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct line_operand variable;
+        assert_string_equal(syntax_shared_variable(&cases[i].pair, &variable) ? variable.text : "", cases[i].variable);
+    }
+}
+
 static void chooses_the_lines_that_explain_a_place(void **state)
 {
     static const char text[] = "func f() {\r\n\tgot := g()\r\n\tif got != 1 {\n\t\tfail(got,\n\t\t\t2)\n\t}\n"
@@ -71,6 +97,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(finds_the_operands_of_a_line),
         cmocka_unit_test(shortens_an_operand_to_its_variable),
+        cmocka_unit_test(names_the_variable_that_two_lines_share),
         cmocka_unit_test(chooses_the_lines_that_explain_a_place),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

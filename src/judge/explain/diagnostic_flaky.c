@@ -1,0 +1,552 @@
+/* The first screen of a failure whose cause the reruns of `drd shrink` found. The title says only what is proved or
+ * seen. The first place is the likeliest line to change, and the second is what it raced with. */
+#include <stdarg.h>
+#include <stdlib.h>
+
+#include "explain/diagnosis.h"
+#include "explain/diagnosis_words.h"
+#include "explain/diagnostic.h"
+#include "explain/explain.h"
+#include "util/text.h"
+
+#define TITLE_COLUMNS 72 /* of 80, after "error: " */
+
+struct screen {
+    struct diagnostic *out;
+    const struct account *account;
+    const struct diagnosis *found;
+    const char *tester; /* "the test" */
+    const char *task;   /* "goroutine" */
+};
+
+/* The format continues a sentence whose subject is the test. A name that would not fit is left to the other lines. */
+__attribute__((format(printf, 3, 4))) static void title(const struct screen *s, enum claim_evidence evidence,
+                                                        const char *format, ...)
+{
+    char rest[DIAGNOSTIC_TEXT / 2];
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(rest, sizeof rest, format, arguments);
+    va_end(arguments);
+
+    const char *name = s->account->item ? s->account->item->test : "";
+    const bool fits = *name && text_columns(name) + 1 + text_columns(rest) <= TITLE_COLUMNS;
+    diagnostic_title(s->out, evidence, "%s %s", fits ? name : s->tester, rest);
+}
+
+static const struct diagnosis_frame *shown(const struct diagnosis_stack *stack)
+{
+    return &stack->frame[diagnosis_users_frame(stack)];
+}
+
+static const struct excerpt *excerpt_of(const struct screen *s, enum excerpt_role role, const struct diagnosis_frame *f,
+                                        uint64_t task)
+{
+    const struct replay_frame place = diagnosis_place(f);
+    return excerpts_want(s->account->excerpts, role, &place, &(struct excerpt_visit){.task = task});
+}
+
+static void line_label(const struct screen *s, enum excerpt_role role, const struct diagnosis_frame *f, uint64_t task,
+                       const char *label)
+{
+    const struct replay_frame place = diagnosis_place(f);
+    struct diagnostic_place *p = diagnostic_place(s->out, &place, excerpt_of(s, role, f, task), "%s", label);
+    if (p && *f->short_path)
+        text_copy(f->short_path, p->name, sizeof p->name);
+}
+
+static void stack_label(const struct screen *s, enum excerpt_role role, const struct diagnosis_stack *stack,
+                        struct wording label)
+{
+    line_label(s, role, shown(stack), stack->task, label.text);
+}
+
+/* "the test", or "another goroutine" if `article` is "another". */
+static struct wording actor(const struct screen *s, const struct diagnosis_stack *stack, const char *article)
+{
+    return stack->test.line ? wording_of("%s", s->tester) : wording_of("%s %s", article, s->task);
+}
+
+/* A test that hangs reports no file. Then the first place is the file that needs no name. */
+static struct wording line_of(const struct screen *s, const struct diagnosis_frame *f)
+{
+    const bool has_file = s->account->item && *s->account->item->file;
+    if (!has_file && s->out->places && !strcmp(s->out->place[0].frame.file, f->path))
+        return wording_of("line %u", f->line);
+    return wording_line(s->account, f);
+}
+
+/* ---- what is known ---- */
+
+static bool has_pause(const struct diagnosis *d)
+{
+    return d->delays && diagnosis_delay_evidence(d, 0) == CLAIM_PROVED;
+}
+
+static bool has_wait(const struct diagnosis *d)
+{
+    return d->wait.stack.frames && diagnosis_wait_evidence(&d->wait) == CLAIM_PROVED;
+}
+
+static bool has_timer(const struct diagnosis *d)
+{
+    return d->timer.stack.frames && diagnosis_timer_evidence(&d->timer) == CLAIM_PROVED;
+}
+
+static bool has_short_sleep(const struct diagnosis *d)
+{
+    return has_timer(d) && d->timer.is_sleep && d->timer.stack.test.line;
+}
+
+static bool is_seen(const struct diagnosis_race *r)
+{
+    return r->kind && r->evidence == CLAIM_SEEN && r->early.frames && r->late.frames;
+}
+
+static bool has_order(const struct diagnosis *d)
+{
+    return is_seen(&d->race) && d->race.kind != RACE_READ_TOO_EARLY;
+}
+
+/* Two tasks other than the test race, and a wait of the test only keeps them apart. */
+static bool is_overtaken(const struct diagnosis *d)
+{
+    return d->overtaker.frames && !d->overtaker.test.line && !(has_wait(d) && d->wait.is_during_delay);
+}
+
+/* ---- the pause ---- */
+
+/* Go calls the function of a go statement through a wrapper. */
+static bool is_at_start(const struct diagnosis_delay *delay)
+{
+    return delay->stack.frames == 1 && strstr(delay->stack.frame[0].function, ".gowrap");
+}
+
+static struct wording pause_place(const struct screen *s, const struct diagnosis_delay *delay)
+{
+    if (!delay->stack.frames)
+        return wording_hold_place(delay->place);
+    return wording_of("at %s", line_of(s, shown(&delay->stack)).text);
+}
+
+static struct wording pause_length(const struct diagnosis *d)
+{
+    return wording_duration(d->fails_ns ? d->fails_ns : d->delay[0].ns);
+}
+
+static void pause_label(const struct screen *s)
+{
+    const struct diagnosis_delay *delay = &s->found->delay[0];
+    const struct diagnosis_stack *stack = &delay->stack;
+    if (!has_pause(s->found) || !stack->frames)
+        return;
+
+    const struct wording length = pause_length(s->found);
+    if (is_at_start(delay))
+        stack_label(s, EXCERPT_DELAY, stack, wording_of("this goroutine started late (%s is enough)", length.text));
+    else
+        stack_label(s, EXCERPT_DELAY, stack,
+                    wording_of("%s paused %s (%s is enough)", actor(s, stack, "one").text,
+                               diagnosis_users_frame(stack) ? "in this call" : "here", length.text));
+}
+
+/* "before this send" */
+static const char *statement_words(const struct screen *s, const struct diagnosis_stack *stack)
+{
+    const char *text = excerpt_text(excerpt_of(s, EXCERPT_DELAY, shown(stack), stack->task));
+    const char *arrow = s->found->is_go ? strstr(text, " <- ") : NULL;
+    if (diagnosis_users_frame(stack))
+        return "in this call";
+    return arrow && arrow < text + strcspn(text, "/\"") ? "before this send" : "before this line";
+}
+
+/* Continues a title. */
+static struct wording paused_subject(const struct screen *s)
+{
+    return s->found->delay[0].stack.test.line ? wording_of("it") : wording_of("a %s", s->task);
+}
+
+static void pause_title(const struct screen *s)
+{
+    const struct diagnosis *d = s->found;
+    const struct diagnosis_delay *delay = &d->delay[0];
+    const struct wording who = paused_subject(s);
+    const struct wording length = d->survives_ns >= DIAGNOSIS_BUSY_NS
+                                      ? wording_of(" for %s", wording_duration(d->fails_ns).text)
+                                      : (struct wording){""};
+    if (is_at_start(delay))
+        title(s, CLAIM_PROVED, "fails if this goroutine starts late");
+    else
+        title(s, CLAIM_PROVED, "fails if %s pauses%s %s", who.text, length.text,
+              delay->stack.frames ? statement_words(s, &delay->stack) : wording_hold_place(delay->place).text);
+}
+
+static const struct excerpt_line *main_line(const struct excerpt *x)
+{
+    static const struct excerpt_line none;
+    for (size_t i = 0; x && i < x->lines; i++)
+        if (x->line[i].number == x->place.line)
+            return &x->line[i];
+    return &none;
+}
+
+static bool has_value(const struct excerpt_line *line, const struct excerpt_value *v)
+{
+    for (size_t i = 0; i < line->values; i++)
+        if (!strcmp(line->value[i].name, v->name) && !strcmp(line->value[i].text, v->text))
+            return true;
+    return false;
+}
+
+static void overtaker_label(const struct screen *s)
+{
+    const struct diagnosis_stack *other = &s->found->overtaker;
+    const struct diagnosis_stack *paused = &s->found->delay[0].stack;
+    if (!diagnosis_is_same_line(shown(other), shown(paused))) {
+        stack_label(s, EXCERPT_EARLY, other, wording_of("meanwhile %s ran this line", actor(s, other, "another").text));
+        return;
+    }
+
+    /* The place has the values of the paused task, so the label has those that differ. */
+    const struct excerpt_line *own = main_line(excerpt_of(s, EXCERPT_DELAY, shown(paused), paused->task));
+    const struct excerpt_line *theirs = main_line(excerpt_of(s, EXCERPT_EARLY, shown(other), other->task));
+    struct excerpt_line differing = {0};
+    char values[EXCERPT_VALUES_TEXT];
+    for (size_t i = 0; i < theirs->values; i++)
+        if (!has_value(own, &theirs->value[i]))
+            differing.value[differing.values++] = theirs->value[i];
+    stack_label(s, EXCERPT_EARLY, other,
+                wording_of("%s ran it first%s%s", other->test.line ? s->tester : "another",
+                           differing.values ? ", with " : "", excerpt_values_text(&differing, values)));
+}
+
+/* ---- one screen for each kind ---- */
+
+static void pause_screen(const struct screen *s)
+{
+    const struct diagnosis *d = s->found;
+    const struct diagnosis_delay *delay = &d->delay[0];
+    pause_title(s);
+    pause_label(s);
+    if (d->overtaker.frames && delay->stack.frames)
+        overtaker_label(s);
+    else if (!delay->stack.test.line && delay->test_to.line)
+        diagnostic_note(s->out, NOTE_DETAIL, "when the pause ended, %s had reached %s", s->tester,
+                        line_of(s, &delay->test_to).text);
+}
+
+static void order_screen(const struct screen *s)
+{
+    const struct diagnosis_race *r = &s->found->race;
+    const struct diagnosis_stack *paused = &s->found->delay[0].stack;
+    const bool is_write = r->kind == RACE_LATE_WRITE;
+    const char *variable = wording_variable(r);
+    const bool is_at_pause = diagnosis_is_same_line(shown(paused), shown(&r->late));
+    pause_title(s);
+    pause_label(s);
+    if (is_at_pause)
+        stack_label(s, EXCERPT_DELAY, paused, wording_of("it %s %s late", is_write ? "changed" : "read", variable));
+    else
+        diagnostic_note(s->out, NOTE_HARM, "The paused %s %s %s only afterwards, at %s.", s->task,
+                        is_write ? "changed" : "read", variable, line_of(s, shown(&r->late)).text);
+    stack_label(s, EXCERPT_EARLY, &r->early,
+                wording_of("meanwhile %s %s %s here", actor(s, &r->early, "another").text,
+                           is_write ? "used" : "changed", variable));
+}
+
+static void stale_screen(const struct screen *s)
+{
+    const struct diagnosis_race *r = &s->found->stale;
+    title(s, CLAIM_PROVED, "fails if %s pauses after it reads %s", paused_subject(s).text, wording_variable(r));
+    stack_label(s, EXCERPT_STALE, &r->early,
+                wording_of("%s read %s here, paused %s, and went on with the old value",
+                           actor(s, &r->early, "one").text, wording_variable(r),
+                           pause_place(s, &s->found->delay[0]).text));
+    stack_label(s, EXCERPT_CHANGE, &r->late,
+                wording_of("meanwhile %s changed %s here", actor(s, &r->late, "another").text, wording_variable(r)));
+}
+
+static void early_screen(const struct screen *s)
+{
+    const struct diagnosis_race *r = &s->found->race;
+    const struct diagnosis_frame *line = diagnosis_reading_line(s->found);
+    const struct diagnosis_frame *read = shown(&r->early);
+    const char *verb = r->is_update ? "uses" : "reads";
+    title(s, CLAIM_SEEN, "%s %s before another %s changes it", verb, wording_variable(r), s->task);
+    if (diagnosis_is_same_line(line, read))
+        stack_label(s, EXCERPT_EARLY, &r->early, wording_of("this %s %s too early", verb, wording_variable(r)));
+    else
+        line_label(s, EXCERPT_CALLER, line, 0,
+                   wording_of("this %s %s too early, at %s", verb, wording_variable(r), line_of(s, read).text).text);
+    stack_label(s, EXCERPT_LATE, &r->late, wording_of("another %s changes it here, later", s->task));
+}
+
+static void wait_screen(const struct screen *s)
+{
+    const struct diagnosis *d = s->found;
+    const struct diagnosis_frame *line = &d->wait.stack.frame[0];
+    const struct diagnosis_stack *paused = &d->delay[0].stack;
+    const bool is_other_paused = has_pause(d) && paused->frames && !paused->test.line;
+    if (is_other_paused)
+        title(s, CLAIM_PROVED, "runs this line without waiting for another %s", s->task);
+    else
+        title(s, CLAIM_PROVED, "runs this line too early");
+    line_label(s, EXCERPT_WAIT, line, 0, wording_of("%s passes if it waits before this line", s->tester).text);
+    pause_label(s);
+    if (has_order(d) && d->race.kind == RACE_LATE_WRITE && *d->race.variable)
+        diagnostic_note(s->out, NOTE_HARM, "The code at %s used %s before %s changed it.",
+                        line_of(s, shown(&d->race.early)).text, d->race.variable,
+                        line_of(s, shown(&d->race.late)).text);
+}
+
+static void timer_screen(const struct screen *s)
+{
+    const struct diagnosis_timer *t = &s->found->timer;
+    const struct wording length = wording_duration(t->ns);
+    const char *kind = t->is_sleep ? "sleep" : "timer";
+    if (has_pause(s->found))
+        title(s, CLAIM_PROVED, "fails if %s is slower than this %s of %s", paused_subject(s).text, kind, length.text);
+    else
+        title(s, CLAIM_PROVED, "fails because this %s of %s is too short", kind, length.text);
+    if (*t->runs)
+        stack_label(
+            s, EXCERPT_TIMER, &t->stack,
+            wording_of("it expired after %s, and ran %s", length.text, wording_function(s->found, t->runs).text));
+    else
+        stack_label(s, EXCERPT_TIMER, &t->stack,
+                    wording_of("it %s after %s", t->is_sleep ? "ended" : "expired", length.text));
+    pause_label(s);
+}
+
+static void input_screen(const struct screen *s)
+{
+    static const struct {
+        const char *title, *label;
+    } kinds[INPUT_KINDS] = {
+        [INPUT_RANDOM_BYTES] = {"fails for some of the random bytes that this line draws",
+                                "with other bytes from here on, a rerun passed"},
+        [INPUT_RANDOM_SEED] = {"fails for some random numbers", ""},
+        [INPUT_MATH_RAND] = {"fails for some of Go's random seeds", "possible: the seed decides this random number"},
+        [INPUT_MAP_ORDER] = {"fails for some of Go's random seeds", "possible: the seed decides this map's order"},
+        [INPUT_SELECT] = {"fails for some of Go's random seeds", "possible: the seed chooses among ready cases here"},
+        [INPUT_CLOCK] = {"fails at some times of day", "this reads the clock"},
+        [INPUT_FULL_SECOND] = {"fails if a new second begins between two reads of the clock", "this reads the clock"},
+    };
+    const struct diagnosis_input *input = &s->found->input;
+    const bool is_clock = input->kind >= INPUT_CLOCK;
+    const struct diagnosis_count *other = &s->found->factor[is_clock ? FACTOR_CLOCK : FACTOR_RANDOM];
+    title(s, CLAIM_PROVED, "%s", kinds[input->kind].title);
+    for (size_t i = 0; i < input->sites && i < 2; i++) {
+        const bool is_after = input->kind == INPUT_FULL_SECOND && i;
+        stack_label(s, EXCERPT_INPUT, &input->site[i],
+                    wording_of("%s", is_after ? "this reads it again, in the next second" : kinds[input->kind].label));
+    }
+    diagnostic_note(s->out, NOTE_EVIDENCE, "%u of %u reruns passed with %s and nothing else changed", other->passed,
+                    other->runs, is_clock ? "another time of day" : "other random bytes");
+}
+
+/* ---- notes ---- */
+
+static struct diagnosis_count reruns_count(const struct diagnosis *d)
+{
+    struct diagnosis_count all = {0};
+    for (size_t i = 0; i < FACTORS; i++) {
+        all.runs += d->factor[i].runs;
+        all.passed += d->factor[i].passed;
+    }
+    return all;
+}
+
+static bool is_on_screen(const struct screen *s, const struct diagnosis_stack *stack)
+{
+    for (size_t i = 0; stack->frames && i < s->out->places; i++) {
+        const struct replay_frame *f = &s->out->place[i].frame;
+        if (f->line == shown(stack)->line && !strcmp(f->file, diagnosis_place(shown(stack)).file))
+            return true;
+    }
+    return false;
+}
+
+static void pause_notes(const struct screen *s)
+{
+    const struct diagnosis *d = s->found;
+    const struct diagnosis_count all = reruns_count(d);
+    const bool is_labelled = is_on_screen(s, &d->delay[0].stack);
+    const struct wording pause =
+        is_labelled ? wording_of("the pause") : wording_of("a pause %s", pause_place(s, &d->delay[0]).text);
+    if (all.runs)
+        diagnostic_note(s->out, NOTE_EVIDENCE, "it passes without %s; with it, %u of %u reruns failed", pause.text,
+                        all.runs - all.passed, all.runs);
+    else
+        diagnostic_note(s->out, NOTE_EVIDENCE, "it passes without %s", pause.text);
+
+    const size_t others = d->delays - 1 + d->more_delays;
+    if (others == 1 && d->delays > 1 && diagnosis_delay_evidence(d, 1) == CLAIM_PROVED)
+        diagnostic_note(s->out, NOTE_DETAIL, "the failure also needs a pause %s", pause_place(s, &d->delay[1]).text);
+    else if (others)
+        diagnostic_note(s->out, NOTE_DETAIL, "the failing run has %zu pauses in all", others + 1);
+    if (d->survives_ns >= DIAGNOSIS_BUSY_NS)
+        diagnostic_note(s->out, NOTE_DETAIL, "it takes a pause of about %s, as on a slow or busy machine",
+                        pause_length(d).text);
+    else if (!is_labelled)
+        diagnostic_note(s->out, NOTE_DETAIL, "a pause of %s is enough", pause_length(d).text);
+}
+
+static void pause_stop(const struct screen *s)
+{
+    const struct account_holds *h = &s->account->holds;
+    for (size_t i = 0; i < h->lasts; i++) {
+        if (strcmp(h->last[i].place, s->found->delay[0].place) != 0)
+            continue;
+        s->out->stop_label = "stop at the pause";
+        text_copy(h->event[i], s->out->stop_event, sizeof s->out->stop_event);
+    }
+}
+
+/* A wait can hide a bug, so the note names both repairs. */
+static void wait_notes(const struct screen *s, bool is_cause)
+{
+    const struct diagnosis *d = s->found;
+    const struct wording line = line_of(s, &d->wait.stack.frame[0]);
+    if (!is_cause) {
+        diagnostic_note(s->out, NOTE_DETAIL, "a wait before %s hides the failure", line.text);
+        return;
+    }
+
+    diagnostic_note(s->out, NOTE_EVIDENCE, "with a wait before %s, %u of %u reruns passed", line.text,
+                    d->wait.with.passed, d->wait.with.runs);
+    if (has_short_sleep(d))
+        diagnostic_note(s->out, NOTE_HELP, "the sleep of %s at %s is too short; poll or synchronize instead",
+                        wording_duration(d->timer.ns).text, line_of(s, shown(&d->timer.stack)).text);
+    else
+        diagnostic_note(s->out, NOTE_HELP, "poll or synchronize before %s, unless the code promises this order",
+                        line.text);
+}
+
+static void timer_note(const struct screen *s, bool is_cause)
+{
+    const struct diagnosis_timer *t = &s->found->timer;
+    const char *kind = t->is_sleep ? "sleep" : "timer";
+    const struct wording line = line_of(s, shown(&t->stack));
+    if (!t->longer_ns)
+        diagnostic_note(s->out, NOTE_POSSIBLE,
+                        "the %s of %s at %s ends too soon; it ends with the shortest pause that fails", kind,
+                        wording_duration(t->ns).text, line.text);
+    else if (is_cause)
+        diagnostic_note(s->out, NOTE_HELP, "%s passes if the %s lasts %s", s->tester, kind,
+                        wording_duration(t->longer_ns).text);
+    else
+        diagnostic_note(s->out, NOTE_DETAIL, "the %s of %s at %s is too short; with %s, %s passes", kind,
+                        wording_duration(t->ns).text, line.text, wording_duration(t->longer_ns).text, s->tester);
+}
+
+static void never_note(const struct screen *s)
+{
+    const struct diagnosis_never *never = &s->found->never;
+    if (never->ns && never->is_awaited && !hangs_event(s->account->verdict->hangs))
+        diagnostic_note(s->out, NOTE_HARM, "Waiting %s longer at %s does not help.", wording_duration(never->ns).text,
+                        line_of(s, &never->frame).text);
+}
+
+/* What the reruns showed, if that is no cause. */
+static void open_notes(const struct screen *s)
+{
+    const struct diagnosis *d = s->found;
+    const struct diagnosis_count all = reruns_count(d);
+    if (d->delays)
+        diagnostic_note(s->out, NOTE_POSSIBLE, "a pause of %s %s; no rerun without it passed",
+                        wording_duration(d->delay[0].ns).text, pause_place(s, &d->delay[0]).text);
+    if (d->wait.stack.frames)
+        diagnostic_note(s->out, NOTE_POSSIBLE, "a wait is missing before %s; but other seeds alone passed too",
+                        line_of(s, &d->wait.stack.frame[0]).text);
+    if (d->timer.stack.frames)
+        timer_note(s, false);
+    if (all.runs)
+        diagnostic_note(s->out, NOTE_DETAIL, "%u of %u reruns failed with other schedules, random bytes or times",
+                        all.runs - all.passed, all.runs);
+}
+
+static void holds_note(struct diagnostic *d, const struct account_holds *h)
+{
+    if (!h->lasts)
+        return;
+    const struct wording place = wording_hold_place(h->last[0].place);
+    if (h->are_needed)
+        diagnostic_note(d, NOTE_DETAIL, "the failure needs a pause %s%s", place.text,
+                        h->count > 1 ? ", among others" : "");
+    else if (h->count == 1)
+        diagnostic_note(d, NOTE_POSSIBLE, "DRD paused a thread for %s %s", wording_duration(h->longest).text,
+                        place.text);
+    else
+        diagnostic_note(d, NOTE_POSSIBLE, "DRD paused threads %zu times, for up to %s; last %s", h->count,
+                        wording_duration(h->longest).text, place.text);
+}
+
+/* ---- the choice ---- */
+
+enum screen_kind {
+    SCREEN_NONE,
+    SCREEN_INPUT,
+    SCREEN_STALE,
+    SCREEN_EARLY,
+    SCREEN_WAIT,
+    SCREEN_TIMER,
+    SCREEN_ORDER,
+    SCREEN_PAUSE
+};
+
+/* A race between other tasks comes before a wait, which would only hide it. */
+static enum screen_kind kind_of(const struct diagnosis *d)
+{
+    const bool is_paused = has_pause(d) && d->delay[0].stack.frames;
+    if (is_seen(&d->race) && d->race.kind == RACE_READ_TOO_EARLY && !is_seen(&d->stale))
+        return SCREEN_EARLY;
+    if (d->input.kind && !(has_wait(d) && diagnosis_input_evidence(&d->input) == CLAIM_POSSIBLE))
+        return SCREEN_INPUT;
+    if (is_seen(&d->stale) && is_paused)
+        return SCREEN_STALE;
+    if (has_wait(d) && !(is_paused && is_overtaken(d)))
+        return SCREEN_WAIT;
+    if (has_timer(d))
+        return SCREEN_TIMER;
+    if (has_order(d) && is_paused)
+        return SCREEN_ORDER;
+    return has_pause(d) ? SCREEN_PAUSE : SCREEN_NONE;
+}
+
+bool diagnostic_from_reruns(struct diagnostic *d, const struct verdict *v)
+{
+    static void (*const fill[])(const struct screen *) = {
+        [SCREEN_NONE] = open_notes,    [SCREEN_INPUT] = input_screen, [SCREEN_STALE] = stale_screen,
+        [SCREEN_EARLY] = early_screen, [SCREEN_WAIT] = wait_screen,   [SCREEN_TIMER] = timer_screen,
+        [SCREEN_ORDER] = order_screen, [SCREEN_PAUSE] = pause_screen};
+    const struct account *a = v->account;
+    if (!a || !a->failed)
+        return false;
+    if (!a->diagnosis) {
+        holds_note(d, &a->holds);
+        return false;
+    }
+
+    const struct diagnosis *found = a->diagnosis;
+    const struct screen s = {d, a, found, wording_tester(a), found->is_go ? "goroutine" : "thread"};
+    const enum screen_kind kind = kind_of(found);
+    fill[kind](&s);
+    if (kind == SCREEN_NONE)
+        return false;
+
+    never_note(&s);
+    if (has_pause(found)) {
+        pause_notes(&s);
+        pause_stop(&s);
+    }
+    const bool is_wait_cause = has_wait(found) && (kind == SCREEN_EARLY || kind == SCREEN_WAIT);
+    if (has_wait(found))
+        wait_notes(&s, is_wait_cause);
+    if (found->timer.stack.frames && !(is_wait_cause && has_short_sleep(found)))
+        timer_note(&s, kind == SCREEN_TIMER);
+    if (kind != SCREEN_INPUT && found->input.kind == INPUT_RANDOM_BYTES && found->input.sites)
+        diagnostic_note(d, NOTE_DETAIL, "the failure also depends on the random bytes drawn at %s",
+                        line_of(&s, shown(&found->input.site[0])).text);
+    return true;
+}
