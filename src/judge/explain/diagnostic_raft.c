@@ -9,7 +9,7 @@
 #include "explain/states.h"
 #include "util/text.h"
 
-#define CALLERS_NAMED 3
+#define CALLERS_NAMED 2
 #define LOG_NAME_LONGEST 16 /* A longer name leaves no room for the terms. */
 
 /* ---- different data ---- */
@@ -135,19 +135,21 @@ static void decision_describe(struct diagnostic *d, const struct verdict *v)
     const size_t first = verdict_frame_first(v);
     if (!v->frames)
         return;
-    if (!verdict_site_words(v)) {
-        diagnostic_place(d, &v->frame[first], v->excerpt, "%s", "");
-        return;
-    }
 
     char callers[DIAGNOSTIC_TEXT] = "";
     for (size_t i = first + 1; i < v->frames && i <= first + CALLERS_NAMED && *v->frame[i].function; i++) {
+        if (!verdict_site_words(v) && replay_frame_is_library(&v->frame[i]))
+            break;
         const size_t used = strlen(callers);
-        snprintf(callers + used, sizeof callers - used, "%s%s",
-                 used ? " <- " : " in a caller: ", verdict_function_name(&v->frame[i]).text);
+        snprintf(callers + used, sizeof callers - used, "%s%s", used ? " <- " : "",
+                 verdict_function_name(&v->frame[i]).text);
     }
-    diagnostic_place(d, &v->frame[first], v->excerpt, "the %s that shows it; the bug may be%s", verdict_site_words(v),
-                     *callers ? callers : " elsewhere");
+    const struct replay_frame *place = &v->frame[first];
+    if (verdict_site_words(v))
+        diagnostic_place(d, place, v->excerpt, "the %s that shows it; the bug may be %s%s", verdict_site_words(v),
+                         *callers ? "in a caller: " : "elsewhere", callers);
+    else
+        diagnostic_place(d, place, v->excerpt, "%s%s", *callers ? "called by " : "", callers);
 }
 
 static void evidence_describe(struct diagnostic *d, const struct verdict *v)

@@ -81,15 +81,23 @@ static void label_print(const struct canvas *c, const struct diagnostic_place *p
     fprintf(c->out, "%s\n", c->style.plain);
 }
 
+static void header_print(const struct canvas *c, const struct diagnostic_place *p)
+{
+    const struct function_name function = verdict_function_name(&p->frame);
+    const size_t column = c->gutter + 1;
+    char *place = xasprintf("%s:%u", p->name, p->frame.line);
+    char *whole = xasprintf("%s, in %s", place, function.text);
+    const bool has_room = *function.text && column + text_columns(whole) <= c->style.width;
+    fprintf(c->out, "%*s--> ", (int)c->gutter - 3, "");
+    rows_print(c, has_room ? whole : place, column, "", 1);
+    fputc('\n', c->out);
+    free(whole);
+    free(place);
+}
+
 static void place_print(const struct canvas *c, const struct diagnostic_place *p)
 {
-    char *header = xasprintf("%s:%u%s%s", p->name, p->frame.line, *p->frame.function ? ", in " : "",
-                             verdict_function_name(&p->frame).text);
-    fprintf(c->out, "%*s--> ", (int)c->gutter - 3, "");
-    rows_print(c, header, c->gutter + 1, "", 1);
-    fputc('\n', c->out);
-    free(header);
-
+    header_print(c, p);
     size_t through = 0; /* the lines up to the marked one, which the label follows */
     while (through < p->lines && p->line[through].number <= p->frame.line)
         through++;
