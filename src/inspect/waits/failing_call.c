@@ -7,10 +7,13 @@
 #include "tracer/inspector.h"
 #include "util/alloc.h"
 #include "util/text.h"
+#include "waits/java_dump.h"
+#include "waits/java_throw.h"
 #include "waits/panics.h"
 
 #define SECONDS_MOST 60
 #define GO_PANIC "runtime.gopanic"
+#define PYTHON_UNWIND "PyTraceBack_Here" /* CPython calls it for each frame that an exception reaches. */
 
 /* How well a stack fits the printed failure. The values add up. */
 enum { FITS_TEST = 1, FITS_LINE = 2 };
@@ -21,6 +24,37 @@ struct candidates {
     size_t count;
     unsigned fit;
 };
+
+/* ---- symbols ---- */
+
+struct symbol_search {
+    const char *file, *name;
+    uint64_t address;
+};
+
+static int module_search(Dwfl_Module *module, void **mine, const char *file, Dwarf_Addr start, void *argument)
+{
+    struct symbol_search *search = argument;
+    const int count = strstr(text_base_name(file), search->file) ? dwfl_module_getsymtab(module) : 0;
+    (void)mine, (void)start;
+    for (int i = 1; i < count && !search->address; i++) {
+        GElf_Sym symbol;
+        GElf_Addr address;
+        const char *name = dwfl_module_getsym_info(module, i, &symbol, &address, NULL, NULL, NULL);
+        if (name && symbol.st_shndx != SHN_UNDEF && !strncmp(name, search->name, strlen(search->name)) &&
+            strchr("@", name[strlen(search->name)]))
+            search->address = address;
+    }
+    return search->address ? DWARF_CB_ABORT : DWARF_CB_OK;
+}
+
+/* In a program or library whose name contains `file`. 0: there is none. */
+static uint64_t symbol_find(struct inspector *in, const char *file, const char *name)
+{
+    struct symbol_search search = {file, name, 0};
+    dwfl_getmodules(unwinder_dwfl(in->unwinder), module_search, &search, 0);
+    return search.address;
+}
 
 /* ---- stacks ---- */
 
@@ -69,7 +103,7 @@ static void candidate_add(struct candidates *all, const struct inspector *in, un
     if (fit > all->fit)
         all->count = 0;
     all->fit = fit;
-    *ARRAY_ADD(all->call, all->count) = (struct failing_call){in->stop->event, inspector_task(in)};
+    *ARRAY_ADD(all->call, all->count) = (struct failing_call){in->number, in->stop->event, inspector_task(in)};
 }
 
 /* ---- Go ---- */
@@ -115,21 +149,6 @@ static struct failing_call go_panic_find(const struct failing_test *t, struct in
 
 /* ---- Python ---- */
 
-/* CPython calls this function for each frame that an exception reaches. */
-static int python_points_add(Dwfl_Module *module, void **mine, const char *name, Dwarf_Addr start, void *inspector)
-{
-    (void)mine, (void)start;
-    for (int i = 1, count = strstr(text_base_name(name), "python") ? dwfl_module_getsymtab(module) : 0; i < count;
-         i++) {
-        GElf_Sym symbol;
-        GElf_Addr address;
-        const char *function = dwfl_module_getsym_info(module, i, &symbol, &address, NULL, NULL, NULL);
-        if (function && symbol.st_shndx != SHN_UNDEF && !strcmp(function, "PyTraceBack_Here"))
-            inspector_break(inspector, address);
-    }
-    return DWARF_CB_OK;
-}
-
 static size_t python_frames(struct inspector *in, uint64_t thread_pointer, const struct stack_frame **frame)
 {
     return unwinder_python(in->unwinder, tracer_memory(in->tracer), thread_pointer, frame);
@@ -151,7 +170,7 @@ static size_t later_cases(const struct failing_test *t, unsigned fit)
 /* A retry loop has caught the earlier exceptions of that line. */
 static struct failing_call python_raise_find(const struct failing_test *t, struct inspector *in, struct candidates *all)
 {
-    dwfl_getmodules(unwinder_dwfl(in->unwinder), python_points_add, in, 0);
+    inspector_break(in, symbol_find(in, "python", PYTHON_UNWIND));
     while (in->points && inspector_next_hit(in, t->item->event)) {
         const struct stack_frame *frame;
         const size_t frames = python_frames(in, in->stop->registers.thread_pointer, &frame);
@@ -184,10 +203,64 @@ static bool rust_panic_find(const struct failing_test *t, struct failing_call *o
     struct panics found = panics_read(t->store, t->process, t->processes, t->item->process, true);
     for (const struct rust_panic *p = found.item; printed && p < found.item + found.count && !out->event; p++) {
         if (failure_panic_is(printed, p->tid, p->file, p->line))
-            *out = (struct failing_call){p->event, p->thread + 1};
+            *out = (struct failing_call){t->item->process, p->event, p->thread + 1};
     }
     free(found.item);
     return found.count > 0;
+}
+
+/* ---- the JVM ---- */
+
+/* Maven and Gradle print the failures of a JVM that they have started. 0: there are several. */
+static uint32_t java_test_process(const struct failing_test *t)
+{
+    uint32_t found = t->item->process;
+    for (const struct store_process *p = t->process; p < t->process + t->processes; p++) {
+        const struct store_process *above = p;
+        while (above && above->number > t->item->process && above->parent < above->number)
+            above = store_process_find(t->process, t->processes, above->parent);
+        const bool is_child = above && above != p && above->number == t->item->process;
+        if (!is_child || !java_is_program(p->exe) || !store_process_is_helper(p))
+            continue;
+        if (found != t->item->process)
+            return 0;
+        found = p->number;
+    }
+    return found;
+}
+
+static bool java_is_printed(const struct failure_item *item, const char *class)
+{
+    if (*class && has_word(item->message, class, strlen(class)))
+        return true;
+    const bool is_assertion = text_ends(class, "AssertionError") || text_ends(class, "AssertionFailedError") ||
+                              text_ends(class, "ComparisonFailure");
+    return is_assertion && item->kind == FAILURE_ASSERTION;
+}
+
+/* The class is all that tells exceptions apart. If the test has caught others of that class, the call is not known. */
+static struct failing_call java_throw_find(const struct failing_test *t, struct inspector *in, struct candidates *all)
+{
+    struct java_layout layout = {0};
+    char class[JAVA_CLASS_NAME];
+    char first[JAVA_CLASS_NAME] = "";
+    const uint64_t table = symbol_find(in, "libjvm", JAVA_TABLE_SYMBOL);
+    inspector_break(in, symbol_find(in, "libjvm", JAVA_THROW_FUNCTION));
+    while (in->points && inspector_next_hit(in, in->number == t->item->process ? t->item->event : TRACER_NO_EVENT)) {
+        if (!layout.name && !java_layout_read(in, table, &layout))
+            return (struct failing_call){0};
+        java_thrown_class(in, &layout, class);
+        if (!java_is_printed(t->item, class))
+            continue;
+        candidate_add(all, in, 0);
+        if (!*first)
+            text_copy(class, first, sizeof first);
+    }
+
+    size_t printed = 0;
+    for (size_t i = 0; i < t->failure->items; i++)
+        printed += *t->failure->item[i].test && java_is_printed(&t->failure->item[i], first);
+    return all->count && all->count <= printed ? all->call[0] : (struct failing_call){0};
 }
 
 /* ---- all ---- */
@@ -199,13 +272,15 @@ enum failing_language failing_language(const struct failing_test *t)
         return FAILING_RUST;
     if (text_ends(t->item->file, ".py"))
         return FAILING_PYTHON;
+    if (p && java_is_program(p->exe))
+        return FAILING_JAVA;
     const bool has_go_name = !*t->item->file && text_starts(t->item->test, "Test");
     return text_ends(t->item->file, ".go") || has_go_name || (p && failure_is_go_test(p)) ? FAILING_GO : FAILING_OTHER;
 }
 
-static struct inspector *replay_open(const struct failing_test *t)
+static struct inspector *replay_open(const struct failing_test *t, uint32_t process)
 {
-    const struct tracer_options options = {.process = t->item->process, .is_implicit = true, .longest = SECONDS_MOST};
+    const struct tracer_options options = {.process = process, .is_implicit = true, .longest = SECONDS_MOST};
     struct drd_error ignored = {0};
     return inspector_open(t->store, t->process, t->processes, &options, &ignored);
 }
@@ -217,7 +292,8 @@ bool failing_call_find(const struct failing_test *t, struct failing_call *out)
     if (language == FAILING_RUST)
         return rust_panic_find(t, out);
 
-    struct inspector *in = replay_open(t);
+    const uint32_t process = language == FAILING_JAVA ? java_test_process(t) : t->item->process;
+    struct inspector *in = process ? replay_open(t, process) : NULL;
     if (!in)
         return false;
 
@@ -226,6 +302,8 @@ bool failing_call_find(const struct failing_test *t, struct failing_call *out)
         *out = t->item->kind == FAILURE_PANIC ? go_panic_find(t, in, &all) : go_fail_find(t, in, &all);
     else if (language == FAILING_PYTHON && inspector_knows_tasks(in))
         *out = python_raise_find(t, in, &all);
+    else if (language == FAILING_JAVA && inspector_knows_tasks(in))
+        *out = java_throw_find(t, in, &all);
     const bool is_complete = !inspector_is_lost(in);
     free(all.call);
     inspector_close(in);
@@ -257,7 +335,9 @@ static size_t task_frames(struct inspector *in, uint64_t task, const struct stac
 
 bool failing_line_was_running(const struct failing_test *t, uint64_t task, uint64_t time)
 {
-    struct inspector *in = failing_language(t) == FAILING_RUST ? NULL : replay_open(t);
+    const enum failing_language language = failing_language(t);
+    struct inspector *in =
+        language == FAILING_GO || language == FAILING_PYTHON ? replay_open(t, t->item->process) : NULL;
     if (!in)
         return false;
 

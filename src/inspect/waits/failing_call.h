@@ -5,7 +5,7 @@
 
 #include "failure/failure.h"
 
-enum failing_language { FAILING_OTHER, FAILING_GO, FAILING_PYTHON, FAILING_RUST };
+enum failing_language { FAILING_OTHER, FAILING_GO, FAILING_PYTHON, FAILING_RUST, FAILING_JAVA };
 
 /* The test whose call is wanted. All of it is borrowed. */
 struct failing_test {
@@ -17,7 +17,8 @@ struct failing_test {
 };
 
 struct failing_call {
-    uint64_t event; /* the next one of the item's process; 0: the replay had no such call */
+    uint32_t process;
+    uint64_t event; /* the next one; 0: the replay had no such call */
     uint64_t task;  /* as in tracer/inspector.h */
 };
 

@@ -331,7 +331,7 @@ static void choose_reason(struct account *a, const struct conclusion_run *run)
 /* Whether the account is about the failure whose call a replay has found. */
 static bool is_at_call(const struct account *a, const struct conclusion *c)
 {
-    return c->moment.source == MOMENT_CALL && a->item && a->item->process == c->moment.at.process;
+    return c->moment.source == MOMENT_CALL && a->item && a->item->process == c->failure.item[0].process;
 }
 
 /* A server's own message has a row among the incidents. The last row is then the end of the command. */
@@ -390,8 +390,9 @@ static struct observed *observe(const struct account *a, const struct conclusion
 {
     if (!account_reads_again(run))
         return NULL;
-    const uint64_t until = is_at_call(a, c) ? c->moment.at.sequence : a->item->event;
-    return observed_read(run->store, run->process, run->processes, a->item->process, until);
+    const struct flow_at printed = {.process = a->item->process, .sequence = a->item->event};
+    const struct flow_at *until = is_at_call(a, c) ? &c->moment.at : &printed;
+    return observed_read(run->store, run->process, run->processes, until->process, until->sequence);
 }
 
 /* The connections of a node that crashed are no questions of the test. */

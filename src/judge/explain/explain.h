@@ -139,8 +139,8 @@ struct verdict_style {
     size_t width;  /* of the terminal; 0: it goes elsewhere, and lines are as long as they are */
 };
 void verdict_print(const struct verdict *v, const char *run, const struct verdict_style *style, FILE *out);
-/* For programs, docs/schemas/explain.schema.json. */
-void verdict_json(const struct verdict *v, const char *run, struct json_writer *j);
+/* For programs, docs/schemas/explain.schema.json. `d` may be NULL. */
+void verdict_json(const struct verdict *v, const struct diagnostic *d, const char *run, struct json_writer *j);
 
 /* Why a violation is not certain, as a condition: "the guessed probe file is right". NULL: it is certain. */
 const char *verdict_doubt(const struct verdict *v);

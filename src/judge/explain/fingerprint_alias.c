@@ -31,7 +31,9 @@ static bool is_later(const struct raft_break *b)
     bool is_vote_after_restart = b->class == RAFT_T04 && b->other == RAFT_T14;
     bool is_tail_in_rejection = b->class == RAFT_T16 && b->spoils == RAFT_SPOILS_NOTHING;
     bool is_without_files = (b->class == RAFT_T17 || b->class == RAFT_T09) && b->harmless;
-    return is_vote_after_restart || is_tail_in_rejection || is_without_files;
+    bool is_before_leader = (b->class == RAFT_T11 || b->class == RAFT_T18) && b->harmless;
+    bool is_tail_by_marks = b->class == RAFT_T16 && b->spoils == RAFT_SPOILS_LOG && b->at.how == RAFT_HOW_SNAPSHOT;
+    return is_vote_after_restart || is_tail_in_rejection || is_without_files || is_before_leader || is_tail_by_marks;
 }
 
 const struct raft_break *fingerprint_old_rule(const struct raft_model *m, bool harmful)

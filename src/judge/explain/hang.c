@@ -130,7 +130,7 @@ static bool stop_choose(const struct search *s, const struct store_process *p, b
     bool has_threads = false;
     int32_t last_call = -1;
     uint64_t end = is_reporter && !s->has_hung ? s->item->event : p->events;
-    if (is_reporter && is_at_call(s))
+    if (is_at_call(s) && p->number == s->c->moment.at.process)
         end = s->c->moment.at.sequence;
     while (st && stream_next(st, &event, NULL) == 1 && event.sequence < end) {
         bool is_ending = event.code == TRACE_SIGNAL && (event.field[0] == SIGTERM || event.field[0] == SIGQUIT);

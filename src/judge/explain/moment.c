@@ -14,8 +14,18 @@
 #define WAIT_SHORTEST (SECOND / 2)
 
 /* The numbers of the stored fact. */
-enum { STORED_VERSION, STORED_PROCESS, STORED_PRINTED, STORED_EVENT, STORED_TIME, STORED_TASK, STORED_WAIT, STORED };
-#define VERSION 1
+enum {
+    STORED_VERSION,
+    STORED_WRITER,
+    STORED_PRINTED,
+    STORED_PROCESS,
+    STORED_EVENT,
+    STORED_TIME,
+    STORED_TASK,
+    STORED_WAIT,
+    STORED
+};
+#define VERSION 2
 
 static const struct failure_item *item_of(const struct moment_run *run)
 {
@@ -93,7 +103,7 @@ static bool stored_read(const struct moment_run *run, uint64_t number[STORED])
         number[i] = strtoull(rest, &rest, 10);
 
     const struct failure_item *item = item_of(run);
-    const bool is_its = item && number[STORED_PROCESS] == item->process && number[STORED_PRINTED] == item->event;
+    const bool is_its = item && number[STORED_WRITER] == item->process && number[STORED_PRINTED] == item->event;
     return number[STORED_VERSION] == VERSION && (is_its || !store_has(run->store, STORE_STREAMS));
 }
 
@@ -150,8 +160,8 @@ static uint64_t time_before(struct store *s, uint32_t process, uint64_t sequence
 static bool moment_store(const struct moment_run *run, const struct moment *m)
 {
     char text[STORED * 21];
-    snprintf(text, sizeof text, "%d %u %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 " %d", VERSION,
-             item_of(run)->process, item_of(run)->event, m->at.sequence, m->at.time, m->task, m->wait);
+    snprintf(text, sizeof text, "%d %u %" PRIu64 " %u %" PRIu64 " %" PRIu64 " %" PRIu64 " %d", VERSION,
+             item_of(run)->process, item_of(run)->event, m->at.process, m->at.sequence, m->at.time, m->task, m->wait);
     return derived_replace(run->store, DERIVED_NONE, NULL, 0, MOMENT_FACT, text, NULL);
 }
 
@@ -162,8 +172,8 @@ bool moment_seek(const struct moment_run *run, const struct moment *m)
     if (!m->awaits_replay || !failing_call_find(&test, &call))
         return false;
 
-    const uint64_t time = call.event ? time_before(run->store, test.item->process, call.event) : 0;
-    return moment_store(run, &(struct moment){.at = {.sequence = call.event, .time = time}, .task = call.task});
+    const uint64_t time = call.event ? time_before(run->store, call.process, call.event) : 0;
+    return moment_store(run, &(struct moment){.at = {call.process, call.event, time, 0}, .task = call.task});
 }
 
 bool moment_seek_wait(const struct moment_run *run, const struct moment *m)

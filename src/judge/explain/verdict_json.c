@@ -6,6 +6,7 @@
 #include "explain/clues.h"
 #include "autopsy/report.h"
 #include "explain/data_words.h"
+#include "explain/diagnostic.h"
 #include "explain/inside.h"
 #include "explain/stale_lead.h"
 #include "explain/states.h"
@@ -315,13 +316,15 @@ static void json_fingerprint(struct json_writer *j, const struct verdict *v)
     jw_end(j);
 }
 
-void verdict_json(const struct verdict *v, const char *run, struct json_writer *j)
+void verdict_json(const struct verdict *v, const struct diagnostic *d, const char *run, struct json_writer *j)
 {
     jw_object(j);
     jw_put_string(j, "schema", "drd.explain/1");
     jw_put_int(j, "format", 1);
     jw_put_string(j, "run", run);
     json_verdict(j, v);
+    if (d)
+        diagnostic_json(d, j);
     jw_key(j, "failure");
     account_json(v->account, j);
     if (v->is_after_failure)

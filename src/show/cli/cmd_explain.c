@@ -83,7 +83,7 @@ static void print_verdict(const struct cmd_context *c, const struct run_view *v,
     }
     struct json_writer j;
     jw_init(&j, stdout);
-    verdict_json(verdict, name, &j);
+    verdict_json(verdict, style.diagnostic, name, &j);
 }
 
 static int verdict_exit(const struct verdict *verdict)

@@ -1,7 +1,9 @@
-// Each test fails after 2 s, and then cleans up for 5 s.
+// Most tests fail after 2 s, and then cleans up for 5 s.
 package late
 
 import (
+	"os"
+	"os/exec"
 	"testing"
 	"time"
 )
@@ -35,6 +37,31 @@ func TestSilent(t *testing.T) {
 	begin(t)
 	time.Sleep(time.Second)
 	t.FailNow()
+}
+
+func TestCrashInCleanup(t *testing.T) {
+	t.Cleanup(func() { _ = exec.Command("env", "DRD_NODE=n1", "sh", "-c", "kill -SEGV $$").Run() })
+	begin(t)
+	time.Sleep(time.Second)
+	t.Fatal("wrong sum")
+}
+
+func runScene(t *testing.T, fails bool) {
+	t.Helper()
+	_ = exec.Command("sh", "-c", os.Getenv("SCENE")).Run()
+	if fails {
+		t.Fatal("got 3 rows, want 4")
+	}
+}
+
+// The line that fails has been running during the whole scene.
+func TestWaitsInScene(t *testing.T) {
+	runScene(t, true)
+}
+
+func TestFailsAfterScene(t *testing.T) {
+	runScene(t, false)
+	t.Fatal("got 3 rows, want 4")
 }
 
 func first(rows []int) int {

@@ -229,7 +229,7 @@ static json_t *json_of(const struct facts *f)
     FILE *out = open_memstream(&text, &size);
     verdict_init(&v, f->model, NULL, 0, "complete");
     jw_init(&j, out);
-    verdict_json(&v, "run", &j);
+    verdict_json(&v, NULL, "run", &j);
     fclose(out);
     json_t *root = json_loads(text, 0, NULL);
     assert_non_null(root);
