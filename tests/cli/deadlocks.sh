@@ -38,7 +38,7 @@ expect 124 "$drd" record --timeout 4500ms -o runs/recorded.drd -- ./threads orde
 shows runs/order.drd threads.c order "2 threads .* wait for each other"
 grep -q "^FAILED .* did not finish" out || wrong "the simulator's own kill is reported"
 shows runs/recorded.drd threads.c order "2 threads .* wait for each other"
-grep -q "has waited .* for a mutex" out || wrong "no duration"
+grep -q "has waited [0-9.]* s for a mutex" out || wrong "no duration"
 shows runs/rwlock.drd threads.c rwlock "2 threads .* wait for each other"
 shows runs/wakeup.drd threads.c wakeup "Every thread"
 shows runs/abandoned.drd threads.c abandoned "ended without releasing"
@@ -66,6 +66,11 @@ shows redacted.drd threads.c order "2 threads"
 expect 0 "$drd" report -o page.html runs/order.drd
 grep -q "<h3>Deadlock" page.html || wrong "no deadlock in the page"
 
+cc -g -pthread -o late "$sources/late.c"
+simulate late -- ./late
+explain runs/late.drd
+grep -q "thread 0 has waited up to 70. ms for a mutex" out || wrong "a time that the run does not have is given as exact"
+
 if command -v go >/dev/null; then
     go build -ldflags '-s -w' -o goroutines "$sources/goroutines.go"
     for mode in twice send idle; do
@@ -74,6 +79,11 @@ if command -v go >/dev/null; then
     shows runs/twice.drd goroutines.go twice "2 goroutines .* wait for each other"
     shows runs/send.drd goroutines.go send "2 goroutines .* wait for each other"
     grep -q "goroutine [0-9]* and 4 more have waited at least .* for a mutex" out || wrong "equal stacks are not folded"
+    # The simulator's next event is a minute away, and so beyond the limit.
+    echo 'limit 41' >limit.plan
+    simulate limited --plan limit.plan -- ./goroutines dormant
+    explain runs/limited.drd
+    grep -q "waited at least \(40\..\|41\.0\) s for a " out || wrong "a wait does not end at the plan's limit"
     explain runs/idle.drd
     grep -q "^WAITING" out && ! grep -q "^DEADLOCK" out || wrong "a holder that sleeps is no deadlock"
 

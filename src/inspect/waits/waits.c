@@ -113,18 +113,25 @@ static bool goroutines_inspect(struct inspection *in, struct store *s, struct dr
 
 /* ---- threads ---- */
 
-/* A thread has waited since its last event. */
+/* A thread has waited since its last event. The simulator writes no time after a call that waited, so later events
+ * have an earlier time than they should, until the program reads the clock. */
 static void times_read(struct inspection *in, struct store *s)
 {
     struct trace_event event;
     struct stream *st = stream_open(s, in->out->process, NULL);
     struct wait_task *t = NULL;
+    const bool is_simulated = store_fact(s, "seed", NULL, 0);
+    bool is_stale = false;
+    uint64_t time = 0;
     while (st && stream_next(st, &event, NULL) == 1 && event.sequence < in->out->event) {
+        is_stale = (is_stale && event.time == time) || (is_simulated && call_may_take_time(event.code));
+        time = event.time;
         if (!t || t->waiter.id != event.thread)
             t = inspection_task(in, event.thread);
         if (t && t->waiter.kind != WAIT_RUNS) {
             t->waiter.since = event.sequence;
             t->waiter.since_time = event.time;
+            t->waiter.is_at_most = is_stale;
         }
     }
     stream_close(st);

@@ -67,6 +67,7 @@ struct waiter {
     uint64_t since;      /* the sequence of the event at which the wait began; 0: not known */
     uint64_t since_time; /* ns */
     bool is_at_least;    /* The wait began at `since` or earlier. */
+    bool is_at_most;     /* Time may have passed after `since_time`, before the wait began. */
     struct replay_frame frame[WAIT_FRAMES]; /* from the first one that is the program's own */
     size_t frames;
     struct wait_link link[WAIT_LINKS];

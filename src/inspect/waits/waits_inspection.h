@@ -71,6 +71,7 @@ struct inspection {
 };
 
 /* waits_tasks.c: lists the tasks of the stopped process, and the watches that they need. */
+bool call_may_take_time(int32_t call);
 void tasks_read_threads(struct inspection *in);
 void tasks_read_goroutines(struct inspection *in, const struct goroutine *g, size_t count);
 void goroutine_trace(const struct inspection *in, struct go_place at, struct stack_trace *out);

@@ -47,6 +47,7 @@ static void waiter_write(struct json_writer *j, const struct waiter *w)
     jw_put_uint(j, "since", w->since);
     jw_put_uint(j, "since_time", w->since_time);
     jw_put_bool(j, "at_least", w->is_at_least);
+    jw_put_bool(j, "at_most", w->is_at_most);
     if (w->is_leaked) {
         jw_put_bool(j, "no_waker", w->has_no_waker);
         jw_put_object(j, "started");
@@ -130,7 +131,8 @@ static void waiter_read(struct waiter *w, const json_t *object)
                          .is_handed_over = jr_bool(object, "handed_over"),
                          .since = jr_wide_uint(object, "since"),
                          .since_time = jr_wide_uint(object, "since_time"),
-                         .is_at_least = jr_bool(object, "at_least")};
+                         .is_at_least = jr_bool(object, "at_least"),
+                         .is_at_most = jr_bool(object, "at_most")};
     jr_text_copy(object, "name", w->name, sizeof w->name);
     const uint64_t test = jr_wide_uint(object, "test");
     w->test = test <= TEST_AWAITS_OTHERS ? test : TEST_NONE;

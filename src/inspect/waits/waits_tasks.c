@@ -156,6 +156,11 @@ static enum wait_kind call_kind(int32_t call)
     return WAIT_RUNS;
 }
 
+bool call_may_take_time(int32_t call)
+{
+    return call == SYS_futex || call_kind(call) != WAIT_RUNS;
+}
+
 void tasks_read_threads(struct inspection *in)
 {
     const struct tracer_thread *thread;

@@ -83,6 +83,8 @@ const struct wait_link *deadlock_link(const struct deadlock *d, size_t member);
 /* hang_words.c. The functions that take `all` accept NULL, except the first. */
 void hangs_say(struct hangs *all);
 const char *wait_kind_id(enum wait_kind kind);
+/* "at least 1.9 s". False, and "", if it is not known how long it has waited. */
+bool waiter_duration_text(const struct waiter *w, uint64_t now, char *out, size_t size);
 const char *waiter_words(const struct waiter *w);              /* " for a mutex" */
 size_t waiter_own_frame(const struct waiter *w);               /* the first in the user's code, or else 0 */
 void hang_title(const struct hang *h, char *out, size_t size); /* "deadlock in append and snapshot" */

@@ -13,6 +13,7 @@
 
 #define WAITING_SHOWN 6 /* stacks for each process; half as many beside a deadlock */
 #define PLACE_MAX 420
+#define MILLISECOND_NS UINT64_C(1000000)
 
 static const struct {
     const char *id, *words;
@@ -143,18 +144,34 @@ static const char *no_waker_text(enum wait_kind kind)
     }
 }
 
+/* A bound is rounded to the side on which it stays true. */
+bool waiter_duration_text(const struct waiter *w, uint64_t now, char *out, size_t size)
+{
+    char span[REASON_WORD];
+    *out = '\0';
+    if (!w->since || w->since_time + MILLISECOND_NS > now)
+        return false;
+
+    uint64_t ns = now - w->since_time;
+    const uint64_t step = ns < 1000 * MILLISECOND_NS ? MILLISECOND_NS : 100 * MILLISECOND_NS;
+    if (w->is_at_least || w->is_at_most)
+        ns = (ns + (w->is_at_most ? step - 1 : 0)) / step * step;
+    snprintf(out, size, "%s%s%s", w->is_at_least ? "at least " : "", w->is_at_most ? "up to " : "",
+             reason_duration_text(ns, span));
+    return true;
+}
+
 static void say_waiter(struct hangs *all, const struct hang *h, const struct waiter *w, size_t frames)
 {
-    char more[sizeof w->name + 48] = "", verb[REASON_WORD + 32], span[REASON_WORD], place[PLACE_MAX];
+    char more[sizeof w->name + 48] = "", verb[REASON_WORD + 32], span[REASON_WORD + 16], place[PLACE_MAX];
     bool is_plural = w->count > 1;
     const int named = *w->name ? snprintf(more, sizeof more, " (%s)", w->name) : 0;
     if (is_plural)
         snprintf(more + named, sizeof more - (size_t)named, " and %" PRIu64 " more", w->count - 1);
     if (w->kind == WAIT_RUNS)
         snprintf(verb, sizeof verb, "%s running", is_plural ? "are" : "is");
-    else if (w->since && w->since_time + 1000000 <= h->waits.time)
-        snprintf(verb, sizeof verb, "%s waited %s%s", is_plural ? "have" : "has", w->is_at_least ? "at least " : "",
-                 reason_duration_text(h->waits.time - w->since_time, span));
+    else if (waiter_duration_text(w, h->waits.time, span, sizeof span))
+        snprintf(verb, sizeof verb, "%s waited %s", is_plural ? "have" : "has", span);
     else
         snprintf(verb, sizeof verb, "%s", is_plural ? "wait" : "waits");
     line_add(all, SECTION_CONTINUED, 0,

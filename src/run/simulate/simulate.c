@@ -120,8 +120,9 @@ static void fact_end(struct simulation *s, const char *text)
     fact(s, "world_end_text", strdup(text), &more);
 
     /* The clock advances to the next scheduled event, which may be beyond the limit. */
-    const uint64_t elapsed = s->machine->box->now - s->machine->beginning;
-    const uint64_t limit = s->machine->options.time_limit;
+    const struct machine *m = s->machine;
+    const uint64_t elapsed = m->box->now - m->beginning;
+    const uint64_t limit = m->is_overdue ? m->limit : m->options.time_limit;
     fact(s, "world_end_ns", xasprintf("%" PRIu64, limit && limit < elapsed ? limit : elapsed), &more);
 }
 

@@ -283,12 +283,10 @@ static void add_waits(struct threads *t, const struct hang *h)
     for (size_t i = 0; i < count; i++) {
         const struct waiter *w = waiter[i];
         const struct replay_frame *place = &w->frame[waiter_own_frame(w)];
-        const bool is_timed = w->since && h->waits.time > w->since_time + 1000000;
-        char length[TEXT_MAX] = "";
-        if (is_timed)
-            text_short_duration(h->waits.time - w->since_time, length);
-        step_add(t, waiter_thread(t, w->id, place), STEP_WAITS, EXCERPT_WAITER, place, "waits%s%s%s%s", waiter_words(w),
-                 is_timed ? ", for " : "", is_timed && w->is_at_least ? "at least " : "", length);
+        char length[TEXT_MAX];
+        const bool is_timed = waiter_duration_text(w, h->waits.time, length, sizeof length);
+        step_add(t, waiter_thread(t, w->id, place), STEP_WAITS, EXCERPT_WAITER, place, "waits%s%s%s", waiter_words(w),
+                 is_timed ? ", for " : "", length);
     }
 }
 

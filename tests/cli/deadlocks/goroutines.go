@@ -71,6 +71,10 @@ func main() {
 		go status()
 		go campaign()
 		all.Wait()
+	case "dormant":
+		go status()
+		go campaign()
+		time.Sleep(time.Hour)
 	case "send":
 		go applier()
 		go service(200)
