@@ -106,4 +106,35 @@ ask 'get size' answers
 says '^ASKED .* had answered get size with seven,'
 ask 'HTTP/2 please' answers
 says '^ASKED .* had answered HTTP/2 please with seven,'
+
+# The check gets one answer. Then come a notice that expects none, and messages between two nodes of its own process.
+cat >chatter.py <<'EOT'
+import os, socket, sys, threading
+outer, inner = socket.create_server(("127.0.0.1", 0)), socket.create_server(("127.0.0.1", 0))
+if not os.fork():
+    peer = outer.accept()[0]
+    peer.recv(100)
+    peer.send(b"seven\n")
+    os._exit(len(peer.recv(100)))
+client = socket.create_connection(outer.getsockname())
+client.send(b"get size")
+client.recv(100)
+with socket.create_connection(outer.getsockname()) as notice:
+    notice.send(b"goodbye")
+nodes = [socket.create_connection(inner.getsockname()) for _ in range(2)]
+accepted = [inner.accept()[0] for _ in nodes]
+def gossip():
+    nodes[0].send(b"unsubscribe")
+    nodes[1].send(b"\0\1")
+    accepted[1].send(accepted[1].recv(8))
+    nodes[1].recv(8)
+thread = threading.Thread(target=gossip)
+thread.start()
+thread.join()
+sys.exit("wrong value")
+EOT
+expect 1 "$drd" simulate -o chatter.drd -- /usr/bin/python3 chatter.py
+"$drd" explain chatter.drd >out 2>err || true
+says '^ASKED .* had answered get size with seven,'
+[ "$(grep -c 'had .*answered' out)" -eq 1 ] || wrong "ASKED has requests that say nothing about the failure"
 leave

@@ -13,6 +13,8 @@
 #define ANSWER_WORDS 100
 #define LINE_SHORTEST 16 /* a shorter last line belongs to the line before it */
 #define STARTING_NS 1000000000u
+#define PATIENT_NS 50000000u /* a client that gave a request less time did not wait for its answer */
+#define RECENT_NS 1000000000u
 #define OLD_NS 60000000000u /* an answer that is a minute old is not what the check had looked at */
 
 static uint64_t time_of(const struct observed_exchange *x)
@@ -118,6 +120,52 @@ static bool is_repeat(const struct account_answer *a, const struct account_answe
            !strcmp(a->request, b->request) && !strcmp(a->answer, b->answer);
 }
 
+/* The check failed because it got no answer. */
+static bool complains_of_silence(const struct failure_item *item)
+{
+    static const char *const words[] = {"no answer", "no response", "no reply",    "not respond", "connection",
+                                        "refused",   "EOF",         "broken pipe", "unreachable", NULL};
+    return phrase_is_timeout(item->message) || text_mentions_any(item->message, words);
+}
+
+/* The thread that failed had sent it, and still had the connection. A goroutine has no thread of its own. */
+static bool is_of_failed_thread(const struct observed *o, const struct observed_exchange *x)
+{
+    const struct store_process *client = x->client == o->client ? observed_process(o, x->client) : NULL;
+    const bool is_wanted = x->is_answered || !x->abandoned;
+    return client && !failure_is_go_test(client) && x->asked.thread == o->thread && is_wanted;
+}
+
+/* A test that holds its cluster shares a process with the nodes, whose messages to each other look like its requests.
+ */
+static bool is_of_check_in_process(const struct account *a, const struct observed *o, const struct observed_exchange *x)
+{
+    char words[OBSERVED_WORDS];
+    const bool is_own_thread = is_of_failed_thread(o, x);
+    if (x->is_refused)
+        return complains_of_silence(a->item);
+    if (!x->is_answered) {
+        observed_words(x->sent, x->sent_length, false, words, sizeof words);
+        return *words && (is_own_thread || (complains_of_silence(a->item) && x->asked.time + PATIENT_NS <= o->until));
+    }
+
+    observed_words(x->heard, x->heard_length, true, words, sizeof words);
+    const bool is_recent = x->arrived.time + RECENT_NS > o->until;
+    return *words && x->sent_length && (is_recent || is_own_thread || strstr(a->item->message, words));
+}
+
+static bool is_of_check(const struct account *a, const struct observed *o, const struct observed_exchange *x)
+{
+    const struct store_process *server = find_server(o, x);
+    if (server && server->number == x->client)
+        return is_of_check_in_process(a, o, x);
+    if (x->is_answered || x->is_refused || is_of_failed_thread(o, x) || complains_of_silence(a->item))
+        return true;
+
+    const bool has_waited = x->asked.time + PATIENT_NS <= (x->abandoned ? x->abandoned : o->until);
+    return has_waited || (server && incidents_trouble(o->incidents, server->node, o->until));
+}
+
 void account_ask(struct account *a, const struct conclusion *c, const struct observed *o)
 {
     const struct observed_exchange *x = o->exchange;
@@ -125,6 +173,8 @@ void account_ask(struct account *a, const struct conclusion *c, const struct obs
         bool is_one = x[i].is_answered || x[i].is_refused || x[i].sent_length;
         if (!is_one || time_of(&x[i]) + OLD_NS <= o->until)
             break;
+        if (!is_of_check(a, o, &x[i]))
+            continue;
         tell(a, o, &x[i]);
         struct account_answer *answer = &a->answer[a->answers - 1];
         add_state(answer, c, &x[i]);

@@ -285,6 +285,17 @@ static void see_opened(void *context, struct flow_connection *c, struct flow_end
     r->server[r->servers++].process = end->opened.process;
 }
 
+static void see_closed(void *context, struct flow_end *end, const struct flow_at *at)
+{
+    struct reading *r = context;
+    const struct flow_end *server = end->connection ? end->connection->end[FLOW_ACCEPTED] : NULL;
+    if (!end->connection || end->side != FLOW_CONNECTED || (server && server->closed))
+        return;
+    for (struct observed_exchange *x = r->o->exchange; x < r->o->exchange + OBSERVED_EXCHANGES; x++)
+        if (x->connection == end->connection->id)
+            x->abandoned = at->time;
+}
+
 /* ---- connections that came to nothing ---- */
 
 static void refused(struct reading *r, const struct flow_address *to, const struct trace_event *event)
@@ -357,15 +368,17 @@ static int latest_first(const void *a, const void *b)
 
 static bool read_all(struct reading *r, uint64_t sequence)
 {
-    const struct flow_handler handler = {.context = r, .bytes = see_bytes, .opened = see_opened};
+    const struct flow_handler handler = {.context = r, .bytes = see_bytes, .opened = see_opened, .closed = see_closed};
     struct flow *flow = flow_create(&handler);
     struct timeline *t = timeline_open(r->o->store, NULL);
     struct trace_event event;
     int more = t ? 0 : -1;
     while (t && (more = timeline_next(t, &event, NULL)) == 1) {
         r->o->until = event.time;
-        if (r->o->client && event.process == r->o->client && event.sequence >= sequence)
+        if (r->o->client && event.process == r->o->client && event.sequence >= sequence) {
+            r->o->thread = event.thread;
             break;
+        }
         see_event(r, flow, &event);
     }
     timeline_close(t);

@@ -20,6 +20,7 @@ struct observed_exchange {
     uint64_t answer_offset;  /* what the server had sent when it read the request; UINT64_MAX: it has not read it */
     char address[64];        /* of a connection that was refused or not accepted */
     struct flow_at asked, arrived, answered; /* answered: the server's event; process 0: not seen */
+    uint64_t abandoned; /* ns: when the client closed the connection before the server did; 0: it did not */
 };
 
 /* A request as it reached a node. */
@@ -35,6 +36,7 @@ struct observed {
     const struct store_process *process;
     size_t processes;
     uint32_t client;                                       /* whose words tell of the failure; 0: none */
+    uint32_t thread;                                       /* of `client`, at the failure */
     uint64_t until;                                        /* ns */
     struct observed_exchange exchange[OBSERVED_EXCHANGES]; /* the latest first */
     struct observed_request *request;
