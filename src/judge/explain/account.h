@@ -71,8 +71,11 @@ struct account {
     char event[96]; /* of the words, else the last one of who ended */
     struct replay_frame frame[ACCOUNT_FRAMES];
     size_t frames;
-    struct excerpt_visit visit; /* to the line of the failure */
-    struct excerpts *excerpts;  /* of the verdict */
+    struct replay_frame skipped[ACCOUNT_FRAMES]; /* helpers and signal handlers above frame[0], outermost first */
+    size_t skips;                                /* how many there were; may exceed ACCOUNT_FRAMES */
+    bool has_faulted;                            /* The processor stopped the program in frame[0]. */
+    struct excerpt_visit visit;                  /* to the line of the failure */
+    struct excerpts *excerpts;                   /* of the verdict */
     struct account_answer answer[ACCOUNT_ANSWERS];
     size_t answers;
     struct account_passing passing;

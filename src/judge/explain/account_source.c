@@ -5,6 +5,7 @@
 
 #include "explain/account.h"
 #include "explain/conclusion.h"
+#include "explain/helpers.h"
 #include "explain/panics.h"
 #include "program/owner.h"
 #include "store/redact.h"
@@ -41,8 +42,8 @@ static size_t first_frame(const struct failure_item *item, const struct replay_f
 
 static void take_frames(struct account *a, const struct replay_frame *frame, size_t first, size_t found)
 {
-    for (size_t i = first; i < found && a->frames < ACCOUNT_FRAMES; i++)
-        a->frame[a->frames++] = frame[i];
+    if (first < found)
+        helpers_take(a, frame + first, found - first);
 }
 
 /* A runner that stands in its library alone, as Go's threads do, says nothing of the test. */
@@ -71,14 +72,17 @@ static void add_source(struct account *a, const struct conclusion_run *run)
     char note[256];
     size_t found = 0;
     const struct failure_item *item = a->item;
-    bool is_known = item->line && item->function[0];
+    bool is_known = item->line && item->function[0] && !helpers_need_stack(item);
     bool has_only_begun = *item->test && !*item->message; /* The stack is that of its runner. */
     if (!item->process || is_known || has_only_begun || a->frames || !store_has(run->store, STORE_STREAMS) ||
         account_is_by_shell(run, item->process))
         return;
-    if (replay_frames(run->store, run->process, run->processes, item->process, item->event, frame, FRAMES_MAX, &found,
-                      note, &e))
-        take_own(a, frame, first_frame(item, frame, found), found);
+    if (!replay_frames(run->store, run->process, run->processes, item->process, item->event, frame, FRAMES_MAX, &found,
+                       note, &e))
+        return;
+    const size_t left = helpers_skip_handler(a, run->store, item->process, item->event, frame, found);
+    const size_t named = first_frame(item, frame, left);
+    take_own(a, frame, named == left && left < found ? first_own(frame, left) : named, left);
 }
 
 /* When Go's tests time out, the first test in the dump of goroutines may only wait for its subtest. */
@@ -139,11 +143,14 @@ static void add_fault(struct account *a, const struct conclusion *c, const struc
     /* A replay has no full disk, and runs past the access. The library that maps the file made the last call. */
     const bool replays = is_fault && signal != SIGBUS;
     const uint64_t event = replays ? p->events : p->events - 1;
-    if (replay_frames(run->store, run->process, run->processes, p->number, event, frame, FRAMES_MAX, &found, note, &e))
-        take_frames(a, frame, signal == SIGBUS ? 0 : first_own(frame, found), found);
+    if (!replay_frames(run->store, run->process, run->processes, p->number, event, frame, FRAMES_MAX, &found, note, &e))
+        return;
+    found = helpers_skip_handler(a, run->store, p->number, event, frame, found);
+    a->has_faulted |= is_fault && signal != SIGTERM;
+    take_frames(a, frame, signal == SIGBUS ? 0 : first_own(frame, found), found);
     const struct replay_frame *top = a->frame;
     if (signal == SIGTERM && (replay_frame_is_library(top) || function_runs_tasks(top->function)))
-        a->frames = 0;
+        a->frames = a->skips = 0;
     if (a->frames)
         a->visit = (struct excerpt_visit){p->number, .event = event};
 }
@@ -159,6 +166,14 @@ void account_find_source(struct account *a, const struct conclusion *c, const st
         add_fault(a, c, run);
     if (!panics_choose(a, run, may_replay) && a->item && may_replay)
         add_source(a, run);
+    helpers_conclude(a);
+}
+
+static void skipped_add(struct account *a)
+{
+    struct account_line *l = a->skips ? account_add_line(a, SECTION_CONTINUED, "") : NULL;
+    if (l)
+        helpers_text(a, l->text, sizeof l->text);
 }
 
 void account_add_source(struct account *a)
@@ -190,4 +205,5 @@ void account_add_source(struct account *a)
     }
     if (!hangs_event(a->verdict->hangs))
         account_add_excerpt(a, EXCERPT_FAILURE, a->frame, &a->visit);
+    skipped_add(a);
 }

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "explain/helpers.h"
 #include "waits/panics.h"
 #include "store/redact.h"
 #include "trace/numbers.h"
@@ -50,8 +51,8 @@ bool panics_choose(struct account *a, const struct conclusion_run *run, bool may
     }
     struct panics found = found_in(run, first->item.process, may_replay);
     const struct rust_panic *p = match(&found, a->failure, first);
-    for (size_t i = 0; p && i < p->frames && a->frames < ACCOUNT_FRAMES; i++)
-        a->frame[a->frames++] = p->frame[i];
+    if (p && !a->frames)
+        helpers_take(a, p->frame, p->frames);
     if (p)
         a->visit = (struct excerpt_visit){first->item.process, p->thread + 1, .event = p->event};
     free(found.item);

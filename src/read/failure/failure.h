@@ -14,6 +14,7 @@
 #include "util/error.h"
 
 #define FAILURE_GOROUTINES 256
+#define FAILURE_FRAMES 6
 #define FAILURE_ITEMS 64 /* failures of one run that are kept; failure.more counts the others */
 
 enum failure_end {
@@ -46,6 +47,17 @@ enum failure_kind {
 };
 extern const char *const failure_kind_names[FAILURE_KINDS]; /* "assertion": in JSON */
 
+struct failure_place {
+    char function[128], file[256];
+    unsigned line; /* 0: not known */
+};
+
+/* The innermost frames of a printed stack that are the program's own, innermost first. */
+struct failure_stack {
+    struct failure_place frame[FAILURE_FRAMES];
+    size_t frames;
+};
+
 /* One failure. Texts are UTF-8 without control characters, "" where there is none. */
 struct failure_item {
     enum failure_kind kind;
@@ -58,11 +70,7 @@ struct failure_item {
     uint32_t process;       /* who wrote the message ... */
     uint64_t event;         /* ... and its event: sequence number in the stream of `process` */
     unsigned race, panic;   /* 1 + its index in failure.race or failure.panic; 0: it is none */
-};
-
-struct failure_place {
-    char function[128], file[256];
-    unsigned line; /* 0: not known */
+    struct failure_stack stack;
 };
 
 /* A data race. The first access is the one at which it was detected. */

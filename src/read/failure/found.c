@@ -315,6 +315,7 @@ void found_frame(struct voice *v, const struct match *m)
     if (frame_is_library(v->owners, m->file, m->function))
         return;
     test_of_frame(&f->item, m);
+    stack_add_caller(v, m);
     if (f->item.line && !f->is_near)
         return;
     found_place(&f->item, m);

@@ -71,12 +71,14 @@ struct voice {
     struct {
         char file[256], function[128];
         unsigned line;
-        uint64_t at;    /* lines: when it was told */
-    } near, frame;      /* a place that will do; the last frame of a traceback */
-    uint64_t lines;     /* so far */
-    uint64_t stamps;    /* of them with a time in front ... */
-    bool has_gap;       /* ... and one blank more than usual */
-    char previous[512]; /* line */
+        uint64_t at;            /* lines: when it was told */
+    } near, frame;              /* a place that will do; the last frame of a traceback */
+    struct failure_stack outer; /* the frames of a Python traceback so far */
+    char defined[128];          /* the function whose source pytest is printing */
+    uint64_t lines;             /* so far */
+    uint64_t stamps;            /* of them with a time in front ... */
+    bool has_gap;               /* ... and one blank more than usual */
+    char previous[512];         /* line */
 
     struct failure_race *race;        /* whose report is being read; or NULL */
     struct failure_place *race_place; /* that its next frame may give; or NULL */
@@ -159,6 +161,12 @@ bool found_announced(struct voice *v, const char *line); /* what stands below a 
 void found_place(struct failure_item *item, const struct match *m);
 bool found_sounds_wrong(const char *text);
 bool found_is_tally(const char *text); /* "2 tests, 1 failure": how many failed, not why */
+
+/* stack.c: the frames of a failure, for those who look past its innermost frame. */
+void stack_add_caller(struct voice *v, const struct match *m); /* of the open failure */
+void stack_add_callee(struct voice *v, const struct match *m); /* of a traceback, which precedes its failure */
+void stack_see_line(struct voice *v, int output, const char *line);
+void stack_see_row(struct voice *v, const struct grammar_row *g, const struct match *m);
 
 /* go_line.c: a line that a Go test wrote. */
 void go_line_find(struct said *w, struct voice *v, const struct match *m);

@@ -167,6 +167,7 @@ static void act(struct said *w, struct voice *v, const struct grammar_row *g, co
         found_add(v, m, (g->action & DO_REPLACE) != 0);
     if ((g->action & DO_JOIN) && m->message.at)
         found_join(v, ", ", m->message.at, m->message.length);
+    stack_see_row(v, g, m);
 }
 
 /* Tools indent what a program wrote. What cannot be anything else is known there, too. */
@@ -271,6 +272,7 @@ static bool read_exception(struct said *w, struct voice *v, int output, const ch
         if (v->open && i < 2 && read_class(line + length, false, &m.message, &is_assertion)) {
             found_join(v, ", caused by ", m.message.at, m.message.length);
             v->open->is_near = true; /* the frames below are of the cause */
+            v->open->item.stack.frames = 0;
         }
         return true;
     }
@@ -305,6 +307,7 @@ static bool read_traceback(struct said *w, struct voice *v, int output, const ch
         v->in_traceback = true;
         v->is_stamped = false;
         v->frame.line = 0;
+        v->outer.frames = 0;
         return true;
     }
     if (match_line("~File \"%P\", line %L in %f", line, &m)) { /* a fatal error of CPython: innermost first, below it */
@@ -315,6 +318,7 @@ static bool read_traceback(struct said *w, struct voice *v, int output, const ch
         if (!v->in_traceback)
             v->frame.line = 0;
         v->in_traceback = true;
+        stack_add_callee(v, &m);
         if (frame_is_library(v->owners, m.file, (struct match_text){0}) && v->frame.line)
             return true;
         found_text(v->frame.file, sizeof v->frame.file, m.file.at, m.file.length);
@@ -344,6 +348,7 @@ static bool read_traceback(struct said *w, struct voice *v, int output, const ch
         memcpy(f->item.file, v->frame.file, sizeof f->item.file);
         memcpy(f->item.function, v->frame.function, sizeof f->item.function);
         f->item.line = v->frame.line;
+        f->item.stack = v->outer;
         f->is_near = false;
     }
     v->open = f;
@@ -408,6 +413,7 @@ static bool read_known(struct said *w, struct voice *v, int output, const char *
 static void read_text(struct said *w, struct voice *v, int output, const char *line, const struct log_line *log)
 {
     struct match m;
+    stack_see_line(v, output, line);
     bool is_known = read_known(w, v, output, line);
     is_known = is_known || found_announced(v, line);
     bool ends_stack =

@@ -20,10 +20,11 @@ struct said_failure {
     bool is_near;                   /* the place is only near it */
     bool is_log;                    /* of a last line */
     bool has_frames;
-    bool is_begun; /* a test that was running when its process ended */
-    bool is_final; /* its test failed, and a later pass of the same test does not undo that */
-    bool is_go;    /* a line of a Go test: its reason, or one of its logs */
-    int telling;   /* of these: how much it sounds like the reason */
+    bool has_whole_stack; /* Further frames are of another thread. */
+    bool is_begun;        /* a test that was running when its process ended */
+    bool is_final;        /* its test failed, and a later pass of the same test does not undo that */
+    bool is_go;           /* a line of a Go test: its reason, or one of its logs */
+    int telling;          /* of these: how much it sounds like the reason */
 
     /* Of a Rust panic, as in struct failure_panic. */
     char thread[64];

@@ -14,6 +14,9 @@
 #include "store/store.h"
 
 #define FRAMES_MAX 64 /* as many as are kept of a stack */
+/* The function of the frame between a signal handler and the interrupted code. It is glibc's name, which a stripped
+ * libc lacks. */
+#define FRAME_SIGNAL_RETURN "__restore_rt"
 
 struct replay_frame {
     char function[128]; /* "" if its file does not say */

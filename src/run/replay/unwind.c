@@ -546,6 +546,13 @@ static void owner_set(struct stack_frame *f, const struct unwind *u, const struc
     f->carries = f->owner == CODE_RUNTIME;
 }
 
+/* A handler returns to this place. Neither it nor the interrupted place follows a call. */
+static bool is_signal_return(const struct unwind *u, size_t i)
+{
+    const bool is_pair = i + 1 < u->places && u->place[i].here && u->place[i + 1].here;
+    return is_pair && !u->place[i - 1].here && is_libc(object_of(u->place[i].module));
+}
+
 static void name_places(struct unwind *u, size_t first)
 {
     struct stack *s = u->stack;
@@ -554,6 +561,8 @@ static void name_places(struct unwind *u, size_t first)
         size_t named = s->frames;
         if (!add_by_go(u, &u->place[i]) && !add_by_scopes(s, &u->place[i]))
             add_by_symbol(s, &u->place[i]);
+        if (i > first && named < s->frames && is_signal_return(u, i))
+            strcpy(s->frame[s->frames - 1].frame.function, FRAME_SIGNAL_RETURN);
         for (; named < s->frames; named++)
             owner_set(&s->frame[named], u, &u->place[i]);
     }
