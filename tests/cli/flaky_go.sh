@@ -1,7 +1,7 @@
 #!/bin/sh
 # drd shrink finds the cause of flaky Go tests of several kinds, and drd explain prints it.
 #   flaky_go.sh BUILD SCRATCH
-# long: seventeen failures, with some thirty reruns each
+# long: nineteen failures, with some thirty reruns each
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 . "$here/flaky/lib.sh"
@@ -62,6 +62,12 @@ says "^TOO EARLY  At line $(line flushed), the test read j.flushed"
 says "^LATER      .*($(at flusher)) changed it .*(seen)"
 lacks "$(at discard)\|$(at reset)\|^STALE\|^ORDER"
 
+with_plan "sleep $(at mocked) 1 0.1" ./t -test.run HeartbeatIsSent
+says "^TOO EARLY  At line $(line counted), the test read transport\."
+says "^LATER      heartbeat ($(at heartbeat)) changed it"
+says "in heartbeat ($(at heartbeat)), inside (\*mockTransport).send"
+lacks "--> $(at mocked)"
+
 with_plan "sleep $(at revoke) 1 0.1" ./t -test.run NobodyVotes
 says "It also failed when line [0-9]* lasted 5 s longer"
 lacks "^NEVER\|^Waiting"
@@ -103,4 +109,31 @@ with_search ./t -test.run FirstPeer
 says "^RANDOM .*a map's order.*(possible)"
 says "possible: the seed decides this map's order"
 says "($(at range))"
+
+# Two files have one base name.
+mkdir -p twins/peer
+printf 'module twins\n\ngo 1.19\n' >twins/go.mod
+printf 'package peer\n\nvar Term int\n\n//go:noinline\nfunc Step() {\n\tTerm++\n}\n' >twins/peer/state.go
+printf 'package twins\n\nimport "twins/peer"\n\n//go:noinline\nfunc term() int { return peer.Term }\n' >twins/state.go
+cat >twins/state_test.go <<'END'
+package twins
+
+import (
+	"testing"
+	"time"
+	"twins/peer"
+)
+
+func TestTerm(t *testing.T) {
+	go peer.Step()
+	time.Sleep(time.Millisecond)
+	if term() != 1 {
+		t.Fatal("the term is old")
+	}
+}
+END
+(cd twins && go test -c -vet=off -o ../twins.test) || wrong "twins does not build"
+with_plan "sleep peer/state.go:7 1 0.1" ./twins.test
+says "^LATER      Step (peer/state.go:7) changed it"
+says "--> peer/state.go:7"
 leave

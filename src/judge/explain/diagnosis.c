@@ -28,7 +28,7 @@ bool diagnosis_has_cause(const struct diagnosis *d)
 size_t diagnosis_users_frame(const struct diagnosis_stack *s)
 {
     for (size_t i = 0; i < s->frames; i++)
-        if (!s->frame[i].is_dependency && !s->frame[i].is_helper)
+        if (diagnosis_is_users(&s->frame[i]))
             return i;
     for (size_t i = 0; i < s->frames; i++)
         if (!s->frame[i].is_dependency)

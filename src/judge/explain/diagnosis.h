@@ -137,6 +137,11 @@ bool diagnosis_is_same_line(const struct diagnosis_frame *a, const struct diagno
 
 /* Whether the reruns have found more than the delays. */
 bool diagnosis_has_cause(const struct diagnosis *d);
+static inline bool diagnosis_is_users(const struct diagnosis_frame *f)
+{
+    return !f->is_dependency && !f->is_helper;
+}
+
 /* The first frame that is neither in a dependency nor in a helper; or else the first that is not in a dependency; or 0.
  */
 size_t diagnosis_users_frame(const struct diagnosis_stack *s);

@@ -65,7 +65,7 @@ static void stack_tell(struct account *a, const struct diagnosis *d, enum excerp
     const struct diagnosis_stack s = users_part(whole);
     size_t caller = 1;
     source_tell(a, role, &s.frame[0], s.task);
-    while (caller < s.frames && s.frame[caller].is_dependency)
+    while (caller < s.frames && !diagnosis_is_users(&s.frame[caller]))
         caller++;
     if (caller >= s.frames)
         caller = 1;

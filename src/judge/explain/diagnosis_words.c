@@ -52,7 +52,8 @@ struct wording wording_hold_place(const char *place)
 
 const char *wording_tester(const struct account *a)
 {
-    return !a->item || a->item->test[0] ? "the test" : "the program";
+    const bool is_go_test = a->diagnosis && text_ends(a->diagnosis->delay[0].test_to.file, "_test.go");
+    return !a->item || a->item->test[0] || is_go_test ? "the test" : "the program";
 }
 
 const char *wording_variable(const struct diagnosis_race *r)

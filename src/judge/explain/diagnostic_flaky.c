@@ -134,6 +134,11 @@ static struct wording pause_length(const struct diagnosis *d)
     return wording_duration(d->fails_ns ? d->fails_ns : d->delay[0].ns);
 }
 
+static size_t other_pauses(const struct diagnosis *d)
+{
+    return d->delays - 1 + d->more_delays;
+}
+
 static void pause_label(const struct screen *s)
 {
     const struct diagnosis_delay *delay = &s->found->delay[0];
@@ -141,12 +146,13 @@ static void pause_label(const struct screen *s)
     if (!has_pause(s->found) || !stack->frames)
         return;
 
-    const struct wording length = pause_length(s->found);
+    const struct wording length =
+        wording_of(other_pauses(s->found) ? "for %s" : "%s is enough", pause_length(s->found).text);
     if (is_at_start(delay))
-        stack_label(s, EXCERPT_DELAY, stack, wording_of("this goroutine started late (%s is enough)", length.text));
+        stack_label(s, EXCERPT_DELAY, stack, wording_of("this goroutine started late (%s)", length.text));
     else
         stack_label(s, EXCERPT_DELAY, stack,
-                    wording_of("%s paused %s (%s is enough)", actor(s, stack, "one").text,
+                    wording_of("%s paused %s (%s)", actor(s, stack, "one").text,
                                diagnosis_users_frame(stack) ? "in this call" : "here", length.text));
 }
 
@@ -272,7 +278,11 @@ static void early_screen(const struct screen *s)
     const struct diagnosis_frame *line = diagnosis_reading_line(s->found);
     const struct diagnosis_frame *read = shown(&r->early);
     const char *verb = r->is_update ? "uses" : "reads";
-    title(s, CLAIM_SEEN, "%s %s before another %s changes it", verb, wording_variable(r), s->task);
+    if (*r->variable)
+        title(s, CLAIM_SEEN, "%s %s before another %s changes it", verb, r->variable, s->task);
+    else
+        title(s, CLAIM_SEEN, "%s data before %s changes it", verb,
+              wording_function(s->found, shown(&r->late)->function).text);
     if (diagnosis_is_same_line(line, read))
         stack_label(s, EXCERPT_EARLY, &r->early, wording_of("this %s %s too early", verb, wording_variable(r)));
     else
@@ -380,7 +390,7 @@ static void pause_notes(const struct screen *s)
     else
         diagnostic_note(s->out, NOTE_EVIDENCE, "it passes without %s", pause.text);
 
-    const size_t others = d->delays - 1 + d->more_delays;
+    const size_t others = other_pauses(d);
     if (others == 1 && d->delays > 1 && diagnosis_delay_evidence(d, 1) == CLAIM_PROVED)
         diagnostic_note(s->out, NOTE_DETAIL, "the failure also needs a pause %s", pause_place(s, &d->delay[1]).text);
     else if (others)
@@ -388,7 +398,7 @@ static void pause_notes(const struct screen *s)
     if (d->survives_ns >= DIAGNOSIS_BUSY_NS)
         diagnostic_note(s->out, NOTE_DETAIL, "it takes a pause of about %s, as on a slow or busy machine",
                         pause_length(d).text);
-    else if (!is_labelled)
+    else if (!is_labelled && !others)
         diagnostic_note(s->out, NOTE_DETAIL, "a pause of %s is enough", pause_length(d).text);
 }
 
@@ -436,7 +446,7 @@ static void timer_note(const struct screen *s, bool is_cause)
         diagnostic_note(s->out, NOTE_HELP, "%s passes if the %s lasts %s", s->tester, kind,
                         wording_duration(t->longer_ns).text);
     else
-        diagnostic_note(s->out, NOTE_DETAIL, "the %s of %s at %s is too short; with %s, %s passes", kind,
+        diagnostic_note(s->out, NOTE_DETAIL, "if the %s of %s at %s lasts %s, %s passes", kind,
                         wording_duration(t->ns).text, line.text, wording_duration(t->longer_ns).text, s->tester);
 }
 
@@ -535,6 +545,10 @@ bool diagnostic_from_reruns(struct diagnostic *d, const struct verdict *v)
     if (kind == SCREEN_NONE)
         return false;
 
+    /* The timing only exposes a thread that waits for ever. The repair is probably at that wait. */
+    const bool is_blocked = v->hangs && (v->hangs->deadlock || v->hangs->forsaken);
+    if (is_blocked)
+        diagnostic_add_waits(d, v);
     never_note(&s);
     if (has_pause(found)) {
         pause_notes(&s);
@@ -544,7 +558,7 @@ bool diagnostic_from_reruns(struct diagnostic *d, const struct verdict *v)
     if (has_wait(found))
         wait_notes(&s, is_wait_cause);
     if (found->timer.stack.frames && !(is_wait_cause && has_short_sleep(found)))
-        timer_note(&s, kind == SCREEN_TIMER);
+        timer_note(&s, kind == SCREEN_TIMER && !is_blocked);
     if (kind != SCREEN_INPUT && found->input.kind == INPUT_RANDOM_BYTES && found->input.sites)
         diagnostic_note(d, NOTE_DETAIL, "the failure also depends on the random bytes drawn at %s",
                         line_of(&s, shown(&found->input.site[0])).text);

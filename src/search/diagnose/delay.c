@@ -152,7 +152,7 @@ static void starting_line_take(struct review *review, struct diagnosis_stack *ou
     const struct stack_frame *top;
     if (!inspector_frames_at(review->in, inspector_pc(review->in), &top) || !top->frame.line)
         return;
-    review_frame(top, &out->frame[0]);
+    review_frame(review, top, &out->frame[0]);
     out->frames = 1;
 }
 

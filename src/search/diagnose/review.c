@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "program/helper.h"
 #include "simulate/plan.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -69,10 +70,13 @@ void review_close(struct review *r)
 
 /* ---- names ---- */
 
-void review_frame(const struct stack_frame *from, struct diagnosis_frame *out)
+void review_frame(const struct review *r, const struct stack_frame *from, struct diagnosis_frame *out)
 {
     const struct replay_frame *f = &from->frame;
-    *out = (struct diagnosis_frame){.line = f->line, .is_dependency = from->owner == CODE_DEPENDENCY};
+    const bool is_tested = *r->subject->tested && text_starts(f->file, r->subject->tested);
+    *out = (struct diagnosis_frame){.line = f->line,
+                                    .is_dependency = from->owner == CODE_DEPENDENCY && !is_tested,
+                                    .is_helper = helper_kind(f->file, f->function) != HELPER_NONE};
     text_copy(f->function, out->function, sizeof out->function);
     text_copy(text_base_name(f->file), out->file, sizeof out->file);
     text_copy(f->file, out->path, sizeof out->path);
@@ -89,10 +93,14 @@ bool review_name(struct review *r, const struct stack_trace *trace, uint64_t tas
             (last && inspector_is_harness(&f->frame, &last->frame)))
             continue;
 
-        /* A library gets two frames, its first and its last, so that the user's code has room. */
-        const bool is_inside_library = out->frames > 1 && f->owner == CODE_DEPENDENCY && last->owner == CODE_DEPENDENCY;
-        out->frames += !is_inside_library && out->frames < DIAGNOSIS_FRAMES;
-        review_frame(f, &out->frame[out->frames - 1]);
+        /* A library or a helper gets two frames, its first and its last, so that the user's code has room. */
+        struct diagnosis_frame named;
+        review_frame(r, f, &named);
+        const bool is_inside = out->frames > 1 && !diagnosis_is_users(&named) &&
+                               !diagnosis_is_users(&out->frame[out->frames - 1]) &&
+                               named.is_dependency == out->frame[out->frames - 1].is_dependency;
+        out->frames += !is_inside && out->frames < DIAGNOSIS_FRAMES;
+        out->frame[out->frames - 1] = named;
         last = f;
     }
     if (last && task && task == r->subject->test_task && r->in->number == r->subject->test_process)

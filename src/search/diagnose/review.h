@@ -14,6 +14,7 @@ struct subject {
     struct lines lines; /* of the process that was reviewed last */
     uint32_t test_process;
     uint64_t test_task;
+    char tested[256];         /* If the test is an installed library's own, the folder of that library; otherwise "". */
     struct excerpts excerpts; /* Their values come from the reruns, which are not kept. */
 };
 
@@ -36,7 +37,7 @@ void review_close(struct review *r);
 bool review_name(struct review *r, const struct stack_trace *trace, uint64_t task, struct diagnosis_stack *out);
 /* Goes to an event, and names the stack of the task that runs there. */
 bool review_stack_at(struct review *r, uint64_t event, struct diagnosis_stack *out);
-void review_frame(const struct stack_frame *from, struct diagnosis_frame *out);
+void review_frame(const struct review *r, const struct stack_frame *from, struct diagnosis_frame *out);
 /* The lines of the machine-code function that contains an address. Returns how many. */
 size_t review_function_lines(struct review *r, uint64_t address, const struct line **first);
 

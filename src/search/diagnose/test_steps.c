@@ -159,7 +159,7 @@ static int level_of(struct review *review, const struct diagnosis_stack *stack, 
             if (strcmp(f->frame.function, stack->frame[i].function) != 0)
                 continue;
             if (out)
-                review_frame(f, out);
+                review_frame(review, f, out);
             return (int)(stack->frames - 1 - i);
         }
     }
@@ -254,8 +254,14 @@ void test_read(struct session *s, struct review *review)
     t->failing_call = failure.call;
     s->subject.test_process = review->in->number;
     s->subject.test_task = failure.task;
-    if (!failure.task || !review_name(review, &failure.trace, failure.task, &t->stack) ||
-        !inspector_goto(review->in, 0))
+    if (!failure.task || !review_name(review, &failure.trace, failure.task, &t->stack))
+        return;
+    if (t->stack.test.is_dependency) {
+        const char *path = t->stack.test.path;
+        snprintf(s->subject.tested, sizeof s->subject.tested, "%.*s", (int)(text_base_name(path) - path), path);
+        review_name(review, &failure.trace, failure.task, &t->stack);
+    }
+    if (!inspector_goto(review->in, 0))
         return;
 
     struct visits visits;

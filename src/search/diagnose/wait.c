@@ -28,7 +28,8 @@ struct search {
     unsigned refuted;
 };
 
-/* A line in a loop is tried at its last visit. The user cannot add a wait to a dependency. */
+/* A line in a loop is tried at its last visit. The user cannot add a wait to a dependency, and would not to a helper.
+ */
 static void candidates_list(struct search *x)
 {
     const struct session *s = x->session;
@@ -39,7 +40,7 @@ static void candidates_list(struct search *x)
         for (size_t k = 0; k < x->count && is_new; k++)
             is_new = x->candidate[k]->address != step->address;
         x->has_skipped |= !is_new && is_during_delay;
-        const bool is_foreign = step->frame.is_dependency && !s->test.stack.test.is_dependency;
+        const bool is_foreign = step->level && !diagnosis_is_users(&step->frame);
         if (!is_new || is_foreign)
             continue;
 

@@ -282,3 +282,31 @@ func TestSumIsWrong(t *testing.T) {
 		t.Fatal("the sum is wrong")
 	}
 }
+
+type mockTransport struct {
+	sent int32
+}
+
+//go:noinline
+func (m *mockTransport) send() {
+	atomic.AddInt32(&m.sent, 1) // at: mocked
+}
+
+//go:noinline
+func (m *mockTransport) count() int32 {
+	return atomic.LoadInt32(&m.sent)
+}
+
+func heartbeat(transport *mockTransport) {
+	transport.send() // at: heartbeat
+}
+
+func TestHeartbeatIsSent(t *testing.T) {
+	transport := &mockTransport{}
+	go heartbeat(transport)
+	time.Sleep(time.Millisecond)
+	sent := transport.count() // at: counted
+	if sent != 1 {
+		t.Fatal("no heartbeat")
+	}
+}
