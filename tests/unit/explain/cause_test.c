@@ -301,6 +301,15 @@ static void a_break_without_a_link_is_only_possible(void **state)
     fclose(out);
     assert_non_null(strstr(text, "CAUSE      unknown: "));
     assert_non_null(strstr(text, "\nPOSSIBLE   s2 lost its term"));
+
+    char json[16384] = "";
+    struct json_writer j;
+    out = fmemopen(json, sizeof json - 1, "w");
+    jw_init(&j, out);
+    verdict_json(&v, NULL, "run", &j);
+    fclose(out);
+    assert_non_null(strstr(json, "\"cause\":{\"class\":null"));
+    assert_non_null(strstr(json, "\"possible_cause\":{\"class\":\"T15\""));
 }
 
 /* s2 restarts, reads its term and vote back, resets its file, and votes again. */
@@ -360,6 +369,39 @@ static void a_new_cause_keeps_the_old_fingerprint(void **state)
     v.cause.rule_break = NULL;
     assert_true(fingerprint_raft(&v, &unknown));
     assert_string_equal(alias.value, unknown.value);
+}
+
+static void assert_alias_is_unexplained(struct facts *f, enum raft_class class)
+{
+    struct verdict v;
+    struct verdict_fingerprint alias, unknown;
+    raft_model_finish(f->model);
+    verdict_init(&v, f->model, NULL, 0, "complete");
+    assert_int_equal(v.cause.evidence, CLAIM_SEEN);
+    assert_int_equal(v.cause.rule_break->class, class);
+    assert_true(fingerprint_raft_alias(&v, &alias));
+    v.cause.rule_break = NULL;
+    assert_true(fingerprint_raft(&v, &unknown));
+    assert_string_equal(alias.value, unknown.value);
+}
+
+static void an_own_entry_keeps_the_old_fingerprint(void **state)
+{
+    struct facts *f = *state;
+    facts_role(f, 0, 2, 2);
+    facts_append(f, 2, false, 2, 2, "own");
+    facts_append(f, 0, false, 2, 2, "A");
+    assert_alias_is_unexplained(f, RAFT_T11);
+}
+
+static void a_kept_tail_keeps_the_old_fingerprint(void **state)
+{
+    struct facts *f = *state;
+    facts_append(f, 2, false, 2, 2, "old");
+    facts_append(f, 2, false, 3, 2, "older");
+    moves_state(f, 2, RAFT_FACT_SNAPSHOT, false, 2, 4);
+    facts_apply(f, 2, 3, 2, 0);
+    assert_alias_is_unexplained(f, RAFT_T16);
 }
 
 /* The schedule decides whether a leader that stayed in office first appends or first sends. */
@@ -525,6 +567,8 @@ int main(void)
         TEST(a_lost_term_long_before),
         TEST(a_break_without_a_link_is_only_possible), TEST(two_classes_fit), TEST(a_lost_term_explains_the_second_vote),
         TEST(a_new_cause_keeps_the_old_fingerprint),
+        TEST(an_own_entry_keeps_the_old_fingerprint),
+        TEST(a_kept_tail_keeps_the_old_fingerprint),
         TEST(a_leader_that_stays_has_one_fingerprint), TEST(a_transfer_is_no_timeout),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
