@@ -35,6 +35,8 @@ fails_at 'message 1' sh -c "$leaders; echo 'FAIL: wrong sum'; exit 1"
 is '[.verdict.status, .after_failure]' '["violated",null]'
 fails_at 'message 1' sh -c "sleep 1; echo 'FAIL: wrong sum'; sleep 1; $leaders; exit 1"
 is '[.verdict.status, .after_failure]' '["violated",true]'
+expect 1 "$drd" triage --json --no-cache --no-source run.drd
+is '[.groups[].kind] | sort' '["check","violation"]'
 
 # That run shows no messages, so it cannot show that acknowledgements were missing.
 expect 0 "$drd" blame run.drd 1

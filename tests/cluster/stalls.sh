@@ -52,6 +52,10 @@ evidence() {
     "$drd" explain --json --no-source --no-passing linked.drd >out 2>err || true
     is '.stalls[0].evidence' "$3"
     [ "$3" = seen ] || is '.stalls[0] | [.failure, .causes == [], .possible_causes != []] | join(" ")' 'false true true'
+    rm -f redacted.drd
+    expect 0 "$drd" pack --redact -o redacted.drd linked.drd
+    "$drd" explain --json redacted.drd >out 2>err || true
+    is '.stalls[0].evidence' "$3"
     expect 0 "$drd" explain --no-source --no-passing linked.drd
     if [ "$3" = seen ]; then says '^CAUSE'; else ! grep -q '^CAUSE' out || wrong "$1, $2: a cause is claimed"; fi
 }

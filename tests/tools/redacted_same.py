@@ -8,6 +8,7 @@ import re
 import sys
 
 SAID = {f"/failure/{key}" for key in ("test", "message", "place", "function", "kind", "event", "others", "asked", "timeline", "text")}
+SAID |= {"/failure/moment", "/diagnostic"}  # The first screen quotes the message, the source and the name of the run.
 forward, backward, wrong = {}, {}, []
 
 

@@ -252,6 +252,8 @@ bool conclusion_read_unprobed(struct conclusion *unprobed, struct conclusion *c,
 
     derived_hide(run->store, true);
     const bool is_read = read_held(unprobed, &unobserved, 0, NULL);
+    if (is_read)
+        old_releases_alias(unprobed, run);
     derived_hide(run->store, false);
     if (!is_read) {
         conclusion_fini(unprobed);

@@ -125,7 +125,8 @@ void failed_tests_conclude(struct conclusion *c, const struct conclusion_run *ru
         c->item = explained;
     for (const struct failure_item *item = c->failure.item; item < c->failure.item + c->failure.items; item++) {
         const bool is_same_program = c->item && !*item->test && item->process == c->item->process;
-        if (item != explained && item != c->item && !is_same_program && is_test(c, run, item))
+        const bool is_before_finding = item == c->failure.item && c->verdict.finding && c->verdict.is_after_failure;
+        if (is_before_finding || (item != explained && item != c->item && !is_same_program && is_test(c, run, item)))
             test_add(c, run, item);
     }
     for (size_t i = 0; i < c->failure.leaks; i++) {

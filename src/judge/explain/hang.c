@@ -413,6 +413,8 @@ bool hangs_conclude(struct conclusion *c, const struct conclusion_run *run, unsi
             continue;
         hang_title(&all->item[i], title, sizeof title);
         stall_add_deadlock(s.stall, all->item[i].process->node, title);
+        if (c->moment.source != MOMENT_UNKNOWN) /* The deadlock names the failure, and the stall follows from it. */
+            s.stall->evidence = CLAIM_SEEN;
     }
     c->kind = CONCLUSION_HANG;
     fingerprint_replace(c, run, &h->deadlock.name);

@@ -6,10 +6,13 @@
 
 #include "explain/conclusion.h"
 #include "explain/observed.h"
+#include "store/derived.h"
+#include "store/redact.h"
 #include "util/text.h"
 #include "util/units.h"
 
 #define POLLS_LEAST 3
+#define LINKS_TEXT (STALLS_TOLD * 32)
 #define NOTICE_MOST (2 * SECOND) /* from a request's failure to the test's: a pause between two attempts */
 
 static const struct {
@@ -85,7 +88,8 @@ static bool reports_lost_leader(const char *message)
 
 static bool reports_no_leader(const char *message)
 {
-    static const char *const words[] = {"leader", "elect", "quorum", "majority", "consensus", "agreement", NULL};
+    static const char *const words[] = {"leader",    "elect",     "quorum", "majority",
+                                        "consensus", "agreement", "commit", NULL};
     return has_word(message, words) || reports_lost_leader(message);
 }
 
@@ -108,7 +112,9 @@ static const char *message_of(const struct conclusion *c)
 static bool is_failed(const struct observed_exchange *x)
 {
     const bool is_server_error = text_starts(x->heard, "HTTP/1.") && text_starts(x->heard + strlen("HTTP/1.1"), " 5");
-    return x->is_refused || (x->is_answered ? is_server_error : x->sent_length > 0);
+    const bool reports_trouble =
+        phrase_is_timeout(x->heard) || reports_lost_leader(x->heard) || strcasestr(x->heard, "no leader");
+    return x->is_refused || (x->is_answered ? is_server_error || reports_trouble : x->sent_length > 0);
 }
 
 /* Nodes inside the test's process are its clients too, so those requests show nothing. */
@@ -162,6 +168,33 @@ static enum link_kind link_of_requests(struct conclusion *c, const struct conclu
     return is_recent && polls >= POLLS_LEAST ? LINK_WAIT : LINK_NONE;
 }
 
+/* ---- redacted runs ---- */
+
+void links_store(const struct conclusion *c, struct store *s)
+{
+    const struct stalls *all = c->verdict.stalls;
+    char text[LINKS_TEXT] = "";
+    if (!all || !conclusion_is_red(c) || !store_has(s, STORE_STREAMS))
+        return;
+
+    for (const struct stall *stall = all->item; stall < all->item + all->count; stall++) {
+        const size_t used = strlen(text);
+        snprintf(text + used, sizeof text - used, "%s=%s ", stall_kind_id(stall), link_id(stall->link) ?: "none");
+    }
+    derived_replace(s, DERIVED_NONE, NULL, 0, LINKS_FACT, text, NULL);
+}
+
+static enum link_kind link_of_stored(const char *stored, const struct stall *s)
+{
+    for (enum link_kind link = LINK_TIMEOUT; link <= LINK_EXIT; link++) {
+        char word[32];
+        snprintf(word, sizeof word, "%s=%s ", stall_kind_id(s), link_id(link));
+        if (strstr(stored, word))
+            return link;
+    }
+    return LINK_NONE;
+}
+
 /* ---- all ---- */
 
 static bool has_timed_out(const struct conclusion *c)
@@ -189,6 +222,9 @@ enum link_kind link_of_stall(struct conclusion *c, const struct conclusion_run *
     const struct stall_period *p = &s->period;
     const char *message = message_of(c);
     const bool is_loss = p->kind == STALL_LEADER_LOST;
+    char stored[LINKS_TEXT];
+    if (!store_has(run->store, STORE_STREAMS) && store_fact(run->store, LINKS_FACT, stored, sizeof stored))
+        return link_of_stored(stored, s);
     if (c->moment.source == MOMENT_UNKNOWN)
         return LINK_NONE;
     if (is_loss ? p->next.term : !p->is_open) /* The cluster had recovered. */

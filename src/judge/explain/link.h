@@ -8,6 +8,9 @@
 struct conclusion;
 struct conclusion_run;
 struct stall;
+struct store;
+
+#define LINKS_FACT "stall_links" /* It holds only ids. */
 
 enum link_kind {
     LINK_NONE,
@@ -22,6 +25,9 @@ enum link_kind {
 enum link_kind link_of_stall(struct conclusion *c, const struct conclusion_run *run, const struct stall *s);
 /* The same for a node that was held up from this time until the failure. */
 enum link_kind link_of_node(struct conclusion *c, const struct conclusion_run *run, const char *node, uint64_t from);
+
+/* Stores the links of the stalls in the run. A redacted copy lacks the messages and requests that show them. */
+void links_store(const struct conclusion *c, struct store *s);
 
 const char *link_id(enum link_kind link);          /* "request"; NULL for LINK_NONE and LINK_ITSELF */
 const char *link_description(enum link_kind link); /* "the test's last request failed in that time"; likewise */

@@ -162,7 +162,11 @@ static bool moment_store(const struct moment_run *run, const struct moment *m)
     char text[STORED * 21];
     snprintf(text, sizeof text, "%d %u %" PRIu64 " %u %" PRIu64 " %" PRIu64 " %" PRIu64 " %d", VERSION,
              item_of(run)->process, item_of(run)->event, m->at.process, m->at.sequence, m->at.time, m->task, m->wait);
-    return derived_replace(run->store, DERIVED_NONE, NULL, 0, MOMENT_FACT, text, NULL);
+
+    /* The caller reads the run again, and would replay forever if the fact did not come back. */
+    uint64_t number[STORED];
+    return derived_replace(run->store, DERIVED_NONE, NULL, 0, MOMENT_FACT, text, NULL) && stored_read(run, number) &&
+           number[STORED_WAIT] == m->wait;
 }
 
 bool moment_seek(const struct moment_run *run, const struct moment *m)

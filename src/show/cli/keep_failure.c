@@ -29,6 +29,7 @@ bool keep_stacks(struct store *run, char *names, struct drd_error *e)
         if (conclusion_read_unprobed(&unprobed, &c, &judged))
             conclusion_fini(&unprobed);
         failed_tests_names(&c, names);
+        links_store(&c, run);
     }
     if (is_read)
         conclusion_fini(&c);

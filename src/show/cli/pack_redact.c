@@ -8,6 +8,8 @@
 
 #include "cli/keep_failure.h"
 #include "explain/failed_tests.h"
+#include "explain/link.h"
+#include "explain/moment.h"
 #include "protocol/redact.h"
 #include "replay/frames.h"
 #include "waits/waits.h"
@@ -19,7 +21,7 @@
 /* Facts of the run that tell nothing of its contents. */
 static const char *const bare[] = {
     "started", "ended", "host", "kernel", "drd_version", "exit_status", "unrecorded", "incomplete", "addresses", "spool", "state",
-    "recover_within", "probes", "moment", HOST_COMMAND_FACT, PASSED_WITH_FAILED_TEST,
+    "recover_within", "probes", MOMENT_FACT, LINKS_FACT, HOST_COMMAND_FACT, PASSED_WITH_FAILED_TEST,
 };
 
 static bool copy_facts(struct store *run, struct store *out, const struct redact_key *key, struct drd_error *e)
