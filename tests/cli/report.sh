@@ -99,7 +99,7 @@ for size in 3 4; do
 done
 expect 0 "$drd" report -o pools.html pool3.drd pool4.drd
 has pools.html '<h1>The inputs of the runs differ</h1>'
-has pools.html 'pool=4.*app.ini'
+has pools.html 'from app.ini in B'
 expect 0 "$drd" report -o same.html pool3.drd pool3.drd
 has same.html '<h1>No Raft in these runs, and no input differs</h1>'
 
