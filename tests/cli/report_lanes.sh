@@ -69,8 +69,8 @@ echo "sleep race.c:$store 1 0.1" >plan
 expect 134 "$drd" simulate --plan plan -- ./race
 expect 0 "$drd" shrink --jobs 1
 report @
-[ "$(steps | sed 's/ for .* before/ before/' | sed -n '1p; /reads a value/p; $p')" = "0 is delayed before this line race.c:$store
-1 reads a value too early race.c:$check
+[ "$(steps | sed 's/ for .* before/ before/' | sed -n '1p; / too early/p; $p')" = "0 is delayed before this line race.c:$store
+1 reads has_replied too early race.c:$check
 0 changes it race.c:$store" ] || wrong "other steps: $(steps)"
 has 'rail in0 delayed"></i><i class="rail in1 acts"'
 has 'has_replied = 1; /\* delayed &lt;img src=x'

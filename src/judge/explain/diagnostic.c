@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "explain/explain.h"
 #include "util/text.h"
 
 void diagnostic_title(struct diagnostic *d, enum claim_evidence evidence, const char *format, ...)
@@ -32,6 +33,15 @@ const struct excerpt_line *diagnostic_line(const struct diagnostic *d, const str
     return NULL;
 }
 
+/* The file already says which Go package a function is in. */
+static void function_name(const struct replay_frame *frame, char *out, size_t size)
+{
+    const struct function_name name = verdict_function_name(frame);
+    const char *dot = text_ends(frame->file, ".go") ? strchr(name.text, '.') : NULL;
+    const bool has_package = dot && *name.text != '(';
+    text_copy(has_package ? dot + 1 : name.text, out, size);
+}
+
 struct diagnostic_place *diagnostic_place(struct diagnostic *d, const struct replay_frame *frame,
                                           const struct excerpt *excerpt, const char *format, ...)
 {
@@ -43,6 +53,7 @@ struct diagnostic_place *diagnostic_place(struct diagnostic *d, const struct rep
     if (p == d->place + d->places) {
         d->place[d->places++] = (struct diagnostic_place){.frame = *frame};
         text_copy(text_base_name(frame->file), p->name, sizeof p->name);
+        function_name(frame, p->function, sizeof p->function);
     }
     if (excerpt && !p->lines) {
         memcpy(p->line, excerpt->line, sizeof p->line);
@@ -57,6 +68,30 @@ struct diagnostic_place *diagnostic_place(struct diagnostic *d, const struct rep
     const size_t used = strlen(p->label);
     snprintf(p->label + used, sizeof p->label - used, "%s%s", used && *label ? "; " : "", label);
     return p;
+}
+
+static bool is_shown_elsewhere(const struct diagnostic *d, const struct diagnostic_place *p, unsigned number)
+{
+    for (const struct diagnostic_place *other = d->place; other < d->place + d->places; other++) {
+        for (size_t i = 0; other != p && i < other->lines; i++) {
+            const bool stays_there = other < p || other->frame.line == number;
+            if (other->line[i].number == number && stays_there && is_same_file(&other->frame, &p->frame))
+                return true;
+        }
+    }
+    return false;
+}
+
+void diagnostic_drop_repeats(struct diagnostic *d)
+{
+    for (struct diagnostic_place *p = d->place; p < d->place + d->places; p++) {
+        size_t kept = 0;
+        for (size_t i = 0; i < p->lines; i++) {
+            if (p->line[i].number == p->frame.line || !is_shown_elsewhere(d, p, p->line[i].number))
+                p->line[kept++] = p->line[i];
+        }
+        p->lines = kept;
+    }
 }
 
 void diagnostic_note(struct diagnostic *d, enum diagnostic_note_kind kind, const char *format, ...)

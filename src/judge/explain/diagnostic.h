@@ -2,7 +2,7 @@
  * it. Its texts may hold any character of the recorded program.
  *
  *     error: TestOrder fails if a goroutine pauses before this send            title
- *       --> apply_test.go:20, in flaky.(*node).Commit                          place
+ *       --> apply_test.go:20, in (*Node).Commit                                place
  *       19 | n.mu.Unlock()
  *     > 20 | n.applied <- index   [index = 1]
  *          | ^ one goroutine paused here for 10 us                             its label
@@ -38,6 +38,7 @@ struct verdict_style;
 struct diagnostic_place {
     struct replay_frame frame;
     char name[256];                          /* of its file, as it is shown */
+    char function[128];                      /* likewise */
     struct excerpt_line line[EXCERPT_LINES]; /* none: the source was not found */
     size_t lines;
     char label[DIAGNOSTIC_TEXT]; /* what happened at the line; may be "" */
@@ -118,6 +119,7 @@ void diagnostic_title(struct diagnostic *d, enum claim_evidence evidence, const 
 struct diagnostic_place *diagnostic_place(struct diagnostic *d, const struct replay_frame *frame,
                                           const struct excerpt *excerpt, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
+void diagnostic_drop_repeats(struct diagnostic *d); /* of source lines, where places are close together */
 void diagnostic_note(struct diagnostic *d, enum diagnostic_note_kind kind, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 

@@ -12,12 +12,6 @@
 #include "explain/states.h"
 #include "util/text.h"
 
-__attribute__((weak)) bool diagnostic_from_reruns(struct diagnostic *d, const struct verdict *v)
-{
-    (void)d, (void)v;
-    return false;
-}
-
 /* The first source that knows a cause sets the title. */
 static bool cause_describe(struct diagnostic *d, const struct verdict *v)
 {
@@ -106,7 +100,8 @@ bool diagnostic_make(struct diagnostic *d, const struct verdict *v, const char *
 
     diagnostic_add_failure(d, v);
     if (d->evidence == CLAIM_POSSIBLE && !v->finding && !states_are_verdict(v)) {
-        diagnostic_note(d, NOTE_HARM, "DRD found no cause%s.", d->places && diagnostic_is_crash(v) ? " beyond this line" : "");
+        diagnostic_note(d, NOTE_HARM, "DRD found no cause%s.",
+                        d->places && diagnostic_is_crash(v) ? " beyond this line" : "");
         diagnostic_add_waits(d, v);
         diagnostic_add_leads(d, v);
     }
@@ -114,6 +109,7 @@ bool diagnostic_make(struct diagnostic *d, const struct verdict *v, const char *
     if (d->names_nodes && verdict_names_legend(v, legend, sizeof legend))
         diagnostic_note(d, NOTE_DETAIL, "%s", legend);
     commands_add(d, v, run, replays);
+    diagnostic_drop_repeats(d);
     diagnostic_fit(d);
     return true;
 }

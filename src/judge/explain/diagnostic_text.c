@@ -83,11 +83,10 @@ static void label_print(const struct canvas *c, const struct diagnostic_place *p
 
 static void header_print(const struct canvas *c, const struct diagnostic_place *p)
 {
-    const struct function_name function = verdict_function_name(&p->frame);
     const size_t column = c->gutter + 1;
     char *place = xasprintf("%s:%u", p->name, p->frame.line);
-    char *whole = xasprintf("%s, in %s", place, function.text);
-    const bool has_room = *function.text && column + text_columns(whole) <= c->style.width;
+    char *whole = xasprintf("%s, in %s", place, p->function);
+    const bool has_room = *p->function && column + text_columns(whole) <= c->style.width;
     fprintf(c->out, "%*s--> ", (int)c->gutter - 3, "");
     rows_print(c, has_room ? whole : place, column, "", 1);
     fputc('\n', c->out);

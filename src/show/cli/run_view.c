@@ -12,11 +12,7 @@
 #include "explain/probing.h"
 #include "failure/failure.h"
 #include "protocol/protocol.h"
-#include "replay/recorded_by.h"
-#include "store/machine.h"
-#include "store/objects.h"
 #include "store/redact.h"
-#include "util/installed.h"
 #include "util/large_pages.h"
 #include "util/term.h"
 
@@ -136,34 +132,6 @@ void run_view_decrypt(const struct run_view *v)
     struct drd_error why = {0};
     if (!probing_decrypt(&(struct conclusion_run){.store = v->store, .process = v->process, .processes = v->count}, &why))
         cmd_warn("TLS was not decrypted: %s", why.message);
-}
-
-/* The process whose first record says what this one runs: a forked child began in the middle of its parent's program. */
-static const struct store_process *program_of(const struct run_view *v, uint32_t number)
-{
-    const struct store_process *p = run_view_process(v, number);
-    while (p && p->forked && p->parent < p->number)
-        p = run_view_process(v, p->parent);
-    return p;
-}
-
-bool run_view_replays(const struct run_view *v, uint32_t process, struct drd_error *e)
-{
-    struct trace_event start;
-    struct manifest m;
-    if (!installed_drives(e) || !machine_runs(v->store, e))
-        return false;
-    const struct store_process *p = program_of(v, process);
-    bool is_packed = pack_is_table(v->store, "packed_file", NULL) == 1;
-    struct stream *st = p && !is_packed ? stream_open(v->store, p->number, NULL) : NULL;
-    bool good = true;
-    if (st && stream_next(st, &start, NULL) > 0 && manifest_parse(&m, start.raw.data, start.raw.length, NULL)) {
-        recorded_by_anything(&m);
-        good = manifest_check_files(&m, e);
-        manifest_fini(&m);
-    }
-    stream_close(st);
-    return good;
 }
 
 uint64_t run_view_since(const struct run_view *v, uint64_t time)

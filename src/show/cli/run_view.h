@@ -33,8 +33,6 @@ void run_view_probe(const struct run_view *v);
 /* Adds only the plain text of TLS, or warns that it cannot. */
 void run_view_decrypt(const struct run_view *v);
 
-/* Are the files here that a replay of this process needs? If not, `e` says which is missing, or is another one now. */
-bool run_view_replays(const struct run_view *v, uint32_t process, struct drd_error *e);
 
 /* ns since the run began. */
 uint64_t run_view_since(const struct run_view *v, uint64_t time);

@@ -7,8 +7,8 @@ static void put_place(const struct diagnostic_place *p, FILE *out)
     fputs("<div class=\"place\"><code>", out);
     html_printf(out, "%s:%u", p->name, p->frame.line);
     fputs("</code>", out);
-    if (*p->frame.function)
-        html_printf(out, ", in %s", verdict_function_name(&p->frame).text);
+    if (*p->function)
+        html_printf(out, ", in %s", p->function);
     if (*p->label)
         html_printf(out, ": %s", p->label);
     fputs(p->lines ? "<div class=\"source\">" : "", out);

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "explain/diagnosis.h"
+#include "explain/diagnosis_words.h"
 #include "report/html.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -117,8 +117,7 @@ static void add_stack(struct threads *t, const struct diagnosis_stack *s, enum s
 {
     if (!s->frames)
         return;
-    const bool wants_own_code = role == EXCERPT_DELAY || role == EXCERPT_TIMER;
-    const struct replay_frame place = diagnosis_place(&s->frame[wants_own_code ? diagnosis_users_frame(s) : 0]);
+    const struct replay_frame place = diagnosis_place(&s->frame[diagnosis_users_frame(s)]);
     step_add(t, thread_of(t, s), kind, role, &place, "%s", words);
 }
 
@@ -145,16 +144,18 @@ static void merge_last_lane(struct threads *t)
 
 static void add_race(struct threads *t, const struct diagnosis_race *r)
 {
-    static const char *const early[RACE_KINDS] = {[RACE_READ_TOO_EARLY] = "reads a value too early",
-                                                  [RACE_LATE_WRITE] = "uses a value",
-                                                  [RACE_LATE_READ] = "changes a value"};
+    static const char *const early[RACE_KINDS] = {
+        [RACE_READ_TOO_EARLY] = "reads", [RACE_LATE_WRITE] = "uses", [RACE_LATE_READ] = "changes"};
     char words[80], gap[TEXT_MAX];
     if (!early[r->kind])
         return;
 
     snprintf(words, sizeof words, "%s it, %s later", r->kind == RACE_LATE_READ ? "reads" : "changes",
              text_short_duration(r->gap_ns, gap));
-    add_stack(t, &r->early, STEP_ACTS, EXCERPT_EARLY, early[r->kind]);
+    add_stack(
+        t, &r->early, STEP_ACTS, EXCERPT_EARLY,
+        wording_of("%s %s%s", early[r->kind], wording_variable(r), r->kind == RACE_READ_TOO_EARLY ? " too early" : "")
+            .text);
     add_stack(t, &r->late, STEP_ACTS, EXCERPT_LATE, words);
     if (r->kind == RACE_READ_TOO_EARLY && t->steps > 2 && t->step[t->steps - 1].role == EXCERPT_LATE)
         merge_last_lane(t);
@@ -166,14 +167,15 @@ static void add_experiments(struct threads *t, const struct diagnosis *d)
     char words[120], length[TEXT_MAX];
     t->order = "The steps are in the order of the reruns that drd shrink made.";
     if (d->stale.kind)
-        add_stack(t, &d->stale.early, STEP_ACTS, EXCERPT_STALE, "reads a value");
+        add_stack(t, &d->stale.early, STEP_ACTS, EXCERPT_STALE,
+                  wording_of("reads %s", wording_variable(&d->stale)).text);
     snprintf(words, sizeof words, "is delayed for %s before this line", text_short_duration(delay->ns, length));
     if (d->delays)
         add_stack(t, &delay->stack, STEP_IS_DELAYED, EXCERPT_DELAY, words);
 
     const size_t before = t->steps;
     if (d->stale.kind)
-        add_stack(t, &d->stale.late, STEP_ACTS, EXCERPT_CHANGE, "changes that value");
+        add_stack(t, &d->stale.late, STEP_ACTS, EXCERPT_CHANGE, "changes it");
     snprintf(words, sizeof words, "its %s of %s %sends too soon", d->timer.is_sleep ? "sleep" : "timer",
              text_short_duration(d->timer.ns, length), d->timer.longer_ns ? "" : "probably ");
     add_stack(t, &d->timer.stack, STEP_ACTS, EXCERPT_TIMER, words);
