@@ -121,13 +121,14 @@ client.send(b"get size")
 client.recv(100)
 with socket.create_connection(outer.getsockname()) as notice:
     notice.send(b"goodbye")
-nodes = [socket.create_connection(inner.getsockname()) for _ in range(2)]
+nodes = [socket.create_connection(inner.getsockname()) for _ in range(3)]
 accepted = [inner.accept()[0] for _ in nodes]
 def gossip():
     nodes[0].send(b"unsubscribe")
-    nodes[1].send(b"\0\1")
-    accepted[1].send(accepted[1].recv(8))
-    nodes[1].recv(8)
+    for node, peer, message in zip(nodes[1:], accepted[1:], (b"\0\1", b"GOSSIP 1")):
+        node.send(message)
+        peer.send(peer.recv(8))
+        node.recv(8)
 thread = threading.Thread(target=gossip)
 thread.start()
 thread.join()

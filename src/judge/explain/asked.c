@@ -136,6 +136,14 @@ static bool is_of_failed_thread(const struct observed *o, const struct observed_
     return client && !failure_is_go_test(client) && x->asked.thread == o->thread && is_wanted;
 }
 
+/* Peers send each other the same verbs, and libraries keep their connections alive. */
+static bool is_chatter(const struct observed_exchange *x)
+{
+    const size_t verb = strspn(x->sent, "ABCDEFGHIJKLMNOPQRSTUVWXYZ");
+    const bool is_keep_alive = !strncasecmp(x->heard, "PING", 4) || !strncasecmp(x->heard, "PONG", 4);
+    return is_keep_alive || (verb > 1 && !strncmp(x->sent, x->heard, verb + 1));
+}
+
 /* A test that holds its cluster shares a process with the nodes, whose messages to each other look like its requests.
  */
 static bool is_of_check_in_process(const struct account *a, const struct observed *o, const struct observed_exchange *x)
@@ -150,14 +158,15 @@ static bool is_of_check_in_process(const struct account *a, const struct observe
     }
 
     observed_words(x->heard, x->heard_length, true, words, sizeof words);
-    const bool is_recent = x->arrived.time + RECENT_NS > o->until;
+    const bool is_recent = x->arrived.time + RECENT_NS > o->until && !is_chatter(x);
     return *words && x->sent_length && (is_recent || is_own_thread || strstr(a->item->message, words));
 }
 
 static bool is_of_check(const struct account *a, const struct observed *o, const struct observed_exchange *x)
 {
     const struct store_process *server = find_server(o, x);
-    if (server && server->number == x->client)
+    const bool holds_nodes = incidents_next(o->incidents, NULL, INCIDENT_LISTEN, observed_node(o, x->client));
+    if (server ? server->number == x->client : x->is_refused && holds_nodes && !is_of_failed_thread(o, x))
         return is_of_check_in_process(a, o, x);
     if (x->is_answered || x->is_refused || is_of_failed_thread(o, x) || complains_of_silence(a->item))
         return true;
