@@ -11,6 +11,7 @@
 #define TEARDOWN_GAP (2 * PROGRESS_SECOND)       /* between the ends of two nodes that one teardown stops */
 #define INNER_TEARDOWN_GAP (PROGRESS_SECOND / 2) /* the same, if they share the process of the test */
 #define BRIEF_REIGN (15 * PROGRESS_SECOND)
+#define SHUTDOWN_LONGEST (PROGRESS_SECOND / 50) /* from the step-down of a leader that shuts down to its stop */
 #define MEMBER_SHORTEST (2 * PROGRESS_SECOND)
 
 struct search {
@@ -160,6 +161,12 @@ static uint64_t leader_end(const struct raft_model *model, const struct progress
     return process_end(model, r->begin.process);
 }
 
+/* Some libraries step down as the first part of a shutdown. */
+static bool steps_down_to_stop(const struct raft_model *model, const struct progress_reign *r)
+{
+    return stall_node_stop(model, r->leader, r->end + SHUTDOWN_LONGEST) != NULL;
+}
+
 /* A period that belongs to a reign. Its `reign_end` is UINT64_MAX if the leader was in office until the teardown. */
 static struct stall_period period_of(const struct search *s, enum stall_kind kind, size_t reign)
 {
@@ -172,6 +179,8 @@ static struct stall_period period_of(const struct search *s, enum stall_kind kin
     }
 
     const uint64_t down = r->leader >= 0 ? leader_end(s->model, r) : UINT64_MAX;
+    if (r->end && down > r->end && down <= s->failure && steps_down_to_stop(s->model, r))
+        p.reign_end = p.next.term ? MIN(down, p.next.begin.time) : down;
     p.leader_is_down = down <= p.reign_end && down < s->end;
     if (p.leader_is_down)
         p.reign_end = down;
@@ -261,8 +270,8 @@ static bool find_brief_wait(const struct search *s, struct stall_period p)
         return false;
 
     struct search until_failure = *s;
-    until_failure.end = s->failure;
-    return period_add(&until_failure, p, r->waiting_since, s->failure, MAX(STALL_BRIEF, 3 * r->last_wait));
+    until_failure.end = MIN(s->failure, leader_end(s->model, r));
+    return period_add(&until_failure, p, r->waiting_since, until_failure.end, MAX(STALL_BRIEF, 3 * r->last_wait));
 }
 
 static void find_no_commit(const struct search *s)

@@ -908,6 +908,34 @@ static void a_working_cluster_has_no_stall(void **state)
     }
 }
 
+static void step_down_and_stop(struct stage *s, uint64_t ms_between)
+{
+    healthy_start(s);
+    facts_tell(&s->facts, 0, &(struct raft_fact){.kind = RAFT_FACT_ROLE, .term = 1});
+    s->now += ms_between;
+    facts_tell(&s->facts, 0, &(struct raft_fact){.kind = RAFT_FACT_STOP});
+}
+
+static void stops_at_once(struct stage *s)
+{
+    step_down_and_stop(s, 2);
+}
+
+static void stops_later(struct stage *s)
+{
+    step_down_and_stop(s, 500);
+}
+
+static void a_step_down_may_be_part_of_a_shutdown(void **state)
+{
+    struct finding f;
+    (void)state;
+    find(&f, stops_at_once, STALL_LEADER_LOST);
+    assert_non_null(strstr(f.text, "s0, leader of term 1, stopped"));
+    find(&f, stops_later, STALL_LEADER_LOST);
+    assert_non_null(strstr(f.text, "s0, leader of term 1, stepped down"));
+}
+
 /* ---- fingerprints of earlier versions ---- */
 
 static void phrase_is(void (*scene)(struct stage *), const char *expected)
@@ -947,6 +975,7 @@ int main(void)
         cmocka_unit_test(a_member_with_another_cluster_id_is_found),
         cmocka_unit_test(servers_that_each_bootstrapped_are_found),
         cmocka_unit_test(a_working_cluster_has_no_stall),
+        cmocka_unit_test(a_step_down_may_be_part_of_a_shutdown),
         cmocka_unit_test(the_phrases_in_old_fingerprints_stay),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
