@@ -122,11 +122,16 @@ def test(scene):
     elif scene == "lock":
         n1.tell("lock")
         n2.block("lock")
+    elif scene == "awaited":
+        n1.tell("lock")
+        n2.block("lock")
+        client = socket.create_connection(("127.0.0.1", n2.port))
+        client.send(b"get x\n")
     elif scene == "pipe":
         n2.block("flood")
     elif scene == "fault":
         n2.tell("touch")
-    time.sleep(6 if scene in ("lock", "pipe", "minority") else 0.1)
+    time.sleep(6 if scene in ("lock", "awaited", "pipe", "minority") else 0.1)
     if scene != "healthy":
         print("FAIL: the cluster does not answer", flush=True)
     for node in reversed(nodes):  # n2 is killed in the call in which it waits for n1

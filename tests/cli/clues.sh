@@ -5,7 +5,7 @@ here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 [ -x /usr/bin/python3 ] || exit 77
 
-for scene in healthy said copies quits settings minority lock pipe fault; do
+for scene in healthy said copies quits settings minority lock awaited pipe fault; do
     mkdir $scene
     (cd $scene && "$drd" record -o ../$scene.drd -- /usr/bin/python3 -S "$here/clues.py" $scene >/dev/null 2>&1) &
 done
@@ -57,6 +57,11 @@ says 'n3 was killed'
 
 explain lock.drd
 says 'n2 was blocked for .* on the lock of [^ ]*shared.lock, .* n1 holds the lock'
+omits CAUSE
+
+# The test's request links the same wait to the failure.
+explain awaited.drd
+says 'CAUSE n2 was blocked for .* on the lock'
 
 explain pipe.drd
 says 'n2 was blocked for .* in write on a pipe \(standard error\).* holds the other end'
