@@ -33,7 +33,7 @@ static void each_language_spells_a_helper(void **state)
         {"lib.rs", "kv::retry<kv::Put>::{closure#0}", HELPER_RETRY},
         {"Preconditions.java", "app//org.kv.Preconditions.notNull", HELPER_ASSERTION},
         {"util.py", "assert_leader", HELPER_ASSERTION},
-        {NULL},
+        {0},
     });
 }
 
@@ -52,7 +52,7 @@ static void a_project_has_similar_names(void **state)
         {"lib.rs", "kv::Node<kv::MockDisk>::step", HELPER_NONE},
         {"log.c", "log_append", HELPER_NONE},
         {"", "", HELPER_NONE},
-        {NULL},
+        {0},
     });
 }
 
