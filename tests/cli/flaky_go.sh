@@ -1,7 +1,7 @@
 #!/bin/sh
 # drd shrink finds the cause of flaky Go tests of several kinds, and drd explain prints it.
 #   flaky_go.sh BUILD SCRATCH
-# long: nineteen failures, with some thirty reruns each
+# long: twenty failures, with some thirty reruns each
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 . "$here/flaky/lib.sh"
@@ -67,6 +67,11 @@ says "^TOO EARLY  At line $(line counted), the test read transport\."
 says "^LATER      heartbeat ($(at heartbeat)) changed it"
 says "in heartbeat ($(at heartbeat)), inside (\*mockTransport).send"
 lacks "--> $(at mocked)"
+
+with_plan "sleep $(at enqueue) 2 0.1" ./t -test.run BatchIsWhole
+says "^error: TestBatchIsWhole fails if a goroutine pauses before this send"
+says "^note: the paused function was called at line $(line second)"
+lacks "^STALE"
 
 with_plan "sleep $(at revoke) 1 0.1" ./t -test.run NobodyVotes
 says "It also failed when line [0-9]* lasted 5 s longer"

@@ -228,12 +228,22 @@ static void overtaker_label(const struct screen *s)
 
 /* ---- one screen for each kind ---- */
 
+/* The gap that matters may be between two calls of the paused function. */
+static void caller_note(const struct screen *s)
+{
+    const struct diagnosis_stack *paused = &s->found->delay[0].stack;
+    const struct diagnosis_frame *caller = shown(paused) + 1;
+    if (caller < paused->frame + paused->frames && diagnosis_is_users(caller))
+        diagnostic_note(s->out, NOTE_DETAIL, "the paused function was called at %s", line_of(s, caller).text);
+}
+
 static void pause_screen(const struct screen *s)
 {
     const struct diagnosis *d = s->found;
     const struct diagnosis_delay *delay = &d->delay[0];
     pause_title(s);
     pause_label(s);
+    caller_note(s);
     if (d->overtaker.frames && delay->stack.frames)
         overtaker_label(s);
     else if (!delay->stack.test.line && delay->test_to.line)
@@ -250,6 +260,7 @@ static void order_screen(const struct screen *s)
     const bool is_at_pause = diagnosis_is_same_line(shown(paused), shown(&r->late));
     pause_title(s);
     pause_label(s);
+    caller_note(s);
     if (is_at_pause)
         stack_label(s, EXCERPT_DELAY, paused, wording_of("it %s %s late", is_write ? "changed" : "read", variable));
     else

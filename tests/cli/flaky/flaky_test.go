@@ -310,3 +310,21 @@ func TestHeartbeatIsSent(t *testing.T) {
 		t.Fatal("no heartbeat")
 	}
 }
+
+//go:noinline
+func enqueue(queue chan int, index int) {
+	queue <- index // at: enqueue
+}
+
+func TestBatchIsWhole(t *testing.T) {
+	queue := make(chan int, 3)
+	go func() {
+		enqueue(queue, 1)
+		enqueue(queue, 2) // at: second
+	}()
+	time.AfterFunc(time.Millisecond, func() { enqueue(queue, 0) })
+	time.Sleep(time.Second)
+	if first, second := <-queue, <-queue; second != first+1 {
+		t.Fatal("the batch was split")
+	}
+}
