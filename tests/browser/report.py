@@ -71,9 +71,10 @@ def every_trace(b, pages):
         verdict = b.js("return document.querySelector('h1').textContent")
         check(len(verdict) > 10, name, "has no verdict")
         steps = b.js("return document.querySelectorAll('.chain .step').length")
-        if "No property" not in verdict:
+        summary = b.js("return document.title")
+        if "No property" not in summary:
             check(3 <= steps <= 12, name, "tells", steps, "steps")
-            if "stale read" not in verdict:
+            if "stale read" not in summary:
                 lands(b, name)
         check(b.js("return document.querySelectorAll('.rows svg .lane').length") >= 3, name, "draws no lanes")
         check(b.js("return document.querySelectorAll('.rows svg .arrow').length") >= 1, name, "draws no messages")

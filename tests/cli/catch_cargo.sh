@@ -9,7 +9,7 @@ project cargo
 
 expect 1 "$drd" catch --runs 2 --json -- cargo test --offline
 outcomes 'has_directory_and_environment=passed tests::starts=passed tests::starts_at_one=always_fails'
-holds '.failures[0].explanation | test("SOURCE .*lib.rs:14")'
+holds '.failures[0].explanation | test("--> lib.rs:14")'
 expect 0 "$drd" catch --runs 1 --json -- cargo test starts -- --skip one --test-threads 2
 outcomes 'tests::starts=passed'
 

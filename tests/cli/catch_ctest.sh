@@ -12,7 +12,7 @@ outcomes 'broken=always_fails place=passed refuses.c++=passed'
 expect 8 ctest --test-dir build --output-junit report.xml
 expect 1 "$drd" catch --failed build/report.xml -- ctest --test-dir build
 has '^1 test,'
-has '^FAILED .*ids start at 0'
+has '^error: .*ids start at 0'
 refuse 5 '*selects no test*' "$drd" catch -- ctest --test-dir build -R nothing
 refuse 5 'drd: no test ran*' "$drd" explore -- ctest --test-dir build -R nothing
 leave

@@ -29,8 +29,8 @@ if grep -q 'ould not be resolved\|ould not transfer' err; then
     exit 77
 fi
 outcomes 'LogTest.hasSettings=passed VoteTest.startsAtOne=always_fails'
-holds '.exit == 1 and (.failures[0].explanation | test("startsAtOne: VoteTest.java:10: .*the first term"))'
+holds '.exit == 1 and (.failures[0].diagnostic | (.title | test("startsAtOne failed: .*the first term")) and .places[0].line == 10)'
 
 follow 'docs/java.md#Raft and hangs' 'mvn test=>mvn test --offline -pl vote' '5min=>800s'
-has '^FAILED .*startsAtOne: VoteTest.java:10'
+has ' --> VoteTest.java:10'
 leave

@@ -23,13 +23,13 @@ expect 2 "$drd" explain --no-source red.drd
 says 'FAILED     test_removal: test_peers.py:6: 3 != 2 : too many peers  python3'
 says '           `/usr/bin/python3 test_peers.py` exited with status 1 after '
 says 'SOURCE     test_removal  .*test_peers.py:6$'
-says 'VERDICT    unknown: no Raft in this run, so no Raft property was checked'
+! grep -q '^VERDICT' out || wrong "a verdict on Raft for a test without Raft"
 expect 1 "$drd" explain --exit-code --no-source red.drd
 expect 125 "$drd" explain --bisect red.drd
 expect 2 "$drd" explain --json --no-source red.drd
 grep -q '"failure":{"test":"test_removal","message":"3 != 2 : too many peers","place":"[^"]*test_peers.py:6",' out || wrong "JSON lacks it"
 expect 0 "$drd" report --no-source -o red.page red.drd
-grep -q '<h1>test_removal: test_peers.py:6: 3 != 2 : too many peers</h1>' red.page || wrong "the page has another title"
+grep -q '<h1>test_removal failed: 3 != 2 : too many peers</h1>' red.page || wrong "the page has another title"
 expect 0 "$drd" export --format markdown red.drd
 says '\*\*test\\_removal: test\\_peers.py:6: 3 \\!= 2 : too many peers\*\*'
 

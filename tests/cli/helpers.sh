@@ -39,6 +39,10 @@ if command -v go >/dev/null; then
     for test in TestBroken TestLog TestAlone; do
         shows store_test.go $test '^none' ./store.test -test.run $test
     done
+    rm run.drd
+    expect 1 "$drd" record -o run.drd -- ./store.test -test.run TestRequire
+    "$drd" explain --no-passing run.drd >out 2>err || true
+    grep -m 1 -e '-->' out | grep -q 'TestRequire$' || wrong "the first screen begins in a helper without t.Helper"
 fi
 
 shows test_store.py test_retry wait_until /usr/bin/python3 test_store.py test_retry

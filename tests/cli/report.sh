@@ -37,8 +37,9 @@ cp run.html first.html
 expect 0 "$drd" report run.drd
 cmp -s run.html first.html || wrong "the same run gave another file"
 "$drd" report -o - run.drd | cmp -s - first.html || wrong "stdout is another file"
-has run.html '<h1>State Machine Safety violated at index 3: n1 applied &quot;x=A&quot; (term 2), but n2 and n3 applied a no-op (term 3)</h1>'
-has run.html 'drd replay run.drd --node n3 --until n3@168 --gdb'
+has run.html '<h1>n3 acknowledged index 2 to n1 in term 2 before it was on stable storage</h1>'
+has run.html 'Result: State Machine Safety violated at index 3: n1 applied &quot;x=A&quot; (term 2), but n2 and n3 applied a no-op (term 3)'
+has run.html 'drd replay run.drd --until n3@168 --gdb'
 has run.html 'persistent state is updated on stable storage before responding to RPCs'
 grep -q 'Showing \([0-9]*\) of \1 events' run.html || wrong "how much it shows"
 [ "$(grep -c '<li class="step' run.html)" -eq 10 ] || wrong "the chain"
@@ -71,7 +72,8 @@ grep -q 'Showing \(1,[0-9]*\) of \1 events' whole.html || wrong "a whole one doe
 
 # ---- a healthy run; one of which not all was seen ----
 expect 0 "$drd" report -o healthy.html "$root/traces/T13.drd"
-has healthy.html '<h1>No property of Raft was violated</h1>'
+has healthy.html '<title>T13.drd: No property of Raft was violated</title>'
+has healthy.html '<h1>n2 sent n3 entries from index 3 on'
 "$drd" record -o unfinished.drd -- sh -c 'echo $$ >node; "$0"; : >said; exec sleep 60' "$build/tests/nodes/hostile" >out 2>err &
 recorder=$!
 wait_for test -e said
@@ -107,7 +109,7 @@ has same.html '<h1>No Raft in these runs, and no input differs</h1>'
 expect 0 "$drd" record -o hostile.drd -- "$build/tests/nodes/hostile"
 cp hostile.drd '$(hostile).drd'
 expect 0 "$drd" report -o hostile.html '$(hostile).drd'
-has hostile.html "drd replay &#39;\$(hostile).drd&#39; --node &#39;&lt;"
+has hostile.html "drd replay &#39;\$(hostile).drd&#39; --until &#39;&lt;"
 ! grep -q '<img\|<script>hostile\|<iframe\|<svg/' hostile.html || wrong "markup of a node"
 ! LC_ALL=C grep -q "$(printf '\342\200\256')" hostile.html || wrong "an override of direction"
 rm -rf spool/* tmp/*

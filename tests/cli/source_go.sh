@@ -18,7 +18,7 @@ fails() {
     run=$*
     ! "$drd" simulate --seed 1 -- "$@" >out 2>err || wrong "$run passes"
     NO_COLOR=1 script -qec "stty cols 80; '$drd' explain --no-passing" /dev/null </dev/null | tr -d '\r' >out
-    head -n 24 out | grep -q '^REPRODUCE' || wrong "$run: the first screen is too long"
+    head -n 22 out | grep -q '^[a-z ]*: *drd replay' || wrong "$run: the first screen is too long"
     ! grep -q '.\{81\}' out || wrong "$run: a line is too wide"
 }
 
@@ -44,7 +44,7 @@ says "$(line second) | to.mu.Lock()"
 says 'to = {name:"left"' 'from = {name:"left"'
 says 'to = {name:"right"' 'from = {name:"right"'
 fails ./t -test.run Nested -test.timeout 5s
-says "^SOURCE .*values_test.go:$(line receive)" 'm.inbox = (len 0, cap 2)' '^WAITING'
+says 'm.inbox = (len 0, cap 2)' "^SOURCE .*values_test.go:$(line receive)" '^WAITING'
 never "$(line parent) | "
 
 export SERVICE_TOKEN=swordfish-in-the-source
@@ -58,7 +58,7 @@ if command -v rustc >/dev/null; then
     cp "$here/source/$source" .
     rustc -g --test -o rust $source
     fails ./rust
-    says "$(line check) | assert" 'commit = 3, log.len() = 2, leader = Some(2)' "$(line caller) | check(&log"
+    says "$(line caller) | check(&log" "$(line check) | assert" 'commit = 3, log.len() = 2, leader = Some(2)'
 fi
 
 # Before Go 1.21, the linker cannot be told through GOFLAGS to keep the DWARF of a test.

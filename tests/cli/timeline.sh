@@ -158,7 +158,7 @@ EOT
 
 expect 0 "$drd" report --no-source symptoms.drd
 sed '/<script/,$d' symptoms.html >text
-[ "$(sed -n 's/.*<section id="\([a-z]*\)".*/\1/p' text | xargs)" = "timeline causes moments connections environment" ] ||
+[ "$(sed -n 's/.*<section id="\([a-z]*\)".*/\1/p' text | xargs)" = "timeline causes moments details connections environment" ] ||
     wrong "the page has other sections"
 ! grep -q 'marks' text || wrong "plain HTTP servers get advice about marks"
 [ "$(grep -c '<g class="mark' text)" -eq 10 ] || wrong "the two sizes of the chart do not mark the five rows"

@@ -18,7 +18,7 @@ loses() {
     explain "$dir/$1.drd" 1
     cat "$dir/$1.drd.explained"
     grep -q "^CAUSE .*$2, after a restart, .*T14" "$dir/$1.drd.explained" || fail "$1: $2 is not named"
-    ! grep '\[T[0-9]' "$dir/$1.drd.explained" | grep -v "$2" || fail "$1: another server is accused"
+    ! grep ' \[T[0-9]' "$dir/$1.drd.explained" | grep -v "$2" || fail "$1: another server is accused"
 }
 loses jraft "127.0.0.1:$((PORT + 2))"
 loses ratis s2

@@ -16,4 +16,4 @@ explain "$dir/kafka.drd" 1
 cat "$dir/kafka.drd.explained"
 grep -q '^VERDICT  *\(State Machine Safety\|Leader Completeness\) violated' "$dir/kafka.drd.explained" || fail "no violation"
 grep -q "^CAUSE .*$wiped .*T25" "$dir/kafka.drd.explained" || fail "$wiped is not named as wiped"
-! grep '\[T[0-9]' "$dir/kafka.drd.explained" | grep -v "$wiped .*T25" || fail "a false alarm"
+! grep ' \[T[0-9]' "$dir/kafka.drd.explained" | grep -v "$wiped .*T25" || fail "a false alarm"

@@ -50,7 +50,7 @@ carry() {
     there explain --json /root/run.drd >"$dir/there.json" 2>"$dir/there.err" || judged=$?
     [ "$judged" -eq "$status" ] || fail "$name: explain of the pack ends with $judged, not $status: $(cat "$dir/there.err")"
     # which package has symbols is known only where there are packages, and the pack has its own copy of the source lines
-    sed 's|[^"]*here\.drd|RUN|g; s|"frames_note":"[^"]*"||; s|"from_checkout":[a-z]*||g' "$dir/here.json" >"$dir/a"
+    sed 's|[^" ]*here\.drd|RUN|g; s|"frames_note":"[^"]*"||; s|"from_checkout":[a-z]*||g' "$dir/here.json" >"$dir/a"
     sed 's|/root/run\.drd|RUN|g; s|"frames_note":"[^"]*"||; s|"from_checkout":[a-z]*||g' "$dir/there.json" >"$dir/b"
     cmp -s "$dir/a" "$dir/b" || { diff "$dir/a" "$dir/b" >&2 || true; fail "$name: explain says something else of the pack"; }
     rm "$machine/root/run.drd"

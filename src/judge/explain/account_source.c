@@ -7,6 +7,7 @@
 #include "explain/conclusion.h"
 #include "explain/helpers.h"
 #include "explain/panics.h"
+#include "program/helper.h"
 #include "program/owner.h"
 #include "store/redact.h"
 #include "util/text.h"
@@ -172,8 +173,15 @@ void account_find_source(struct account *a, const struct conclusion *c, const st
 static void skipped_add(struct account *a)
 {
     struct account_line *l = a->skips ? account_add_line(a, SECTION_CONTINUED, "") : NULL;
-    if (l)
-        helpers_text(a, l->text, sizeof l->text);
+    if (!l)
+        return;
+    helpers_text(a, l->text, sizeof l->text);
+
+    /* The project's own check has the condition that failed, and its values. */
+    const struct replay_frame *helper = a->skipped;
+    if (a->skips == 1 && !replay_frame_is_library(helper) &&
+        helper_kind(helper->file, helper->function) == HELPER_ASSERTION)
+        account_add_excerpt(a, EXCERPT_FAILURE, helper, &a->visit);
 }
 
 void account_add_source(struct account *a)

@@ -53,9 +53,9 @@ static void quote_message(const char *text, size_t length, bool is_answer, char 
     const char *error = is_http ? NULL : strstr(last, "\"error\":");
     if (error && length - (size_t)(last - text) >= size)
         last = error;
-    observed_words(text, length, is_answer, out, size);
+    observed_text(text, length, is_answer, out, size);
     if (*out && last != text)
-        observed_words(last, length - (size_t)(last - text), is_answer, out, size);
+        observed_text(last, length - (size_t)(last - text), is_answer, out, size);
 }
 
 /* A server that hangs may never accept the connection. Its listening socket still names it. */
@@ -153,11 +153,11 @@ static bool is_of_check_in_process(const struct account *a, const struct observe
     if (x->is_refused)
         return complains_of_silence(a->item);
     if (!x->is_answered) {
-        observed_words(x->sent, x->sent_length, false, words, sizeof words);
+        observed_text(x->sent, x->sent_length, false, words, sizeof words);
         return *words && (is_own_thread || (complains_of_silence(a->item) && x->asked.time + PATIENT_NS <= o->until));
     }
 
-    observed_words(x->heard, x->heard_length, true, words, sizeof words);
+    observed_text(x->heard, x->heard_length, true, words, sizeof words);
     const bool is_recent = x->arrived.time + RECENT_NS > o->until && !is_chatter(x);
     return *words && x->sent_length && (is_recent || is_own_thread || strstr(a->item->message, words));
 }

@@ -4,6 +4,8 @@
 #include "explain/diagnostic.h"
 #include "explain/explain.h"
 #include "explain/reproduce.h"
+#include "explain/states.h"
+#include "program/helper.h"
 #include "util/text.h"
 
 #define NODE_LINES 2
@@ -50,24 +52,48 @@ static struct replay_frame failure_place(const struct account *a)
     return a->item ? frame_of(a->item->function, a->item->file, a->item->line) : (struct replay_frame){0};
 }
 
+/* A Go helper without t.Helper prints its own line. Only the replay for the values has found its caller. */
+static bool is_in_helper(const struct account *a, const struct excerpt *x)
+{
+    const bool is_check = !a->frames && a->item && a->item->kind == FAILURE_ASSERTION;
+    return is_check && x->called_by && helper_kind(x->place.file, x->place.function) != HELPER_NONE;
+}
+
+static void context_describe(struct diagnostic *d, const struct replay_frame *frame, const struct excerpt *x,
+                             const char *label)
+{
+    const size_t places = d->places;
+    if (!x || !diagnostic_place(d, frame, x, "%s", "") || d->places == places)
+        return;
+    d->place[places].is_context = true;
+    text_copy(label, d->place[places].label, sizeof d->place->label);
+}
+
 /* Returns whether the screen has the place now. */
 static bool place_describe(struct diagnostic *d, const struct verdict *v, bool has_cause)
 {
-    const struct replay_frame frame = failure_place(v->account);
+    const struct account *a = v->account;
+    const struct replay_frame frame = failure_place(a);
     const struct excerpt *x = excerpt_find(v, EXCERPT_FAILURE, frame.line);
     const bool has_source = x && x->lines;
     if (has_cause && !has_source)
         return false;
-    /* The replay has found the function, and the path of the file. */
-    if (!diagnostic_place(d, has_source ? &x->place : &frame, x, "%s", has_cause ? "the failure" : ""))
-        return false;
 
-    const size_t places = d->places;
-    if (x && x->called_by && diagnostic_place(d, &x->caller, x->called_by, "%s", "") && d->places > places) {
-        d->place[places].is_context = true;
-        text_copy("called from here", d->place[places].label, sizeof d->place->label);
+    const char *label = has_cause ? "the failure" : "";
+    const char *helper_label = "the helper that reported it";
+    if (has_source && is_in_helper(a, x)) {
+        const bool is_shown = diagnostic_place(d, &x->caller, x->called_by, "%s", label);
+        context_describe(d, &x->place, x, helper_label);
+        return is_shown;
     }
-    return true;
+
+    /* The replay has found the function, and the path of the file. */
+    const bool is_shown = diagnostic_place(d, has_source ? &x->place : &frame, x, "%s", label);
+    if (a->skips)
+        context_describe(d, a->skipped, excerpt_find(v, EXCERPT_FAILURE, a->skipped->line), helper_label);
+    if (x)
+        context_describe(d, &x->caller, x->called_by, "called from here");
+    return is_shown;
 }
 
 /* The process that died of a signal without an error message of its own. NULL: there is none. */
@@ -135,6 +161,8 @@ void diagnostic_add_failure(struct diagnostic *d, const struct verdict *v)
     failure_words(a, wants_place && place_describe(d, v, has_title), words, sizeof words);
     if (has_title && v->finding && v->is_after_failure)
         diagnostic_note(d, NOTE_HARM, "Before that, and for another reason, %s", words);
+    else if (has_title && (is_about_raft || states_are_verdict(v))) /* No events link a violation to a test's check. */
+        diagnostic_note(d, NOTE_HARM, "Possibly as a result, %s", words);
     else if (has_title)
         diagnostic_note(d, NOTE_HARM, "%s", words);
     else

@@ -136,8 +136,8 @@ void differed_inside(const struct observed *failed, const struct observed *passe
 
 static void words_of(const struct observed_exchange *x, char *question, char *answer, size_t size)
 {
-    observed_words(x->sent, x->sent_length, false, question, size);
-    observed_words(x->heard, x->heard_length, true, answer, size);
+    observed_text(x->sent, x->sent_length, false, question, size);
+    observed_text(x->heard, x->heard_length, true, answer, size);
 }
 
 /* The latest answer to the same question by the same node; NULL: it was not asked. */

@@ -67,7 +67,7 @@ static void put_body(const char *head, const char *body, char *out, size_t size)
         put_line(body, strlen(body), out, size);
 }
 
-void observed_words(const char *text, size_t length, bool is_answer, char *out, size_t size)
+void observed_text(const char *text, size_t length, bool is_answer, char *out, size_t size)
 {
     size_t printable = 0;
     const char *body = strstr(text, "\r\n\r\n");
@@ -196,7 +196,7 @@ static void describe_request(struct observed_request *q, const char *text, size_
 {
     char plain[OBSERVED_HEARD + 1];
     const char *body = strstr(text, "\r\n\r\n");
-    observed_words(text, length, false, q->text, sizeof q->text);
+    observed_text(text, length, false, q->text, sizeof q->text);
     if (is_http(text) && *q->text) {
         size_t used = strlen(q->text);
         if (body && body[4] && used + 8 < sizeof q->text) {

@@ -53,6 +53,6 @@ const struct store_process *observed_process(const struct observed *o, uint32_t 
 const char *observed_node(const struct observed *o, uint32_t number); /* "" where it is not known */
 
 /* The text of a message: of HTTP what was asked for, or the body; of others their words. "" where it is none. */
-void observed_words(const char *text, size_t length, bool is_answer, char *out, size_t size);
+void observed_text(const char *text, size_t length, bool is_answer, char *out, size_t size);
 
 #endif

@@ -93,7 +93,8 @@ bool named_event_find(struct store *s, const char *name, uint32_t *process, uint
     struct drd_error first = {0};
     if (event_find(s, name, process, sequence, &first))
         return true;
-    if (!at || at == name)
+    const bool is_well_formed = at && at != name && at[1] && !at[1 + strspn(at + 1, "0123456789")];
+    if (!is_well_formed)
         return event_find(s, name, process, sequence, e);
 
     struct named_node node;

@@ -59,7 +59,7 @@ void report_text(const char *text, FILE *out); /* as html_put; what is in backti
 void report_source(const struct excerpt *x, FILE *out);
 void report_source_line(const struct excerpt_line *line, bool is_marked, FILE *out);
 struct diagnostic;
-void report_diagnostic(const struct report *r, size_t run, const struct diagnostic *d, FILE *out);
+void report_diagnostic(size_t run, const struct diagnostic *d, FILE *out);
 void report_command(const char *label, const char *command, size_t number, FILE *out); /* `number` is unique on the page */
 /* The parts of the page that are markup. A part that has nothing to show writes nothing, and its section is left out. */
 void report_causes(const struct report *r, size_t run, FILE *out);  /* stalls, hangs and files, if Raft was not violated */

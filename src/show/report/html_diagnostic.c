@@ -43,17 +43,11 @@ void report_command(const char *label, const char *command, size_t number, FILE 
 }
 
 /* The page has a larger table of the logs than the diagnostic. */
-void report_diagnostic(const struct report *r, size_t run, const struct diagnostic *d, FILE *out)
+void report_diagnostic(size_t run, const struct diagnostic *d, FILE *out)
 {
-    const struct raft_break *b = r->run[run].verdict->cause.rule_break;
     for (size_t i = 0; i < d->places; i++)
         put_place(&d->place[i], out);
     put_notes(d, out);
-    if (b && b->class == d->class) {
-        fputs("<p class=\"because\">The decision is event ", out);
-        report_link(r, run, &b->at, out);
-        fputs(".</p>\n", out);
-    }
     for (size_t i = 0; i < d->commands; i++)
         report_command(d->command[i].label, d->command[i].text, run * DIAGNOSTIC_COMMANDS + i, out);
 }

@@ -169,8 +169,9 @@ static void put_replay(const struct report *r, size_t run, FILE *out)
     free(command);
 }
 
-static void put_badges(const struct verdict *v, FILE *out)
+static void put_badges(const struct report *r, size_t run, FILE *out)
 {
+    const struct verdict *v = r->run[run].verdict;
     static const char *const status[] = {
         [VERDICT_NONE] = "No violation", [VERDICT_VIOLATED] = "Violated", [VERDICT_UNKNOWN] = "Unknown"};
     struct verdict_fingerprint f;
@@ -180,8 +181,11 @@ static void put_badges(const struct verdict *v, FILE *out)
     if (v->autopsy)
         word = v->autopsy->problems ? "Problems" : "No problem";
     fprintf(out, "<p class=\"badges\"><span class=\"badge status\">%s</span>", word);
-    if (v->cause.rule_break && !v->autopsy && !cause_is_only_possible(&v->cause, v->finding))
-        fprintf(out, "<span class=\"badge\">rule %s</span>", raft_classes[v->cause.rule_break->class].id);
+    if (v->cause.rule_break && !v->autopsy && !cause_is_only_possible(&v->cause, v->finding)) {
+        fprintf(out, "<span class=\"badge\">rule %s at ", raft_classes[v->cause.rule_break->class].id);
+        report_link(r, run, &v->cause.rule_break->at, out);
+        fputs("</span>", out);
+    }
     if (verdict_fingerprint(v, &f)) {
         fputs("<span class=\"badge\" title=\"the same bug has the same fingerprint in every run\">fingerprint ", out);
         html_printf(out, "%d:%s", f.algorithm, f.value);
@@ -202,7 +206,7 @@ void report_verdict(const struct report *r, size_t run, FILE *out)
         html_put(out, r->run[run].name);
         fputs("</p>\n", out);
     }
-    put_badges(v, out);
+    put_badges(r, run, out);
     fputs(r->runs > 1 ? "<h2>" : "<h1>", out);
     if (has_diagnostic)
         html_put(out, diagnostic.title);
@@ -210,7 +214,7 @@ void report_verdict(const struct report *r, size_t run, FILE *out)
         put_summary(&r->run[run], out);
     fputs(r->runs > 1 ? "</h2>\n" : "</h1>\n", out);
     if (has_diagnostic)
-        report_diagnostic(r, run, &diagnostic, out);
+        report_diagnostic(run, &diagnostic, out);
     else if (!v->autopsy)
         put_replay(r, run, out);
     fputs("</section>\n", out);

@@ -46,3 +46,13 @@ func TestAlone(t *testing.T) {
 	go fatal()
 	select {}
 }
+
+func requireTerm(t *testing.T, term int) {
+	if term != 2 {
+		t.Errorf("wrong term: got %d, want 2", term)
+	}
+}
+
+func TestRequire(t *testing.T) {
+	requireTerm(t, 3) // TestRequire
+}

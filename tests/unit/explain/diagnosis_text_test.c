@@ -22,7 +22,8 @@ static void second_line_is(struct diagnosis_delay second, const char *wanted)
     a->excerpts = &excerpts;
     diagnosis_tell_delays(a, &d);
     assert_int_equal(a->lines, 2);
-    assert_string_equal(a->line[0].text, "The reruns delayed a goroutine for 760 us, in (*node).apply (node.go:35).");
+    assert_string_equal(a->line[0].text,
+                        "The reruns delayed a goroutine for 760 us, in (*node).apply (node.go:35). (proved)");
     assert_string_equal(a->line[1].text, wanted);
     excerpts_fini(&excerpts);
     free(a);
@@ -38,9 +39,9 @@ static void another_goroutine_or_line_is_described(void **state)
 {
     (void)state;
     second_line_is(delay_of(8, 35, 260000),
-                   "The reruns delayed a goroutine for 260 us, in (*node).apply (node.go:35).");
+                   "The reruns delayed a goroutine for 260 us, in (*node).apply (node.go:35). (proved)");
     second_line_is(delay_of(7, 36, 260000),
-                   "The reruns delayed a goroutine for 260 us, in (*node).apply (node.go:36).");
+                   "The reruns delayed a goroutine for 260 us, in (*node).apply (node.go:36). (proved)");
 }
 
 int main(void)
