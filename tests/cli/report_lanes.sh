@@ -28,7 +28,7 @@ report "$root/traces/T07.drd"
 cc -I"$root/include" -o stale "$here/report/stale.c"
 expect 0 env DRD_NODE=n1 "$drd" simulate -o stale.drd -- ./stale
 report stale.drd
-has '<li>Result: .*put &quot;color&quot; = &quot;blue&quot;.* returned &quot;&lt;b&gt;red&quot;'
+has '<h1>.*put &quot;color&quot; = &quot;blue&quot;.* returned &quot;&lt;b&gt;red&quot;'
 has 'operation conflict.*put color = &quot;blue&quot;'
 has 'operation conflict.*get color → &quot;&lt;b&gt;red&quot;'
 has 'operation write.*put color = v1 '

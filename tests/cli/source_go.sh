@@ -58,7 +58,7 @@ if command -v rustc >/dev/null; then
     cp "$here/source/$source" .
     rustc -g --test -o rust $source
     fails ./rust
-    says "$(line caller) | check(&log" "$(line check) | assert" 'commit = 3, log.len() = 2, leader = Some(2)'
+    says "$(line caller) |  *check(&log" "$(line check) | assert" 'commit = 3, log.len() = 2, leader = Some(2)'
 fi
 
 # Before Go 1.21, the linker cannot be told through GOFLAGS to keep the DWARF of a test.

@@ -194,12 +194,28 @@ static void put_badges(const struct report *r, size_t run, FILE *out)
     fputs("</p>\n", out);
 }
 
+/* The scene knows the text of values that the verdict has only as digests. */
+static bool diagnostic_for_page(struct diagnostic *d, const struct report_run *run)
+{
+    struct verdict named = *run->verdict;
+    struct raft_finding finding;
+    struct client_conflict conflict;
+    if (named.finding && named.finding->conflict) {
+        finding = *named.finding;
+        conflict = *finding.conflict;
+        scene_name_values(&run->scene, &conflict);
+        finding.conflict = &conflict;
+        named.finding = &finding;
+    }
+    /* The page may be read on a machine that has the programs, even if this one does not. */
+    return diagnostic_make(d, &named, run->name, !redact_is(run->store));
+}
+
 void report_verdict(const struct report *r, size_t run, FILE *out)
 {
     const struct verdict *v = r->run[run].verdict;
     struct diagnostic diagnostic;
-    /* The page may be read on a machine that has the programs, even if this one has not. */
-    const bool has_diagnostic = diagnostic_make(&diagnostic, v, r->run[run].name, !redact_is(r->run[run].store));
+    const bool has_diagnostic = diagnostic_for_page(&diagnostic, &r->run[run]);
     fprintf(out, "<section class=\"verdict %s\" aria-label=\"Verdict\">\n", verdict_class(v));
     if (r->runs > 1) {
         fprintf(out, "<p class=\"side\">%c: ", run ? 'B' : 'A');
