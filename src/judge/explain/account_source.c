@@ -47,7 +47,7 @@ static void take_frames(struct account *a, const struct replay_frame *frame, siz
         helpers_take(a, frame + first, found - first);
 }
 
-/* A runner that stands in its library alone, as Go's threads do, says nothing of the test. */
+/* A stack that has only library frames, as the threads of a Go runner do, says nothing about the test. */
 static void take_own(struct account *a, const struct replay_frame *frame, size_t first, size_t found)
 {
     if (first < found && !replay_frame_is_library(&frame[first]))
@@ -126,7 +126,7 @@ static const struct store_process *find_crashed(const struct conclusion *c, cons
     return store_process_find(run->process, run->processes, crash->process);
 }
 
-/* Where that was. A fault is no event, and stands behind the last one; abort() ends by sending itself a signal, which
+/* Where that was. A fault is no event, and comes after the last one; abort() ends by sending itself a signal, which
  * is the last. Words that name the failure have a place of their own. */
 static void add_fault(struct account *a, const struct conclusion *c, const struct conclusion_run *run)
 {

@@ -189,7 +189,8 @@ static bool read_held(struct conclusion *c, const struct conclusion_run *run, un
     return (!is_held || store_commit(run->store, good ? e : NULL)) && good;
 }
 
-/* Searches judge many runs. They replay a test only if the kind or the fingerprint of its failure may depend on it. */
+/* Searches classify many runs. They replay a test only if the kind or the fingerprint of its failure may depend on it.
+ */
 static bool moment_extend(const struct conclusion *c, const struct conclusion_run *run, unsigned wanted)
 {
     const struct moment_run failed = moment_run_of(c, run);

@@ -203,7 +203,7 @@ static void wait_tell(struct account *a, const struct diagnosis *d)
         source_tell(a, EXCERPT_WAIT, at, 0);
 
     say(a, SECTION_CONTINUED, "%u of %u reruns passed with the wait, and %u of %u without it%s.", w->with.passed,
-        w->with.runs, w->without.passed, w->without.runs, evidence == CLAIM_POSSIBLE ? ", so this may be chance" : "");
+        w->with.runs, w->without.passed, w->without.runs, evidence == CLAIM_POSSIBLE ? ", so this may be random" : "");
 }
 
 /* A longer sleep of the test is a wait too, at a visit that the search for a wait may not have tried. */

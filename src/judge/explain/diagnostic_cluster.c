@@ -12,17 +12,32 @@
 
 #define REASONS_MOST 5
 
-/* Adds a note for each of the first lines. With evidence, the first line is the title instead. Returns their number. */
+/* Returns the reason that begins the title. That a node was silent is only a symptom, if another reason says why. */
+static size_t title_reason(const struct reasons *all, size_t first)
+{
+    const bool is_symptom = reason_silent_node(&all->item[first]);
+    for (struct reason_line line = {0}; is_symptom && reasons_next_line(all, &line);) {
+        const struct reason *r = &all->item[line.first];
+        if (r->explains == first + 1 && !r->is_likely && !reason_silent_node(r))
+            return line.first;
+    }
+    return first;
+}
+
+/* Adds a note for each of the first lines. With evidence, one line is the title instead. Returns their number. */
 static size_t reasons_describe(struct diagnostic *d, const struct verdict *v, const struct reasons *all,
                                enum claim_evidence evidence, size_t most)
 {
     struct reasons renamed;
     size_t count = 0;
+    size_t title = SIZE_MAX;
     verdict_short_reasons(v, all, &renamed);
-    for (struct reason_line line = {0}; count < most && reasons_next_line(&renamed, &line); count++) {
+    for (struct reason_line line = {0}; reasons_next_line(&renamed, &line); count++) {
         if (evidence != CLAIM_POSSIBLE && !count)
+            title = title_reason(&renamed, line.first);
+        if (line.first == title)
             diagnostic_title(d, evidence, "%s", line.text);
-        else
+        else if (count < most)
             diagnostic_note(d, evidence == CLAIM_POSSIBLE ? NOTE_POSSIBLE : NOTE_EVIDENCE, "%s", line.text);
     }
     reasons_fini(&renamed);
@@ -56,8 +71,10 @@ bool diagnostic_from_cluster(struct diagnostic *d, const struct verdict *v)
 {
     const bool has_stall = v->stalls && v->stalls->count && !v->stalls->is_brief;
     const bool has_failed = v->account->failed || stalls_failure(v->stalls);
-    if (has_stall && has_failed && v->stalls->item[0].evidence != CLAIM_POSSIBLE) {
-        stall_describe(d, v, &v->stalls->item[0]);
+    const struct stall *s = has_stall && v->stalls->item[0].evidence != CLAIM_POSSIBLE ? v->stalls->item : NULL;
+    if (s && (has_failed || s->period.is_open)) {
+        d->is_warning = !has_failed;
+        stall_describe(d, v, s);
         return true;
     }
     return has_failed && v->clues && reasons_describe(d, v, &v->clues->section[CLUE_CAUSE], CLAIM_SEEN, REASONS_MOST);

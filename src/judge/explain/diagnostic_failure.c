@@ -107,6 +107,15 @@ static const struct store_process *silent_crash(const struct account *a)
     return store_process_find(a->verdict->process, a->verdict->processes, crash->process);
 }
 
+/* The node that failed, if it gave no error and the message is only its last line. Otherwise NULL. */
+static const struct store_process *wordless_node(const struct account *a)
+{
+    if (!a->item || a->item->kind != FAILURE_LAST_LINE)
+        return NULL;
+    const struct store_process *p = store_process_find(a->verdict->process, a->verdict->processes, a->item->process);
+    return p && !store_process_is_helper(p) ? p : NULL;
+}
+
 static bool is_panic(const struct account *a)
 {
     return a->item && a->item->kind == FAILURE_PANIC && a->failure->command.end != FAILURE_END_TIMEOUT;
@@ -124,6 +133,11 @@ static void failure_words(const struct account *a, bool has_place, char *out, si
     }
     if (!item || !*item->message || (a->is_stuck && !account_is_telling(a))) {
         account_title(a, out, size);
+        return;
+    }
+
+    if (wordless_node(a)) {
+        snprintf(out, size, "%s ended; its last line was: %s", wordless_node(a)->node, item->message);
         return;
     }
 
@@ -157,8 +171,9 @@ void diagnostic_add_failure(struct diagnostic *d, const struct verdict *v)
         return;
 
     char words[2 * DIAGNOSTIC_TEXT];
+    const bool has_place = !wordless_node(a) || silent_crash(a);
     const bool wants_place = !has_title || !(is_about_raft || failure_race(a->failure, a->item));
-    failure_words(a, wants_place && place_describe(d, v, has_title), words, sizeof words);
+    failure_words(a, has_place && wants_place && place_describe(d, v, has_title), words, sizeof words);
     if (has_title && v->finding && v->is_after_failure)
         diagnostic_note(d, NOTE_HARM, "Before that, and for another reason, %s", words);
     else if (has_title && (is_about_raft || states_are_verdict(v))) /* No events link a violation to a test's check. */

@@ -75,6 +75,8 @@ static void commands_add(struct diagnostic *d, const struct verdict *v, const ch
         replay_add(d, v, run);
     if (d->evidence != CLAIM_POSSIBLE && replays && !d->is_warning)
         command_add(d, "after your fix", "drd verify %s", run);
+    if (!d->commands)
+        command_add(d, "see the whole run", "drd report %s", run);
 }
 
 static void missing_describe(struct diagnostic *d, const struct verdict *v)

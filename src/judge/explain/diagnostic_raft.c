@@ -148,6 +148,8 @@ static void decision_describe(struct diagnostic *d, const struct verdict *v)
     if (verdict_site_words(v))
         diagnostic_place(d, place, v->excerpt, "the %s that shows it; the bug may be %s%s", verdict_site_words(v),
                          *callers ? "in a caller: " : "elsewhere", callers);
+    else if (!v->visit.process && v->acting != v->cause.rule_break->at.sequence)
+        diagnostic_place(d, place, v->excerpt, "the node acted on its decision here; the bug may be elsewhere");
     else
         diagnostic_place(d, place, v->excerpt, "%s%s", *callers ? "called by " : "", callers);
 }

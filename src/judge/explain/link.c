@@ -1,6 +1,7 @@
 #include "explain/link.h"
 
 #include <ctype.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -18,11 +19,11 @@
 static const struct {
     const char *id, *words;
 } links[] = {
-    [LINK_TIMEOUT] = {"timeout", "the command ran out of time while that lasted"},
-    [LINK_REQUEST] = {"request", "the test's last request failed in that time"},
-    [LINK_WAIT] = {"wait", "the test waited in vain while that lasted"},
-    [LINK_MESSAGE] = {"message", "the test's error message is about it"},
-    [LINK_EXIT] = {"exit", "the command exited without a message while that lasted"},
+    [LINK_TIMEOUT] = {"timeout", "the command was stopped or ran out of time during the stall"},
+    [LINK_REQUEST] = {"request", "the test's last request failed during the stall"},
+    [LINK_WAIT] = {"wait", "the test waited in vain during the stall"},
+    [LINK_MESSAGE] = {"message", "the test's error message reports such trouble"},
+    [LINK_EXIT] = {"exit", "the command exited without a message during the stall"},
 };
 
 const char *link_id(enum link_kind link)
@@ -197,9 +198,13 @@ static enum link_kind link_of_stored(const char *stored, const struct stall *s)
 
 /* ---- all ---- */
 
+/* An operator or a CI system that stops the command has given up waiting too. */
 static bool has_timed_out(const struct conclusion *c)
 {
-    return c->failure.command.end == FAILURE_END_TIMEOUT || c->exit_status == CONCLUSION_TIMED_OUT || *c->world_end;
+    const struct failure_ending *command = &c->failure.command;
+    if (command->end == FAILURE_END_SIGNAL)
+        return command->status == SIGTERM || command->status == SIGINT || *c->world_end;
+    return command->end == FAILURE_END_TIMEOUT || c->exit_status == CONCLUSION_TIMED_OUT || *c->world_end;
 }
 
 static bool is_last_loss(const struct conclusion *c, const struct stall_period *p)

@@ -30,6 +30,6 @@ enum link_kind link_of_node(struct conclusion *c, const struct conclusion_run *r
 void links_store(const struct conclusion *c, struct store *s);
 
 const char *link_id(enum link_kind link);          /* "request"; NULL for LINK_NONE and LINK_ITSELF */
-const char *link_description(enum link_kind link); /* "the test's last request failed in that time"; likewise */
+const char *link_description(enum link_kind link); /* "the test's last request failed during the stall"; likewise */
 
 #endif

@@ -64,7 +64,7 @@ static void go_test_choose(struct review *review, struct sighting *out)
     free(g);
 }
 
-/* Goes to the call that the moment names. Without one, the first failure of any test stands in. */
+/* Goes to the call that the moment names. Without one, the first failure of any test is used. */
 static void go_test_find(struct review *review, const struct moment *m, struct sighting *out)
 {
     struct inspector *in = review->in;
