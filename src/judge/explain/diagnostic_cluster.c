@@ -117,7 +117,7 @@ void diagnostic_add_leads(struct diagnostic *d, const struct verdict *v)
 {
     char text[SENTENCE_MAX];
     const struct raft_break *b = v->cause.rule_break;
-    if (b && !v->is_after_failure) {
+    if (b && !v->finding && !v->is_after_failure) {
         const struct sentence says = verdict_short_sentence(v, &b->says);
         diagnostic_note(d, NOTE_POSSIBLE, "a broken rule of Raft [%s]: %s", raft_classes[b->class].id,
                         sentence_text(&says, text, sizeof text));

@@ -105,8 +105,9 @@ bool diagnostic_make(struct diagnostic *d, const struct verdict *v, const char *
         diagnostic_note(d, NOTE_HARM, "DRD found no cause%s.",
                         d->places && diagnostic_is_crash(v) ? " beyond this line" : "");
         diagnostic_add_waits(d, v);
-        diagnostic_add_leads(d, v);
     }
+    if (d->evidence == CLAIM_POSSIBLE)
+        diagnostic_add_leads(d, v);
     char legend[DIAGNOSTIC_COLUMNS - sizeof "note:"];
     if (d->names_nodes && verdict_names_legend(v, legend, sizeof legend))
         diagnostic_note(d, NOTE_DETAIL, "%s", legend);
