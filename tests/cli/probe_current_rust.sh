@@ -1,5 +1,5 @@
 #!/bin/sh
-# The shipped probe files fit the latest crates of their libraries. A release that no longer fits fails here.
+# The shipped probe files fit the latest raft-rs, and the latest openraft 0.9. A release that no longer fits fails here.
 #   probe_current_rust.sh BUILD SCRATCH [LIBRARY]...
 # long: it downloads and builds two libraries
 sources=$(cd "$(dirname "$0")/../nodes/current" && pwd)
