@@ -24,6 +24,7 @@ is() {
 
 fails_at 'message 2' sh -c 'sleep 2; echo "FAIL: wrong sum"; sleep 5; exit 1'
 fails_at 'end 0' sh -c 'exit 1'
+is .failure.moment '{"source":"end"}'
 
 # A script that only imitates a runner has no call to find.
 fails_at 'unknown 0' sh -c 'printf -- "--- FAIL: TestSum (7.00s)\n    sum_test.go:9: wrong sum\nFAIL\n"; exit 1'
@@ -33,8 +34,10 @@ expect 0 cc -I"$sources/../../../include" -o leads "$sources/leads.c"
 leaders='DRD_NODE=n1 ./leads 1 & DRD_NODE=n2 ./leads 2 & DRD_NODE=n3 ./leads 3; wait'
 fails_at 'message 1' sh -c "$leaders; echo 'FAIL: wrong sum'; exit 1"
 is '[.verdict.status, .after_failure]' '["violated",null]'
+is 'any(.diagnostic.notes[].text; startswith("Possibly as a result"))' true
 fails_at 'message 1' sh -c "sleep 1; echo 'FAIL: wrong sum'; sleep 1; $leaders; exit 1"
 is '[.verdict.status, .after_failure]' '["violated",true]'
+is 'any(.diagnostic.notes[].text; startswith("Before that, and for another reason"))' true
 expect 1 "$drd" triage --json --no-cache --no-source run.drd
 is '[.groups[].kind] | sort' '["check","violation"]'
 

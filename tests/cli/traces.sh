@@ -26,9 +26,11 @@ while read -r name _; do
     for form in txt json; do
         if [ $form = txt ]; then option=--no-pager; else option=--json; fi
         expect "$(status "$name")" "$drd" explain $option "traces/$name.drd"
-        # whether and why it cannot be replayed here depends on the programs that this machine has
-        sed '/^ *cannot replay here: /d' out >said
-        sed '/^ *cannot replay here: /d' "$root/traces/$name.$form" >wanted
+        # whether and why it cannot be replayed here depends on the programs that this machine has, and so do the
+        # commands of the first screen. JSON has the same commands everywhere.
+        of_machine='/^ *cannot replay here: /d; /^[a-z ]*:  *drd /d'
+        sed "$of_machine" out >said
+        sed "$of_machine" "$root/traces/$name.$form" >wanted
         cmp -s said wanted || {
             diff wanted said | cut -c 1-300
             wrong "$name.$form is not what is said now: see tests/tools/traces_update.sh"

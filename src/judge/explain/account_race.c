@@ -23,9 +23,8 @@ void account_add_race(struct account *a)
         snprintf(l->text, sizeof l->text, "%s%s by %s", i ? "earlier " : "", access->what, access->who);
         place_append(l, " in ", &access->place);
 
-        struct replay_frame place = {.line = access->place.line};
-        text_copy(access->place.function, place.function, sizeof place.function);
-        text_copy(access->place.file, place.file, sizeof place.file);
+        const struct replay_frame place =
+            replay_frame_at(access->place.function, access->place.file, access->place.line);
         account_add_excerpt(a, EXCERPT_ACCESS, &place, NULL);
 
         l = access->started.line ? account_add_line(a, SECTION_CONTINUED, "") : NULL;

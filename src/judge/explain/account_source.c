@@ -194,10 +194,8 @@ void account_add_source(struct account *a)
         const bool is_long = strlen(a->item->function) + strlen(a->item->file) + strlen("  :12345") > ACCOUNT_ROW;
         snprintf(l->text, sizeof l->text, "%s%s%s:%u", a->item->function, a->item->function[0] ? "  " : "",
                  is_long ? text_base_name(a->item->file) : a->item->file, a->item->line);
-        struct replay_frame place = {.line = a->item->line};
-        text_copy(a->item->function, place.function, sizeof place.function);
-        text_copy(a->item->file, place.file, sizeof place.file);
-        if (!hangs_event(a->verdict->hangs)) /* DEADLOCK needs the room. */
+        const struct replay_frame place = replay_frame_at(a->item->function, a->item->file, a->item->line);
+        if (!hangs_event(a->verdict->hangs)) /* DEADLOCK shows the lines that matter. */
             account_add_excerpt(a, EXCERPT_FAILURE, &place, &a->visit);
         return;
     }

@@ -20,14 +20,6 @@ static const struct excerpt *excerpt_find(const struct verdict *v, enum excerpt_
     return NULL;
 }
 
-static struct replay_frame frame_of(const char *function, const char *file, unsigned line)
-{
-    struct replay_frame frame = {.line = line};
-    text_copy(function, frame.function, sizeof frame.function);
-    text_copy(file, frame.file, sizeof frame.file);
-    return frame;
-}
-
 bool diagnostic_from_race(struct diagnostic *d, const struct verdict *v)
 {
     const struct failure_race *race = v->account->failed ? failure_race(v->account->failure, v->account->item) : NULL;
@@ -37,7 +29,8 @@ bool diagnostic_from_race(struct diagnostic *d, const struct verdict *v)
     diagnostic_title(d, CLAIM_SEEN, "data race: nothing orders these two accesses to the same memory");
     for (size_t i = 0; i < 2; i++) {
         const struct failure_access *access = &race->access[i];
-        const struct replay_frame frame = frame_of(access->place.function, access->place.file, access->place.line);
+        const struct replay_frame frame =
+            replay_frame_at(access->place.function, access->place.file, access->place.line);
         diagnostic_place(d, &frame, excerpt_find(v, EXCERPT_ACCESS, frame.line), "%s%s by %s", i ? "earlier " : "",
                          access->what, access->who);
     }
@@ -49,7 +42,7 @@ static struct replay_frame failure_place(const struct account *a)
 {
     if (a->frames)
         return a->frame[0];
-    return a->item ? frame_of(a->item->function, a->item->file, a->item->line) : (struct replay_frame){0};
+    return a->item ? replay_frame_at(a->item->function, a->item->file, a->item->line) : (struct replay_frame){0};
 }
 
 /* A Go helper without t.Helper prints its own line. Only the replay for the values has found its caller. */

@@ -16,10 +16,7 @@
 
 static struct replay_frame frame_of(const struct states_line *line)
 {
-    struct replay_frame frame = {.line = line->line};
-    text_copy(line->function, frame.function, sizeof frame.function);
-    text_copy(line->file, frame.file, sizeof frame.file);
-    return frame;
+    return replay_frame_at(line->function, line->file, line->line);
 }
 
 static struct states_difference short_difference(const struct verdict *v)
@@ -230,7 +227,7 @@ bool diagnostic_from_raft(struct diagnostic *d, const struct verdict *v)
     struct raft_witness at;
     d->names_nodes = true;
     if (verdict_stop(v, &at)) {
-        d->stop_label = v->cause.rule_break ? "stop at the decision" : "stop at the violation";
+        d->stop_label = v->cause.rule_break ? "stop near the decision" : "stop at the violation";
         verdict_short_event(v, &at, d->stop_event, sizeof d->stop_event);
     }
     if (v->inside)

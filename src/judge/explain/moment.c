@@ -228,7 +228,8 @@ void moment_json(const struct moment *m, const struct store_process *process, si
                                           [MOMENT_MESSAGE] = "message",
                                           [MOMENT_END] = "end",
                                           [MOMENT_UNKNOWN] = "unknown"};
-    const struct store_process *p = moment_is_known(m) ? store_process_find(process, processes, m->at.process) : NULL;
+    const bool has_event = m->source == MOMENT_CALL || m->source == MOMENT_MESSAGE;
+    const struct store_process *p = has_event ? store_process_find(process, processes, m->at.process) : NULL;
     jw_put_object(j, "moment");
     jw_put_string(j, "source", sources[m->source]);
     if (p) {

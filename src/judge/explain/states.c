@@ -89,9 +89,7 @@ static void excerpt_want(struct verdict *v)
 {
     const struct states_difference *d = v->states->shown[0];
     const struct states_line *line = d->inputs ? &d->input->at : &states_culprit(d)->write;
-    struct replay_frame place = {.line = line->line};
-    text_copy(line->function, place.function, sizeof place.function);
-    text_copy(line->file, place.file, sizeof place.file);
+    const struct replay_frame place = replay_frame_at(line->function, line->file, line->line);
     const struct excerpt_visit visit = {.process = states_culprit(d)->process};
     struct excerpt *x = excerpts_want(&v->excerpts, EXCERPT_CAUSE, &place, &visit);
     if (x)

@@ -11,6 +11,7 @@
 #include "replay/session.h"
 #include "replay/stack.h"
 #include "util/alloc.h"
+#include "util/text.h"
 
 #define LONGEST 10 /* seconds that a process may take to its event */
 
@@ -159,4 +160,12 @@ bool replay_frames(struct store *s, const struct store_process *processes, size_
     stack_destroy(kept);
     stack_destroy(fresh);
     return ok;
+}
+
+struct replay_frame replay_frame_at(const char *function, const char *file, unsigned line)
+{
+    struct replay_frame frame = {.line = line};
+    text_copy(function, frame.function, sizeof frame.function);
+    text_copy(file, frame.file, sizeof frame.file);
+    return frame;
 }

@@ -26,6 +26,9 @@ struct replay_frame {
     uint64_t offset;    /* in that file, as addr2line takes it; 0 for a frame of Python */
 };
 
+/* A place that is known only from text, such as an error message. */
+struct replay_frame replay_frame_at(const char *function, const char *file, unsigned line);
+
 /* For a frame that was kept without its program. */
 static inline bool replay_frame_is_library(const struct replay_frame *f)
 {

@@ -63,7 +63,8 @@ static void print_verdict(const struct cmd_context *c, const struct run_view *v,
     char id[REFS_ID + 1];
     const char *name = refs_name(v->path, id);
     struct drd_error obstacle = {0};
-    const bool replays = reproduce_is_possible(verdict, v->store, &obstacle);
+    /* JSON is the same on every machine, whichever programs it has. */
+    const bool replays = c->json ? !redact_is(v->store) : reproduce_is_possible(verdict, v->store, &obstacle);
     struct diagnostic diagnostic;
     struct verdict_style style = cmd_style(c);
     style.diagnostic = diagnostic_make(&diagnostic, verdict, name, replays) ? &diagnostic : NULL;

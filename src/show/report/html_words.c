@@ -60,16 +60,23 @@ static void put_sentence(const struct sentence *says, FILE *out)
     html_put(out, sentence_text(says, text, sizeof text));
 }
 
-static void put_headline(const struct report_run *run, const struct raft_finding *f, FILE *out)
+/* The scene knows the text of values that a finding has only as digests. The result may point to `conflict`. */
+static struct raft_finding finding_named(const struct report_run *run, const struct raft_finding *f,
+                                         struct client_conflict *conflict)
 {
     struct raft_finding named = *f;
-    struct client_conflict conflict;
     if (f->conflict) {
-        conflict = *f->conflict;
-        scene_name_values(&run->scene, &conflict);
-        named.conflict = &conflict;
+        *conflict = *f->conflict;
+        scene_name_values(&run->scene, conflict);
+        named.conflict = conflict;
     }
+    return named;
+}
 
+static void put_headline(const struct report_run *run, const struct raft_finding *f, FILE *out)
+{
+    struct client_conflict conflict;
+    const struct raft_finding named = finding_named(run, f, &conflict);
     char *text = verdict_headline_text(run->verdict, f->conflict ? &named : f);
     html_put(out, text ? text : "");
     free(text);
@@ -194,17 +201,13 @@ static void put_badges(const struct report *r, size_t run, FILE *out)
     fputs("</p>\n", out);
 }
 
-/* The scene knows the text of values that the verdict has only as digests. */
 static bool diagnostic_for_page(struct diagnostic *d, const struct report_run *run)
 {
     struct verdict named = *run->verdict;
     struct raft_finding finding;
     struct client_conflict conflict;
     if (named.finding && named.finding->conflict) {
-        finding = *named.finding;
-        conflict = *finding.conflict;
-        scene_name_values(&run->scene, &conflict);
-        finding.conflict = &conflict;
+        finding = finding_named(run, named.finding, &conflict);
         named.finding = &finding;
     }
     /* The page may be read on a machine that has the programs, even if this one does not. */
