@@ -43,12 +43,6 @@ void probe_id_name(const char *text, size_t length, char out[RAFT_NODE_NAME]);
 /* What the probes left unchecked, one line each; to be freed. */
 char *probe_notes(struct store *s);
 
-/* guess.c. The name of a struct in one of the run's Go programs that looks like the state of a Raft node. This does not
- * replay. */
-bool probe_guess_struct(const struct probe_request *r, char *out, size_t size);
-/* Writes a probe file for that struct, to be freed. There may be one even if this fails: the user must complete it. */
-bool probe_guess(const struct probe_request *r, char **text, struct drd_error *e);
-
 /* source.c. A decision of a node that broke a rule. */
 struct probe_decision {
     enum { PROBE_VOTED, PROBE_LED, PROBE_COMMITTED, PROBE_CHANGED_LOG, PROBE_APPLIED, PROBE_CONFIRMED_READ } kind;

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "explain/clues.h"
+#include "explain/decision.h"
 #include "explain/states.h"
 #include "autopsy/report.h"
 #include "explain/inside.h"
@@ -381,7 +382,7 @@ bool verdict_order(struct verdict *v, struct store *s, struct drd_error *e)
 bool verdict_source(struct verdict *v, struct store *s, struct drd_error *e)
 {
     const struct raft_break *b = v->cause.rule_break;
-    if (!b || b->unrecorded || probing_source(v, s))
+    if (!b || b->unrecorded || decision_source(v, s))
         return true;
     if (!replay_frames_acting(s, b->at.process, b->at.sequence, &v->acting, e) ||
         !replay_site_of(s, b->at.process, v->acting, &v->site, e) ||

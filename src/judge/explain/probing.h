@@ -1,4 +1,4 @@
-/* Where a conclusion needs probes: for facts that adapters cannot see, and for the line of a decision. */
+/* Where a conclusion needs probes: for facts that adapters cannot see. */
 #ifndef DRD_EXPLAIN_PROBING_H
 #define DRD_EXPLAIN_PROBING_H
 
@@ -14,7 +14,5 @@ bool probing_may_extend(const struct conclusion_run *run);
 bool probing_decrypt(const struct conclusion_run *run, struct drd_error *e);
 /* If the run's facts come from a guessed file, nothing in the verdict stays certain. */
 void probing_doubt(struct conclusion *c, struct store *s);
-/* Fills in the frames of the cause's decision. False if no probe file finds it. */
-bool probing_source(struct verdict *v, struct store *s);
 
 #endif

@@ -7,6 +7,7 @@
 
 #include "cli/node_names.h"
 #include "cli/probe_print.h"
+#include "guess/guess.h"
 #include "probe/probe.h"
 #include "store/derived.h"
 #include "store/own_probes.h"

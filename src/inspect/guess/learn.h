@@ -1,6 +1,6 @@
 /* What the fields of a guessed Raft node mean, learned from their values in a replay. */
-#ifndef DRD_PROBE_LEARN_H
-#define DRD_PROBE_LEARN_H
+#ifndef DRD_GUESS_LEARN_H
+#define DRD_GUESS_LEARN_H
 
 #include "probe/layout.h"
 #include "probe/nodes.h"

@@ -1,0 +1,41 @@
+/* A guess while it is being made. Private to this folder. */
+#ifndef DRD_GUESS_DRAFT_H
+#define DRD_GUESS_DRAFT_H
+
+#include <stdio.h>
+
+#include "guess/guess.h"
+#include "guess/learn.h"
+
+/* Where the state of a node is consistent. */
+struct sampling {
+    enum { AT_UNLOCK, AT_CHANNEL, AFTER_METHOD } kind;
+    const struct layout_field *lock;
+};
+
+struct guess {
+    struct layout_names names;
+    struct layout layout; /* Its types are gone when the program is closed. */
+    unsigned score;
+    char type[GO_NAME], package[GO_NAME];
+    char entry_term[GO_NAME], entry_index[LAYOUT_INDEXES][GO_NAME], entry_content[GO_NAME];
+    bool is_allocated, is_vote_signed;
+    char storage[GO_NAME]; /* the type of the node's storage, if a test can copy it; else "" */
+
+    struct sampling sampling;
+    struct learned learned;
+};
+
+/* structs.c. NULL if no program has a struct that looks like a node. Sets `wanted` for the processes that have one. */
+struct guess *guess_create(const struct probe_request *r, bool *wanted);
+
+/* places.c */
+void guess_places_write(const struct guess *g, const struct sampling *s, FILE *out);
+/* A file that only finds the nodes and samples them; to be freed. Each node has its address as its id. */
+char *guess_draft_write(const struct guess *g, const struct sampling *s);
+
+/* file.c. `f` may be NULL. */
+void guess_field_write(const char *word, const struct layout_field *f, FILE *out);
+char *guess_file_write(const struct guess *g); /* to be freed */
+
+#endif

@@ -1,0 +1,161 @@
+/* Writes what was learned as a probe file. */
+#include <inttypes.h>
+
+#include "guess/draft.h"
+#include "util/alloc.h"
+
+static void line_write(const char *word, const char *text, FILE *out)
+{
+    if (*text)
+        fprintf(out, "    %-10s %s\n", word, text);
+}
+
+void guess_field_write(const char *word, const struct layout_field *f, FILE *out)
+{
+    line_write(word, f ? f->path : "", out);
+}
+
+static void shift_write(int64_t shift, FILE *out)
+{
+    if (shift)
+        fprintf(out, " %c %" PRId64, shift < 0 ? '-' : '+', shift < 0 ? -shift : shift);
+}
+
+static void vote_write(const struct guess *g, FILE *out)
+{
+    const struct layout_field *vote = g->learned.vote, *term = layout_find(&g->layout, MEANS_VOTE_TERM);
+    const char *none = g->learned.no_vote;
+    if (!vote) {
+        fputs("    # No field was seen to hold the vote, so votes are not checked.\n", out);
+        return;
+    }
+    fprintf(out, "    vote       %s%s", vote->kind == FIELD_OPTIONAL ? "*" : "", vote->path);
+    if (term)
+        fprintf(out, ", %s", term->path);
+    if (vote->kind == FIELD_OPTIONAL)
+        fprintf(out, "  if %s != nil", vote->path);
+    else if (g->is_vote_signed && (!*none || *none == '-' || *none == '0'))
+        fprintf(out, "  if %s %s 0", vote->path, *none == '0' ? ">" : ">=");
+    else if (*none == '-') /* the highest value of an unsigned type */
+        fprintf(out, "  if %s + %s != 0", vote->path, none + 1);
+    else if (*none)
+        fprintf(out, "  if %s != %s", vote->path, none);
+    fputc('\n', out);
+}
+
+static void snapshot_write(const struct guess *g, const char *log, FILE *out)
+{
+    const struct learned *l = &g->learned;
+    if (l->base && (l->base_term || l->has_dummy)) {
+        fprintf(out, "    snapshot   %s", l->base->path);
+        shift_write(l->first_shift - !l->has_dummy, out);
+    } else if (l->index && l->has_dummy) {
+        fprintf(out, "    snapshot   %s[0].%s", log, l->index);
+        shift_write(l->index_shift, out);
+    } else {
+        return;
+    }
+    if (l->base_term)
+        fprintf(out, ", %s\n", l->base_term->path);
+    else
+        fprintf(out, ", %s[0].%s  if len(%s) > 0\n", log, g->entry_term, log);
+}
+
+static void log_write(const struct guess *g, FILE *out)
+{
+    const struct learned *l = &g->learned;
+    const struct layout_field *log = layout_find(&g->layout, MEANS_LOG);
+    if (!l->has_log) {
+        fprintf(out, "    # %s, so entries are not checked. Add `log` and `entry`.\n",
+                log ? "The indices of the log could not be followed" : "No list of entries was found");
+        return;
+    }
+    snapshot_write(g, log->path, out);
+    fprintf(out, "    # The list, and the index of its element 0. Raft counts from 1.\n    log        %s, ", log->path);
+    if (l->base) {
+        fputs(l->base->path, out);
+        shift_write(l->first_shift, out);
+        if (l->slip)
+            fprintf(out, " %c (%s == %" PRId64 ")", l->slip > 0 ? '-' : '+', l->base->path, l->first_base);
+    } else if (l->index) {
+        fprintf(out, "%s[-1].%s - len(%s)", log->path, l->index, log->path);
+        shift_write(l->index_shift + 1, out);
+        fprintf(out, "  if len(%s) > 0", log->path);
+    } else {
+        fprintf(out, "%" PRId64, l->first_shift);
+    }
+    fprintf(out, "\n    entry      i, e.%s, %s%s\n", g->entry_term, *g->entry_content ? "e." : "\"\"",
+            g->entry_content);
+}
+
+static void commit_write(const struct guess *g, FILE *out)
+{
+    const struct learned *l = &g->learned;
+    const struct layout_field *log = layout_find(&g->layout, MEANS_LOG);
+    if (l->doubts_commit)
+        fprintf(out, "    # %s does not behave like a commit index, so commits are not checked. Add `commit`.\n",
+                layout_find(&g->layout, MEANS_COMMIT)->path);
+    if (!l->commit)
+        return;
+
+    if (l->is_commit_relative)
+        fputs("    # The field falls at each snapshot, so it counts from there.\n", out);
+    fprintf(out, "    commit     %s", l->commit->path);
+    if (l->is_commit_relative && l->base)
+        fprintf(out, " + %s", l->base->path);
+    else if (l->is_commit_relative)
+        fprintf(out, " + %s[-1].%s - len(%s)", log->path, l->index, log->path);
+    shift_write(l->commit_shift + l->relative_shift, out);
+    if (l->is_commit_relative && !l->base)
+        fprintf(out, "  if len(%s) > 0", log->path);
+    fputc('\n', out);
+}
+
+static void end_write(const struct guess *g, FILE *out)
+{
+    const struct learned *l = &g->learned;
+    if (l->stopped)
+        fprintf(out, "    gone       if %s\n", l->stopped->path);
+    if (l->running)
+        fprintf(out, "    gone       if !%s\n", l->running->path);
+    if (*l->dead)
+        fprintf(out, "    gone       if %s == %s\n", l->role->path, l->dead);
+    if (*g->storage)
+        guess_field_write("owns", layout_find(&g->layout, MEANS_STORAGE), out);
+}
+
+char *guess_file_write(const struct guess *g)
+{
+    const struct learned *l = &g->learned;
+    char *text = NULL;
+    size_t size;
+    FILE *out = xopen_memstream(&text, &size);
+    fprintf(out,
+            "# Guessed from the names and values of fields. Check each line against your code (docs/probe-files.md).\n"
+            "# Then delete the next line: until then DRD reports nothing as certain.\n"
+            "guessed\npackage %s\n",
+            g->package);
+    if (l->doubts_commit || (!l->has_log && layout_find(&g->layout, MEANS_LOG)))
+        fprintf(out, "note %s: the guess is unsure how they are numbered\n", l->has_log ? "commits" : "entries");
+    fprintf(out, "\nnode n *%s\n", g->type);
+    guess_field_write("id", l->id, out);
+    guess_field_write("group", l->group, out);
+    guess_field_write("lock", g->sampling.lock, out);
+    end_write(g, out);
+    guess_field_write("term", layout_find(&g->layout, MEANS_TERM), out);
+    vote_write(g, out);
+    if (l->role)
+        fprintf(out, "    role       %s%s\n", l->role->path, l->role->kind == FIELD_BOOL ? " + 0" : "");
+    else
+        fputs("    # No leader was seen, so roles are not checked. Add `role`, `candidate` and `leader`.\n", out);
+    line_write("candidate", l->candidate, out);
+    line_write("leader", l->leader, out);
+    log_write(g, out);
+    commit_write(g, out);
+    guess_places_write(g, &g->sampling, out);
+    if (*g->storage)
+        fprintf(out, "# A test crashes a node by copying its storage.\nat *.(*%s).Copy(s pointer, ...)\n    gone\n",
+                g->storage);
+    fclose(out);
+    return text;
+}

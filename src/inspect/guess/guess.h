@@ -1,0 +1,13 @@
+/* Guesses a probe file for a project's own Raft. The rest of DRD needs only this header. */
+#ifndef DRD_GUESS_GUESS_H
+#define DRD_GUESS_GUESS_H
+
+#include "probe/probe.h"
+
+/* The name of a struct in one of the run's Go programs that looks like the state of a Raft node. This does not
+ * replay. */
+bool probe_guess_struct(const struct probe_request *r, char *out, size_t size);
+/* Writes a probe file for that struct, to be freed. There may be one even if this fails: the user must complete it. */
+bool probe_guess(const struct probe_request *r, char **text, struct drd_error *e);
+
+#endif

@@ -1,0 +1,222 @@
+#include "guess/learn.h"
+
+#include <string.h>
+
+#include "guess/samples.h"
+
+#define TWIN_COMMITS 4 /* A crashed node may still handle the few messages that were under way. */
+
+static const struct sample *origin_find(const struct samples *s, const struct layout_field *term)
+{
+    const struct sample *origin = s->first;
+    EACH_SAMPLE (s, x) {
+        const bool is_shorter =
+            of(s, x, term) == of(s, origin, term) && of_log(s, x, LENGTH) < of_log(s, origin, LENGTH);
+        if (!x->previous && (of(s, x, term) < of(s, origin, term) || is_shorter))
+            origin = x;
+    }
+    return origin;
+}
+
+/* ---- ids and votes ---- */
+
+static bool is_constant(const struct samples *s, const struct layout_field *f)
+{
+    EACH_SAMPLE (s, x) {
+        if (rise_of(s, x, f) || of(s, x, f) == MISSING)
+            return false;
+    }
+    return true;
+}
+
+static bool is_value_of(const struct samples *s, const struct layout_field *f, int64_t value)
+{
+    EACH_SAMPLE (s, x) {
+        if (!x->previous && of(s, x, f) == value)
+            return true;
+    }
+    return false;
+}
+
+static bool is_same_everywhere(const struct samples *s, const struct layout_field *f)
+{
+    size_t lives = 0;
+    EACH_SAMPLE (s, x) {
+        if (of(s, x, f) != of(s, s->first, f))
+            return false;
+        lives += !x->previous;
+    }
+    return lives > 1;
+}
+
+/* The id is the constant that votes name. If votes name nothing known, the name of the field decides. */
+static void id_learn(const struct learning *l)
+{
+    const struct samples *s = l->s;
+    const struct layout_field *vote = layout_find(s->layout, MEANS_VOTE);
+    struct tally votes = {0};
+    EACH_SAMPLE (s, x) {
+        if (rise_of(s, x, vote) && of(s, x, vote) != MISSING)
+            tally_add(&votes, of(s, x, vote), 1);
+    }
+
+    size_t most = 0;
+    unsigned least_cost = UINT32_MAX;
+    EACH_FIELD (s, f) {
+        const unsigned cost = f->cost[MEANS_ID] ? f->cost[MEANS_ID] : UINT32_MAX;
+        if (f->kind == FIELD_BOOL || !is_constant(s, f) || (!f->cost[MEANS_ID] && is_same_everywhere(s, f)))
+            continue;
+        size_t named = 0;
+        for (size_t i = 0; i < votes.count; i++)
+            named += is_value_of(s, f, votes.value[i]);
+        if (named > most || (named == most && cost < least_cost)) {
+            most = named;
+            least_cost = cost;
+            l->out->id = f;
+        }
+    }
+    l->out->vote = most || !votes.count ? vote : NULL;
+
+    /* A node whose peers were not recorded votes for ids that are not known here. */
+    struct tally none = {0};
+    EACH_SAMPLE (s, x) {
+        const int64_t value = of(s, x, vote);
+        if (x == l->origin || (rise_of(s, x, vote) && value <= 0))
+            tally_add(&none, value, value != MISSING && !is_value_of(s, l->out->id, value));
+    }
+    learned_value_write(s, tally_best(&none), l->out->no_vote);
+}
+
+static bool is_replaced(const struct learning *l, const struct map *newest, const struct sample *x, uint64_t *key)
+{
+    *key = x->cluster * 31 + (uint64_t)of(l->s, x, l->out->id);
+    return map_get(newest, *key) != x->first;
+}
+
+/* A node that goes on committing after another one took its id was not restarted: it is in another group. */
+static void twins_learn(const struct learning *l)
+{
+    const struct samples *s = l->s;
+    struct map newest = {0};
+    struct tally commits = {0};
+    EACH_SAMPLE (s, x) {
+        uint64_t key;
+        const bool is_old = is_replaced(l, &newest, x, &key);
+        if (!x->previous)
+            map_put(&newest, key, (void *)x);
+        else if (is_old && rise_of(s, x, l->commit) > 0)
+            tally_add(&commits, (int64_t)(intptr_t)x->first, 1);
+    }
+    map_fini(&newest);
+    for (size_t i = 0; i < commits.count; i++)
+        l->out->has_twins |= commits.points[i] >= TWIN_COMMITS;
+
+    const struct layout_field *group = layout_find(s->layout, MEANS_GROUP);
+    if (l->out->has_twins && group && is_constant(s, group) && !is_same_everywhere(s, group))
+        l->out->group = group;
+}
+
+/* ---- roles, and the end of a node ---- */
+
+static bool has_new_entry(const struct learning *l, const struct sample *x)
+{
+    return rise_of_log(l->s, x, LENGTH) > 0 && of_log(l->s, x, LAST_TERM) == of(l->s, x, l->term);
+}
+
+/* A role that is not known otherwise means "stopped" if nodes mostly stay in it, and do nothing there. */
+static int64_t dead_role_find(const struct learning *l, const struct layout_field *f, const int64_t known[3])
+{
+    const struct samples *s = l->s;
+    const long never = -(long)VALUES_MOST;
+    struct tally dead = {0};
+    EACH_SAMPLE (s, x) {
+        const int64_t role = of(s, x, f);
+        const bool is_known = role == known[0] || role == known[1] || role == known[2];
+        const bool works = rise_of(s, x, l->term) || rise_of(s, x, l->commit) || rise_of_log(s, x, LENGTH);
+        if (!x->previous || is_known || (works && !rise_of(s, x, f)))
+            tally_add(&dead, role, never);
+        if (rise_of(s, x, f)) {
+            tally_add(&dead, role, 1);
+            tally_add(&dead, of(s, x->previous, f), role == known[1] ? never : -2);
+        }
+    }
+    return tally_best(&dead);
+}
+
+/* Nodes start as followers. A candidate has just raised its term or voted for itself. A leader was a candidate in the
+ * same term, and creates entries. */
+static bool role_learn(struct learning *l, const struct layout_field *f)
+{
+    const struct samples *s = l->s;
+    struct tally followers = {0}, candidates = {0}, leaders = {0};
+    EACH_SAMPLE (s, x)
+        tally_add(&followers, of(s, x, f), !x->previous);
+    const int64_t follower = f->kind == FIELD_BOOL ? 0 : tally_best(&followers);
+
+    EACH_SAMPLE (s, x) {
+        const bool has_own_vote = l->out->vote && of(s, x, l->out->vote) == of(s, x, l->out->id);
+        const bool stands =
+            rise_of(s, x, l->term) > 0 || (has_own_vote && x->previous && of(s, x->previous, f) == follower);
+        if (of(s, x, f) != follower)
+            tally_add(&candidates, of(s, x, f), stands - has_new_entry(l, x));
+    }
+    int64_t candidate = f->kind == FIELD_BOOL ? MISSING : tally_best(&candidates);
+
+    EACH_SAMPLE (s, x) {
+        const int64_t role = of(s, x, f), before = x->previous ? of(s, x->previous, f) : role;
+        const bool has_moved = role != before && !rise_of(s, x, l->term);
+        if (role != follower && role != candidate)
+            tally_add(&leaders, role,
+                      has_new_entry(l, x) + (has_moved && before == candidate) - (has_moved && before == follower));
+    }
+    const bool is_flag = f->kind == FIELD_BOOL && strcasestr(f->path, "leader");
+    l->leader = is_flag ? 1 : tally_best(&leaders);
+    const bool has_few_values = followers.count <= 6; /* Counters have more. */
+    if (l->leader == MISSING || !has_few_values || (f->kind == FIELD_BOOL && !is_flag))
+        return false;
+
+    l->out->role = f;
+    learned_value_write(s, l->leader, l->out->leader);
+    learned_value_write(s, candidate, l->out->candidate);
+    learned_value_write(s, dead_role_find(l, f, (int64_t[]){follower, candidate, l->leader}), l->out->dead);
+    l->out->evidence = candidate == MISSING ? SAW_LEADER : SAW_ELECTION;
+    return true;
+}
+
+/* A flag that ever goes back to its first value does not mean the end. */
+static const struct layout_field *end_flag_find(const struct samples *s, enum meaning m)
+{
+    const struct layout_field *f = layout_find(s->layout, m);
+    const bool while_alive = m == MEANS_RUNNING;
+    EACH_SAMPLE (s, x) {
+        const bool is_alive = (of(s, x, f) != 0) == while_alive;
+        if (x->previous ? is_alive && rise_of(s, x, f) : !is_alive && x == s->first)
+            return NULL;
+    }
+    return f;
+}
+
+void learn(const struct samples *s, struct learned *out)
+{
+    struct learning l = {s, out, layout_find(s->layout, MEANS_TERM), layout_find(s->layout, MEANS_COMMIT),
+                         .origin = NULL};
+    *out = (struct learned){.evidence = s->first ? SAW_NODES : SAW_NOTHING};
+    if (!s->first)
+        return;
+    l.origin = origin_find(s, l.term);
+    EACH_SAMPLE (s, x) {
+        if (rise_of(s, x, l.term))
+            out->evidence = SAW_TERMS;
+    }
+
+    id_learn(&l);
+    twins_learn(&l);
+    const struct layout_field *role = layout_find(s->layout, MEANS_ROLE);
+    while (role && !role_learn(&l, role))
+        role = layout_next(s->layout, MEANS_ROLE, role);
+    l.leader = role ? l.leader : 0;
+    out->stopped = end_flag_find(s, MEANS_STOPPED);
+    out->running = end_flag_find(s, MEANS_RUNNING);
+    log_learn(&l);
+    commit_learn(&l);
+}

@@ -1,0 +1,240 @@
+/* Learns how a guessed node numbers its entries, and which field is its commit index. */
+#include <stdlib.h>
+
+#include "guess/samples.h"
+
+/* ---- the log ---- */
+
+/* How far a number is from its first value. */
+static int64_t since_origin(const struct learning *l, const struct sample *x, const struct layout_field *f)
+{
+    return (int64_t)((uint64_t)of(l->s, x, f) - (uint64_t)of(l->s, l->origin, f));
+}
+
+/* When a node takes a snapshot, its log shrinks, and the base grows by as much. Only the first snapshot may differ by
+ * one, since it may drop the dummy entry or make one: `slip` gets that difference. */
+static long base_score(const struct learning *l, const struct layout_field *f, int64_t *slip)
+{
+    const struct samples *s = l->s;
+    struct tally slips = {0};
+    long fits = 0, others = 0;
+    EACH_SAMPLE (s, x) {
+        const int64_t step = rise_of(s, x, f);
+        if (!step || of_log(s, x, LENGTH) == MISSING || of_log(s, x->previous, LENGTH) == MISSING)
+            continue;
+        const int64_t cut = -rise_of_log(s, x, LENGTH);
+        const bool is_first = !since_origin(l, x->previous, f);
+        const bool is_committed =
+            since_origin(l, x, f) <= since_origin(l, x->previous, l->commit) || of(s, x, l->out->role) == l->leader;
+        const bool is_near = step > 0 && cut > 0 && (is_first ? llabs(cut - step) <= 1 : cut == step);
+        if (is_near && is_first && is_committed)
+            tally_add(&slips, cut - step, 1);
+        fits += is_near;
+        others += !is_near;
+    }
+    *slip = tally_best(&slips) == MISSING ? 0 : tally_best(&slips);
+    return fits ? 3 * fits - others + (f->cost[MEANS_BASE] != 0) : 0;
+}
+
+static bool changes_only_with(const struct samples *s, const struct layout_field *f, const struct layout_field *base)
+{
+    bool has_changed = false, has_base_changed = false;
+    EACH_SAMPLE (s, x) {
+        if (rise_of(s, x, f) && !rise_of(s, x, base))
+            return false;
+        has_changed |= rise_of(s, x, f) != 0;
+        has_base_changed |= rise_of(s, x, base) != 0;
+    }
+    return has_changed == has_base_changed;
+}
+
+static void base_learn(const struct learning *l)
+{
+    const struct samples *s = l->s;
+    struct learned *out = l->out;
+    int64_t slip = 0, own_slip;
+    long best = 0;
+    EACH_FIELD (s, f) {
+        const long score = f->kind == FIELD_NUMBER && f != l->commit ? base_score(l, f, &own_slip) : 0;
+        if (score > best) {
+            best = score;
+            slip = own_slip;
+            out->base = f;
+        }
+    }
+    out->base = out->base ? out->base : layout_find(s->layout, MEANS_BASE);
+    const int64_t first_base = out->base ? of(s, l->origin, out->base) : 0;
+    if (first_base < -1 || first_base > 1) /* The run began after a snapshot, or this is something else. */
+        out->base = NULL;
+    if (!out->base)
+        return;
+
+    out->first_shift += slip - first_base;
+    out->first_base = first_base;
+    out->slip = slip;
+    out->has_dummy = out->has_dummy ? slip <= 0 : slip < 0;
+    for (const struct layout_field *f = NULL; !out->base_term && (f = layout_next(s->layout, MEANS_BASE_TERM, f));)
+        out->base_term = f != l->term && changes_only_with(s, f, out->base) ? f : NULL;
+}
+
+/* An index counts every entry. Another number of an entry, such as that of its command, skips some. The first element
+ * may be a dummy, so only the growth at the end is compared. Returns 0 if the field is no index. */
+static long index_score(const struct samples *s, int field)
+{
+    long agrees = 0, differs = 0;
+    EACH_SAMPLE (s, x) {
+        const int64_t growth = rise_of_log(s, x, LENGTH);
+        const bool has_both = x->previous && of_log(s, x, FIRST_INDEX + field) != MISSING &&
+                              of_log(s, x->previous, FIRST_INDEX + field) != MISSING;
+        if (!has_both || growth <= 0 || rise_of_log(s, x, FIRST_INDEX + field))
+            continue;
+        const bool is_same = rise_of_log(s, x, LAST_INDEX + field) == growth;
+        agrees += is_same;
+        differs += !is_same;
+    }
+    return differs ? 0 : agrees;
+}
+
+static void index_learn(struct learning *l)
+{
+    const struct samples *s = l->s;
+    int64_t lowest = INT64_MAX;
+    long best = 0;
+    for (int i = 0; i < LAYOUT_INDEXES; i++) {
+        const long score = index_score(s, i);
+        if (score > best) {
+            best = score;
+            l->index = i;
+            l->out->index = s->layout->entry_index[i];
+        }
+    }
+    EACH_SAMPLE (s, x) {
+        const int64_t first = of_log(s, x, FIRST_INDEX + l->index);
+        lowest = first != MISSING && first < lowest ? first : lowest;
+    }
+    l->out->index_shift = lowest >= -1 && lowest <= 1 ? l->out->first_shift - lowest : 0;
+}
+
+/* A leader's log shrinks only by a snapshot. If the guess cannot follow that, all later indices would be wrong. */
+static bool has_unexplained_cut(const struct learning *l)
+{
+    const struct samples *s = l->s;
+    if (l->out->base ? l->out->base_term || l->out->has_dummy : l->out->index && l->out->has_dummy)
+        return false;
+    EACH_SAMPLE (s, x) {
+        const bool may_lead = !l->out->role || of(s, x, l->out->role) == l->leader;
+        const bool is_behind_commit = of_log(s, x, LENGTH) < of(s, x, l->commit) || rise_of(s, x, l->commit) < 0;
+        if (may_lead && is_behind_commit && (rise_of_log(s, x, LENGTH) < 0 || !x->previous))
+            return true;
+    }
+    return false;
+}
+
+static bool is_leading(const struct learning *l, const struct sample *x)
+{
+    return l->out->role && of(l->s, x, l->out->role) == l->leader;
+}
+
+/* The indexes that the probe file will give to element 0 and to the last element. */
+static int64_t first_index_of(const struct learning *l, const struct sample *x)
+{
+    const struct learned *out = l->out;
+    const uint64_t length = (uint64_t)of_log(l->s, x, LENGTH);
+    const int64_t slip = of(l->s, x, out->base) == out->first_base ? out->slip : 0;
+    if (out->base)
+        return (int64_t)((uint64_t)of(l->s, x, out->base) + (uint64_t)(out->first_shift - slip));
+    if (!out->index || !length)
+        return x->previous && out->index ? 0 : out->first_shift;
+    return (int64_t)((uint64_t)of_log(l->s, x, LAST_INDEX + l->index) - length + (uint64_t)out->index_shift + 1);
+}
+
+static int64_t last_index_of(const struct learning *l, const struct sample *x)
+{
+    return (int64_t)((uint64_t)first_index_of(l, x) + (uint64_t)of_log(l->s, x, LENGTH) - 1);
+}
+
+/* A leader that drops the start of its list keeps the end. If the end seems to move, the guess counts wrongly. Only the
+ * list itself shows the drop: the element in front is another one, or the guessed base has changed. */
+static bool is_log_contradicted(const struct learning *l)
+{
+    const struct samples *s = l->s;
+    EACH_SAMPLE (s, x) {
+        const struct sample *before = x->previous;
+        if (!before || !is_leading(l, x) || !is_leading(l, before) || rise_of(s, x, l->term))
+            continue;
+        if (of_log(s, x, LENGTH) <= 0 || of_log(s, before, LENGTH) <= 0)
+            continue;
+        const bool has_base_moved = first_index_of(l, x) != first_index_of(l, before);
+        const bool is_cut = rise_of_log(s, x, LENGTH) < 0;
+        const bool is_start_dropped = has_base_moved || rise_of_log(s, x, FIRST_TERM) || rise_of(s, x, l->commit) < 0;
+        if (is_cut && is_start_dropped && last_index_of(l, x) < last_index_of(l, before))
+            return true;
+        if (has_base_moved && !rise_of_log(s, x, LENGTH) && !rise_of_log(s, x, FIRST_INDEX + l->index))
+            return true;
+    }
+    return false;
+}
+
+void log_learn(struct learning *l)
+{
+    const struct samples *s = l->s;
+    struct learned *out = l->out;
+    const int64_t length = of_log(s, l->origin, LENGTH);
+    out->has_dummy = length == 1 && of(s, l->origin, l->term) <= 0;
+    EACH_SAMPLE (s, x)
+        out->has_dummy |= of_log(s, x, FIRST_TERM) != MISSING && of_log(s, x, FIRST_TERM) <= 0;
+    out->commit_shift = l->commit && of(s, l->origin, l->commit) < 0 && !out->has_dummy;
+
+    const bool is_preallocated = length > 1 && of_log(s, l->origin, LAST_TERM) <= 0;
+    if (length == MISSING || is_preallocated)
+        return;
+    out->first_shift = !out->has_dummy;
+    index_learn(l);
+    const struct learned without_base = *out;
+    base_learn(l);
+    if (out->base && is_log_contradicted(l))
+        *out = without_base;
+    out->has_log = !has_unexplained_cut(l) && !is_log_contradicted(l);
+}
+
+/* ---- the commit index ---- */
+
+static int64_t commit_of(const struct learning *l, const struct sample *x, const struct layout_field *f,
+                         bool is_relative)
+{
+    const uint64_t shift = is_relative ? (uint64_t)first_index_of(l, x) - (uint64_t)first_index_of(l, l->origin) : 0;
+    return (int64_t)((uint64_t)of(l->s, x, f) + shift + (uint64_t)l->out->commit_shift);
+}
+
+/* A bug may lower the commit index, or raise it beyond a follower's log. But no bug of Raft makes it fall with each
+ * snapshot, or puts it beyond the log of a leader. */
+static bool behaves_like_commit(const struct learning *l, const struct layout_field *f, bool is_relative)
+{
+    const struct samples *s = l->s;
+    EACH_SAMPLE (s, x) {
+        const int64_t commit = commit_of(l, x, f, is_relative);
+        const bool has_fallen = x->previous && commit < commit_of(l, x->previous, f, is_relative);
+        const bool is_compacted =
+            x->previous && (l->out->has_log ? first_index_of(l, x) > first_index_of(l, x->previous)
+                                            : rise_of_log(s, x, LENGTH) < 0 && is_leading(l, x));
+        if (has_fallen && is_compacted)
+            return false;
+        if (l->out->has_log && is_leading(l, x) && rise_of(s, x, f) > 0 && commit > last_index_of(l, x))
+            return false;
+    }
+    return true;
+}
+
+void commit_learn(const struct learning *l)
+{
+    struct learned *out = l->out;
+    const bool can_be_relative = out->has_log && (out->base || out->index) && !out->slip;
+    for (const struct layout_field *f = l->commit; f && !out->commit; f = layout_next(l->s->layout, MEANS_COMMIT, f)) {
+        const bool is_absolute = behaves_like_commit(l, f, false);
+        out->is_commit_relative = !is_absolute && can_be_relative && behaves_like_commit(l, f, true);
+        out->commit = is_absolute || out->is_commit_relative ? f : NULL;
+    }
+    if (out->is_commit_relative)
+        out->relative_shift = (out->base ? out->first_shift : out->index_shift + 1) - first_index_of(l, l->origin);
+    out->doubts_commit = l->commit && !out->commit;
+}

@@ -1,0 +1,98 @@
+/* The samples, and what the files that learn from them share. Private to this folder. */
+#ifndef DRD_GUESS_SAMPLES_H
+#define DRD_GUESS_SAMPLES_H
+
+#include "guess/learn.h"
+
+#define MISSING INT64_MIN      /* a nil pointer, an empty string, or an element of an empty log */
+#define VALUES_MOST (4u << 20) /* Later samples are dropped. */
+#define TALLY_MOST 32
+
+/* The columns after those of the fields. */
+enum {
+    LENGTH,
+    FIRST_TERM,
+    LAST_TERM,
+    FIRST_INDEX,
+    LAST_INDEX = FIRST_INDEX + LAYOUT_INDEXES,
+    LOG_COLUMNS = LAST_INDEX + LAYOUT_INDEXES
+};
+
+struct sample {
+    const int64_t *value;
+    const struct sample *previous; /* of the same life */
+    const struct sample *first;
+    struct sample *next; /* of any life */
+    uint64_t cluster;    /* stands for the process and the test */
+};
+
+struct samples {
+    const struct layout *layout;
+    struct expr *column[LAYOUT_FIELDS + LOG_COLUMNS]; /* NULL: always missing */
+    size_t columns, values;
+    struct sample *first, **end;
+    struct map latest; /* by life */
+    struct map texts;  /* A string is kept as its hash. */
+};
+
+#define EACH_SAMPLE(s, x) for (const struct sample *x = (s)->first; x; x = x->next)
+#define EACH_FIELD(s, f) for (const struct layout_field *f = (s)->layout->field; f < fields_end(s); f++)
+
+static inline const struct layout_field *fields_end(const struct samples *s)
+{
+    return s->layout->field + s->layout->fields;
+}
+
+static inline int64_t of(const struct samples *s, const struct sample *x, const struct layout_field *f)
+{
+    return f ? x->value[f - s->layout->field] : MISSING;
+}
+
+static inline int64_t of_log(const struct samples *s, const struct sample *x, int column)
+{
+    return x->value[s->layout->fields + (size_t)column];
+}
+
+/* How much a value has grown since the previous sample. The program's numbers may be anything, so this wraps. */
+static inline int64_t rise(const struct sample *x, size_t column)
+{
+    return x->previous ? (int64_t)((uint64_t)x->value[column] - (uint64_t)x->previous->value[column]) : 0;
+}
+
+static inline int64_t rise_of(const struct samples *s, const struct sample *x, const struct layout_field *f)
+{
+    return f ? rise(x, (size_t)(f - s->layout->field)) : 0;
+}
+
+static inline int64_t rise_of_log(const struct samples *s, const struct sample *x, int column)
+{
+    return rise(x, s->layout->fields + (size_t)column);
+}
+
+/* As a probe file writes it; "" if it cannot. */
+void learned_value_write(const struct samples *s, int64_t value, char out[LEARNED_VALUE]);
+
+struct tally {
+    int64_t value[TALLY_MOST];
+    long points[TALLY_MOST];
+    size_t count;
+};
+
+void tally_add(struct tally *t, int64_t value, long points);
+/* The value with the most points; MISSING if none has any. */
+int64_t tally_best(const struct tally *t);
+
+struct learning {
+    const struct samples *s;
+    struct learned *out;
+    const struct layout_field *term, *commit;
+    const struct sample *origin; /* the first sample of the node that started with the least */
+    int64_t leader;
+    int index; /* which of the layout's fields holds the index of an entry */
+};
+
+/* learn_log.c */
+void log_learn(struct learning *l);
+void commit_learn(const struct learning *l);
+
+#endif
