@@ -26,8 +26,8 @@ struct guess {
     struct learned learned;
 };
 
-/* structs.c. NULL if no program has a struct that looks like a node. Sets `wanted` for the processes that have one. */
-struct guess *guess_create(const struct probe_request *r, bool *wanted);
+/* structs.c. NULL if no program has a struct that looks like a node. */
+struct guess *guess_create(const struct probe_request *r);
 
 /* places.c */
 void guess_places_write(const struct guess *g, const struct sampling *s, FILE *out);

@@ -4,13 +4,40 @@
 #include <stdlib.h>
 
 #include "guess/draft.h"
+#include "probe/apply.h"
 #include "util/alloc.h"
 
 #define LOCKS_TRIED 2
 
-/* Keeps this way of sampling if it shows more than the earlier ones. */
-static void sampling_try(struct guess *g, const struct probe_request *r, const bool *wanted, struct sampling sampling,
+/* The runs that a guess learns from. */
+struct lessons {
+    const struct probe_request *run;
+    size_t runs;
+};
+
+static bool program_is_for(void *file, struct program *p)
+{
+    return probe_file_package(file, p, true) != NULL;
+}
+
+static void samples_read(struct samples *samples, struct probe_file *file, const struct probe_request *r,
                          struct drd_error *e)
+{
+    enum probe_mode *mode = xcalloc(r->processes + 1, sizeof *mode);
+    bool *wanted = xcalloc(r->processes + 1, sizeof *wanted);
+    const struct probe_run run = {r->store, r->process, r->processes, r->is_implicit, r->progress};
+    struct nodes n = {&run, &file, 1, mode, .sampled = samples_add, .context = samples};
+    samples_next_run(samples);
+    if (probe_programs_each(r, program_is_for, file, wanted) && nodes_read(&n, wanted, e) && n.misfit.exit_code &&
+        !n.lives)
+        *e = n.misfit;
+    nodes_fini(&n);
+    free(wanted);
+    free(mode);
+}
+
+/* Keeps this way of sampling if it shows more than the earlier ones. */
+static void sampling_try(struct guess *g, const struct lessons *from, struct sampling sampling, struct drd_error *e)
 {
     const enum evidence enough = layout_find(&g->layout, MEANS_ROLE) ? SAW_ELECTION : SAW_TERMS;
     if (g->learned.evidence >= (sampling.kind == AFTER_METHOD ? SAW_TERMS : enough))
@@ -19,13 +46,10 @@ static void sampling_try(struct guess *g, const struct probe_request *r, const b
     char *draft = guess_draft_write(g, &sampling);
     struct drd_error why = {0};
     struct probe_file *file = probe_file_parse("the guess", draft, &why);
-    enum probe_mode *mode = xcalloc(r->processes + 1, sizeof *mode);
     struct samples *samples = samples_create(&g->layout);
-    const struct probe_run run = {r->store, r->process, r->processes, false, r->progress};
-    struct nodes n = {&run, &file, 1, mode, .sampled = samples_add, .context = samples};
     struct learned learned = {0};
-    if (file && nodes_read(&n, wanted, &why) && n.misfit.exit_code && !n.lives)
-        why = n.misfit;
+    for (size_t i = 0; i < from->runs && !*why.message; i++)
+        samples_read(samples, file, &from->run[i], &why);
     if (!*why.message)
         learn(samples, &learned);
     else if (!*e->message)
@@ -34,22 +58,20 @@ static void sampling_try(struct guess *g, const struct probe_request *r, const b
         g->learned = learned;
         g->sampling = sampling;
     }
-    nodes_fini(&n);
     samples_destroy(samples);
     probe_file_free(file);
-    free(mode);
     free(draft);
 }
 
-static bool guess_learn(struct guess *g, const struct probe_request *r, const bool *wanted, struct drd_error *e)
+static bool guess_learn(struct guess *g, const struct lessons *from, struct drd_error *e)
 {
     struct drd_error why = {0};
     const struct layout_field *lock = NULL;
     for (int i = 0; i < LOCKS_TRIED && (lock = layout_next(&g->layout, MEANS_LOCK, lock)) != NULL; i++)
-        sampling_try(g, r, wanted, (struct sampling){AT_UNLOCK, lock}, &why);
+        sampling_try(g, from, (struct sampling){AT_UNLOCK, lock}, &why);
     if (g->layout.has_channel)
-        sampling_try(g, r, wanted, (struct sampling){AT_CHANNEL, NULL}, &why);
-    sampling_try(g, r, wanted, (struct sampling){AFTER_METHOD, NULL}, &why);
+        sampling_try(g, from, (struct sampling){AT_CHANNEL, NULL}, &why);
+    sampling_try(g, from, (struct sampling){AFTER_METHOD, NULL}, &why);
 
     if (!g->learned.evidence && *why.message)
         return error_set(e, DRD_EXIT_CANNOT, "%s", why.message);
@@ -61,11 +83,10 @@ static bool guess_learn(struct guess *g, const struct probe_request *r, const bo
                                       g->type);
 }
 
-bool probe_guess(const struct probe_request *r, char **text, struct drd_error *e)
+bool probe_guess(const struct probe_request *r, size_t runs, char **text, struct drd_error *e)
 {
-    bool *wanted = xcalloc(r->processes + 1, sizeof *wanted);
-    struct guess *g = guess_create(r, wanted);
-    bool is_usable = g && guess_learn(g, r, wanted, e);
+    struct guess *g = guess_create(r);
+    bool is_usable = g && guess_learn(g, &(struct lessons){r, runs}, e);
     *text = is_usable ? guess_file_write(g) : NULL;
     if (!g)
         error_set(e, DRD_EXIT_NOTHING,
@@ -76,6 +97,5 @@ bool probe_guess(const struct probe_request *r, char **text, struct drd_error *e
                               "several Raft groups with the same ids run at the same time; add a `group` line to the "
                               "file, and use it with --file");
     free(g);
-    free(wanted);
     return is_usable;
 }

@@ -11,6 +11,8 @@
 struct samples;
 struct samples *samples_create(const struct layout *l);
 void samples_destroy(struct samples *s);
+/* The samples that follow are of another run. */
+void samples_next_run(struct samples *s);
 /* For `sampled` in struct nodes. */
 void samples_add(void *samples, struct action *a);
 

@@ -56,6 +56,13 @@ void samples_destroy(struct samples *s)
     free(s);
 }
 
+void samples_next_run(struct samples *s)
+{
+    map_fini(&s->latest);
+    s->latest = (struct map){0};
+    s->runs++;
+}
+
 static int64_t column_read(struct samples *s, const struct expr *x, struct action *a)
 {
     struct reader *r = a->hit->reader;
@@ -94,7 +101,7 @@ void samples_add(void *samples, struct action *a)
     struct sample *x = xmalloc(sizeof *x);
     *x = (struct sample){xmemdup(value, s->columns * sizeof *value), previous, previous ? previous->first : x, NULL,
                          map_key(life_cluster_name(a->life), strlen(life_cluster_name(a->life))) +
-                             a->life->process->number};
+                             a->life->process->number + ((uint64_t)s->runs << 32)};
     *s->end = x;
     s->end = &x->next;
     s->values += s->columns;

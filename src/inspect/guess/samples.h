@@ -23,13 +23,13 @@ struct sample {
     const struct sample *previous; /* of the same life */
     const struct sample *first;
     struct sample *next; /* of any life */
-    uint64_t cluster;    /* stands for the process and the test */
+    uint64_t cluster;    /* stands for the run, the process and the test */
 };
 
 struct samples {
     const struct layout *layout;
     struct expr *column[LAYOUT_FIELDS + LOG_COLUMNS]; /* NULL: always missing */
-    size_t columns, values;
+    size_t columns, values, runs;
     struct sample *first, **end;
     struct map latest; /* by life */
     struct map texts;  /* A string is kept as its hash. */

@@ -83,11 +83,11 @@ static bool program_see(void *context, struct program *p)
     return has_one;
 }
 
-struct guess *guess_create(const struct probe_request *r, bool *wanted)
+struct guess *guess_create(const struct probe_request *r)
 {
     struct guess *g = xcalloc(1, sizeof *g);
     layout_names_init(&g->names);
-    const bool is_found = probe_programs_each(r, program_see, g, wanted);
+    const bool is_found = probe_programs_each(r, program_see, g, NULL);
     layout_names_fini(&g->names);
     if (is_found)
         return g;
@@ -97,7 +97,7 @@ struct guess *guess_create(const struct probe_request *r, bool *wanted)
 
 bool probe_guess_struct(const struct probe_request *r, char *out, size_t size)
 {
-    struct guess *g = guess_create(r, NULL);
+    struct guess *g = guess_create(r);
     const bool is_found = g != NULL;
     if (is_found)
         snprintf(out, size, "%s.%s", text_base_name(g->package), g->type);

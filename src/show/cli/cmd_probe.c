@@ -135,7 +135,7 @@ static bool facts_read(struct probe_request *r, struct drd_error *e)
 {
     struct probe_summary s;
     char *text = options.guess ? NULL : textfile_read(options.file, DRD_EXIT_USAGE, e);
-    const bool is_usable = options.guess ? probe_guess(r, &text, e) : text != NULL;
+    const bool is_usable = options.guess ? probe_guess(r, 1, &text, e) : text != NULL;
     r->name = options.guess ? OWN_PROBES_GUESS : options.file;
     r->text = text;
     if (text && options.guess)
