@@ -47,6 +47,7 @@ expect 1 "$drd" explain --no-source bad.drd
 grep -q 'Election Safety' out || wrong "two leaders in Rust"
 
 prints good1.drd 'Log::push index' 'index=1'
+prints good1.drd 'fill byte, at' 'byte=8  at=70000'
 prints good1.drd 'look len(by_hash), by_hash[39], by_order[499], set, ring' \
     'len(by_hash)=40  by_hash[39]=40  by_order[499]=998  set=[4 5 6]  ring=[7 8]'
 for value in 2 '"Boss"'; do

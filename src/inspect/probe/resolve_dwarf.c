@@ -265,6 +265,7 @@ static bool needs_prologue(Dwarf_Die *function, uint64_t entry)
     return false;
 }
 
+/* If no row marks the end, it is the first one with a line. The loop that touches a large frame's pages has none. */
 static uint64_t prologue_end(Dwarf_Die *unit, Dwarf_Die *function, uint64_t entry)
 {
     Dwarf_Lines *lines;
@@ -274,13 +275,15 @@ static uint64_t prologue_end(Dwarf_Die *unit, Dwarf_Die *function, uint64_t entr
         Dwarf_Line *row = dwarf_onesrcline(lines, i);
         Dwarf_Addr pc;
         bool is_end = false;
+        int line;
         if (dwarf_lineaddr(row, &pc) || pc <= entry)
             continue;
         if (dwarf_haspc(function, pc) <= 0)
             break;
         if (!dwarf_lineprologueend(row, &is_end) && is_end)
             return pc;
-        second = second ? second : pc;
+        if (!second && !dwarf_lineno(row, &line) && line)
+            second = pc;
     }
     return second ? second : entry;
 }

@@ -19,6 +19,12 @@ impl<T> Node<T> {
     fn tick(&self) -> u64 { self.id + self.term + self.vote + self.role as u64 + self.voters.len() as u64 }
 }
 
+// The prologue touches each page of this frame in a loop.
+fn fill(byte: u8, at: usize) -> u8 {
+    let pages = [byte; 300_000];
+    pages[at]
+}
+
 // The nodes run on another thread than their test.
 fn elect(term: u64, leaders: &'static [u64]) {
     let run = move || {
@@ -50,7 +56,7 @@ fn look(by_hash: &HashMap<u64, u8>, by_order: &BTreeMap<u64, u64>, set: &BTreeSe
 #[test]
 fn collections() {
     let mut ring: VecDeque<u64> = VecDeque::with_capacity(4);
-    ring.push_back(8);
+    ring.push_back(fill(8, 70_000) as u64);
     ring.push_front(7);
     look(&(0..40).map(|i| (i, i as u8 + 1)).collect(), &(0..500).map(|i| (i, 2 * i)).collect(), &(4..7).collect(), &ring);
 }
