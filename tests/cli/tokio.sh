@@ -24,6 +24,9 @@ expect 124 "$drd" record --timeout 5s -o locks.drd -- "$program" locks
 shows locks
 grep -q 'task [0-9]* and 1 more wait for a mutex' out || wrong "not two tasks"
 
+expect 124 "$drd" record --timeout 1s -o alone.drd -- "$program" --test-threads 1 alone
+shows alone
+
 expect 101 "$drd" record -o late.drd -- "$program" late
 shows late
 grep -q 'called by tasks::serve ' out || wrong "no caller of a boxed future"

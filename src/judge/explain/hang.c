@@ -121,6 +121,14 @@ static bool has_forked_jvm(const struct search *s, size_t index)
     return false;
 }
 
+/* Whether the timeout was a wait for this process. */
+static bool is_awaited(const struct search *s, const struct store_process *p, bool is_reporter)
+{
+    const bool is_command = p->number == s->c->failure.command.process;
+    const bool is_hung_helper = s->has_hung && store_process_is_helper(p);
+    return s->is_timeout && (is_reporter || is_command || *s->c->world_end || is_hung_helper);
+}
+
 /* Where to stop: at the moment, or at the signal that ends the process. False: it is not worth a replay. */
 static bool stop_choose(const struct search *s, const struct store_process *p, bool is_reporter, struct waits *w)
 {
@@ -143,7 +151,9 @@ static bool stop_choose(const struct search *s, const struct store_process *p, b
     }
     stream_close(st);
     w->event = end;
-    bool may_be_the_hang = *s->c->world_end && strncmp(p->exe ? p->exe : "", "/usr/bin/", 9) != 0;
+
+    /* A call that never returned has no event, so the stream does not show what a single thread waits for. */
+    const bool may_be_the_hang = is_awaited(s, p, is_reporter) && !text_starts(p->exe ? p->exe : "", "/usr/bin/");
     return end && (has_threads || last_call == SYS_futex || may_be_the_hang);
 }
 
@@ -203,9 +213,7 @@ static bool hang_add(struct search *s, const struct store_process *p, bool may_r
     if (!h->waits.process)
         return true;
 
-    bool is_command = p->number == s->c->failure.command.process;
-    h->is_awaited =
-        s->is_timeout && (is_reporter || is_command || *s->c->world_end || (s->has_hung && store_process_is_helper(p)));
+    h->is_awaited = is_awaited(s, p, is_reporter);
     bool is_final = (is_reporter && s->is_asleep) || (h->waits.is_all_blocked && s->has_hung && h->is_awaited);
     deadlock_find(&h->deadlock, &h->waits, h->waits.time, is_final);
     s->all->count++;

@@ -64,3 +64,13 @@ async fn silent() {
     });
     applied.notified().await; // silent: for a notification
 }
+
+// Nothing here starts a second thread, or ends a wait with a system call.
+#[tokio::test]
+async fn alone() {
+    let (_server, mut answers) = mpsc::channel::<u64>(1);
+    let client = tokio::spawn(async move {
+        answers.recv().await; // alone: to receive from a channel
+    });
+    client.await.unwrap(); // alone: for a task to end
+}
