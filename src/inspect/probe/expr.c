@@ -23,6 +23,8 @@ enum op {
     OP_DEREF,
     OP_ADDRESS,
     OP_LEN,
+    OP_TYPE,
+    OP_LOCKED,
     OP_CHOOSE,
     OP_EITHER,
     OP_OR,
@@ -74,7 +76,7 @@ struct parser {
     unsigned nodes;
 };
 
-static const char no_call[] = "an expression cannot call the program; its functions are len, min and max";
+static const char no_call[] = "an expression cannot call the program; its functions are len, min, max, type and locked";
 
 static struct expr *parse_whole(struct parser *p);
 
@@ -145,15 +147,17 @@ static struct expr *parse_string(struct parser *p)
 
 static struct expr *parse_call(struct parser *p, char *name)
 {
-    const bool is_len = !strcmp(name, "len"), is_min = !strcmp(name, "min"), is_max = !strcmp(name, "max");
+    static const struct binary functions[] = {
+        {"len", OP_LEN, 0}, {"min", OP_MIN, 0}, {"max", OP_MAX, 0}, {"type", OP_TYPE, 0}, {"locked", OP_LOCKED, 0}};
+    const struct binary *f = functions, *end = functions + sizeof functions / sizeof *functions;
+    while (f < end && strcmp(name, f->text) != 0)
+        f++;
     free(name);
-    if (!is_len && !is_min && !is_max)
+    if (f == end)
         return fail(p, no_call);
-    struct expr *x = node(p, is_min ? OP_MIN : OP_MAX, NULL);
+    struct expr *x = node(p, f->op, NULL);
     x->operand[0] = parse_whole(p);
-    if (is_len) {
-        x->op = OP_LEN;
-    } else {
+    if (f->op == OP_MIN || f->op == OP_MAX) {
         expect(p, ",");
         x->operand[1] = parse_whole(p);
     }
@@ -316,7 +320,7 @@ void expr_free(struct expr *x)
 const struct expr *expr_subject(const struct expr *x)
 {
     const bool is_shifted = (x->op == OP_ADD || x->op == OP_SUBTRACT) && x->operand[1]->op == OP_NUMBER;
-    return is_shifted || x->op == OP_DEREF ? x->operand[0] : x;
+    return is_shifted || x->op == OP_DEREF || x->op == OP_TYPE ? x->operand[0] : x;
 }
 
 /* ---- evaluation ---- */
@@ -505,6 +509,8 @@ static bool eval_unary(const struct expr *x, struct reader *r, struct value a, s
     switch (x->op) {
     case OP_FIELD: return value_field(r, a, x->text, out);
     case OP_DEREF: return value_deref(r, a, out);
+    case OP_TYPE: return value_type_name(r, a, out);
+    case OP_LOCKED: return value_is_locked(r, a, out);
     case OP_NEGATE: return eval_arithmetic(OP_SUBTRACT, r, value_number(r, &type_int, 0), a, out);
     case OP_LEN:
         if (!value_length(r, a, &number))

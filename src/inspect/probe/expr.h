@@ -17,7 +17,7 @@ struct expr_scope {
 /* Parses one expression and moves *text past it and the blanks after it. */
 struct expr *expr_parse(const char **text, struct drd_error *e);
 void expr_free(struct expr *x); /* accepts NULL */
-/* The X of `X + 1` or `*X`, which is what the program assigns to; otherwise the expression itself. */
+/* The X of `X + 1`, `*X` or `type(X)`, which is what the program assigns to; otherwise the expression itself. */
 const struct expr *expr_subject(const struct expr *x);
 /* If *text begins with this word, moves past it. */
 bool expr_word(const char **text, const char *word);

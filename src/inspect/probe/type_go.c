@@ -8,6 +8,8 @@
 #include "util/bytes.h"
 
 enum { MAP_KEY = 48, MAP_ELEMENT = 56, MAP_GROUP = 64, METHOD_COUNT = 64 };
+enum { TYPE_FLAGS = 20, FLAG_UNCOMMON = 1, POINTER_TO_THIS = 44, POINTER_SIZE = 56 };
+enum { UNCOMMON_COUNT = 4, UNCOMMON_METHODS = 8, METHOD_SIZE = 16, INTERFACE_METHODS = 56, INTERFACE_METHOD_SIZE = 8 };
 
 /* An embedded field has the name of its type. */
 static bool is_embedded(const struct type_field *f)
@@ -40,6 +42,12 @@ static void complete(struct type *t)
         struct type_field f = {xstrdup(field.name), field.offset, .type = type_of_go(all, field.type)};
         f.is_embedded = is_embedded(&f);
         *ARRAY_ADD(t->field, t->fields) = f;
+    }
+    /* atomic.Pointer[T] keeps an unsafe.Pointer. Its first field, an empty array of *T, has the type. */
+    if (t->fields > 1 && !strncmp(t->name, "atomic.Pointer[", strlen("atomic.Pointer["))) {
+        struct type *pointers = type_ready(t->field[0].type);
+        if (pointers->kind == TYPE_ARRAY)
+            t->field[t->fields - 1].type = pointers->element;
     }
 }
 
@@ -84,6 +92,41 @@ struct type *type_of_go(struct types *all, uint64_t descriptor)
 bool type_go_package(struct types *all, uint64_t descriptor, char out[GO_NAME])
 {
     return go_struct_package(&all->go, descriptor, out);
+}
+
+static uint32_t word_at(const struct types *all, uint64_t address)
+{
+    const uint8_t *bytes = go_bytes(all->go.program, address, 4);
+    return bytes ? le32(bytes) : 0;
+}
+
+/* The linker keeps one copy of each name, so equal names have equal offsets. */
+static bool has_method(const struct types *all, uint64_t uncommon, uint32_t name)
+{
+    const uint64_t methods = uncommon + word_at(all, uncommon + UNCOMMON_METHODS);
+    const uint32_t count = word_at(all, uncommon + UNCOMMON_COUNT) & UINT16_MAX;
+    for (uint64_t i = 0; i < count; i++) {
+        if (word_at(all, methods + METHOD_SIZE * i) == name)
+            return true;
+    }
+    return false;
+}
+
+bool type_go_implements(struct type *t, struct type *interface)
+{
+    const struct types *all = t->owner;
+    const uint32_t offset = word_at(all, t->address + POINTER_TO_THIS);
+    const uint64_t pointer = all->go.range.start + offset;
+    if (!offset || !(word_at(all, pointer + TYPE_FLAGS) & FLAG_UNCOMMON))
+        return false;
+
+    const uint64_t wanted = go_pointer(all->go.program, interface->address + INTERFACE_METHODS);
+    const uint32_t count = word_at(all, interface->address + METHOD_COUNT);
+    for (uint64_t i = 0; i < count; i++) {
+        if (!has_method(all, pointer + POINTER_SIZE, word_at(all, wanted + INTERFACE_METHOD_SIZE * i)))
+            return false;
+    }
+    return count != 0;
 }
 
 /* A group has an array `slots` of keys with their elements. With GOEXPERIMENT=mapsplitgroup it has the two arrays

@@ -5,6 +5,7 @@
 
 #include "store/mask.h"
 #include "util/alloc.h"
+#include "util/text.h"
 
 #define TEXT_MOST (16u << 20)
 #define C_STRING_MOST 4096
@@ -321,6 +322,52 @@ bool value_element(struct reader *r, struct value v, int64_t index, struct value
         *out = value_at(element, start + at * element->size);
     else
         return false;
+    return true;
+}
+
+/* A func value points to a closure, which begins with the address of the code. */
+static bool function_name(struct reader *r, struct value v, const char **name)
+{
+    uint64_t closure, code;
+    struct pclntab_function f;
+    if (!value_copy(r, v, 0, &closure, sizeof closure) || (closure && !reader_word(r, closure, &code)))
+        return false;
+    const struct pclntab *table = &r->types->go.program->table;
+    *name = closure && pclntab_find(table, code, &f) ? pclntab_name(table, &f) : "";
+    return true;
+}
+
+bool value_type_name(struct reader *r, struct value v, struct value *out)
+{
+    const char *name = "";
+    const bool is_function = v.type && r->types->go.program && v.type->kind == TYPE_POINTER && !v.type->element;
+    if (is_function && !function_name(r, v, &name))
+        return false;
+    if (v.type && !is_function) {
+        const bool is_open = value_deref(r, v, &v);
+        if (!is_open && r->problem != PROBLEM_NIL)
+            return false;
+        name = is_open && v.type ? v.type->name : "";
+    }
+
+    const char *end = name + (text_ends(name, "-fm") ? strlen(name) - strlen("-fm") : strcspn(name, "["));
+    const char *dot = memrchr(name, '.', (size_t)(end - name));
+    name = dot ? dot + 1 : name;
+    *out = value_string(r, name, (size_t)(end - name));
+    return true;
+}
+
+/* sync.Mutex and sync.RWMutex begin with a word whose lowest bit says so. */
+bool value_is_locked(struct reader *r, struct value mutex, struct value *out)
+{
+    uint32_t state = 0;
+    if (!value_settle(r, mutex, &mutex))
+        return false;
+    if (mutex.type && (!r->types->go.program || !text_ends(mutex.type->name, "Mutex")))
+        return reader_fails(r, PROBLEM_TYPE, mutex.type);
+    if (mutex.type && !value_copy(r, mutex, 0, &state, sizeof state))
+        return false;
+    *out = value_number(r, &type_bool, state & 1);
     return true;
 }
 

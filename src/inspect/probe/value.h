@@ -140,6 +140,10 @@ bool value_followed(struct reader *r, struct value v, struct value *out);
 bool value_identity(struct reader *r, struct value v, uint64_t *address);
 bool value_length(struct reader *r, struct value v, uint64_t *length);
 bool value_element(struct reader *r, struct value v, int64_t index, struct value *out); /* -1 is the last */
+/* The name, without its package, of the type that an interface holds, of a variant, or of the function that a Go func
+ * value calls. It is "" for nil. */
+bool value_type_name(struct reader *r, struct value v, struct value *out);
+bool value_is_locked(struct reader *r, struct value mutex, struct value *out); /* of Go; readers do not count */
 bool value_is_text(struct value v);
 /* Secrets are masked. The text ends with a zero that `length` does not count. */
 bool value_bytes(struct reader *r, struct value v, const char **text, size_t *length);
