@@ -11,6 +11,7 @@
 #include "waits/panics.h"
 #include "replay/session.h"
 #include "util/alloc.h"
+#include "util/text.h"
 
 #define LOOK_INTERVAL 20 /* ms between looks at the client and at signals */
 #define CANNOT_EXECUTE 127
@@ -108,11 +109,34 @@ static bool go_to_failure(struct debugger *d, const struct failure *failure, siz
     return stop != NULL;
 }
 
+/* A watchpoint stops after the write, often in the next line. One step back shows the values that led to it. */
+static bool go_to_decision(struct debugger *d, struct drd_error *e)
+{
+    const struct debugger_decision *decision = d->options.decision;
+    const struct tracer_stop *stop = tracer_goto_visit(d->tracer, &decision->visit, e);
+    if (!stop || stop->reason != TRACER_HIT)
+        return stop != NULL;
+
+    tracer_set_echo(d->tracer, false);
+    const bool is_after_write = decision->visit.point.kind == TRACER_WRITE;
+    if (is_after_write && tracer_hides_shim(d->tracer) && !tracer_step_back(d->tracer, stop->tid, e))
+        return false;
+    d->is_at_failure = true;
+    d->failure_frame = d->go ? go_frame_depth(d, &decision->place) : 0;
+    if (d->options.client != DEBUGGER_GDB) { /* gdb asks for the text. */
+        text_plain(decision->text, stderr);
+        fputc('\n', stderr);
+    }
+    return true;
+}
+
 /* Go and Rust print the failure of a test later, and from another thread. */
 static bool go_to_first_stop(struct debugger *d, const struct store_process *processes, size_t count,
                              struct drd_error *e)
 {
     struct failure failure;
+    if (d->options.decision)
+        return go_to_decision(d, e);
     if (!failure_read(&failure, d->store, processes, count, NULL))
         return tracer_continue(d->tracer, d->options.event, e) != NULL;
 

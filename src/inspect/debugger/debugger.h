@@ -8,12 +8,20 @@
 
 #include "failure/failure.h"
 #include "program/go.h"
+#include "replay/frames.h"
 #include "replay/stage.h"
-#include "tracer/tracer.h"
+#include "tracer/visit.h"
 
 enum debugger_client { DEBUGGER_GDB, DEBUGGER_DELVE, DEBUGGER_SERVER };
 
 struct debugger;
+
+/* A first stop between two events, at which a node decides something. */
+struct debugger_decision {
+    struct tracer_visit visit;
+    struct replay_frame place; /* the frame to select */
+    char text[1024];           /* what the node does there */
+};
 
 struct debugger_options {
     enum debugger_client client;
@@ -21,6 +29,7 @@ struct debugger_options {
     const char *address; /* of DEBUGGER_SERVER: "-", a port, or the path of a socket */
     uint32_t process;
     uint64_t event;
+    const struct debugger_decision *decision; /* may be NULL */
     bool echo, force;
     unsigned patience;
     void (*notice)(void *context, const char *line);
@@ -30,7 +39,8 @@ struct debugger_options {
     void *context;
 };
 
-/* Runs the process to its event, or to the failure that the event reports, and serves one client until it leaves. */
+/* Runs the process to its event, to the failure that the event reports, or to the decision, and serves one client until
+ * it leaves. */
 bool debugger_run(struct store *s, const struct store_process *processes, size_t count,
                   const struct debugger_options *options, struct drd_error *e);
 
@@ -54,7 +64,7 @@ struct debugger {
     struct go_program *go;  /* NULL: it is no Go program */
     bool lacks_go_symbols;
 
-    /* The first stop is at a failure in Go, so many frames above the test's own line. */
+    /* The first stop is at a failure or at options.decision. In Go, the program's own line is this many frames up. */
     bool is_at_failure;
     unsigned failure_frame;
 
@@ -108,6 +118,7 @@ bool delve_run(struct debugger *d, struct drd_error *e);
 /* go_failure.c */
 /* Runs to options.event, and from there back to the call that caused this failure, if there is one. */
 bool go_failure_find(struct debugger *d, const struct failure_item *failure, bool is_first, struct drd_error *e);
+unsigned go_frame_depth(struct debugger *d, const struct replay_frame *place); /* 0 if the stack does not have it */
 void go_stack_print(struct debugger *d, FILE *out); /* of the running goroutine, from Go's own table */
 
 /* go_symbols.c: sets `program` to a build with DWARF, or sets lacks_go_symbols and says what to do. */

@@ -40,6 +40,17 @@ void go_stack_print(struct debugger *d, FILE *out)
                 frame[i].line);
 }
 
+unsigned go_frame_depth(struct debugger *d, const struct replay_frame *place)
+{
+    struct go_scope frame[FRAMES_MOST];
+    const size_t count = stack_read(d, frame);
+    for (size_t i = 0; i < count; i++) {
+        if (text_is(frame[i].function, place->function))
+            return (unsigned)i;
+    }
+    return 0;
+}
+
 /* Is this hit the failure? Then *depth is the frame of the program's own line. The testing package panics again while
  * it handles a panic, and that is not the place. */
 static bool is_failure(struct debugger *d, const struct failure_item *failure, unsigned *depth)

@@ -4,6 +4,7 @@
 
 #include "protocol/protocol.h"
 #include "replay/frames.h"
+#include "tracer/visit.h"
 
 struct probe_request {
     struct store *store;
@@ -58,10 +59,21 @@ struct probe_decision {
     bool is_second;              /* It had voted for another candidate in that term. */
     bool is_lowered;             /* It lowered its commit index to `value`. */
     bool is_in_memory;           /* The decision is the change of a field, not what was sent or saved. */
+    /* What the node lost at a restart: a term above `term`, its vote in `term`, or its entry at `index`. */
+    enum { PROBE_LOST_NOTHING, PROBE_LOST_TERM, PROBE_LOST_VOTE, PROBE_LOST_ENTRY } loss;
+    uint64_t index;
+};
+enum probe_place {
+    PROBE_AT_DECISION,
+    PROBE_AT_LOST_CHANGE, /* The node made a change there, and had lost it after a restart. */
+    PROBE_NEAR_DECISION,  /* A probe saw the result there. */
+    PROBE_PLACES
 };
 struct probe_stop {
-    uint64_t address; /* at which the stack was taken, just before `event`; 0 if the run had the stack already */
-    uint64_t event;
+    enum probe_place place;
+    uint32_t process;          /* 0: the run had the stack already */
+    struct tracer_visit visit; /* at which the stack was taken. Without a probe file its number is 0. */
+    uint64_t returns_to;       /* Not 0: the visit is a call, and the stack was taken at its return to this address. */
     /* The stack at the decision's event is no substitute: it is that of a transport, or the fact was probed and has no
      * event of its own. */
     bool is_final;
@@ -70,5 +82,8 @@ struct probe_stop {
  * event, or its answer. Returns the number of frames; 0 if neither a probe file nor a watchpoint finds one. */
 size_t probe_decision_frames(const struct probe_request *r, const struct probe_decision *d, struct replay_frame *out,
                              struct probe_stop *stop);
+/* The same for a debugger, which needs the visit. This always replays. */
+size_t probe_decision_visit(const struct probe_request *r, const struct probe_decision *d, struct replay_frame *out,
+                            struct probe_stop *stop);
 
 #endif

@@ -21,6 +21,7 @@ struct point {
 struct call {
     struct call *next; /* of the same task, the innermost first */
     struct point point;
+    struct tracer_visit visit;
     uint64_t returns_to, depth;
     uint64_t stack[2]; /* the goroutine's, at the call */
     struct kept_value argument[];
@@ -42,6 +43,7 @@ struct session {
     uint64_t until;
     struct map returns; /* addresses that have a point: 1 + the number of calls that will return there */
     struct map calls;   /* by task */
+    struct visit_counter visits;
     struct reader reader;
 };
 
@@ -184,6 +186,7 @@ static void call_begin(struct session *s, struct point point, struct hit *h)
 {
     struct call *c = xcalloc(1, sizeof *c + point.site->variables * sizeof *c->argument);
     c->point = point;
+    c->visit = h->visit;
     c->depth = depth_of(h, h->machine.base, c->stack);
     c->returns_to = point.site->address + CALL_SIZE;
     if (!point.site->is_call && !reader_word(h->reader, h->machine.base - 8, &c->returns_to))
@@ -228,6 +231,7 @@ static enum session_next call_end(struct session *s, struct hit *h, struct drd_e
         after.site = c->point.site;
         after.is_after = true;
         after.call = c;
+        after.visit = c->visit;
         after.machine.base = registers[RSP];
         next = s->client->hit(s->client->context, c->point.cookie, &after, e);
         returns_count(s, c->returns_to, -1);
@@ -255,6 +259,9 @@ static enum session_next stop_handle(struct session *s, const struct store_proce
     enum session_next next = map_get(&s->returns, registers[RIP]) ? call_end(s, &h, e) : SESSION_GO_ON;
     for (size_t i = 0; !next && i < stop->hits; i++) {
         const struct point point = s->point[stop->hit[i]];
+        const struct tracer_point place = s->place[stop->hit[i]];
+        if (s->client->counts_visits && place.address != h.visit.point.address) /* Points may share an address. */
+            h.visit = visit_count(&s->visits, place, stop);
         h.site = point.site;
         if (h.site)
             h.machine.base = h.site->base_register < REPLAY_REGISTERS
@@ -328,6 +335,7 @@ static void process_forget(struct session *s)
     }
     map_fini(&s->calls);
     map_fini(&s->returns);
+    map_fini(&s->visits.hits);
     reader_reset(&s->reader);
     free(s->point);
     free(s->place);

@@ -5,6 +5,7 @@
 
 #include "probe/expr.h"
 #include "probe/resolve.h"
+#include "tracer/visit.h"
 
 struct probe_run {
     struct store *store;
@@ -32,10 +33,11 @@ struct hit {
     uint64_t task; /* the goroutine, or else the thread */
     struct reader *reader;
     struct program *program;
-    struct site *site;       /* NULL at a watchpoint */
-    bool is_after;           /* The function has returned, and its results can be read. */
-    const struct call *call; /* the arguments, after the return */
-    struct machine machine;  /* machine.stop is NULL in a dry run */
+    struct site *site;         /* NULL at a watchpoint */
+    bool is_after;             /* The function has returned, and its results can be read. */
+    const struct call *call;   /* the arguments, after the return */
+    struct machine machine;    /* machine.stop is NULL in a dry run */
+    struct tracer_visit visit; /* if the client counts visits; after a return, that of the call */
 };
 
 /* An expr_scope's function, with a struct hit as its context. */
@@ -59,6 +61,7 @@ struct session_client {
     /* Optional. Is offered each process first, and may have the resident engine do all of the above. */
     enum session_offer (*offer)(void *context, struct tracer *t, const struct store_process *process,
                                 struct drd_error *e);
+    bool counts_visits;
 };
 
 /* `wanted` is by index into the processes. Fails with DRD_EXIT_CANNOT if a process with sites does not replay. */

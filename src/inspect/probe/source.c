@@ -1,5 +1,6 @@
-/* The stack at which a node made a decision: a probe file says where to stop, and which fields to watch; without one,
- * watch.c guesses. The stack is kept in the run's table of frames, under a negative event number. */
+/* The stack at which a node made a decision: a probe file says where to stop, and which fields to watch. If it does
+ * not, source_change.c finds the write that a probed fact shows. Without a file, watch.c guesses. The stack is kept in
+ * the run's table of frames, under a negative event number. */
 #include "probe/source.h"
 
 #include <stdio.h>
@@ -19,6 +20,7 @@ struct search {
     const struct probe_decision *wanted;
     const struct life *life; /* of the stack that was found */
     struct stack *stack;
+    struct probe_stop stop;
     uint64_t previous;  /* the value of the previous decision */
     uint64_t shrunk_at; /* the event, plus 1, before which the log's length last fell */
     bool has_file;
@@ -72,14 +74,42 @@ void source_stack_take(struct stack *s, const struct hit *h)
     }
 }
 
-static bool is_watched(void *context, const struct life *l)
+static bool is_library(const struct replay_frame *f)
 {
-    const struct probe_decision *d = ((const struct search *)context)->wanted;
+    const enum code_owner owner = program_owner(NULL, f->file, f->function);
+    return owner == CODE_RUNTIME || owner == CODE_SYSTEM || text_starts(f->object, "libstdc++");
+}
+
+void source_library_frames_drop(struct stack *s)
+{
+    size_t first = 0;
+    while (first < s->frames && is_library(&s->frame[first].frame))
+        first++;
+    s->frames -= first;
+    memmove(s->frame, s->frame + first, s->frames * sizeof *s->frame);
+}
+
+bool source_is_node(const struct probe_decision *d, const struct life *l)
+{
     const char *name = life_cluster_name(l);
     /* A cluster has the name of the test that made its first node, and another node may come from a subtest. */
     const bool is_in_cluster =
         *l->group_name ? text_is(d->group_name, name) : !strncmp(d->group_name, name, strlen(d->group_name));
     return (!*d->id || text_is(d->id, l->id)) && (!*d->group_name || is_in_cluster);
+}
+
+static bool is_watched(void *context, const struct life *l)
+{
+    return source_is_node(((const struct search *)context)->wanted, l);
+}
+
+static void hit_take(struct search *s, const struct hit *h)
+{
+    source_stack_take(s->stack, h);
+    source_library_frames_drop(s->stack);
+    s->stop = (struct probe_stop){.process = h->process->number, .visit = h->visit};
+    if (h->is_after)
+        s->stop.returns_to = h->machine.stop->registers.value[RIP];
 }
 
 static bool is_match(const struct probe_decision *d, const struct life *l, uint64_t value, uint64_t previous)
@@ -115,7 +145,7 @@ static bool decided(void *context, struct life *l, enum decision kind, uint64_t 
     s->shrunk_at = is_length && value < previous ? h->event + 1 : 0;
     const bool takes_latest = is_log || kind == DECISION_READ || d->is_lowered;
     if (l != s->life || takes_latest || (kind == DECISION_VOTE && !*d->candidate && !h->site))
-        source_stack_take(s->stack, h);
+        hit_take(s, h);
     s->life = l;
     return !is_past;
 }
@@ -143,7 +173,7 @@ static bool sent(void *context, const struct raft_message *m, struct hit *h)
     if (s->is_answered) {
         const bool is_answer = h->event >= s->wanted->event && m->type == w->type + 1 && w->type % 2;
         if (is_answer)
-            source_stack_take(s->stack, h);
+            hit_take(s, h);
         return !is_answer;
     }
     if (h->event > s->wanted->event)
@@ -151,7 +181,7 @@ static bool sent(void *context, const struct raft_message *m, struct hit *h)
     const bool is_same =
         m->type == w->type && m->term == w->term && m->success == w->success && m->entries == w->entries;
     if (is_same && (m->prev_index == w->prev_index || !m->prev_index) && (m->match == w->match || !m->success))
-        source_stack_take(s->stack, h);
+        hit_take(s, h);
     return true;
 }
 
@@ -167,17 +197,74 @@ static bool has_stack_at_event(struct store *store, const struct probe_decision 
     return has_one;
 }
 
+static bool names_decisions(const struct probe_file *f)
+{
+    for (const struct probe_block *b = f->place; b < f->place + f->places; b++) {
+        if (block_find(b, WORD_decides) || block_find(b, WORD_watch))
+            return true;
+    }
+    return false;
+}
+
+static void nodes_replay(struct nodes *n, const struct store_process *p, struct search *s)
+{
+    struct drd_error ignored = {0};
+    struct session_client client = nodes_client(n);
+    enum probe_mode *mode = xcalloc(n->run->processes, sizeof *mode);
+    bool *wanted = xcalloc(n->run->processes, sizeof *wanted);
+    wanted[p - n->run->process] = true;
+    mode[p - n->run->process] = PROBE_DECISIONS;
+    n->mode = mode;
+    client.counts_visits = true;
+    session_run(n->run, wanted, &client, &ignored);
+    s->has_file |= n->applied != NULL;
+    nodes_fini(n);
+    free(wanted);
+    free(mode);
+}
+
+/* `files` has only the run and the files. */
+static void file_search(const struct nodes *files, const struct store_process *p, struct search *s)
+{
+    const struct probe_decision *d = s->wanted;
+    struct store *store = files->run->store;
+    const struct shown_fact fact = *d->id ? shown_fact_find(store, d) : (struct shown_fact){0};
+    const bool is_state = fact.process && fact.kind != RAFT_FACT_SENT && fact.kind != RAFT_FACT_RECEIVED;
+    const bool begins_with_fact = is_state && (fact.is_lost || !names_decisions(files->file[0]));
+    if (begins_with_fact)
+        source_change(files, d, &fact, s->stack, &s->stop);
+
+    struct nodes deciding = *files;
+    deciding.decided = decided;
+    deciding.watched = (enum decision)d->kind;
+    if (!s->stack->frames && !d->has_only_message)
+        nodes_replay(&deciding, p, s);
+
+    struct drd_error ignored = {0};
+    struct nodes sending = *files;
+    sending.sent = sent;
+    const bool may_be_sent = !s->stack->frames && (!fact.process || names_decisions(files->file[0]));
+    if (may_be_sent && protocol_walk(store, message_see, s, &ignored) && s->message.type &&
+        s->message.type <= RAFT_OTHER)
+        nodes_replay(&sending, p, s);
+
+    if (!s->stack->frames && fact.process && !begins_with_fact)
+        source_change(files, d, &fact, s->stack, &s->stop);
+    s->has_file |= fact.process != 0;
+}
+
 static void replay_for(const struct probe_request *r, struct search *s)
 {
+    const struct probe_decision *d = s->wanted;
+    const struct store_process *p = store_process_find(r->process, r->processes, d->process);
+    if (!p || !store_has(r->store, STORE_STREAMS))
+        return;
+
     struct probe_file *file[FILES_MOST];
-    const struct store_process *p = store_process_find(r->process, r->processes, s->wanted->process);
     char *text = store_fact_text(r->store, OWN_PROBES_FACT);
     const struct probe_request own = {r->store, p, 1, "the probe file", .text = *text ? text : NULL};
     const struct probe_run run = {r->store, r->process, r->processes, true, r->progress};
-    enum probe_mode *mode = xcalloc(r->processes + 1, sizeof *mode);
-    bool *wanted = xcalloc(r->processes + 1, sizeof *wanted);
-    struct nodes n = {&run, file, probe_files_load(&own, file, NULL), mode, decided, is_watched, .context = s};
-    n.watched = (enum decision)s->wanted->kind;
+    const struct nodes n = {&run, file, probe_files_load(&own, file, NULL), .is_watched = is_watched, .context = s};
     char applied[64] = "";
     store_fact(r->store, PROBED_FACT, applied, sizeof applied);
     for (size_t i = 1; i < n.files; i++) { /* The program may have a second library that it does not use. */
@@ -187,46 +274,83 @@ static void replay_for(const struct probe_request *r, struct search *s)
             file[i] = first;
         }
     }
-    const bool has_file = p && n.files && probe_has_file(&own, PROBE_NEEDS_NODES, NULL);
-    if (p && !has_file && s->wanted->is_in_memory && !s->wanted->has_only_message &&
-        !has_stack_at_event(r->store, s->wanted))
-        source_watch(r, s->wanted, s->stack);
-    struct drd_error ignored = {0};
-    struct nodes again = {&run, file, n.files, mode, .is_watched = is_watched, .sent = sent, .context = s};
-    if (has_file) {
-        wanted[p - r->process] = true;
-        mode[p - r->process] = PROBE_DECISIONS;
+    if (n.files && probe_has_file(&own, PROBE_NEEDS_NODES, NULL)) {
+        file_search(&n, p, s);
+    } else if (d->is_in_memory && !d->has_only_message && !has_stack_at_event(r->store, d)) {
+        source_watch(r, d, s->stack);
+        s->stop.process = s->stack->frames ? d->process : 0;
+        s->stop.visit = (struct tracer_visit){.point.address = s->stack->hit_address, .event = s->stack->hit_event};
     }
-    if (has_file && !s->wanted->has_only_message)
-        nodes_read(&n, wanted, &ignored);
-    if (has_file && !s->stack->frames && protocol_walk(r->store, message_see, s, &ignored) && s->message.type &&
-        s->message.type <= RAFT_OTHER)
-        nodes_read(&again, wanted, &ignored);
-    s->has_file = n.applied || again.applied;
-    nodes_fini(&again);
-    nodes_fini(&n);
     probe_files_free(file);
-    free(wanted);
-    free(mode);
     free(text);
+}
+
+static struct search search_begin(const struct probe_request *r, const struct probe_decision *d)
+{
+    struct search s = {d, .stack = xcalloc(1, sizeof *s.stack)};
+    s.stack->store = r->store;
+    s.stack->number = d->process;
+    return s;
+}
+
+static size_t search_end(struct search *s, struct replay_frame *out, struct probe_stop *stop)
+{
+    const size_t frames = s->stack->frames;
+    for (size_t i = 0; i < frames; i++)
+        out[i] = s->stack->frame[i].frame;
+    *stop = s->stop;
+    stop->is_final = s->has_file && (s->message.type || *s->wanted->id);
+    free(s->stack);
+    return frames;
+}
+
+static uint64_t event_key(const struct probe_decision *d)
+{
+    return ~(d->event * DECISIONS + d->kind);
+}
+
+/* Probed nodes make many decisions between two events, so the event alone is no key for their stacks. */
+static uint64_t kept_key(const struct probe_decision *d, enum probe_place place)
+{
+    const uint64_t part[] = {d->event, d->order, d->kind, d->loss, d->value, map_text_key(d->id), place};
+    return *d->id ? map_key(part, sizeof part) | UINT64_C(1) << 63 : event_key(d);
+}
+
+static bool kept_find(struct search *s)
+{
+    for (enum probe_place place = 0; place < PROBE_PLACES; place++) {
+        s->stack->sequence = kept_key(s->wanted, place);
+        if (kept_read(s->stack)) {
+            s->stop.place = place;
+            return true;
+        }
+    }
+    return false;
 }
 
 size_t probe_decision_frames(const struct probe_request *r, const struct probe_decision *d, struct replay_frame *out,
                              struct probe_stop *stop)
 {
-    struct search s = {d, .stack = xcalloc(1, sizeof *s.stack)};
-    s.stack->store = r->store;
-    s.stack->number = d->process;
-    s.stack->sequence = ~(d->event * DECISIONS + d->kind);
-    if (!kept_read(s.stack) && store_has(r->store, STORE_STREAMS)) {
-        replay_for(r, &s);
-        if (s.stack->frames)
-            kept_write(s.stack);
+    struct search s = search_begin(r, d);
+    if (kept_find(&s))
+        return search_end(&s, out, stop);
+
+    replay_for(r, &s);
+    if (s.stack->frames) {
+        s.stack->sequence = kept_key(d, s.stop.place);
+        kept_write(s.stack);
+    } else { /* Earlier releases kept every stack under this key, and the program may be gone. */
+        s.stack->sequence = event_key(d);
+        s.stop = (struct probe_stop){0};
+        kept_read(s.stack);
     }
-    const size_t frames = s.stack->frames;
-    for (size_t i = 0; i < frames; i++)
-        out[i] = s.stack->frame[i].frame;
-    *stop = (struct probe_stop){s.stack->hit_address, s.stack->hit_event, s.has_file && (s.message.type || *d->id)};
-    free(s.stack);
-    return frames;
+    return search_end(&s, out, stop);
+}
+
+size_t probe_decision_visit(const struct probe_request *r, const struct probe_decision *d, struct replay_frame *out,
+                            struct probe_stop *stop)
+{
+    struct search s = search_begin(r, d);
+    replay_for(r, &s);
+    return search_end(&s, out, stop);
 }

@@ -286,22 +286,6 @@ static bool is_the_commit(const struct probe_decision *d, const struct candidate
     return d->is_lowered ? c->value == index && before > index : before < index && index <= c->value;
 }
 
-static bool is_library(const struct replay_frame *f)
-{
-    const enum code_owner owner = program_owner(NULL, f->file, f->function);
-    return owner == CODE_RUNTIME || owner == CODE_SYSTEM || text_starts(f->object, "libstdc++");
-}
-
-/* The innermost frames may be those of atomics and strings. */
-static void library_frames_drop(struct stack *s)
-{
-    size_t first = 0;
-    while (first < s->frames && is_library(&s->frame[first].frame))
-        first++;
-    s->frames -= first;
-    memmove(s->frame, s->frame + first, s->frames * sizeof *s->frame);
-}
-
 /* The first such write is the decision: later ones repeat it. Only a commit index that was lowered can pass the same
  * index again, and then the last write before the event counts. */
 static void write_see(struct watch *w, struct candidate *c)
@@ -323,7 +307,7 @@ static void write_see(struct watch *w, struct candidate *c)
 
     struct stack *s = xcalloc(1, sizeof *s);
     source_stack_take(s, &w->hit);
-    library_frames_drop(s);
+    source_library_frames_drop(s);
     if (d->kind == PROBE_LED && !is_the_victory(w, c, s)) {
         free(s);
         return;

@@ -55,6 +55,9 @@ struct excerpt_visit {
     /* Optional: the visit in which the task first hits this point, after the previous event. Without a task, the point
      * must be hit only once in that time. */
     struct tracer_point anchor;
+    /* Not 0: the point may be hit often. This hit counts, from 1, among those that stop at `anchor_pc`. */
+    size_t anchor_number;
+    uint64_t anchor_pc;
     /* Not 0: the point counts from before this event on. If it is never hit, a single visit in that time stands in. */
     uint64_t anchor_from;
     bool is_here;                      /* The task is stopped in the line at the event, so the values are read there. */

@@ -32,6 +32,7 @@ struct request {
     unsigned hits, pauses;
     unsigned failures; /* calls of Fail from the line */
     struct sighting *first_failure;
+    size_t anchor_hits;
     unsigned late_visits; /* since the anchor was set */
     uint64_t anchor_task; /* Its sighting is frozen, since it has hit an anchor that names no task. */
     uint64_t resumes;     /* Its points are off until this event. */
@@ -202,6 +203,10 @@ static void anchor_see(struct pass *p, struct request *q, uint64_t task)
         if (is_fail)
             fail_see(p, q, task);
         else if (stack_match(p, q->excerpt)) /* a panic */
+            request_finish(p, q, sighting_find(q, task));
+    } else if (visit->anchor_number) {
+        q->anchor_hits += inspector_pc(p->in) == visit->anchor_pc;
+        if (q->anchor_hits == visit->anchor_number)
             request_finish(p, q, sighting_find(q, task));
     } else if (!visit->task) {
         anchor_count(p, q, task);

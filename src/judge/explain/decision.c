@@ -1,9 +1,12 @@
 #include "explain/decision.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "probe/probe.h"
+#include "program/owner.h"
 #include "protocol/probed.h"
+#include "util/alloc.h"
 #include "util/term.h"
 #include "util/text.h"
 
@@ -43,6 +46,39 @@ static bool decision_of(const struct raft_break *b, struct probe_decision *d)
     return true;
 }
 
+static int loss_of(const struct raft_break *b)
+{
+    if (b->class == RAFT_T15 && text_is(b->shape, "term"))
+        return PROBE_LOST_TERM;
+    if (b->class == RAFT_T15 && text_is(b->shape, "vote"))
+        return PROBE_LOST_VOTE;
+    const bool is_shorter = text_is(b->shape, "stated") || text_is(b->shape, "shorter") || text_is(b->shape, "leads");
+    return b->class == RAFT_T14 && is_shorter ? PROBE_LOST_ENTRY : PROBE_LOST_NOTHING;
+}
+
+bool decision_is_probed(const struct verdict *v)
+{
+    const struct raft_break *b = v->cause.rule_break;
+    const char *protocol = b ? v->model->cluster[b->cluster].protocol : NULL;
+    return protocol && text_is(protocol, PROBED_PROTOCOL) && !b->unrecorded;
+}
+
+static struct probe_decision cause_decision(const struct verdict *v)
+{
+    const struct raft_break *b = v->cause.rule_break;
+    struct probe_decision d = {.process = b->at.process, .event = b->at.sequence, .order = b->at.order};
+    d.id = d.group_name = d.candidate = "";
+    if (decision_is_probed(v)) {
+        d.id = v->model->node[b->at.node].id;
+        d.group_name = v->model->cluster[b->cluster].id;
+        d.candidate = b->peer;
+        d.loss = loss_of(b);
+        d.index = b->index;
+    }
+    d.has_only_message = !decision_of(b, &d);
+    return d;
+}
+
 /* A log that was kept shows in the answer to the snapshot. The frames that only pass that answer on are left out. */
 static void answer_frames_skip(struct verdict *v)
 {
@@ -66,30 +102,70 @@ static bool is_send_of_library(const struct verdict *v, struct store *s, const s
            probe_has_file(&own, PROBE_NEEDS_NODES, NULL);
 }
 
+static struct excerpt_visit excerpt_visit_of(const struct probe_stop *stop)
+{
+    struct excerpt_visit visit = {stop->process, .event = stop->visit.event};
+    if (stop->returns_to) {
+        visit.anchor.address = stop->returns_to;
+    } else {
+        visit.anchor = stop->visit.point;
+        visit.anchor_pc = stop->visit.pc;
+        visit.anchor_number = stop->visit.number;
+    }
+    return visit;
+}
+
 bool decision_source(struct verdict *v, struct store *s)
 {
     const struct raft_break *b = v->cause.rule_break;
-    const struct raft_cluster *cluster = &v->model->cluster[b->cluster];
-    const struct probe_request r = {s, v->process, v->processes, .progress = bar_step};
-    struct probe_decision d = {
-        .process = b->at.process, .event = b->at.sequence, .id = "", .group_name = "", .candidate = ""};
-    if (text_is(cluster->protocol, PROBED_PROTOCOL)) {
-        d.id = v->model->node[b->at.node].id;
-        d.group_name = cluster->id;
-        d.candidate = b->peer;
-    } else if (raft_shared_is(&v->model->shared, b->at.process)) {
+    if (!decision_is_probed(v) && raft_shared_is(&v->model->shared, b->at.process))
         return false; /* Adapters and probes may write ids differently. */
-    }
+
+    const struct probe_request r = {s, v->process, v->processes, .progress = bar_step};
+    const struct probe_decision d = cause_decision(v);
     struct probe_stop stop;
-    d.order = b->at.order;
-    d.has_only_message = !decision_of(b, &d);
     v->frames = probe_decision_frames(&r, &d, v->frame, &stop);
     progress_finish(&bar);
     if (b->class == RAFT_T16 && b->at.how == RAFT_HOW_SENT && d.has_only_message)
         answer_frames_skip(v);
     v->acting = b->at.sequence;
     v->site = SITE_OTHER;
-    if (stop.address && v->frames)
-        v->visit = (struct excerpt_visit){b->at.process, .event = stop.event, .anchor.address = stop.address};
+    v->probed_place = stop.place;
+    if (stop.process && v->frames)
+        v->visit = excerpt_visit_of(&stop);
     return v->frames > 0 || stop.is_final || is_send_of_library(v, s, &b->at);
+}
+
+bool decision_stop_find(const struct verdict *v, struct store *s, struct probe_stop *stop, struct replay_frame *place)
+{
+    if (!decision_is_probed(v))
+        return false;
+
+    const struct probe_request r = {s, v->process, v->processes, .progress = bar_step};
+    const struct probe_decision d = cause_decision(v);
+    struct replay_frame *frame = xcalloc(FRAMES_MAX, sizeof *frame);
+    const size_t frames = probe_decision_visit(&r, &d, frame, stop);
+    progress_finish(&bar);
+    *place = frame[0];
+    free(frame);
+    return frames && stop->visit.number;
+}
+
+const struct replay_frame *decision_caller(const struct verdict *v)
+{
+    const size_t next = verdict_frame_first(v) + 1;
+    if (!decision_is_probed(v) || v->probed_place == PROBE_NEAR_DECISION || next >= v->frames)
+        return NULL;
+    const struct replay_frame *f = &v->frame[next];
+    const enum code_owner owner = program_owner(NULL, f->file, f->function);
+    return owner == CODE_PROJECT || owner == CODE_DEPENDENCY ? f : NULL;
+}
+
+const char *decision_place_words(enum probe_place place)
+{
+    static const char *const words[PROBE_PLACES] = {
+        [PROBE_AT_LOST_CHANGE] = "the node lost this change at its restart",
+        [PROBE_NEAR_DECISION] = "DRD saw the decision here; the bug may be in another line",
+    };
+    return words[place];
 }

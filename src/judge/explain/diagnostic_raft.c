@@ -2,11 +2,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "explain/decision.h"
 #include "explain/diagnostic.h"
 #include "explain/explain.h"
 #include "explain/inside.h"
 #include "explain/names.h"
 #include "explain/states.h"
+#include "program/owner.h"
 #include "util/text.h"
 
 #define CALLERS_NAMED 2
@@ -135,20 +137,28 @@ static void decision_describe(struct diagnostic *d, const struct verdict *v)
 
     char callers[DIAGNOSTIC_TEXT] = "";
     for (size_t i = first + 1; i < v->frames && i <= first + CALLERS_NAMED && *v->frame[i].function; i++) {
-        if (!verdict_site_words(v) && replay_frame_is_library(&v->frame[i]))
+        const bool is_wrapper = program_owner(NULL, v->frame[i].file, v->frame[i].function) == CODE_GENERATED;
+        if (!verdict_site_words(v) && (is_wrapper || replay_frame_is_library(&v->frame[i])))
             break;
         const size_t used = strlen(callers);
         snprintf(callers + used, sizeof callers - used, "%s%s", used ? " <- " : "",
                  verdict_function_name(&v->frame[i]).text);
     }
     const struct replay_frame *place = &v->frame[first];
+    const struct excerpt *caller = v->excerpt ? v->excerpt->called_by : NULL;
     if (verdict_site_words(v))
         diagnostic_place(d, place, v->excerpt, "the %s that shows it; the bug may be %s%s", verdict_site_words(v),
                          *callers ? "in a caller: " : "elsewhere", callers);
+    else if (decision_place_words(v->probed_place))
+        diagnostic_place(d, place, v->excerpt, "%s", decision_place_words(v->probed_place));
+    else if (caller)
+        diagnostic_place(d, place, v->excerpt, "%s", "");
     else if (!v->visit.process && v->acting != v->cause.rule_break->at.sequence)
         diagnostic_place(d, place, v->excerpt, "the node acted on its decision here; the bug may be elsewhere");
     else
         diagnostic_place(d, place, v->excerpt, "%s%s", *callers ? "called by " : "", callers);
+    if (caller)
+        diagnostic_place(d, &caller->place, caller, "called from here");
 }
 
 static void evidence_describe(struct diagnostic *d, const struct verdict *v)
@@ -208,6 +218,15 @@ static bool is_rule_finding(const struct verdict *v)
     return v->cause.rule_break && (is_under_faults || (!has_failed && v->cause.certainty != CERTAINTY_LIKELY));
 }
 
+static const char *stop_label(const struct verdict *v)
+{
+    if (!v->cause.rule_break)
+        return "stop at the violation";
+    if (!decision_is_probed(v) || !v->frames || v->probed_place == PROBE_NEAR_DECISION)
+        return "stop near the decision";
+    return v->probed_place == PROBE_AT_LOST_CHANGE ? "stop at this change" : "stop at the decision";
+}
+
 bool diagnostic_from_raft(struct diagnostic *d, const struct verdict *v)
 {
     if (!v->finding && states_are_verdict(v)) {
@@ -227,7 +246,7 @@ bool diagnostic_from_raft(struct diagnostic *d, const struct verdict *v)
     struct raft_witness at;
     d->names_nodes = true;
     if (verdict_stop(v, &at)) {
-        d->stop_label = v->cause.rule_break ? "stop near the decision" : "stop at the violation";
+        d->stop_label = stop_label(v);
         verdict_short_event(v, &at, d->stop_event, sizeof d->stop_event);
     }
     if (v->inside)

@@ -15,6 +15,7 @@
 #include "explain/stall.h"
 #include "history/audit.h"
 #include "history/key_difference.h"
+#include "probe/probe.h"
 #include "protocol/unread.h"
 #include "raft/properties.h"
 #include "raft/read.h"
@@ -61,6 +62,7 @@ struct verdict {
     size_t frames;
     const struct excerpt *excerpt;            /* of the first frame that is shown; may be NULL */
     struct excerpt_visit visit;               /* to that frame's line, if a probe found the stack */
+    enum probe_place probed_place;            /* what that line has to do with the decision */
     struct excerpts excerpts;                 /* owned (conclusion_read): source lines and values of all places */
     uint64_t acting; /* the event whose stack it is: where the node acts on what it was told */
     enum replay_site site; /* the kind of that event */

@@ -3,22 +3,47 @@
 #include <stdlib.h>
 
 #include "explain/conclusion.h"
+#include "explain/decision.h"
 #include "explain/diagnostic.h"
 #include "explain/fold.h"
+#include "source/syntax.h"
 #include "util/text.h"
 
 #define GUTTER 11 /* columns before the text, as under a heading */
 #define WRAP_INDENT 4
 
-static void cause_want(struct verdict *v)
+/* Returns the excerpt of the cause, or NULL. */
+static struct excerpt *cause_want(struct verdict *v)
 {
     const struct raft_break *b = v->cause.rule_break;
     if (!b || !v->frames)
-        return;
+        return NULL;
 
     const struct excerpt_visit at_event = {.process = b->at.process, .event = v->acting};
     const struct excerpt_visit visit = v->visit.process ? v->visit : at_event;
-    v->excerpt = excerpts_want(&v->excerpts, EXCERPT_CAUSE, &v->frame[verdict_frame_first(v)], &visit);
+    struct excerpt *x = excerpts_want(&v->excerpts, EXCERPT_CAUSE, &v->frame[verdict_frame_first(v)], &visit);
+    v->excerpt = x;
+    return x;
+}
+
+/* Whether the caller is to be shown depends on the lines of the cause. It is read with them, to save a replay. */
+static struct excerpt *cause_caller_want(struct verdict *v, const struct excerpt *cause)
+{
+    const struct replay_frame *caller = cause ? decision_caller(v) : NULL;
+    return caller ? excerpts_want(&v->excerpts, EXCERPT_CALLER, caller, &cause->visit) : NULL;
+}
+
+/* A function such as becomeFollower writes without a condition. Then its caller has made the decision. */
+static void cause_caller_settle(struct excerpt *cause, struct excerpt *caller)
+{
+    bool has_condition = false;
+    for (size_t i = 0; i < cause->lines; i++)
+        has_condition |= syntax_is_condition(cause->line[i].text);
+    caller->is_wanted = !has_condition && caller->lines;
+    if (caller->is_wanted) {
+        cause->caller = caller->place;
+        cause->called_by = caller;
+    }
 }
 
 static void hangs_want(struct verdict *v)
@@ -69,10 +94,13 @@ static void repeats_drop(struct account *a)
 
 void places_conclude(struct verdict *v, const struct conclusion_run *run, bool may_read)
 {
-    cause_want(v);
+    struct excerpt *cause = cause_want(v);
+    struct excerpt *caller = cause_caller_want(v, cause);
     hangs_want(v);
     if (may_read)
         excerpts_complete(&v->excerpts, run->store, run->process, run->processes);
+    if (caller)
+        cause_caller_settle(cause, caller);
     if (callers_want(&v->excerpts) && may_read)
         excerpts_complete(&v->excerpts, run->store, run->process, run->processes);
     repeats_drop(v->account);

@@ -2,6 +2,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "explain/decision.h"
 #include "explain/explain.h"
 #include "explain/places.h"
 #include "util/text.h"
@@ -144,6 +145,10 @@ void verdict_source_print(const struct verdict *v, const struct verdict_style *s
         fputc('\n', out);
         place_print_excerpt(v->excerpt, style, out);
         section = SECTION_CONTINUED;
+    }
+    if (v->frames && decision_place_words(v->probed_place)) {
+        verdict_label(section, style, out);
+        fprintf(out, "%s%s%s\n", style->faint, decision_place_words(v->probed_place), style->plain);
     }
     if (verdict_site_words(v)) {
         verdict_label(section, style, out);

@@ -8,6 +8,7 @@
 #include "cli/cmd.h"
 #include "cli/gdb_answers.h"
 #include "cli/node_names.h"
+#include "cli/replay_decision.h"
 #include "cli/replay_print.h"
 #include "store/machine.h"
 #include "store/mask.h"
@@ -128,7 +129,7 @@ static void answer(void *context, struct debugger *d, const char *request, FILE 
     gdb_answers_give(((struct job *)context)->answers, d, request, out);
 }
 
-static bool debug(struct job *job, struct drd_error *e)
+static bool debug(struct job *job, bool has_event, struct drd_error *e)
 {
     static char *none[] = { NULL };
     const char *words = option.dlv ? option.dlv_args : option.gdb_args;
@@ -144,7 +145,13 @@ static bool debug(struct job *job, struct drd_error *e)
     };
     if (option.dlv) /* also after --gdb, so that it can be added to a command that drd explain printed */
         debugger.client = DEBUGGER_DELVE;
-    job->answers = gdb_answers_create(job->store, job->process, job->count, job->replay.until_process);
+    struct debugger_decision decision;
+    const struct conclusion_run run = {job->store, job->process, job->count, NULL};
+    if (has_event)
+        replay_decision_aim(&run, &debugger, &decision);
+    else if (!option.nodes.count)
+        replay_decision_suggest(&run, debugger.process);
+    job->answers = gdb_answers_create(job->store, job->process, job->count, debugger.process);
     return debugger_run(job->store, job->process, job->count, &debugger, e);
 }
 
@@ -248,7 +255,7 @@ static int run(struct cmd_context *c)
         snprintf(event, sizeof event, "%s", option.until);
     if (!c->json && !debugs())
         guard_text(c->color);
-    bool ok = prepare(&job, path, event, &c->error) && (debugs() ? debug(&job, &c->error) : drive(&job, c, path, &code));
+    bool ok = prepare(&job, path, event, &c->error) && (debugs() ? debug(&job, *event, &c->error) : drive(&job, c, path, &code));
     job_fini(&job);
     return ok ? code : cmd_failed(c);
 }
@@ -263,6 +270,9 @@ const struct drd_command cmd_replay = {
     .help = "Starts each process again and gives it the recorded inputs. The process uses no\n"
             "real socket, file or clock. DRD compares everything that it sends and writes\n"
             "with the recording, and stops at the first difference.\n"
+            "\n"
+            "If the event is that of a probed node's wrong decision, a debugger stops at the\n"
+            "line that made the decision.\n"
             "\n"
             "In gdb: drd-event, drd-next [KIND], drd-back [KIND], drd-goto EVENT,\n"
             "drd-message, drd-chain, drd-watch, drd-finish. reverse-continue, reverse-next\n"

@@ -230,7 +230,10 @@ static bool answer_arrived(struct ask *q, struct drd_error *e)
 {
     char name[128], signal[TEXT_MAX];
     const char *node = q->a->own->node;
-    if (q->d->is_at_failure) {
+    if (q->d->is_at_failure && q->d->options.decision) {
+        text_plain(q->d->options.decision->text, q->out);
+        fputc('\n', q->out);
+    } else if (q->d->is_at_failure) {
         fprintf(q->out, "%s fails here, and prints that at %s\n", node, name_of(q, q->d->options.event, name));
     } else if (q->stop->reason == TRACER_DIVERGED) {
         answer_difference(q, q->file->state == REPLAY_DIVERGED ? "diverges from the recording" : "cannot be replayed further");

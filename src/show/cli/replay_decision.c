@@ -1,0 +1,74 @@
+#include "cli/replay_decision.h"
+
+#include <unistd.h>
+
+#include "cli/cmd.h"
+#include "explain/decision.h"
+#include "explain/names.h"
+#include "explain/probing.h"
+#include "protocol/probed.h"
+#include "util/text.h"
+
+static void node_see(void *has_nodes, const struct raft_fact *fact)
+{
+    *(bool *)has_nodes |= fact_is_probed(fact);
+}
+
+/* Reading a large run takes long, and only probed nodes need it. A read-only run cannot keep its probed facts. */
+static bool may_have_probed_nodes(const struct conclusion_run *run, uint32_t process)
+{
+    const struct store_process *p = store_process_find(run->process, run->processes, process);
+    bool has_nodes = false;
+    probed_nodes_tell(run->store, p, p ? 1 : 0, node_see, &has_nodes);
+    return has_nodes || (access(store_path(run->store), W_OK) && probing_may_extend(run));
+}
+
+static bool cause_read(struct conclusion *c, const struct conclusion_run *run, uint32_t process)
+{
+    struct drd_error ignored = {0};
+    if (!may_have_probed_nodes(run, process) || !conclusion_read(c, run, 0, &ignored))
+        return false;
+    if (decision_is_probed(&c->verdict) && c->verdict.cause.rule_break->at.process == process)
+        return true;
+    conclusion_fini(c);
+    return false;
+}
+
+static void text_make(const struct verdict *v, enum probe_place place, struct debugger_decision *decision)
+{
+    char says[SENTENCE_MAX];
+    const struct sentence renamed = verdict_short_sentence(v, &v->cause.rule_break->says);
+    const char *words = decision_place_words(place);
+    snprintf(decision->text, sizeof decision->text, "%s: %.800s", words ? words : "the node decides here",
+             sentence_text(&renamed, says, sizeof says));
+}
+
+void replay_decision_aim(const struct conclusion_run *run, struct debugger_options *options,
+                         struct debugger_decision *decision)
+{
+    struct conclusion c;
+    struct probe_stop stop;
+    if (!cause_read(&c, run, options->process))
+        return;
+
+    const bool is_cause = c.verdict.cause.rule_break->at.sequence == options->event;
+    if (is_cause && decision_stop_find(&c.verdict, run->store, &stop, &decision->place)) {
+        decision->visit = stop.visit;
+        text_make(&c.verdict, stop.place, decision);
+        options->process = stop.process;
+        options->decision = decision;
+    }
+    conclusion_fini(&c);
+}
+
+void replay_decision_suggest(const struct conclusion_run *run, uint32_t process)
+{
+    struct conclusion c;
+    char event[RAFT_NODE_NAME + 32], word[4 * sizeof event];
+    if (!cause_read(&c, run, process))
+        return;
+    verdict_short_event(&c.verdict, &c.verdict.cause.rule_break->at, event, sizeof event);
+    cmd_warn("the debugger stops at the start; to stop at the wrong decision, add --until %s",
+             text_shell_word(event, word, sizeof word));
+    conclusion_fini(&c);
+}

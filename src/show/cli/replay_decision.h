@@ -1,0 +1,15 @@
+/* Makes a debugger stop at the wrong decision of a probed node. Such a decision is named after the next event of its
+ * process, which is usually a clock read of the runtime. */
+#ifndef DRD_CLI_REPLAY_DECISION_H
+#define DRD_CLI_REPLAY_DECISION_H
+
+#include "debugger/debugger.h"
+#include "explain/conclusion.h"
+
+/* If the event in `options` is that of the run's cause, this fills in `decision` and points `options` at it. */
+void replay_decision_aim(const struct conclusion_run *run, struct debugger_options *options,
+                         struct debugger_decision *decision);
+/* Prints which event to name, if the process has such a decision. */
+void replay_decision_suggest(const struct conclusion_run *run, uint32_t process);
+
+#endif
