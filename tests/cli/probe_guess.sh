@@ -57,6 +57,6 @@ expect 2 "$drd" explain --json --no-passing --no-source loses.drd
 [ "$(jq -r .cause.class out)" = T14 ] || wrong "entries lost at a restart have no class"
 
 expect 0 "$drd" record -o twins.drd -- ./actor twins
-expect 125 "$drd" probe --guess twins.drd
-grep -q 'several Raft groups' err && grep -q '^node n' out || wrong "two groups with the same ids"
+says twins.drd "unknown null unknown null"
+[ "$(jq ".clusters | length" out)" = 2 ] || wrong "two groups with the same ids"
 leave

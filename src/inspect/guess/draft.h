@@ -13,6 +13,12 @@ struct sampling {
     const struct layout_field *lock;
 };
 
+/* What the program's functions add to the file. The texts may be NULL. */
+struct guessed_calls {
+    char *node_lines, *places;
+    bool has_messages, has_crashes;
+};
+
 struct guess {
     struct layout_names names;
     struct layout layout; /* Its types are gone when the program is closed. */
@@ -20,10 +26,10 @@ struct guess {
     char type[GO_NAME], package[GO_NAME];
     char entry_term[GO_NAME], entry_index[LAYOUT_INDEXES][GO_NAME], entry_content[GO_NAME];
     bool is_allocated, is_vote_signed;
-    char storage[GO_NAME]; /* the type of the node's storage, if a test can copy it; else "" */
 
     struct sampling sampling;
     struct learned learned;
+    struct guessed_calls calls;
 };
 
 /* structs.c. NULL if no program has a struct that looks like a node. */
@@ -33,6 +39,10 @@ struct guess *guess_create(const struct probe_request *r);
 void guess_places_write(const struct guess *g, const struct sampling *s, FILE *out);
 /* A file that only finds the nodes and samples them; to be freed. Each node has its address as its id. */
 char *guess_draft_write(const struct guess *g, const struct sampling *s);
+
+/* calls.c: fills g->calls. guess_calls_fini frees its texts. */
+void guess_calls_find(struct guess *g, const struct probe_request *r);
+void guess_calls_fini(struct guess *g);
 
 /* file.c. `f` may be NULL. */
 void guess_field_write(const char *word, const struct layout_field *f, FILE *out);

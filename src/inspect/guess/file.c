@@ -114,14 +114,14 @@ static void commit_write(const struct guess *g, FILE *out)
 static void end_write(const struct guess *g, FILE *out)
 {
     const struct learned *l = &g->learned;
+    /* A node that is only shut down still answers. Its state counts until the test has copied its storage. */
+    const char *word = g->calls.has_crashes ? "stops" : "gone";
     if (l->stopped)
-        fprintf(out, "    gone       if %s\n", l->stopped->path);
+        fprintf(out, "    %-10s if %s\n", word, l->stopped->path);
     if (l->running)
-        fprintf(out, "    gone       if !%s\n", l->running->path);
+        fprintf(out, "    %-10s if !%s\n", word, l->running->path);
     if (*l->dead)
-        fprintf(out, "    gone       if %s == %s\n", l->role->path, l->dead);
-    if (*g->storage)
-        guess_field_write("owns", layout_find(&g->layout, MEANS_STORAGE), out);
+        fprintf(out, "    %-10s if %s == %s\n", word, l->role->path, l->dead);
 }
 
 char *guess_file_write(const struct guess *g)
@@ -137,9 +137,13 @@ char *guess_file_write(const struct guess *g)
             g->package);
     if (l->doubts_commit || (!l->has_log && layout_find(&g->layout, MEANS_LOG)))
         fprintf(out, "note %s: the guess is unsure how they are numbered\n", l->has_log ? "commits" : "entries");
+    if (g->calls.has_messages)
+        fputs("dialect serial_votes, acknowledges_commit, commits_to_log_end, unchecked_messages\n", out);
     fprintf(out, "\nnode n *%s\n", g->type);
     guess_field_write("id", l->id, out);
     guess_field_write("group", l->group, out);
+    if (!l->group && (l->has_twins || g->calls.has_crashes))
+        fputs("    batches\n", out);
     guess_field_write("lock", g->sampling.lock, out);
     end_write(g, out);
     guess_field_write("term", layout_find(&g->layout, MEANS_TERM), out);
@@ -152,10 +156,9 @@ char *guess_file_write(const struct guess *g)
     line_write("leader", l->leader, out);
     log_write(g, out);
     commit_write(g, out);
+    fputs(g->calls.node_lines ? g->calls.node_lines : "", out);
     guess_places_write(g, &g->sampling, out);
-    if (*g->storage)
-        fprintf(out, "# A test crashes a node by copying its storage.\nat *.(*%s).Copy(s pointer, ...)\n    gone\n",
-                g->storage);
+    fputs(g->calls.places ? g->calls.places : "", out);
     fclose(out);
     return text;
 }

@@ -87,15 +87,16 @@ bool probe_guess(const struct probe_request *r, size_t runs, char **text, struct
 {
     struct guess *g = guess_create(r);
     bool is_usable = g && guess_learn(g, &(struct lessons){r, runs}, e);
-    *text = is_usable ? guess_file_write(g) : NULL;
+    *text = NULL;
+    if (is_usable) {
+        guess_calls_find(g, r);
+        *text = guess_file_write(g);
+        guess_calls_fini(g);
+    }
     if (!g)
         error_set(e, DRD_EXIT_NOTHING,
                   "no Go program of this run has a struct that looks like a Raft node; write the probe file by hand "
                   "(docs/probe-files.md)");
-    if (is_usable && g->learned.has_twins && !g->learned.group)
-        is_usable = error_set(e, DRD_EXIT_CANNOT,
-                              "several Raft groups with the same ids run at the same time; add a `group` line to the "
-                              "file, and use it with --file");
     free(g);
     return is_usable;
 }

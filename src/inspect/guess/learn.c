@@ -75,6 +75,7 @@ static void id_learn(const struct learning *l)
             l->out->id = f;
         }
     }
+    l->out->has_id_0 = l->out->id && l->out->id->kind == FIELD_NUMBER && is_value_of(s, l->out->id, 0);
     l->out->vote = most || !votes.count ? vote : NULL;
 
     /* A node whose peers were not recorded votes for ids that are not known here. */

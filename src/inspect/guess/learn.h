@@ -23,6 +23,7 @@ enum evidence { SAW_NOTHING, SAW_NODES, SAW_TERMS, SAW_LEADER, SAW_ELECTION };
 struct learned {
     enum evidence evidence;
     const struct layout_field *id, *group, *vote, *role, *stopped, *running;
+    bool has_id_0;
     bool has_twins; /* Nodes with the same id ran at the same time. */
     char no_vote[LEARNED_VALUE];
     char candidate[LEARNED_VALUE], leader[LEARNED_VALUE], dead[LEARNED_VALUE];

@@ -130,13 +130,13 @@ static bool has_unexplained_cut(const struct learning *l)
     return false;
 }
 
-static bool is_leading(const struct learning *l, const struct sample *x)
+bool is_leading(const struct learning *l, const struct sample *x)
 {
     return l->out->role && of(l->s, x, l->out->role) == l->leader;
 }
 
 /* The indexes that the probe file will give to element 0 and to the last element. */
-static int64_t first_index_of(const struct learning *l, const struct sample *x)
+int64_t first_index_of(const struct learning *l, const struct sample *x)
 {
     const struct learned *out = l->out;
     const uint64_t length = (uint64_t)of_log(l->s, x, LENGTH);
@@ -148,7 +148,7 @@ static int64_t first_index_of(const struct learning *l, const struct sample *x)
     return (int64_t)((uint64_t)of_log(l->s, x, LAST_INDEX + l->index) - length + (uint64_t)out->index_shift + 1);
 }
 
-static int64_t last_index_of(const struct learning *l, const struct sample *x)
+int64_t last_index_of(const struct learning *l, const struct sample *x)
 {
     return (int64_t)((uint64_t)first_index_of(l, x) + (uint64_t)of_log(l->s, x, LENGTH) - 1);
 }
@@ -195,46 +195,4 @@ void log_learn(struct learning *l)
     if (out->base && is_log_contradicted(l))
         *out = without_base;
     out->has_log = !has_unexplained_cut(l) && !is_log_contradicted(l);
-}
-
-/* ---- the commit index ---- */
-
-static int64_t commit_of(const struct learning *l, const struct sample *x, const struct layout_field *f,
-                         bool is_relative)
-{
-    const uint64_t shift = is_relative ? (uint64_t)first_index_of(l, x) - (uint64_t)first_index_of(l, l->origin) : 0;
-    return (int64_t)((uint64_t)of(l->s, x, f) + shift + (uint64_t)l->out->commit_shift);
-}
-
-/* A bug may lower the commit index, or raise it beyond a follower's log. But no bug of Raft makes it fall with each
- * snapshot, or puts it beyond the log of a leader. */
-static bool behaves_like_commit(const struct learning *l, const struct layout_field *f, bool is_relative)
-{
-    const struct samples *s = l->s;
-    EACH_SAMPLE (s, x) {
-        const int64_t commit = commit_of(l, x, f, is_relative);
-        const bool has_fallen = x->previous && commit < commit_of(l, x->previous, f, is_relative);
-        const bool is_compacted =
-            x->previous && (l->out->has_log ? first_index_of(l, x) > first_index_of(l, x->previous)
-                                            : rise_of_log(s, x, LENGTH) < 0 && is_leading(l, x));
-        if (has_fallen && is_compacted)
-            return false;
-        if (l->out->has_log && is_leading(l, x) && rise_of(s, x, f) > 0 && commit > last_index_of(l, x))
-            return false;
-    }
-    return true;
-}
-
-void commit_learn(const struct learning *l)
-{
-    struct learned *out = l->out;
-    const bool can_be_relative = out->has_log && (out->base || out->index) && !out->slip;
-    for (const struct layout_field *f = l->commit; f && !out->commit; f = layout_next(l->s->layout, MEANS_COMMIT, f)) {
-        const bool is_absolute = behaves_like_commit(l, f, false);
-        out->is_commit_relative = !is_absolute && can_be_relative && behaves_like_commit(l, f, true);
-        out->commit = is_absolute || out->is_commit_relative ? f : NULL;
-    }
-    if (out->is_commit_relative)
-        out->relative_shift = (out->base ? out->first_shift : out->index_shift + 1) - first_index_of(l, l->origin);
-    out->doubts_commit = l->commit && !out->commit;
 }

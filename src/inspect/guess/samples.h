@@ -93,6 +93,11 @@ struct learning {
 
 /* learn_log.c */
 void log_learn(struct learning *l);
+bool is_leading(const struct learning *l, const struct sample *x);
+int64_t first_index_of(const struct learning *l, const struct sample *x);
+int64_t last_index_of(const struct learning *l, const struct sample *x);
+
+/* learn_commit.c */
 void commit_learn(const struct learning *l);
 
 #endif

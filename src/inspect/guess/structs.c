@@ -25,21 +25,7 @@ static const char *name_keep(const char *name, char out[GO_NAME])
     return name ? out : NULL;
 }
 
-/* The test harness of MIT's labs crashes a node by taking a copy of its storage. The node itself may run on. */
-static void storage_find(struct guess *g, struct program *p)
-{
-    const struct layout_field *f = layout_find(&g->layout, MEANS_STORAGE);
-    const char *dot = f ? strchr(type_ready(f->type->element)->name, '.') : NULL;
-    struct sites sites = {0};
-    char *place = xasprintf("(*%s).Copy(s pointer, ...)", dot ? dot + 1 : "");
-    if (dot)
-        resolve_place(p, place, NULL, NULL, &sites);
-    text_copy(sites.count ? dot + 1 : "", g->storage, sizeof g->storage);
-    sites_fini(&sites);
-    free(place);
-}
-
-static void struct_keep(struct guess *g, struct program *p, const struct layout *l)
+static void struct_keep(struct guess *g, const struct layout *l)
 {
     const struct layout_field *vote = layout_find(l, MEANS_VOTE);
     g->layout = *l;
@@ -49,7 +35,6 @@ static void struct_keep(struct guess *g, struct program *p, const struct layout 
     g->layout.entry_content = name_keep(l->entry_content, g->entry_content);
     g->is_vote_signed = vote && vote->type->kind == TYPE_INT;
     text_copy(strchr(l->type->name, '.') + 1, g->type, sizeof g->type);
-    storage_find(g, p);
 }
 
 static bool program_see(void *context, struct program *p)
@@ -75,7 +60,7 @@ static bool program_see(void *context, struct program *p)
             g->score = score;
             g->is_allocated = births.count > 0;
             text_copy(package, g->package, sizeof g->package);
-            struct_keep(g, p, l);
+            struct_keep(g, l);
         }
         sites_fini(&births);
     }

@@ -79,7 +79,8 @@ enum probe_check probe_word_check(enum probe_word word)
     case WORD_snapshot: return CHECK_LOG;
     case WORD_members:
     case WORD_since: return CHECK_MEMBERS;
-    case WORD_vote: return CHECK_VOTES;
+    case WORD_vote:
+    case WORD_grants: return CHECK_VOTES;
     case WORD_role:
     case WORD_candidate:
     case WORD_leader: return CHECK_ROLES;
@@ -349,6 +350,7 @@ void binding_free(struct binding *b)
     }
     map_free(&b->requests);
     map_fini(&b->owners);
+    map_fini(&b->copies);
     map_fini(&b->lets);
     sites_fini(&b->reuse.sites);
     tests_destroy(b->tests);

@@ -16,6 +16,7 @@ struct bound_place {
     bool is_inlined;      /* The function has no body of its own. */
     struct life *life;    /* PLACE_WATCH: whose field it is */
     struct value field;
+    char candidate[RAFT_NODE_NAME]; /* PLACE_WATCH: the field is a reply to this candidate; else "" */
 };
 
 struct binding {
@@ -33,6 +34,7 @@ struct binding {
     struct bound_place reuse;
     struct bound_place watch[2]; /* for the node's own field, and for that of a `watch` statement */
     struct map owners;           /* an address to its life */
+    struct map copies;           /* the address of a copy to the life that owned the original */
     struct map lets;             /* task and name to struct kept_value */
     struct map requests;         /* an address to its struct open_request */
     struct tests *tests;
@@ -52,6 +54,10 @@ void action_init(struct action *a, struct nodes *n, struct hit *h);
 bool place_execute(struct action *a, const struct bound_place *p);
 bool action_failed(const struct action *a, unsigned line, const char *what, struct drd_error *e);
 void watch_set(struct action *a, struct bound_place *w, struct value field);
+
+/* batches.c: gives the life at hand its `batch` and `group_name`. `origin` owned the storage that it has a copy of, and
+ * may be NULL. */
+void batch_assign(struct action *a, struct life *origin);
 
 /* lives.c. Those that return a truth value return false if a value cannot be read. */
 bool life_begin(struct action *a, uint64_t address, struct type *type, bool is_set_up);

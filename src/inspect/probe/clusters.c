@@ -17,14 +17,17 @@ struct lives {
     size_t *generation, *parent;
 };
 
-bool lives_are_related(const struct life *a, const struct life *b)
+bool lives_share_test(const struct life *a, const struct life *b)
 {
-    if (!text_is(a->group_name, b->group_name))
-        return false;
     if (a->process == b->process)
         return test_scopes_nest(&a->test, &b->test);
     const size_t top = strcspn(a->test.name, "/");
     return top == strcspn(b->test.name, "/") && !strncmp(a->test.name, b->test.name, top);
+}
+
+bool lives_are_related(const struct life *a, const struct life *b)
+{
+    return text_is(a->group_name, b->group_name) && lives_share_test(a, b);
 }
 
 bool life_is_elsewhere(const struct life *l, const struct life *earlier)
@@ -148,7 +151,10 @@ uint32_t clusters_assign(struct life **life, size_t count)
     for (size_t i = 0; i < count; i++) {
         if ((life[i]->born || life[i]->last) && (!life[i]->abandoned || life[i]->born + 1 < life[i]->abandoned))
             all.life[all.count++] = life[i];
-        has_peers |= life[i]->peers > 0;
+    }
+    for (size_t i = 0; i < count && !has_peers; i++) {
+        for (size_t k = 0; k < count && !has_peers; k++)
+            has_peers = !text_is(life[i]->id, life[k]->id) && names(life[i], life[k]);
     }
     qsort(all.life, all.count, sizeof *all.life, by_birth);
     for (size_t i = 0; i < all.count; i++) {

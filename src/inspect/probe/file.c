@@ -18,8 +18,8 @@ static const struct {
     bool in_node, in_place;
 } words[WORDS] = {PROBE_WORDS(ROW)};
 
-static const char *const parts[PARTS] = {"peer",    "term",  "index",     "log_term", "commit",
-                                         "success", "asked", "ignorable", "queued",   "entries"};
+static const char *const parts[PARTS] = {"peer",  "term",      "index",  "log_term", "commit", "success",
+                                         "asked", "ignorable", "queued", "count",    "entries"};
 static const char *const decisions[DECISIONS] = {"vote", "lead", "commit", "log", "apply", "read"};
 
 static const struct probe_message_kind messages[] = {
@@ -294,6 +294,11 @@ const struct statement *block_find(const struct probe_block *b, enum probe_word 
             return &b->statement[i];
     }
     return NULL;
+}
+
+bool probe_file_checks_messages(const struct probe_file *f)
+{
+    return !(f->dialect >> PROBED_FLAG_unchecked_messages & 1);
 }
 
 static void block_fini(struct probe_block *b)

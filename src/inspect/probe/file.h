@@ -10,12 +10,14 @@
 #define PROBE_WORDS(WORD)                                                                                              \
     WORD(id, 1, 1, true, false)                                                                                        \
     WORD(group, 1, 1, true, false)                                                                                     \
+    WORD(batches, 0, 0, true, false)                                                                                   \
     WORD(store, 1, 1, true, false)                                                                                     \
     WORD(owns, 1, 4, true, false)                                                                                      \
     WORD(lock, 1, 1, true, false)                                                                                      \
     WORD(term, 1, 1, true, false)                                                                                      \
     WORD(highest_term, 1, 1, true, false)                                                                              \
     WORD(vote, 1, 2, true, true)                                                                                       \
+    WORD(grants, 3, 3, false, true)                                                                                    \
     WORD(role, 1, 1, true, false)                                                                                      \
     WORD(candidate, 1, 4, true, false)                                                                                 \
     WORD(leader, 1, 4, true, false)                                                                                    \
@@ -29,6 +31,7 @@
     WORD(stops, 0, 0, true, true)                                                                                      \
     WORD(abandon, 1, 1, false, true)                                                                                   \
     WORD(born, 1, 1, false, true)                                                                                      \
+    WORD(copy, 2, 2, false, true)                                                                                      \
     WORD(of, 1, 1, false, true)                                                                                        \
     WORD(let, 1, 1, true, true)                                                                                        \
     WORD(sample, 0, 0, false, true)                                                                                    \
@@ -42,7 +45,7 @@
     WORD(write, 1, 2, false, true)                                                                                     \
     WORD(done, 2, 2, false, true)                                                                                      \
     WORD(decides, 0, 2, false, true)                                                                                   \
-    WORD(watch, 1, 1, false, true)
+    WORD(watch, 1, 2, false, true)
 
 #define PROBE_WORD_NAMED(name, least, most, in_node, in_place) WORD_##name,
 enum probe_word { PROBE_WORDS(PROBE_WORD_NAMED) WORDS };
@@ -58,6 +61,7 @@ enum probe_part {
     PART_ASKED,
     PART_IGNORABLE,
     PART_QUEUED,
+    PART_COUNT,
     PART_ENTRIES,
     PARTS
 };
@@ -134,6 +138,8 @@ struct probe_file {
 struct probe_file *probe_file_parse(const char *name, const char *text, struct drd_error *e);
 void probe_file_free(struct probe_file *f); /* accepts NULL */
 const struct statement *block_find(const struct probe_block *b, enum probe_word word);
+
+bool probe_file_checks_messages(const struct probe_file *f);
 
 /* shipped.c: the files that come with DRD. NULL after the last. */
 struct probe_file *probe_file_shipped(size_t i);

@@ -38,6 +38,33 @@ static bool names_read(struct action *a)
            node_each(a, WORD_store, birth_fill, NULL);
 }
 
+static bool origin_find(struct action *a, const struct statement *s, void *context)
+{
+    struct life **origin = context;
+    struct value v;
+    uint64_t address;
+    if (!expr_eval(s->value[0], a->hit->reader, &a->scope, &v) || !value_identity(a->hit->reader, v, &address))
+        return false;
+    *origin = *origin ? *origin : map_remove(&a->nodes->now->copies, address);
+    return true;
+}
+
+/* Batches follow the order of births, and a test may crash a node before its first sample. So this comes as early as
+ * the node has its fields. */
+static bool batch_find(struct action *a)
+{
+    const struct statement *term = block_find(&a->file->node, WORD_term);
+    struct life *origin = NULL;
+    if (a->life->batch || !a->hit->reader->read || !block_find(&a->file->node, WORD_batches))
+        return true;
+    if (!names_read(a) || !node_each(a, WORD_owns, origin_find, &origin) || !node_each(a, WORD_owns, birth_fill, NULL))
+        return false;
+    if (term && !expr_number(term->value[0], a->hit->reader, &a->scope, &a->life->start_term))
+        return false;
+    batch_assign(a, origin);
+    return true;
+}
+
 static bool own_field_watch(struct action *a)
 {
     static const enum probe_word fields[DECISIONS] = {WORD_vote, WORD_role, WORD_commit, WORD_log, WORDS, WORDS};
@@ -91,7 +118,7 @@ static bool is_same_node(const struct life *l, const struct life *earlier)
 bool life_identify(struct action *a)
 {
     struct nodes *n = a->nodes;
-    if (!names_read(a) || !node_each(a, WORD_owns, birth_fill, NULL))
+    if (!names_read(a) || !batch_find(a) || !node_each(a, WORD_owns, birth_fill, NULL))
         return false;
     for (size_t i = 0; a->hit->reader->read && i < n->lives; i++) {
         struct life *l = n->life[i];
@@ -119,7 +146,10 @@ bool life_begin(struct action *a, uint64_t address, struct type *type, bool is_s
     a->life->type = type ? type : b->native_type;
     a->life->creator = is_set_up ? 0 : a->hit->task;
     a->life->is_constructed = a->hit->is_after;
-    return node_each(a, WORD_lock, birth_fill, NULL) && (!is_set_up || life_identify(a));
+    a->life->maker = a->hit->task;
+    if (!node_each(a, WORD_lock, birth_fill, NULL))
+        return false;
+    return is_set_up ? life_identify(a) : !a->life->is_constructed || batch_find(a);
 }
 
 void life_fini(struct life *l)

@@ -129,6 +129,34 @@ static bool abandon_execute(struct action *a, const struct statement *s)
     return true;
 }
 
+static bool copy_execute(struct action *a, const struct statement *s)
+{
+    struct binding *b = a->nodes->now;
+    uint64_t from, to;
+    if (!identity(a, s->value[0], &from) || !identity(a, s->value[1], &to))
+        return false;
+    struct life *owner = map_remove(&b->owners, from), *earlier = map_remove(&b->copies, from);
+    map_remove(&b->copies, to);
+    if (owner || earlier)
+        map_put(&b->copies, to, earlier ? earlier : owner);
+    return true;
+}
+
+static bool watch_execute(struct action *a, const struct statement *s)
+{
+    struct bound_place *w = &a->nodes->now->watch[1];
+    char candidate[RAFT_NODE_NAME] = "";
+    struct value v;
+    if (!expr_eval(s->value[0], a->hit->reader, &a->scope, &v) ||
+        (s->value[1] && !action_name(a, s->value[1], candidate)))
+        return false;
+    if (s->decision == a->nodes->watched)
+        watch_set(a, w, v);
+    if (w->life == a->life)
+        text_copy(candidate, w->candidate, sizeof w->candidate);
+    return true;
+}
+
 static bool execute(struct action *a, const struct statement *s, void *context)
 {
     struct reader *r = a->hit->reader;
@@ -162,12 +190,8 @@ static bool execute(struct action *a, const struct statement *s, void *context)
     case WORD_decides:
         return (!s->values || expr_number(s->value[0], r, &a->scope, &number)) &&
                decision_report(a, s->decision, number);
-    case WORD_watch:
-        if (!expr_eval(s->value[0], r, &a->scope, &v))
-            return false;
-        if (s->decision == a->nodes->watched)
-            watch_set(a, &a->nodes->now->watch[1], v);
-        return true;
+    case WORD_watch: return watch_execute(a, s);
+    case WORD_copy: return copy_execute(a, s);
     default: return action_report(a, s, context);
     }
 }
@@ -180,7 +204,7 @@ static bool is_active(const struct nodes *n, enum probe_mode mode, const struct 
         return mode == PROBE_DECISIONS && s->decision == n->watched && !n->sent;
     if (s->word == WORD_send && n->sent)
         return true;
-    if (s->word == WORD_born || s->word == WORD_gone || s->word == WORD_abandon)
+    if (s->word == WORD_born || s->word == WORD_gone || s->word == WORD_abandon || s->word == WORD_copy)
         return true;
     if (s->word == WORD_let)
         return mode != PROBE_APPLIES;
@@ -198,6 +222,24 @@ static bool is_being_set_up(struct action *a)
     if (!a->life->is_constructed || !s)
         return a->life->lock != 0;
     return !expr_number(s->value[0], a->hit->reader, &a->scope, &term) || (int64_t)term <= 0;
+}
+
+static bool needs_node(const struct statement *s)
+{
+    switch (s->word) {
+    case WORD_born:
+    case WORD_of:
+    case WORD_copy:
+    case WORD_abandon: return false;
+    case WORD_let: return s->list != NULL;
+    default: return true;
+    }
+}
+
+/* A message that no rule uses is not worth the checks of its cluster. */
+static bool is_dispensable(const struct action *a, const struct statement *s)
+{
+    return a->hit->reader->read && (s->message || s->word == WORD_let) && !probe_file_checks_messages(a->file);
 }
 
 bool place_execute(struct action *a, const struct bound_place *p)
@@ -218,13 +260,12 @@ bool place_execute(struct action *a, const struct bound_place *p)
         return false;
     for (size_t i = 0; i < p->block->statements; i++) {
         const struct statement *s = &p->block->statement[i];
-        const bool needs_node =
-            s->word != WORD_born && s->word != WORD_of && s->word != WORD_let && s->word != WORD_abandon;
         const bool is_helping = s->word == WORD_of || (s->word == WORD_sample && a->mode == PROBE_APPLIES);
         const bool may_run =
-            (is_helping || is_active(a->nodes, a->mode, s)) && (!needs_node || (a->life && !a->life->is_gone));
-        if ((may_run || is_dry) && !statement_each(a, s, execute, NULL))
+            (is_helping || is_active(a->nodes, a->mode, s)) && (!needs_node(s) || (a->life && !a->life->is_gone));
+        if ((may_run || is_dry) && !statement_each(a, s, execute, NULL) && !is_dispensable(a, s))
             return false;
+        a->failed = NULL;
     }
     return true;
 }
@@ -256,6 +297,12 @@ static void watch_hit(struct action *a, const struct bound_place *w)
     if (is_own_commit &&
         !expr_number(block_find(&a->file->node, WORD_commit)->value[0], a->hit->reader, &a->scope, &value))
         return;
+    if (*w->candidate && value && action_sample(a)) {
+        text_copy(w->candidate, a->life->vote, sizeof a->life->vote);
+        decision_report(a, kind, a->life->term);
+    }
+    if (*w->candidate)
+        return;
     if (kind > DECISION_LEAD)
         decision_report(a, kind, value);
     else if (action_sample(a) && (kind == DECISION_VOTE ? *a->life->vote != 0 : a->life->had_leader_value))
@@ -274,6 +321,14 @@ static bool is_called_from(const struct binding *b, const struct bound_place *p,
     return pclntab_find(table, address, &f) && go_name_matches(pclntab_name(table, &f), p->caller, b->package);
 }
 
+/* A node that goes on receiving after another one took its id was not restarted. But the handler of a crashed node may
+ * still be called. */
+static bool has_twin(const struct action *a, const struct bound_place *p)
+{
+    const bool receives = block_find(p->block, WORD_receive) && probe_file_checks_messages(a->file);
+    return receives && a->replaced && !a->replaced->abandoned;
+}
+
 /* A file for several versions gives up one cluster. The facts up to then are whole, so they stay. */
 static bool place_hit(struct action *a, const struct bound_place *p, struct drd_error *e)
 {
@@ -282,8 +337,7 @@ static bool place_hit(struct action *a, const struct bound_place *p, struct drd_
     if (!place_execute(a, p)) {
         action_failed(a, p->block->line,
                       p->is_inlined ? "could not be read in the inlined function" : "could not be read", &why);
-    } else if (a->replaced && !a->replaced->abandoned && block_find(p->block, WORD_receive)) {
-        /* A node that goes on receiving after another one took its id was not restarted. */
+    } else if (has_twin(a, p)) {
         error_set(&why, DRD_EXIT_CANNOT,
                   "two nodes have the same id at the same time, and %s does not name their groups", a->file->name);
         a->life = a->replaced;

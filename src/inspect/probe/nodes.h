@@ -21,6 +21,9 @@ struct life {
     uint64_t store;                  /* the address of the file's `store`, or a hash of its name; 0: not known */
     uint64_t creator;                /* Until another task samples it, this one may still be setting it up. */
     bool is_constructed;             /* Its constructor has returned. */
+    uint32_t batch;                  /* see batches.c; 0: none */
+    uint64_t maker, start_term;      /* the task that made it, and its term then */
+    bool has_successor;
     bool is_announced, is_gone;
     bool is_stopped;  /* It has begun to shut down. */
     size_t replaced;  /* 1 + the number of facts when a later life took its id, before it was seen to end; else 0 */
@@ -107,6 +110,8 @@ struct nodes {
     size_t facts;
     struct buffer encoded;
     uint64_t requests;
+    uint32_t batches;
+    bool has_vote_replies;            /* `grants` has seen a reply */
     const struct probe_file *applied; /* the latest that fitted */
     const struct probe_file *tried;   /* the latest that was meant for a program */
     struct drd_error misfit;          /* of the first program that a file did not fit at all */
@@ -159,7 +164,7 @@ void action_sent(struct action *a, const struct raft_message *m); /* nodes.c */
 void action_abandon(struct action *a, size_t from_fact, const char *reason);
 /* The address of an object, or a hash of a text. */
 bool action_token(struct action *a, const struct expr *x, uint64_t *token, bool *is_text);
-/* vote, append, truncate, snapshot, apply, send and receive */
+/* vote, grants, append, truncate, snapshot, apply, send and receive */
 bool action_report(struct action *a, const struct statement *s, void *context);
 /* read, write and done. `open` maps the address that identifies a request to its struct open_request. */
 bool action_request(struct action *a, const struct statement *s, struct map *open);
@@ -172,6 +177,7 @@ void unseen_facts_drop(struct action *a, uint64_t term, bool has_vote);
 /* clusters.c: sets each life's `group`, from 1. Returns how many there are. */
 uint32_t clusters_assign(struct life **life, size_t count);
 
+bool lives_share_test(const struct life *a, const struct life *b);
 /* Whether two lives may be in one cluster, as far as their groups and tests say. */
 bool lives_are_related(const struct life *a, const struct life *b);
 /* Whether a life with the id of an earlier one certainly is another node: it has another store, in another test. */

@@ -226,18 +226,43 @@ static void peer_add(struct life *l, const char *id)
         text_copy(id, *ARRAY_ADD(l->peer, l->peers), RAFT_NODE_NAME);
 }
 
+static struct raft_fact vote_fact(const char *candidate, uint64_t term)
+{
+    struct raft_fact f = {.kind = RAFT_FACT_VOTE, .term = term};
+    text_copy(candidate, f.peer, sizeof f.peer);
+    return f;
+}
+
 static void vote_report(struct action *a, const char *candidate, uint64_t term)
 {
     struct life *l = a->life;
-    struct raft_fact f = {.kind = RAFT_FACT_VOTE, .term = term};
     if (!term || !*candidate || (term == l->vote_term && text_is(l->vote, candidate)))
         return;
     text_copy(candidate, l->vote, sizeof l->vote);
-    text_copy(candidate, f.peer, sizeof f.peer);
     l->vote_term = term;
     l->stood = text_is(candidate, l->id) ? term : l->stood;
     l->first_vote = l->first_vote ? l->first_vote : a->nodes->facts + 1;
-    report(a, f);
+    report(a, vote_fact(candidate, term));
+}
+
+static bool grant_report(struct action *a, const struct statement *s)
+{
+    char candidate[RAFT_NODE_NAME];
+    uint64_t term;
+    bool is_granted;
+    if (!action_name(a, s->value[0], candidate) || !index_read(a, s->value[1], &term) ||
+        !expr_truth(s->value[2], a->hit->reader, &a->scope, &is_granted))
+        return false;
+    if (!a->hit->reader->read || text_is(candidate, a->life->id))
+        return true;
+
+    struct life *l = a->life;
+    a->nodes->has_vote_replies = true;
+    if (is_granted && term < l->vote_term) /* The handler returns late. The next sample compares with the later vote. */
+        report(a, vote_fact(candidate, term));
+    else if (is_granted)
+        vote_report(a, candidate, term);
+    return true;
 }
 
 static size_t log_place(const struct life *l, uint64_t index)
@@ -368,7 +393,7 @@ static bool is_forged(const struct action *a, const struct raft_message *m)
 {
     const struct life *l = a->life;
     uint64_t highest = 0;
-    if (m->type != RAFT_APPEND_ENTRIES || m->term <= l->term)
+    if (m->type != RAFT_APPEND_ENTRIES || m->term <= l->term || !probe_file_checks_messages(a->file))
         return false;
     for (size_t k = 0; k < l->peers; k++) {
         bool is_here = false;
@@ -399,6 +424,13 @@ static bool message_report(struct action *a, const struct statement *s)
     if (!action_name(a, s->value[PART_PEER], peer) || !entries_read(a, s->value[PART_ENTRIES], &entry, &m.entries))
         return false;
 
+    if (s->value[PART_COUNT] && !s->value[PART_ENTRIES]) {
+        m.entries = MIN(part[PART_COUNT], LIST_MOST);
+        entry = reader_allocate(a->hit->reader, m.entries * sizeof *entry);
+        for (size_t i = 0; i < m.entries; i++)
+            entry[i] = (struct raft_entry){part[PART_INDEX] + 1 + i, .type = '?'};
+    }
+
     const bool is_result = m.type == RAFT_APPEND_ENTRIES_RESULT || m.type == RAFT_INSTALL_SNAPSHOT_RESULT;
     text_copy(a->life->id, is_sent ? m.from : m.to, RAFT_NODE_NAME);
     text_copy(s->message->name, m.name, sizeof m.name);
@@ -412,6 +444,8 @@ static bool message_report(struct action *a, const struct statement *s)
     m.may_disregard = part[PART_IGNORABLE];
     m.queued = part[PART_QUEUED];
     m.entry = entry;
+    if (!probe_file_checks_messages(a->file) && !a->life->is_announced) /* The node's first fact is its state. */
+        return true;
     if (*peer)
         peer_add(a->life, peer);
     if (is_sent)
@@ -479,6 +513,8 @@ bool action_report(struct action *a, const struct statement *s, void *context)
     (void)context;
     if (s->message)
         return message_report(a, s);
+    if (s->word == WORD_grants)
+        return grant_report(a, s);
     if (s->word == WORD_holds)
         return holds_report(a, s);
     if (s->word == WORD_append) {
@@ -589,6 +625,8 @@ static bool is_vote(const struct action *a, const struct sample *now)
 {
     const struct life *l = a->life, *candidate = neighbour(a, now->vote);
     const bool is_unchanged = text_is(l->vote, now->vote);
+    if (a->nodes->has_vote_replies) /* The field may be set although the reply refuses, or stay after a reply. */
+        return candidate == l && l->stood != now->term && (now->role != FOLLOWER || !*now->role_text);
     if (candidate == l)
         return !is_unchanged || now->role != FOLLOWER || !*now->role_text;
     if (candidate && candidate->led == now->term)
@@ -624,6 +662,8 @@ static void members_report(struct action *a, struct sample *now)
     now->since = is_applied ? now->commit : now->since;
     qsort(now->member, now->members, sizeof *now->member, by_name);
     for (size_t i = 0; i < now->members; i++) {
+        if (i && text_is(now->member[i], now->member[i - 1]))
+            continue;
         if (i)
             *end++ = *now->member[i] == *now->member[i - 1] ? ' ' : '|';
         text_copy(now->member[i] + 1, end, sizeof *now->member);
@@ -634,6 +674,32 @@ static void members_report(struct action *a, struct sample *now)
                       .kind = RAFT_FACT_CONFIGURATION, .index = now->since, .text = text, .deferred = is_applied});
     free(l->members);
     l->members = text;
+}
+
+/* A guessed list may hold addresses where the nodes have names. */
+static bool members_are_ids(const struct action *a, const struct sample *now)
+{
+    for (size_t i = 0; i < now->members; i++) {
+        const char *id = now->member[i] + 1;
+        for (size_t k = 0; !text_is(id, a->life->id) && k < a->nodes->lives; k++) {
+            if (text_is(a->nodes->life[k]->id, id))
+                return true;
+        }
+    }
+    return now->members == 1 && a->life->members;
+}
+
+/* A guessed file has many samples, and the members matter only for an election or a commit. */
+static bool members_sample(struct action *a, struct sample *now, bool is_needed)
+{
+    const bool is_guessed = a->file->is_guessed && a->hit->reader->read;
+    if (is_guessed && !is_needed)
+        return true;
+    if (!node_each(a, WORD_members, sample_fill, now))
+        return false;
+    if (now->members && (!is_guessed || members_are_ids(a, now)))
+        members_report(a, now);
+    return true;
 }
 
 static bool is_restarted(const struct action *a)
@@ -731,9 +797,9 @@ static bool changes_report(struct action *a, struct sample *now)
     role_report(a, now, has_new_term);
     if (!node_each(a, WORD_snapshot, action_report, NULL) || !node_each(a, WORD_log, log_sample, NULL))
         return false;
-    if (now->members)
-        members_report(a, now);
     const bool has_new_commit = now->commit != l->commit && now->commit <= INT64_MAX;
+    if (!members_sample(a, now, has_new_term || has_new_commit))
+        return false;
     if (has_new_commit && l->role == LEADER && block_find(&a->file->node, WORD_log) && !followers_sample(a))
         return false;
     if (has_new_commit)
@@ -744,18 +810,31 @@ static bool changes_report(struct action *a, struct sample *now)
     return true;
 }
 
+/* A node that was shut down may clear its fields. */
+static bool is_taken_apart(struct action *a, const struct sample *now)
+{
+    const struct life *l = a->life;
+    const struct statement *log = block_find(&a->file->node, WORD_log);
+    struct value list;
+    uint64_t count = 0;
+    if (!a->file->is_guessed || !l->is_stopped)
+        return false;
+    const bool has_lost_log = log && l->raw_log.length && expr_eval(log->value[0], a->hit->reader, &a->scope, &list) &&
+                              value_length(a->hit->reader, list, &count) && !count;
+    return has_lost_log || now->term < l->term || now->commit < l->commit;
+}
+
 bool action_sample(struct action *a)
 {
-    static const enum probe_word order[] = {WORD_gone,   WORD_stops, WORD_term,      WORD_highest_term,
-                                            WORD_vote,   WORD_role,  WORD_candidate, WORD_leader,
-                                            WORD_commit, WORD_since, WORD_members};
+    static const enum probe_word order[] = {WORD_gone, WORD_stops,     WORD_term,   WORD_highest_term, WORD_vote,
+                                            WORD_role, WORD_candidate, WORD_leader, WORD_commit,       WORD_since};
     struct sample now = {.commit = a->life->commit}; /* stays if the condition of `commit` is false */
     bool is_read = true;
     for (size_t i = 0; is_read && i < sizeof order / sizeof *order; i++)
         is_read = node_each(a, order[i], sample_fill, &now);
     if (is_read && (now.is_gone || now.stops) && a->hit->reader->read)
         action_stop(a);
-    a->life->is_gone = now.is_gone && a->hit->reader->read;
+    a->life->is_gone = a->hit->reader->read && (now.is_gone || (is_read && is_taken_apart(a, &now)));
     is_read = is_read && (a->life->is_gone || changes_report(a, &now));
     free(now.member);
     return is_read;

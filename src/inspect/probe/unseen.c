@@ -62,8 +62,21 @@ static struct life *life_beside(const struct action *a, const char *id)
     return NULL;
 }
 
+static bool reports_received_votes(const struct probe_file *f)
+{
+    for (const struct probe_block *b = f->place; b < f->place + f->places; b++) {
+        for (const struct statement *s = b->statement; s < b->statement + b->statements; s++) {
+            if (s->word == WORD_receive && s->message->type == RAFT_REQUEST_VOTE_RESULT)
+                return true;
+        }
+    }
+    return false;
+}
+
 static bool are_receivers_probed(const struct action *a, const struct life *l)
 {
+    if (!reports_received_votes(a->file))
+        return false;
     for (size_t i = 0; i < l->peers; i++) {
         if (!life_beside(a, l->peer[i]))
             return false;

@@ -24,6 +24,9 @@ struct raft_dialect {
     bool commits_configuration;
     /* The application can set quorum sizes other than a majority. */
     bool custom_quorums;
+    /* Messages are seen where a call begins and ends, not where the node acts on them. They are shown, but no rule uses
+     * them. */
+    bool unchecked_messages;
     /* A node without a vote acknowledges entries before it has synced them. */
     bool observers_skip_sync;
     /* Followers ask the leader for entries. The leader only answers, and sends no heartbeats. */

@@ -303,6 +303,19 @@ static int node_named(const struct raft_model *m, const struct raft_process *p)
     return -1;
 }
 
+/* A test may start a process for each life of a server, and each has another name. Probes say which node it is. */
+static int node_restarted(const struct raft_model *m, const struct raft_process *p, const struct raft_fact *fact)
+{
+    for (size_t i = m->processes; fact_is_probed(fact) && *fact->self && !*p->self && i-- > 0;) {
+        const struct raft_process *earlier = &m->process[i];
+        const struct raft_node *n = earlier->node < 0 ? NULL : &m->node[earlier->node];
+        const bool is_latest = n && n->process == earlier->number && earlier->named_group == p->named_group;
+        if (is_latest && !*earlier->self && earlier->end && earlier->end <= p->start && !strcmp(n->id, fact->self))
+            return earlier->node;
+    }
+    return -1;
+}
+
 static int node_find(struct raft_model *m, const struct raft_process *p, const char *protocol)
 {
     int node = node_named(m, p);
@@ -354,7 +367,9 @@ static struct raft_node *node_of(struct raft_model *m, const struct raft_fact *f
     if (!p)
         return NULL;
     bool first = p->node < 0;
-    if (first)
+    if (first && node_named(m, p) < 0)
+        p->node = node_restarted(m, p, fact);
+    if (p->node < 0)
         p->node = is_incident(fact) || is_clients(fact) ? node_named(m, p) : node_find(m, p, protocol_of(fact));
     if (p->node < 0)
         return NULL;
@@ -616,6 +631,8 @@ int raft_model_step(struct raft_model *m, const struct raft_fact *fact)
     if (!n)
         return -1;
     struct step s = {.model = m, .node = n, .cluster = &m->cluster[n->cluster], .fact = fact};
+    if (message && fact->message->type < RAFT_CLIENT_REQUEST && s.cluster->stated_dialect.unchecked_messages)
+        return (int)(n - m->node);
     rules_before(&s);
     if (fact->again)
         step_again(&s);

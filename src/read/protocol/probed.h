@@ -24,7 +24,10 @@
     FLAG(needs_truncate)                                                                                               \
     FLAG(commits_to_log_end)                                                                                           \
     FLAG(commits_configuration)                                                                                        \
-    FLAG(custom_quorums)
+    FLAG(custom_quorums)                                                                                               \
+    FLAG(unchecked_messages)
+#define PROBED_FLAG_NUMBER(name) PROBED_FLAG_##name,
+enum probed_flag { PROBED_DIALECT_FLAGS(PROBED_FLAG_NUMBER) };
 #define PROBED_DIALECT_STATED (1u << 31)
 
 /* The channel of a record. A fact's `position` is the version of its encoding. */

@@ -55,6 +55,7 @@ struct disk {
     uint64_t forgotten;        /* the term that it was in before, and did not know after its start; 0: none, or it did harm */
     uint64_t ended;            /* the last index of its log when it started, and the event that shows it */
     struct raft_witness ended_at;
+    uint64_t relied_on;        /* the last of its entries that was known to be committed then */
     uint64_t committed;        /* what it had committed when it started, and the event that shows it */
     struct raft_witness committed_at;
     struct place cut;          /* by a mark it says that its log ends before that; at.how is RAFT_HOW_NONE: it does not */

@@ -341,7 +341,7 @@ static void claim_check(struct step *s, struct votes *votes, const struct raft_w
     const struct raft_members *members = configuration(s);
     /* A probe file that reports messages reports all of them, so the node really had received none. */
     const bool is_probed = s->cluster->protocol && !strcmp(s->cluster->protocol, PROBED_PROTOCOL);
-    const bool has_messages = s->model->messages && is_probed;
+    const bool has_messages = s->model->messages && is_probed && !step_dialect(s)->unchecked_messages;
     struct election e = {s, each_at(&votes->voter, at->node), term, is_probed ? at->order : 0};
     if (!members || members->at.order > at->order || is_elected(&e, members))
         return;

@@ -286,7 +286,7 @@ void restart_votes(struct step *s, struct disk *d)
 {
     if (d->cut.at.how == RAFT_HOW_NONE || s->node->last >= stated_end(d))
         return;
-    if (fact_is_probed(s->fact) && s->node->last >= s->cluster->committed)
+    if (fact_is_probed(s->fact) && s->node->last >= d->relied_on)
         return; /* Probes see entries in memory, which the node may never have acknowledged. */
     const bool had_committed = s->node->last < d->committed;
     const uint64_t had = had_committed ? d->committed : d->ended;
@@ -382,6 +382,19 @@ static void ends_of_log(struct raft_node *n, struct disk *d)
     }
 }
 
+/* The last entry of the log that the cluster may rely on this node for. A leader may lose an entry that it has not
+ * committed, even if the next leader commits it. */
+static uint64_t last_relied_on(struct raft_node *n, const struct disk *old)
+{
+    for (uint64_t i = n->last; i > n->commit && i > n->base; i--) {
+        const struct raft_slot *slot = raft_node_slot(n, i);
+        if (slot && slot->variant->committed.how != RAFT_HOW_NONE && slot->variant->term != n->leading)
+            return i;
+    }
+    const uint64_t committed = n->commit < n->last ? n->commit : n->last;
+    return committed > old->relied_on ? committed : old->relied_on;
+}
+
 void restart_begins(struct raft_node *n, struct disk *d)
 {
     struct disk old = *d;
@@ -403,6 +416,7 @@ void restart_begins(struct raft_node *n, struct disk *d)
     const struct raft_slot *last = n->disk ? NULL : raft_node_slot(n, n->commit);
     const struct raft_slot *end = n->disk ? NULL : raft_node_slot(n, n->last);
     d->ended = n->last;
+    d->relied_on = last_relied_on(n, &old);
     if (end)
         d->ended_at = end->witness;
     if (last && last->committed.how != RAFT_HOW_NONE) {

@@ -204,6 +204,13 @@ static struct voter *voter_named(struct votes *votes, const struct step *s, cons
     return NULL;
 }
 
+/* A reply may be seen some time after the decision. A leader of this term or a later one may have changed the log since. */
+static bool may_be_seen_late(const struct step *s, uint64_t term)
+{
+    const struct raft_term *t = raft_cluster_term(s->cluster, term);
+    return step_dialect(s)->unchecked_messages && (s->node->term > term || (t && t->leaders));
+}
+
 /* False: nothing is known of the candidate's log. */
 static bool check_up_to_date(struct step *s, struct votes *votes, struct voter *v, uint64_t term, const char *candidate)
 {
@@ -217,7 +224,7 @@ static bool check_up_to_date(struct step *s, struct votes *votes, struct voter *
     else
         return false;
     if (!log_end(s->node, &own.last, &own.term) || !is_behind(its.last, its.term, own.last, own.term) ||
-        leads_already(s, candidate, term))
+        leads_already(s, candidate, term) || may_be_seen_late(s, term))
         return true;
     voted_behind(s, asked, term, candidate, &its);
     struct raft_break *b = asked ? NULL : break_open(s, RAFT_T04, RAFT_SPOILS_ELECTION, candidate);

@@ -1,0 +1,142 @@
+#include "guess/signature.h"
+
+#include <ctype.h>
+#include <regex.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "util/alloc.h"
+#include "util/text.h"
+
+#define BLANKS " \t\n"
+#define EMBEDDED_MOST 3
+
+/* The length up to the next comma or closing parenthesis of this level. */
+static size_t item_length(const char *text)
+{
+    size_t n = 0;
+    for (int depth = 0; text[n] && (depth || (text[n] != ',' && text[n] != ')')); n++)
+        depth += (strchr("([{", text[n]) != NULL) - (strchr(")]}", text[n]) != NULL);
+    return n;
+}
+
+/* Reads "a, b int, c *T" or "int, error" up to the closing parenthesis. Returns NULL if there are too many. */
+static const char *list_read(const char *at, struct parameter *out, size_t *count)
+{
+    bool is_bare[SIGNATURE_MOST], has_names = false;
+    for (*count = 0; *(at += strspn(at, BLANKS ",")) && *at != ')'; at += item_length(at)) {
+        if (*count == SIGNATURE_MOST)
+            return NULL;
+        size_t length = item_length(at);
+        while (strchr(BLANKS, at[length - 1]))
+            length--;
+        const size_t word = strcspn(at, BLANKS);
+        const size_t skipped = word < length ? word + strspn(at + word, BLANKS) : 0;
+        is_bare[*count] = !skipped;
+        has_names |= skipped != 0;
+        snprintf(out[(*count)++].text, sizeof out->text, "%.*s", (int)(length - skipped), at + skipped);
+    }
+    for (size_t i = *count; has_names && i-- > 1;) {
+        if (is_bare[i - 1])
+            out[i - 1] = out[i];
+    }
+    return at + (*at == ')');
+}
+
+static bool signature_read(struct program *p, const char *text, const char *package, struct method *m)
+{
+    const char *at = list_read(text + 1 + item_length(text + 1), m->argument, &m->arguments);
+    if (!at || !list_read(at + strspn(at, " ("), m->result, &m->results))
+        return false;
+    for (size_t i = 0; i < m->arguments; i++)
+        m->argument[i].type = type_of_go_name(&p->types, m->argument[i].text, package);
+    for (size_t i = 0; i < m->results; i++)
+        m->result[i].type = type_of_go_name(&p->types, m->result[i].text, package);
+    return true;
+}
+
+bool method_next(struct program *p, struct type *receiver, const char *only, uint64_t *i, struct method *out)
+{
+    char package[GO_NAME];
+    const char *dot = strchr(receiver->name, '.');
+    if (!dot || !type_go_package(&p->types, receiver->address, package))
+        return false;
+
+    char *prefix = xasprintf("%s.(*%s).", package, dot + 1);
+    struct pclntab_function f;
+    bool is_found = false;
+    while (!is_found && pclntab_function_at(&p->go->table, (*i)++, &f)) {
+        const char *name = pclntab_name(&p->go->table, &f);
+        if (!text_starts(name, prefix))
+            continue;
+        out->name = name + strlen(prefix);
+        const bool is_wanted = only ? text_is(out->name, only) : !strpbrk(out->name, ".-"); /* no closure */
+        char *text = is_wanted ? go_signature_of_source(p, &f) : NULL;
+        is_found = text && signature_read(p, text, package, out);
+        free(text);
+    }
+    free(prefix);
+    return is_found;
+}
+
+struct type *struct_of(struct type *t)
+{
+    t = type_ready(t);
+    t = t->kind == TYPE_POINTER ? type_ready(t->element) : t;
+    return t->kind == TYPE_STRUCT ? t : NULL;
+}
+
+bool name_matches(const char *name, const char *pattern)
+{
+    char simple[GO_NAME];
+    size_t length = 0;
+    for (; *name && length + 1 < sizeof simple; name++) {
+        if (*name != '_')
+            simple[length++] = (char)tolower((unsigned char)*name);
+    }
+    simple[length] = 0;
+
+    regex_t compiled;
+    if (regcomp(&compiled, pattern, REG_EXTENDED | REG_NOSUB))
+        return false;
+    const bool is_match = !regexec(&compiled, simple, 0, NULL, 0);
+    regfree(&compiled);
+    return is_match;
+}
+
+static const struct type_field *field_search(struct type *t, const char *pattern, bool (*fits)(struct type *t),
+                                             int depth)
+{
+    const struct type_field *found = NULL;
+    for (size_t i = 0; i < t->fields; i++) {
+        if (fits(type_ready(t->field[i].type)) && name_matches(t->field[i].name, pattern))
+            return &t->field[i];
+    }
+    for (size_t i = 0; i < t->fields && !found && depth < EMBEDDED_MOST; i++) {
+        struct type *inner = type_ready(t->field[i].type);
+        if (t->field[i].is_embedded && inner->kind == TYPE_STRUCT)
+            found = field_search(inner, pattern, fits, depth + 1);
+    }
+    return found;
+}
+
+const struct type_field *field_matching(struct type *t, const char *pattern, bool (*fits)(struct type *t))
+{
+    return field_search(t, pattern, fits, 0);
+}
+
+bool type_is_number(struct type *t)
+{
+    return t->kind == TYPE_INT || t->kind == TYPE_UINT;
+}
+
+bool type_is_flag(struct type *t)
+{
+    return t->kind == TYPE_BOOL;
+}
+
+bool type_is_string(struct type *t)
+{
+    return t->kind == TYPE_SEQUENCE && t->element == &type_byte;
+}
