@@ -44,8 +44,13 @@ char *guess_draft_write(const struct guess *g, const struct sampling *s);
 void guess_calls_find(struct guess *g, const struct probe_request *r);
 void guess_calls_fini(struct guess *g);
 
+/* log_lines.c */
+void guess_log_write(const struct guess *g, FILE *out);
+void guess_notes_write(const struct guess *g, FILE *out);
+
 /* file.c. `f` may be NULL. */
 void guess_field_write(const char *word, const struct layout_field *f, FILE *out);
-char *guess_file_write(const struct guess *g); /* to be freed */
+void guess_shift_write(int64_t shift, FILE *out); /* " + 1"; nothing for 0 */
+char *guess_file_write(const struct guess *g);    /* to be freed */
 
 #endif

@@ -15,7 +15,7 @@ void guess_field_write(const char *word, const struct layout_field *f, FILE *out
     line_write(word, f ? f->path : "", out);
 }
 
-static void shift_write(int64_t shift, FILE *out)
+void guess_shift_write(int64_t shift, FILE *out)
 {
     if (shift)
         fprintf(out, " %c %" PRId64, shift < 0 ? '-' : '+', shift < 0 ? -shift : shift);
@@ -43,51 +43,6 @@ static void vote_write(const struct guess *g, FILE *out)
     fputc('\n', out);
 }
 
-static void snapshot_write(const struct guess *g, const char *log, FILE *out)
-{
-    const struct learned *l = &g->learned;
-    if (l->base && (l->base_term || l->has_dummy)) {
-        fprintf(out, "    snapshot   %s", l->base->path);
-        shift_write(l->first_shift - !l->has_dummy, out);
-    } else if (l->index && l->has_dummy) {
-        fprintf(out, "    snapshot   %s[0].%s", log, l->index);
-        shift_write(l->index_shift, out);
-    } else {
-        return;
-    }
-    if (l->base_term)
-        fprintf(out, ", %s\n", l->base_term->path);
-    else
-        fprintf(out, ", %s[0].%s  if len(%s) > 0\n", log, g->entry_term, log);
-}
-
-static void log_write(const struct guess *g, FILE *out)
-{
-    const struct learned *l = &g->learned;
-    const struct layout_field *log = layout_find(&g->layout, MEANS_LOG);
-    if (!l->has_log) {
-        fprintf(out, "    # %s, so entries are not checked. Add `log` and `entry`.\n",
-                log ? "The indices of the log could not be followed" : "No list of entries was found");
-        return;
-    }
-    snapshot_write(g, log->path, out);
-    fprintf(out, "    # The list, and the index of its element 0. Raft counts from 1.\n    log        %s, ", log->path);
-    if (l->base) {
-        fputs(l->base->path, out);
-        shift_write(l->first_shift, out);
-        if (l->slip)
-            fprintf(out, " %c (%s == %" PRId64 ")", l->slip > 0 ? '-' : '+', l->base->path, l->first_base);
-    } else if (l->index) {
-        fprintf(out, "%s[-1].%s - len(%s)", log->path, l->index, log->path);
-        shift_write(l->index_shift + 1, out);
-        fprintf(out, "  if len(%s) > 0", log->path);
-    } else {
-        fprintf(out, "%" PRId64, l->first_shift);
-    }
-    fprintf(out, "\n    entry      i, e.%s, %s%s\n", g->entry_term, *g->entry_content ? "e." : "\"\"",
-            g->entry_content);
-}
-
 static void commit_write(const struct guess *g, FILE *out)
 {
     const struct learned *l = &g->learned;
@@ -105,7 +60,7 @@ static void commit_write(const struct guess *g, FILE *out)
         fprintf(out, " + %s", l->base->path);
     else if (l->is_commit_relative)
         fprintf(out, " + %s[-1].%s - len(%s)", log->path, l->index, log->path);
-    shift_write(l->commit_shift + l->relative_shift, out);
+    guess_shift_write(l->commit_shift + l->relative_shift, out);
     if (l->is_commit_relative && !l->base)
         fprintf(out, "  if len(%s) > 0", log->path);
     fputc('\n', out);
@@ -135,8 +90,7 @@ char *guess_file_write(const struct guess *g)
             "# Then delete the next line: until then DRD reports nothing as certain.\n"
             "guessed\npackage %s\n",
             g->package);
-    if (l->doubts_commit || (!l->has_log && layout_find(&g->layout, MEANS_LOG)))
-        fprintf(out, "note %s: the guess is unsure how they are numbered\n", l->has_log ? "commits" : "entries");
+    guess_notes_write(g, out);
     if (g->calls.has_messages)
         fputs("dialect serial_votes, acknowledges_commit, commits_to_log_end, unchecked_messages\n", out);
     fprintf(out, "\nnode n *%s\n", g->type);
@@ -154,7 +108,7 @@ char *guess_file_write(const struct guess *g)
         fputs("    # No leader was seen, so roles are not checked. Add `role`, `candidate` and `leader`.\n", out);
     line_write("candidate", l->candidate, out);
     line_write("leader", l->leader, out);
-    log_write(g, out);
+    guess_log_write(g, out);
     commit_write(g, out);
     fputs(g->calls.node_lines ? g->calls.node_lines : "", out);
     guess_places_write(g, &g->sampling, out);

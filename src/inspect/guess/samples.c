@@ -69,7 +69,7 @@ static int64_t column_read(struct samples *s, const struct expr *x, struct actio
     struct value v;
     uint64_t number;
     bool is_signed;
-    if (!x || !expr_eval(x, r, &a->scope, &v))
+    if (!x || !expr_eval(x, r, &a->scope, &v) || !value_followed(r, v, &v))
         return MISSING;
     if (!value_is_text(v) && value_integer(r, v, &number, &is_signed))
         return (int64_t)number;

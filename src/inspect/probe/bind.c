@@ -73,6 +73,7 @@ enum probe_check probe_word_check(enum probe_word word)
     case WORD_send:
     case WORD_receive: return CHECK_MESSAGES;
     case WORD_log:
+    case WORD_last:
     case WORD_append:
     case WORD_holds:
     case WORD_truncate:

@@ -196,6 +196,17 @@ static bool text_take(char **text, const char *at, const char *heading, struct d
     return true;
 }
 
+static bool note_add(struct probe_file *f, const char *at, struct drd_error *e)
+{
+    char *earlier = f->note, *line = NULL;
+    if (!text_take(&line, at, "note", e))
+        return false;
+    f->note = xasprintf("%s%s%s", earlier ? earlier : "", earlier ? "\n" : "", line);
+    free(earlier);
+    free(line);
+    return true;
+}
+
 static bool heading_parse(struct probe_file *f, const char *at, unsigned line, struct probe_block **block,
                           struct drd_error *e)
 {
@@ -204,8 +215,10 @@ static bool heading_parse(struct probe_file *f, const char *at, unsigned line, s
     const bool is_optional = expr_word(&at, "optional");
     const int heading = choice_take(&at, headings, COUNT(headings), "heading", e);
     *block = NULL;
-    if (heading == VERSIONS || heading == NOTE)
-        return text_take(heading == NOTE ? &f->note : &f->versions, at, headings[heading], e);
+    if (heading == VERSIONS)
+        return text_take(&f->versions, at, headings[heading], e);
+    if (heading == NOTE)
+        return note_add(f, at, e);
     if (heading == DIALECT)
         return dialect_parse(f, at, e);
     if (heading == GUESSED) {

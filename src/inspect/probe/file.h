@@ -22,10 +22,11 @@
     WORD(candidate, 1, 4, true, false)                                                                                 \
     WORD(leader, 1, 4, true, false)                                                                                    \
     WORD(commit, 1, 1, true, false)                                                                                    \
-    WORD(snapshot, 2, 2, true, true)                                                                                   \
+    WORD(snapshot, 1, 2, true, true)                                                                                   \
     WORD(members, 1, 3, true, false)                                                                                   \
     WORD(since, 1, 1, true, false)                                                                                     \
     WORD(log, 2, 2, true, false)                                                                                       \
+    WORD(last, 2, 2, true, false)                                                                                      \
     WORD(entry, 2, 4, true, false)                                                                                     \
     WORD(gone, 0, 0, true, true)                                                                                       \
     WORD(stops, 0, 0, true, true)                                                                                      \
@@ -120,7 +121,7 @@ struct probe_file {
     bool is_guessed;
     bool is_shipped;  /* It is parsed once, and probe_file_free leaves it alone. */
     char *versions;   /* for which it was written. NULL: it is for one program, so every line must fit */
-    char *note;       /* for NOT SEEN; may be NULL */
+    char *note;       /* the lines for NOT SEEN; may be NULL */
     unsigned dialect; /* PROBED_DIALECT_STATED and the flags of its `dialect` line; 0: it has none */
     struct state_section *state;
     size_t states;

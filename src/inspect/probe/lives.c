@@ -118,7 +118,8 @@ static bool is_same_node(const struct life *l, const struct life *earlier)
 bool life_identify(struct action *a)
 {
     struct nodes *n = a->nodes;
-    if (!names_read(a) || !batch_find(a) || !node_each(a, WORD_owns, birth_fill, NULL))
+    if (!names_read(a) || !batch_find(a) || !node_each(a, WORD_owns, birth_fill, NULL) ||
+        !node_each(a, WORD_lock, birth_fill, NULL))
         return false;
     for (size_t i = 0; a->hit->reader->read && i < n->lives; i++) {
         struct life *l = n->life[i];

@@ -13,7 +13,7 @@
 
 void nodes_note(struct nodes *n, const char *format, ...)
 {
-    char line[480];
+    char line[800];
     va_list arguments;
     va_start(arguments, format);
     vsnprintf(line, sizeof line - 1, format, arguments);
@@ -252,9 +252,9 @@ bool place_execute(struct action *a, const struct bound_place *p)
     if (a->life && a->life->creator) {
         if (is_being_set_up(a))
             return true;
-        a->life->creator = 0;
         if (!life_identify(a))
             return false;
+        a->life->creator = 0;
     }
     if (p->kind == PLACE_UNLOCK && a->life && (is_dry || a->mode != PROBE_DECISIONS) && !action_sample(a))
         return false;
@@ -335,6 +335,9 @@ static bool place_hit(struct action *a, const struct bound_place *p, struct drd_
     struct drd_error why = {0};
     size_t from_fact = a->nodes->facts;
     if (!place_execute(a, p)) {
+        /* A guess follows pointers that a node may set late, and interfaces that another test fills differently. */
+        if (a->file->is_guessed && a->hit->reader->problem == PROBLEM_NIL)
+            return true;
         action_failed(a, p->block->line,
                       p->is_inlined ? "could not be read in the inlined function" : "could not be read", &why);
     } else if (has_twin(a, p)) {
@@ -345,7 +348,7 @@ static bool place_hit(struct action *a, const struct bound_place *p, struct drd_
     } else {
         return true;
     }
-    if (!a->file->versions)
+    if (!a->file->versions && !(a->file->is_guessed && a->hit->reader->problem == PROBLEM_FIELD))
         return error_set(e, why.exit_code, "%s", why.message);
     action_abandon(a, from_fact, why.message);
     return true;

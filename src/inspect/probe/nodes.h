@@ -41,7 +41,8 @@ struct life {
     struct buffer raw_log; /* the bytes of `log` at the last sample */
     uint64_t raw_first;
     bool has_log_sample;
-    size_t campaign; /* the number of the fact from which it has only stood for elections; 0: it has done more */
+    uint64_t log_end; /* the index of `last` */
+    size_t campaign;  /* the number of the fact from which it has only stood for elections; 0: it has done more */
 
     /* For clusters.c. Moments are numbers of facts. */
     uint64_t first_term, born, first_vote, last;

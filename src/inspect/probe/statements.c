@@ -5,7 +5,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "probe/nodes.h"
+#include "probe/log_end.h"
 #include "probe/probe.h"
 #include "protocol/adapter.h"
 #include "protocol/client.h"
@@ -294,6 +294,15 @@ static void snapshot_report(struct action *a, uint64_t index, uint64_t term)
                                  .entry = {.index = index, .term = term, .type = '?'}});
 }
 
+/* A struct in an interface arrives as a map if it was sent as JSON, and would differ from the leader's. */
+static bool is_decoded_json(struct action *a, const struct expr *x)
+{
+    struct value v;
+    if (!expr_eval(x, a->hit->reader, &a->scope, &v) || !v.type || v.type->kind != TYPE_INTERFACE)
+        return false;
+    return value_deref(a->hit->reader, v, &v) && v.type && text_is(v.type->name, "map[string]interface {}");
+}
+
 static bool entry_fill(struct action *a, const struct statement *s, void *context)
 {
     struct raft_entry *e = context;
@@ -303,7 +312,7 @@ static bool entry_fill(struct action *a, const struct statement *s, void *contex
     *e = (struct raft_entry){.type = '?'};
     if (!index_read(a, s->value[0], &e->index) || !index_read(a, s->value[1], &e->term))
         return false;
-    if (!s->value[2]) /* A witness keeps only the index and the term. */
+    if (!s->value[2] || is_decoded_json(a, s->value[2])) /* A witness keeps only the index and the term. */
         return true;
     if (!content_read(a, s->value[2], &text, &length) || !number(a, s->value[3], &is_membership))
         return false;
@@ -341,6 +350,11 @@ static void append_report(struct action *a, const struct raft_entry *e)
     report(a, (struct raft_fact){.kind = RAFT_FACT_APPEND, .index = e->index, .term = e->term, .entry = *e});
 }
 
+void action_holds(struct action *a, uint64_t index, uint64_t term)
+{
+    append_report(a, &(struct raft_entry){index, term, .type = '?'});
+}
+
 /* Entries of which only the term is known. */
 static bool holds_report(struct action *a, const struct statement *s)
 {
@@ -348,7 +362,7 @@ static bool holds_report(struct action *a, const struct statement *s)
     if (!index_read(a, s->value[0], &first) || !index_read(a, s->value[1], &last) || !index_read(a, s->value[2], &term))
         return false;
     for (uint64_t index = MAX(first, last > LIST_MOST ? last - LIST_MOST : 1); index <= last; index++)
-        append_report(a, &(struct raft_entry){index, term, .type = '?'});
+        action_holds(a, index, term);
     return true;
 }
 
@@ -532,8 +546,8 @@ bool action_report(struct action *a, const struct statement *s, void *context)
         vote_report(a, candidate, second);
     if (s->word == WORD_truncate)
         truncate_report(a, first);
-    if (s->word == WORD_snapshot)
-        snapshot_report(a, first, second);
+    if (s->word == WORD_snapshot && first > a->life->snapshot)
+        snapshot_report(a, first, s->value[1] ? second : log_committed_term(a, first));
     if (s->word == WORD_apply) {
         report(a, (struct raft_fact){.kind = RAFT_FACT_APPLY,
                                      .index = first,
@@ -547,7 +561,7 @@ bool action_report(struct action *a, const struct statement *s, void *context)
 /* ---- samples ---- */
 
 struct sample {
-    uint64_t term, commit, since, vote_term;
+    uint64_t term, commit, since, vote_term, last, last_term;
     char vote[RAFT_NODE_NAME], role_text[RAFT_NODE_NAME];
     int role;
     struct value role_value;
@@ -574,6 +588,18 @@ static bool role_matches(struct action *a, const struct sample *now, const struc
     return true;
 }
 
+/* The highest index counts. */
+static bool last_fill(struct action *a, const struct statement *s, struct sample *now)
+{
+    uint64_t index;
+    if (!index_read(a, s->value[0], &index))
+        return false;
+    if (index < now->last)
+        return true;
+    now->last = index;
+    return index_read(a, s->value[1], &now->last_term);
+}
+
 static bool sample_fill(struct action *a, const struct statement *s, void *context)
 {
     struct sample *now = context;
@@ -585,6 +611,7 @@ static bool sample_fill(struct action *a, const struct statement *s, void *conte
     case WORD_term:
     case WORD_highest_term: return index_read(a, s->value[0], &now->term);
     case WORD_commit: return number(a, s->value[0], &now->commit);
+    case WORD_last: return last_fill(a, s, now);
     case WORD_since: return index_read(a, s->value[0], &now->since);
     case WORD_vote: return action_name(a, s->value[0], now->vote) && index_read(a, s->value[1], &now->vote_term);
     case WORD_role:
@@ -712,6 +739,14 @@ static bool is_restarted(const struct action *a)
     return false;
 }
 
+void action_log_ends(struct action *a, uint64_t last)
+{
+    if (!a->life->has_log_sample && is_restarted(a))
+        report(a, (struct raft_fact){.kind = RAFT_FACT_TRUNCATE, .index = last});
+    a->life->has_log_sample = true;
+    truncate_report(a, last);
+}
+
 /* Reads the list in one piece, and looks only at the elements from the first one whose bytes differ. */
 static bool log_sample(struct action *a, const struct statement *s, void *context)
 {
@@ -797,10 +832,14 @@ static bool changes_report(struct action *a, struct sample *now)
     role_report(a, now, has_new_term);
     if (!node_each(a, WORD_snapshot, action_report, NULL) || !node_each(a, WORD_log, log_sample, NULL))
         return false;
+    const bool has_last = block_find(&a->file->node, WORD_last) && a->hit->reader->read;
+    if (has_last && (!log_end_report(a, now->last, now->last_term) || now->commit > now->last))
+        now->commit = l->commit; /* It would commit entries that the log may no longer have. */
     const bool has_new_commit = now->commit != l->commit && now->commit <= INT64_MAX;
     if (!members_sample(a, now, has_new_term || has_new_commit))
         return false;
-    if (has_new_commit && l->role == LEADER && block_find(&a->file->node, WORD_log) && !followers_sample(a))
+    if (has_new_commit && l->role == LEADER && (has_last || block_find(&a->file->node, WORD_log)) &&
+        !followers_sample(a))
         return false;
     if (has_new_commit)
         report(a, (struct raft_fact){.kind = RAFT_FACT_COMMIT, .index = now->commit});
@@ -826,8 +865,9 @@ static bool is_taken_apart(struct action *a, const struct sample *now)
 
 bool action_sample(struct action *a)
 {
-    static const enum probe_word order[] = {WORD_gone, WORD_stops,     WORD_term,   WORD_highest_term, WORD_vote,
-                                            WORD_role, WORD_candidate, WORD_leader, WORD_commit,       WORD_since};
+    static const enum probe_word order[] = {WORD_gone,   WORD_stops, WORD_term,      WORD_highest_term,
+                                            WORD_vote,   WORD_role,  WORD_candidate, WORD_leader,
+                                            WORD_commit, WORD_since, WORD_last};
     struct sample now = {.commit = a->life->commit}; /* stays if the condition of `commit` is false */
     bool is_read = true;
     for (size_t i = 0; is_read && i < sizeof order / sizeof *order; i++)
