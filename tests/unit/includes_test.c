@@ -64,16 +64,16 @@ static const struct arrow {
      "guess states source probe waits autopsy diff history raft protocol flow incident failure replay simulate "
      "program store trace"},
     {"diff", "raft protocol flow store trace"},
-    {"triage", "autopsy explain incident failure diff history raft protocol flow store trace"},
+    {"triage", "guess autopsy explain incident failure diff history raft protocol flow store trace"},
     {"report", "source autopsy explain incident failure diff history raft protocol flow store trace"},
-    {"explore",
-     "diff triage simulate tracer replay program explain incident failure history raft protocol flow store trace"},
+    {"explore", "guess diff triage simulate tracer replay program explain incident failure history raft protocol flow "
+                "store trace"},
     {"prove", "explore triage simulate explain incident failure history raft protocol flow store trace"},
     {"diagnose", "source runner explore triage simulate tracer replay program explain incident failure history raft "
                  "protocol flow store trace"},
     {"verify", "diagnose explore triage simulate replay program explain failure runner protocol store trace"},
     {"export", "explain incident failure history raft protocol flow store trace"},
-    {"catch", "explore triage explain runner record program store trace"},
+    {"catch", "guess explore triage explain runner record program store trace"},
     {"jvm", ""},
     {"jvm/agent", "jvm"},
     {"cli", "*"},

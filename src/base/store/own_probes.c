@@ -23,22 +23,39 @@ bool own_probes_choose(const char *path, struct drd_error *e)
     return chosen.text != NULL;
 }
 
-/* The search ends at the root of a repository. */
-static char *project_text(void)
+static bool has_file(const char *directory, const char *name)
 {
-    char directory[PATH_MAX], path[PATH_MAX + sizeof OWN_PROBES_NAME];
+    char *path = xasprintf("%s/%s", directory, name);
+    const bool has = !access(path, R_OK);
+    free(path);
+    return has;
+}
+
+/* The search ends at the root of a repository. */
+static void project_find(struct own_probes *out)
+{
+    char directory[PATH_MAX];
+    char up[sizeof out->far_path - sizeof OWN_PROBES_NAME] = "";
+    bool has_left_module = false;
+    *out = (struct own_probes){.name = OWN_PROBES_NAME};
     if (!getcwd(directory, sizeof directory))
-        return NULL;
+        return;
     for (char *slash = directory + strlen(directory); slash; slash = strrchr(directory, '/')) {
         *slash = 0;
-        snprintf(path, sizeof path, "%s/" OWN_PROBES_NAME, directory);
-        if (!access(path, R_OK))
-            return textfile_read(path, DRD_EXIT_USAGE, NULL);
-        snprintf(path, sizeof path, "%s/.git", directory);
-        if (!access(path, F_OK))
-            break;
+        const bool is_root = has_file(directory, ".git");
+        if (has_file(directory, OWN_PROBES_NAME)) {
+            char *path = xasprintf("%s/" OWN_PROBES_NAME, directory);
+            out->text = textfile_read(path, DRD_EXIT_USAGE, NULL);
+            free(path);
+            if (has_left_module && !is_root)
+                snprintf(out->far_path, sizeof out->far_path, "%s" OWN_PROBES_NAME, up);
+            return;
+        }
+        if (is_root)
+            return;
+        has_left_module |= has_file(directory, "go.mod") || has_file(directory, "Cargo.toml");
+        snprintf(up + strlen(up), sizeof up - strlen(up), "../");
     }
-    return NULL;
 }
 
 /* Runs of earlier releases have the name only in the label of their facts. */
@@ -59,13 +76,20 @@ static void run_or_project_find(struct store *s, struct own_probes *out)
     if (s)
         stored_read(s, out);
     const bool yields = !out->text || text_is(out->name, OWN_PROBES_NAME) || strstr(out->name, OWN_PROBES_GUESS);
-    char *text = yields ? project_text() : NULL;
-    if (!text || !*text) {
-        free(text);
+    struct own_probes project = {0};
+    if (yields)
+        project_find(&project);
+    if (!project.text || !project.text[strspn(project.text, " \t\n")]) {
+        out->is_empty = project.text && (!out->text || strstr(out->name, OWN_PROBES_GUESS));
+        if (out->is_empty) {
+            free(out->text);
+            out->text = NULL;
+        }
+        free(project.text);
         return;
     }
     free(out->text);
-    *out = (struct own_probes){OWN_PROBES_NAME, text};
+    *out = project;
 }
 
 void own_probes_inherit(struct store *s)

@@ -11,7 +11,10 @@
 
 struct own_probes {
     char name[120];
-    char *text; /* to be freed; NULL: there is no file */
+    char *text;         /* to be freed; NULL: there is no file */
+    bool is_empty;      /* The project has an empty file, so it wants no guess. */
+    char far_path[120]; /* "../drd.probes" if the file lies above the module's root, and not in a repository's; else ""
+                         */
 };
 
 /* This process then uses the file for all runs that it makes or judges. */

@@ -42,6 +42,15 @@ bool probe_text_check(const char *name, const char *text, struct drd_error *e)
     return is_parsed;
 }
 
+void probe_text_node_type(const char *text, char *out, size_t size)
+{
+    struct probe_file *f = probe_file_parse(OWN_PROBES_NAME, text, NULL);
+    const char *type = f && f->node_type ? f->node_type + strspn(f->node_type, "*&") : "the nodes";
+    const bool is_go = f && f->node_type && f->packages && !strstr(f->package[0], "::");
+    snprintf(out, size, "%s%s%s", is_go ? text_base_name(f->package[0]) : "", is_go ? "." : "", type);
+    probe_file_free(f);
+}
+
 void probe_files_free(struct probe_file *file[FILES_MOST])
 {
     for (size_t i = 0; i < FILES_MOST; i++)

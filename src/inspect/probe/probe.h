@@ -33,6 +33,8 @@ enum probe_need {
 bool probe_has_file(const struct probe_request *r, enum probe_need need, char name[RAFT_NODE_NAME]);
 /* Whether the text is a probe file. */
 bool probe_text_check(const char *name, const char *text, struct drd_error *e);
+/* The type of the nodes in that file, for a message: "raft.Raft". */
+void probe_text_node_type(const char *text, char *out, size_t size);
 /* Replays, and replaces the run's probed facts. If anything cannot be read, nothing is stored: half of the facts would
  * accuse innocent nodes. */
 bool probe_apply(const struct probe_request *r, struct probe_summary *summary, struct drd_error *e);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "explain/explain.h"
+#include "explain/fold.h"
 #include "protocol/probed.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -74,11 +75,40 @@ static bool has_probed_cluster(const struct raft_model *m)
     return false;
 }
 
+/* Messages that an adapter reads carry the entries. */
+static unsigned parts_seen(const struct verdict *v)
+{
+    const struct raft_model *m = v->model;
+    const bool has_logs = v->evidence.entries || (m->messages && !has_probed_cluster(m));
+    unsigned parts = (has_logs ? PART_LOGS : 0) | (m->committed ? PART_COMMITS : 0);
+    for (size_t i = 0; i < m->clusters; i++) {
+        const struct raft_cluster *c = &m->cluster[i];
+        parts |= cluster_members(v, i) ? PART_NODES : 0;
+        for (const struct raft_term *t = c->term; t < c->term + c->terms; t++)
+            parts |= (t->leaders ? PART_LEADERS : 0) | (t->votes ? PART_VOTES : 0);
+    }
+    return parts;
+}
+
+#define PARTS_COMPARED (PART_LEADERS | PART_VOTES | PART_LOGS)
+
+/* A probe file may lack a line, or the line may name the wrong field. */
+static unsigned parts_unread(const struct verdict *v)
+{
+    return has_probed_cluster(v->model) ? PARTS_COMPARED & ~v->raft_seen.parts : 0;
+}
+
 void verdict_evidence(struct verdict *v, const struct evidence *evidence)
 {
+    char words[TEXT_MAX * 2];
     v->evidence = *evidence;
+    v->raft_seen.parts = parts_seen(v);
     if (v->finding || !v->model->nodes)
         return;
+
+    if (parts_unread(v))
+        verdict_gap_add(v, false, "no %s were seen, so the rules about them were not checked",
+                        raft_parts_words(parts_unread(v), "or", words, sizeof words));
 
     const size_t first = v->gaps;
     if (!evidence->applies)
@@ -163,7 +193,9 @@ static void print_part(uint64_t count, const char *noun, const char *rest, FILE 
 static void print_compared(const struct verdict *v, FILE *out)
 {
     char compared[TEXT_MAX];
-    fputs("Compared: leaders, votes and logs; ", out);
+    char parts[TEXT_MAX * 2];
+    raft_parts_words(PARTS_COMPARED & ~parts_unread(v), "and", parts, sizeof parts);
+    fprintf(out, "Compared: %s%s", parts, *parts ? "; " : "");
     print_count(v->model->committed, "commit", out);
     if (v->model->compared)
         fprintf(out, " (%s against another node's)", text_count(v->model->compared, compared, sizeof compared));
@@ -219,6 +251,17 @@ void verdict_checked_print(const struct verdict *v, const struct verdict_style *
     free(order);
 }
 
+void verdict_guess_print(const struct raft_seen *seen, size_t width, FILE *out)
+{
+    if (!*seen->guessed)
+        return;
+    char *text = xasprintf("DRD guessed the fields of %s. `drd probe --guess > drd.probes` keeps the guess for you to "
+                           "correct, and an empty file switches it off.",
+                           seen->guessed);
+    fold_sentence(text, width, out);
+    free(text);
+}
+
 /* ---- JSON ---- */
 
 static void json_cluster(const struct verdict *v, size_t cluster, struct json_writer *j)
@@ -263,6 +306,8 @@ void verdict_checked_json(const struct verdict *v, struct json_writer *j)
     jw_put_uint(j, "unknown_keys", v->history.unknown_keys);
     jw_put_uint(j, "disk_records", v->evidence.writes);
     jw_end(j);
+    if (*v->raft_seen.guessed)
+        jw_put_string(j, "guessed", v->raft_seen.guessed);
 
     size_t count;
     size_t *order = clusters_sorted(v, &count);

@@ -158,7 +158,7 @@ static bool read_all(struct conclusion *c, const struct conclusion_run *run, uns
         return autopsy_judge(c, run, e);
     if (!key_difference_find(&v->key_difference, run->store, c->model, e))
         return false;
-    probing_doubt(c, run->store);
+    probing_note(c, run->store);
     conclusion_judge(c, run);
     return !(wanted & CONCLUSION_INPUTS) || inputs_add(&v->cause, run->store, run->process, run->processes, e);
 }
@@ -205,8 +205,9 @@ static bool moment_extend(const struct conclusion *c, const struct conclusion_ru
 /* The file is not held during a replay, which stores its results in it. */
 static bool read_probed(struct conclusion *c, const struct conclusion_run *run, unsigned wanted, struct drd_error *e)
 {
+    struct guessing guessing = {0};
     while (read_held(c, run, wanted, e)) {
-        const bool has_facts = probing_extend(c, run, wanted);
+        const bool has_facts = probing_extend(c, run, wanted, &guessing);
         if (!moment_extend(c, run, wanted) && !has_facts)
             return true;
         conclusion_fini(c);

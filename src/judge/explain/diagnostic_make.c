@@ -91,11 +91,20 @@ static void missing_describe(struct diagnostic *d, const struct verdict *v)
     }
 }
 
+static void guess_describe(struct diagnostic *d, const struct verdict *v, const char *name)
+{
+    char run[PATH_MAX];
+    diagnostic_note(d, NOTE_DETAIL, "DRD guessed the fields of %s (see drd probe --guess %s)", v->raft_seen.guessed,
+                    text_shell_word(name, run, sizeof run));
+}
+
 bool diagnostic_make(struct diagnostic *d, const struct verdict *v, const char *run, bool replays)
 {
     memset(d, 0, sizeof *d);
     if (v->autopsy)
         return false;
+    if (*v->raft_seen.guessed && (v->finding || v->cause.rule_break))
+        guess_describe(d, v, run);
     missing_describe(d, v);
     if (!cause_describe(d, v) && !v->account->failed)
         return false;

@@ -1,5 +1,34 @@
 #include "explain/evidence.h"
 
+#include <stdio.h>
+#include <string.h>
+
+#include "util/text.h"
+
+void raft_seen_add(struct raft_seen *all, const struct raft_seen *more)
+{
+    all->parts |= more->parts;
+    if (!*all->guessed)
+        text_copy(more->guessed, all->guessed, sizeof all->guessed);
+    if (!*all->problem)
+        text_copy(more->problem, all->problem, sizeof all->problem);
+}
+
+const char *raft_parts_words(unsigned parts, const char *last, char *out, size_t size)
+{
+    static const char *const words[] = {"nodes", "leaders", "votes", "logs", "commits"};
+    *out = 0;
+    for (unsigned rest = parts; rest; rest &= rest - 1) {
+        const bool is_last = !(rest & (rest - 1));
+        const size_t used = strlen(out);
+        if (used && is_last)
+            snprintf(out + used, size - used, " %s %s", last, words[__builtin_ctz(rest)]);
+        else
+            snprintf(out + used, size - used, "%s%s", used ? ", " : "", words[__builtin_ctz(rest)]);
+    }
+    return out;
+}
+
 static void evidence_reset(void *context, struct raft_model *model)
 {
     (void)model;
@@ -13,6 +42,7 @@ static void evidence_see(void *context, const struct raft_observation *seen)
     if (seen->node < 0 || fact->again)
         return;
 
+    evidence->entries += fact->kind == RAFT_FACT_APPEND;
     if (fact->kind == RAFT_FACT_APPLY) {
         evidence->applies++;
         evidence->states += fact->entry.digest != 0;

@@ -5,11 +5,33 @@
 #include "raft/read.h"
 
 struct evidence {
+    uint64_t entries;   /* times a node showed an entry of its log */
     uint64_t applies;   /* times a node showed that it applied an index */
     uint64_t states;    /* those with a digest of the state machine */
     uint64_t responses; /* to clients */
     uint64_t writes;    /* of terms, votes and entries to files */
 };
+
+/* The parts of Raft that a run shows. The rules about a missing part are not checked. */
+enum raft_part {
+    PART_NODES = 1 << 0,
+    PART_LEADERS = 1 << 1,
+    PART_VOTES = 1 << 2,
+    PART_LOGS = 1 << 3,
+    PART_COMMITS = 1 << 4,
+    PARTS_ALL = (1 << 5) - 1,
+};
+
+/* Plain data, which workers pass on. */
+struct raft_seen {
+    unsigned parts;    /* enum raft_part */
+    char guessed[96];  /* the type whose fields were guessed, "raft.Raft"; "": there was no guess */
+    char problem[280]; /* why a Raft that the program seems to have was not read; may be "" */
+};
+
+void raft_seen_add(struct raft_seen *all, const struct raft_seen *more);
+/* "leaders, votes and logs". `last` is the word before the last part. */
+const char *raft_parts_words(unsigned parts, const char *last, char *out, size_t size);
 
 struct raft_observer evidence_observer(struct evidence *evidence);
 

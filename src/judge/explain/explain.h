@@ -74,6 +74,7 @@ struct verdict {
     struct verdict_gap gap[VERDICT_GAPS];
     size_t gaps;
     struct evidence evidence;
+    struct raft_seen raft_seen;
     struct history_counts history;        /* what the check of the client histories covered */
     struct key_difference key_difference; /* if databases differ */
     struct missing_list missing; /* what the run lacks; owned */
@@ -144,7 +145,7 @@ void verdict_print(const struct verdict *v, const char *run, const struct verdic
 /* For programs, docs/schemas/explain.schema.json. `d` may be NULL. */
 void verdict_json(const struct verdict *v, const struct diagnostic *d, const char *run, struct json_writer *j);
 
-/* Why a violation is not certain, as a condition: "the guessed probe file is right". NULL: it is certain. */
+/* Why a violation is not certain, as a condition: "all these nodes are one cluster". NULL: it is certain. */
 const char *verdict_doubt(const struct verdict *v);
 const char *verdict_summary(const struct verdict *v); /* the VERDICT line of a run without a finding */
 
@@ -173,6 +174,8 @@ void verdict_source_print(const struct verdict *v, const struct verdict_style *s
 void verdict_chain_print(const struct verdict *v, const struct verdict_style *style, FILE *out);
 void verdict_breaks_print(const struct verdict *v, const struct verdict_style *style, FILE *out);
 void verdict_checked_print(const struct verdict *v, const struct verdict_style *style, FILE *out);
+/* If there was a guess, says so, and how to keep, correct or ignore it. */
+void verdict_guess_print(const struct raft_seen *seen, size_t width, FILE *out);
 void verdict_checked_json(const struct verdict *v, struct json_writer *j); /* the keys "checked" and "clusters" */
 /* The earliest event of a finding. NULL if it has none. */
 const struct raft_witness *verdict_first(const struct raft_finding *f);

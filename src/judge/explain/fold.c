@@ -2,9 +2,11 @@
 #include "explain/fold.h"
 
 #include <ctype.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "explain/explain.h"
+#include "util/alloc.h"
 #include "util/term.h"
 #include "util/text.h"
 
@@ -113,6 +115,18 @@ size_t fold_row(const char *text, size_t columns)
         length += strlen(character);
     }
     return length;
+}
+
+void fold_sentence(const char *text, size_t width, FILE *out)
+{
+    do {
+        char *row = xstrndup(text, width ? fold_row(text, width) : strlen(text));
+        text_plain(row, out);
+        fputc('\n', out);
+        text += strlen(row);
+        text += strspn(text, " ");
+        free(row);
+    } while (*text);
 }
 
 void verdict_fold(const char *text, size_t width, FILE *out)

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "explain/fingerprint.h"
-#include "guess/guess.h"
 #include "probe/decrypt.h"
 #include "probe/probe.h"
 #include "protocol/plain_text.h"
@@ -17,7 +16,6 @@
 #include "util/text.h"
 
 #define FORMER_NAMES "probes_aliases" /* of the run: its fingerprints with probed facts that were replaced */
-#define BREAK_DOUBT "the probe file was guessed: check it, and delete its line `guessed`"
 
 static struct progress bar = {.what = "probing"};
 
@@ -43,13 +41,6 @@ static bool has_led(const struct raft_model *m)
             return true;
     }
     return false;
-}
-
-static void guess_suggest(struct verdict *v, const struct probe_request *r)
-{
-    char name[120];
-    if (probe_guess_struct(r, name, sizeof name))
-        verdict_gap_add(v, false, "the state of %s, which looks like a Raft node: `drd probe --guess` reads it", name);
 }
 
 static bool can_replay(struct store *s)
@@ -147,11 +138,8 @@ static bool shipped_extend(struct conclusion *c, struct probe_request r, unsigne
         has_tests |= is_test_program(m, m->shared.process[i]);
     if (is_probed ? !probe_is_stale(&r) : !is_blind && !has_tests && !lacks_applies)
         return false;
-    if (!probe_has_file(&r, is_probed || is_blind || has_tests ? PROBE_NEEDS_NODES : PROBE_NEEDS_APPLIES, NULL)) {
-        if (!m->nodes && (wanted & CONCLUSION_ACCOUNT))
-            guess_suggest(v, &r);
+    if (!probe_has_file(&r, is_probed || is_blind || has_tests ? PROBE_NEEDS_NODES : PROBE_NEEDS_APPLIES, NULL))
         return false;
-    }
 
     bool *is_read = xcalloc(r.processes + 1, sizeof *is_read);
     for (size_t i = 0; i < r.processes; i++) {
@@ -174,12 +162,29 @@ static bool files_extend(struct conclusion *c, const struct conclusion_run *run,
     struct probe_request r = request_of(run, wanted);
     struct own_probes own;
     own_file_set(&r, &own);
+    if (own.is_empty && guessing_made_facts(run->store)) {
+        derived_hide(run->store, true);
+        return true;
+    }
+    if (r.text && *own.far_path)
+        verdict_gap_add(&c->verdict, false, "whether the probe file %s is meant for this module, which lies below it",
+                        own.far_path);
+
     const bool is_probed = store_fact(run->store, PROBED_FACT, NULL, 0);
     const bool keeps_facts = is_probed && r.text;
     const bool is_applied = r.text && (!is_probed || probe_is_stale(&r)) && facts_read(c, &r);
     free(own.text);
     r.text = NULL;
     return is_applied || (!keeps_facts && shipped_extend(c, r, wanted));
+}
+
+static bool guess_extend(struct conclusion *c, const struct conclusion_run *run, unsigned wanted,
+                         struct guessing *guessing)
+{
+    const struct probe_request r = request_of(run, wanted);
+    const bool is_applied = guessing_extend(c, &r, guessing);
+    progress_finish(&bar);
+    return is_applied;
 }
 
 /* The first gap says "no Raft in this run". */
@@ -225,12 +230,13 @@ bool probing_decrypt(const struct conclusion_run *run, struct drd_error *e)
     return !can_replay(run->store) || !needs_decryption(run->store) || decrypt(run, 0, e);
 }
 
-bool probing_extend(struct conclusion *c, const struct conclusion_run *run, unsigned wanted)
+bool probing_extend(struct conclusion *c, const struct conclusion_run *run, unsigned wanted, struct guessing *guessing)
 {
     char former[FINGERPRINT_ALIASES];
     if (!derived_is_hidden(run->store) && store_fact(run->store, FORMER_NAMES, former, sizeof former))
         fingerprint_aliases_add(c, former);
-    if (can_replay(run->store) && (tls_extend(c, run, wanted) || files_extend(c, run, wanted)))
+    if (can_replay(run->store) &&
+        (tls_extend(c, run, wanted) || files_extend(c, run, wanted) || guess_extend(c, run, wanted, guessing)))
         return true;
     if (!c->model->nodes && !c->verdict.is_unread && !c->model->shared.nobodys && store_has(run->store, STORE_STREAMS))
         library_report(&c->verdict, run);
@@ -245,7 +251,9 @@ bool probing_may_extend(const struct conclusion_run *run)
         return false;
     own_file_set(&r, &own);
     const bool is_unprobed = !store_fact(run->store, PROBED_FACT, NULL, 0);
-    const bool may_probe = is_unprobed ? r.text || probe_has_file(&r, PROBE_NEEDS_NODES, NULL) : probe_is_stale(&r);
+    const bool may_probe = is_unprobed
+                               ? r.text || probe_has_file(&r, PROBE_NEEDS_NODES, NULL) || guessing_may_extend(&r)
+                               : probe_is_stale(&r);
     free(own.text);
     return may_probe || needs_decryption(run->store);
 }
@@ -264,25 +272,10 @@ static void notes_add(struct verdict *v, struct store *s)
     free(notes);
 }
 
-void probing_doubt(struct conclusion *c, struct store *s)
+void probing_note(struct conclusion *c, struct store *s)
 {
-    struct verdict *v = &c->verdict;
-    char label[sizeof PROBED_GUESSED] = "";
-    if (derived_is_hidden(s) || !store_fact(s, PROBED_FACT, label, sizeof label))
+    if (derived_is_hidden(s) || !store_fact(s, PROBED_FACT, NULL, 0))
         return;
-    notes_add(v, s);
-    if (strcmp(label, PROBED_GUESSED) != 0)
-        return;
-    for (size_t i = 0; i < c->model->breaks; i++) {
-        if (!c->model->rule_break[i].likely)
-            break_likely(&c->model->rule_break[i], BREAK_DOUBT);
-    }
-    if (v->status == VERDICT_VIOLATED)
-        v->status = VERDICT_UNKNOWN;
-    if (v->cause.rule_break) {
-        v->cause.certainty = CERTAINTY_LIKELY;
-        v->cause.settle = (struct sentence){0};
-        sentence_say(&v->cause.settle, BREAK_DOUBT);
-    }
-    verdict_gap_add(v, false, "whether the guessed probe file is right: check it, and delete its line `guessed`");
+    notes_add(&c->verdict, s);
+    guessing_note(c, s);
 }

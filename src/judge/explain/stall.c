@@ -7,8 +7,10 @@
 
 #include "explain/conclusion.h"
 #include "explain/stall_inquiry.h"
+#include "protocol/probed.h"
 #include "simulate/simulate.h"
 #include "util/alloc.h"
+#include "util/text.h"
 
 #define EXAMINED_MOST 12
 #define LOSSES_EXAMINED 3
@@ -568,7 +570,9 @@ void stalls_explain_end(struct conclusion *c, const struct conclusion_run *run)
     s.out->begin = store_processes_begin(run->process, run->processes);
     stall_periods_find(&s.periods, &c->progress, c->model, MIN(c->progress.until, c->end));
     for (const struct stall_period *p = s.periods.period; p < s.periods.period + s.periods.count; p++) {
-        const bool is_evident = !p->is_quiet && (p->kind != STALL_MEMBER || !has_test);
+        /* A test with probed nodes may have cut a network of its own, which DRD does not see. */
+        const bool is_probed = text_is(c->model->cluster[p->cluster].protocol, PROBED_PROTOCOL);
+        const bool is_evident = !p->is_quiet && ((p->kind != STALL_MEMBER && !is_probed) || !has_test);
         if (!p->is_open || !is_evident || length_of(p) < STALL_LASTING || !is_recent(&s, p))
             continue;
         conclusion_incidents(c, run);

@@ -206,7 +206,7 @@ static void print_also(const struct verdict *v, const struct verdict_style *styl
 
 static bool has_raft(const struct verdict *v)
 {
-    return v->model->nodes || v->is_unread || v->has_library || v->model->shared.nobodys;
+    return v->model->nodes || v->is_unread || v->has_library || *v->raft_seen.problem || v->model->shared.nobodys;
 }
 
 static void print_gaps(const struct verdict *v, const struct verdict_style *style, FILE *out)
@@ -316,10 +316,7 @@ static void print_replay(enum section section, const char *event, const char *ru
 
 const char *verdict_doubt(const struct verdict *v)
 {
-    if (!v->finding || v->status != VERDICT_UNKNOWN)
-        return NULL;
-    const bool may_be_several = *v->model->cluster[v->finding->cluster].doubt || v->model->late;
-    return may_be_several ? "all these nodes are one cluster" : "the guessed probe file is right";
+    return v->finding && v->status == VERDICT_UNKNOWN ? "all these nodes are one cluster" : NULL;
 }
 
 const char *verdict_summary(const struct verdict *v)
@@ -334,7 +331,7 @@ const char *verdict_summary(const struct verdict *v)
         return "unknown: DRD could not read the messages between the nodes";
     if (v->model->nodes)
         return "unknown: no violation was found, but Raft was not fully checked";
-    if (v->has_library)
+    if (v->has_library || *v->raft_seen.problem)
         return account_has_passed(v->account) ? "passed, and nothing was checked: no Raft node could be read"
                                               : "unknown: no Raft node could be read, so no Raft property was checked";
     return account_has_passed(v->account) ? "passed, and nothing was checked: no Raft in this run"

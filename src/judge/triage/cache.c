@@ -61,7 +61,7 @@ static uint64_t probes_hash(void)
 {
     struct own_probes own;
     own_probes_find(NULL, &own);
-    const uint64_t hash = own.text ? XXH3_64bits(own.text, strlen(own.text)) : 0;
+    const uint64_t hash = own.text ? XXH3_64bits(own.text, strlen(own.text)) : own.is_empty;
     free(own.text);
     return hash;
 }
@@ -138,6 +138,8 @@ static void terminate(struct triage_result *r)
 #define END(member) r->member[sizeof r->member - 1] = '\0'
     END(fingerprint);
     END(fingerprint_text);
+    END(raft_seen.guessed);
+    END(raft_seen.problem);
     END(title);
     END(story);
     END(cause);

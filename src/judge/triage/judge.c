@@ -346,6 +346,7 @@ static void note_gap(struct judged *j)
     const struct verdict *v = &j->conclusion->verdict;
     size_t decisive = 0, members = 0;
     j->out->judged = v->status != VERDICT_UNKNOWN;
+    j->out->raft_seen = v->raft_seen;
     for (size_t i = 0; i < v->gaps; i++)
         if (v->gap[i].decisive && !decisive++)
             snprintf(j->out->note, sizeof j->out->note, "%s", v->gap[i].text);

@@ -6,9 +6,11 @@
 #include <sys/wait.h>
 #include <time.h>
 
+#include "guess/series.h"
 #include "store/store.h"
 #include "util/alloc.h"
 #include "util/large_pages.h"
+#include "util/temporary.h"
 #include "util/workers.h"
 
 #define SECONDS 600 /* for one run */
@@ -148,7 +150,9 @@ bool triage_judge_all(struct triage *t, unsigned jobs, const char *cache, triage
             p.item[p.items++] = &t->run[i];
     }
     free(result);
+    guess_series_begin(temporary_directory());
     bool good = run_pool(&p, jobs, progress, context, e);
+    guess_series_end();
     if (cache && p.items) /* it may have grown */
         triage_cache_prune(cache, time(NULL), TRIAGE_CACHE_NAMES);
     free(p.item);

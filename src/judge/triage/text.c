@@ -171,6 +171,10 @@ static void print_sum(const struct triage *t, const struct verdict_style *style,
     fputs(")\n", out);
     if (t->unseen)
         fprintf(out, "%zu passed, but Raft was not fully checked: drd explain lists what was not seen\n", t->unseen);
+    struct raft_seen seen = {0};
+    for (size_t i = 0; i < t->runs; i++)
+        raft_seen_add(&seen, &t->run[i].result.raft_seen);
+    verdict_guess_print(&seen, style->width, out);
     print_lines(t, out);
     if (t->other_algorithm)
         fprintf(out, "%zu known fingerprint%s by another version of the algorithm and cannot be compared\n",

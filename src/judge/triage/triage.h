@@ -11,6 +11,7 @@
 #include <stdint.h>
 #include <stdio.h>
 
+#include "explain/evidence.h"
 #include "util/error.h"
 
 /* What a run is, the worst first: a run is one of them, the first that fits. */
@@ -67,6 +68,7 @@ struct triage_result {
     bool is_provisional;                  /* a replay was cut short, so the cache does not keep it */
     bool is_other;                        /* it is not the run's first result */
     bool needs_probes;                    /* without probed facts the run has no fingerprint */
+    struct raft_seen raft_seen;
     int exit_status;                      /* of the command; -1: not recorded */
     uint64_t events, bytes;
 };

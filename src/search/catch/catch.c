@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "guess/series.h"
 #include "store/tags.h"
 #include "util/alloc.h"
 #include "util/monotonic.h"
@@ -105,9 +106,12 @@ static void failure_advance(struct catch *c, struct catch_failure *f, enum catch
 {
     const struct catch_test *t = &c->test[f->test];
     const bool passes_outside = t->native.passes || t->recorded.passes;
-    const bool blames_simulator = !f->is_recorded && f->result.red && passes_outside && !t->simulated.passes;
-    f->is_constant = !passes_outside && t->native.runs >= CONSTANT_LEAST;
-    if (from <= CATCH_NATIVE && f->result.red && !passes_outside)
+    const bool is_simulator_only = !f->is_recorded && f->result.red && passes_outside && !t->simulated.passes;
+    const bool blames_simulator = is_simulator_only && f->result.kind != TRIAGE_VIOLATION;
+    f->is_constant = f->result.red && !passes_outside && t->native.runs >= CONSTANT_LEAST;
+    if (f->is_warning)
+        f->stage = f->is_known ? CATCH_DROPPED : CATCH_WARNING;
+    else if (from <= CATCH_NATIVE && f->result.red && !passes_outside)
         f->stage = CATCH_NATIVE;
     else if (from <= CATCH_CONTROL && blames_simulator)
         f->stage = CATCH_CONTROL;
@@ -123,6 +127,11 @@ static bool failure_add(struct catch *c, const struct job *job, const struct tri
 {
     const struct known *known = c->options.search.known;
     const struct catch_test *t = &c->test[job->test];
+    for (struct catch_failure *w = c->failure; w < c->failure + c->failures; w++) {
+        if (w->stage == CATCH_WARNING && text_is(w->result.fingerprint, result->fingerprint))
+            w->stage = CATCH_DROPPED;
+    }
+
     struct catch_failure *f = ARRAY_ADD(c->failure, c->failures);
     *f = (struct catch_failure){
         .test = job->test,
@@ -130,6 +139,9 @@ static bool failure_add(struct catch *c, const struct job *job, const struct tri
         .number = catch_runs(t),
         .seconds = t->simulated.seconds + t->recorded.seconds,
         .is_recorded = job->kind == JOB_RECORD,
+        .is_warning = result->kind == TRIAGE_RULE,
+        .has_passed =
+            result->kind == TRIAGE_RULE || (result->kind == TRIAGE_VIOLATION && !result->red && !catch_has_faults(c)),
         .is_known = known && (known_has(known, result->fingerprint) || known_has_alias(known, result->aliases))};
     failure_advance(c, f, CATCH_NATIVE);
 
@@ -139,21 +151,23 @@ static bool failure_add(struct catch *c, const struct job *job, const struct tri
     return !rename(found, f->run.path) || error_set_errno(e, DRD_EXIT_CANNOT, "cannot write %s", f->run.path);
 }
 
-static bool search_take_job(struct catch *c, const struct job *job, const struct job_result *r, struct drd_error *e)
+static bool search_take_job(struct catch *c, const struct job *job, struct job_result *r, struct drd_error *e)
 {
     struct catch_test *t = &c->test[job->test];
+    raft_seen_add(&t->raft_seen, &r->raft_seen);
     if (job->kind == JOB_SIMULATE)
         simulations_take(t, r);
     else
         recording_take(t, r);
     if (!r->tally.runs && !r->unchecked) {
         t->overruns++;
-        if (!t->note && !c->is_stopped)
+        if (!t->note && !c->stopped_by)
             note_set(t, "no run ended within the time limit");
     }
     /* Another test may have found the same bug of the library meanwhile. */
-    const bool is_new = r->has_failure && job_is_new_failure(c, job->test, r->result.kind, r->result.fingerprint);
-    t->is_over = is_new || has_had_enough(c, t);
+    const bool is_new = r->has_failure && job_is_new_failure(c, job->test, &r->result, r);
+    t->repeats = t->repeats ? t->repeats : r->repeats;
+    t->is_over = (is_new && r->result.kind != TRIAGE_RULE) || r->is_repeat_red || has_had_enough(c, t);
     return !is_new || failure_add(c, job, &r->result, e);
 }
 
@@ -163,13 +177,15 @@ static void failure_done(struct catch *c, struct catch_failure *f, const struct 
 {
     struct catch_test *t = &c->test[f->test];
     struct stat st;
-    if (r->is_done && triage_kinds[r->result.kind].failure)
+    if (r->is_done && (triage_kinds[r->result.kind].failure || f->is_warning))
         f->result = r->result;
     f->diagnostic = xmemdup(&r->diagnostic, sizeof r->diagnostic);
     f->bytes = stat(f->run.path, &st) ? 0 : (uint64_t)st.st_size;
     f->stage = CATCH_DONE;
-    /* A known failure must not hide a new one. */
-    t->is_over = (!f->is_known && !catch_has_faults(c)) || f->is_constant || f->is_suspect || has_had_enough(c, t);
+    /* A known failure must not hide a new one, nor must a bug that the test does not notice. */
+    const bool may_hide = f->is_known || f->has_passed || catch_has_faults(c);
+    if (!f->is_warning)
+        t->is_over = !may_hide || f->is_constant || f->is_suspect || has_had_enough(c, t);
 
     char tag[TAGS_NAME];
     const char *value = strchr(f->result.fingerprint, ':');
@@ -202,13 +218,14 @@ static void failure_take_job(struct catch *c, const struct job *job, const struc
     }
 }
 
-/* If a test is known to be flaky and no recording has failed, its failure in the simulator is the best lead. */
-static bool suspects_take(struct catch *c)
+/* After the search, warnings are kept. And if a test is known to be flaky and no recording has failed, its failure in
+ * the simulator is the best lead. */
+static bool leftovers_take(struct catch *c)
 {
     bool has_any = false;
-    for (size_t i = 0; c->options.are_flaky && i < c->failures; i++) {
-        struct catch_failure *f = &c->failure[i];
-        if (f->stage == CATCH_SUSPECT && catch_outcome(c, f->test) == CATCH_SIMULATOR_ONLY) {
+    for (struct catch_failure *f = c->failure; f < c->failure + c->failures; f++) {
+        const bool is_lead = c->options.are_flaky && f->stage == CATCH_SUSPECT;
+        if (f->stage == CATCH_WARNING || (is_lead && catch_outcome(c, f->test) == CATCH_SIMULATOR_ONLY)) {
             f->stage = CATCH_KEEP;
             has_any = true;
         }
@@ -274,7 +291,7 @@ static void jobs_stop_late(struct pool *p)
 {
     for (int place = 0; place < WORKERS_MOST && catch_is_out_of_time(p->catch); place++) {
         const struct job *job = &p->job[place];
-        if (job->slots && (job_is_search(job) || (p->catch->is_stopped && job->kind != JOB_KEEP)))
+        if (job->slots && (job_is_search(job) || (p->catch->stopped_by && job->kind != JOB_KEEP)))
             workers_stop(p->workers, place);
     }
 }
@@ -305,11 +322,11 @@ static bool jobs_run(struct pool *p, struct drd_error *e)
     const double began = monotonic_seconds();
     for (;;) {
         c->seconds = monotonic_seconds() - began;
-        c->is_stopped = *c->options.stop != 0;
+        c->stopped_by = *c->options.stop;
         jobs_stop_late(p);
         if (!jobs_start(p, e))
             return false;
-        if (!workers_running(p->workers) && !suspects_take(c))
+        if (!workers_running(p->workers) && !leftovers_take(c))
             return true;
 
         struct worker_end end;
@@ -338,8 +355,10 @@ bool catch_run(struct catch *c, struct drd_error *e)
     if (!scratch_make(c, e))
         return false;
     struct pool p = {.catch = c, .workers = workers_create(c->options.jobs, sizeof(struct job_result), e)};
+    guess_series_begin(c->scratch);
     const bool is_good = p.workers && jobs_run(&p, e);
     workers_destroy(p.workers);
+    guess_series_end();
     temporary_tree_remove(c->scratch);
     return is_good;
 }

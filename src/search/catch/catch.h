@@ -28,7 +28,9 @@ struct catch_test {
     unsigned overruns;    /* jobs that were stopped before their first run had ended */
     bool skips_simulator; /* it is only recorded */
     bool is_busy, is_over;
-    char *note; /* why a method does not work for it; NULL: no problem was seen */
+    struct raft_seen raft_seen;
+    size_t repeats; /* 1 + the index of another test's violation that it showed too; 0: none */
+    char *note;     /* why a method does not work for it; NULL: no problem was seen */
 };
 
 /* A failure passes through these stages, and may skip some. */
@@ -36,11 +38,14 @@ enum catch_stage {
     CATCH_NATIVE,  /* Does the test always fail, even without DRD? */
     CATCH_CONTROL, /* Does the test always fail in the simulator? */
     CATCH_SUSPECT, /* It does, so the simulator may be the cause. The failure is put aside, and the test is recorded. */
+    CATCH_WARNING, /* A broken rule did no harm. It waits while the search looks for a run in which it does. */
+    CATCH_DROPPED, /* The warning is known, or has become a failure. */
     CATCH_SHRINK,
     CATCH_KEEP,
     CATCH_DONE,
 };
 
+/* A failure, or a warning. */
 struct catch_failure {
     size_t test;
     enum catch_stage stage;
@@ -48,6 +53,8 @@ struct catch_failure {
     uint64_t number; /* of the run, among those of its test */
     double seconds;  /* that its test had been searched */
     bool is_recorded, is_known, is_shrunk;
+    bool is_warning;
+    bool has_passed;       /* the test itself noticed nothing */
     bool is_constant;      /* the test failed in all native runs */
     bool is_suspect;       /* the test failed in all simulated runs, and in no other */
     struct refs_entry run; /* in the store from CATCH_DONE on */
@@ -61,10 +68,10 @@ struct catch_options {
     uint64_t seconds;             /* 0: no limit */
     uint64_t runs;                /* of each test; 0: no limit */
     unsigned jobs;
-    unsigned shard_index, shards; /* from 0; no shards: all tests */
-    bool are_flaky;               /* the tests are known to have failed outside the simulator */
-    const volatile int *stop;
-    void (*finish)(const char *run);                             /* makes a run self-contained; called in a worker */
+    unsigned shard_index, shards;    /* from 0; no shards: all tests */
+    bool are_flaky;                  /* the tests are known to have failed outside the simulator */
+    const volatile int *stop;        /* becomes the number of a signal */
+    void (*finish)(const char *run); /* makes a run self-contained; called in a worker */
     void (*found)(void *context, const struct catch_failure *f); /* at CATCH_DONE */
     void (*progress)(void *context);
     void *context;
@@ -80,7 +87,7 @@ struct catch
     size_t failures;
     char scratch[PATH_MAX];
     double seconds; /* since the search began */
-    bool is_stopped;
+    int stopped_by; /* the signal; 0: none */
 };
 
 static inline bool catch_has_faults(const struct catch *c)
@@ -110,6 +117,7 @@ extern const char *const catch_outcome_ids[CATCH_OUTCOMES];
 
 enum catch_outcome catch_outcome(const struct catch *c, size_t test);
 uint64_t catch_runs(const struct catch_test *t); /* simulated and recorded */
+size_t catch_failed(const struct catch *c);      /* failures of any stage, without warnings */
 size_t catch_new(const struct catch *c);         /* failures that were kept and are not known */
 int catch_exit(const struct catch *c);
 
@@ -119,7 +127,7 @@ struct verdict_style;
 void catch_text_start(const struct catch *c, FILE *out);
 void catch_text_failure(const struct catch *c, const struct catch_failure *f, const struct verdict_style *style,
                         FILE *out);
-void catch_text_end(const struct catch *c, FILE *out);
+void catch_text_end(const struct catch *c, size_t width, FILE *out);        /* `width` 0: lines are not wrapped */
 char *catch_headline(const struct catch *c, const struct catch_failure *f); /* to be freed */
 
 void catch_json(const struct catch *c, FILE *out); /* docs/schemas/catch.schema.json */

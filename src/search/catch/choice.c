@@ -7,6 +7,7 @@
 #define PATIENCE_MOST 900  /* without a time limit */
 #define SIMULATED_FIRST 24 /* runs before the first recording */
 #define RECORDED_PART 4    /* recordings get a quarter of the runs and of the time */
+#define WARNING_SHARES 3   /* of the time, for a test with a warning */
 #define CHECK_SECONDS 60
 #define CHECK_HANG_SECONDS 15
 #define SHRINK_LEAST 30 /* seconds */
@@ -36,7 +37,7 @@ bool job_needs_machine(const struct job *job)
 
 bool catch_is_out_of_time(const struct catch *c)
 {
-    return c->is_stopped || (c->options.seconds && c->seconds >= (double)c->options.seconds);
+    return c->stopped_by || (c->options.seconds && c->seconds >= (double)c->options.seconds);
 }
 
 /* ---- failures ---- */
@@ -51,16 +52,16 @@ static bool is_any_test_left(const struct catch *c)
 
 /* A failure's cause is worth half of the remaining time. Failures may be examined for a quarter of the time limit after
  * the search has ended. */
-static double seconds_to_examine(const struct catch *c)
+static double seconds_to_examine(const struct catch *c, const struct catch_failure *f)
 {
-    if (c->is_stopped)
+    if (c->stopped_by)
         return 0;
     if (!c->options.seconds)
         return SHRINK_UNLIMITED;
 
     const double left = (double)c->options.seconds - c->seconds;
     const double extra = most((double)c->options.seconds / 4, SHRINK_LEAST);
-    if (catch_has_faults(c))
+    if (catch_has_faults(c) || f->result.kind == TRIAGE_VIOLATION) /* The run itself shows the cause. */
         return least(most((double)c->options.seconds / FAULTS_SHRINK_PART, SHRINK_LEAST), left + extra);
     return is_any_test_left(c) ? least(most(extra, left / 2), left + extra) : left + extra;
 }
@@ -68,7 +69,7 @@ static double seconds_to_examine(const struct catch *c)
 static struct job failure_job(const struct catch *c, size_t index)
 {
     const struct catch_failure *f = &c->failure[index];
-    const double seconds = seconds_to_examine(c);
+    const double seconds = seconds_to_examine(c, f);
     struct job job = {.kind = JOB_KEEP, .test = f->test, .failure = index, .seconds = PATIENCE_MOST};
     if (f->stage == CATCH_KEEP || seconds < 1)
         return job;
@@ -123,9 +124,20 @@ static bool is_recording_due(const struct catch *c, const struct catch_test *t)
     return t->recordings || waits < t->simulated.seconds;
 }
 
+static bool has_warning(const struct catch *c, const struct catch_test *t)
+{
+    for (const struct catch_failure *f = c->failure; f < c->failure + c->failures; f++) {
+        if (f->stage == CATCH_WARNING && &c->test[f->test] == t)
+            return true;
+    }
+    return false;
+}
+
+/* A test in which a node broke a rule is close to a failure. Its search goes on from that moment (explore/steer.c). */
 static double seconds_of(const struct catch *c, const struct catch_test *t)
 {
-    return catch_has_faults(c) ? t->debt : t->simulated.seconds + t->recorded.seconds;
+    const double seconds = catch_has_faults(c) ? t->debt : t->simulated.seconds + t->recorded.seconds;
+    return has_warning(c, t) ? seconds / WARNING_SHARES : seconds;
 }
 
 /* Slices start with one run and double, so that every test has run before any runs often. */
@@ -173,7 +185,8 @@ static bool failure_choose(const struct catch *c, const struct job_room *room, s
 {
     for (size_t i = 0; i < c->failures; i++) {
         const struct catch_failure *f = &c->failure[i];
-        if (f->stage == CATCH_SUSPECT || f->stage == CATCH_DONE || c->test[f->test].is_busy)
+        const bool is_put_aside = f->stage == CATCH_SUSPECT || f->stage == CATCH_WARNING || f->stage == CATCH_DROPPED;
+        if (is_put_aside || f->stage == CATCH_DONE || c->test[f->test].is_busy)
             continue;
         *job = failure_job(c, i);
         if (room->has_machine || !job_needs_machine(job))

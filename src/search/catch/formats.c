@@ -42,6 +42,16 @@ static void json_test(struct json_writer *j, const struct catch *c, size_t index
     json_tally(j, "native", &t->native);
     jw_put_string(j, "note", t->note);
     jw_put_bool(j, "no_project_lines", t->project_lines == PROJECT_LINES_NONE);
+    jw_put_string(j, "repeats", t->repeats ? c->failure[t->repeats - 1].result.fingerprint : NULL);
+    jw_put_object(j, "raft");
+    jw_put_bool(j, "nodes", t->raft_seen.parts & PART_NODES);
+    jw_put_bool(j, "leaders", t->raft_seen.parts & PART_LEADERS);
+    jw_put_bool(j, "votes", t->raft_seen.parts & PART_VOTES);
+    jw_put_bool(j, "logs", t->raft_seen.parts & PART_LOGS);
+    jw_put_bool(j, "commits", t->raft_seen.parts & PART_COMMITS);
+    jw_put_text(j, "guessed", t->raft_seen.guessed);
+    jw_put_text(j, "problem", t->raft_seen.problem);
+    jw_end(j);
     jw_end(j);
 }
 
@@ -56,6 +66,7 @@ static void json_failure(struct json_writer *j, const struct catch *c, const str
     jw_put_string(j, "fingerprint", f->result.fingerprint);
     jw_put_string(j, "kind", triage_kinds[f->result.kind].id);
     jw_put_bool(j, "known", f->is_known);
+    jw_put_bool(j, "test_passed", f->has_passed);
     jw_put_bool(j, "always", f->is_constant);
     jw_put_bool(j, "simulator_only", f->is_suspect);
     jw_put_string(j, "method", f->is_recorded ? "recorded" : "simulated");
@@ -77,6 +88,16 @@ static void json_failure(struct json_writer *j, const struct catch *c, const str
     jw_end(j);
 }
 
+static void json_failures(struct json_writer *j, const struct catch *c, bool are_warnings)
+{
+    jw_put_array(j, are_warnings ? "warnings" : "failures");
+    for (const struct catch_failure *f = c->failure; f < c->failure + c->failures; f++) {
+        if (f->stage == CATCH_DONE && f->is_warning == are_warnings)
+            json_failure(j, c, f);
+    }
+    jw_end(j);
+}
+
 void catch_json(const struct catch *c, FILE *out)
 {
     struct json_writer j;
@@ -84,13 +105,10 @@ void catch_json(const struct catch *c, FILE *out)
     jw_put_int(&j, "exit", catch_exit(c));
     jw_put_uint(&j, "new", catch_new(c));
     jw_put_string(&j, "runner", c->runner);
-    jw_put_bool(&j, "stopped", c->is_stopped);
+    jw_put_bool(&j, "stopped", c->stopped_by);
     jw_put_uint(&j, "real_ns", (uint64_t)(c->seconds * 1e9));
-    jw_put_array(&j, "failures");
-    for (size_t i = 0; i < c->failures; i++)
-        if (c->failure[i].stage == CATCH_DONE)
-            json_failure(&j, c, &c->failure[i]);
-    jw_end(&j);
+    json_failures(&j, c, false);
+    json_failures(&j, c, true);
     jw_put_array(&j, "tests");
     for (size_t i = 0; i < c->tests; i++)
         json_test(&j, c, i);
@@ -120,13 +138,19 @@ static const char *skip_reason(const struct catch *c, size_t test)
     return outcome == CATCH_NOT_CHECKED ? c->test[test].note : reason[outcome];
 }
 
+static bool is_junit_failure(const struct catch *c, const struct catch_failure *f, size_t test)
+{
+    const bool is_of_test = f->test == test || c->test[test].repeats == 1 + (size_t)(f - c->failure);
+    return is_of_test && f->stage == CATCH_DONE && !f->is_known && !f->is_warning;
+}
+
 static void junit_case(const struct catch *c, size_t test, FILE *out)
 {
     const struct catch_test *t = &c->test[test];
     junit_case_begin(*t->runner->suite ? t->runner->suite : "drd", t->runner->name,
                      t->simulated.seconds + t->recorded.seconds, out);
     for (const struct catch_failure *f = c->failure; f < c->failure + c->failures; f++) {
-        if (f->test != test || f->stage != CATCH_DONE || f->is_known)
+        if (!is_junit_failure(c, f, test))
             continue;
         const struct triage_run run = run_of(f);
         char *text = failure_text(c, f);
@@ -141,13 +165,17 @@ static void junit_case(const struct catch *c, size_t test, FILE *out)
 void catch_junit(const struct catch *c, FILE *out)
 {
     size_t skipped = 0;
-    for (size_t i = 0; i < c->tests; i++)
+    size_t failed = 0;
+    for (size_t i = 0; i < c->tests; i++) {
         skipped += skip_reason(c, i) != NULL;
+        for (const struct catch_failure *f = c->failure; f < c->failure + c->failures; f++)
+            failed += is_junit_failure(c, f, i);
+    }
     fputs(JUNIT_DECLARATION "<testsuites name=\"drd catch\">\n", out);
     fprintf(
         out,
         "<testsuite name=\"drd catch\" tests=\"%zu\" failures=\"%zu\" errors=\"0\" skipped=\"%zu\" time=\"%.3f\">\n",
-        c->tests, catch_new(c), skipped, c->seconds);
+        c->tests, failed, skipped, c->seconds);
     for (size_t i = 0; i < c->tests; i++)
         junit_case(c, i, out);
     fputs(JUNIT_END, out);
@@ -167,7 +195,7 @@ void catch_markdown(const struct catch *c, FILE *out)
         char *text = failure_text(c, f);
         fputs("### ", out);
         escape_markdown(c->test[f->test].runner->name, out);
-        fprintf(out, " (%s)\n\n", f->is_known ? "known" : "new");
+        fprintf(out, " (%s)\n\n", f->is_warning ? "warning" : f->is_known ? "known" : "new");
         escape_block(text, out);
         free(text);
     }
@@ -177,7 +205,7 @@ void catch_markdown(const struct catch *c, FILE *out)
     char *end = NULL;
     size_t size;
     FILE *memory = xopen_memstream(&end, &size);
-    catch_text_end(c, memory);
+    catch_text_end(c, 0, memory);
     fclose(memory);
     fputs(count && size ? "### Other tests\n\n" : "", out);
     escape_block(end, out);
@@ -189,7 +217,7 @@ void catch_github(const struct catch *c, FILE *out)
 {
     size_t count = 0;
     for (const struct catch_failure *f = c->failure; f < c->failure + c->failures; f++) {
-        if (f->stage != CATCH_DONE || f->is_known || count++ >= TRIAGE_ANNOTATIONS)
+        if (f->stage != CATCH_DONE || f->is_known || f->is_warning || count++ >= TRIAGE_ANNOTATIONS)
             continue;
         const struct catch_test *t = &c->test[f->test];
         struct triage_run run = run_of(f);

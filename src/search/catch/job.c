@@ -27,15 +27,27 @@ void job_path(const struct catch *c, size_t test, const char *name, char out[PAT
     snprintf(out, PATH_MAX, "%.3900s/%zu/%.100s", c->scratch, test, name);
 }
 
-bool job_is_new_failure(const struct catch *c, size_t test, enum triage_kind kind, const char *fingerprint)
+const struct catch_failure *job_same_failure(const struct catch *c, size_t test, enum triage_kind kind,
+                                             const char *fingerprint)
 {
-    for (size_t i = 0; i < c->failures; i++) {
-        const struct catch_failure *f = &c->failure[i];
-        const bool is_shared = f->test == test || catch_has_faults(c); /* Many tests show a library's bug. */
-        if (is_shared && f->stage != CATCH_SUSPECT && !strcmp(f->result.fingerprint, fingerprint))
-            return false;
+    /* Many tests show the same bug of the Raft. */
+    const bool is_shared = catch_has_faults(c) || kind == TRIAGE_VIOLATION || kind == TRIAGE_RULE;
+    for (const struct catch_failure *f = c->failure; f < c->failure + c->failures; f++) {
+        const bool counts = f->stage != CATCH_SUSPECT && (!f->is_warning || kind == TRIAGE_RULE);
+        if (counts && (f->test == test || is_shared) && !strcmp(f->result.fingerprint, fingerprint))
+            return f;
     }
-    return triage_kinds[kind].failure;
+    return NULL;
+}
+
+bool job_is_new_failure(const struct catch *c, size_t test, const struct triage_result *run, struct job_result *out)
+{
+    const struct catch_failure *same = job_same_failure(c, test, run->kind, run->fingerprint);
+    if (same && same->test != test && run->kind == TRIAGE_VIOLATION && !catch_has_faults(c)) {
+        out->repeats = 1 + (size_t)(same - c->failure);
+        out->is_repeat_red |= run->red && !same->is_known;
+    }
+    return !same && (triage_kinds[run->kind].failure || run->kind == TRIAGE_RULE);
 }
 
 static void judge(const struct catch *c, const char *run, struct triage_result *out)
@@ -90,7 +102,9 @@ static bool slice_note(void *context, const char *run, struct drd_error *e)
 static bool slice_keep(void *context, const char *run, struct search_case *found, struct drd_error *e)
 {
     struct slice *s = context;
-    if (s->job->kind == JOB_CONTROL || !job_is_new_failure(s->catch, s->job->test, found->kind, found->fingerprint)) {
+    struct triage_result result = {.kind = found->kind, .red = found->is_red};
+    text_copy(found->fingerprint, result.fingerprint, sizeof result.fingerprint);
+    if (s->job->kind == JOB_CONTROL || !job_is_new_failure(s->catch, s->job->test, &result, s->out)) {
         unlink(run);
         return true;
     }
@@ -103,7 +117,7 @@ static bool slice_keep(void *context, const char *run, struct search_case *found
 static bool slice_is_over(void *context)
 {
     const struct slice *s = context;
-    return s->out->has_failure || (s->job->kind == JOB_CONTROL && passes_of(&s->search));
+    return s->out->has_failure || s->out->is_repeat_red || (s->job->kind == JOB_CONTROL && passes_of(&s->search));
 }
 
 /* Each slice resumes the search from its journal, and so goes on from the states that it has seen. */
@@ -145,6 +159,7 @@ static void simulate(const struct catch *c, const struct job *job, struct job_re
     out->lacks_cluster = is_good && out->tally.runs && o.setting.faults && !inside_is_wanted(&s.search) &&
                          s.search.inside.test->shape != CLUSTER_SEPARATE;
     out->project_lines = s.search.project_lines;
+    out->raft_seen = s.search.raft_seen;
     out->unchecked += !is_good;
     text_copy(is_good ? s.search.note : e.message, out->note, sizeof out->note);
     search_close(&s.search);
@@ -153,7 +168,7 @@ static void simulate(const struct catch *c, const struct job *job, struct job_re
     if (!out->has_failure)
         return;
     judge(c, path, &out->result);
-    out->has_failure = job_is_new_failure(c, job->test, out->result.kind, out->result.fingerprint);
+    out->has_failure = job_is_new_failure(c, job->test, &out->result, out);
 }
 
 /* ---- recordings ---- */
@@ -198,10 +213,11 @@ static void record(const struct catch *c, const struct job *job, struct job_resu
     out->unchecked = kind == TRIAGE_BROKEN;
     out->tally.runs = !out->unchecked;
     out->tally.passes = out->tally.runs && !triage_kinds[kind].failure;
-    out->has_failure = job_is_new_failure(c, job->test, kind, out->result.fingerprint);
+    out->has_failure = job_is_new_failure(c, job->test, &out->result, out);
+    out->raft_seen = out->result.raft_seen;
     if (out->unchecked)
         text_copy(out->result.note, out->note, sizeof out->note);
-    if (out->tally.passes && access(passed, F_OK))
+    if (out->tally.passes && !out->has_failure && access(passed, F_OK))
         rename(path, passed);
     else if (!out->has_failure)
         unlink(path);
@@ -301,7 +317,7 @@ static void keep(const struct catch *c, const struct job *job, struct job_result
     const struct runner_test *test = c->test[job->test].runner;
     if (c->runner && typed_write(f.run.path, c->options.command, test, NULL))
         typed_shorten(f.run.path, test->command.word, NULL);
-    if (f.is_recorded)
+    if (f.is_recorded && !f.has_passed)
         passing_keep(c, job->test);
     c->options.finish(f.run.path);
 

@@ -27,7 +27,10 @@ struct job_result {
     uint64_t new_states;
     bool lacks_cluster;
     enum project_lines project_lines;
-    bool has_failure; /* a new one, whose run is at job_path(..., JOB_FOUND) */
+    struct raft_seen raft_seen;
+    size_t repeats;     /* as in a test */
+    bool is_repeat_red; /* the test failed in such a run */
+    bool has_failure;   /* a new one or a new warning, whose run is at job_path(..., JOB_FOUND) */
     bool is_shrunk;
     struct triage_result result;
     char note[512]; /* why a run was not checked, or the job failed */
@@ -39,7 +42,11 @@ struct job_result {
 #define JOB_PASSED "passed.run"
 void job_path(const struct catch *c, size_t test, const char *name, char out[PATH_MAX]);
 
-bool job_is_new_failure(const struct catch *c, size_t test, enum triage_kind kind, const char *fingerprint);
+/* The failure or warning that has been found already; NULL: there is none. */
+const struct catch_failure *job_same_failure(const struct catch *c, size_t test, enum triage_kind kind,
+                                             const char *fingerprint);
+/* Notes in `out` that the run repeats another test's violation. True: it shows a new failure, or a new warning. */
+bool job_is_new_failure(const struct catch *c, size_t test, const struct triage_result *run, struct job_result *out);
 /* Runs in a worker. SIGTERM makes it end soon. */
 void job_run(const struct catch *c, const struct job *job, struct job_result *out);
 

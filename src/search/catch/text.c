@@ -1,11 +1,12 @@
 /* What drd catch prints for people. */
-#include "catch/catch.h"
+#include "catch/job.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "explain/explain.h"
+#include "explain/fold.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -74,12 +75,12 @@ char *catch_headline(const struct catch *c, const struct catch_failure *f)
     } else if (f->is_suspect) {
         fprintf(out, ", in all %" PRIu64 " simulated runs and in no other: the simulator may be the cause",
                 t->simulated.runs);
-    } else if (t->native.passes && !t->simulated.passes && !t->recorded.passes) {
+    } else if (f->result.kind != TRIAGE_VIOLATION && t->native.passes && !t->simulated.passes && !t->recorded.passes) {
         fprintf(out, ", in every run under DRD (%" PRIu64 "), but not natively: DRD may be the cause", catch_runs(t));
     } else {
         fprintf(out, ", in run %" PRIu64 " (%s", f->number, f->is_recorded ? "recorded, " : "");
         seconds_print(f->seconds, out);
-        fputc(')', out);
+        fputs(f->has_passed ? "); the test's own checks passed" : ")", out);
     }
     fclose(out);
     return text;
@@ -90,8 +91,9 @@ void catch_text_failure(const struct catch *c, const struct catch_failure *f, co
 {
     char size[TEXT_MAX];
     char *headline = catch_headline(c, f);
-    char *first = xasprintf("%s%-10s%s %s\n", f->is_known ? style->warn : style->bad, f->is_known ? "KNOWN" : "FAILED",
-                            style->plain, headline);
+    const char *label = f->is_warning ? "WARNING" : f->is_known ? "KNOWN" : "FAILED";
+    const char *color = f->is_warning || f->is_known ? style->warn : style->bad;
+    char *first = xasprintf("%s%-10s%s %s\n", color, label, style->plain, headline);
     char *last =
         xasprintf("%s%-10s%s %s (%s), fingerprint %s; for more, run drd explain %s\n\n", style->strong, "KEPT",
                   style->plain, f->run.id, text_size(f->bytes, size, sizeof size), f->result.fingerprint, f->run.id);
@@ -112,7 +114,7 @@ static void suspect_print(const struct catch *c, size_t test, FILE *out)
     fprintf(out, " failed in all %" PRIu64 " simulated runs, but passed %" PRIu64 " run%s outside the simulator",
             t->simulated.runs, others, plural(others));
     for (const struct catch_failure *f = c->failure; f < c->failure + c->failures; f++) {
-        if (f->test == test) {
+        if (f->test == test && f->is_suspect) {
             fprintf(out, "\n%-10s ", "");
             text_plain(f->result.title, out);
             return;
@@ -192,11 +194,61 @@ static void clusterless_print(const struct catch *c, FILE *out)
                 text_count(count, number, sizeof number), plural(count));
 }
 
-void catch_text_end(const struct catch *c, FILE *out)
+static void repeats_print(const struct catch *c, FILE *out)
 {
+    for (size_t i = 0; i < c->tests; i++) {
+        const struct catch_failure *f = c->test[i].repeats ? &c->failure[c->test[i].repeats - 1] : NULL;
+        if (!f)
+            continue;
+        fprintf(out, "%-10s ", f->is_known ? "KNOWN" : "FAILED");
+        name_print(c, i, out);
+        fputs(", like ", out);
+        name_print(c, f->test, out);
+        fprintf(out, " (%s)\n", f->result.fingerprint);
+    }
+}
+
+/* Says which parts of Raft were checked, so that "did not fail" promises no more than that. */
+static void raft_print(const struct catch *c, size_t width, FILE *out)
+{
+    struct raft_seen all = {0};
+    size_t ran = 0;
+    size_t with_nodes = 0;
+    for (const struct catch_test *t = c->test; t < c->test + c->tests; t++) {
+        raft_seen_add(&all, &t->raft_seen);
+        ran += catch_runs(t) > 0;
+        with_nodes += (t->raft_seen.parts & PART_NODES) != 0;
+    }
+    if (!ran || (!with_nodes && (catch_has_faults(c) || (!*all.problem && catch_failed(c)))))
+        return;
+
+    char words[2 * TEXT_MAX];
+    const unsigned seen = all.parts & ~(unsigned)PART_NODES;
+    if (!with_nodes) {
+        char *text = xasprintf("DRD found no Raft node, so it checked no rule of Raft%s%s.", *all.problem ? ": " : "",
+                               all.problem);
+        fold_sentence(text, width, out);
+        free(text);
+        return;
+    }
+    fprintf(out, "DRD checked Raft's %s in %zu", seen ? raft_parts_words(seen, "and", words, sizeof words) : "terms",
+            with_nodes);
+    if (with_nodes < ran)
+        fprintf(out, " of %zu", ran);
+    fprintf(out, " test%s.\n", plural(ran));
+    if (all.parts != PARTS_ALL)
+        fprintf(out, "It saw no %s, so it did not check those.\n",
+                raft_parts_words(PARTS_ALL & ~all.parts, "or", words, sizeof words));
+    verdict_guess_print(&all, width, out);
+}
+
+void catch_text_end(const struct catch *c, size_t width, FILE *out)
+{
+    repeats_print(c, out);
     tests_print(c, CATCH_SIMULATOR_ONLY, "SIMULATOR", out);
     const size_t unchecked = tests_print(c, CATCH_NOT_CHECKED, "UNCHECKED", out);
-    passed_print(c, c->failures || unchecked, out);
+    passed_print(c, catch_failed(c) || unchecked, out);
+    raft_print(c, width, out);
     clusterless_print(c, out);
 
     size_t left = 0;
@@ -205,7 +257,9 @@ void catch_text_end(const struct catch *c, FILE *out)
         left += catch_outcome(c, i) == CATCH_NOT_RUN;
     if (left)
         fprintf(out, "%s test%s did not run%s\n", text_count(left, number, sizeof number), plural(left),
-                c->is_stopped ? "." : ": the time was over. Raise --for, or select fewer tests.");
-    if (c->is_stopped)
+                c->stopped_by ? "." : ": the time was over. Raise --for, or select fewer tests.");
+    if (c->stopped_by)
         fputs("The search was interrupted.\n", out);
+    else if (!left && !catch_failed(c) && c->tests && catch_exit(c) == DRD_EXIT_OK)
+        fprintf(out, "To search further, raise %s.\n", catch_is_out_of_time(c) ? "--for" : "--runs");
 }

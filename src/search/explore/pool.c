@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "guess/series.h"
 #include "trace/slow.h"
 #include "util/alloc.h"
 #include "util/memo.h"
@@ -37,6 +38,7 @@ struct explore_pool *explore_pool_create(const struct explore_setting *s, unsign
     char absolute[PATH_MAX]; /* The tries may run in another directory. */
     if (realpath(scratch, absolute))
         scratch = absolute;
+    guess_series_begin(scratch);
     for (unsigned i = 0; i < workers_jobs(w); i++)
         snprintf(p->path[i], PATH_MAX, "%.4000s/%d-%u.drd", scratch, (int)getpid(), i);
     return p;
@@ -153,6 +155,7 @@ void explore_pool_destroy(struct explore_pool *p)
     workers_destroy(p->workers);
     for (unsigned i = 0; i < jobs; i++)
         unlink(p->path[i]);
+    guess_series_end();
     memo_end();
     free(p->path);
     free(p);

@@ -219,6 +219,7 @@ static void case_make(struct search_case *c, const struct search *s, const struc
     snprintf(c->story, sizeof c->story, "%s", r->story);
     snprintf(c->cause, sizeof c->cause, "%s", r->cause);
     snprintf(c->reference, sizeof c->reference, "%s", r->reference);
+    c->is_red = r->red;
     c->events = r->events;
     c->world = o->world;
     c->shape = o->shape;
@@ -230,6 +231,7 @@ static bool ended(struct search *s, const char *path, const struct explore_outco
                   struct drd_error *e)
 {
     case_make(c, s, o);
+    raft_seen_add(&s->raft_seen, &o->result.raft_seen);
     if (c->kind == TRIAGE_BROKEN)
         snprintf(s->note, sizeof s->note, "%.399s", o->done ? o->result.note : o->why);
     if (c->kind == TRIAGE_BROKEN && s->done + 1 >= HOPELESS && s->count[TRIAGE_BROKEN] == s->done)

@@ -21,6 +21,7 @@ struct search_case {
     uint64_t seed;
     char *plan;              /* owned; NULL: the seed alone */
     enum triage_kind kind;
+    bool is_red;             /* the command failed; not in the journal */
     char fingerprint[TRIAGE_FINGERPRINT], fingerprint_text[256];
     char aliases[TRIAGE_ALIASES];
     char title[256], story[520], cause[400], reference[128];
@@ -112,6 +113,7 @@ struct search {
     uint64_t aimed;          /* of `started` */
     unsigned reached;        /* by any run (enum reach_goal) */
     enum project_lines project_lines;
+    struct raft_seen raft_seen; /* in the runs of this start */
     size_t count[TRIAGE_KINDS];
     uint64_t world;          /* ns that passed in all worlds */
     double real;             /* seconds, of this start */

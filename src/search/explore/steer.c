@@ -229,7 +229,7 @@ static uint64_t limit_of(const struct search *s)
         return o->limit;
     if (o->setting.faults)
         return needed > SEARCH_LIMIT ? needed : SEARCH_LIMIT;
-    if (o->has_range || o->shards || !s->count[TRIAGE_HEALTHY])
+    if (o->has_range || o->shards || !(s->count[TRIAGE_HEALTHY] + s->count[TRIAGE_RULE]))
         return SEARCH_LIMIT;
 
     const uint64_t enough = LIMIT_LEAST + 10 * (s->world / s->done) / 1000000000u;

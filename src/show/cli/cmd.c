@@ -93,8 +93,7 @@ static volatile int stop;
 
 static void stop_now(int signal)
 {
-    (void)signal;
-    stop = 1;
+    stop = signal;
 }
 
 const volatile int *cmd_catch_stop(void)

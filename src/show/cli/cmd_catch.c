@@ -67,7 +67,7 @@ static void progress_show(void *context)
         begun += catch_runs(&c->test[i]) > 0;
     }
     snprintf(s->status, sizeof s->status, "%zu of %zu tests, %" PRIu64 " runs, %zu failed", begun, c->tests, done,
-             c->failures);
+             catch_failed(c));
     s->bar.what = s->status;
 
     const uint64_t total = c->options.seconds ? c->options.seconds * 1000 : c->options.runs * c->tests;
@@ -166,7 +166,7 @@ static bool search(struct session *s, struct drd_error *e)
     if (is_good && !c->failures)
         fruitless_note();
     if (has_text)
-        catch_text_end(c, stdout);
+        catch_text_end(c, verdict_width(), stdout);
     if (has_text && github) {
         ci_commands_resume();
         catch_github(c, stdout);
@@ -219,7 +219,8 @@ const struct drd_command cmd_catch = {
     .flags = CMD_COMMAND | CMD_JSON | CMD_DRIVES | CMD_PROBES,
     .options = options,
     .help = "Builds the tests of CMD once, and runs each test alone, many times, with delayed\n"
-            "threads. Keeps one small, self-contained run for each failure, and explains it.\n"
+            "threads. Checks the rules of Raft in every run, also if the test passes. Keeps\n"
+            "one small, self-contained run for each failure, and explains it.\n"
             "Ctrl-C stops the search and prints the results so far.\n"
             "\n"
             "CMD is go test, gotestsum, cargo test, cargo nextest run, ctest, pytest or mvn,\n"
@@ -227,6 +228,6 @@ const struct drd_command cmd_catch = {
             "usual command for the project in the current directory.\n"
             "\n"
             "Exit status: 0 no new failure, 1 new failures, 5 CMD selects no test, 125 the\n"
-            "tests do not build, or no run could be checked.\n",
+            "tests do not build, or no run could be checked, 130 Ctrl-C.\n",
     .run = run_catch,
 };

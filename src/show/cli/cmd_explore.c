@@ -11,6 +11,8 @@
 #include "cli/keep_failure.h"
 #include "cli/plan_file.h"
 #include "cli/test_command.h"
+#include "explain/explain.h"
+#include "explain/fold.h"
 #include "explore/reach.h"
 #include "explore/search_plan.h"
 #include "explore/shard.h"
@@ -256,6 +258,7 @@ static void print_sum(const struct cmd_context *c, const struct search *s)
            text_duration(s->world, world, sizeof world), text_duration((uint64_t)(s->real * 1e9), length, sizeof length),
            s->seen.count);
     printf(s->resumed ? ", %" PRIu64 " runs from the earlier search\n" : "\n", s->resumed);
+    verdict_guess_print(&s->raft_seen, verdict_width(), stdout);
     if (!found && s->project_lines == PROJECT_LINES_NONE)
         puts("DRD could delay no line of the project, so it can miss races between threads.\n" PROJECT_LINES_ADVICE);
     if (*s->note) {

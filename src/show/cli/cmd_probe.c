@@ -7,6 +7,7 @@
 
 #include "cli/node_names.h"
 #include "cli/probe_print.h"
+#include "explain/guessing.h"
 #include "guess/guess.h"
 #include "probe/probe.h"
 #include "store/derived.h"
@@ -29,7 +30,7 @@ static const struct args_option rows[] = {
     {ARGS_INT, 0, "limit", "N", "print at most N rows; 0 prints all (default: 1000)", &options.limit},
     {ARGS_FLAG, 0, "csv", NULL, "print CSV", &options.csv},
     {ARGS_STRING, 0, "file", "FILE", "read Raft facts with a probe file, and store them in the run", &options.file},
-    {ARGS_FLAG, 0, "guess", NULL, "print a guessed probe file for your own Raft in Go, and use it", &options.guess},
+    {ARGS_FLAG, 0, "guess", NULL, "print a guessed probe file for your own Raft, and use it", &options.guess},
     {0},
 };
 
@@ -134,8 +135,8 @@ static bool print_statements(struct cmd_context *c)
 static bool facts_read(struct probe_request *r, struct drd_error *e)
 {
     struct probe_summary s;
-    char *text = options.guess ? NULL : textfile_read(options.file, DRD_EXIT_USAGE, e);
-    const bool is_usable = options.guess ? probe_guess(r, 1, &text, e) : text != NULL;
+    char *text = options.guess ? guessing_shared_text(r->store) : textfile_read(options.file, DRD_EXIT_USAGE, e);
+    const bool is_usable = text || (options.guess && probe_guess(r, 1, &text, e));
     r->name = options.guess ? OWN_PROBES_GUESS : options.file;
     r->text = text;
     if (text && options.guess)
