@@ -158,7 +158,8 @@ const struct replay_frame *decision_caller(const struct verdict *v)
         return NULL;
     const struct replay_frame *f = &v->frame[next];
     const enum code_owner owner = program_owner(NULL, f->file, f->function);
-    return owner == CODE_PROJECT || owner == CODE_DEPENDENCY ? f : NULL;
+    const bool is_recursion = f->line == f[-1].line && text_is(f->file, f[-1].file);
+    return (owner == CODE_PROJECT || owner == CODE_DEPENDENCY) && !is_recursion ? f : NULL;
 }
 
 const char *decision_place_words(enum probe_place place)

@@ -30,7 +30,7 @@ static struct excerpt *cause_want(struct verdict *v)
 static struct excerpt *cause_caller_want(struct verdict *v, const struct excerpt *cause)
 {
     const struct replay_frame *caller = cause ? decision_caller(v) : NULL;
-    return caller ? excerpts_want(&v->excerpts, EXCERPT_CALLER, caller, &cause->visit) : NULL;
+    return caller ? excerpts_want(&v->excerpts, EXCERPT_CAUSE, caller, &cause->visit) : NULL;
 }
 
 /* A function such as becomeFollower writes without a condition. Then its caller has made the decision. */

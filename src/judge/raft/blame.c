@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "protocol/probed.h"
 #include "raft/parts.h"
 #include "store/redact.h"
 #include "util/alloc.h"
@@ -67,6 +68,16 @@ struct counting {
     struct blame_event *event;
 };
 
+static bool is_holder(const struct counting *c, const char *id)
+{
+    const struct raft_cluster *cluster = c->step->cluster;
+    for (const struct raft_peer *p = cluster->peer; p < cluster->peer + cluster->peers; p++) {
+        if (p->node >= 0 && (size_t)p->node < c->blame->seats && strcmp(p->id, id) == 0)
+            return c->blame->seat[p->node].held == c->event->variant;
+    }
+    return false;
+}
+
 static bool has_acknowledged(void *context, const char *id)
 {
     const struct counting *c = context;
@@ -74,6 +85,8 @@ static bool has_acknowledged(void *context, const char *id)
     const struct raft_exchange *x = book_find(&n->book, id);
     if (strcmp(id, n->id) == 0)
         return true;
+    if (c->event->is_by_logs)
+        return is_holder(c, id);
     return x && x->acknowledged.at.how != RAFT_HOW_NONE && x->acknowledged.term == n->leading &&
            x->acknowledged.index >= c->blame->index;
 }
@@ -116,6 +129,18 @@ static void count_majority(struct counting *c)
     e->majority = 2 * e->count > e->voters;
 }
 
+/* Probes and marks may show all logs, but only some acknowledgements or none. */
+static void count_holders(struct step *s, struct blame *b, struct blame_event *e)
+{
+    struct blame_event by_logs = *e;
+    by_logs.is_by_logs = true;
+    by_logs.count = 0;
+    *by_logs.counted = '\0';
+    count_majority(&(struct counting){s, b, &by_logs});
+    if (by_logs.majority)
+        *e = by_logs;
+}
+
 /* --- what changed at a node's place --- */
 
 static void seat_commit(struct blame *b, struct step *s, struct blame_seat *seat, const struct raft_slot *slot)
@@ -128,6 +153,8 @@ static void seat_commit(struct blame *b, struct step *s, struct blame_seat *seat
     e->term = s->node->leading;
     e->alone = slot->variant->term < e->term && s->node->commit_term < e->term && !leader_committed_own(s);
     count_majority(&(struct counting){s, b, e});
+    if (!e->majority && (fact_is_probed(s->fact) || !b->model->messages))
+        count_holders(s, b, e);
 }
 
 static bool node_did(const struct blame *b, enum blame_kind kind, const struct raft_variant *v, uint16_t node)

@@ -31,6 +31,7 @@ struct blame_event {
     unsigned count, voters;        /* of these, the voters; all voters, 0: not known */
     bool majority;                 /* they are one */
     bool is_uncounted;             /* The run shows no messages, so acknowledgements could not be seen. */
+    bool is_by_logs;               /* Too few acknowledgements were seen, so the logs that held the entry are counted. */
     bool alone;                    /* no entry of the leader's own term could be committed with it (section 5.4.2) */
 };
 

@@ -143,6 +143,33 @@ static void grid_refresh(struct raft_model *m, struct raft_finding *f, const str
         grid_column(m, f, w->node);
 }
 
+static struct raft_cell *grid_cell(const struct raft_finding *f, size_t node)
+{
+    return &f->grid[node * RAFT_GRID_ROWS + f->index - f->grid_first];
+}
+
+/* A committed entry may be gone from every log by the time another one is committed in its place. The column of the
+ * node that committed it then shows that node's earlier log: from an earlier finding, or else only that entry. */
+static void grid_restore(struct raft_model *m, struct raft_finding *f, const struct raft_variant *lost)
+{
+    const size_t node = lost->committed.node;
+    for (size_t i = 0; i < f->grid_columns; i++) {
+        if (grid_cell(f, i)->variant == lost)
+            return;
+    }
+    if (node >= f->grid_columns)
+        return;
+
+    struct raft_cell *column = &f->grid[node * RAFT_GRID_ROWS];
+    memset(column, 0, RAFT_GRID_ROWS * sizeof *column);
+    for (const struct raft_finding *other = m->finding; other < m->finding + m->findings; other++) {
+        const bool has_column = other != f && other->index == f->index && node < other->grid_columns;
+        if (has_column && grid_cell(other, node)->variant == lost)
+            memcpy(column, &other->grid[node * RAFT_GRID_ROWS], RAFT_GRID_ROWS * sizeof *column);
+    }
+    *grid_cell(f, node) = (struct raft_cell){lost, true, .applied = lost->committed.how == RAFT_HOW_APPLIED};
+}
+
 /* ---- State Machine Safety ---- */
 
 /* All nodes that hold `v` as committed now, beside the one that did it first. */
@@ -172,6 +199,7 @@ static void check_state_machine_safety(struct raft_model *m, const struct raft_c
         side_add(f, finding_side(f, v, 0, ""), &change->witness);
         grid_take(m, f);
         grid_refresh(m, f, &change->witness);
+        grid_restore(m, f, other);
     }
 }
 
@@ -186,6 +214,7 @@ static void completeness_broken(struct raft_model *m, const struct raft_change *
     side_add(f, finding_side(f, committed, 0, ""), &committed->committed);
     side_add(f, finding_side(f, led, led->led_term, ""), &led->led);
     grid_take(m, f);
+    grid_restore(m, f, committed);
 }
 
 /* `committed` was committed in a term before that of a leader which holds `led` in its place. */

@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "protocol/probed.h"
+#include "raft/view_nodes.h"
 #include "util/alloc.h"
 
 struct viewing {
@@ -15,7 +17,10 @@ struct viewing {
 
 static void tell(const struct viewing *t, enum raft_view_kind kind)
 {
-    const struct raft_view_change change = {kind, t->at, t->node, t->fact};
+    const struct run_nodes *nodes = t->view->nodes;
+    const int voted = run_node_of_member(nodes, &(struct run_member){0, t->fact->group, t->node->vote});
+    const char *candidate = run_node_is_inner(nodes, voted) ? nodes->word[voted] : t->node->vote;
+    const struct raft_view_change change = {kind, t->at, t->node, t->fact, candidate};
     if (t->view->change)
         t->view->change(t->view->context, &change);
 }
@@ -28,7 +33,8 @@ static void copy_id(char out[RAFT_NODE_NAME], const char *id)
 static void become(const struct viewing *t, enum raft_view_role role, uint64_t term)
 {
     struct raft_view_node *n = t->node;
-    bool same = n->role == role && n->term == term;
+    bool same = n->role == role && n->term == term && !n->has_new_term;
+    n->has_new_term = false;
     n->role = role;
     n->term = term;
     if (!same)
@@ -193,7 +199,8 @@ static void on_own(const struct viewing *t, const struct raft_fact *f)
 {
     switch (f->kind) {
     case RAFT_FACT_TERM:
-        if (f->loaded)
+        t->node->has_new_term |= fact_is_probed(f) && f->term != t->node->term;
+        if (f->loaded || fact_is_probed(f))
             t->node->term = f->term;
         else
             see_term(t, f->term);
@@ -220,9 +227,9 @@ static void on_own(const struct viewing *t, const struct raft_fact *f)
 /* --- */
 
 /* What is volatile is forgotten (Figure 2, State); what is not comes back from its files. */
-static void restart(struct raft_view_node *n, uint32_t incarnation)
+static void restart(struct raft_view_node *n, uint32_t incarnation, bool is_in_process)
 {
-    if (n->incarnation == incarnation)
+    if (n->incarnation == incarnation && !is_in_process)
         return;
     n->incarnation = incarnation;
     n->speaks = false;
@@ -240,7 +247,7 @@ static bool is_raft(const struct raft_fact *f)
 
 static bool viewing_init(struct viewing *t, struct raft_view *view, const struct raft_fact *f)
 {
-    int at = run_node_of(view->nodes, f->process);
+    int at = view_node_of(view->nodes, f);
     if (at < 0)
         return false;
     *t = (struct viewing){view, &view->node[at], (size_t)at, f};
@@ -252,7 +259,8 @@ void raft_view_begin(struct raft_view *view, const struct raft_fact *f)
     struct viewing t;
     if (!viewing_init(&t, view, f))
         return;
-    restart(t.node, run_node_process(view->nodes, f->process)->incarnation);
+    restart(t.node, run_node_process(view->nodes, f->process)->incarnation,
+            f->kind == RAFT_FACT_START && fact_is_probed(f));
     if (f->kind == RAFT_FACT_NODE)
         copy_id(t.node->id, f->peer);
     if (is_raft(f) && !t.node->speaks) {

@@ -13,7 +13,8 @@
 enum raft_view_role { RAFT_VIEW_IS_FOLLOWER, RAFT_VIEW_IS_CANDIDATE, RAFT_VIEW_IS_LEADER };
 
 struct raft_view_node {
-    bool speaks; /* it showed something of Raft in this incarnation */
+    bool speaks;       /* it showed something of Raft in this incarnation */
+    bool has_new_term; /* A probe has reported it, and the role in it is still to come. */
     uint32_t incarnation;
     char id[RAFT_NODE_NAME]; /* in the protocol, "" unknown */
     enum raft_view_role role;
@@ -46,6 +47,7 @@ struct raft_view_change {
     size_t at; /* which node */
     const struct raft_view_node *node;
     const struct raft_fact *fact;
+    const char *candidate; /* of its vote: the name of a node inside a process, or else the id */
 };
 
 struct raft_view {

@@ -132,6 +132,18 @@ void probed_nodes_tell(struct store *s, const struct store_process *process, siz
     transit_fini(&p.flying);
 }
 
+static void node_see(void *has_nodes, const struct raft_fact *fact)
+{
+    *(bool *)has_nodes |= fact_is_probed(fact);
+}
+
+bool probed_has_nodes(struct store *s, const struct store_process *process, size_t processes)
+{
+    bool has_nodes = false;
+    probed_nodes_tell(s, process, processes, node_see, &has_nodes);
+    return has_nodes;
+}
+
 bool probed_replaces(const struct probed *p, uint32_t process)
 {
     return map_get(&p->replaced, process) != NULL;

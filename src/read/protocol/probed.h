@@ -49,6 +49,8 @@ bool probed_tell(struct probed *p, const struct trace_event *event, raft_fact_fn
 /* Reports only the facts that name nodes, process by process, without their events. That needs no walk. */
 void probed_nodes_tell(struct store *s, const struct store_process *process, size_t processes, raft_fact_fn fn,
                        void *context);
+/* Whether probes have read a node in one of these processes. */
+bool probed_has_nodes(struct store *s, const struct store_process *process, size_t processes);
 bool probed_replaces(const struct probed *p, uint32_t process);
 
 #endif

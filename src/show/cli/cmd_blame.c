@@ -39,6 +39,7 @@ static bool report(struct cmd_context *c, const struct run_view *v, const struct
     struct blame_report r = {.blame = b, .begin = v->begin, .run = refs_name(v->path, id)};
     bool seen = false;
     r.names = (struct verdict){.model = b->model, .process = v->process, .processes = v->count};
+    r.names.has_short_names = !c->json;
     for (size_t i = 0; i < b->model->clusters; i++)
         seen |= blame_has(&r, i);
     if (seen)

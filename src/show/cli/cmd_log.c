@@ -12,6 +12,7 @@
 #include "cli/log_graph.h"
 #include "cli/node_names.h"
 #include "cli/run_view.h"
+#include "raft/view_nodes.h"
 #include "replay/symbols.h"
 #include "util/alloc.h"
 #include "util/guard.h"
@@ -51,6 +52,7 @@ struct log {
     struct run_view view;
     struct symbols *symbols;
     struct log_facts *facts;
+    struct named_node *named; /* for --graph: one for each --node */
     struct bound from, to;
     bool started;
     int width;           /* of the column of event names */
@@ -78,9 +80,24 @@ static bool bound_parse(struct log *l, const char *option, const char *text, str
     return true;
 }
 
+/* A graph can select the nodes inside a process, since they have lanes. Lines are the events of a whole process. */
+static bool nodes_resolve(struct log *l)
+{
+    if (!options.graph)
+        return named_nodes_to_processes(l->view.store, l->view.process, l->view.count, &options.nodes, &l->c->error);
+
+    l->named = xcalloc(options.nodes.count + 1, sizeof *l->named);
+    for (size_t i = 0; i < options.nodes.count; i++) {
+        if (!named_node_find(l->view.store, options.nodes.item[i], &l->named[i], &l->c->error))
+            return false;
+        options.nodes.item[i] = l->named[i].node;
+    }
+    return true;
+}
+
 static bool check_filters(struct log *l)
 {
-    if (!named_nodes_to_processes(l->view.store, l->view.process, l->view.count, &options.nodes, &l->c->error))
+    if (!nodes_resolve(l))
         return false;
     for (size_t i = 0; i < options.kinds.count; i++)
         if (!trace_code_exists(options.kinds.item[i]))
@@ -89,10 +106,10 @@ static bool check_filters(struct log *l)
     return bound_parse(l, "from", options.from, &l->from) && bound_parse(l, "to", options.to, &l->to);
 }
 
-static bool node_selected(const struct store_process *p)
+static bool node_selected(const struct log *l, const struct store_process *p)
 {
     for (size_t i = 0; i < options.nodes.count; i++)
-        if (!strcmp(options.nodes.item[i], p->node))
+        if (!strcmp(l->named ? l->named[i].process : options.nodes.item[i], p->node))
             return true;
     return !options.nodes.count;
 }
@@ -179,7 +196,7 @@ static bool event_matches(const struct log *l, const struct trace_event *e)
 static void show_event(struct log *l, struct trace_event *e, const char *meaning)
 {
     const struct store_process *p = run_view_process(&l->view, e->process);
-    if (!p || !node_selected(p) || (!kind_selected(e->code) && (options.kinds.count || !*meaning)))
+    if (!p || !node_selected(l, p) || (!kind_selected(e->code) && (options.kinds.count || !*meaning)))
         return;
     symbols_name_callback(l->symbols, e);
     if (options.grep || !l->c->json)
@@ -237,7 +254,7 @@ static enum graph_want graph_want(void *context, const struct trace_event *event
     }
     bool in_range = !before_range(l, event);
     *stop = bound_is(&l->to, event);
-    if (!in_range || !p || !node_selected(p) || (options.kinds.count && !kind_selected(event->code)))
+    if (!in_range || !p || !node_selected(l, p) || (options.kinds.count && !kind_selected(event->code)))
         return GRAPH_SKIP;
     return options.all || options.kinds.count ? GRAPH_SHOW : GRAPH_MEANING;
 }
@@ -276,6 +293,8 @@ static int run_log(struct cmd_context *c)
     if (*l.view.event && !options.from)
         options.from = l.view.event;
     run_view_decrypt(&l.view);
+    if (options.graph && view_is_one_process(l.view.process, l.view.count))
+        run_view_probe(&l.view);
     l.line = xopen_memstream(&l.text, &l.size);
     l.width = name_width(&l.view);
     l.symbols = symbols_create(l.view.store);
@@ -283,6 +302,7 @@ static int run_log(struct cmd_context *c)
     bool ok = check_filters(&l) && (options.graph ? walk_graph(&l) : walk(&l));
     fclose(l.line);
     free(l.text);
+    free(l.named);
     symbols_destroy(l.symbols);
     log_facts_destroy(l.facts);
     run_view_close(&l.view);

@@ -7,6 +7,7 @@
 #include "cli/message_fields.h"
 #include "cli/peers.h"
 #include "protocol/fact_words.h"
+#include "protocol/probed.h"
 #include "protocol/walk.h"
 #include "util/alloc.h"
 #include "util/temporary.h"
@@ -65,7 +66,10 @@ static void on_fact(void *context, const struct raft_fact *fact)
     struct sentence says;
     char text[SENTENCE_MAX];
     sentence_begin(&says);
-    fact_say(fact, peers_name(&x->peers, fact_peer(fact)), FACT_FULL, &says);
+    const bool is_probed = fact_is_probed(fact); /* The process may have several nodes. */
+    if (is_probed)
+        fprintf(x->text, "node %s: ", fact->self);
+    fact_say(fact, is_probed ? fact_peer(fact) : peers_name(&x->peers, fact_peer(fact)), FACT_FULL, &says);
     fputs(sentence_text(&says, text, sizeof text), x->text);
     putc(0, x->text);
     if (m)

@@ -7,6 +7,8 @@
 #include "cli/event_text.h"
 #include "cli/lanes.h"
 #include "export/words.h"
+#include "protocol/probed.h"
+#include "raft/view_nodes.h"
 #include "util/alloc.h"
 #include "util/term.h"
 #include "util/text.h"
@@ -15,11 +17,12 @@
 #define LABEL_MOST 4000
 #define QUOTE 48
 
-/* The event at hand. */
+/* The event at hand. If nodes share a process, each of them has its own rows. */
 struct row {
+    int node; /* -1: none */
     struct lanes_row draw;
     char received[LABEL_MOST], label[LABEL_MOST]; /* what came, and what came of it */
-    bool meaning;
+    bool meaning, has_message;
     enum graph_want want;
 };
 
@@ -60,23 +63,25 @@ static int by_name(const void *left, const void *right)
     return order ? order : a->node < b->node ? -1 : a->node > b->node;
 }
 
-static bool node_wanted(const struct log_graph *g, const char *name)
+static bool node_wanted(const struct graph *x, size_t node)
 {
-    for (size_t i = 0; i < g->nodes->count; i++)
-        if (!strcmp(g->nodes->item[i], name))
+    const struct args_list *wanted = x->g->nodes;
+    const char *host = x->nodes.name[run_node_host(&x->nodes, node)];
+    for (size_t i = 0; i < wanted->count; i++)
+        if (text_is(wanted->item[i], x->nodes.name[node]) || text_is(wanted->item[i], host))
             return true;
-    return !g->nodes->count;
+    return !wanted->count;
 }
 
 static size_t candidates(const struct graph *x, struct candidate *list)
 {
     size_t count = 0;
     for (size_t node = 0; node < x->nodes.count; node++) {
-        if (!node_wanted(x->g, x->nodes.name[node]))
+        if (!node_wanted(x, node))
             continue;
         list[count] = (struct candidate){.node = node, .name = x->nodes.name[node]};
         for (size_t i = 0; i < x->nodes.processes; i++)
-            list[count].events += x->nodes.node[i] == node ? x->nodes.process[i].events : 0;
+            list[count].events += x->nodes.node[i] == run_node_host(&x->nodes, node) ? x->nodes.process[i].events : 0;
         count++;
     }
     return count;
@@ -101,16 +106,9 @@ static void lanes_choose(struct graph *x)
     free(list);
 }
 
-static int lane_of(const struct graph *x, uint32_t process)
+static int lane_of(const struct graph *x, int node)
 {
-    int node = run_node_of(&x->nodes, process);
     return node < 0 ? -1 : x->lane[node];
-}
-
-/* Of an end of a message, 0: not recorded. */
-static int lane_of_end(const struct graph *x, uint32_t process)
-{
-    return process ? lane_of(x, process) : -1;
 }
 
 /* How the lane of a node is drawn from here on. */
@@ -159,17 +157,17 @@ static void label_add(struct graph *x, const char *text)
     words_add(x->row.label, text);
 }
 
-static void row_put(struct graph *x, const struct lanes_row *draw, uint32_t process, uint64_t sequence, uint64_t time,
+static void row_put(struct graph *x, const struct lanes_row *draw, int node, const struct flow_at *at,
                     const char *label)
 {
     char event[RUN_NODES_EVENT], text[sizeof x->row.label + RUN_NODES_EVENT + 64];
-    uint64_t ns = run_view_since(x->g->view, time);
+    uint64_t ns = run_view_since(x->g->view, at->time);
     if (x->g->grep && !strstr(label, x->g->grep))
         return;
     if (!x->g->shown++)
         head(x);
     size_t lanes = x->lanes.count * LANES_CELL, room = x->width > lanes ? x->width - lanes : 1;
-    run_node_event(&x->nodes, process, sequence, event);
+    run_node_own_event(&x->nodes, node, at->process, at->sequence, event);
     snprintf(text, sizeof text, "%-*s %5" PRIu64 ".%03" PRIu64 " s  %s", (int)x->names, event, ns / 1000000000,
              ns / 1000000 % 1000, label);
     lanes_put(&x->lanes, draw, x->out);
@@ -177,12 +175,37 @@ static void row_put(struct graph *x, const struct lanes_row *draw, uint32_t proc
     putc('\n', x->out);
 }
 
+static void row_finish(struct graph *x)
+{
+    const struct flow_at at = flow_at(&x->event);
+    const int lane = lane_of(x, x->row.node);
+    if (*x->row.label)
+        words_add(x->row.received, x->row.label);
+    if (lane >= 0 && x->row.want != GRAPH_SKIP && (x->row.meaning || x->row.want == GRAPH_SHOW)) {
+        x->row.draw.at = (size_t)lane;
+        row_put(x, &x->row.draw, x->row.node, &at, x->row.received);
+    }
+}
+
+static bool row_has_words(const struct graph *x)
+{
+    return *x->row.label || *x->row.received;
+}
+
+/* Prints what the event has shown so far, and begins a row of this node. */
+static void row_split(struct graph *x, int node)
+{
+    if (row_has_words(x))
+        row_finish(x);
+    x->row = (struct row){.node = node, .want = x->row.want};
+}
+
 static void on_event(void *context, const struct trace_event *event)
 {
     struct graph *x = context;
     int node = run_node_of(&x->nodes, event->process);
     x->event = *event;
-    x->row = (struct row){.want = GRAPH_SKIP};
+    x->row = (struct row){.node = node, .want = GRAPH_SKIP};
     if (x->stop)
         return;
     x->row.want = x->g->want(x->g->context, event, &x->stop);
@@ -217,6 +240,17 @@ static void fault_lanes(struct graph *x, const struct raft_fact *fact)
 static void on_fact(void *context, const struct raft_fact *fact)
 {
     struct graph *x = context;
+    const int node = view_node_of(&x->nodes, fact);
+    const bool is_next_message = fact->message && fact_is_probed(fact) && x->row.has_message;
+    if (node != x->row.node || is_next_message)
+        row_split(x, node);
+    x->row.has_message |= fact->message != NULL;
+    if (run_node_is_inner(&x->nodes, node)) {
+        x->row.draw.mark = fact->kind == RAFT_FACT_START ? MARK_START : x->row.draw.mark;
+        x->alive[node] = 1;
+        lane_refresh(x, (size_t)node);
+    }
+
     char text[FEED_TEXT];
     if (words_incident(fact, text, sizeof text)) {
         label_add(x, text);
@@ -231,12 +265,15 @@ static void on_fact(void *context, const struct raft_fact *fact)
 /* A message matters if it is Raft's, or of two nodes that are both shown, as far as is known. */
 static bool message_matters(const struct graph *x, const struct feed_message *m)
 {
-    return m->text[0] || m->open || (lane_of_end(x, m->from) >= 0 && lane_of_end(x, m->to) >= 0);
+    /* The bytes between the nodes of one process would repeat what probes have read, on a single lane. */
+    if (!m->text[0] && m->from == m->to && x->nodes.count > x->nodes.outer)
+        return false;
+    return m->text[0] || m->open || (lane_of(x, m->from_node) >= 0 && lane_of(x, m->to_node) >= 0);
 }
 
-static void message_arrow(struct graph *x, uint32_t peer, bool leaves)
+static void message_arrow(struct graph *x, int peer, bool leaves)
 {
-    int other = lane_of_end(x, peer);
+    int other = lane_of(x, peer);
     if (other < 0 || x->row.draw.arrow)
         return;
     x->row.draw.arrow = true;
@@ -249,21 +286,25 @@ static void on_sent(void *context, struct feed_message *m)
     struct graph *x = context;
     char text[FEED_TEXT], peer[FEED_TEXT], label[2 * FEED_TEXT + 16];
     snprintf(label, sizeof label, "-> %s: %s", words_peer(&x->nodes, m, false, peer), words_feed(m, text, sizeof text));
+    if (m->from_node != x->row.node)
+        row_split(x, m->from_node);
     label_add(x, label);
     x->row.meaning |= message_matters(x, m);
-    message_arrow(x, m->to, true);
+    message_arrow(x, m->to_node, true);
 }
 
 static void on_received(void *context, struct feed_message *m)
 {
     struct graph *x = context;
     char text[FEED_TEXT], peer[FEED_TEXT], event[RUN_NODES_EVENT], label[2 * FEED_TEXT + 16];
-    const char *from = m->sent.process ? run_node_event(&x->nodes, m->sent.process, m->sent.sequence, event)
+    const char *from = m->sent.process ? run_node_own_event(&x->nodes, m->from_node, m->sent.process, m->sent.sequence, event)
                                        : words_peer(&x->nodes, m, true, peer);
     snprintf(label, sizeof label, "<- %s: %s", from, words_feed(m, text, sizeof text));
+    if (m->to_node != x->row.node)
+        row_split(x, m->to_node);
     words_add(x->row.received, label);
     x->row.meaning |= message_matters(x, m);
-    message_arrow(x, m->from, false);
+    message_arrow(x, m->from_node, false);
 }
 
 /* Told between two events: a row of its own. */
@@ -271,7 +312,9 @@ static void on_lost(void *context, struct feed_message *m)
 {
     struct graph *x = context;
     char text[FEED_TEXT], peer[FEED_TEXT], label[2 * FEED_TEXT + 64];
-    int lane = lane_of_end(x, m->from), other = lane_of_end(x, m->to);
+    int lane = lane_of(x, m->from_node), other = lane_of(x, m->to_node);
+    if (m->is_probed)
+        return;
     if (x->stop || x->row.want == GRAPH_SKIP || lane < 0 || !m->to || !message_matters(x, m))
         return;
     struct lanes_row draw = {.at = (size_t)lane, .mark = other < 0 ? MARK_EVENT : MARK_LOST, .arrow = other >= 0,
@@ -279,7 +322,7 @@ static void on_lost(void *context, struct feed_message *m)
                              .other = other < 0 ? 0 : (size_t)other};
     snprintf(label, sizeof label, "was not received by %s: %s", words_peer(&x->nodes, m, false, peer),
              words_feed(m, text, sizeof text));
-    row_put(x, &draw, m->sent.process, m->sent.sequence, m->sent.time, label);
+    row_put(x, &draw, m->from_node, &m->sent, label);
 }
 
 static void event_label(struct graph *x)
@@ -293,31 +336,36 @@ static void event_label(struct graph *x)
     free(text);
 }
 
+static void process_end(struct graph *x, size_t host)
+{
+    for (size_t node = 0; node < x->nodes.count; node++) {
+        if (run_node_host(&x->nodes, node) == host && x->alive[node]) {
+            x->alive[node]--;
+            lane_refresh(x, node);
+        }
+    }
+}
+
 static void on_after(void *context, const struct trace_event *event)
 {
     struct graph *x = context;
     const struct store_process *p = run_node_process(&x->nodes, event->process);
-    int node = run_node_of(&x->nodes, event->process), lane = lane_of(x, event->process);
+    int node = run_node_of(&x->nodes, event->process);
     bool last = p && event->sequence + 1 == p->events && p->end;
     char text[64];
+    if (node != x->row.node)
+        row_split(x, node);
     if (last) {
         text_end(p->status, text, sizeof text);
         label_add(x, text);
         x->row.meaning = true;
         x->row.draw.mark = MARK_END;
     }
-    if (*x->row.label)
-        words_add(x->row.received, x->row.label);
-    else if (x->row.want == GRAPH_SHOW && !*x->row.received)
-        event_label(x), words_add(x->row.received, x->row.label);
-    if (lane >= 0 && x->row.want != GRAPH_SKIP && (x->row.meaning || x->row.want == GRAPH_SHOW)) {
-        x->row.draw.at = (size_t)lane;
-        row_put(x, &x->row.draw, event->process, event->sequence, event->time, x->row.received);
-    }
-    if (last && node >= 0 && x->alive[node]) {
-        x->alive[node]--;
-        lane_refresh(x, (size_t)node);
-    }
+    if (x->row.want == GRAPH_SHOW && !row_has_words(x))
+        event_label(x);
+    row_finish(x);
+    if (last && node >= 0 && x->alive[node])
+        process_end(x, (size_t)node);
 }
 
 /* --- */
@@ -327,7 +375,7 @@ static void names_measure(struct graph *x)
     for (size_t i = 0; i < x->nodes.processes; i++) {
         char name[RUN_NODES_EVENT];
         const struct store_process *p = &x->nodes.process[i];
-        if (lane_of(x, p->number) < 0)
+        if (lane_of(x, run_node_of(&x->nodes, p->number)) < 0 && x->nodes.count == x->nodes.outer)
             continue;
         run_node_event(&x->nodes, p->number, p->events, name);
         x->names = strlen(name) > x->names ? strlen(name) : x->names;
@@ -339,7 +387,7 @@ static void names_measure(struct graph *x)
 static void graph_init(struct graph *x)
 {
     const struct run_view *v = x->g->view;
-    run_nodes_init(&x->nodes, v->process, v->count);
+    view_nodes_init(&x->nodes, v->store, v->process, v->count);
     raft_view_init(&x->view, &x->nodes, on_change, x);
     x->lane = xcalloc(x->nodes.count + 1, sizeof *x->lane);
     x->alive = xcalloc(x->nodes.count + 1, sizeof *x->alive);
@@ -357,7 +405,7 @@ bool log_graph(struct log_graph *g, FILE *out, struct drd_error *e)
     const struct feed_listener listener = {
         .context = x, .out = out, .stop = &x->stop, .event = on_event, .fact = on_fact,
         .sent = on_sent,
-        .received = on_received, .lost = on_lost, .after = on_after,
+        .received = on_received, .lost = on_lost, .after = on_after, .wants_probed = true,
     };
     graph_init(x);
     bool good = feed_run(g->view->store, &x->nodes, &listener, e);

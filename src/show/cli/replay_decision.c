@@ -9,18 +9,12 @@
 #include "protocol/probed.h"
 #include "util/text.h"
 
-static void node_see(void *has_nodes, const struct raft_fact *fact)
-{
-    *(bool *)has_nodes |= fact_is_probed(fact);
-}
-
 /* Reading a large run takes long, and only probed nodes need it. A read-only run cannot keep its probed facts. */
 static bool may_have_probed_nodes(const struct conclusion_run *run, uint32_t process)
 {
     const struct store_process *p = store_process_find(run->process, run->processes, process);
-    bool has_nodes = false;
-    probed_nodes_tell(run->store, p, p ? 1 : 0, node_see, &has_nodes);
-    return has_nodes || (access(store_path(run->store), W_OK) && probing_may_extend(run));
+    const bool is_read_only = access(store_path(run->store), W_OK) != 0;
+    return (p && probed_has_nodes(run->store, p, 1)) || (is_read_only && probing_may_extend(run));
 }
 
 static bool cause_read(struct conclusion *c, const struct conclusion_run *run, uint32_t process)

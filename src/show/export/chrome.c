@@ -9,6 +9,7 @@
 
 #include "export/export.h"
 #include "export/words.h"
+#include "raft/view_nodes.h"
 #include "util/map.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
@@ -37,6 +38,7 @@ struct chrome {
     bool *role;           /* by node: a slice of the role track is open */
     uint64_t *role_at;    /* by node: where the latest of that track begins or ends */
     struct lane *lane;    /* of the event at hand; NULL before its first */
+    int node;             /* whose lane that is */
     struct flow_at at;
     FILE *out;
     uint64_t events;
@@ -101,7 +103,7 @@ static struct lane *lane_create(struct chrome *x, const struct store_process *p,
     struct lane *l = xcalloc(1, sizeof *l);
     l->out = xopen_memstream(&l->text, &l->size);
     if (!x->tids[node]++) {
-        metadata(x, node, ROLE_TRACK, "process_name", p->node);
+        metadata(x, node, ROLE_TRACK, "process_name", run_node_is_inner(&x->nodes, (int)node) ? x->nodes.word[node] : p->node);
         metadata(x, node, ROLE_TRACK, "thread_name", "role");
     }
     l->node = node;
@@ -112,15 +114,22 @@ static struct lane *lane_create(struct chrome *x, const struct store_process *p,
     return l;
 }
 
+/* A node inside a process has one lane, since its goroutines run on any thread. */
+static uint64_t lane_key(const struct chrome *x, int node, const struct flow_at *at)
+{
+    const bool is_inner = run_node_is_inner(&x->nodes, node);
+    const uint64_t parts[] = {at->process, is_inner ? 0 : at->thread, (uint64_t)node};
+    return map_key(parts, sizeof parts);
+}
+
 static struct lane *lane_of(struct chrome *x)
 {
     const struct store_process *p = run_node_process(&x->nodes, x->at.process);
-    const uint64_t parts[] = {x->at.process, x->at.thread};
-    uint64_t key = map_key(parts, sizeof parts);
+    uint64_t key = lane_key(x, x->node, &x->at);
     struct lane *l = map_get(&x->lanes, key);
     if (l || !p)
         return l;
-    l = lane_create(x, p, (size_t)run_node_of(&x->nodes, p->number));
+    l = lane_create(x, p, (size_t)x->node);
     map_put(&x->lanes, key, l);
     return l;
 }
@@ -156,7 +165,7 @@ static void slice(struct chrome *x, const char *category, const char *name, cons
     fprintf(out, "{\"ph\":\"X\",\"cat\":\"%s\",\"name\":", category);
     put_text(out, name);
     fputs(",\"args\":{\"event\":", out);
-    put_text(out, run_node_event(&x->nodes, x->at.process, x->at.sequence, event));
+    put_text(out, run_node_own_event(&x->nodes, x->node, x->at.process, x->at.sequence, event));
     if (text) {
         fputs(",\"text\":", out);
         put_text(out, text);
@@ -174,9 +183,9 @@ static void on_event(void *context, const struct trace_event *event)
 {
     struct chrome *x = context;
     int node = run_node_of(&x->nodes, event->process);
-    const uint64_t parts[] = {event->process, event->thread};
     x->at = flow_at(event);
-    x->lane = map_get(&x->lanes, map_key(parts, sizeof parts));
+    x->node = node;
+    x->lane = map_get(&x->lanes, lane_key(x, node, &x->at));
     if (node < 0 || event->code == TRACE_CLOCK)
         return;
     uint64_t now = since(x, event->time);
@@ -190,10 +199,17 @@ static void on_event(void *context, const struct trace_event *event)
     }
 }
 
-static void begin_slices(struct chrome *x)
+static void begin_slices(struct chrome *x, int node)
 {
+    const uint64_t now = since(x, x->at.time);
+    if (node >= 0 && node != x->node) {
+        x->node = node;
+        x->lane = map_get(&x->lanes, lane_key(x, node, &x->at));
+        if (x->lane && x->lane->at < now)
+            lane_flush(x, x->lane, now);
+    }
     if (!x->lane && (x->lane = lane_of(x)))
-        x->lane->at = since(x, x->at.time);
+        x->lane->at = now;
 }
 
 /* Processes of a node may differ in their stamps; its track does not go back. */
@@ -234,7 +250,7 @@ static void on_change(void *context, const struct raft_view_change *c)
     struct chrome *x = context;
     char text[FEED_TEXT];
     words_change(c, text, sizeof text);
-    begin_slices(x);
+    begin_slices(x, (int)c->at);
     if (c->kind == RAFT_VIEW_SPEAKS || c->kind == RAFT_VIEW_FOLLOWER || c->kind == RAFT_VIEW_CANDIDATE || c->kind == RAFT_VIEW_LEADER) {
         role_begin(x, c);
         counter(x, c->at, "term", c->node->term);
@@ -249,7 +265,7 @@ static void on_fact(void *context, const struct raft_fact *fact)
 {
     struct chrome *x = context;
     char text[FEED_TEXT];
-    begin_slices(x);
+    begin_slices(x, view_node_of(&x->nodes, fact));
     if (words_incident(fact, text, sizeof text))
         slice(x, "incident", text, NULL, NULL);
     raft_view_fact(&x->view, fact);
@@ -258,8 +274,7 @@ static void on_fact(void *context, const struct raft_fact *fact)
 /* Of two events at one moment Perfetto takes first what stands first in the file, and draws no arrow that ends before it begins. */
 static void flush_sender(struct chrome *x, const struct feed_message *m)
 {
-    const uint64_t parts[] = {m->sent.process, m->sent.thread};
-    struct lane *l = map_get(&x->lanes, map_key(parts, sizeof parts));
+    struct lane *l = map_get(&x->lanes, lane_key(x, m->from_node, &m->sent));
     if (l && l != x->lane)
         lane_flush(x, l, since(x, x->at.time));
 }
@@ -267,7 +282,7 @@ static void flush_sender(struct chrome *x, const struct feed_message *m)
 static void message_slice(struct chrome *x, const struct feed_message *m, bool begins)
 {
     char name[64], text[FEED_TEXT], peer[FEED_TEXT];
-    begin_slices(x);
+    begin_slices(x, begins ? m->from_node : m->to_node);
     if (!begins)
         flush_sender(x, m);
     snprintf(name, sizeof name, "%s %.31s", begins ? "send" : "receive", m->name);
@@ -293,7 +308,7 @@ static void on_after(void *context, const struct trace_event *event)
     char text[64];
     if (!p || event->sequence + 1 != p->events || !p->end)
         return;
-    begin_slices(x);
+    begin_slices(x, run_node_of(&x->nodes, p->number));
     text_end(p->status, text, sizeof text);
     slice(x, "incident", text, NULL, NULL);
     if (x->view.node[run_node_of(&x->nodes, p->number)].speaks)
@@ -304,7 +319,7 @@ static void on_after(void *context, const struct trace_event *event)
 
 static void chrome_init(struct chrome *x)
 {
-    run_nodes_init(&x->nodes, x->run->process, x->run->processes);
+    view_nodes_init(&x->nodes, x->run->store, x->run->process, x->run->processes);
     raft_view_init(&x->view, &x->nodes, on_change, x);
     x->tids = xcalloc(x->nodes.count + 1, sizeof *x->tids);
     x->role = xcalloc(x->nodes.count + 1, sizeof *x->role);
@@ -345,7 +360,7 @@ static bool chrome_write(const struct export_run *run, FILE *out, struct export_
     struct chrome x = {.run = run, .out = out};
     const struct feed_listener listener = {
         .context = &x, .out = out, .event = on_event, .fact = on_fact, .sent = on_sent,
-        .received = on_received, .after = on_after,
+        .received = on_received, .after = on_after, .wants_probed = true,
     };
     chrome_init(&x);
     bool good = feed_run(run->store, &x.nodes, &listener, e);

@@ -8,6 +8,7 @@
 #include "export/export.h"
 #include "export/order.h"
 #include "export/words.h"
+#include "raft/view_nodes.h"
 #include "util/alloc.h"
 
 #define LINE 44 /* characters of a line in a box */
@@ -86,6 +87,15 @@ static void put_graph(FILE *out, const struct verdict *v, const struct order *o)
     free(headline);
 }
 
+static int step_node(const struct verdict *v, const struct run_nodes *nodes, const struct raft_witness *at)
+{
+    for (size_t node = nodes->outer; node < nodes->count && at->node < v->model->nodes; node++) {
+        if (!strcmp(nodes->name[node], v->model->node[at->node].name))
+            return (int)node;
+    }
+    return run_node_of(nodes, at->process);
+}
+
 static bool dot_write(const struct export_run *run, FILE *out, struct export_result *result, struct drd_error *e)
 {
     const struct verdict *v = run->verdict;
@@ -94,7 +104,10 @@ static bool dot_write(const struct export_run *run, FILE *out, struct export_res
     if (!v->cause.steps)
         return true;
     run_nodes_init(&nodes, run->process, run->processes);
+    if (v->model->messages) /* Otherwise only the order of events in their process links the nodes inside it. */
+        view_nodes_add(&nodes, v->model);
     for (size_t i = 0; i < o.count; i++) {
+        o.node[i] = step_node(v, &nodes, &v->cause.step[i].at);
         o.process[i] = v->cause.step[i].at.process;
         o.sequence[i] = v->cause.step[i].at.sequence;
     }

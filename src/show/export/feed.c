@@ -4,8 +4,11 @@
 #include <string.h>
 
 #include "export/words.h"
+#include "protocol/probed.h"
 #include "protocol/walk.h"
+#include "raft/view_nodes.h"
 #include "util/alloc.h"
+#include "util/text.h"
 
 #define WAIT_PAIRED 65536 /* messages on their way in one direction: beyond that the oldest counts as lost */
 #define WAIT_ALONE 256    /* and while the other end was not seen */
@@ -28,6 +31,10 @@ struct feed {
     struct walk *walk;
     uint64_t number;
     char text[FEED_TEXT]; /* of the Raft message that the fact told last spoke of, until the message is told */
+    int speaker, addressed; /* of that message, if they are inner nodes; else -1 */
+    struct map probed;      /* messages on their way that probes have read, by id */
+    uint64_t *probed_id;    /* the latest WAIT_PAIRED of them, as a ring */
+    size_t probed_count;
 };
 
 static struct link *link_of(struct flow_connection *c)
@@ -60,6 +67,8 @@ static struct feed_message *message_create(struct feed *f, const struct flow_con
     m->side = side;
     m->from = l->process[side];
     m->to = l->process[!side];
+    m->from_node = m->from ? run_node_of(f->nodes, m->from) : -1;
+    m->to_node = m->to ? run_node_of(f->nodes, m->to) : -1;
     m->end = end;
     m->length = length;
     if (!m->from || !m->to)
@@ -97,6 +106,8 @@ static void tell_received(struct feed *f, struct feed_message *m, const struct f
 {
     m->received = *at;
     m->to = at->process;
+    if (!m->is_probed)
+        m->to_node = *f->text && f->speaker >= 0 ? f->speaker : run_node_of(f->nodes, m->to);
     if (f->on->received)
         f->on->received(f->on->context, m);
     free(m);
@@ -107,6 +118,8 @@ static void message_sent(struct feed *f, const struct flow_connection *c, enum f
 {
     struct flight *flight = &l->flight[side];
     m->sent = *at;
+    m->from_node = *f->text && f->speaker >= 0 ? f->speaker : m->from_node;
+    m->to_node = *f->text && f->addressed >= 0 ? f->addressed : m->to_node;
     m->open = !m->to && !l->flight[!side].told;
     if (f->on->sent)
         f->on->sent(f->on->context, m);
@@ -138,6 +151,69 @@ static void message_received(struct feed *f, const struct flow_connection *c, en
     struct feed_message *m = message_create(f, c, side, l, end, length, name);
     flight->told = end;
     tell_received(f, m, at);
+}
+
+/* --- messages that probes have read --- */
+
+static int peer_node(const struct feed *f, const struct raft_fact *fact)
+{
+    const char *id = fact->kind == RAFT_FACT_SENT ? fact->message->to : fact->message->from;
+    return run_node_of_member(f->nodes, &(struct run_member){0, fact->group, id});
+}
+
+static struct feed_message *probed_create(struct feed *f, const struct raft_fact *fact)
+{
+    const bool is_sent = fact->kind == RAFT_FACT_SENT;
+    const int own = view_node_of(f->nodes, fact);
+    const int peer = peer_node(f, fact);
+    struct feed_message *m = xcalloc(1, sizeof *m);
+    m->number = ++f->number;
+    m->is_probed = true;
+    m->from_node = is_sent ? own : peer;
+    m->to_node = is_sent ? peer : own;
+    text_copy(is_sent ? fact->message->to : fact->message->from, m->address, sizeof m->address);
+    text_copy(fact->message->name, m->name, sizeof m->name);
+    words_message(fact->message, m->text, sizeof m->text);
+    return m;
+}
+
+static void probed_forget(struct feed *f, uint64_t id)
+{
+    struct feed_message *m = map_remove(&f->probed, id);
+    if (m)
+        tell_lost(f, m);
+}
+
+static void probed_see(struct feed *f, const struct raft_fact *fact)
+{
+    const struct flow_at at = {
+        .process = fact->process, .sequence = fact->sequence, .thread = fact->thread, .time = fact->time};
+    const uint64_t id = fact->message->id;
+    if (fact->kind == RAFT_FACT_RECEIVED) {
+        struct feed_message *sent = map_remove(&f->probed, id);
+        tell_received(f, sent ? sent : probed_create(f, fact), &at);
+        return;
+    }
+
+    struct feed_message *m = probed_create(f, fact);
+    m->sent = at;
+    m->from = at.process;
+    if (f->on->sent)
+        f->on->sent(f->on->context, m);
+    if (!f->probed_id)
+        f->probed_id = xcalloc(WAIT_PAIRED, sizeof *f->probed_id);
+    uint64_t *oldest = &f->probed_id[f->probed_count++ % WAIT_PAIRED];
+    probed_forget(f, *oldest);
+    *oldest = id;
+    map_put(&f->probed, id, m);
+}
+
+static void probed_fini(struct feed *f)
+{
+    for (size_t i = 0; i < f->probed_count && i < WAIT_PAIRED; i++)
+        probed_forget(f, f->probed_id[i]);
+    map_fini(&f->probed);
+    free(f->probed_id);
 }
 
 /* --- what the walk tells --- */
@@ -183,13 +259,24 @@ static void on_unsent(void *context, struct flow_end *end)
     }
 }
 
+static int inner_only(const struct feed *f, int node)
+{
+    return run_node_is_inner(f->nodes, node) ? node : -1;
+}
+
 static void on_fact(void *context, const struct raft_fact *fact)
 {
     struct feed *f = context;
-    if (fact->message)
+    const bool is_probed = fact_is_probed(fact);
+    if (fact->message && !is_probed) {
         words_message(fact->message, f->text, sizeof f->text);
+        f->speaker = inner_only(f, view_node_of(f->nodes, fact));
+        f->addressed = inner_only(f, peer_node(f, fact));
+    }
     if (f->on->fact)
         f->on->fact(f->on->context, fact);
+    if (fact->message && is_probed && f->on->wants_probed && fact->message->type < RAFT_CLIENT_REQUEST)
+        probed_see(f, fact);
 }
 
 static void on_bytes(void *context, struct flow_end *end, enum flow_way way, const uint8_t *data, size_t length,
@@ -261,5 +348,6 @@ bool feed_run(struct store *s, const struct run_nodes *nodes, const struct feed_
         feed_event(&f, &event);
     timeline_close(t);
     walk_destroy(f.walk);
+    probed_fini(&f);
     return more >= 0;
 }

@@ -21,6 +21,8 @@ struct feed_message {
     struct flow_at sent;       /* process 0: the sender was not recorded */
     struct flow_at received;   /* process 0: it was not received, or not yet */
     uint32_t from, to;         /* processes at both ends, 0: not recorded, or not seen yet */
+    int from_node, to_node;    /* the same in run_nodes, or the nodes inside these processes; -1: not known */
+    bool is_probed;            /* It has no connection. `lost` then only means that no probe saw it arrive. */
     char address[56];          /* of the end that was not seen, "" if both were, or if it has none */
     uint64_t end, length;      /* its last byte's offset + 1 in its direction, and its size; less than at `sent`
                                   at `received` and `lost` if the send failed midway */
@@ -36,6 +38,7 @@ struct feed_listener {
     void *context;
     FILE *out;          /* a failed write to it ends the pass, which is no error of feed_run */
     const bool *stop;   /* set by the listener: it has seen enough */
+    bool wants_probed;  /* messages that probes have read are told too */
     void (*event)(void *context, const struct trace_event *event);
     void (*fact)(void *context, const struct raft_fact *fact);
     void (*opened)(void *context, const struct flow_connection *c, const struct flow_end *end);

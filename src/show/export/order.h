@@ -10,6 +10,7 @@
 struct order {
     uint32_t process[ORDER_MAX]; /* the events, filled in by the caller */
     uint64_t sequence[ORDER_MAX];
+    int node[ORDER_MAX]; /* in run_nodes */
     size_t count;
     bool before[ORDER_MAX][ORDER_MAX]; /* [i][j]: i happens before j */
     bool direct[ORDER_MAX][ORDER_MAX]; /* and no other of them is between */

@@ -9,6 +9,7 @@
 
 #include "export/export.h"
 #include "export/words.h"
+#include "raft/view_nodes.h"
 #include "util/clocks.h"
 #include "util/json.h"
 #include "util/text.h"
@@ -24,6 +25,7 @@ struct shiviz {
     struct flow_at at; /* of the event at hand */
     char caused[CAUSED_MAX][FEED_TEXT]; /* what a message caused that is told before its receipt is */
     size_t causes;
+    int receiver; /* of that message */
     FILE *out;
     uint64_t events;
 };
@@ -46,9 +48,8 @@ static void put_clock(struct shiviz *s, const uint64_t *clock)
 }
 
 /* One event of a node: a tick. Returns the node's clock, NULL if the process is nobody's. */
-static const uint64_t *tick(struct shiviz *s, const struct flow_at *at, const char *text)
+static const uint64_t *tick(struct shiviz *s, int node, const struct flow_at *at, const char *text)
 {
-    int node = run_node_of(&s->nodes, at->process);
     char id[RUN_NODES_EVENT], word[RUN_NODES_EVENT];
     if (node < 0)
         return NULL;
@@ -58,7 +59,7 @@ static const uint64_t *tick(struct shiviz *s, const struct flow_at *at, const ch
         fputs(EXPRESSION "\n\n", s->out);
     fprintf(s->out, "%s ", s->nodes.word[node]);
     put_clock(s, clock);
-    run_node_event(&s->nodes, at->process, at->sequence, id);
+    run_node_own_event(&s->nodes, node, at->process, at->sequence, id);
     fprintf(s->out, " %s %" PRIu64 ".%06" PRIu64 "\n%s\n", words_token(id, word, sizeof word), ns / 1000000000,
             ns / 1000 % 1000000, text);
     return clock;
@@ -77,16 +78,18 @@ static void on_change(void *context, const struct raft_view_change *change)
     if (change->kind == RAFT_VIEW_SPEAKS)
         return;
     words_change(change, text, sizeof text);
-    if (change->fact->kind == RAFT_FACT_RECEIVED && s->causes < CAUSED_MAX)
+    if (change->fact->kind == RAFT_FACT_RECEIVED && s->causes < CAUSED_MAX) {
+        s->receiver = (int)change->at;
         memcpy(s->caused[s->causes++], text, sizeof text);
-    else
-        tick(s, &s->at, text);
+    } else {
+        tick(s, (int)change->at, &s->at, text);
+    }
 }
 
 static void tell_caused(struct shiviz *s)
 {
     for (size_t i = 0; i < s->causes; i++)
-        tick(s, &s->at, s->caused[i]);
+        tick(s, s->receiver, &s->at, s->caused[i]);
     s->causes = 0;
 }
 
@@ -95,7 +98,7 @@ static void on_fact(void *context, const struct raft_fact *fact)
     struct shiviz *s = context;
     char text[FEED_TEXT];
     if (words_incident(fact, text, sizeof text))
-        tick(s, &s->at, text);
+        tick(s, view_node_of(&s->nodes, fact), &s->at, text);
     raft_view_fact(&s->view, fact);
 }
 
@@ -111,7 +114,7 @@ static void on_sent(void *context, struct feed_message *m)
     struct shiviz *s = context;
     char text[2 * FEED_TEXT + 32];
     message_line(s, m, false, text, sizeof text);
-    const uint64_t *clock = tick(s, &m->sent, text);
+    const uint64_t *clock = tick(s, m->from_node, &m->sent, text);
     m->user = clock ? clocks_copy(&s->clocks, clock) : NULL;
 }
 
@@ -119,11 +122,11 @@ static void on_received(void *context, struct feed_message *m)
 {
     struct shiviz *s = context;
     char text[2 * FEED_TEXT + 32];
-    int node = run_node_of(&s->nodes, m->received.process);
+    const int node = m->to_node;
     if (node >= 0)
         clocks_join(&s->clocks, clocks_of(&s->clocks, (size_t)node), m->user);
     message_line(s, m, true, text, sizeof text);
-    tick(s, &m->received, text);
+    tick(s, node, &m->received, text);
     tell_caused(s);
     free(m->user);
 }
@@ -144,7 +147,7 @@ static void on_after(void *context, const struct trace_event *event)
     if (!p || event->sequence + 1 != p->events || !p->end)
         return;
     text_end(p->status, text, sizeof text);
-    tick(s, &at, text);
+    tick(s, run_node_of(&s->nodes, at.process), &at, text);
 }
 
 static bool shiviz_write(const struct export_run *run, FILE *out, struct export_result *result, struct drd_error *e)
@@ -153,9 +156,9 @@ static bool shiviz_write(const struct export_run *run, FILE *out, struct export_
     const struct feed_listener listener = {
         .context = &s, .out = out, .event = on_event, .fact = on_fact, .sent = on_sent,
         .received = on_received, .lost = on_lost,
-        .after = on_after,
+        .after = on_after, .wants_probed = true,
     };
-    run_nodes_init(&s.nodes, run->process, run->processes);
+    view_nodes_init(&s.nodes, run->store, run->process, run->processes);
     raft_view_init(&s.view, &s.nodes, on_change, &s);
     clocks_init(&s.clocks, s.nodes.count, s.nodes.count);
     bool good = feed_run(run->store, &s.nodes, &listener, e);

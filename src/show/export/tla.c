@@ -8,6 +8,7 @@
 
 #include "export/export.h"
 #include "export/words.h"
+#include "raft/view_nodes.h"
 #include "util/alloc.h"
 #include "util/json.h"
 
@@ -185,7 +186,7 @@ static void on_change(void *context, const struct raft_view_change *c)
 static void on_fact(void *context, const struct raft_fact *fact)
 {
     struct tla *x = context;
-    int node = run_node_of(&x->nodes, fact->process);
+    int node = view_node_of(&x->nodes, fact);
     if (node < 0)
         return;
     raft_view_begin(&x->view, fact);
@@ -208,7 +209,7 @@ static bool tla_write(const struct export_run *run, FILE *out, struct export_res
     const struct feed_listener listener = {
         .context = &x, .out = out, .event = on_event, .fact = on_fact,
     };
-    run_nodes_init(&x.nodes, run->process, run->processes);
+    view_nodes_init(&x.nodes, run->store, run->process, run->processes);
     raft_view_init(&x.view, &x.nodes, on_change, &x);
     x.members = xcalloc(x.nodes.count, sizeof *x.members);
     bool good = feed_run(run->store, &x.nodes, &listener, e);

@@ -69,9 +69,9 @@ const char *words_feed(const struct feed_message *m, char *out, size_t size)
 
 const char *words_peer(const struct run_nodes *nodes, const struct feed_message *m, bool of_sender, char out[FEED_TEXT])
 {
-    uint32_t peer = of_sender ? m->from : m->to;
-    if (peer)
-        return run_node_word(nodes, peer);
+    const int peer = of_sender ? m->from_node : m->to_node;
+    if (peer >= 0)
+        return nodes->word[peer];
     snprintf(out, FEED_TEXT, "%s", m->address[0] ? m->address : "a program that is not recorded");
     return words_clean(out);
 }
@@ -85,7 +85,7 @@ void words_change(const struct raft_view_change *c, char *out, size_t size)
     case RAFT_VIEW_FOLLOWER: add(out, size, "becomes follower in term %" PRIu64, c->node->term); break;
     case RAFT_VIEW_CANDIDATE: add(out, size, "becomes candidate of term %" PRIu64, c->node->term); break;
     case RAFT_VIEW_LEADER: add(out, size, "becomes leader of term %" PRIu64, c->node->term); break;
-    case RAFT_VIEW_VOTE: add(out, size, "votes for %.63s in term %" PRIu64, c->node->vote, c->node->vote_term); break;
+    case RAFT_VIEW_VOTE: add(out, size, "votes for %.63s in term %" PRIu64, c->candidate, c->node->vote_term); break;
     case RAFT_VIEW_COMMIT: add(out, size, "commits up to %" PRIu64, c->node->commit); break;
     case RAFT_VIEW_TRUNCATE:
     case RAFT_VIEW_SNAPSHOT:

@@ -3,7 +3,19 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "explain/names.h"
 #include "util/text.h"
+
+/* JSON keeps the long names. */
+static const char *shown_name(const struct blame_report *r, const char *name)
+{
+    return r->names.has_short_names ? verdict_short_name(&r->names, name) : name;
+}
+
+static const char *node_name(const struct blame_report *r, size_t node)
+{
+    return shown_name(r, r->blame->model->node[node].name);
+}
 
 bool blame_has(const struct blame_report *r, size_t cluster)
 {
@@ -25,9 +37,9 @@ void blame_line(const struct blame_report *r, size_t cluster, const struct blame
     memset(out, 0, sizeof *out);
     out->event = e;
     if (e->at.node == UINT16_MAX) {
-        out->node = blame_name(r->blame, cluster, e->peer);
+        out->node = shown_name(r, blame_name(r->blame, cluster, e->peer));
     } else {
-        out->node = r->blame->model->node[e->at.node].name;
+        out->node = node_name(r, e->at.node);
         if (e->at.how != RAFT_HOW_NONE)
             verdict_event(&r->names, &e->at, out->name, sizeof out->name);
     }
@@ -38,7 +50,7 @@ void blame_line(const struct blame_report *r, size_t cluster, const struct blame
 static void origin_text(const struct blame_report *r, const struct raft_variant *v, size_t cluster, char *text, size_t size)
 {
     const struct blame_origin o = blame_origin(r->blame, v, cluster);
-    const char *node = !o.leader ? "" : o.leader->id[0] ? o.leader->id : r->blame->model->node[o.leader->witness.node].name;
+    const char *node = !o.leader ? "" : o.leader->id[0] ? o.leader->id : node_name(r, o.leader->witness.node);
     if (o.event)
         snprintf(text, size, "leader of term %" PRIu64, v->term);
     else if (o.leader && o.leader->id[0])
@@ -74,21 +86,31 @@ static void say_acknowledged(const struct blame_report *r, const struct blame_li
     char entry[256];
     verdict_entry(e->by, entry, sizeof entry);
     if (!*l->name && e->at.node != UINT16_MAX)
-        fprintf(out, "%s, which held %s, to %s in term %" PRIu64, l->node, entry, e->peer, e->term);
+        fprintf(out, "%s, which held %s, to %s in term %" PRIu64, l->node, entry, shown_name(r, e->peer), e->term);
     else if (!*l->name)
         fprintf(out, "%s (not recorded) in term %" PRIu64, l->node, e->term);
     else
-        fprintf(out, "%s to %s in term %" PRIu64, l->node, *e->peer ? e->peer : "its leader", e->term);
+        fprintf(out, "%s to %s in term %" PRIu64, l->node, *e->peer ? shown_name(r, e->peer) : "its leader", e->term);
     if (!*l->got)
         fprintf(out, "; it was not seen to arrive");
     else if (*l->name)
         fprintf(out, "; received %s, %s", l->got, text_duration(e->got_time - r->begin, when, sizeof when));
 }
 
+static void say_majority(const struct blame_report *r, const struct blame_event *e, FILE *out)
+{
+    char counted[sizeof e->counted];
+    const char *verdict = e->is_by_logs ? "in the logs of a majority," : "majority";
+    fprintf(out, ", %s %u of %u:%s", e->majority ? verdict : "NO majority seen:", e->count, e->voters,
+            *e->counted ? "" : " nobody");
+    text_copy(e->counted, counted, sizeof counted);
+    for (char *rest, *name = strtok_r(counted, ",", &rest); name; name = strtok_r(NULL, ",", &rest))
+        fprintf(out, "%s %s", name == counted ? "" : ",", shown_name(r, name + (*name == ' ')));
+}
+
 static void say_committed(const struct blame_report *r, const struct blame_line *l, FILE *out)
 {
     const struct blame_event *e = l->event;
-    (void)r;
     fprintf(out, "%s: %s", l->node, verdict_how(&e->at));
     if (!e->term)
         return;
@@ -96,8 +118,7 @@ static void say_committed(const struct blame_report *r, const struct blame_line 
     if (e->is_uncounted)
         fputs(", acknowledgements are not visible in this run", out);
     else
-        fprintf(out, ", %s %u of %u: %s", e->majority ? "majority" : "NO majority seen:", e->count, e->voters,
-                *e->counted ? e->counted : "nobody");
+        say_majority(r, e, out);
     if (e->alone)
         fprintf(out, "; NO entry of term %" PRIu64 " on a majority (section 5.4.2)", e->term);
 }
@@ -128,14 +149,17 @@ static void print_kind(const struct blame_report *r, const struct raft_variant *
         if (e->kind != kind || e->variant != v || !blame_in_cluster(r, e, cluster))
             continue;
         blame_line(r, cluster, e, &line);
-        bool bad = kind == BLAME_LOST || e->alone || (e->term && kind == BLAME_COMMITTED && !e->majority);
+        const bool lacks_majority = kind == BLAME_COMMITTED && e->term && !e->majority && !e->is_uncounted;
+        const bool bad = kind == BLAME_LOST || e->alone || lacks_majority;
         fputs(bad ? style->warn : "", out);
         print_start(r, first ? labels[kind] : "", *line.name ? line.name : line.got, *line.name ? e->time : e->got_time, out);
         say[kind](r, &line, out);
         fprintf(out, "%s\n", bad ? style->plain : "");
         first = false;
     }
-    if (first && kind != BLAME_LOST && kind != BLAME_APPLIED)
+    if (first && kind == BLAME_ACKNOWLEDGED && !r->blame->model->messages)
+        fprintf(out, "  %-14s%s\n", labels[kind], "unknown: the run shows no messages");
+    else if (first && kind != BLAME_LOST && kind != BLAME_APPLIED)
         fprintf(out, "  %-14s%s\n", labels[kind], "no node was seen to do so");
 }
 
@@ -150,7 +174,7 @@ static void print_origin(const struct blame_report *r, const struct raft_variant
     }
     verdict_event(&r->names, &o.event->at, event, sizeof event);
     print_start(r, "proposed", event, o.event->time, out);
-    fprintf(out, "%s, %s", r->blame->model->node[o.event->at.node].name, text);
+    fprintf(out, "%s, %s", node_name(r, o.event->at.node), text);
     verdict_event(&r->names, &o.leader->witness, event, sizeof event);
     fprintf(out, " (seen %s)\n", event);
 }
@@ -166,7 +190,7 @@ static void print_request(const struct blame_report *r, const struct raft_varian
     }
     verdict_event(&r->names, &q->received, event, sizeof event);
     print_start(r, "request", event, q->time, out);
-    fprintf(out, "%s got %s%s%s", r->blame->model->node[q->received.node].name, q->id, *q->key ? " for " : "", q->key);
+    fprintf(out, "%s got %s%s%s", node_name(r, q->received.node), q->id, *q->key ? " for " : "", q->key);
     if (!q->same && !q->confirmed)
         fprintf(out, " (likely: the last one before it)");
     if (q->answered.how != RAFT_HOW_NONE) {
@@ -184,7 +208,7 @@ static void print_holders(const struct blame_report *r, const struct raft_varian
     for (size_t i = 0; i < r->blame->model->nodes; i++) {
         if (r->blame->model->node[i].cluster != cluster || blame_holds(r->blame, i) != v)
             continue;
-        fprintf(out, "%s%s", comma, r->blame->model->node[i].name);
+        fprintf(out, "%s%s", comma, node_name(r, i));
         comma = ", ";
     }
     fprintf(out, "%s\n", *comma ? "" : "in no known log");
@@ -202,7 +226,7 @@ static void print_title(const struct blame_report *r, size_t cluster, size_t cou
     for (size_t i = 0; shown > 1 && i < m->nodes; i++) {
         if (m->node[i].cluster != cluster)
             continue;
-        fprintf(out, "%s%s", comma, m->node[i].name);
+        fprintf(out, "%s%s", comma, node_name(r, i));
         comma = ", ";
     }
     if (count > 1)
