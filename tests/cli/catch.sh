@@ -51,7 +51,9 @@ has '^SOURCE .*TestFlaky  *ids_test.go:'
 "$drd" catch --for 1h -- sh -c "echo >>'$scratch/count'" >out 2>err &
 wait_for test -s ../count
 kill -INT $!
-wait $! || wrong "status $? after Ctrl-C"
+status=0
+wait $! || status=$?
+[ $status = 130 ] || wrong "status $status after Ctrl-C"
 has '^1 test did not fail in'
 has '^The search was interrupted'
 [ -z "$(find ../kept -name 'catch-*')" ] || wrong "left its scratch directory"

@@ -14,9 +14,10 @@
 #define SHARED_FACT "guess_shared"   /* of the run: "yes" if its guess was learned from several runs */
 #define PROBLEM_FACT "guess_problem" /* of the run: PROBLEM_VERSION, and why no guess was possible */
 #define PROBLEM_VERSION "1 "         /* Raise it when the guess reads more kinds of Raft. */
+#define REFUSAL OWN_PROBES_NAME " is empty, so DRD did not guess"
 #define BREAK_DOUBT "the probe file was guessed: check it, and delete its line `guessed`"
 
-bool guessing_made_facts(struct store *s)
+static bool has_guessed_facts(struct store *s)
 {
     char label[sizeof PROBED_GUESSED] = "";
     return !derived_is_hidden(s) && store_fact(s, PROBED_FACT, label, sizeof label) && text_is(label, PROBED_GUESSED);
@@ -119,7 +120,7 @@ bool guessing_extend(struct conclusion *c, const struct probe_request *r, struct
     char name[RAFT_NODE_NAME];
     if (is_refused(r->store)) {
         if (probe_guess_struct(r, name, sizeof name))
-            unread_note(&c->verdict, "the probe file is empty, so DRD did not guess one");
+            unread_note(&c->verdict, REFUSAL);
         return false;
     }
 
@@ -130,6 +131,17 @@ bool guessing_extend(struct conclusion *c, const struct probe_request *r, struct
     if (*state->why.message)
         unread_note(&c->verdict, state->why.message);
     return false;
+}
+
+bool guessing_hide(struct conclusion *c, struct store *s, struct guessing *state)
+{
+    if (state->has_hidden && !c->model->nodes)
+        unread_note(&c->verdict, REFUSAL);
+    if (!has_guessed_facts(s) || !is_refused(s))
+        return false;
+    derived_hide(s, true);
+    state->has_hidden = true;
+    return true;
 }
 
 bool guessing_may_extend(const struct probe_request *r)
@@ -157,7 +169,7 @@ static void breaks_doubt(struct conclusion *c)
 void guessing_note(struct conclusion *c, struct store *s)
 {
     struct verdict *v = &c->verdict;
-    if (!guessing_made_facts(s))
+    if (!has_guessed_facts(s))
         return;
     char *text = store_fact_text(s, OWN_PROBES_FACT);
     probe_text_node_type(text, v->raft_seen.guessed, sizeof v->raft_seen.guessed);

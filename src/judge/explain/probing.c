@@ -162,10 +162,6 @@ static bool files_extend(struct conclusion *c, const struct conclusion_run *run,
     struct probe_request r = request_of(run, wanted);
     struct own_probes own;
     own_file_set(&r, &own);
-    if (own.is_empty && guessing_made_facts(run->store)) {
-        derived_hide(run->store, true);
-        return true;
-    }
     if (r.text && *own.far_path)
         verdict_gap_add(&c->verdict, false, "whether the probe file %s is meant for this module, which lies below it",
                         own.far_path);
@@ -235,6 +231,8 @@ bool probing_extend(struct conclusion *c, const struct conclusion_run *run, unsi
     char former[FINGERPRINT_ALIASES];
     if (!derived_is_hidden(run->store) && store_fact(run->store, FORMER_NAMES, former, sizeof former))
         fingerprint_aliases_add(c, former);
+    if (guessing_hide(c, run->store, guessing))
+        return true;
     if (can_replay(run->store) &&
         (tls_extend(c, run, wanted) || files_extend(c, run, wanted) || guess_extend(c, run, wanted, guessing)))
         return true;

@@ -1,0 +1,110 @@
+// Package ledger is a small Raft without marks or a probe file. Its tests deliver each message themselves.
+// BUG=vote lets a member vote twice in a term, and BUG=cut lets an old message shorten its log.
+package ledger
+
+import (
+	"os"
+	"sync"
+)
+
+const (
+	follower = iota
+	candidate
+	leader
+)
+
+var bug = os.Getenv("BUG")
+
+type entry struct {
+	term    int
+	command string
+}
+
+type member struct {
+	mu          sync.Mutex
+	id          int
+	role        int
+	term        int
+	votedFor    int
+	log         []entry // Element 0 stands for the entries that were shed.
+	shed        int
+	commitIndex int
+}
+
+//go:noinline
+func newMember(id int) *member {
+	return &member{id: id, votedFor: -1, log: []entry{{}}}
+}
+
+func (m *member) last() int { return m.shed + len(m.log) - 1 }
+
+func (m *member) adopt(term int) {
+	if term > m.term {
+		m.term, m.votedFor, m.role = term, -1, follower
+	}
+}
+
+//go:noinline
+func (m *member) stand(term int) (lastIndex, lastTerm int) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.term, m.votedFor, m.role = term, m.id, candidate
+	return m.last(), m.log[len(m.log)-1].term
+}
+
+//go:noinline
+func (m *member) judge(term, from, lastIndex, lastTerm int) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.adopt(term)
+	own := m.log[len(m.log)-1].term
+	isBehind := lastTerm < own || lastTerm == own && lastIndex < m.last()
+	if term < m.term || isBehind || m.votedFor >= 0 && bug != "vote" {
+		return false
+	}
+	m.votedFor = from // VOTE
+	return true
+}
+
+//go:noinline
+func (m *member) lead() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.role = leader
+}
+
+//go:noinline
+func (m *member) propose(command string) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.log = append(m.log, entry{m.term, command})
+}
+
+// accept takes the entries that follow index `after`.
+//
+//go:noinline
+func (m *member) accept(term, after int, entries []entry) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.adopt(term)
+	at := after - m.shed + 1
+	isOld := at+len(entries) <= len(m.log) && m.log[at+len(entries)-1] == entries[len(entries)-1]
+	if !isOld || bug == "cut" {
+		m.log = append(m.log[:at:at], entries...) // CUT
+	}
+}
+
+//go:noinline
+func (m *member) commit(index int) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.commitIndex = index
+}
+
+//go:noinline
+func (m *member) compact(index int) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.log = append([]entry{}, m.log[index-m.shed:]...)
+	m.shed = index
+}

@@ -1,0 +1,82 @@
+#!/bin/sh
+# A project's own Raft needs no set-up: catch, explore, explain and triage guess its probe file.
+#   catch_own.sh BUILD SCRATCH
+here=$(cd "$(dirname "$0")" && pwd)
+[ "$(uname -m)" = x86_64 ] || exit 77
+command -v go >/dev/null || { echo "no go: see tests/lib/packages.sh"; exit 77; }
+GOCACHE=$(go env GOCACHE) # before lib.sh moves the caches
+. "$here/catch/lib.sh"
+export GOCACHE GOFLAGS='' GOTOOLCHAIN=local CGO_ENABLED=0
+project own
+mkdir ../.git
+line() { grep -n "// $1" member.go | cut -d : -f 1; }
+
+# The correct Raft.
+expect 0 "$drd" catch -j 2 --runs 2 -- go test
+has "^DRD checked Raft's leaders, votes, logs and commits in 5 of 6 tests"
+has '^DRD guessed the fields of ledger.member'
+! grep -q '^WARNING' out || wrong "a warning for a correct Raft"
+expect 0 "$drd" catch --runs 1 -- go test -run TestWithoutMembers
+has '^DRD found no Raft node, so it checked no rule of Raft: .*member.* none ran'
+
+# A violation is a failure although the tests pass, and it is explained once.
+expect 1 env BUG=vote "$drd" catch -j 1 --runs 1 --junit catch.xml -- go test -run TestRivals
+has "^FAILED  *TestRivals, in run 1 .*own checks passed"
+has '^error\[T01\]'
+has "member.go:$(line VOTE)"
+has '^note: DRD guessed the fields of ledger.member'
+has '^FAILED  *TestRivalsAgain, like TestRivals'
+[ "$(xmllint --xpath 'count(//testcase[failure])' catch.xml)" = 2 ] || wrong "catch.xml: $(cat catch.xml)"
+
+# A broken rule is a warning, until a run shows its harm.
+expect 0 env BUG=cut "$drd" catch -j 1 --runs 2 --json -- go test -run 'TestDuplicate$'
+holds '.failures == [] and .tests[0].outcome == "passed" and (.warnings | length) == 1'
+holds ".warnings[0].explanation | startswith(\"warning[T10]\") and contains(\"member.go:$(line CUT)\")"
+expect 1 env BUG=cut "$drd" catch -j 1 --runs 2 --json -- go test -run TestDuplicateAndFailover
+holds '.warnings == [] and (.failures | length) == 1'
+holds '.failures[0] | .kind == "violation" and .test_passed and .number == 2 and (.fingerprint | endswith("T10"))'
+
+go test -c -o ledger.test
+simulate() { # RUN STATUS TEST
+    expect "$2" "$drd" simulate -o "$1" -- ./ledger.test -test.run "^$3\$"
+}
+
+# The guess is tried again before it accuses a run that it was not learned from.
+simulate 1-plain.drd 0 TestWrites
+COMPACT=yes simulate 2-compacted.drd 0 TestWrites
+expect 0 "$drd" triage -j 1 --strict 1-plain.drd 2-compacted.drd
+has '(healthy 2)'
+has '^DRD guessed the fields of ledger.member'
+expect 0 "$drd" probe --guess 2-compacted.drd
+has 'log  *n.log, n.shed'
+
+# A rule without harm does not name a failed check.
+BUG='cut' FAIL=yes simulate cut.drd 1 TestDuplicate
+BUG='' FAIL=yes simulate whole.drd 1 TestDuplicate
+expect 1 "$drd" triage cut.drd whole.drd
+has '^2 runs, 1 failure'
+
+BUG=vote simulate rivals.drd 0 TestRivals
+expect 1 "$drd" explain --json rivals.drd
+holds '.verdict.status == "violated" and .cause.class == "T01" and .guessed == "ledger.member"'
+expect 1 env BUG=vote "$drd" explore --runs 1 -- ./ledger.test -test.run '^TestRivals$'
+has 'CAUSE .*T01'
+
+# An empty file switches the guess off, also for a run that has one.
+: >drd.probes
+expect 2 "$drd" explain rivals.drd
+has 'drd.probes is empty'
+expect 0 env BUG=vote "$drd" catch --runs 1 -- go test -run 'TestRivals$'
+has '^DRD found no Raft node.* drd.probes is empty'
+
+# A file above the module is named, unless it is in the root of the repository.
+rm drd.probes
+expect 0 "$drd" probe --guess rivals.drd
+mv out ../drd.probes
+expect 1 "$drd" explain rivals.drd
+! grep -q 'meant for this module' out || wrong "doubts the file in the repository's root"
+rmdir ../.git
+expect 1 "$drd" explain rivals.drd
+has 'probe file \.\./drd.probes is meant for this module'
+rm ../drd.probes
+leave
