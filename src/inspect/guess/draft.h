@@ -7,10 +7,15 @@
 #include "guess/guess.h"
 #include "guess/learn.h"
 
+#define SAMPLING_LOOPS 4
+
 /* Where the state of a node is consistent. */
 struct sampling {
-    enum { AT_UNLOCK, AT_CHANNEL, AFTER_METHOD } kind;
-    const struct layout_field *lock;
+    const struct layout_field *lock; /* when it is released; may be NULL */
+    bool after_methods, at_channels;
+    char loop[SAMPLING_LOOPS][GO_NAME]; /* If there are any, only the goroutines in these methods sample at channels. */
+    size_t loops;
+    bool is_born_early; /* The struct is found where it is allocated, before it is filled. */
 };
 
 /* What the program's functions add to the file. The texts may be NULL. */
@@ -20,9 +25,7 @@ struct guessed_calls {
 };
 
 struct guess {
-    struct layout_names names;
     struct layout layout; /* Its types are gone when the program is closed. */
-    unsigned score;
     char type[GO_NAME], package[GO_NAME];
     char entry_term[GO_NAME], entry_index[LAYOUT_INDEXES][GO_NAME], entry_content[GO_NAME];
     bool is_allocated, is_vote_signed;
@@ -32,8 +35,13 @@ struct guess {
     struct guessed_calls calls;
 };
 
-/* structs.c. NULL if no program has a struct that looks like a node. */
-struct guess *guess_create(const struct probe_request *r);
+/* survey.c. Sets only `package` and `type`, without a replay. False if no Go struct looks like a node. */
+bool guess_struct_name(struct guess *g, const struct probe_request *r);
+/* Chooses the struct, its fields and the sampling. False if no node ran; `type` is then set as above. */
+bool guess_survey(struct guess *g, const struct probe_request *run, size_t runs, struct drd_error *e);
+
+/* guess.c. Copies a layout with what must outlast its program. */
+void guess_layout_keep(struct guess *g, const struct layout *l);
 
 /* places.c */
 void guess_places_write(const struct guess *g, const struct sampling *s, FILE *out);

@@ -6,14 +6,54 @@
 #include "guess/draft.h"
 #include "probe/apply.h"
 #include "util/alloc.h"
-
-#define LOCKS_TRIED 2
+#include "util/text.h"
 
 /* The runs that a guess learns from. */
 struct lessons {
     const struct probe_request *run;
     size_t runs;
 };
+
+static const char *name_keep(const char *name, char out[GO_NAME])
+{
+    text_copy(name ? name : "", out, GO_NAME);
+    return name ? out : NULL;
+}
+
+void guess_layout_keep(struct guess *g, const struct layout *l)
+{
+    const struct layout_field *vote = layout_find(l, MEANS_VOTE);
+    g->layout = *l;
+    g->layout.entry_term = name_keep(l->entry_term, g->entry_term);
+    for (size_t i = 0; i < LAYOUT_INDEXES; i++)
+        g->layout.entry_index[i] = name_keep(l->entry_index[i], g->entry_index[i]);
+    g->layout.entry_content = name_keep(l->entry_content, g->entry_content);
+    g->is_vote_signed = vote && vote->type->kind == TYPE_INT;
+}
+
+bool probe_guess_struct(const struct probe_request *r, char *out, size_t size)
+{
+    struct guess *g = xcalloc(1, sizeof *g);
+    const bool is_found = guess_struct_name(g, r);
+    if (is_found)
+        snprintf(out, size, "%s.%s", text_base_name(g->package), g->type);
+    free(g);
+    return is_found;
+}
+
+static bool node_find(struct guess *g, const struct lessons *from, struct drd_error *e)
+{
+    struct drd_error why = {0};
+    if (guess_survey(g, from->run, from->runs, &why))
+        return true;
+    if (*why.message)
+        return error_set(e, DRD_EXIT_CANNOT, "%s", why.message);
+    if (*g->type)
+        return error_set(e, DRD_EXIT_NOTHING, "%.100s looks like a Raft node, but none ran", g->type);
+    return error_set(e, DRD_EXIT_NOTHING,
+                     "no Go program of this run has a struct that looks like a Raft node; write the probe file by hand "
+                     "(docs/probe-files.md)");
+}
 
 static bool program_is_for(void *file, struct program *p)
 {
@@ -36,44 +76,21 @@ static void samples_read(struct samples *samples, struct probe_file *file, const
     free(mode);
 }
 
-/* Keeps this way of sampling if it shows more than the earlier ones. */
-static void sampling_try(struct guess *g, const struct lessons *from, struct sampling sampling, struct drd_error *e)
+static bool guess_learn(struct guess *g, const struct lessons *from, struct drd_error *e)
 {
-    const enum evidence enough = layout_find(&g->layout, MEANS_ROLE) ? SAW_ELECTION : SAW_TERMS;
-    if (g->learned.evidence >= (sampling.kind == AFTER_METHOD ? SAW_TERMS : enough))
-        return;
-
-    char *draft = guess_draft_write(g, &sampling);
+    char *draft = guess_draft_write(g, &g->sampling);
     struct drd_error why = {0};
     struct probe_file *file = probe_file_parse("the guess", draft, &why);
     struct samples *samples = samples_create(&g->layout);
-    struct learned learned = {0};
     for (size_t i = 0; i < from->runs && !*why.message; i++)
         samples_read(samples, file, &from->run[i], &why);
     if (!*why.message)
-        learn(samples, &learned);
-    else if (!*e->message)
-        *e = why;
-    if (learned.evidence > g->learned.evidence) {
-        g->learned = learned;
-        g->sampling = sampling;
-    }
+        learn(samples, &g->learned);
     samples_destroy(samples);
     probe_file_free(file);
     free(draft);
-}
 
-static bool guess_learn(struct guess *g, const struct lessons *from, struct drd_error *e)
-{
-    struct drd_error why = {0};
-    const struct layout_field *lock = NULL;
-    for (int i = 0; i < LOCKS_TRIED && (lock = layout_next(&g->layout, MEANS_LOCK, lock)) != NULL; i++)
-        sampling_try(g, from, (struct sampling){AT_UNLOCK, lock}, &why);
-    if (g->layout.has_channel)
-        sampling_try(g, from, (struct sampling){AT_CHANNEL, NULL}, &why);
-    sampling_try(g, from, (struct sampling){AFTER_METHOD, NULL}, &why);
-
-    if (!g->learned.evidence && *why.message)
+    if (*why.message)
         return error_set(e, DRD_EXIT_CANNOT, "%s", why.message);
     if (!g->learned.evidence)
         return error_set(e, DRD_EXIT_NOTHING, "%.100s looks like a Raft node, but none ran", g->type);
@@ -85,18 +102,15 @@ static bool guess_learn(struct guess *g, const struct lessons *from, struct drd_
 
 bool probe_guess(const struct probe_request *r, size_t runs, char **text, struct drd_error *e)
 {
-    struct guess *g = guess_create(r);
-    bool is_usable = g && guess_learn(g, &(struct lessons){r, runs}, e);
+    const struct lessons from = {r, runs};
+    struct guess *g = xcalloc(1, sizeof *g);
+    const bool is_usable = node_find(g, &from, e) && guess_learn(g, &from, e);
     *text = NULL;
     if (is_usable) {
         guess_calls_find(g, r);
         *text = guess_file_write(g);
         guess_calls_fini(g);
     }
-    if (!g)
-        error_set(e, DRD_EXIT_NOTHING,
-                  "no Go program of this run has a struct that looks like a Raft node; write the probe file by hand "
-                  "(docs/probe-files.md)");
     free(g);
     return is_usable;
 }

@@ -35,11 +35,15 @@ struct learned {
     int64_t relative_shift;  /* takes away the first value of what is then added to it */
     bool doubts_commit;      /* No field behaved like a commit index. */
     bool has_log;
-    const char *index; /* the field in which entries keep their index */
+    const struct layout_field *last, *last_term, *log_map; /* They show the end of a log that is no list. */
+    const char *index;                                     /* the field in which entries keep their index */
     int64_t index_shift;
     const struct layout_field *base, *base_term;
     int64_t first_shift;      /* from `base`, or from 0, to the index of element 0 */
     int64_t first_base, slip; /* While `base` has its first value, the shift is less by `slip`. */
+    int64_t initial_entries;  /* Each node makes them itself, before there is a leader. */
+    bool has_seen_base;       /* The runs had snapshots, and `base` followed them. */
+    bool shares_process;      /* The other nodes can fill in what a file does not read of a log. */
     bool has_dummy;           /* Element 0 is no entry, or the last one of the snapshot. */
 };
 void learn(const struct samples *s, struct learned *out);

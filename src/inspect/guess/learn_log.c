@@ -62,6 +62,7 @@ static void base_learn(const struct learning *l)
             out->base = f;
         }
     }
+    out->has_seen_base = out->base != NULL;
     out->base = out->base ? out->base : layout_find(s->layout, MEANS_BASE);
     const int64_t first_base = out->base ? of(s, l->origin, out->base) : 0;
     if (first_base < -1 || first_base > 1) /* The run began after a snapshot, or this is something else. */
@@ -112,6 +113,10 @@ static void index_learn(struct learning *l)
         const int64_t first = of_log(s, x, FIRST_INDEX + l->index);
         lowest = first != MISSING && first < lowest ? first : lowest;
     }
+    if (l->out->index && lowest == 1 && !of_log(s, l->origin, LENGTH)) { /* The first entry may be of term 0. */
+        l->out->has_dummy = false;
+        l->out->first_shift = 1;
+    }
     l->out->index_shift = lowest >= -1 && lowest <= 1 ? l->out->first_shift - lowest : 0;
 }
 
@@ -119,7 +124,9 @@ static void index_learn(struct learning *l)
 static bool has_unexplained_cut(const struct learning *l)
 {
     const struct samples *s = l->s;
-    if (l->out->base ? l->out->base_term || l->out->has_dummy : l->out->index && l->out->has_dummy)
+    const struct learned *out = l->out;
+    const bool has_snapshot_term = out->base_term || out->has_dummy || out->shares_process;
+    if ((out->base || out->index) && has_snapshot_term)
         return false;
     EACH_SAMPLE (s, x) {
         const bool may_lead = !l->out->role || of(s, x, l->out->role) == l->leader;
@@ -154,10 +161,12 @@ int64_t last_index_of(const struct learning *l, const struct sample *x)
 }
 
 /* A leader that drops the start of its list keeps the end. If the end seems to move, the guess counts wrongly. Only the
- * list itself shows the drop: the element in front is another one, or the guessed base has changed. */
+ * list itself shows the drop: the element in front is another one, or the guessed base has changed. A bug may
+ * cut the end too, but not at most snapshots. */
 static bool is_log_contradicted(const struct learning *l)
 {
     const struct samples *s = l->s;
+    unsigned drops = 0, with_end = 0;
     EACH_SAMPLE (s, x) {
         const struct sample *before = x->previous;
         if (!before || !is_leading(l, x) || !is_leading(l, before) || rise_of(s, x, l->term))
@@ -167,15 +176,59 @@ static bool is_log_contradicted(const struct learning *l)
         const bool has_base_moved = first_index_of(l, x) != first_index_of(l, before);
         const bool is_cut = rise_of_log(s, x, LENGTH) < 0;
         const bool is_start_dropped = has_base_moved || rise_of_log(s, x, FIRST_TERM) || rise_of(s, x, l->commit) < 0;
-        if (is_cut && is_start_dropped && last_index_of(l, x) < last_index_of(l, before))
-            return true;
+        drops += is_cut && is_start_dropped;
+        with_end += is_cut && is_start_dropped && last_index_of(l, x) < last_index_of(l, before);
         if (has_base_moved && !rise_of_log(s, x, LENGTH) && !rise_of_log(s, x, FIRST_INDEX + l->index))
             return true;
     }
-    return false;
+    return 2 * with_end >= drops && with_end;
 }
 
-void log_learn(struct learning *l)
+static bool has_nodes_in_one_process(const struct learning *l)
+{
+    struct map ids = {0};
+    bool has = false, is_alone = true;
+    EACH_SAMPLE (l->s, x) {
+        const struct sample *other = x->previous ? NULL : map_get(&ids, x->cluster);
+        is_alone &= of(l->s, x, l->out->id) == of(l->s, l->s->first, l->out->id);
+        has |= other && of(l->s, other, l->out->id) != of(l->s, x, l->out->id);
+        if (!x->previous)
+            map_put(&ids, x->cluster, (void *)x);
+    }
+    map_fini(&ids);
+    return has || (is_alone && l->out->role);
+}
+
+/* A leader raises the last index with entries of its own term. Some programs set such fields only for an election. */
+static bool follows_log_end(const struct learning *l, const struct layout_field *index, const struct layout_field *term)
+{
+    const struct samples *s = l->s;
+    long agrees = 0;
+    EACH_SAMPLE (s, x) {
+        if (is_leading(l, x) && rise_of(s, x, index) > 0)
+            agrees += of(s, x, term) == of(s, x, l->term) ? 2 : -1;
+    }
+    return agrees > 0;
+}
+
+static void log_end_learn(const struct learning *l)
+{
+    const struct layout *layout = l->s->layout;
+    struct learned *out = l->out;
+    if (!out->role || !out->shares_process)
+        return;
+    for (const struct layout_field *f = NULL; !out->last && (f = layout_next(layout, MEANS_LAST, f));) {
+        for (const struct layout_field *t = NULL; !out->last && (t = layout_next(layout, MEANS_LAST_TERM, t));) {
+            out->last = follows_log_end(l, f, t) ? f : NULL;
+            out->last_term = out->last ? t : NULL;
+        }
+    }
+    out->first_shift = out->last ? of(l->s, l->origin, out->last) < 0 : out->commit_shift;
+    if (!out->last && !layout_find(layout, MEANS_LOG))
+        out->log_map = layout_find(layout, MEANS_LOG_MAP);
+}
+
+static void list_learn(struct learning *l)
 {
     const struct samples *s = l->s;
     struct learned *out = l->out;
@@ -195,4 +248,37 @@ void log_learn(struct learning *l)
     if (out->base && is_log_contradicted(l))
         *out = without_base;
     out->has_log = !has_unexplained_cut(l) && !is_log_contradicted(l);
+}
+
+/* A list that stays empty while entries are committed is a queue or a cache, whatever its name. */
+static bool is_list_idle(const struct learning *l)
+{
+    bool has_commits = false;
+    EACH_SAMPLE (l->s, x) {
+        if (of_log(l->s, x, LAST_TERM) > 0)
+            return false;
+        has_commits |= rise_of(l->s, x, l->commit) > 0;
+    }
+    return has_commits;
+}
+
+static int64_t initial_entries_count(const struct learning *l)
+{
+    int64_t count = 0;
+    for (const struct sample *x = l->s->first; x && l->out->role && !is_leading(l, x); x = x->next) {
+        if (of_log(l->s, x, LAST_TERM) == 1 && last_index_of(l, x) > count)
+            count = last_index_of(l, x);
+    }
+    return count;
+}
+
+void log_learn(struct learning *l)
+{
+    l->out->shares_process = has_nodes_in_one_process(l);
+    list_learn(l);
+    l->out->has_log = l->out->has_log && !is_list_idle(l);
+    if (l->out->has_log && l->out->shares_process)
+        l->out->initial_entries = initial_entries_count(l);
+    if (!l->out->has_log)
+        log_end_learn(l);
 }

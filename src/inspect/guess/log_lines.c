@@ -2,50 +2,127 @@
 #include <inttypes.h>
 
 #include "guess/draft.h"
+#include "util/text.h"
 
-static void snapshot_write(const struct guess *g, const char *log, FILE *out)
+/* An entry's own index is right even in the middle of a snapshot, and even if the runs had none. */
+static bool counts_by_index(const struct guess *g)
 {
     const struct learned *l = &g->learned;
-    if (l->base && (l->base_term || l->has_dummy)) {
-        fprintf(out, "    snapshot   %s", l->base->path);
-        guess_shift_write(l->first_shift - !l->has_dummy, out);
-    } else if (l->index && l->has_dummy) {
+    const bool is_guarded = !g->sampling.after_methods && !g->sampling.at_channels;
+    const bool trusts_base = l->base && ((l->has_seen_base && is_guarded) || l->is_commit_relative);
+    return l->index && (!l->base || (l->shares_process && !trusts_base));
+}
+
+static void first_by_index_write(const struct learned *l, const char *log, int64_t shift, FILE *out)
+{
+    fprintf(out, "%s[-1].%s - len(%s)", log, l->index, log);
+    guess_shift_write(l->index_shift + 1 + shift, out);
+    fprintf(out, "  if len(%s) > 0\n", log);
+}
+
+static void base_snapshot_write(const struct guess *g, const char *log, FILE *out)
+{
+    const struct learned *l = &g->learned;
+    fprintf(out, "    snapshot   %s", l->base->path);
+    guess_shift_write(l->first_shift - !l->has_dummy, out);
+    if (l->base_term)
+        fprintf(out, ", %s", l->base_term->path);
+    else if (l->has_dummy)
+        fprintf(out, ", %s[0].%s  if len(%s) > 0", log, g->entry_term, log);
+    fputc('\n', out);
+}
+
+static void index_snapshot_write(const struct guess *g, const char *log, FILE *out)
+{
+    const struct learned *l = &g->learned;
+    static const char *const snapshot_words[] = {"included", "snap", "compacted", NULL};
+    const struct layout_field *named = layout_find(&g->layout, MEANS_BASE);
+    if (!l->shares_process) {
+        if (!l->has_dummy)
+            return;
         fprintf(out, "    snapshot   %s[0].%s", log, l->index);
         guess_shift_write(l->index_shift, out);
-    } else {
+        fprintf(out, ", %s[0].%s  if len(%s) > 0\n", log, g->entry_term, log);
         return;
     }
-    if (l->base_term)
-        fprintf(out, ", %s\n", l->base_term->path);
-    else
-        fprintf(out, ", %s[0].%s  if len(%s) > 0\n", log, g->entry_term, log);
+
+    fputs("    # A snapshot has the entries before the list.\n    snapshot   ", out);
+    first_by_index_write(l, log, -!l->has_dummy, out);
+    /* The list may keep the snapshot's last entry, without its content. */
+    if (named && !l->index_shift && text_mentions_any(named->path, snapshot_words))
+        guess_field_write("snapshot", named, out);
+    if (l->commit && !l->is_commit_relative) {
+        fprintf(out, "    snapshot   %s", l->commit->path);
+        guess_shift_write(l->commit_shift, out);
+        fprintf(out, "  if len(%s) <= %d\n", log, l->has_dummy);
+    }
+}
+
+static void list_write(const struct guess *g, const char *log, FILE *out)
+{
+    const struct learned *l = &g->learned;
+    if (counts_by_index(g))
+        index_snapshot_write(g, log, out);
+    else if (l->base && (l->base_term || l->has_dummy || l->shares_process))
+        base_snapshot_write(g, log, out);
+
+    fprintf(out, "    # The list, and the index of its element 0. Raft counts from 1.\n    log        %s, ", log);
+    if (counts_by_index(g)) {
+        first_by_index_write(l, log, 0, out);
+    } else if (l->base) {
+        fputs(l->base->path, out);
+        guess_shift_write(l->first_shift, out);
+        if (l->slip)
+            fprintf(out, " %c (%s == %" PRId64 ")", l->slip > 0 ? '-' : '+', l->base->path, l->first_base);
+        fputc('\n', out);
+    } else {
+        fprintf(out, "%" PRId64 "\n", l->first_shift);
+    }
+    fprintf(out, "    entry      i, e.%s, %s%s\n", g->entry_term, *g->entry_content ? "e." : "\"\"", g->entry_content);
+    if (l->initial_entries)
+        fprintf(out,
+                "    # Each node makes the first configuration itself, so the bytes may differ.\n"
+                "    entry      i, e.%s  if i <= %" PRId64 " && e.%s == 1\n",
+                g->entry_term, l->initial_entries, g->entry_term);
+}
+
+static void last_write(const struct guess *g, const struct layout_field *index, const struct layout_field *term,
+                       FILE *out)
+{
+    fprintf(out, "    last       %s", index->path);
+    guess_shift_write(g->learned.first_shift, out);
+    fprintf(out, ", %s\n", term->path);
+}
+
+/* After a snapshot is installed, the log may be empty or out of date. */
+static void log_end_write(const struct guess *g, FILE *out)
+{
+    const struct learned *l = &g->learned;
+    const struct layout_field *base = layout_find(&g->layout, MEANS_BASE);
+    const struct layout_field *base_term = layout_find(&g->layout, MEANS_BASE_TERM);
+    fputs("    # The log is no list, so only its end is read.\n", out);
+    if (base && base_term && base_term->cost[MEANS_BASE_TERM] == base->cost[MEANS_BASE])
+        last_write(g, base, base_term, out);
+    if (l->last) {
+        last_write(g, l->last, l->last_term, out);
+        return;
+    }
+    fputs("    last       i", out);
+    guess_shift_write(l->first_shift, out);
+    fprintf(out, ", e.%s  for i, e in %s\n", g->entry_term, l->log_map->path);
 }
 
 void guess_log_write(const struct guess *g, FILE *out)
 {
     const struct learned *l = &g->learned;
     const struct layout_field *log = layout_find(&g->layout, MEANS_LOG);
-    if (!l->has_log) {
-        fprintf(out, "    # %s, so entries are not checked. Add `log` and `entry`.\n",
+    if (l->has_log)
+        list_write(g, log->path, out);
+    else if (l->last || l->log_map)
+        log_end_write(g, out);
+    else
+        fprintf(out, "    # %s, so entries are not checked. Add `log` and `entry`, or `last`.\n",
                 log ? "The indices of the log could not be followed" : "No list of entries was found");
-        return;
-    }
-    snapshot_write(g, log->path, out);
-    fprintf(out, "    # The list, and the index of its element 0. Raft counts from 1.\n    log        %s, ", log->path);
-    if (l->base) {
-        fputs(l->base->path, out);
-        guess_shift_write(l->first_shift, out);
-        if (l->slip)
-            fprintf(out, " %c (%s == %" PRId64 ")", l->slip > 0 ? '-' : '+', l->base->path, l->first_base);
-    } else if (l->index) {
-        fprintf(out, "%s[-1].%s - len(%s)", log->path, l->index, log->path);
-        guess_shift_write(l->index_shift + 1, out);
-        fprintf(out, "  if len(%s) > 0", log->path);
-    } else {
-        fprintf(out, "%" PRId64, l->first_shift);
-    }
-    fprintf(out, "\n    entry      i, e.%s, %s%s\n", g->entry_term, *g->entry_content ? "e." : "\"\"",
-            g->entry_content);
 }
 
 void guess_notes_write(const struct guess *g, FILE *out)
@@ -55,7 +132,9 @@ void guess_notes_write(const struct guess *g, FILE *out)
         fputs("note elections: the guess saw no leader\n", out);
     if (!l->vote)
         fputs("note votes: the guess found no field that holds them\n", out);
-    if (!l->has_log && layout_find(&g->layout, MEANS_LOG))
+    if (l->last || l->log_map)
+        fputs("note the content of entries: the guess reads only the end of each log\n", out);
+    else if (!l->has_log && layout_find(&g->layout, MEANS_LOG))
         fputs("note entries: the guess is unsure how they are numbered\n", out);
     else if (!l->has_log)
         fputs("note entries: the guess found no log\n", out);

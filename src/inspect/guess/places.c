@@ -2,24 +2,43 @@
 #include "guess/draft.h"
 #include "util/alloc.h"
 
+static void sample_write(const struct sampling *s, FILE *out)
+{
+    if (s->lock)
+        fprintf(out, "    sample  if !locked(%s)\n", s->lock->path);
+    else
+        fputs("    sample\n", out);
+}
+
+static void channels_write(const char *t, const struct sampling *s, FILE *out)
+{
+    static const char *const operations[] = {"chan", "select"};
+    if (s->loops)
+        fputs("# One goroutine changes the state, so it is read whenever that goroutine uses a channel.\n", out);
+    for (size_t i = 0; i < s->loops || !i; i++)
+        fprintf(out, "at (*%s).%s(n *%s, ...)\n    let owner = n\n", t, s->loops ? s->loop[i] : "*", t);
+    for (size_t i = 0; i < sizeof operations / sizeof *operations; i++) {
+        fprintf(out, "optional at runtime.%s*(...) in (*%s).*\n    of owner\n", operations[i], t);
+        sample_write(s, out);
+    }
+}
+
 void guess_places_write(const struct guess *g, const struct sampling *s, FILE *out)
 {
     const char *t = g->type;
-    if (g->is_allocated)
-        fputs("\nafter new\n", out);
-    else
-        fprintf(out, "\nat (*%s).*(n *%s, ...)\n", t, t);
-    if (s->kind == AT_UNLOCK)
+    /* A new struct has no lock yet if it only points to one. Its first method then shows the lock. */
+    const bool lacks_lock = s->is_born_early && s->lock && s->lock->is_indirect;
+    fputs(g->is_allocated ? "\nafter new\n" : "\n", out);
+    if (!g->is_allocated || lacks_lock)
+        fprintf(out, "at (*%s).*(n *%s, ...)\n", t, t);
+    if (s->lock)
         fputs("at unlock\n", out);
-    if (s->kind == AFTER_METHOD)
-        fprintf(out, "after (*%s).*(n *%s, ...)\n    sample\n", t, t);
-    if (s->kind == AT_CHANNEL)
-        fprintf(out,
-                "# No lock guards the state, so it is read whenever a method uses a channel.\n"
-                "at (*%s).*(n *%s, ...)\n    let owner = n\n"
-                "optional at runtime.chan*(...) in (*%s).*\n    of owner\n    sample\n"
-                "optional at runtime.select*(...) in (*%s).*\n    of owner\n    sample\n",
-                t, t, t, t);
+    if (s->after_methods) {
+        fprintf(out, "# No lock guards all of the state.\nafter (*%s).*(n *%s, ...)\n", t, t);
+        sample_write(s, out);
+    }
+    if (s->at_channels)
+        channels_write(t, s, out);
 }
 
 char *guess_draft_write(const struct guess *g, const struct sampling *s)

@@ -1,91 +1,281 @@
-/* Finds the struct of a Go program that looks like a Raft node, by the names of its fields. */
+/* Finds the structs of a Go program that look like a Raft node, by the names of their fields. Most programs have none,
+ * and are refused after one look at the field names of their own structs. */
+#include "guess/structs.h"
+
 #include <stdlib.h>
 #include <string.h>
 
-#include "guess/draft.h"
-#include "probe/apply.h"
+#include "probe/nodes.h"
+#include "program/owner.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
 #define ALLOCATED_SCORE 60 /* A struct that is only part of another one has no births of its own. */
+#define HOPS_MOST 3        /* structs between a node and its term */
+#define HELD_MOST 256
 
-static bool is_promising(const struct go_types *types, uint64_t descriptor)
+struct own_struct {
+    uint64_t descriptor;
+    bool has_term; /* itself, or in a struct that it reaches */
+    bool has_part; /* a field that a node's storage may have, or the name of a role */
+};
+
+struct search {
+    struct program *program;
+    bool is_implicit;
+    struct own_struct *own;
+    size_t owns;
+    bool has_term, has_decision; /* of any struct */
+    struct layout_names names;
+    bool has_names;
+    struct node_struct **found;
+    size_t founds;
+};
+
+/* ---- the project's structs ---- */
+
+/* Without build information, every library counts as the project's. */
+static bool has_shipped_file(const char *package)
 {
+    const struct probe_file *f;
+    for (size_t i = 0; (f = probe_file_shipped(i)) != NULL; i++) {
+        for (size_t k = 0; k < f->packages; k++) {
+            if (text_is(f->package[k], package))
+                return true;
+        }
+    }
+    return false;
+}
+
+static bool is_own(const struct search *s, const char *package)
+{
+    const enum code_owner owner = package_owner(s->program->go, package);
+    return owner == CODE_PROJECT || (owner == CODE_DEPENDENCY && !s->is_implicit);
+}
+
+/* The patterns are compiled and run only for a name that has one of the words. */
+static bool suggests(struct search *s, const char *name, const char *const *words, enum meaning m)
+{
+    if (!text_mentions_any(name, words))
+        return false;
+    if (!s->has_names)
+        layout_names_init(&s->names);
+    s->has_names = true;
+    return layout_name_suggests(&s->names, name, m);
+}
+
+static void fields_see(struct search *s, struct own_struct *o)
+{
+    static const char *const terms[] = {"term", "epoch", "ballot", "view", "round", "generation", "era", NULL};
+    static const char *const votes[] = {"vot", "support", "granted", "cho", "candidate", "ballot", NULL};
+    static const char *const commits[] = {"commit", NULL};
+    static const char *const parts[] = {"vot", "commit", "entries", "ents", "log", "last", NULL};
+    const struct go_types *types = &s->program->types.go;
     struct go_field field;
-    for (uint64_t i = 0; go_field_at(types, descriptor, i, &field); i++) {
-        if (layout_name_is_promising(field.name))
+    struct go_type type;
+    for (uint64_t i = 0; go_field_at(types, o->descriptor, i, &field); i++) {
+        const bool is_typed = go_type_read(types, field.type, &type) && text_ends(type.name, ".Term");
+        o->has_term |= is_typed || suggests(s, field.name, terms, MEANS_TERM);
+        o->has_part |= text_mentions_any(field.name, parts) && !strcasestr(field.name, "logger");
+        s->has_decision = s->has_decision || suggests(s, field.name, votes, MEANS_VOTE) ||
+                          suggests(s, field.name, commits, MEANS_COMMIT);
+    }
+    o->has_part |= go_type_read(types, o->descriptor, &type) && strcasestr(type.name, "leader");
+    s->has_term |= o->has_term;
+}
+
+static void own_list(struct search *s)
+{
+    static char yes, no;
+    const struct go_types *types = &s->program->types.go;
+    struct map packages = {0};
+    for (uint64_t at = 0; (at = go_struct_find(types, NULL, at)) != 0;) {
+        char package[GO_NAME];
+        if (!go_struct_package(types, at, package))
+            continue;
+        const uint64_t key = map_text_key(package);
+        if (!map_get(&packages, key))
+            map_put(&packages, key, is_own(s, package) ? &yes : &no);
+        if (map_get(&packages, key) == &no)
+            continue;
+        struct own_struct *o = ARRAY_ADD(s->own, s->owns);
+        *o = (struct own_struct){.descriptor = at};
+        fields_see(s, o);
+    }
+    map_fini(&packages);
+}
+
+static struct type *own_type(const struct search *s, const struct own_struct *o)
+{
+    return type_ready(type_of_go(&s->program->types, o->descriptor));
+}
+
+/* Whether a field of this type is the struct, points to it, or may hold it. */
+static bool leads_to(struct type *field, struct type *target)
+{
+    field = type_ready(field);
+    if (field->kind == TYPE_INTERFACE)
+        return field->has_methods && type_go_implements(target, field);
+    return field == target || (field->kind == TYPE_POINTER && field->element == target);
+}
+
+static bool has_field_to(const struct type *t, struct type *const *target, size_t targets)
+{
+    for (size_t i = 0; i < t->fields; i++) {
+        for (size_t k = 0; k < targets; k++) {
+            if (leads_to(t->field[i].type, target[k]))
+                return true;
+        }
+    }
+    return false;
+}
+
+static void terms_spread(struct search *s)
+{
+    struct type **reached = xcalloc(s->owns, sizeof *reached);
+    size_t count = 0, old = 0;
+    for (const struct own_struct *o = s->own; o < s->own + s->owns; o++) {
+        if (o->has_term)
+            reached[count++] = own_type(s, o);
+    }
+    for (int hop = 0; hop < HOPS_MOST; hop++) {
+        const size_t end = count;
+        for (struct own_struct *o = s->own; o < s->own + s->owns; o++) {
+            if (o->has_term || !has_field_to(own_type(s, o), reached + old, end - old))
+                continue;
+            o->has_term = true;
+            reached[count++] = own_type(s, o);
+        }
+        old = end;
+    }
+    free(reached);
+}
+
+/* ---- those that look like a node ---- */
+
+static void node_struct_free(struct node_struct *n)
+{
+    sites_fini(&n->methods);
+    sites_fini(&n->births);
+    free(n);
+}
+
+static bool node_struct_read(struct search *s, struct type *t, struct node_struct *n)
+{
+    const char *dot = strchr(t->name, '.');
+    if (!dot || strchr(dot, '[') || !type_go_package(&s->program->types, t->address, n->package))
+        return false;
+    n->name = dot + 1;
+    n->score = layout_read(&n->layout, &s->names, t);
+    return n->score && !layout_is_message(&n->layout) && !(s->is_implicit && has_shipped_file(n->package));
+}
+
+static void layouts_read(struct search *s)
+{
+    struct type *held[HELD_MOST];
+    s->names.reaches_far = true;
+    s->names.held = held;
+    for (const struct own_struct *o = s->own; o < s->own + s->owns && s->names.helds < HELD_MOST; o++) {
+        if (o->has_term || o->has_part)
+            held[s->names.helds++] = own_type(s, o);
+    }
+
+    struct node_struct *n = xcalloc(1, sizeof *n);
+    for (const struct own_struct *o = s->own; o < s->own + s->owns; o++) {
+        if (!o->has_term || !node_struct_read(s, own_type(s, o), n))
+            continue;
+        *ARRAY_ADD(s->found, s->founds) = n;
+        n = xcalloc(1, sizeof *n);
+    }
+    free(n);
+    s->names.held = NULL;
+}
+
+static bool has_better_part(const struct layout *outer, const struct layout *inner)
+{
+    static const enum meaning parts[] = {MEANS_VOTE, MEANS_ROLE, MEANS_COMMIT, MEANS_LOG, MEANS_ID};
+    for (size_t i = 0; i < sizeof parts / sizeof *parts; i++) {
+        const struct layout_field *own = layout_find(outer, parts[i]), *other = layout_find(inner, parts[i]);
+        if (own && (!other || own->cost[parts[i]] < other->cost[parts[i]]))
             return true;
     }
     return false;
 }
 
-static const char *name_keep(const char *name, char out[GO_NAME])
+/* A server, a test's harness or the state of a leader has its term from the node, and adds nothing that is checked. */
+static bool only_points_to_node(const struct search *s, const struct node_struct *n)
 {
-    text_copy(name ? name : "", out, GO_NAME);
-    return name ? out : NULL;
-}
-
-static void struct_keep(struct guess *g, const struct layout *l)
-{
-    const struct layout_field *vote = layout_find(l, MEANS_VOTE);
-    g->layout = *l;
-    g->layout.entry_term = name_keep(l->entry_term, g->entry_term);
-    for (size_t i = 0; i < LAYOUT_INDEXES; i++)
-        g->layout.entry_index[i] = name_keep(l->entry_index[i], g->entry_index[i]);
-    g->layout.entry_content = name_keep(l->entry_content, g->entry_content);
-    g->is_vote_signed = vote && vote->type->kind == TYPE_INT;
-    text_copy(strchr(l->type->name, '.') + 1, g->type, sizeof g->type);
-}
-
-static bool program_see(void *context, struct program *p)
-{
-    struct guess *g = context;
-    if (!p->go)
-        return false;
-
-    struct layout *l = xmalloc(sizeof *l);
-    bool has_one = false;
-    for (uint64_t at = 0; (at = go_struct_find(&p->types.go, NULL, at)) != 0;) {
-        char package[GO_NAME];
-        struct sites births = {0};
-        unsigned score = is_promising(&p->types.go, at) ? layout_read(l, &g->names, type_of_go(&p->types, at)) : 0;
-        if (!score || !strchr(l->type->name, '.') || !type_go_package(&p->types, at, package) ||
-            !program_has_package(p->go, package))
-            continue;
-        has_one = true;
-        if (score + ALLOCATED_SCORE > g->score)
-            resolve_go_allocations(p, NULL, l->type, "", &births);
-        score += births.count ? ALLOCATED_SCORE : 0;
-        if (score > g->score) {
-            g->score = score;
-            g->is_allocated = births.count > 0;
-            text_copy(package, g->package, sizeof g->package);
-            struct_keep(g, l);
+    const struct type *t = n->layout.type;
+    const char *term = strstr(layout_find(&n->layout, MEANS_TERM)->path, LAYOUT_NODE ".") + strlen(LAYOUT_NODE ".");
+    for (const struct type_field *f = t->field; f < t->field + t->fields; f++) {
+        const bool has_term = text_starts(term, f->name) && term[strlen(f->name)] == '.';
+        for (size_t i = 0; has_term && type_ready(f->type)->kind != TYPE_STRUCT && i < s->founds; i++) {
+            const struct layout *inner = &s->found[i]->layout;
+            if (s->found[i] != n && leads_to(f->type, inner->type) && !has_better_part(&n->layout, inner))
+                return true;
         }
-        sites_fini(&births);
     }
-    free(l);
-    return has_one;
+    return false;
 }
 
-struct guess *guess_create(const struct probe_request *r)
+static int by_score(const void *a, const void *b)
 {
-    struct guess *g = xcalloc(1, sizeof *g);
-    layout_names_init(&g->names);
-    const bool is_found = probe_programs_each(r, program_see, g, NULL);
-    layout_names_fini(&g->names);
-    if (is_found)
-        return g;
-    free(g);
-    return NULL;
+    const struct node_struct *one = *(struct node_struct *const *)a, *other = *(struct node_struct *const *)b;
+    if (one->score != other->score)
+        return one->score > other->score ? -1 : 1;
+    return (one->layout.type->address > other->layout.type->address) -
+           (one->layout.type->address < other->layout.type->address);
 }
 
-bool probe_guess_struct(const struct probe_request *r, char *out, size_t size)
+/* The linker keeps the types of a library longer than its code. */
+static bool code_find(struct program *p, struct node_struct *n)
 {
-    struct guess *g = guess_create(r);
-    const bool is_found = g != NULL;
-    if (is_found)
-        snprintf(out, size, "%s.%s", text_base_name(g->package), g->type);
-    free(g);
-    return is_found;
+    char *place = xasprintf("(*%s).*(" LAYOUT_NODE " *%s, ...)", n->name, n->name);
+    resolve_place(p, place, n->package, NULL, &n->methods);
+    free(place);
+    resolve_go_allocations(p, NULL, n->layout.type, LAYOUT_NODE, &n->births);
+    n->score += n->births.count ? ALLOCATED_SCORE : 0;
+    return n->methods.count || (n->births.count && layout_find(&n->layout, MEANS_LOCK));
+}
+
+static void best_choose(struct search *s, struct node_structs *out)
+{
+    bool *is_outer = xcalloc(s->founds, sizeof *is_outer);
+    qsort(s->found, s->founds, sizeof *s->found, by_score);
+    for (size_t i = 0; i < s->founds; i++)
+        is_outer[i] = only_points_to_node(s, s->found[i]);
+    for (size_t i = 0; i < s->founds; i++) {
+        if (!is_outer[i] && out->count < NODE_STRUCTS_MOST && code_find(s->program, s->found[i]))
+            out->one[out->count++] = s->found[i];
+        else
+            node_struct_free(s->found[i]);
+    }
+    qsort(out->one, out->count, sizeof *out->one, by_score);
+    free(is_outer);
+}
+
+void node_structs_find(struct program *p, bool is_implicit, struct node_structs *out)
+{
+    struct search s = {p, .is_implicit = is_implicit};
+    *out = (struct node_structs){0};
+    if (!p->go || !p->types.go.program)
+        return;
+
+    own_list(&s);
+    if (s.has_term && s.has_decision) {
+        terms_spread(&s);
+        layouts_read(&s);
+    }
+    if (s.founds)
+        best_choose(&s, out);
+    if (s.has_names)
+        layout_names_fini(&s.names);
+    free(s.found);
+    free(s.own);
+}
+
+void node_structs_fini(struct node_structs *s)
+{
+    while (s->count)
+        node_struct_free(s->one[--s->count]);
 }

@@ -2,14 +2,20 @@
 
 #include <ctype.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "util/alloc.h"
 #include "util/text.h"
 
-#define DEPTH_MOST 3  /* of named structs inside the node's */
-#define LEVELS_MOST 8 /* the same with wrappers and base classes */
+#define DEPTH_MOST 4      /* of named structs inside the node's */
+#define LEVELS_MOST 8     /* the same with wrappers and base classes */
+#define INTERFACES_MOST 2 /* in one path */
 #define DEPTH_COST 3
+#define REMOTE_COST 2
 #define RARE_COST 10
+#define TYPE_COST 12    /* Only the name of the field's type suggests the meaning. */
+#define UNNAMED_MOST 96 /* fields. The rest of the room is for those that have a meaning. */
 #define FULL_SCORE 30
 #define RECORD_MOST 32 /* bytes */
 
@@ -17,6 +23,7 @@
 #define NAMES (KIND(NUMBER) | KIND(TEXT) | KIND(RECORD))
 #define FLAGS (KIND(NUMBER) | KIND(BOOL))
 #define NOW "(current|curr?|my|now|local|raft)?"
+#define LAST "(last|latest|max|end|tail)(raft)?(log)?(entry)?"
 #define SNAPSHOT "(last)?((in|ex)cluded?|snap(shot)?(ted)?|compact(ed)?|trimmed)(last)?(included?)?(log)?"
 
 /* Names are compared in lower case and without underscores. A name inside a struct is tried with that struct's name in
@@ -33,9 +40,11 @@ static const struct {
     [MEANS_VOTE_TERM] = {KIND(NUMBER), "^(last)?voted?(in|for)?term$", "^termvoted$"},
     [MEANS_COMMIT] = {KIND(NUMBER), "^(last|max|highest)?commit(t?ed)?(log)?(index|idx|id|len|length)?$",
                       "^((quick|known|current|curr?|my|local|log)commit|commit(t?ed)?(pos|point|seq|upto|num))"},
-    [MEANS_ID] = {NAMES,
-                  "^(me|id|self|myself|sid|(self|my|own|node|server|local|peer|raft|replica)(id|index|idx|name))$",
-                  "^(name|(self|my|local)?addr(ess)?|index|idx|port|rank)$"},
+    [MEANS_ID] =
+        {NAMES,
+         "^(me|id|self|myself|sid|(self|my|own|this|local)?(self|my|own|node|server|local|peer|raft|replica|member)"
+         "(id|index|idx|name)|nid)$",
+         "^(name|(self|my|local|node)?(addr(ess)?|url|endpoint)|index|idx|port|rank)$"},
     [MEANS_GROUP] = {NAMES, "^(gid|(group|shard|cluster|region)(id|name))$", "^(group|shard)$"},
     [MEANS_ROLE] = {FLAGS | KIND(TEXT), "^(" NOW "|node|server|peer)(role|state|status|identity)$",
                     "(role|state|status|identity|mode|type|position|character|phase|duty|job|(is|am)leader)$"},
@@ -44,8 +53,11 @@ static const struct {
     [MEANS_BASE] = {KIND(NUMBER), "^(" SNAPSHOT "(index|idx)|(log)?(base|offset)(index|idx)?)$",
                     "^(index0|(first|start)(log)?(index|idx)|logstart)$"},
     [MEANS_BASE_TERM] = {KIND(NUMBER), "^(" SNAPSHOT "|(log)?(base|offset))term$", "term|epoch"},
+    [MEANS_LAST] = {KIND(NUMBER), "^" LAST "(index|idx)$", "^indexoflastentry$"},
+    [MEANS_LAST_TERM] = {KIND(NUMBER), "^" LAST "term$", "^termoflastentry$"},
     [MEANS_LOCK] = {KIND(LOCK), "^(mu|m|mux|mtx|mutex|rwmutex|lock|rwlock|rwmu)$", "."},
-    [MEANS_LOG] = {KIND(ENTRIES), "^(raft)?(logs?|(log)?entries|logentrys?)$", "log|entr|journal|history"},
+    [MEANS_LOG] = {KIND(ENTRIES), "^(raft)?(logs?|(log)?entries|logentrys?)$", "log|entr|journal|history|ents$"},
+    [MEANS_LOG_MAP] = {KIND(ENTRY_MAP), "^(raft)?(logs?|(log)?entries|logentrys?)$", "^(log|entry)(map|store|s)$"},
     [MEANS_STORAGE] = {KIND(OBJECT), "^persister$", "persist|stor|disk"},
 };
 
@@ -53,15 +65,21 @@ static const struct {
 static const char inner_pattern[] = "log|stat|persistent|volatile|stable|meta|conf|opt|snap|term|core";
 /* The term or id in such a struct is not the node's. */
 static const char foreign_pattern[] = "snap|last|entry|prev|leader|peer|msg|args|req|reply|cand|follow|vot";
+/* What is behind such a field is no part of the consensus. */
+static const char outside_pattern[] = "fsm|machine|^sm$|appl|trans|rpc|net|conn|client|logger|metric|trac|cache|pool";
+/* The one value of a struct that guards, saves or watches it. */
+static const char *const wrapped_names[] = {"v", "val", "value", "item", "inner"};
 
 void layout_names_init(struct layout_names *names)
 {
+    *names = (struct layout_names){0};
     for (int m = 0; m < MEANINGS; m++) {
         regcomp(&names->usual[m], meanings[m].usual, REG_EXTENDED | REG_NOSUB);
         regcomp(&names->rare[m], meanings[m].rare, REG_EXTENDED | REG_NOSUB);
     }
     regcomp(&names->inner, inner_pattern, REG_EXTENDED | REG_NOSUB);
     regcomp(&names->foreign, foreign_pattern, REG_EXTENDED | REG_NOSUB);
+    regcomp(&names->outside, outside_pattern, REG_EXTENDED | REG_NOSUB);
 }
 
 void layout_names_fini(struct layout_names *names)
@@ -72,11 +90,19 @@ void layout_names_fini(struct layout_names *names)
     }
     regfree(&names->inner);
     regfree(&names->foreign);
+    regfree(&names->outside);
+    map_fini(&names->known);
 }
 
-static bool matches(const regex_t *pattern, const char *name)
+/* The same names come again in every struct that reaches theirs, and regexec is slow. */
+static bool matches(struct layout_names *names, const regex_t *pattern, const char *name)
 {
-    return !regexec(pattern, name, 0, NULL, 0);
+    static char yes, no;
+    const uint64_t key = map_pair_key((uintptr_t)pattern, map_text_key(name));
+    const char *known = map_get(&names->known, key);
+    if (!known)
+        map_put(&names->known, key, (void *)(known = regexec(pattern, name, 0, NULL, 0) ? &no : &yes));
+    return known == &yes;
 }
 
 static void name_simplify(const char *name, char out[LAYOUT_NAME])
@@ -93,6 +119,13 @@ bool layout_name_is_promising(const char *name)
 {
     return strcasestr(name, "commit") || strcasestr(name, "vote") || strcasestr(name, "persist") ||
            strcasestr(name, "state") || !strcasecmp(name, "me");
+}
+
+bool layout_name_suggests(struct layout_names *names, const char *name, enum meaning m)
+{
+    char simple[LAYOUT_NAME];
+    name_simplify(name, simple);
+    return matches(names, &names->usual[m], simple) || matches(names, &names->rare[m], simple);
 }
 
 /* ---- types ---- */
@@ -135,16 +168,55 @@ static bool is_lock(struct type *t)
     return t->kind == TYPE_STRUCT && dot && (!strcmp(dot, ".Mutex") || !strcmp(dot, ".RWMutex"));
 }
 
+static bool is_function(struct type *t)
+{
+    return t->kind == TYPE_POINTER && t->address && !t->element && !text_starts(t->name, "chan") &&
+           !text_starts(t->name, "<-") && !text_starts(t->name, "unsafe.");
+}
+
+static bool is_of_library(struct type *t)
+{
+    static const char *const packages[] = {"sync.", "time.", "os.", "context.", "rand.", "net.", "http.", NULL};
+    return text_starts_any(t->name, packages) || strcasestr(t->name, "logger") || is_lock(t);
+}
+
+/* ---- entries ---- */
+
+/* Protocol buffers keep a number behind a pointer. */
 static const char *entry_number(struct type *entry, const char *word, const char *other_word, size_t skipped)
 {
     for (size_t i = 0; entry->kind == TYPE_STRUCT && i < entry->fields; i++) {
         const struct type_field *f = &entry->field[i];
         const bool is_named = strcasestr(f->name, word) || strcasestr(f->name, other_word);
-        if (is_named && is_number(f->type) && !strcasestr(f->name, "snap") && !strcasestr(f->name, "prev") &&
+        if (is_named && is_number(pointed(f->type)) && !strcasestr(f->name, "snap") && !strcasestr(f->name, "prev") &&
             !skipped--)
             return f->name;
     }
     return NULL;
+}
+
+/* An entry may keep its term in a part, such as the message that is sent. NULL: it has the term itself, or nowhere. */
+static const struct type_field *entry_part(struct type *entry)
+{
+    if (entry->kind != TYPE_STRUCT || entry_number(entry, "term", "epoch", 0))
+        return NULL;
+    for (size_t i = 0; i < entry->fields; i++) {
+        struct type *part = pointed(entry->field[i].type);
+        if (strcasestr(part->name, "entry") && entry_number(part, "term", "epoch", 0))
+            return &entry->field[i];
+    }
+    return NULL;
+}
+
+/* The struct of a collection's elements; NULL if they have no term. */
+static struct type *entry_of(const struct layout_names *names, struct type *collection)
+{
+    struct type *entry = pointed(collection->element);
+    for (size_t i = 0; entry->kind == TYPE_INTERFACE && i < names->helds; i++) {
+        if (entry_number(names->held[i], "term", "epoch", 0) && type_go_implements(names->held[i], entry))
+            return names->held[i];
+    }
+    return entry_number(entry, "term", "epoch", 0) || entry_part(entry) ? entry : NULL;
 }
 
 static const char *entry_content(struct type *entry)
@@ -152,9 +224,13 @@ static const char *entry_content(struct type *entry)
     static const char *const words[] = {"command", "cmd", "data", "payload", "content", "value", "op", "msg"};
     for (size_t k = 0; k < sizeof words / sizeof *words; k++) {
         for (size_t i = 0; i < entry->fields; i++) {
+            if (!strcasecmp(entry->field[i].name, words[k]))
+                return entry->field[i].name;
+        }
+        for (size_t i = 0; i < entry->fields; i++) {
             const struct type_field *f = &entry->field[i];
             const bool is_plain = is_number(f->type) || type_ready(f->type)->kind == TYPE_BOOL;
-            if (!strcasecmp(f->name, words[k]) || (!is_plain && strcasestr(f->name, words[k]) == f->name))
+            if (!is_plain && strcasestr(f->name, words[k]) == f->name)
                 return f->name;
         }
     }
@@ -165,49 +241,82 @@ static const char *entry_content(struct type *entry)
     return NULL;
 }
 
-static bool kind_find(struct type *t, enum field_kind *kind)
+static const char *entry_path_keep(struct layout *l, size_t slot, const struct type_field *part, const char *name)
 {
-    struct type *target = pointed(t);
+    if (!name)
+        return NULL;
+    snprintf(l->entry_path[slot], sizeof l->entry_path[slot], "%s%s%s", part ? part->name : "", part ? "." : "", name);
+    return l->entry_path[slot];
+}
+
+static void entry_describe(struct layout *l, const struct layout_field *log)
+{
+    const struct type_field *part = log ? entry_part(log->entry) : NULL;
+    struct type *entry = part ? pointed(part->type) : log ? log->entry : &type_opaque;
+    for (size_t i = 0; i < LAYOUT_INDEXES; i++)
+        l->entry_index[i] = entry_path_keep(l, i, part, entry_number(entry, "index", "idx", i));
+    l->entry_term = entry_path_keep(l, LAYOUT_INDEXES, part, entry_number(entry, "term", "epoch", 0));
+    l->entry_content = entry_path_keep(l, LAYOUT_INDEXES + 1, part, entry_content(entry));
+}
+
+/* ---- fields ---- */
+
+static bool kind_find(const struct layout_names *names, struct layout_field *f)
+{
+    struct type *t = f->type, *target = pointed(t);
+    const bool is_collection = t->kind == TYPE_SEQUENCE || (t->kind == TYPE_MAP && is_number(t->key));
     if (unwrapped(t)->kind == TYPE_BOOL)
-        *kind = FIELD_BOOL;
+        f->kind = FIELD_BOOL;
     else if (is_number(t))
-        *kind = FIELD_NUMBER;
+        f->kind = FIELD_NUMBER;
     else if (is_text(t))
-        *kind = FIELD_TEXT;
+        f->kind = FIELD_TEXT;
     else if (is_lock(target))
-        *kind = FIELD_LOCK;
+        f->kind = FIELD_LOCK;
     else if (is_number(target) || is_text(target) || (t->kind == TYPE_VARIANT && !strncasecmp(t->name, "option", 6)))
-        *kind = FIELD_OPTIONAL;
-    else if (t->kind == TYPE_SEQUENCE && entry_number(pointed(t->element), "term", "epoch", 0))
-        *kind = FIELD_ENTRIES;
+        f->kind = FIELD_OPTIONAL;
+    else if (is_collection && (f->entry = entry_of(names, t)) != NULL)
+        f->kind = t->kind == TYPE_MAP ? FIELD_ENTRY_MAP : FIELD_ENTRIES;
     else if (t->kind == TYPE_POINTER && target->kind == TYPE_STRUCT)
-        *kind = FIELD_OBJECT;
+        f->kind = FIELD_OBJECT;
     else if (t->size <= RECORD_MOST && (t->kind == TYPE_ARRAY || strcasestr(t->name, "uuid")))
-        *kind = FIELD_RECORD;
+        f->kind = FIELD_RECORD;
     else
         return false;
     return true;
 }
 
-/* ---- fields ---- */
-
 /* A struct inside the node's. */
 struct nesting {
+    const struct nesting *outer;
+    struct type *type;
     char path[LAYOUT_PATH];
     char name[LAYOUT_NAME];
-    unsigned depth, levels;
+    unsigned depth, levels, interfaces;
+    bool is_indirect, is_remote, is_foreign;
+    bool is_configuration;          /* It may have the index of a committed configuration. */
+    const struct nesting *named_in; /* the struct that has the field `name`; NULL for the node */
 };
 
-static unsigned cost_of(const struct layout_names *names, enum meaning m, const struct nesting *in, const char *name)
+struct walk {
+    struct layout *layout;
+    struct layout_names *names;
+    bool has_unstable;
+};
+
+static unsigned cost_of(struct layout_names *names, enum meaning m, const struct nesting *in, const char *name)
 {
     char whole[2 * LAYOUT_NAME];
     snprintf(whole, sizeof whole, "%s%s", in->name, name);
-    const bool is_of_snapshot = m == MEANS_BASE || m == MEANS_BASE_TERM;
-    const bool is_own = is_of_snapshot || m == MEANS_VOTE || !matches(&names->foreign, in->name);
-    const unsigned cost = 1 + DEPTH_COST * in->depth;
-    if ((is_own && matches(&names->usual[m], name)) || (*in->name && matches(&names->usual[m], whole)))
+    const bool is_of_entry = m >= MEANS_BASE && m <= MEANS_LAST_TERM;
+    const bool is_own = is_of_entry || m == MEANS_VOTE || !in->is_foreign;
+    const unsigned cost = 1 + DEPTH_COST * in->depth + REMOTE_COST * in->is_remote;
+    const bool is_of_log = is_of_entry || m == MEANS_COMMIT || m == MEANS_LOG || m == MEANS_LOG_MAP;
+    if ((in->is_indirect && (m == MEANS_STOPPED || m == MEANS_RUNNING)) || (is_of_log && in->is_configuration))
+        return 0;
+    if ((is_own && matches(names, &names->usual[m], name)) || (*in->name && matches(names, &names->usual[m], whole)))
         return cost;
-    return is_own && matches(&names->rare[m], m == MEANS_LOG ? whole : name) ? cost + RARE_COST : 0;
+    return is_own && matches(names, &names->rare[m], m == MEANS_LOG ? whole : name) ? cost + RARE_COST : 0;
 }
 
 static bool path_join(const char *outer, const char *name, char out[LAYOUT_PATH])
@@ -215,48 +324,231 @@ static bool path_join(const char *outer, const char *name, char out[LAYOUT_PATH]
     return snprintf(out, LAYOUT_PATH, "%s%s%s", outer, *name ? "." : "", name) < LAYOUT_PATH;
 }
 
-static void field_add(struct layout *l, const struct layout_names *names, const struct nesting *in,
-                      const struct type_field *f)
+static bool path_enclose(char path[LAYOUT_PATH], const char *before, const char *after)
 {
-    struct layout_field field = {.type = type_ready(f->type)};
-    char name[LAYOUT_NAME];
-    name_simplify(f->name, name);
-    l->has_channel |= text_starts(field.type->name, "chan ");
-    if (l->fields == LAYOUT_FIELDS || !*name || f->bits || f->name[expr_name_length(f->name)] ||
-        text_starts(field.type->name, "time.") || !kind_find(field.type, &field.kind) ||
-        !path_join(in->path, f->name, field.path))
-        return;
-    for (int m = 0; m < MEANINGS; m++)
-        field.cost[m] = meanings[m].kinds >> field.kind & 1 ? cost_of(names, m, in, name) : 0;
-    l->field[l->fields++] = field;
+    char inner[LAYOUT_PATH];
+    text_copy(path, inner, sizeof inner);
+    return snprintf(path, LAYOUT_PATH, "%s%s%s", before, inner, after) < LAYOUT_PATH;
 }
 
-static void struct_add(struct layout *l, const struct layout_names *names, const struct nesting *in, struct type *t)
+static bool has_meaning(const struct layout_field *f)
 {
-    for (size_t i = 0; i < t->fields; i++)
-        field_add(l, names, in, &t->field[i]);
-    for (size_t i = 0; i < t->fields; i++) {
-        const struct type_field *f = &t->field[i];
-        struct nesting next = *in;
-        next.levels++;
-        next.depth += !f->is_embedded;
-        if (!f->is_embedded || strchr(t->name, '.')) /* In Go, `Log Log` looks embedded. */
-            name_simplify(f->name, next.name);
-        struct type *inner =
-            f->is_embedded || matches(&names->inner, next.name) ? pointed(f->type) : type_ready(f->type);
-        const bool is_library = text_starts(inner->name, "sync.") || text_starts(inner->name, "time.") ||
-                                strcasestr(inner->name, "atomic") || strcasestr(inner->name, "logger") ||
-                                text_starts(inner->name, "os.") || is_lock(inner);
-        const bool is_near = next.depth <= DEPTH_MOST && next.levels <= LEVELS_MOST;
-        if (inner->kind == TYPE_STRUCT && inner != l->type && !is_library && is_near &&
-            path_join(in->path, f->name, next.path))
-            struct_add(l, names, &next, inner);
+    for (int m = 0; m < MEANINGS; m++) {
+        if (f->cost[m])
+            return true;
     }
+    return false;
+}
+
+/* Several structs that an interface may hold can have the same field. */
+static void field_keep(struct layout *l, const struct layout_field *field)
+{
+    if (l->fields >= (has_meaning(field) ? LAYOUT_FIELDS : UNNAMED_MOST))
+        return;
+    for (const struct layout_field *f = l->field; field->is_remote && f < l->field + l->fields; f++) {
+        if (text_is(f->path, field->path))
+            return;
+    }
+    l->field[l->fields++] = *field;
+}
+
+static bool is_wrapped(const struct nesting *in, const char *name)
+{
+    for (size_t i = 0; in->named_in && i < sizeof wrapped_names / sizeof *wrapped_names; i++) {
+        if (text_is(name, wrapped_names[i]))
+            return true;
+    }
+    return false;
+}
+
+/* `cur Term` and `st NodeState` say what they are by their types. */
+static void type_costs_add(struct layout_names *names, const struct nesting *in, struct layout_field *field)
+{
+    static const enum meaning typed[] = {MEANS_TERM, MEANS_ROLE};
+    const char *dot = strrchr(field->type->name, '.');
+    char name[LAYOUT_NAME];
+    if (!dot || in->is_foreign || has_meaning(field))
+        return;
+    name_simplify(dot + 1, name);
+    for (size_t i = 0; i < sizeof typed / sizeof *typed; i++) {
+        if ((meanings[typed[i]].kinds >> field->kind & 1) && matches(names, &names->usual[typed[i]], name))
+            field->cost[typed[i]] = 1 + DEPTH_COST * in->depth + TYPE_COST;
+    }
+}
+
+static bool has_entries(const struct layout_names *names, struct type *t)
+{
+    for (size_t i = 0; i < t->fields; i++) {
+        struct type *list = type_ready(t->field[i].type);
+        if (list->kind == TYPE_SEQUENCE && entry_of(names, list))
+            return true;
+    }
+    return false;
+}
+
+/* An atomic.Value holds a number or a text, and is nil until the first store. */
+static bool held_value_open(struct layout_field *field, bool may_be_unset)
+{
+    char *test = xasprintf("(%s != nil ? *", field->path);
+    const bool fits = may_be_unset ? path_enclose(field->path, test, " : \"\")") : path_enclose(field->path, "*", "");
+    free(test);
+    field->kind = FIELD_TEXT;
+    return fits;
+}
+
+static void field_add(struct walk *w, const struct nesting *in, const struct type_field *f)
+{
+    struct layout_field field = {.type = type_ready(f->type), .is_remote = in->is_remote};
+    char own[LAYOUT_NAME];
+    name_simplify(f->name, own);
+    w->layout->has_channel |= !in->is_remote && text_starts(field.type->name, "chan ");
+    if (!*own || f->bits || f->name[expr_name_length(f->name)] || text_starts(field.type->name, "time.") ||
+        !path_join(in->path, f->name, field.path))
+        return;
+
+    const struct nesting *named_in = is_wrapped(in, own) ? in->named_in : in;
+    const char *name = named_in == in ? own : in->name;
+    const bool is_held = w->names->reaches_far && text_is(in->type->name, "atomic.Value");
+    if (is_held ? !held_value_open(&field, cost_of(w->names, MEANS_VOTE, named_in, name))
+                : !kind_find(w->names, &field))
+        return;
+    const bool points_to_atomic = field.kind == FIELD_OPTIONAL && field.type->kind == TYPE_POINTER &&
+                                  pointed(field.type)->kind == TYPE_STRUCT && is_number(pointed(field.type));
+    if (points_to_atomic && path_enclose(field.path, "*", "")) {
+        field.type = unwrapped(pointed(field.type));
+        field.kind = FIELD_NUMBER;
+    }
+
+    for (int m = 0; m < MEANINGS; m++)
+        field.cost[m] = meanings[m].kinds >> field.kind & 1 ? cost_of(w->names, m, named_in, name) : 0;
+    type_costs_add(w->names, in, &field);
+    field.is_indirect = in->is_indirect || field.type->kind == TYPE_POINTER;
+    const bool may_be_base = field.kind == FIELD_NUMBER && has_entries(w->names, in->type);
+    if (has_meaning(&field) || (!is_held && (!in->is_remote || may_be_base)))
+        field_keep(w->layout, &field);
+}
+
+static bool may_hold_leader(const struct layout_names *names, struct type *interface)
+{
+    for (size_t i = 0; i < names->helds; i++) {
+        if (strcasestr(names->held[i]->name, "leader") && type_go_implements(names->held[i], interface))
+            return true;
+    }
+    return false;
+}
+
+/* A role may be the type that an interface holds, or the function that handles the next message. */
+static void dynamic_role_add(struct walk *w, const struct nesting *in, const struct type_field *f)
+{
+    static const char *const handlers[] = {"step", "tick", "state", "role", "handle", "loop", "run", NULL};
+    struct layout_field field = {.type = type_ready(f->type), .kind = FIELD_TEXT, .is_remote = true};
+    const bool is_interface = field.type->kind == TYPE_INTERFACE && field.type->has_methods;
+    char name[LAYOUT_NAME];
+    if (in->is_foreign || (!is_interface && !is_function(field.type)))
+        return;
+
+    name_simplify(f->name, name);
+    const unsigned cost = 1 + DEPTH_COST * in->depth + REMOTE_COST;
+    if (is_interface && may_hold_leader(w->names, field.type))
+        field.cost[MEANS_ROLE] = cost;
+    else if (is_interface ? cost_of(w->names, MEANS_ROLE, in, name) != 0 : text_starts_any(name, handlers))
+        field.cost[MEANS_ROLE] = cost + TYPE_COST;
+    if (has_meaning(&field) && path_join(in->path, f->name, field.path) && path_enclose(field.path, "type(", ")"))
+        field_keep(w->layout, &field);
+}
+
+static bool is_on_path(const struct nesting *in, const struct type *t)
+{
+    while (in && in->type != t)
+        in = in->outer;
+    return in != NULL;
+}
+
+static void struct_add(struct walk *w, const struct nesting *in);
+
+static void inner_add(struct walk *w, struct nesting *next, struct type *inner)
+{
+    const bool is_number_itself = unwrapped(inner)->kind != TYPE_STRUCT;
+    next->type = inner;
+    if (inner->kind == TYPE_STRUCT && !is_number_itself && !is_of_library(inner) && !is_on_path(next->outer, inner))
+        struct_add(w, next);
+}
+
+static bool names_a_value(struct layout_names *names, const struct nesting *in, const char *name)
+{
+    for (int m = 0; m < MEANS_BASE_TERM; m++) {
+        if (matches(names, &names->usual[m], name))
+            return !in->is_foreign;
+    }
+    return matches(names, &names->usual[MEANS_LAST], name) || matches(names, &names->usual[MEANS_LAST_TERM], name);
+}
+
+static void part_add(struct walk *w, const struct nesting *in, const struct type_field *f)
+{
+    struct layout_names *names = w->names;
+    struct type *t = type_ready(f->type);
+    struct nesting next = *in;
+    char name[LAYOUT_NAME];
+    name_simplify(f->name, name);
+    next.outer = in;
+    next.levels++;
+    if (!is_wrapped(in, name)) {
+        next.depth += !f->is_embedded || t->kind != TYPE_STRUCT;
+        if (!f->is_embedded || strchr(in->type->name, '.')) { /* In Go, `Log Log` looks embedded. */
+            text_copy(name, next.name, sizeof next.name);
+            next.named_in = in;
+            next.is_configuration |= text_starts(name, "configs") || text_starts(name, "configuration");
+            next.is_foreign |= (!f->is_embedded || t->kind != TYPE_STRUCT) && matches(names, &names->foreign, name);
+        }
+    }
+    if (next.depth > DEPTH_MOST || next.levels > LEVELS_MOST || !path_join(in->path, f->name, next.path))
+        return;
+
+    w->has_unstable |= text_is(name, "unstable") && pointed(t)->kind == TYPE_STRUCT;
+    const bool is_outside = names->reaches_far && matches(names, &names->outside, name);
+    const bool is_base = f->is_embedded && (!names->reaches_far || !t->address); /* `pipe *pipe` looks embedded too. */
+    const bool is_named_part = matches(names, &names->inner, name) && !is_outside;
+    const bool is_part = is_base || is_named_part || is_wrapped(in, name) || names_a_value(names, in, name);
+    const bool may_be_part = names->reaches_far && !next.is_foreign && !is_outside;
+    next.is_indirect |= t->kind != TYPE_STRUCT;
+    next.is_remote |= t->kind == TYPE_INTERFACE || (t->kind == TYPE_POINTER && !is_part);
+    if (t->kind != TYPE_INTERFACE) {
+        inner_add(w, &next, is_part || may_be_part ? pointed(t) : t);
+        return;
+    }
+    if (!may_be_part || ++next.interfaces > INTERFACES_MOST)
+        return;
+    for (size_t i = 0; i < names->helds; i++) {
+        if (type_go_implements(names->held[i], t))
+            inner_add(w, &next, names->held[i]);
+    }
+}
+
+static void struct_add(struct walk *w, const struct nesting *in)
+{
+    const struct type *t = in->type;
+    for (size_t i = 0; i < t->fields; i++) {
+        field_add(w, in, &t->field[i]);
+        if (w->names->reaches_far)
+            dynamic_role_add(w, in, &t->field[i]);
+    }
+    for (size_t i = 0; i < t->fields; i++)
+        part_add(w, in, &t->field[i]);
+}
+
+static size_t path_depth(const char *path)
+{
+    size_t depth = 0;
+    for (; *path; path++)
+        depth += *path == '.';
+    return depth;
 }
 
 static bool is_before(const struct layout_field *a, const struct layout_field *b, enum meaning m)
 {
-    return a->cost[m] < b->cost[m] || (a->cost[m] == b->cost[m] && a < b);
+    if (a->cost[m] != b->cost[m])
+        return a->cost[m] < b->cost[m];
+    return path_depth(a->path) != path_depth(b->path) ? path_depth(a->path) < path_depth(b->path) : a < b;
 }
 
 const struct layout_field *layout_next(const struct layout *l, enum meaning m, const struct layout_field *previous)
@@ -275,24 +567,16 @@ const struct layout_field *layout_find(const struct layout *l, enum meaning m)
 }
 
 /* Messages and saved states have a term and a vote too, but few of the other parts. */
-unsigned layout_read(struct layout *l, const struct layout_names *names, struct type *t)
+unsigned layout_settle(struct layout *l)
 {
-    static const enum meaning counted[] = {MEANS_TERM, MEANS_VOTE, MEANS_COMMIT, MEANS_ID, MEANS_ROLE, MEANS_LOG};
     const unsigned parts_least = 4;
-    l->type = type_ready(t);
-    l->fields = 0;
-    l->has_channel = false;
-    if (l->type->kind != TYPE_STRUCT)
-        return 0;
-    struct_add(l, names, &(struct nesting){.path = LAYOUT_NODE}, l->type);
+    const bool has_end = layout_find(l, MEANS_LAST) && layout_find(l, MEANS_LAST_TERM);
+    enum meaning log = layout_find(l, MEANS_LOG) ? MEANS_LOG : MEANS_LOG_MAP;
+    entry_describe(l, layout_find(l, log));
+    if (!layout_find(l, log) && has_end)
+        log = MEANS_LAST;
 
-    const struct layout_field *log = layout_find(l, MEANS_LOG);
-    struct type *entry = log ? pointed(log->type->element) : &type_opaque;
-    l->entry_term = entry_number(entry, "term", "epoch", 0);
-    for (size_t i = 0; i < LAYOUT_INDEXES; i++)
-        l->entry_index[i] = entry_number(entry, "index", "idx", i);
-    l->entry_content = entry_content(entry);
-
+    const enum meaning counted[] = {MEANS_TERM, MEANS_VOTE, MEANS_COMMIT, MEANS_ID, MEANS_ROLE, log};
     unsigned score = 0, parts = 0;
     for (size_t i = 0; i < sizeof counted / sizeof *counted; i++) {
         const struct layout_field *f = layout_find(l, counted[i]);
@@ -300,6 +584,45 @@ unsigned layout_read(struct layout *l, const struct layout_names *names, struct 
         parts += f != NULL;
     }
     const bool is_shared = layout_find(l, MEANS_LOCK) || l->has_channel;
-    const bool decides = layout_find(l, MEANS_VOTE) || (log && layout_find(l, MEANS_COMMIT));
+    const bool commits = layout_find(l, MEANS_COMMIT) && (layout_find(l, log) || layout_find(l, MEANS_ROLE));
+    const bool decides = layout_find(l, MEANS_VOTE) || commits;
     return layout_find(l, MEANS_TERM) && decides && parts >= parts_least ? score + (is_shared ? FULL_SCORE : 0) : 0;
+}
+
+unsigned layout_read(struct layout *l, struct layout_names *names, struct type *t)
+{
+    struct walk w = {l, .names = names};
+    l->type = type_ready(t);
+    l->fields = 0;
+    l->has_channel = false;
+    if (l->type->kind != TYPE_STRUCT)
+        return 0;
+    struct_add(&w, &(struct nesting){.type = l->type, .path = LAYOUT_NODE});
+
+    /* Libraries that follow etcd keep the end of the log apart from the storage, so no list has all of it. */
+    for (struct layout_field *f = l->field; w.has_unstable && f < l->field + l->fields; f++) {
+        if (f->is_remote || strstr(f->path, ".unstable."))
+            f->cost[MEANS_LOG] = f->cost[MEANS_LOG_MAP] = f->cost[MEANS_LAST] = 0;
+    }
+    return layout_settle(l);
+}
+
+bool layout_is_message(const struct layout *l)
+{
+    static const char *const endings[] = {"args",    "request", "req", "reply",  "response", "resp",  "result",
+                                          "message", "msg",     "rpc", "status", "info",     "stats", "event"};
+    const struct layout_field *lock = layout_find(l, MEANS_LOCK);
+    uint64_t offset;
+    char name[LAYOUT_NAME];
+    if (type_field_find(l->type, "sizeCache", &offset) || type_field_find(l->type, "XXX_unrecognized", &offset))
+        return true;
+    if (l->has_channel || (lock && !lock->is_remote))
+        return false;
+
+    name_simplify(l->type->name, name);
+    for (size_t i = 0; i < sizeof endings / sizeof *endings; i++) {
+        if (text_ends(name, endings[i]))
+            return true;
+    }
+    return false;
 }

@@ -24,8 +24,11 @@ enum meaning {
     MEANS_RUNNING,
     MEANS_BASE, /* counts the entries that a snapshot has replaced */
     MEANS_BASE_TERM,
+    MEANS_LAST, /* the index of the last entry */
+    MEANS_LAST_TERM,
     MEANS_LOCK,
     MEANS_LOG,
+    MEANS_LOG_MAP,
     MEANS_STORAGE,
     MEANINGS
 };
@@ -38,13 +41,17 @@ enum field_kind {
     FIELD_RECORD,   /* a small struct or array, such as a UUID */
     FIELD_LOCK,
     FIELD_ENTRIES, /* a list of structs that have a term */
+    FIELD_ENTRY_MAP, /* a map from numbers to such structs */
     FIELD_OBJECT,  /* a pointer to a struct */
 };
 
 struct layout_field {
     char path[LAYOUT_PATH];
     struct type *type;
+    struct type *entry; /* of FIELD_ENTRIES and FIELD_ENTRY_MAP */
     enum field_kind kind;
+    bool is_indirect; /* It is a pointer, or its path has one. */
+    bool is_remote; /* The path has an interface, or a pointer whose name does not suggest a part of the node. */
     unsigned cost[MEANINGS]; /* 0: the name does not suggest it. Otherwise less is better. */
 };
 
@@ -55,19 +62,31 @@ struct layout {
     bool has_channel;
     const char *entry_term, *entry_content;  /* fields of an entry of the log; may be NULL */
     const char *entry_index[LAYOUT_INDEXES]; /* those that may hold its index; the unused ones are NULL */
+    char entry_path[LAYOUT_INDEXES + 2][2 * LAYOUT_NAME]; /* These names point here. */
 };
 
 /* The compiled patterns. */
 struct layout_names {
-    regex_t usual[MEANINGS], rare[MEANINGS], inner, foreign;
+    regex_t usual[MEANINGS], rare[MEANINGS], inner, foreign, outside;
+    struct map known; /* what each name has matched */
+
+    /* A replay will show which fields can be read, so the layout may have remote ones. */
+    bool reaches_far;
+    struct type **held; /* the structs that a Go interface may hold; borrowed */
+    size_t helds;
 };
 void layout_names_init(struct layout_names *names);
 void layout_names_fini(struct layout_names *names);
 
 /* A cheap test on the name of one field. A struct without such a field is no node. */
 bool layout_name_is_promising(const char *name);
+bool layout_name_suggests(struct layout_names *names, const char *name, enum meaning m);
+/* Whether the struct's name or fields show that it is a message or a report. */
+bool layout_is_message(const struct layout *l);
 /* Returns how much the struct looks like a Raft node; 0: not at all. */
-unsigned layout_read(struct layout *l, const struct layout_names *names, struct type *t);
+unsigned layout_read(struct layout *l, struct layout_names *names, struct type *t);
+/* The same again, after fields were removed or their costs have changed. */
+unsigned layout_settle(struct layout *l);
 /* The best field for a meaning, or the next best after `previous`. NULL if there is none. */
 const struct layout_field *layout_next(const struct layout *l, enum meaning m, const struct layout_field *previous);
 const struct layout_field *layout_find(const struct layout *l, enum meaning m);
