@@ -255,6 +255,8 @@ bool place_execute(struct action *a, const struct bound_place *p)
         if (!life_identify(a))
             return false;
         a->life->creator = 0;
+        if (a->life->is_gone)
+            return true;
     }
     if (p->kind == PLACE_UNLOCK && a->life && (is_dry || a->mode != PROBE_DECISIONS) && !action_sample(a))
         return false;

@@ -1,0 +1,47 @@
+#!/bin/sh
+# A guess on a Raft in the style of a course: votes from replies, messages, groups, and restarts.
+sources=$(cd "$(dirname "$0")/../nodes/probed" && pwd)
+[ "$(uname -m)" = x86_64 ] && command -v go >/dev/null || exit 77
+GOCACHE=$(go env GOCACHE)
+export GOCACHE
+. "$(dirname "$0")/lib.sh"
+
+scene() {
+    scene=$1
+    expect 0 "$drd" simulate -o "$scene.drd" -- ./course "$scene"
+    expect 0 "$drd" probe --guess "$scene.drd"
+    "$drd" explain --json --no-passing "$scene.drd" >out 2>err || true
+}
+shows() { [ "$(jq -c "$1" out)" = "$2" ] || wrong "$scene: $1 is $(jq -c "$1" out); wanted $2"; }
+is_lawful() { shows '[.verdict.property, .cause.class, .rule_breaks, .also_seen]' '[null,null,[],[]]'; }
+has_nodes() { shows '[.clusters[].nodes | length]' "$1"; }
+
+CGO_ENABLED=0 go build -ldflags='-s -w' -o course "$sources/course.go"
+grant=$(grep -n '// GRANT' "$sources/course.go" | cut -d : -f 1)
+
+# A refusal that sets the field; a leader that loses its entry; a crashed node that runs on; a stopped one that answers.
+scene lawful
+is_lawful
+has_nodes '[3]'
+shows '.checked.messages' 64 # 6 votes and 10 AppendEntries, with both ends of the request and of the reply
+
+scene twice
+shows '[.cause.class, .cause.frames[0].line]' "[\"T01\",$grant]"
+
+scene groups
+is_lawful
+has_nodes '[3,3]'
+shows '.checked.compared >= 6' true
+
+scene second
+shows '[.cause.class, .cause.frames[0].line]' "[\"T01\",$grant]"
+
+scene mixed
+is_lawful
+shows '.not_seen | any(contains("cannot tell them apart"))' true
+
+scene processes
+is_lawful
+has_nodes '[3]'
+shows '.checked.compared >= 4' true
+leave
