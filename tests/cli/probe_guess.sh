@@ -43,7 +43,7 @@ has 'vote n.votedFor if n.votedFor > 0'
 
 # The guess is tested against the run.
 go build -ldflags='-s -w' -o shifted "$sources/shifted.go"
-for scene in plain relative slip loses; do
+for scene in plain relative slip loses lowers; do
     expect 0 "$drd" record -o $scene.drd -- ./shifted $scene
 done
 says plain.drd 'none null unknown null'
@@ -55,6 +55,20 @@ has 'commit n.commitIndex + n.lastIncludedIndex'
 expect 0 "$drd" probe --guess loses.drd
 expect 2 "$drd" explain --json --no-passing --no-source loses.drd
 [ "$(jq -r .cause.class out)" = T14 ] || wrong "entries lost at a restart have no class"
+expect 0 "$drd" probe --guess lowers.drd
+"$drd" explain --json --no-passing --no-source lowers.drd >out 2>err || true
+[ "$(jq -r .verdict.property out)" = 'Commit index' ] || wrong "a snapshot that lowers the commit index is not reported"
+
+# A guess from a run without snapshots gives up at a snapshot that it cannot follow.
+expect 0 "$drd" record -o short.drd -- ./shifted plain short
+expect 0 "$drd" probe --guess short.drd
+mv out short.probes
+for wanted in plain:false relative:true slip:true; do
+    expect 0 "$drd" probe --file short.probes "${wanted%:*}.drd"
+    "$drd" explain --json --no-passing "${wanted%:*}.drd" >out 2>err || true
+    got=$(jq -c '[.verdict.property, .cause.class, (.not_seen | any(contains("does not follow a snapshot")))]' out)
+    [ "$got" = "[null,null,${wanted#*:}]" ] || wrong "$wanted: $got"
+done
 
 expect 0 "$drd" record -o twins.drd -- ./actor twins
 says twins.drd "unknown null unknown null"

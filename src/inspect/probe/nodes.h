@@ -39,7 +39,8 @@ struct life {
     struct known_entry *log; /* ascending */
     size_t entries, room;
     struct buffer raw_log; /* the bytes of `log` at the last sample */
-    uint64_t raw_first;
+    uint64_t raw_first, raw_count;
+    uint64_t raw_led; /* the term that it led then; else 0 */
     bool has_log_sample;
     uint64_t log_end; /* the index of `last` */
     size_t campaign;  /* the number of the fact from which it has only stood for elections; 0: it has done more */

@@ -566,6 +566,8 @@ struct sample {
     int role;
     struct value role_value;
     bool is_gone, stops;
+    bool has_list; /* The condition of `log` holds. */
+    size_t first_fact;
     char (
         *member)[RAFT_NODE_NAME + 2]; /* each after a digit, which sorts the old half of a joint configuration first */
     size_t members;
@@ -747,6 +749,52 @@ void action_log_ends(struct action *a, uint64_t last)
     truncate_report(a, last);
 }
 
+/* The bytes of a log's list. */
+struct raw_list {
+    const uint8_t *bytes;
+    uint64_t first, count;
+};
+
+/* A guess may have been made from runs without a snapshot. It then shows here that the guess counts wrongly: a node
+ * drops the start of its list, and the end or the commit index seems to move. */
+static bool is_misnumbered(const struct action *a, const struct raw_list *list, uint64_t commit)
+{
+    const struct life *l = a->life;
+    const uint64_t had = l->raw_count;
+    if (!a->file->is_guessed || list->count >= had)
+        return false;
+
+    const size_t size = l->raw_log.length / had;
+    const uint8_t *old = l->raw_log.data, *last = list->bytes + (list->count ? list->count - 1 : 0) * size;
+    const bool is_prefix = list->first == l->raw_first && list->count && !memcmp(old, list->bytes, list->count * size);
+    const bool keeps_last = list->count && !is_prefix && !memcmp(old + (had - 1) * size, last, size);
+    const bool stays_leader = l->role == LEADER && l->raw_led == l->term;
+    if (stays_leader && list->first != l->raw_first && l->snapshot > commit)
+        return true;
+    if (list->first + list->count == l->raw_first + had)
+        return commit < l->commit && l->commit - commit == list->first - l->raw_first;
+    if (list->count <= 1 && list->first == l->raw_first && list->first + list->count <= l->commit)
+        return !is_prefix || !block_find(&a->file->node, WORD_snapshot);
+    return keeps_last || (stays_leader && !is_prefix);
+}
+
+/* A guess may have found no field for the snapshot. The entries before the list are in one all the same, and it may
+ * have replaced entries that the node had not committed. */
+static void unseen_snapshot_report(struct action *a, const struct sample *now, uint64_t index)
+{
+    const struct life *l = a->life;
+    if (!a->file->is_guessed || !a->hit->reader->read || l->is_gone || index <= l->snapshot || index > INT64_MAX)
+        return;
+
+    const uint64_t term = log_committed_term(a, index);
+    const size_t uncommitted = log_place(l, MAX(l->commit, l->snapshot) + 1);
+    const bool may_have_replaced = uncommitted < l->entries && l->log[uncommitted].index <= index;
+    if (term)
+        snapshot_report(a, index, term);
+    else if (may_have_replaced && l->role != LEADER)
+        action_abandon(a, now->first_fact, PROBE_MISNUMBERED);
+}
+
 /* Reads the list in one piece, and looks only at the elements from the first one whose bytes differ. */
 static bool log_sample(struct action *a, const struct statement *s, void *context)
 {
@@ -755,7 +803,8 @@ static bool log_sample(struct action *a, const struct statement *s, void *contex
     struct value list, element = {0};
     struct raft_entry entry;
     uint64_t first, count;
-    (void)context;
+    struct sample *now = context;
+    now->has_list = true;
     if (!expr_eval(s->value[0], r, &a->scope, &list) || !value_length(r, list, &count) ||
         !index_read(a, s->value[1], &first) || ((count || !r->read) && !value_element(r, list, 0, &element)))
         return false;
@@ -765,10 +814,15 @@ static bool log_sample(struct action *a, const struct statement *s, void *contex
     uint8_t *raw = count <= LIST_MOST ? reader_allocate(r, count * size) : NULL;
     if (!raw || !reader_read(r, element.address, raw, count * size))
         return reader_fails(r, PROBLEM_UNREADABLE, NULL);
+    if (is_misnumbered(a, &(struct raw_list){raw, first, count}, now->commit)) {
+        action_abandon(a, now->first_fact, PROBE_MISNUMBERED);
+        return true;
+    }
 
     if (!l->has_log_sample && is_restarted(a)) /* The rules compare this end with that of the previous life. */
         report(a, (struct raft_fact){.kind = RAFT_FACT_TRUNCATE, .index = MAX(first + count, 1) - 1});
     l->has_log_sample = true;
+    unseen_snapshot_report(a, now, first - 1);
 
     size_t same = 0;
     while (first == l->raw_first && same < count && (same + 1) * size <= l->raw_log.length &&
@@ -782,6 +836,8 @@ static bool log_sample(struct action *a, const struct statement *s, void *contex
     if (first + count > l->snapshot)
         truncate_report(a, first + count - 1);
     l->raw_first = first;
+    l->raw_count = count;
+    l->raw_led = l->role == LEADER ? l->term : 0;
     l->raw_log.length = 0;
     if (count)
         buffer_add(&l->raw_log, raw, count * size);
@@ -830,8 +886,10 @@ static bool changes_report(struct action *a, struct sample *now)
     else if (!*now->vote && block_find(&a->file->node, WORD_vote))
         *l->vote = 0;
     role_report(a, now, has_new_term);
-    if (!node_each(a, WORD_snapshot, action_report, NULL) || !node_each(a, WORD_log, log_sample, NULL))
+    if (!node_each(a, WORD_snapshot, action_report, NULL) || !node_each(a, WORD_log, log_sample, now))
         return false;
+    if (!now->has_list && block_find(&a->file->node, WORD_log)) /* The list is empty, so it shows no index. */
+        unseen_snapshot_report(a, now, now->commit);
     const bool has_last = block_find(&a->file->node, WORD_last) && a->hit->reader->read;
     if (has_last && (!log_end_report(a, now->last, now->last_term) || now->commit > now->last))
         now->commit = l->commit; /* It would commit entries that the log may no longer have. */
@@ -868,7 +926,8 @@ bool action_sample(struct action *a)
     static const enum probe_word order[] = {WORD_gone,   WORD_stops, WORD_term,      WORD_highest_term,
                                             WORD_vote,   WORD_role,  WORD_candidate, WORD_leader,
                                             WORD_commit, WORD_since, WORD_last};
-    struct sample now = {.commit = a->life->commit}; /* stays if the condition of `commit` is false */
+    /* The commit index stays if the condition of `commit` is false. */
+    struct sample now = {.commit = a->life->commit, .first_fact = a->nodes->facts};
     bool is_read = true;
     for (size_t i = 0; is_read && i < sizeof order / sizeof *order; i++)
         is_read = node_each(a, order[i], sample_fill, &now);

@@ -3,6 +3,7 @@
 //
 //	relative  commitIndex is a position in the list, so it falls at a snapshot
 //	slip      the first snapshot drops the dummy entry
+//	lowers    a bug: one snapshot lowers the commit index
 //	loses     a bug: a follower does not save its entries, and restarts
 package main
 
@@ -65,6 +66,9 @@ func (r *Raft) compact(index int) {
 		if scene == "slip" {
 			at++
 		}
+		if scene == "lowers" && index == 7 {
+			r.commitIndex = index
+		}
 		r.log = r.log[at:]
 	})
 }
@@ -102,6 +106,11 @@ func main() {
 		b.change(func() {})
 		elect(2, c, b)
 		write("y=1", c, b)
+		return
+	}
+	if len(os.Args) > 2 { // no snapshot
+		write("x=1", a, b, c)
+		write("x=2", a, b, c)
 		return
 	}
 	for round := 1; round <= 3; round++ {
