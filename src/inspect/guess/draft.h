@@ -24,6 +24,14 @@ struct guessed_calls {
     bool has_messages, has_crashes;
 };
 
+/* What rust.c knows besides the layout. */
+struct rust_draft {
+    bool is_rust;
+    char leader[LEARNED_VALUE], candidate[LEARNED_VALUE]; /* "" unless the roles have such names */
+    char owner[MEANINGS][LAYOUT_PATH];                    /* the locks and atomics that hold the state */
+    size_t owners;
+};
+
 struct guess {
     struct layout layout; /* Its types are gone when the program is closed. */
     char type[GO_NAME], package[GO_NAME];
@@ -33,6 +41,7 @@ struct guess {
     struct sampling sampling;
     struct learned learned;
     struct guessed_calls calls;
+    struct rust_draft rust;
 };
 
 /* survey.c. Sets only `package` and `type`, without a replay. False if no Go struct looks like a node. */
@@ -42,6 +51,12 @@ bool guess_survey(struct guess *g, const struct probe_request *run, size_t runs,
 
 /* guess.c. Copies a layout with what must outlast its program. */
 void guess_layout_keep(struct guess *g, const struct layout *l);
+
+/* rust.c. The first chooses the struct and its fields, without a replay. False if none looks like a node. */
+bool guess_rust_find(struct guess *g, const struct probe_request *r);
+char *guess_rust_draft_write(const struct guess *g);
+void guess_rust_roles_name(struct guess *g); /* after learning */
+void guess_rust_places_write(const struct guess *g, FILE *out);
 
 /* places.c */
 void guess_places_write(const struct guess *g, const struct sampling *s, FILE *out);

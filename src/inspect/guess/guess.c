@@ -34,8 +34,10 @@ void guess_layout_keep(struct guess *g, const struct layout *l)
 bool probe_guess_struct(const struct probe_request *r, char *out, size_t size)
 {
     struct guess *g = xcalloc(1, sizeof *g);
-    const bool is_found = guess_struct_name(g, r);
-    if (is_found)
+    const bool is_found = guess_struct_name(g, r) || guess_rust_find(g, r);
+    if (g->rust.is_rust)
+        text_copy(g->package, out, size);
+    else if (is_found)
         snprintf(out, size, "%s.%s", text_base_name(g->package), g->type);
     free(g);
     return is_found;
@@ -44,14 +46,14 @@ bool probe_guess_struct(const struct probe_request *r, char *out, size_t size)
 static bool node_find(struct guess *g, const struct lessons *from, struct drd_error *e)
 {
     struct drd_error why = {0};
-    if (guess_survey(g, from->run, from->runs, &why))
+    if (guess_survey(g, from->run, from->runs, &why) || (!*g->type && guess_rust_find(g, from->run)))
         return true;
     if (*why.message)
         return error_set(e, DRD_EXIT_CANNOT, "%s", why.message);
     if (*g->type)
         return error_set(e, DRD_EXIT_NOTHING, "%.100s looks like a Raft node, but none ran", g->type);
     return error_set(e, DRD_EXIT_NOTHING,
-                     "no Go program of this run has a struct that looks like a Raft node; write the probe file by hand "
+                     "no program of this run has a struct that looks like a Raft node; write the probe file by hand "
                      "(docs/probe-files.md)");
 }
 
@@ -78,7 +80,7 @@ static void samples_read(struct samples *samples, struct probe_file *file, const
 
 static bool guess_learn(struct guess *g, const struct lessons *from, struct drd_error *e)
 {
-    char *draft = guess_draft_write(g, &g->sampling);
+    char *draft = g->rust.is_rust ? guess_rust_draft_write(g) : guess_draft_write(g, &g->sampling);
     struct drd_error why = {0};
     struct probe_file *file = probe_file_parse("the guess", draft, &why);
     struct samples *samples = samples_create(&g->layout);
@@ -107,6 +109,7 @@ bool probe_guess(const struct probe_request *r, size_t runs, char **text, struct
     const bool is_usable = node_find(g, &from, e) && guess_learn(g, &from, e);
     *text = NULL;
     if (is_usable) {
+        guess_rust_roles_name(g);
         guess_calls_find(g, r);
         *text = guess_file_write(g);
         guess_calls_fini(g);

@@ -25,6 +25,9 @@ static void channels_write(const char *t, const struct sampling *s, FILE *out)
 
 void guess_places_write(const struct guess *g, const struct sampling *s, FILE *out)
 {
+    if (g->rust.is_rust)
+        return guess_rust_places_write(g, out);
+
     const char *t = g->type;
     /* A new struct has no lock yet if it only points to one. Its first method then shows the lock. */
     const bool lacks_lock = s->is_born_early && s->lock && s->lock->is_indirect;

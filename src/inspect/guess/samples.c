@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "probe/rust_value.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -71,6 +72,7 @@ static int64_t column_read(struct samples *s, const struct expr *x, struct actio
     bool is_signed;
     if (!x || !expr_eval(x, r, &a->scope, &v) || !value_followed(r, v, &v))
         return MISSING;
+    v = rust_name_of(r, v);
     if (!value_is_text(v) && value_integer(r, v, &number, &is_signed))
         return (int64_t)number;
 

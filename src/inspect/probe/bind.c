@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "probe/binding.h"
+#include "probe/borrows.h"
 #include "util/alloc.h"
 
 /* ---- which file is for which program ---- */
@@ -192,16 +192,25 @@ static const char *inlined_bind(struct binding *b, struct program *program, stru
     return problem;
 }
 
-static bool place_bind(struct binding *b, struct program *program, struct bound_place *p, struct drd_error *e)
+/* With statements, the place is a function of that name. */
+static bool is_change(const struct binding *b, const struct probe_block *block)
 {
+    return b->file->node_type && block->is_after && !block->statements && !strcmp(block->form[0], "change");
+}
+
+static bool place_bind(struct nodes *n, struct program *program, struct bound_place *p, struct drd_error *e)
+{
+    struct binding *b = n->now;
     const struct probe_block *block = p->block;
     const char *problem = NULL;
     for (size_t i = 0; i < block->forms && !p->sites.count; i++) {
         if (program->go)
             go_form_bind(b, program, p, block->form[i]);
-        else
+        else if (!is_change(b, block))
             resolve_place(program, block->form[i], NULL, NULL, &p->sites);
     }
+    if (!program->go && !b->borrows && is_change(b, block))
+        borrows_bind(n, program, p);
     for (size_t i = 0; program->go && i < block->forms && !p->sites.count && !problem; i++)
         problem = inlined_bind(b, program, p, block->form[i]);
     if (!program->go && block->caller) {
@@ -229,7 +238,8 @@ bool binding_is_node_type(const struct binding *b, const struct type *t)
     const char *colon = memrchr(name, ':', whole);
     const char *own = colon ? colon + 1 : name;
     const size_t length = whole - (size_t)(own - name);
-    return t->kind == TYPE_STRUCT && strcspn(t->name, "<") == length && !strncmp(t->name, own, length);
+    return (t->kind == TYPE_STRUCT || t->kind == TYPE_VARIANT) && strcspn(t->name, "<") == length &&
+           !strncmp(t->name, own, length);
 }
 
 /* A typedef's name is not that of its struct. The first place then shows the type. */
@@ -323,7 +333,7 @@ bool binding_make(struct nodes *n, struct program *program, struct drd_error *e)
     for (size_t i = 0; i < b->file->places; i++) {
         struct drd_error why = {0};
         b->place[i].block = &b->file->place[i];
-        if (place_bind(b, program, &b->place[i], &why))
+        if (place_bind(n, program, &b->place[i], &why))
             continue;
         if (!b->package && !i) { /* A file without a package is for the programs that have its first place. */
             sites_fini(&b->place->callers);
@@ -355,6 +365,7 @@ void binding_free(struct binding *b)
     map_fini(&b->lets);
     sites_fini(&b->reuse.sites);
     tests_destroy(b->tests);
+    borrows_destroy(b->borrows);
     free(b->abandoned);
     free(b->place);
     free(b);

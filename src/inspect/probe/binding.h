@@ -5,7 +5,7 @@
 
 #include "probe/nodes.h"
 
-enum place_kind { PLACE_CODE, PLACE_UNLOCK, PLACE_NEW, PLACE_REUSE, PLACE_WATCH };
+enum place_kind { PLACE_CODE, PLACE_UNLOCK, PLACE_NEW, PLACE_REUSE, PLACE_WATCH, PLACE_CHANGE };
 
 struct bound_place {
     enum place_kind kind;
@@ -38,7 +38,8 @@ struct binding {
     struct map lets;             /* task and name to struct kept_value */
     struct map requests;         /* an address to its struct open_request */
     struct tests *tests;
-    struct life *abandoned; /* groups and tests that are no longer checked; an empty group stands for all */
+    struct borrows *borrows; /* for `after change`; else NULL */
+    struct life *abandoned;  /* groups and tests that are no longer checked; an empty group stands for all */
     size_t abandonments;
     bool is_leaving;
 };

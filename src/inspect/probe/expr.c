@@ -437,7 +437,7 @@ static bool eval_index(struct reader *r, struct value of, struct value key, stru
         of.type && of.type->kind == TYPE_POINTER && type_ready(of.type->element)->kind == TYPE_MAP;
     if (points_to_map && !value_deref(r, of, &of))
         return false;
-    if (!of.type || of.type->kind != TYPE_MAP)
+    if (!of.type || of.type->kind != TYPE_MAP || of.type->layout == MAP_RING)
         return value_integer(r, key, &index, &is_signed) && value_element(r, of, (int64_t)index, out);
     *out = value_at(of.type->element, 0);
     if (!value_map_read(r, of, &pair, &count))

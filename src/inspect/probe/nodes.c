@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "probe/binding.h"
+#include "probe/borrows.h"
 #include "probe/resident.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -245,6 +245,8 @@ static bool is_dispensable(const struct action *a, const struct statement *s)
 bool place_execute(struct action *a, const struct bound_place *p)
 {
     const bool is_dry = !a->hit->reader->read;
+    if (p->kind == PLACE_CHANGE)
+        return borrows_hit(a, p);
     if (!life_find(a, p))
         return false;
     if (p->kind == PLACE_NEW)

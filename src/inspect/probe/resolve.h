@@ -119,6 +119,8 @@ uint64_t go_abi_assign(struct site *site);
 void resolve_dwarf_line(struct program *p, const char *file, unsigned line, struct sites *out);
 void resolve_dwarf_address(struct program *p, uint64_t address, struct sites *out);
 void resolve_dwarf_function(struct program *p, const char *pattern, struct sites *out);
+void resolve_dwarf_die(struct program *p, const struct debug_object *o, Dwarf_Die function, struct sites *out);
+bool dwarf_is_in_frame(Dwarf_Die *parameter);
 /* The functions that have a parameter of a type that fits. A global variable of such a type gets a site of its own,
  * which is no place in the code. */
 void resolve_dwarf_holders(struct program *p, bool (*fits)(void *context, struct type *t), void *context,
@@ -141,6 +143,8 @@ bool symbol_has_path(const char *mangled, const char *path, size_t length);
 bool symbols_have_path(struct program *p, const char *path);
 /* Adds a site without variables for each function whose mangled name contains `part`. */
 void symbols_resolve(struct program *p, const char *part, struct sites *out);
+/* The same for each function of Rust with one of these names, in any module or type. The list ends with NULL. */
+void symbols_resolve_rust(struct program *p, const char *const *names, struct sites *out);
 const char *symbol_at(struct program *p, uint64_t address); /* NULL: no function begins there */
 void symbols_free(struct symbols *s);                       /* accepts NULL */
 

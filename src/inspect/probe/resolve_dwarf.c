@@ -250,17 +250,36 @@ static bool is_named(Dwarf_Die *function, const char *name, const char *pattern)
     return mangled && (!last || symbol_has_path(mangled, pattern, (size_t)(last - pattern)));
 }
 
-/* Unoptimized code keeps the arguments in its frame, which is valid only after the prologue. */
-static bool needs_prologue(Dwarf_Die *function, uint64_t entry)
+bool dwarf_is_in_frame(Dwarf_Die *parameter)
 {
-    Dwarf_Die child;
     Dwarf_Attribute attribute;
     Dwarf_Op *op;
     size_t count;
+    return dwarf_attr(parameter, DW_AT_location, &attribute) && !dwarf_getlocation(&attribute, &op, &count) && count &&
+           op->atom == DW_OP_fbreg;
+}
+
+static bool is_located_later(Dwarf_Die *parameter, uint64_t entry)
+{
+    Dwarf_Attribute attribute;
+    Dwarf_Op *op;
+    size_t count;
+    return dwarf_attr(parameter, DW_AT_location, &attribute) &&
+           !dwarf_getlocation_addr(&attribute, entry, &op, &count, 1);
+}
+
+/* Unoptimized code keeps the arguments in its frame, which is valid only after the prologue. Rust passes a large value
+ * by its address, and also describes that only from there on. */
+static bool needs_prologue(Dwarf_Die *function, uint64_t entry)
+{
+    Dwarf_Die child;
+    size_t parameters = 0;
     for (int end = dwarf_child(function, &child); !end; end = dwarf_siblingof(&child, &child)) {
-        if (dwarf_tag(&child) == DW_TAG_formal_parameter && dwarf_attr(&child, DW_AT_location, &attribute) &&
-            !dwarf_getlocation(&attribute, &op, &count) && count && op->atom == DW_OP_fbreg)
-            return entry != 0;
+        if (dwarf_tag(&child) != DW_TAG_formal_parameter)
+            continue;
+        if (dwarf_is_in_frame(&child) || (!parameters && is_located_later(&child, entry)))
+            return true;
+        parameters++;
     }
     return false;
 }
@@ -318,6 +337,13 @@ static void function_add(struct search *s, Dwarf_Die *die)
         v->piece[v->pieces++] =
             (struct variable_piece){result->kind == TYPE_FLOAT ? XMM0 : RAX, (uint8_t)result->size, 0};
     }
+}
+
+void resolve_dwarf_die(struct program *p, const struct debug_object *o, Dwarf_Die function, struct sites *out)
+{
+    struct search s = {.program = p, .object = o, .out = out};
+    if (dwarf_diecu(&function, &s.unit, NULL, NULL))
+        function_add(&s, &function);
 }
 
 struct dwarf_function {

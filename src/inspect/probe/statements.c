@@ -6,7 +6,9 @@
 #include <sys/param.h>
 
 #include "probe/log_end.h"
+#include "probe/borrows.h"
 #include "probe/probe.h"
+#include "probe/rust_value.h"
 #include "protocol/adapter.h"
 #include "protocol/client.h"
 #include "protocol/facts.h"
@@ -108,6 +110,7 @@ static bool content_read(struct action *a, const struct expr *x, const char **te
     struct value v, held;
     if (!expr_eval(x, r, &a->scope, &v))
         return false;
+    v = rust_name_of(r, v);
     if (v.type && v.type->kind == TYPE_INTERFACE && value_deref(r, v, &held))
         v = held;
     if (!value_is_text(v) && !value_followed(r, v, &v))
@@ -812,7 +815,7 @@ static bool log_sample(struct action *a, const struct statement *s, void *contex
         return entry_read(a, element, 0, &entry);
     const size_t size = count ? element.type->size : 1;
     uint8_t *raw = count <= LIST_MOST ? reader_allocate(r, count * size) : NULL;
-    if (!raw || !reader_read(r, element.address, raw, count * size))
+    if (!raw || !list_bytes_read(r, list, element, count, raw))
         return reader_fails(r, PROBLEM_UNREADABLE, NULL);
     if (is_misnumbered(a, &(struct raw_list){raw, first, count}, now->commit)) {
         action_abandon(a, now->first_fact, PROBE_MISNUMBERED);
@@ -829,7 +832,7 @@ static bool log_sample(struct action *a, const struct statement *s, void *contex
            !memcmp(raw + same * size, l->raw_log.data + same * size, size))
         same++;
     for (size_t i = same; i < count; i++) {
-        if (!entry_read(a, value_at(element.type, element.address + i * size), first + i, &entry))
+        if (!entry_read(a, list_element(r, list, element, i), first + i, &entry))
             return false;
         append_report(a, &entry);
     }
@@ -859,7 +862,7 @@ static bool followers_sample(struct action *a)
         if (l->process != leader->process || !l->is_announced || l->is_gone || leads || !lives_are_related(l, leader))
             continue;
         const bool is_locked = l->lock && (!reader_read(a->hit->reader, l->lock, &mutex, sizeof mutex) || mutex & 1);
-        if (!is_locked && !action_sample(&other))
+        if (!is_locked && borrows_allow_sample(a) && !action_sample(&other))
             return false;
     }
     return true;

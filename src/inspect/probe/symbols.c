@@ -8,6 +8,7 @@
 
 #include "probe/resolve.h"
 #include "util/alloc.h"
+#include "util/text.h"
 
 struct symbols {
     int fd;
@@ -107,6 +108,35 @@ void symbols_resolve(struct program *p, const char *part, struct sites *out)
     for (size_t i = 0; i < s->count; i++) {
         if (strstr(s->symbol[i].name, part) && !sites_have(out, s->symbol[i].address))
             site_add(out, s->symbol[i].address)->is_opaque = true;
+    }
+}
+
+/* The older mangling ends with the name and a hash. The newer one has the name at its end, or before the type
+ * arguments or the crate that made the instance. */
+static bool has_rust_name(const char *mangled, const char *name)
+{
+    const size_t length = strlen(name);
+    const bool is_older = mangled[1] == 'Z';
+    for (const char *at = mangled; (at = strstr(at, name)) != NULL; at++) {
+        const char *rest = at + length;
+        const bool is_last = is_older ? text_starts(rest, "17h") : !isdigit((unsigned char)*rest);
+        if (is_last && isdigit((unsigned char)at[-1]) && is_whole_name(mangled, at, length))
+            return true;
+    }
+    return false;
+}
+
+void symbols_resolve_rust(struct program *p, const char *const *names, struct sites *out)
+{
+    const struct symbols *s = symbols_of(p);
+    for (const struct symbol *f = s->symbol; f < s->symbol + s->count; f++) {
+        const char *const *name = names;
+        if (!text_starts(f->name, "_ZN") && !text_starts(f->name, "_RNv") && !text_starts(f->name, "_RINv"))
+            continue;
+        while (*name && !has_rust_name(f->name, *name))
+            name++;
+        if (*name && !sites_have(out, f->address))
+            site_add(out, f->address)->is_opaque = true;
     }
 }
 

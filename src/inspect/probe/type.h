@@ -50,6 +50,7 @@ struct type {
     bool has_methods;   /* of an interface */
     bool is_closed;     /* an enum that has no other values than those with a name */
     bool is_set;        /* a map that has only keys */
+    bool is_rust;
     enum map_layout layout;
 
     struct found_field *recent; /* answers of type_field_find_cached; may be NULL */

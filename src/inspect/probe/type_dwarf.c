@@ -151,7 +151,8 @@ static void wrapper_recognize(struct type *t)
     }
     const bool is_cell = strstr(t->name, "Cell<") || text_starts(t->name, "Mutex<") || text_starts(t->name, "RwLock<");
     for (size_t i = 0; is_cell && i < t->fields; i++)
-        t->field[i].is_embedded |= !strcmp(t->field[i].name, "data") || !strcmp(t->field[i].name, "value");
+        t->field[i].is_embedded |= text_is(t->field[i].name, "data") || text_is(t->field[i].name, "value") ||
+                                   text_is(t->field[i].name, "c"); /* in tokio's locks */
 }
 
 /* std::optional is shown like Rust's Option, and std::array as its elements. */
@@ -281,7 +282,7 @@ static bool is_alias(Dwarf_Die *die)
 static struct type *type_at(struct types *all, Dwarf_Die *of, unsigned code)
 {
     Dwarf_Attribute attribute;
-    Dwarf_Die die = *of;
+    Dwarf_Die die = *of, unit;
     for (int depth = 0; depth == 0 || is_alias(&die); depth++, code = DW_AT_type) {
         if (depth == DEPTH_MOST || !dwarf_formref_die(dwarf_attr_integrate(&die, code, &attribute), &die))
             return &type_opaque;
@@ -299,6 +300,7 @@ static struct type *type_at(struct types *all, Dwarf_Die *of, unsigned code)
     t->is_char = !strcmp(name, "char") && size == 1;
     t->has_methods = !strcmp(name, "runtime.iface");
     t->is_declared = t->kind == TYPE_STRUCT && *name && flag(&die, DW_AT_declaration);
+    t->is_rust = dwarf_diecu(&die, &unit, NULL, NULL) && dwarf_srclang(&unit) == DW_LANG_Rust;
     t->die = die;
     t->complete = complete;
     map_put(&all->known, key, t);

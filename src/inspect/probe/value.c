@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "probe/rust_value.h"
 #include "store/mask.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -307,6 +308,8 @@ bool value_element(struct reader *r, struct value v, int64_t index, struct value
         *out = v;
         return true;
     }
+    if (v.type->kind == TYPE_MAP && v.type->layout == MAP_RING)
+        return rust_ring_element(r, v, index, out);
     if (v.type->kind == TYPE_MAP || v.is_local)
         return reader_fails(r, PROBLEM_TYPE, v.type);
     uint64_t at = (uint64_t)index + (index < 0 && length != UINT64_MAX ? length : 0);
@@ -339,6 +342,8 @@ static bool function_name(struct reader *r, struct value v, const char **name)
 
 bool value_type_name(struct reader *r, struct value v, struct value *out)
 {
+    if (v.type && v.type->is_rust)
+        return rust_type_name(r, v, out);
     const char *name = "";
     const bool is_function = v.type && r->types->go.program && v.type->kind == TYPE_POINTER && !v.type->element;
     if (is_function && !function_name(r, v, &name))
