@@ -13,7 +13,7 @@ line() { grep -n "// $1" member.go | cut -d : -f 1; }
 
 # The correct Raft.
 expect 0 "$drd" catch -j 2 --runs 2 -- go test
-has "^DRD checked Raft's leaders, votes, logs and commits in 5 of 6 tests"
+has "^DRD checked Raft's leaders, votes, logs and commits in 6 of 7 tests"
 has '^DRD guessed the fields of ledger.member'
 ! grep -q '^WARNING' out || wrong "a warning for a correct Raft"
 expect 0 "$drd" catch --runs 1 -- go test -run TestWithoutMembers
@@ -25,6 +25,7 @@ has "^FAILED  *TestRivals, in run 1 .*own checks passed"
 has '^error\[T01\]'
 has "member.go:$(line VOTE)"
 has '^note: DRD guessed the fields of ledger.member'
+! grep -q '^ALSO SEEN' out || wrong "names a second bug"
 has '^FAILED  *TestRivalsAgain, like TestRivals'
 [ "$(xmllint --xpath 'count(//testcase[failure])' catch.xml)" = 2 ] || wrong "catch.xml: $(cat catch.xml)"
 
@@ -35,6 +36,11 @@ holds ".warnings[0].explanation | startswith(\"warning[T10]\") and contains(\"me
 expect 1 env BUG=cut "$drd" catch -j 1 --runs 2 --json -- go test -run TestDuplicateAndFailover
 holds '.warnings == [] and (.failures | length) == 1'
 holds '.failures[0] | .kind == "violation" and .test_passed and .number == 2 and (.fingerprint | endswith("T10"))'
+
+# One bug does not hide another.
+expect 1 env BUG=vote,cut "$drd" catch -j 1 --runs 1 -- go test -run TestDuplicateAndRivals
+has '^error\[T01\]'
+has '^ALSO SEEN .*\[T10\] in TestDuplicateAndRivals'
 
 go test -c -o ledger.test
 simulate() { # RUN STATUS TEST

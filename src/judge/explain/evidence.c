@@ -8,6 +8,8 @@
 void raft_seen_add(struct raft_seen *all, const struct raft_seen *more)
 {
     all->parts |= more->parts;
+    all->causes |= more->causes;
+    all->others |= more->others;
     if (!*all->guessed)
         text_copy(more->guessed, all->guessed, sizeof all->guessed);
     if (!*all->problem)

@@ -25,6 +25,8 @@ enum raft_part {
 /* Plain data, which workers pass on. */
 struct raft_seen {
     unsigned parts;    /* enum raft_part */
+    uint64_t causes;   /* a bit for the class of each broken rule that a run was reported for */
+    uint64_t others;   /* the same for the other rules that were broken in such a run */
     char guessed[96];  /* the type whose fields were guessed, "raft.Raft"; "": there was no guess */
     char problem[280]; /* why a Raft that the program seems to have was not read; may be "" */
 };

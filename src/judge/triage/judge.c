@@ -360,6 +360,20 @@ static bool has_rule_as_cause(const struct judged *j)
     return *j->out->cause && j->conclusion->kind != CONCLUSION_HANG && j->conclusion->kind != CONCLUSION_CHECK;
 }
 
+static void classes_tell(struct judged *j)
+{
+    _Static_assert(RAFT_CLASS_COUNT <= 64, "a bit for each class");
+    const struct raft_model *m = j->conclusion->model;
+    const struct raft_break *cause = j->conclusion->verdict.cause.rule_break;
+    if (j->out->kind != TRIAGE_VIOLATION && j->out->kind != TRIAGE_RULE)
+        return;
+    j->out->raft_seen.causes = cause ? UINT64_C(1) << cause->class : 0;
+    for (const struct raft_break *b = m->rule_break; b < m->rule_break + m->breaks; b++) {
+        if (!b->likely && !b->harmless && !b->is_latent)
+            j->out->raft_seen.others |= UINT64_C(1) << b->class;
+    }
+}
+
 static void locate(struct judged *j)
 {
     const struct raft_break *b = j->conclusion->verdict.cause.rule_break;
@@ -422,6 +436,7 @@ static void judge(struct judged *j, const struct conclusion_run *run, bool where
     fingerprint_tell(j, run);
     if (*out->fingerprint && c->kind != CONCLUSION_CRASH)
         rule_tell(j);
+    classes_tell(j);
     tell_proof(j);
     if (where)
         locate(j);

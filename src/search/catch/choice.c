@@ -12,7 +12,9 @@
 #define CHECK_HANG_SECONDS 15
 #define SHRINK_LEAST 30 /* seconds */
 #define SHRINK_UNLIMITED 600
-#define FAULTS_SHRINK_PART 8 /* of the time limit, for each failure: the search goes on after it */
+#define SHRINK_RUNS_LEAST 10
+#define VIOLATION_SHRINK_PART 12 /* of the time limit */
+#define FAULTS_SHRINK_PART 8     /* of the time limit, for each failure: the search goes on after it */
 
 static double least(double a, double b)
 {
@@ -52,7 +54,7 @@ static bool is_any_test_left(const struct catch *c)
 
 /* A failure's cause is worth half of the remaining time. Failures may be examined for a quarter of the time limit after
  * the search has ended. */
-static double seconds_to_examine(const struct catch *c, const struct catch_failure *f)
+static double seconds_to_examine(const struct catch *c)
 {
     if (c->stopped_by)
         return 0;
@@ -61,15 +63,25 @@ static double seconds_to_examine(const struct catch *c, const struct catch_failu
 
     const double left = (double)c->options.seconds - c->seconds;
     const double extra = most((double)c->options.seconds / 4, SHRINK_LEAST);
-    if (catch_has_faults(c) || f->result.kind == TRIAGE_VIOLATION) /* The run itself shows the cause. */
+    if (catch_has_faults(c))
         return least(most((double)c->options.seconds / FAULTS_SHRINK_PART, SHRINK_LEAST), left + extra);
     return is_any_test_left(c) ? least(most(extra, left / 2), left + extra) : left + extra;
+}
+
+/* The run of a violation shows its cause already. So it is shrunk only if that takes little from the search. */
+static double seconds_to_shrink(const struct catch *c, const struct catch_failure *f)
+{
+    if (f->result.kind != TRIAGE_VIOLATION || catch_has_faults(c))
+        return seconds_to_examine(c);
+    const double share = c->options.seconds ? (double)c->options.seconds / VIOLATION_SHRINK_PART : SHRINK_LEAST;
+    const bool is_worthwhile = SHRINK_RUNS_LEAST * f->seconds / (double)f->number < share;
+    return is_worthwhile ? least(share, seconds_to_examine(c)) : 0;
 }
 
 static struct job failure_job(const struct catch *c, size_t index)
 {
     const struct catch_failure *f = &c->failure[index];
-    const double seconds = seconds_to_examine(c, f);
+    const double seconds = f->stage == CATCH_SHRINK ? seconds_to_shrink(c, f) : seconds_to_examine(c);
     struct job job = {.kind = JOB_KEEP, .test = f->test, .failure = index, .seconds = PATIENCE_MOST};
     if (f->stage == CATCH_KEEP || seconds < 1)
         return job;

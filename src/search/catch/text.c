@@ -208,6 +208,29 @@ static void repeats_print(const struct catch *c, FILE *out)
     }
 }
 
+/* A run is reported for its first bug. If every run has that one, it would hide the others. */
+static void hidden_print(const struct catch *c, size_t width, FILE *out)
+{
+    uint64_t told = 0;
+    for (size_t i = 0; i < c->tests; i++)
+        told |= c->test[i].raft_seen.causes;
+    for (size_t i = 0; i < c->tests; i++) {
+        for (uint64_t rest = c->test[i].raft_seen.others & ~told; rest; rest &= rest - 1) {
+            const struct raft_class_row *class = &raft_classes[__builtin_ctzll(rest)];
+            char *text = NULL;
+            size_t size;
+            FILE *line = xopen_memstream(&text, &size);
+            fprintf(line, "%-10s %s [%s] in ", "ALSO SEEN", class->title, class->id);
+            name_print(c, i, line);
+            fputs(". Each such run had another bug too; fix that one first.\n", line);
+            fclose(line);
+            verdict_fold(text, width ? width : SIZE_MAX, out);
+            free(text);
+        }
+        told |= c->test[i].raft_seen.others;
+    }
+}
+
 /* Says which parts of Raft were checked, so that "did not fail" promises no more than that. */
 static void raft_print(const struct catch *c, size_t width, FILE *out)
 {
@@ -245,6 +268,8 @@ static void raft_print(const struct catch *c, size_t width, FILE *out)
 void catch_text_end(const struct catch *c, size_t width, FILE *out)
 {
     repeats_print(c, out);
+    if (!catch_has_faults(c))
+        hidden_print(c, width, out);
     tests_print(c, CATCH_SIMULATOR_ONLY, "SIMULATOR", out);
     const size_t unchecked = tests_print(c, CATCH_NOT_CHECKED, "UNCHECKED", out);
     passed_print(c, catch_failed(c) || unchecked, out);

@@ -4,6 +4,7 @@ package ledger
 
 import (
 	"os"
+	"strings"
 	"sync"
 )
 
@@ -13,7 +14,10 @@ const (
 	leader
 )
 
-var bug = os.Getenv("BUG")
+var (
+	votesTwice = strings.Contains(os.Getenv("BUG"), "vote")
+	cuts       = strings.Contains(os.Getenv("BUG"), "cut")
+)
 
 type entry struct {
 	term    int
@@ -59,7 +63,7 @@ func (m *member) judge(term, from, lastIndex, lastTerm int) bool {
 	m.adopt(term)
 	own := m.log[len(m.log)-1].term
 	isBehind := lastTerm < own || lastTerm == own && lastIndex < m.last()
-	if term < m.term || isBehind || m.votedFor >= 0 && bug != "vote" {
+	if term < m.term || isBehind || m.votedFor >= 0 && !votesTwice {
 		return false
 	}
 	m.votedFor = from // VOTE
@@ -89,7 +93,7 @@ func (m *member) accept(term, after int, entries []entry) {
 	m.adopt(term)
 	at := after - m.shed + 1
 	isOld := at+len(entries) <= len(m.log) && m.log[at+len(entries)-1] == entries[len(entries)-1]
-	if !isOld || bug == "cut" {
+	if !isOld || cuts {
 		m.log = append(m.log[:at:at], entries...) // CUT
 	}
 }

@@ -89,4 +89,12 @@ func TestDuplicateAndFailover(t *testing.T) {
 	}
 }
 
+func TestDuplicateAndRivals(t *testing.T) {
+	a, b, c := duplicate()
+	send(a, b, 1, 2)
+	send(a, c, 1, 2)
+	elect(b, 2, a)
+	elect(c, 2, a)
+}
+
 func TestWithoutMembers(t *testing.T) {}
