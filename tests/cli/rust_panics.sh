@@ -25,6 +25,11 @@ fn waits_forever() {
     thread::spawn(follow);
     receiver.recv().unwrap();
 }
+#[test]
+fn has_own_hook() {
+    std::panic::set_hook(Box::new(|_| {}));
+    follow();
+}
 END
 rustc -g --crate-type lib "$wal"
 rustc -g --edition 2021 --test --extern wal -L . node.rs
@@ -40,6 +45,10 @@ if command -v gdb >/dev/null; then
     expect 0 "$drd" replay dies.drd --until "$event" --gdb --gdb-args '-batch -ex "print index"'
     grep -q '^\$1 = 9' out || wrong "gdb does not stop in the function that panics"
 fi
+
+expect 101 "$drd" record -o hook.drd -- ./node has_own_hook
+expect 2 "$drd" explain --no-passing hook.drd
+grep -q '^SOURCE  *wal::truncate  wal.rs:1  <- node::follow' out || wrong "not the stack of a panic that a hook hid"
 
 "$drd" simulate -o hangs.drd -- ./node waits_forever >out 2>err && wrong "waits_forever passed"
 expect 2 "$drd" explain --no-passing hangs.drd

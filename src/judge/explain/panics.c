@@ -3,6 +3,7 @@
 #include <linux/futex.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/wait.h>
 
 #include "explain/helpers.h"
 #include "waits/panics.h"
@@ -11,6 +12,7 @@
 #include "util/text.h"
 
 #define PANICS_SHOWN 5
+#define PANIC_STATUS 101 /* of a Rust program, and of its test harness */
 
 static struct panics found_in(const struct conclusion_run *run, uint32_t process, bool may_replay)
 {
@@ -38,11 +40,47 @@ static const struct rust_panic *match(const struct panics *found, const struct f
     return NULL;
 }
 
+static bool is_in_test(const struct rust_panic *p, const char *test)
+{
+    for (size_t i = 0; i < p->frames; i++) {
+        const char *path = strstr(p->frame[i].function, "::"); /* A test's name lacks its crate. */
+        if (path && text_starts(path + 2, test) && strchr(":", path[2 + strlen(test)]))
+            return true;
+    }
+    return false;
+}
+
+/* A hook that the program has set prints a panic in its own way, or not at all. The test's last panic ended it. */
+static bool unprinted_choose(struct account *a, const struct conclusion_run *run, bool may_replay)
+{
+    const struct store_process *process = store_process_find(run->process, run->processes, a->item->process);
+    const int status = process ? a->failure->endings.status[process - run->process] : -1;
+    if (!*a->item->test || a->item->line || a->frames || !WIFEXITED(status) || WEXITSTATUS(status) != PANIC_STATUS)
+        return false;
+
+    struct panics found = found_in(run, process->number, may_replay);
+    const struct rust_panic *p = found.count == 1 && a->failure->items == 1 ? found.item : NULL;
+    for (size_t i = 0; i < found.count; i++)
+        p = is_in_test(&found.item[i], a->item->test) ? &found.item[i] : p;
+    if (p) {
+        a->reason = *a->item;
+        a->reason.line = p->line;
+        text_copy(p->file, a->reason.file, sizeof a->reason.file);
+        if (*p->message && text_is(a->item->message, a->item->test))
+            text_copy(p->message, a->reason.message, sizeof a->reason.message);
+        a->item = &a->reason;
+        helpers_take(a, p->frame, p->frames);
+        a->visit = (struct excerpt_visit){process->number, p->thread + 1, .event = p->event};
+    }
+    free(found.item);
+    return found.count > 0;
+}
+
 bool panics_choose(struct account *a, const struct conclusion_run *run, bool may_replay)
 {
     const struct failure_panic *first = a->item ? failure_next_panic(a->failure, a->item, NULL) : NULL;
     if (!first)
-        return false;
+        return a->item && unprinted_choose(a, run, may_replay);
 
     if (first->item.panic != a->item->panic) {
         a->reason = first->item;
