@@ -68,11 +68,17 @@ static void samples_read(struct samples *samples, struct probe_file *file, const
     enum probe_mode *mode = xcalloc(r->processes + 1, sizeof *mode);
     bool *wanted = xcalloc(r->processes + 1, sizeof *wanted);
     const struct probe_run run = {r->store, r->process, r->processes, r->is_implicit, r->progress};
-    struct nodes n = {&run, &file, 1, mode, .sampled = samples_add, .context = samples};
-    samples_next_run(samples);
-    if (probe_programs_each(r, program_is_for, file, wanted) && nodes_read(&n, wanted, e) && n.misfit.exit_code &&
-        !n.lives)
+    struct table table = {0};
+    struct nodes n = {&run, &file, 1, mode, .sampled = table_add, .context = &table};
+    const bool has_nodes = probe_programs_each(r, program_is_for, file, wanted);
+    size_t processes = 0;
+    for (size_t i = 0; i < r->processes; i++)
+        processes += wanted[i] && r->process[i].number; /* Process 0 holds the faults. */
+    n.may_be_resident = processes == 1;
+    if (has_nodes && nodes_read(&n, wanted, e) && n.misfit.exit_code && !n.lives)
         *e = n.misfit;
+    samples_add(samples, &table, &n);
+    table_fini(&table);
     nodes_fini(&n);
     free(wanted);
     free(mode);

@@ -2,19 +2,21 @@
 #ifndef DRD_GUESS_LEARN_H
 #define DRD_GUESS_LEARN_H
 
-#include "probe/layout.h"
-#include "probe/nodes.h"
+#include <stdio.h>
 
-#define LEARNED_VALUE 80 /* a number, or a string with its quotes */
+#include "probe/layout.h"
+#include "probe/table.h"
+
+#define LEARNED_VALUE TABLE_TEXT /* a number, or a string with its quotes */
 
 /* The values of all fields, each time that one of them had changed. */
 struct samples;
 struct samples *samples_create(const struct layout *l);
 void samples_destroy(struct samples *s);
-/* The samples that follow are of another run. */
-void samples_next_run(struct samples *s);
-/* For `sampled` in struct nodes. */
-void samples_add(void *samples, struct action *a);
+/* The lines under `node` that fill a table with these samples. */
+void samples_columns_write(const struct layout *l, FILE *out);
+/* Adds the table of one run. */
+void samples_add(struct samples *s, const struct table *t, const struct nodes *n);
 
 /* How much of Raft the samples show. */
 enum evidence { SAW_NOTHING, SAW_NODES, SAW_TERMS, SAW_LEADER, SAW_ELECTION };

@@ -51,6 +51,7 @@ char *guess_draft_write(const struct guess *g, const struct sampling *s)
     FILE *out = xopen_memstream(&text, &size);
     fprintf(out, "package %s\nnode n *%s\n    id n + 0\n    term 1\n", g->package, g->type);
     guess_field_write("lock", s->lock, out);
+    samples_columns_write(&g->layout, out);
     guess_places_write(g, s, out);
     fclose(out);
     return text;

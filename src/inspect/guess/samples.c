@@ -5,17 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "probe/rust_value.h"
 #include "util/alloc.h"
 #include "util/text.h"
-
-static struct expr *column_parse(char *text)
-{
-    const char *at = text;
-    struct expr *x = expr_parse(&at, NULL);
-    free(text);
-    return x;
-}
 
 struct samples *samples_create(const struct layout *l)
 {
@@ -23,91 +14,75 @@ struct samples *samples_create(const struct layout *l)
     s->layout = l;
     s->end = &s->first;
     s->columns = l->fields + LOG_COLUMNS;
-    for (size_t i = 0; i < l->fields; i++) {
-        const struct layout_field *f = &l->field[i];
-        if (f->kind <= FIELD_RECORD)
-            s->column[i] = column_parse(xasprintf("%s%s", f->kind == FIELD_OPTIONAL ? "*" : "", f->path));
-    }
-
-    const struct layout_field *log = layout_find(l, MEANS_LOG);
-    struct expr **column = s->column + l->fields;
-    if (log) {
-        column[LENGTH] = column_parse(xasprintf("len(%s)", log->path));
-        column[FIRST_TERM] = column_parse(xasprintf("%s[0].%s", log->path, l->entry_term));
-        column[LAST_TERM] = column_parse(xasprintf("%s[-1].%s", log->path, l->entry_term));
-    }
-    for (size_t i = 0; log && i < LAYOUT_INDEXES && l->entry_index[i]; i++) {
-        column[FIRST_INDEX + i] = column_parse(xasprintf("%s[0].%s", log->path, l->entry_index[i]));
-        column[LAST_INDEX + i] = column_parse(xasprintf("%s[-1].%s", log->path, l->entry_index[i]));
-    }
     return s;
 }
 
 void samples_destroy(struct samples *s)
 {
-    for (size_t i = 0; i < s->columns; i++)
-        expr_free(s->column[i]);
     for (struct sample *x = s->first, *next; x; x = next) {
         next = x->next;
         free((void *)x->value);
         free(x);
     }
     map_free(&s->texts);
-    map_fini(&s->latest);
     free(s);
 }
 
-void samples_next_run(struct samples *s)
+/* An empty string is missing. */
+static void entry_column_write(const struct layout_field *log, int element, const char *name, FILE *out)
 {
-    map_fini(&s->latest);
-    s->latest = (struct map){0};
-    s->runs++;
+    if (log && name)
+        fprintf(out, "    let column = %s[%d].%s\n", log->path, element, name);
+    else
+        fputs("    let column = \"\"\n", out);
 }
 
-static int64_t column_read(struct samples *s, const struct expr *x, struct action *a)
+void samples_columns_write(const struct layout *l, FILE *out)
 {
-    struct reader *r = a->hit->reader;
-    struct value v;
-    uint64_t number;
-    bool is_signed;
-    if (!x || !expr_eval(x, r, &a->scope, &v) || !value_followed(r, v, &v))
-        return MISSING;
-    v = rust_name_of(r, v);
-    if (!value_is_text(v) && value_integer(r, v, &number, &is_signed))
-        return (int64_t)number;
+    for (const struct layout_field *f = l->field; f < l->field + l->fields; f++)
+        fprintf(out, "    let column = %s%s\n", f->kind == FIELD_OPTIONAL ? "*" : "",
+                f->kind <= FIELD_RECORD ? f->path : "\"\"");
 
-    struct buffer text = {0};
-    value_text(r, v, LEARNED_VALUE, &text);
-    buffer_add(&text, "", 1);
-    const char *printed = (const char *)text.data;
-    const uint64_t hash = map_key(printed, text.length) >> 1;
-    const bool is_empty = text_is(printed, "\"\"");
-    if (!map_get(&s->texts, hash))
-        map_put(&s->texts, hash, xstrndup(printed, LEARNED_VALUE));
-    free(text.data);
-    return is_empty ? MISSING : (int64_t)hash;
+    const struct layout_field *log = layout_find(l, MEANS_LOG);
+    if (log)
+        fprintf(out, "    let column = len(%s)\n", log->path);
+    else
+        entry_column_write(NULL, 0, NULL, out);
+    entry_column_write(log, 0, l->entry_term, out);
+    entry_column_write(log, -1, l->entry_term, out);
+    for (size_t i = 0; i < 2 * LAYOUT_INDEXES; i++)
+        entry_column_write(log, i < LAYOUT_INDEXES ? 0 : -1, l->entry_index[i % LAYOUT_INDEXES], out);
 }
 
-void samples_add(void *samples, struct action *a)
+static const struct sample *sample_add(struct samples *s, const int64_t *value, const struct life *l,
+                                       const struct sample *previous)
 {
-    struct samples *s = samples;
-    const struct sample *previous = map_get(&s->latest, (uintptr_t)a->life);
-    int64_t value[LAYOUT_FIELDS + LOG_COLUMNS];
-    if (s->values > VALUES_MOST)
-        return;
-    for (size_t i = 0; i < s->columns; i++)
-        value[i] = column_read(s, s->column[i], a);
-    if (previous && !memcmp(previous->value, value, s->columns * sizeof *value))
-        return;
-
     struct sample *x = xmalloc(sizeof *x);
     *x = (struct sample){xmemdup(value, s->columns * sizeof *value), previous, previous ? previous->first : x, NULL,
-                         map_key(life_cluster_name(a->life), strlen(life_cluster_name(a->life))) +
-                             a->life->process->number + ((uint64_t)s->runs << 32)};
+                         map_text_key(life_cluster_name(l)) + l->process->number + ((uint64_t)s->runs << 32)};
     *s->end = x;
     s->end = &x->next;
     s->values += s->columns;
-    map_put(&s->latest, (uintptr_t)a->life, x);
+    return x;
+}
+
+void samples_add(struct samples *s, const struct table *t, const struct nodes *n)
+{
+    const struct table_text *text = (const void *)t->texts.data;
+    for (size_t i = 0; i < t->texts.length / sizeof *text; i++) {
+        if (!map_get(&s->texts, text[i].hash))
+            map_put(&s->texts, text[i].hash, xstrndup(text[i].text, LEARNED_VALUE));
+    }
+
+    const struct sample **latest = xcalloc(n->lives + 1, sizeof *latest);
+    const size_t rows = t->rows.length / ((s->columns + 1) * sizeof(int64_t));
+    s->runs++;
+    for (size_t i = 0; i < rows && s->values <= VALUES_MOST; i++) {
+        const int64_t *row = (const int64_t *)(const void *)t->rows.data + i * (s->columns + 1);
+        if ((uint64_t)row[0] < n->lives)
+            latest[row[0]] = sample_add(s, row + 1, n->life[row[0]], latest[row[0]]);
+    }
+    free(latest);
 }
 
 void learned_value_write(const struct samples *s, int64_t value, char out[LEARNED_VALUE])

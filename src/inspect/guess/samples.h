@@ -4,7 +4,7 @@
 
 #include "guess/learn.h"
 
-#define MISSING INT64_MIN      /* a nil pointer, an empty string, or an element of an empty log */
+#define MISSING TABLE_MISSING  /* a nil pointer, an empty string, or an element of an empty log */
 #define VALUES_MOST (4u << 20) /* Later samples are dropped. */
 #define TALLY_MOST 32
 
@@ -28,11 +28,9 @@ struct sample {
 
 struct samples {
     const struct layout *layout;
-    struct expr *column[LAYOUT_FIELDS + LOG_COLUMNS]; /* NULL: always missing */
     size_t columns, values, runs;
     struct sample *first, **end;
-    struct map latest; /* by life */
-    struct map texts;  /* A string is kept as its hash. */
+    struct map texts; /* A string is kept as its hash. */
 };
 
 #define EACH_SAMPLE(s, x) for (const struct sample *x = (s)->first; x; x = x->next)

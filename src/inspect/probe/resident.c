@@ -29,7 +29,7 @@ static void text_add(struct buffer *b, const char *text)
 
 static struct buffer request_make(const struct nodes *n, const struct store_process *p)
 {
-    const struct resident_request head = {p->events, n->mode[p - n->run->process], n->files};
+    const struct resident_request head = {p->events, n->mode[p - n->run->process], n->files, n->sampled == table_add};
     struct buffer request = {0};
     buffer_add(&request, &head, offsetof(struct resident_request, text));
     text_add(&request, p->node);
@@ -112,6 +112,24 @@ static bool notes_copy(struct nodes *to, const struct nodes *from, struct tracer
     return is_copied;
 }
 
+/* Whoever reads the table checks its content. */
+static bool table_copy(struct nodes *n, const struct table *from, struct tracer *t)
+{
+    if (n->sampled != table_add)
+        return true;
+    void *rows = tracer_resident_copy(t, from->rows.data, from->rows.length, 1);
+    void *texts = tracer_resident_copy(t, from->texts.data, from->texts.length, 1);
+    if (!rows || !texts) {
+        free(rows);
+        free(texts);
+        return false;
+    }
+    struct table *to = n->context;
+    to->rows = (struct buffer){rows, from->rows.length, from->rows.length};
+    to->texts = (struct buffer){texts, from->texts.length, from->texts.length};
+    return true;
+}
+
 static bool result_take(struct nodes *n, const struct resident_result *result, struct tracer *t,
                         const struct store_process *p)
 {
@@ -122,7 +140,8 @@ static bool result_take(struct nodes *n, const struct resident_result *result, s
     struct nodes copy = {0};
     struct map lives = {0};
     const bool is_whole = file < n->files && lives_copy(&copy, &result->nodes, t, p, &lives) &&
-                          facts_copy(&copy, &result->nodes, t, &lives) && notes_copy(n, &result->nodes, t);
+                          facts_copy(&copy, &result->nodes, t, &lives) && notes_copy(n, &result->nodes, t) &&
+                          table_copy(n, &result->table, t);
     map_fini(&lives);
     if (is_whole) {
         n->applied = n->tried = n->file[file];

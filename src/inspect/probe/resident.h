@@ -4,11 +4,13 @@
 #define DRD_PROBE_RESIDENT_H
 
 #include "probe/apply.h"
+#include "probe/table.h"
 
 struct resident_request {
     uint64_t events; /* of the process */
     enum probe_mode mode;
     size_t files;
+    bool fills_table;
     char text[]; /* the process's node and program, then the name and the text of each file; each ends with a zero */
 };
 
@@ -16,6 +18,7 @@ struct resident_request {
 struct resident_result {
     struct nodes nodes;
     struct probe_file *file[FILES_MOST];
+    struct table table;
 };
 
 /* The `offer` of a session whose context is a struct nodes. */

@@ -104,6 +104,10 @@ void resident_begin(void)
 
     tracer.program = (struct tracer_object){process.exe, START->program, .base = START->base};
     result->nodes = (struct nodes){&run, result->file, request->files, .mode = &request->mode};
+    if (request->fills_table) {
+        result->nodes.sampled = table_add;
+        result->nodes.context = &result->table;
+    }
     client = nodes_client(&result->nodes);
     session = session_enter(&run, &client, &tracer);
     if (!session)
