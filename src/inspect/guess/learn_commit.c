@@ -41,6 +41,19 @@ static bool counts_differently(struct misfits m)
     return 2 * m.falls > m.snapshots || 2 * m.overruns > m.rises;
 }
 
+bool is_dummy_dropped(const struct learning *l)
+{
+    EACH_SAMPLE (l->s, x) {
+        const bool stays_leader = x->previous && is_leading(l, x) && is_leading(l, x->previous);
+        if (!l->commit || !stays_leader || rise_of_log(l->s, x, LENGTH) >= 0)
+            continue;
+        const bool has_kept_commit = rise_of(l->s, x, l->commit) >= 0;
+        if (!of_log(l->s, x, LENGTH) || (has_kept_commit && first_index_of(l, x) > commit_of(l, x, l->commit, false)))
+            return true;
+    }
+    return false;
+}
+
 void commit_learn(const struct learning *l)
 {
     struct learned *out = l->out;

@@ -276,6 +276,7 @@ void log_learn(struct learning *l)
 {
     l->out->shares_process = has_nodes_in_one_process(l);
     list_learn(l);
+    l->out->has_dummy &= l->out->base || !l->out->index || !is_dummy_dropped(l);
     l->out->has_log = l->out->has_log && !is_list_idle(l);
     if (l->out->has_log && l->out->shares_process)
         l->out->initial_entries = initial_entries_count(l);

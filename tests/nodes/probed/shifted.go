@@ -109,8 +109,8 @@ func main() {
 		return
 	}
 	if len(os.Args) > 2 { // no snapshot
+		write("", a, b, c)
 		write("x=1", a, b, c)
-		write("x=2", a, b, c)
 		return
 	}
 	for round := 1; round <= 3; round++ {
