@@ -19,7 +19,7 @@ vote="main.(*Raft).RequestVote $(grep -n '// VOTE' "$sources/lab.go" | cut -d : 
 go build -ldflags='-s -w' -o lab "$sources/lab.go"
 expect 0 "$drd" record -o good.drd -- ./lab
 expect 0 "$drd" record -o bad.drd -- env BUG=vote ./lab
-expect 2 "$drd" explain good.drd
+expect 0 "$drd" explain good.drd
 grep -q 'drd probe --guess' out || wrong "no hint at --guess"
 
 expect 0 "$drd" probe --guess good.drd
@@ -27,7 +27,7 @@ sed '/^guessed$/d' out >lab.probes
 grep -q '^ *leader  *3$' lab.probes || wrong "the leader's role was not learned"
 says 0 good.drd '.verdict.status, .cause.class, (.clusters | map(.nodes | length))' 'none null [3,3]'
 expect 0 "$drd" probe --guess bad.drd
-says 2 bad.drd "$cause" "unknown T01 likely $vote"
+says 1 bad.drd "$cause" "violated T01 known $vote"
 expect 0 "$drd" probe --file lab.probes bad.drd
 says 1 bad.drd "$cause" "violated T01 known $vote"
 expect 0 "$drd" log good.drd
@@ -79,7 +79,7 @@ if [ -d /usr/share/gocode/src/github.com/hashicorp/raft ] && [ -d /usr/share/goc
     expect 1 "$drd" simulate -o split.drd -- ./library split
     says 0 split.drd '.stalls[0].kind, .stalls[0].class' 'no_leader L01'
     expect 0 "$drd" blame hashicorp.drd 4
-    grep -q 'acknowledged .*library#1/. to library#1/. in term 2; received' out || wrong "blame pairs no message"
+    grep -q 'acknowledged .* [abc] to [abc] in term 2; received' out || wrong "blame pairs no message"
     expect 1 "$drd" diff etcd.drd forgets.drd
     grep -q '^FIRST  *library#1/2, elections' out || wrong "diff does not name the node that voted"
     expect 0 "$drd" log etcd.drd

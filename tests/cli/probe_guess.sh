@@ -25,8 +25,8 @@ printf 'package main\nimport "6.5840/raft1"\nfunc main() { raft.Scene() }\n' >od
 (cd odd && go build -ldflags='-s -w' -o ../peers .)
 expect 0 "$drd" record -o good.drd -- ./peers
 expect 0 "$drd" record -o bad.drd -- env BUG=commit ./peers
-expect 2 "$drd" explain good.drd
-grep -q 'raft1.Peer' out || wrong "no hint at --guess"
+expect 0 "$drd" explain good.drd
+grep -q 'raft1.Peer' out || wrong "the guess is not named"
 says good.drd 'none null unknown null'
 has 'id n.label'
 has 'vote *n.durable.votee if n.durable.votee != nil'
@@ -34,11 +34,11 @@ has 'leader "boss"'
 has 'snapshot n.durable.journal.dropped, n.durable.journal.droppedEpoch'
 has 'log n.durable.journal.items, n.durable.journal.dropped + 1'
 has 'commit n.commitPos + 1'
-says bad.drd "unknown T09 likely $(line COMMIT odd.go)"
+says bad.drd "violated T09 likely $(line COMMIT odd.go)"
 
 go build -ldflags='-s -w' -o actor "$sources/actor.go"
 expect 0 "$drd" record -o actor.drd -- ./actor
-says actor.drd "unknown T01 likely $(line VOTE actor.go)"
+says actor.drd "violated T01 known $(line VOTE actor.go)"
 has 'vote n.votedFor if n.votedFor > 0'
 
 # The guess is tested against the run.
@@ -53,7 +53,7 @@ has 'log n.log, n.lastIncludedIndex + 1 - (n.lastIncludedIndex == 0)'
 says relative.drd 'none null unknown null'
 has 'commit n.commitIndex + n.lastIncludedIndex'
 expect 0 "$drd" probe --guess loses.drd
-expect 2 "$drd" explain --json --no-passing --no-source loses.drd
+expect 1 "$drd" explain --json --no-passing --no-source loses.drd
 [ "$(jq -r .cause.class out)" = T14 ] || wrong "entries lost at a restart have no class"
 expect 0 "$drd" probe --guess lowers.drd
 "$drd" explain --json --no-passing --no-source lowers.drd >out 2>err || true
@@ -63,7 +63,7 @@ expect 0 "$drd" probe --guess lowers.drd
 expect 0 "$drd" record -o short.drd -- ./shifted plain short
 expect 0 "$drd" probe --guess short.drd
 mv out short.probes
-for wanted in plain:false relative:true slip:true; do
+for wanted in plain:false relative:true slip:false; do
     expect 0 "$drd" probe --file short.probes "${wanted%:*}.drd"
     "$drd" explain --json --no-passing "${wanted%:*}.drd" >out 2>err || true
     got=$(jq -c '[.verdict.property, .cause.class, (.not_seen | any(contains("does not follow a snapshot")))]' out)

@@ -778,7 +778,7 @@ static bool is_misnumbered(const struct action *a, const struct raw_list *list, 
         return commit < l->commit && l->commit - commit == list->first - l->raw_first;
     if (list->count <= 1 && list->first == l->raw_first && list->first + list->count <= l->commit)
         return !is_prefix || !block_find(&a->file->node, WORD_snapshot);
-    return keeps_last || (stays_leader && !is_prefix);
+    return keeps_last || (stays_leader && !is_prefix && list->first + list->count < l->raw_first + had);
 }
 
 /* A guess may have found no field for the snapshot. The entries before the list are in one all the same, and it may
