@@ -174,6 +174,7 @@ char *guess_rust_draft_write(const struct guess *g)
     fprintf(out, "guessed\npackage %s\nnode n %s\n", g->package, g->type);
     guess_field_write("id", layout_find(&g->layout, MEANS_ID), out);
     guess_field_write("term", layout_find(&g->layout, MEANS_TERM), out);
+    samples_columns_write(&g->layout, out);
     guess_rust_places_write(g, out);
     fclose(out);
     return text;
