@@ -92,8 +92,10 @@ static bool guess_learn(struct guess *g, const struct lessons *from, struct drd_
     struct samples *samples = samples_create(&g->layout);
     for (size_t i = 0; i < from->runs && !*why.message; i++)
         samples_read(samples, file, &from->run[i], &why);
-    if (!*why.message)
+    if (!*why.message) {
+        behaviour_learn(samples, &g->layout);
         learn(samples, &g->learned);
+    }
     samples_destroy(samples);
     probe_file_free(file);
     free(draft);
@@ -102,6 +104,8 @@ static bool guess_learn(struct guess *g, const struct lessons *from, struct drd_
         return error_set(e, DRD_EXIT_CANNOT, "%s", why.message);
     if (!g->learned.evidence)
         return error_set(e, DRD_EXIT_NOTHING, "%.100s looks like a Raft node, but none ran", g->type);
+    if (g->layout.is_unnamed && !g->learned.role)
+        return error_set(e, DRD_EXIT_NOTHING, "%.100s may be a Raft node, but no field behaved like a role", g->type);
     return g->learned.id || error_set(e, DRD_EXIT_NOTHING,
                                       "%.100s looks like a Raft node, but no field holds its id; write the probe "
                                       "file by hand (docs/probe-files.md)",

@@ -48,6 +48,8 @@ struct learned {
     bool shares_process;      /* The other nodes can fill in what a file does not read of a log. */
     bool has_dummy;           /* Element 0 is no entry, or the last one of the snapshot. */
 };
+/* Gives the fields of the samples' layout the meanings that no name has suggested. */
+void behaviour_learn(const struct samples *s, struct layout *l);
 void learn(const struct samples *s, struct learned *out);
 
 #endif

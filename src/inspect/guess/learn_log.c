@@ -184,7 +184,7 @@ static bool is_log_contradicted(const struct learning *l)
     return 2 * with_end >= drops && with_end;
 }
 
-static bool has_nodes_in_one_process(const struct learning *l)
+bool has_nodes_in_one_process(const struct learning *l)
 {
     struct map ids = {0};
     bool has = false, is_alone = true;

@@ -89,7 +89,12 @@ struct learning {
     int index; /* which of the layout's fields holds the index of an entry */
 };
 
+/* behaviour.c. Whether the value is higher than any that the sample's cluster had; it is then kept. */
+bool record_set(struct map *highest, const struct sample *x, int64_t value);
+bool field_is_unnamed(const struct layout_field *f);
+
 /* learn_log.c */
+bool has_nodes_in_one_process(const struct learning *l);
 void log_learn(struct learning *l);
 bool is_leading(const struct learning *l, const struct sample *x);
 int64_t first_index_of(const struct learning *l, const struct sample *x);

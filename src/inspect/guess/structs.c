@@ -17,12 +17,14 @@
 struct own_struct {
     uint64_t descriptor;
     bool has_term; /* itself, or in a struct that it reaches */
+    bool has_list;
     bool has_part; /* a field that a node's storage may have, or the name of a role */
 };
 
 struct search {
     struct program *program;
-    bool is_implicit;
+    enum code_owner owner; /* of the structs that count, besides the project's */
+    bool is_implicit, wants_one;
     struct own_struct *own;
     size_t owns;
     bool has_term, has_decision; /* of any struct */
@@ -50,18 +52,21 @@ static bool has_shipped_file(const char *package)
 static bool is_own(const struct search *s, const char *package)
 {
     const enum code_owner owner = package_owner(s->program->go, package);
-    return owner == CODE_PROJECT || (owner == CODE_DEPENDENCY && !s->is_implicit);
+    return owner == CODE_PROJECT || owner == s->owner;
+}
+
+static struct layout_names *names_of(struct search *s)
+{
+    if (!s->has_names)
+        layout_names_init(&s->names);
+    s->has_names = true;
+    return &s->names;
 }
 
 /* The patterns are compiled and run only for a name that has one of the words. */
 static bool suggests(struct search *s, const char *name, const char *const *words, enum meaning m)
 {
-    if (!text_mentions_any(name, words))
-        return false;
-    if (!s->has_names)
-        layout_names_init(&s->names);
-    s->has_names = true;
-    return layout_name_suggests(&s->names, name, m);
+    return text_mentions_any(name, words) && layout_name_suggests(names_of(s), name, m);
 }
 
 static void fields_see(struct search *s, struct own_struct *o)
@@ -69,12 +74,13 @@ static void fields_see(struct search *s, struct own_struct *o)
     static const char *const terms[] = {"term", "epoch", "ballot", "view", "round", "generation", "era", NULL};
     static const char *const votes[] = {"vot", "support", "granted", "cho", "candidate", "ballot", NULL};
     static const char *const commits[] = {"commit", NULL};
-    static const char *const parts[] = {"vot", "commit", "entries", "ents", "log", "last", NULL};
+    static const char *const parts[] = {"vot", "commit", "entries", "ents", "log", "last", "addr", NULL};
     const struct go_types *types = &s->program->types.go;
     struct go_field field;
-    struct go_type type;
+    struct go_type type = {0};
     for (uint64_t i = 0; go_field_at(types, o->descriptor, i, &field); i++) {
         const bool is_typed = go_type_read(types, field.type, &type) && text_ends(type.name, ".Term");
+        o->has_list |= type.kind == GO_SLICE;
         o->has_term |= is_typed || suggests(s, field.name, terms, MEANS_TERM);
         o->has_part |= text_mentions_any(field.name, parts) && !strcasestr(field.name, "logger");
         s->has_decision = s->has_decision || suggests(s, field.name, votes, MEANS_VOTE) ||
@@ -116,6 +122,10 @@ static bool leads_to(struct type *field, struct type *target)
     field = type_ready(field);
     if (field->kind == TYPE_INTERFACE)
         return field->has_methods && type_go_implements(target, field);
+    const bool is_generic =
+        field->kind == TYPE_STRUCT && field->fields && strchr(field->name, '['); /* atomic.Pointer */
+    if (is_generic && leads_to(field->field[field->fields - 1].type, target))
+        return true;
     return field == target || (field->kind == TYPE_POINTER && field->element == target);
 }
 
@@ -188,7 +198,43 @@ static void layouts_read(struct search *s)
         n = xcalloc(1, sizeof *n);
     }
     free(n);
-    s->names.held = NULL;
+    s->names.helds = 0;
+}
+
+/* A node has methods to elect and to replicate, even if its fields have names of its author's own. */
+static bool has_raft_methods(struct program *p, const struct node_struct *n)
+{
+    static const char *const elects[] = {"vot", "elect", "campaign", "ballot", "candida", NULL};
+    static const char *const replicates[] = {"append", "replica", "heartbeat", "commit", "propos", "lead", NULL};
+    char *prefix = xasprintf("%s.(*%s).", n->package, n->name);
+    struct pclntab_function f;
+    bool has_elects = false, has_replicates = false;
+    for (uint64_t i = 0; pclntab_function_at(&p->go->table, i, &f); i++) {
+        const char *name = pclntab_name(&p->go->table, &f);
+        if (!text_starts(name, prefix))
+            continue;
+        has_elects |= text_mentions_any(name + strlen(prefix), elects);
+        has_replicates |= text_mentions_any(name + strlen(prefix), replicates);
+    }
+    free(prefix);
+    return has_elects && has_replicates;
+}
+
+/* Whatever a term is called, the node and its entries both have it. */
+static void unnamed_read(struct search *s)
+{
+    struct node_struct *n = xcalloc(1, sizeof *n);
+    for (const struct own_struct *o = s->own; o < s->own + s->owns; o++) {
+        const char *term = o->has_list ? layout_shared_name(own_type(s, o)) : NULL;
+        if (!term)
+            continue;
+        names_of(s)->term = term;
+        if (!node_struct_read(s, own_type(s, o), n) || !has_raft_methods(s->program, n))
+            continue;
+        *ARRAY_ADD(s->found, s->founds) = n;
+        n = xcalloc(1, sizeof *n);
+    }
+    free(n);
 }
 
 static bool has_better_part(const struct layout *outer, const struct layout *inner)
@@ -228,11 +274,14 @@ static int by_score(const void *a, const void *b)
 }
 
 /* The linker keeps the types of a library longer than its code. */
-static bool code_find(struct program *p, struct node_struct *n)
+static bool code_find(const struct search *s, struct node_struct *n)
 {
+    struct program *p = s->program;
     char *place = xasprintf("(*%s).*(" LAYOUT_NODE " *%s, ...)", n->name, n->name);
     resolve_place(p, place, n->package, NULL, &n->methods);
     free(place);
+    if (s->wants_one && n->methods.count)
+        return true;
     resolve_go_allocations(p, NULL, n->layout.type, LAYOUT_NODE, &n->births);
     n->score += n->births.count ? ALLOCATED_SCORE : 0;
     return n->methods.count || (n->births.count && layout_find(&n->layout, MEANS_LOCK));
@@ -245,7 +294,7 @@ static void best_choose(struct search *s, struct node_structs *out)
     for (size_t i = 0; i < s->founds; i++)
         is_outer[i] = only_points_to_node(s, s->found[i]);
     for (size_t i = 0; i < s->founds; i++) {
-        if (!is_outer[i] && out->count < NODE_STRUCTS_MOST && code_find(s->program, s->found[i]))
+        if (!is_outer[i] && out->count < (s->wants_one ? 1 : NODE_STRUCTS_MOST) && code_find(s, s->found[i]))
             out->one[out->count++] = s->found[i];
         else
             node_struct_free(s->found[i]);
@@ -254,24 +303,49 @@ static void best_choose(struct search *s, struct node_structs *out)
     free(is_outer);
 }
 
-void node_structs_find(struct program *p, bool is_implicit, struct node_structs *out)
+static void search_run(struct search s, struct node_structs *out)
 {
-    struct search s = {p, .is_implicit = is_implicit};
-    *out = (struct node_structs){0};
-    if (!p->go || !p->types.go.program)
-        return;
-
     own_list(&s);
     if (s.has_term && s.has_decision) {
         terms_spread(&s);
         layouts_read(&s);
     }
+    if (!s.founds && s.owner == CODE_PROJECT)
+        unnamed_read(&s);
     if (s.founds)
         best_choose(&s, out);
     if (s.has_names)
         layout_names_fini(&s.names);
     free(s.found);
     free(s.own);
+}
+
+static void structs_search(struct program *p, bool is_implicit, bool wants_one, struct node_structs *out)
+{
+    *out = (struct node_structs){0};
+    if (!p->go || !p->types.go.program)
+        return;
+    search_run((struct search){p, CODE_PROJECT, is_implicit, .wants_one = wants_one}, out);
+    if (!out->count && !is_implicit)
+        search_run((struct search){p, CODE_DEPENDENCY, is_implicit, .wants_one = wants_one}, out);
+}
+
+bool node_struct_exists(struct program *p, bool is_implicit, char package[GO_NAME], char name[GO_NAME])
+{
+    struct node_structs found;
+    structs_search(p, is_implicit, true, &found);
+    const bool exists = found.count != 0;
+    if (exists) {
+        text_copy(found.one[0]->package, package, GO_NAME);
+        text_copy(found.one[0]->name, name, GO_NAME);
+    }
+    node_structs_fini(&found);
+    return exists;
+}
+
+void node_structs_find(struct program *p, bool is_implicit, struct node_structs *out)
+{
+    structs_search(p, is_implicit, false, out);
 }
 
 void node_structs_fini(struct node_structs *s)

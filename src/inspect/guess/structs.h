@@ -22,7 +22,8 @@ struct node_structs {
     size_t count;
 };
 
-/* This does not replay. With `is_implicit`, the structs of dependencies do not count. */
+/* These do not replay. The structs of dependencies count only if the project has none, and not with `is_implicit`. */
+bool node_struct_exists(struct program *p, bool is_implicit, char package[GO_NAME], char name[GO_NAME]);
 void node_structs_find(struct program *p, bool is_implicit, struct node_structs *out);
 void node_structs_fini(struct node_structs *s);
 

@@ -18,7 +18,7 @@
 #define OBJECTS_MOST 64
 #define TEXT_COMPARED 8 /* elements */
 
-static const enum meaning watched[] = {MEANS_TERM, MEANS_ROLE, MEANS_VOTE, MEANS_COMMIT,
+static const enum meaning watched[] = {MEANS_TERM, MEANS_ROLE, MEANS_VOTE,   MEANS_COMMIT,
                                        MEANS_LAST, MEANS_LOG,  MEANS_LOG_MAP};
 
 /* One of the structs, and what the replay has shown of it. */
@@ -432,15 +432,10 @@ static void end(void *context)
 static bool program_see(void *context, struct program *p)
 {
     struct survey *s = context;
-    struct node_structs structs;
-    node_structs_find(p, s->is_implicit, &structs);
-    const bool has_one = structs.count != 0;
-    if (has_one && !*s->guess->type) {
-        text_copy(structs.one[0]->package, s->guess->package, sizeof s->guess->package);
-        text_copy(structs.one[0]->name, s->guess->type, sizeof s->guess->type);
-    }
-    node_structs_fini(&structs);
-    return has_one;
+    char package[GO_NAME], type[GO_NAME];
+    const bool is_first = !*s->guess->type;
+    return node_struct_exists(p, s->is_implicit, is_first ? s->guess->package : package,
+                              is_first ? s->guess->type : type);
 }
 
 bool guess_struct_name(struct guess *g, const struct probe_request *r)

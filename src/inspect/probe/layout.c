@@ -51,7 +51,7 @@ static const struct {
     [MEANS_STOPPED] = {FLAGS, "^(is|has)?(dead|killed|kill|stopp?ed|stop|shutdown|closed|crashed)(flag)?$", "^done$"},
     [MEANS_RUNNING] = {FLAGS, "^(is)?(a?live|running)$", "^(is)?active$"},
     [MEANS_BASE] = {KIND(NUMBER), "^(" SNAPSHOT "(index|idx)|(log)?(base|offset)(index|idx)?)$",
-                    "^(index0|(first|start)(log)?(index|idx)|logstart)$"},
+                    "^(index0|(first|start)(log)?(index|idx)|logstart|.*snap.*(len|length|count))$"},
     [MEANS_BASE_TERM] = {KIND(NUMBER), "^(" SNAPSHOT "|(log)?(base|offset))term$", "term|epoch"},
     [MEANS_LAST] = {KIND(NUMBER), "^" LAST "(index|idx)$", "^indexoflastentry$"},
     [MEANS_LAST_TERM] = {KIND(NUMBER), "^" LAST "term$", "^termoflastentry$"},
@@ -139,8 +139,10 @@ static struct type *pointed(struct type *t)
 /* Atomics, cells and Rust's newtypes stand for the number in them. */
 static struct type *unwrapped(struct type *t)
 {
-    const bool is_wrapper = strcasestr(t->name, "atomic") || strstr(t->name, "Cell<") ||
-                            (t->fields == 1 && !strcmp(t->field[0].name, "__0"));
+    if (t->kind != TYPE_STRUCT)
+        return t;
+    const bool is_wrapper =
+        strstr(t->name, "tomic") || strstr(t->name, "Cell<") || (t->fields == 1 && !strcmp(t->field[0].name, "__0"));
     for (int level = 0; is_wrapper && level < LEVELS_MOST && t->kind == TYPE_STRUCT && t->fields; level++) {
         struct type *last = type_ready(t->field[t->fields - 1].type);
         if (last->size != t->size)
@@ -177,7 +179,7 @@ static bool is_function(struct type *t)
 static bool is_of_library(struct type *t)
 {
     static const char *const packages[] = {"sync.", "time.", "os.", "context.", "rand.", "net.", "http.", NULL};
-    return text_starts_any(t->name, packages) || strcasestr(t->name, "logger") || is_lock(t);
+    return text_starts_any(t->name, packages) || strstr(t->name, "ogger") || is_lock(t);
 }
 
 /* ---- entries ---- */
@@ -187,22 +189,65 @@ static const char *entry_number(struct type *entry, const char *word, const char
 {
     for (size_t i = 0; entry->kind == TYPE_STRUCT && i < entry->fields; i++) {
         const struct type_field *f = &entry->field[i];
-        const bool is_named = strcasestr(f->name, word) || strcasestr(f->name, other_word);
-        if (is_named && is_number(pointed(f->type)) && !strcasestr(f->name, "snap") && !strcasestr(f->name, "prev") &&
-            !skipped--)
+        const bool is_named =
+            is_number(pointed(f->type)) && (strcasestr(f->name, word) || strcasestr(f->name, other_word));
+        if (is_named && !strcasestr(f->name, "snap") && !strcasestr(f->name, "prev") && !skipped--)
             return f->name;
     }
     return NULL;
 }
 
-/* An entry may keep its term in a part, such as the message that is sent. NULL: it has the term itself, or nowhere. */
-static const struct type_field *entry_part(struct type *entry)
+static const char *entry_term(const char *own_term, struct type *entry)
 {
-    if (entry->kind != TYPE_STRUCT || entry_number(entry, "term", "epoch", 0))
+    static const char *const rare[] = {"ballot", "view", "round", "generation", "era"};
+    const char *name = entry_number(entry, "term", "epoch", 0);
+    for (size_t i = 0; !name && entry->kind == TYPE_STRUCT && i < entry->fields; i++) {
+        const struct type_field *f = &entry->field[i];
+        bool is_named = own_term && !strcasecmp(f->name, own_term);
+        for (size_t k = 0; k < sizeof rare / sizeof *rare; k++)
+            is_named |= !strcasecmp(f->name, rare[k]);
+        name = is_named && is_number(f->type) ? f->name : NULL;
+    }
+    return name;
+}
+
+static bool ends_with(const char *name, const char *end)
+{
+    return strlen(name) >= strlen(end) && !strcasecmp(name + strlen(name) - strlen(end), end);
+}
+
+static bool has_number(const struct type *t, const char *ending)
+{
+    for (size_t i = 0; i < t->fields; i++) {
+        if (ends_with(t->field[i].name, ending) && is_number(t->field[i].type))
+            return true;
+    }
+    return false;
+}
+
+const char *layout_shared_name(struct type *t)
+{
+    static const char *const others[] = {"id", "index", "seq", "size", "count", "time", "port", "len", "pos", NULL};
+    for (size_t i = 0; i < t->fields; i++) {
+        struct type *list = type_ready(t->field[i].type);
+        struct type *entry = list->kind == TYPE_SEQUENCE ? pointed(list->element) : &type_opaque;
+        for (size_t k = 0; entry->kind == TYPE_STRUCT && entry != t && k < entry->fields; k++) {
+            const struct type_field *f = &entry->field[k];
+            if (is_number(f->type) && has_number(t, f->name) && !text_mentions_any(f->name, others))
+                return f->name;
+        }
+    }
+    return NULL;
+}
+
+/* An entry may keep its term in a part, such as the message that is sent. NULL: it has the term itself, or nowhere. */
+static const struct type_field *entry_part(const char *own_term, struct type *entry)
+{
+    if (entry->kind != TYPE_STRUCT || entry_term(own_term, entry))
         return NULL;
     for (size_t i = 0; i < entry->fields; i++) {
         struct type *part = pointed(entry->field[i].type);
-        if (strcasestr(part->name, "entry") && entry_number(part, "term", "epoch", 0))
+        if (strcasestr(part->name, "entry") && entry_term(own_term, part))
             return &entry->field[i];
     }
     return NULL;
@@ -213,10 +258,10 @@ static struct type *entry_of(const struct layout_names *names, struct type *coll
 {
     struct type *entry = pointed(collection->element);
     for (size_t i = 0; entry->kind == TYPE_INTERFACE && i < names->helds; i++) {
-        if (entry_number(names->held[i], "term", "epoch", 0) && type_go_implements(names->held[i], entry))
+        if (type_go_implements(names->held[i], entry) && entry_term(names->term, names->held[i]))
             return names->held[i];
     }
-    return entry_number(entry, "term", "epoch", 0) || entry_part(entry) ? entry : NULL;
+    return entry_term(names->term, entry) || entry_part(names->term, entry) ? entry : NULL;
 }
 
 static const char *entry_content(struct type *entry)
@@ -235,7 +280,8 @@ static const char *entry_content(struct type *entry)
         }
     }
     for (size_t i = 0; i < entry->fields; i++) {
-        if (type_ready(entry->field[i].type)->kind == TYPE_INTERFACE)
+        struct type *t = type_ready(entry->field[i].type);
+        if (t->kind == TYPE_INTERFACE || (entry->fields == 2 && value_is_text(value_at(t, 0))))
             return entry->field[i].name;
     }
     return NULL;
@@ -251,11 +297,11 @@ static const char *entry_path_keep(struct layout *l, size_t slot, const struct t
 
 static void entry_describe(struct layout *l, const struct layout_field *log)
 {
-    const struct type_field *part = log ? entry_part(log->entry) : NULL;
+    const struct type_field *part = log ? entry_part(l->own_term, log->entry) : NULL;
     struct type *entry = part ? pointed(part->type) : log ? log->entry : &type_opaque;
     for (size_t i = 0; i < LAYOUT_INDEXES; i++)
         l->entry_index[i] = entry_path_keep(l, i, part, entry_number(entry, "index", "idx", i));
-    l->entry_term = entry_path_keep(l, LAYOUT_INDEXES, part, entry_number(entry, "term", "epoch", 0));
+    l->entry_term = entry_path_keep(l, LAYOUT_INDEXES, part, entry_term(l->own_term, entry));
     l->entry_content = entry_path_keep(l, LAYOUT_INDEXES + 1, part, entry_content(entry));
 }
 
@@ -294,6 +340,8 @@ struct nesting {
     char name[LAYOUT_NAME];
     unsigned depth, levels, interfaces;
     bool is_indirect, is_remote, is_foreign;
+    bool has_entries;
+    bool is_transport;              /* Only the node's address is of use there. */
     bool is_configuration;          /* It may have the index of a committed configuration. */
     const struct nesting *named_in; /* the struct that has the field `name`; NULL for the node */
 };
@@ -311,6 +359,8 @@ static unsigned cost_of(struct layout_names *names, enum meaning m, const struct
     const bool is_of_entry = m >= MEANS_BASE && m <= MEANS_LAST_TERM;
     const bool is_own = is_of_entry || m == MEANS_VOTE || !in->is_foreign;
     const unsigned cost = 1 + DEPTH_COST * in->depth + REMOTE_COST * in->is_remote;
+    if (in->is_transport && m != MEANS_ID)
+        return 0;
     const bool is_of_log = is_of_entry || m == MEANS_COMMIT || m == MEANS_LOG || m == MEANS_LOG_MAP;
     if ((in->is_indirect && (m == MEANS_STOPPED || m == MEANS_RUNNING)) || (is_of_log && in->is_configuration))
         return 0;
@@ -367,7 +417,7 @@ static void type_costs_add(struct layout_names *names, const struct nesting *in,
     static const enum meaning typed[] = {MEANS_TERM, MEANS_ROLE};
     const char *dot = strrchr(field->type->name, '.');
     char name[LAYOUT_NAME];
-    if (!dot || in->is_foreign || has_meaning(field))
+    if (!dot || in->is_foreign || in->is_transport || has_meaning(field))
         return;
     name_simplify(dot + 1, name);
     for (size_t i = 0; i < sizeof typed / sizeof *typed; i++) {
@@ -408,7 +458,8 @@ static void field_add(struct walk *w, const struct nesting *in, const struct typ
 
     const struct nesting *named_in = is_wrapped(in, own) ? in->named_in : in;
     const char *name = named_in == in ? own : in->name;
-    const bool is_held = w->names->reaches_far && text_is(in->type->name, "atomic.Value");
+    const bool is_held =
+        w->names->reaches_far && field.type->kind == TYPE_INTERFACE && text_is(in->type->name, "atomic.Value");
     if (is_held ? !held_value_open(&field, cost_of(w->names, MEANS_VOTE, named_in, name))
                 : !kind_find(w->names, &field))
         return;
@@ -422,8 +473,14 @@ static void field_add(struct walk *w, const struct nesting *in, const struct typ
     for (int m = 0; m < MEANINGS; m++)
         field.cost[m] = meanings[m].kinds >> field.kind & 1 ? cost_of(w->names, m, named_in, name) : 0;
     type_costs_add(w->names, in, &field);
+    if (w->names->term && !in->depth) {
+        const enum meaning m = field.kind == FIELD_ENTRIES ? MEANS_LOG : MEANS_TERM;
+        const bool is_shared = field.kind == FIELD_NUMBER && ends_with(f->name, w->names->term);
+        if (!field.cost[m] && (is_shared || m == MEANS_LOG))
+            field.cost[m] = TYPE_COST + (m == MEANS_TERM && strcasecmp(f->name, w->names->term) != 0);
+    }
     field.is_indirect = in->is_indirect || field.type->kind == TYPE_POINTER;
-    const bool may_be_base = field.kind == FIELD_NUMBER && has_entries(w->names, in->type);
+    const bool may_be_base = field.kind == FIELD_NUMBER && in->has_entries;
     if (has_meaning(&field) || (!is_held && (!in->is_remote || may_be_base)))
         field_keep(w->layout, &field);
 }
@@ -431,7 +488,7 @@ static void field_add(struct walk *w, const struct nesting *in, const struct typ
 static bool may_hold_leader(const struct layout_names *names, struct type *interface)
 {
     for (size_t i = 0; i < names->helds; i++) {
-        if (strcasestr(names->held[i]->name, "leader") && type_go_implements(names->held[i], interface))
+        if (type_go_implements(names->held[i], interface) && strcasestr(names->held[i]->name, "leader"))
             return true;
     }
     return false;
@@ -444,7 +501,7 @@ static void dynamic_role_add(struct walk *w, const struct nesting *in, const str
     struct layout_field field = {.type = type_ready(f->type), .kind = FIELD_TEXT, .is_remote = true};
     const bool is_interface = field.type->kind == TYPE_INTERFACE && field.type->has_methods;
     char name[LAYOUT_NAME];
-    if (in->is_foreign || (!is_interface && !is_function(field.type)))
+    if (in->is_foreign || in->is_transport || (!is_interface && !is_function(field.type)))
         return;
 
     name_simplify(f->name, name);
@@ -468,10 +525,12 @@ static void struct_add(struct walk *w, const struct nesting *in);
 
 static void inner_add(struct walk *w, struct nesting *next, struct type *inner)
 {
-    const bool is_number_itself = unwrapped(inner)->kind != TYPE_STRUCT;
+    const bool is_number_itself = is_number(inner) || unwrapped(inner)->kind == TYPE_BOOL;
     next->type = inner;
-    if (inner->kind == TYPE_STRUCT && !is_number_itself && !is_of_library(inner) && !is_on_path(next->outer, inner))
+    if (inner->kind == TYPE_STRUCT && !is_number_itself && !is_of_library(inner) && !is_on_path(next->outer, inner)) {
+        next->has_entries = next->is_remote && !next->is_transport && has_entries(w->names, inner);
         struct_add(w, next);
+    }
 }
 
 static bool names_a_value(struct layout_names *names, const struct nesting *in, const char *name)
@@ -506,10 +565,11 @@ static void part_add(struct walk *w, const struct nesting *in, const struct type
 
     w->has_unstable |= text_is(name, "unstable") && pointed(t)->kind == TYPE_STRUCT;
     const bool is_outside = names->reaches_far && matches(names, &names->outside, name);
+    next.is_transport = is_outside && !in->depth && text_starts(name, "transport");
     const bool is_base = f->is_embedded && (!names->reaches_far || !t->address); /* `pipe *pipe` looks embedded too. */
     const bool is_named_part = matches(names, &names->inner, name) && !is_outside;
     const bool is_part = is_base || is_named_part || is_wrapped(in, name) || names_a_value(names, in, name);
-    const bool may_be_part = names->reaches_far && !next.is_foreign && !is_outside;
+    const bool may_be_part = names->reaches_far && !next.is_foreign && (!is_outside || next.is_transport);
     next.is_indirect |= t->kind != TYPE_STRUCT;
     next.is_remote |= t->kind == TYPE_INTERFACE || (t->kind == TYPE_POINTER && !is_part);
     if (t->kind != TYPE_INTERFACE) {
@@ -532,7 +592,7 @@ static void struct_add(struct walk *w, const struct nesting *in)
         if (w->names->reaches_far)
             dynamic_role_add(w, in, &t->field[i]);
     }
-    for (size_t i = 0; i < t->fields; i++)
+    for (size_t i = 0; !in->is_transport && i < t->fields; i++)
         part_add(w, in, &t->field[i]);
 }
 
@@ -585,6 +645,8 @@ unsigned layout_settle(struct layout *l)
     }
     const bool is_shared = layout_find(l, MEANS_LOCK) || l->has_channel;
     const bool commits = layout_find(l, MEANS_COMMIT) && (layout_find(l, log) || layout_find(l, MEANS_ROLE));
+    if (l->is_unnamed)
+        return layout_find(l, MEANS_TERM) && layout_find(l, MEANS_LOG) ? score : 0;
     const bool decides = layout_find(l, MEANS_VOTE) || commits;
     return layout_find(l, MEANS_TERM) && decides && parts >= parts_least ? score + (is_shared ? FULL_SCORE : 0) : 0;
 }
@@ -595,6 +657,8 @@ unsigned layout_read(struct layout *l, struct layout_names *names, struct type *
     l->type = type_ready(t);
     l->fields = 0;
     l->has_channel = false;
+    l->is_unnamed = names->term != NULL;
+    text_copy(names->term ? names->term : "", l->own_term, sizeof l->own_term);
     if (l->type->kind != TYPE_STRUCT)
         return 0;
     struct_add(&w, &(struct nesting){.type = l->type, .path = LAYOUT_NODE});

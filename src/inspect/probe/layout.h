@@ -40,9 +40,9 @@ enum field_kind {
     FIELD_OPTIONAL, /* a pointer to a number or text, or Rust's Option */
     FIELD_RECORD,   /* a small struct or array, such as a UUID */
     FIELD_LOCK,
-    FIELD_ENTRIES, /* a list of structs that have a term */
+    FIELD_ENTRIES,   /* a list of structs that have a term */
     FIELD_ENTRY_MAP, /* a map from numbers to such structs */
-    FIELD_OBJECT,  /* a pointer to a struct */
+    FIELD_OBJECT,    /* a pointer to a struct */
 };
 
 struct layout_field {
@@ -51,7 +51,7 @@ struct layout_field {
     struct type *entry; /* of FIELD_ENTRIES and FIELD_ENTRY_MAP */
     enum field_kind kind;
     bool is_indirect; /* It is a pointer, or its path has one. */
-    bool is_remote; /* The path has an interface, or a pointer whose name does not suggest a part of the node. */
+    bool is_remote;   /* The path has an interface, or a pointer whose name does not suggest a part of the node. */
     unsigned cost[MEANINGS]; /* 0: the name does not suggest it. Otherwise less is better. */
 };
 
@@ -60,8 +60,10 @@ struct layout {
     struct layout_field field[LAYOUT_FIELDS];
     size_t fields;
     bool has_channel;
-    const char *entry_term, *entry_content;  /* fields of an entry of the log; may be NULL */
-    const char *entry_index[LAYOUT_INDEXES]; /* those that may hold its index; the unused ones are NULL */
+    char own_term[LAYOUT_NAME]; /* `term` of the names */
+    bool is_unnamed;            /* Too few names suggest a node. It has a term, and a list of entries with that term. */
+    const char *entry_term, *entry_content;               /* fields of an entry of the log; may be NULL */
+    const char *entry_index[LAYOUT_INDEXES];              /* those that may hold its index; the unused ones are NULL */
     char entry_path[LAYOUT_INDEXES + 2][2 * LAYOUT_NAME]; /* These names point here. */
 };
 
@@ -74,6 +76,7 @@ struct layout_names {
     bool reaches_far;
     struct type **held; /* the structs that a Go interface may hold; borrowed */
     size_t helds;
+    const char *term; /* the name of a number that the struct and the elements of one of its lists have; may be NULL */
 };
 void layout_names_init(struct layout_names *names);
 void layout_names_fini(struct layout_names *names);
@@ -81,6 +84,8 @@ void layout_names_fini(struct layout_names *names);
 /* A cheap test on the name of one field. A struct without such a field is no node. */
 bool layout_name_is_promising(const char *name);
 bool layout_name_suggests(struct layout_names *names, const char *name, enum meaning m);
+/* Such a name for `term`; NULL if there is none. */
+const char *layout_shared_name(struct type *t);
 /* Whether the struct's name or fields show that it is a message or a report. */
 bool layout_is_message(const struct layout *l);
 /* Returns how much the struct looks like a Raft node; 0: not at all. */
