@@ -197,13 +197,16 @@ static bool has_stack_at_event(struct store *store, const struct probe_decision 
     return has_one;
 }
 
-static bool names_decisions(const struct probe_file *f)
+/* Whether the file says where to find decisions of this kind. Those of libraries may also leave that to a message. */
+static bool names_decision(const struct probe_file *f, const struct probe_decision *d)
 {
-    for (const struct probe_block *b = f->place; b < f->place + f->places; b++) {
-        if (block_find(b, WORD_decides) || block_find(b, WORD_watch))
-            return true;
+    for (const struct probe_block *b = f->place; b < f->place + f->places && !d->has_only_message; b++) {
+        for (const struct statement *s = b->statement; s < b->statement + b->statements; s++) {
+            if ((s->word == WORD_decides || s->word == WORD_watch) && (int)s->decision == (int)d->kind)
+                return true;
+        }
     }
-    return false;
+    return f->is_shipped;
 }
 
 static void nodes_replay(struct nodes *n, const struct store_process *p, struct search *s)
@@ -230,7 +233,7 @@ static void file_search(const struct nodes *files, const struct store_process *p
     struct store *store = files->run->store;
     const struct shown_fact fact = *d->id ? shown_fact_find(store, d) : (struct shown_fact){0};
     const bool is_state = fact.process && fact.kind != RAFT_FACT_SENT && fact.kind != RAFT_FACT_RECEIVED;
-    const bool begins_with_fact = is_state && (fact.is_lost || !names_decisions(files->file[0]));
+    const bool begins_with_fact = is_state && (fact.is_lost || !names_decision(files->file[0], d));
     if (begins_with_fact)
         source_change(files, d, &fact, s->stack, &s->stop);
 
@@ -243,7 +246,7 @@ static void file_search(const struct nodes *files, const struct store_process *p
     struct drd_error ignored = {0};
     struct nodes sending = *files;
     sending.sent = sent;
-    const bool may_be_sent = !s->stack->frames && (!fact.process || names_decisions(files->file[0]));
+    const bool may_be_sent = !s->stack->frames && (!fact.process || names_decision(files->file[0], d));
     if (may_be_sent && protocol_walk(store, message_see, s, &ignored) && s->message.type &&
         s->message.type <= RAFT_OTHER)
         nodes_replay(&sending, p, s);

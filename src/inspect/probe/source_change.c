@@ -82,10 +82,12 @@ static void field_add(struct report *r, struct action *a, const struct statement
         words_add(r, value_part(v, &type_uint, v.type->length_at), 1);
 }
 
-static void grant_add(struct report *r, struct action *a, const struct statement *vote)
+static void grant_add(struct report *r, struct action *a, const struct probe_block *handler)
 {
+    const struct statement *grants = block_find(handler, WORD_grants), *vote = block_find(handler, WORD_vote);
+    const struct expr *flag = grants ? grants->value[2] : vote ? vote->condition : NULL;
     struct value v;
-    if (vote && vote->condition && expr_eval(vote->condition, a->hit->reader, &a->scope, &v))
+    if (flag && expr_eval(flag, a->hit->reader, &a->scope, &v))
         words_add(r, v, 1);
 }
 
@@ -104,7 +106,7 @@ static void report_take(struct finder *f, struct life *l, const struct bound_pla
     field_add(r, &a, field_statement(&a.file->node, f->fact->kind));
     r->field_words = r->words;
     if (f->fact->kind == RAFT_FACT_VOTE && h->is_after)
-        grant_add(r, &a, block_find(p->block, WORD_vote));
+        grant_add(r, &a, p->block);
 }
 
 static void key_take(void *key, const struct raft_fact *fact)

@@ -61,7 +61,7 @@ static uint64_t text_label(const char *text)
 
 uint64_t diff_peer_label(const struct diff *d, int side, uint16_t peer)
 {
-    return peer == DIFF_NO_PEER ? 0 : text_label(diff_run_peer(d->run[side], peer));
+    return peer == DIFF_NO_PEER ? 0 : text_label(diff_run_peer_key(d->run[side], peer));
 }
 
 /* Ids separated by blanks, as the nodes that they stand for, in no order. */
@@ -73,7 +73,7 @@ static uint64_t members_label(const struct diff_run *r, const char *text)
         const char *name = NULL;
         for (size_t i = 0; i < r->peers && length && !name; i++) {
             if (strlen(r->peer[i].id) == length && !strncmp(r->peer[i].id, p, length))
-                name = diff_run_peer(r, (uint16_t)i);
+                name = diff_run_peer_key(r, (uint16_t)i);
         }
         label += (name ? text_label(name) : XXH3_64bits(p, length)) * (p[length] == '*' ? 3 : 1);
         p += length;
@@ -356,7 +356,7 @@ static size_t lane_of(const struct diff *d, int side, const struct diff_event *e
     return lane + 2 * (diff_peer_label(d, side, event->peer) % CHANNELS) + !!(event->flags & DIFF_SENT);
 }
 
-static bool event_wanted(const struct diff *d, const struct diff_run *r, const struct diff_event *event)
+bool diff_event_is_wanted(const struct diff *d, const struct diff_run *r, const struct diff_event *event)
 {
     const struct diff_node *n = &r->node[event->node];
     bool named = d->options.nodes == 0;
@@ -408,7 +408,7 @@ static void items_visit(const struct diff *d, int side, struct sorted *s,
         const struct diff_event *event = &r->event[i];
         if (i % DIFF_STRIDE == 0)
             side_drop(d, side);
-        if (!event_wanted(d, r, event))
+        if (!diff_event_is_wanted(d, r, event))
             continue;
         size_t place = event->node * LANES + lane_of(d, side, event);
         fn(d, side, &s->next[place], (uint32_t)i, steps_of(event, &s->left[place]));
@@ -559,7 +559,7 @@ static void lane_title(const struct diff *d, struct diff_lane *lane, size_t numb
 {
     int side = lane->node[0] == ALIGN_NONE;
     const struct diff_run *r = d->run[side];
-    const char *node = r->node[lane->node[side]].name;
+    const char *node = diff_run_name(r, lane->node[side]);
     side = !lane->list[0].count;
     r = d->run[side];
     if (number < LANE_MESSAGE || number >= LANE_MESSAGE + 2 * CHANNELS) {

@@ -66,6 +66,7 @@ struct diff_count {
 struct diff_first {
     bool any;
     bool is_first_election; /* the runs diverge before either has a leader, as any two runs may */
+    bool is_same_subject; /* both events are about one thing, such as one request for a vote */
     bool is_hidden; /* two entries read the same, and differ in bytes that DRD does not decode */
     const struct diff_lane *lane;
     const struct diff_event *event[2]; /* NULL: there is none on this side */
@@ -116,6 +117,7 @@ uint64_t diff_since(const struct diff *d, int side, uint32_t event); /* time aft
 uint64_t diff_term_label(const struct diff *d, int side, uint64_t term);
 uint64_t diff_peer_label(const struct diff *d, int side, uint16_t peer);
 bool diff_matters(const struct diff *d, const struct diff_lane *lane, const struct diff_gap *gap, int side, size_t at);
+bool diff_event_is_wanted(const struct diff *d, const struct diff_run *r, const struct diff_event *event); /* by the options */
 /* The same thing with another outcome. */
 bool diff_is_change(const struct diff *d, const struct diff_item *a, const struct diff_item *b);
 const struct diff_event *diff_event(const struct diff *d, int side, const struct diff_item *item);
@@ -162,9 +164,11 @@ void diff_json(const struct diff_view *v, struct json_writer *j);
 struct diff_column {
     struct diff_run *run;
     size_t node;
-    const char *title;
+    char title[RAFT_NODE_NAME + 16]; /* "A n1" */
 };
 uint64_t diff_logs(const struct diff_column *column, size_t columns, size_t rows, size_t context,
                    const struct diff_style *style, FILE *out);
+/* The same for all nodes of both runs. Nodes of a run share a column if their logs are equal. */
+void diff_all_logs(const struct diff *d, size_t rows, const struct diff_style *style, FILE *out);
 
 #endif

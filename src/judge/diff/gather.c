@@ -214,7 +214,8 @@ static void append_fact(const struct gather *at)
         bool is_follower = n->role == 0 && at->run->peers > 1;
         bool is_bootstrap = entry.index == 1 || (entry.type == 'm' && entry.term == 1);
         /* Probes and marks may show a log without the messages that filled it. */
-        bool unsent = is_follower && !is_bootstrap && at->run->messages && entry.index > n->verified;
+        bool has_messages = at->run->messages && !n->has_loose_messages;
+        bool unsent = is_follower && !is_bootstrap && has_messages && entry.index > n->verified;
         event->flags = (uint8_t)((entry.index <= n->last ? DIFF_BACK : 0) | (unsent ? DIFF_BEYOND : 0));
         content_set(at, event, &entry);
         log_end(n, entry.index);
@@ -462,6 +463,12 @@ static void loaded_end(const struct gather *at)
 static void start_fact(const struct gather *at)
 {
     struct diff_node *n = at->node;
+    const bool is_probed = fact_is_probed(at->fact);
+    const bool is_repeat = is_probed && n->has_process_start;
+    n->has_process_start = !is_probed;
+    if (is_repeat)
+        return;
+
     n->incarnation++;
     n->role = 0;
     n->commit = n->applied = n->base;
@@ -527,6 +534,8 @@ static void node_fact(const struct gather *at)
     uint16_t peer = run_peer(at->run, at->fact->peer);
     if (peer != DIFF_NO_PEER)
         at->run->peer[peer].node = (int)at->index;
+    if (fact_is_probed(at->fact))
+        at->node->has_loose_messages = at->fact->index >> PROBED_FLAG_unchecked_messages & 1;
 }
 
 /* Processes that have ended by now. */
@@ -615,7 +624,7 @@ void diff_run_finish(struct diff_run *r)
 {
     exits_until(r, UINT64_MAX);
     contents_find(r);
-    inner_name_all(r);
+    inner_finish(r);
     for (size_t i = 0; i < r->peers; i++) {
         size_t node = r->peer[i].node < 0 ? diff_run_node(r, r->peer[i].id) : r->nodes;
         if (node < r->nodes)

@@ -18,7 +18,7 @@ struct diff_event *run_emit(struct diff_run *r, size_t node, enum diff_kind kind
 
 /* inner.c: the node of a probed fact, whose process is node `host`. It may move r->node. SIZE_MAX: there are too many. */
 size_t inner_node(struct diff_run *r, size_t host, const struct raft_fact *fact);
-void inner_name_all(struct diff_run *r); /* after the last fact */
+void inner_finish(struct diff_run *r); /* after the last fact */
 
 /* messages.c */
 struct gather {

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "diff/gather.h"
+#include "raft/model.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -47,8 +48,9 @@ static bool is_random(const char *id)
     return (digits >= RANDOM_DIGITS && !id[digits]) || (port && strtoul(port + 1, NULL, 10) >= RANDOM_PORTS);
 }
 
-/* "n1", "test#1/a", or "test#1/#2" for the second node with a random id. Later groups add "/g2", and so on. */
-static void name_extend(struct diff_run *r, size_t node)
+/* "n1", "test#1/a", or "test#1/#2" for the second node with a random id. Later groups add "/g2", and so on.
+ * Returns how many nodes of its group share the process. */
+static size_t name_extend(struct diff_run *r, size_t node)
 {
     struct diff_node *n = &r->node[node];
     char inner[RAFT_NODE_NAME] = "", group[16] = "", name[3 * RAFT_NODE_NAME];
@@ -68,6 +70,7 @@ static void name_extend(struct diff_run *r, size_t node)
     snprintf(name, sizeof name, "%.30s%s%s", n->name, inner, group);
     if (*inner || *group)
         text_copy(name, n->name, sizeof n->name);
+    return neighbours;
 }
 
 bool diff_node_is(const struct diff_node *n, const char *name)
@@ -76,10 +79,44 @@ bool diff_node_is(const struct diff_node *n, const char *name)
     return !strncmp(n->name, name, length) && (!n->name[length] || (*n->self && n->name[length] == '/'));
 }
 
-void inner_name_all(struct diff_run *r)
+/* The end of a shared process is no event of the node that happened to start first. */
+static void exits_disown(struct diff_run *r, size_t host)
+{
+    for (size_t i = 0; i < r->events; i++) {
+        if (i % DIFF_STRIDE == 0)
+            diff_run_drop(r);
+        if (r->event[i].node == host && r->event[i].kind == DIFF_EXIT)
+            r->event[i].node = (uint16_t)r->outside;
+    }
+}
+
+void inner_finish(struct diff_run *r)
 {
     for (size_t i = 0; i < r->nodes; i++) {
-        if (*r->node[i].self)
-            name_extend(r, i);
+        const size_t neighbours = *r->node[i].self ? name_extend(r, i) : 0;
+        if (neighbours > 1 && r->node[i].host == i)
+            exits_disown(r, i);
+    }
+}
+
+static bool is_member(const struct diff_run *r, size_t node, const struct raft_process *p)
+{
+    const struct diff_node *n = &r->node[node];
+    if (p->node < 0 || p->number > r->highest)
+        return false;
+    if (!*n->self)
+        return r->node_of[p->number] == node && !*p->self;
+    return r->node_of[p->number] == n->host && p->named_group == n->group && (!*p->self || text_is(p->self, n->self));
+}
+
+void diff_run_shorten(struct diff_run *r, const struct raft_model *m)
+{
+    for (size_t i = 0; i < r->nodes && m->short_names.count; i++) {
+        for (const struct raft_process *p = m->process; p < m->process + m->processes; p++) {
+            const char *name = is_member(r, i, p) ? m->node[p->node].name : NULL;
+            const char *short_name = name ? short_names_of(&m->short_names, name) : NULL;
+            if (short_name != name)
+                text_copy(short_name, r->node[i].short_name, sizeof r->node[i].short_name);
+        }
     }
 }

@@ -13,7 +13,7 @@ static void put_event(const struct diff *d, const char *key, int side, const str
         jw_put_string(j, key, NULL);
         return;
     }
-    diff_run_event_name(r, event->process, event->sequence, name, sizeof name);
+    diff_run_event_name(r, event, event->sequence, name, sizeof name);
     if (event == d->first.event[side] && step == d->first.step[side])
         diff_first_words(d, side, words, sizeof words);
     else
@@ -25,11 +25,11 @@ static void put_event(const struct diff *d, const char *key, int side, const str
     jw_put_uint(j, "time_ns", (uint64_t)event->time * 100000);
     jw_put_string(j, "text", words);
     if (event->trigger != UINT64_MAX) {
-        diff_run_event_name(r, event->process, event->trigger, name, sizeof name);
+        diff_run_event_name(r, event, event->trigger, name, sizeof name);
         jw_put_string(j, "received", name);
     }
     if (event->again) {
-        diff_run_event_name(r, event->process, event->sequence + event->again, name, sizeof name);
+        diff_run_event_name(r, event, event->sequence + event->again, name, sizeof name);
         jw_put_string(j, "again", name);
     }
     jw_end(j);

@@ -1,12 +1,18 @@
 /* The logs of nodes side by side, by index, around where they differ. */
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "diff/diff.h"
 #include "util/text.h"
 
 #define WIDTH_MOST 22
-#define LINE_WIDTH 110
+#define WIDTH_LEAST 12
+#define LINE_WIDTH 80
+#define INDEX_WIDTH 8
+#define COLUMNS_MOST ((LINE_WIDTH - INDEX_WIDTH) / WIDTH_LEAST)
+#define NODES_MOST 16 /* of a run */
+#define GAP 2
 #define INDEXES_MOST 10000000 /* of a log; an index comes from a file, and may be any number */
 
 static const struct diff_event *cell(const struct diff_column *c, uint64_t index)
@@ -52,13 +58,14 @@ static void cell_words(const struct diff_column *c, uint64_t index, char *out, s
     char mark[4] = "";
     if (n->applied >= index || n->commit >= index)
         snprintf(mark, sizeof mark, " %c", n->applied >= index ? 'a' : 'c');
-    snprintf(out, size, "%" PRIu64 " %.*s%s", event->term, (int)(size > 8 ? size - 7 : 1), what, mark);
+    const int room = (int)(size - GAP - strlen(mark)) - snprintf(NULL, 0, "%" PRIu64 " ", event->term);
+    snprintf(out, size - GAP + 1, "%" PRIu64 " %.*s%s", event->term, room > 0 ? room : 0, what, mark);
 }
 
 static size_t column_width(size_t columns)
 {
-    size_t width = (LINE_WIDTH - 10) / (columns ? columns : 1);
-    return width > WIDTH_MOST ? WIDTH_MOST : width < 12 ? 12 : width;
+    size_t width = (LINE_WIDTH - INDEX_WIDTH) / (columns ? columns : 1);
+    return width > WIDTH_MOST ? WIDTH_MOST : width;
 }
 
 static void print_row(const struct diff_column *column, size_t columns, uint64_t index, bool differs,
@@ -69,7 +76,7 @@ static void print_row(const struct diff_column *column, size_t columns, uint64_t
     fprintf(out, "%s%c %6" PRIu64, differs ? s->bad : "", differs ? '>' : ' ', index);
     for (size_t i = 0; i < columns; i++) {
         cell_words(&column[i], index, words, width);
-        fprintf(out, "  %-*s", (int)width - 2, words);
+        fprintf(out, "  %-*s", i + 1 < columns ? (int)width - GAP : 0, words);
     }
     fprintf(out, "%s\n", differs ? s->plain : "");
 }
@@ -77,12 +84,17 @@ static void print_row(const struct diff_column *column, size_t columns, uint64_t
 static void print_titles(const struct diff_column *column, size_t columns, const struct diff_style *s, FILE *out)
 {
     size_t width = column_width(columns);
-    char title[160];
     fprintf(out, "%sLOGS%s  ", s->strong, s->plain);
     fprintf(out, "  ");
     for (size_t i = 0; i < columns; i++) {
-        snprintf(title, sizeof title, "%s %s", column[i].title, column[i].run->node[column[i].node].name);
-        fprintf(out, "  %-*.*s", (int)width - 2, (int)width - 2, title);
+        /* Long names differ at their ends, as addresses do. */
+        const char *title = column[i].title;
+        const int room = (int)width - GAP;
+        const int kept = room - (int)strlen("A ...");
+        if ((int)strlen(title) > room)
+            fprintf(out, "  %c ...%s", *title, title + strlen(title) - kept);
+        else
+            fprintf(out, "  %-*s", i + 1 < columns ? room : 0, title);
     }
     fputc('\n', out);
 }
@@ -126,7 +138,76 @@ uint64_t diff_logs(const struct diff_column *column, size_t columns, size_t rows
         until = index + context;
     }
     if (titled)
-        fprintf(out, "  %" PRIu64 " of %" PRIu64 " indexes differ. Cells show term and entry; a: applied, c: committed, .: missing\n",
+        fprintf(out, "  %" PRIu64 " of %" PRIu64 " indexes differ. Cells show term and entry.\n"
+                     "  a: applied, c: committed, .: missing or not seen\n",
                 differ, last);
     return differ;
+}
+
+/* ---- the logs of all nodes ---- */
+
+static int by_name(const void *a, const void *b)
+{
+    const struct diff_column *x = a, *y = b;
+    return strverscmp(diff_run_name(x->run, x->node), diff_run_name(y->run, y->node));
+}
+
+static bool logs_are_equal(const struct diff_column *a, const struct diff_column *b)
+{
+    const struct diff_node *x = &a->run->node[a->node], *y = &b->run->node[b->node];
+    const bool has_same_marks = x->commit == y->commit && x->applied == y->applied && x->base == y->base;
+    return has_same_marks && x->last == y->last && !diff_logs((struct diff_column[]){*a, *b}, 2, 0, 0, NULL, NULL);
+}
+
+/* Returns the number of columns, and counts the nodes that share another's column or found no room. */
+static size_t columns_make(const struct diff *d, int side, struct diff_column *out, size_t *shared, size_t *omitted)
+{
+    struct diff_run *r = d->run[side];
+    struct diff_column node[NODES_MOST];
+    size_t nodes = 0, columns = 0, others[COLUMNS_MOST / 2] = {0};
+    const int known = d->first.event[1] != NULL;
+    const uint32_t group = d->run[known]->node[d->first.event[known]->node].group;
+    for (size_t i = 0; i < r->nodes; i++) {
+        if (!r->node[i].raft || !r->node[i].last || (group && r->node[i].group != group))
+            continue;
+        if (nodes < NODES_MOST)
+            node[nodes++] = (struct diff_column){r, i, ""};
+        else
+            ++*omitted;
+    }
+    qsort(node, nodes, sizeof *node, by_name);
+
+    for (size_t i = 0; i < nodes; i++) {
+        size_t equal = 0;
+        while (equal < columns && !logs_are_equal(&out[equal], &node[i]))
+            equal++;
+        if (equal < columns)
+            others[equal]++;
+        else if (columns < COLUMNS_MOST / 2)
+            out[columns++] = node[i];
+        else
+            ++*omitted;
+    }
+    for (size_t i = 0; i < columns; i++) {
+        const int length = snprintf(out[i].title, sizeof out[i].title, "%c %s", 'A' + side, diff_run_name(r, out[i].node));
+        *shared += others[i];
+        if (others[i])
+            snprintf(out[i].title + length, sizeof out[i].title - (size_t)length, " +%zu", others[i]);
+    }
+    return columns;
+}
+
+void diff_all_logs(const struct diff *d, size_t rows, const struct diff_style *style, FILE *out)
+{
+    struct diff_column column[COLUMNS_MOST];
+    size_t columns = 0, omitted = 0, shared = 0;
+    for (int side = 0; side < 2; side++)
+        columns += columns_make(d, side, column + columns, &shared, &omitted);
+    if (!columns || !diff_logs(column, columns, rows, 1, style, out))
+        return;
+
+    if (shared)
+        fputs("  +N: N more nodes have the same log\n", out);
+    if (omitted)
+        fprintf(out, "  %zu more log%s not shown: compare RUN:NODE RUN:NODE\n", omitted, omitted == 1 ? " is" : "s are");
 }

@@ -237,8 +237,9 @@ void gather_message(const struct gather *at)
         return;
     }
     uint16_t peer = run_peer(at->run, sent ? m->to : m->from);
-    if (sent)
+    const bool is_answer_to_vote = m->type == RAFT_REQUEST_VOTE_RESULT;
+    if (sent && (!at->node->has_loose_messages || is_answer_to_vote))
         message_sent(at, peer);
-    else
+    else if (!sent)
         message_received(at, peer);
 }

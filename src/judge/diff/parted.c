@@ -12,6 +12,7 @@
 #include "diff/diff.h"
 
 #define NOWHERE UINT32_MAX
+#define RANDOM_DIGITS 8
 
 struct candidate {
     const struct diff_lane *lane;
@@ -21,7 +22,7 @@ struct candidate {
     uint64_t rank, since; /* since: time after the last event that is equal */
     uint32_t event[2];    /* where it is on either side */
     bool is_of_test;      /* a fault that the test injected */
-    bool weak;            /* the test ends its nodes, or two entries read the same: only if there is nothing else */
+    bool weak;            /* the test ends its nodes, or two entries differ by chance: only if there is nothing else */
 };
 
 /* In a loop over what may be more than memory should hold. */
@@ -59,6 +60,8 @@ static bool is_earlier(const struct candidate *a, const struct candidate *b)
     uint64_t x = a->rank + tests_delay(a), y = b->rank + tests_delay(b);
     if (x != y)
         return x < y;
+    if (a->side == b->side) /* What the other run does instead may come much later. */
+        return a->event[a->side] < b->event[b->side];
     for (int side = 0; side < 2; side++) {
         if (a->event[side] != NOWHERE && b->event[side] != NOWHERE)
             return a->event[side] < b->event[side];
@@ -66,21 +69,43 @@ static bool is_earlier(const struct candidate *a, const struct candidate *b)
     return a->since < b->since;
 }
 
+static bool have_one_place(const struct diff *d, const struct diff_event *a, const struct diff_event *b)
+{
+    return a->kind == DIFF_APPEND && b->kind == DIFF_APPEND && a->index == b->index && a->flags == b->flags &&
+           diff_term_label(d, 0, a->term) == diff_term_label(d, 1, b->term);
+}
+
 /* Entries often hold a timestamp or a request id that their text does not show. */
 static bool reads_the_same(const struct diff *d, const struct diff_event *a, const struct diff_event *b)
 {
-    return a->kind == DIFF_APPEND && b->kind == DIFF_APPEND && a->index == b->index && a->flags == b->flags &&
-           diff_term_label(d, 0, a->term) == diff_term_label(d, 1, b->term) && a->text &&
-           !strcmp(diff_run_text(d->run[0], a), diff_run_text(d->run[1], b));
+    return have_one_place(d, a, b) && a->text && !strcmp(diff_run_text(d->run[0], a), diff_run_text(d->run[1], b));
 }
 
-/* How many pairs of entries at the beginning of a gap read the same. */
+static bool is_large_number(const char *text)
+{
+    const size_t digits = strspn(text, "0123456789");
+    return digits >= RANDOM_DIGITS && !text[digits];
+}
+
+/* Many tests propose random numbers. Which number they drew is no decision of a node. */
+static bool are_random_commands(const struct diff *d, const struct diff_event *a, const struct diff_event *b)
+{
+    return have_one_place(d, a, b) && is_large_number(diff_run_text(d->run[0], a)) &&
+           is_large_number(diff_run_text(d->run[1], b));
+}
+
+static bool differ_by_chance(const struct diff *d, const struct diff_event *a, const struct diff_event *b)
+{
+    return reads_the_same(d, a, b) || are_random_commands(d, a, b);
+}
+
+/* How many pairs of entries at the beginning of a gap differ by chance. */
 static size_t hidden_changes(const struct diff *d, const struct diff_lane *lane, const struct diff_gap *gap)
 {
     size_t count = 0;
     while (gap->from[0] + count < gap->to[0] && gap->from[1] + count < gap->to[1] &&
-           reads_the_same(d, diff_event(d, 0, &lane->list[0].item[gap->from[0] + count]),
-                          diff_event(d, 1, &lane->list[1].item[gap->from[1] + count])))
+           differ_by_chance(d, diff_event(d, 0, &lane->list[0].item[gap->from[0] + count]),
+                            diff_event(d, 1, &lane->list[1].item[gap->from[1] + count])))
         drop_now_and_then(d, ++count * (DIFF_STRIDE / DIFF_ITEMS));
     return count;
 }
@@ -229,8 +254,8 @@ static bool why_message(struct diff *d, struct diff_first *first, int side)
         other->trigger != UINT64_MAX &&
         diff_term_label(d, side, event->trigger_term) == diff_term_label(d, !side, other->trigger_term) &&
         diff_peer_label(d, side, event->trigger_peer) == diff_peer_label(d, !side, other->trigger_peer)) {
-        diff_run_event_name(d->run[side], event->process, event->trigger, names[side], sizeof names[side]);
-        diff_run_event_name(d->run[!side], other->process, other->trigger, names[!side], sizeof names[!side]);
+        diff_run_event_name(d->run[side], event, event->trigger, names[side], sizeof names[side]);
+        diff_run_event_name(d->run[!side], other, other->trigger, names[!side], sizeof names[!side]);
         snprintf(first->why, sizeof first->why,
                  "the node received the same %s in both runs (A %s, B %s) and reacted differently",
                  asked(event->trigger_type), names[0], names[1]);
@@ -241,8 +266,8 @@ static bool why_message(struct diff *d, struct diff_first *first, int side)
         return false;
     first->cause[side] = received;
     first->cause[!side] = same;
-    diff_run_event_name(d->run[side], received->process, received->sequence, names[side], sizeof names[side]);
-    diff_run_event_name(d->run[!side], same->process, same->sequence, names[!side], sizeof names[!side]);
+    diff_run_event_name(d->run[side], received, received->sequence, names[side], sizeof names[side]);
+    diff_run_event_name(d->run[!side], same, same->sequence, names[!side], sizeof names[!side]);
     snprintf(first->why, sizeof first->why, "the node received the same %s%s%s in both runs (A %s, B %s), but did this only in %c",
              asked(received->type), received->peer == DIFF_NO_PEER ? "" : " from ", diff_run_peer(d->run[side], received->peer),
              names[0], names[1], 'A' + side);
@@ -277,7 +302,7 @@ static void why_candidate(struct diff *d, struct diff_first *first, int side)
         first->cause[!side] = e;
         snprintf(first->why, sizeof first->why,
                  "in %c, %s started the election after running for %s; in %c, %s did after %s",
-                 'A' + side, d->run[side]->node[event->node].name, at[0], 'A' + !side, r->node[e->node].name, at[1]);
+                 'A' + side, diff_run_name(d->run[side], event->node), at[0], 'A' + !side, diff_run_name(r, e->node), at[1]);
         return;
     }
     snprintf(first->why, sizeof first->why,
@@ -294,10 +319,13 @@ static void why_only(struct diff *d, struct diff_first *first, int side)
         return;
     }
     if (event->trigger == UINT64_MAX) {
-        snprintf(first->why, sizeof first->why, "the node had received no message, so a timer, the clock or the program decided");
+        const bool sees_all = d->run[side]->messages && !d->run[side]->node[event->node].has_loose_messages;
+        snprintf(first->why, sizeof first->why, "%s",
+                 sees_all ? "the node had received no message, so a timer, the clock or the program decided"
+                          : "unknown: DRD did not see which messages the node had received");
         return;
     }
-    diff_run_event_name(d->run[side], event->process, event->trigger, name, sizeof name);
+    diff_run_event_name(d->run[side], event, event->trigger, name, sizeof name);
     snprintf(first->why, sizeof first->why,
              "in %c, this followed the %s%s%s (%s); in %c, that message had a different effect or came at a different time",
              'A' + side, asked(event->trigger_type), event->trigger_peer == DIFF_NO_PEER ? "" : " from ",
@@ -432,6 +460,7 @@ void diff_first_find(struct diff *d)
     if (other) {
         first->event[!best.side] = diff_event(d, !best.side, other);
         first->step[!best.side] = other->step;
+        first->is_same_subject = best.side ? diff_is_change(d, other, own) : diff_is_change(d, own, other);
     }
     first->is_hidden = other && reads_the_same(d, first->event[0], first->event[1]);
     first->is_first_election =

@@ -55,7 +55,7 @@ static void print_after(const struct diff_view *v, FILE *out)
         const struct diff_event *event = first->after[side];
         if (!event)
             continue;
-        diff_run_event_name(v->diff->run[side], event->process, event->sequence, name[side], sizeof name[side]);
+        diff_run_event_name(v->diff->run[side], event, event->sequence, name[side], sizeof name[side]);
         diff_words(v->diff->run[side], event, 0, 0, words, sizeof words);
     }
     if (*name[0] && *name[1])
@@ -72,7 +72,7 @@ static void print_first(const struct diff_view *v, FILE *out)
         const struct diff_event *event = first->event[side];
         char name[128] = "-", words[320];
         if (event)
-            diff_run_event_name(v->diff->run[side], event->process, event->sequence, name, sizeof name);
+            diff_run_event_name(v->diff->run[side], event, event->sequence, name, sizeof name);
         diff_first_words(v->diff, side, words, sizeof words);
         fprintf(out, "  %c  %-14s %s\n", 'A' + side, name, words);
     }
@@ -122,7 +122,7 @@ static bool print_line(struct printer *p, int side, char sign, const struct diff
         return false;
     }
     p->left--;
-    diff_run_event_name(v->diff->run[side], event->process, event->sequence, name, sizeof name);
+    diff_run_event_name(v->diff->run[side], event, event->sequence, name, sizeof name);
     diff_words(v->diff->run[side], event, item->step, item->step + (uint32_t)(to - from - 1), words, sizeof words);
     fprintf(p->out, "  %s%c %-14s %6" PRIu32 ".%" PRIu32 " ms  %s%s\n", color, sign, name, event->time / 10,
             event->time % 10, words,
@@ -199,29 +199,6 @@ static void print_lanes(struct printer *p)
         fprintf(p->out, "  ... %zu more: -U 3 shows all, --stat counts them, --node and --kind filter\n", p->unsaid);
 }
 
-static int by_name(const void *a, const void *b)
-{
-    const struct diff_column *x = a, *y = b;
-    return strcmp(x->run->node[x->node].name, y->run->node[y->node].name);
-}
-
-static void print_logs(const struct diff_view *v, FILE *out)
-{
-    struct diff_column column[16];
-    size_t columns = 0;
-    const struct diff *d = v->diff;
-    for (int side = 0; side < 2; side++) {
-        size_t first = columns;
-        for (size_t i = 0; i < d->run[side]->nodes && columns < 8 * (side + 1u); i++) {
-            if (d->run[side]->node[i].raft && d->run[side]->node[i].last)
-                column[columns++] = (struct diff_column){d->run[side], i, side ? "B" : "A"};
-        }
-        qsort(column + first, columns - first, sizeof *column, by_name);
-    }
-    if (columns)
-        diff_logs(column, columns, v->lines ? LOG_ROWS : SIZE_MAX, 1, &v->style, out);
-}
-
 size_t diff_inputs_shown(const struct inputs *inputs, enum inputs_rank worst)
 {
     size_t count = 0;
@@ -275,7 +252,7 @@ void diff_print(const struct diff_view *v, FILE *out)
         p.left = v->lines > taken ? v->lines - taken : 0;
     print_lanes(&p);
     if (d->first.any)
-        print_logs(v, out);
+        diff_all_logs(d, v->lines ? LOG_ROWS : SIZE_MAX, &v->style, out);
 }
 
 void diff_print_stat(const struct diff_view *v, FILE *out)

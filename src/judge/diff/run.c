@@ -181,7 +181,18 @@ uint16_t run_peer(struct diff_run *r, const char *id)
     return (uint16_t)(r->peers - 1);
 }
 
+const char *diff_run_name(const struct diff_run *r, size_t node)
+{
+    return *r->node[node].short_name ? r->node[node].short_name : r->node[node].name;
+}
+
 const char *diff_run_peer(const struct diff_run *r, uint16_t peer)
+{
+    const bool is_node = peer < r->peers && r->peer[peer].node >= 0;
+    return is_node ? diff_run_name(r, (size_t)r->peer[peer].node) : diff_run_peer_key(r, peer);
+}
+
+const char *diff_run_peer_key(const struct diff_run *r, uint16_t peer)
 {
     if (peer >= r->peers)
         return "";
@@ -197,6 +208,12 @@ static void election_note(struct diff_run *r)
     r->election[r->elections++] = (uint32_t)r->events;
 }
 
+static uint32_t time_in_run(const struct diff_run *r, uint64_t time)
+{
+    const uint64_t tenths = time > r->begin ? (time - r->begin) / 100000 : 0;
+    return tenths < UINT32_MAX ? (uint32_t)tenths : UINT32_MAX;
+}
+
 struct diff_event *run_emit(struct diff_run *r, size_t node, enum diff_kind kind, uint32_t process, uint64_t sequence,
                             uint64_t time)
 {
@@ -210,22 +227,26 @@ struct diff_event *run_emit(struct diff_run *r, size_t node, enum diff_kind kind
     r->event = r->all.base;
     spill_pass(&r->all, sizeof *r->event);
     struct diff_event *event = &r->event[r->events++];
-    uint64_t tenths = time > r->begin ? (time - r->begin) / 100000 : 0;
     *event = (struct diff_event){
-        .sequence = sequence, .process = process, .time = tenths < UINT32_MAX ? (uint32_t)tenths : UINT32_MAX,
+        .sequence = sequence, .process = process, .time = time_in_run(r, time),
         .node = (uint16_t)node, .kind = (uint8_t)kind, .peer = DIFF_NO_PEER, .trigger = n->trigger.sequence,
         .trigger_term = n->trigger.term, .trigger_peer = n->trigger.peer, .trigger_type = n->trigger.type,
     };
     return event;
 }
 
-void diff_run_event_name(const struct diff_run *r, uint32_t process, uint64_t sequence, char *out, size_t size)
+void diff_run_event_name(const struct diff_run *r, const struct diff_event *of, uint64_t sequence, char *out, size_t size)
 {
-    const struct store_process *p = store_process_find(r->process, r->processes, process);
-    if (p)
-        event_name(p, sequence, out, size);
-    else
-        snprintf(out, size, "%" PRIu32 "@%" PRIu64, process, sequence);
+    const struct store_process *p = store_process_find(r->process, r->processes, of->process);
+    if (!p) {
+        snprintf(out, size, "%" PRIu32 "@%" PRIu64, of->process, sequence);
+        return;
+    }
+
+    struct store_process renamed = *p;
+    if (*r->node[of->node].short_name)
+        renamed.node = r->node[of->node].short_name;
+    event_name(&renamed, sequence, out, size);
 }
 
 /* --- logs --- */
@@ -258,17 +279,31 @@ const struct diff_event *diff_run_entry(struct diff_run *r, size_t node, uint64_
     return entry && entry->event ? &r->event[entry->event - 1] : NULL;
 }
 
+static void fact_feed(struct diff_run *r, const struct raft_fact *fact, bool is_compared)
+{
+    const size_t before = r->events;
+    r->facts++;
+    if (is_compared)
+        diff_run_fact(r, fact);
+
+    /* Processes that had ended by the time of the fact made their events before it. */
+    const bool has_event = r->events > before && r->event[r->events - 1].kind != DIFF_EXIT;
+    for (struct diff_sought *s = r->sought; s < r->sought + DIFF_SOUGHT; s++) {
+        if (s->order == r->facts)
+            *s = (struct diff_sought){s->order, true, has_event, r->events - has_event, time_in_run(r, fact->time)};
+    }
+}
+
 static void feed(void *context, const struct raft_fact *fact)
 {
-    diff_run_fact(context, fact);
+    fact_feed(context, fact, true);
 }
 
 /* Where adapters read the nodes, only runs that failed get applies and reads from probes. That is no difference. */
 static void feed_probed(void *context, const struct raft_fact *fact)
 {
     const bool may_be_added = fact->kind == RAFT_FACT_APPLY || fact->kind == RAFT_FACT_SNAPSHOT || fact->message;
-    if (!may_be_added || strcmp(fact->protocol, "mark") != 0)
-        diff_run_fact(context, fact);
+    fact_feed(context, fact, !may_be_added || strcmp(fact->protocol, "mark") != 0);
 }
 
 void diff_run_drop(const struct diff_run *r)
@@ -281,11 +316,13 @@ void diff_run_drop(const struct diff_run *r)
 }
 
 bool diff_run_read(struct diff_run *r, struct store *s, const struct store_process *process, size_t processes,
-                   struct drd_error *e)
+                   const struct diff_sought sought[DIFF_SOUGHT], struct drd_error *e)
 {
     if (!diff_run_init(r, process, processes))
         return error_set(e, DRD_EXIT_FATAL, "%s: damaged: invalid process numbers, or too many nodes",
                          store_path(s));
+    if (sought)
+        memcpy(r->sought, sought, sizeof r->sought);
     if (!protocol_walk(s, store_fact(s, PROBED_FACT, NULL, 0) ? feed_probed : feed, r, e)) {
         diff_run_fini(r);
         return false;

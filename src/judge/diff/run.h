@@ -9,6 +9,7 @@
 #include "diff/spill.h"
 #include "protocol/protocol.h"
 #include "raft/pages.h"
+#include "raft/short_names.h"
 #include "store/store.h"
 
 enum diff_kind {
@@ -69,12 +70,15 @@ struct diff_entry {
 /* A node, and its state while the facts come. */
 struct diff_node {
     char name[RAFT_NODE_NAME], program[RAFT_NODE_NAME];
+    char short_name[SHORT_NAME_SIZE]; /* for people; "": it has none */
     bool raft;                 /* it shows facts of Raft */
     bool disk;                 /* by files, too */
     /* Probes tell several nodes of a process apart (inner.c). The first of them is the process's own diff_node. */
     char self[RAFT_NODE_NAME]; /* "": no probed fact was seen */
     uint32_t group;
     size_t host;               /* that first node */
+    bool has_process_start;    /* The start of its process counts as the next start that a probe reports. */
+    bool has_loose_messages;   /* Probes read its messages outside its lock, so they say nothing about its state. */
     uint32_t incarnation;
     uint64_t term, role_term, candidate_term, leader_term, heard_term, position_term;
     int role;
@@ -98,6 +102,17 @@ struct diff_node {
     struct { uint64_t sequence, term; uint16_t peer; uint8_t type; } trigger;
     struct spill log;          /* of struct diff_entry, by index */
     struct pages sparse;       /* the same, of indexes far beyond those that are known: they come from messages and files */
+};
+
+#define DIFF_SOUGHT 2
+
+/* A fact that the caller knows by its order in the run, as a witness does. */
+struct diff_sought {
+    uint64_t order; /* 0: none */
+    bool is_found;
+    bool has_event;  /* The fact made an event. */
+    size_t position; /* of that event, or else of the next one */
+    uint32_t time;
 };
 
 struct diff_run {
@@ -124,6 +139,8 @@ struct diff_run {
     size_t ended;
     uint64_t begin;
     uint64_t messages;
+    uint64_t facts;            /* that diff_run_read has seen */
+    struct diff_sought sought[DIFF_SOUGHT];
     size_t weak;               /* events that are DIFF_WEAK */
     size_t outside;            /* number of the node that stands for the test, with its faults */
 };
@@ -134,14 +151,19 @@ void diff_run_fini(struct diff_run *r);
 void diff_run_fact(struct diff_run *r, const struct raft_fact *fact);
 void diff_run_finish(struct diff_run *r);
 
-/* All of it from a store. */
+/* All of it from a store. `sought` may be NULL. */
 bool diff_run_read(struct diff_run *r, struct store *s, const struct store_process *process, size_t processes,
-                   struct drd_error *e);
+                   const struct diff_sought sought[DIFF_SOUGHT], struct drd_error *e);
+/* From here on, all words use the short names of this model of the run. Nodes are still paired by their long names. */
+void diff_run_shorten(struct diff_run *r, const struct raft_model *m);
+const char *diff_run_name(const struct diff_run *r, size_t node);
 
 const char *diff_run_text(const struct diff_run *r, const struct diff_event *event);
 /* The name of a peer: of the node that it stands for, else the id. */
 const char *diff_run_peer(const struct diff_run *r, uint16_t peer);
-void diff_run_event_name(const struct diff_run *r, uint32_t process, uint64_t sequence, char *out, size_t size);
+const char *diff_run_peer_key(const struct diff_run *r, uint16_t peer); /* the same, but never a short name */
+/* The name of an event in the process of `of`. */
+void diff_run_event_name(const struct diff_run *r, const struct diff_event *of, uint64_t sequence, char *out, size_t size);
 /* The event that shows what the node's log holds at an index when the run ends; NULL: nothing, or not known. */
 const struct diff_event *diff_run_entry(struct diff_run *r, size_t node, uint64_t index);
 /* What was looked at of it may go from memory: to be called now and then by who goes through it. */

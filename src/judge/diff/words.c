@@ -176,7 +176,7 @@ void diff_words(const struct diff_run *r, const struct diff_event *event, uint32
     char where[64];
     range(event->index + first, event->index + last, where, sizeof where);
     switch (event->kind) {
-    case DIFF_START: snprintf(out, size, "starts, incarnation %" PRIu64, event->index); break;
+    case DIFF_START: snprintf(out, size, "%s, incarnation %" PRIu64, event->index > 1 ? "restarts" : "starts", event->index); break;
     case DIFF_EXIT: text_end((int)event->index, out, size); break;
     case DIFF_FAULT:
         snprintf(out, size, "%s: %s %s", event->node == r->outside ? "drd fault" : "fault", diff_run_text(r, event),
@@ -207,7 +207,7 @@ static void distinction(const struct diff *d, int side, char *out, size_t size)
 void diff_first_words(const struct diff *d, int side, char *out, size_t size)
 {
     const struct diff_first *first = &d->first;
-    char words[2][256] = {"no such event", "no such event"}, more[64] = "";
+    char words[2][256] = {"no such event was seen", "no such event was seen"}, more[64] = "";
     for (int i = 0; i < 2; i++) {
         if (first->event[i])
             diff_words(d->run[i], first->event[i], first->step[i], first->step[i], words[i], sizeof words[i]);

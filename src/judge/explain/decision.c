@@ -56,26 +56,53 @@ static int loss_of(const struct raft_break *b)
     return b->class == RAFT_T14 && is_shorter ? PROBE_LOST_ENTRY : PROBE_LOST_NOTHING;
 }
 
+static bool is_probed_cluster(const struct verdict *v, size_t cluster)
+{
+    const char *protocol = v->model->cluster[cluster].protocol;
+    return protocol && text_is(protocol, PROBED_PROTOCOL);
+}
+
 bool decision_is_probed(const struct verdict *v)
 {
     const struct raft_break *b = v->cause.rule_break;
-    const char *protocol = b ? v->model->cluster[b->cluster].protocol : NULL;
-    return protocol && text_is(protocol, PROBED_PROTOCOL) && !b->unrecorded;
+    if (b)
+        return !b->unrecorded && is_probed_cluster(v, b->cluster);
+    return v->finding && is_probed_cluster(v, v->finding->cluster) && decision_witness(v);
+}
+
+const struct raft_witness *decision_witness(const struct verdict *v)
+{
+    const struct raft_witness *last = NULL;
+    if (v->cause.rule_break)
+        return &v->cause.rule_break->at;
+    for (size_t i = 0; v->finding && i < v->finding->sides; i++) {
+        const struct raft_side *side = &v->finding->side[i];
+        for (const struct raft_witness *w = side->witness; w < side->witness + side->witnesses; w++) {
+            const bool completes_it = w->order <= v->finding->order && (!last || w->order > last->order);
+            if (completes_it && w->how != RAFT_HOW_NONE && w->node < v->model->nodes)
+                last = w;
+        }
+    }
+    return last;
 }
 
 static struct probe_decision cause_decision(const struct verdict *v)
 {
     const struct raft_break *b = v->cause.rule_break;
-    struct probe_decision d = {.process = b->at.process, .event = b->at.sequence, .order = b->at.order};
-    d.id = d.group_name = d.candidate = "";
+    const struct raft_witness *at = decision_witness(v);
+    struct probe_decision d = {.process = at->process, .event = at->sequence, .order = at->order};
+    d.id = d.group_name = d.candidate = d.peer = "";
     if (decision_is_probed(v)) {
-        d.id = v->model->node[b->at.node].id;
-        d.group_name = v->model->cluster[b->cluster].id;
+        const struct raft_node *node = &v->model->node[at->node];
+        d.id = node->id;
+        d.group_name = v->model->cluster[node->cluster].id;
+    }
+    if (b && decision_is_probed(v)) {
         d.candidate = b->peer;
         d.loss = loss_of(b);
         d.index = b->index;
     }
-    d.has_only_message = !decision_of(b, &d);
+    d.has_only_message = !b || !decision_of(b, &d);
     return d;
 }
 
@@ -118,7 +145,7 @@ static struct excerpt_visit excerpt_visit_of(const struct probe_stop *stop)
 bool decision_source(struct verdict *v, struct store *s)
 {
     const struct raft_break *b = v->cause.rule_break;
-    if (!decision_is_probed(v) && raft_shared_is(&v->model->shared, b->at.process))
+    if (!decision_is_probed(v) && (!b || raft_shared_is(&v->model->shared, b->at.process)))
         return false; /* Adapters and probes may write ids differently. */
 
     const struct probe_request r = {s, v->process, v->processes, .progress = bar_step};
@@ -126,14 +153,14 @@ bool decision_source(struct verdict *v, struct store *s)
     struct probe_stop stop;
     v->frames = probe_decision_frames(&r, &d, v->frame, &stop);
     progress_finish(&bar);
-    if (b->class == RAFT_T16 && b->at.how == RAFT_HOW_SENT && d.has_only_message)
+    if (b && b->class == RAFT_T16 && b->at.how == RAFT_HOW_SENT && d.has_only_message)
         answer_frames_skip(v);
-    v->acting = b->at.sequence;
+    v->acting = d.event;
     v->site = SITE_OTHER;
     v->probed_place = stop.place;
     if (stop.process && v->frames)
         v->visit = excerpt_visit_of(&stop);
-    return v->frames > 0 || stop.is_final || is_send_of_library(v, s, &b->at);
+    return v->frames > 0 || stop.is_final || (b && is_send_of_library(v, s, &b->at));
 }
 
 bool decision_stop_find(const struct verdict *v, struct store *s, struct probe_stop *stop, struct replay_frame *place)

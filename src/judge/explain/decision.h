@@ -7,7 +7,9 @@
 /* Fills in the frames of the cause's decision. False if no probe file finds it. */
 bool decision_source(struct verdict *v, struct store *s);
 
-/* Whether probes read the node of the cause. Its event is then only the next system call of the process, which may be
+/* The event of the cause. Without a cause, the event that completed the violation stands in. May be NULL. */
+const struct raft_witness *decision_witness(const struct verdict *v);
+/* Whether probes read the node of that event. The event is then only the next system call of the process, which may be
  * another node's. */
 bool decision_is_probed(const struct verdict *v);
 /* Replays to find where a debugger must stop for the decision of such a node, and the innermost frame to show there. */

@@ -151,6 +151,8 @@ static void decision_describe(struct diagnostic *d, const struct verdict *v)
                          *callers ? "in a caller: " : "elsewhere", callers);
     else if (decision_place_words(v->probed_place))
         diagnostic_place(d, place, v->excerpt, "%s", decision_place_words(v->probed_place));
+    else if (!v->cause.rule_break)
+        diagnostic_place(d, place, v->excerpt, "this write completed the violation; the bug may be earlier");
     else if (caller)
         diagnostic_place(d, place, v->excerpt, "%s", "");
     else if (!v->visit.process && v->acting != v->cause.rule_break->at.sequence)
@@ -202,6 +204,8 @@ static void violation_describe(struct diagnostic *d, const struct verdict *v)
         diagnostic_note(d, NOTE_HARM, "Result: %s%s", headline, inferred);
     } else {
         diagnostic_title(d, CLAIM_POSSIBLE, "%s%s", headline, inferred);
+        if (!b)
+            decision_describe(d, v);
         diagnostic_note(d, NOTE_HARM, "DRD found no cause: %s.",
                         v->finding->is_from_start ? "it happened before the recording began"
                                                   : "it saw no broken rule that leads to this");

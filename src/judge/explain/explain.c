@@ -382,7 +382,7 @@ bool verdict_order(struct verdict *v, struct store *s, struct drd_error *e)
 bool verdict_source(struct verdict *v, struct store *s, struct drd_error *e)
 {
     const struct raft_break *b = v->cause.rule_break;
-    if (!b || b->unrecorded || decision_source(v, s))
+    if ((b && b->unrecorded) || decision_source(v, s) || !b)
         return true;
     if (!replay_frames_acting(s, b->at.process, b->at.sequence, &v->acting, e) ||
         !replay_site_of(s, b->at.process, v->acting, &v->site, e) ||
@@ -401,7 +401,8 @@ bool verdict_source(struct verdict *v, struct store *s, struct drd_error *e)
 bool verdict_stop(const struct verdict *v, struct raft_witness *at)
 {
     const struct raft_break *b = v->cause.rule_break;
-    const struct raft_witness *w = b ? &b->at : v->finding ? verdict_first(v->finding) : NULL;
+    const bool has_decision = b || decision_is_probed(v);
+    const struct raft_witness *w = has_decision ? decision_witness(v) : v->finding ? verdict_first(v->finding) : NULL;
     if (!w)
         return false;
     *at = *w;

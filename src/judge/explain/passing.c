@@ -91,7 +91,7 @@ static void describe_first(const struct diff *d, struct differed *out)
         snprintf(out->text, sizeof out->text, "%s (in the passing run, %s)", words[1], words[0]);
     else
         snprintf(out->text, sizeof out->text, "%s (not in the passing run)", words[1]);
-    diff_run_event_name(d->run[1], event[1]->process, event[1]->sequence, out->event, sizeof out->event);
+    diff_run_event_name(d->run[1], event[1], event[1]->sequence, out->event, sizeof out->event);
 }
 
 /* The first difference between the Raft events, as drd diff finds it, if it comes before `failure`. */
@@ -101,8 +101,8 @@ static void compare_raft(struct pair *p, const struct conclusion_run *run, uint6
     char problem[300];
     if (derived_any(run->store))
         conclusion_prepare(&(struct conclusion_run){.store = p->store, .process = p->process, .processes = p->count});
-    p->is_read[0] = diff_run_read(&p->run[0], p->store, p->process, p->count, NULL);
-    p->is_read[1] = p->is_read[0] && diff_run_read(&p->run[1], run->store, run->process, run->processes, NULL);
+    p->is_read[0] = diff_run_read(&p->run[0], p->store, p->process, p->count, NULL, NULL);
+    p->is_read[1] = p->is_read[0] && diff_run_read(&p->run[1], run->store, run->process, run->processes, NULL, NULL);
     if (!p->is_read[1] || diff_check(&p->run[0], &p->run[1], problem, sizeof problem) != DIFF_COMPARABLE)
         return;
 

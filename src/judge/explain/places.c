@@ -15,11 +15,10 @@
 /* Returns the excerpt of the cause, or NULL. */
 static struct excerpt *cause_want(struct verdict *v)
 {
-    const struct raft_break *b = v->cause.rule_break;
-    if (!b || !v->frames)
+    if (!v->frames)
         return NULL;
 
-    const struct excerpt_visit at_event = {.process = b->at.process, .event = v->acting};
+    const struct excerpt_visit at_event = {.process = decision_witness(v)->process, .event = v->acting};
     const struct excerpt_visit visit = v->visit.process ? v->visit : at_event;
     struct excerpt *x = excerpts_want(&v->excerpts, EXCERPT_CAUSE, &v->frame[verdict_frame_first(v)], &visit);
     v->excerpt = x;

@@ -275,6 +275,8 @@ void raft_view_fact(struct raft_view *view, const struct raft_fact *f)
     raft_view_begin(view, f);
     if (!viewing_init(&t, view, f) || f->again) /* was told when it was written */
         return;
+    if (f->message && fact_is_probed(f)) /* Probes report the state itself, and a handler may wait for its lock. */
+        return;
     if (f->kind == RAFT_FACT_SENT)
         on_sent(&t, f->message);
     else if (f->kind == RAFT_FACT_RECEIVED)

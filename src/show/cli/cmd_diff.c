@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <pthread.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -13,10 +14,17 @@
 #include "cli/run_view.h"
 #include "diff/diff.h"
 #include "diff/inputs.h"
+#include "explain/conclusion.h"
+#include "explain/fold.h"
+#include "protocol/probed.h"
+#include "report/diff_screen.h"
+#include "util/alloc.h"
 #include "util/term.h"
 #include "util/text.h"
 
 #define SCREEN 60 /* lines */
+#define FIRST_SCREEN 12 /* of those, the first screen takes at least so many */
+#define CHECKED_EVENTS_MOST 1000000 /* Checking a larger run would make diff much slower. */
 
 static struct {
     bool stat, exit_code;
@@ -42,6 +50,9 @@ static const struct args_option rows[] = {
 struct side {
     struct run_view view;
     struct diff_run run;
+    struct conclusion conclusion;
+    bool is_checked;
+    struct diff_sought sought[DIFF_SOUGHT];
     struct drd_error error;
     bool good;
     char node[RAFT_NODE_NAME]; /* "" the whole run */
@@ -96,16 +107,33 @@ static bool side_open(struct side *s, const char *word, struct drd_error *e)
 static void *side_read(void *context)
 {
     struct side *s = context;
-    s->good = diff_run_read(&s->run, s->view.store, s->view.process, s->view.count, &s->error);
+    s->good = diff_run_read(&s->run, s->view.store, s->view.process, s->view.count, s->sought, &s->error);
     return NULL;
 }
 
+/* Text needs the run's verdict and the short names of its nodes. */
+static void side_prepare(struct side *s, bool is_for_people)
+{
+    const struct conclusion_run run = {s->view.store, s->view.process, s->view.count, NULL};
+    struct drd_error ignored = {0}; /* Reading the run meets any damage again. */
+    uint64_t events = 0;
+    for (size_t i = 0; i < run.processes; i++)
+        events += run.process[i].events;
+    const bool is_small = events <= CHECKED_EVENTS_MOST;
+    if (!is_for_people || !is_small)
+        run_view_probe(&s->view);
+    if (is_for_people && (is_small || probed_has_nodes(run.store, run.process, run.processes)))
+        s->is_checked = conclusion_read(&s->conclusion, &run, 0, &ignored);
+    if (s->is_checked)
+        diff_screen_seek(&s->conclusion.verdict, s->sought);
+}
+
 /* Each run has its own store and its own thread. */
-static bool sides_read(struct side side[2], struct drd_error *e)
+static bool sides_read(struct side side[2], bool is_for_people, struct drd_error *e)
 {
     pthread_t thread;
-    run_view_probe(&side[0].view);
-    run_view_probe(&side[1].view);
+    side_prepare(&side[0], is_for_people);
+    side_prepare(&side[1], is_for_people);
     bool apart = pthread_create(&thread, NULL, side_read, &side[1]) == 0;
     side_read(&side[0]);
     if (apart)
@@ -117,6 +145,8 @@ static bool sides_read(struct side side[2], struct drd_error *e)
             *e = side[i].error;
             return error_wrap(e, "%s", side[i].view.path);
         }
+        if (side[i].is_checked)
+            diff_run_shorten(&side[i].run, side[i].conclusion.model);
     }
     return true;
 }
@@ -125,6 +155,8 @@ static void side_close(struct side *s)
 {
     if (s->good)
         diff_run_fini(&s->run);
+    if (s->is_checked)
+        conclusion_fini(&s->conclusion);
     run_view_close(&s->view);
 }
 
@@ -241,11 +273,39 @@ static struct inputs_run inputs_run_of(const struct side *s)
     return (struct inputs_run){.store = s->view.store, .process = s->view.process, .processes = s->view.count};
 }
 
+static void print_first_screen(struct side side[2], const struct diff_view *v)
+{
+    const struct verdict *verdict[2] = {NULL, NULL};
+    for (int i = 0; i < 2; i++) {
+        struct drd_error ignored = {0}; /* The screen then has no source line. */
+        if (!side[i].is_checked)
+            continue;
+        verdict_source(&side[i].conclusion.verdict, side[i].view.store, &ignored);
+        verdict[i] = &side[i].conclusion.verdict;
+    }
+    diff_screen_print(v, verdict, stdout);
+    putchar('\n');
+}
+
+static void print_sections(const struct diff_view *v)
+{
+    const size_t width = verdict_width();
+    char *text = NULL;
+    size_t size;
+    FILE *out = width ? xopen_memstream(&text, &size) : stdout;
+    diff_print(v, out);
+    if (!width)
+        return;
+    fclose(out);
+    verdict_fold(text, width, stdout);
+    free(text);
+}
+
 static void print(struct cmd_context *c, struct side side[2], struct diff *d)
 {
     struct diff_view v = {
         .diff = d, .style = style_of(c), .context = options.context < 0 ? 1 : (size_t)options.context,
-        .lines = options.context < 0 ? SCREEN : 0,
+        .lines = options.context < 0 ? SCREEN - FIRST_SCREEN : 0,
     };
     name_side(&side[0], &v.name[0]);
     name_side(&side[1], &v.name[1]);
@@ -259,7 +319,9 @@ static void print(struct cmd_context *c, struct side side[2], struct diff *d)
         const struct inputs_run run[2] = {inputs_run_of(&side[0]), inputs_run_of(&side[1])};
         struct inputs *inputs = d->lanes && inputs_are_cheap(run) ? inputs_create(run, NULL) : NULL;
         v.inputs = inputs;
-        diff_print(&v, stdout);
+        if (d->first.any)
+            print_first_screen(side, &v);
+        print_sections(&v);
         inputs_destroy(inputs);
     }
 }
@@ -306,8 +368,8 @@ static int compare_logs(struct cmd_context *c, struct side side[2])
 {
     struct diff_style style = style_of(c);
     struct diff_column column[2] = {
-        {&side[0].run, diff_run_node(&side[0].run, side[0].node), "A"},
-            {&side[1].run, diff_run_node(&side[1].run, side[1].node), "B"},
+        {&side[0].run, diff_run_node(&side[0].run, side[0].node), ""},
+        {&side[1].run, diff_run_node(&side[1].run, side[1].node), ""},
     };
     for (int i = 0; i < 2; i++) {
         if (column[i].node == side[i].run.nodes) {
@@ -319,6 +381,7 @@ static int compare_logs(struct cmd_context *c, struct side side[2])
                       "no Raft at %s: DRD recognized no Raft message, log file or instrumentation", side[i].node);
             return cmd_failed(c);
         }
+        snprintf(column[i].title, sizeof column[i].title, "%c %s", 'A' + i, diff_run_name(&side[i].run, column[i].node));
     }
     uint64_t differ = diff_logs(column, 2, options.context < 0 ? SCREEN - 2 : SIZE_MAX, options.context < 0 ?
                                 3 : (size_t)options.context,
@@ -342,7 +405,7 @@ static int run_two(struct cmd_context *c)
     int code = -1;
     if (check_options(&o, &c->error) && side_open(&side[0], c->argv[0], &c->error) &&
         side_open(&side[1], c->argv[1], &c->error) &&
-        check_words(c, side) && sides_read(side, &c->error) && nodes_resolve(side, &c->error))
+        check_words(c, side) && sides_read(side, !c->json, &c->error) && nodes_resolve(side, &c->error))
         code = *side[0].node ? compare_logs(c, side) : compare_runs(c, side, &o);
     else
         code = cmd_failed(c);
@@ -386,6 +449,7 @@ const struct drd_command cmd_diff = {
     .options = rows,
     .help = "Compares the inputs of two runs (arguments, environment, files) and their Raft\n"
             "events. Ignores temporary names, ports, pids, times and ids.\n"
+            "Begins with the first decision that differs, and the logs of both runs.\n"
             "A and B are runs: a file, a prefix of a run id, @ (the latest) or @~1.\n"
             "RUN:n1 RUN:n2 shows the logs of two nodes side by side.\n"
             "--with BINARY RUN replays RUN or RUN:NODE with another build, and shows where\n"

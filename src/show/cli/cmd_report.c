@@ -155,7 +155,7 @@ static bool sides_compare(struct side side[2], struct report *r, struct diff *d,
 {
     static const struct diff_options all = {.ignored = 0};
     for (int i = 0; i < 2; i++) {
-        if (!diff_run_read(&side[i].diff, side[i].view.store, side[i].view.process, side[i].view.count, e))
+        if (!diff_run_read(&side[i].diff, side[i].view.store, side[i].view.process, side[i].view.count, NULL, e))
             return false;
         side[i].diff_read = true;
     }

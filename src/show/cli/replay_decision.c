@@ -1,5 +1,6 @@
 #include "cli/replay_decision.h"
 
+#include <stdlib.h>
 #include <unistd.h>
 
 #include "cli/cmd.h"
@@ -22,7 +23,7 @@ static bool cause_read(struct conclusion *c, const struct conclusion_run *run, u
     struct drd_error ignored = {0};
     if (!may_have_probed_nodes(run, process) || !conclusion_read(c, run, 0, &ignored))
         return false;
-    if (decision_is_probed(&c->verdict) && c->verdict.cause.rule_break->at.process == process)
+    if (decision_is_probed(&c->verdict) && decision_witness(&c->verdict)->process == process)
         return true;
     conclusion_fini(c);
     return false;
@@ -30,6 +31,13 @@ static bool cause_read(struct conclusion *c, const struct conclusion_run *run, u
 
 static void text_make(const struct verdict *v, enum probe_place place, struct debugger_decision *decision)
 {
+    if (!v->cause.rule_break) {
+        char *headline = verdict_short_headline(v, v->finding);
+        snprintf(decision->text, sizeof decision->text, "the violation shows here: %s", headline);
+        free(headline);
+        return;
+    }
+
     char says[SENTENCE_MAX];
     const struct sentence renamed = verdict_short_sentence(v, &v->cause.rule_break->says);
     const char *words = decision_place_words(place);
@@ -45,7 +53,7 @@ void replay_decision_aim(const struct conclusion_run *run, struct debugger_optio
     if (!cause_read(&c, run, options->process))
         return;
 
-    const bool is_cause = c.verdict.cause.rule_break->at.sequence == options->event;
+    const bool is_cause = decision_witness(&c.verdict)->sequence == options->event;
     if (is_cause && decision_stop_find(&c.verdict, run->store, &stop, &decision->place)) {
         decision->visit = stop.visit;
         text_make(&c.verdict, stop.place, decision);
@@ -61,8 +69,8 @@ void replay_decision_suggest(const struct conclusion_run *run, uint32_t process)
     char event[RAFT_NODE_NAME + 32], word[4 * sizeof event];
     if (!cause_read(&c, run, process))
         return;
-    verdict_short_event(&c.verdict, &c.verdict.cause.rule_break->at, event, sizeof event);
-    cmd_warn("the debugger stops at the start; to stop at the wrong decision, add --until %s",
+    verdict_short_event(&c.verdict, decision_witness(&c.verdict), event, sizeof event);
+    cmd_warn("the debugger stops at the start; to stop where Raft goes wrong, add --until %s",
              text_shell_word(event, word, sizeof word));
     conclusion_fini(&c);
 }

@@ -194,6 +194,8 @@ static void put_lanes(const struct scene *s, struct json_writer *j)
         jw_object(j);
         put_clean_key(j, "name", s->lane[i].name);
         put_clean_key(j, "id", s->lane[i].id);
+        if (s->lane[i].host)
+            put_clean_key(j, "host", s->lane[i].host);
         jw_put_bool(j, "client", s->lane[i].node < 0);
         jw_end(j);
     }

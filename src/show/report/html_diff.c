@@ -15,7 +15,7 @@ static void put_event(const struct report *r, int side, FILE *out)
     char words[512];
     fprintf(out, "<p>%c: ", side ? 'B' : 'A');
     if (!event) {
-        fputs("no such event</p>\n", out);
+        fputs("no such event was seen</p>\n", out);
         return;
     }
     report_link(r, (size_t)side, &(struct raft_witness){.process = event->process, .sequence = event->sequence}, out);

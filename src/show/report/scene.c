@@ -167,6 +167,17 @@ bool scene_wants(const struct scene *s, size_t node)
     return verdict_member(s->verdict, node) && (cluster == SIZE_MAX || s->verdict->model->node[node].cluster == cluster);
 }
 
+/* Other charts find a node by the name of its process, so only a node that shares its process gets a short name. */
+static void lane_name(const struct scene *s, struct scene_lane *l, size_t node)
+{
+    const struct raft_model *m = s->verdict->model;
+    const struct store_process *p = store_process_find(s->process, s->processes, m->node[node].process);
+    const bool is_inner = p && raft_shared_is(&m->shared, p->number);
+    const char *name = m->node[node].name;
+    snprintf(l->name, sizeof l->name, "%s", is_inner ? short_names_of(&m->short_names, name) : name);
+    l->host = is_inner ? p->node : NULL;
+}
+
 static void lanes_init(struct scene *s)
 {
     const struct raft_model *m = s->verdict->model;
@@ -175,7 +186,7 @@ static void lanes_init(struct scene *s)
             continue;
         struct scene_lane *l = &s->lane[s->lanes++];
         *l = (struct scene_lane){.node = (int)i, .last_state = SCENE_NONE, .last_event = SCENE_NONE};
-        snprintf(l->name, sizeof l->name, "%s", m->node[i].name);
+        lane_name(s, l, i);
         snprintf(l->id, sizeof l->id, "%s", m->node[i].id);
     }
     qsort(s->lane, s->lanes, sizeof s->lane[0], lane_order);

@@ -71,6 +71,7 @@ struct scene_message {
 
 struct scene_lane {
     char name[RAFT_NODE_NAME], id[RAFT_NODE_NAME];
+    const char *host; /* the name of its process, if it shares that with other nodes; else NULL */
     int node;                    /* of the model; -1: a client */
     uint64_t tick;
     uint32_t last_state;         /* SCENE_NONE: none yet */

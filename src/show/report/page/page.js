@@ -124,10 +124,17 @@ class Run {
     const s = this.stateAt(lane, cursor);
     return s < 0 || this.states.role[s] < 0 ? "unknown" : ROLES[this.states.role[s]];
   }
+  /* An event may have the name of a process that holds several nodes. */
+  laneOf(node, number) {
+    const named = this.lanes.findIndex((l) => l.name === node);
+    if (named >= 0) return named;
+    const inner = this.lanes.findIndex((l, i) => l.host === node && this.laneEvents[i].some((e) => this.events.number[e] === number));
+    return inner >= 0 ? inner : this.lanes.findIndex((l) => l.host === node);
+  }
   find(name) {
     const at = name.lastIndexOf("@");
-    const lane = this.lanes.findIndex((l) => l.name === name.slice(0, at));
     const number = Number(name.slice(at + 1));
+    const lane = this.laneOf(name.slice(0, at), number);
     if (at < 0 || !Number.isInteger(number)) return null;
     if (lane < 0) {
       const e = name.slice(0, at) === "drd" ? this.events.lane.findIndex((l, i) => l < 0 && this.events.number[i] === number) : -1;
