@@ -246,6 +246,9 @@ void borrows_bind(struct nodes *n, struct program *program, struct bound_place *
                                          "recv_timeout", "blocking_recv", "recv_from",      "wait",
                                          "wait_timeout", "sleep",         "block_on",       "notify_one",
                                          "notify_all",   "park",          "park_timeout",   NULL};
+    /* The inner parts of channels and locks are called through the outer ones. */
+    static const char *const inner[] = {"mpmc",          "3sys", "..sys..", "flavors", "4chan4", "parking_lot_core",
+                                        "7runtime4park", NULL};
     struct binding *binding = n->now;
     struct borrows *b = binding->borrows = xcalloc(1, sizeof *b);
     *b = (struct borrows){n, program, .is_shared = block_find(&binding->file->node, WORD_owns) != NULL};
@@ -257,7 +260,7 @@ void borrows_bind(struct nodes *n, struct program *program, struct bound_place *
 
     p->kind = PLACE_CHANGE;
     binding->is_named_type = binding->nodes_move = true;
-    symbols_resolve_rust(program, passes, &p->sites);
+    symbols_resolve_rust(program, passes, inner, &p->sites);
     while (b->sites < p->sites.count)
         *ARRAY_ADD(b->site, b->sites) = (struct borrow_site){.use = USE_PASS};
 }

@@ -236,11 +236,38 @@ static bool borrowed_sample(struct action *a, const struct followed *except)
     return true;
 }
 
+/* Most sends and unlocks of a program have nothing to do with a node. A replay that counts visits needs them all. */
+static bool idle_site_mute(struct borrows *b, const struct hit *h)
+{
+    for (size_t i = 0; i < b->count; i++) {
+        if (!b->node[i]->life->is_gone && (b->node[i]->frame || b->node[i]->guards))
+            return false;
+    }
+    for (size_t i = 0; i < b->mutes; i++) {
+        if (b->muted[i] == h->site->address) /* Only hooks can be muted. */
+            return true;
+    }
+    if (!h->visit.number) {
+        *ARRAY_ADD(b->muted, b->mutes) = h->site->address;
+        tracer_mute(h->machine.tracer, h->site->address, true);
+    }
+    return true;
+}
+
+static void sites_unmute(struct borrows *b, const struct hit *h)
+{
+    for (size_t i = 0; i < b->mutes; i++)
+        tracer_mute(h->machine.tracer, b->muted[i], false);
+    free(b->muted);
+    b->muted = NULL;
+    b->mutes = 0;
+}
+
 /* ---- borrows ---- */
 
 static bool borrow_begin(struct action *a, const struct borrow_site *s, struct followed *f)
 {
-    const struct borrows *b = a->nodes->now->borrows;
+    struct borrows *b = a->nodes->now->borrows;
     const uint64_t frame = s->use == USE_LOCK ? GUARD_FRAME : a->hit->machine.base;
     const bool is_inner = is_borrower(f, a->hit) && (frame < f->frame || s->use == USE_LOCK);
     if (is_inner || holds_guard(f, a->hit->thread))
@@ -251,6 +278,7 @@ static bool borrow_begin(struct action *a, const struct borrow_site *s, struct f
     /* A panic, or a wait with a guard, ends a borrow unseen. */
     const bool was_free = !f->frame && !b->is_shared;
     const bool is_unchanged = was_free && f->is_sampled && f->bytes == bytes_hash(a->hit->reader, f->life);
+    sites_unmute(b, a->hit);
     f->frame = frame;
     f->thread = a->hit->thread;
     f->purpose = s->purpose;
@@ -338,6 +366,7 @@ static bool own_lock_hit(struct action *a, const struct borrow_site *s, struct f
 
     if (s->use == USE_LOCK) {
         const bool is_read = f->is_sampled || !is_in_place(a, f) || node_sample(a, f, NULL);
+        sites_unmute(a->nodes->now->borrows, a->hit);
         f->guards += i == f->guards && i < GUARDS_MOST;
         if (i < f->guards)
             f->guard[i] = (struct open_guard){address, a->hit->thread};
@@ -371,6 +400,8 @@ bool borrows_hit(struct action *a, const struct bound_place *p)
     struct value node;
     if (!a->hit->reader->read)
         return action_sample(a);
+    if ((s->use == USE_PASS || s->use == USE_UNLOCK) && idle_site_mute(b, a->hit))
+        return true;
     if (s->use == USE_PASS)
         return borrowed_sample(a, NULL);
     if (s->use == USE_MAKE || s->use == USE_DROP) {
@@ -401,6 +432,7 @@ void borrows_destroy(struct borrows *b)
         free(b->node[i]);
     free(b->node);
     free(b->site);
+    free(b->muted);
     map_fini(&b->holders);
     map_fini(&b->makers);
     free(b);

@@ -53,6 +53,8 @@ struct borrows {
     struct followed **node;
     size_t count;
     struct map makers; /* the threads that are in a constructor */
+    uint64_t *muted;   /* the addresses of the sites that matter only during a borrow, while there is none */
+    size_t mutes;
 };
 
 /* ---- borrow_sites.c ---- */

@@ -143,8 +143,9 @@ bool symbol_has_path(const char *mangled, const char *path, size_t length);
 bool symbols_have_path(struct program *p, const char *path);
 /* Adds a site without variables for each function whose mangled name contains `part`. */
 void symbols_resolve(struct program *p, const char *part, struct sites *out);
-/* The same for each function of Rust with one of these names, in any module or type. The list ends with NULL. */
-void symbols_resolve_rust(struct program *p, const char *const *names, struct sites *out);
+/* The same for each function of Rust with one of these names, unless its mangled name mentions one of `skipped`.
+ * The lists end with NULL. */
+void symbols_resolve_rust(struct program *p, const char *const *names, const char *const *skipped, struct sites *out);
 const char *symbol_at(struct program *p, uint64_t address); /* NULL: no function begins there */
 void symbols_free(struct symbols *s);                       /* accepts NULL */
 

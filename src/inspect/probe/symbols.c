@@ -126,7 +126,7 @@ static bool has_rust_name(const char *mangled, const char *name)
     return false;
 }
 
-void symbols_resolve_rust(struct program *p, const char *const *names, struct sites *out)
+void symbols_resolve_rust(struct program *p, const char *const *names, const char *const *skipped, struct sites *out)
 {
     const struct symbols *s = symbols_of(p);
     for (const struct symbol *f = s->symbol; f < s->symbol + s->count; f++) {
@@ -135,7 +135,7 @@ void symbols_resolve_rust(struct program *p, const char *const *names, struct si
             continue;
         while (*name && !has_rust_name(f->name, *name))
             name++;
-        if (*name && !sites_have(out, f->address))
+        if (*name && !text_mentions_any(f->name, skipped) && !sites_have(out, f->address))
             site_add(out, f->address)->is_opaque = true;
     }
 }
