@@ -34,12 +34,21 @@ for shape in $shapes; do
     # The run has a restart, and a crashed node that runs on.
     says $shape.drd '[.rule_breaks, .checked.nodes, (.not_seen | map(select(startswith("the rest"))))]' '[[],3,[]]'
     $has_log || continue
-    has "log $node.book.log, 1"
+    has "log $node.book.log.entries, 1"
     expect 0 "$drd" record -o $shape-bug.drd -- env BUG=vote ./$shape stale
-    line=$vote
-    [ $shape != typestate ] || line=$(grep -n 'match self {' "$source" | cut -d : -f 1) # The vote is written to a copy.
-    says $shape-bug.drd '[.cause.class, .cause.frames[0].line]' "[\"T04\",$line]"
+    if [ $shape = typestate ]; then # The vote is written to a copy, so only the function is known.
+        says $shape-bug.drd '[.cause.class, .cause.frames[0].function]' '["T04","own_raft::shape::Node::step"]'
+    else
+        says $shape-bug.drd '[.cause.class, .cause.frames[0].line]' "[\"T04\",$vote]"
+    fi
 done
+
+shape=mapped
+expect 0 rustc -g --edition 2021 --test --cfg plain --cfg mapped -o mapped "$source"
+expect 0 "$drd" record -o mapped.drd -- ./mapped stale
+says mapped.drd '[.rule_breaks, .checked.compared > 0]' '[[],true]'
+expect 0 "$drd" record -o mapped-bug.drd -- env BUG=vote ./mapped stale
+says mapped-bug.drd '[.cause.class, .cause.frames[0].line]' "[\"T04\",$vote]"
 
 # What a test makes up is no node's fault.
 shape=plain

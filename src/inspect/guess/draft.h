@@ -55,7 +55,10 @@ void guess_layout_keep(struct guess *g, const struct layout *l);
 /* rust.c. The first chooses the struct and its fields, without a replay. False if none looks like a node. */
 bool guess_rust_find(struct guess *g, const struct probe_request *r);
 char *guess_rust_draft_write(const struct guess *g);
-void guess_rust_roles_name(struct guess *g); /* after learning */
+/* Learns from the runs, and may replace *g by a guess of another struct that shows more. */
+typedef bool (*guess_learn_fn)(struct guess *g, const void *runs, struct drd_error *e);
+bool guess_rust_learn(struct guess **g, const struct probe_request *r, guess_learn_fn learn_from, const void *runs,
+                      struct drd_error *e);
 void guess_rust_places_write(const struct guess *g, FILE *out);
 
 /* places.c */

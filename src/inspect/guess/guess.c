@@ -84,8 +84,9 @@ static void samples_read(struct samples *samples, struct probe_file *file, const
     free(mode);
 }
 
-static bool guess_learn(struct guess *g, const struct lessons *from, struct drd_error *e)
+static bool guess_learn(struct guess *g, const void *lessons, struct drd_error *e)
 {
+    const struct lessons *from = lessons;
     char *draft = g->rust.is_rust ? guess_rust_draft_write(g) : guess_draft_write(g, &g->sampling);
     struct drd_error why = {0};
     struct probe_file *file = probe_file_parse("the guess", draft, &why);
@@ -116,10 +117,10 @@ bool probe_guess(const struct probe_request *r, size_t runs, char **text, struct
 {
     const struct lessons from = {r, runs};
     struct guess *g = xcalloc(1, sizeof *g);
-    const bool is_usable = node_find(g, &from, e) && guess_learn(g, &from, e);
+    const bool is_usable = node_find(g, &from, e) && (g->rust.is_rust ? guess_rust_learn(&g, r, guess_learn, &from, e)
+                                                                      : guess_learn(g, &from, e));
     *text = NULL;
     if (is_usable) {
-        guess_rust_roles_name(g);
         guess_calls_find(g, r);
         *text = guess_file_write(g);
         guess_calls_fini(g);

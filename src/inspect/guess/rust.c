@@ -11,8 +11,11 @@
 #include "util/alloc.h"
 #include "util/text.h"
 
+#define TYPES_TRIED 3
+
 struct choice {
     struct guess *guess;
+    char (*tried)[GO_NAME]; /* the types to skip, up to an empty name; may be NULL */
     struct layout_names names;
     unsigned score;
 };
@@ -108,6 +111,16 @@ static void type_keep(struct guess *g, const struct search *s, struct type *t, c
         roles_find(&g->rust, s, t, rust_leaf_find(f, role)->type);
 }
 
+static bool was_tried(const struct choice *c, const struct type *t)
+{
+    const size_t length = strcspn(t->name, "<");
+    for (size_t i = 0; c->tried && *c->tried[i]; i++) {
+        if (strlen(c->tried[i]) == length && !strncmp(c->tried[i], t->name, length))
+            return true;
+    }
+    return false;
+}
+
 static bool program_see(void *choice, struct program *p)
 {
     struct choice *c = choice;
@@ -121,6 +134,8 @@ static bool program_see(void *choice, struct program *p)
     const bool is_optimized = s.unoptimized < s.functions / 3; /* The functions that borrow a node may be inlined. */
     for (size_t i = 0; i < s.types && !is_optimized; i++) {
         struct rust_fields f;
+        if (was_tried(c, s.type[i]))
+            continue;
         rust_fields_read(&f, s.type[i]);
         unsigned score = layout_read(l, &c->names, f.plain);
         score = score && layout_find(l, MEANS_ID) ? score + (s.type[i]->kind == TYPE_VARIANT) : 0;
@@ -137,16 +152,21 @@ static bool program_see(void *choice, struct program *p)
     return has_one;
 }
 
-bool guess_rust_find(struct guess *g, const struct probe_request *r)
+static bool type_choose(struct guess *g, const struct probe_request *r, char (*tried)[GO_NAME])
 {
-    struct choice c = {.guess = g};
+    struct choice c = {g, .tried = tried};
     layout_names_init(&c.names);
     const bool is_found = probe_programs_each(r, program_see, &c, NULL);
     layout_names_fini(&c.names);
     return is_found;
 }
 
-void guess_rust_roles_name(struct guess *g)
+bool guess_rust_find(struct guess *g, const struct probe_request *r)
+{
+    return type_choose(g, r, NULL);
+}
+
+static void roles_name(struct guess *g)
 {
     struct learned *l = &g->learned;
     if (!*g->rust.leader)
@@ -156,6 +176,30 @@ void guess_rust_roles_name(struct guess *g)
     text_copy(g->rust.candidate, l->candidate, sizeof l->candidate);
     if (text_is(l->dead, l->leader) || text_is(l->dead, l->candidate) || strcasestr(l->dead, "follower"))
         *l->dead = 0;
+}
+
+/* The best names may be those of a report, or of a struct that is taken apart when the node starts. */
+bool guess_rust_learn(struct guess **g, const struct probe_request *r, guess_learn_fn learn_from, const void *runs,
+                      struct drd_error *e)
+{
+    char tried[TYPES_TRIED + 1][GO_NAME] = {0};
+    struct drd_error why = {0};
+    bool is_usable = learn_from(*g, runs, &why);
+    text_copy((*g)->type, tried[0], GO_NAME);
+    for (size_t i = 1; i < TYPES_TRIED && *tried[i - 1] && (!is_usable || (*g)->learned.evidence < SAW_TERMS); i++) {
+        struct guess *other = xcalloc(1, sizeof *other), *worse = other;
+        const bool has_run = type_choose(other, r, tried) && learn_from(other, runs, &(struct drd_error){0});
+        text_copy(other->type, tried[i], GO_NAME);
+        if (has_run && (!is_usable || other->learned.evidence >= SAW_TERMS)) {
+            worse = *g;
+            *g = other;
+            is_usable = true;
+        }
+        free(worse);
+    }
+    if (is_usable)
+        roles_name(*g);
+    return is_usable || error_set(e, why.exit_code, "%s", why.message);
 }
 
 void guess_rust_places_write(const struct guess *g, FILE *out)

@@ -11,6 +11,7 @@
 
 #define DEPTH_MOST 3    /* of structs inside the node's */
 #define WRAPPERS_MOST 8 /* around one value */
+#define NAME_BYTES_MOST 32
 #define CONTENT_DEPTH 4 /* value_text prints no deeper */
 
 /* ---- types ---- */
@@ -59,8 +60,8 @@ static struct type *option_content(struct type *t)
 
 static bool can_be_name(struct type *t)
 {
-    return is_number(unwrapped(t)) || is_string(unwrapped(t)) || strstr(t->name, "Uuid") ||
-           text_starts(t->name, "SocketAddr");
+    const bool is_bytes = unwrapped(t)->kind == TYPE_ARRAY && t->size <= NAME_BYTES_MOST;
+    return is_number(unwrapped(t)) || is_string(unwrapped(t)) || is_bytes || text_starts(t->name, "SocketAddr");
 }
 
 /* Equal values of such a type are printed alike on all nodes. A raw pointer or a hash table may not be. */
@@ -327,6 +328,12 @@ static void field_add(struct rust_fields *f, const struct level *in, const struc
     } else if (is_list(t) && entry_of(t)->kind == TYPE_STRUCT) {
         p.pointers = 0;
         leaf_add(f, in, name, &p, type_slice_of(t->owner, plain_entry(entry_of(t))));
+    } else if (t->kind == TYPE_MAP && !t->is_set && is_number(unwrapped(t->key))) {
+        struct type *map = type_make(t->owner, TYPE_MAP, "", t->size);
+        map->key = &type_uint;
+        map->element = plain_entry(entry_of(t));
+        p.pointers = 0;
+        leaf_add(f, in, name, &p, map);
     } else if (in->depth < DEPTH_MOST && is_part(f, t)) {
         part_add(f, in, name, &p);
     }
@@ -443,7 +450,7 @@ void rust_layout_restore(const struct rust_fields *f, struct layout *l)
         if (i)
             text_copy(f->leaf[i - 1].real, field->path, sizeof field->path);
     }
-    const struct rust_leaf *log = rust_leaf_find(f, layout_find(l, MEANS_LOG));
+    const struct rust_leaf *log = rust_leaf_find(f, layout_find(l, MEANS_LOG) ?: layout_find(l, MEANS_LOG_MAP));
     if (log)
         entry_restore(entry_of(log->type), l);
 }

@@ -141,7 +141,7 @@ static enum node_purpose purpose_of(const char *name)
 {
     static const char *const restarts[] = {"restart", "crash", "reboot", NULL};
     static const char *const roles[] = {"become_", "to_leader", "make_leader", "transition_to", "force_", "set_", NULL};
-    static const char *const set_ups[] = {"restore", "recover", "load", "init", "read_persist", "with_", NULL};
+    static const char *const set_ups[] = {"restore", "recover", "load", "init", "read_persist", "with_", "reset", NULL};
     if (text_mentions_any(name, restarts) && !strstr(name, "time"))
         return PURPOSE_RESTART;
     if (text_starts_any(name, roles) && !strstr(name, "candidate"))

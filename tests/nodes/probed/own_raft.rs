@@ -1,7 +1,8 @@
 //! One small Raft in five shapes, chosen with --cfg: plain, locked, handle, actor and typestate.
+//! With --cfg mapped too, the log is a map.
 //! With BUG=vote a node votes for a log that is longer but older.
 #![allow(dead_code, unused_imports, unexpected_cfgs, unknown_lints)]
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::{mpsc, Arc, Mutex};
 
 #[derive(Clone, Copy, Default, PartialEq, PartialOrd)]
@@ -22,7 +23,7 @@ enum Input {
     Propose(&'static str),
     Ask(NodeId, Term, (Term, usize)),
     Grant(Term),
-    Replace(NodeId, Term, VecDeque<Entry>, usize),
+    Replace(NodeId, Term, Vec<Entry>, usize),
     Holds(Term, usize),
 }
 
@@ -35,10 +36,60 @@ enum Role {
 }
 
 #[derive(Clone, Default)]
+struct Log {
+    #[cfg(not(mapped))]
+    entries: VecDeque<Entry>,
+    #[cfg(mapped)]
+    entries: BTreeMap<usize, Entry>,
+}
+
+impl Log {
+    fn len(&self) -> usize {
+        self.entries.len()
+    }
+
+    fn list(&self) -> Vec<Entry> {
+        #[cfg(mapped)]
+        return self.entries.values().cloned().collect();
+        #[cfg(not(mapped))]
+        return self.entries.iter().cloned().collect();
+    }
+
+    #[cfg(mapped)]
+    fn set(&mut self, entries: Vec<Entry>) {
+        self.entries = (1..).zip(entries).collect();
+    }
+
+    /// The entries wrap around the end of the buffer.
+    #[cfg(not(mapped))]
+    fn set(&mut self, entries: Vec<Entry>) {
+        self.entries = VecDeque::with_capacity(8);
+        self.entries.extend(entries.iter().skip(1).cloned());
+        entries.into_iter().take(1).for_each(|first| self.entries.push_front(first));
+    }
+}
+
+/// Its names are better than those of the node, but it never changes.
+struct Report {
+    id: NodeId,
+    term: Term,
+    voted_for: Option<NodeId>,
+    role: Role,
+    log: Vec<Entry>,
+    commit_index: usize,
+}
+
+impl Report {
+    fn is_empty(&self) -> bool {
+        self.log.is_empty()
+    }
+}
+
+#[derive(Clone, Default)]
 struct Book {
     current_term: Term,
     voted_for: Option<NodeId>,
-    log: VecDeque<Entry>,
+    log: Log,
     commit_index: usize,
 }
 
@@ -48,11 +99,11 @@ fn to_others(me: NodeId, input: Input) -> Outputs {
 
 impl Book {
     fn end(&self) -> (Term, usize) {
-        (self.log.back().map_or(Term(0), |entry| entry.term), self.log.len())
+        (self.log.list().last().map_or(Term(0), |entry| entry.term), self.log.len())
     }
 
     fn replicate(&self, me: NodeId) -> Outputs {
-        to_others(me, Input::Replace(me, self.current_term, self.log.clone(), self.commit_index))
+        to_others(me, Input::Replace(me, self.current_term, self.log.list(), self.commit_index))
     }
 
     fn react(&mut self, me: NodeId, role: &mut Role, input: Input) -> Outputs {
@@ -83,15 +134,12 @@ impl Book {
                 vec![]
             }
             (Input::Propose(command), Role::Leader { .. }) => {
-                self.log.push_back(Entry { term: now, command: command.to_string() });
+                self.log.set([self.log.list(), vec![Entry { term: now, command: command.to_string() }]].concat());
                 self.replicate(me)
             }
             (Input::Replace(from, term, entries, commit), _) if term == now => {
                 *role = Role::Follower;
-                self.log.clear();
-                for entry in entries.into_iter().rev() {
-                    self.log.push_front(entry); // The entries wrap around the end of the buffer.
-                }
+                self.log.set(entries);
                 self.commit_index = self.commit_index.max(commit);
                 vec![(from.0, Input::Holds(term, self.log.len()))]
             }
@@ -338,6 +386,8 @@ impl Cluster {
 #[test]
 fn stale_leader_stands() {
     use Input::{Propose, Timeout};
+    let (id, term, role) = (NodeId(0), Term(0), Role::Follower);
+    assert!(Report { id, term, voted_for: None, role, log: vec![], commit_index: 0 }.is_empty());
     let mut cluster = Cluster::new();
     cluster.run(&[0, 1, 2], &[Timeout, Propose("a")]);
     cluster.run(&[0], &[Propose("b"), Propose("c")]);
@@ -360,7 +410,7 @@ fn stale_leader_stands() {
 fn made_up_message() {
     let mut cluster = Cluster::new();
     cluster.run(&[0, 1, 2], &[Input::Timeout, Input::Propose("a")]);
-    cluster.run(&[1], &[Input::Replace(NodeId(2), Term(7), VecDeque::new(), 0)]);
+    cluster.run(&[1], &[Input::Ask(NodeId(2), Term(7), (Term(6), 9))]);
 }
 
 #[cfg(plain)]
