@@ -40,6 +40,12 @@ scene mixed
 is_lawful
 shows '.not_seen | any(contains("cannot tell them apart"))' true
 
+scene leaders
+is_lawful
+shows '.checked.terms' 5
+expect 0 "$drd" probe --guess leaders.drd
+grep -q '^ *leader  *2$' out || wrong "the role that restarted leaders load is taken for a follower's"
+
 scene processes
 is_lawful
 has_nodes '[3]'

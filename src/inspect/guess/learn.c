@@ -4,6 +4,7 @@
 
 #include "guess/samples.h"
 
+#define NEW_NODE_POINTS 10000
 #define TWIN_COMMITS 4 /* A crashed node may still handle the few messages that were under way. */
 
 static const struct sample *origin_find(const struct samples *s, const struct layout_field *term)
@@ -150,8 +151,11 @@ static bool role_learn(struct learning *l, const struct layout_field *f)
 {
     const struct samples *s = l->s;
     struct tally followers = {0}, candidates = {0}, leaders = {0};
-    EACH_SAMPLE (s, x)
-        tally_add(&followers, of(s, x, f), !x->previous);
+    EACH_SAMPLE (s, x) {
+        /* A restarted node may load its role, and a test may crash only leaders. */
+        const bool is_new = of(s, x, l->term) == of(s, l->origin, l->term);
+        tally_add(&followers, of(s, x, f), x->previous ? 0 : is_new ? NEW_NODE_POINTS : 1);
+    }
     const int64_t follower = f->kind == FIELD_BOOL ? 0 : tally_best(&followers);
 
     EACH_SAMPLE (s, x) {

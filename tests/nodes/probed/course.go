@@ -68,9 +68,11 @@ type Raft struct {
 	log                                           []Entry
 }
 
+var loadedState = follower
+
 //go:noinline
 func Make(peers []*ClientEnd, me int, p *Persister) *Raft {
-	return &Raft{peers: peers, persister: p, me: me, currentTerm: p.Term, votedFor: p.Vote, log: append([]Entry{}, p.Log...)}
+	return &Raft{peers: peers, persister: p, me: me, state: loadedState, currentTerm: p.Term, votedFor: p.Vote, log: append([]Entry{}, p.Log...)}
 }
 
 func (rf *Raft) persist() {
@@ -352,6 +354,14 @@ func main() {
 			b.start(me, empty())
 		}
 		groups(a, b)
+	case "leaders": // Only leaders crash, and they load their role.
+		g := newGroup()
+		for i := 0; i < 5; i++ {
+			g[0].stand(1)
+			g[0].write(strconv.Itoa(i), 1)
+			loadedState = leader
+			g.start(0, g[0].persister.Copy())
+		}
 	case "processes":
 		processes()
 	case "serve":
