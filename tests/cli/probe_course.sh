@@ -50,4 +50,12 @@ scene processes
 is_lawful
 has_nodes '[3]'
 shows '.checked.compared >= 4' true
+
+# A test that makes up a state is not checked, and says so.
+CGO_ENABLED=0 go test -c -vet=off -ldflags='-s -w' -o course "$sources/course.go" "$sources/course_test.go"
+scene tests
+is_lawful
+shows '[.clusters[].status]' '["none"]'
+shows '[.not_seen[] | select(contains("makes up")) | split(":")[0]]' \
+    '["TestGivenTerm","TestGivenLog","TestGivenRole","TestNoLeader"]'
 leave

@@ -329,7 +329,7 @@ static size_t nodes_count(const struct nodes *n)
         size_t k = 0;
         while (k < i && (n->life[k]->group != n->life[i]->group || !text_is(n->life[k]->id, n->life[i]->id)))
             k++;
-        count += k == i && n->life[i]->is_announced;
+        count += k == i && n->life[i]->is_announced && n->life[i]->group;
     }
     return count;
 }

@@ -361,6 +361,7 @@ void binding_free(struct binding *b)
     }
     map_free(&b->requests);
     map_fini(&b->owners);
+    map_fini(&b->campaigns);
     map_fini(&b->copies);
     map_fini(&b->lets);
     sites_fini(&b->reuse.sites);

@@ -35,6 +35,7 @@ struct binding {
     struct bound_place watch[2]; /* for the node's own field, and for that of a `watch` statement */
     struct map owners;           /* an address to its life */
     struct map copies;           /* the address of a copy to the life that owned the original */
+    struct map campaigns;        /* the terms in which a node has stood, by cluster */
     struct map lets;             /* task and name to struct kept_value */
     struct map requests;         /* an address to its struct open_request */
     struct tests *tests;

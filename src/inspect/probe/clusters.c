@@ -64,7 +64,7 @@ static size_t latest_life(const struct lives *all, size_t generation, const char
 static bool is_empty_after(const struct life *l, const struct life *previous)
 {
     const uint64_t term = l->first_term - 1;
-    return term == 0 || (term == 1 && previous->term > 1);
+    return term == 0 || l->has_started_bare || (term == 1 && previous->term > 1);
 }
 
 static bool has_ended_before(const struct life *old, const struct life *l)

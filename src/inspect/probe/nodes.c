@@ -462,6 +462,7 @@ bool nodes_read(struct nodes *n, const bool *wanted, struct drd_error *e)
     struct session_client client = nodes_client(n);
     client.offer = n->may_be_resident ? resident_offer : NULL;
     const bool is_read = session_run(n->run, wanted, &client, e);
+    made_up_finish(n);
     facts_prune(n);
     return is_read;
 }

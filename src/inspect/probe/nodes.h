@@ -24,6 +24,8 @@ struct life {
     uint32_t batch;                  /* see batches.c; 0: none */
     uint64_t maker, start_term;      /* the task that made it, and its term then */
     bool has_successor;
+    bool has_started_bare; /* Its first sample shows no more than a new node has after one message. */
+    bool has_had_entries;
     bool is_announced, is_gone;
     bool is_stopped;  /* It has begun to shut down. */
     size_t replaced;  /* 1 + the number of facts when a later life took its id, before it was seen to end; else 0 */
@@ -31,6 +33,7 @@ struct life {
 
     /* What was reported last. */
     uint64_t term, commit, snapshot, applied, vote_term, stood, led;
+    uint64_t highest_term;
     uint64_t sent_term; /* the highest in a message */
     char vote[RAFT_NODE_NAME];
     int role;
@@ -171,6 +174,11 @@ bool action_report(struct action *a, const struct statement *s, void *context);
 /* read, write and done. `open` maps the address that identifies a request to its struct open_request. */
 bool action_request(struct action *a, const struct statement *s, struct map *open);
 void action_local(struct action *a, const char *name, struct value v);
+
+/* made_up.c: after a sample with a guessed file. Ends the checks of a test that sets a state which Raft did not make.
+ */
+void made_up_check(struct action *a, bool is_first, bool has_begun_to_lead);
+void made_up_finish(struct nodes *n); /* after the last hit */
 
 /* unseen.c: the life at hand begins in this term. Drops the last facts of the node's previous life if it has lost their
  * term or vote, and no other node had heard of them. */

@@ -876,7 +876,9 @@ static bool changes_report(struct action *a, struct sample *now)
         now->term = l->term;
     const bool has_new_term = now->term != l->term;
     const bool has_vote = *now->vote && (now->vote_term || is_vote(a, now));
-    if (!l->first_term && a->hit->reader->read && a->mode == PROBE_ALL)
+    const bool is_first = !l->first_term;
+    const uint64_t led = l->led;
+    if (is_first && a->hit->reader->read && a->mode == PROBE_ALL)
         unseen_facts_drop(a, now->term, *now->vote || !block_find(&a->file->node, WORD_vote));
     l->first_term = l->first_term ? l->first_term : now->term + 1;
     l->term = now->term;
@@ -905,6 +907,8 @@ static bool changes_report(struct action *a, struct sample *now)
     if (has_new_commit)
         report(a, (struct raft_fact){.kind = RAFT_FACT_COMMIT, .index = now->commit});
     l->commit = now->commit <= INT64_MAX ? now->commit : 0;
+    if (a->nodes->facts > now->first_fact)
+        made_up_check(a, is_first, l->led != led);
     if (a->nodes->sampled && a->hit->reader->read)
         a->nodes->sampled(a->nodes->context, a);
     return true;

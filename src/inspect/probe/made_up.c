@@ -1,0 +1,123 @@
+/* A unit test may set a node's fields, give it a log, or play its peers. The rules assume that Raft made each state, so
+ * they would blame the node. In a test, all nodes are in one process, and each term begins with a campaign there. */
+#include "probe/binding.h"
+#include "util/text.h"
+
+enum { FOLLOWER, CANDIDATE, LEADER };
+
+#define MADE_UP "the test makes up the state of a node, or its messages"
+#define BOOTSTRAP_TERM 1 /* Libraries make their first entries in it, without an election. */
+
+static uint64_t campaign_key(const struct life *l, uint64_t term)
+{
+    return map_key((uint64_t[]){l->test.run, map_text_key(l->group_name), term}, 3 * sizeof(uint64_t));
+}
+
+static bool has_campaign(const struct action *a, uint64_t term)
+{
+    return term <= BOOTSTRAP_TERM || map_get(&a->nodes->now->campaigns, campaign_key(a->life, term));
+}
+
+static bool is_peer(const struct life *l, const struct life *other)
+{
+    return other != l && other->process == l->process && lives_are_related(l, other);
+}
+
+/* A node may send a term before its next sample, so its field is read too. */
+static bool has_reached(const struct action *a, struct life *l, uint64_t term)
+{
+    const struct statement *s = block_find(&a->file->node, WORD_term);
+    struct action other = *a;
+    uint64_t now;
+    other.life = l;
+    other.scope.context = &other;
+    if (l->highest_term >= term)
+        return true;
+    return !l->is_gone && (!s || !expr_number(s->value[0], a->hit->reader, &other.scope, &now) || now >= term);
+}
+
+struct peers {
+    bool have_spoken, have_term, have_voted;
+};
+
+static struct peers peers_look(const struct action *a)
+{
+    const struct life *l = a->life;
+    struct peers p = {0};
+    for (size_t i = 0; i < a->nodes->lives; i++) {
+        struct life *other = a->nodes->life[i];
+        if (!is_peer(l, other))
+            continue;
+        p.have_spoken |= other->is_announced;
+        p.have_term = p.have_term || has_reached(a, other, l->term);
+        p.have_voted |= other->vote_term >= l->term;
+    }
+    return p;
+}
+
+static bool has_foreign_entry(const struct action *a, bool is_first)
+{
+    const struct life *l = a->life;
+    for (size_t i = is_first || !l->entries ? 0 : l->entries - 1; i < l->entries; i++) {
+        if (!has_campaign(a, l->log[i].term))
+            return true;
+    }
+    return false;
+}
+
+static bool is_made_up(struct action *a, bool is_first, bool has_begun_to_lead)
+{
+    struct life *l = a->life;
+    const bool has_new_term = l->term > l->highest_term;
+    const bool stands = l->role != FOLLOWER || l->stood == l->term;
+    const bool was_elected = has_campaign(a, l->term);
+    const struct peers p = has_new_term || has_begun_to_lead ? peers_look(a) : (struct peers){0};
+    const bool founds = is_first && !p.have_spoken && l->entries <= 1; /* A cluster may begin in any term. */
+    if ((has_new_term && founds) || stands)
+        map_put(&a->nodes->now->campaigns, campaign_key(l, l->term), l);
+
+    if (has_begun_to_lead && l->peers > 1 && (!p.have_term || (!was_elected && !p.have_voted)))
+        return true;
+    if (has_new_term && !stands && !p.have_term && !has_campaign(a, l->term))
+        return true;
+    return has_foreign_entry(a, is_first);
+}
+
+void made_up_check(struct action *a, bool is_first, bool has_begun_to_lead)
+{
+    struct life *l = a->life;
+    const bool can_tell = a->file->is_guessed && l->test.run && block_find(&a->file->node, WORD_leader);
+    if (can_tell && a->hit->reader->read && !l->is_gone && is_made_up(a, is_first, has_begun_to_lead))
+        action_abandon(a, 0, MADE_UP);
+    l->has_started_bare |= is_first && a->file->is_guessed && l->term <= BOOTSTRAP_TERM && !l->entries && !l->commit;
+    l->has_had_entries |= l->entries || l->commit;
+    l->highest_term = l->term > l->highest_term ? l->term : l->highest_term;
+}
+
+/* Only a leader makes entries. Without the role, two nodes that vote are the sign of an election. */
+static bool has_election(const struct nodes *n, const struct life *l)
+{
+    const struct life *voter = NULL;
+    for (size_t i = 0; i < n->lives; i++) {
+        const struct life *other = n->life[i];
+        if (other != l && !is_peer(l, other))
+            continue;
+        if (other->led || (other->first_vote && voter && !text_is(voter->id, other->id)))
+            return true;
+        voter = other->first_vote ? other : voter;
+    }
+    return false;
+}
+
+void made_up_finish(struct nodes *n)
+{
+    for (size_t i = 0; n->applied && n->applied->is_guessed && i < n->lives; i++) {
+        const struct life *l = n->life[i];
+        const bool has_state = l->has_had_entries || l->replaced;
+        if (!l->test.run || l->abandoned == 1 || !has_state || has_election(n, l))
+            continue;
+        for (size_t k = 0; k < n->lives; k++)
+            n->life[k]->abandoned = k == i || is_peer(l, n->life[k]) ? 1 : n->life[k]->abandoned;
+        nodes_note(n, "%.80s: " MADE_UP, life_cluster_name(l));
+    }
+}
