@@ -4,7 +4,6 @@
 
 #include "guess/samples.h"
 
-#define NEW_NODE_POINTS 10000
 #define TWIN_COMMITS 4 /* A crashed node may still handle the few messages that were under way. */
 
 static const struct sample *origin_find(const struct samples *s, const struct layout_field *term)
@@ -118,75 +117,7 @@ static void twins_learn(const struct learning *l)
         l->out->group = group;
 }
 
-/* ---- roles, and the end of a node ---- */
-
-static bool has_new_entry(const struct learning *l, const struct sample *x)
-{
-    return rise_of_log(l->s, x, LENGTH) > 0 && of_log(l->s, x, LAST_TERM) == of(l->s, x, l->term);
-}
-
-/* A role that is not known otherwise means "stopped" if nodes mostly stay in it, and do nothing there. */
-static int64_t dead_role_find(const struct learning *l, const struct layout_field *f, const int64_t known[3])
-{
-    const struct samples *s = l->s;
-    const long never = -(long)VALUES_MOST;
-    struct tally dead = {0};
-    EACH_SAMPLE (s, x) {
-        const int64_t role = of(s, x, f);
-        const bool is_known = role == known[0] || role == known[1] || role == known[2];
-        const bool works = rise_of(s, x, l->term) || rise_of(s, x, l->commit) || rise_of_log(s, x, LENGTH);
-        if (!x->previous || is_known || (works && !rise_of(s, x, f)))
-            tally_add(&dead, role, never);
-        if (rise_of(s, x, f)) {
-            tally_add(&dead, role, 1);
-            tally_add(&dead, of(s, x->previous, f), role == known[1] ? never : -2);
-        }
-    }
-    return tally_best(&dead);
-}
-
-/* Nodes start as followers. A candidate has just raised its term or voted for itself. A leader was a candidate in the
- * same term, and creates entries. */
-static bool role_learn(struct learning *l, const struct layout_field *f)
-{
-    const struct samples *s = l->s;
-    struct tally followers = {0}, candidates = {0}, leaders = {0};
-    EACH_SAMPLE (s, x) {
-        /* A restarted node may load its role, and a test may crash only leaders. */
-        const bool is_new = of(s, x, l->term) == of(s, l->origin, l->term);
-        tally_add(&followers, of(s, x, f), x->previous ? 0 : is_new ? NEW_NODE_POINTS : 1);
-    }
-    const int64_t follower = f->kind == FIELD_BOOL ? 0 : tally_best(&followers);
-
-    EACH_SAMPLE (s, x) {
-        const bool has_own_vote = l->out->vote && of(s, x, l->out->vote) == of(s, x, l->out->id);
-        const bool stands =
-            rise_of(s, x, l->term) > 0 || (has_own_vote && x->previous && of(s, x->previous, f) == follower);
-        if (of(s, x, f) != follower)
-            tally_add(&candidates, of(s, x, f), stands - has_new_entry(l, x));
-    }
-    int64_t candidate = f->kind == FIELD_BOOL ? MISSING : tally_best(&candidates);
-
-    EACH_SAMPLE (s, x) {
-        const int64_t role = of(s, x, f), before = x->previous ? of(s, x->previous, f) : role;
-        const bool has_moved = role != before && !rise_of(s, x, l->term);
-        if (role != follower && role != candidate)
-            tally_add(&leaders, role,
-                      has_new_entry(l, x) + (has_moved && before == candidate) - (has_moved && before == follower));
-    }
-    const bool is_flag = f->kind == FIELD_BOOL && strcasestr(f->path, "leader");
-    l->leader = is_flag ? 1 : tally_best(&leaders);
-    const bool has_few_values = followers.count <= 6; /* Counters have more. */
-    if (l->leader == MISSING || !has_few_values || (f->kind == FIELD_BOOL && !is_flag))
-        return false;
-
-    l->out->role = f;
-    learned_value_write(s, l->leader, l->out->leader);
-    learned_value_write(s, candidate, l->out->candidate);
-    learned_value_write(s, dead_role_find(l, f, (int64_t[]){follower, candidate, l->leader}), l->out->dead);
-    l->out->evidence = candidate == MISSING ? SAW_LEADER : SAW_ELECTION;
-    return true;
-}
+/* ---- the end of a node ---- */
 
 /* A flag that ever goes back to its first value does not mean the end. */
 static const struct layout_field *end_flag_find(const struct samples *s, enum meaning m)
@@ -216,10 +147,7 @@ void learn(const struct samples *s, struct learned *out)
 
     id_learn(&l);
     twins_learn(&l);
-    const struct layout_field *role = layout_find(s->layout, MEANS_ROLE);
-    while (role && !role_learn(&l, role))
-        role = layout_next(s->layout, MEANS_ROLE, role);
-    l.leader = role ? l.leader : 0;
+    role_learn(&l);
     out->stopped = end_flag_find(s, MEANS_STOPPED);
     out->running = end_flag_find(s, MEANS_RUNNING);
     log_learn(&l);

@@ -93,6 +93,9 @@ struct learning {
 bool record_set(struct map *highest, const struct sample *x, int64_t value);
 bool field_is_unnamed(const struct layout_field *f);
 
+/* learn_role.c */
+void role_learn(struct learning *l);
+
 /* learn_log.c */
 bool has_nodes_in_one_process(const struct learning *l);
 void log_learn(struct learning *l);

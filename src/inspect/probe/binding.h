@@ -66,6 +66,8 @@ bool life_begin(struct action *a, uint64_t address, struct type *type, bool is_s
 bool life_identify(struct action *a);
 void life_fini(struct life *l);
 struct life *life_owning(const struct binding *b, uint64_t address); /* NULL if it is gone */
+/* If the hit has no node, and the one that was gone at this address runs again, begins its next life. */
+bool life_return(struct action *a, uint64_t address);
 /* Sets a->life from the place's first variable, which is the node, something that it owns, or an open request. */
 bool life_find(struct action *a, const struct bound_place *p);
 

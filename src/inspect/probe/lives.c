@@ -169,6 +169,26 @@ struct life *life_owning(const struct binding *b, uint64_t address)
     return l && !l->is_gone ? l : NULL;
 }
 
+static bool end_note(struct action *a, const struct statement *s, void *has_ended)
+{
+    (void)a;
+    (void)s;
+    *(bool *)has_ended = true;
+    return true;
+}
+
+bool life_return(struct action *a, uint64_t address)
+{
+    struct life *old = map_get(&a->nodes->now->owners, address);
+    bool has_ended = false;
+    if (a->life || !old || !old->may_return || old->address != address)
+        return true;
+    a->life = old;
+    const bool is_read = node_each(a, WORD_gone, end_note, &has_ended);
+    a->life = NULL;
+    return is_read && (has_ended || life_begin(a, address, NULL, true));
+}
+
 /* Compilation units describe one type separately, so the names are compared. */
 static bool part_find(struct type *whole, const struct type *part, uint64_t *offset, int depth)
 {
@@ -265,6 +285,8 @@ bool life_find(struct action *a, const struct bound_place *p)
     struct life *owner = map_get(&b->owners, address);
     a->replaced = owner && owner->replaced ? owner : NULL;
     a->life = request ? request->life : life_owning(b, address);
+    if (p->kind == PLACE_CODE && b->node_type && !life_return(a, address))
+        return false;
     if (a->life && p->kind == PLACE_UNLOCK && a->life->lock != address) /* the lock of something that it owns */
         a->life = NULL;
     if (a->life && !b->has_births && !test_scopes_nest(&a->life->test, tests_scope(b->tests, a->hit)) && !b->node_type)

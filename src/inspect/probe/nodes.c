@@ -170,7 +170,7 @@ static bool execute(struct action *a, const struct statement *s, void *context)
         if (!identity(a, s->value[0], &number) && (!r->read || r->problem != PROBLEM_NAME))
             return false;
         a->life = r->read ? life_owning(a->nodes->now, number) : a->life;
-        return true;
+        return !r->read || life_return(a, number);
     case WORD_let:
         if (!expr_eval(s->value[0], r, &a->scope, &v))
             return !a->life && r->read && r->problem == PROBLEM_NAME; /* It needs the node, and the hit has none. */

@@ -27,6 +27,7 @@ struct life {
     bool has_started_bare; /* Its first sample shows no more than a new node has after one message. */
     bool has_had_entries;
     bool is_announced, is_gone;
+    bool may_return;  /* A guessed `gone if` has ended it. The program may start the same struct again. */
     bool is_stopped;  /* It has begun to shut down. */
     size_t replaced;  /* 1 + the number of facts when a later life took its id, before it was seen to end; else 0 */
     size_t abandoned; /* 1 + the number of the first fact that is dropped; else 0 */
@@ -144,6 +145,7 @@ struct action {
     enum probe_mode mode;
     struct hit *hit;
     struct life *life;
+    bool is_aside;         /* The node is sampled at another node's hit. */
     struct life *replaced; /* The hit belongs to this life, which was taken to have ended. */
     struct local {
         const char *name;

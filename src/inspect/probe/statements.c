@@ -652,11 +652,30 @@ static const struct life *neighbour(const struct action *a, const char *id)
     return NULL;
 }
 
+/* Without a lock, a sample may come after a node has adopted a term, and before it has reset its role and vote. */
+static bool may_be_adopting(const struct action *a, const struct sample *now)
+{
+    const struct life *l = a->life;
+    const bool has_old_role = now->role == (l->had_leader_value ? LEADER : CANDIDATE) && l->stood != now->term;
+    const bool is_unguarded =
+        a->file->is_guessed && !l->lock && (a->hit->is_after || a->is_aside || l->had_leader_value);
+    if (!has_old_role || !is_unguarded || !a->hit->program->go || !text_is(l->vote, l->id))
+        return false;
+    for (size_t i = 0; i < a->nodes->lives; i++) {
+        const struct life *other = a->nodes->life[i];
+        if (other != l && other->term >= now->term && is_beside(l, other, other->id))
+            return true;
+    }
+    return l->had_leader_value;
+}
+
 /* A field without a term of its own may still hold the vote of an earlier term, or may be set to the leader. */
 static bool is_vote(const struct action *a, const struct sample *now)
 {
     const struct life *l = a->life, *candidate = neighbour(a, now->vote);
     const bool is_unchanged = text_is(l->vote, now->vote);
+    if (candidate == l && may_be_adopting(a, now))
+        return false;
     if (a->nodes->has_vote_replies) /* The field may be set although the reply refuses, or stay after a reply. */
         return candidate == l && l->stood != now->term && (now->role != FOLLOWER || !*now->role_text);
     if (candidate == l)
@@ -857,8 +876,9 @@ static bool followers_sample(struct action *a)
         uint32_t mutex = 0;
         other.life = a->nodes->life[i];
         other.scope.context = &other;
+        other.is_aside = true;
         const struct life *l = other.life;
-        const bool leads = l->role == LEADER && l->term >= leader->term;
+        const bool leads = l == leader || (l->role == LEADER && l->term >= leader->term);
         if (l->process != leader->process || !l->is_announced || l->is_gone || leads || !lives_are_related(l, leader))
             continue;
         const bool is_locked = l->lock && (!reader_read(a->hit->reader, l->lock, &mutex, sizeof mutex) || mutex & 1);
@@ -890,6 +910,9 @@ static bool changes_report(struct action *a, struct sample *now)
         vote_report(a, now->vote, now->vote_term ? now->vote_term : now->term);
     else if (!*now->vote && block_find(&a->file->node, WORD_vote))
         *l->vote = 0;
+    const bool is_elected = now->role == LEADER && !l->had_leader_value;
+    if (is_elected && a->file->is_guessed && !a->is_aside && !followers_sample(a)) /* for their votes */
+        return false;
     role_report(a, now, has_new_term);
     if (!node_each(a, WORD_snapshot, action_report, NULL) || !node_each(a, WORD_log, log_sample, now))
         return false;
@@ -938,6 +961,12 @@ bool action_sample(struct action *a)
     bool is_read = true;
     for (size_t i = 0; is_read && i < sizeof order / sizeof *order; i++)
         is_read = node_each(a, order[i], sample_fill, &now);
+    const bool is_guessed_end = is_read && a->file->is_guessed && a->hit->reader->read && (now.is_gone || now.stops);
+    if (is_guessed_end && !a->life->is_announced) { /* It has not started yet. */
+        free(now.member);
+        return true;
+    }
+    a->life->may_return = is_guessed_end && now.is_gone;
     if (is_read && (now.is_gone || now.stops) && a->hit->reader->read)
         action_stop(a);
     a->life->is_gone = a->hit->reader->read && (now.is_gone || (is_read && is_taken_apart(a, &now)));
