@@ -7,8 +7,6 @@
 #include "probe/apply.h"
 #include "util/alloc.h"
 
-#define MEMBERS_NAME "^(prs|progress(es)?|(peer|member|voter|node|server|replica)(s|ids|map|list)|cluster)$"
-
 bool calls_have_place(const struct calls *c, const char *place)
 {
     struct sites sites = {0};
@@ -43,35 +41,6 @@ static void crashes_write(struct calls *c)
     }
     if (c->guess->calls.has_crashes)
         fprintf(c->node_lines, "    owns       n.%s\n", f->name);
-}
-
-static bool is_collection(struct type *t)
-{
-    return t->kind == TYPE_MAP || (t->kind == TYPE_SEQUENCE && !type_is_string(t));
-}
-
-/* A list of peers may lack the node itself. */
-static void members_write(const struct calls *c)
-{
-    const struct type_field *f = field_matching(c->node, MEMBERS_NAME, is_collection);
-    if (c->ends && c->has_grants) {
-        fprintf(c->node_lines, "    members    i for i, p in n.%s\n", c->ends);
-        return;
-    }
-    if (!f || c->ends)
-        return;
-
-    struct type *list = type_ready(f->type), *element = struct_of(list->element);
-    const struct type_field *id = element ? field_matching(element, "^(node|server|peer)?id$", c->is_id) : NULL;
-    if (list->kind == TYPE_MAP && c->is_id(type_ready(list->key)))
-        fprintf(c->node_lines, "    members    id for id, p in n.%s\n", f->name);
-    else if (list->kind == TYPE_SEQUENCE && c->is_id(type_ready(list->element)))
-        fprintf(c->node_lines, "    members    id for id in n.%s\n", f->name);
-    else if (id)
-        fprintf(c->node_lines, "    members    p.%s for p in n.%s\n", id->name, f->name);
-    else
-        return;
-    fprintf(c->node_lines, "    members    %s  if len(n.%s) > 0\n", c->guess->learned.id->path, f->name);
 }
 
 static bool program_read(void *context, struct program *p)

@@ -12,10 +12,12 @@ struct calls {
     bool (*is_id)(struct type *t);
     FILE *node_lines, *places;
     const char *ends; /* the node's list of connections, with an element for each id; NULL if there is none */
-    bool has_grants;
 };
 
 bool calls_have_place(const struct calls *c, const char *place);
+
+/* members.c: the lines `members`. */
+void members_write(const struct calls *c);
 
 /* messages.c: the handlers of requests, and the calls that send them. */
 void messages_write(struct calls *c);

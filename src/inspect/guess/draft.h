@@ -21,7 +21,7 @@ struct sampling {
 /* What the program's functions add to the file. The texts may be NULL. */
 struct guessed_calls {
     char *node_lines, *places;
-    bool has_messages, has_crashes;
+    bool has_messages, has_grants, has_crashes;
 };
 
 /* What rust.c knows besides the layout. */

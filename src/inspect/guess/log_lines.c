@@ -130,7 +130,7 @@ void guess_notes_write(const struct guess *g, FILE *out)
     const struct learned *l = &g->learned;
     if (!l->role)
         fputs("note elections: the guess saw no leader\n", out);
-    if (!l->vote)
+    if (!l->vote && !g->calls.has_grants)
         fputs("note votes: the guess found no field that holds them\n", out);
     if (l->last || l->log_map)
         fputs("note the content of entries: the guess reads only the end of each log\n", out);

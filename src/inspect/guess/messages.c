@@ -183,7 +183,7 @@ static void handler_write(struct calls *c, const struct handler *h)
                 h->may_return_nil ? "reply != nil && " : "", h->success, h->is_pre_vote ? "  if !args." : "",
                 h->is_pre_vote ? h->is_pre_vote : "");
     message_write(h, "send", true, peer, h->may_return_nil ? "reply != nil" : "", out);
-    c->has_grants |= grants;
+    c->guess->calls.has_grants |= grants;
     free(peer);
 }
 

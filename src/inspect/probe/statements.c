@@ -746,8 +746,8 @@ static bool members_sample(struct action *a, struct sample *now, bool is_needed)
     const bool is_guessed = a->file->is_guessed && a->hit->reader->read;
     if (is_guessed && !is_needed)
         return true;
-    if (!node_each(a, WORD_members, sample_fill, now))
-        return false;
+    if (!node_each(a, WORD_members, sample_fill, now)) /* The node may be changing a map. */
+        return is_guessed;
     if (now->members && (!is_guessed || members_are_ids(a, now)))
         members_report(a, now);
     return true;

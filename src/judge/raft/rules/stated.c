@@ -57,6 +57,9 @@ static bool majority_holds(struct holders *h)
     struct raft_model *m = h->step->model;
     const struct raft_members *members = members_at(&h->step->node->book, h->step->node->last);
     size_t all = 0, with = 0;
+    const struct raft_members *unapplied = members ? members_unapplied(h->step->node, members) : NULL;
+    if (unapplied && members_majority(unapplied->text, member_holds, h))
+        return true;
     if (members)
         return members_majority(members->text, member_holds, h);
     for (size_t i = 0; i < m->nodes; i++) {
