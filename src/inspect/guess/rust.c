@@ -22,6 +22,8 @@ struct choice {
 
 struct search {
     struct program *program;
+    struct layout_names *names;
+    struct map units;
     struct map seen; /* by name and size: each unit describes a type again */
     struct type **type;
     size_t types;
@@ -55,7 +57,7 @@ static void function_see(void *search, const struct rust_function *f)
     if (t->kind == TYPE_POINTER || map_get(&s->seen, key))
         return;
     map_put(&s->seen, key, t);
-    if (rust_type_is_promising(t))
+    if (rust_type_is_promising(s->names, t))
         *ARRAY_ADD(s->type, s->types) = t;
 }
 
@@ -124,7 +126,7 @@ static bool was_tried(const struct choice *c, const struct type *t)
 static bool program_see(void *choice, struct program *p)
 {
     struct choice *c = choice;
-    struct search s = {.program = p};
+    struct search s = {p, .names = &c->names};
     if (p->go)
         return false;
 
@@ -136,7 +138,7 @@ static bool program_see(void *choice, struct program *p)
         struct rust_fields f;
         if (was_tried(c, s.type[i]))
             continue;
-        rust_fields_read(&f, s.type[i]);
+        rust_fields_read(&f, s.type[i], &s.units);
         unsigned score = layout_read(l, &c->names, f.plain);
         score = score && layout_find(l, MEANS_ID) ? score + (s.type[i]->kind == TYPE_VARIANT) : 0;
         has_one |= score != 0;
@@ -147,6 +149,7 @@ static bool program_see(void *choice, struct program *p)
         rust_fields_fini(&f);
     }
     map_fini(&s.seen);
+    map_free(&s.units);
     free(s.type);
     free(l);
     return has_one;

@@ -10,6 +10,7 @@
 #include "util/text.h"
 
 #define DEPTH_MOST 3    /* of structs inside the node's */
+#define NESTING_MOST 8  /* the same with wrappers */
 #define WRAPPERS_MOST 8 /* around one value */
 #define NAME_BYTES_MOST 32
 #define CONTENT_DEPTH 4 /* value_text prints no deeper */
@@ -81,12 +82,30 @@ static bool is_comparable(struct type *t, int depth)
     return t->kind == TYPE_STRUCT || t->kind == TYPE_VARIANT;
 }
 
-static void crate_find(struct type *t, char out[LAYOUT_NAME])
+/* The namespaces at the top of a unit, in their order. A type's crate is the last one before it. */
+struct unit_roots {
+    size_t count;
+    Dwarf_Die root[];
+};
+
+static const char *crate_of(struct map *units, struct type *t)
 {
-    Dwarf_Die *scope = NULL;
-    const int scopes = dwarf_getscopes_die(&t->die, &scope);
-    text_copy(scopes > 2 ? dwarf_diename(&scope[scopes - 2]) ?: "" : "", out, LAYOUT_NAME);
-    free(scope);
+    struct unit_roots *u = map_get(units, (uintptr_t)t->die.cu);
+    Dwarf_Die unit, child;
+    if (!u && dwarf_diecu(&t->die, &unit, NULL, NULL)) {
+        u = xcalloc(1, sizeof *u);
+        for (int end = dwarf_child(&unit, &child); !end; end = dwarf_siblingof(&child, &child)) {
+            if (dwarf_tag(&child) != DW_TAG_namespace)
+                continue;
+            u = xrealloc(u, sizeof *u + (u->count + 1) * sizeof *u->root);
+            u->root[u->count++] = child;
+        }
+        map_put(units, (uintptr_t)t->die.cu, u);
+    }
+    size_t i = u ? u->count : 0;
+    while (i && u->root[i - 1].addr > t->die.addr)
+        i--;
+    return i ? dwarf_diename(&u->root[i - 1]) ?: "" : "";
 }
 
 enum rust_role rust_role_of(const char *name)
@@ -123,23 +142,28 @@ static bool is_role_argument(const struct type *outer, const struct type *t)
     return rust_role_of(t->name) && arguments && memmem(arguments, strlen(arguments), name, length);
 }
 
-static bool has_term(struct type *t, int depth)
+/* Returns a bit for each of the meanings that decide whether a type can be a node. */
+static unsigned meanings_find(struct layout_names *names, struct type *t, int depth)
 {
+    static const enum meaning wanted[] = {MEANS_TERM, MEANS_VOTE, MEANS_COMMIT};
+    unsigned found = 0;
     t = type_ready(t);
+    if (depth == NESTING_MOST)
+        return 0;
     if (is_owning_pointer(t))
-        return depth < WRAPPERS_MOST && has_term(t->element, depth + 1);
+        return meanings_find(names, t->element, depth + 1);
     for (size_t i = 0; (t->kind == TYPE_STRUCT || is_role_enum(t)) && i < t->fields && t->field[i].type; i++) {
-        const char *name = t->field[i].name;
-        if (strstr(name, "term") || strstr(name, "epoch") ||
-            (depth < WRAPPERS_MOST && has_term(t->field[i].type, depth + 1)))
-            return true;
+        for (size_t k = 0; k < sizeof wanted / sizeof *wanted; k++)
+            found |= (unsigned)layout_name_suggests(names, t->field[i].name, wanted[k]) << wanted[k];
+        found |= meanings_find(names, t->field[i].type, depth + 1);
     }
-    return false;
+    return found;
 }
 
-bool rust_type_is_promising(struct type *t)
+bool rust_type_is_promising(struct layout_names *names, struct type *t)
 {
-    return has_term(t, 0);
+    const unsigned found = meanings_find(names, t, 0);
+    return (found & 1u << MEANS_TERM) && found != 1u << MEANS_TERM;
 }
 
 /* ---- paths ---- */
@@ -286,11 +310,9 @@ static void struct_add(struct rust_fields *f, const struct level *in, const stru
 static bool is_part(const struct rust_fields *f, struct type *t)
 {
     static const char *const words[] = {"RaftLog", "HardState", "Persistent", "Volatile", "Storage", NULL};
-    char crate[LAYOUT_NAME];
     if (t->kind != TYPE_STRUCT || !t->fields || is_tuple(t))
         return false;
-    crate_find(t, crate);
-    return text_is(crate, f->crate) || (!strchr(t->name, '<') && text_mentions_any(t->name, words));
+    return text_is(crate_of(f->units, t), f->crate) || (!strchr(t->name, '<') && text_mentions_any(t->name, words));
 }
 
 static void part_add(struct rust_fields *f, const struct level *in, const char *name, const struct place *p)
@@ -383,10 +405,9 @@ static void plain_remove(struct type *plain, const char *path)
 static void variants_add(struct rust_fields *f, struct type *t)
 {
     for (const struct type_field *variant = t->field; variant < t->field + t->fields; variant++) {
-        struct rust_fields other = {0};
+        struct rust_fields other = {.crate = f->crate, .units = f->units};
         if (!rust_role_of(variant->name))
             continue;
-        text_copy(f->crate, other.crate, sizeof other.crate);
         variant_add(f->plain ? &other : f, variant);
         for (size_t i = 0; other.plain && i < f->leaves; i++) {
             if (!has_real(&other, f->leaf[i].real) || text_starts(f->leaf[i].real, "type("))
@@ -397,10 +418,9 @@ static void variants_add(struct rust_fields *f, struct type *t)
     role_add(f, &(struct level){f->plain, .path = LAYOUT_NODE}, &(struct place){t, .path = LAYOUT_NODE});
 }
 
-void rust_fields_read(struct rust_fields *f, struct type *t)
+void rust_fields_read(struct rust_fields *f, struct type *t, struct map *units)
 {
-    *f = (struct rust_fields){0};
-    crate_find(t, f->crate);
+    *f = (struct rust_fields){.crate = crate_of(units, t), .units = units};
     if (t->kind == TYPE_VARIANT && is_role_enum(t)) {
         variants_add(f, t);
         return;

@@ -16,12 +16,14 @@ struct rust_fields {
     struct type *plain;
     struct rust_leaf *leaf;
     size_t leaves;
-    char crate[LAYOUT_NAME];
+    const char *crate;
+    struct map *units;
 };
 
-/* Whether the type or one inside it has a field whose name suggests a term. This is much quicker than the rest. */
-bool rust_type_is_promising(struct type *t);
-void rust_fields_read(struct rust_fields *f, struct type *t);
+/* Whether the type or one inside it has names for a term, and for a vote or a commit index. */
+bool rust_type_is_promising(struct layout_names *names, struct type *t);
+/* `units` keeps what was read of the program's units; free it with map_free. */
+void rust_fields_read(struct rust_fields *f, struct type *t, struct map *units);
 void rust_fields_fini(struct rust_fields *f);
 /* Gives a layout of the plain struct the real expressions. */
 void rust_layout_restore(const struct rust_fields *f, struct layout *l);
