@@ -32,7 +32,7 @@ for shape in $shapes; do
     has 'leader "Leader"'
 
     # The run has a restart, and a crashed node that runs on.
-    says $shape.drd '[.rule_breaks, .checked.nodes, (.not_seen | map(select(startswith("the rest"))))]' '[[],3,[]]'
+    says $shape.drd '[.rule_breaks, .checked.nodes, (.not_seen | map(select(test("^the rest|makes up"))))]' '[[],3,[]]'
     $has_log || continue
     has "log $node.book.log.entries, 1"
     expect 0 "$drd" record -o $shape-bug.drd -- env BUG=vote ./$shape stale
@@ -53,8 +53,8 @@ says mapped-bug.drd '[.cause.class, .cause.frames[0].line]' "[\"T04\",$vote]"
 # What a test makes up is no node's fault.
 shape=plain
 expect 0 "$drd" record -o made.drd -- ./plain made_up
-says made.drd '[.rule_breaks, (.not_seen | map(select(startswith("the rest")) | sub(".*: "; "")) | sort)]' \
-    '[[],["a node was changed outside its functions","the test makes up a message"]]'
+says made.drd '[.rule_breaks, (.not_seen | map(select(test("makes up|outside")) | sub(".*: "; "")) | sort)]' \
+    '[[],["a node was changed outside its functions","the test makes up the state of a node, or its messages"]]'
 
 # A term alone makes no Raft.
 printf '%s\n' 'struct Course { id: u32, term: u32, state: u8 }' 'impl Course { fn next(&mut self) { self.term += self.id + self.state as u32 } }' \

@@ -176,27 +176,10 @@ bool borrows_allow_sample(const struct action *a)
 
 /* ---- samples ---- */
 
-/* Terms begin with a candidate. A test of one node invents the others, and what they send need not be possible. */
-static bool has_invented_term(const struct action *a, uint64_t before)
-{
-    const struct life *l = a->life;
-    const bool has_votes = block_find(&a->file->node, WORD_vote) != NULL;
-    const bool may_stand = l->stood == l->term || (l->term == before + 1 && (!has_votes || !*l->vote));
-    if (!l->test.run || l->term <= before || may_stand)
-        return false;
-    for (size_t i = 0; i < a->nodes->lives; i++) {
-        const struct life *other = a->nodes->life[i];
-        if (other != l && other->term >= l->term && lives_are_related(other, l))
-            return false;
-    }
-    return true;
-}
-
 /* With a `reason`, any change ends the checks of the cluster. */
 static bool node_sample(struct action *a, struct followed *f, const char *reason)
 {
     const size_t facts = a->nodes->facts;
-    const uint64_t term = f->life->term;
     const bool is_first = !f->is_sampled;
     a->life = f->life;
     if (a->life->is_gone || (is_first && f->frame && f->purpose != PURPOSE_WORK))
@@ -204,12 +187,7 @@ static bool node_sample(struct action *a, struct followed *f, const char *reason
     f->is_sampled = true;
     if (a->mode != PROBE_DECISIONS && !action_sample(a))
         return false;
-    if (is_first || a->life->is_gone || a->nodes->facts == facts)
-        return true;
-
-    if (!reason && !a->nodes->now->borrows->is_shared && has_invented_term(a, term))
-        reason = "the test makes up a message";
-    if (reason)
+    if (reason && !is_first && !a->life->is_gone && a->nodes->facts > facts)
         action_abandon(a, facts, reason);
     return true;
 }
