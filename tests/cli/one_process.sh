@@ -58,6 +58,7 @@ has 'rf.currentTerm = 3, term = 2'
 explain unsaved-vote
 has 'lost this change at its restart'
 has 'args.CandidateId = 0'
+has '| .*(isCurrent || bug == "behind") {'
 
 scene alone rivals
 stops alone LEAD rf.me 2

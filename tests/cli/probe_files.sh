@@ -81,7 +81,7 @@ if [ -d /usr/share/gocode/src/github.com/hashicorp/raft ] && [ -d /usr/share/goc
     expect 0 "$drd" blame hashicorp.drd 4
     grep -q 'acknowledged .* [abc] to [abc] in term 2; received' out || wrong "blame pairs no message"
     expect 1 "$drd" diff etcd.drd forgets.drd
-    grep -q '^FIRST  *library#1/2, elections' out || wrong "diff does not name the node that voted"
+    grep -q '^FIRST  *n2, elections' out || wrong "diff does not name the node that voted"
     expect 0 "$drd" log etcd.drd
     grep -q 'node 1: .*sends RequestVote to 2' out || wrong "log does not name the nodes"
     expect 0 "$drd" log --from library#1/2@5 etcd.drd

@@ -8,7 +8,7 @@
 #include "util/json.h"
 
 #define EXCERPT_FACT "excerpts"
-#define EXCERPT_LINES 4
+#define EXCERPT_LINES 6
 #define EXCERPT_VALUES 4
 #define EXCERPT_TEXT 200
 

@@ -5,8 +5,9 @@
 #include "probe/expr.h"
 #include "util/text.h"
 
+#define CONTEXT_LINES 3
 #define GUARD_REACH 6 /* lines above a place in which the head of its block is looked for */
-#define WINDOW (GUARD_REACH + 1 + EXCERPT_LINES)
+#define WINDOW (GUARD_REACH + 2 + CONTEXT_LINES)
 #define TAB_WIDTH 2     /* The terminal is narrow. */
 #define TEXT_RESERVE 12 /* bytes for the last character, "..." and indentation */
 
@@ -348,10 +349,16 @@ static void context_choose(enum excerpt_role role, struct window_line *window, s
 {
     const bool is_main = role == EXCERPT_FAILURE || role == EXCERPT_CAUSE;
     struct window_line *guard = guard_find(window, line);
-    size_t room = is_main ? EXCERPT_LINES - 1 : 2;
+    size_t room = is_main ? CONTEXT_LINES : CONTEXT_LINES - 1;
     if (guard && (is_main || (role == EXCERPT_WAITER && guard + 1 == line))) {
         guard->is_chosen = true;
         room--;
+    }
+    if (guard && role == EXCERPT_CAUSE && goes_on(guard)) { /* The bug may be in any part of the condition. */
+        struct window_line *l = guard;
+        for (size_t lines = 2; l + 1 < line && lines < EXCERPT_LINES && goes_on(l); lines++)
+            (++l)->is_chosen = true;
+        return;
     }
 
     for (struct window_line *l = line; l + 1 < window + WINDOW && room && goes_on(l); l++, room--)

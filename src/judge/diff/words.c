@@ -179,8 +179,8 @@ void diff_words(const struct diff_run *r, const struct diff_event *event, uint32
     case DIFF_START: snprintf(out, size, "%s, incarnation %" PRIu64, event->index > 1 ? "restarts" : "starts", event->index); break;
     case DIFF_EXIT: text_end((int)event->index, out, size); break;
     case DIFF_FAULT:
-        snprintf(out, size, "%s: %s %s", event->node == r->outside ? "drd fault" : "fault", diff_run_text(r, event),
-                 diff_run_peer(r, event->peer));
+        snprintf(out, size, "%s: %s%s%s", event->node == r->outside ? "drd fault" : "fault", diff_run_text(r, event),
+                 event->peer == DIFF_NO_PEER ? "" : " ", diff_run_peer(r, event->peer));
         break;
     case DIFF_WRITE_FAILED: snprintf(out, size, "a write fails: %s", diff_run_text(r, event)); break;
     case DIFF_RECOVERED: recovered_words(r, event, out, size); break;

@@ -148,8 +148,20 @@ static struct raft_cell *grid_cell(const struct raft_finding *f, size_t node)
     return &f->grid[node * RAFT_GRID_ROWS + f->index - f->grid_first];
 }
 
+/* No other entry was committed at its index. So a node that committed a later index held this entry. */
+static bool is_undisputed(struct raft_model *m, const struct raft_finding *f, const struct raft_variant *v)
+{
+    if (!v || v->committed.how == RAFT_HOW_NONE)
+        return false;
+    for (const struct raft_variant *e = raft_cluster_entries(&m->cluster[f->cluster], v->index); e; e = e->next) {
+        if (e != v && e->committed.how != RAFT_HOW_NONE)
+            return false;
+    }
+    return true;
+}
+
 /* A committed entry may be gone from every log by the time another one is committed in its place. The column of the
- * node that committed it then shows that node's earlier log: from an earlier finding, or else only that entry. */
+ * node that committed it then shows that node's earlier log: from an earlier finding, or else up to that entry. */
 static void grid_restore(struct raft_model *m, struct raft_finding *f, const struct raft_variant *lost)
 {
     const size_t node = lost->committed.node;
@@ -161,7 +173,10 @@ static void grid_restore(struct raft_model *m, struct raft_finding *f, const str
         return;
 
     struct raft_cell *column = &f->grid[node * RAFT_GRID_ROWS];
-    memset(column, 0, RAFT_GRID_ROWS * sizeof *column);
+    for (size_t row = 0; row < RAFT_GRID_ROWS; row++) {
+        if (f->grid_first + row >= f->index || !is_undisputed(m, f, column[row].variant))
+            column[row] = (struct raft_cell){0};
+    }
     for (const struct raft_finding *other = m->finding; other < m->finding + m->findings; other++) {
         const bool has_column = other != f && other->index == f->index && node < other->grid_columns;
         if (has_column && grid_cell(other, node)->variant == lost)

@@ -83,6 +83,12 @@ static struct row *event_row_find(struct screen *s, int side, size_t position)
     return NULL;
 }
 
+/* Its words are "drd fault: cut n1 n2". */
+static bool has_own_subject(const struct diff_run *r, const struct diff_event *event)
+{
+    return event->kind == DIFF_FAULT && event->node == r->outside;
+}
+
 static struct row *event_row_add(struct screen *s, int side, size_t position)
 {
     const struct diff_run *r = s->d->run[side];
@@ -98,7 +104,10 @@ static struct row *event_row_add(struct screen *s, int side, size_t position)
     struct row *row = row_add(s, side, position, event->time);
     row->is_event = true;
     row->is_first = is_first;
-    snprintf(row->text, sizeof row->text, "%.63s %s", diff_run_name(r, event->node), words);
+    if (has_own_subject(r, event))
+        text_copy(words, row->text, sizeof row->text);
+    else
+        snprintf(row->text, sizeof row->text, "%.63s %s", diff_run_name(r, event->node), words);
     return row;
 }
 
@@ -255,6 +264,8 @@ static void title_print(const struct screen *s)
                  diff_run_peer(r, event->peer), node, event->term);
     else if (first->is_first_election)
         snprintf(title, sizeof title, "The runs diverge at %s, in the first election, as any two runs may.", time);
+    else if (event->kind == DIFF_FAULT || event->kind == DIFF_WRITE_FAILED)
+        snprintf(title, sizeof title, "The runs diverge at %s, at a fault in %c.", time, 'A' + side);
     else
         snprintf(title, sizeof title, "The runs diverge at %s: in %c, %s %s.", time, 'A' + side, node, words);
     sentence_print(s, s->view->style.strong, title);

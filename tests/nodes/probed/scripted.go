@@ -88,7 +88,8 @@ func (rf *Raft) RequestVote(args *RequestVoteArgs, reply *RequestVoteReply) {
 	reply.Term = rf.currentTerm
 	last := len(rf.log) - 1
 	isCurrent := args.LastLogTerm > rf.log[last].Term || args.LastLogTerm == rf.log[last].Term && args.LastLogIndex >= last
-	if args.Term == rf.currentTerm && rf.votedFor == -1 && (isCurrent || bug == "behind") {
+	if args.Term == rf.currentTerm && rf.votedFor == -1 &&
+		(isCurrent || bug == "behind") {
 		rf.votedFor = args.CandidateId // VOTE
 		if bug != "unsaved-vote" {
 			rf.persist()
