@@ -79,6 +79,15 @@ if command -v dlv >/dev/null; then
     has ' in main.(\*Raft).sendRequestVote$'
 fi
 
+# Rust's nodes make all their decisions between two events, and move in memory.
+if rustc -g --edition 2021 --test "${source%/*}/moved.rs" 2>/dev/null; then
+    printf '%s\n' 'node n Node' ' id n.id' ' term n.term' ' role n.role' ' leader 1' 'at Node::tick' ' sample' >moved.probes
+    expect 0 "$drd" record --probes moved.probes -o moved.drd -- ./moved two_leaders
+    explain moved
+    has '^> *[0-9]* | *node.role = Role::Leader;'
+    has 'stop at the violation: .* --until n3@'
+fi
+
 # ---- diff ----
 scene none stale
 expect 1 "$drd" diff none.drd behind.drd

@@ -98,6 +98,8 @@ static struct row *event_row_add(struct screen *s, int side, size_t position)
     char words[TEXT_SIZE - RAFT_NODE_NAME];
     if (is_first)
         diff_first_words(s->d, side, words, sizeof words);
+    else if (event->kind == DIFF_TRUNCATE && !event->flags)
+        snprintf(words, sizeof words, "deletes entries after %" PRIu64, event->index);
     else
         diff_words(r, event, 0, is_range ? (uint32_t)(event->last - event->index) : 0, words, sizeof words);
 

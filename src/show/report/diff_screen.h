@@ -6,7 +6,7 @@
  *     > 0.48 s    n0 refuses its vote      n0 votes for n2 in term 3
  *                                          ^ T04, raft.go:121
  *
- *       index     1  2  3-4                1  2-5  6-7
+ *       log index 1  2  3-4                1  2-5  6-7
  *       n0 n1 n2  1  2  6                  1  1    3
  */
 #ifndef DRD_REPORT_DIFF_SCREEN_H

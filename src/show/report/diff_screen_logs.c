@@ -10,7 +10,7 @@
 
 #define NODES_MOST 16
 #define RANGES_BEFORE 2
-#define NAMES_COLUMNS 8       /* for the nodes of one row */
+#define NAMES_COLUMNS 9       /* for the nodes of one row */
 #define INDEXES_MOST 10000000 /* An index comes from a file, and may be any number. */
 #define MORE "..."
 
@@ -223,7 +223,7 @@ static void row_add(struct term_table *t, const struct pair *p)
 void term_table_make(struct term_table *t, const struct diff *d, uint64_t index, size_t columns)
 {
     struct logs l = {.d = d};
-    *t = (struct term_table){.row[0].nodes = "index"};
+    *t = (struct term_table){.row[0].nodes = "log index"};
     pairs_find(&l);
     if (!l.pairs)
         return;
