@@ -12,8 +12,9 @@
 /* Where the state of a node is consistent. */
 struct sampling {
     const struct layout_field *lock; /* when it is released; may be NULL */
-    bool after_methods, at_channels;
-    char loop[SAMPLING_LOOPS][GO_NAME]; /* If there are any, only the goroutines in these methods sample at channels. */
+    const struct layout_field *busy; /* No other place samples while this lock is held; may be NULL. */
+    bool after_methods;
+    char loop[SAMPLING_LOOPS][GO_NAME]; /* The goroutines in these methods sample when they use a channel. */
     size_t loops;
     bool is_born_early; /* The struct is found where it is allocated, before it is filled. */
 };

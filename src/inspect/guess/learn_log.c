@@ -228,6 +228,18 @@ static void log_end_learn(const struct learning *l)
         out->log_map = layout_find(layout, MEANS_LOG_MAP);
 }
 
+static void tail_learn(const struct learning *l)
+{
+    const struct samples *s = l->s;
+    const struct layout_field *offset = layout_find(s->layout, MEANS_BASE);
+    long agrees = 0;
+    EACH_SAMPLE (s, x) {
+        if (offset && of_log(s, x, LENGTH) > 0)
+            agrees += of_log(s, x, FIRST_INDEX) == of(s, x, offset) ? 1 : -1;
+    }
+    l->out->tail_offset = agrees > 0 && l->out->role && l->out->shares_process ? offset : NULL;
+}
+
 static void list_learn(struct learning *l)
 {
     const struct samples *s = l->s;
@@ -275,6 +287,10 @@ static int64_t initial_entries_count(const struct learning *l)
 void log_learn(struct learning *l)
 {
     l->out->shares_process = has_nodes_in_one_process(l);
+    if (l->s->layout->has_only_tail) {
+        tail_learn(l);
+        return;
+    }
     list_learn(l);
     l->out->has_dummy &= l->out->base || !l->out->index || !is_dummy_dropped(l);
     l->out->has_log = l->out->has_log && !is_list_idle(l);

@@ -8,9 +8,16 @@
 static bool counts_by_index(const struct guess *g)
 {
     const struct learned *l = &g->learned;
-    const bool is_guarded = !g->sampling.after_methods && !g->sampling.at_channels;
+    const bool is_guarded = !g->sampling.after_methods && !g->sampling.loops;
     const bool trusts_base = l->base && ((l->has_seen_base && is_guarded) || l->is_commit_relative);
     return l->index && (!l->base || (l->shares_process && !trusts_base));
+}
+
+/* An offset or a first index may count differently, and the runs have not confirmed it. */
+static bool is_of_snapshot(const struct layout_field *f)
+{
+    static const char *const words[] = {"included", "snap", "compacted", NULL};
+    return f && text_mentions_any(f->path, words);
 }
 
 static void first_by_index_write(const struct learned *l, const char *log, int64_t shift, FILE *out)
@@ -35,7 +42,6 @@ static void base_snapshot_write(const struct guess *g, const char *log, FILE *ou
 static void index_snapshot_write(const struct guess *g, const char *log, FILE *out)
 {
     const struct learned *l = &g->learned;
-    static const char *const snapshot_words[] = {"included", "snap", "compacted", NULL};
     const struct layout_field *named = layout_find(&g->layout, MEANS_BASE);
     if (!l->shares_process) {
         if (!l->has_dummy)
@@ -49,7 +55,7 @@ static void index_snapshot_write(const struct guess *g, const char *log, FILE *o
     fputs("    # A snapshot has the entries before the list.\n    snapshot   ", out);
     first_by_index_write(l, log, -!l->has_dummy, out);
     /* The list may keep the snapshot's last entry, without its content. */
-    if (named && !l->index_shift && text_mentions_any(named->path, snapshot_words))
+    if (is_of_snapshot(named) && !l->index_shift)
         guess_field_write("snapshot", named, out);
     if (l->commit && !l->is_commit_relative) {
         fprintf(out, "    snapshot   %s", l->commit->path);
@@ -101,7 +107,7 @@ static void log_end_write(const struct guess *g, FILE *out)
     const struct layout_field *base = layout_find(&g->layout, MEANS_BASE);
     const struct layout_field *base_term = layout_find(&g->layout, MEANS_BASE_TERM);
     fputs("    # The log is no list, so only its end is read.\n", out);
-    if (base && base_term && base_term->cost[MEANS_BASE_TERM] == base->cost[MEANS_BASE])
+    if (is_of_snapshot(base) && is_of_snapshot(base_term))
         last_write(g, base, base_term, out);
     if (l->last) {
         last_write(g, l->last, l->last_term, out);
@@ -118,6 +124,11 @@ void guess_log_write(const struct guess *g, FILE *out)
     const struct layout_field *log = layout_find(&g->layout, MEANS_LOG);
     if (l->has_log)
         list_write(g, log->path, out);
+    else if (l->tail_offset)
+        fprintf(out,
+                "    # The list has only the entries that are not stored yet. Term 0 means \"not known\".\n"
+                "    last       %s - 1, 0\n    last       %s[-1].%s, %s[-1].%s  if len(%s) > 0\n",
+                l->tail_offset->path, log->path, g->entry_index[0], log->path, g->entry_term, log->path);
     else if (l->last || l->log_map)
         log_end_write(g, out);
     else
@@ -132,7 +143,7 @@ void guess_notes_write(const struct guess *g, FILE *out)
         fputs("note elections: the guess saw no leader\n", out);
     if (!l->vote && !g->calls.has_grants)
         fputs("note votes: the guess found no field that holds them\n", out);
-    if (l->last || l->log_map)
+    if (l->last || l->log_map || l->tail_offset)
         fputs("note the content of entries: the guess reads only the end of each log\n", out);
     else if (!l->has_log && layout_find(&g->layout, MEANS_LOG))
         fputs("note entries: the guess is unsure how they are numbered\n", out);

@@ -4,19 +4,21 @@
 
 static void sample_write(const struct sampling *s, FILE *out)
 {
-    if (s->lock)
-        fprintf(out, "    sample  if !locked(%s)\n", s->lock->path);
+    if (s->busy)
+        fprintf(out, "    sample  if !locked(%s)\n", s->busy->path);
     else
         fputs("    sample\n", out);
 }
 
-static void channels_write(const char *t, const struct sampling *s, FILE *out)
+/* Go reuses the struct of a goroutine, so a loop that has ended must forget its node. */
+static void loops_write(const char *t, const struct sampling *s, FILE *out)
 {
     static const char *const operations[] = {"chan", "select"};
-    if (s->loops)
-        fputs("# One goroutine changes the state, so it is read whenever that goroutine uses a channel.\n", out);
-    for (size_t i = 0; i < s->loops || !i; i++)
-        fprintf(out, "at (*%s).%s(n *%s, ...)\n    let owner = n\n", t, s->loops ? s->loop[i] : "*", t);
+    fputs("# A goroutine changes the state in a loop, so the state is read when that goroutine uses a channel.\n", out);
+    for (size_t i = 0; i < s->loops; i++) {
+        fprintf(out, "at (*%s).%s(n *%s, ...)\n    let owner = n\n", t, s->loop[i], t);
+        fprintf(out, "after (*%s).%s(n *%s, ...)\n    let owner = 0\n", t, s->loop[i], t);
+    }
     for (size_t i = 0; i < sizeof operations / sizeof *operations; i++) {
         fprintf(out, "optional at runtime.%s*(...) in (*%s).*\n    of owner\n", operations[i], t);
         sample_write(s, out);
@@ -40,8 +42,8 @@ void guess_places_write(const struct guess *g, const struct sampling *s, FILE *o
         fprintf(out, "# No lock guards all of the state.\nafter (*%s).*(n *%s, ...)\n", t, t);
         sample_write(s, out);
     }
-    if (s->at_channels)
-        channels_write(t, s, out);
+    if (s->loops)
+        loops_write(t, s, out);
 }
 
 char *guess_draft_write(const struct guess *g, const struct sampling *s)

@@ -72,6 +72,8 @@ static bool suggests(struct search *s, const char *name, const char *const *word
 static void fields_see(struct search *s, struct own_struct *o)
 {
     static const char *const terms[] = {"term", "epoch", "ballot", "view", "round", "generation", "era", NULL};
+    static const char *const term[] = {"term", NULL}; /* Among all dependencies, some struct has any rare name. */
+    static const char *const types_of_parts[] = {"leader", "log", "stor", NULL};
     static const char *const votes[] = {"vot", "support", "granted", "cho", "candidate", "ballot", NULL};
     static const char *const commits[] = {"commit", NULL};
     static const char *const parts[] = {"vot", "commit", "entries", "ents", "log", "last", "addr", NULL};
@@ -81,12 +83,12 @@ static void fields_see(struct search *s, struct own_struct *o)
     for (uint64_t i = 0; go_field_at(types, o->descriptor, i, &field); i++) {
         const bool is_typed = go_type_read(types, field.type, &type) && text_ends(type.name, ".Term");
         o->has_list |= type.kind == GO_SLICE;
-        o->has_term |= is_typed || suggests(s, field.name, terms, MEANS_TERM);
+        o->has_term |= is_typed || suggests(s, field.name, s->owner == CODE_PROJECT ? terms : term, MEANS_TERM);
         o->has_part |= text_mentions_any(field.name, parts) && !strcasestr(field.name, "logger");
         s->has_decision = s->has_decision || suggests(s, field.name, votes, MEANS_VOTE) ||
                           suggests(s, field.name, commits, MEANS_COMMIT);
     }
-    o->has_part |= go_type_read(types, o->descriptor, &type) && strcasestr(type.name, "leader");
+    o->has_part |= go_type_read(types, o->descriptor, &type) && text_mentions_any(strchrnul(type.name, '.'), types_of_parts);
     s->has_term |= o->has_term;
 }
 

@@ -14,24 +14,23 @@
 #define HITS_AFTER_TERM 10000 /* of a cluster that is idle after its election */
 #define PROCESSES_MOST 3      /* that have shown a term */
 #define LOCKS_MOST 4
+#define ROLES_MOST 4
 #define FRAMES_MOST 64
 #define OBJECTS_MOST 64
 #define TEXT_COMPARED 8 /* elements */
 
-static const enum meaning watched[] = {MEANS_TERM, MEANS_ROLE, MEANS_VOTE,   MEANS_COMMIT,
-                                       MEANS_LAST, MEANS_LOG,  MEANS_LOG_MAP};
+static const enum meaning watched[] = {MEANS_VOTE, MEANS_COMMIT, MEANS_LAST, MEANS_LOG, MEANS_LOG_MAP};
 
 /* One of the structs, and what the replay has shown of it. */
 struct candidate {
     struct node_struct *is;
     struct expr *field[LAYOUT_FIELDS];
-    const struct layout_field *lock[LOCKS_MOST];
+    const struct layout_field *lock[LOCKS_MOST], *role[ROLES_MOST];
     enum evidence evidence;
     unsigned changes, unreadable[LAYOUT_FIELDS];
     unsigned under[LOCKS_MOST]; /* changes that were first seen while the lock was held */
-    unsigned handed_on;         /* changes whose goroutine used a channel before another one changed the node */
     struct loop {
-        char name[GO_NAME]; /* the outermost method of those goroutines */
+        char name[GO_NAME]; /* the outermost method of a goroutine that used a channel after it saw a change */
         unsigned changes;
     } loop[SAMPLING_LOOPS];
 };
@@ -112,6 +111,16 @@ static uint64_t meaning_digest(struct object *o, struct reader *r, enum meaning 
     return 0;
 }
 
+/* Only the replay shows which of several fields is the role. */
+static uint64_t roles_digest(struct object *o, struct reader *r)
+{
+    uint64_t digest = 0;
+    struct value v;
+    for (size_t i = 0; i < ROLES_MOST && o->of->role[i]; i++)
+        digest = map_pair_key(digest, field_read(o, r, o->of->role[i], &v) ? value_digest(r, o->of->role[i], v) : 0);
+    return digest;
+}
+
 static void locks_find(struct object *o, struct reader *r)
 {
     struct value v;
@@ -140,12 +149,10 @@ static void change_count(struct object *o, struct hit *h)
 static void object_see(struct survey *s, struct object *o, struct hit *h)
 {
     struct candidate *c = o->of;
-    uint64_t digest = 0, part[sizeof watched / sizeof *watched];
-    for (size_t i = 0; i < sizeof watched / sizeof *watched; i++) {
-        part[i] = meaning_digest(o, h->reader, watched[i]);
-        digest = map_pair_key(digest, part[i]);
-    }
-    const uint64_t term = part[0], role = part[1];
+    const uint64_t term = meaning_digest(o, h->reader, MEANS_TERM), role = roles_digest(o, h->reader);
+    uint64_t digest = map_pair_key(term, role);
+    for (size_t i = 0; i < sizeof watched / sizeof *watched; i++)
+        digest = map_pair_key(digest, meaning_digest(o, h->reader, watched[i]));
     if ((int64_t)term > 0 && digest != o->digest) {
         const enum evidence evidence = o->has_term && role != o->role ? SAW_LEADER : SAW_TERMS;
         c->evidence = evidence > c->evidence ? evidence : c->evidence;
@@ -209,7 +216,6 @@ static void changes_hand_on(struct object *o, struct hit *h)
         loop->changes += o->pending;
         break;
     }
-    c->handed_on += o->pending;
     o->pending = 0;
 }
 
@@ -326,9 +332,8 @@ static void sampling_choose(const struct survey *s, const struct candidate *c, s
         in_loops += loop->changes;
     }
     const bool is_actor = in_loops && 4 * in_loops >= 3 * c->changes;
+    out->busy = out->lock;
     out->lock = is_actor ? NULL : out->lock;
-    out->loops = is_actor ? out->loops : 0;
-    out->at_channels = is_actor || c->handed_on;
     out->after_methods = !is_actor && c->is->methods.count;
 }
 
@@ -364,6 +369,8 @@ static void candidate_init(struct candidate *c, struct node_struct *n)
         c->field[i] = expr_parse(&(const char *){n->layout.field[i].path}, NULL);
     for (size_t i = 0; i < LOCKS_MOST && (!i || c->lock[i - 1]); i++)
         c->lock[i] = layout_next(&n->layout, MEANS_LOCK, i ? c->lock[i - 1] : NULL);
+    for (size_t i = 0; i < ROLES_MOST && (!i || c->role[i - 1]); i++)
+        c->role[i] = layout_next(&n->layout, MEANS_ROLE, i ? c->role[i - 1] : NULL);
 }
 
 static void channels_find(struct program *p, const struct node_struct *n, struct sites *out)

@@ -366,7 +366,8 @@ static unsigned cost_of(struct layout_names *names, enum meaning m, const struct
         return 0;
     if ((is_own && matches(names, &names->usual[m], name)) || (*in->name && matches(names, &names->usual[m], whole)))
         return cost;
-    return is_own && matches(names, &names->rare[m], m == MEANS_LOG ? whole : name) ? cost + RARE_COST : 0;
+    const bool needs_usual = in->interfaces && (m == MEANS_TERM || m == MEANS_VOTE); /* It may hold anything. */
+    return is_own && !needs_usual && matches(names, &names->rare[m], m == MEANS_LOG ? whole : name) ? cost + RARE_COST : 0;
 }
 
 static bool path_join(const char *outer, const char *name, char out[LAYOUT_PATH])
@@ -485,10 +486,23 @@ static void field_add(struct walk *w, const struct nesting *in, const struct typ
         field_keep(w->layout, &field);
 }
 
+/* A role that embeds the node has all of the node's methods too. */
+static bool inherits_methods(struct type *t, struct type *interface)
+{
+    for (size_t i = 0; i < t->fields; i++) {
+        struct type *base = pointed(t->field[i].type);
+        const bool is_node = t->field[i].is_embedded && type_ready(t->field[i].type)->kind == TYPE_POINTER;
+        if (is_node && base->kind == TYPE_STRUCT && type_go_implements(base, interface))
+            return true;
+    }
+    return false;
+}
+
 static bool may_hold_leader(const struct layout_names *names, struct type *interface)
 {
     for (size_t i = 0; i < names->helds; i++) {
-        if (type_go_implements(names->held[i], interface) && strcasestr(names->held[i]->name, "leader"))
+        struct type *t = names->held[i];
+        if (type_go_implements(t, interface) && strcasestr(t->name, "leader") && !inherits_methods(t, interface))
             return true;
     }
     return false;
@@ -664,9 +678,10 @@ unsigned layout_read(struct layout *l, struct layout_names *names, struct type *
     struct_add(&w, &(struct nesting){.type = l->type, .path = LAYOUT_NODE});
 
     /* Libraries that follow etcd keep the end of the log apart from the storage, so no list has all of it. */
+    l->has_only_tail = w.has_unstable;
     for (struct layout_field *f = l->field; w.has_unstable && f < l->field + l->fields; f++) {
-        if (f->is_remote || strstr(f->path, ".unstable."))
-            f->cost[MEANS_LOG] = f->cost[MEANS_LOG_MAP] = f->cost[MEANS_LAST] = 0;
+        if (!strstr(f->path, ".unstable."))
+            f->cost[MEANS_LOG] = f->cost[MEANS_LOG_MAP] = f->cost[MEANS_LAST] = f->cost[MEANS_BASE] = 0;
     }
     return layout_settle(l);
 }

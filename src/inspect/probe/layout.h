@@ -60,6 +60,7 @@ struct layout {
     struct layout_field field[LAYOUT_FIELDS];
     size_t fields;
     bool has_channel;
+    bool has_only_tail; /* The log is the entries that are not stored yet, and the base is the index of the first. */
     char own_term[LAYOUT_NAME]; /* `term` of the names */
     bool is_unnamed;            /* Too few names suggest a node. It has a term, and a list of entries with that term. */
     const char *entry_term, *entry_content;               /* fields of an entry of the log; may be NULL */

@@ -71,7 +71,10 @@ bool log_end_report(struct action *a, uint64_t last, uint64_t term)
         l->has_log_sample |= l->term != 0;
         return !l->log_end;
     }
-    if (!term) { /* The first configuration is of no term. */
+    if (!term && last == l->log_end)
+        return true;
+    term = term ? term : log_committed_term(a, last);
+    if (!term) { /* The first configuration may be of no term. */
         l->log_end = l->entries ? l->log_end : last;
         return !l->entries;
     }
