@@ -61,6 +61,9 @@ BUG='cut' FAIL=yes simulate cut.drd 1 TestDuplicate
 BUG='' FAIL=yes simulate whole.drd 1 TestDuplicate
 expect 1 "$drd" triage cut.drd whole.drd
 has '^2 runs, 1 failure'
+expect 0 "$drd" explain cut.drd
+has '^possible: a broken rule of Raft \[T10\]'
+has "^ *--> member.go:$(line CUT)"
 
 BUG=vote simulate rivals.drd 0 TestRivals
 expect 1 "$drd" explain --json rivals.drd

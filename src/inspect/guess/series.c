@@ -209,7 +209,7 @@ struct series_guess guess_series_review(const struct probe_request *r, unsigned 
     struct series_guess old = guess_borrow(&c);
     struct series_guess g = *is_reviewed ? (struct series_guess){0} : guess_make(&c, r, &(struct drd_error){0});
     /* If the file has changed, the accusation may be gone, and the next one must be reviewed too. */
-    *is_reviewed |= !g.text || text_is(old.text, g.text);
+    *is_reviewed |= !g.text || (old.text && text_is(old.text, g.text));
     free(old.text);
     command_close(&c);
     return g;

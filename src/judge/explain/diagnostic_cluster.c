@@ -121,6 +121,8 @@ void diagnostic_add_leads(struct diagnostic *d, const struct verdict *v)
         const struct sentence says = verdict_short_sentence(v, &b->says);
         diagnostic_note(d, NOTE_POSSIBLE, "a broken rule of Raft [%s]: %s", raft_classes[b->class].id,
                         sentence_text(&says, text, sizeof text));
+        if (v->frames && !verdict_site_words(v))
+            diagnostic_place(d, &v->frame[verdict_frame_first(v)], v->excerpt, "the broken rule; it may be unrelated");
         d->names_nodes = true;
     }
     if (v->stale_read)

@@ -219,7 +219,8 @@ static bool is_rule_finding(const struct verdict *v)
 {
     const bool is_under_faults = v->inside && v->inside->is_rule_finding;
     const bool has_failed = v->account->failed || stalls_failure(v->stalls) || hangs_event(v->hangs);
-    return v->cause.rule_break && (is_under_faults || (!has_failed && v->cause.certainty != CERTAINTY_LIKELY));
+    const bool is_reported = v->cause.certainty != CERTAINTY_LIKELY || *v->raft_seen.guessed;
+    return v->cause.rule_break && (is_under_faults || (!has_failed && is_reported));
 }
 
 static const char *stop_label(const struct verdict *v)

@@ -131,7 +131,8 @@ static enum conclusion_kind kind_of(struct conclusion *c, const struct conclusio
     if (kind != CONCLUSION_HEALTHY)
         return kind;
     const struct raft_break *b = c->verdict.cause.rule_break;
-    return b && !b->likely ? CONCLUSION_RULE : CONCLUSION_HEALTHY;
+    /* A guess seldom shows enough to be certain of a broken rule, and it is only a warning. */
+    return b && (!b->likely || *c->verdict.raft_seen.guessed) ? CONCLUSION_RULE : CONCLUSION_HEALTHY;
 }
 
 static void name_give(struct conclusion *c, const struct conclusion_run *run)

@@ -571,7 +571,8 @@ void stalls_explain_end(struct conclusion *c, const struct conclusion_run *run)
     stall_periods_find(&s.periods, &c->progress, c->model, MIN(c->progress.until, c->end));
     for (const struct stall_period *p = s.periods.period; p < s.periods.period + s.periods.count; p++) {
         /* A test with probed nodes may have cut a network of its own, which DRD does not see. */
-        const bool is_probed = text_is(c->model->cluster[p->cluster].protocol, PROBED_PROTOCOL);
+        const char *protocol = c->model->cluster[p->cluster].protocol;
+        const bool is_probed = protocol && text_is(protocol, PROBED_PROTOCOL);
         const bool is_evident = !p->is_quiet && ((p->kind != STALL_MEMBER && !is_probed) || !has_test);
         if (!p->is_open || !is_evident || length_of(p) < STALL_LASTING || !is_recent(&s, p))
             continue;
