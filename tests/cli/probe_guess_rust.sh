@@ -12,8 +12,8 @@ says() {
 }
 
 # Older compilers have another VecDeque, and do not describe the state of an async function's body.
-has_log=true shapes='plain locked handle actor typestate'
-[ "$(rustc --version | cut -d . -f 2)" -ge 85 ] || has_log=false shapes='plain locked handle typestate'
+has_log=true shapes='plain locked handle actor typestate generic'
+[ "$(rustc --version | cut -d . -f 2)" -ge 85 ] || has_log=false shapes='plain locked handle typestate generic'
 vote=$(grep -n '// the vote' "$source" | cut -d : -f 1)
 
 for shape in $shapes; do
@@ -38,6 +38,8 @@ for shape in $shapes; do
     expect 0 "$drd" record -o $shape-bug.drd -- env BUG=vote ./$shape stale
     if [ $shape = typestate ]; then # The vote is written to a copy, so only the function is known.
         says $shape-bug.drd '[.cause.class, .cause.frames[0].function]' '["T04","own_raft::shape::Node::step"]'
+    elif [ $shape = generic ]; then
+        says $shape-bug.drd .cause.class '"T04"'
     else
         says $shape-bug.drd '[.cause.class, .cause.frames[0].line]' "[\"T04\",$vote]"
     fi

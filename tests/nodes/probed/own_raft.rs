@@ -1,4 +1,4 @@
-//! One small Raft in five shapes, chosen with --cfg: plain, locked, handle, actor and typestate.
+//! One small Raft in several shapes, chosen with --cfg: plain, locked, handle, actor, typestate and generic.
 //! With --cfg mapped too, the log is a map.
 //! With BUG=vote a node votes for a log that is longer but older.
 #![allow(dead_code, unused_imports, unexpected_cfgs, unknown_lints)]
@@ -355,6 +355,61 @@ mod shape {
     pub(crate) fn deliver(server: &mut Server, input: Input) -> (Outputs, Book) {
         let (node, outputs, book) = server.0.pop().unwrap().step(input);
         server.0.push(node);
+        (outputs, book)
+    }
+}
+
+#[cfg(generic)]
+mod shape {
+    use super::*;
+    use std::marker::PhantomData;
+
+    pub(crate) struct Follower;
+    pub(crate) struct Candidate;
+    pub(crate) struct Leader;
+
+    pub(crate) struct Node<R> {
+        id: NodeId,
+        book: Book,
+        standing: PhantomData<R>,
+    }
+
+    pub(crate) enum Server {
+        Following(Node<Follower>),
+        Standing(Node<Candidate>),
+        Leading(Node<Leader>),
+        Busy,
+    }
+
+    impl<R> Node<R> {
+        fn turn<S>(self) -> Node<S> {
+            Node { id: self.id, book: self.book, standing: PhantomData }
+        }
+
+        fn step(mut self, mut role: Role, input: Input) -> (Server, Outputs, Book) {
+            let outputs = self.book.react(self.id, &mut role, input);
+            let saved = self.book.clone();
+            let server = match role {
+                Role::Follower => Server::Following(self.turn()),
+                Role::Candidate { .. } => Server::Standing(self.turn()),
+                Role::Leader { .. } => Server::Leading(self.turn()),
+            };
+            (server, outputs, saved)
+        }
+    }
+
+    pub(crate) fn start(id: NodeId, book: Book) -> Server {
+        Server::Following(Node { id, book, standing: PhantomData })
+    }
+
+    pub(crate) fn deliver(server: &mut Server, input: Input) -> (Outputs, Book) {
+        let (next, outputs, book) = match std::mem::replace(server, Server::Busy) {
+            Server::Following(node) => node.step(Role::Follower, input),
+            Server::Standing(node) => node.step(Role::Candidate { asked: vec![] }, input),
+            Server::Leading(node) => node.step(Role::Leader { sent: 0 }, input),
+            Server::Busy => unreachable!(),
+        };
+        *server = next;
         (outputs, book)
     }
 }
