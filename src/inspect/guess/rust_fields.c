@@ -206,7 +206,7 @@ static void lock_enter(struct place *p)
     place_write(p, p->owner);
     place_enter(p, rust_lock_cell(lock));
     place_enter(p, p->type->field);
-    if (text_starts(lock->name, "RefCell<") || type_field_find(lock, "mr", &offset) == lock->field)
+    if (text_starts(lock->name, "RefCell<") || type_field_find(lock, "mr", &offset))
         place_write(p, p->owner);
     p->lock = lock;
     p->short_length = length;
@@ -262,20 +262,19 @@ static struct rust_leaf *leaf_add(struct rust_fields *f, const struct level *in,
     return leaf;
 }
 
-/* `format` has the leaf's expression once or twice. */
-#define LEAF_WRAP(leaf, format, ...)                                                                                   \
-    do {                                                                                                               \
-        char *wrapped = xasprintf(format, __VA_ARGS__);                                                                \
-        text_copy(wrapped, (leaf)->real, sizeof(leaf)->real);                                                          \
-        free(wrapped);                                                                                                 \
-    } while (0)
+/* Frees `expression`. */
+static void leaf_rewrite(struct rust_leaf *leaf, char *expression)
+{
+    text_copy(expression, leaf->real, sizeof leaf->real);
+    free(expression);
+}
 
 static void role_add(struct rust_fields *f, const struct level *in, const struct place *p)
 {
     uint64_t offset;
     struct rust_leaf *leaf =
         leaf_add(f, in, type_field_find(in->plain, "role", &offset) ? "mode" : "role", p, &type_text);
-    LEAF_WRAP(leaf, "type(%s)", leaf->real);
+    leaf_rewrite(leaf, xasprintf("type(%s)", leaf->real));
 }
 
 static struct type *entry_of(struct type *list)
@@ -339,7 +338,7 @@ static void field_add(struct rust_fields *f, const struct level *in, const struc
         role_add(f, in, &p);
     } else if (is_index) { /* None stands before the first entry. */
         struct rust_leaf *leaf = leaf_add(f, in, name, &p, &type_int);
-        LEAF_WRAP(leaf, "(%s == None ? -1 : %s + 0)", leaf->real, leaf->real);
+        leaf_rewrite(leaf, xasprintf("(%s == None ? -1 : %s + 0)", leaf->real, leaf->real));
     } else if (is_number(inner) || inner->kind == TYPE_BOOL) {
         leaf_add(f, in, name, &p,
                  inner->kind == TYPE_BOOL  ? &type_bool
