@@ -247,7 +247,7 @@ void diff_print(const struct diff_view *v, FILE *out)
         fprintf(out, "no difference that matters\n");
     print_counts(v, out);
     /* head, first difference, counts, the logs and a last word */
-    size_t taken = 2 + inputs + 5 + 1 + LOG_ROWS + 5;
+    size_t taken = 2 + inputs + 5 + 1 + LOG_ROWS + 7;
     if (v->lines)
         p.left = v->lines > taken ? v->lines - taken : 0;
     print_lanes(&p);

@@ -23,7 +23,6 @@
 #include "util/text.h"
 
 #define SCREEN 60 /* lines */
-#define FIRST_SCREEN 12 /* of those, the first screen takes at least so many */
 #define CHECKED_EVENTS_MOST 1000000 /* Checking a larger run would make diff much slower. */
 
 static struct {
@@ -273,7 +272,8 @@ static struct inputs_run inputs_run_of(const struct side *s)
     return (struct inputs_run){.store = s->view.store, .process = s->view.process, .processes = s->view.count};
 }
 
-static void print_first_screen(struct side side[2], const struct diff_view *v)
+/* Leaves the remaining lines to the sections. */
+static void print_first_screen(struct side side[2], struct diff_view *v)
 {
     const struct verdict *verdict[2] = {NULL, NULL};
     for (int i = 0; i < 2; i++) {
@@ -283,8 +283,10 @@ static void print_first_screen(struct side side[2], const struct diff_view *v)
         verdict_source(&side[i].conclusion.verdict, side[i].view.store, &ignored);
         verdict[i] = &side[i].conclusion.verdict;
     }
-    diff_screen_print(v, verdict, stdout);
+    const size_t used = diff_screen_print(v, verdict, stdout) + 1;
     putchar('\n');
+    if (v->lines)
+        v->lines = v->lines > used ? v->lines - used : 1;
 }
 
 static void print_sections(const struct diff_view *v)
@@ -305,7 +307,7 @@ static void print(struct cmd_context *c, struct side side[2], struct diff *d)
 {
     struct diff_view v = {
         .diff = d, .style = style_of(c), .context = options.context < 0 ? 1 : (size_t)options.context,
-        .lines = options.context < 0 ? SCREEN - FIRST_SCREEN : 0,
+        .lines = options.context < 0 ? SCREEN : 0,
     };
     name_side(&side[0], &v.name[0]);
     name_side(&side[1], &v.name[1]);

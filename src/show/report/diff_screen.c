@@ -515,7 +515,7 @@ static size_t lines_count(const char *text)
     return count;
 }
 
-void diff_screen_print(const struct diff_view *view, const struct verdict *const verdict[2], FILE *out)
+size_t diff_screen_print(const struct diff_view *view, const struct verdict *const verdict[2], FILE *out)
 {
     struct screen *s = xcalloc(1, sizeof *s);
     s->view = view;
@@ -535,7 +535,9 @@ void diff_screen_print(const struct diff_view *view, const struct verdict *const
         free(text);
         text = screen_draw(s);
     }
+    const size_t lines = lines_count(text);
     fputs(text, out);
     free(text);
     free(s);
+    return lines;
 }

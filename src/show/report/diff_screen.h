@@ -23,8 +23,8 @@ enum { DIFF_SOUGHT_CAUSE, DIFF_SOUGHT_VIOLATION };
 
 /* Fills in the facts to seek, for diff_run_read. */
 void diff_screen_seek(const struct verdict *v, struct diff_sought sought[DIFF_SOUGHT]);
-/* The runs must differ. A verdict is NULL if its run was not checked. */
-void diff_screen_print(const struct diff_view *view, const struct verdict *const verdict[2], FILE *out);
+/* The runs must differ. A verdict is NULL if its run was not checked. Returns the number of lines. */
+size_t diff_screen_print(const struct diff_view *view, const struct verdict *const verdict[2], FILE *out);
 
 /* ---- diff_screen_logs.c ---- */
 
