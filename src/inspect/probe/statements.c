@@ -730,14 +730,14 @@ static void members_report(struct action *a, struct sample *now)
 /* A guessed list may hold addresses where the nodes have names. */
 static bool members_are_ids(const struct action *a, const struct sample *now)
 {
-    for (size_t i = 0; i < now->members; i++) {
+    for (size_t i = 0; !a->life->members && i < now->members; i++) {
         const char *id = now->member[i] + 1;
         for (size_t k = 0; !text_is(id, a->life->id) && k < a->nodes->lives; k++) {
             if (text_is(a->nodes->life[k]->id, id))
                 return true;
         }
     }
-    return now->members == 1 && a->life->members;
+    return a->life->members != NULL;
 }
 
 /* A guessed file has many samples, and the members matter only for an election or a commit. */

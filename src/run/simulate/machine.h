@@ -129,6 +129,7 @@ struct due {
 struct machine_options {
     uint64_t seed;
     uint64_t time_limit; /* virtual ns, 0: none */
+    bool ends_if_crawling;
     uint64_t patience;   /* processor time, ns, that a thread may take without a system call; 0: SPIN_PATIENCE */
     const struct model *model; /* that faults are drawn from, NULL: none are */
     struct follow *follow; /* a recording to go on from, NULL: the world begins anew */
@@ -218,6 +219,9 @@ struct machine {
     bool waits, spins;        /* every process waits for ever; a thread goes on without a system call: its end, too */
     bool is_overdue;          /* the command ran past the plan's limit */
     bool over;
+    uint64_t crawl_began;     /* `crawl_waits` counts the waits in loops since then */
+    unsigned crawl_waits;
+    bool crawls;
     bool has_spun;            /* some thread has waited in a loop */
     unsigned calm;                           /* no message is late: so many steps of the plan say so at this moment */
     bool cut_short;                          /* by the plan */

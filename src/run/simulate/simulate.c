@@ -96,7 +96,7 @@ static void fact_missed(struct simulation *s)
 const char *const simulate_end_names[SIMULATE_ENDS] = {
     [SIMULATE_GOES_ON] = "",    [SIMULATE_WAITS] = "waits", [SIMULATE_SPINS] = "spins",
     [SIMULATE_UNFIT] = "unfit", [SIMULATE_FAILS] = "fails", [SIMULATE_LIMIT] = "limit",
-    [SIMULATE_UNPLACED] = "unplaced",
+    [SIMULATE_UNPLACED] = "unplaced", [SIMULATE_CRAWLS] = "crawls",
 };
 
 static enum simulate_end end_of(const struct simulation *s)
@@ -107,7 +107,7 @@ static enum simulate_end end_of(const struct simulation *s)
     if (m->is_overdue)
         return SIMULATE_LIMIT;
     if (m->failure.exit_code)
-        return SIMULATE_UNFIT;
+        return m->crawls ? SIMULATE_CRAWLS : SIMULATE_UNFIT;
     if (m->waits)
         return SIMULATE_WAITS;
     return m->spins ? SIMULATE_SPINS : SIMULATE_FAILS;
@@ -169,7 +169,7 @@ bool simulate_run(struct recorder_options *options, const struct simulate_option
     struct simulation s = {.command = options->command, .recovery = simulate->recovery,
                            .options = {.seed = simulate->seed, .plan = simulate->plan, .model = simulate->model, .overlay = simulate->overlay,
                                        .time_limit = simulate->time_limit,
-                                       .patience = simulate->patience, .follow = simulate->follow,
+                                       .patience = simulate->patience, .ends_if_crawling = simulate->ends_if_crawling, .follow = simulate->follow,
                                        .ignored = options->ignored, .warn = options->warn}};
     const struct recorder_world world = {.context = &s, .begin = begin, .start = start, .run = run, .stop = stop, .starts = simulate->follow != NULL, .status = status};
     cpu_set_t before, one;

@@ -17,6 +17,7 @@ enum simulate_end {
     SIMULATE_FAILS, /* anything else, as the time limit */
     SIMULATE_LIMIT, /* the command ran past the plan's limit: a hang */
     SIMULATE_UNPLACED, /* no program has the line of a hold or sleep: the run is not the one that the plan describes */
+    SIMULATE_CRAWLS, /* with `ends_if_crawling`: threads wait in loops all the time */
     SIMULATE_ENDS
 };
 extern const char *const simulate_end_names[SIMULATE_ENDS];
@@ -29,6 +30,7 @@ struct simulate_options {
     const struct model *model; /* faults are drawn from it too, NULL: none */
     struct follow *follow;     /* a recording that the world goes on from; NULL: it begins anew */
     uint64_t time_limit;       /* ns of the world, 0: none. Beyond it the run ends, result->exit_code is DRD_EXIT_TIMEOUT */
+    bool ends_if_crawling;
     uint64_t patience;         /* ns of processor time that a thread may take without a system call, 0: ten seconds */
     uint64_t recovery;         /* seconds in which the cluster must commit again after its faults; 0: not checked */
     const char *overlay;       /* absolute; a regular file OVERLAY/PATH takes the place of PATH. NULL: none */

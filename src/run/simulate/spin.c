@@ -116,6 +116,9 @@ void process_called(const struct machine *m, const struct process *p, char *text
 #define COMPUTES_LONG (SECOND / 2)
 #define SPINS_MOST (60 * SECOND) /* simulated time; a loop that waits longer never ends */
 #define MOVES_LEAST (100 * MILLISECOND) /* more than waiting threads compute in STILL_MOST */
+#define CRAWL_WAITS 150
+#define CRAWL_WINDOW (50 * MILLISECOND)
+#define CRAWL_UNTIL (3 * SECOND)
 #define OVERDUE_MOST 100
 #define STEP_COST 40000 /* ns of computing that justify one single step */
 
@@ -168,6 +171,21 @@ static bool probe(struct machine *m, struct task *t, struct spin *s, uint64_t co
     return false;
 }
 
+/* One thread that waits for a while yields about once a millisecond. Loops that never end show early in a test, and a
+ * later restart would waste more than it saves. */
+static void crawl_count(struct machine *m)
+{
+    const uint64_t now = machine_now(m);
+    if (now - m->crawl_began > CRAWL_WINDOW) {
+        m->crawl_began = now;
+        m->crawl_waits = 0;
+    }
+    if (++m->crawl_waits < CRAWL_WAITS || now - m->beginning > CRAWL_UNTIL || m->failure.exit_code)
+        return;
+    m->crawls = true;
+    error_set(&m->failure, DRD_EXIT_CANNOT, "threads wait in loops all the time, so the simulation would take too long");
+}
+
 long spin_hold_answer(struct machine *m, struct task *t)
 {
     const bool is_spin = t->arg[1];
@@ -177,6 +195,8 @@ long spin_hold_answer(struct machine *m, struct task *t)
     if (is_spin && !t->spins_since)
         t->spins_since = machine_now(m);
     m->has_spun |= is_spin;
+    if (is_spin && m->options.ends_if_crawling)
+        crawl_count(m);
     if (task_times_out(m, t, (uint64_t)t->arg[0])) {
         t->has_mask = false;
         return is_spin && !can_be_relieved(m, t);

@@ -79,6 +79,7 @@ struct explore_try {
     uint64_t aimed_at;       /* its openings come after this time */
     uint64_t census_until;   /* its calls from `aimed_at` to this time are listed; 0: none */
     unsigned checks;         /* CONCLUSION_READS and CONCLUSION_WAITS, in addition to those of the setting */
+    bool may_ease_loops;     /* its plan may get sleeps for busy loops (busy_loop.h) */
     unsigned patience;       /* seconds of this machine, if fewer than the setting allows; 0: no further limit */
 };
 
@@ -95,6 +96,8 @@ struct explore_outcome {
     uint64_t world;          /* ns that passed in the world */
     bool missed;             /* a change of its plan came to nothing (docs/drd-whatif.md) */
     bool is_unplaced;        /* no program has the line of a hold or sleep; the run is not judged */
+    bool has_crawled;        /* busy loops ended it; the run is not judged */
+    char added_steps[600];   /* that were put in front of its plan */
     bool is_overdue;         /* the command ran past the plan's limit */
     uint64_t sleeps, first_sleep; /* sleeps and long delays that happened; when the first began, ns since the run began */
     uint64_t violated;       /* when the violation told was complete, ns since the run began; 0: there is none */

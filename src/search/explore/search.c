@@ -210,6 +210,11 @@ static void fresh_note(struct search *s, struct search_case *c, const struct exp
 static void case_make(struct search_case *c, const struct search *s, const struct explore_outcome *o)
 {
     const struct triage_result *r = &o->result;
+    if (*o->added_steps) {
+        char *plan = xasprintf("%s%s", o->added_steps, c->plan);
+        free(c->plan);
+        c->plan = plan;
+    }
     c->number = s->done + 1;
     c->kind = o->done ? r->kind : TRIAGE_BROKEN;
     snprintf(c->fingerprint, sizeof c->fingerprint, "%s", r->fingerprint);
@@ -280,6 +285,7 @@ static bool start(struct search *s, struct explore_pool *pool, struct search_cas
         struct explore_try t;
         char *plan;
         *more = search_next(s, &t, &plan);
+        t.may_ease_loops = *more && t.plan;
         running[place] = (struct search_case){.seed = t.seed, .plan = plan};
         text_copy(t.tactic ? t.tactic : "", running[place].tactic, sizeof running[place].tactic);
         if (*more && !explore_pool_start(pool, place, &t, e))

@@ -18,6 +18,7 @@
 #include "explain/conclusion.h"
 #include "explain/holds.h"
 #include "explain/inside.h"
+#include "explore/busy_loop.h"
 #include "explore/reach.h"
 #include "explore/simulator.h"
 #include "raft/properties.h"
@@ -29,6 +30,7 @@
 #include "util/alloc.h"
 #include "util/installed.h"
 #include "util/temporary.h"
+#include "util/text.h"
 #include "util/textfile.h"
 
 #define WORDS_MOST 4096
@@ -45,6 +47,8 @@ static bool words_make(const struct explore_setting *s, const struct explore_try
         word[n] = start[n];
     if (s->omits_loader)
         word[n++] = "--no-loader";
+    if (t->may_ease_loops)
+        word[n++] = "--end-if-crawling";
     if (s->faults && !t->tactic)
         word[n++] = "--faults";
     if (s->model && !t->tactic) {
@@ -401,7 +405,7 @@ static int await(pid_t pid)
     return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
 }
 
-void explore_try(const struct explore_setting *s, const struct explore_try *t, const char *path, struct explore_outcome *out)
+static void try_once(const struct explore_setting *s, const struct explore_try *t, const char *path, struct explore_outcome *out)
 {
     static const char *word[WORDS_MOST];
     char seed[32], plan[PATH_MAX], errors[PATH_MAX], spool[PATH_MAX];
@@ -438,7 +442,8 @@ void explore_try(const struct explore_setting *s, const struct explore_try *t, c
     const bool is_foreign = has_run && s->is_confined;
     if (is_foreign)
         origin_set(path, true);
-    const bool is_judged = has_run && end != SIMULATE_UNFIT && !out->is_unplaced && !out->stopped;
+    out->has_crawled = end == SIMULATE_CRAWLS;
+    const bool is_judged = has_run && end != SIMULATE_UNFIT && !out->has_crawled && !out->is_unplaced && !out->stopped;
     if (is_judged && run)
         judge(run, s, t, out);
     else if (is_judged)
@@ -447,4 +452,35 @@ void explore_try(const struct explore_setting *s, const struct explore_try *t, c
     store_close(run);
     if (is_foreign && !origin_set(path, false))
         unlink(path);
+}
+
+static bool busy_loop_ease(const char *path, char *steps, size_t size)
+{
+    char step[200];
+    struct store *run = store_open(path, STORE_READ, NULL);
+    const size_t length = strlen(steps);
+    const bool is_new = run && busy_loop_step(run, step, sizeof step) && !strstr(steps, step);
+    const bool fits = is_new && length + strlen(step) < size;
+    store_close(run);
+    if (fits)
+        text_copy(step, steps + length, size - length);
+    return fits;
+}
+
+/* A try that crawls starts again, with a sleep in its busiest loop. If that does not help, it runs as it is. */
+void explore_try(const struct explore_setting *s, const struct explore_try *t, const char *path, struct explore_outcome *out)
+{
+    struct explore_try again = *t;
+    try_once(s, t, path, out);
+    while (!out->stopped && (out->has_crawled || (out->is_unplaced && *out->added_steps))) {
+        if (out->is_unplaced)
+            *out->added_steps = 0;
+        again.may_ease_loops = out->has_crawled && busy_loop_ease(path, out->added_steps, sizeof out->added_steps);
+        char *plan = xasprintf("%s%s", out->added_steps, t->plan);
+        again.plan = plan;
+        *out->why = 0;
+        out->has_crawled = out->is_unplaced = false;
+        try_once(s, &again, path, out);
+        free(plan);
+    }
 }

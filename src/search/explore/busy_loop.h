@@ -1,0 +1,12 @@
+/* A goroutine that polls without ever sleeping makes a simulation crawl: the simulator needs about a millisecond to
+ * find each of its waits. A sleep at the top of its loop is a lawful schedule too, and costs almost nothing. */
+#ifndef DRD_EXPLORE_BUSY_LOOP_H
+#define DRD_EXPLORE_BUSY_LOOP_H
+
+#include "store/store.h"
+
+/* Writes the step of a plan that lets the busiest loop of this run sleep, with its newline. Returns false if no loop of
+ * the project's Go code was seen to wait. */
+bool busy_loop_step(struct store *run, char *out, size_t size);
+
+#endif
