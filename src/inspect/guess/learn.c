@@ -4,6 +4,7 @@
 
 #include "guess/samples.h"
 
+#define SHARED_COST 100
 #define TWIN_COMMITS 4 /* A crashed node may still handle the few messages that were under way. */
 
 static const struct sample *origin_find(const struct samples *s, const struct layout_field *term)
@@ -63,9 +64,10 @@ static void id_learn(const struct learning *l)
     size_t most = 0;
     unsigned least_cost = UINT32_MAX;
     EACH_FIELD (s, f) {
-        const unsigned cost = f->cost[MEANS_ID] ? f->cost[MEANS_ID] : UINT32_MAX;
         if (f->kind == FIELD_BOOL || !is_constant(s, f) || (!f->cost[MEANS_ID] && is_same_everywhere(s, f)))
             continue;
+        /* An `id` that all nodes have is their group's. */
+        const unsigned cost = f->cost[MEANS_ID] ? f->cost[MEANS_ID] + SHARED_COST * is_same_everywhere(s, f) : UINT32_MAX;
         size_t named = 0;
         for (size_t i = 0; i < votes.count; i++)
             named += is_value_of(s, f, votes.value[i]);

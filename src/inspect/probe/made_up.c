@@ -69,7 +69,9 @@ static bool is_made_up(struct action *a, bool is_first, bool has_begun_to_lead)
 {
     struct life *l = a->life;
     const bool has_new_term = l->term > l->highest_term;
-    const bool stands = l->role != FOLLOWER || l->stood == l->term;
+    /* Without a lock, a sample may come after a candidate has raised its term, and before it has its role. */
+    const bool may_stand = !l->lock && a->hit->program->go && l->term == l->highest_term + 1;
+    const bool stands = l->role != FOLLOWER || l->stood == l->term || may_stand;
     const bool was_elected = has_campaign(a, l->term);
     const struct peers p = has_new_term || has_begun_to_lead ? peers_look(a) : (struct peers){0};
     const bool founds = is_first && !p.have_spoken && l->entries <= 1; /* A cluster may begin in any term. */

@@ -37,6 +37,7 @@ struct life {
     uint64_t highest_term;
     uint64_t sent_term; /* the highest in a message */
     char vote[RAFT_NODE_NAME];
+    char vote_field[RAFT_NODE_NAME]; /* at the last sample, even if that was not reported as a vote */
     int role;
     bool had_leader_value;
     char *members;

@@ -19,6 +19,7 @@
 enum { FOLLOWER, CANDIDATE, LEADER };
 
 #define LIST_MOST (1u << 20)
+#define LONG_LIST 512
 #define PEERS_MOST 256
 #define UUID_LENGTH 36
 #define UUID_SHOWN 8
@@ -673,7 +674,7 @@ static bool may_be_adopting(const struct action *a, const struct sample *now)
 static bool is_vote(const struct action *a, const struct sample *now)
 {
     const struct life *l = a->life, *candidate = neighbour(a, now->vote);
-    const bool is_unchanged = text_is(l->vote, now->vote);
+    const bool is_unchanged = text_is(l->vote, now->vote) || text_is(l->vote_field, now->vote);
     if (candidate == l && may_be_adopting(a, now))
         return false;
     if (a->nodes->has_vote_replies) /* The field may be set although the reply refuses, or stay after a reply. */
@@ -682,7 +683,8 @@ static bool is_vote(const struct action *a, const struct sample *now)
         return !is_unchanged || now->role != FOLLOWER || !*now->role_text;
     if (candidate && candidate->led == now->term)
         return false;
-    return !is_unchanged || (candidate && candidate->stood == now->term && l->term < now->term);
+    const bool votes_again = candidate && candidate->stood == now->term && l->term < now->term;
+    return !is_unchanged || (votes_again && now->role == FOLLOWER);
 }
 
 /* A leader may adopt a higher term a moment before it steps down. It does not lead that term. */
@@ -817,6 +819,20 @@ static void unseen_snapshot_report(struct action *a, const struct sample *now, u
         action_abandon(a, now->first_fact, PROBE_MISNUMBERED);
 }
 
+/* Most samples of a long log find nothing new. An entry that is overwritten in the middle shows at the next change. */
+static bool is_long_and_idle(struct action *a, const struct sample *now, uint64_t first, uint64_t count,
+                             struct value last)
+{
+    const struct life *l = a->life;
+    const size_t size = last.type->size;
+    const bool is_same = first == l->raw_first && count == l->raw_count && now->commit == l->commit;
+    if (count < LONG_LIST || !is_same || now->first_fact != a->nodes->facts || l->raw_log.length != count * size)
+        return false;
+    uint8_t *bytes = reader_allocate(a->hit->reader, size);
+    return value_copy(a->hit->reader, last, 0, bytes, size) &&
+           !memcmp(bytes, l->raw_log.data + (count - 1) * size, size);
+}
+
 /* Reads the list in one piece, and looks only at the elements from the first one whose bytes differ. */
 static bool log_sample(struct action *a, const struct statement *s, void *context)
 {
@@ -832,6 +848,8 @@ static bool log_sample(struct action *a, const struct statement *s, void *contex
         return false;
     if (!r->read)
         return entry_read(a, element, 0, &entry);
+    if (count && is_long_and_idle(a, now, first, count, list_element(r, list, element, count - 1)))
+        return true;
     const size_t size = count ? element.type->size : 1;
     uint8_t *raw = count <= LIST_MOST ? reader_allocate(r, count * size) : NULL;
     if (!raw || !list_bytes_read(r, list, element, count, raw))
@@ -866,6 +884,16 @@ static bool log_sample(struct action *a, const struct statement *s, void *contex
     return true;
 }
 
+/* A node that has ended unseen may have been collected. Its memory then holds something else. */
+static bool is_freed(struct action *a)
+{
+    const struct statement *id = block_find(&a->file->node, WORD_id);
+    char name[RAFT_NODE_NAME];
+    if (!id || !a->file->is_guessed || !a->hit->program->go)
+        return false;
+    return !action_name(a, id->value[0], name) || !text_is(name, a->life->id);
+}
+
 /* A follower may have changed its log since its last sample: under another lock, or before it waited on a condition.
  * The leader's commit would then seem to lack a majority. */
 static bool followers_sample(struct action *a)
@@ -882,7 +910,7 @@ static bool followers_sample(struct action *a)
         if (l->process != leader->process || !l->is_announced || l->is_gone || leads || !lives_are_related(l, leader))
             continue;
         const bool is_locked = l->lock && (!reader_read(a->hit->reader, l->lock, &mutex, sizeof mutex) || mutex & 1);
-        if (!is_locked && borrows_allow_sample(a) && !action_sample(&other))
+        if (!is_locked && borrows_allow_sample(a) && !is_freed(&other) && !action_sample(&other))
             return false;
     }
     return true;
@@ -896,6 +924,7 @@ static bool changes_report(struct action *a, struct sample *now)
         now->term = l->term;
     const bool has_new_term = now->term != l->term;
     const bool has_vote = *now->vote && (now->vote_term || is_vote(a, now));
+    text_copy(now->vote, l->vote_field, sizeof l->vote_field);
     const bool is_first = !l->first_term;
     const uint64_t led = l->led;
     if (is_first && a->hit->reader->read && a->mode == PROBE_ALL)
