@@ -70,6 +70,14 @@ for wanted in plain:false relative:true slip:false; do
     [ "$got" = "[null,null,${wanted#*:}]" ] || wrong "$wanted: $got"
 done
 
+go build -ldflags='-s -w' -o members "$sources/members.go"
+expect 0 "$drd" record -o members.drd -- ./members
+says members.drd 'none null unknown null'
+has 'members id, p.Voter for id, p in n.config.Nodes'
+expect 0 "$drd" record -o early.drd -- ./members early
+"$drd" explain --json --no-passing early.drd >out 2>err || true
+[ "$(jq -r .cause.class out)" = T09 ] || wrong "a commit without a majority of the members is not reported"
+
 expect 0 "$drd" record -o twins.drd -- ./actor twins
 says twins.drd "unknown null unknown null"
 [ "$(jq ".clusters | length" out)" = 2 ] || wrong "two groups with the same ids"

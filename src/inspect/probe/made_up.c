@@ -65,12 +65,21 @@ static bool has_foreign_entry(const struct action *a, bool is_first)
     return false;
 }
 
+/* Without a lock, a sample may come after a candidate has raised its term, and before it has its role. Without votes or
+ * the candidate's role, a candidate looks like a follower. */
+static bool may_miss_campaign(const struct action *a)
+{
+    const struct probe_block *node = &a->file->node;
+    const bool is_unlocked = !a->life->lock && a->hit->program->go;
+    return is_unlocked || !block_find(node, WORD_vote) || !block_find(node, WORD_candidate) ||
+           text_is(a->life->vote_field, a->life->id);
+}
+
 static bool is_made_up(struct action *a, bool is_first, bool has_begun_to_lead)
 {
     struct life *l = a->life;
     const bool has_new_term = l->term > l->highest_term;
-    /* Without a lock, a sample may come after a candidate has raised its term, and before it has its role. */
-    const bool may_stand = !l->lock && a->hit->program->go && l->term == l->highest_term + 1;
+    const bool may_stand = may_miss_campaign(a) && l->term == l->highest_term + 1;
     const bool stands = l->role != FOLLOWER || l->stood == l->term || may_stand;
     const bool was_elected = has_campaign(a, l->term);
     const struct peers p = has_new_term || has_begun_to_lead ? peers_look(a) : (struct peers){0};

@@ -6,9 +6,6 @@
 #include "replay/frames.h"
 #include "tracer/visit.h"
 
-/* Ends a note of a run. A guess that learns from this run too may be right. */
-#define PROBE_MISNUMBERED "the guess does not follow a snapshot; guess again from this run"
-
 struct probe_request {
     struct store *store;
     const struct store_process *process;

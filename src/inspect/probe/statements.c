@@ -18,6 +18,7 @@
 
 enum { FOLLOWER, CANDIDATE, LEADER };
 
+#define MISNUMBERED "the guess does not follow a snapshot; correct `log` and `snapshot` in the probe file"
 #define LIST_MOST (1u << 20)
 #define LONG_LIST 512
 #define PEERS_MOST 256
@@ -677,8 +678,10 @@ static bool is_vote(const struct action *a, const struct sample *now)
     const bool is_unchanged = text_is(l->vote, now->vote) || text_is(l->vote_field, now->vote);
     if (candidate == l && may_be_adopting(a, now))
         return false;
-    if (a->nodes->has_vote_replies) /* The field may be set although the reply refuses, or stay after a reply. */
-        return candidate == l && l->stood != now->term && (now->role != FOLLOWER || !*now->role_text);
+    if (a->nodes->has_vote_replies && candidate != l) /* The field may be set although the reply refuses. */
+        return false;
+    if (a->nodes->has_vote_replies && l->stood == now->term) /* It may stay after a reply that granted another vote. */
+        return false;
     if (candidate == l)
         return !is_unchanged || now->role != FOLLOWER || !*now->role_text;
     if (candidate && candidate->led == now->term)
@@ -816,7 +819,7 @@ static void unseen_snapshot_report(struct action *a, const struct sample *now, u
     if (term)
         snapshot_report(a, index, term);
     else if (may_have_replaced && l->role != LEADER)
-        action_abandon(a, now->first_fact, PROBE_MISNUMBERED);
+        action_abandon(a, now->first_fact, MISNUMBERED);
 }
 
 /* Most samples of a long log find nothing new. An entry that is overwritten in the middle shows at the next change. */
@@ -855,7 +858,7 @@ static bool log_sample(struct action *a, const struct statement *s, void *contex
     if (!raw || !list_bytes_read(r, list, element, count, raw))
         return reader_fails(r, PROBLEM_UNREADABLE, NULL);
     if (is_misnumbered(a, &(struct raw_list){raw, first, count}, now->commit)) {
-        action_abandon(a, now->first_fact, PROBE_MISNUMBERED);
+        action_abandon(a, now->first_fact, MISNUMBERED);
         return true;
     }
 

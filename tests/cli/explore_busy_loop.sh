@@ -1,0 +1,59 @@
+#!/bin/sh
+# A search of a program whose goroutines poll a lock without ever sleeping.
+[ "$(uname -m)" = x86_64 ] && command -v go >/dev/null || exit 77
+GOCACHE=$(go env GOCACHE)
+export GOCACHE
+. "$(dirname "$0")/lib.sh"
+
+cat >busy.go <<'END'
+package main
+
+import (
+	"os"
+	"runtime"
+	"sync"
+	"time"
+)
+
+type node struct {
+	mu    sync.Mutex
+	leads bool
+}
+
+//go:noinline
+func (n *node) wait() {
+	for {
+		n.mu.Lock()
+		leads := n.leads
+		n.mu.Unlock()
+		if leads {
+			return
+		}
+	}
+}
+
+func main() {
+	runtime.GOMAXPROCS(4)
+	for i := 0; i < 3; i++ {
+		n := &node{}
+		if os.Args[1] == "busy" {
+			go n.wait()
+		}
+		go func() {
+			for range time.Tick(time.Millisecond) {
+				n.mu.Lock()
+				n.mu.Unlock()
+			}
+		}()
+	}
+	time.Sleep(500 * time.Millisecond)
+	os.Exit(3)
+}
+END
+go build -o busy busy.go
+
+expect 1 "$drd" explore --runs 1 --jobs 1 -o eased -- ./busy busy
+grep -q '^sleep busy.go:1[78] every' eased/*.plan || wrong "the loop got no sleep: $(cat eased/*.plan)"
+expect 1 "$drd" explore --runs 1 --jobs 1 -o idle -- ./busy idle
+! grep -q '^sleep' idle/*.plan || wrong "a program without a busy loop got a sleep"
+leave
