@@ -52,8 +52,15 @@ func main() {
 END
 go build -o busy busy.go
 
-expect 1 "$drd" explore --runs 1 --jobs 1 -o eased -- ./busy busy
-grep -q '^sleep busy.go:1[78] every' eased/*.plan || wrong "the loop got no sleep: $(cat eased/*.plan)"
-expect 1 "$drd" explore --runs 1 --jobs 1 -o idle -- ./busy idle
-! grep -q '^sleep' idle/*.plan || wrong "a program without a busy loop got a sleep"
+search() {
+    export DRD_STORE="$scratch/$1.store"
+    expect 1 "$drd" explore --runs 1 --jobs 1 -- ./busy "$1"
+    find "$DRD_STORE" -name '*.plan' -exec cat {} + >plans
+    grep -q '^loops timed' plans || wrong "$1: no plan was saved"
+}
+
+search busy
+grep -q '^sleep busy.go:1[78] every' plans || wrong "the loop got no sleep: $(cat plans)"
+search idle
+! grep -q '^sleep' plans || wrong "a program without a busy loop got a sleep"
 leave

@@ -1,5 +1,5 @@
 // A Raft whose members change. Its configuration is nested, and has a learner. With the argument `early`, the leader
-// commits without a majority.
+// counts the learner.
 package main
 
 import (
@@ -58,9 +58,10 @@ func main() {
 	a.change(func() { a.currentTerm, a.votedFor, a.state = 1, 1, 1 })
 	b.change(func() { b.currentTerm, b.votedFor = 1, 1 })
 	a.change(func() { a.state = 2 })
-	write("x=1", a, b)
+	write("x=1", a, b, c, d)
 	if len(os.Args) > 1 {
-		write("x=2", a)
+		write("x=2", a, d)
+		return
 	}
 	write("remove 3", a, b)
 	configure(map[int]Member{1: {true}, 2: {true}}, a, b)
