@@ -6,6 +6,7 @@
 enum { FOLLOWER, CANDIDATE, LEADER };
 
 #define MADE_UP "the test makes up the state of a node, or its messages"
+#define LONG_TEST 2000   /* facts */
 #define BOOTSTRAP_TERM 1 /* Libraries make their first entries in it, without an election. */
 
 static uint64_t campaign_key(const struct life *l, uint64_t term)
@@ -80,7 +81,7 @@ static bool is_made_up(struct action *a, bool is_first, bool has_begun_to_lead)
     struct life *l = a->life;
     const bool has_new_term = l->term > l->highest_term;
     const bool may_stand = may_miss_campaign(a) && l->term == l->highest_term + 1;
-    const bool stands = l->role != FOLLOWER || l->stood == l->term || may_stand;
+    const bool stands = l->role != FOLLOWER || l->had_candidate_value || l->stood == l->term || may_stand;
     const bool was_elected = has_campaign(a, l->term);
     const struct peers p = has_new_term || has_begun_to_lead ? peers_look(a) : (struct peers){0};
     const bool founds = is_first && !p.have_spoken && l->entries <= 1; /* A cluster may begin in any term. */
@@ -94,12 +95,23 @@ static bool is_made_up(struct action *a, bool is_first, bool has_begun_to_lead)
     return has_foreign_entry(a, is_first);
 }
 
-void made_up_check(struct action *a, bool is_first, bool has_begun_to_lead)
+/* A short test may have made up more than was noticed. A long one has let Raft run, so its earlier facts stay. */
+static bool is_long_test(const struct action *a, size_t now)
+{
+    for (size_t i = 0; i < a->nodes->lives; i++) {
+        const struct life *other = a->nodes->life[i];
+        if (other->is_announced && is_peer(a->life, other) && other->born + LONG_TEST < now)
+            return true;
+    }
+    return false;
+}
+
+void made_up_check(struct action *a, size_t first_fact, bool is_first, bool has_begun_to_lead)
 {
     struct life *l = a->life;
     const bool can_tell = a->file->is_guessed && l->test.run && block_find(&a->file->node, WORD_leader);
     if (can_tell && a->hit->reader->read && !l->is_gone && is_made_up(a, is_first, has_begun_to_lead))
-        action_abandon(a, 0, MADE_UP);
+        action_abandon(a, is_long_test(a, first_fact) ? first_fact : 0, MADE_UP);
     l->has_started_bare |= is_first && a->file->is_guessed && l->term <= BOOTSTRAP_TERM && !l->entries && !l->commit;
     l->has_had_entries |= l->entries || l->commit;
     l->highest_term = l->term > l->highest_term ? l->term : l->highest_term;

@@ -39,7 +39,7 @@ struct life {
     char vote[RAFT_NODE_NAME];
     char vote_field[RAFT_NODE_NAME]; /* at the last sample, even if that was not reported as a vote */
     int role;
-    bool had_leader_value;
+    bool had_leader_value, had_candidate_value;
     char *members;
     struct known_entry *log; /* ascending */
     size_t entries, room;
@@ -180,7 +180,7 @@ void action_local(struct action *a, const char *name, struct value v);
 
 /* made_up.c: after a sample with a guessed file. Ends the checks of a test that sets a state which Raft did not make.
  */
-void made_up_check(struct action *a, bool is_first, bool has_begun_to_lead);
+void made_up_check(struct action *a, size_t first_fact, bool is_first, bool has_begun_to_lead);
 void made_up_finish(struct nodes *n); /* after the last hit */
 
 /* unseen.c: the life at hand begins in this term. Drops the last facts of the node's previous life if it has lost their

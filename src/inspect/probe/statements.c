@@ -698,6 +698,7 @@ static void role_report(struct action *a, const struct sample *now, bool has_new
     const bool is_stale = is_stale_leader || now->role == CANDIDATE;
     const int role = is_stale && l->stood != now->term ? FOLLOWER : now->role;
     l->had_leader_value = now->role == LEADER;
+    l->had_candidate_value = now->role == CANDIDATE;
     if (!now->term || ((role == l->role || l->is_stopped) && !has_new_term) || (a->disabled & CHECK_ROLES))
         return;
     l->role = role;
@@ -963,7 +964,7 @@ static bool changes_report(struct action *a, struct sample *now)
         report(a, (struct raft_fact){.kind = RAFT_FACT_COMMIT, .index = now->commit});
     l->commit = now->commit <= INT64_MAX ? now->commit : 0;
     if (a->nodes->facts > now->first_fact)
-        made_up_check(a, is_first, l->led != led);
+        made_up_check(a, now->first_fact, is_first, l->led != led);
     if (a->nodes->sampled && a->hit->reader->read)
         a->nodes->sampled(a->nodes->context, a);
     return true;

@@ -10,7 +10,11 @@ func elected() *group {
 	return g
 }
 
-func TestElected(t *testing.T) { elected() }
+func TestElected(t *testing.T) {
+	g := elected()
+	g[2].change(func() {})
+	g[1].change(func() { g[1].currentTerm, g[1].state = 2, candidate }) // It would vote for itself later.
+}
 
 func TestGivenTerm(t *testing.T) {
 	g := elected()
