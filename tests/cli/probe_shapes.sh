@@ -29,8 +29,8 @@ shape() {
 }
 has() { grep -qxF "$1" guessed || wrong "no line '$1' in: $(cat guessed)"; }
 
-# One program has three nodes, so the struct is chosen by what ran.
-build libraries scene.go layered.go hidden.go mapped.go
+# One program has four kinds of node, so the struct is chosen by what ran.
+build libraries scene.go layered.go hidden.go mapped.go tail.go
 shape libraries layered
 has 'node n *Server'
 has 'id n.who.serverID'
@@ -51,6 +51,17 @@ has 'leader "stepLeader"'
 has 'last i, e.Term for i, e in n.log'
 has 'at (*Actor).run(n *Actor, ...)'
 ! grep -q '^lock' guessed || wrong "a lock that guards none of the state"
+
+# The same struct starts again, and its copies count for the later commits.
+has 'gone if n.stopped'
+cp out mapped.probes
+expect 0 "$drd" record -o restart.drd -- ./libraries mapped restart
+expect 0 "$drd" probe --file mapped.probes restart.drd
+says restart.drd 'none null false'
+
+shape libraries tail
+has 'id n.config.NodeID'
+has 'last n.raftLog.unstable.offset - 1, 0'
 
 build town scene.go unnamed.go
 shape town unnamed

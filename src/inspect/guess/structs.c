@@ -18,6 +18,8 @@ struct own_struct {
     uint64_t descriptor;
     bool has_term; /* itself, or in a struct that it reaches */
     bool has_list;
+    unsigned hops; /* to the struct with the term */
+    bool is_through_interface;
     bool has_part; /* a field that a node's storage may have, or the name of a role */
 };
 
@@ -88,7 +90,8 @@ static void fields_see(struct search *s, struct own_struct *o)
         s->has_decision = s->has_decision || suggests(s, field.name, votes, MEANS_VOTE) ||
                           suggests(s, field.name, commits, MEANS_COMMIT);
     }
-    o->has_part |= go_type_read(types, o->descriptor, &type) && text_mentions_any(strchrnul(type.name, '.'), types_of_parts);
+    o->has_part |=
+        go_type_read(types, o->descriptor, &type) && text_mentions_any(strchrnul(type.name, '.'), types_of_parts);
     s->has_term |= o->has_term;
 }
 
@@ -123,7 +126,7 @@ static bool leads_to(struct type *field, struct type *target)
 {
     field = type_ready(field);
     if (field->kind == TYPE_INTERFACE)
-        return field->has_methods && type_go_implements(target, field);
+        return !layout_interface_is_general(field) && type_go_implements(target, field);
     const bool is_generic =
         field->kind == TYPE_STRUCT && field->fields && strchr(field->name, '['); /* atomic.Pointer */
     if (is_generic && leads_to(field->field[field->fields - 1].type, target))
@@ -131,15 +134,15 @@ static bool leads_to(struct type *field, struct type *target)
     return field == target || (field->kind == TYPE_POINTER && field->element == target);
 }
 
-static bool has_field_to(const struct type *t, struct type *const *target, size_t targets)
+static const struct type_field *field_to(const struct type *t, struct type *const *target, size_t targets)
 {
     for (size_t i = 0; i < t->fields; i++) {
         for (size_t k = 0; k < targets; k++) {
             if (leads_to(t->field[i].type, target[k]))
-                return true;
+                return &t->field[i];
         }
     }
-    return false;
+    return NULL;
 }
 
 static void terms_spread(struct search *s)
@@ -150,11 +153,14 @@ static void terms_spread(struct search *s)
         if (o->has_term)
             reached[count++] = own_type(s, o);
     }
-    for (int hop = 0; hop < HOPS_MOST; hop++) {
+    for (unsigned hop = 0; hop < HOPS_MOST; hop++) {
         const size_t end = count;
         for (struct own_struct *o = s->own; o < s->own + s->owns; o++) {
-            if (o->has_term || !has_field_to(own_type(s, o), reached + old, end - old))
+            const struct type_field *f = o->has_term ? NULL : field_to(own_type(s, o), reached + old, end - old);
+            if (!f)
                 continue;
+            o->hops = hop + 1;
+            o->is_through_interface = type_ready(f->type)->kind == TYPE_INTERFACE;
             o->has_term = true;
             reached[count++] = own_type(s, o);
         }
@@ -182,6 +188,16 @@ static bool node_struct_read(struct search *s, struct type *t, struct node_struc
     return n->score && !layout_is_message(&n->layout) && !(s->is_implicit && has_shipped_file(n->package));
 }
 
+/* A struct that has its term from another one is a node only if it adds a part, or holds a role as an interface. */
+static bool may_add_parts(const struct own_struct *o, const struct type *t)
+{
+    static const char *const words[] = {"commit", "vot", "state", "role", "log", "persist", "leader", NULL};
+    bool adds = o->hops == 0 || o->is_through_interface;
+    for (size_t i = 0; !adds && i < t->fields; i++)
+        adds = text_mentions_any(t->field[i].name, words) && !strcasestr(t->field[i].name, "logger");
+    return adds;
+}
+
 static void layouts_read(struct search *s)
 {
     struct type *held[HELD_MOST];
@@ -194,13 +210,15 @@ static void layouts_read(struct search *s)
 
     struct node_struct *n = xcalloc(1, sizeof *n);
     for (const struct own_struct *o = s->own; o < s->own + s->owns; o++) {
-        if (!o->has_term || !node_struct_read(s, own_type(s, o), n))
+        if (!o->has_term || !may_add_parts(o, own_type(s, o)) || !node_struct_read(s, own_type(s, o), n))
             continue;
         *ARRAY_ADD(s->found, s->founds) = n;
         n = xcalloc(1, sizeof *n);
     }
     free(n);
     s->names.helds = 0;
+    map_free(&s->names.holders);
+    s->names.holders = (struct map){0};
 }
 
 /* A node has methods to elect and to replicate, even if its fields have names of its author's own. */
@@ -286,7 +304,8 @@ static bool code_find(const struct search *s, struct node_struct *n)
         return true;
     resolve_go_allocations(p, NULL, n->layout.type, LAYOUT_NODE, &n->births);
     n->score += n->births.count ? ALLOCATED_SCORE : 0;
-    return n->methods.count || (n->births.count && layout_find(&n->layout, MEANS_LOCK));
+    const struct layout_field *lock = layout_find(&n->layout, MEANS_LOCK);
+    return n->methods.count || (n->births.count && lock && !lock->is_remote);
 }
 
 static void best_choose(struct search *s, struct node_structs *out)

@@ -8,9 +8,11 @@
 #include "util/alloc.h"
 #include "util/text.h"
 
-#define DEPTH_MOST 4      /* of named structs inside the node's */
-#define LEVELS_MOST 8     /* the same with wrappers and base classes */
-#define INTERFACES_MOST 2 /* in one path */
+#define DEPTH_MOST 4          /* of named structs inside the node's */
+#define LEVELS_MOST 8         /* the same with wrappers and base classes */
+#define INTERFACES_MOST 2     /* in one path */
+#define LEAPS_MOST 3          /* interfaces, and pointers whose names suggest no part of the node */
+#define FIELDS_SEEN_MOST 1500 /* A server may reach its whole program. */
 #define DEPTH_COST 3
 #define REMOTE_COST 2
 #define RARE_COST 10
@@ -92,6 +94,7 @@ void layout_names_fini(struct layout_names *names)
     regfree(&names->foreign);
     regfree(&names->outside);
     map_fini(&names->known);
+    map_free(&names->holders);
 }
 
 /* The same names come again in every struct that reaches theirs, and regexec is slow. */
@@ -182,6 +185,29 @@ static bool is_of_library(struct type *t)
     return text_starts_any(t->name, packages) || strstr(t->name, "ogger") || is_lock(t);
 }
 
+bool layout_interface_is_general(const struct type *interface)
+{
+    static const char *const general[] = {"error",         "fmt.",      "io.",   "proto.", "protoiface.",
+                                          "protoreflect.", "encoding.", "json.", "sort.",  NULL};
+    return !interface->has_methods || text_starts_any(interface->name, general);
+}
+
+/* The indices of the structs that the interface may hold, and then SIZE_MAX. Many walks meet the same interface. */
+static const size_t *holders_list(struct layout_names *names, struct type *interface)
+{
+    size_t *list = map_get(&names->holders, (uintptr_t)interface), count = 0;
+    if (list)
+        return list;
+    list = xmalloc((names->helds + 1) * sizeof *list);
+    for (size_t i = 0; !layout_interface_is_general(interface) && i < names->helds; i++) {
+        if (type_go_implements(names->held[i], interface))
+            list[count++] = i;
+    }
+    list[count] = SIZE_MAX;
+    map_put(&names->holders, (uintptr_t)interface, list);
+    return list;
+}
+
 /* ---- entries ---- */
 
 /* Protocol buffers keep a number behind a pointer. */
@@ -254,12 +280,14 @@ static const struct type_field *entry_part(const char *own_term, struct type *en
 }
 
 /* The struct of a collection's elements; NULL if they have no term. */
-static struct type *entry_of(const struct layout_names *names, struct type *collection)
+static struct type *entry_of(struct layout_names *names, struct type *collection)
 {
     struct type *entry = pointed(collection->element);
-    for (size_t i = 0; entry->kind == TYPE_INTERFACE && i < names->helds; i++) {
-        if (type_go_implements(names->held[i], entry) && entry_term(names->term, names->held[i]))
-            return names->held[i];
+    if (entry->kind == TYPE_INTERFACE) {
+        const size_t *i = holders_list(names, entry);
+        while (*i != SIZE_MAX && !entry_term(names->term, names->held[*i]))
+            i++;
+        return *i != SIZE_MAX ? names->held[*i] : NULL;
     }
     return entry_term(names->term, entry) || entry_part(names->term, entry) ? entry : NULL;
 }
@@ -307,7 +335,7 @@ static void entry_describe(struct layout *l, const struct layout_field *log)
 
 /* ---- fields ---- */
 
-static bool kind_find(const struct layout_names *names, struct layout_field *f)
+static bool kind_find(struct layout_names *names, struct layout_field *f)
 {
     struct type *t = f->type, *target = pointed(t);
     const bool is_collection = t->kind == TYPE_SEQUENCE || (t->kind == TYPE_MAP && is_number(t->key));
@@ -338,7 +366,7 @@ struct nesting {
     struct type *type;
     char path[LAYOUT_PATH];
     char name[LAYOUT_NAME];
-    unsigned depth, levels, interfaces;
+    unsigned depth, levels, interfaces, leaps;
     bool is_indirect, is_remote, is_foreign;
     bool has_entries;
     bool is_transport;              /* Only the node's address is of use there. */
@@ -350,6 +378,7 @@ struct walk {
     struct layout *layout;
     struct layout_names *names;
     bool has_unstable;
+    size_t fields_seen;
 };
 
 static unsigned cost_of(struct layout_names *names, enum meaning m, const struct nesting *in, const char *name)
@@ -367,7 +396,8 @@ static unsigned cost_of(struct layout_names *names, enum meaning m, const struct
     if ((is_own && matches(names, &names->usual[m], name)) || (*in->name && matches(names, &names->usual[m], whole)))
         return cost;
     const bool needs_usual = in->interfaces && (m == MEANS_TERM || m == MEANS_VOTE); /* It may hold anything. */
-    return is_own && !needs_usual && matches(names, &names->rare[m], m == MEANS_LOG ? whole : name) ? cost + RARE_COST : 0;
+    return is_own && !needs_usual && matches(names, &names->rare[m], m == MEANS_LOG ? whole : name) ? cost + RARE_COST
+                                                                                                    : 0;
 }
 
 static bool path_join(const char *outer, const char *name, char out[LAYOUT_PATH])
@@ -427,7 +457,7 @@ static void type_costs_add(struct layout_names *names, const struct nesting *in,
     }
 }
 
-static bool has_entries(const struct layout_names *names, struct type *t)
+static bool has_entries(struct layout_names *names, struct type *t)
 {
     for (size_t i = 0; i < t->fields; i++) {
         struct type *list = type_ready(t->field[i].type);
@@ -498,11 +528,11 @@ static bool inherits_methods(struct type *t, struct type *interface)
     return false;
 }
 
-static bool may_hold_leader(const struct layout_names *names, struct type *interface)
+static bool may_hold_leader(struct layout_names *names, struct type *interface)
 {
-    for (size_t i = 0; i < names->helds; i++) {
-        struct type *t = names->held[i];
-        if (type_go_implements(t, interface) && strcasestr(t->name, "leader") && !inherits_methods(t, interface))
+    for (const size_t *i = holders_list(names, interface); *i != SIZE_MAX; i++) {
+        struct type *t = names->held[*i];
+        if (strcasestr(t->name, "leader") && !inherits_methods(t, interface))
             return true;
     }
     return false;
@@ -585,22 +615,25 @@ static void part_add(struct walk *w, const struct nesting *in, const struct type
     const bool is_part = is_base || is_named_part || is_wrapped(in, name) || names_a_value(names, in, name);
     const bool may_be_part = names->reaches_far && !next.is_foreign && (!is_outside || next.is_transport);
     next.is_indirect |= t->kind != TYPE_STRUCT;
-    next.is_remote |= t->kind == TYPE_INTERFACE || (t->kind == TYPE_POINTER && !is_part);
+    const bool is_leap = t->kind == TYPE_INTERFACE || (t->kind == TYPE_POINTER && !is_part);
+    next.is_remote |= is_leap;
+    next.leaps += is_leap;
+    if (next.leaps > LEAPS_MOST || (next.leaps > 1 && w->fields_seen > FIELDS_SEEN_MOST))
+        return;
     if (t->kind != TYPE_INTERFACE) {
         inner_add(w, &next, is_part || may_be_part ? pointed(t) : t);
         return;
     }
     if (!may_be_part || ++next.interfaces > INTERFACES_MOST)
         return;
-    for (size_t i = 0; i < names->helds; i++) {
-        if (type_go_implements(names->held[i], t))
-            inner_add(w, &next, names->held[i]);
-    }
+    for (const size_t *i = holders_list(names, t); *i != SIZE_MAX; i++)
+        inner_add(w, &next, names->held[*i]);
 }
 
 static void struct_add(struct walk *w, const struct nesting *in)
 {
     const struct type *t = in->type;
+    w->fields_seen += t->fields;
     for (size_t i = 0; i < t->fields; i++) {
         field_add(w, in, &t->field[i]);
         if (w->names->reaches_far)

@@ -77,6 +77,7 @@ struct layout_names {
     bool reaches_far;
     struct type **held; /* the structs that a Go interface may hold; borrowed */
     size_t helds;
+    struct map holders; /* by interface */
     const char *term; /* the name of a number that the struct and the elements of one of its lists have; may be NULL */
 };
 void layout_names_init(struct layout_names *names);
@@ -85,6 +86,8 @@ void layout_names_fini(struct layout_names *names);
 /* A cheap test on the name of one field. A struct without such a field is no node. */
 bool layout_name_is_promising(const char *name);
 bool layout_name_suggests(struct layout_names *names, const char *name, enum meaning m);
+/* Messages and errors of all kinds implement it, so it says nothing about a node. */
+bool layout_interface_is_general(const struct type *interface);
 /* Such a name for `term`; NULL if there is none. */
 const char *layout_shared_name(struct type *t);
 /* Whether the struct's name or fields show that it is a message or a report. */

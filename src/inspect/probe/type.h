@@ -98,7 +98,7 @@ struct type *type_of_go(struct types *all, uint64_t descriptor);
 struct type *type_of_go_name(struct types *all, const char *text, const char *package);
 /* Whether a struct was declared in the package with this import path. */
 bool type_go_package(struct types *all, uint64_t descriptor, char out[GO_NAME]);
-/* Whether a pointer to the struct has methods with all the names that the interface has. */
+/* Whether a pointer to the struct has all methods of the interface. */
 bool type_go_implements(struct type *t, struct type *interface);
 
 #define GO_MAP_INLINE_MOST 128 /* bytes: a larger key or element is behind a pointer */

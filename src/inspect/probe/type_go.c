@@ -100,14 +100,17 @@ static uint32_t word_at(const struct types *all, uint64_t address)
     return bytes ? le32(bytes) : 0;
 }
 
-/* The linker keeps one copy of each name, so equal names have equal offsets. */
-static bool has_method(const struct types *all, uint64_t uncommon, uint32_t name)
+/* A method begins with the offsets of its name and its type. The linker keeps one copy of each, and drops the type of a
+ * method that no interface calls. */
+static bool has_method(const struct types *all, uint64_t uncommon, uint64_t wanted)
 {
+    const uint32_t name = word_at(all, wanted), type = word_at(all, wanted + 4);
     const uint64_t methods = uncommon + word_at(all, uncommon + UNCOMMON_METHODS);
     const uint32_t count = word_at(all, uncommon + UNCOMMON_COUNT) & UINT16_MAX;
     for (uint64_t i = 0; i < count; i++) {
+        const uint32_t own_type = word_at(all, methods + METHOD_SIZE * i + 4);
         if (word_at(all, methods + METHOD_SIZE * i) == name)
-            return true;
+            return own_type == type || own_type == UINT32_MAX;
     }
     return false;
 }
@@ -123,7 +126,7 @@ bool type_go_implements(struct type *t, struct type *interface)
     const uint64_t wanted = go_pointer(all->go.program, interface->address + INTERFACE_METHODS);
     const uint32_t count = word_at(all, interface->address + METHOD_COUNT);
     for (uint64_t i = 0; i < count; i++) {
-        if (!has_method(all, pointer + POINTER_SIZE, word_at(all, wanted + INTERFACE_METHOD_SIZE * i)))
+        if (!has_method(all, pointer + POINTER_SIZE, wanted + INTERFACE_METHOD_SIZE * i))
             return false;
     }
     return count != 0;

@@ -150,6 +150,8 @@ enum code_owner package_owner(const struct go_program *go, const char *import_pa
 {
     if (is_go_package(go, import_path))
         return CODE_RUNTIME;
+    if (strstr(import_path, "/vendor/")) /* in a build without modules */
+        return CODE_DEPENDENCY;
     if (!go || !*go->main_module || !strcmp(import_path, "main"))
         return CODE_PROJECT;
 

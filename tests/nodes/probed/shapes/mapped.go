@@ -10,6 +10,7 @@ type slot struct {
 
 type Actor struct {
 	mu                        sync.Mutex
+	stopped                   bool
 	handled                   int
 	id, term, vote, committed int
 	step                      func()
@@ -62,6 +63,11 @@ func (a *Actor) Vote(term, candidate int) { a.do(func() { a.adopt(term, candidat
 func (a *Actor) Lead()                    { a.do(func() { a.step = stepLeader }) }
 func (a *Actor) Commit(index int)         { a.do(func() { a.committed = index }) }
 func (a *Actor) Propose(text string)      { a.do(func() { a.log[len(a.log)+1] = slot{a.term, text} }) }
+
+func (a *Actor) Restart() {
+	a.do(func() { a.stopped = true })
+	a.do(func() { a.stopped = false })
+}
 
 func (a *Actor) Lines() (lines []line) {
 	for i := 1; i <= len(a.log); i++ {

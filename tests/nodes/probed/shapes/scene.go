@@ -1,5 +1,5 @@
 // Small Rafts in the shapes that libraries have, for tests/cli/probe_shapes.sh. The first argument names the shape.
-// With a second argument, a leader commits an entry that only it has.
+// With "bug" as the second one, a leader commits an entry that only it has. With "restart", a node stops for a moment.
 package main
 
 import "os"
@@ -22,7 +22,7 @@ type member interface {
 var shapes = map[string]func(id int) member{}
 
 func main() {
-	create, hasBug := shapes[os.Args[1]], len(os.Args) > 2
+	create, option := shapes[os.Args[1]], os.Args[len(os.Args)-1]
 	nodes := []member{nil, create(1), create(2), create(3)}
 	var leader member
 	var term int
@@ -38,7 +38,7 @@ func main() {
 		for _, id := range followers {
 			nodes[id].Replicate(term, lines)
 		}
-		if len(followers) > 0 || hasBug {
+		if len(followers) > 0 || option == "bug" {
 			leader.Commit(len(lines))
 		}
 		for _, id := range followers {
@@ -51,6 +51,9 @@ func main() {
 	write("a", 2, 3)
 	write("b", 2, 3)
 	write("lost")
+	if option == "restart" {
+		nodes[3].(interface{ Restart() }).Restart()
+	}
 	elect(2, 3)
 	write("c", 3)
 	write("d", 3, 1)
