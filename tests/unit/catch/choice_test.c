@@ -1,5 +1,7 @@
 #include "catch/job.h"
 
+#include <signal.h>
+
 #include "lib/check.h"
 
 static const struct job_room all_free = {.slots = 4, .has_machine = true};
@@ -60,7 +62,7 @@ static void a_late_failure_is_still_kept(void **state)
 {
     (void)state;
     struct catch_test test[] = {searched(3, 1), searched(0, 0)};
-    struct catch_failure failure = {.stage = CATCH_SHRINK};
+    struct catch_failure failure = {.stage = CATCH_SHRINK, .result.kind = TRIAGE_CHECK};
     struct catch c = catch_of(test, 2);
     struct job job;
     c.failure = &failure;
@@ -73,8 +75,36 @@ static void a_late_failure_is_still_kept(void **state)
     c.seconds = 400;
     assert_true(job_choose(&c, &all_free, &job) && job.kind == JOB_KEEP);
     c.seconds = 1;
-    c.is_stopped = true;
+    c.stopped_by = SIGINT;
     assert_true(job_choose(&c, &all_free, &job) && job.kind == JOB_KEEP);
+}
+
+static void a_violation_is_shrunk_only_if_its_runs_are_short(void **state)
+{
+    (void)state;
+    struct catch_test test[] = {searched(4, 2)};
+    struct catch_failure failure = {.stage = CATCH_SHRINK, .result.kind = TRIAGE_VIOLATION, .number = 4, .seconds = 2};
+    struct catch c = catch_of(test, 1);
+    struct job job;
+    c.failure = &failure;
+    c.failures = 1;
+    assert_true(job_choose(&c, &all_free, &job) && job.kind == JOB_SHRINK && job.seconds == 25);
+    failure.seconds = 20;
+    assert_true(job_choose(&c, &all_free, &job) && job.kind == JOB_KEEP);
+}
+
+static void a_test_with_a_warning_gets_more_time(void **state)
+{
+    (void)state;
+    struct catch_test test[] = {searched(1, 2), searched(1, 5)};
+    struct catch_failure warning = {.test = 1, .stage = CATCH_WARNING, .is_warning = true};
+    struct catch c = catch_of(test, 2);
+    struct job job;
+    c.failure = &warning;
+    c.failures = 1;
+    assert_true(job_choose(&c, &all_free, &job) && job.kind == JOB_SIMULATE && job.test == 1);
+    warning.stage = CATCH_DROPPED;
+    assert_true(job_choose(&c, &all_free, &job) && job.kind == JOB_SIMULATE && job.test == 0);
 }
 
 int main(void)
@@ -84,6 +114,8 @@ int main(void)
         cmocka_unit_test(one_recording_runs_at_a_time),
         cmocka_unit_test(a_test_that_waits_long_is_simulated_first),
         cmocka_unit_test(a_late_failure_is_still_kept),
+        cmocka_unit_test(a_violation_is_shrunk_only_if_its_runs_are_short),
+        cmocka_unit_test(a_test_with_a_warning_gets_more_time),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
