@@ -29,8 +29,8 @@ shape() {
 }
 has() { grep -qxF "$1" guessed || wrong "no line '$1' in: $(cat guessed)"; }
 
-# One program has four kinds of node, so the struct is chosen by what ran.
-build libraries scene.go layered.go hidden.go mapped.go tail.go
+# One program has five kinds of node, so the struct is chosen by what ran.
+build libraries scene.go layered.go hidden.go mapped.go tail.go waiting.go
 shape libraries layered
 has 'node n *Server'
 has 'id n.who.serverID'
@@ -62,6 +62,9 @@ says restart.drd 'none null false'
 shape libraries tail
 has 'id n.config.NodeID'
 has 'last n.raftLog.unstable.offset - 1, 0'
+
+shape libraries waiting
+has 'entry i, e.Term, ""'
 
 build town scene.go unnamed.go
 shape town unnamed

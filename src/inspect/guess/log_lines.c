@@ -149,6 +149,8 @@ void guess_notes_write(const struct guess *g, FILE *out)
         fputs("note entries: the guess is unsure how they are numbered\n", out);
     else if (!l->has_log)
         fputs("note entries: the guess found no log\n", out);
+    else if (!*g->entry_content)
+        fputs("note the content of entries: the guess found no field that is the same on all nodes\n", out);
     if (l->doubts_commit)
         fputs("note commits: the guess is unsure how they are numbered\n", out);
     else if (!l->commit)

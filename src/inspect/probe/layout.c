@@ -315,6 +315,30 @@ static const char *entry_content(struct type *entry)
     return NULL;
 }
 
+/* Whether the copies of a Go value are equal after a transport has encoded and decoded it. Channels, private fields,
+ * the caches of protocol buffers and the monotonic clock of a time do not travel. */
+static bool travels_whole(struct type *t, unsigned levels)
+{
+    t = type_ready(t);
+    if (!t->address || t->kind == TYPE_INTERFACE || levels == DEPTH_MOST)
+        return true;
+    if (t->kind == TYPE_POINTER && !t->element)
+        return false;
+    for (size_t i = 0; i < t->fields; i++) {
+        const struct type_field *f = &t->field[i];
+        if (!isupper((unsigned char)*f->name) || text_starts(f->name, "XXX_") || !travels_whole(f->type, levels + 1))
+            return false;
+    }
+    return !t->element || travels_whole(t->element, levels + 1);
+}
+
+static const char *comparable_content(struct type *entry)
+{
+    const char *name = entry_content(entry);
+    uint64_t offset;
+    return name && travels_whole(type_field_find(entry, name, &offset)->type, 0) ? name : NULL;
+}
+
 static const char *entry_path_keep(struct layout *l, size_t slot, const struct type_field *part, const char *name)
 {
     if (!name)
@@ -330,7 +354,7 @@ static void entry_describe(struct layout *l, const struct layout_field *log)
     for (size_t i = 0; i < LAYOUT_INDEXES; i++)
         l->entry_index[i] = entry_path_keep(l, i, part, entry_number(entry, "index", "idx", i));
     l->entry_term = entry_path_keep(l, LAYOUT_INDEXES, part, entry_term(l->own_term, entry));
-    l->entry_content = entry_path_keep(l, LAYOUT_INDEXES + 1, part, entry_content(entry));
+    l->entry_content = entry_path_keep(l, LAYOUT_INDEXES + 1, part, comparable_content(entry));
 }
 
 /* ---- fields ---- */
