@@ -51,6 +51,11 @@ is_lawful
 has_nodes '[3]'
 shows '.checked.compared >= 4' true
 
+CGO_ENABLED=0 go build -ldflags='-s -w' -o course "$sources/stepped.go"
+scene stepped
+is_lawful
+shows '.checked.messages' 12 # Each is reported once, although Step calls Tick.
+
 # A test that makes up a state is not checked, and says so.
 CGO_ENABLED=0 go test -c -vet=off -ldflags='-s -w' -o course "$sources/course.go" "$sources/course_test.go"
 scene tests

@@ -19,6 +19,9 @@ bool calls_have_place(const struct calls *c, const char *place);
 /* members.c: the lines `members`. */
 void members_write(const struct calls *c);
 
+/* steps.c: a method that takes all kinds of message. Returns false if the node has none. */
+bool steps_write(const struct calls *c);
+
 /* messages.c: the handlers of requests, and the calls that send them. */
 void messages_write(struct calls *c);
 

@@ -26,17 +26,6 @@ struct handler {
     char place[PLACE_SIZE];
 };
 
-static const char *field_name(struct type *t, const char *pattern, bool (*fits)(struct type *t))
-{
-    const struct type_field *f = field_matching(t, pattern, fits);
-    return f ? f->name : NULL;
-}
-
-static bool is_entry_list(struct type *t)
-{
-    return t->kind == TYPE_SEQUENCE && struct_of(t->element);
-}
-
 static bool is_any(struct type *t)
 {
     return t != NULL;
@@ -66,7 +55,7 @@ static bool fields_read(const struct calls *c, struct type *request, struct type
     h->index = field_name(request, "^(prev?|last|snap).*(index|idx)$", type_is_number);
     h->log_term = field_name(request, "^(prev?|last|snap).*term$", type_is_number);
     h->commit = field_name(request, "commit", type_is_number);
-    h->entries = field_name(request, ".", is_entry_list);
+    h->entries = field_name(request, ".", type_is_struct_list);
     h->is_pre_vote = field_name(request, "^(is)?pre", type_is_flag);
     h->has_variants = field_name(request, "type|kind|phase|mode|^(is)?prevote", is_any) && !h->is_pre_vote;
     h->reply_term = field_name(reply, TERM_NAME, type_is_number);
@@ -268,6 +257,6 @@ void messages_write(struct calls *c)
         handler_write(c, &handler[i]);
     if (handlers && c->guess->is_allocated)
         senders_write(c, handler, handlers);
-    c->guess->calls.has_messages = handlers > 0;
+    c->guess->calls.has_messages = handlers > 0 || steps_write(c);
     free(handler);
 }

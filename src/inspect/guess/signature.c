@@ -6,8 +6,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "probe/expr.h"
 #include "util/alloc.h"
 #include "util/text.h"
+#include "util/textfile.h"
 
 #define BLANKS " \t\n"
 #define EMBEDDED_MOST 3
@@ -44,15 +46,44 @@ static const char *list_read(const char *at, struct parameter *out, size_t *coun
     return at + (*at == ')');
 }
 
-static bool signature_read(struct program *p, const char *text, const char *package, struct method *m)
+/* A file may import a package under another name, as in `pb.Message`. The text then gets the type's own name. */
+static void parameter_resolve(struct program *p, const struct pclntab_function *f, const char *package,
+                              struct parameter *out)
+{
+    const char *alias = out->text + (*out->text == '*');
+    const size_t length = expr_name_length(alias);
+    out->type = type_of_go_name(&p->types, out->text, package);
+    if (alias[length] != '.' || struct_of(out->type))
+        return;
+
+    unsigned line;
+    const char *file = pclntab_line(&p->go->table, f, f->entry, &line);
+    char *source = file ? textfile_read(file, DRD_EXIT_CANNOT, NULL) : NULL;
+    char *import = xasprintf("%.*s \"", (int)length, alias);
+    char *path = source ? strstr(source, import) : NULL;
+    if (path) {
+        path += strlen(import);
+        path[strcspn(path, "\"")] = 0;
+    }
+    struct type *t = path ? struct_of(type_of_go_name(&p->types, alias + length + 1, path)) : NULL;
+    if (t) {
+        out->type = alias == out->text ? t : type_pointer_to(&p->types, t);
+        snprintf(out->text, sizeof out->text, "%s%s", alias == out->text ? "" : "*", t->name);
+    }
+    free(import);
+    free(source);
+}
+
+static bool signature_read(struct program *p, const struct pclntab_function *f, const char *text, const char *package,
+                           struct method *m)
 {
     const char *at = list_read(text + 1 + item_length(text + 1), m->argument, &m->arguments);
     if (!at || !list_read(at + strspn(at, " ("), m->result, &m->results))
         return false;
     for (size_t i = 0; i < m->arguments; i++)
-        m->argument[i].type = type_of_go_name(&p->types, m->argument[i].text, package);
+        parameter_resolve(p, f, package, &m->argument[i]);
     for (size_t i = 0; i < m->results; i++)
-        m->result[i].type = type_of_go_name(&p->types, m->result[i].text, package);
+        parameter_resolve(p, f, package, &m->result[i]);
     return true;
 }
 
@@ -73,7 +104,7 @@ bool method_next(struct program *p, struct type *receiver, const char *only, uin
         out->name = name + strlen(prefix);
         const bool is_wanted = only ? text_is(out->name, only) : !strpbrk(out->name, ".-"); /* no closure */
         char *text = is_wanted ? go_signature_of_source(p, &f) : NULL;
-        is_found = text && signature_read(p, text, package, out);
+        is_found = text && signature_read(p, &f, text, package, out);
         free(text);
     }
     free(prefix);
@@ -139,4 +170,15 @@ bool type_is_flag(struct type *t)
 bool type_is_string(struct type *t)
 {
     return t->kind == TYPE_SEQUENCE && t->element == &type_byte;
+}
+
+const char *field_name(struct type *t, const char *pattern, bool (*fits)(struct type *t))
+{
+    const struct type_field *f = field_matching(t, pattern, fits);
+    return f ? f->name : NULL;
+}
+
+bool type_is_struct_list(struct type *t)
+{
+    return t->kind == TYPE_SEQUENCE && struct_of(t->element);
 }

@@ -26,10 +26,12 @@ struct type *struct_of(struct type *t);
 /* The first field of a struct, or of one embedded in it, whose name matches an extended regular expression and whose
  * type `fits`. Names are compared in lower case and without underscores. NULL if there is none. */
 const struct type_field *field_matching(struct type *t, const char *pattern, bool (*fits)(struct type *t));
+const char *field_name(struct type *t, const char *pattern, bool (*fits)(struct type *t)); /* its name, or NULL */
 bool name_matches(const char *name, const char *pattern);
 
 bool type_is_number(struct type *t);
 bool type_is_flag(struct type *t);
+bool type_is_struct_list(struct type *t);
 bool type_is_string(struct type *t);
 
 #endif

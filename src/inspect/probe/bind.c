@@ -128,7 +128,8 @@ static bool checks_disable(struct nodes *n, unsigned checks, const struct drd_er
                                         "commits", "applies",  "clients", "shutdowns", "deciding lines"};
     struct binding *b = n->now;
     char list[160] = "";
-    if (!b->file->versions || (checks & CHECK_ALL))
+    const bool is_extra = b->file->is_guessed && !(checks & ~(CHECK_MESSAGES | CHECK_MEMBERS | CHECK_SOURCE));
+    if (!is_extra && (!b->file->versions || (checks & CHECK_ALL)))
         return false;
 
     if (checks & CHECK_ROLES) /* A leader's commit would look like a follower's. */
@@ -137,7 +138,9 @@ static bool checks_disable(struct nodes *n, unsigned checks, const struct drd_er
         if (checks & ~b->disabled & 1u << i)
             snprintf(list + strlen(list), sizeof list - strlen(list), "%s%s", *list ? ", " : "", names[i]);
     }
-    if (*list)
+    if (*list && !b->file->versions)
+        nodes_note(n, "%s: %s", list, why->message);
+    else if (*list)
         nodes_note(n, "%s: %s (the file was written for %s)", list, why->message, b->file->versions);
     b->disabled |= checks;
     return true;
