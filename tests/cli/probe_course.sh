@@ -28,6 +28,9 @@ shows '.checked.messages' 64 # 6 votes and 10 AppendEntries, with both ends of t
 scene twice
 shows '[.cause.class, .cause.frames[0].line]' "[\"T01\",$grant]"
 
+scene behind
+shows '[.cause.class, .cause.certainty]' '["T04","known"]'
+
 scene groups
 is_lawful
 has_nodes '[3,3]'

@@ -16,6 +16,12 @@ bool calls_have_place(const struct calls *c, const char *place)
     return has_one;
 }
 
+void calls_return_write(const struct calls *c, const char *place)
+{
+    const struct sampling *s = &c->guess->sampling;
+    fprintf(c->places, "optional after %s\n%s", place, s->after_methods && !s->busy && !s->lock ? "    sample\n" : "");
+}
+
 static bool is_object(struct type *t)
 {
     return t->kind == TYPE_POINTER && struct_of(t);

@@ -14,6 +14,8 @@ struct calls {
     const char *ends; /* the node's list of connections, with an element for each id; NULL if there is none */
 };
 
+/* Begins the place after a call. The state comes before the messages that it leads to. */
+void calls_return_write(const struct calls *c, const char *place);
 bool calls_have_place(const struct calls *c, const char *place);
 
 /* members.c: the lines `members`. */

@@ -41,13 +41,13 @@ struct learned {
     const char *index;                                     /* the field in which entries keep their index */
     int64_t index_shift;
     const struct layout_field *base, *base_term;
-    int64_t first_shift;      /* from `base`, or from 0, to the index of element 0 */
-    int64_t first_base, slip; /* While `base` has its first value, the shift is less by `slip`. */
+    int64_t first_shift;                    /* from `base`, or from 0, to the index of element 0 */
+    int64_t first_base, slip;               /* While `base` has its first value, the shift is less by `slip`. */
     const struct layout_field *tail_offset; /* The list has only the entries from this index on. */
-    int64_t initial_entries;  /* Each node makes them itself, before there is a leader. */
-    bool has_seen_base;       /* The runs had snapshots, and `base` followed them. */
-    bool shares_process;      /* The other nodes can fill in what a file does not read of a log. */
-    bool has_dummy;           /* Element 0 is no entry, or the last one of the snapshot. */
+    int64_t initial_entries;                /* Each node makes them itself, before there is a leader. */
+    bool has_seen_base;                     /* The runs had snapshots, and `base` followed them. */
+    bool shares_process;                    /* The other nodes can fill in what a file does not read of a log. */
+    bool has_dummy;                         /* Element 0 is no entry, or the last one of the snapshot. */
 };
 /* Gives the fields of the samples' layout the meanings that no name has suggested. */
 void behaviour_learn(const struct samples *s, struct layout *l);

@@ -166,7 +166,7 @@ static void handler_write(struct calls *c, const struct handler *h)
     message_write(h, "receive", false, peer, "", out);
     if (grants && !h->returns_reply)
         fprintf(out, "    watch vote reply.%s, %s\n", h->success, peer);
-    fprintf(out, "optional after %s\n", h->place);
+    calls_return_write(c, h->place);
     if (grants)
         fprintf(out, "    grants %s, args.%s, %sreply.%s%s%s\n", peer, h->term,
                 h->may_return_nil ? "reply != nil && " : "", h->success, h->is_pre_vote ? "  if !args." : "",

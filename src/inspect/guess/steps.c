@@ -162,9 +162,10 @@ static const char *outbox_find(const struct calls *c, const struct step *s)
 static void sends_write(const struct calls *c, const struct step *s, const char *method, const char *outbox)
 {
     char *place = xasprintf("(*%s).%s(n *%s, ...)", c->guess->type, method, c->guess->type);
-    char *loop = xasprintf("  for m in n.%s[reported:]", outbox);
+    char *loop = xasprintf("  for m in n.%s[(reported | 0):]", outbox);
     if (calls_have_place(c, place)) {
-        fprintf(c->places, "optional at %s\n    let reported = len(n.%s)\noptional after %s\n", place, outbox, place);
+        fprintf(c->places, "optional at %s\n    let reported = len(n.%s)\n", place, outbox);
+        calls_return_write(c, place);
         messages_of_write(s, true, loop, c->places);
         fprintf(c->places, "    let reported = len(n.%s)\n", outbox);
     }

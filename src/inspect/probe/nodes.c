@@ -236,6 +236,12 @@ static bool needs_node(const struct statement *s)
     }
 }
 
+/* A node that gets a message has been set up, even if its maker hands the message over. */
+static bool is_handler(const struct action *a, const struct bound_place *p)
+{
+    return block_find(p->block, WORD_receive) && !probe_file_checks_messages(a->file);
+}
+
 /* A message that no rule uses is not worth the checks of its cluster. */
 static bool is_dispensable(const struct action *a, const struct statement *s)
 {
@@ -252,7 +258,7 @@ bool place_execute(struct action *a, const struct bound_place *p)
     if (p->kind == PLACE_NEW)
         return !is_dry || life_begin(a, 0, NULL, true);
     if (a->life && a->life->creator) {
-        if (is_being_set_up(a))
+        if (!is_handler(a, p) && is_being_set_up(a))
             return true;
         if (!life_identify(a))
             return false;

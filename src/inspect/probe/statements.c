@@ -429,6 +429,21 @@ static bool is_forged(const struct action *a, const struct raft_message *m)
     return highest && m->term > highest;
 }
 
+static bool is_locked(struct action *a, const struct life *l)
+{
+    uint32_t mutex = 0;
+    return l->lock && (!reader_read(a->hit->reader, l->lock, &mutex, sizeof mutex) || mutex & 1);
+}
+
+/* A node's first fact must be its state, which a message may precede. */
+static bool is_announced(struct action *a)
+{
+    const bool may_sample = a->hit->reader->read && a->mode == PROBE_ALL && !a->life->is_announced;
+    if (may_sample && !is_locked(a, a->life))
+        action_sample(a);
+    return a->life->is_announced && !a->life->is_gone;
+}
+
 static bool message_report(struct action *a, const struct statement *s)
 {
     const bool is_sent = s->word == WORD_send;
@@ -463,7 +478,7 @@ static bool message_report(struct action *a, const struct statement *s)
     m.may_disregard = part[PART_IGNORABLE];
     m.queued = part[PART_QUEUED];
     m.entry = entry;
-    if (!probe_file_checks_messages(a->file) && !a->life->is_announced) /* The node's first fact is its state. */
+    if (!probe_file_checks_messages(a->file) && !is_announced(a))
         return true;
     if (*peer)
         peer_add(a->life, peer);
@@ -905,7 +920,6 @@ static bool followers_sample(struct action *a)
     const struct life *leader = a->life;
     for (size_t i = 0; a->hit->reader->read && i < a->nodes->lives; i++) {
         struct action other = *a;
-        uint32_t mutex = 0;
         other.life = a->nodes->life[i];
         other.scope.context = &other;
         other.is_aside = true;
@@ -913,8 +927,7 @@ static bool followers_sample(struct action *a)
         const bool leads = l == leader || (l->role == LEADER && l->term >= leader->term);
         if (l->process != leader->process || !l->is_announced || l->is_gone || leads || !lives_are_related(l, leader))
             continue;
-        const bool is_locked = l->lock && (!reader_read(a->hit->reader, l->lock, &mutex, sizeof mutex) || mutex & 1);
-        if (!is_locked && borrows_allow_sample(a) && !is_freed(&other) && !action_sample(&other))
+        if (!is_locked(a, l) && borrows_allow_sample(a) && !is_freed(&other) && !action_sample(&other))
             return false;
     }
     return true;

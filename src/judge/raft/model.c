@@ -614,6 +614,13 @@ static void step_again(struct step *s)
         slot_synced(s, slot);
 }
 
+static void unchecked_message_note(struct step *s)
+{
+    const struct raft_message *m = s->fact->message;
+    if (s->fact->kind == RAFT_FACT_RECEIVED && m->type == RAFT_REQUEST_VOTE && !m->pre_vote && m->id)
+        s->node->shown_request = (struct raft_letter){.term = m->term, .index = m->prev_index, .log_term = m->prev_term};
+}
+
 int raft_model_step(struct raft_model *m, const struct raft_fact *fact)
 {
     bool message = fact->kind == RAFT_FACT_SENT || fact->kind == RAFT_FACT_RECEIVED;
@@ -631,8 +638,10 @@ int raft_model_step(struct raft_model *m, const struct raft_fact *fact)
     if (!n)
         return -1;
     struct step s = {.model = m, .node = n, .cluster = &m->cluster[n->cluster], .fact = fact};
-    if (message && fact->message->type < RAFT_CLIENT_REQUEST && s.cluster->stated_dialect.unchecked_messages)
+    if (message && fact->message->type < RAFT_CLIENT_REQUEST && s.cluster->stated_dialect.unchecked_messages) {
+        unchecked_message_note(&s);
         return (int)(n - m->node);
+    }
     rules_before(&s);
     if (fact->again)
         step_again(&s);

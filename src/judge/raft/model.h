@@ -98,6 +98,7 @@ struct raft_node {
     struct raft_pending *pending;
     size_t pending_count;
     struct raft_book book;
+    struct raft_letter shown_request; /* with unchecked messages: the latest RequestVote of which both ends were seen */
 };
 
 struct raft_vote {

@@ -1,5 +1,5 @@
 // A Raft with the handlers, connections and storage of a university course. It has no timers: the argument names a
-// scene, which moves the nodes step by step. Only the scenes `twice` and `second` switch on a bug.
+// scene, which moves the nodes step by step. Only the scenes `twice`, `behind` and `second` switch on a bug.
 package main
 
 import (
@@ -90,7 +90,8 @@ func (rf *Raft) RequestVote(args *VoteArgs, reply *VoteReply) {
 	reply.Term = rf.currentTerm
 	last := len(rf.log) - 1
 	own := rf.log[last].Term
-	if args.Term < rf.currentTerm || args.LastLogTerm < own || args.LastLogTerm == own && args.LastLogIndex < last {
+	isBehind := args.LastLogTerm < own || args.LastLogTerm == own && args.LastLogIndex < last
+	if args.Term < rf.currentTerm || isBehind && !rf.careless {
 		return
 	}
 	if rf.votedFor == args.CandidateId || rf.careless {
@@ -340,6 +341,14 @@ func main() {
 		g := newGroup()
 		twice(g)
 		g[0].write("a", 1)
+	case "behind":
+		g := newGroup()
+		g[0].stand(1)
+		g[0].write("a", 2)
+		g[0].write("b", 1)
+		g[1].careless = true
+		g[2].stand(1)
+		g[2].write("c", 1)
 	case "groups":
 		groups(newGroup(), newGroup())
 	case "second":

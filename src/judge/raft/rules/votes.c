@@ -211,6 +211,13 @@ static bool may_be_seen_late(const struct step *s, uint64_t term)
     return step_dialect(s)->unchecked_messages && (s->node->term > term || (t && t->leaders));
 }
 
+/* Whether the request that the voter got names this end of a log. A program may count its entries from 0. */
+static bool is_shown_request(const struct step *s, uint64_t term, const struct position *its)
+{
+    const struct raft_letter *r = &s->node->shown_request;
+    return r->term == term && r->log_term == its->term && (r->index == its->last || r->index + 1 == its->last);
+}
+
 /* False: nothing is known of the candidate's log. */
 static bool check_up_to_date(struct step *s, struct votes *votes, struct voter *v, uint64_t term, const char *candidate)
 {
@@ -227,7 +234,7 @@ static bool check_up_to_date(struct step *s, struct votes *votes, struct voter *
         leads_already(s, candidate, term) || may_be_seen_late(s, term))
         return true;
     voted_behind(s, asked, term, candidate, &its);
-    struct raft_break *b = asked ? NULL : break_open(s, RAFT_T04, RAFT_SPOILS_ELECTION, candidate);
+    struct raft_break *b = asked || is_shown_request(s, term, &its) ? NULL : break_open(s, RAFT_T04, RAFT_SPOILS_ELECTION, candidate);
     if (b && b->at.order == s->model->facts)
         break_likely(b, "the candidate's request was not seen: its log was taken from the candidate's own marks, "
                         "because DRD cannot read its messages");
