@@ -64,6 +64,7 @@ has 'id n.config.NodeID'
 has 'last n.raftLog.unstable.offset - 1, 0'
 
 shape libraries waiting
+has 'id *n.id'
 has 'entry i, e.Term, ""'
 
 build town scene.go unnamed.go

@@ -199,7 +199,8 @@ bool has_nodes_in_one_process(const struct learning *l)
     return has || (is_alone && l->out->role);
 }
 
-/* A leader raises the last index with entries of its own term. Some programs set such fields only for an election. */
+/* A leader raises the last index with entries of its own term. Some programs set such fields only for an election, or
+ * for a snapshot, and commit beyond them. */
 static bool follows_log_end(const struct learning *l, const struct layout_field *index, const struct layout_field *term)
 {
     const struct samples *s = l->s;
@@ -207,6 +208,8 @@ static bool follows_log_end(const struct learning *l, const struct layout_field 
     EACH_SAMPLE (s, x) {
         if (is_leading(l, x) && rise_of(s, x, index) > 0)
             agrees += of(s, x, term) == of(s, x, l->term) ? 2 : -1;
+        if (is_leading(l, x) && rise_of(s, x, l->commit) > 0 && of(s, x, l->commit) > of(s, x, index) + 1)
+            agrees--;
     }
     return agrees > 0;
 }

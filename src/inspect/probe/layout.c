@@ -26,7 +26,8 @@
 #define FLAGS (KIND(NUMBER) | KIND(BOOL))
 #define NOW "(current|curr?|my|now|local|raft)?"
 #define LAST "(last|latest|max|end|tail)(raft)?(log)?(entry)?"
-#define SNAPSHOT "(last)?((in|ex)cluded?|snap(shot)?(ted)?|compact(ed)?|trimmed)(last)?(included?)?(log)?"
+#define SNAPSHOT                                                                                                       \
+    "(last|latest|current)?((in|ex)cluded?|snap(shot)?(ted)?|compact(ed)?|trimmed)(last)?(included?)?(log)?"
 
 /* Names are compared in lower case and without underscores. A name inside a struct is tried with that struct's name in
  * front too, so that `snapshot.index` is found like `snapshotIndex`. */
@@ -412,7 +413,8 @@ static unsigned cost_of(struct layout_names *names, enum meaning m, const struct
     const bool is_of_entry = m >= MEANS_BASE && m <= MEANS_LAST_TERM;
     const bool is_own = is_of_entry || m == MEANS_VOTE || !in->is_foreign;
     const unsigned cost = 1 + DEPTH_COST * in->depth + REMOTE_COST * in->is_remote;
-    if (in->is_transport && m != MEANS_ID)
+    const bool is_log_end = m == MEANS_LAST || m == MEANS_LAST_TERM;
+    if ((in->is_transport && m != MEANS_ID) || (is_log_end && strstr(in->name, "snap")))
         return 0;
     const bool is_of_log = is_of_entry || m == MEANS_COMMIT || m == MEANS_LOG || m == MEANS_LOG_MAP;
     if ((in->is_indirect && (m == MEANS_STOPPED || m == MEANS_RUNNING)) || (is_of_log && in->is_configuration))
@@ -491,7 +493,7 @@ static bool has_entries(struct layout_names *names, struct type *t)
     return false;
 }
 
-/* An atomic.Value holds a number or a text, and is nil until the first store. */
+/* An interface may hold an id. That of an atomic.Value holds a number or a text, and is nil until the first store. */
 static bool held_value_open(struct layout_field *field, bool may_be_unset)
 {
     char *test = xasprintf("(%s != nil ? *", field->path);
@@ -513,8 +515,9 @@ static void field_add(struct walk *w, const struct nesting *in, const struct typ
 
     const struct nesting *named_in = is_wrapped(in, own) ? in->named_in : in;
     const char *name = named_in == in ? own : in->name;
-    const bool is_held =
-        w->names->reaches_far && field.type->kind == TYPE_INTERFACE && text_is(in->type->name, "atomic.Value");
+    const bool may_hold_value =
+        text_is(in->type->name, "atomic.Value") || (!in->depth && matches(w->names, &w->names->usual[MEANS_ID], own));
+    const bool is_held = w->names->reaches_far && field.type->kind == TYPE_INTERFACE && may_hold_value;
     if (is_held ? !held_value_open(&field, cost_of(w->names, MEANS_VOTE, named_in, name))
                 : !kind_find(w->names, &field))
         return;

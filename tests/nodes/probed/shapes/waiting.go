@@ -1,4 +1,4 @@
-// Only the leader's copy of a command has the channel on which its client waits.
+// Only the leader's copy of a command has the channel on which its client waits. The id is in an interface.
 package main
 
 type request struct {
@@ -12,8 +12,9 @@ type record struct {
 }
 
 type Peer struct {
-	id, term, votedFor, role, commitIndex int
-	log                                   []record
+	id                                interface{}
+	term, votedFor, role, commitIndex int
+	log                               []record
 }
 
 //go:noinline
@@ -28,7 +29,7 @@ func (p *Peer) adopt(term, vote int) {
 }
 
 func (p *Peer) Campaign() int {
-	p.term, p.votedFor, p.role = p.term+1, p.id, 1
+	p.term, p.votedFor, p.role = p.term+1, p.id.(int), 1
 	return p.term
 }
 
