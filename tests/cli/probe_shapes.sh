@@ -65,6 +65,8 @@ has 'last n.raftLog.unstable.offset - 1, 0'
 
 shape libraries waiting
 has 'id *n.id'
+has 'vote n.votedFor'
+jq -r '.clusters[0].nodes[0]' answer | grep -q '/01000000$' || wrong "a UUID is no node's name"
 has 'entry i, e.Term, ""'
 
 build town scene.go unnamed.go

@@ -115,6 +115,7 @@ static bool content_read(struct action *a, const struct expr *x, const char **te
     v = rust_name_of(r, v);
     if (v.type && v.type->kind == TYPE_INTERFACE && value_deref(r, v, &held))
         v = held;
+    v = value_uuid_as_text(r, v);
     if (!value_is_text(v) && !value_followed(r, v, &v))
         return false;
     if (value_is_text(v))

@@ -35,7 +35,7 @@ static int64_t column_read(struct table *t, const struct expr *x, struct action 
     bool is_signed;
     if (!expr_eval(x, r, &a->scope, &v) || !value_followed(r, v, &v))
         return TABLE_MISSING;
-    v = rust_name_of(r, v);
+    v = value_uuid_as_text(r, rust_name_of(r, v));
     return !value_is_text(v) && value_integer(r, v, &number, &is_signed) ? (int64_t)number : text_read(t, r, v);
 }
 

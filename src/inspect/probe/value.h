@@ -157,6 +157,8 @@ bool value_map_read(struct reader *r, struct value map, struct value_pair **pair
 /* value_collection.c: the same for Rust and C++. */
 bool value_collection_read(struct reader *r, struct value map, struct value_pair **pairs, size_t *count);
 
+/* value_text.c: a UUID of Go as its usual text, which is empty if all bytes are 0. Other values stay as they are. */
+struct value value_uuid_as_text(struct reader *r, struct value v);
 /* value_text.c. Appends the value for people, with at most `most` elements per container. Addresses are left out, so
  * equal values have equal text on all nodes. */
 void value_text(struct reader *r, struct value v, size_t most, struct buffer *out);

@@ -274,6 +274,28 @@ static void print(const struct printer *p, struct value v, int depth)
     put(p, ">");
 }
 
+struct value value_uuid_as_text(struct reader *r, struct value v)
+{
+    static const uint8_t none[16];
+    static const char form[] = "xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx";
+    uint8_t bytes[sizeof none];
+    const bool is_uuid = v.type && v.type->address && v.type->kind == TYPE_ARRAY && v.type->size == sizeof none &&
+                         v.type->count == sizeof none && text_ends(v.type->name, "ID");
+    if (!is_uuid || !value_copy(r, v, 0, bytes, sizeof bytes))
+        return v;
+    if (!memcmp(bytes, none, sizeof none))
+        return value_string(r, "", 0);
+
+    char *text = memcpy(reader_allocate(r, sizeof form), form, sizeof form);
+    for (size_t i = 0, digit = 0; text[i]; i++) {
+        if (text[i] == '-')
+            continue;
+        text[i] = "0123456789abcdef"[bytes[digit / 2] >> (digit % 2 ? 0 : 4) & 15];
+        digit++;
+    }
+    return value_string(r, text, sizeof form - 1);
+}
+
 void value_text(struct reader *r, struct value v, size_t most, struct buffer *out)
 {
     print(&(struct printer){r, most, out, .object = v}, v, 0);

@@ -1,5 +1,7 @@
-// Only the leader's copy of a command has the channel on which its client waits. The id is in an interface.
+// Only the leader's copy of a command has the channel on which its client waits. The id is a UUID in an interface.
 package main
+
+type UUID [16]byte
 
 type request struct {
 	Text  string
@@ -12,24 +14,25 @@ type record struct {
 }
 
 type Peer struct {
-	id                                interface{}
-	term, votedFor, role, commitIndex int
-	log                               []record
+	id                      interface{}
+	term, role, commitIndex int
+	votedFor                UUID
+	log                     []record
 }
 
 //go:noinline
-func NewPeer(id int) member { return &Peer{id: id} }
+func NewPeer(id int) member { return &Peer{id: UUID{byte(id)}} }
 
 func init() { shapes["waiting"] = NewPeer }
 
 func (p *Peer) adopt(term, vote int) {
 	if term > p.term {
-		p.term, p.votedFor, p.role = term, vote, 0
+		p.term, p.votedFor, p.role = term, UUID{byte(vote)}, 0
 	}
 }
 
 func (p *Peer) Campaign() int {
-	p.term, p.votedFor, p.role = p.term+1, p.id.(int), 1
+	p.term, p.votedFor, p.role = p.term+1, p.id.(UUID), 1
 	return p.term
 }
 
