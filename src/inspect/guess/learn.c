@@ -67,7 +67,8 @@ static void id_learn(const struct learning *l)
         if (f->kind == FIELD_BOOL || !is_constant(s, f) || (!f->cost[MEANS_ID] && is_same_everywhere(s, f)))
             continue;
         /* An `id` that all nodes have is their group's. */
-        const unsigned cost = f->cost[MEANS_ID] ? f->cost[MEANS_ID] + SHARED_COST * is_same_everywhere(s, f) : UINT32_MAX;
+        const unsigned cost =
+            f->cost[MEANS_ID] ? f->cost[MEANS_ID] + SHARED_COST * is_same_everywhere(s, f) : UINT32_MAX;
         size_t named = 0;
         for (size_t i = 0; i < votes.count; i++)
             named += is_value_of(s, f, votes.value[i]);
