@@ -66,8 +66,9 @@ static const struct arrow {
     {"diff", "raft protocol flow store trace"},
     {"triage", "guess autopsy explain incident failure diff history raft protocol flow store trace"},
     {"report", "source autopsy explain incident failure diff history raft protocol flow store trace"},
-    {"explore", "guess diff triage simulate tracer replay program explain incident failure history raft protocol flow "
-                "store trace"},
+    {"explore",
+     "guess probe diff triage simulate tracer replay program explain incident failure history raft protocol flow "
+     "store trace"},
     {"prove", "explore triage simulate explain incident failure history raft protocol flow store trace"},
     {"diagnose", "source runner explore triage simulate tracer replay program explain incident failure history raft "
                  "protocol flow store trace"},

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "protocol/probed.h"
 #include "raft/parts.h"
 #include "raft/progress.h"
 #include "raft/rule.h"
@@ -235,7 +236,7 @@ static void check_fall(struct step *s, struct speaker *p)
     break_reason(b, &p->stated_at, "reports that its term is {}", say_term(p->stated));
     break_text(b, "back", "{} went back from term {} to term {}", say_subject(s->node->name), say_term(p->stated),
                say_term(f->term));
-    if (p->stated_thread != f->thread)
+    if (p->stated_thread != f->thread && !fact_is_probed(f)) /* Probes read the one field, in the order of its changes. */
         break_likely(
             b,
             "two threads reported the term, and either mark may be right: report the term while the state is locked");
