@@ -9,6 +9,7 @@
 #include "protocol/probed.h"
 #include "store/derived.h"
 #include "store/own_probes.h"
+#include "util/alloc.h"
 #include "util/text.h"
 
 #define SHARED_FACT "guess_shared"   /* of the run: "yes" if its guess was learned from several runs */
@@ -166,6 +167,16 @@ static void breaks_doubt(struct conclusion *c)
     sentence_say(&v->cause.settle, BREAK_DOUBT);
 }
 
+/* The first note of the probes says why they left all nodes out. */
+static void nodeless_note(struct verdict *v, struct store *s)
+{
+    char *notes = probe_notes(s);
+    char *why = *notes ? xstrndup(notes, strcspn(notes, "\n")) : xasprintf("no %s ran", v->raft_seen.guessed);
+    unread_note(v, why);
+    free(why);
+    free(notes);
+}
+
 void guessing_note(struct conclusion *c, struct store *s)
 {
     struct verdict *v = &c->verdict;
@@ -174,6 +185,8 @@ void guessing_note(struct conclusion *c, struct store *s)
     char *text = store_fact_text(s, OWN_PROBES_FACT);
     probe_text_node_type(text, v->raft_seen.guessed, sizeof v->raft_seen.guessed);
     free(text);
+    if (!c->model->nodes)
+        nodeless_note(v, s);
     if (!v->finding && conclusion_is_red(c))
         breaks_doubt(c);
     verdict_gap_add(v, false,
