@@ -161,7 +161,7 @@ struct action {
 
 typedef bool (*statement_fn)(struct action *a, const struct statement *s, void *context);
 
-/* statements.c. All return false if a value cannot be read; the reader has the problem. */
+/* statements.c and sample.c. All return false if a value cannot be read; the reader has the problem. */
 bool statement_each(struct action *a, const struct statement *s, statement_fn fn, void *context);
 bool node_each(struct action *a, enum probe_word word, statement_fn fn, void *context);
 bool action_name(struct action *a, const struct expr *x, char out[RAFT_NODE_NAME]);

@@ -1,4 +1,4 @@
-/* The statements of a probe file that report facts. A sample reports what differs from the previous sample. */
+/* The statements of a probe file that report facts. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -6,9 +6,9 @@
 #include <sys/param.h>
 
 #include "probe/log_end.h"
-#include "probe/borrows.h"
 #include "probe/probe.h"
 #include "probe/rust_value.h"
+#include "probe/statements.h"
 #include "protocol/adapter.h"
 #include "protocol/client.h"
 #include "protocol/facts.h"
@@ -16,11 +16,6 @@
 #include "util/search.h"
 #include "util/text.h"
 
-enum { FOLLOWER, CANDIDATE, LEADER };
-
-#define MISNUMBERED "the guess does not follow a snapshot; correct `log` and `snapshot` in the probe file"
-#define LIST_MOST (1u << 20)
-#define LONG_LIST 512
 #define PEERS_MOST 256
 #define UUID_LENGTH 36
 #define UUID_SHOWN 8
@@ -31,16 +26,15 @@ void action_local(struct action *a, const char *name, struct value v)
         a->local[a->locals++] = (struct local){name, v};
 }
 
-static bool number(struct action *a, const struct expr *x, uint64_t *out)
+bool action_number(struct action *a, const struct expr *x, uint64_t *out)
 {
     *out = 0;
     return !x || expr_number(x, a->hit->reader, &a->scope, out);
 }
 
-/* Implementations that count from 0 write -1 for "none". */
-static bool index_read(struct action *a, const struct expr *x, uint64_t *out)
+bool action_index(struct action *a, const struct expr *x, uint64_t *out)
 {
-    const bool is_read = number(a, x, out);
+    const bool is_read = action_number(a, x, out);
     *out = *out > INT64_MAX ? 0 : *out;
     return is_read;
 }
@@ -187,7 +181,7 @@ static void encode(struct action *a, struct raft_fact f)
     *ARRAY_ADD(n->fact, n->facts) = (struct probed_fact){a->life, a->hit->event, at, n->encoded.length - at};
 }
 
-static void report(struct action *a, struct raft_fact f)
+void action_fact(struct action *a, struct raft_fact f)
 {
     struct life *l = a->life;
     const bool is_jump = f.kind == RAFT_FACT_SNAPSHOT && f.index > l->applied;
@@ -222,7 +216,7 @@ void action_stop(struct action *a)
     l->is_stopped = true;
 }
 
-static void peer_add(struct life *l, const char *id)
+void life_peer_add(struct life *l, const char *id)
 {
     for (size_t i = 0; i < l->peers; i++) {
         if (text_is(l->peer[i], id))
@@ -239,7 +233,7 @@ static struct raft_fact vote_fact(const char *candidate, uint64_t term)
     return f;
 }
 
-static void vote_report(struct action *a, const char *candidate, uint64_t term)
+void action_vote(struct action *a, const char *candidate, uint64_t term)
 {
     struct life *l = a->life;
     if (!term || !*candidate || (term == l->vote_term && text_is(l->vote, candidate)))
@@ -248,7 +242,7 @@ static void vote_report(struct action *a, const char *candidate, uint64_t term)
     l->vote_term = term;
     l->stood = text_is(candidate, l->id) ? term : l->stood;
     l->first_vote = l->first_vote ? l->first_vote : a->nodes->facts + 1;
-    report(a, vote_fact(candidate, term));
+    action_fact(a, vote_fact(candidate, term));
 }
 
 static bool grant_report(struct action *a, const struct statement *s)
@@ -256,7 +250,7 @@ static bool grant_report(struct action *a, const struct statement *s)
     char candidate[RAFT_NODE_NAME];
     uint64_t term;
     bool is_granted;
-    if (!action_name(a, s->value[0], candidate) || !index_read(a, s->value[1], &term) ||
+    if (!action_name(a, s->value[0], candidate) || !action_index(a, s->value[1], &term) ||
         !expr_truth(s->value[2], a->hit->reader, &a->scope, &is_granted))
         return false;
     if (!a->hit->reader->read || text_is(candidate, a->life->id))
@@ -265,39 +259,39 @@ static bool grant_report(struct action *a, const struct statement *s)
     struct life *l = a->life;
     a->nodes->has_vote_replies = true;
     if (is_granted && term < l->vote_term) /* The handler returns late. The next sample compares with the later vote. */
-        report(a, vote_fact(candidate, term));
+        action_fact(a, vote_fact(candidate, term));
     else if (is_granted)
-        vote_report(a, candidate, term);
+        action_vote(a, candidate, term);
     return true;
 }
 
-static size_t log_place(const struct life *l, uint64_t index)
+size_t life_log_place(const struct life *l, uint64_t index)
 {
     return COUNT_BEFORE(i, l->entries, l->log[i].index < index);
 }
 
-static void truncate_report(struct action *a, uint64_t last)
+void action_truncate(struct action *a, uint64_t last)
 {
     struct life *l = a->life;
-    const size_t kept = log_place(l, last + 1);
+    const size_t kept = life_log_place(l, last + 1);
     if (kept < l->entries)
-        report(a, (struct raft_fact){.kind = RAFT_FACT_TRUNCATE, .index = last});
+        action_fact(a, (struct raft_fact){.kind = RAFT_FACT_TRUNCATE, .index = last});
     l->entries = kept;
 }
 
-static void snapshot_report(struct action *a, uint64_t index, uint64_t term)
+void action_snapshot(struct action *a, uint64_t index, uint64_t term)
 {
     struct life *l = a->life;
-    const size_t at = log_place(l, index);
+    const size_t at = life_log_place(l, index);
     if (index <= l->snapshot || !term)
         return;
     l->snapshot = index;
     if (at == l->entries || l->log[at].index != index || l->log[at].term != term)
         l->entries = 0;
-    report(a, (struct raft_fact){.kind = RAFT_FACT_SNAPSHOT,
-                                 .index = index,
-                                 .term = term,
-                                 .entry = {.index = index, .term = term, .type = '?'}});
+    action_fact(a, (struct raft_fact){.kind = RAFT_FACT_SNAPSHOT,
+                                      .index = index,
+                                      .term = term,
+                                      .entry = {.index = index, .term = term, .type = '?'}});
 }
 
 /* A struct in an interface arrives as a map if it was sent as JSON, and would differ from the leader's. */
@@ -316,11 +310,11 @@ static bool entry_fill(struct action *a, const struct statement *s, void *contex
     size_t length;
     uint64_t is_membership;
     *e = (struct raft_entry){.type = '?'};
-    if (!index_read(a, s->value[0], &e->index) || !index_read(a, s->value[1], &e->term))
+    if (!action_index(a, s->value[0], &e->index) || !action_index(a, s->value[1], &e->term))
         return false;
     if (!s->value[2] || is_decoded_json(a, s->value[2])) /* A witness keeps only the index and the term. */
         return true;
-    if (!content_read(a, s->value[2], &text, &length) || !number(a, s->value[3], &is_membership))
+    if (!content_read(a, s->value[2], &text, &length) || !action_number(a, s->value[3], &is_membership))
         return false;
     const char type = length ? 'c' : 'n';
     entry_content(e, is_membership ? 'm' : type, text, length);
@@ -331,7 +325,7 @@ static bool entry_fill(struct action *a, const struct statement *s, void *contex
     return true;
 }
 
-static bool entry_read(struct action *a, struct value element, uint64_t index, struct raft_entry *e)
+bool action_entry_read(struct action *a, struct value element, uint64_t index, struct raft_entry *e)
 {
     const size_t outer = a->locals;
     *e = (struct raft_entry){0};
@@ -342,30 +336,31 @@ static bool entry_read(struct action *a, struct value element, uint64_t index, s
     return is_read;
 }
 
-static void append_report(struct action *a, const struct raft_entry *e)
+void action_append(struct action *a, const struct raft_entry *e)
 {
     struct life *l = a->life;
-    const size_t at = log_place(l, e->index);
+    const size_t at = life_log_place(l, e->index);
     const bool is_held = at < l->entries && l->log[at].index == e->index;
     if (!e->term || e->index <= l->snapshot ||
         (is_held && l->log[at].term == e->term && (l->log[at].digest == e->digest || e->type == '?')))
         return;
-    truncate_report(a, e->index - 1);
+    action_truncate(a, e->index - 1);
     ARRAY_GROW(l->log, l->entries + 1, l->room);
     l->log[l->entries++] = (struct known_entry){e->index, e->term, e->digest};
-    report(a, (struct raft_fact){.kind = RAFT_FACT_APPEND, .index = e->index, .term = e->term, .entry = *e});
+    action_fact(a, (struct raft_fact){.kind = RAFT_FACT_APPEND, .index = e->index, .term = e->term, .entry = *e});
 }
 
 void action_holds(struct action *a, uint64_t index, uint64_t term)
 {
-    append_report(a, &(struct raft_entry){index, term, .type = '?'});
+    action_append(a, &(struct raft_entry){index, term, .type = '?'});
 }
 
 /* Entries of which only the term is known. */
 static bool holds_report(struct action *a, const struct statement *s)
 {
     uint64_t first, last, term;
-    if (!index_read(a, s->value[0], &first) || !index_read(a, s->value[1], &last) || !index_read(a, s->value[2], &term))
+    if (!action_index(a, s->value[0], &first) || !action_index(a, s->value[1], &last) ||
+        !action_index(a, s->value[2], &term))
         return false;
     for (uint64_t index = MAX(first, last > LIST_MOST ? last - LIST_MOST : 1); index <= last; index++)
         action_holds(a, index, term);
@@ -395,14 +390,13 @@ static bool entries_read(struct action *a, const struct expr *x, struct raft_ent
     *entry = reader_allocate(r, *count * sizeof **entry);
     for (size_t i = 0; i < *count; i++) {
         element = list;
-        if ((is_list && !value_element(r, list, (int64_t)i, &element)) || !entry_read(a, element, 0, *entry + i))
+        if ((is_list && !value_element(r, list, (int64_t)i, &element)) || !action_entry_read(a, element, 0, *entry + i))
             return false;
     }
     return true;
 }
 
-/* Whether `other` has this id, and is in the same process and group as `l`. */
-static bool is_beside(const struct life *l, const struct life *other, const char *id)
+bool life_is_beside(const struct life *l, const struct life *other, const char *id)
 {
     return other->process == l->process && text_is(other->id, id) && lives_are_related(l, other);
 }
@@ -419,7 +413,7 @@ static bool is_forged(const struct action *a, const struct raft_message *m)
         bool is_here = false;
         for (size_t i = 0; i < a->nodes->lives; i++) {
             const struct life *other = a->nodes->life[i];
-            if (!is_beside(l, other, l->peer[k]))
+            if (!life_is_beside(l, other, l->peer[k]))
                 continue;
             is_here = true;
             highest = other->sent_term > highest ? other->sent_term : highest;
@@ -430,7 +424,7 @@ static bool is_forged(const struct action *a, const struct raft_message *m)
     return highest && m->term > highest;
 }
 
-static bool is_locked(struct action *a, const struct life *l)
+bool life_is_locked(struct action *a, const struct life *l)
 {
     uint32_t mutex = 0;
     return l->lock && (!reader_read(a->hit->reader, l->lock, &mutex, sizeof mutex) || mutex & 1);
@@ -440,7 +434,7 @@ static bool is_locked(struct action *a, const struct life *l)
 static bool is_announced(struct action *a)
 {
     const bool may_sample = a->hit->reader->read && a->mode == PROBE_ALL && !a->life->is_announced;
-    if (may_sample && !is_locked(a, a->life))
+    if (may_sample && !life_is_locked(a, a->life))
         action_sample(a);
     return a->life->is_announced && !a->life->is_gone;
 }
@@ -452,7 +446,7 @@ static bool message_report(struct action *a, const struct statement *s)
     struct raft_entry *entry = NULL;
     uint64_t part[PARTS];
     for (size_t i = PART_TERM; i < PART_ENTRIES; i++) {
-        if (!index_read(a, s->value[i], &part[i]))
+        if (!action_index(a, s->value[i], &part[i]))
             return false;
     }
     char *peer = is_sent ? m.to : m.from;
@@ -482,7 +476,7 @@ static bool message_report(struct action *a, const struct statement *s)
     if (!probe_file_checks_messages(a->file) && !is_announced(a))
         return true;
     if (*peer)
-        peer_add(a->life, peer);
+        life_peer_add(a->life, peer);
     if (is_sent)
         action_sent(a, &m);
     if (is_sent && m.term > a->life->sent_term)
@@ -492,7 +486,8 @@ static bool message_report(struct action *a, const struct statement *s)
         action_abandon(a, a->nodes->facts, "the test makes up a message");
         return true;
     }
-    report(a, (struct raft_fact){.kind = is_sent ? RAFT_FACT_SENT : RAFT_FACT_RECEIVED, .term = m.term, .message = &m});
+    action_fact(
+        a, (struct raft_fact){.kind = is_sent ? RAFT_FACT_SENT : RAFT_FACT_RECEIVED, .term = m.term, .message = &m});
     return true;
 }
 
@@ -504,7 +499,7 @@ static void request_report(struct action *a, const struct open_request *open, st
     m->client.read = open->is_read;
     if (!is_result)
         m->client.kind = open->is_read ? CLIENT_GET : CLIENT_PUT;
-    report(a, (struct raft_fact){.kind = is_result ? RAFT_FACT_SENT : RAFT_FACT_RECEIVED, .message = m});
+    action_fact(a, (struct raft_fact){.kind = is_result ? RAFT_FACT_SENT : RAFT_FACT_RECEIVED, .message = m});
 }
 
 bool action_request(struct action *a, const struct statement *s, struct map *open)
@@ -518,7 +513,8 @@ bool action_request(struct action *a, const struct statement *s, struct map *ope
     bool is_text;
     if (!action_token(a, s->value[0], &address, &is_text))
         return false;
-    if (is_result ? !index_read(a, s->value[1], &m.match) : s->value[1] && !content_read(a, s->value[1], &key, &length))
+    if (is_result ? !action_index(a, s->value[1], &m.match)
+                  : s->value[1] && !content_read(a, s->value[1], &key, &length))
         return false;
     if (!r->read)
         return true;
@@ -555,469 +551,26 @@ bool action_report(struct action *a, const struct statement *s, void *context)
     if (s->word == WORD_append) {
         const bool is_read = entries_read(a, s->value[0], &entry, &count);
         for (size_t i = 0; is_read && i < count; i++)
-            append_report(a, &entry[i]);
+            action_append(a, &entry[i]);
         return is_read;
     }
-    if (s->word == WORD_vote ? !action_name(a, s->value[0], candidate) : !index_read(a, s->value[0], &first))
+    if (s->word == WORD_vote ? !action_name(a, s->value[0], candidate) : !action_index(a, s->value[0], &first))
         return false;
-    if (s->value[1] && !index_read(a, s->value[1], &second))
+    if (s->value[1] && !action_index(a, s->value[1], &second))
         return false;
 
     if (s->word == WORD_vote)
-        vote_report(a, candidate, second);
+        action_vote(a, candidate, second);
     if (s->word == WORD_truncate)
-        truncate_report(a, first);
+        action_truncate(a, first);
     if (s->word == WORD_snapshot && first > a->life->snapshot)
-        snapshot_report(a, first, s->value[1] ? second : log_committed_term(a, first));
+        action_snapshot(a, first, s->value[1] ? second : log_committed_term(a, first));
     if (s->word == WORD_apply) {
-        report(a, (struct raft_fact){.kind = RAFT_FACT_APPLY,
-                                     .index = first,
-                                     .term = second,
-                                     .entry = {.index = first, .term = second, .type = '?'}});
+        action_fact(a, (struct raft_fact){.kind = RAFT_FACT_APPLY,
+                                          .index = first,
+                                          .term = second,
+                                          .entry = {.index = first, .term = second, .type = '?'}});
         a->life->applied = first;
     }
     return true;
-}
-
-/* ---- samples ---- */
-
-struct sample {
-    uint64_t term, commit, since, vote_term, last, last_term;
-    char vote[RAFT_NODE_NAME], role_text[RAFT_NODE_NAME];
-    int role;
-    struct value role_value;
-    bool is_gone, stops;
-    bool has_list; /* The condition of `log` holds. */
-    size_t first_fact;
-    char (
-        *member)[RAFT_NODE_NAME + 2]; /* each after a digit, which sorts the old half of a joint configuration first */
-    size_t members;
-};
-
-/* An enum has a name and a number, and a file may give either. Other roles are compared as they are printed. */
-static bool role_matches(struct action *a, const struct sample *now, const struct expr *x, bool *is_match)
-{
-    char name[RAFT_NODE_NAME];
-    const struct type *t = now->role_value.type ? value_unwrapped(now->role_value).type : &type_opaque;
-    if (t->kind == TYPE_VARIANT || t->kind == TYPE_INT || t->kind == TYPE_UINT) {
-        if (expr_equals(now->role_value, x, a->hit->reader, &a->scope, is_match))
-            return true;
-        if (a->hit->reader->problem != PROBLEM_TYPE || t->kind == TYPE_VARIANT)
-            return false;
-    }
-    if (!action_name(a, x, name))
-        return false;
-    *is_match = text_is(name, now->role_text);
-    return true;
-}
-
-/* The highest index counts. */
-static bool last_fill(struct action *a, const struct statement *s, struct sample *now)
-{
-    uint64_t index;
-    if (!index_read(a, s->value[0], &index))
-        return false;
-    if (index < now->last)
-        return true;
-    now->last = index;
-    return index_read(a, s->value[1], &now->last_term);
-}
-
-static bool sample_fill(struct action *a, const struct statement *s, void *context)
-{
-    struct sample *now = context;
-    char name[RAFT_NODE_NAME];
-    uint64_t votes = 1, is_old;
-    switch (s->word) {
-    case WORD_gone: now->is_gone = true; return true;
-    case WORD_stops: now->stops = true; return true;
-    case WORD_term:
-    case WORD_highest_term: return index_read(a, s->value[0], &now->term);
-    case WORD_commit: return number(a, s->value[0], &now->commit);
-    case WORD_last: return last_fill(a, s, now);
-    case WORD_since: return index_read(a, s->value[0], &now->since);
-    case WORD_vote: return action_name(a, s->value[0], now->vote) && index_read(a, s->value[1], &now->vote_term);
-    case WORD_role:
-        return expr_eval(s->value[0], a->hit->reader, &a->scope, &now->role_value) &&
-               action_name(a, s->value[0], now->role_text);
-    case WORD_members:
-        if (!action_name(a, s->value[0], name) || (s->value[1] && !number(a, s->value[1], &votes)))
-            return false;
-        if (!number(a, s->value[2], &is_old))
-            return false;
-        snprintf(*ARRAY_ADD(now->member, now->members), sizeof *now->member, "%d%s%s", !is_old, name, votes ? "" : "*");
-        peer_add(a->life, name);
-        return true;
-    default:
-        for (size_t i = 0; i < s->values; i++) {
-            bool is_match;
-            if (!role_matches(a, now, s->value[i], &is_match))
-                return false;
-            if (is_match)
-                now->role = s->word == WORD_leader ? LEADER : CANDIDATE;
-        }
-        return true;
-    }
-}
-
-static const struct life *neighbour(const struct action *a, const char *id)
-{
-    for (size_t i = a->nodes->lives; i-- > 0;) {
-        const struct life *other = a->nodes->life[i];
-        if (is_beside(a->life, other, id))
-            return other;
-    }
-    return NULL;
-}
-
-/* Without a lock, a sample may come after a node has adopted a term, and before it has reset its role and vote. */
-static bool may_be_adopting(const struct action *a, const struct sample *now)
-{
-    const struct life *l = a->life;
-    const bool has_old_role = now->role == (l->had_leader_value ? LEADER : CANDIDATE) && l->stood != now->term;
-    const bool is_unguarded =
-        a->file->is_guessed && !l->lock && (a->hit->is_after || a->is_aside || l->had_leader_value);
-    if (!has_old_role || !is_unguarded || !a->hit->program->go || !text_is(l->vote, l->id))
-        return false;
-    for (size_t i = 0; i < a->nodes->lives; i++) {
-        const struct life *other = a->nodes->life[i];
-        if (other != l && other->term >= now->term && is_beside(l, other, other->id))
-            return true;
-    }
-    return l->had_leader_value;
-}
-
-/* A field without a term of its own may still hold the vote of an earlier term, or may be set to the leader. */
-static bool is_vote(const struct action *a, const struct sample *now)
-{
-    const struct life *l = a->life, *candidate = neighbour(a, now->vote);
-    const bool is_unchanged = text_is(l->vote, now->vote) || text_is(l->vote_field, now->vote);
-    if (candidate == l && may_be_adopting(a, now))
-        return false;
-    if (a->nodes->has_vote_replies && candidate != l) /* The field may be set although the reply refuses. */
-        return false;
-    if (a->nodes->has_vote_replies && l->stood == now->term) /* It may stay after a reply that granted another vote. */
-        return false;
-    if (candidate == l)
-        return !is_unchanged || now->role != FOLLOWER || !*now->role_text;
-    if (candidate && candidate->led == now->term)
-        return false;
-    const bool votes_again = candidate && candidate->stood == now->term && l->term < now->term;
-    return !is_unchanged || (votes_again && now->role == FOLLOWER);
-}
-
-/* A leader may adopt a higher term a moment before it steps down. It does not lead that term. */
-static void role_report(struct action *a, const struct sample *now, bool has_new_term)
-{
-    struct life *l = a->life;
-    const bool is_stale_leader = now->role == LEADER && l->had_leader_value && l->led != now->term;
-    const bool is_stale = is_stale_leader || now->role == CANDIDATE;
-    const int role = is_stale && l->stood != now->term ? FOLLOWER : now->role;
-    l->had_leader_value = now->role == LEADER;
-    l->had_candidate_value = now->role == CANDIDATE;
-    if (!now->term || ((role == l->role || l->is_stopped) && !has_new_term) || (a->disabled & CHECK_ROLES))
-        return;
-    l->role = role;
-    l->led = role == LEADER ? now->term : l->led;
-    report(a, (struct raft_fact){.kind = RAFT_FACT_ROLE, .term = now->term, .role = role});
-}
-
-static int by_name(const void *a, const void *b)
-{
-    return strcmp(a, b);
-}
-
-static void members_report(struct action *a, struct sample *now)
-{
-    struct life *l = a->life;
-    char *text = xmalloc(now->members * (sizeof *now->member + 1)), *end = text;
-    const bool is_applied = !block_find(&a->file->node, WORD_since); /* It holds from when it is applied. */
-    now->since = is_applied ? now->commit : now->since;
-    qsort(now->member, now->members, sizeof *now->member, by_name);
-    for (size_t i = 0; i < now->members; i++) {
-        if (i && text_is(now->member[i], now->member[i - 1]))
-            continue;
-        if (i)
-            *end++ = *now->member[i] == *now->member[i - 1] ? ' ' : '|';
-        text_copy(now->member[i] + 1, end, sizeof *now->member);
-        end += strlen(end);
-    }
-    if (!l->members || strcmp(l->members, text) != 0)
-        report(a, (struct raft_fact){
-                      .kind = RAFT_FACT_CONFIGURATION, .index = now->since, .text = text, .deferred = is_applied});
-    free(l->members);
-    l->members = text;
-}
-
-/* A guessed list may hold addresses where the nodes have names. */
-static bool members_are_ids(const struct action *a, const struct sample *now)
-{
-    for (size_t i = 0; !a->life->members && i < now->members; i++) {
-        const char *id = now->member[i] + 1;
-        for (size_t k = 0; !text_is(id, a->life->id) && k < a->nodes->lives; k++) {
-            if (text_is(a->nodes->life[k]->id, id))
-                return true;
-        }
-    }
-    return a->life->members != NULL;
-}
-
-/* A guessed file has many samples, and the members matter only for an election or a commit. */
-static bool members_sample(struct action *a, struct sample *now, bool is_needed)
-{
-    const bool is_guessed = a->file->is_guessed && a->hit->reader->read;
-    if (is_guessed && !is_needed)
-        return true;
-    if (!node_each(a, WORD_members, sample_fill, now)) /* The node may be changing a map. */
-        return is_guessed;
-    if (now->members && (!is_guessed || members_are_ids(a, now)))
-        members_report(a, now);
-    return true;
-}
-
-static bool is_restarted(const struct action *a)
-{
-    for (size_t i = 0; i < a->nodes->lives && a->nodes->life[i] != a->life; i++) {
-        const struct life *earlier = a->nodes->life[i];
-        if (earlier->entries && text_is(earlier->id, a->life->id) && lives_are_related(earlier, a->life))
-            return true;
-    }
-    return false;
-}
-
-void action_log_ends(struct action *a, uint64_t last)
-{
-    if (!a->life->has_log_sample && is_restarted(a))
-        report(a, (struct raft_fact){.kind = RAFT_FACT_TRUNCATE, .index = last});
-    a->life->has_log_sample = true;
-    truncate_report(a, last);
-}
-
-/* The bytes of a log's list. */
-struct raw_list {
-    const uint8_t *bytes;
-    uint64_t first, count;
-};
-
-/* A guess may have been made from runs without a snapshot. It then shows here that the guess counts wrongly: a node
- * drops the start of its list, and the end or the commit index seems to move. */
-static bool is_misnumbered(const struct action *a, const struct raw_list *list, uint64_t commit)
-{
-    const struct life *l = a->life;
-    const uint64_t had = l->raw_count;
-    if (!a->file->is_guessed || list->count >= had)
-        return false;
-
-    const size_t size = l->raw_log.length / had;
-    const uint8_t *old = l->raw_log.data, *last = list->bytes + (list->count ? list->count - 1 : 0) * size;
-    const bool is_prefix = list->first == l->raw_first && list->count && !memcmp(old, list->bytes, list->count * size);
-    const bool keeps_last = list->count && !is_prefix && !memcmp(old + (had - 1) * size, last, size);
-    const bool stays_leader = l->role == LEADER && l->raw_led == l->term;
-    if (stays_leader && list->first != l->raw_first && l->snapshot > commit)
-        return true;
-    if (list->first + list->count == l->raw_first + had)
-        return commit < l->commit && l->commit - commit == list->first - l->raw_first;
-    if (list->count <= 1 && list->first == l->raw_first && list->first + list->count <= l->commit)
-        return !is_prefix || !block_find(&a->file->node, WORD_snapshot);
-    return keeps_last || (stays_leader && !is_prefix && list->first + list->count < l->raw_first + had);
-}
-
-/* A guess may have found no field for the snapshot. The entries before the list are in one all the same, and it may
- * have replaced entries that the node had not committed. */
-static void unseen_snapshot_report(struct action *a, const struct sample *now, uint64_t index)
-{
-    const struct life *l = a->life;
-    if (!a->file->is_guessed || !a->hit->reader->read || l->is_gone || index <= l->snapshot || index > INT64_MAX)
-        return;
-
-    const uint64_t term = log_committed_term(a, index);
-    const size_t uncommitted = log_place(l, MAX(l->commit, l->snapshot) + 1);
-    const bool may_have_replaced = uncommitted < l->entries && l->log[uncommitted].index <= index;
-    if (term)
-        snapshot_report(a, index, term);
-    else if (may_have_replaced && l->role != LEADER)
-        action_abandon(a, now->first_fact, MISNUMBERED);
-}
-
-/* Most samples of a long log find nothing new. An entry that is overwritten in the middle shows at the next change. */
-static bool is_long_and_idle(struct action *a, const struct sample *now, uint64_t first, uint64_t count,
-                             struct value last)
-{
-    const struct life *l = a->life;
-    const size_t size = last.type->size;
-    const bool is_same = first == l->raw_first && count == l->raw_count && now->commit == l->commit;
-    if (count < LONG_LIST || !is_same || now->first_fact != a->nodes->facts || l->raw_log.length != count * size)
-        return false;
-    uint8_t *bytes = reader_allocate(a->hit->reader, size);
-    return value_copy(a->hit->reader, last, 0, bytes, size) &&
-           !memcmp(bytes, l->raw_log.data + (count - 1) * size, size);
-}
-
-/* Reads the list in one piece, and looks only at the elements from the first one whose bytes differ. */
-static bool log_sample(struct action *a, const struct statement *s, void *context)
-{
-    struct life *l = a->life;
-    struct reader *r = a->hit->reader;
-    struct value list, element = {0};
-    struct raft_entry entry;
-    uint64_t first, count;
-    struct sample *now = context;
-    now->has_list = true;
-    if (!expr_eval(s->value[0], r, &a->scope, &list) || !value_length(r, list, &count) ||
-        !index_read(a, s->value[1], &first) || ((count || !r->read) && !value_element(r, list, 0, &element)))
-        return false;
-    if (!r->read)
-        return entry_read(a, element, 0, &entry);
-    if (count && is_long_and_idle(a, now, first, count, list_element(r, list, element, count - 1)))
-        return true;
-    const size_t size = count ? element.type->size : 1;
-    uint8_t *raw = count <= LIST_MOST ? reader_allocate(r, count * size) : NULL;
-    if (!raw || !list_bytes_read(r, list, element, count, raw))
-        return reader_fails(r, PROBLEM_UNREADABLE, NULL);
-    if (is_misnumbered(a, &(struct raw_list){raw, first, count}, now->commit)) {
-        action_abandon(a, now->first_fact, MISNUMBERED);
-        return true;
-    }
-
-    if (!l->has_log_sample && is_restarted(a)) /* The rules compare this end with that of the previous life. */
-        report(a, (struct raft_fact){.kind = RAFT_FACT_TRUNCATE, .index = MAX(first + count, 1) - 1});
-    l->has_log_sample = true;
-    unseen_snapshot_report(a, now, first - 1);
-
-    size_t same = 0;
-    while (first == l->raw_first && same < count && (same + 1) * size <= l->raw_log.length &&
-           !memcmp(raw + same * size, l->raw_log.data + same * size, size))
-        same++;
-    for (size_t i = same; i < count; i++) {
-        if (!entry_read(a, list_element(r, list, element, i), first + i, &entry))
-            return false;
-        append_report(a, &entry);
-    }
-    if (first + count > l->snapshot)
-        truncate_report(a, first + count - 1);
-    l->raw_first = first;
-    l->raw_count = count;
-    l->raw_led = l->role == LEADER ? l->term : 0;
-    l->raw_log.length = 0;
-    if (count)
-        buffer_add(&l->raw_log, raw, count * size);
-    return true;
-}
-
-/* A node that has ended unseen may have been collected. Its memory then holds something else. */
-static bool is_freed(struct action *a)
-{
-    const struct statement *id = block_find(&a->file->node, WORD_id);
-    char name[RAFT_NODE_NAME];
-    if (!id || !a->file->is_guessed || !a->hit->program->go)
-        return false;
-    return !action_name(a, id->value[0], name) || !text_is(name, a->life->id);
-}
-
-/* A follower may have changed its log since its last sample: under another lock, or before it waited on a condition.
- * The leader's commit would then seem to lack a majority. */
-static bool followers_sample(struct action *a)
-{
-    const struct life *leader = a->life;
-    for (size_t i = 0; a->hit->reader->read && i < a->nodes->lives; i++) {
-        struct action other = *a;
-        other.life = a->nodes->life[i];
-        other.scope.context = &other;
-        other.is_aside = true;
-        const struct life *l = other.life;
-        const bool leads = l == leader || (l->role == LEADER && l->term >= leader->term);
-        if (l->process != leader->process || !l->is_announced || l->is_gone || leads || !lives_are_related(l, leader))
-            continue;
-        if (!is_locked(a, l) && borrows_allow_sample(a) && !is_freed(&other) && !action_sample(&other))
-            return false;
-    }
-    return true;
-}
-
-/* In the order in which the changes can have happened. */
-static bool changes_report(struct action *a, struct sample *now)
-{
-    struct life *l = a->life;
-    if (block_find(&a->file->node, WORD_highest_term) && now->term < l->term)
-        now->term = l->term;
-    const bool has_new_term = now->term != l->term;
-    const bool has_vote = *now->vote && (now->vote_term || is_vote(a, now));
-    text_copy(now->vote, l->vote_field, sizeof l->vote_field);
-    const bool is_first = !l->first_term;
-    const uint64_t led = l->led;
-    if (is_first && a->hit->reader->read && a->mode == PROBE_ALL)
-        unseen_facts_drop(a, now->term, *now->vote || !block_find(&a->file->node, WORD_vote));
-    l->first_term = l->first_term ? l->first_term : now->term + 1;
-    l->term = now->term;
-    if (has_new_term)
-        report(a, (struct raft_fact){.kind = RAFT_FACT_TERM, .term = now->term});
-    if (!l->is_announced && a->mode == PROBE_ALL)
-        report(a, (struct raft_fact){.kind = RAFT_FACT_TERM, .term = 0});
-    if (has_vote)
-        vote_report(a, now->vote, now->vote_term ? now->vote_term : now->term);
-    else if (!*now->vote && block_find(&a->file->node, WORD_vote))
-        *l->vote = 0;
-    const bool is_elected = now->role == LEADER && !l->had_leader_value;
-    if (is_elected && a->file->is_guessed && !a->is_aside && !followers_sample(a)) /* for their votes */
-        return false;
-    role_report(a, now, has_new_term);
-    if (!node_each(a, WORD_snapshot, action_report, NULL) || !node_each(a, WORD_log, log_sample, now))
-        return false;
-    if (!now->has_list && block_find(&a->file->node, WORD_log)) /* The list is empty, so it shows no index. */
-        unseen_snapshot_report(a, now, now->commit);
-    const bool has_last = block_find(&a->file->node, WORD_last) && a->hit->reader->read;
-    if (has_last && (!log_end_report(a, now->last, now->last_term) || now->commit > now->last))
-        now->commit = l->commit; /* It would commit entries that the log may no longer have. */
-    const bool has_new_commit = now->commit != l->commit && now->commit <= INT64_MAX;
-    if (!members_sample(a, now, has_new_term || has_new_commit))
-        return false;
-    if (has_new_commit && l->role == LEADER && (has_last || block_find(&a->file->node, WORD_log)) &&
-        !followers_sample(a))
-        return false;
-    if (has_new_commit)
-        report(a, (struct raft_fact){.kind = RAFT_FACT_COMMIT, .index = now->commit});
-    l->commit = now->commit <= INT64_MAX ? now->commit : 0;
-    if (a->nodes->facts > now->first_fact)
-        made_up_check(a, now->first_fact, is_first, l->led != led);
-    if (a->nodes->sampled && a->hit->reader->read)
-        a->nodes->sampled(a->nodes->context, a);
-    return true;
-}
-
-/* A node that was shut down may clear its fields. */
-static bool is_taken_apart(struct action *a, const struct sample *now)
-{
-    const struct life *l = a->life;
-    const struct statement *log = block_find(&a->file->node, WORD_log);
-    struct value list;
-    uint64_t count = 0;
-    if (!a->file->is_guessed || !l->is_stopped)
-        return false;
-    const bool has_lost_log = log && l->raw_log.length && expr_eval(log->value[0], a->hit->reader, &a->scope, &list) &&
-                              value_length(a->hit->reader, list, &count) && !count;
-    return has_lost_log || now->term < l->term || now->commit < l->commit;
-}
-
-bool action_sample(struct action *a)
-{
-    static const enum probe_word order[] = {WORD_gone,   WORD_stops, WORD_term,      WORD_highest_term,
-                                            WORD_vote,   WORD_role,  WORD_candidate, WORD_leader,
-                                            WORD_commit, WORD_since, WORD_last};
-    /* The commit index stays if the condition of `commit` is false. */
-    struct sample now = {.commit = a->life->commit, .first_fact = a->nodes->facts};
-    bool is_read = true;
-    for (size_t i = 0; is_read && i < sizeof order / sizeof *order; i++)
-        is_read = node_each(a, order[i], sample_fill, &now);
-    const bool is_guessed_end = is_read && a->file->is_guessed && a->hit->reader->read && (now.is_gone || now.stops);
-    if (is_guessed_end && !a->life->is_announced) { /* It has not started yet. */
-        free(now.member);
-        return true;
-    }
-    a->life->may_return = is_guessed_end && now.is_gone;
-    if (is_read && (now.is_gone || now.stops) && a->hit->reader->read)
-        action_stop(a);
-    a->life->is_gone = a->hit->reader->read && (now.is_gone || (is_read && is_taken_apart(a, &now)));
-    is_read = is_read && (a->life->is_gone || changes_report(a, &now));
-    free(now.member);
-    return is_read;
 }

@@ -1,0 +1,457 @@
+/* Reads the state of a node, and reports what differs from its previous sample. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "probe/borrows.h"
+#include "probe/log_end.h"
+#include "probe/rust_value.h"
+#include "probe/statements.h"
+#include "protocol/adapter.h"
+#include "util/alloc.h"
+#include "util/text.h"
+
+#define MISNUMBERED "the guess does not follow a snapshot; correct `log` and `snapshot` in the probe file"
+#define LONG_LIST 512
+
+struct sample {
+    uint64_t term, commit, since, vote_term, last, last_term;
+    char vote[RAFT_NODE_NAME], role_text[RAFT_NODE_NAME];
+    int role;
+    struct value role_value;
+    bool is_gone, stops;
+    bool has_list; /* The condition of `log` holds. */
+    size_t first_fact;
+    char (
+        *member)[RAFT_NODE_NAME + 2]; /* each after a digit, which sorts the old half of a joint configuration first */
+    size_t members;
+};
+
+/* An enum has a name and a number, and a file may give either. Other roles are compared as they are printed. */
+static bool role_matches(struct action *a, const struct sample *now, const struct expr *x, bool *is_match)
+{
+    char name[RAFT_NODE_NAME];
+    const struct type *t = now->role_value.type ? value_unwrapped(now->role_value).type : &type_opaque;
+    if (t->kind == TYPE_VARIANT || t->kind == TYPE_INT || t->kind == TYPE_UINT) {
+        if (expr_equals(now->role_value, x, a->hit->reader, &a->scope, is_match))
+            return true;
+        if (a->hit->reader->problem != PROBLEM_TYPE || t->kind == TYPE_VARIANT)
+            return false;
+    }
+    if (!action_name(a, x, name))
+        return false;
+    *is_match = text_is(name, now->role_text);
+    return true;
+}
+
+/* The highest index counts. */
+static bool last_fill(struct action *a, const struct statement *s, struct sample *now)
+{
+    uint64_t index;
+    if (!action_index(a, s->value[0], &index))
+        return false;
+    if (index < now->last)
+        return true;
+    now->last = index;
+    return action_index(a, s->value[1], &now->last_term);
+}
+
+static bool sample_fill(struct action *a, const struct statement *s, void *context)
+{
+    struct sample *now = context;
+    char name[RAFT_NODE_NAME];
+    uint64_t votes = 1, is_old;
+    switch (s->word) {
+    case WORD_gone: now->is_gone = true; return true;
+    case WORD_stops: now->stops = true; return true;
+    case WORD_term:
+    case WORD_highest_term: return action_index(a, s->value[0], &now->term);
+    case WORD_commit: return action_number(a, s->value[0], &now->commit);
+    case WORD_last: return last_fill(a, s, now);
+    case WORD_since: return action_index(a, s->value[0], &now->since);
+    case WORD_vote: return action_name(a, s->value[0], now->vote) && action_index(a, s->value[1], &now->vote_term);
+    case WORD_role:
+        return expr_eval(s->value[0], a->hit->reader, &a->scope, &now->role_value) &&
+               action_name(a, s->value[0], now->role_text);
+    case WORD_members:
+        if (!action_name(a, s->value[0], name) || (s->value[1] && !action_number(a, s->value[1], &votes)))
+            return false;
+        if (!action_number(a, s->value[2], &is_old))
+            return false;
+        snprintf(*ARRAY_ADD(now->member, now->members), sizeof *now->member, "%d%s%s", !is_old, name, votes ? "" : "*");
+        life_peer_add(a->life, name);
+        return true;
+    default:
+        for (size_t i = 0; i < s->values; i++) {
+            bool is_match;
+            if (!role_matches(a, now, s->value[i], &is_match))
+                return false;
+            if (is_match)
+                now->role = s->word == WORD_leader ? LEADER : CANDIDATE;
+        }
+        return true;
+    }
+}
+
+static const struct life *neighbour(const struct action *a, const char *id)
+{
+    for (size_t i = a->nodes->lives; i-- > 0;) {
+        const struct life *other = a->nodes->life[i];
+        if (life_is_beside(a->life, other, id))
+            return other;
+    }
+    return NULL;
+}
+
+/* Without a lock, a sample may come after a node has adopted a term, and before it has reset its role and vote. */
+static bool may_be_adopting(const struct action *a, const struct sample *now)
+{
+    const struct life *l = a->life;
+    const bool has_old_role = now->role == (l->had_leader_value ? LEADER : CANDIDATE) && l->stood != now->term;
+    const bool is_unguarded =
+        a->file->is_guessed && !l->lock && (a->hit->is_after || a->is_aside || l->had_leader_value);
+    if (!has_old_role || !is_unguarded || !a->hit->program->go || !text_is(l->vote, l->id))
+        return false;
+    for (size_t i = 0; i < a->nodes->lives; i++) {
+        const struct life *other = a->nodes->life[i];
+        if (other != l && other->term >= now->term && life_is_beside(l, other, other->id))
+            return true;
+    }
+    return l->had_leader_value;
+}
+
+/* A field without a term of its own may still hold the vote of an earlier term, or may be set to the leader. */
+static bool is_vote(const struct action *a, const struct sample *now)
+{
+    const struct life *l = a->life, *candidate = neighbour(a, now->vote);
+    const bool is_unchanged = text_is(l->vote, now->vote) || text_is(l->vote_field, now->vote);
+    if (candidate == l && may_be_adopting(a, now))
+        return false;
+    if (a->nodes->has_vote_replies && candidate != l) /* The field may be set although the reply refuses. */
+        return false;
+    if (a->nodes->has_vote_replies && l->stood == now->term) /* It may stay after a reply that granted another vote. */
+        return false;
+    if (candidate == l)
+        return !is_unchanged || now->role != FOLLOWER || !*now->role_text;
+    if (candidate && candidate->led == now->term)
+        return false;
+    const bool votes_again = candidate && candidate->stood == now->term && l->term < now->term;
+    return !is_unchanged || (votes_again && now->role == FOLLOWER);
+}
+
+/* A leader may adopt a higher term a moment before it steps down. It does not lead that term. */
+static void role_report(struct action *a, const struct sample *now, bool has_new_term)
+{
+    struct life *l = a->life;
+    const bool is_stale_leader = now->role == LEADER && l->had_leader_value && l->led != now->term;
+    const bool is_stale = is_stale_leader || now->role == CANDIDATE;
+    const int role = is_stale && l->stood != now->term ? FOLLOWER : now->role;
+    l->had_leader_value = now->role == LEADER;
+    l->had_candidate_value = now->role == CANDIDATE;
+    if (!now->term || ((role == l->role || l->is_stopped) && !has_new_term) || (a->disabled & CHECK_ROLES))
+        return;
+    l->role = role;
+    l->led = role == LEADER ? now->term : l->led;
+    action_fact(a, (struct raft_fact){.kind = RAFT_FACT_ROLE, .term = now->term, .role = role});
+}
+
+static int by_name(const void *a, const void *b)
+{
+    return strcmp(a, b);
+}
+
+static void members_report(struct action *a, struct sample *now)
+{
+    struct life *l = a->life;
+    char *text = xmalloc(now->members * (sizeof *now->member + 1)), *end = text;
+    const bool is_applied = !block_find(&a->file->node, WORD_since); /* It holds from when it is applied. */
+    now->since = is_applied ? now->commit : now->since;
+    qsort(now->member, now->members, sizeof *now->member, by_name);
+    for (size_t i = 0; i < now->members; i++) {
+        if (i && text_is(now->member[i], now->member[i - 1]))
+            continue;
+        if (i)
+            *end++ = *now->member[i] == *now->member[i - 1] ? ' ' : '|';
+        text_copy(now->member[i] + 1, end, sizeof *now->member);
+        end += strlen(end);
+    }
+    if (!l->members || strcmp(l->members, text) != 0)
+        action_fact(a, (struct raft_fact){
+                           .kind = RAFT_FACT_CONFIGURATION, .index = now->since, .text = text, .deferred = is_applied});
+    free(l->members);
+    l->members = text;
+}
+
+/* A guessed list may hold addresses where the nodes have names. */
+static bool members_are_ids(const struct action *a, const struct sample *now)
+{
+    for (size_t i = 0; !a->life->members && i < now->members; i++) {
+        const char *id = now->member[i] + 1;
+        for (size_t k = 0; !text_is(id, a->life->id) && k < a->nodes->lives; k++) {
+            if (text_is(a->nodes->life[k]->id, id))
+                return true;
+        }
+    }
+    return a->life->members != NULL;
+}
+
+/* A guessed file has many samples, and the members matter only for an election or a commit. */
+static bool members_sample(struct action *a, struct sample *now, bool is_needed)
+{
+    const bool is_guessed = a->file->is_guessed && a->hit->reader->read;
+    if (is_guessed && !is_needed)
+        return true;
+    if (!node_each(a, WORD_members, sample_fill, now)) /* The node may be changing a map. */
+        return is_guessed;
+    if (now->members && (!is_guessed || members_are_ids(a, now)))
+        members_report(a, now);
+    return true;
+}
+
+static bool is_restarted(const struct action *a)
+{
+    for (size_t i = 0; i < a->nodes->lives && a->nodes->life[i] != a->life; i++) {
+        const struct life *earlier = a->nodes->life[i];
+        if (earlier->entries && text_is(earlier->id, a->life->id) && lives_are_related(earlier, a->life))
+            return true;
+    }
+    return false;
+}
+
+void action_log_ends(struct action *a, uint64_t last)
+{
+    if (!a->life->has_log_sample && is_restarted(a))
+        action_fact(a, (struct raft_fact){.kind = RAFT_FACT_TRUNCATE, .index = last});
+    a->life->has_log_sample = true;
+    action_truncate(a, last);
+}
+
+/* The bytes of a log's list. */
+struct raw_list {
+    const uint8_t *bytes;
+    uint64_t first, count;
+};
+
+/* A guess may have been made from runs without a snapshot. It then shows here that the guess counts wrongly: a node
+ * drops the start of its list, and the end or the commit index seems to move. */
+static bool is_misnumbered(const struct action *a, const struct raw_list *list, uint64_t commit)
+{
+    const struct life *l = a->life;
+    const uint64_t had = l->raw_count;
+    if (!a->file->is_guessed || list->count >= had)
+        return false;
+
+    const size_t size = l->raw_log.length / had;
+    const uint8_t *old = l->raw_log.data, *last = list->bytes + (list->count ? list->count - 1 : 0) * size;
+    const bool is_prefix = list->first == l->raw_first && list->count && !memcmp(old, list->bytes, list->count * size);
+    const bool keeps_last = list->count && !is_prefix && !memcmp(old + (had - 1) * size, last, size);
+    const bool stays_leader = l->role == LEADER && l->raw_led == l->term;
+    if (stays_leader && list->first != l->raw_first && l->snapshot > commit)
+        return true;
+    if (list->first + list->count == l->raw_first + had)
+        return commit < l->commit && l->commit - commit == list->first - l->raw_first;
+    if (list->count <= 1 && list->first == l->raw_first && list->first + list->count <= l->commit)
+        return !is_prefix || !block_find(&a->file->node, WORD_snapshot);
+    return keeps_last || (stays_leader && !is_prefix && list->first + list->count < l->raw_first + had);
+}
+
+/* A guess may have found no field for the snapshot. The entries before the list are in one all the same, and it may
+ * have replaced entries that the node had not committed. */
+static void unseen_snapshot_report(struct action *a, const struct sample *now, uint64_t index)
+{
+    const struct life *l = a->life;
+    if (!a->file->is_guessed || !a->hit->reader->read || l->is_gone || index <= l->snapshot || index > INT64_MAX)
+        return;
+
+    const uint64_t term = log_committed_term(a, index);
+    const size_t uncommitted = life_log_place(l, MAX(l->commit, l->snapshot) + 1);
+    const bool may_have_replaced = uncommitted < l->entries && l->log[uncommitted].index <= index;
+    if (term)
+        action_snapshot(a, index, term);
+    else if (may_have_replaced && l->role != LEADER)
+        action_abandon(a, now->first_fact, MISNUMBERED);
+}
+
+/* Most samples of a long log find nothing new. An entry that is overwritten in the middle shows at the next change. */
+static bool is_long_and_idle(struct action *a, const struct sample *now, uint64_t first, uint64_t count,
+                             struct value last)
+{
+    const struct life *l = a->life;
+    const size_t size = last.type->size;
+    const bool is_same = first == l->raw_first && count == l->raw_count && now->commit == l->commit;
+    if (count < LONG_LIST || !is_same || now->first_fact != a->nodes->facts || l->raw_log.length != count * size)
+        return false;
+    uint8_t *bytes = reader_allocate(a->hit->reader, size);
+    return value_copy(a->hit->reader, last, 0, bytes, size) &&
+           !memcmp(bytes, l->raw_log.data + (count - 1) * size, size);
+}
+
+/* Reads the list in one piece, and looks only at the elements from the first one whose bytes differ. */
+static bool log_sample(struct action *a, const struct statement *s, void *context)
+{
+    struct life *l = a->life;
+    struct reader *r = a->hit->reader;
+    struct value list, element = {0};
+    struct raft_entry entry;
+    uint64_t first, count;
+    struct sample *now = context;
+    now->has_list = true;
+    if (!expr_eval(s->value[0], r, &a->scope, &list) || !value_length(r, list, &count) ||
+        !action_index(a, s->value[1], &first) || ((count || !r->read) && !value_element(r, list, 0, &element)))
+        return false;
+    if (!r->read)
+        return action_entry_read(a, element, 0, &entry);
+    if (count && is_long_and_idle(a, now, first, count, list_element(r, list, element, count - 1)))
+        return true;
+    const size_t size = count ? element.type->size : 1;
+    uint8_t *raw = count <= LIST_MOST ? reader_allocate(r, count * size) : NULL;
+    if (!raw || !list_bytes_read(r, list, element, count, raw))
+        return reader_fails(r, PROBLEM_UNREADABLE, NULL);
+    if (is_misnumbered(a, &(struct raw_list){raw, first, count}, now->commit)) {
+        action_abandon(a, now->first_fact, MISNUMBERED);
+        return true;
+    }
+
+    if (!l->has_log_sample && is_restarted(a)) /* The rules compare this end with that of the previous life. */
+        action_fact(a, (struct raft_fact){.kind = RAFT_FACT_TRUNCATE, .index = MAX(first + count, 1) - 1});
+    l->has_log_sample = true;
+    unseen_snapshot_report(a, now, first - 1);
+
+    size_t same = 0;
+    while (first == l->raw_first && same < count && (same + 1) * size <= l->raw_log.length &&
+           !memcmp(raw + same * size, l->raw_log.data + same * size, size))
+        same++;
+    for (size_t i = same; i < count; i++) {
+        if (!action_entry_read(a, list_element(r, list, element, i), first + i, &entry))
+            return false;
+        action_append(a, &entry);
+    }
+    if (first + count > l->snapshot)
+        action_truncate(a, first + count - 1);
+    l->raw_first = first;
+    l->raw_count = count;
+    l->raw_led = l->role == LEADER ? l->term : 0;
+    l->raw_log.length = 0;
+    if (count)
+        buffer_add(&l->raw_log, raw, count * size);
+    return true;
+}
+
+/* A node that has ended unseen may have been collected. Its memory then holds something else. */
+static bool is_freed(struct action *a)
+{
+    const struct statement *id = block_find(&a->file->node, WORD_id);
+    char name[RAFT_NODE_NAME];
+    if (!id || !a->file->is_guessed || !a->hit->program->go)
+        return false;
+    return !action_name(a, id->value[0], name) || !text_is(name, a->life->id);
+}
+
+/* A follower may have changed its log since its last sample: under another lock, or before it waited on a condition.
+ * The leader's commit would then seem to lack a majority. */
+static bool followers_sample(struct action *a)
+{
+    const struct life *leader = a->life;
+    for (size_t i = 0; a->hit->reader->read && i < a->nodes->lives; i++) {
+        struct action other = *a;
+        other.life = a->nodes->life[i];
+        other.scope.context = &other;
+        other.is_aside = true;
+        const struct life *l = other.life;
+        const bool leads = l == leader || (l->role == LEADER && l->term >= leader->term);
+        if (l->process != leader->process || !l->is_announced || l->is_gone || leads || !lives_are_related(l, leader))
+            continue;
+        if (!life_is_locked(a, l) && borrows_allow_sample(a) && !is_freed(&other) && !action_sample(&other))
+            return false;
+    }
+    return true;
+}
+
+/* In the order in which the changes can have happened. */
+static bool changes_report(struct action *a, struct sample *now)
+{
+    struct life *l = a->life;
+    if (block_find(&a->file->node, WORD_highest_term) && now->term < l->term)
+        now->term = l->term;
+    const bool has_new_term = now->term != l->term;
+    const bool has_vote = *now->vote && (now->vote_term || is_vote(a, now));
+    text_copy(now->vote, l->vote_field, sizeof l->vote_field);
+    const bool is_first = !l->first_term;
+    const uint64_t led = l->led;
+    if (is_first && a->hit->reader->read && a->mode == PROBE_ALL)
+        unseen_facts_drop(a, now->term, *now->vote || !block_find(&a->file->node, WORD_vote));
+    l->first_term = l->first_term ? l->first_term : now->term + 1;
+    l->term = now->term;
+    if (has_new_term)
+        action_fact(a, (struct raft_fact){.kind = RAFT_FACT_TERM, .term = now->term});
+    if (!l->is_announced && a->mode == PROBE_ALL)
+        action_fact(a, (struct raft_fact){.kind = RAFT_FACT_TERM, .term = 0});
+    if (has_vote)
+        action_vote(a, now->vote, now->vote_term ? now->vote_term : now->term);
+    else if (!*now->vote && block_find(&a->file->node, WORD_vote))
+        *l->vote = 0;
+    const bool is_elected = now->role == LEADER && !l->had_leader_value;
+    if (is_elected && a->file->is_guessed && !a->is_aside && !followers_sample(a)) /* for their votes */
+        return false;
+    role_report(a, now, has_new_term);
+    if (!node_each(a, WORD_snapshot, action_report, NULL) || !node_each(a, WORD_log, log_sample, now))
+        return false;
+    if (!now->has_list && block_find(&a->file->node, WORD_log)) /* The list is empty, so it shows no index. */
+        unseen_snapshot_report(a, now, now->commit);
+    const bool has_last = block_find(&a->file->node, WORD_last) && a->hit->reader->read;
+    if (has_last && (!log_end_report(a, now->last, now->last_term) || now->commit > now->last))
+        now->commit = l->commit; /* It would commit entries that the log may no longer have. */
+    const bool has_new_commit = now->commit != l->commit && now->commit <= INT64_MAX;
+    if (!members_sample(a, now, has_new_term || has_new_commit))
+        return false;
+    if (has_new_commit && l->role == LEADER && (has_last || block_find(&a->file->node, WORD_log)) &&
+        !followers_sample(a))
+        return false;
+    if (has_new_commit)
+        action_fact(a, (struct raft_fact){.kind = RAFT_FACT_COMMIT, .index = now->commit});
+    l->commit = now->commit <= INT64_MAX ? now->commit : 0;
+    if (a->nodes->facts > now->first_fact)
+        made_up_check(a, now->first_fact, is_first, l->led != led);
+    if (a->nodes->sampled && a->hit->reader->read)
+        a->nodes->sampled(a->nodes->context, a);
+    return true;
+}
+
+/* A node that was shut down may clear its fields. */
+static bool is_taken_apart(struct action *a, const struct sample *now)
+{
+    const struct life *l = a->life;
+    const struct statement *log = block_find(&a->file->node, WORD_log);
+    struct value list;
+    uint64_t count = 0;
+    if (!a->file->is_guessed || !l->is_stopped)
+        return false;
+    const bool has_lost_log = log && l->raw_log.length && expr_eval(log->value[0], a->hit->reader, &a->scope, &list) &&
+                              value_length(a->hit->reader, list, &count) && !count;
+    return has_lost_log || now->term < l->term || now->commit < l->commit;
+}
+
+bool action_sample(struct action *a)
+{
+    static const enum probe_word order[] = {WORD_gone,   WORD_stops, WORD_term,      WORD_highest_term,
+                                            WORD_vote,   WORD_role,  WORD_candidate, WORD_leader,
+                                            WORD_commit, WORD_since, WORD_last};
+    /* The commit index stays if the condition of `commit` is false. */
+    struct sample now = {.commit = a->life->commit, .first_fact = a->nodes->facts};
+    bool is_read = true;
+    for (size_t i = 0; is_read && i < sizeof order / sizeof *order; i++)
+        is_read = node_each(a, order[i], sample_fill, &now);
+    const bool is_guessed_end = is_read && a->file->is_guessed && a->hit->reader->read && (now.is_gone || now.stops);
+    if (is_guessed_end && !a->life->is_announced) { /* It has not started yet. */
+        free(now.member);
+        return true;
+    }
+    a->life->may_return = is_guessed_end && now.is_gone;
+    if (is_read && (now.is_gone || now.stops) && a->hit->reader->read)
+        action_stop(a);
+    a->life->is_gone = a->hit->reader->read && (now.is_gone || (is_read && is_taken_apart(a, &now)));
+    is_read = is_read && (a->life->is_gone || changes_report(a, &now));
+    free(now.member);
+    return is_read;
+}
