@@ -87,7 +87,7 @@ char *guess_file_write(const struct guess *g)
     FILE *out = xopen_memstream(&text, &size);
     fprintf(out,
             "# Guessed from the names and values of fields. Check each line against your code (docs/probe-files.md).\n"
-            "# Then delete the next line: until then DRD reports nothing as certain.\n"
+            "# Then delete the next line: until then DRD calls the file a guess.\n"
             "guessed\npackage %s\n",
             g->package);
     guess_notes_write(g, out);

@@ -6,6 +6,7 @@
 #include "trace/slow.h"
 #include "util/alloc.h"
 #include "util/bytes.h"
+#include "util/text.h"
 
 #define CALL 0xe8
 #define JUMP 0xe9
@@ -356,18 +357,37 @@ static void inlined_unlock_add(struct program *p, const uint8_t *code, uint64_t 
     pointer_site_add(out, address, "lock", &type_uint, by_encoding[low + (has_rex && code[1] & 1 ? 8 : 0)], offset);
 }
 
+/* A sync.Cond unlocks through an interface, in Wait and as `cond.L.Unlock()`. Only the method itself sees that. */
+static void indirect_unlocks_add(struct program *p, struct sites *out)
+{
+    static const char *const methods[] = {"sync.(*Mutex).Unlock", "sync.(*RWMutex).Unlock"};
+    struct pclntab_function f;
+    for (size_t m = 0; m < sizeof methods / sizeof *methods; m++) {
+        for (uint64_t i = 0; function_next(p, &i, methods[m], NULL, &f);) {
+            if (text_is(pclntab_name(&p->go->table, &f), methods[m]))
+                pointer_site_add(out, f.entry, "lock", &type_uint, RAX, 0);
+        }
+    }
+}
+
 void resolve_go_unlocks(struct program *p, const char *package, const char *caller, struct sites *out)
 {
     struct pclntab_function f, callee;
     const uint8_t *code;
+    bool has_condition = false;
     for (uint64_t i = 0; (code = function_next(p, &i, caller ? caller : "*", package, &f)) != NULL;) {
         for (uint64_t at = 0, size = f.end - f.entry; at + CALL_SIZE <= size; at++) {
-            if (callee_at(p, code + at, f.entry + at, &callee) && is_unlock(pclntab_name(&p->go->table, &callee)))
+            const bool is_call = callee_at(p, code + at, f.entry + at, &callee);
+            const char *name = is_call ? pclntab_name(&p->go->table, &callee) : NULL;
+            has_condition |= name && text_starts(name, "sync.(*Cond).");
+            if (name && is_unlock(name))
                 pointer_site_add(out, f.entry + at, "lock", &type_uint, RAX, 0);
             else if (code[at] == 0xf0 && at + 10 <= size)
                 inlined_unlock_add(p, code + at, f.entry + at, out);
         }
     }
+    if (has_condition && package && !caller)
+        indirect_unlocks_add(p, out);
 }
 
 static bool is_allocator(const char *name)

@@ -325,7 +325,11 @@ static bool log_sample(struct action *a, const struct statement *s, void *contex
     for (size_t i = same; i < count; i++) {
         if (!action_entry_read(a, list_element(r, list, element, i), first + i, &entry))
             return false;
-        action_append(a, &entry);
+        /* After a snapshot, element 0 may only stand for the snapshot's last entry, and have lost its content. */
+        if (!i && first > 1 && a->file->is_guessed)
+            action_holds(a, entry.index, entry.term);
+        else
+            action_append(a, &entry);
     }
     if (first + count > l->snapshot)
         action_truncate(a, first + count - 1);

@@ -3,6 +3,7 @@
 //
 //	relative  commitIndex is a position in the list, so it falls at a snapshot
 //	slip      the first snapshot drops the dummy entry
+//	blanks    the leader commits and compacts in one step; only the blank entry in front shows the snapshot
 //	lowers    a bug: one snapshot lowers the commit index
 //	loses     a bug: a follower does not save its entries, and restarts
 package main
@@ -88,6 +89,9 @@ func write(command string, nodes ...*Raft) {
 	for _, r := range nodes {
 		r.change(func() { r.currentTerm, r.log = next.Term, append(r.log[:len(r.log):len(r.log)], next) })
 	}
+	if r := nodes[0]; scene == "blanks" && next.LogIndex%4 == 0 {
+		r.change(func() { r.commitIndex, r.log = next.LogIndex, []Entry{{Term: next.Term, LogIndex: next.LogIndex}} })
+	}
 	for _, r := range nodes {
 		r.commit(next.LogIndex)
 	}
@@ -117,8 +121,10 @@ func main() {
 		for _, command := range []string{"", "x=1", "", "x=2"} {
 			write(command, a, b, c)
 		}
-		a.compact(4*round - 2)
-		b.compact(4*round - 1)
+		if scene != "blanks" {
+			a.compact(4*round - 2)
+			b.compact(4*round - 1)
+		}
 	}
 	elect(2, b, a)
 	write("x=3", b, a, c)

@@ -26,6 +26,7 @@ type entry struct {
 
 type member struct {
 	mu          sync.Mutex
+	changed     *sync.Cond // All methods lock mu through it.
 	id          int
 	role        int
 	term        int
@@ -37,7 +38,9 @@ type member struct {
 
 //go:noinline
 func newMember(id int) *member {
-	return &member{id: id, votedFor: -1, log: []entry{{}}}
+	m := &member{id: id, votedFor: -1, log: []entry{{}}}
+	m.changed = sync.NewCond(&m.mu)
+	return m
 }
 
 func (m *member) last() int { return m.shed + len(m.log) - 1 }
@@ -50,16 +53,16 @@ func (m *member) adopt(term int) {
 
 //go:noinline
 func (m *member) stand(term int) (lastIndex, lastTerm int) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
+	m.changed.L.Lock()
+	defer m.changed.L.Unlock()
 	m.term, m.votedFor, m.role = term, m.id, candidate
 	return m.last(), m.log[len(m.log)-1].term
 }
 
 //go:noinline
 func (m *member) judge(term, from, lastIndex, lastTerm int) bool {
-	m.mu.Lock()
-	defer m.mu.Unlock()
+	m.changed.L.Lock()
+	defer m.changed.L.Unlock()
 	m.adopt(term)
 	own := m.log[len(m.log)-1].term
 	isBehind := lastTerm < own || lastTerm == own && lastIndex < m.last()
@@ -72,15 +75,15 @@ func (m *member) judge(term, from, lastIndex, lastTerm int) bool {
 
 //go:noinline
 func (m *member) lead() {
-	m.mu.Lock()
-	defer m.mu.Unlock()
+	m.changed.L.Lock()
+	defer m.changed.L.Unlock()
 	m.role = leader
 }
 
 //go:noinline
 func (m *member) propose(command string) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
+	m.changed.L.Lock()
+	defer m.changed.L.Unlock()
 	m.log = append(m.log, entry{m.term, command})
 }
 
@@ -88,8 +91,8 @@ func (m *member) propose(command string) {
 //
 //go:noinline
 func (m *member) accept(term, after int, entries []entry) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
+	m.changed.L.Lock()
+	defer m.changed.L.Unlock()
 	m.adopt(term)
 	at := after - m.shed + 1
 	isOld := at+len(entries) <= len(m.log) && m.log[at+len(entries)-1] == entries[len(entries)-1]
@@ -100,15 +103,16 @@ func (m *member) accept(term, after int, entries []entry) {
 
 //go:noinline
 func (m *member) commit(index int) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
+	m.changed.L.Lock()
+	defer m.changed.L.Unlock()
 	m.commitIndex = index
+	m.changed.Broadcast()
 }
 
 //go:noinline
 func (m *member) compact(index int) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
+	m.changed.L.Lock()
+	defer m.changed.L.Unlock()
 	m.log = append([]entry{}, m.log[index-m.shed:]...)
 	m.shed = index
 }
