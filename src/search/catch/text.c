@@ -248,8 +248,8 @@ static void raft_print(const struct catch *c, size_t width, FILE *out)
     char words[2 * TEXT_MAX];
     const unsigned seen = all.parts & ~(unsigned)PART_NODES;
     if (!with_nodes) {
-        char *text = xasprintf("DRD found no Raft node, so it checked no rule of Raft%s%s.", *all.problem ? ": " : "",
-                               all.problem);
+        char *text = xasprintf("DRD found no Raft node%s, so it checked no rule of Raft%s%s.",
+                               ran < c->tests ? " in the runs that ended" : "", *all.problem ? ": " : "", all.problem);
         fold_sentence(text, width, out);
         free(text);
         return;
@@ -259,6 +259,8 @@ static void raft_print(const struct catch *c, size_t width, FILE *out)
     if (with_nodes < ran)
         fprintf(out, " of %zu", ran);
     fprintf(out, " test%s.\n", plural(ran));
+    if (with_nodes < ran)
+        fputs("It found no node in the others; --json names them.\n", out);
     if (all.parts != PARTS_ALL)
         fprintf(out, "It saw no %s, so it did not check those.\n",
                 raft_parts_words(PARTS_ALL & ~all.parts, "or", words, sizeof words));
