@@ -65,5 +65,5 @@ scene tests
 is_lawful
 shows '[.clusters[].status]' '["none"]'
 shows '[.not_seen[] | select(contains("makes up")) | split(":")[0]]' \
-    '["TestGivenTerm","TestGivenLog","TestGivenRole","TestNoLeader"]'
+    '["TestGivenTerm","TestGivenLog","TestGivenRole","TestNoLeader","TestRows"]'
 leave

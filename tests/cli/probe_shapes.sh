@@ -77,6 +77,10 @@ has 'vote n.backs if n.backs != 0'
 has 'role n.hat'
 has 'commit n.settled'
 
+build stations scene.go roleless.go
+shape stations roleless
+has 'role n.leader == n.id ? 1 : 0'
+
 # A program without a node is refused before any replay.
 build client client.go
 expect 0 "$drd" record -o client.drd -- ./client

@@ -104,6 +104,8 @@ char *guess_file_write(const struct guess *g)
     vote_write(g, out);
     if (l->role)
         fprintf(out, "    role       %s%s\n", l->role->path, l->role->kind == FIELD_BOOL ? " + 0" : "");
+    else if (l->leader_id)
+        fprintf(out, "    role       %s == %s ? 1 : 0\n    leader     1\n", l->leader_id->path, l->id->path);
     else
         fputs("    # No leader was seen, so roles are not checked. Add `role`, `candidate` and `leader`.\n", out);
     line_write("candidate", l->candidate, out);

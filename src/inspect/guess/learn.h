@@ -26,7 +26,8 @@ struct learned {
     enum evidence evidence;
     const struct layout_field *id, *group, *vote, *role, *stopped, *running;
     bool has_id_0;
-    bool has_twins; /* Nodes with the same id ran at the same time. */
+    const struct layout_field *leader_id; /* instead of `role`: a node leads if this field has its own id */
+    bool has_twins;                       /* Nodes with the same id ran at the same time. */
     char no_vote[LEARNED_VALUE];
     char candidate[LEARNED_VALUE], leader[LEARNED_VALUE], dead[LEARNED_VALUE];
 

@@ -153,6 +153,24 @@ static bool values_learn(struct learning *l, const struct layout_field *f)
     return true;
 }
 
+/* A field that holds the leader's id shows who leads, unless a node keeps its own id there when its term rises. */
+static bool names_leader(const struct learning *l, const struct layout_field *f)
+{
+    const struct samples *s = l->s;
+    bool has_led = false;
+    bool has_followed = false;
+    if (!l->out->id || f == l->out->id || f->kind != l->out->id->kind || !strcasestr(strrchr(f->path, '.'), "leader"))
+        return false;
+    EACH_SAMPLE (s, x) {
+        const bool leads = of(s, x, f) == of(s, x, l->out->id);
+        if (leads && (!x->previous || rise_of(s, x, l->term)))
+            return false;
+        has_led |= leads;
+        has_followed |= !leads && rise_of(s, x, f);
+    }
+    return has_led && has_followed;
+}
+
 void role_learn(struct learning *l)
 {
     const struct samples *s = l->s;
@@ -166,4 +184,8 @@ void role_learn(struct learning *l)
             return;
     }
     l->leader = 0;
+    EACH_FIELD (s, f) {
+        if (!l->out->leader_id && names_leader(l, f))
+            l->out->leader_id = f;
+    }
 }

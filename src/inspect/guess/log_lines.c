@@ -139,7 +139,7 @@ void guess_log_write(const struct guess *g, FILE *out)
 void guess_notes_write(const struct guess *g, FILE *out)
 {
     const struct learned *l = &g->learned;
-    if (!l->role)
+    if (!l->role && !l->leader_id)
         fputs("note elections: the guess saw no leader\n", out);
     if (!l->vote && !g->calls.has_grants)
         fputs("note votes: the guess found no field that holds them\n", out);

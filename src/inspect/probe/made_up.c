@@ -132,12 +132,27 @@ static bool has_election(const struct nodes *n, const struct life *l)
     return false;
 }
 
+/* A table test makes a new node with the same id for each row, and those are no restarts. */
+static bool is_made_again_alone(const struct nodes *n, const struct life *l)
+{
+    bool has_twin = false;
+    for (size_t i = 0; i < n->lives; i++) {
+        const struct life *other = n->life[i];
+        if (!other->is_announced || !is_peer(l, other))
+            continue;
+        if (!text_is(other->id, l->id))
+            return false;
+        has_twin = true;
+    }
+    return has_twin && l->is_announced;
+}
+
 void made_up_finish(struct nodes *n)
 {
     for (size_t i = 0; n->applied && n->applied->is_guessed && i < n->lives; i++) {
         const struct life *l = n->life[i];
         const bool has_state = l->has_had_entries || l->replaced;
-        if (!l->test.run || l->abandoned == 1 || !has_state || has_election(n, l))
+        if (!l->test.run || l->abandoned == 1 || ((!has_state || has_election(n, l)) && !is_made_again_alone(n, l)))
             continue;
         for (size_t k = 0; k < n->lives; k++)
             n->life[k]->abandoned = k == i || is_peer(l, n->life[k]) ? 1 : n->life[k]->abandoned;

@@ -104,18 +104,20 @@ static bool is_refused(struct store *s)
 
 static void unread_note(struct verdict *v, const char *why)
 {
+    if (v->model->nodes)
+        return;
     text_copy(why, v->raft_seen.problem, sizeof v->raft_seen.problem);
     if (v->gaps) /* The first gap says "no Raft in this run". */
         snprintf(v->gap[0].text, sizeof v->gap[0].text, "no Raft node was read: %s", v->raft_seen.problem);
 }
 
-bool guessing_extend(struct conclusion *c, const struct probe_request *r, struct guessing *state)
+bool guessing_extend(struct conclusion *c, const struct probe_request *r, bool is_needed, struct guessing *state)
 {
     if (state->is_borrowed) {
         state->is_borrowed = false;
         return accusation_of(&c->verdict) && guess_review(r, accusation_of(&c->verdict), NULL);
     }
-    if (c->model->nodes || store_fact(r->store, PROBED_FACT, NULL, 0) || probe_has_file(r, PROBE_NEEDS_NODES, NULL))
+    if (!is_needed || store_fact(r->store, PROBED_FACT, NULL, 0))
         return false;
 
     char name[RAFT_NODE_NAME];
@@ -136,7 +138,7 @@ bool guessing_extend(struct conclusion *c, const struct probe_request *r, struct
 
 bool guessing_hide(struct conclusion *c, struct store *s, struct guessing *state)
 {
-    if (state->has_hidden && !c->model->nodes)
+    if (state->has_hidden)
         unread_note(&c->verdict, REFUSAL);
     if (!has_guessed_facts(s) || !is_refused(s))
         return false;

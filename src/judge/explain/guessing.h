@@ -13,8 +13,9 @@ struct guessing {
     struct drd_error why;
 };
 
-/* True: the run has new facts, and must be read again. Otherwise the verdict may get a gap that says why not. */
-bool guessing_extend(struct conclusion *c, const struct probe_request *r, struct guessing *state);
+/* True: the run has new facts, and must be read again. Otherwise the verdict may get a gap that says why not.
+ * `is_needed`: messages and marks do not show the nodes well enough. */
+bool guessing_extend(struct conclusion *c, const struct probe_request *r, bool is_needed, struct guessing *state);
 bool guessing_may_extend(const struct probe_request *r); /* does not replay */
 /* Hides the facts of a stored guess if the project wants none. True: the run must be read again. */
 bool guessing_hide(struct conclusion *c, struct store *s, struct guessing *state);

@@ -114,6 +114,15 @@ static bool is_test_program(const struct raft_model *m, uint32_t process)
     return raft_shared_is(&m->shared, process);
 }
 
+static bool has_test_program(const struct raft_model *m)
+{
+    for (size_t i = 0; i < m->shared.processes; i++) {
+        if (is_test_program(m, m->shared.process[i]))
+            return true;
+    }
+    return false;
+}
+
 static bool verifies_leader(const struct raft_model *m)
 {
     for (size_t i = 0; i < m->clusters; i++) {
@@ -133,9 +142,7 @@ static bool shipped_extend(struct conclusion *c, struct probe_request r, unsigne
     const bool is_unexplained = conclusion_is_red(c) && (!v->cause.rule_break || v->cause.rule_break->is_latent);
     const bool lacks_reads = wanted & CONCLUSION_READS && !conclusion_is_red(c) && verifies_leader(m);
     const bool lacks_applies = (is_unexplained || lacks_reads) && !v->finding && !v->evidence.applies;
-    bool has_tests = false;
-    for (size_t i = 0; i < m->shared.processes; i++)
-        has_tests |= is_test_program(m, m->shared.process[i]);
+    const bool has_tests = has_test_program(m);
     if (is_probed ? !probe_is_stale(&r) : !is_blind && !has_tests && !lacks_applies)
         return false;
     if (!probe_has_file(&r, is_probed || is_blind || has_tests ? PROBE_NEEDS_NODES : PROBE_NEEDS_APPLIES, NULL))
@@ -178,7 +185,9 @@ static bool guess_extend(struct conclusion *c, const struct conclusion_run *run,
                          struct guessing *guessing)
 {
     const struct probe_request r = request_of(run, wanted);
-    const bool is_applied = guessing_extend(c, &r, guessing);
+    /* An adapter may take a project's own protobuf messages for those of a library. */
+    const bool is_needed = !c->model->nodes || has_test_program(c->model);
+    const bool is_applied = guessing_extend(c, &r, is_needed, guessing);
     progress_finish(&bar);
     return is_applied;
 }

@@ -39,3 +39,14 @@ func TestNoLeader(t *testing.T) {
 		g[0].change(func() { g[0].currentTerm, g[0].log, g[0].commitIndex = 1, []Entry{{}, {1, "a"}, {1, "b"}}, index })
 	}
 }
+
+func TestRows(t *testing.T) {
+	peers := make([]*ClientEnd, 3)
+	for _, row := range []int{3, 2} {
+		r := Make(peers, 0, empty())
+		for term := 1; term <= row; term++ {
+			next := term
+			r.change(func() { r.currentTerm, r.votedFor, r.state = next, r.me, candidate })
+		}
+	}
+}
