@@ -369,7 +369,7 @@ static void classes_tell(struct judged *j)
         return;
     j->out->raft_seen.causes = cause ? UINT64_C(1) << cause->class : 0;
     for (const struct raft_break *b = m->rule_break; b < m->rule_break + m->breaks; b++) {
-        if (!b->likely && !b->harmless && !b->is_latent)
+        if (!b->likely && !b->is_latent)
             j->out->raft_seen.others |= UINT64_C(1) << b->class;
     }
 }
