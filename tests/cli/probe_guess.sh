@@ -43,12 +43,13 @@ has 'vote n.votedFor if n.votedFor > 0'
 
 # The guess is tested against the run.
 go build -ldflags='-s -w' -o shifted "$sources/shifted.go"
-for scene in plain relative slip blanks loses lowers; do
+for scene in plain relative slip blanks zero loses lowers; do
     expect 0 "$drd" record -o $scene.drd -- ./shifted $scene
 done
 says plain.drd 'none null unknown null'
 has 'commit n.commitIndex'
 says blanks.drd 'none null unknown null'
+says zero.drd 'none null unknown null'
 says slip.drd 'none null unknown null'
 has 'log n.log, n.lastIncludedIndex + 1 - (n.lastIncludedIndex == 0)'
 says relative.drd 'none null unknown null'

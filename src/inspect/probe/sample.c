@@ -287,6 +287,12 @@ static bool is_long_and_idle(struct action *a, const struct sample *now, uint64_
            !memcmp(bytes, l->raw_log.data + (count - 1) * size, size);
 }
 
+static bool holds_index(const struct life *l, uint64_t index)
+{
+    const size_t at = life_log_place(l, index);
+    return index > l->snapshot && at < l->entries && l->log[at].index == index;
+}
+
 /* Reads the list in one piece, and looks only at the elements from the first one whose bytes differ. */
 static bool log_sample(struct action *a, const struct statement *s, void *context)
 {
@@ -325,6 +331,9 @@ static bool log_sample(struct action *a, const struct statement *s, void *contex
     for (size_t i = same; i < count; i++) {
         if (!action_entry_read(a, list_element(r, list, element, i), first + i, &entry))
             return false;
+        /* Some programs elect a leader in term 0. The rules cannot know its entries, but those replace others too. */
+        if (i && !entry.term && a->file->is_guessed && holds_index(l, first + i))
+            action_truncate(a, first + i - 1);
         /* After a snapshot, element 0 may only stand for the snapshot's last entry, and have lost its content. */
         if (!i && first > 1 && a->file->is_guessed)
             action_holds(a, entry.index, entry.term);

@@ -4,6 +4,7 @@
 //	relative  commitIndex is a position in the list, so it falls at a snapshot
 //	slip      the first snapshot drops the dummy entry
 //	blanks    the leader commits and compacts in one step; only the blank entry in front shows the snapshot
+//	zero      an entry of term 0 replaces those of two deposed leaders
 //	lowers    a bug: one snapshot lowers the commit index
 //	loses     a bug: a follower does not save its entries, and restarts
 package main
@@ -101,6 +102,21 @@ func main() {
 	a, b, c := Make(0, 0, []Entry{{}}), Make(1, 0, []Entry{{}}), Make(2, 0, []Entry{{}})
 	for _, r := range []*Raft{a, b, c} {
 		r.change(func() {})
+	}
+	if scene == "zero" {
+		for i, r := range []*Raft{a, b} {
+			term := i + 1
+			elect(term, r, c)
+			r.change(func() { r.log = append(r.log, Entry{term, 1, 1, "lost"}) })
+		}
+		d := Make(3, 0, []Entry{{}, {0, 1, 1, "first"}})
+		d.change(func() {})
+		elect(3, d, c)
+		for _, r := range []*Raft{a, b, c} {
+			r.change(func() { r.currentTerm, r.state, r.log = 3, 0, []Entry{{}, d.log[1]} })
+		}
+		write("x=1", d, a, b, c)
+		return
 	}
 	elect(1, a, b)
 	if scene == "loses" {
