@@ -334,7 +334,9 @@ static void suspects_link(struct search *s)
             continue;
         stall_link(s, &x->stall);
         const bool is_handover = is_unforced(&x->stall) && x->stall.period.next.term;
-        x->is_confirmed = x->stall.link || !is_handover;
+        /* Tests of an own Raft cut their network all the time, and a guess does not see that. */
+        const bool is_guessed = *s->conclusion->verdict.raft_seen.guessed;
+        x->is_confirmed = x->stall.link || !(is_handover || is_guessed);
     }
 }
 

@@ -97,4 +97,19 @@ func TestDuplicateAndRivals(t *testing.T) {
 	elect(c, 2, a)
 }
 
+// The test keeps votes from a candidate on purpose, and then fails for another reason.
+func TestCutOff(t *testing.T) {
+	if os.Getenv("FAIL") == "" {
+		return
+	}
+	a, b, c := cluster()
+	for term := 1; term <= 20; term++ {
+		a.stand(term)
+		time.Sleep(300 * time.Millisecond)
+	}
+	elect(a, 21, b)
+	write(a, "one", b, c)
+	t.Fatal("the ledger does not balance")
+}
+
 func TestWithoutMembers(t *testing.T) {}
