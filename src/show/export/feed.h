@@ -38,7 +38,7 @@ struct feed_listener {
     void *context;
     FILE *out;          /* a failed write to it ends the pass, which is no error of feed_run */
     const bool *stop;   /* set by the listener: it has seen enough */
-    bool wants_probed;  /* messages that probes have read are told too */
+    bool wants_probed;  /* also report the messages that probes read */
     void (*event)(void *context, const struct trace_event *event);
     void (*fact)(void *context, const struct raft_fact *fact);
     void (*opened)(void *context, const struct flow_connection *c, const struct flow_end *end);
