@@ -100,9 +100,11 @@ static bool names_list(const struct build *b, const struct capture *c, const cha
     return is_good;
 }
 
-static void test_add(struct build *b, const struct capture *c, const char *suite, const char *name)
+static void test_add(struct build *b, const struct capture *c, const char *suite, const char *name, bool is_ignored)
 {
-    struct words *command = &capture_add_test(b, c, suite, name)->command;
+    struct runner_test *t = capture_add_test(b, c, suite, name);
+    struct words *command = &t->command;
+    t->skipped = is_ignored ? xstrdup(CARGO_IGNORED) : NULL;
     words_add(command, c->command.word[0]);
     for (char *const *word = c->command.word + 1; *word; word++) {
         const size_t dropped = words_option(word, "--exact --", "--skip --logfile");
@@ -121,8 +123,23 @@ static void whole_add(struct build *b, const struct capture *c, const char *suit
 {
     struct runner_test *t = capture_add_test(b, c, suite, suite);
     words_add_all(&t->command, c->command.word);
-    if (!getenv("RUST_TEST_THREADS"))
-        words_take(&t->environment, xasprintf("RUST_TEST_THREADS=%u", runner_parallel()));
+    if (getenv("RUST_TEST_THREADS") || (t->environment.count && words_value(t->environment.word, "RUST_TEST_THREADS")))
+        return;
+    t->own_flag = xasprintf("RUST_TEST_THREADS=%u", runner_parallel());
+    words_add(&t->environment, t->own_flag);
+}
+
+/* Converters of Cargo's output disagree on the names of suites. A suite of the report counts only if it is the name of
+ * a program. */
+static void failed_suites_check(struct failed_tests *failed, const struct captures *all)
+{
+    struct words suites = {0};
+    for (size_t i = 0; i < all->count; i++)
+        words_take(&suites, suite_name(&all->item[i]));
+    for (size_t i = 0; i < failed->count; i++)
+        if (*failed->test[i].name && !words_have(suites.word, failed->test[i].suite))
+            *failed->test[i].suite = '\0';
+    words_fini(&suites);
 }
 
 static bool program_add(struct build *b, const struct capture *c, struct drd_error *e)
@@ -141,10 +158,9 @@ static bool program_add(struct build *b, const struct capture *c, struct drd_err
     const bool is_whole = !is_standard || (b->request->is_whole && names.count > ignored.count);
     if (is_good && is_whole && build_wants(b, suite, NULL))
         whole_add(b, c, suite);
-    /* Converters of Cargo's output disagree on the names of suites, so a report is matched by the test's name. */
-    for (size_t i = 0; is_good && !is_whole && i < names.count; i++)
-        if (!words_have(ignored.word, names.word[i]) && build_wants(b, "", names.word[i]))
-            test_add(b, c, suite, names.word[i]);
+    for (size_t i = 0; is_good && !is_whole && !b->request->is_whole && i < names.count; i++)
+        if (build_wants(b, suite, names.word[i]))
+            test_add(b, c, suite, names.word[i], words_have(ignored.word, names.word[i]));
     free(suite);
     words_fini(&names);
     words_fini(&ignored);
@@ -181,6 +197,7 @@ static bool cargo_list(struct build *b, struct drd_error *e)
 
     struct captures all;
     captures_read(b, &all);
+    failed_suites_check(&b->failed, &all);
     for (size_t i = 0; is_good && i < all.count; i++)
         is_good = program_add(b, &all.item[i], e);
     captures_fini(&all);

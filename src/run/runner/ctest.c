@@ -11,7 +11,7 @@
 /* Only ctest knows whether a test with one of these properties has passed, or what it needs. */
 static const char own_properties[] =
     "ENVIRONMENT_MODIFICATION FAIL_REGULAR_EXPRESSION FIXTURES_REQUIRED "
-    "PASS_REGULAR_EXPRESSION REQUIRED_FILES RESOURCE_GROUPS SKIP_RETURN_CODE WILL_FAIL";
+    "PASS_REGULAR_EXPRESSION REQUIRED_FILES RESOURCE_GROUPS SKIP_RETURN_CODE TIMEOUT_AFTER_MATCH WILL_FAIL";
 static const char report_valued[] = "--output-junit -O --output-log -T --test-action -M --test-model -D --dashboard";
 
 static size_t ctest_recognize(char *const *command)
@@ -76,13 +76,28 @@ static void through_ctest_add(struct build *b, const char *name)
     words_take(command, pattern_of(name));
 }
 
+/* The property overrides the option. */
+static double seconds_of(const struct build *b, const json_t *test)
+{
+    const json_t *property = property_of(test, "TIMEOUT");
+    const char *option = words_value(b->arguments, "--timeout");
+    if (json_is_number(property))
+        return json_number_value(property);
+    return option ? strtod(option, NULL) : 0;
+}
+
 static bool test_add(struct build *b, const json_t *test, struct drd_error *e)
 {
     const char *name = text_or_empty(json_object_get(test, "name"));
     const json_t *command = json_object_get(test, "command");
     const bool is_fixture = property_of(test, "FIXTURES_SETUP") || property_of(test, "FIXTURES_CLEANUP");
-    if (is_fixture || json_is_true(property_of(test, "DISABLED")) || !build_wants(b, "", name))
+    if (is_fixture || !build_wants(b, "", name))
         return true;
+    if (json_is_true(property_of(test, "DISABLED"))) {
+        through_ctest_add(b, name);
+        b->tests->test[b->tests->count - 1].skipped = xstrdup("it has the property DISABLED");
+        return true;
+    }
     if (!json_array_size(command))
         return error_set(e, DRD_EXIT_CANNOT, "the program of the test %.200s is missing; build the project first",
                          name);
@@ -94,6 +109,8 @@ static bool test_add(struct build *b, const json_t *test, struct drd_error *e)
     const char *directory = text_or_empty(property_of(test, "WORKING_DIRECTORY"));
     struct runner_test *t = build_add(b, "", name, *directory == '/' ? directory : b->directory);
     words_add_json(&t->command, command);
+    words_add_json(&t->skip_patterns, property_of(test, "SKIP_REGULAR_EXPRESSION"));
+    t->seconds = seconds_of(b, test);
     for (size_t i = 1; i + 1 < b->launcher.count; i++) /* env NAME=value ctest */
         words_add(&t->environment, b->launcher.word[i]);
     words_add_json(&t->environment, property_of(test, "ENVIRONMENT"));

@@ -34,15 +34,20 @@ static bool is_abbreviation(const char *part, const char *whole)
     return !*part || (text_ends(whole, part) && (!skipped || strchr("/.", whole[skipped - 1])));
 }
 
-static bool is_suite(const char *reported, const char *suite)
+bool failed_is_of_suite(const struct failed_test *t, const char *suite)
 {
-    return !*suite || is_abbreviation(reported, suite);
+    return !*suite || is_abbreviation(t->suite, suite);
+}
+
+bool failed_is(const struct failed_test *t, const char *suite, const char *name)
+{
+    return !strcmp(t->name, name ? name : "") && failed_is_of_suite(t, suite);
 }
 
 bool failed_has(const struct failed_tests *f, const char *suite, const char *name)
 {
     for (size_t i = 0; i < f->count; i++)
-        if (!strcmp(f->test[i].name, name ? name : "") && is_suite(f->test[i].suite, suite))
+        if (failed_is(&f->test[i], suite, name))
             return true;
     return false;
 }
@@ -50,7 +55,7 @@ bool failed_has(const struct failed_tests *f, const char *suite, const char *nam
 bool failed_has_suite(const struct failed_tests *f, const char *suite)
 {
     for (size_t i = 0; i < f->count; i++)
-        if (is_suite(f->test[i].suite, suite))
+        if (failed_is_of_suite(&f->test[i], suite))
             return true;
     return false;
 }

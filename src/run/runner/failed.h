@@ -28,6 +28,8 @@ void failed_fini(struct failed_tests *f);
  * whether the suite failed as a whole. */
 bool failed_has(const struct failed_tests *f, const char *suite, const char *name);
 bool failed_has_suite(const struct failed_tests *f, const char *suite);
+bool failed_is_of_suite(const struct failed_test *t, const char *suite);
+bool failed_is(const struct failed_test *t, const char *suite, const char *name);
 
 /* failed_go.c, failed_junit.c: `text` is UTF-8 without a byte order mark. */
 bool failed_parse_go(struct failed_tests *f, const char *text, size_t length, struct drd_error *e);

@@ -298,6 +298,7 @@ static bool program_add(struct build *b, const char *package, struct capture *c,
     words_fini(&c->command);
     c->command = clean;
 
+    const size_t first = b->tests->count;
     struct selection s = {.can_list = true};
     const bool is_good = selection_make(b, c, &s, e);
     const bool has_failed_whole = b->request->failed && build_wants(b, package, NULL);
@@ -305,47 +306,41 @@ static bool program_add(struct build *b, const char *package, struct capture *c,
     if (is_good && is_whole && (s.name.count || !s.can_list)) {
         const char *name = *package ? package : text_base_name(c->command.word[0]);
         words_add_all(&capture_add_test(b, c, package, name)->command, c->command.word);
+        build_selects_suite(b, package);
     }
     for (size_t i = 0; is_good && !is_whole && i < s.name.count; i++)
         if (build_wants(b, package, s.name.word[i]))
             command_with(&capture_add_test(b, c, package, s.name.word[i])->command, &c->command, s.pattern.word[i]);
+    for (size_t i = first; i < b->tests->count; i++)
+        go_test_finish(&b->tests->test[i]);
     words_fini(&s.name);
     words_fini(&s.pattern);
     return is_good;
 }
 
 /* A report names subtests as TestName/subtest. gotestsum calls the failure of a whole package TestMain. */
-static void failed_to_top_level(struct failed_tests *to, const struct failed_tests *from)
+static void failed_to_top_level(struct failed_tests *failed)
 {
-    for (size_t i = 0; i < from->count; i++) {
-        char *name = xstrndup(from->test[i].name, strcspn(from->test[i].name, "/ "));
-        failed_add(to, from->test[i].suite, strcmp(name, "TestMain") ? name : "");
-        free(name);
+    for (size_t i = 0; i < failed->count; i++) {
+        char *name = failed->test[i].name;
+        name[strcspn(name, "/ ")] = '\0';
+        if (!strcmp(name, "TestMain"))
+            *name = '\0';
     }
 }
 
 static bool tests_list(struct build *b, struct go_command *g, char *const *arguments, struct drd_error *e)
 {
-    const struct runner_request *given = b->request;
-    struct runner_request request = *given;
-    struct failed_tests failed = {0};
     struct captures all = {0};
-    if (given->failed) {
-        failed_to_top_level(&failed, given->failed);
-        request.failed = &failed;
-    }
-
-    b->request = &request;
+    failed_to_top_level(&b->failed);
     bool is_good = arguments_read(g, arguments, e) && packages_list(b, g, e);
-    if (is_good && (!given->failed || packages_narrow(&failed, g)))
+    if (is_good && (!b->request->failed || packages_narrow(&b->failed, g)))
         is_good = packages_build(b, g, e);
     if (is_good)
         captures_read(b, &all);
     for (size_t i = 0; is_good && i < all.count; i++)
         is_good = program_add(b, package_of(g, &all.item[i]), &all.item[i], e);
-    b->request = given;
     captures_fini(&all);
-    failed_fini(&failed);
     return is_good;
 }
 

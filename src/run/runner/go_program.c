@@ -59,18 +59,46 @@ static bool sets_parallel(const struct words *command)
     return getenv("GOMAXPROCS") != NULL;
 }
 
-void runner_go_parallel(struct words *command)
+bool runner_go_parallel(struct words *command)
 {
     /* A program whose first argument is no flag may be a helper that reads os.Args by itself. */
     const bool takes_flags = command->count == 1 || (command->count > 1 && *command->word[1] == '-');
     if (!takes_flags || sets_parallel(command) || !is_test_program(command->word[0]))
-        return;
+        return false;
     if (!has_go_function(command->word[0], "testing.(*T).Parallel"))
-        return;
+        return false;
 
     char flag[32];
     snprintf(flag, sizeof flag, "-test.parallel=%u", runner_parallel());
     words_insert(command, 1, flag);
+    return true;
+}
+
+/* A duration as Go writes it, such as "10m0s". */
+static double seconds_of(const char *text)
+{
+    static const struct {
+        const char *name;
+        double seconds;
+    } units[] = {{"h", 3600}, {"m", 60}, {"s", 1}, {"ms", 1e-3}};
+    double seconds = 0;
+    while (text && *text) {
+        char *unit;
+        const double number = strtod(text, &unit);
+        const size_t length = strcspn(unit, "0123456789.");
+        for (size_t i = 0; i < sizeof units / sizeof *units; i++)
+            seconds += words_listed(units[i].name, unit, length) ? number * units[i].seconds : 0;
+        text = length ? unit + length : NULL;
+    }
+    return seconds > 0 ? seconds : 0;
+}
+
+void go_test_finish(struct runner_test *t)
+{
+    t->is_go = true;
+    t->seconds = seconds_of(words_value(t->command.word, "-test.timeout --test.timeout"));
+    if (runner_go_parallel(&t->command))
+        t->own_flag = xstrdup(t->command.word[1]);
 }
 
 bool runner_is_go_test(char *const *command)
@@ -128,13 +156,14 @@ bool runner_go_split(struct runner_tests *tests)
             .name = xstrdup(names.word[i]), .suite = xstrdup(""), .directory = xstrdup(whole->directory)};
         words_add_all(&t->command, whole->command.word);
         runner_go_select(&t->command, t->name, NULL);
-        runner_go_parallel(&t->command);
+        go_test_finish(t);
     }
     words_fini(&names);
     if (!split.count)
         return false;
     runner_tests_fini(tests);
     *tests = split;
+    tests_finish(tests, NULL);
     return true;
 }
 
@@ -147,7 +176,6 @@ void go_command_clean(struct words *to, char *const *command)
         else if (!strchr(*command, '=') || !words_option(command, files, ""))
             words_add(to, *command);
     }
-    runner_go_parallel(to);
 }
 
 bool runner_go_adopt(struct words *command, struct drd_error *e)

@@ -15,6 +15,8 @@ struct build {
     char scratch[PATH_MAX];   /* a temporary directory */
     struct words environment; /* added for the build only */
     struct runner_tests *tests;
+    struct failed_tests failed; /* those of the request; a runner may change their names into its own */
+    bool *is_selected;          /* for each of them */
 };
 
 struct runner {
@@ -39,9 +41,19 @@ bool build_step(const struct build *b, char *const *command, struct native_resul
 bool build_failed(const struct build *b, const struct native_result *r, struct drd_error *e);
 /* Whether the request wants the test that a report would call so. A NULL name stands for the suite as a whole. */
 bool build_wants(const struct build *b, const char *suite, const char *name);
+/* A test that runs the whole suite runs all its failed tests. */
+void build_selects_suite(const struct build *b, const char *suite);
 struct runner_test *build_add(struct build *b, const char *suite, const char *name, const char *directory);
 /* Adds those variables that the build did not inherit as they are. */
 void build_environment_add(const struct build *b, struct words *to, const char *variable);
+
+/* Completes the tests after they were listed. */
+void tests_finish(struct runner_tests *tests, const struct runner *runner);
+
+/* ---- variables.c ---- */
+
+/* Adds the settings that undo runner_parallel_export. A name without "=" removes the variable. */
+void variables_of_user(struct words *environment);
 
 /* ---- capture.c ---- */
 
@@ -74,6 +86,8 @@ bool capture_run(const struct build *b, const struct capture *c, char *const *co
 
 /* ---- cargo.c ---- */
 
+#define CARGO_IGNORED "it is marked #[ignore]"
+
 /* The number of words up to and including Cargo's subcommand, if that is one of `names`; otherwise 0. */
 size_t cargo_subcommand(char *const *command, const char *names);
 /* Sets the variables that make Cargo keep debug information and use the wrapper. */
@@ -85,5 +99,7 @@ bool cargo_prepare(struct build *b, const char *profile_flag, enum capture_mode 
 bool go_tests_list(struct build *b, char *const *go, char *const *arguments, struct drd_error *e);
 /* Copies the command of a test program without the flags that make it write files or frame its output. */
 void go_command_clean(struct words *to, char *const *command);
+/* Adds -test.parallel if the test needs it, and notes what the flags of its program say. */
+void go_test_finish(struct runner_test *t);
 
 #endif

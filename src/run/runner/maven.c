@@ -57,8 +57,7 @@ struct framework {
 struct maven {
     struct build *build;
     struct framework framework[3];
-    struct failed_tests failed; /* with the names of methods */
-    struct words seen;          /* Surefire may start a JVM for each class, all with the same settings */
+    struct words seen; /* Surefire may start a JVM for each class, all with the same settings */
 };
 
 /* One JVM that Surefire started. */
@@ -182,10 +181,10 @@ static void test_add(struct maven *m, const struct fork *f, char *line)
     char *key = xasprintf("%s %s", f->capture.directory, line);
     const char *class = strsep(&line, "#");
     const char *method = line;
-    const bool is_reported = method && (!m->build->request->failed || failed_has(&m->failed, class, method) ||
-                                        failed_has(&m->failed, class, NULL));
-    if (is_reported && !words_have(m->seen.word, key) &&
-        surefire_selects(surefire_property(&f->settings, "requestedTest"), class, method)) {
+    const bool is_selected = method && !words_have(m->seen.word, key) &&
+                             surefire_selects(surefire_property(&f->settings, "requestedTest"), class, method);
+    const bool is_of_failed_class = is_selected && build_wants(m->build, class, NULL);
+    if (is_selected && (build_wants(m->build, class, method) || is_of_failed_class)) {
         const char *dot = strrchr(class, '.');
         char *name = xasprintf("%s.%s", dot ? dot + 1 : class, method);
         struct words *command = &capture_add_test(m->build, &f->capture, class, name)->command;
@@ -292,13 +291,10 @@ static bool maven_list(struct build *b, struct drd_error *e)
                                     {".junitcore.", "DrdJUnit4", maven_junit4, ""},
                                     {".junitplatform.", "DrdJUnit5", maven_junit5, ""}}};
     /* A report adds the parameters to a method's name, as in "append(String)[2]". */
-    const struct failed_tests *failed = b->request->failed;
-    for (size_t i = 0; failed && i < failed->count; i++) {
-        const struct failed_test *t = &failed->test[i];
+    for (size_t i = 0; i < b->failed.count; i++) {
+        const struct failed_test *t = &b->failed.test[i];
         const bool is_class = !strcmp(t->name, t->suite) || !strcmp(t->name, "initializationError");
-        char *method = xstrndup(t->name, is_class ? 0 : strcspn(t->name, "[({ "));
-        failed_add(&m.failed, t->suite, method);
-        free(method);
+        t->name[is_class ? 0 : strcspn(t->name, "[({ ")] = '\0';
     }
 
     struct captures all;
@@ -307,7 +303,6 @@ static bool maven_list(struct build *b, struct drd_error *e)
     for (size_t i = 0; is_good && i < all.count; i++)
         is_good = fork_add(&m, &all.item[i], e);
     captures_fini(&all);
-    failed_fini(&m.failed);
     words_fini(&m.seen);
     return is_good;
 }

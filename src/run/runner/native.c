@@ -16,7 +16,7 @@
 
 #define OUTPUT_MOST (128u << 20)
 #define POLL_MS 50
-#define GRACE_SECONDS 20 /* from SIGTERM to SIGKILL */
+#define GRACE_SECONDS 20
 
 enum { PIPE_OUTPUT, PIPE_ERRORS, PIPE_START, PIPES };
 
@@ -41,7 +41,7 @@ static void child_become(const struct native_command *c, const int write_end[PIP
     const int nothing = open("/dev/null", O_RDONLY | O_CLOEXEC);
     const bool is_connected = nothing >= 0 && dup2(nothing, STDIN_FILENO) >= 0 &&
                               dup2(write_end[PIPE_OUTPUT], STDOUT_FILENO) >= 0 &&
-                              dup2(write_end[PIPE_ERRORS], STDERR_FILENO) >= 0;
+                              dup2(write_end[c->is_merged ? PIPE_OUTPUT : PIPE_ERRORS], STDERR_FILENO) >= 0;
     if (is_connected && native_enter(c->directory, c->environment))
         execvp(c->word[0], c->word);
     const int error = errno;
@@ -125,7 +125,7 @@ static void child_await(struct child *child, const struct native_command *c, str
             stopped_at = now;
             kill(-child->pid, SIGTERM);
         }
-        if (r->is_stopped && now - stopped_at > GRACE_SECONDS)
+        if (r->is_stopped && now - stopped_at > (c->grace > 0 ? c->grace : GRACE_SECONDS))
             kill(-child->pid, SIGKILL);
     }
     r->seconds = monotonic_seconds() - began;
@@ -142,6 +142,8 @@ static void child_await(struct child *child, const struct native_command *c, str
 
 static char *text_of(struct buffer *data)
 {
+    for (size_t i = 0; i < data->length; i++)
+        data->data[i] = data->data[i] ? data->data[i] : ' ';
     buffer_add(data, "", 1);
     return (char *)data->data;
 }

@@ -4,6 +4,8 @@
 #include <jansson.h>
 #include <string.h>
 
+#include "util/alloc.h"
+#include "util/json_read.h"
 #include "util/text.h"
 
 /* `list` does not know these options of `run`. */
@@ -38,17 +40,22 @@ static void suite_add(struct build *b, const char *name, json_t *suite, const st
     json_t *facts;
     json_object_foreach(json_object_get(suite, "testcases"), test, facts)
     {
-        const char *status = json_string_value(json_object_get(json_object_get(facts, "filter-match"), "status"));
-        const bool is_selected = status && !strcmp(status, "matches");
+        const json_t *match = json_object_get(facts, "filter-match");
+        const bool is_ignored = json_is_true(json_object_get(facts, "ignored"));
+        /* nextest gives this reason before it applies the filters, so only a command without filters lists them. */
+        const bool is_skipped = is_ignored && !strcmp(jr_text(match, "reason"), "ignored") && !*b->arguments;
+        const bool is_selected = !strcmp(jr_text(match, "status"), "matches") || (is_skipped && !b->request->is_whole);
         if (!c || !is_selected || !build_wants(b, name, test))
             continue;
 
-        struct words *command = &capture_add_test(b, c, name, test)->command;
+        struct runner_test *t = capture_add_test(b, c, name, test);
+        struct words *command = &t->command;
+        t->skipped = is_skipped ? xstrdup(CARGO_IGNORED) : NULL;
         words_add(command, c->command.word[0]);
         words_add(command, "--exact");
         words_add(command, test);
         words_add(command, "--nocapture");
-        if (json_is_true(json_object_get(facts, "ignored")))
+        if (is_ignored && !is_skipped)
             words_add(command, "--ignored");
     }
 }

@@ -7,9 +7,11 @@
 #include "runner/internal.h"
 #include "store/descriptors.h"
 #include "trace/numbers.h"
+#include "util/buffer.h"
 #include "util/text.h"
 
 #define LINE_MOST 512 /* bytes that are looked at */
+#define TEXT_MOST (4u << 20)
 #define PYTEST_NO_TESTS "5"
 
 enum meaning {
@@ -72,6 +74,8 @@ struct line {
 
 struct reading {
     size_t count[MEANINGS];
+    struct buffer *text; /* receives the output in place of `count`; may be NULL */
+    uint64_t events;
     enum meaning last;      /* of the current process, since it last waited for a child */
     bool has_other_ending;  /* the youngest process that printed did not end with a runner's line */
     bool has_parent_ending; /* a process printed something else after its last child had ended */
@@ -112,6 +116,19 @@ static void bytes_read(struct reading *r, struct line *line, const struct trace_
     }
 }
 
+/* Of a very long output, the end is kept. */
+static void bytes_keep(struct buffer *text, const struct trace_event *event)
+{
+    if (text->length > TEXT_MOST) {
+        memmove(text->data, text->data + text->length - TEXT_MOST / 2, TEXT_MOST / 2);
+        text->length = TEXT_MOST / 2;
+    }
+    const size_t start = text->length;
+    buffer_add(text, event->input[1].data, event->input[1].length);
+    for (size_t i = start; i < text->length; i++)
+        text->data[i] = text->data[i] ? text->data[i] : ' ';
+}
+
 static bool is_write(int32_t call)
 {
     return call == SYS_write || call == SYS_writev;
@@ -146,7 +163,9 @@ static void process_read(struct reading *r, struct store *run, struct descriptor
     while (st && stream_next_wanted(st, &event, is_of_interest, NULL, NULL) == 1) {
         descriptors_see(descriptors, &event);
         const int output = output_of(descriptors, &event);
-        if (output)
+        if (output && r->text)
+            bytes_keep(r->text, &event);
+        else if (output)
             bytes_read(r, &line[output - 1], &event);
         if (is_wait(event.call) && event.complete && event.result >= 0) {
             has_waited = true;
@@ -168,9 +187,9 @@ static bool is_copy_of_parent(const struct store_process *all, size_t count, con
     return parent && p->exe && parent->exe && !strcmp(p->exe, parent->exe) && !text_ends(p->exe, "sh");
 }
 
-static struct reading run_read(struct store *run)
+static struct reading run_read(struct store *run, struct buffer *text)
 {
-    struct reading r = {0};
+    struct reading r = {.text = text};
     struct store_process *process = NULL;
     size_t count = 0;
     if (!store_processes(run, &process, &count, NULL))
@@ -182,6 +201,7 @@ static struct reading run_read(struct store *run)
     for (size_t i = 0; i < count; i++) {
         const bool is_copy = is_copy_of_parent(process, count, &process[i]);
         process_read(is_copy ? &ignored : &r, run, descriptors, process[i].number);
+        r.events += process[i].events;
     }
     descriptors_destroy(descriptors);
     store_processes_free(process, count);
@@ -190,7 +210,25 @@ static struct reading run_read(struct store *run)
 
 bool output_note_failed_test(struct store *run)
 {
-    return run_read(run).count[MEANS_FAILED] && store_fact_set(run, PASSED_WITH_FAILED_TEST, "1", NULL);
+    return run_read(run, NULL).count[MEANS_FAILED] && store_fact_set(run, PASSED_WITH_FAILED_TEST, "1", NULL);
+}
+
+bool output_read(const char *run, struct run_output *out)
+{
+    char status[16] = "";
+    char seed[TEXT_MAX];
+    struct buffer text = {0};
+    struct store *s = store_open(run, STORE_READ, NULL);
+    const bool has_ended = s && store_fact(s, "exit_status", status, sizeof status);
+    *out = (struct run_output){.status = (int)strtol(status, NULL, 10)};
+    if (has_ended) {
+        out->events = run_read(s, &text).events;
+        out->is_simulated = store_fact(s, "seed", seed, sizeof seed);
+        buffer_add(&text, "", 1);
+        out->text = (char *)text.data;
+    }
+    store_close(s);
+    return has_ended;
 }
 
 bool output_check_tests_ran(const char *run, char *const *command, struct drd_error *e)
@@ -199,7 +237,7 @@ bool output_check_tests_ran(const char *run, char *const *command, struct drd_er
     struct reading r = {0};
     struct store *s = store_open(run, STORE_READ, NULL);
     if (s && store_fact(s, "exit_status", status, sizeof status) && !strcmp(status, "0"))
-        r = run_read(s);
+        r = run_read(s, NULL);
     store_close(s);
 
     /* A script may go on with tests of its own, so for other commands the runner must have had the last word. */

@@ -10,4 +10,14 @@ bool output_note_failed_test(struct store *run);
 /* Fails with DRD_EXIT_NOTHING if the command of the run says that it ran no test. */
 bool output_check_tests_ran(const char *run, char *const *command, struct drd_error *e);
 
+struct run_output {
+    char *text; /* standard output and standard error, process after process; to be freed */
+    int status; /* as a shell reports it */
+    uint64_t events;
+    bool is_simulated;
+};
+
+/* False: the run cannot be read, or its command did not end. */
+bool output_read(const char *run, struct run_output *out);
+
 #endif

@@ -81,38 +81,77 @@ static void options_collect(const struct build *b, const json_t *listing, struct
     words_fini(&paths);
 }
 
+static void parameters_cut(json_t *test, const char *key)
+{
+    const char *text = jr_text(test, key);
+    json_object_set_new(test, key, json_stringn(text, strcspn(text, "[")));
+}
+
+/* An id that a second collection lacks, such as one with a UUID, selects nothing. Its function becomes one test. */
+static void changing_ids_merge(struct build *b, json_t *listing, const json_t *again)
+{
+    json_t *tests = json_object_get(listing, "tests");
+    const json_t *tests_again = json_object_get(again, "tests");
+    json_t *ids = json_object();
+    for (size_t i = 0; i < json_array_size(tests_again); i++)
+        json_object_set_new(ids, jr_text(json_array_get(tests_again, i), "id"), json_true());
+
+    for (size_t i = 0; i < json_array_size(tests); i++) {
+        json_t *test = json_array_get(tests, i);
+        if (json_object_get(ids, jr_text(test, "id")))
+            continue;
+        parameters_cut(test, "id");
+        parameters_cut(test, "argument");
+        parameters_cut(test, "name");
+        const char *name = jr_text(test, "name");
+        for (struct failed_test *f = b->failed.test; f < b->failed.test + b->failed.count; f++)
+            if (text_starts(f->name, name) && f->name[strlen(name)] == '[' &&
+                failed_is_of_suite(f, jr_text(test, "classname")))
+                f->name[strlen(name)] = '\0';
+    }
+    json_decref(ids);
+}
+
+static bool is_wanted(const struct build *b, const json_t *test)
+{
+    const char *suite = jr_text(test, "classname");
+    if (!json_object_get(test, "skipped") || !b->request->failed)
+        return build_wants(b, suite, jr_text(test, "name"));
+    build_selects_suite(b, suite);
+    return failed_has_suite(&b->failed, suite);
+}
+
 static void tests_add(struct build *b, const json_t *listing)
 {
     struct words options = {0};
     struct words environment = {0};
+    json_t *added = json_object();
     options_collect(b, listing, &options);
     words_add_json(&environment, json_object_get(listing, "environment"));
 
     const json_t *tests = json_object_get(listing, "tests");
     for (size_t i = 0; i < json_array_size(tests); i++) {
         const json_t *test = json_array_get(tests, i);
-        if (!build_wants(b, jr_text(test, "classname"), jr_text(test, "name")))
+        if (json_object_get(added, jr_text(test, "id")) || !is_wanted(b, test))
             continue;
+        json_object_set_new(added, jr_text(test, "id"), json_true());
         struct runner_test *t = build_add(b, "", jr_text(test, "id"), b->directory);
+        t->skipped = json_object_get(test, "skipped") ? xstrdup(jr_text(test, "skipped")) : NULL;
         words_add_json(&t->command, json_object_get(listing, "command"));
         words_add(&t->command, jr_text(test, "argument"));
         words_add_all(&t->command, options.word);
         for (size_t v = 0; v < environment.count; v++)
             build_environment_add(b, &t->environment, environment.word[v]);
     }
+    json_decref(added);
     words_fini(&options);
     words_fini(&environment);
 }
 
-static bool tests_collect(const struct build *b, struct words *command, struct drd_error *e)
+static bool tests_collect(const struct build *b, char *const *command, json_t **listing, struct drd_error *e)
 {
-    words_add_all(command, (char *[]){"-p", PLUGIN, "--collect-only", NULL});
-    words_add_all(command, b->arguments);
-    if (!words_have(b->arguments, "--")) /* The user's report must not be overwritten. */
-        words_add_all(command, (char *[]){"--junitxml=", "--color=no", NULL});
-
     const struct native_command collect = {
-        .word = command->word, .directory = b->directory, .environment = b->environment.word, .stop = b->request->stop};
+        .word = command, .directory = b->directory, .environment = b->environment.word, .stop = b->request->stop};
     struct native_result r;
     if (!native_run(&collect, &r, e))
         return false;
@@ -120,23 +159,42 @@ static bool tests_collect(const struct build *b, struct words *command, struct d
     if (!is_collected)
         build_failed(b, &r, e);
     native_result_fini(&r);
+
+    char path[PATH_MAX];
+    snprintf(path, sizeof path, "%.4000s/tests.json", b->scratch);
+    *listing = is_collected ? json_load_file(path, 0, NULL) : NULL;
     return is_collected;
+}
+
+static bool has_parameters(const json_t *listing)
+{
+    const json_t *tests = json_object_get(listing, "tests");
+    for (size_t i = 0; i < json_array_size(tests); i++)
+        if (strchr(jr_text(json_array_get(tests, i), "id"), '['))
+            return true;
+    return false;
 }
 
 static bool pytest_list(struct build *b, struct drd_error *e)
 {
     struct words command = {0};
-    const bool is_collected = plugin_install(b, &command, e) && tests_collect(b, &command, e);
-    words_fini(&command);
-    if (!is_collected)
-        return false;
+    json_t *listing = NULL;
+    json_t *again = NULL;
+    bool is_good = plugin_install(b, &command, e);
+    words_add_all(&command, (char *[]){"-p", PLUGIN, "--collect-only", NULL});
+    words_add_all(&command, b->arguments);
+    if (!words_have(b->arguments, "--")) /* The user's report must not be overwritten. */
+        words_add_all(&command, (char *[]){"--junitxml=", "--color=no", NULL});
 
-    char path[PATH_MAX];
-    snprintf(path, sizeof path, "%.4000s/tests.json", b->scratch);
-    json_t *listing = json_load_file(path, 0, NULL);
-    tests_add(b, listing);
+    is_good = is_good && tests_collect(b, command.word, &listing, e);
+    if (is_good && has_parameters(listing) && tests_collect(b, command.word, &again, NULL))
+        changing_ids_merge(b, listing, again);
+    if (is_good)
+        tests_add(b, listing);
     json_decref(listing);
-    return true;
+    json_decref(again);
+    words_fini(&command);
+    return is_good;
 }
 
 const struct runner runner_pytest = {

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <unistd.h>
 
 #include "util/alloc.h"
@@ -123,7 +124,17 @@ bool build_step(const struct build *b, char *const *command, struct native_resul
 
 bool build_wants(const struct build *b, const char *suite, const char *name)
 {
-    return !b->request->failed || failed_has(b->request->failed, suite, name);
+    bool is_wanted = !b->request->failed;
+    for (size_t i = 0; i < b->failed.count; i++)
+        if (failed_is(&b->failed.test[i], suite, name))
+            is_wanted = b->is_selected[i] = true;
+    return is_wanted;
+}
+
+void build_selects_suite(const struct build *b, const char *suite)
+{
+    for (size_t i = 0; i < b->failed.count; i++)
+        b->is_selected[i] = b->is_selected[i] || failed_is_of_suite(&b->failed.test[i], suite);
 }
 
 struct runner_test *build_add(struct build *b, const char *suite, const char *name, const char *directory)
@@ -147,17 +158,52 @@ static void test_fini(struct runner_test *t)
     free(t->name);
     free(t->suite);
     free(t->directory);
+    free(t->skipped);
+    free(t->own_flag);
+    words_fini(&t->skip_patterns);
     words_fini(&t->command);
     words_fini(&t->environment);
 }
 
 void runner_tests_fini(struct runner_tests *tests)
 {
+    if (tests->count && tests->test->seen)
+        munmap(tests->test->seen, tests->count * sizeof(struct runner_seen));
+    failed_fini(&tests->unselected);
     for (size_t i = 0; i < tests->count; i++)
         test_fini(&tests->test[i]);
     free(tests->test);
     tests->test = NULL;
     tests->count = 0;
+}
+
+void tests_finish(struct runner_tests *tests, const struct runner *runner)
+{
+    struct runner_seen *seen =
+        mmap(NULL, tests->count * sizeof *seen, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    for (size_t i = 0; i < tests->count; i++) {
+        tests->test[i].runner = runner;
+        tests->test[i].seen = seen == MAP_FAILED ? NULL : &seen[i];
+    }
+}
+
+void runner_script_prepare(struct runner_tests *tests)
+{
+    struct runner_test *t = tests->test;
+    runner_parallel_export(t->command.word);
+    runner_go_flag_add("-count=1");
+    if (runner_is_go_test(t->command.word))
+        go_test_finish(t);
+}
+
+static void unselected_note(const struct build *b)
+{
+    struct failed_tests *unselected = &b->tests->unselected;
+    for (size_t i = 0; i < b->failed.count; i++) {
+        const struct failed_test *t = &b->failed.test[i];
+        if (!b->is_selected[i] && !failed_has(unselected, t->suite, t->name))
+            failed_add(unselected, t->suite, t->name);
+    }
 }
 
 static void words_of_test(struct words *to, const struct runner_test *t)
@@ -196,7 +242,15 @@ static bool runner_list(struct build *b, struct drd_error *e)
     if (!mkdtemp(b->scratch))
         return error_set_errno(e, DRD_EXIT_CANNOT, "cannot create %s", b->scratch);
 
+    const struct failed_tests *failed = b->request->failed;
+    for (size_t i = 0; failed && i < failed->count; i++)
+        failed_add(&b->failed, failed->test[i].suite, failed->test[i].name);
+    b->is_selected = xcalloc(b->failed.count + 1, sizeof *b->is_selected);
     const bool is_listed = b->runner->list(b, e);
+    if (is_listed)
+        unselected_note(b);
+    failed_fini(&b->failed);
+    free(b->is_selected);
     temporary_tree_remove(b->scratch);
     return is_listed;
 }
@@ -227,6 +281,7 @@ bool runner_build(const struct runner_request *request, struct runner_tests *out
     if (!b.runner || (request->is_whole && !b.runner->compiles)) {
         struct runner_test *t = build_add(&b, "", typed, b.directory);
         words_add_all(&t->command, request->command);
+        tests_finish(out, NULL);
         free(typed);
         return true;
     }
@@ -239,6 +294,7 @@ bool runner_build(const struct runner_request *request, struct runner_tests *out
     const bool is_built = runner_list(&b, e) && (out->count || nothing_selected(request, typed, e));
     if (is_built && request->is_whole && out->count > 1)
         tests_join(&b, typed);
+    tests_finish(out, b.runner);
     words_fini(&b.launcher);
     words_fini(&b.environment);
     free(typed);

@@ -8,12 +8,28 @@
 #include "runner/words.h"
 #include "util/error.h"
 
+struct runner;
+
+/* What earlier runs of a Go test showed: it is not skipped. Forked processes share this. */
+struct runner_seen {
+    bool runs_natively, runs_simulated, runs_recorded;
+};
+
 struct runner_test {
     char *name;      /* as its runner calls it */
     char *suite;     /* its package, test program or class; may be "" */
     char *directory; /* absolute */
     struct words command;
     struct words environment; /* NAME=value, in addition to the caller's environment */
+    double seconds;           /* the runner's own time limit for the test; 0: none */
+    char *skipped;            /* why the runner does not run the test, if the listing shows that; else NULL */
+
+    /* For ending.h: */
+    const struct runner *runner; /* NULL: the test is a command that DRD does not know */
+    bool is_go;                  /* the command starts a Go test program */
+    char *own_flag;              /* the word of the command or the environment that DRD added; may be NULL */
+    struct words skip_patterns;  /* output that matches one of these regular expressions means a skip */
+    struct runner_seen *seen;    /* may be NULL */
 };
 
 struct runner_tests {
@@ -21,6 +37,7 @@ struct runner_tests {
     bool prefers_recording; /* its tests are too slow to start in the simulator */
     struct runner_test *test;
     size_t count;
+    struct failed_tests unselected; /* the failed tests of the request that the command does not select */
 };
 
 struct runner_request {
@@ -36,6 +53,10 @@ struct runner_request {
 bool runner_build(const struct runner_request *request, struct runner_tests *out, struct drd_error *e);
 void runner_tests_fini(struct runner_tests *tests);
 
+/* Prepares the one test of a command that DRD does not know. It may be a test program, or a script that starts a
+ * runner. This changes the environment of this process. */
+void runner_script_prepare(struct runner_tests *tests);
+
 /* Whether the command compiles the programs that it then runs, which the simulator cannot do. */
 bool runner_compiles(char *const *command);
 /* The usual command for the project in the current directory, such as "go test ./...". False: none is known. */
@@ -44,8 +65,8 @@ bool runner_guess(struct words *command);
 /* ---- go_program.c ---- */
 
 /* Go runs as many parallel tests at a time as it sees processors, and under DRD it sees one. If the command is a Go
- * test program, this adds -test.parallel. */
-void runner_go_parallel(struct words *command);
+ * test program, this adds -test.parallel as its second word, and returns true. */
+bool runner_go_parallel(struct words *command);
 /* `go test -exec` deletes its program afterwards. If this is such a command, it is changed to run a copy. */
 bool runner_go_adopt(struct words *command, struct drd_error *e);
 bool runner_is_go_test(char *const *command); /* It starts a Go test program. */

@@ -74,6 +74,20 @@ void runner_symbols_export(char *const *command)
         runner_go_flag_add("'-ldflags=-s=false -w=false'");
 }
 
+/* What runner_parallel_export added. */
+static char exported_go_flag[32];
+static bool has_exported_threads;
+
+void variables_of_user(struct words *environment)
+{
+    const char *flags = getenv("GOFLAGS");
+    const char *own = flags && *exported_go_flag ? strstr(flags, exported_go_flag) : NULL;
+    if (own)
+        words_take(environment, xasprintf("GOFLAGS=%.*s%s", (int)(own - flags), flags, own + strlen(exported_go_flag)));
+    if (has_exported_threads)
+        words_add(environment, "RUST_TEST_THREADS");
+}
+
 void runner_parallel_export(char *const *command)
 {
     const struct runner *runner = runner_of(command);
@@ -81,8 +95,10 @@ void runner_parallel_export(char *const *command)
     const bool is_cargo = runner ? runner == &runner_cargo : !access("Cargo.toml", F_OK);
     char text[32];
     snprintf(text, sizeof text, "-parallel=%u", runner_parallel());
-    if (is_go && !getenv("GOMAXPROCS"))
+    if (is_go && !getenv("GOMAXPROCS")) {
         runner_go_flag_add(text);
-    if (is_cargo)
-        setenv("RUST_TEST_THREADS", strchr(text, '=') + 1, 0);
+        text_copy(text, exported_go_flag, sizeof exported_go_flag);
+    }
+    if (is_cargo && !getenv("RUST_TEST_THREADS"))
+        has_exported_threads = !setenv("RUST_TEST_THREADS", strchr(text, '=') + 1, 1);
 }

@@ -54,6 +54,10 @@ bool target_open(struct target *t, const struct verify_case *c, const volatile i
         return error_set(e, DRD_EXIT_USAGE, "%.100s and %.100s both have %s; give a command that selects one of them",
                          t->tests.test[0].suite, t->tests.test[1].suite, c->select);
 
+    if (t->tests.test->skipped)
+        return error_set(e, DRD_EXIT_CANNOT, "the command skips %.200s: %.200s", t->tests.test->name,
+                         t->tests.test->skipped);
+
     t->test = t->tests.test;
     environment_enter(t);
     return true;

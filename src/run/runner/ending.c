@@ -1,0 +1,153 @@
+#include "runner/ending.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "runner/internal.h"
+#include "runner/output.h"
+#include "util/temporary.h"
+#include "util/text.h"
+
+#define GRACE_SECONDS 0.5
+#define QUICK_SECONDS 0.5 /* A run this short is cheap to repeat. */
+#define SHORT_EVENTS 4000 /* A Go test program that skips its test makes a few hundred. */
+#define REPEAT_SECONDS 3
+
+static bool hides_skips(const struct runner_test *t)
+{
+    if (!t->seen || !t->is_go || (t->command.count > 1 && *t->command.word[1] != '-'))
+        return false;
+    for (size_t i = 1; i < t->command.count; i++)
+        if (words_option(&t->command.word[i], "-test.v --test.v", ""))
+            return false;
+    return true;
+}
+
+static bool is_left_out(const struct test_end *end)
+{
+    return end->ending == TEST_SKIPPED || end->ending == TEST_NOT_FOUND;
+}
+
+/* ---- without DRD ---- */
+
+static bool native_once(const struct runner_test *t, bool is_verbose, double seconds, const volatile int *stop,
+                        struct test_end *out)
+{
+    struct words command = {0};
+    struct words environment = {0};
+    for (size_t i = 0; i < t->command.count; i++)
+        if (!t->own_flag || strcmp(t->command.word[i], t->own_flag) != 0)
+            words_add(&command, t->command.word[i]);
+    if (is_verbose)
+        words_insert(&command, 1, "-test.v=true");
+    variables_of_user(&environment);
+    for (size_t i = 0; i < t->environment.count; i++)
+        if (!t->own_flag || strcmp(t->environment.word[i], t->own_flag) != 0)
+            words_add(&environment, t->environment.word[i]);
+
+    /* A Go test enforces its limit by itself, and prints its goroutines. */
+    const bool has_own_limit = t->seconds > 0 && !t->is_go && (seconds <= 0 || t->seconds <= seconds);
+    const struct native_command native = {.word = command.word,
+                                          .directory = t->directory,
+                                          .environment = environment.word,
+                                          .seconds = has_own_limit ? t->seconds : seconds,
+                                          .grace = GRACE_SECONDS,
+                                          .is_merged = true,
+                                          .stop = stop};
+    struct native_result r;
+    const bool is_started = native_run(&native, &r, NULL);
+    words_fini(&command);
+    words_fini(&environment);
+    if (!is_started)
+        return false;
+
+    *out = (struct test_end){.ending = TEST_STOPPED};
+    if (!r.is_stopped) {
+        runner_ending_read(t, r.status, r.output, out);
+    } else if (has_own_limit && r.seconds >= t->seconds) {
+        *out = (struct test_end){.ending = TEST_FAILED, .is_timeout = true};
+        snprintf(out->text, sizeof out->text, "the test exceeded its time limit of %g s", t->seconds);
+    }
+    out->seconds = r.seconds;
+    native_result_fini(&r);
+    return true;
+}
+
+bool runner_test_run(const struct runner_test *t, double seconds, const volatile int *stop, struct test_end *out)
+{
+    if (t->skipped) {
+        *out = (struct test_end){.ending = TEST_SKIPPED};
+        text_copy(t->skipped, out->text, sizeof out->text);
+        return true;
+    }
+    if (!hides_skips(t) || t->seen->runs_natively)
+        return native_once(t, false, seconds, stop, out);
+
+    if (!native_once(t, true, seconds, stop, out))
+        return false;
+    if (is_left_out(out) || out->ending == TEST_STOPPED)
+        return true;
+    t->seen->runs_natively = true;
+    if (out->ending == TEST_PASSED && out->seconds > QUICK_SECONDS)
+        return true;
+    return native_once(t, false, seconds, stop, out);
+}
+
+/* ---- under DRD ---- */
+
+static bool run_ending_read(const struct runner_test *t, const char *run, struct run_output *output,
+                            struct test_end *out)
+{
+    *out = (struct test_end){.ending = TEST_STOPPED};
+    if (!output_read(run, output))
+        return false;
+    runner_ending_read(t, output->status, output->text, out);
+    free(output->text);
+    output->text = NULL;
+    return true;
+}
+
+static void verbose_repeat(const struct runner_test *t, bool is_simulated, struct test_end *out)
+{
+    char self[PATH_MAX];
+    char scratch[PATH_MAX];
+    char run[PATH_MAX];
+    if (!realpath("/proc/self/exe", self) || !temporary_tree_create("drd-skip", scratch, NULL))
+        return;
+    snprintf(run, sizeof run, "%.4000s/verbose.drd", scratch);
+
+    struct words command = {0};
+    words_add_all(&command, (char *[]){self, is_simulated ? "simulate" : "record", "-o", run, "--", t->command.word[0],
+                                       "-test.v=true", NULL});
+    words_add_all(&command, t->command.word + 1);
+    const struct native_command native = {.word = command.word,
+                                          .directory = t->directory,
+                                          .environment = t->environment.word,
+                                          .seconds = REPEAT_SECONDS,
+                                          .grace = GRACE_SECONDS,
+                                          .is_merged = true};
+    struct native_result r;
+    struct run_output output;
+    struct test_end end;
+    if (native_run(&native, &r, NULL) && !r.is_stopped && run_ending_read(t, run, &output, &end) && is_left_out(&end))
+        *out = end;
+    native_result_fini(&r);
+    words_fini(&command);
+    temporary_tree_remove(scratch);
+}
+
+bool runner_test_was_left_out(const struct runner_test *t, const char *run, struct test_end *out)
+{
+    struct run_output output;
+    if (!run_ending_read(t, run, &output, out))
+        return false;
+    if (out->ending != TEST_PASSED || !hides_skips(t) || output.events > SHORT_EVENTS)
+        return is_left_out(out);
+
+    bool *runs = output.is_simulated ? &t->seen->runs_simulated : &t->seen->runs_recorded;
+    if (!*runs)
+        verbose_repeat(t, output.is_simulated, out);
+    *runs = !is_left_out(out);
+    return !*runs;
+}

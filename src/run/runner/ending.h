@@ -1,0 +1,31 @@
+/* How a run of one test ended. An exit status of 0 does not show that the test ran. */
+#ifndef DRD_RUNNER_ENDING_H
+#define DRD_RUNNER_ENDING_H
+
+#include "runner/runner.h"
+
+enum test_ending { TEST_PASSED, TEST_FAILED, TEST_SKIPPED, TEST_NOT_FOUND, TEST_STOPPED };
+
+struct test_end {
+    enum test_ending ending;
+    double seconds;
+    char text[300];  /* why the test was skipped or not found, or the first line of its failure; may be "" */
+    char place[300]; /* "x_test.go:12", or "" */
+    bool is_data_race, is_timeout;
+};
+
+/* Runs the test as its runner would: with the user's flags and environment, and none of DRD's. TEST_STOPPED: `seconds`
+ * (0: no limit) or `stop` ended it. Exceeding the runner's own limit is TEST_FAILED. False: it cannot be started.
+ *
+ * Go reports a skip only with -test.v, so the first call for a test starts with such a run. The run counts only if the
+ * test is skipped, or passes and is too slow to repeat. */
+bool runner_test_run(const struct runner_test *t, double seconds, const volatile int *stop, struct test_end *out);
+
+/* Whether the test was skipped or not found in this simulated or recorded run; `out` then says which, and why. The
+ * first short passing run of a Go test is repeated once with -test.v. */
+bool runner_test_was_left_out(const struct runner_test *t, const char *run, struct test_end *out);
+
+/* ending_text.c: the ending according to the exit status and the output. It changes `output`. */
+void runner_ending_read(const struct runner_test *t, int status, char *output, struct test_end *out);
+
+#endif
