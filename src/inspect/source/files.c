@@ -104,8 +104,8 @@ bool source_in_checkout(const char *recorded, char out[PATH_MAX])
     return has_directory && is_source(recorded) && !is_library(recorded) && project_search(here, recorded, out);
 }
 
-/* Where the process began. A forked process has no manifest, and then the first process stands in. */
-static void directory_read(struct store *s, uint32_t process, char out[PATH_MAX])
+/* A forked process has no manifest, and then the first process stands in. */
+void source_directory(struct store *s, uint32_t process, char out[PATH_MAX])
 {
     struct trace_event event;
     struct manifest m = {0};
@@ -116,7 +116,7 @@ static void directory_read(struct store *s, uint32_t process, char out[PATH_MAX]
     manifest_fini(&m);
     stream_close(stream);
     if (!is_read && process > 1)
-        directory_read(s, 1, out);
+        source_directory(s, 1, out);
 }
 
 static bool has_changed(struct store *s, const char *path)
@@ -162,7 +162,7 @@ enum source_found source_find(struct store *s, uint32_t process, const struct re
     if (!is_source(place->file))
         return SOURCE_MISSING;
 
-    directory_read(s, process, directory);
+    source_directory(s, process, directory);
     for (size_t i = 0; i < 2 && has_ending(place->file, java); i++) {
         char file[PATH_MAX];
         java_path(place, java_sources[i], file);

@@ -16,6 +16,9 @@ enum source_found {
  * current project. */
 enum source_found source_find(struct store *s, uint32_t process, const struct replay_frame *place, char out[PATH_MAX]);
 
+/* The directory in which the process began; "" if it is not known. */
+void source_directory(struct store *s, uint32_t process, char out[PATH_MAX]);
+
 /* The file of the current project whose relative path is the longest end of `recorded`. */
 bool source_in_checkout(const char *recorded, char out[PATH_MAX]);
 

@@ -12,6 +12,7 @@
 #include "waits/panics.h"
 
 #define SECONDS_MOST 60
+#define GO_FAIL "testing.(*common).Fail"
 #define GO_PANIC "runtime.gopanic"
 #define PYTHON_UNWIND "PyTraceBack_Here" /* CPython calls it for each frame that an exception reaches. */
 
@@ -121,7 +122,7 @@ static size_t failed_tests(const struct failing_test *t)
 static struct failing_call go_fail_find(const struct failing_test *t, struct inspector *in, struct candidates *all)
 {
     all->fit = failed_tests(t) > 1 ? FITS_TEST : 0;
-    inspector_break(in, inspector_go_function(in, "testing.(*common).Fail"));
+    inspector_break(in, inspector_go_function(in, GO_FAIL));
     while (in->points && all->fit < FITS_LINE + FITS_TEST && inspector_next_hit(in, TRACER_NO_EVENT)) {
         const struct stack_frame *frame;
         const size_t frames = inspector_frames(in, false, &frame);
@@ -349,4 +350,27 @@ bool failing_line_was_running(const struct failing_test *t, uint64_t task, uint6
     const bool was_running = fit_of(t->item, frame, frames) & FITS_LINE;
     inspector_close(in);
     return was_running;
+}
+
+static bool is_unwinding_panic(struct inspector *in)
+{
+    const struct stack_frame *frame;
+    for (size_t i = inspector_frames(in, false, &frame); i-- > 0;) {
+        if (!strcmp(frame[i].frame.function, GO_PANIC))
+            return true;
+    }
+    return false;
+}
+
+bool failing_go_test_was_over(const struct failing_test *t, uint32_t process, uint64_t event)
+{
+    struct inspector *in = replay_open(t, process);
+    if (!in)
+        return false;
+
+    inspector_break(in, inspector_go_function(in, GO_FAIL));
+    inspector_break(in, inspector_go_function(in, "testing.removeAll"));
+    const bool was_over = in->points && inspector_next_hit(in, event) && !is_unwinding_panic(in);
+    inspector_close(in);
+    return was_over;
 }

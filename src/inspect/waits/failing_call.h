@@ -28,5 +28,8 @@ enum failing_language failing_language(const struct failing_test *t);
 bool failing_call_find(const struct failing_test *t, struct failing_call *out);
 /* Whether the task was already in the line of the failure at this time, in ns. */
 bool failing_line_was_running(const struct failing_test *t, uint64_t task, uint64_t time);
+/* Whether a Go test in this process had failed before the event, or had ended and removed its temporary folders. The
+ * failure that the package testing records for a panic does not count. It needs no `t->item`. */
+bool failing_go_test_was_over(const struct failing_test *t, uint32_t process, uint64_t event);
 
 #endif

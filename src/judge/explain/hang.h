@@ -58,6 +58,7 @@ struct hangs {
     const struct hang *blocked;    /* has `forsaken`; NULL if there is none, or a deadlock */
     const struct waiter *forsaken; /* the goroutine that has waited longest for a wake-up that cannot come */
     bool names_failure;            /* That deadlock decides the kind and the fingerprint of the run. */
+    bool is_cut_off;               /* The test did not end: a time limit ended it, or nothing could run. */
     bool is_incomplete;            /* Another replay may find more, and with it another fingerprint. */
     struct hang_line *line;
     size_t lines;

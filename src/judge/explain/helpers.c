@@ -56,8 +56,7 @@ size_t helpers_skip_handler(struct account *a, struct store *s, uint32_t process
 
 /* ---- helpers, by their names ---- */
 
-/* The language's runtime raised it, so the bug is in the innermost frame, whatever that is called. */
-static bool is_accident(const struct account *a)
+bool helpers_is_accident(const struct account *a)
 {
     /* clang-format off */
     static const char *const words[] = {
@@ -71,7 +70,7 @@ static bool is_accident(const struct account *a)
         "ConcurrentModificationException",
         /* Python and JavaScript */
         "AttributeError", "TypeError", "KeyError", "IndexError", "NameError", "UnboundLocalError", "ZeroDivisionError",
-        "ReferenceError", NULL};
+        "ReferenceError", "changed size during iteration", NULL};
     /* clang-format on */
     if (!a->item || a->has_faulted)
         return a->has_faulted;
@@ -150,7 +149,7 @@ static void item_move(struct account *a)
 
 void helpers_take(struct account *a, const struct replay_frame *frame, size_t frames)
 {
-    const size_t caller = !frames || !is_project(frame) || is_accident(a) ? 0 : caller_find(frame, frames);
+    const size_t caller = !frames || !is_project(frame) || helpers_is_accident(a) ? 0 : caller_find(frame, frames);
     for (size_t i = 0; i < caller; i++)
         if (is_project(&frame[i]))
             skipped_add(a, &frame[i]);

@@ -49,13 +49,16 @@ extern const char *const failure_kind_names[FAILURE_KINDS]; /* "assertion": in J
 
 struct failure_place {
     char function[128], file[256];
-    unsigned line; /* 0: not known */
+    unsigned line;            /* 0: not known */
+    bool has_no_nil_argument; /* Go has printed the arguments of the call, and the receiver is certain. */
 };
 
 /* The innermost frames of a printed stack that are the program's own, innermost first. */
 struct failure_stack {
     struct failure_place frame[FAILURE_FRAMES];
     size_t frames;
+    struct failure_place dependency; /* the innermost frame of a dependency above them that is no logger */
+    bool is_raised_by_test_library;  /* A frame above them is of a test runner, an assertion library or a mock. */
 };
 
 /* One failure. Texts are UTF-8 without control characters, "" where there is none. */

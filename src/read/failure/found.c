@@ -312,8 +312,10 @@ void found_frame(struct voice *v, const struct match *m)
             f->weight = weight;
     }
     f->has_frames = true;
-    if (frame_is_library(v->owners, m->file, m->function))
+    if (frame_is_library(v->owners, m->file, m->function)) {
+        stack_add_library(v, m);
         return;
+    }
     test_of_frame(&f->item, m);
     stack_add_caller(v, m);
     if (f->item.line && !f->is_near)

@@ -163,8 +163,9 @@ bool found_sounds_wrong(const char *text);
 bool found_is_tally(const char *text); /* "2 tests, 1 failure": how many failed, not why */
 
 /* stack.c: the frames of a failure, for those who look past its innermost frame. */
-void stack_add_caller(struct voice *v, const struct match *m); /* of the open failure */
-void stack_add_callee(struct voice *v, const struct match *m); /* of a traceback, which precedes its failure */
+void stack_add_caller(struct voice *v, const struct match *m);  /* of the open failure */
+void stack_add_library(struct voice *v, const struct match *m); /* likewise, if it is not the program's own */
+void stack_add_callee(struct voice *v, const struct match *m);  /* of a traceback, which precedes its failure */
 void stack_see_line(struct voice *v, int output, const char *line);
 void stack_see_row(struct voice *v, const struct grammar_row *g, const struct match *m);
 

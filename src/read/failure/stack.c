@@ -4,6 +4,8 @@
 #include <string.h>
 
 #include "failure/frames.h"
+#include "program/helper.h"
+#include "program/owner.h"
 #include "util/text.h"
 
 static struct failure_place place_of(const struct match *m)
@@ -14,11 +16,40 @@ static struct failure_place place_of(const struct match *m)
     return place;
 }
 
+/* Go prints "kv.(*Store).Get(0xc000012345, {0x0, 0x0}, 0x3?)". A value with '?' may be stale, and an inlined function
+ * has "(...)". */
+static bool has_no_nil_argument(const char *call)
+{
+    const char *list = strrchr(call, '(');
+    if (!list || !text_ends(list, ")") || text_starts(list, "(..."))
+        return false;
+    const bool is_receiver_stale = memchr(list, '?', strcspn(list, ","));
+    return !is_receiver_stale && !strstr(list, "0x0");
+}
+
 void stack_add_caller(struct voice *v, const struct match *m)
 {
     struct failure_stack *stack = &v->open->item.stack;
-    if (!v->open->has_whole_stack && stack->frames < FAILURE_FRAMES)
-        stack->frame[stack->frames++] = place_of(m);
+    if (v->open->has_whole_stack || stack->frames == FAILURE_FRAMES)
+        return;
+    stack->frame[stack->frames] = place_of(m);
+    stack->frame[stack->frames++].has_no_nil_argument = has_no_nil_argument(v->previous);
+}
+
+void stack_add_library(struct voice *v, const struct match *m)
+{
+    struct failure_stack *stack = &v->open->item.stack;
+    if (v->open->has_whole_stack || stack->frames)
+        return;
+
+    /* The package testing recovers a panic and raises it again. The frames below "panic" raised it first. */
+    const struct failure_place place = place_of(m);
+    if (!strcmp(place.function, "panic"))
+        *stack = (struct failure_stack){0};
+    stack->is_raised_by_test_library |= function_is_of_test_library(place.function);
+    const bool is_dependency = program_owner(NULL, place.file, place.function) == CODE_DEPENDENCY;
+    if (is_dependency && !stack->dependency.line && helper_kind(place.file, place.function) == HELPER_NONE)
+        stack->dependency = place;
 }
 
 void stack_add_callee(struct voice *v, const struct match *m)

@@ -80,6 +80,9 @@ static const char go_packages[] =
     "reflect regexp runtime slices sort strconv strings sync syscall testing text/scanner text/tabwriter "
     "text/template time unicode unique vendor/golang.org weak";
 static const char go_carriers[] = "bufio internal io os runtime syscall";
+static const char go_test_packages[] =
+    "testing net/http/httptest github.com/stretchr/testify github.com/golang/mock go.uber.org/mock go.uber.org/goleak "
+    "go.uber.org/zap/zaptest github.com/onsi github.com/smartystreets gotest.tools";
 static const char rust_crates[] =
     "std core alloc hashbrown std_detect rust_begin_unwind rust_panic rust_eh_personality";
 static const char rust_task_crates[] =
@@ -284,6 +287,13 @@ bool function_runs_tasks(const char *function)
 {
     return is_rust_library(function) || is_of_crates(rust_task_crates, function) ||
            strstr(function, " as core::ops::function::");
+}
+
+bool function_is_of_test_library(const char *function)
+{
+    char package[PATH_MAX];
+    package_of_function(function, package);
+    return word_find(go_test_packages, package, "/") || word_find(jvm_test_packages, text_base_name(function), ".");
 }
 
 bool path_is_rust_harness(const char *path)

@@ -37,6 +37,8 @@ static inline bool owner_is_library(enum code_owner owner)
 bool function_carries_calls(enum code_owner owner, const char *function);
 /* The function is of Rust's library, or of a crate that runs tasks. */
 bool function_runs_tasks(const char *function);
+/* The function is of a test runner, an assertion library or a library of mocks, in Go or on the JVM. */
+bool function_is_of_test_library(const char *function);
 /* The file is of the crate that runs Rust's tests. */
 bool path_is_rust_harness(const char *path);
 

@@ -1,0 +1,22 @@
+/* Whether a failure shows a bug in the product by itself, whatever delay led to it. The product is the project's code
+ * without its tests, and the dependencies that it calls. In doubt there is no defect. */
+#ifndef DRD_EXPLAIN_DEFECT_H
+#define DRD_EXPLAIN_DEFECT_H
+
+enum defect {
+    DEFECT_NONE,
+    DEFECT_CRASH,          /* a panic, a fatal signal, an abort or a sanitizer's report in the product */
+    DEFECT_DATA_RACE,      /* at least one access is in the product */
+    DEFECT_HANG,           /* a deadlock in the product, or a call of the product that never returns to the test */
+    DEFECT_TEST_DATA_RACE, /* both accesses are in the tests */
+};
+
+struct defect_found {
+    enum defect kind;
+    char place[300]; /* "store.go:12", the line to look at; may be "" */
+};
+
+/* Reads the run at `path`. It may replay the run, so no tracer may be open. A damaged run has no defect. */
+void defect_read(struct defect_found *out, const char *path);
+
+#endif
