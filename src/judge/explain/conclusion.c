@@ -203,12 +203,16 @@ static bool moment_extend(const struct conclusion *c, const struct conclusion_ru
 }
 
 /* The file is not held during a replay, which stores its results in it. */
-static bool read_probed(struct conclusion *c, const struct conclusion_run *run, unsigned wanted, struct drd_error *e)
+static bool read_probed(struct conclusion *c, const struct conclusion_run *run, unsigned wanted,
+                        const struct conclusion_shortcut *shortcut, struct drd_error *e)
 {
     struct guessing guessing = {0};
     while (read_held(c, run, wanted, e)) {
         const bool has_facts = probing_extend(c, run, wanted, &guessing);
-        if (!moment_extend(c, run, wanted) && !has_facts)
+        c->is_familiar = shortcut && !has_facts && shortcut->is_familiar(shortcut->context, c);
+        const bool may_replay = !shortcut || (!has_facts && !c->is_familiar);
+        const bool has_moment = may_replay && moment_extend(c, run, wanted);
+        if (!has_moment && !has_facts)
             return true;
         conclusion_fini(c);
     }
@@ -220,7 +224,7 @@ void conclusion_prepare(const struct conclusion_run *run)
     struct conclusion c;
     if (!probing_may_extend(run))
         return;
-    read_probed(&c, run, 0, NULL); /* The caller meets any damage itself. */
+    read_probed(&c, run, 0, NULL, NULL); /* The caller meets any damage itself. */
     conclusion_fini(&c);
 }
 
@@ -268,8 +272,14 @@ bool conclusion_read_unprobed(struct conclusion *unprobed, struct conclusion *c,
 
 bool conclusion_read(struct conclusion *c, const struct conclusion_run *run, unsigned wanted, struct drd_error *e)
 {
+    return conclusion_read_briefly(c, run, wanted, NULL, e);
+}
+
+bool conclusion_read_briefly(struct conclusion *c, const struct conclusion_run *run, unsigned wanted,
+                             const struct conclusion_shortcut *shortcut, struct drd_error *e)
+{
     struct store *s = run->store;
-    bool good = read_probed(c, run, wanted, e) && hangs_conclude(c, run, wanted, e);
+    bool good = read_probed(c, run, wanted, shortcut, e) && (c->is_familiar || hangs_conclude(c, run, wanted, e));
     if (good && (wanted & CONCLUSION_SOURCE))
         good = verdict_source(&c->verdict, s, e);
     if (good && (wanted & (CONCLUSION_SOURCE | CONCLUSION_ACCOUNT)))

@@ -72,6 +72,7 @@ struct conclusion {
     bool is_of_old_release;      /* CONCLUSION_OLD_MOMENT */
     bool has_unlinked_stall;     /* Earlier releases named the failure after it. */
     bool has_late_crash;         /* A node crashed after the moment. The same holds for that. */
+    bool is_familiar;            /* conclusion_shortcut has said so */
     bool asks_for_wait;          /* A stall has no link, unless moment.wait gives one. */
 };
 
@@ -79,6 +80,14 @@ struct conclusion {
  * run is damaged. Then nothing needs to be closed. */
 bool conclusion_read(struct conclusion *c, const struct conclusion_run *run, unsigned wanted, struct drd_error *e);
 void conclusion_fini(struct conclusion *c);
+
+/* A search sees the same failure many times. If it is familiar, no replay looks for its moment or its waits. */
+struct conclusion_shortcut {
+    bool (*is_familiar)(void *context, const struct conclusion *so_far);
+    void *context;
+};
+bool conclusion_read_briefly(struct conclusion *c, const struct conclusion_run *run, unsigned wanted,
+                             const struct conclusion_shortcut *shortcut, struct drd_error *e); /* accepts no shortcut */
 /* For a command that reads the facts itself: gives the run the facts that conclusion_read would add. */
 void conclusion_prepare(const struct conclusion_run *run);
 /* What the run of `c` is without probed facts. Its fingerprints become aliases of `c`, since lists of known failures
