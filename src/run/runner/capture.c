@@ -66,7 +66,10 @@ int runner_capture_main(char **argv)
 
     snprintf(scratch, sizeof scratch, "%.*s", (int)(strlen(argv[0]) - strlen("/" WRAPPER)), argv[0]);
     snprintf(link, sizeof link, "%.4000s/" KEEP_LINK, scratch);
-    if (realpath(link, built) && built_keep(built, command[0], copy, &e))
+    const bool keeps = realpath(link, built) != NULL;
+    if (keeps && !text_ends(command[0], ".test")) /* GOFLAGS gives the wrapper to `go run` too. */
+        execv(command[0], command);
+    if (keeps && built_keep(built, command[0], copy, &e))
         command[0] = copy;
     snprintf(link, sizeof link, "%.4000s/" RUN_LINK, scratch);
     if (!e.exit_code && capture_write(scratch, command, &e) && !access(link, F_OK)) {

@@ -86,12 +86,22 @@ static double seconds_of(const struct build *b, const json_t *test)
     return option ? strtod(option, NULL) : 0;
 }
 
+/* GoogleTest's own report has the suite and the name of "Suite.Name" apart. */
+static bool is_wanted(const struct build *b, const char *name)
+{
+    const char *dot = strrchr(name, '.');
+    char *suite = xstrndup(name, dot ? (size_t)(dot - name) : 0);
+    const bool is_of_suite = *suite && build_wants(b, suite, dot + 1);
+    free(suite);
+    return build_wants(b, "", name) || is_of_suite;
+}
+
 static bool test_add(struct build *b, const json_t *test, struct drd_error *e)
 {
     const char *name = text_or_empty(json_object_get(test, "name"));
     const json_t *command = json_object_get(test, "command");
     const bool is_fixture = property_of(test, "FIXTURES_SETUP") || property_of(test, "FIXTURES_CLEANUP");
-    if (is_fixture || !build_wants(b, "", name))
+    if (is_fixture || !is_wanted(b, name))
         return true;
     if (json_is_true(property_of(test, "DISABLED"))) {
         through_ctest_add(b, name);

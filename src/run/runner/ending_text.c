@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "runner/internal.h"
-#include "runner/lines.h"
+#include "runner/plain_lines.h"
 #include "util/text.h"
 
 #define PYTEST_USAGE 4
@@ -87,7 +87,7 @@ static const char *go_result(const char *line, const char *marker)
 }
 
 /* The results of subtests follow the result of their parent. */
-static bool go_has_subtests(const struct lines *l, size_t at, const char *name)
+static bool go_has_subtests(const struct plain_lines *l, size_t at, const char *name)
 {
     const size_t length = strcspn(name, " ");
     for (size_t i = at + 1; i < l->count; i++) {
@@ -99,7 +99,7 @@ static bool go_has_subtests(const struct lines *l, size_t at, const char *name)
     return false;
 }
 
-static void go_success_read(const struct lines *l, struct test_end *out)
+static void go_success_read(const struct plain_lines *l, struct test_end *out)
 {
     size_t passed = 0;
     size_t skipped = 0;
@@ -141,7 +141,7 @@ static const struct row *row_of(const char *line)
     return NULL;
 }
 
-static void skip_reason_read(const struct lines *l, struct test_end *out)
+static void skip_reason_read(const struct plain_lines *l, struct test_end *out)
 {
     for (size_t i = 0; i < l->count && !*out->text; i++) {
         const char *line = l->line[i];
@@ -158,7 +158,7 @@ static void skip_reason_read(const struct lines *l, struct test_end *out)
     }
 }
 
-static void success_read(const struct runner_test *t, const struct lines *l, struct test_end *out)
+static void success_read(const struct runner_test *t, const struct plain_lines *l, struct test_end *out)
 {
     size_t count[MEANINGS] = {0};
     enum meaning last = MEANS_NOTHING;
@@ -183,7 +183,7 @@ static void success_read(const struct runner_test *t, const struct lines *l, str
 
 /* ---- failures ---- */
 
-static size_t line_find(const struct lines *l, size_t from, const char *pattern)
+static size_t line_find(const struct plain_lines *l, size_t from, const char *pattern)
 {
     while (from < l->count && fnmatch(pattern, l->line[from], 0))
         from++;
@@ -191,7 +191,7 @@ static size_t line_find(const struct lines *l, size_t from, const char *pattern)
 }
 
 /* A test logs before it fails, so its last message is the best guess. Testify continues on the following lines. */
-static bool go_failure_read(const struct lines *l, struct test_end *out)
+static bool go_failure_read(const struct plain_lines *l, struct test_end *out)
 {
     const size_t first = line_find(l, 0, "*--- FAIL: *");
     size_t chosen = l->count;
@@ -230,7 +230,7 @@ static const struct {
     {"*Assertion *failed*", .before = NULL},
 };
 
-static void failure_read(const struct runner_test *t, const struct lines *l, int status, struct test_end *out)
+static void failure_read(const struct runner_test *t, const struct plain_lines *l, int status, struct test_end *out)
 {
     out->ending = TEST_FAILED;
     for (size_t f = 0; f < sizeof failures / sizeof *failures; f++) {
@@ -274,7 +274,7 @@ static bool skip_pattern_matches(const struct runner_test *t, const char *output
     return matches;
 }
 
-static bool pytest_found_nothing(const struct runner_test *t, const struct lines *l, int status)
+static bool pytest_found_nothing(const struct runner_test *t, const struct plain_lines *l, int status)
 {
     const bool names_test = status == PYTEST_USAGE && line_find(l, 0, "ERROR: *not found: *") < l->count;
     return t->runner == &runner_pytest && (names_test || status == PYTEST_NO_TESTS);
@@ -283,8 +283,8 @@ static bool pytest_found_nothing(const struct runner_test *t, const struct lines
 void runner_ending_read(const struct runner_test *t, int status, char *output, struct test_end *out)
 {
     const bool is_skipped = skip_pattern_matches(t, output);
-    struct lines l;
-    lines_split(&l, output, strlen(output));
+    struct plain_lines l;
+    plain_lines_split(&l, output, strlen(output));
     *out = (struct test_end){.ending = TEST_PASSED};
     if (is_skipped) {
         out->ending = TEST_SKIPPED;
@@ -301,5 +301,5 @@ void runner_ending_read(const struct runner_test *t, int status, char *output, s
     } else {
         success_read(t, &l, out);
     }
-    lines_fini(&l);
+    plain_lines_fini(&l);
 }

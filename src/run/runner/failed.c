@@ -1,6 +1,7 @@
 #include "runner/failed.h"
 
-#include <dirent.h>
+#include <ctype.h>
+#include <fts.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -12,6 +13,7 @@
 #include "util/utf16.h"
 
 #define REPORT_GIB 1
+#define HEAD_BYTES 8192
 
 void failed_add(struct failed_tests *f, const char *suite, const char *name)
 {
@@ -117,28 +119,80 @@ static bool file_read(struct failed_tests *f, const char *path, struct drd_error
     return is_read || error_wrap(e, "%.200s", path);
 }
 
-/* Failsafe and TestNG put summaries of another format beside their JUnit reports. */
-static int is_report_name(const struct dirent *entry)
+/* ---- directories ---- */
+
+/* The first bytes of a file without zero bytes, which UTF-16 has. */
+static void head_read(const char *path, char head[HEAD_BYTES])
 {
-    const char *name = entry->d_name;
-    const bool is_summary = text_starts(name, "failsafe-summary") || text_starts(name, "testng-");
-    return !is_summary && (text_ends(name, ".xml") || text_ends(name, ".json") || text_ends(name, ".jsonl"));
+    size_t length = 0;
+    FILE *in = fopen(path, "re");
+    for (int i = 0, c; in && i + 1 < HEAD_BYTES && (c = getc(in)) != EOF; i++)
+        if (c)
+            head[length++] = (char)c;
+    head[length] = '\0';
+    if (in)
+        fclose(in);
+}
+
+static bool has_other_root(const char *xml)
+{
+    for (const char *at = xml; (at = strchr(at, '<')); at++)
+        if (isalpha((unsigned char)at[1]))
+            return !strstr(at, "<testsuite") && strchr(at, '>');
+    return false;
+}
+
+/* A project has other XML and JSON files, such as pom.xml. A file that may be a damaged report counts as a report. */
+static bool is_report(const FTSENT *file)
+{
+    const char *name = file->fts_name;
+    const bool is_xml = text_ends(name, ".xml");
+    char head[HEAD_BYTES];
+    struct stat st;
+    if (!is_xml && !text_ends(name, ".json") && !text_ends(name, ".jsonl"))
+        return false;
+    if (stat(file->fts_path, &st) || !S_ISREG(st.st_mode))
+        return false;
+
+    head_read(file->fts_path, head);
+    if (strstr(head, is_xml ? "<testsuite" : "\"Action\":\""))
+        return is_xml || strstr(head, "\"Package\":\"") || strstr(head, "\"ImportPath\":\"") || file->fts_level == 1;
+    if (is_xml)
+        return text_starts(name, "TEST-") || (file->fts_level == 1 && !has_other_root(head));
+    return file->fts_level == 1 && !strpbrk(head, "}]");
+}
+
+static int by_name(const FTSENT **a, const FTSENT **b)
+{
+    return strcmp((*a)->fts_name, (*b)->fts_name);
+}
+
+static bool tree_read(struct failed_tests *f, const char *path, struct drd_error *e)
+{
+    static const char inputs[] = "node_modules resources test-classes testdata vendor"; /* Their reports are samples. */
+    size_t reports = 0;
+    bool is_read = true;
+    FTS *tree = fts_open((char *[]){(char *)path, NULL}, FTS_PHYSICAL | FTS_COMFOLLOW | FTS_NOCHDIR, by_name);
+    for (FTSENT *file; tree && is_read && (file = fts_read(tree));) {
+        const char *name = file->fts_name;
+        if (file->fts_level && (*name == '.' || words_listed(inputs, name, strlen(name)))) {
+            fts_set(tree, file, FTS_SKIP);
+        } else if (file->fts_info == FTS_DNR) {
+            is_read = error_set(e, DRD_EXIT_FATAL, "cannot read %.200s: %s", file->fts_path, strerror(file->fts_errno));
+        } else if (is_report(file)) {
+            reports++;
+            is_read = file_read(f, file->fts_path, e);
+        }
+    }
+    if (tree)
+        fts_close(tree);
+    return is_read && (reports || error_set(e, DRD_EXIT_FATAL,
+                                            "%.200s has no reports: no JUnit .xml or go test .json files", path));
 }
 
 bool failed_read(struct failed_tests *f, const char *path, struct drd_error *e)
 {
-    struct dirent **entry;
-    const int count = strcmp(path, "-") ? scandir(path, &entry, is_report_name, alphasort) : -1;
-    if (count < 0)
-        return file_read(f, path, e);
-
-    bool is_read = count > 0 || error_set(e, DRD_EXIT_FATAL, "%.200s has no reports: no .xml or .json files", path);
-    for (int i = 0; i < count; i++) {
-        char *file = xasprintf("%s/%s", path, entry[i]->d_name);
-        is_read = is_read && file_read(f, file, e);
-        free(file);
-        free(entry[i]);
-    }
-    free(entry);
-    return is_read;
+    struct stat st;
+    const bool is_directory = strcmp(path, "-") != 0 && !stat(path, &st) && S_ISDIR(st.st_mode);
+    return is_directory ? tree_read(f, path, e) : file_read(f, path, e);
 }

@@ -1,5 +1,5 @@
-/* The tests that failed according to a report: the output of `go test`, with or without -json, or JUnit XML. A test
- * that passed on a retry has failed too. */
+/* The tests that failed according to a report: the output of `go test`, with or without -json, or of gotestsum, or
+ * JUnit XML. A test that passed on a retry has failed too. */
 #ifndef DRD_RUNNER_FAILED_H
 #define DRD_RUNNER_FAILED_H
 
@@ -17,7 +17,7 @@ struct failed_tests {
     size_t count;
 };
 
-/* Adds the failures of a file, of standard input ("-"), or of the reports in a directory. */
+/* Adds the failures of a file, of standard input ("-"), or of the reports in and below a directory. */
 bool failed_read(struct failed_tests *f, const char *path, struct drd_error *e);
 /* The same for the bytes of a report. The error does not name the file. */
 bool failed_parse(struct failed_tests *f, const char *data, size_t length, struct drd_error *e);
@@ -34,7 +34,5 @@ bool failed_is(const struct failed_test *t, const char *suite, const char *name)
 /* failed_go.c, failed_junit.c: `text` is UTF-8 without a byte order mark. */
 bool failed_parse_go(struct failed_tests *f, const char *text, size_t length, struct drd_error *e);
 bool failed_parse_junit(struct failed_tests *f, const char *text, size_t length, struct drd_error *e);
-/* failed_go_text.c. False: the text has no result of a test or a package. */
-bool failed_parse_go_text(struct failed_tests *f, const char *text, size_t length);
 
 #endif

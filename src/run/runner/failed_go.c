@@ -5,13 +5,19 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "runner/failed_go_text.h"
+#include "runner/plain_lines.h"
 #include "runner/words.h"
+#include "util/alloc.h"
 #include "util/json_read.h"
+#include "util/text.h"
 
 struct reader {
     struct failed_tests *failed;
     json_t *packages; /* of each package that has not ended: {"failed": true, "running": {TEST: true}} */
-    size_t events;
+    bool has_events, has_package_result;
+    size_t damaged;      /* the number of the first event that cannot be read; 0: none */
+    struct go_text text; /* reads all other lines */
 };
 
 static json_t *member(json_t *object, const char *key)
@@ -46,8 +52,10 @@ static void event_see(struct reader *r, const json_t *event)
     const bool has_failed = !strcmp(action, "fail");
     if (!*test && has_failed)
         package_failed(r, name, package);
-    if (!*test && is_end)
+    if (!*test && is_end) {
         json_object_del(r->packages, name);
+        r->has_package_result = true;
+    }
     if (!*test)
         return;
 
@@ -61,55 +69,110 @@ static void event_see(struct reader *r, const json_t *event)
     }
 }
 
-/* Returns false if the line is a damaged event. */
-static bool line_read(struct reader *r, const char *line, size_t length)
+/* The event of a line, after the time or the job's name that a log puts before it. NULL: the line has none. */
+static const char *event_find(const char *line)
 {
-    static const char output[] = "\"Action\":\"output\"";
-    while (length && (line[length - 1] == '\r' || line[length - 1] == ' '))
-        length--;
-    if (!length || *line != '{')
-        return true;
-    /* Nearly all lines are output, which need not be parsed. */
-    if (line[length - 1] == '}' && memmem(line, length, output, sizeof output - 1)) {
-        r->events++;
-        return true;
-    }
-
-    json_t *event = json_loadb(line, length, JSON_ALLOW_NUL, NULL);
-    const bool is_event = *jr_text(event, "Action") != '\0';
-    const bool is_damaged = !event && (r->events || memmem(line, length, "\"Action\"", 8));
-    r->events += is_event;
-    if (is_event)
-        event_see(r, event);
-    json_decref(event);
-    return !is_damaged;
+    const char *start = strchr(line, '{');
+    const char *logged = start ? memmem(line, (size_t)(start - line), ".go:", 4) : NULL;
+    return start && !logged && strstr(start, "\"Action\"") ? start : NULL;
 }
 
-static bool lines_read(struct reader *r, const char *text, size_t length, struct drd_error *e)
+/* A test may log JSON with a member Action too. */
+static bool is_event(const struct reader *r, const json_t *event)
 {
-    const size_t failed_before = r->failed->count;
-    for (size_t at = 0, number = 1; at < length; number++) {
-        const char *newline = memchr(text + at, '\n', length - at);
-        const size_t line_length = newline ? (size_t)(newline - text) - at : length - at;
-        if (!line_read(r, text + at, line_length))
-            return error_set(e, DRD_EXIT_FATAL, "line %zu is damaged or cut off; run the tests again for a new report",
-                             number);
-        at += line_length + 1;
+    static const char actions[] = "start run pause cont pass bench fail output skip build-output build-fail attr";
+    const char *action = jr_text(event, "Action");
+    const size_t plain = 1 + !!json_object_get(event, "Time") + !!json_object_get(event, "Elapsed");
+    const bool is_bare = json_object_size(event) == plain; /* test2json alone names no package */
+    const bool has_subject = *jr_text(event, "Package") || *jr_text(event, "Test") || *jr_text(event, "ImportPath");
+    return words_listed(actions, action, strlen(action)) && (has_subject || (is_bare && r->has_events));
+}
+
+static bool begins_like_event(const char *line)
+{
+    const char *start = strchr(line, '{');
+    return start && (text_starts(start, "{\"Time\":\"") || text_starts(start, "{\"Action\":\""));
+}
+
+static void line_read(struct reader *r, const char *line, size_t number)
+{
+    const char *start = event_find(line);
+    /* Nearly all lines are output, which need not be parsed, and may be split by the log. */
+    if (start && begins_like_event(start) && strstr(start, "\"Action\":\"output\",\"Package\":")) {
+        r->has_events = true;
+        return;
     }
 
-    if (!r->events && !failed_parse_go_text(r->failed, text, length))
-        return error_set(e, DRD_EXIT_FATAL, "not a test report; expected the output of go test, or JUnit XML");
-    if (json_object_size(r->packages) && r->failed->count == failed_before)
+    json_t *event = start ? json_loads(start, JSON_ALLOW_NUL | JSON_DISABLE_EOF_CHECK, NULL) : NULL;
+    if (is_event(r, event)) {
+        r->has_events = true;
+        event_see(r, event);
+    } else if (!event && !r->damaged && start && begins_like_event(start)) {
+        r->damaged = number;
+    } else {
+        go_text_line(&r->text, line, number);
+    }
+    json_decref(event);
+}
+
+/* Docker stores each line as {"log": LINE, ...}. */
+static bool docker_line_read(struct reader *r, const char *line, size_t number)
+{
+    json_t *entry = text_starts(line, "{\"log\":") ? json_loads(line, 0, NULL) : NULL;
+    if (!entry)
+        return false;
+    char *copy = xstrdup(jr_text(entry, "log"));
+    char *end = copy + strlen(copy);
+    for (char *at = copy, *inner; (inner = plain_lines_next(&at, end, NULL));)
+        line_read(r, inner, number);
+    free(copy);
+    json_decref(entry);
+    return true;
+}
+
+/* "No test failed" needs a report that was read to its end, and shows no sign of a failure. */
+static bool report_check(const struct reader *r, bool has_failure, struct drd_error *e)
+{
+    const bool is_json = r->has_events && !r->text.has_result;
+    if (r->damaged && !r->text.has_result)
+        return error_set(e, DRD_EXIT_FATAL, "line %zu is damaged or cut off; run the tests again for a new report",
+                         r->damaged);
+    if (has_failure)
+        return true;
+
+    if (!r->text.has_result && !r->has_package_result && !json_object_size(r->packages))
+        return error_set(e, DRD_EXIT_FATAL,
+                         "not a test report; expected the output of go test or gotestsum, or JUnit XML");
+    if (r->text.sign)
+        return error_set(e, DRD_EXIT_FATAL,
+                         "line %zu shows a failure, but DRD cannot read which test failed; give the output of go test "
+                         "-json, or JUnit XML",
+                         r->text.sign);
+    if (is_json && json_object_size(r->packages))
         return error_set(e, DRD_EXIT_FATAL,
                          "the report is cut off before the end of package %.200s, and has no failure",
                          json_object_iter_key(json_object_iter(r->packages)));
+    if (r->text.is_open)
+        return error_set(e, DRD_EXIT_FATAL, "the report is cut off before the end of a package, and has no failure");
     return true;
 }
 
 bool failed_parse_go(struct failed_tests *f, const char *text, size_t length, struct drd_error *e)
 {
-    struct reader r = {.failed = f, .packages = json_object()};
-    const bool is_read = lines_read(&r, text, length, e);
+    const size_t failed_before = f->count;
+    struct reader r = {.failed = f, .packages = json_object(), .text = {.failed = f}};
+    char *copy = memcpy(xmalloc(length + 1), text, length);
+    size_t number = 0;
+    for (char *at = copy, *line; (line = plain_lines_next(&at, copy + length, &number));) {
+        if (!docker_line_read(&r, line, number))
+            line_read(&r, line, number);
+        if (at == copy + length && !r.damaged && begins_like_event(line) && !strchr(line, '}'))
+            r.damaged = number;
+    }
+    free(copy);
+    go_text_fini(&r.text);
+
+    const bool is_read = report_check(&r, f->count > failed_before, e);
     json_decref(r.packages);
     return is_read;
 }

@@ -14,6 +14,7 @@ static const char failure_elements[] = "failure error flakyFailure flakyError re
 struct reader {
     struct failed_tests *failed;
     bool has_suite, is_pytest;
+    bool counts_failure; /* something says that a test failed */
     bool is_in_case, has_failed;
     char *suite, *name; /* of the latest test case */
 };
@@ -45,10 +46,12 @@ static void on_start(void *context, const char *element, const char **attributes
     if (!strcmp(element, "testsuite") || !strcmp(element, "testsuites")) {
         r->has_suite = true;
         r->is_pytest = !strcmp(attribute(attributes, "name"), "pytest");
+        r->counts_failure = r->counts_failure || strtol(attribute(attributes, "failures"), NULL, 10) > 0 ||
+                            strtol(attribute(attributes, "errors"), NULL, 10) > 0;
     } else if (!strcmp(element, "testcase")) {
         case_begin(r, attributes);
     } else if (words_listed(failure_elements, element, strlen(element))) {
-        r->has_failed = true;
+        r->has_failed = r->counts_failure = true;
     }
 }
 
@@ -67,6 +70,7 @@ bool failed_parse_junit(struct failed_tests *f, const char *text, size_t length,
     /* A report that was converted from UTF-16 still declares that encoding. */
     const bool is_latin = memmem(text, length < 100 ? length : 100, "8859-1", 6) != NULL;
     XML_Parser parser = XML_ParserCreate(is_latin ? NULL : "UTF-8");
+    const size_t failed_before = f->count;
     struct reader r = {.failed = f};
     if (!parser)
         out_of_memory(length);
@@ -79,6 +83,9 @@ bool failed_parse_junit(struct failed_tests *f, const char *text, size_t length,
                   (unsigned long)XML_GetCurrentLineNumber(parser), XML_ErrorString(XML_GetErrorCode(parser)));
     else if (!r.has_suite)
         is_read = error_set(e, DRD_EXIT_FATAL, "not a JUnit report: it has no testsuite element");
+    else if (r.counts_failure && f->count == failed_before)
+        is_read = error_set(e, DRD_EXIT_FATAL,
+                            "the report counts a failure, but names no failed test; check that the tests build");
     XML_ParserFree(parser);
     free(r.suite);
     free(r.name);

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "runner/ending.h"
 #include "runner/go_pattern.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -131,7 +132,7 @@ static bool packages_list(struct build *b, struct go_command *g, struct drd_erro
     struct words command = {0};
     struct native_result r;
     subcommand_add(&command, g, "list");
-    words_add_all(&command, (char *[]){"-e", "-find", "-f", "{{.ImportPath}}\t{{.Dir}}", NULL});
+    words_add_all(&command, (char *[]){"-json=false", "-e", "-find", "-f", "{{.ImportPath}}\t{{.Dir}}", NULL});
     words_add_all(&command, g->list_flags.word);
     words_add_all(&command, g->packages.word);
     const bool is_listed = build_step(b, command.word, &r, e);
@@ -185,7 +186,7 @@ static bool packages_build(struct build *b, const struct go_command *g, struct d
     struct words command = {0};
     struct native_result r;
     subcommand_add(&command, g, "test");
-    words_add_all(&command, (char *[]){"-count=1", "-vet=off", "-exec", wrapper, NULL});
+    words_add_all(&command, (char *[]){"-json=false", "-count=1", "-vet=off", "-exec", wrapper, NULL});
     words_take(&command, linker_flag());
     words_add_all(&command, g->before.word);
     words_add_all(&command, g->packages.word);
@@ -240,6 +241,7 @@ static bool names_list(const struct build *b, const struct capture *c, const cha
     for (char *rest = r.output, *line; (line = strsep(&rest, "\n"));)
         if (is_test_name(line))
             words_add(names, line);
+    go_names_check(c->command.word[0], names);
     native_result_fini(&r);
     return is_good;
 }
@@ -291,6 +293,21 @@ static bool selection_make(const struct build *b, const struct capture *c, struc
     return is_good;
 }
 
+/* A TestMain may exit with status 0 before it calls Run, which would refuse this pattern. Returns the reason, to be
+ * freed, or NULL. */
+static char *main_skip_read(const struct build *b, const struct capture *c)
+{
+    struct words command = {0};
+    struct native_result r;
+    struct test_end end = {.ending = TEST_FAILED};
+    command_with(&command, &c->command, "-test.list=(");
+    if (capture_run(b, c, command.word, &r, NULL) && !r.status && !strstr(r.errors, "invalid regexp"))
+        runner_ending_read(&(struct runner_test){.is_go = true}, 0, *r.output ? r.output : r.errors, &end);
+    native_result_fini(&r);
+    words_fini(&command);
+    return end.ending == TEST_SKIPPED ? xstrdup(end.text) : NULL;
+}
+
 static bool program_add(struct build *b, const char *package, struct capture *c, struct drd_error *e)
 {
     struct words clean = {0};
@@ -302,10 +319,14 @@ static bool program_add(struct build *b, const char *package, struct capture *c,
     struct selection s = {.can_list = true};
     const bool is_good = selection_make(b, c, &s, e);
     const bool has_failed_whole = b->request->failed && build_wants(b, package, NULL);
-    const bool is_whole = b->request->is_whole || has_failed_whole || (!s.can_list && !s.name.count);
-    if (is_good && is_whole && (s.name.count || !s.can_list)) {
+    const bool may_skip = is_good && s.can_list && !s.name.count && !b->request->is_whole;
+    char *skipped = may_skip ? main_skip_read(b, c) : NULL;
+    const bool is_whole = b->request->is_whole || has_failed_whole || (!s.can_list && !s.name.count) || skipped;
+    if (is_good && is_whole && (s.name.count || !s.can_list || skipped)) {
         const char *name = *package ? package : text_base_name(c->command.word[0]);
-        words_add_all(&capture_add_test(b, c, package, name)->command, c->command.word);
+        struct runner_test *t = capture_add_test(b, c, package, name);
+        words_add_all(&t->command, c->command.word);
+        t->skipped = skipped;
         build_selects_suite(b, package);
     }
     for (size_t i = 0; is_good && !is_whole && i < s.name.count; i++)
@@ -350,6 +371,46 @@ bool go_tests_list(struct build *b, char *const *go, char *const *arguments, str
     words_add_all(&g.go, go);
     const bool is_good = tests_list(b, &g, arguments, e);
     go_command_fini(&g);
+    return is_good;
+}
+
+/* ---- go test in another command ---- */
+
+static bool captured_add(struct build *b, struct capture *c, struct drd_error *e)
+{
+    struct native_result r;
+    if (!capture_run(b, c, (char *[]){"go", "list", "-json=false", "-e", "-find", NULL}, &r, e))
+        return false;
+    r.output[strcspn(r.output, "\n")] = '\0';
+    const bool is_wanted = !b->request->failed || failed_has_suite(&b->failed, r.output);
+    const bool is_good = !is_wanted || program_add(b, r.output, c, e);
+    native_result_fini(&r);
+    return is_good;
+}
+
+bool go_tests_capture(struct build *b, char *const *command, struct drd_error *e)
+{
+    char wrapper[PATH_MAX];
+    if (!capture_prepare(b, CAPTURE_KEEP, wrapper, e))
+        return false;
+    const char *symbols = variables_go_reads_quotes("go") ? " '-ldflags=" KEEP_SYMBOLS "'" : "";
+    char *own = xasprintf("-count=1 -exec=%s%s", wrapper, symbols);
+    char *flags = variables_go_flags(own);
+    words_take(&b->environment, xasprintf("GOFLAGS=%s", flags));
+    free(flags);
+    free(own);
+
+    struct native_result r;
+    struct captures all;
+    bool is_good = build_step(b, command, &r, e);
+    native_result_fini(&r);
+    captures_read(b, &all);
+    failed_to_top_level(&b->failed);
+    for (size_t i = 0; is_good && i < all.count; i++)
+        is_good = captured_add(b, &all.item[i], e);
+    if (is_good && !all.count)
+        b->runner = NULL;
+    captures_fini(&all);
     return is_good;
 }
 

@@ -24,31 +24,122 @@ unsigned runner_parallel(void)
     return processors > PARALLEL_LEAST ? processors : PARALLEL_LEAST;
 }
 
-/* Even a stripped program has the names of its functions. */
-static bool has_go_function(const char *path, const char *name)
+struct image {
+    char *data; /* NULL: the file is no Go program */
+    size_t size;
+};
+
+static void image_close(struct image *image)
+{
+    if (image->data)
+        munmap(image->data, image->size);
+    *image = (struct image){0};
+}
+
+static struct image image_open(const char *path)
 {
     struct stat st;
+    struct image image = {0};
     const int fd = strchr(path, '/') ? open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK) : -1;
     if (fd < 0)
-        return false;
+        return image;
     const bool is_file = !fstat(fd, &st) && S_ISREG(st.st_mode) && st.st_size > 4096;
     char *data = is_file ? mmap(NULL, (size_t)st.st_size, PROT_READ, MAP_PRIVATE, fd, 0) : MAP_FAILED;
     close(fd);
     if (data == MAP_FAILED)
-        return false;
+        return image;
 
     /* Go's linker puts a note with its build id into the first page. Other programs are not searched. */
     static const char note[] = "\4\0\0\0Go\0";
-    const bool is_go = !memcmp(data, "\177ELF", 4) && memmem(data, 4096, note, sizeof note);
-    const bool has_name = is_go && memmem(data, (size_t)st.st_size, name, strlen(name));
-    munmap(data, (size_t)st.st_size);
-    return has_name;
+    image = (struct image){data, (size_t)st.st_size};
+    if (memcmp(data, "\177ELF", 4) != 0 || !memmem(data, 4096, note, sizeof note))
+        image_close(&image);
+    return image;
 }
 
-/* Only `go test` generates a main function that imports testdeps. */
+static const char *image_find(const struct image *image, const char *from, const char *text)
+{
+    return from ? memmem(from, image->size - (size_t)(from - image->data), text, strlen(text)) : NULL;
+}
+
+/* Only `go test` generates a main function that imports testdeps. Even a stripped program has the names of its
+ * functions. */
+static bool is_test_image(const struct image *image)
+{
+    return image_find(image, image->data, "testing/internal/testdeps.TestDeps.MatchString");
+}
+
 static bool is_test_program(const char *path)
 {
-    return has_go_function(path, "testing/internal/testdeps.TestDeps.MatchString");
+    struct image image = image_open(path);
+    const bool is_test = is_test_image(&image);
+    image_close(&image);
+    return is_test;
+}
+
+/* Counts the x86-64 instructions "lea REGISTER, [rip + OFFSET]" that point at `target`. Go puts code before constants,
+ * at the same distance in the file as in memory. */
+static size_t references_count(const struct image *image, const char *target)
+{
+    enum { LEA = 0x8d, LENGTH = 6, MODE_MASK = 0xc7, MODE_RIP = 0x05 };
+    size_t count = 0;
+    for (const char *at = image->data; (at = memchr(at, LEA, (size_t)(target - at))); at++) {
+        int32_t offset;
+        memcpy(&offset, at + 2, sizeof offset);
+        count += (at[1] & MODE_MASK) == MODE_RIP && offset == target - at - LENGTH;
+    }
+    return count;
+}
+
+/* Package testing names the flag once, to define it. A comparison with the name has its first eight bytes in an
+ * instruction, and any other use has the address of the one constant. */
+static bool looks_for_parallel(const struct image *image)
+{
+    const char *first = image_find(image, image->data, "test.par");
+    const char *name = image_find(image, first, "test.parallel");
+    if (!name)
+        return false;
+    const bool is_compared = first < name && first - image->data > 2 && (first[-2] & 0xfe) == 0x48; /* movabs */
+    return is_compared || image_find(image, image->data, "-test.parallel") || references_count(image, name) > 1 ||
+           image_find(image, name, "/onsi/ginkgo/v2.RunSpecs");
+}
+
+/* All tests of a program ask in a row, and the answer takes several passes over its file. */
+static bool needs_parallel(const char *path)
+{
+    static struct stat last;
+    static bool needs;
+    struct stat st;
+    if (stat(path, &st))
+        return false;
+    if (st.st_ino == last.st_ino && st.st_dev == last.st_dev && st.st_ctime == last.st_ctime)
+        return needs;
+
+    struct image image = image_open(path);
+    needs =
+        is_test_image(&image) && image_find(&image, image.data, "testing.(*T).Parallel") && !looks_for_parallel(&image);
+    last = st;
+    image_close(&image);
+    return needs;
+}
+
+void go_names_check(const char *program, struct words *names)
+{
+    struct image image = image_open(program);
+    const char *functions = image.data; /* The names of functions are in one table, so later searches are short. */
+    for (size_t i = 0; image.data && i < names->count;) {
+        char *name = xasprintf(".%s", names->word[i]);
+        const size_t length = strlen(name) + 1;
+        const char *at = memmem(functions, image.size - (size_t)(functions - image.data), name, length);
+        at = at ? at : memmem(image.data, image.size, name, length);
+        functions = at ? at : functions;
+        if (at && strcmp(name, ".TestMain") != 0)
+            i++;
+        else
+            words_remove(names, i);
+        free(name);
+    }
+    image_close(&image);
 }
 
 static bool sets_parallel(const struct words *command)
@@ -63,9 +154,7 @@ bool runner_go_parallel(struct words *command)
 {
     /* A program whose first argument is no flag may be a helper that reads os.Args by itself. */
     const bool takes_flags = command->count == 1 || (command->count > 1 && *command->word[1] == '-');
-    if (!takes_flags || sets_parallel(command) || !is_test_program(command->word[0]))
-        return false;
-    if (!has_go_function(command->word[0], "testing.(*T).Parallel"))
+    if (!takes_flags || sets_parallel(command) || !needs_parallel(command->word[0]))
         return false;
 
     char flag[32];
@@ -124,6 +213,7 @@ bool runner_go_list(char *const *command, const char *directory, struct words *n
     for (char *rest = r.output, *line; is_listed && (line = strsep(&rest, "\n"));)
         if (text_starts(line, "Test") && !strpbrk(line, " \t:=./-"))
             words_add(names, line);
+    go_names_check(command[0], names);
     native_result_fini(&r);
     words_fini(&list);
     return is_listed;

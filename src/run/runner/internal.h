@@ -32,9 +32,10 @@ struct runner {
 };
 
 extern const struct runner runner_go, runner_gotestsum, runner_cargo, runner_nextest, runner_ctest, runner_pytest,
-    runner_maven;
+    runner_maven, runner_make;
 
 const struct runner *runner_of(char *const *command); /* NULL: another command, or none */
+size_t runner_env_length(char *const *command);       /* the number of words of a leading "env NAME=value..." */
 
 /* Runs a step of the build. If it fails, the error quotes its output, and the result is empty. */
 bool build_step(const struct build *b, char *const *command, struct native_result *r, struct drd_error *e);
@@ -55,6 +56,14 @@ void tests_finish(struct runner_tests *tests, const struct runner *runner);
 /* Adds the settings that undo runner_parallel_export. A name without "=" removes the variable. */
 void variables_of_user(struct words *environment);
 
+/* GOFLAGS with this flag before those of the user, to be freed. */
+char *variables_go_flags(const char *flag);
+bool variables_go_reads_quotes(const char *program);
+
+/* ---- make.c ---- */
+
+bool make_runs_only_go_tests(const struct build *b, char *const *command);
+
 /* ---- capture.c ---- */
 
 /* How a runner started a test program. */
@@ -70,7 +79,7 @@ struct captures {
 
 enum capture_mode {
     CAPTURE_SKIP, /* the program does not run */
-    CAPTURE_KEEP, /* it does not run, and is copied into the store, because the runner deletes it */
+    CAPTURE_KEEP, /* a Go test does not run, and is copied into the store, because the runner deletes it */
     CAPTURE_RUN,
 };
 
@@ -97,6 +106,11 @@ bool cargo_prepare(struct build *b, const char *profile_flag, enum capture_mode 
 
 /* `go` is the words before "test", and `arguments` is the words after it. */
 bool go_tests_list(struct build *b, char *const *go, char *const *arguments, struct drd_error *e);
+/* Runs a command that starts `go test`, and adds the tests of its programs. If it starts none, b->runner becomes NULL.
+ */
+bool go_tests_capture(struct build *b, char *const *command, struct drd_error *e);
+/* Removes the names that are no tests of the program: TestMain may print any line into the list. */
+void go_names_check(const char *program, struct words *names);
 /* Copies the command of a test program without the flags that make it write files or frame its output. */
 void go_command_clean(struct words *to, char *const *command);
 /* Adds -test.parallel if the test needs it, and notes what the flags of its program say. */

@@ -16,8 +16,7 @@ static const struct runner *const runners[] = {
 
 /* ---- which runner ---- */
 
-/* The number of words of a leading "env NAME=value...". */
-static size_t env_length(char *const *command)
+size_t runner_env_length(char *const *command)
 {
     size_t length = 1;
     if (strcmp(text_base_name(command[0]), "env") != 0)
@@ -30,7 +29,7 @@ static size_t env_length(char *const *command)
 /* `length` receives the number of words before the runner's arguments. */
 static const struct runner *runner_find(char *const *command, size_t *length)
 {
-    const size_t env = env_length(command);
+    const size_t env = runner_env_length(command);
     for (size_t i = 0; i < RUNNERS; i++) {
         *length = env + runners[i]->recognize(command + env);
         if (*length > env)
@@ -187,13 +186,27 @@ void tests_finish(struct runner_tests *tests, const struct runner *runner)
     }
 }
 
-void runner_script_prepare(struct runner_tests *tests)
+static const char *script_warning(char *const *command)
+{
+    const char *program = text_base_name(command[runner_env_length(command)]);
+    if (words_listed("gradle gradlew bazel bazelisk", program, strlen(program)))
+        return "DRD cannot list the tests of Gradle or Bazel: the whole build is one slow test, and tests that a "
+               "daemon "
+               "runs or a cache answers are not checked; give the command of one test program";
+    if (words_listed("make gmake", program, strlen(program)))
+        return "the whole make command is one test, and each run includes its build steps; give the test command "
+               "itself to search each test alone";
+    return NULL;
+}
+
+const char *runner_script_prepare(struct runner_tests *tests)
 {
     struct runner_test *t = tests->test;
     runner_parallel_export(t->command.word);
     runner_go_flag_add("-count=1");
     if (runner_is_go_test(t->command.word))
         go_test_finish(t);
+    return script_warning(t->command.word);
 }
 
 static void unselected_note(const struct build *b)
@@ -247,7 +260,7 @@ static bool runner_list(struct build *b, struct drd_error *e)
         failed_add(&b->failed, failed->test[i].suite, failed->test[i].name);
     b->is_selected = xcalloc(b->failed.count + 1, sizeof *b->is_selected);
     const bool is_listed = b->runner->list(b, e);
-    if (is_listed)
+    if (is_listed && b->runner)
         unselected_note(b);
     failed_fini(&b->failed);
     free(b->is_selected);
@@ -278,20 +291,20 @@ bool runner_build(const struct runner_request *request, struct runner_tests *out
     size_t length = 0;
     char *typed = words_shell(request->command);
     b.runner = runner_find(request->command, &length);
-    if (!b.runner || (request->is_whole && !b.runner->compiles)) {
-        struct runner_test *t = build_add(&b, "", typed, b.directory);
-        words_add_all(&t->command, request->command);
-        tests_finish(out, NULL);
-        free(typed);
-        return true;
-    }
+    if (!b.runner && !request->is_whole && make_runs_only_go_tests(&b, request->command))
+        b.runner = &runner_make;
+    else if (b.runner && request->is_whole && !b.runner->compiles)
+        b.runner = NULL;
 
-    out->runner = b.runner->name;
-    out->prefers_recording = b.runner->prefers_recording;
     for (size_t i = 0; i < length; i++)
         words_add(&b.launcher, request->command[i]);
     b.arguments = request->command + length;
-    const bool is_built = runner_list(&b, e) && (out->count || nothing_selected(request, typed, e));
+    const bool is_listed = !b.runner || runner_list(&b, e);
+    if (!b.runner)
+        words_add_all(&build_add(&b, "", typed, b.directory)->command, request->command);
+    out->runner = b.runner ? b.runner->name : NULL;
+    out->prefers_recording = b.runner && b.runner->prefers_recording;
+    const bool is_built = is_listed && (out->count || nothing_selected(request, typed, e));
     if (is_built && request->is_whole && out->count > 1)
         tests_join(&b, typed);
     tests_finish(out, b.runner);

@@ -54,8 +54,8 @@ bool runner_build(const struct runner_request *request, struct runner_tests *out
 void runner_tests_fini(struct runner_tests *tests);
 
 /* Prepares the one test of a command that DRD does not know. It may be a test program, or a script that starts a
- * runner. This changes the environment of this process. */
-void runner_script_prepare(struct runner_tests *tests);
+ * runner. This changes the environment of this process. Returns a warning for the user, or NULL. */
+const char *runner_script_prepare(struct runner_tests *tests);
 
 /* Whether the command compiles the programs that it then runs, which the simulator cannot do. */
 bool runner_compiles(char *const *command);
@@ -65,7 +65,8 @@ bool runner_guess(struct words *command);
 /* ---- go_program.c ---- */
 
 /* Go runs as many parallel tests at a time as it sees processors, and under DRD it sees one. If the command is a Go
- * test program, this adds -test.parallel as its second word, and returns true. */
+ * test program, this adds -test.parallel as its second word, and returns true. A program that looks for that flag, as
+ * Ginkgo does in order to refuse it, does not get it. */
 bool runner_go_parallel(struct words *command);
 /* `go test -exec` deletes its program afterwards. If this is such a command, it is changed to run a copy. */
 bool runner_go_adopt(struct words *command, struct drd_error *e);

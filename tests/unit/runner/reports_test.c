@@ -61,6 +61,47 @@ static void go_text_names_tests_and_packages(void **state)
     assert_non_null(strstr(failed_in("=== RUN   A\n"), "not a test report"));
 }
 
+static void logs_change_the_lines(void **state)
+{
+    (void)state;
+    assert_string_equal(failed_in("\033[1;31m--- FAIL: A (0s)\033[m\r\033[31mFAIL\tp\t1s\033[0K\rok  \tq\t1s\r"),
+                        "p:A");
+    assert_string_equal(failed_in("[10:00:01] dots...--- FAIL: A (0s)\n[10:00:01] FAIL    p   0.3s\n"), "p:A");
+    assert_string_equal(failed_in("ci-1 | {\n"
+                                  "ci-1 | " TEST("run", "A") "ci-1 | " TEST("fail", "A") "ci-1 | " PACKAGE("fail")),
+                        "p:A");
+    assert_string_equal(failed_in("{\"log\":\"--- FAIL: A (0s)\\n\"}\n{\"log\":\"FAIL\\tp\\t1s\\r\\n\"}\n"), "p:A");
+    assert_string_equal(failed_in(PACKAGE("start") PACKAGE("pass") "FAIL\tq [build failed]\n"), "q:");
+}
+
+static void a_test_may_log_json(void **state)
+{
+    (void)state;
+    assert_string_equal(failed_in("{\"Action\":\"vote\"}\n--- FAIL: A (0s)\nFAIL\tp\t1s\n"), "p:A");
+    assert_string_equal(failed_in("{\"Action\":\"fail\"}\n    a_test.go:3: " TEST("fail", "B") "ok  \tp\t1s\n"), "");
+    assert_non_null(strstr(failed_in("{\"Action\":\"vote\"}\n"), "not a test report"));
+}
+
+static void gotestsum_has_a_summary(void **state)
+{
+    (void)state;
+    assert_string_equal(failed_in("=== FAIL: . A (0.1s)\n=== FAIL: db B/c (re-run 1) (0s)\n    --- FAIL: B/c (0s)\n"
+                                  "=== FAIL: net  (0.00s)\nFAIL\tm/net\t1s\nDONE 2 runs, 3 tests, 3 failures in 1s\n"),
+                        ":A db:B/c net:");
+    assert_string_equal(failed_in("FAIL\tm/db\t1s\n=== FAIL: db B (0s)\n"), "db:B");
+    assert_string_equal(failed_in("DONE 3 tests, 1 skipped in 0.5s\n"), "");
+}
+
+static void an_unnamed_failure_is_no_success(void **state)
+{
+    (void)state;
+    assert_non_null(strstr(failed_in("DONE 3 tests, 1 failure in 0.5s\n"), "line 1 shows a failure"));
+    assert_non_null(strstr(failed_in("10:00Z ok  \tp\t1s\r\n10:00Z FAIL\r\n"), "line 2 shows a failure"));
+    assert_non_null(strstr(failed_in("ok  \tp\t1s\n=== RUN   A\n"), "cut off"));
+    assert_non_null(strstr(failed_in("<testsuite errors='1'/>"), "names no failed test"));
+    assert_string_equal(failed_in("=== RUN   A\n    a_test.go:3: FAIL is expected\nok  \tp\t(cached)\n"), "");
+}
+
 static void junit_shows_retries(void **state)
 {
     (void)state;
@@ -86,6 +127,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(go_failure_stands_after_a_retry), cmocka_unit_test(go_timeout_fails_the_running_tests),
         cmocka_unit_test(a_cut_report_is_no_success),      cmocka_unit_test(junit_shows_retries),
+        cmocka_unit_test(logs_change_the_lines),           cmocka_unit_test(a_test_may_log_json),
+        cmocka_unit_test(gotestsum_has_a_summary),         cmocka_unit_test(an_unnamed_failure_is_no_success),
         cmocka_unit_test(suites_may_be_abbreviated),       cmocka_unit_test(go_text_names_tests_and_packages),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,10 +1,10 @@
 /* The lines of a program's output or of a log, as a person sees them. */
-#ifndef DRD_RUNNER_LINES_H
-#define DRD_RUNNER_LINES_H
+#ifndef DRD_RUNNER_PLAIN_LINES_H
+#define DRD_RUNNER_PLAIN_LINES_H
 
 #include <stddef.h>
 
-struct lines {
+struct plain_lines {
     char **line; /* point into the text */
     size_t count, capacity;
 };
@@ -12,9 +12,9 @@ struct lines {
 /* Returns the next line that is not empty, or NULL, and moves `*at` past it. LF, CR or both end a line. Colors, other
  * escape sequences and control characters are removed in place, so the byte at `end` must be writable. `number` counts
  * the lines, and may be NULL. */
-char *lines_next(char **at, char *end, size_t *number);
+char *plain_lines_next(char **at, char *end, size_t *number);
 
-void lines_split(struct lines *l, char *text, size_t length);
-void lines_fini(struct lines *l);
+void plain_lines_split(struct plain_lines *l, char *text, size_t length);
+void plain_lines_fini(struct plain_lines *l);
 
 #endif

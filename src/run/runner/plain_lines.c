@@ -1,4 +1,4 @@
-#include "runner/lines.h"
+#include "runner/plain_lines.h"
 
 #include <stdbool.h>
 #include <stdlib.h>
@@ -29,7 +29,7 @@ static char *escape_skip(char *at, const char *end)
     return is_line_end(at, end) ? at : at + 1;
 }
 
-char *lines_next(char **at, char *end, size_t *number)
+char *plain_lines_next(char **at, char *end, size_t *number)
 {
     while (*at < end) {
         char *line = *at;
@@ -53,18 +53,18 @@ char *lines_next(char **at, char *end, size_t *number)
     return NULL;
 }
 
-void lines_split(struct lines *l, char *text, size_t length)
+void plain_lines_split(struct plain_lines *l, char *text, size_t length)
 {
     char *end = text + length;
-    *l = (struct lines){0};
-    for (char *line; (line = lines_next(&text, end, NULL));) {
+    *l = (struct plain_lines){0};
+    for (char *line; (line = plain_lines_next(&text, end, NULL));) {
         ARRAY_GROW(l->line, l->count + 1, l->capacity);
         l->line[l->count++] = line;
     }
 }
 
-void lines_fini(struct lines *l)
+void plain_lines_fini(struct plain_lines *l)
 {
     free(l->line);
-    *l = (struct lines){0};
+    *l = (struct plain_lines){0};
 }
