@@ -20,6 +20,14 @@ for command in record simulate; do
     [ "$(stat -c %s $command.drd)" -lt 8000000 ] || wrong "$command: the run holds the JDK's modules"
 done
 
+# The JVM clears the breakpoints of a class that another agent retransforms or redefines.
+printf 'Premain-Class: lab.Redefined\nCan-Retransform-Classes: true\nCan-Redefine-Classes: true\n' >manifest
+jar cfm agent.jar manifest
+expect 0 "$drd" record --jvm-probes 'my votes.probes' -o redefined.drd -- java -javaagent:agent.jar lab.Redefined
+! grep warning err || wrong "a redefinition is reported as a problem"
+expect 1 "$drd" explain redefined.drd
+has '^VERDICT  *Election Safety violated'
+
 sed 's/this.term$/this.epoch/' "$here/../fuzz/corpus/jvm_probes/votes" >old.probes
 expect 0 "$drd" record --jvm-probes old.probes -o old.drd -- java lab.Votes
 grep -q '^drd: warning: old.probes:15: the object has no field epoch; Raft is not checked' err || wrong "no warning"

@@ -31,9 +31,14 @@ static const struct jvm_place test_places[] = {
     {.class_signature = "Lorg/testng/internal/invokers/TestInvoker;", .method = "invokeMethod"},
 };
 
+static const struct jvm_place redefinition_places[] = {
+    {.class_signature = "Lsun/instrument/InstrumentationImpl;", .method = "retransformClasses"},
+    {.class_signature = "Lsun/instrument/InstrumentationImpl;", .method = "redefineClasses"},
+};
+
 struct breakpoint {
     jmethodID method;
-    struct library *library; /* NULL: a test begins */
+    struct library *library; /* NULL: a test begins, or classes are redefined */
     const struct jvm_place *place;
 };
 
@@ -87,7 +92,12 @@ static bool is_called_by(jthread thread, const char *caller)
     return is_equal;
 }
 
-static void places_run(JNIEnv *jni, jthread thread, jmethodID method, bool is_return)
+static bool is_redefinition(const struct breakpoint *b)
+{
+    return b->place == &redefinition_places[0] || b->place == &redefinition_places[1];
+}
+
+static void places_run(JNIEnv *jni, jthread thread, jmethodID method, bool is_return, bool has_thrown)
 {
     const size_t count = __atomic_load_n(&breakpoint_count, __ATOMIC_ACQUIRE);
     for (const struct breakpoint *b = breakpoints; b < breakpoints + count; b++) {
@@ -95,7 +105,13 @@ static void places_run(JNIEnv *jni, jthread thread, jmethodID method, bool is_re
             continue;
 
         struct hit h = {.jni = jni, .thread = thread, .method = method, .library = b->library};
-        if (!b->library) {
+        if (is_redefinition(b) && is_return) {
+            redefinition_end(jni);
+        } else if (is_redefinition(b)) {
+            redefinition_begin(jni, thread);
+        } else if (has_thrown) {
+            return;
+        } else if (!b->library) {
             statements_next_test();
         } else if (b->place->is_after && !is_return) {
             JVMTI(NotifyFramePop, thread, 0);
@@ -109,14 +125,20 @@ static void places_run(JNIEnv *jni, jthread thread, jmethodID method, bool is_re
 static void JNICALL on_breakpoint(jvmtiEnv *jvmti, JNIEnv *jni, jthread thread, jmethodID method, jlocation location)
 {
     (void)jvmti, (void)location;
-    places_run(jni, thread, method, false);
+    places_run(jni, thread, method, false, false);
 }
 
 static void JNICALL on_return(jvmtiEnv *jvmti, JNIEnv *jni, jthread thread, jmethodID method, jboolean has_thrown)
 {
     (void)jvmti;
-    if (!has_thrown)
-        places_run(jni, thread, method, true);
+    places_run(jni, thread, method, true, has_thrown);
+}
+
+/* This event comes before the breakpoint of the method's first instruction, and only during a redefinition. */
+static void JNICALL on_entry(jvmtiEnv *jvmti, JNIEnv *jni, jthread thread, jmethodID method)
+{
+    (void)jvmti, (void)jni, (void)thread;
+    breakpoints_restore(method);
 }
 
 /* --- classes --- */
@@ -151,6 +173,30 @@ static bool breakpoint_add(jmethodID method, struct library *l, const struct jvm
     return error == JVMTI_ERROR_NONE || error == JVMTI_ERROR_DUPLICATE;
 }
 
+bool breakpoint_is_in(jmethodID method)
+{
+    const size_t count = __atomic_load_n(&breakpoint_count, __ATOMIC_ACQUIRE);
+    for (const struct breakpoint *b = breakpoints; b < breakpoints + count; b++) {
+        if (b->method == method)
+            return true;
+    }
+    return false;
+}
+
+/* A method keeps its id when its class is redefined. The id is invalid if the class was unloaded. */
+void breakpoints_restore(jmethodID method)
+{
+    const size_t count = __atomic_load_n(&breakpoint_count, __ATOMIC_ACQUIRE);
+    for (const struct breakpoint *b = breakpoints; b < breakpoints + count; b++) {
+        if (method && b->method != method)
+            continue;
+        const jvmtiError error = JVMTI(SetBreakpoint, b->method, 0);
+        const bool is_lost = error && error != JVMTI_ERROR_DUPLICATE && error != JVMTI_ERROR_INVALID_METHODID;
+        if (is_lost && b->library)
+            library_abandon(b->library, b->place->line, "another agent removed the breakpoint of", b->place->method);
+    }
+}
+
 static void place_bind(jclass class, struct library *l, const struct jvm_place *place)
 {
     jint count = 0;
@@ -181,6 +227,10 @@ static void JNICALL on_class(jvmtiEnv *jvmti, JNIEnv *jni, jthread thread, jclas
     for (size_t i = 0; i < sizeof test_places / sizeof *test_places; i++) {
         if (!strcmp(test_places[i].class_signature, signature))
             place_bind(class, NULL, &test_places[i]);
+    }
+    for (size_t i = 0; i < sizeof redefinition_places / sizeof *redefinition_places; i++) {
+        if (!strcmp(redefinition_places[i].class_signature, signature))
+            place_bind(class, NULL, &redefinition_places[i]);
     }
     agent_release(signature);
 }
@@ -227,10 +277,12 @@ JNIEXPORT jint JNICALL Agent_OnLoad(JavaVM *vm, char *options, void *reserved)
     if (!libraries_load(options) || (*vm)->GetEnv(vm, (void **)&agent_jvmti, JVMTI_VERSION_1_2) != JNI_OK)
         return JNI_ERR;
 
-    const jvmtiCapabilities capabilities = {
-        .can_generate_breakpoint_events = 1, .can_generate_frame_pop_events = 1, .can_access_local_variables = 1};
+    const jvmtiCapabilities capabilities = {.can_generate_breakpoint_events = 1,
+                                            .can_generate_frame_pop_events = 1,
+                                            .can_access_local_variables = 1,
+                                            .can_generate_method_entry_events = 1};
     const jvmtiEventCallbacks callbacks = {
-        .ClassPrepare = on_class, .Breakpoint = on_breakpoint, .FramePop = on_return};
+        .ClassPrepare = on_class, .Breakpoint = on_breakpoint, .FramePop = on_return, .MethodEntry = on_entry};
     const jvmtiEvent events[] = {JVMTI_EVENT_CLASS_PREPARE, JVMTI_EVENT_BREAKPOINT, JVMTI_EVENT_FRAME_POP};
     if (JVMTI(AddCapabilities, &capabilities) || JVMTI(CreateRawMonitor, "drd", &monitor) ||
         JVMTI(SetEventCallbacks, &callbacks, sizeof callbacks)) {

@@ -48,6 +48,13 @@ void agent_unlock(void);
 void agent_release(void *memory); /* that JVMTI returned */
 void library_abandon(struct library *l, unsigned line, const char *problem, const char *name);
 
+bool breakpoint_is_in(jmethodID method);
+void breakpoints_restore(jmethodID method); /* NULL: those of all methods */
+
+/* redefine.c. A thread is at the start or the end of a method that redefines the classes in its argument. */
+void redefinition_begin(JNIEnv *jni, jthread thread);
+void redefinition_end(JNIEnv *jni);
+
 /* value.c */
 struct value value_evaluate(struct hit *h, const struct jvm_expression *x);
 /* Calls a method that every object of this kind has, such as hashCode. */
