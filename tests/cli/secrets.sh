@@ -84,6 +84,54 @@ expect 0 with_more "$drd" record -o keys.drd -- ./keys
 expect 0 with_more "$drd" probe keys.drd 'use text, bytes'
 grep -q 'text="MASK....x*"...  bytes="MASK' out || wrong "a probe shows a secret"
 
+# A command has secrets of its own. The kept run is searched byte by byte, so every fact and table counts.
+export DRD_STORE="$PWD/caught"
+cat >refuses.sh <<'END'
+echo "FAIL: refused $* $API_TOKEN $MY_FLAGS" >&2
+exit 1
+END
+expect 1 "$drd" catch --runs 1 --jobs 1 --junit junit.xml -- env API_TOKEN=$secret 'MY_FLAGS=-v -X app.token=made-up-1' \
+    sh refuses.sh --password made-up-2 -Dapi.key=made-up-3 pg://me:made-up-4@db 'a; A_SECRET="made-up-5 b" c'
+! grep -ra made-up- out err junit.xml caught || wrong "drd catch leaks a secret of its command"
+expect 0 "$drd" replay --echo @
+grep -q 'refused --password MASK.* -Dapi.key=MASK.* pg://me:MASK.*@db a; A_SECRET="MASK.*" c MASK.*token=MASK' out err ||
+    wrong "the records have no placeholders"
+plain='--key=users/4711 key=users/4712 --initial-cluster-token cluster-1 --token /run/a/token A_TOKEN=$(cat a-file)'
+expect 0 "$drd" record -o words.drd -- sh -c 'echo "$0"' "$plain"
+expect 0 "$drd" replay --echo words.drd
+grep -qF -e "$plain" out || wrong "ordinary arguments are masked"
+
+# A masked command runs again with the value of the variable, and names the variable if it is not set.
+printf '[ "$(echo "$API_TOKEN" | cksum)" = "%s" ] || exit 3\n[ -e cured ] || . ./refuses.sh\n' "$(echo $secret | cksum)" >login.sh
+expect 1 "$drd" simulate -o login.drd -- env API_TOKEN=$secret sh login.sh
+expect 0 env API_TOKEN=$secret "$drd" shrink --jobs 1 -o shrunk.drd login.drd
+! grep warning err && ! has_secret shrunk.drd || wrong "shrink with the variable"
+expect 125 "$drd" shrink --jobs 1 -o lost.drd login.drd
+grep -q 'warning: .* set API_TOKEN ' err || wrong "shrink does not name the variable"
+expect 1 env API_TOKEN=$secret "$drd" verify --jobs 1 --runs 6 --save login.verify shrunk.drd
+! grep made-up- out err login.verify || wrong "verify leaks the secret"
+touch cured
+expect 0 env API_TOKEN=$secret "$drd" verify --jobs 1 --runs 6 login.verify
+"$drd" verify --jobs 1 --runs 1 login.verify >out 2>err && wrong "the case passes without its secret"
+grep -q 'warning: .* set API_TOKEN ' err || wrong "verify does not name the variable"
+
+# A program that contains a secret stays on this machine, also if the run is packed later without the variable.
+printf '#include <stdio.h>\nint main(void) { return puts(KEY) > 0; }\n' >linked.c
+cc -o linked -DKEY="\"$secret\"" linked.c
+expect 1 with_secrets DB_PASSWORD=password "$drd" record --keep failure -o linked.drd -- ./linked
+[ "$(grep -c 'is not stored' err)" = 1 ] && grep -q 'warning: linked is not stored .* API_TOKEN' err || wrong "not one warning"
+cp linked deleted
+expect 0 with_secrets "$drd" record -o deleted.drd -- sh -c './deleted; rm deleted'
+grep -q 'warning: deleted is not stored' err || wrong "drd record does not warn"
+expect 0 "$drd" pack -o again.drd deleted.drd
+grep -q 'warning: deleted is not stored' err || wrong "drd pack does not warn"
+for run in linked again deleted; do
+    expect 0 with_secrets "$drd" replay $run.drd
+    "$drd" unpack --files $run.files $run.drd >out 2>err || true
+    ! grep -rqs $secret $run.files $run.drd || wrong "$run.drd holds the program"
+done
+[ -n "$(find again.files -name 'libc.so*')" ] || wrong "the libraries are not packed"
+
 # Shards may have different tokens.
 for shard in 1 2; do
     expect 1 env DRD_STORE="$PWD/store" API_TOKEN=$secret$shard \

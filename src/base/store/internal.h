@@ -77,6 +77,10 @@ bool mask_occurs(const struct mask *m, enum mask_way way, const void *bytes, siz
 void mask_apply(const struct mask *m, enum mask_way way, void *bytes, size_t length);
 void mask_free(struct mask *m); /* accepts NULL */
 
+bool store_fact_is_unmasked(const char *key);
+/* sweep.c. Masks the secrets that this process knows in every text of a file that it has written to. */
+void store_sweep(struct store *s);
+
 /* One row of table chunk, as stored. */
 struct chunk_row {
     uint32_t process;

@@ -97,8 +97,10 @@ static bool facts_write(struct store *s, const struct mask *m, struct drd_error 
     for (size_t i = 0; i < m->count; i++) {
         const struct masked *secret = &m->secret[i];
         char digest[USER_DIGEST] = "";
-        has_digests = has_digests && user_key_digest(secret->value, secret->length, true, digest);
         fprintf(list_out, "%zu %s\n", secret->length, secret->name);
+        if (!secret->value)
+            continue;
+        has_digests = has_digests && user_key_digest(secret->value, secret->length, true, digest);
         fprintf(digests_out, "%s %s\n", digest, secret->name);
     }
     fclose(list_out);
@@ -111,6 +113,22 @@ static bool facts_write(struct store *s, const struct mask *m, struct drd_error 
     return is_written;
 }
 
+/* A flag often repeats a variable, and a run has one placeholder for a value. */
+static void new_value_add(void *mask, const struct secret *secret)
+{
+    const struct mask *m = mask;
+    for (const struct masked *s = m->secret; s < m->secret + m->count; s++) {
+        if (s->value && s->length == secret->length && !memcmp(s->value, secret->value, s->length))
+            return;
+    }
+    secret_add(mask, secret);
+}
+
+static void noted_add(void *mask, const char *variable, bool is_listed)
+{
+    secrets_find(variable, strlen(variable), is_listed, new_value_add, mask);
+}
+
 bool mask_begin(struct store *s, const struct mask_sources *sources, struct drd_error *e)
 {
     struct mask *m = xcalloc(1, sizeof *m);
@@ -118,12 +136,13 @@ bool mask_begin(struct store *s, const struct mask_sources *sources, struct drd_
     for (char *const *variable = sources->environment; *variable; variable++)
         secrets_find(*variable, strlen(*variable), is_listed(*variable, sources->names, sources->count), secret_add, m);
 
+    /* A secret that is unset here stays listed, because the new run has its placeholder. */
     const struct mask *inherited = sources->parent ? mask_of(sources->parent) : NULL;
     for (size_t i = 0; inherited && i < inherited->count; i++) {
         const struct secret secret = secret_of(&inherited->secret[i]);
-        if (secret.value)
-            secret_add(m, &secret);
+        secret_add(m, &secret);
     }
+    secrets_noted(noted_add, m);
 
     mask_free(s->mask);
     s->mask = m;
@@ -132,27 +151,43 @@ bool mask_begin(struct store *s, const struct mask_sources *sources, struct drd_
 
 struct listed {
     struct mask *mask;
+    const char *name;
     size_t length;
+    bool is_found;
 };
 
 static void listed_found(void *context, const struct secret *secret)
 {
-    const struct listed *listed = context;
-    if (secret->length == listed->length)
-        secret_add(listed->mask, secret);
+    struct listed *listed = context;
+    if (secret->length != listed->length || strcmp(secret->name, listed->name) != 0)
+        return;
+    secret_add(listed->mask, secret);
+    listed->is_found = true;
+}
+
+static void listed_search(void *listed, const char *variable, bool is_listed)
+{
+    (void)is_listed;
+    secrets_find(variable, strlen(variable), true, listed_found, listed);
 }
 
 static void listed_load(struct mask *m, char *list)
 {
     for (char *rest, *line = strtok_r(list, "\n", &rest); line; line = strtok_r(NULL, "\n", &rest)) {
         char *name;
-        struct listed listed = {m, strtoul(line, &name, 10)};
+        const size_t length = strtoul(line, &name, 10);
         if (*name++ != ' ')
+            continue;
+
+        /* As with env(1), the command's value overrides the environment's. */
+        struct listed listed = {.mask = m, .name = name, .length = length};
+        secrets_noted(listed_search, &listed);
+        if (listed.is_found)
             continue;
 
         const char *value = getenv(name);
         char *variable = xasprintf("%s=%s", name, value ? value : "");
-        secrets_find(variable, strlen(variable), true, listed_found, &listed);
+        listed_search(&listed, variable, true);
         secret_add(m, &(struct secret){.name = name, .length = listed.length}); /* if none was found */
         free(variable);
     }

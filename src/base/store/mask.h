@@ -1,7 +1,8 @@
 /* Keeps secrets (util/secret.h) out of run files.
  *
  * The store replaces a secret by a placeholder of the same length, wherever its bytes occur in one record, derived
- * record or fact. Callers need to do nothing. The run fact "masked" lists the names and lengths. A run without that
+ * record or fact. Closing a file masks the texts of all other tables (sweep.c), and pack_add refuses a file that
+ * contains a secret. Callers need to do nothing. The run fact "masked" lists the names and lengths. A run without that
  * fact holds real values, which are masked when read. */
 #ifndef DRD_STORE_MASK_H
 #define DRD_STORE_MASK_H
@@ -18,11 +19,11 @@ struct mask_sources {
     struct store *parent; /* NULL, or the run that the new run is made from */
 };
 
-/* Masks the secrets of these sources in all that is written to the new run. */
+/* Masks the secrets of these sources, and those of secrets_note, in all that is written to the new run. */
 bool mask_begin(struct store *s, const struct mask_sources *sources, struct drd_error *e);
 
 /* Chooses between real values and placeholders for what is read from now on. Programs that run again need real values:
- * those in the run, or those that this process has in its own environment. Returns the previous choice. */
+ * those in the run, or those that this process has in its environment or command. Returns the previous choice. */
 bool mask_reveal(struct store *s, bool reveal);
 
 bool mask_is_stored(struct store *s); /* whether the file holds placeholders */

@@ -11,10 +11,14 @@
 #include <unistd.h>
 
 #include "store/carried.h"
+#include "store/file_cache.h"
 #include "store/hosts.h"
 #include "store/internal.h"
+#include "store/mask.h"
 #include "store/objects.h"
 #include "util/alloc.h"
+#include "util/secret.h"
+#include "util/text.h"
 
 #define LEVEL 9          /* of zstd: packs are made once and carried about */
 #define PIECE (1u << 17) /* bytes written at a time */
@@ -165,11 +169,61 @@ static bool file_put(struct store *s, const char *path, bool executable, size_t 
     return ok;
 }
 
+/* The content decides, because a program may also be packed as its own file of symbols. */
+bool pack_is_withheld(struct store *s, int fd)
+{
+    char key[FILE_CACHE_KEY];
+    char *list = store_fact_text(s, PACK_WITHHELD_FACT);
+    const bool is_listed = *list && file_cache_key(fd, "", key) && strstr(list, key);
+    free(list);
+    return is_listed;
+}
+
+static bool withhold(struct store *s, const char *path, int fd, const char *secret, struct drd_error *e)
+{
+    char key[FILE_CACHE_KEY];
+    if (!file_cache_key(fd, "", key))
+        return error_set(e, DRD_EXIT_CANNOT, "cannot read %s", path);
+
+    char *list = store_fact_text(s, PACK_WITHHELD_FACT);
+    char *longer = xasprintf("%s%s\t%s\t%s\n", list, path, secret, key);
+    const bool is_noted = store_fact_set(s, PACK_WITHHELD_FACT, longer, e);
+    free(longer);
+    free(list);
+    return is_noted;
+}
+
+void pack_withheld_report(struct store *s, void (*warn)(const char *text))
+{
+    char *list = store_fact_text(s, PACK_WITHHELD_FACT);
+    for (char *rest, *line = strtok_r(list, "\n", &rest); line; line = strtok_r(NULL, "\n", &rest)) {
+        const char *path = strsep(&line, "\t");
+        const char *name = strsep(&line, "\t");
+        char *text = xasprintf("%s is not stored in the run, because it contains the value of %s; a replay on another "
+                               "machine needs the same build", text_base_name(path), name ? name : "a secret");
+        warn(text);
+        free(text);
+    }
+    free(list);
+}
+
+static bool content_add(struct store *s, const char *path, const struct stat *file, const void *data,
+                        const char *build_id, uint64_t *stored, struct drd_error *e)
+{
+    const size_t size = (size_t)file->st_size;
+    uint8_t digest[SHA256_SIZE];
+    sha256_of(data, size, digest);
+    int exists = object_exists(s, digest, e);
+    return exists >= 0 && (exists || object_put(s, digest, data, size, stored, e)) &&
+           file_put(s, path, file->st_mode & 0111, size, digest, build_id, e);
+}
+
 bool pack_add(struct store *s, const char *path, int fd, const char *build_id, uint64_t *stored, struct drd_error *e)
 {
     struct stat file;
-    uint8_t digest[SHA256_SIZE];
     *stored = 0;
+    if (pack_is_withheld(s, fd)) /* The secret may be unset by now. */
+        return true;
     if (!pack_path_good(path))
         return error_set(e, DRD_EXIT_CANNOT, "%s: not a path that can be packed", path);
     if (fstat(fd, &file) || !S_ISREG(file.st_mode))
@@ -180,10 +234,8 @@ bool pack_add(struct store *s, const char *path, int fd, const char *build_id, u
     void *data = size ? mmap(NULL, size, PROT_READ, MAP_PRIVATE, fd, 0) : NULL;
     if (data == MAP_FAILED)
         return error_set_errno(e, DRD_EXIT_CANNOT, "%s", path);
-    sha256_of(data, size, digest);
-    int exists = object_exists(s, digest, e);
-    bool ok = exists >= 0 && (exists || object_put(s, digest, data, size, stored, e)) &&
-              file_put(s, path, file.st_mode & 0111, size, digest, build_id, e);
+    const char *secret = mask_is_stored(s) ? secret_find_distinctive(data, size) : NULL;
+    bool ok = secret ? withhold(s, path, fd, secret, e) : content_add(s, path, &file, data, build_id, stored, e);
     if (size)
         munmap(data, size);
     return ok;

@@ -9,6 +9,8 @@
 #include "store/store.h"
 #include "util/sha256.h"
 
+#define PACK_WITHHELD_FACT "withheld" /* one line "PATH\tNAME\tDIGEST" per file that contains a secret */
+
 #define PACK_FILES_MOST 65536
 #define PACK_OBJECT_MAX (1ull << 30)  /* bytes of one file */
 #define PACK_TOTAL_MAX (8ull << 30)   /* of all */
@@ -32,8 +34,12 @@ bool pack_path_good(const char *path);
 struct store *pack_copy(struct store *from, const char *path, struct drd_error *e);
 /* Make the tables, empty. Inside a transaction, as the next. */
 bool pack_tables(struct store *s, struct drd_error *e);
-/* Put the file that is open as `fd` in as `path`. `stored` gets the bytes that it takes, 0 if its content was there before. */
+/* Put the file that is open as `fd` in as `path`. `stored` gets the bytes that it takes, 0 if its content was there before.
+ * A run that masks secrets withholds a file that contains one. That is no error. */
 bool pack_add(struct store *s, const char *path, int fd, const char *build_id, uint64_t *stored, struct drd_error *e);
+bool pack_is_withheld(struct store *s, int fd);
+/* Reports one sentence per withheld file. */
+void pack_withheld_report(struct store *s, void (*warn)(const char *text));
 
 /* The same for a packed file of another run. */
 bool pack_add_from(struct store *s, const char *path, struct store *from, const struct pack_file *file, struct drd_error *e);

@@ -124,6 +124,7 @@ void store_close(struct store *s)
 {
     if (!s)
         return;
+    store_sweep(s);
     for (int i = 0; i < ST_COUNT; i++)
         sqlite3_finalize(s->statement[i]);
     sqlite3_close(s->db);
@@ -180,7 +181,8 @@ static bool store_attach(struct store *s, int flags, struct drd_error *e)
     /* A hostile schema must not call functions or write to its own tables. */
     sqlite3_db_config(s->db, SQLITE_DBCONFIG_TRUSTED_SCHEMA, 0, NULL);
     sqlite3_db_config(s->db, SQLITE_DBCONFIG_DEFENSIVE, 1, NULL);
-    return store_execute(s, "PRAGMA cell_size_check=ON; PRAGMA temp_store=MEMORY", e);
+    /* Without secure_delete, a text that store_sweep replaces could stay in the free space of the file. */
+    return store_execute(s, "PRAGMA cell_size_check=ON; PRAGMA temp_store=MEMORY; PRAGMA secure_delete=ON", e);
 }
 
 /* Where "run.1.drd" puts its number. */
@@ -400,13 +402,20 @@ void store_let_in(struct store *s)
 
 /* Any fact may quote the recorded command or its output. The exceptions are those that DRD needs to find the run's
  * secrets and files: a variable such as PROJECT_KEY may have an ordinary word as its value. */
-static void fact_mask(struct store *s, const char *key, bool is_writing, char *value)
+bool store_fact_is_unmasked(const char *key)
 {
     static const char *const exempt[] = {MASKED_FACT, MASK_DIGESTS_FACT, "state", "origin", "spool", "directory", "seed"};
     for (size_t i = 0; i < sizeof exempt / sizeof *exempt; i++) {
         if (!strcmp(key, exempt[i]))
-            return;
+            return true;
     }
+    return false;
+}
+
+static void fact_mask(struct store *s, const char *key, bool is_writing, char *value)
+{
+    if (store_fact_is_unmasked(key))
+        return;
 
     enum mask_way way = mask_way(s, is_writing);
     mask_apply(s->mask, way, value, strlen(value));

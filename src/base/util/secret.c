@@ -7,9 +7,11 @@
 
 #include "util/alloc.h"
 #include "util/json.h"
+#include "util/text.h"
 
 #define VALUE_MOST (128 << 10) /* the kernel's limit for one variable */
 #define TOKEN_LEAST 20         /* A shorter user name without a password is no token. */
+#define FORMS_USUAL 16         /* placeholders of one variable */
 
 struct finder {
     const char *name;
@@ -50,14 +52,19 @@ static bool is_secret_name(const char *name, size_t length)
 }
 
 /* The placeholder says nothing about the value, so it is equal in the runs of different jobs. */
+static void head_make(const char *name, unsigned form, char head[SECRET_LEAST + 1])
+{
+    const XXH64_hash_t hash = XXH3_64bits_withSeed(name, strlen(name), form);
+    snprintf(head, SECRET_LEAST + 1, SECRET_PREFIX "%04x", (unsigned)(hash & 0xffff));
+}
+
 static void report(struct finder *f, const char *value, size_t length)
 {
     if (length < SECRET_LEAST || length > VALUE_MOST)
         return;
 
     char head[SECRET_LEAST + 1];
-    const XXH64_hash_t hash = XXH3_64bits_withSeed(f->name, strlen(f->name), f->forms++);
-    snprintf(head, sizeof head, SECRET_PREFIX "%04x", (unsigned)(hash & 0xffff));
+    head_make(f->name, f->forms++, head);
     char *placeholder = memset(xmalloc(length), 'x', length);
     memcpy(placeholder, head, SECRET_LEAST);
     f->found(f->context, &(struct secret){f->name, value, placeholder, length});
@@ -162,6 +169,19 @@ static void parameters_see(struct finder *f, const char *url)
     }
 }
 
+static void argument_see(void *finder, const char *variable, bool is_listed)
+{
+    const size_t length = strcspn(variable, "=");
+    const char *value = variable + length + 1;
+    if (is_listed || is_secret_name(variable, length))
+        report(finder, value, strlen(value));
+}
+
+static bool holds_arguments(const char *name)
+{
+    return text_ends(name, "FLAGS") || text_ends(name, "OPTS") || text_ends(name, "OPTIONS") || text_ends(name, "ARGS");
+}
+
 void secrets_find(const char *variable, size_t length, bool is_listed,
                   void (*found)(void *context, const struct secret *secret), void *context)
 {
@@ -185,7 +205,28 @@ void secrets_find(const char *variable, size_t length, bool is_listed,
         user_see(&f, value, separator);
         parameters_see(&f, separator + strlen("://"));
     }
+    if (holds_arguments(name))
+        secrets_in_arguments(value, argument_see, &f);
     free(name);
+}
+
+bool secret_is_masked_in(const char *text, const char *name)
+{
+    for (unsigned form = 0; form < FORMS_USUAL; form++) {
+        char head[SECRET_LEAST + 1];
+        head_make(name, form, head);
+        if (strstr(text, head))
+            return true;
+    }
+    return false;
+}
+
+const char *secret_placeholder_find(const char *text)
+{
+    const size_t prefix = strlen(SECRET_PREFIX);
+    while ((text = strstr(text, SECRET_PREFIX)) && strspn(text + prefix, "0123456789abcdef") < SECRET_LEAST - prefix)
+        text += prefix;
+    return text;
 }
 
 void secret_replace(void *bytes, size_t length, const char *from, const char *to, size_t size)

@@ -1,5 +1,5 @@
-/* Finds the secrets in environment variables, and keeps them out of all that DRD prints. store/mask.h keeps them out of
- * runs.
+/* Finds the secrets in environment variables and commands, and keeps them out of all that DRD prints. store/mask.h
+ * keeps them out of runs.
  *
  * stdout, stderr and the files of cli/output.h are masked already. Open any other file that people read or upload with
  * secret_fopen. */
@@ -23,8 +23,9 @@ struct secret {
     size_t length;
 };
 
-/* Reports the secrets in "NAME=VALUE": the value, if the name suggests a secret or `is_listed` is set, and the
- * credentials of any URL in the value. The secret that `found` gets is valid during the call. */
+/* Reports the secrets in "NAME=VALUE": the value, if the name suggests a secret or `is_listed` is set, the credentials
+ * of any URL in the value, and secret arguments in a variable such as GOFLAGS. The secret that `found` gets is valid
+ * during the call. */
 void secrets_find(const char *variable, size_t length, bool is_listed,
                   void (*found)(void *context, const struct secret *secret), void *context);
 
@@ -34,12 +35,39 @@ void secret_replace(void *bytes, size_t length, const char *from, const char *to
 /* The length of the longest end of `bytes` that is a proper prefix of the secret. */
 size_t secret_begun(const struct secret *secret, const void *bytes, size_t length);
 
+/* Whether the text has a placeholder of this variable. */
+bool secret_is_masked_in(const char *text, const char *name);
+/* The first placeholder of any variable in the text, or NULL. Its first SECRET_LEAST bytes stand for the name. */
+const char *secret_placeholder_find(const char *text);
+
+/* ---- secret_command.c ---- */
+
+/* Receives the arguments for secrets_find. The flag --api-token is reported as the variable API_TOKEN. */
+typedef void secret_variable_function(void *context, const char *variable, bool is_listed);
+
+void secrets_in_command(char *const *command, secret_variable_function *found, void *context);
+void secrets_in_arguments(const char *text, secret_variable_function *found, void *context); /* separated by blanks */
+
+/* From now on, this process treats the secrets of this command like those of its environment. */
+void secrets_note(char *const *command);
+void secrets_noted(secret_variable_function *found, void *context);
+/* Puts the noted secrets into the environment, for another drd that has to repeat a run. */
+void secrets_export(void);
+
+/* A copy of the text in which placeholders are replaced by the values of their variables, if those are set. */
+char *secret_restore(const char *text);
+
 /* ---- secret_output.c ---- */
 
 /* Masks this secret in all output from now on. The secrets of DRD's own environment need no call. */
 void secret_remember(const struct secret *secret);
 
 void secret_hide(void *bytes, size_t length);
+
+/* These skip a default such as "password", which most programs contain. */
+bool secret_any_distinctive(void);
+void secret_hide_distinctive(void *bytes, size_t length);
+const char *secret_find_distinctive(const void *bytes, size_t length); /* the variable's name, or NULL */
 
 /* Returns a stream that masks what is written to it. Closing it closes `out`. Returns NULL if `out` is NULL. */
 FILE *secret_stream(FILE *out);

@@ -36,8 +36,8 @@ static void insert(const struct secret *s)
         return;
 
     memmove(remembered + at + 1, remembered + at, (count++ - at) * sizeof *remembered);
-    remembered[at] = (struct secret){
-        .value = xmemdup(s->value, s->length), .placeholder = xmemdup(s->placeholder, s->length), .length = s->length};
+    remembered[at] =
+        (struct secret){xstrdup(s->name), xmemdup(s->value, s->length), xmemdup(s->placeholder, s->length), s->length};
 }
 
 /* Commands are printed with the quotes of a shell, which change some characters. */
@@ -53,7 +53,7 @@ static void insert_quoted(const struct secret *s, const char *value)
         const size_t length = size - strlen("''");
         char *placeholder = memset(xmalloc(length), 'x', length);
         memcpy(placeholder, s->placeholder, s->length);
-        insert(&(struct secret){.value = quoted + 1, .placeholder = placeholder, .length = length});
+        insert(&(struct secret){s->name, quoted + 1, placeholder, length});
         free(placeholder);
     }
     free(quoted);
@@ -69,8 +69,9 @@ static bool is_harmful_to_mask(const char *value)
     return getcwd(directory, sizeof directory) && strstr(directory, value);
 }
 
-void secret_remember(const struct secret *secret)
+static void remember(void *context, const struct secret *secret)
 {
+    (void)context;
     char *value = xstrndup(secret->value, secret->length);
     if (strlen(value) == secret->length && !is_harmful_to_mask(value)) {
         insert(secret);
@@ -79,18 +80,58 @@ void secret_remember(const struct secret *secret)
     free(value);
 }
 
-static void remember_found(void *context, const struct secret *secret)
-{
-    (void)context;
-    secret_remember(secret);
-}
-
 static void environment_remember(void)
 {
     static bool is_done;
     for (char **variable = environ; !is_done && variable && *variable; variable++)
-        secrets_find(*variable, strlen(*variable), false, remember_found, NULL);
+        secrets_find(*variable, strlen(*variable), false, remember, NULL);
     is_done = true;
+}
+
+/* If the environment has the same value, its placeholder is used, since only that one can be restored later. */
+void secret_remember(const struct secret *secret)
+{
+    environment_remember();
+    remember(NULL, secret);
+}
+
+static bool is_distinctive(const struct secret *s)
+{
+    static const char *const defaults[] = {"password", "postgres", "changeme", "disabled", "required", "optional"};
+    for (size_t i = 0; i < sizeof defaults / sizeof *defaults; i++) {
+        if (s->length == strlen(defaults[i]) && !strncasecmp(s->value, defaults[i], s->length))
+            return false;
+    }
+    return memcmp(s->value, s->placeholder, s->length) != 0;
+}
+
+bool secret_any_distinctive(void)
+{
+    environment_remember();
+    for (size_t i = 0; i < count; i++) {
+        if (is_distinctive(&remembered[i]))
+            return true;
+    }
+    return false;
+}
+
+void secret_hide_distinctive(void *bytes, size_t length)
+{
+    environment_remember();
+    for (const struct secret *s = remembered; s < remembered + count; s++) {
+        if (s->length <= length && is_distinctive(s))
+            secret_replace(bytes, length, s->value, s->placeholder, s->length);
+    }
+}
+
+const char *secret_find_distinctive(const void *bytes, size_t length)
+{
+    environment_remember();
+    for (const struct secret *s = remembered; s < remembered + count; s++) {
+        if (s->length <= length && is_distinctive(s) && memmem(bytes, length, s->value, s->length))
+            return s->name;
+    }
+    return NULL;
 }
 
 void secret_hide(void *bytes, size_t length)

@@ -196,7 +196,8 @@ static bool is_taken(const struct executed_list *l, size_t item)
     return false;
 }
 
-static void keep_in_run(struct executed_list *l, size_t i, struct store *s)
+/* False: the file contains a secret. */
+static bool keep_in_run(struct executed_list *l, size_t i, struct store *s)
 {
     uint64_t stored;
     char path[PATH_MAX];
@@ -205,6 +206,7 @@ static void keep_in_run(struct executed_list *l, size_t i, struct store *s)
     if (is_taken(l, i))
         pack_second_path(l->item[i].path, l->item[i].build_id, path, sizeof path);
     pack_add(s, path, l->item[i].fd, l->item[i].build_id, &stored, &ignored);
+    return !pack_is_withheld(s, l->item[i].fd);
 }
 
 /* A file without a build-id is known by a digest of its contents. */
@@ -263,7 +265,8 @@ bool executed_keep(struct executed_list *l, struct store *s, struct drd_error *e
         if (!any && !pack_tables(s, e))
             return false;
         any = true;
-        keep_in_run(l, i, s);
+        if (!keep_in_run(l, i, s) && has_key)
+            file_cache_put(key, one->fd);
     }
     return true;
 }

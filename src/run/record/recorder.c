@@ -30,6 +30,7 @@
 #include "record/worker.h"
 #include "store/mask.h"
 #include "store/own_probes.h"
+#include "store/pack.h"
 #include "store/states_option.h"
 #include "trace/mailbox.h"
 #include "store/origin.h"
@@ -938,6 +939,8 @@ static bool close_run(struct recorder *r, struct recorder_result *result, struct
     carry(r);
     if (!store_commit(r->store, e))
         return false;
+    if (r->options->warn && !r->options->keep_failures_only) /* A failure is packed later, with the same warning. */
+        pack_withheld_report(r->store, r->options->warn);
     if (left) {
         char line[120];
         snprintf(line, sizeof line, "%u %s the command and %s unrecorded", left,

@@ -36,6 +36,7 @@ struct packing {
     struct packing_totals *totals;
     struct wanted *file;
     size_t files;
+    bool is_withheld; /* The latest file contains a secret. Its symbols may too, in compressed form. */
 };
 
 /* ---- what is wanted ---- */
@@ -95,7 +96,12 @@ static bool put(struct packing *p, const char *path, int fd, const char *id, str
     uint64_t stored = 0;
     off_t size = lseek(fd, 0, SEEK_END);
     bool ok = pack_add(p->pack, path, fd, id, &stored, e);
+    p->is_withheld = ok && pack_is_withheld(p->pack, fd);
     close(fd);
+    if (p->is_withheld) {
+        p->totals->left_out++;
+        return true;
+    }
     p->totals->files += ok;
     p->totals->bytes += ok && size > 0 ? (uint64_t)size : 0;
     p->totals->stored += stored;
@@ -237,8 +243,12 @@ static bool put_trees(struct packing *p, struct drd_error *e)
 static bool put_all(struct packing *p, struct drd_error *e)
 {
     bool ok = put_loader_files(p, e) && put_trees(p, e);
-    for (size_t i = 0; ok && i < p->files; i++)
-        ok = put_file(p, &p->file[i], e) && (!p->options->symbols || put_symbols(p, &p->file[i].id, e));
+    for (size_t i = 0; ok && i < p->files; i++) {
+        p->is_withheld = false;
+        ok = put_file(p, &p->file[i], e);
+        if (ok && p->options->symbols && !p->is_withheld)
+            ok = put_symbols(p, &p->file[i].id, e);
+    }
     return ok;
 }
 

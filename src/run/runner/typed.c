@@ -2,10 +2,13 @@
 
 #include <jansson.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
+#include "store/mask.h"
 #include "util/alloc.h"
 #include "util/json.h"
+#include "util/secret.h"
 #include "util/text.h"
 
 bool typed_write(const char *run, char *const *command, const struct runner_test *test, struct drd_error *e)
@@ -13,6 +16,9 @@ bool typed_write(const char *run, char *const *command, const struct runner_test
     char directory[PATH_MAX];
     if (!getcwd(directory, sizeof directory))
         return error_set_errno(e, DRD_EXIT_CANNOT, "cannot find the current directory");
+
+    if (test) /* A runner may give a test secrets of its own. */
+        secrets_note(test->environment.word);
 
     char *argv = jw_words_text(command);
     struct store *s = store_open(run, STORE_WRITE, e);
@@ -68,10 +74,13 @@ bool typed_inherit(const char *run, const char *parent, struct drd_error *e)
 
 bool typed_read(struct typed_command *t, struct store *run)
 {
+    const bool was_revealed = mask_reveal(run, true); /* The command is going to run again. */
     *t = (struct typed_command){.directory = store_fact_text(run, "runner_directory"),
                                 .suite = store_fact_text(run, "runner_suite"),
                                 .test = store_fact_text(run, "runner_test")};
     char *argv = store_fact_text(run, "runner_argv");
+    mask_reveal(run, was_revealed);
+
     json_t *list = json_loads(argv, 0, NULL);
     words_add_json(&t->command, list);
     json_decref(list);
@@ -86,4 +95,71 @@ void typed_fini(struct typed_command *t)
     free(t->suite);
     free(t->test);
     *t = (struct typed_command){0};
+}
+
+/* ---- masked secrets ---- */
+
+void typed_restore(struct words *out, char *const *command)
+{
+    for (char *const *word = command; word && *word; word++)
+        words_take(out, secret_restore(*word));
+}
+
+/* `candidates` are names of variables. */
+static void placeholders_report(const char *command, const struct words *candidates, void (*warn)(const char *text))
+{
+    const char *placeholder = secret_placeholder_find(command);
+    if (!placeholder)
+        return;
+
+    struct words names = {0};
+    for (size_t i = 0; i < candidates->count; i++) {
+        if (secret_is_masked_in(command, candidates->word[i]) && !words_have(names.word, candidates->word[i]))
+            words_add(&names, candidates->word[i]);
+    }
+    char *list = names.count ? words_shell(names.word)
+                             : xasprintf("the variable that %.*s stands for", SECRET_LEAST, placeholder);
+    char *text = xasprintf("the command runs with a placeholder for a secret; set %s to use the real value", list);
+    warn(text);
+    free(text);
+    free(list);
+    words_fini(&names);
+}
+
+void typed_run_check_secrets(const char *run, void (*warn)(const char *text))
+{
+    struct store *s = store_open(run, STORE_READ, NULL);
+    if (!s)
+        return;
+
+    mask_reveal(s, true);
+    char *command = store_fact_text(s, store_fact(s, "runner_argv", NULL, 0) ? "runner_argv" : "command");
+    char *list = store_fact_text(s, MASKED_FACT);
+    struct words names = {0};
+    for (char *rest, *line = strtok_r(list, "\n", &rest); line; line = strtok_r(NULL, "\n", &rest))
+        words_add(&names, line + strspn(line, "0123456789 "));
+    placeholders_report(command, &names, warn);
+    words_fini(&names);
+    free(list);
+    free(command);
+    store_close(s);
+}
+
+static void name_add(void *names, const char *variable, bool is_listed)
+{
+    (void)is_listed;
+    words_take(names, xstrndup(variable, strcspn(variable, "=")));
+}
+
+void typed_check_secrets(char *const *command, void (*warn)(const char *text))
+{
+    struct words restored = {0};
+    struct words names = {0};
+    typed_restore(&restored, command);
+    secrets_in_command(restored.word, name_add, &names);
+    char *text = words_shell(restored.word);
+    placeholders_report(text, &names, warn);
+    free(text);
+    words_fini(&names);
+    words_fini(&restored);
 }

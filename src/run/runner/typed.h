@@ -22,4 +22,10 @@ bool typed_inherit(const char *run, const char *parent, struct drd_error *e);
 bool typed_read(struct typed_command *t, struct store *run);
 void typed_fini(struct typed_command *t);
 
+/* Adds the words of the command to `out`, with the secrets of the environment in place of their placeholders. */
+void typed_restore(struct words *out, char *const *command);
+/* Each warns in one line if the command has a masked secret whose variable is not set. */
+void typed_run_check_secrets(const char *run, void (*warn)(const char *text));
+void typed_check_secrets(char *const *command, void (*warn)(const char *text));
+
 #endif

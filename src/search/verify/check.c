@@ -8,6 +8,7 @@
 #include "explore/search.h"
 #include "explore/shrink.h"
 #include "protocol/protocol.h"
+#include "runner/typed.h"
 #include "util/alloc.h"
 #include "util/text.h"
 #include "verify/rerun.h"
@@ -378,7 +379,10 @@ bool verify_check(struct verify_result *r, const struct verify_options *o, struc
     for (size_t i = 0; i < others.words; i++)
         others.word[i] = r->subject.other[i].fingerprint;
 
-    bool is_good = target_open(&target, &r->subject, o->stop, e);
+    struct verify_case unmasked = r->subject;
+    unmasked.command = (struct words){0};
+    typed_restore(&unmasked.command, r->subject.command.word);
+    bool is_good = target_open(&target, &unmasked, o->stop, e);
     if (is_good) {
         k.reruns = (struct reruns){.subject = &k.subject, .options = o, .context = &k};
         k.reruns.setting = (struct explore_setting){.command = target.test->command.word,
@@ -390,6 +394,7 @@ bool verify_check(struct verify_result *r, const struct verify_options *o, struc
         reruns_close(&k.reruns);
     }
     target_close(&target);
+    words_fini(&unmasked.command);
     free(others.word);
 
     /* A case that has lost a line must keep it, for a build in which the line is back. */

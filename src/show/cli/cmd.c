@@ -280,6 +280,7 @@ static int run_command(const struct drd_command *command, int argc, char **argv)
         print_help(command);
         return DRD_EXIT_OK;
     }
+    secrets_note(command->flags & CMD_COMMAND ? c.argv : c.argv + c.argc - c.dashed);
     if (!count_matches(&c, &c.error))
         return usage_error(command, &c.error);
     return run(&c);

@@ -169,6 +169,8 @@ static bool make(struct store *run, const char *path, const char *out, struct pa
     } else {
         struct store *pack = pack_copy(run, unfinished[0], e);
         ok = pack && fill(run, pack, path, totals, e);
+        if (ok)
+            pack_withheld_report(pack, cmd_warn_text);
         store_close(pack);
     }
     ok = ok && put_in_place(out, e);

@@ -12,7 +12,7 @@
 
 #include "cli/output.h"
 #include "explore/explore.h"
-#include "runner/runner.h"
+#include "runner/typed.h"
 #include "util/alloc.h"
 #include "util/monotonic.h"
 #include "util/processors.h"
@@ -204,6 +204,8 @@ static bool subject_read(struct session *s, struct verify_result *r)
         return refs_resolve(r->name, path, &r->error) && verify_baseline(r, path, &s->options, &r->error);
     if (!case_load(c, r->name, &r->error))
         return false;
+    if (!s->command)
+        typed_check_secrets(c->command.word, cmd_warn_text);
 
     /* The figures of the old build hold for a longer delay too. */
     if (s->options.delay && s->options.delay < plan_longest_ns(&c->plan))
@@ -280,6 +282,8 @@ static bool session_run(struct session *s, struct drd_error *e)
         return false;
     if (s->is_run && !refs_resolve(s->input.word[0], path, e))
         return false;
+    if (s->is_run)
+        typed_run_check_secrets(path, cmd_warn_text);
     if (!scratch_make(s, e))
         return false;
 

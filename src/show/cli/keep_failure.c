@@ -50,6 +50,8 @@ static bool pack_to(struct store *run, const char *part, struct drd_error *e)
     struct store *pack = pack_copy(run, part, e);
     bool is_packed = pack && store_begin(pack, e) && packing_fill(run, pack, &how, &totals, e) &&
                      origin_inherit(pack, run, e) && store_commit(pack, e);
+    if (is_packed)
+        pack_withheld_report(pack, cmd_warn_text);
     store_close(pack);
     return is_packed;
 }
