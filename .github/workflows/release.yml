@@ -15,7 +15,7 @@ jobs:
     steps:
       - name: Install git, which puts the commit into the version
         run: apt-get update -qq && apt-get install -y -qq --no-install-recommends git ca-certificates
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
         with:
           persist-credentials: false
       - name: Build
@@ -31,7 +31,7 @@ jobs:
           /opt/drd/bin/drd doctor
           mkdir release
           cp build/drd-*.tar.gz build/drd-*.tar.gz.sha256 docs/install.sh release/
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v6
         with:
           name: release
           path: release
@@ -45,7 +45,7 @@ jobs:
       GH_TOKEN: ${{ github.token }}
       GH_REPO: ${{ github.repository }}
     steps:
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v7
         with:
           name: release
           path: release

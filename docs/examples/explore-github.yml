@@ -7,10 +7,10 @@ jobs:
       matrix:
         shard: [1, 2, 3, 4]
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
       - run: sh ci/install.sh "${{ vars.DRD_ARCHIVE }}"
       - run: drd explore --shard ${{ matrix.shard }}/${{ strategy.job-total }} -o out --faults -- sh test.sh || [ $? -eq 1 ]
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v6
         with:
           name: out-${{ matrix.shard }}
           path: out
@@ -20,9 +20,9 @@ jobs:
     if: ${{ !cancelled() }}
     runs-on: ubuntu-24.04
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
       - run: sh ci/install.sh "${{ vars.DRD_ARCHIVE }}"
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v7
         with:
           pattern: out-*
           merge-multiple: true

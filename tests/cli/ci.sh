@@ -77,7 +77,64 @@ grep -q '^::error .*lost key k17' out || wrong "no annotation"
 grep -q '^### TestBroken (new)' summary.md || wrong "no job summary"
 [ "$(find "$(sed -n 's/^runs=//p' outputs)" -name '*.drd' | wc -l)" = 1 ] || wrong "not one run to upload"
 has_report
-run 5 ". ../variables; INPUT_REPORT= INPUT_COMMAND='go test ./... -run \"No Such\"'; $step"
+
+# No error of the action fails the job.
+for inputs in "INPUT_REPORT= INPUT_COMMAND='go test ./... -run \"No Such\"'" INPUT_REPORT=missing.json "INPUT_COMMAND='\"'"; do
+    : >outputs
+    run 0 ". ../variables; $inputs; $step"
+    grep -q '^::warning' out && grep -qx status=0 outputs || wrong "$inputs: no warning, or no status"
+done
+
+# A drd-ci that prints its arguments shows how the inputs are read.
+mkdir -p stub/drd/bin 'job/a b/target/reports' job/c/d/target/reports
+printf '#!/bin/sh\nshift 2\nprintf "<%%s>" "$@" ${INPUT_TOKEN+token}\n' >stub/drd/bin/drd-ci
+chmod +x stub/drd/bin/drd-ci
+cp "$name/bin/drd" stub/drd/bin/
+# passes REPORT COMMAND ARGUMENTS
+passes() {
+    report=$1 command=$2 run 0 ". ../variables; RUNNER_TEMP=../stub INPUT_REPORT=\$report INPUT_COMMAND=\$command; $step"
+    [ "$(cat out)" = "$3" ] || wrong "wanted $3"
+}
+export report command
+passes '' 'A=1 go test -run "X|Y" $UNSET 2>&1 | tee log' '<--><env><A=1><go><test><-run><X|Y>'
+passes report.json "$(printf 'go test \\\n  $(echo a | tr a b) >report.json\n ')" '<--failed><report.json><--><go><test><b>'
+passes '' 'cd c && make test' '<--><bash><-ec><cd c && make test>'
+passes "$(printf '*/target/reports\nreport.json')" '' '<--failed><a b/target/reports><--failed><report.json>'
+passes 'c/**/reports' '' '<--failed><./c/d/target/reports>'
+
+# Without a public archive, the action asks gh, and then builds its source. Both are mocks here.
+mkdir -p mocks copy/docs copy/.github/actions
+cp -R "$action" copy/.github/actions/
+cat >mocks/gh <<END
+#!/bin/sh
+while [ "\$1" != --dir ]; do shift; done
+[ "\$GH_TOKEN" = made-up-token ] && cp "$scratch/$release"/* "\$2"
+END
+chmod +x mocks/gh
+cat >copy/docs/install.sh <<END
+[ "\$3" != "$scratch/copy" ] || { echo "building" && exec cp -R "$scratch/stub/drd/." "\$2"; }
+exec sh "$root/docs/install.sh" "\$@"
+END
+private=". ../variables; PATH='$scratch/mocks':\$PATH GITHUB_ACTION_PATH='$scratch/copy/.github/actions/catch'
+    ACTION_REPOSITORY=me/private RUNNER_TEMP=\$(mktemp -d '$scratch/temp/job.XXXXXX') INPUT_REPORT=missing.json GITHUB_PATH=../other-path"
+run 0 "$private INPUT_TOKEN=made-up-token; $step"
+grep -q '^Installed drd' out && ! grep -q building out || wrong "the private archive is not installed"
+run 0 "$private INPUT_TOKEN=made-up-other; $step"
+grep -q '^building' out && grep -q '<missing.json>' out || wrong "the source is not built"
+run 0 "$private INPUT_SOURCE=missing.tar.gz; $step"
+grep -q '^::warning' out && ! grep -q building out || wrong "a source that was given is replaced"
+
+# An annotation names its file from the root of the repository, wherever the step and the package are.
+mkdir -p work/checkout/.git work/checkout/module/inner
+cp job/go.mod work/checkout/module/
+cp job/job_test.go work/checkout/module/inner/
+echo 'package job' >work/checkout/module/job_test.go
+in_job() { env -C work/checkout/module GITHUB_WORKSPACE="$scratch/work" DRD_STORE="$scratch/annotated" "$@"; }
+expect 1 in_job "$drd" catch --github --runs 1 --jobs 1 -- go test ./... -run Broken
+grep -q '^::error file=module/inner/job_test.go,line=8,' out || wrong "the annotation of drd catch has no file"
+touch -d tomorrow work/checkout/module/inner/job_test.go # as in the checkout of a later job
+expect 1 in_job "$drd" triage --github "$scratch/annotated/runs"
+grep -q '^::error file=module/inner/job_test.go,line=8,' out || wrong "the annotation of drd triage has no file"
 
 PATH=$(cat path):$PATH
 run 1 "$(recipe 'GitLab, Jenkins and others')"

@@ -3,10 +3,10 @@ description: Makes the failed tests of this job fail again, explains them, and u
 
 inputs:
   report:
-    description: The output of `go test -json`, a JUnit report, or a directory of reports. Without it, all tests are searched.
+    description: The output of `go test -json`, JUnit reports, directories of reports, or patterns, one per line. Without it, all tests are searched.
     default: ""
   command:
-    description: The test command, without pipes and redirections. By default DRD chooses it from go.mod, Cargo.toml and similar files.
+    description: The command of the test step, with its flags. By default DRD chooses it from go.mod, Cargo.toml and similar files.
     default: ""
   for:
     description: How long to search.
@@ -26,6 +26,9 @@ inputs:
   sha256:
     description: The archive's checksum. By default it is read from the file beside the archive.
     default: ""
+  token:
+    description: A token that can read the releases of a private copy of DRD. The tests do not get it.
+    default: ${{ github.token }}
 
 outputs:
   status:
@@ -47,12 +50,14 @@ runs:
         INPUT_KNOWN: ${{ inputs.known }}
         INPUT_SOURCE: ${{ inputs.source }}
         INPUT_SHA256: ${{ inputs.sha256 }}
+        INPUT_TOKEN: ${{ inputs.token }}
         ACTION_REPOSITORY: ${{ github.action_repository }}
         ACTION_REF: ${{ github.action_ref }}
       run: sh "$GITHUB_ACTION_PATH/catch.sh"
     - name: Upload the runs
       if: always() && steps.catch.outputs.runs != ''
-      uses: actions/upload-artifact@v4
+      continue-on-error: true
+      uses: actions/upload-artifact@v6
       with:
         name: ${{ inputs.artifact }}
         path: ${{ steps.catch.outputs.runs }}/*.drd
