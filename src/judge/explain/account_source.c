@@ -83,7 +83,10 @@ static void add_source(struct account *a, const struct conclusion_run *run)
         return;
     const size_t left = helpers_skip_handler(a, run->store, item->process, item->event, frame, found);
     const size_t named = first_frame(item, frame, left);
-    take_own(a, frame, named == left && left < found ? first_own(frame, left) : named, left);
+    /* A handler may only have flushed the report of a check that failed long before the signal. */
+    const bool is_check = item->kind == FAILURE_ASSERTION && item->line && !helpers_need_stack(item);
+    const bool is_by_handler = named == left && left < found && !is_check;
+    take_own(a, frame, is_by_handler ? first_own(frame, left) : named, left);
 }
 
 /* When Go's tests time out, the first test in the dump of goroutines may only wait for its subtest. */

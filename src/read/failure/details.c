@@ -229,6 +229,8 @@ void details_after(struct said *w, struct voice *v, const char *line)
     const bool has_begun = v->open && !v->told;
     if (has_begun && v->open->item.kind == FAILURE_SANITIZER && strcasestr(v->open->item.message, "data race"))
         race_begin(w, v);
+    if (has_begun)
+        own_check_place(v, line);
     if (has_begun && v->open->item.kind == FAILURE_PANIC)
         panic_begin(v->open, line);
 }

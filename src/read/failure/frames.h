@@ -9,7 +9,7 @@
 /* Is this line a frame, innermost first? `previous` is the line before it: Go and Rust put the function there. */
 bool frame_read(const char *line, const char *previous, struct match *out);
 
-/* How the frames of one run are classified. */
+/* How the frames of one run are classified, and whether a project's own checks are read (own_check.c). */
 struct frame_owners {
     bool is_old;      /* as earlier releases did, to find the fingerprints that they gave */
     bool has_changed; /* They classified some frame differently. */

@@ -80,6 +80,9 @@ struct voice {
     bool has_gap;               /* ... and one blank more than usual */
     char previous[512];         /* line */
 
+    struct failure_place check; /* the last place in a test file that a line named ... */
+    uint64_t check_at;          /* ... and `lines` then */
+
     struct failure_race *race;        /* whose report is being read; or NULL */
     struct failure_place *race_place; /* that its next frame may give; or NULL */
     struct failure_leak *leak;        /* whose report is being read; or NULL */
@@ -180,6 +183,11 @@ void details_before(struct said *w, struct voice *v, const char *line);
 void details_after(struct said *w, struct voice *v, const char *line);
 /* When all output has been read: gives `f` its items, and their details. */
 void details_choose(struct failure *f, struct said *w, const struct endings *n);
+
+/* own_check.c. The first takes a line that no row knows, and returns whether it reports a failed check. The second
+ * gives the failure that a row has just begun the place that its line names. */
+bool own_check_read(struct said *w, struct voice *v, const char *line);
+void own_check_place(struct voice *v, const char *line);
 
 /* begun.c */
 void begun_see(struct said *w, struct voice *v, unsigned action, const struct match *m);

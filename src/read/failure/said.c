@@ -415,7 +415,7 @@ static void read_text(struct said *w, struct voice *v, int output, const char *l
     struct match m;
     stack_see_line(v, output, line);
     bool is_known = read_known(w, v, output, line);
-    is_known = is_known || found_announced(v, line);
+    is_known = is_known || found_announced(v, line) || own_check_read(w, v, line);
     bool ends_stack =
         !*line && v->open && v->open->item.kind == FAILURE_SANITIZER && v->open->has_frames && v->open->item.line;
     if (ends_stack)

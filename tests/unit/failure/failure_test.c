@@ -268,6 +268,26 @@ static void several_tests(void **state)
     failure_fini(&f);
 }
 
+static void assert_own_check(const char *output, const char *message, unsigned line)
+{
+    struct failure f;
+    read_text(output, 1 << 8, &f);
+    assert_string_equal(f.item->message, message);
+    assert_int_equal(f.item->kind == FAILURE_ASSERTION ? f.item->line : 0, line);
+    failure_fini(&f);
+}
+
+static void checks_of_a_project(void **state)
+{
+    (void)state;
+    assert_own_check("VERIFY failed in log_test.c, line 8\nbye\n", "VERIFY failed in log_test.c, line 8", 8);
+    assert_own_check("FAILED: term == 3 (vote_test.cc:21)\nbye\n", "term == 3 (vote_test.cc:21)", 21);
+    assert_own_check("  at: log_test.cc:5\n  expected: 1\n  actual: 2\n  at: log_test.cc:9\n  expected: 0\n",
+                     "expected: 1, actual: 2", 5);
+    assert_own_check("peer.cc:40 checksum failed\n", "peer.cc:40 checksum failed", 0);
+    assert_own_check("check_test.cc:7 node 2 failed\n", "check_test.cc:7 node 2 failed", 0);
+}
+
 static void assert_only_failure(const char *output, const char *test, const char *message)
 {
     struct failure f;
@@ -389,6 +409,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(real_output),
         cmocka_unit_test(several_tests),
+        cmocka_unit_test(checks_of_a_project),
         cmocka_unit_test(others_between),
         cmocka_unit_test(killed),
         cmocka_unit_test(no_two_failures_are_each_before_the_other),

@@ -1,0 +1,79 @@
+package queue
+
+import (
+	"testing"
+	"time"
+)
+
+func pause() { time.Sleep(time.Second) }
+
+func TestClosed(t *testing.T) {
+	q := New()
+	q.Close()
+	q.Put(1)
+}
+
+func TestBackground(t *testing.T) {
+	New().Start()
+	pause()
+}
+
+func TestBlocked(t *testing.T) { New().Wait() }
+
+func TestRelock(t *testing.T) { New().IsEmpty() }
+
+func TestRace(t *testing.T) {
+	q := New()
+	go q.Grow()
+	pause()
+	q.Length = 0
+}
+
+func TestOwnRace(t *testing.T) {
+	count := 0
+	go func() { count++ }() // TestOwnRace
+	go func() { count-- }() // TestOwnRace
+	pause()
+}
+
+func TestNilReceiver(t *testing.T) {
+	var q *Queue
+	q.Last()
+}
+
+func TestBadIndex(t *testing.T) { New().At(-1) }
+
+func TestCallback(t *testing.T) { New().Each(func() { panic("unexpected call") }) }
+
+func TestHarness(t *testing.T) {
+	(&cluster{t}).start()
+	pause()
+}
+
+func TestAfterCheck(t *testing.T) {
+	t.Error("the queue is not ready")
+	New().Start()
+	pause()
+}
+
+func TestLateLog(t *testing.T) {
+	q := New()
+	t.Run("part", func(t *testing.T) { q.Logf = t.Errorf })
+	q.Report()
+	pause()
+}
+
+func TestOwnWait(t *testing.T) { <-make(chan bool) }
+
+func TestPolls(t *testing.T) { New().Poll() }
+
+func TestKeepsLock(t *testing.T) {
+	q := New()
+	q.mu.Lock()
+	q.Size()
+}
+
+func TestBlockedInCleanup(t *testing.T) {
+	defer New().Wait()
+	t.Fatal("the queue is not ready")
+}
