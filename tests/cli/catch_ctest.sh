@@ -7,7 +7,7 @@ project ctest
 expect 0 cmake -S . -B build
 
 expect 1 "$drd" catch --runs 2 --json -- ctest --test-dir build -j 4
-outcomes 'broken=always_fails place=passed refuses.c++=passed'
+outcomes 'broken=always_fails disabled=skipped place=passed refuses.c++=passed'
 
 expect 8 ctest --test-dir build --output-junit report.xml
 expect 1 "$drd" catch --failed build/report.xml -- ctest --test-dir build

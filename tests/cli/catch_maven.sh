@@ -12,8 +12,8 @@ project maven
 mkdir reports
 cat >reports/TEST-shop.LogTest.xml <<'END'
 <testsuite name="shop.LogTest">
-  <testcase classname="shop.LogTest" name="hasSettings(int)[2]"><flakyFailure/></testcase>
-  <testcase classname="shop.LogTest" name="slow"><error/></testcase>
+  <testcase classname="The log" name="hasSettings(int)[2]"><flakyFailure/></testcase>
+  <testcase classname="shop.LogTest" name="compacts"><error/></testcase>
 </testsuite>
 END
 cat >reports/TEST-shop.VoteTest.xml <<'END'
@@ -28,7 +28,7 @@ if grep -q 'ould not be resolved\|ould not transfer' err; then
     echo "Maven cannot download what it needs: $(cat err)"
     exit 77
 fi
-outcomes 'LogTest.hasSettings=passed VoteTest.startsAtOne=always_fails'
+outcomes 'LogTest.compacts=skipped LogTest.hasSettings=passed VoteTest.startsAtOne=always_fails'
 holds '.exit == 1 and (.failures[0].diagnostic | (.title | test("startsAtOne failed: .*the first term")) and .places[0].line == 10)'
 
 follow 'docs/java.md#Raft and hangs' 'mvn test=>mvn test --offline -pl vote' '5min=>800s'

@@ -1,11 +1,13 @@
 // Lists JUnit 4 tests, or runs one, without Maven. maven.c describes the arguments and the output.
 
 import java.io.PrintWriter;
+import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import org.junit.Ignore;
+import org.junit.Test;
 import org.junit.experimental.categories.Category;
 import org.junit.runner.Description;
 import org.junit.runner.JUnitCore;
@@ -13,9 +15,26 @@ import org.junit.runner.Request;
 import org.junit.runner.Result;
 import org.junit.runner.manipulation.Filter;
 import org.junit.runner.notification.Failure;
+import org.junit.runner.notification.RunListener;
 
-// DRD keeps a single class file, so this class is its own filter.
 public final class DrdJUnit4 extends Filter {
+    private static final class Skips extends RunListener {
+        private String reason;
+        private int assumptions; // JUnit counts a test whose assumption failed as run.
+
+        @Override
+        public void testIgnored(Description test) {
+            Ignore ignore = test.getAnnotation(Ignore.class);
+            reason = ignore == null || ignore.value().isEmpty() ? "it is marked @Ignore" : ignore.value();
+        }
+
+        @Override
+        public void testAssumptionFailure(Failure failure) {
+            reason = String.valueOf(failure.getMessage());
+            assumptions += failure.getDescription().isTest() ? 1 : 0;
+        }
+    }
+
     private final String method;
 
     private DrdJUnit4(String method) {
@@ -64,18 +83,39 @@ public final class DrdJUnit4 extends Filter {
             return;
         }
         boolean isWanted = (args[2].isEmpty() || isInGroups(test, owner, args[2])) && !isInGroups(test, owner, args[3]);
-        if (isWanted && test.getAnnotation(Ignore.class) == null) {
+        if (isWanted) {
             out.println(owner.getName() + "#" + methodOf(test));
         }
     }
 
+    // JUnit describes an ignored class without its methods.
+    private static Description descriptionOf(Class<?> owner) {
+        if (owner.getAnnotation(Ignore.class) == null) {
+            return Request.aClass(owner).getRunner().getDescription();
+        }
+        Description all = Description.createSuiteDescription(owner);
+        for (Method test : owner.getMethods()) {
+            if (test.getAnnotation(Test.class) != null) {
+                all.addChild(Description.createTestDescription(owner, test.getName(), test.getAnnotations()));
+            }
+        }
+        return all;
+    }
+
     private static int run(String className, String method) throws Exception {
         Request request = Request.aClass(Class.forName(className, false, DrdJUnit4.class.getClassLoader()));
-        Result result = new JUnitCore().run(request.filterWith(new DrdJUnit4(method)));
+        JUnitCore core = new JUnitCore();
+        Skips skips = new Skips();
+        core.addListener(skips);
+        Result result = core.run(request.filterWith(new DrdJUnit4(method)));
         for (Failure failure : result.getFailures()) {
             System.out.printf("%s.%s -- Time elapsed: %d ms <<< FAILURE!%n", className, method, result.getRunTime());
             failure.getException().printStackTrace(System.out);
             System.out.println();
+        }
+        if (result.wasSuccessful() && result.getRunCount() <= skips.assumptions) {
+            String ending = skips.reason == null ? "NOT FOUND" : "SKIPPED: " + skips.reason;
+            System.out.printf("%n%s.%s <<< %s%n", className, method, ending);
         }
         return result.wasSuccessful() ? 0 : 1;
     }
@@ -88,7 +128,7 @@ public final class DrdJUnit4 extends Filter {
             for (String name : Arrays.copyOfRange(args, 4, args.length)) {
                 Class<?> owner = Class.forName(name, false, DrdJUnit4.class.getClassLoader());
                 if (!Modifier.isAbstract(owner.getModifiers())) {
-                    list(Request.aClass(owner).getRunner().getDescription(), owner, args, out);
+                    list(descriptionOf(owner), owner, args, out);
                 }
             }
         }

@@ -1,11 +1,16 @@
 // Lists the tests of the JUnit Platform, or runs one, without Maven. maven.c describes the arguments and the output.
 
+import java.io.IOException;
 import java.io.PrintWriter;
+import java.io.StringReader;
 import java.util.Arrays;
 import java.util.Optional;
+import java.util.Properties;
 import org.junit.platform.engine.FilterResult;
+import org.junit.platform.engine.TestExecutionResult;
 import org.junit.platform.engine.TestSource;
 import org.junit.platform.engine.discovery.DiscoverySelectors;
+import org.junit.platform.engine.support.descriptor.ClassSource;
 import org.junit.platform.engine.support.descriptor.MethodSource;
 import org.junit.platform.launcher.PostDiscoveryFilter;
 import org.junit.platform.launcher.TagFilter;
@@ -16,7 +21,43 @@ import org.junit.platform.launcher.core.LauncherFactory;
 import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
 import org.junit.platform.launcher.listeners.TestExecutionSummary;
 
-public final class DrdJUnit5 {
+public final class DrdJUnit5 extends SummaryGeneratingListener {
+    private String skipReason;
+
+    @Override
+    public void executionSkipped(TestIdentifier test, String reason) {
+        super.executionSkipped(test, reason);
+        skipReason = String.valueOf(reason);
+    }
+
+    @Override
+    public void executionFinished(TestIdentifier test, TestExecutionResult result) {
+        super.executionFinished(test, result);
+        if (result.getStatus() == TestExecutionResult.Status.ABORTED) {
+            skipReason = result.getThrowable().map(Throwable::getMessage).orElse("");
+        }
+    }
+
+    private static LauncherDiscoveryRequestBuilder request() throws IOException {
+        Properties parameters = new Properties();
+        parameters.load(new StringReader(System.getProperty("drd.configurationParameters", "")));
+        LauncherDiscoveryRequestBuilder request = LauncherDiscoveryRequestBuilder.request();
+        parameters.forEach((key, value) -> request.configurationParameter((String) key, (String) value));
+        return request;
+    }
+
+    private static String displayName(TestIdentifier test) {
+        return test.getDisplayName().replaceAll("[\t\r\n]", " ");
+    }
+
+    // The display names of the test and of its classes, each after a tab.
+    private static String displayNames(TestPlan plan, TestIdentifier test) {
+        return "\t" + displayName(test) + plan.getParent(test)
+                .filter(parent -> parent.getSource().filter(ClassSource.class::isInstance).isPresent())
+                .map(parent -> displayNames(plan, parent))
+                .orElse("");
+    }
+
     // Returns "" for what is no method.
     private static String nameOf(Optional<TestSource> source) {
         return source.filter(MethodSource.class::isInstance)
@@ -25,8 +66,8 @@ public final class DrdJUnit5 {
                 .orElse("");
     }
 
-    private static void list(String[] args, PrintWriter out) {
-        LauncherDiscoveryRequestBuilder request = LauncherDiscoveryRequestBuilder.request();
+    private static void list(String[] args, PrintWriter out) throws IOException {
+        LauncherDiscoveryRequestBuilder request = request();
         if (!args[2].isEmpty()) {
             request.filters(TagFilter.includeTags(args[2].split(",")));
         }
@@ -38,16 +79,18 @@ public final class DrdJUnit5 {
         }
         TestPlan plan = LauncherFactory.create().discover(request.build());
         for (TestIdentifier engine : plan.getRoots()) {
-            plan.getDescendants(engine).forEach(test -> out.println(nameOf(test.getSource())));
+            for (TestIdentifier test : plan.getDescendants(engine)) {
+                out.println(nameOf(test.getSource()) + displayNames(plan, test));
+            }
         }
     }
 
-    private static int run(String className, String method) {
+    private static int run(String className, String method) throws IOException {
         PostDiscoveryFilter only =
                 test -> FilterResult.includedIf(nameOf(test.getSource()).equals(className + "#" + method));
-        LauncherDiscoveryRequestBuilder request = LauncherDiscoveryRequestBuilder.request();
+        LauncherDiscoveryRequestBuilder request = request();
         request.selectors(DiscoverySelectors.selectClass(className)).filters(only);
-        SummaryGeneratingListener listener = new SummaryGeneratingListener();
+        DrdJUnit5 listener = new DrdJUnit5();
         LauncherFactory.create().execute(request.build(), listener);
 
         TestExecutionSummary summary = listener.getSummary();
@@ -56,6 +99,10 @@ public final class DrdJUnit5 {
             System.out.printf("%s.%s -- Time elapsed: %d ms <<< FAILURE!%n", className, method, elapsed);
             failure.getException().printStackTrace(System.out);
             System.out.println();
+        }
+        if (summary.getFailures().isEmpty() && summary.getTestsSucceededCount() == 0) {
+            String ending = listener.skipReason == null ? "NOT FOUND" : "SKIPPED: " + listener.skipReason;
+            System.out.printf("%n%s.%s <<< %s%n", className, method, ending);
         }
         return summary.getFailures().isEmpty() ? 0 : 1;
     }

@@ -3,9 +3,13 @@
  *
  *     java DrdJUnit5 --list FILE GROUPS EXCLUDED_GROUPS CLASS...    writes a line CLASS#METHOD for each test
  *     java DrdJUnit5 CLASS METHOD                                   runs a test, and reports failures as Surefire does
+ *
+ * Tabs and the display names of the method and of its classes may follow CLASS#METHOD.
  */
 #include "runner/internal.h"
 
+#include <glob.h>
+#include <libgen.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -26,7 +30,7 @@ __asm__(".pushsection .rodata\n"
         ".popsection");
 
 /* Surefire takes this for java. It saves the files of settings, which Surefire deletes, and makes the JVM run no test.
- */
+ * Old versions give the files' whole paths, and their filter needs classes that exist. */
 static const char java_script[] =
     "#!/bin/sh\n"
     "here=${0%/bin/java} directory= filter='requestedTest=drd.None#none'\n"
@@ -34,7 +38,9 @@ static const char java_script[] =
     "    [ -d \"$word\" ] && directory=$word\n"
     "    case $word in surefire*tmp)\n"
     "        cp \"$directory/$word\" \"$here/$word\" && echo \"$filter\" >>\"$directory/$word\"\n"
-    "        filter=\n"
+    "        filter=;;\n"
+    "    /*/surefire*tmp)\n"
+    "        cp \"$word\" \"$here\" && sed '/^tc\\./d' \"$here/${word##*/}\" >\"$word\"\n"
     "    esac\n"
     "done\n"
     "exec \"$here/drd-capture\" \"$(readlink -f \"$(command -v \"$DRD_JAVA\")\")\" \"$@\"\n";
@@ -45,13 +51,15 @@ static char *const own_flags[] = {"-DfailIfNoTests=false",
                                   "-Dsurefire.useModulePath=false",
                                   "-Dfailsafe.useModulePath=false",
                                   "-DdisableXmlReport=true",
+                                  "-DforkCount=1",
+                                  "-DforkMode=once",
                                   "-Dstyle.color=never",
                                   NULL};
 
 struct framework {
     const char *provider; /* a part of the name of Surefire's class for it */
     const char *main_class, *source;
-    char directory[PATH_MAX]; /* of the compiled class; "" before it is needed */
+    char class_path[PATH_MAX]; /* of the compiled classes, each part after a colon; "" before it is needed */
 };
 
 struct maven {
@@ -122,11 +130,14 @@ static void fork_read(const struct build *b, const struct capture *c, struct for
     for (; *word && strcmp(*word, "-jar") != 0 && !text_ends(*word, ".ForkedBooter"); word++)
         words_add(&f->capture.command, *word);
     for (; *word; word++)
-        if (text_starts(*word, "surefire") && text_ends(*word, "tmp"))
-            properties_load(b, *word, f->settings.count ? &system : &f->settings);
+        if (text_starts(text_base_name(*word), "surefire") && text_ends(*word, "tmp"))
+            properties_load(b, text_base_name(*word), f->settings.count ? &system : &f->settings);
 
     if (!strcmp(surefire_property(&f->settings, "enableAssertions"), "true"))
         words_add(&f->capture.command, "-ea");
+    const char *parameters = surefire_property(&f->settings, "configurationParameters");
+    if (*parameters)
+        words_take(&f->capture.command, xasprintf("-Ddrd.configurationParameters=%s", parameters));
     for (size_t i = 0; i < system.count; i++) {
         char *flag = xasprintf("-D%s", system.word[i]);
         if (!words_have(own_flags, flag) && !strstr(flag, b->scratch))
@@ -167,24 +178,72 @@ static bool framework_compile(const struct build *b, const struct fork *f, char 
         return false;
     native_result_fini(&r);
 
-    snprintf(path, sizeof path, "%.3900s/%s.class", b->scratch, framework->main_class);
-    if (!built_directory(built, e) || !built_keep(built, path, framework->directory, e))
-        return false;
-    *strrchr(framework->directory, '/') = '\0';
-    return true;
+    glob_t classes = {0};
+    snprintf(path, sizeof path, "%.3900s/%s*.class", b->scratch, framework->main_class);
+    glob(path, 0, NULL, &classes);
+    bool is_kept = built_directory(built, e);
+    for (size_t i = 0; is_kept && i < classes.gl_pathc; i++) {
+        const size_t used = strlen(framework->class_path);
+        is_kept = built_keep(built, classes.gl_pathv[i], path, e);
+        if (is_kept)
+            snprintf(framework->class_path + used, PATH_MAX - used, ":%s", dirname(path));
+    }
+    globfree(&classes);
+    return is_kept;
 }
 
 /* ---- its tests ---- */
 
+/* A report has the name of the class or of its outer class, or display names: one, or all with blanks between them. */
+static bool names_class(const struct failed_test *t, const char *class, const struct words *display)
+{
+    char *outer = xstrndup(class, strcspn(class, "$"));
+    bool names = failed_is_of_suite(t, class) || (*t->name && failed_is_of_suite(t, outer));
+    free(outer);
+    for (size_t i = 1; i < display->count; i++)
+        names = names || !strcmp(t->suite, display->word[i]);
+    const bool is_nested = display->count > 2;
+    return names || (is_nested && text_starts(t->suite, display->word[display->count - 1]) &&
+                     text_ends(t->suite, display->word[1]));
+}
+
+/* `display` has the display names of the method and of its classes, the innermost first. */
+static bool is_wanted(const struct build *b, const char *class, const char *method, const struct words *display)
+{
+    bool wanted = !b->request->failed;
+    for (size_t i = 0; i < b->failed.count; i++) {
+        const struct failed_test *t = &b->failed.test[i];
+        const char *reported = b->request->failed->test[i].name;
+        const char *rest =
+            display->count && text_starts(reported, *display->word) ? reported + strlen(*display->word) : NULL;
+        const bool is_displayed = rest && (!*rest || *rest == '[' || text_starts(rest, " ["));
+        if ((!*t->name || !strcmp(t->name, method) || is_displayed) && names_class(t, class, display))
+            wanted = b->is_selected[i] = true;
+    }
+    return wanted;
+}
+
+static bool is_requested(const struct fork *f, const char *class, const char *method)
+{
+    /* Old versions of Surefire have applied the pattern for classes already, and keep the one for methods apart. */
+    const char *methods = surefire_property(&f->settings, "requestedTestMethod");
+    char *patterns = *methods ? xasprintf("#%s", methods) : xstrdup(surefire_property(&f->settings, "requestedTest"));
+    const bool is_selected = surefire_selects(patterns, class, method);
+    free(patterns);
+    return is_selected;
+}
+
 static void test_add(struct maven *m, const struct fork *f, char *line)
 {
-    char *key = xasprintf("%s %s", f->capture.directory, line);
-    const char *class = strsep(&line, "#");
-    const char *method = line;
-    const bool is_selected = method && !words_have(m->seen.word, key) &&
-                             surefire_selects(surefire_property(&f->settings, "requestedTest"), class, method);
-    const bool is_of_failed_class = is_selected && build_wants(m->build, class, NULL);
-    if (is_selected && (build_wants(m->build, class, method) || is_of_failed_class)) {
+    struct words display = {0};
+    char *method = strsep(&line, "\t");
+    while (line)
+        words_add(&display, strsep(&line, "\t"));
+    char *key = xasprintf("%s %s", f->capture.directory, method);
+    const char *class = strsep(&method, "#");
+    const bool is_selected = method && is_requested(f, class, method) && is_wanted(m->build, class, method, &display);
+    words_fini(&display);
+    if (is_selected && !words_have(m->seen.word, key)) {
         const char *dot = strrchr(class, '.');
         char *name = xasprintf("%s.%s", dot ? dot + 1 : class, method);
         struct words *command = &capture_add_test(m->build, &f->capture, class, name)->command;
@@ -234,10 +293,10 @@ static bool fork_add(struct maven *m, const struct capture *c, struct drd_error 
     char *key = xasprintf("%s %s %s", c->directory, surefire_property(&f.settings, "tc.0"), class_path);
     const bool is_new = f.settings.count && !words_have(m->seen.word, key);
     bool is_good = !is_new || framework_find(m, &f, e);
-    if (is_good && is_new && !*f.framework->directory)
+    if (is_good && is_new && !*f.framework->class_path)
         is_good = framework_compile(m->build, &f, class_path, e);
     if (is_good && is_new) {
-        words_take(&f.capture.environment, xasprintf("CLASSPATH=%s:%s", class_path, f.framework->directory));
+        words_take(&f.capture.environment, xasprintf("CLASSPATH=%s%s", class_path, f.framework->class_path));
         words_add(&f.capture.command, f.framework->main_class);
         words_add(&m->seen, key);
         is_good = tests_add(m, &f, e);
@@ -262,6 +321,24 @@ static void java_export(struct build *b)
     words_take(&b->environment, home && *home ? xasprintf("DRD_JAVA=%s/bin/java", home) : xstrdup("DRD_JAVA=java"));
 }
 
+static bool has_run_tests(const char *output)
+{
+    static const char summary[] = "Tests run: ";
+    for (const char *at = output; (at = strstr(at, summary)); at++)
+        if (at[strlen(summary)] != '0')
+            return true;
+    return false;
+}
+
+static bool has_forked(const struct build *b)
+{
+    struct captures all;
+    captures_read(b, &all);
+    const bool has_any = all.count > 0;
+    captures_fini(&all);
+    return has_any;
+}
+
 static bool maven_run(struct build *b, struct drd_error *e)
 {
     char path[PATH_MAX];
@@ -275,10 +352,19 @@ static bool maven_run(struct build *b, struct drd_error *e)
     java_export(b);
     words_add_all(&command, b->launcher.word);
     words_add(&command, "--batch-mode");
-    words_add_all(&command, b->arguments);
+    words_add_except(&command, b->arguments, "-DforkCount -DforkMode", "");
     words_add_all(&command, own_flags);
     words_take(&command, xasprintf("-Djvm=%s", path));
-    const bool is_built = build_step(b, command.word, &r, e);
+    const struct native_command maven = {
+        .word = command.word, .directory = b->directory, .environment = b->environment.word, .stop = b->request->stop};
+    bool is_built = native_run(&maven, &r, e);
+    if (is_built && has_run_tests(r.output) && !has_forked(b) && !r.is_stopped)
+        is_built =
+            error_set(e, DRD_EXIT_CANNOT,
+                      "Maven ran the tests itself, so DRD cannot list them: the POM sets forkCount to 0, or jvm; "
+                      "move that setting into <properties>, or give the command as sh -c 'mvn test'");
+    else if (is_built && (r.status || r.is_stopped))
+        is_built = build_failed(b, &r, e);
     native_result_fini(&r);
     words_fini(&command);
     return is_built;

@@ -23,6 +23,7 @@
           <systemPropertyVariables><label>row: 1</label></systemPropertyVariables>
           <environmentVariables><AISLE>7</AISLE></environmentVariables>
           <excludedGroups>slow</excludedGroups>
+          <properties><configurationParameters>junit.jupiter.testinstance.lifecycle.default = per_class</configurationParameters></properties>
         </configuration>
       </plugin>
     </plugins>

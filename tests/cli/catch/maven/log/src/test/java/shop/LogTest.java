@@ -5,12 +5,24 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.fail;
 
 import java.io.File;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Disabled;
+import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@DisplayName("The log")
 class LogTest {
+    // This must be static, unless the POM's configuration reaches JUnit.
+    @BeforeAll
+    void open() {}
+
+    @Test
+    @Disabled("not yet")
+    void compacts() {}
+
     @ParameterizedTest
     @ValueSource(ints = {1, 2})
     void hasSettings(int unused) {
