@@ -19,6 +19,8 @@ import (
 	"testing"
 )
 
+var linked string
+
 func TestMain(m *testing.M) {
 	fmt.Println("Testing")
 	os.Exit(m.Run())
@@ -26,13 +28,16 @@ func TestMain(m *testing.M) {
 
 func TestRefuses(t *testing.T) {
 	t.Parallel()
+	if linked != os.Getenv("LINKED") {
+		t.Fatal("the linker's flags were lost")
+	}
 	if f := flag.Lookup("test.parallel"); f.Value.String() != f.DefValue {
 		t.Fatal("no such flag, please")
 	}
 }
 END
 
-expect 0 env GOFLAGS=-json "$drd" catch --runs 1 --json -- go test
+expect 0 "$drd" catch --runs 1 --json -- env LINKED=yes GOFLAGS='-json -ldflags=-X=example.com/strict.linked=yes' go test
 outcomes TestRefuses=passed
 
 # A report below the directory names the test, and other files are no reports.
@@ -44,4 +49,6 @@ expect 0 "$drd" catch --runs 1 --failed out.d --json -- make test
 outcomes TestRefuses=passed
 expect 0 "$drd" catch --runs 1 --json -- make served
 outcomes 'make served=passed'
+echo 'func broken() { missing() }' >>strict_test.go
+refuse 125 'drd: the tests do not build: *missing*' "$drd" catch -- make test
 leave

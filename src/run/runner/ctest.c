@@ -101,11 +101,13 @@ static bool test_add(struct build *b, const json_t *test, struct drd_error *e)
     const char *name = text_or_empty(json_object_get(test, "name"));
     const json_t *command = json_object_get(test, "command");
     const bool is_fixture = property_of(test, "FIXTURES_SETUP") || property_of(test, "FIXTURES_CLEANUP");
-    if (is_fixture || !is_wanted(b, name))
+    if (!is_wanted(b, name))
         return true;
-    if (json_is_true(property_of(test, "DISABLED"))) {
+    if (is_fixture || json_is_true(property_of(test, "DISABLED"))) {
         through_ctest_add(b, name);
-        b->tests->test[b->tests->count - 1].skipped = xstrdup("it has the property DISABLED");
+        b->tests->test[b->tests->count - 1].skipped =
+            xstrdup(is_fixture ? "it is a fixture, and runs only with the tests that require it"
+                               : "it has the property DISABLED");
         return true;
     }
     if (!json_array_size(command))

@@ -69,6 +69,8 @@ static bool native_once(const struct runner_test *t, bool is_verbose, double sec
         *out = (struct test_end){.ending = TEST_FAILED, .is_timeout = true};
         snprintf(out->text, sizeof out->text, "the test exceeded its time limit of %g s", t->seconds);
     }
+    if (!is_verbose && hides_skips(t) && out->ending == TEST_SKIPPED)
+        *out = (struct test_end){.ending = TEST_PASSED}; /* A test that closes its output hides the final PASS. */
     out->seconds = r.seconds;
     native_result_fini(&r);
     return true;
@@ -142,9 +144,12 @@ bool runner_test_was_left_out(const struct runner_test *t, const char *run, stru
     struct run_output output;
     if (!run_ending_read(t, run, &output, out))
         return false;
-    if (out->ending != TEST_PASSED || !hides_skips(t) || output.events > SHORT_EVENTS)
+    const bool may_hide_skip =
+        out->ending == TEST_SKIPPED || (out->ending == TEST_PASSED && output.events <= SHORT_EVENTS);
+    if (!may_hide_skip || !hides_skips(t))
         return is_left_out(out);
 
+    *out = (struct test_end){.ending = TEST_PASSED};
     bool *runs = output.is_simulated ? &t->seen->runs_simulated : &t->seen->runs_recorded;
     if (!*runs)
         verbose_repeat(t, output.is_simulated, out);

@@ -9,6 +9,7 @@
 
 #include "runner/internal.h"
 #include "runner/plain_lines.h"
+#include "util/secret.h"
 #include "util/text.h"
 
 #define PYTEST_USAGE 4
@@ -50,7 +51,7 @@ static const struct row {
     {"] 0 tests from 0 test", "*", MEANS_NO_TESTS, NULL},
     {"[  PASSED  ] 0 tests", "*", MEANS_SUMMARY, NULL},
     {"[  PASSED  ] ", "*", MEANS_RAN, NULL},
-    {" DISABLED TEST", "*YOU HAVE *", MEANS_SUMMARY, NULL},
+    {" DISABLED TEST", "*YOU HAVE *", MEANS_SKIPPED, ""},
     /* DrdJUnit4.java, DrdJUnit5.java */
     {" <<< SKIPPED: ", "*", MEANS_SKIPPED, " <<< SKIPPED: "},
     {" <<< NOT FOUND", "*", MEANS_NO_TESTS, NULL},
@@ -152,6 +153,9 @@ static void skip_reason_read(const struct plain_lines *l, struct test_end *out)
         if (reason && text_starts(line, "SKIPPED [") && strchr(line, ']'))
             place_read(strchr(line, ']') + 1, out);
 
+        if (strstr(line, "***Skipped"))
+            text_set(out, "ctest skipped it because of its exit status or its output");
+
         /* GoogleTest prints the reason after "FILE:LINE: Skipped". */
         if (text_ends(line, ": Skipped") && place_read(line, out) && i + 1 < l->count && *l->line[i + 1] != '[')
             text_set(out, l->line[i + 1]);
@@ -168,7 +172,7 @@ static void success_read(const struct runner_test *t, const struct plain_lines *
         count[last]++;
     }
     /* A script may go on with checks of its own. */
-    const bool has_last_word = t->runner || last != MEANS_NOTHING;
+    const bool has_last_word = (t->runner && t->runner != &runner_ctest) || last != MEANS_NOTHING;
     if (count[MEANS_RAN] || !has_last_word)
         return;
 
@@ -284,6 +288,7 @@ void runner_ending_read(const struct runner_test *t, int status, char *output, s
 {
     const bool is_skipped = skip_pattern_matches(t, output);
     struct plain_lines l;
+    secret_hide(output, strlen(output)); /* A secret that is cut would pass the filter of DRD's output. */
     plain_lines_split(&l, output, strlen(output));
     *out = (struct test_end){.ending = TEST_PASSED};
     if (is_skipped) {

@@ -105,16 +105,16 @@ static bool arguments_read(struct go_command *g, char *const *word, struct drd_e
 }
 
 /* -ldflags on the command line replaces that of GOFLAGS. */
-static char *linker_flag(void)
+static char *linker_flag(const struct go_command *g)
 {
-    const char *flags = getenv("GOFLAGS");
-    const char *own = flags ? strstr(flags, "-ldflags=") : NULL;
-    if (!own)
-        return xstrdup("-ldflags=" KEEP_SYMBOLS);
-
-    const bool is_quoted = own > flags && strchr("'\"", own[-1]);
+    const char *typed = words_value(g->go.word, "GOFLAGS"); /* env GOFLAGS=... go test */
+    char *flags = typed ? xstrdup(typed) : variables_go_flags("");
+    const char *own = strstr(flags, "-ldflags=");
+    const bool is_quoted = own && own > flags && strchr("'\"", own[-1]);
     const char end[] = {is_quoted ? own[-1] : ' ', '\0'};
-    return xasprintf("%.*s " KEEP_SYMBOLS, (int)strcspn(own, end), own);
+    char *flag = own ? xasprintf("%.*s " KEEP_SYMBOLS, (int)strcspn(own, end), own) : xstrdup("-ldflags=" KEEP_SYMBOLS);
+    free(flags);
+    return flag;
 }
 
 static void subcommand_add(struct words *command, const struct go_command *g, const char *name)
@@ -187,7 +187,7 @@ static bool packages_build(struct build *b, const struct go_command *g, struct d
     struct native_result r;
     subcommand_add(&command, g, "test");
     words_add_all(&command, (char *[]){"-json=false", "-count=1", "-vet=off", "-exec", wrapper, NULL});
-    words_take(&command, linker_flag());
+    words_take(&command, linker_flag(g));
     words_add_all(&command, g->before.word);
     words_add_all(&command, g->packages.word);
     words_add_all(&command, g->after.word);
@@ -402,9 +402,16 @@ bool go_tests_capture(struct build *b, char *const *command, struct drd_error *e
 
     struct native_result r;
     struct captures all;
-    bool is_good = build_step(b, command, &r, e);
-    native_result_fini(&r);
+    const struct native_command run = {
+        .word = command, .directory = b->directory, .environment = b->environment.word, .stop = b->request->stop};
+    if (!native_run(&run, &r, e))
+        return false;
     captures_read(b, &all);
+    /* A pipe hides the exit status of `go test`. A command that replaces GOFLAGS runs the tests, which may fail. */
+    const bool is_broken = strstr(r.output, " [build failed]") || strstr(r.output, " [setup failed]");
+    const bool ran_tests = !all.count && strstr(r.output, "FAIL");
+    bool is_good = (!r.is_stopped && !is_broken && (!r.status || ran_tests)) || build_failed(b, &r, e);
+    native_result_fini(&r);
     failed_to_top_level(&b->failed);
     for (size_t i = 0; is_good && i < all.count; i++)
         is_good = captured_add(b, &all.item[i], e);

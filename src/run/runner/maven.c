@@ -146,7 +146,7 @@ static void fork_read(const struct build *b, const struct capture *c, struct for
     }
     f->capture.directory = c->directory;
     for (size_t i = 0; i < c->environment.count; i++)
-        if (!text_starts(c->environment.word[i], "CLASSPATH=") && !strstr(c->environment.word[i], b->scratch))
+        if (!text_starts(c->environment.word[i], "CLASSPATH="))
             words_add(&f->capture.environment, c->environment.word[i]);
     words_fini(&system);
 }

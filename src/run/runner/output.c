@@ -195,11 +195,12 @@ static struct reading run_read(struct store *run, struct buffer *text)
     if (!store_processes(run, &process, &count, NULL))
         return r;
 
-    /* The output of a copy does not count, but its children inherit its descriptors. */
+    /* The output of a copy does not count, but its children inherit its descriptors. The text has it all, because
+     * a TestMain may run the tests in a copy. */
     struct reading ignored = {0};
     struct descriptors *descriptors = descriptors_create(NULL);
     for (size_t i = 0; i < count; i++) {
-        const bool is_copy = is_copy_of_parent(process, count, &process[i]);
+        const bool is_copy = !text && is_copy_of_parent(process, count, &process[i]);
         process_read(is_copy ? &ignored : &r, run, descriptors, process[i].number);
         r.events += process[i].events;
     }

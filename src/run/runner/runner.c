@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "util/alloc.h"
+#include "util/secret.h"
 #include "util/temporary.h"
 #include "util/text.h"
 
@@ -99,6 +100,8 @@ bool build_failed(const struct build *b, const struct native_result *r, struct d
     if (r->is_stopped)
         return error_set(e, DRD_EXIT_CANNOT, "the build of the tests was interrupted");
 
+    secret_hide(r->errors, strlen(r->errors));
+    secret_hide(r->output, strlen(r->output));
     const char *reason = reason_find(b->runner, r);
     if (!*reason)
         return error_set(e, DRD_EXIT_CANNOT, "the tests do not build: %s exited with status %d and printed nothing",
@@ -146,7 +149,8 @@ struct runner_test *build_add(struct build *b, const char *suite, const char *na
 void build_environment_add(const struct build *b, struct words *to, const char *variable)
 {
     const bool is_inherited = words_have(environ, variable) || words_have(b->environment.word, variable);
-    if (!is_inherited && strchr(variable, '=') && !text_starts(variable, "_="))
+    const bool names_scratch = strstr(variable, b->scratch) != NULL; /* That directory is about to be removed. */
+    if (!is_inherited && !names_scratch && strchr(variable, '=') && !text_starts(variable, "_="))
         words_add(to, variable);
 }
 
@@ -290,6 +294,7 @@ bool runner_build(const struct runner_request *request, struct runner_tests *out
 
     size_t length = 0;
     char *typed = words_shell(request->command);
+    secret_hide(typed, strlen(typed)); /* It becomes a test's name, which reports cut and escape. */
     b.runner = runner_find(request->command, &length);
     if (!b.runner && !request->is_whole && make_runs_only_go_tests(&b, request->command))
         b.runner = &runner_make;
