@@ -160,6 +160,13 @@ void workers_stop(struct workers *w, int place)
     kill(-one->pid, SIGTERM);
 }
 
+void workers_kill(struct workers *w, int place)
+{
+    const struct worker *one = &w->worker[place];
+    if (one->pid)
+        kill(-one->pid, SIGKILL);
+}
+
 void workers_destroy(struct workers *w)
 {
     struct worker_end end;

@@ -35,5 +35,6 @@ bool workers_start(struct workers *w, int place, unsigned seconds, void (*job)(v
 int workers_wait(struct workers *w, int ms, struct worker_end *end);
 /* SIGTERM to all of its group, and after a while SIGKILL; it is waited for like any other. */
 void workers_stop(struct workers *w, int place);
+void workers_kill(struct workers *w, int place); /* the same with SIGKILL at once */
 
 #endif

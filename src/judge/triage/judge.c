@@ -283,6 +283,7 @@ static void tell_stall(struct judged *j, const struct stall *s)
 static void tell_deadlock(struct judged *j, const struct hangs *all)
 {
     struct triage_result *out = j->out;
+    out->is_deadlock = true;
     hang_title(all->deadlock, out->title, sizeof out->title);
     text_copy(all->line[0].text, out->story, sizeof out->story);
     text_copy(all->deadlock->process->node, out->node, sizeof out->node);

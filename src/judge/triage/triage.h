@@ -66,6 +66,7 @@ struct triage_result {
     bool is_autopsy;                      /* it was made from data directories, and cannot be replayed */
     bool idle;                            /* it is, but only because nothing was committed that could be compared */
     bool is_provisional;                  /* a replay was cut short, so the cache does not keep it */
+    bool is_deadlock;                     /* a deadlock names the failure */
     bool is_other;                        /* it is not the run's first result */
     bool needs_probes;                    /* without probed facts the run has no fingerprint */
     struct raft_seen raft_seen;

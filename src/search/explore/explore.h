@@ -90,6 +90,7 @@ enum project_lines { PROJECT_LINES_UNTRIED, PROJECT_LINES_NONE, PROJECT_LINES_SO
 struct explore_outcome {
     bool done;               /* it was judged: else `why` */
     bool stopped;            /* it was cancelled, or took too long */
+    bool is_simulated;       /* Only the check of the run is left. */
     int status;              /* of drd simulate, where it left no run: 125 to 129 */
     char why[400];           /* one line of drd simulate about that */
     struct triage_result result;

@@ -7,6 +7,7 @@
 #include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "explore/reach.h"
@@ -98,7 +99,8 @@ static bool case_read(struct search_case *c, const json_t *line)
     return true;
 }
 
-bool journal_read(const char *directory, off_t *offset, bool (*see)(void *context, struct search_case *c), void *context)
+static bool lines_read(const char *directory, off_t *offset, bool (*see)(void *context, struct search_case *c),
+                       void *context, uint64_t *raised_limit)
 {
     char *text = xasprintf("%s/journal", directory);
     size_t size = strlen(text);
@@ -113,6 +115,7 @@ bool journal_read(const char *directory, off_t *offset, bool (*see)(void *contex
             goes_on = see(context, &c);
             search_case_fini(&c);
         }
+        *raised_limit = MAX(*raised_limit, number_of(line, "raised_limit"));
         json_decref(line);
         if (text[length - 1] != '\n')
             break; /* Its writer is in the middle of this line, or was killed there. */
@@ -122,6 +125,11 @@ bool journal_read(const char *directory, off_t *offset, bool (*see)(void *contex
     if (in)
         fclose(in);
     return goes_on;
+}
+
+bool journal_read(const char *directory, off_t *offset, bool (*see)(void *context, struct search_case *c), void *context)
+{
+    return lines_read(directory, offset, see, context, &(uint64_t){0});
 }
 
 static bool resume_case(void *context, struct search_case *c)
@@ -134,7 +142,7 @@ bool journal_open(struct search *s, struct drd_error *e)
 {
     off_t offset = 0;
     if (s->options.resume)
-        journal_read(s->directory, &offset, resume_case, s);
+        lines_read(s->directory, &offset, resume_case, s, &s->raised_limit);
     s->resumed = s->done;
     snprintf(s->journal_path, PATH_MAX, "%.4000s/journal", s->directory);
     s->journal = fopen(s->journal_path, s->options.resume ? "ae" : "we");
@@ -206,5 +214,12 @@ bool journal_write(struct search *s, const struct search_case *c)
     }
     jw_end(&j);
     jw_end(&j);
+    return fflush(s->journal) == 0;
+}
+
+bool journal_write_limit(struct search *s)
+{
+    if (s->raised_limit)
+        fprintf(s->journal, "{\"raised_limit\":%" PRIu64 "}\n", s->raised_limit);
     return fflush(s->journal) == 0;
 }

@@ -15,6 +15,7 @@
 
 #define SECONDS 900 /* for one try, of this machine's time */
 #define ORPHAN_SECONDS 20
+#define GRACE_MS 100 /* for a check that is cancelled */
 
 struct explore_pool {
     const struct explore_setting *setting;
@@ -145,6 +146,19 @@ unsigned explore_pool_running(const struct explore_pool *p)
     return workers_running(p->workers);
 }
 
+/* A simulation ends soon by itself, and must remove its spool. The check of a long run may take many seconds, and
+ * leaves only the stage of a replay, which a later replay removes. */
+static void workers_end(struct explore_pool *p)
+{
+    while (workers_running(p->workers)) {
+        if (workers_wait(p->workers, GRACE_MS, &(struct worker_end){0}) >= 0)
+            continue;
+        for (int place = 0; place < (int)workers_jobs(p->workers); place++)
+            if (explore_pool_outcome(p, place)->is_simulated)
+                workers_kill(p->workers, place);
+    }
+}
+
 void explore_pool_destroy(struct explore_pool *p)
 {
     if (!p)
@@ -152,6 +166,7 @@ void explore_pool_destroy(struct explore_pool *p)
     unsigned jobs = workers_jobs(p->workers);
     for (unsigned i = 0; i < jobs; i++)
         explore_pool_cancel(p, (int)i);
+    workers_end(p);
     workers_destroy(p->workers);
     for (unsigned i = 0; i < jobs; i++)
         unlink(p->path[i]);

@@ -4,11 +4,13 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 #include <xxhash.h>
 
+#include "explore/limit.h"
 #include "explore/search_plan.h"
 #include "protocol/protocol.h"
 #include "store/states_option.h"
@@ -19,6 +21,7 @@
 #include "util/textfile.h"
 
 #define HOPELESS 3 /* runs that cannot even be judged, before any that can: it is not chance */
+#define LOOK_MS 100 /* how soon the end of a search is noticed */
 
 /* ---- the fold ---- */
 
@@ -67,10 +70,10 @@ static bool leads(const struct search *s, const struct search_case *c)
     return !g || !g->count || c->kind < g->first.kind;
 }
 
-static bool is_known(const struct search *s, const struct search_case *c)
+bool search_is_known(const struct search *s, const char *fingerprint, const char *aliases)
 {
     const struct known *k = s->options.known;
-    return k && (known_has(k, c->fingerprint) || known_has_alias(k, c->aliases));
+    return k && (known_has(k, fingerprint) || known_has_alias(k, aliases));
 }
 
 /* The plan of a group's first and least cases is theirs. */
@@ -78,7 +81,7 @@ static void group_take(struct search *s, struct search_case *c)
 {
     struct search_group *g = group_of(s, c);
     bool lead = leads(s, c);
-    g->known = (g->known || !g->count) && is_known(s, c);
+    g->known = (g->known || !g->count) && search_is_known(s, c->fingerprint, c->aliases);
     g->count++;
     if (lead) {
         free(g->first.plan);
@@ -111,6 +114,8 @@ void search_take(struct search *s, struct search_case *c)
     s->done++;
     s->count[c->kind]++;
     s->world += c->world;
+    if (c->kind == TRIAGE_HEALTHY || c->kind == TRIAGE_RULE)
+        s->longest_pass = MAX(s->longest_pass, c->world);
     search_case_fini(c);
 }
 
@@ -279,40 +284,78 @@ static bool over(const struct search *s, double begun)
     return *s->options.stop || (s->options.seconds && monotonic_seconds() - begun >= (double)s->options.seconds);
 }
 
-static bool start(struct search *s, struct explore_pool *pool, struct search_case *running, bool *more, struct drd_error *e)
+struct running {
+    struct explore_try try;
+    struct search_case result; /* owns the plan */
+};
+
+static bool start(struct search *s, struct explore_pool *pool, struct running *running, bool *more, struct drd_error *e)
 {
     for (int place; *more && (place = explore_pool_free(pool)) >= 0;) {
-        struct explore_try t;
+        struct explore_try *t = &running[place].try;
+        struct search_case *c = &running[place].result;
         char *plan;
-        *more = search_next(s, &t, &plan);
-        t.may_ease_loops = *more && t.plan;
-        running[place] = (struct search_case){.seed = t.seed, .plan = plan};
-        text_copy(t.tactic ? t.tactic : "", running[place].tactic, sizeof running[place].tactic);
-        if (*more && !explore_pool_start(pool, place, &t, e))
+        *more = search_next(s, t, &plan);
+        t->may_ease_loops = *more && t->plan;
+        *c = (struct search_case){.seed = t->seed, .plan = plan};
+        text_copy(t->tactic ? t->tactic : "", c->tactic, sizeof c->tactic);
+        if (*more && !explore_pool_start(pool, place, t, e))
             return false;
     }
     return true;
 }
 
+static bool start_again(struct search *s, struct explore_pool *pool, int place, struct running *r, struct drd_error *e)
+{
+    char *plan = search_plan_limit(r->result.plan, limit_of(s));
+    free(r->result.plan);
+    r->try.plan = r->result.plan = plan;
+    if (!journal_write_limit(s))
+        return error_set_errno(e, DRD_EXIT_CANNOT, "cannot write %s", s->journal_path);
+    return explore_pool_start(pool, place, &r->try, e);
+}
+
+static void outcome_doubt(struct explore_outcome *o, uint64_t limit)
+{
+    o->done = false;
+    o->result = (struct triage_result){.kind = TRIAGE_BROKEN, .events = o->result.events};
+    o->features = 0;
+    snprintf(o->why, sizeof o->why,
+             "it was still running after %" PRIu64 " s of simulated time, and no run has passed: it may hang, or be long "
+             "by design; set --limit to count that as a hang",
+             limit);
+}
+
+static bool finish(struct search *s, struct explore_pool *pool, int place, struct running *r, struct drd_error *e)
+{
+    struct explore_outcome *o = explore_pool_outcome(pool, place);
+    const enum limit_verdict verdict = limit_review(s, o, r->result.plan);
+    if (verdict == LIMIT_IS_SHORT)
+        return start_again(s, pool, place, r, e);
+    if (verdict == LIMIT_IS_DOUBTFUL)
+        outcome_doubt(o, limit_of(s));
+    return ended(s, explore_pool_path(pool, place), o, &r->result, e);
+}
+
 bool search_run(struct search *s, struct drd_error *e)
 {
-    struct search_case running[EXPLORE_JOBS] = {0};
+    struct running running[EXPLORE_JOBS] = {0};
     s->options.setting.known = s->options.known;
     struct explore_pool *pool = explore_pool_create(&s->options.setting, s->options.jobs, s->directory, e);
     double begun = monotonic_seconds();
     bool good = pool != NULL, more = true;
     while (good && !over(s, begun) && (more || explore_pool_running(pool))) {
         good = start(s, pool, running, &more, e);
-        int place = good ? explore_pool_wait(pool, 500) : -1;
+        int place = good ? explore_pool_wait(pool, LOOK_MS) : -1;
         if (place >= 0 && !*s->options.stop) /* The signal that stops the search may have ended the run too. */
-            good = ended(s, explore_pool_path(pool, place), explore_pool_outcome(pool, place), &running[place], e);
+            good = finish(s, pool, place, &running[place], e);
         s->real = monotonic_seconds() - begun;
         if (good && s->options.progress)
             s->options.progress(s->options.context);
     }
     explore_pool_destroy(pool);
     for (size_t i = 0; i < EXPLORE_JOBS; i++)
-        search_case_fini(&running[i]);
+        search_case_fini(&running[i].result);
     s->real = monotonic_seconds() - begun;
     return good;
 }

@@ -116,6 +116,8 @@ struct search {
     struct raft_seen raft_seen; /* in the runs of this start */
     size_t count[TRIAGE_KINDS];
     uint64_t world;          /* ns that passed in all worlds */
+    uint64_t longest_pass;   /* ns of simulated time */
+    uint64_t raised_limit;   /* seconds, for runs until one has passed (limit.h); 0: no run needed that */
     double real;             /* seconds, of this start */
     char note[400];          /* why the last one was not judged, "" */
 };
@@ -131,6 +133,7 @@ void search_reproduce(const struct search *s, const struct search_group *g, FILE
 
 /* The steps of the fold, for those who read cases from journals. A case is empty after it was taken. */
 bool search_make_directory(struct search *s, struct drd_error *e); /* .drd/explore/NAME */
+bool search_is_known(const struct search *s, const char *fingerprint, const char *aliases);
 bool search_wants_run(const struct search *s, const struct search_case *c);
 /* These two do nothing unless the case is going to describe its group. */
 bool search_save_plan(const struct search *s, const struct search_case *c, struct drd_error *e);
@@ -152,6 +155,7 @@ bool search_next(struct search *s, struct explore_try *t,
 /* ---- journal.c ---- */
 bool journal_open(struct search *s, struct drd_error *e); /* reads it if it is to be resumed */
 bool journal_write(struct search *s, const struct search_case *c);
+bool journal_write_limit(struct search *s); /* s->raised_limit, in a line that is no case */
 /* Calls `see` for each case after `offset` in the journal of a directory, and advances `offset` over complete lines.
  * False if `see` returned false. */
 bool journal_read(const char *directory, off_t *offset, bool (*see)(void *context, struct search_case *c), void *context);

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "explain/conclusion.h"
+#include "explore/limit.h"
 #include "explore/reach.h"
 #include "explore/search_plan.h"
 #include "simulate/chance.h"
@@ -15,7 +16,6 @@
 #include "util/search.h"
 
 #define SPREAD_NS 20000000u /* how long after the new situation chance changes, at most */
-#define LIMIT_LEAST 40 /* seconds; more than the 30 of many network timeouts */
 #define ENTRIES_MOST 4096
 #define CANDIDATES 64
 #define PROBED_EVERY 7 /* Probing doubles the cost of a run. A prime meets all kinds of runs. */
@@ -217,23 +217,6 @@ uint64_t search_planned_runs(const struct search_options *o)
     if (!all)
         return UINT64_MAX;
     return all / search_stride(o) + (o->shard_index < all % search_stride(o));
-}
-
-/* A command with faults must outlast them and the recovery. A hang with heartbeats is the dearest run of a search, so a
- * short test gets less time once it has passed. A search that must be the same on any machine cannot depend on that. */
-static uint64_t limit_of(const struct search *s)
-{
-    const struct search_options *o = &s->options;
-    const uint64_t needed = 2 * (o->setting.strikes / 1000000000u + o->setting.recovery);
-    if (o->limit)
-        return o->limit;
-    if (o->setting.faults)
-        return needed > SEARCH_LIMIT ? needed : SEARCH_LIMIT;
-    if (o->has_range || o->shards || !(s->count[TRIAGE_HEALTHY] + s->count[TRIAGE_RULE]))
-        return SEARCH_LIMIT;
-
-    const uint64_t enough = LIMIT_LEAST + 10 * (s->world / s->done) / 1000000000u;
-    return enough < SEARCH_LIMIT ? enough : SEARCH_LIMIT;
 }
 
 static bool aim_at(struct search *s, struct chance *c, struct explore_try *t, char **plan)

@@ -444,6 +444,7 @@ static void try_once(const struct explore_setting *s, const struct explore_try *
         origin_set(path, true);
     out->has_crawled = end == SIMULATE_CRAWLS;
     const bool is_judged = has_run && end != SIMULATE_UNFIT && !out->has_crawled && !out->is_unplaced && !out->stopped;
+    out->is_simulated = is_judged;
     if (is_judged && run)
         judge(run, s, t, out);
     else if (is_judged)
