@@ -143,6 +143,7 @@ struct mailbox {
     uint32_t spin_is_long;    /* it has computed so long that a loop which counts may be taken for a wait */
     uint32_t spin_is_overdue; /* it is to yield, whatever it does */
     struct lease_waits waits; /* of the thread that runs */
+    uint64_t charged;         /* ns that the plan's `loops timed` has added for work, as opposed to sleeps */
 };
 
 /* `drd whatif` goes on from a recording with the loader that the run carries, which may be of an earlier DRD. So nothing here

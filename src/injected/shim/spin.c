@@ -53,6 +53,7 @@ static bool thread_wait(ucontext_t *frame, bool is_exact)
     h.arrivals = is_exact ? ARRIVALS_EXACT : ARRIVALS_LOOSE;
     h.registers = is_exact ? frame_kept(frame) : 0;
     all_waits++;
+    simulated->charged += frame ? 0 : ns;
     const uint32_t before = waits;
     const bool is_over = hold_make(&h);
     waits = before + 1;
@@ -105,6 +106,7 @@ bool spin_collects(struct hold *h)
     ns += ns < COLLECTION_MOST ? COLLECTIONS_APART : 0;
     h->kind = HOLD_CONTINUED;
     h->ns = ns;
+    simulated->charged += ns;
     hold_make(h);
     has_waited = true;
     return true;

@@ -10,9 +10,15 @@
 #include "simulate/machine.h"
 #include "simulate/user.h"
 
-#define LOOPBACK "lo"
-#define LOOPBACK_INDEX 1
-#define LOOPBACK_MTU 65536
+const struct interface interfaces[] = {
+    {"lo", 1, IFF_UP | IFF_LOOPBACK | IFF_RUNNING, 65536, ARPHRD_LOOPBACK, {0}, INADDR_LOOPBACK, 8, {[15] = 1}, 128},
+    {"eth0", 2, IFF_UP | IFF_RUNNING, 1500, ARPHRD_ETHER, {2, [5] = 2}, 0x0a000002, 24, {0xfd, [15] = 2}, 64},
+};
+
+size_t interfaces_count(const struct machine *m)
+{
+    return m->lists_interfaces ? sizeof interfaces / sizeof *interfaces : 1;
+}
 
 static void address_set(struct ifreq *r, in_addr_t address)
 {
@@ -23,29 +29,38 @@ static void address_set(struct ifreq *r, in_addr_t address)
 static long list_answer(struct machine *m, struct task *t)
 {
     struct ifconf list;
-    struct ifreq loopback = {.ifr_name = LOOPBACK};
-    address_set(&loopback, INADDR_LOOPBACK);
     if (!user_get(m, t, &list, t->arg[2], sizeof list))
         return -EFAULT;
 
-    const bool fits = list.ifc_buf && list.ifc_len >= (int)sizeof loopback;
-    list.ifc_len = fits || !list.ifc_buf ? (int)sizeof loopback : 0;
-    if (fits && !user_put(m, t, (int64_t)(uintptr_t)list.ifc_buf, &loopback, sizeof loopback))
-        return -EFAULT;
+    int used = 0;
+    for (size_t i = 0; i < interfaces_count(m); i++) {
+        struct ifreq r = {0};
+        if (list.ifc_buf && list.ifc_len < used + (int)sizeof r)
+            break;
+        strcpy(r.ifr_name, interfaces[i].name);
+        address_set(&r, interfaces[i].ipv4);
+        if (list.ifc_buf && !user_put(m, t, (int64_t)(uintptr_t)list.ifc_buf + used, &r, sizeof r))
+            return -EFAULT;
+        used += (int)sizeof r;
+    }
+    list.ifc_len = used;
     return user_put(m, t, t->arg[2], &list, sizeof list) ? 0 : -EFAULT;
 }
 
-static bool property_get(uint32_t request, struct ifreq *r)
+static bool property_get(const struct interface *i, uint32_t request, struct ifreq *r)
 {
     switch (request) {
-    case SIOCGIFNAME: strcpy(r->ifr_name, LOOPBACK); return true;
-    case SIOCGIFINDEX: r->ifr_ifindex = LOOPBACK_INDEX; return true;
-    case SIOCGIFFLAGS: r->ifr_flags = IFF_UP | IFF_LOOPBACK | IFF_RUNNING; return true;
-    case SIOCGIFMTU: r->ifr_mtu = LOOPBACK_MTU; return true;
-    case SIOCGIFADDR: address_set(r, INADDR_LOOPBACK); return true;
-    case SIOCGIFNETMASK: address_set(r, IN_CLASSA_NET); return true;
+    case SIOCGIFNAME: strcpy(r->ifr_name, i->name); return true;
+    case SIOCGIFINDEX: r->ifr_ifindex = i->index; return true;
+    case SIOCGIFFLAGS: r->ifr_flags = (short)i->flags; return true;
+    case SIOCGIFMTU: r->ifr_mtu = (int)i->mtu; return true;
+    case SIOCGIFADDR: address_set(r, i->ipv4); return true;
+    case SIOCGIFNETMASK: address_set(r, ~(UINT32_MAX >> i->ipv4_prefix)); return true;
     case SIOCGIFBRDADDR: address_set(r, INADDR_ANY); return true;
-    case SIOCGIFHWADDR: r->ifr_hwaddr = (struct sockaddr){.sa_family = ARPHRD_LOOPBACK}; return true;
+    case SIOCGIFHWADDR:
+        r->ifr_hwaddr = (struct sockaddr){.sa_family = i->hardware};
+        memcpy(r->ifr_hwaddr.sa_data, i->hardware_address, sizeof i->hardware_address);
+        return true;
     default: return false;
     }
 }
@@ -56,15 +71,16 @@ long interfaces_request(struct machine *m, struct task *t)
     struct ifreq r = {0};
     if (request == SIOCGIFCONF)
         return list_answer(m, t);
-    if (!property_get(request, &r))
+    if (!property_get(interfaces, request, &r))
         return -ENOTTY;
     if (!user_get(m, t, &r, t->arg[2], sizeof r))
         return -EFAULT;
 
-    const bool is_loopback =
-        request == SIOCGIFNAME ? r.ifr_ifindex == LOOPBACK_INDEX : !strncmp(r.ifr_name, LOOPBACK, sizeof r.ifr_name);
-    if (!is_loopback)
-        return -ENODEV;
-    property_get(request, &r);
-    return user_put(m, t, t->arg[2], &r, sizeof r) ? 0 : -EFAULT;
+    for (const struct interface *i = interfaces; i < interfaces + interfaces_count(m); i++) {
+        if (request == SIOCGIFNAME ? r.ifr_ifindex != i->index : strncmp(r.ifr_name, i->name, sizeof r.ifr_name) != 0)
+            continue;
+        property_get(i, request, &r);
+        return user_put(m, t, t->arg[2], &r, sizeof r) ? 0 : -EFAULT;
+    }
+    return -ENODEV;
 }

@@ -1,11 +1,31 @@
-/* The network interfaces of the simulated machine: only the loopback. netdevice(7) */
+/* The network interfaces of the simulated machine: netdevice(7). It has only the loopback, unless the plan says
+ * `interfaces listed`. A list of the loopback alone would make getaddrinfo refuse addresses (AI_ADDRCONFIG). */
 #ifndef DRD_SIMULATE_INTERFACES_H
 #define DRD_SIMULATE_INTERFACES_H
+
+#include <stddef.h>
+#include <stdint.h>
 
 #define SIMULATED_HOST_NAME "simulated"
 
 struct machine;
 struct task;
+
+struct interface {
+    const char *name;
+    int index;
+    uint16_t flags;
+    uint32_t mtu;
+    uint16_t hardware; /* ARPHRD_LOOPBACK or ARPHRD_ETHER */
+    uint8_t hardware_address[6];
+    uint32_t ipv4; /* in the host's byte order */
+    uint8_t ipv4_prefix;
+    uint8_t ipv6[16];
+    uint8_t ipv6_prefix;
+};
+
+extern const struct interface interfaces[];
+size_t interfaces_count(const struct machine *m);
 
 /* Answers an ioctl on a socket; -ENOTTY if it is not about interfaces. */
 long interfaces_request(struct machine *m, struct task *t);

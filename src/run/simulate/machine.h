@@ -178,6 +178,7 @@ struct machine {
     uint64_t burst;       /* questions of the running thread since its turn began */
     uint64_t busy_turns;  /* that ended with a full burst, since the clock last skipped idle time */
     bool has_timed_loops; /* by the plan: such turns take extra time */
+    bool lists_interfaces; /* by the plan: interfaces.h */
     bool is_alone;        /* no thread but the running one can go on */
     bool asks_for_waits, touches_pages; /* trace/slow.h */
     uint64_t granted_at;  /* time of the last lease */

@@ -126,6 +126,15 @@ static void fact_end(struct simulation *s, const char *text)
     fact(s, "world_end_ns", xasprintf("%" PRIu64, limit && limit < elapsed ? limit : elapsed), &more);
 }
 
+static void facts_of_time(struct simulation *s)
+{
+    const struct machine *m = s->machine;
+    const uint64_t elapsed = m->box->now - m->beginning;
+    fact(s, SIMULATE_ELAPSED_FACT, xasprintf("%" PRIu64, elapsed), &(struct drd_error){0});
+    if (2 * m->box->charged > elapsed)
+        fact(s, SIMULATE_CHARGED_FACT, xasprintf("%" PRIu64, m->box->charged), &(struct drd_error){0});
+}
+
 static bool run(void *context, struct drd_error *e)
 {
     struct simulation *s = context;
@@ -136,6 +145,7 @@ static bool run(void *context, struct drd_error *e)
     if (!ok)
         fact_end(s, e->message);
     fact_missed(s);
+    facts_of_time(s);
     if (s->machine->project_lines)
         fact(s, SCHEDULE_LINES_FACT, xstrdup(s->machine->project_lines), &more);
     if (inside_faults(s->machine))

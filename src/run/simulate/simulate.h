@@ -23,6 +23,10 @@ enum simulate_end {
 extern const char *const simulate_end_names[SIMULATE_ENDS];
 
 #define SIMULATE_RECOVERY_FACT "recover_within" /* simulate_options.recovery, for the commands that judge the run */
+/* How long the simulation lasted. The last event of a program that never reads the clock may have a much earlier time. */
+#define SIMULATE_ELAPSED_FACT "world_ns"
+/* The run has this fact if most of its time was charged for work. A busy program may need much less natively. */
+#define SIMULATE_CHARGED_FACT "charged_ns"
 
 struct simulate_options {
     uint64_t seed;

@@ -7,6 +7,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/netlink.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <poll.h>
@@ -138,9 +139,20 @@ long socket_install(struct machine *m, struct task *t, struct socket *s, int64_t
     return file_install(m, t->process, s->file, type & SOCK_CLOEXEC, 0);
 }
 
+static long make_netlink(struct machine *m, struct task *t, int type)
+{
+    if (type != SOCK_RAW && type != SOCK_DGRAM)
+        return -ESOCKTNOSUPPORT;
+    if (t->arg[2] != NETLINK_ROUTE)
+        return -EPROTONOSUPPORT;
+    return socket_install(m, t, socket_create(m, t->process, AF_NETLINK, SOCK_DGRAM), t->arg[1]);
+}
+
 static long make(struct machine *m, struct task *t)
 {
     int type = (int)t->arg[1] & 15;
+    if (t->arg[0] == AF_NETLINK && m->lists_interfaces)
+        return make_netlink(m, t, type);
     if (t->arg[0] != AF_INET && t->arg[0] != AF_INET6 && t->arg[0] != AF_UNIX)
         return -EAFNOSUPPORT;
     if (type < SOCK_STREAM || type >= SOCK_PACKET)

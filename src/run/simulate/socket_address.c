@@ -38,7 +38,7 @@ static bool port_is_taken(struct machine *m, const struct sockaddr_storage *addr
 void port_give(struct machine *m, struct socket *s)
 {
     struct sockaddr_in *in = (void *)&s->local;
-    if (s->family == AF_UNIX || in->sin_port)
+    if (s->family == AF_UNIX || s->family == AF_NETLINK || in->sin_port)
         return;
     if (!s->local.ss_family) {
         s->local.ss_family = (sa_family_t)s->family;
@@ -81,6 +81,10 @@ long bind_name(struct machine *m, struct task *t, struct socket *s)
     const char *path = ((struct sockaddr_un *)(void *)&a)->sun_path;
     s->local = a;
     s->local_size = (socklen_t)t->arg[2];
+    if (s->family == AF_NETLINK) {
+        netlink_bind(s);
+        return 0;
+    }
     if (a.ss_family == AF_UNIX) {
         if (!*path && t->arg[2] > 2 && port_is_taken(m, &a, s))
             return -EADDRINUSE;

@@ -124,6 +124,10 @@ long shut(struct machine *m, struct socket *s, int64_t how);
 /* ---- socket_datagram.c ---- */
 long datagram_give(struct machine *m, struct task *t, struct socket *s, struct given *g);
 
+/* ---- socket_netlink.c ---- */
+void netlink_bind(struct socket *s); /* gives it a port, unless it has one */
+long netlink_give(struct machine *m, struct socket *s, const struct given *g);
+
 /* ---- socket_connect.c ---- */
 void connect_look(struct machine *m, struct socket *s); /* has the answer come back? */
 bool connection_waits(const struct machine *m, const struct socket *s);

@@ -94,6 +94,8 @@ long socket_take(struct machine *m, struct socket *s, struct taken *taken, size_
 
 long socket_give(struct machine *m, struct task *t, struct socket *s, struct given *g)
 {
+    if (s->family == AF_NETLINK)
+        return netlink_give(m, s, g);
     if (s->type != SOCK_DGRAM)
         return stream_give(m, t, s, g);
     if (s->error) {

@@ -74,7 +74,9 @@ void waits_note_burst(struct machine *m)
         return;
     const uint64_t until =
         earlier(m->box->now + earlier(m->busy_turns++ * POLLING_STEP, POLLING_MOST), first_due(m, 0));
-    if (until > m->box->now)
+    if (until > m->box->now) {
+        m->box->charged += until - m->box->now;
         m->box->now = until;
+    }
     machine_due_now(m);
 }
