@@ -12,6 +12,7 @@
 #include "explain/failed_tests.h"
 #include "explain/states.h"
 #include "failure/node_list.h"
+#include "simulate/simulate.h"
 #include "triage/before.h"
 #include "triage/known.h"
 #include "triage/word.h"
@@ -65,6 +66,7 @@ static void read_facts(struct judged *j)
     struct triage_result *out = j->out;
     store_fact(j->store, "command", out->command, sizeof out->command);
     store_fact(j->store, "started", out->started, sizeof out->started);
+    out->is_overcharged = store_fact(j->store, SIMULATE_CHARGED_FACT, NULL, 0);
     for (size_t i = 0; i < j->count; i++)
         out->events += j->process[i].events;
     ends_environment(j->store, commits, out->commit, sizeof out->commit);
@@ -420,6 +422,7 @@ static void judge(struct judged *j, const struct conclusion_run *run, bool where
     out->exit_status = c->exit_status;
     out->red = conclusion_is_red(c) && !c->verdict.has_inside_faults;
     out->is_provisional = c->verdict.hangs && c->verdict.hangs->is_incomplete;
+    out->is_familiar = c->is_familiar;
     note_gap(j);
     if (is_cut_short(j))
         return;
@@ -450,6 +453,7 @@ static void other_tell(struct judged *j, const struct triage_result *first, cons
     out->kind = TRIAGE_CHECK;
     out->is_other = out->located = out->red = true;
     out->judged = first->judged;
+    out->is_overcharged = first->is_overcharged;
     out->exit_status = first->exit_status;
     out->events = first->events;
     out->bytes = first->bytes;
@@ -518,6 +522,17 @@ static void watcher_see(void *context, const struct raft_observation *seen)
         j->watcher->fact(j->watcher->context, seen->fact);
 }
 
+static bool watcher_is_familiar(void *context, const struct conclusion *c)
+{
+    const struct triage_watch *watcher = context;
+    const struct verdict_fingerprint *f = &c->verdict.fingerprint;
+    char fingerprint[TRIAGE_FINGERPRINT];
+    if (!f->algorithm || c->kind >= CONCLUSION_RULE) /* A replay may find a deadlock in a run that passed. */
+        return false;
+    snprintf(fingerprint, sizeof fingerprint, "%d:%s", f->algorithm, f->value);
+    return watcher->is_familiar(watcher->context, fingerprint);
+}
+
 static void see_end(struct judged *j)
 {
     uint64_t first = store_processes_begin(j->process, j->count), end = j->conclusion->end;
@@ -545,7 +560,9 @@ static size_t judge_store(const char *path, struct store *store, bool where, con
         read_facts(&j);
         run.process = j.process;
         run.processes = j.count;
-        good = conclusion_read(&conclusion, &run, CONCLUSION_QUIET | (watcher ? watcher->checks : 0), &e);
+        const struct conclusion_shortcut shortcut = {watcher_is_familiar, (void *)(uintptr_t)watcher};
+        good = conclusion_read_briefly(&conclusion, &run, CONCLUSION_QUIET | (watcher ? watcher->checks : 0),
+                                       watcher && watcher->is_familiar ? &shortcut : NULL, &e);
     }
     if (good && watcher)
         see_end(&j);

@@ -66,7 +66,9 @@ struct triage_result {
     bool is_autopsy;                      /* it was made from data directories, and cannot be replayed */
     bool idle;                            /* it is, but only because nothing was committed that could be compared */
     bool is_provisional;                  /* a replay was cut short, so the cache does not keep it */
+    bool is_overcharged;                  /* most of its simulated time was charged for work: SIMULATE_CHARGED_FACT */
     bool is_deadlock;                     /* a deadlock names the failure */
+    bool is_familiar;                     /* it was not replayed for its moment and waits, and may lack aliases */
     bool is_other;                        /* it is not the run's first result */
     bool needs_probes;                    /* without probed facts the run has no fingerprint */
     struct raft_seen raft_seen;
@@ -138,6 +140,7 @@ struct triage_watch { /* functions that are NULL are not called */
     uint64_t *length; /* NULL: not wanted; how long the run was, ns */
     const struct known *known; /* The result is the run's first failure that is not known. May be NULL. */
     unsigned checks;           /* further parts of the conclusion (enum conclusion_part) */
+    bool (*is_familiar)(void *context, const char *fingerprint); /* as in struct conclusion_shortcut */
 };
 void triage_judge_watch(const char *path, const struct triage_watch *watch, struct triage_result *out);
 void triage_judge_store(struct store *store, const struct triage_watch *watch, struct triage_result *out); /* of an open run */

@@ -67,6 +67,10 @@ struct explore_setting {
     bool omits_loader;       /* Most runs are deleted. explore_run_keep gives the loader to the others. */
     bool is_confined;        /* a run from elsewhere has chosen the command */
     unsigned checks;         /* as in a try */
+    /* May be NULL. A worker calls it with a failure's fingerprint as it is before the replays for the moment and the waits.
+     * True skips those replays, which cost ten times as much as the run. */
+    bool (*is_familiar)(void *context, const char *fingerprint, bool is_overdue);
+    void *context;
 };
 
 struct explore_try {
@@ -95,6 +99,7 @@ struct explore_outcome {
     char why[400];           /* one line of drd simulate about that */
     struct triage_result result;
     uint64_t world;          /* ns that passed in the world */
+    uint64_t elapsed;        /* the same up to the end of the simulation, and not up to its last event */
     bool missed;             /* a change of its plan came to nothing (docs/drd-whatif.md) */
     bool is_unplaced;        /* no program has the line of a hold or sleep; the run is not judged */
     bool has_crawled;        /* busy loops ended it; the run is not judged */

@@ -79,7 +79,8 @@ static bool case_read(struct search_case *c, const json_t *line)
                               .number = number_of(line, "case"),
                               .seed = number_of(line, "seed"),
                               .events = number_of(line, "events"),
-                              .world = number_of(line, "world")};
+                              .world = number_of(line, "world"),
+                              .elapsed = number_of(line, "elapsed")};
     snprintf(c->fingerprint, sizeof c->fingerprint, "%s", jr_text(line, "fingerprint"));
     if (!strncmp(c->fingerprint, "3:", 2) && strstr(c->fingerprint, "-T") && !strstr(c->fingerprint, "-T00"))
         *c->fingerprint = '4'; /* of a cause both algorithms make one value: the search goes on with the same groups */
@@ -198,6 +199,7 @@ bool journal_write(struct search *s, const struct search_case *c)
     put_known(&j, "run", c->run);
     jw_put_uint(&j, "events", c->events);
     jw_put_uint(&j, "world", c->world);
+    jw_put_uint(&j, "elapsed", c->elapsed);
     jw_put_uint(&j, "cluster", c->shape);
     jw_put_uint(&j, "reached", c->reached);
     jw_put_uint(&j, "project_lines", c->project_lines);

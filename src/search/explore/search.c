@@ -21,6 +21,7 @@
 #include "util/textfile.h"
 
 #define HOPELESS 3 /* runs that cannot even be judged, before any that can: it is not chance */
+#define REPLAYED_EVERY 8 /* of the runs of a familiar failure, in case its message also hides a deadlock */
 #define LOOK_MS 100 /* how soon the end of a search is noticed */
 
 /* ---- the fold ---- */
@@ -76,6 +77,19 @@ bool search_is_known(const struct search *s, const char *fingerprint, const char
     return k && (known_has(k, fingerprint) || known_has_alias(k, aliases));
 }
 
+/* Replays may rename a failure, and then its earlier name is an alias. All hangs at the limit have one earlier name. */
+static bool is_familiar(void *context, const char *fingerprint, bool is_overdue)
+{
+    const struct search *s = context;
+    const struct search_group *g = group_find(s, fingerprint);
+    if (search_is_known(s, fingerprint, "") || (g && g->known))
+        return true;
+    for (size_t i = 0; i < s->groups; i++)
+        if (&s->group[i] != g && known_is_alias(fingerprint, s->group[i].first.aliases))
+            return false;
+    return g && !is_overdue && g->count % REPLAYED_EVERY != 0;
+}
+
 /* The plan of a group's first and least cases is theirs. */
 static void group_take(struct search *s, struct search_case *c)
 {
@@ -115,7 +129,7 @@ void search_take(struct search *s, struct search_case *c)
     s->count[c->kind]++;
     s->world += c->world;
     if (c->kind == TRIAGE_HEALTHY || c->kind == TRIAGE_RULE)
-        s->longest_pass = MAX(s->longest_pass, c->world);
+        s->longest_pass = MAX(s->longest_pass, MAX(c->world, c->elapsed));
     search_case_fini(c);
 }
 
@@ -224,7 +238,8 @@ static void case_make(struct search_case *c, const struct search *s, const struc
     c->kind = o->done ? r->kind : TRIAGE_BROKEN;
     snprintf(c->fingerprint, sizeof c->fingerprint, "%s", r->fingerprint);
     snprintf(c->fingerprint_text, sizeof c->fingerprint_text, "%s", r->fingerprint_text);
-    snprintf(c->aliases, sizeof c->aliases, "%s", r->aliases);
+    const struct search_group *same = r->is_familiar ? group_find(s, r->fingerprint) : NULL;
+    snprintf(c->aliases, sizeof c->aliases, "%s", same ? same->first.aliases : r->aliases);
     snprintf(c->title, sizeof c->title, "%s", r->title);
     snprintf(c->story, sizeof c->story, "%s", r->story);
     snprintf(c->cause, sizeof c->cause, "%s", r->cause);
@@ -232,6 +247,7 @@ static void case_make(struct search_case *c, const struct search *s, const struc
     c->is_red = r->red;
     c->events = r->events;
     c->world = o->world;
+    c->elapsed = o->elapsed;
     c->shape = o->shape;
     c->reached = o->reached;
     c->project_lines = o->project_lines;
@@ -341,6 +357,8 @@ bool search_run(struct search *s, struct drd_error *e)
 {
     struct running running[EXPLORE_JOBS] = {0};
     s->options.setting.known = s->options.known;
+    s->options.setting.is_familiar = is_familiar;
+    s->options.setting.context = s;
     struct explore_pool *pool = explore_pool_create(&s->options.setting, s->options.jobs, s->directory, e);
     double begun = monotonic_seconds();
     bool good = pool != NULL, more = true;

@@ -26,7 +26,7 @@ struct search_case {
     char aliases[TRIAGE_ALIASES];
     char title[256], story[520], cause[400], reference[128];
     char run[REFS_ID + 1];   /* id of the kept run, "" */
-    uint64_t events, world;
+    uint64_t events, world, elapsed;
     enum cluster_shape shape;
     struct explore_feature *fresh; /* situations nobody was in before; owned */
     size_t fresh_count;

@@ -185,6 +185,7 @@ static void last_line(const char *path, char *out, size_t size)
 /* ---- what is found out about a run ---- */
 
 struct look {
+    const struct explore_setting *setting;
     struct coverage *coverage;
     struct opening_finder *finder;
     struct reach reach;
@@ -284,6 +285,12 @@ static void look_end(void *context, const struct raft_model *model, uint64_t end
     coverage_end(l->coverage, model, end);
 }
 
+static bool look_is_familiar(void *context, const char *fingerprint)
+{
+    const struct look *l = context;
+    return l->setting->is_familiar(l->setting->context, fingerprint, l->out->is_overdue);
+}
+
 static uint64_t time_of(struct store *s, const struct look *l, const struct raft_witness *w)
 {
     uint64_t time = 0;
@@ -347,8 +354,9 @@ static void look_sleeps(struct look *l, struct store *s)
 
 static void look_times(struct look *l, struct store *s)
 {
-    char text[16];
+    char text[24];
     const bool is_held = store_hold(s);
+    l->out->elapsed = store_fact(s, SIMULATE_ELAPSED_FACT, text, sizeof text) ? strtoull(text, NULL, 10) : 0;
     l->out->missed = store_fact(s, "plan_missed", text, sizeof text);
     if (store_fact(s, SCHEDULE_LINES_FACT, text, sizeof text))
         l->out->project_lines = strcmp(text, "none") ? PROJECT_LINES_SOME : PROJECT_LINES_NONE;
@@ -368,13 +376,15 @@ static void judge(struct store *run, const struct explore_setting *s, const stru
                   struct explore_outcome *out)
 {
     const char *path = store_path(run);
-    struct look l = {.coverage = coverage_create(out->feature, &out->features), .out = out};
+    struct look l = {.setting = s, .coverage = coverage_create(out->feature, &out->features), .out = out};
     struct plan plan = {0};
     if (t->plan && plan_read(&plan, t->plan, &(struct drd_error){0}) && plan_has_inside(&plan))
         coverage_tell_apart(l.coverage);
     plan_fini(&plan);
     l.finder = opening_finder_create(&out->openings, t->tactic ? t->aimed_at : UINT64_MAX);
-    const struct triage_watch watch = {&l, look_begin, look_fact, look_end, &out->world, s->known, s->checks | t->checks};
+    const bool takes_shortcut = s->is_familiar && !slow_is_chosen(getenv(SLOW_VARIABLE), "familiar");
+    const struct triage_watch watch = {&l, look_begin, look_fact, look_end, &out->world, s->known, s->checks | t->checks,
+                                       takes_shortcut ? look_is_familiar : NULL};
     triage_judge_store(run, l.coverage ? &watch : NULL, &out->result);
     coverage_destroy(l.coverage);
     out->reached = l.reach.goals;

@@ -46,7 +46,7 @@ static const struct args_option options[] = {
     {ARGS_FLAG, 'f', "faults", NULL, "inject random faults, using the built-in model", &faults},
     {ARGS_STRING, 'm', "model", "FILE", "inject random faults, using the model in FILE", &model},
     {ARGS_SECONDS, 0, "recover-within", "SECONDS", "fail if the cluster stalls this long after the last fault; 0: never (default: 30)", &recovery},
-    {ARGS_SECONDS, 0, "limit", "SECONDS", "count a run as a hang after this much simulated time (default: 40 to 120)", &limit},
+    {ARGS_SECONDS, 0, "limit", "SECONDS", "count a run as a hang after this much simulated time (default: far more than a passing run needs)", &limit},
     {ARGS_STRING, 0, "known", "FILE", "ignore the fingerprints in FILE, one per line", &known},
     {ARGS_CHOICE, 0, "keep", "always|failure",
       "keep all runs, or a few runs of each failure (default: failure)", &keep},
