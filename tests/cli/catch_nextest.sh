@@ -12,7 +12,7 @@ cargo nextest --version >/dev/null 2>&1 || { echo "no cargo nextest"; exit 77; }
 project cargo
 
 expect 0 "$drd" catch --runs 2 --json -- cargo nextest run --retries 2 -j 4 --no-fail-fast -E 'not test(one)'
-outcomes 'has_directory_and_environment=passed tests::starts=passed'
+outcomes 'has_directory_and_environment=passed tests::slow=skipped tests::starts=passed'
 
 mkdir .config
 printf '[profile.ci.junit]\npath = "junit.xml"\n' >.config/nextest.toml

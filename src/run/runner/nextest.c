@@ -33,43 +33,36 @@ static const struct capture *capture_of(const struct captures *all, const char *
     return NULL;
 }
 
-static void suite_add(struct build *b, const char *name, json_t *suite, const struct captures *all)
+static void suite_add(struct build *b, const char *name, json_t *suite, const struct captures *all, bool are_skipped)
 {
     const struct capture *c = capture_of(all, json_string_value(json_object_get(suite, "binary-path")));
     const char *test;
     json_t *facts;
     json_object_foreach(json_object_get(suite, "testcases"), test, facts)
     {
-        const json_t *match = json_object_get(facts, "filter-match");
-        const bool is_ignored = json_is_true(json_object_get(facts, "ignored"));
-        /* nextest gives this reason before it applies the filters, so only a command without filters lists them. */
-        const bool is_skipped = is_ignored && !strcmp(jr_text(match, "reason"), "ignored") && !*b->arguments;
-        const bool is_selected = !strcmp(jr_text(match, "status"), "matches") || (is_skipped && !b->request->is_whole);
+        const bool is_selected = !strcmp(jr_text(json_object_get(facts, "filter-match"), "status"), "matches");
         if (!c || !is_selected || !build_wants(b, name, test))
             continue;
 
         struct runner_test *t = capture_add_test(b, c, name, test);
-        struct words *command = &t->command;
-        t->skipped = is_skipped ? xstrdup(CARGO_IGNORED) : NULL;
-        words_add(command, c->command.word[0]);
-        words_add(command, "--exact");
-        words_add(command, test);
-        words_add(command, "--nocapture");
-        if (is_ignored && !is_skipped)
-            words_add(command, "--ignored");
+        words_add_all(&t->command, (char *[]){c->command.word[0], "--exact", (char *)test, "--nocapture", NULL});
+        if (are_skipped)
+            t->skipped = xstrdup(CARGO_IGNORED);
+        else if (json_is_true(json_object_get(facts, "ignored")))
+            words_add(&t->command, "--ignored");
     }
 }
 
-static bool nextest_list(struct build *b, struct drd_error *e)
+/* With `are_skipped`, this adds the ignored tests that pass the filters. */
+static bool tests_add(struct build *b, bool are_skipped, bool *has_ignored, struct drd_error *e)
 {
-    if (!cargo_prepare(b, "--cargo-profile", CAPTURE_RUN, e))
-        return false;
-
     struct words command = {0};
     struct native_result r;
     for (size_t i = 0; i + 1 < b->launcher.count; i++)
         words_add(&command, b->launcher.word[i]);
     words_add_all(&command, (char *[]){"list", "--message-format", "json", NULL});
+    if (are_skipped)
+        words_add(&command, "--run-ignored=ignored-only");
     words_add_except(&command, b->arguments, run_flags, run_valued);
     const bool is_built = build_step(b, command.word, &r, e);
     words_fini(&command);
@@ -81,12 +74,23 @@ static bool nextest_list(struct build *b, struct drd_error *e)
     struct captures all;
     const char *name;
     json_t *suite;
+    *has_ignored = strstr(r.output, "\"ignored\":true") != NULL;
     captures_read(b, &all);
-    json_object_foreach(suites, name, suite) suite_add(b, name, suite, &all);
+    json_object_foreach(suites, name, suite) suite_add(b, name, suite, &all, are_skipped);
     captures_fini(&all);
     native_result_fini(&r);
     json_decref(list);
     return suites || error_set(e, DRD_EXIT_CANNOT, "cannot read the output of cargo nextest list; use cargo test");
+}
+
+static bool nextest_list(struct build *b, struct drd_error *e)
+{
+    bool has_ignored;
+    if (!cargo_prepare(b, "--cargo-profile", CAPTURE_RUN, e) || !tests_add(b, false, &has_ignored, e))
+        return false;
+    const bool runs_ignored = words_value(b->arguments, "--run-ignored") || words_have(b->arguments, "--ignored") ||
+                              words_have(b->arguments, "--include-ignored");
+    return !has_ignored || runs_ignored || b->request->is_whole || tests_add(b, true, &has_ignored, e);
 }
 
 const struct runner runner_nextest = {
