@@ -16,7 +16,8 @@ expect 1 "$drd" catch --runs 2 --junit catch.xml --markdown catch.md --github --
 has '^3 tests, up to 2 runs each$'
 has '^FAILED  *TestBroken, every time'
 has 'ids_test.go:[0-9]*: ids start at 0'
-has '^SIMULATOR  *TestToday failed in all 8 simulated runs'
+has '^SIMULATOR  *TestToday failed in all 8 simulated runs, but passed 10 of 10 native runs'
+has '^  *for more, run drd explain'
 has '^1 other test did not fail in 2 runs\.$'
 has '^::error .*ids start at 0'
 has '^### TestBroken (new)' catch.md

@@ -74,7 +74,7 @@ static const struct arrow {
                  "protocol flow store trace"},
     {"verify", "diagnose explore triage simulate replay program explain failure runner protocol store trace"},
     {"export", "explain incident failure history raft protocol flow store trace"},
-    {"catch", "guess explore triage explain runner record program store trace"},
+    {"catch", "guess diagnose explore triage explain runner record program store trace"},
     {"jvm", ""},
     {"jvm/agent", "jvm"},
     {"cli", "*"},

@@ -227,6 +227,17 @@ static const struct waiter *test_waiter(const struct hang *h)
     return found;
 }
 
+static uint64_t waited_for(const struct hang *h, const struct waiter *w)
+{
+    return w->since && h->waits.time > w->since_time ? h->waits.time - w->since_time : 0;
+}
+
+/* For most of its process's life, and without a timeout. */
+static bool waits_long(const struct hang *h, const struct waiter *w)
+{
+    return w->kind >= WAIT_SELECT && !w->is_timed && 2 * waited_for(h, w) >= h->waits.time - h->process->start;
+}
+
 /* A loop that polls, and a call that makes progress, have begun their last wait a moment ago. */
 static bool is_blocked_for_good(const struct hang *h, const struct waiter *w)
 {
@@ -234,8 +245,22 @@ static bool is_blocked_for_good(const struct hang *h, const struct waiter *w)
         return false;
     if (h->deadlock.kind == DEADLOCK_ALL_WAIT)
         return true;
-    const uint64_t waited = w->since && h->waits.time > w->since_time ? h->waits.time - w->since_time : 0;
-    return waited >= BLOCKED_SHORTEST && 2 * waited >= h->waits.time - h->process->start;
+    return waits_long(h, w) && waited_for(h, w) >= BLOCKED_SHORTEST;
+}
+
+static bool is_lost_wakeup(const struct inquiry *q)
+{
+    const struct hangs *all = q->c->verdict.hangs;
+    if (!all || !all->is_cut_off || all->count != 1 || q->run->processes != 1)
+        return false;
+
+    const struct waits *waits = &all->item->waits;
+    for (const struct waiter *w = waits->waiter; w < waits->waiter + waits->waiters; w++) {
+        if (w->kind < WAIT_SELECT && w->kind != WAIT_SLEEP)
+            return false;
+    }
+    const struct waiter *test = test_waiter(all->item);
+    return test && (all->names_failure || waits_long(all->item, test));
 }
 
 static void hang_classify(const struct inquiry *q)
@@ -274,6 +299,7 @@ static void classify(const struct inquiry *q)
         crash_classify(q);
     if (!q->out->kind && !race)
         hang_classify(q);
+    q->out->is_lost_wakeup = is_lost_wakeup(q);
 }
 
 void defect_read(struct defect_found *out, const char *path)

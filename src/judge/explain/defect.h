@@ -3,6 +3,8 @@
 #ifndef DRD_EXPLAIN_DEFECT_H
 #define DRD_EXPLAIN_DEFECT_H
 
+#include <stdbool.h>
+
 enum defect {
     DEFECT_NONE,
     DEFECT_CRASH,          /* a panic, a fatal signal, an abort or a sanitizer's report in the product */
@@ -13,7 +15,8 @@ enum defect {
 
 struct defect_found {
     enum defect kind;
-    char place[300]; /* "store.go:12", the line to look at; may be "" */
+    char place[300];     /* "store.go:12", the line to look at; may be "" */
+    bool is_lost_wakeup; /* The test waits for good, and nothing waits for a file, the network or another process. */
 };
 
 /* Reads the run at `path`. It may replay the run, so no tracer may be open. A damaged run has no defect. */

@@ -1,23 +1,41 @@
-/* drd catch: shares a time limit among tests, searches each for a failure, and keeps one explained run per failure.
+/* drd catch: shares a time limit among tests, searches each for failures, ranks them, and explains the top ones.
  *
- * The work is divided into jobs, each in a worker process (job.c). choice.c decides which job is next, and catch.c
- * adds the result of each job to the data below. */
+ * The work is divided into jobs, each in a worker process (job.c). choice.c decides which job is next, and results.c
+ * adds the result of each job to the data below. Ranks and outcomes follow from that data alone. */
 #ifndef DRD_CATCH_CATCH_H
 #define DRD_CATCH_CATCH_H
 
+#include "diagnose/pause.h"
+#include "explain/defect.h"
 #include "explain/diagnostic.h"
 #include "explore/search.h"
 #include "record/schedule.h"
+#include "runner/ending.h"
 #include "runner/runner.h"
+
+#define CATCH_NATIVE_RUNS 10 /* that give a rate */
+#define CATCH_NATIVE_ENDS 3
+#define CATCH_SCREENS 3
 
 struct catch_tally {
     uint64_t runs, passes; /* runs that could be checked */
     double seconds;        /* real time, including that of other runs */
 };
 
+/* What runs without DRD have shown, besides their tally. */
+struct catch_natives {
+    struct test_end failure[CATCH_NATIVE_ENDS]; /* one for each place */
+    size_t failures;
+    double slowest;    /* seconds, of those that passed */
+    double processor;  /* seconds, of all */
+    unsigned overruns; /* runs that were stopped before any had passed */
+    bool is_over;      /* The test cannot be started, or skips itself. */
+};
+
 struct catch_test {
     const struct runner_test *runner;
     struct catch_tally simulated, recorded, native;
+    struct catch_natives natives;
     uint64_t searched;   /* simulated runs in its journal, including those that could not be checked */
     uint64_t recordings; /* likewise */
     uint64_t world;      /* ns of simulated time */
@@ -27,7 +45,13 @@ struct catch_test {
     enum project_lines project_lines;
     unsigned overruns;    /* jobs that were stopped before their first run had ended */
     bool skips_simulator; /* it is only recorded */
-    bool is_busy, is_over;
+    bool is_left_out;     /* It skipped itself under DRD. */
+    bool is_skipped;      /* without DRD too; `note` says why */
+    bool is_excluded;     /* It cannot run; `note` says why. */
+    bool is_repeat_red;   /* It failed in a run that `repeats` a violation. */
+    bool is_busy;         /* A routine native run does not count. */
+    bool is_over;
+    double checking; /* seconds in which its failures were confirmed and weighed */
     struct raft_seen raft_seen;
     size_t repeats; /* 1 + the index of another test's violation that it showed too; 0: none */
     char *note;     /* why a method does not work for it; NULL: no problem was seen */
@@ -35,12 +59,11 @@ struct catch_test {
 
 /* A failure passes through these stages, and may skip some. */
 enum catch_stage {
-    CATCH_NATIVE,  /* Does the test always fail, even without DRD? */
+    CATCH_CONFIRM, /* Does the test always fail, even without DRD? */
     CATCH_CONTROL, /* Does the test always fail in the simulator? */
-    CATCH_SUSPECT, /* It does, so the simulator may be the cause. The failure is put aside, and the test is recorded. */
-    CATCH_WARNING, /* A broken rule did no harm. It waits while the search looks for a run in which it does. */
-    CATCH_DROPPED, /* The warning is known, or has become a failure. */
-    CATCH_SHRINK,
+    CATCH_WEIGH,   /* Is it a defect of the product, and how long a pause does it need? */
+    CATCH_RANKED,  /* It waits while the search goes on, and is then shrunk. */
+    CATCH_DROPPED, /* Another finding says the same, or more. */
     CATCH_KEEP,
     CATCH_DONE,
 };
@@ -50,16 +73,19 @@ struct catch_failure {
     size_t test;
     enum catch_stage stage;
     struct triage_result result;
+    struct defect_found defect;
+    struct pause pause;
     uint64_t number; /* of the run, among those of its test */
     double seconds;  /* that its test had been searched */
     bool is_recorded, is_known, is_shrunk;
     bool is_warning;
+    bool is_native;        /* Only runs without DRD showed it, so it has no run and no result. */
     bool has_passed;       /* the test itself noticed nothing */
-    bool is_constant;      /* the test failed in all native runs */
     bool is_suspect;       /* the test failed in all simulated runs, and in no other */
+    bool has_screen;       /* from CATCH_DONE on */
     struct refs_entry run; /* in the store from CATCH_DONE on */
     uint64_t bytes;
-    struct diagnostic *diagnostic; /* NULL before CATCH_DONE; its title is "" if the run could not be read */
+    struct diagnostic *diagnostic; /* NULL before CATCH_DONE; its title is "" if the run was not explained */
 };
 
 struct catch_options {
@@ -70,9 +96,11 @@ struct catch_options {
     unsigned jobs;
     unsigned shard_index, shards;    /* from 0; no shards: all tests */
     bool are_flaky;                  /* the tests are known to have failed outside the simulator */
+    bool is_strict;                  /* notes set the exit status too */
     const volatile int *stop;        /* becomes the number of a signal */
     void (*finish)(const char *run); /* makes a run self-contained; called in a worker */
-    void (*found)(void *context, const struct catch_failure *f); /* at CATCH_DONE */
+    void (*found)(void *context, const struct catch_failure *f);                     /* at CATCH_DONE */
+    void (*examine)(void *context, const struct catch_failure *f, uint64_t seconds); /* before its experiments */
     void (*progress)(void *context);
     void *context;
 };
@@ -83,11 +111,13 @@ struct catch
     const char *runner; /* as in struct runner_tests */
     struct catch_test *test;
     size_t tests;
+    struct runner_test *unselected; /* the failed tests that the command does not select; names are borrowed */
     struct catch_failure *failure;
     size_t failures;
     char scratch[PATH_MAX];
     double seconds; /* since the search began */
     int stopped_by; /* the signal; 0: none */
+    bool is_ending; /* No rank changes any more. */
 };
 
 static inline bool catch_has_faults(const struct catch *c)
@@ -100,6 +130,47 @@ void catch_init(struct catch *c, const struct catch_options *o, const struct run
 bool catch_run(struct catch *c, struct drd_error *e);
 void catch_fini(struct catch *c);
 
+/* ---- rank.c ---- */
+
+/* Why a finding matters. The most important comes first. */
+enum catch_reason {
+    REASON_VIOLATION,
+    REASON_CRASH,
+    REASON_DATA_RACE,
+    REASON_HANG,
+    REASON_FAULTS, /* Injected faults led to it. */
+    REASON_NATIVE,
+    REASON_TEST_DATA_RACE,
+    REASON_NO_PAUSE,
+    REASON_SHORT_PAUSE,
+    REASON_RULE,
+    REASON_UNWEIGHED,
+    REASON_LONG_PAUSE,
+    REASON_ONLY_UNDER_DRD, /* no finding, unless the test is known to be flaky */
+    REASONS
+};
+
+#define CATCH_RANK_NOTE 4
+
+struct catch_reason_row {
+    const char *id;
+    unsigned rank;
+};
+extern const struct catch_reason_row catch_reasons[REASONS];
+
+enum catch_reason catch_reason(const struct catch *c, const struct catch_failure *f);
+unsigned catch_rank(const struct catch *c, const struct catch_failure *f);
+bool catch_is_constant(const struct catch *c,
+                       const struct catch_failure *f); /* The test never passed, even natively. */
+bool catch_is_like_native(const struct catch *c, const struct catch_failure *f, const struct test_end *native);
+bool catch_fails_natively(const struct catch *c, const struct catch_failure *f);
+bool catch_is_finding(const struct catch *c, const struct catch_failure *f); /* It has a line in the table. */
+bool catch_counts(const struct catch *c, const struct catch_failure *f);     /* It sets the exit status. */
+bool catch_is_before(const struct catch *c, const struct catch_failure *a, const struct catch_failure *b);
+bool catch_is_top(const struct catch *c, const struct catch_failure *f); /* It gets experiments and a screen. */
+/* Lists the findings that are done, the most important first. The list ends with NULL, and is to be freed. */
+const struct catch_failure **catch_findings(const struct catch *c);
+
 /* ---- outcome.c ---- */
 
 /* The worst comes first. */
@@ -110,6 +181,7 @@ enum catch_outcome {
     CATCH_SIMULATOR_ONLY,
     CATCH_NOT_CHECKED,
     CATCH_NOT_RUN,
+    CATCH_SKIPPED,
     CATCH_PASSED,
     CATCH_OUTCOMES
 };
@@ -117,18 +189,24 @@ extern const char *const catch_outcome_ids[CATCH_OUTCOMES];
 
 enum catch_outcome catch_outcome(const struct catch *c, size_t test);
 uint64_t catch_runs(const struct catch_test *t); /* simulated and recorded */
-size_t catch_failed(const struct catch *c);      /* failures of any stage, without warnings */
-size_t catch_new(const struct catch *c);         /* failures that were kept and are not known */
+size_t catch_failed(const struct catch *c);      /* tests */
+size_t catch_new(const struct catch *c);         /* findings that are done and set the exit status */
 int catch_exit(const struct catch *c);
 
-/* ---- text.c, formats.c: these only write to `out` ---- */
+/* ---- text.c, table.c, formats.c: these only write to `out` ---- */
 
 struct verdict_style;
 void catch_text_start(const struct catch *c, FILE *out);
-void catch_text_failure(const struct catch *c, const struct catch_failure *f, const struct verdict_style *style,
-                        FILE *out);
-void catch_text_end(const struct catch *c, size_t width, FILE *out);        /* `width` 0: lines are not wrapped */
-char *catch_headline(const struct catch *c, const struct catch_failure *f); /* to be freed */
+void catch_text_name(const struct catch *c, size_t test, FILE *out);
+/* Whether the failure is printed by itself. A note has only its line in the table. */
+bool catch_has_lines(const struct catch *c, const struct catch_failure *f);
+void catch_text_failure(const struct catch *c, const struct catch_failure *f, bool has_screen,
+                        const struct verdict_style *style, FILE *out);
+/* `width` 0: lines are not wrapped. `rows`: the most tests that are named for one outcome. */
+void catch_text_tests(const struct catch *c, size_t width, size_t rows, FILE *out);
+void catch_text_table(const struct catch *c, FILE *out);
+void catch_text_end(const struct catch *c, size_t width, size_t rows, FILE *out); /* both */
+char *catch_finding_words(const struct catch *c, const struct catch_failure *f);  /* to be freed */
 
 void catch_json(const struct catch *c, FILE *out); /* docs/schemas/catch.schema.json */
 void catch_junit(const struct catch *c, FILE *out);

@@ -1,20 +1,28 @@
-/* Which job is next. Failures come first. Otherwise the test that has had the least time gets a slice. */
+/* Which job is next. The test that has had the least time gets a slice, and experiments wait until every test has had
+ * its runs. */
 #include "catch/job.h"
 
 #define SLICE_SECONDS 5
-#define PATIENCE_LEAST 30  /* seconds for a run, however many tests share the time */
-#define PATIENCE_SHARES 4  /* a run may take this many times its test's share */
+#define FEW_RUNS 3 /* that each test gets before one gets MANY_RUNS */
+#define MANY_RUNS 32
+#define PATIENCE_LEAST 5   /* seconds for a first run, however many tests share the time */
+#define PATIENCE_RUNS 10   /* a run may take this many times as long as its test's usual one */
 #define PATIENCE_MOST 900  /* without a time limit */
 #define SIMULATED_FIRST 24 /* runs before the first recording */
 #define RECORDED_PART 4    /* recordings get a quarter of the runs and of the time */
-#define WARNING_SHARES 3   /* of the time, for a test with a warning */
+#define LEAD_SHARES 3      /* of the time, for a test that is close to a finding */
+#define NATIVE_RUNS_MOST 40
+#define NATIVE_OVERRUNS 3
+#define NATIVE_LATE_SECONDS 20 /* for a test whose search is over */
 #define CHECK_SECONDS 60
 #define CHECK_HANG_SECONDS 15
-#define SHRINK_LEAST 30 /* seconds */
-#define SHRINK_UNLIMITED 600
+#define WEIGH_RUNS 30
+#define WEIGH_LEAST 10   /* seconds */
+#define EXAMINE_LEAST 30 /* seconds after the search */
+#define EXAMINE_UNLIMITED 300
+#define SHRINK_LEAST 3 /* seconds */
 #define SHRINK_RUNS_LEAST 10
 #define VIOLATION_SHRINK_PART 12 /* of the time limit */
-#define FAULTS_SHRINK_PART 8     /* of the time limit, for each failure: the search goes on after it */
 
 static double least(double a, double b)
 {
@@ -28,13 +36,13 @@ static double most(double a, double b)
 
 bool job_is_search(const struct job *job)
 {
-    return job->kind == JOB_SIMULATE || job->kind == JOB_RECORD;
+    return job->kind <= JOB_NATIVE;
 }
 
 /* A runner starts the tests of a suite one after the other, so they may all use the same port. */
 bool job_needs_machine(const struct job *job)
 {
-    return job->kind == JOB_RECORD || job->kind == JOB_NATIVE;
+    return job->kind == JOB_RECORD || job->kind == JOB_NATIVE || job->kind == JOB_CONFIRM;
 }
 
 bool catch_is_out_of_time(const struct catch *c)
@@ -42,66 +50,61 @@ bool catch_is_out_of_time(const struct catch *c)
     return c->stopped_by || (c->options.seconds && c->seconds >= (double)c->options.seconds);
 }
 
-/* ---- failures ---- */
-
-static bool is_any_test_left(const struct catch *c)
+static double run_seconds(const struct catch_test *t)
 {
-    for (size_t i = 0; i < c->tests; i++)
-        if (!c->test[i].is_over)
-            return true;
-    return false;
+    return catch_runs(t) ? (t->simulated.seconds + t->recorded.seconds) / (double)catch_runs(t) : 0;
 }
 
-/* A failure's cause is worth half of the remaining time. Failures may be examined for a quarter of the time limit after
- * the search has ended. */
-static double seconds_to_examine(const struct catch *c)
+/* Failures may be examined for a quarter of the time limit after the search has ended. */
+static double seconds_after_search(const struct catch *c)
+{
+    return most((double)c->options.seconds / 4, EXAMINE_LEAST);
+}
+
+static double seconds_left(const struct catch *c)
 {
     if (c->stopped_by)
         return 0;
     if (!c->options.seconds)
-        return SHRINK_UNLIMITED;
-
-    const double left = (double)c->options.seconds - c->seconds;
-    const double extra = most((double)c->options.seconds / 4, SHRINK_LEAST);
-    if (catch_has_faults(c))
-        return least(most((double)c->options.seconds / FAULTS_SHRINK_PART, SHRINK_LEAST), left + extra);
-    return is_any_test_left(c) ? least(most(extra, left / 2), left + extra) : left + extra;
+        return EXAMINE_UNLIMITED;
+    return most(0, (double)c->options.seconds - c->seconds + seconds_after_search(c));
 }
 
-/* The run of a violation shows its cause already. So it is shrunk only if that takes little from the search. */
-static double seconds_to_shrink(const struct catch *c, const struct catch_failure *f)
+/* ---- the checks that give a failure its rank ---- */
+
+static const struct catch_failure *unranked_of(const struct catch *c, const struct catch_test *t)
 {
-    if (f->result.kind != TRIAGE_VIOLATION || catch_has_faults(c))
-        return seconds_to_examine(c);
-    const double share = c->options.seconds ? (double)c->options.seconds / VIOLATION_SHRINK_PART : SHRINK_LEAST;
-    const bool is_worthwhile = SHRINK_RUNS_LEAST * f->seconds / (double)f->number < share;
-    return is_worthwhile ? least(share, seconds_to_examine(c)) : 0;
+    for (const struct catch_failure *f = c->failure; f < c->failure + c->failures; f++) {
+        if (f->stage < CATCH_RANKED && &c->test[f->test] == t)
+            return f;
+    }
+    return NULL;
 }
 
-static struct job failure_job(const struct catch *c, size_t index)
+static struct job check_job(const struct catch *c, const struct catch_failure *f)
 {
-    const struct catch_failure *f = &c->failure[index];
-    const double seconds = f->stage == CATCH_SHRINK ? seconds_to_shrink(c, f) : seconds_to_examine(c);
-    struct job job = {.kind = JOB_KEEP, .test = f->test, .failure = index, .seconds = PATIENCE_MOST};
-    if (f->stage == CATCH_KEEP || seconds < 1)
-        return job;
+    const struct catch_test *t = &c->test[f->test];
+    size_t waiting = 0;
+    for (size_t i = 0; i < c->failures; i++)
+        waiting += c->failure[i].stage < CATCH_RANKED;
+    const double share = seconds_left(c) / (double)(waiting + 1);
 
-    job.seconds = (uint64_t)least(seconds, CHECK_SECONDS);
-    if (f->stage == CATCH_SHRINK) {
-        job.kind = JOB_SHRINK;
-        job.seconds = (uint64_t)seconds;
-    } else if (f->stage == CATCH_CONTROL) {
+    struct job job = {.kind = JOB_WEIGH, .test = f->test, .failure = (size_t)(f - c->failure)};
+    double seconds = least(most(WEIGH_LEAST, WEIGH_RUNS * run_seconds(t)), CHECK_SECONDS);
+    if (f->stage == CATCH_CONFIRM && share >= 1) {
+        job.kind = JOB_CONFIRM;
+        job.runs = t->native.runs < CATCH_NATIVE_RUNS ? CATCH_NATIVE_RUNS - t->native.runs : 1;
+        seconds = f->result.kind == TRIAGE_HANG ? CHECK_HANG_SECONDS : CHECK_SECONDS;
+    } else if (f->stage == CATCH_CONTROL && share >= 1) {
         job.kind = JOB_CONTROL;
         job.runs = CATCH_CONTROL_RUNS - 1;
-    } else {
-        job.kind = JOB_NATIVE;
-        if (f->result.kind == TRIAGE_HANG)
-            job.seconds = (uint64_t)least(seconds, CHECK_HANG_SECONDS);
+        seconds = CHECK_SECONDS;
     }
+    job.seconds = (uint64_t)least(seconds, share);
     return job;
 }
 
-/* ---- the search ---- */
+/* ---- simulations and recordings ---- */
 
 static uint64_t simulated_most(const struct catch *c)
 {
@@ -136,20 +139,21 @@ static bool is_recording_due(const struct catch *c, const struct catch_test *t)
     return t->recordings || waits < t->simulated.seconds;
 }
 
-static bool has_warning(const struct catch *c, const struct catch_test *t)
+/* A test that has failed natively is close to a finding with a run. So is one in which a node broke a rule: its search
+ * goes on from that moment (explore/steer.c). */
+static bool has_lead(const struct catch *c, const struct catch_test *t)
 {
     for (const struct catch_failure *f = c->failure; f < c->failure + c->failures; f++) {
-        if (f->stage == CATCH_WARNING && &c->test[f->test] == t)
+        if (f->is_warning && f->stage == CATCH_RANKED && &c->test[f->test] == t)
             return true;
     }
-    return false;
+    return t->natives.failures > 0;
 }
 
-/* A test in which a node broke a rule is close to a failure. Its search goes on from that moment (explore/steer.c). */
 static double seconds_of(const struct catch *c, const struct catch_test *t)
 {
-    const double seconds = catch_has_faults(c) ? t->debt : t->simulated.seconds + t->recorded.seconds;
-    return has_warning(c, t) ? seconds / WARNING_SHARES : seconds;
+    const double seconds = catch_has_faults(c) ? t->debt : t->simulated.seconds + t->recorded.seconds + t->checking;
+    return has_lead(c, t) ? seconds / LEAD_SHARES : seconds;
 }
 
 /* Slices start with one run and double, so that every test has run before any runs often. */
@@ -164,47 +168,113 @@ static uint64_t slice_runs(const struct catch *c, const struct catch_test *t, un
     return (uint64_t)runs;
 }
 
-static uint64_t patience_of(const struct catch *c, const struct catch_test *t)
+/* A first run gets its test's share of the time, so that a slow test cannot keep the others from running. If all tests
+ * are slow, those that have ended or overrun show it. */
+static double patience_of(const struct catch *c, const struct catch_test *t, unsigned overruns)
 {
     if (!c->options.seconds)
         return PATIENCE_MOST;
-    const double share = (double)c->options.seconds * c->options.jobs / (double)c->tests;
-    return (uint64_t)most(PATIENCE_LEAST, PATIENCE_SHARES * share) << (t->overruns < 16 ? t->overruns : 16);
+
+    double usual = 0;
+    size_t ended = 0;
+    size_t overrun = 0;
+    for (const struct catch_test *other = c->test; other < c->test + c->tests; other++) {
+        usual += run_seconds(other);
+        ended += catch_runs(other) > 0;
+        overrun += other != t && other->overruns && !catch_runs(other);
+    }
+    const double limit = (double)c->options.seconds;
+    const double share = most(limit * c->options.jobs / (double)c->tests, least(PATIENCE_LEAST, limit / 4));
+    const double patience = most(share, ended ? 3 * usual / (double)ended : share * (double)overrun);
+    return most(1, most(patience, PATIENCE_RUNS * run_seconds(t)) * (double)(1U << (overruns < 8 ? 2 * overruns : 16)));
 }
 
-static bool search_choose(const struct catch *c, const struct job_room *room, struct job *job)
+/* ---- native runs ---- */
+
+static uint64_t natives_wanted(const struct catch *c, const struct catch_test *t)
 {
-    const struct catch_test *best = NULL;
-    bool records = false;
-    for (const struct catch_test *t = c->test; t < c->test + c->tests; t++) {
-        if (t->is_over || t->is_busy || (best && seconds_of(c, t) >= seconds_of(c, best)))
-            continue;
-        if (!room->has_machine && has_simulated_all(c, t))
-            continue;
-        best = t;
-        records = room->has_machine && is_recording_due(c, t);
-    }
-    if (best)
-        *job = (struct job){.kind = records ? JOB_RECORD : JOB_SIMULATE,
-                            .test = (size_t)(best - c->test),
-                            .seconds = patience_of(c, best)};
-    return best != NULL;
+    const uint64_t runs = c->options.runs;
+    bool has_failed = t->natives.failures > 0;
+    for (const struct catch_failure *f = c->failure; f < c->failure + c->failures; f++)
+        has_failed |= &c->test[f->test] == t && !f->is_warning && !f->is_known && !f->has_passed;
+    if (t->is_skipped || t->is_excluded)
+        return 0;
+    if (catch_has_faults(c))
+        return t->is_left_out;
+    if (has_failed && (t->is_over || t->natives.failures))
+        return t->native.seconds < NATIVE_LATE_SECONDS || !t->is_over ? CATCH_NATIVE_RUNS : 0;
+    if (!runs)
+        return NATIVE_RUNS_MOST;
+    return (uint64_t)most(least((double)runs, CATCH_NATIVE_RUNS), least((double)runs / 10, NATIVE_RUNS_MOST));
 }
 
-/* ---- both ---- */
-
-static bool failure_choose(const struct catch *c, const struct job_room *room, struct job *job)
+/* Such a test leaves the processors to the others. */
+static bool mostly_waits(const struct catch_test *t)
 {
-    for (size_t i = 0; i < c->failures; i++) {
-        const struct catch_failure *f = &c->failure[i];
-        const bool is_put_aside = f->stage == CATCH_SUSPECT || f->stage == CATCH_WARNING || f->stage == CATCH_DROPPED;
-        if (is_put_aside || f->stage == CATCH_DONE || c->test[f->test].is_busy)
-            continue;
-        *job = failure_job(c, i);
-        if (room->has_machine || !job_needs_machine(job))
-            return true;
-    }
-    return false;
+    return t->native.seconds > 0 ? 2 * t->natives.processor < t->native.seconds : t->searched > 0;
+}
+
+/* Seconds; 0 if the simulator cannot tell. */
+static double native_length(const struct catch_test *t)
+{
+    return t->searched && t->simulated.passes == t->searched ? (double)t->world / 1e9 / (double)t->searched : 0;
+}
+
+static bool is_native_due(const struct catch *c, const struct catch_test *t)
+{
+    const bool has_begun = t->searched || t->recordings || t->overruns;
+    const bool is_hopeless = t->natives.is_over || t->natives.overruns >= (t->is_over ? 1 : NATIVE_OVERRUNS);
+    if (!has_begun || is_hopeless || t->native.runs >= natives_wanted(c, t))
+        return false;
+    if (c->options.seconds && 2 * native_length(t) > (double)c->options.seconds - c->seconds)
+        return false;
+    if (t->is_over || !t->native.seconds || (mostly_waits(t) && !has_simulated_all(c, t)))
+        return true;
+    return 2 * t->native.seconds < t->simulated.seconds + t->recorded.seconds;
+}
+
+/* ---- the search ---- */
+
+struct turn {
+    const struct catch_test *test; /* NULL: nobody's */
+    double seconds;
+    struct job job;
+};
+
+static void turn_offer(struct turn *turn, const struct catch_test *t, double seconds, struct job job)
+{
+    if (!turn->test || seconds < turn->seconds)
+        *turn = (struct turn){t, seconds, job};
+}
+
+static bool lacks_few_runs(const struct catch_test *t)
+{
+    return !t->is_over && !t->is_busy && !t->overruns && t->searched + t->recordings < FEW_RUNS;
+}
+
+/* Offers the test's next job that needs a slot, or that can run beside the slots. */
+static void jobs_offer(const struct catch *c, const struct job_room *room, size_t test, struct turn *in_slot,
+                       struct turn *beside)
+{
+    const struct catch_test *t = &c->test[test];
+    const struct catch_failure *f = unranked_of(c, t);
+    const bool may_search = !catch_is_out_of_time(c) && !c->is_ending;
+    struct job job = {.kind = JOB_SIMULATE, .test = test};
+    if (f && !t->is_busy)
+        job = check_job(c, f);
+    else if (may_search && room->has_machine && is_native_due(c, t))
+        job.kind = JOB_NATIVE;
+    else if (!may_search || t->is_busy || t->is_over)
+        return;
+    else if ((room->has_machine && is_recording_due(c, t)) || has_simulated_all(c, t))
+        job.kind = JOB_RECORD;
+
+    if (job_needs_machine(&job) && !room->has_machine)
+        return;
+    if (job_needs_machine(&job) && mostly_waits(t) && (job.kind != JOB_RECORD || t->native.runs))
+        turn_offer(beside, t, job.kind == JOB_CONFIRM ? 0 : t->native.seconds + t->recorded.seconds, job);
+    else
+        turn_offer(in_slot, t, seconds_of(c, t) + (job.kind == JOB_NATIVE ? t->native.seconds : 0), job);
 }
 
 /* With fewer tests than jobs, a test gets several. */
@@ -212,20 +282,117 @@ static unsigned width_of(const struct catch *c, const struct job_room *room, con
 {
     size_t active = 0;
     for (size_t i = 0; i < c->tests; i++)
-        active += !c->test[i].is_over || c->test[i].is_busy || i == job->test;
-    if (job->kind != JOB_SIMULATE && job->kind != JOB_SHRINK)
+        active += (!c->test[i].is_over && !catch_is_out_of_time(c)) || c->test[i].is_busy || i == job->test;
+    if (job->kind != JOB_SIMULATE && job->kind != JOB_SHRINK && job->kind != JOB_WEIGH)
         return 1;
     return (unsigned)least(most(1, (double)c->options.jobs / (double)active), room->slots);
 }
 
+static bool search_choose(const struct catch *c, const struct job_room *room, struct job *job)
+{
+    struct turn in_slot = {0};
+    struct turn of_many = {0};
+    struct turn beside = {0};
+    bool is_any_behind = false;
+    for (size_t i = 0; i < c->tests; i++)
+        is_any_behind |= lacks_few_runs(&c->test[i]);
+    for (size_t i = 0; i < c->tests; i++) {
+        const bool can_wait = is_any_behind && catch_runs(&c->test[i]) >= MANY_RUNS;
+        jobs_offer(c, room, i, can_wait ? &of_many : &in_slot, &beside);
+    }
+    if (!in_slot.test)
+        in_slot = of_many;
+
+    /* Tests that mostly wait would otherwise never leave the machine to one that computes. */
+    const bool is_machine_wanted = in_slot.test && job_needs_machine(&in_slot.job);
+    const bool runs_beside = beside.test && !is_machine_wanted;
+    if (!runs_beside && (!in_slot.test || !room->slots))
+        return false;
+
+    const struct catch_test *t = runs_beside ? beside.test : in_slot.test;
+    *job = runs_beside ? beside.job : in_slot.job;
+    job->width = runs_beside ? 0 : width_of(c, room, job);
+    if (job->kind == JOB_NATIVE) {
+        job->runs = (uint64_t)least(most(1, (double)t->native.runs), (double)(natives_wanted(c, t) - t->native.runs));
+        job->seconds = (uint64_t)most(patience_of(c, t, t->natives.overruns), 3 * native_length(t));
+    } else if (job_is_search(job)) {
+        job->runs = job->kind == JOB_SIMULATE ? slice_runs(c, t, job->width) : 1;
+        job->seconds = (uint64_t)patience_of(c, t, t->overruns);
+    }
+    return true;
+}
+
+/* ---- experiments ---- */
+
+static bool has_each_test_had(const struct catch *c, uint64_t runs)
+{
+    for (const struct catch_test *t = c->test; t < c->test + c->tests; t++) {
+        const bool has_had_them = t->is_over || catch_runs(t) >= runs || catch_is_out_of_time(c);
+        if (!has_had_them || unranked_of(c, t))
+            return false;
+    }
+    return true;
+}
+
+static bool is_worth_experiments(const struct catch *c, const struct catch_failure *f)
+{
+    const bool lacks_simulator = f->is_recorded && !f->is_shrunk && c->test[f->test].skips_simulator;
+    return catch_counts(c, f) && !f->is_warning && !f->is_suspect && !lacks_simulator && !catch_is_constant(c, f);
+}
+
+/* The top findings share the time that is left, and the others get what those do not use. The run of a violation shows
+ * its cause already, so it is shrunk only if that takes little. */
+static double seconds_to_shrink(const struct catch *c, const struct catch_failure *f)
+{
+    size_t waiting = 0;
+    size_t rivals = 0;
+    const bool is_top = catch_is_top(c, f);
+    for (const struct catch_failure *other = c->failure; other < c->failure + c->failures; other++) {
+        if (other->stage != CATCH_RANKED)
+            continue;
+        waiting++;
+        rivals += !is_top || (is_worth_experiments(c, other) && catch_is_top(c, other));
+    }
+    const double keeping = least((double)waiting, seconds_left(c) / 4);
+    double seconds = (seconds_left(c) - keeping) / (double)(c->options.seconds ? rivals : 1);
+    if (c->options.seconds && !has_each_test_had(c, UINT64_MAX))
+        seconds = least(seconds, seconds_after_search(c));
+    if (f->result.kind == TRIAGE_VIOLATION && !catch_has_faults(c))
+        seconds = least(seconds, c->options.seconds ? (double)c->options.seconds / VIOLATION_SHRINK_PART : EXAMINE_LEAST);
+    return seconds >= most(SHRINK_LEAST, SHRINK_RUNS_LEAST * f->seconds / (double)f->number) ? seconds : 0;
+}
+
+/* A note waits until the end, since a native run or a shorter pause may still raise its rank. */
+static bool is_ready(const struct catch *c, const struct catch_failure *f, bool has_searched)
+{
+    if (f->stage != CATCH_RANKED)
+        return f->stage == CATCH_KEEP;
+    return c->is_ending || (has_searched && catch_rank(c, f) < CATCH_RANK_NOTE && catch_is_top(c, f));
+}
+
+static bool examination_choose(const struct catch *c, const struct job_room *room, struct job *job)
+{
+    const struct catch_failure *best = NULL;
+    const bool has_searched = c->failures && has_each_test_had(c, MANY_RUNS);
+    for (const struct catch_failure *f = c->failure; f < c->failure + c->failures; f++) {
+        if (!c->test[f->test].is_busy && is_ready(c, f, has_searched) && (!best || catch_is_before(c, f, best)))
+            best = f;
+    }
+    if (!best)
+        return false;
+
+    const bool may_shrink = best->stage == CATCH_RANKED && is_worth_experiments(c, best);
+    const double seconds = may_shrink ? seconds_to_shrink(c, best) : 0;
+    *job = (struct job){.kind = seconds > 0 ? JOB_SHRINK : JOB_KEEP,
+                        .test = best->test,
+                        .failure = (size_t)(best - c->failure),
+                        .seconds = seconds > 0 ? (uint64_t)seconds : PATIENCE_MOST,
+                        .explains = seconds_left(c) > 0 || catch_is_top(c, best)};
+    job->width = width_of(c, room, job);
+    return true;
+}
+
 bool job_choose(const struct catch *c, const struct job_room *room, struct job *job)
 {
-    if (!room->slots)
-        return false;
-    if (!failure_choose(c, room, job) && (catch_is_out_of_time(c) || !search_choose(c, room, job)))
-        return false;
-    job->width = width_of(c, room, job);
-    if (job->kind == JOB_SIMULATE)
-        job->runs = slice_runs(c, &c->test[job->test], job->width);
-    return true;
+    return (room->slots && examination_choose(c, room, job)) || search_choose(c, room, job);
 }

@@ -11,6 +11,7 @@
 #include "util/text.h"
 
 #define MARKDOWN_FAILURES 100 /* of one screen each: GitHub takes 1 MiB for a step */
+#define MARKDOWN_ROWS 500     /* of each outcome */
 
 static struct triage_run run_of(const struct catch_failure *f)
 {
@@ -30,6 +31,39 @@ static void json_tally(struct json_writer *j, const char *key, const struct catc
     jw_end(j);
 }
 
+/* The best rank of the test's findings, and the run that failed only under DRD. */
+static void json_rank(struct json_writer *j, const struct catch *c, size_t test)
+{
+    const struct catch_test *t = &c->test[test];
+    const char *suspect = NULL;
+    unsigned rank = 0;
+    for (const struct catch_failure *f = c->failure; f < c->failure + c->failures; f++) {
+        const bool is_of_test = f->test == test || t->repeats == 1 + (size_t)(f - c->failure);
+        if (!is_of_test || f->stage != CATCH_DONE)
+            continue;
+        if (catch_is_finding(c, f) && (!rank || catch_rank(c, f) < rank))
+            rank = catch_rank(c, f);
+        if (catch_reason(c, f) == REASON_ONLY_UNDER_DRD)
+            suspect = f->run.id;
+    }
+    if (rank)
+        jw_put_uint(j, "rank", rank);
+    if (suspect)
+        jw_put_string(j, "simulator_run", suspect);
+}
+
+static void json_native_failures(struct json_writer *j, const struct catch_natives *natives)
+{
+    jw_put_array(j, "native_failures");
+    for (const struct test_end *end = natives->failure; end < natives->failure + natives->failures; end++) {
+        jw_object(j);
+        jw_put_text(j, "text", end->text);
+        jw_put_text(j, "place", end->place);
+        jw_end(j);
+    }
+    jw_end(j);
+}
+
 static void json_test(struct json_writer *j, const struct catch *c, size_t index)
 {
     const struct catch_test *t = &c->test[index];
@@ -37,9 +71,11 @@ static void json_test(struct json_writer *j, const struct catch *c, size_t index
     jw_put_string(j, "name", t->runner->name);
     jw_put_text(j, "suite", t->runner->suite);
     jw_put_string(j, "outcome", catch_outcome_ids[catch_outcome(c, index)]);
+    json_rank(j, c, index);
     json_tally(j, "simulated", &t->simulated);
     json_tally(j, "recorded", &t->recorded);
     json_tally(j, "native", &t->native);
+    json_native_failures(j, &t->natives);
     jw_put_string(j, "note", t->note);
     jw_put_bool(j, "no_project_lines", t->project_lines == PROJECT_LINES_NONE);
     jw_put_string(j, "repeats", t->repeats ? c->failure[t->repeats - 1].result.fingerprint : NULL);
@@ -66,9 +102,11 @@ static void json_failure(struct json_writer *j, const struct catch *c, const str
     jw_put_string(j, "fingerprint", f->result.fingerprint);
     jw_put_string(j, "kind", triage_kinds[f->result.kind].id);
     jw_put_bool(j, "known", f->is_known);
+    jw_put_uint(j, "rank", catch_rank(c, f));
+    jw_put_bool(j, "counts", catch_counts(c, f));
     jw_put_bool(j, "test_passed", f->has_passed);
-    jw_put_bool(j, "always", f->is_constant);
-    jw_put_bool(j, "simulator_only", f->is_suspect);
+    jw_put_bool(j, "always", catch_is_constant(c, f));
+    jw_put_bool(j, "simulator_only", catch_reason(c, f) == REASON_ONLY_UNDER_DRD);
     jw_put_string(j, "method", f->is_recorded ? "recorded" : "simulated");
     jw_put_uint(j, "number", f->number);
     jw_put_bool(j, "shrunk", f->is_shrunk);
@@ -92,10 +130,39 @@ static void json_failures(struct json_writer *j, const struct catch *c, bool are
 {
     jw_put_array(j, are_warnings ? "warnings" : "failures");
     for (const struct catch_failure *f = c->failure; f < c->failure + c->failures; f++) {
-        if (f->stage == CATCH_DONE && f->is_warning == are_warnings)
+        const bool is_listed = f->stage == CATCH_DONE && !f->is_native && (f->is_known || catch_is_finding(c, f));
+        if (is_listed && f->is_warning == are_warnings)
             json_failure(j, c, f);
     }
     jw_end(j);
+}
+
+static void json_finding(struct json_writer *j, const struct catch *c, const struct catch_failure *f)
+{
+    char *words = catch_finding_words(c, f);
+    jw_object(j);
+    jw_put_uint(j, "rank", catch_rank(c, f));
+    jw_put_string(j, "reason", catch_reasons[catch_reason(c, f)].id);
+    jw_put_bool(j, "counts", catch_counts(c, f));
+    jw_put_string(j, "test", c->test[f->test].runner->name);
+    jw_put_text(j, "suite", c->test[f->test].runner->suite);
+    jw_put_string(j, "text", words);
+    if (f->pause.count)
+        jw_put_uint(j, "pause_ns", f->pause.ns);
+    jw_put_text(j, "fingerprint", f->result.fingerprint);
+    jw_put_text(j, "run", f->run.id);
+    jw_end(j);
+    free(words);
+}
+
+static void json_findings(struct json_writer *j, const struct catch *c)
+{
+    const struct catch_failure **finding = catch_findings(c);
+    jw_put_array(j, "findings");
+    for (size_t i = 0; finding[i]; i++)
+        json_finding(j, c, finding[i]);
+    jw_end(j);
+    free(finding);
 }
 
 void catch_json(const struct catch *c, FILE *out)
@@ -107,6 +174,7 @@ void catch_json(const struct catch *c, FILE *out)
     jw_put_string(&j, "runner", c->runner);
     jw_put_bool(&j, "stopped", c->stopped_by);
     jw_put_uint(&j, "real_ns", (uint64_t)(c->seconds * 1e9));
+    json_findings(&j, c);
     json_failures(&j, c, false);
     json_failures(&j, c, true);
     jw_put_array(&j, "tests");
@@ -124,7 +192,7 @@ static char *failure_text(const struct catch *c, const struct catch_failure *f)
     char *text = NULL;
     size_t size;
     FILE *out = xopen_memstream(&text, &size);
-    catch_text_failure(c, f, &plain, out);
+    catch_text_failure(c, f, !f->is_known, &plain, out);
     fclose(out);
     return text;
 }
@@ -132,16 +200,32 @@ static char *failure_text(const struct catch *c, const struct catch_failure *f)
 static const char *skip_reason(const struct catch *c, size_t test)
 {
     static const char *const reason[CATCH_OUTCOMES] = {[CATCH_KNOWN] = "known",
-                                                       [CATCH_SIMULATOR_ONLY] = "fails only in the simulator",
+                                                       [CATCH_SIMULATOR_ONLY] = "fails only under DRD",
                                                        [CATCH_NOT_RUN] = "not run within the time limit"};
     const enum catch_outcome outcome = catch_outcome(c, test);
-    return outcome == CATCH_NOT_CHECKED ? c->test[test].note : reason[outcome];
+    return outcome == CATCH_NOT_CHECKED || outcome == CATCH_SKIPPED ? c->test[test].note : reason[outcome];
 }
 
 static bool is_junit_failure(const struct catch *c, const struct catch_failure *f, size_t test)
 {
     const bool is_of_test = f->test == test || c->test[test].repeats == 1 + (size_t)(f - c->failure);
-    return is_of_test && f->stage == CATCH_DONE && !f->is_known && !f->is_warning;
+    return is_of_test && f->stage == CATCH_DONE && catch_counts(c, f);
+}
+
+/* A finding that does not count is only output of its test. */
+static void junit_finding(const struct catch *c, const struct catch_failure *f, FILE *out)
+{
+    const struct triage_run run = run_of(f);
+    char *text = failure_text(c, f);
+    char *words = catch_finding_words(c, f);
+    if (!catch_counts(c, f))
+        junit_element("system-err", NULL, NULL, text, out);
+    else if (f->is_native)
+        junit_element("failure", triage_kinds[f->result.kind].id, words, text, out);
+    else
+        junit_failure(&run, text, out);
+    free(words);
+    free(text);
 }
 
 static void junit_case(const struct catch *c, size_t test, FILE *out)
@@ -150,12 +234,9 @@ static void junit_case(const struct catch *c, size_t test, FILE *out)
     junit_case_begin(*t->runner->suite ? t->runner->suite : "drd", t->runner->name,
                      t->simulated.seconds + t->recorded.seconds, out);
     for (const struct catch_failure *f = c->failure; f < c->failure + c->failures; f++) {
-        if (!is_junit_failure(c, f, test))
-            continue;
-        const struct triage_run run = run_of(f);
-        char *text = failure_text(c, f);
-        junit_failure(&run, text, out);
-        free(text);
+        const bool is_own = f->test == test && f->stage == CATCH_DONE && catch_is_finding(c, f);
+        if (is_own || is_junit_failure(c, f, test))
+            junit_finding(c, f, out);
     }
     if (skip_reason(c, test))
         junit_element("skipped", NULL, skip_reason(c, test), NULL, out);
@@ -183,45 +264,90 @@ void catch_junit(const struct catch *c, FILE *out)
 
 /* ---- Markdown and annotations ---- */
 
+static void markdown_failure(const struct catch *c, const struct catch_failure *f, FILE *out)
+{
+    char *text = failure_text(c, f);
+    fputs("### ", out);
+    escape_markdown(c->test[f->test].runner->name, out);
+    fprintf(out, " (%s)\n\n", f->is_warning ? "warning" : f->is_known ? "known" : "new");
+    escape_block(text, out);
+    free(text);
+}
+
+static void markdown_block(const struct catch *c, void (*print)(const struct catch *c, FILE *out), const char *heading,
+                           FILE *out)
+{
+    char *text = NULL;
+    size_t size;
+    FILE *memory = xopen_memstream(&text, &size);
+    print(c, memory);
+    fclose(memory);
+    if (size) {
+        fputs(heading, out);
+        escape_block(text, out);
+        fputc('\n', out);
+    }
+    free(text);
+}
+
+static void tests_print(const struct catch *c, FILE *out)
+{
+    catch_text_tests(c, 0, MARKDOWN_ROWS, out);
+}
+
+/* A page is read from the top, so the table comes first. */
 void catch_markdown(const struct catch *c, FILE *out)
 {
     const size_t fresh = catch_new(c);
     fprintf(out, "## drd catch: %zu new failure%s in %zu test%s\n\n", fresh, fresh == 1 ? "" : "s", c->tests,
             c->tests == 1 ? "" : "s");
+    markdown_block(c, catch_text_table, "", out);
+
+    const struct catch_failure **finding = catch_findings(c);
     size_t count = 0;
+    for (size_t i = 0; finding[i]; i++) {
+        if (catch_has_lines(c, finding[i]) && count++ < MARKDOWN_FAILURES)
+            markdown_failure(c, finding[i], out);
+    }
+    free(finding);
     for (const struct catch_failure *f = c->failure; f < c->failure + c->failures; f++) {
-        if (f->stage != CATCH_DONE || count++ >= MARKDOWN_FAILURES)
-            continue;
-        char *text = failure_text(c, f);
-        fputs("### ", out);
-        escape_markdown(c->test[f->test].runner->name, out);
-        fprintf(out, " (%s)\n\n", f->is_warning ? "warning" : f->is_known ? "known" : "new");
-        escape_block(text, out);
-        free(text);
+        if (f->stage == CATCH_DONE && f->is_known && count++ < MARKDOWN_FAILURES)
+            markdown_failure(c, f, out);
     }
     if (count > MARKDOWN_FAILURES)
         fprintf(out, "%zu more failures did not fit; drd catch --json lists all.\n\n", count - MARKDOWN_FAILURES);
+    markdown_block(c, tests_print, count ? "### Other tests\n\n" : "", out);
+}
 
-    char *end = NULL;
-    size_t size;
-    FILE *memory = xopen_memstream(&end, &size);
-    catch_text_end(c, 0, memory);
-    fclose(memory);
-    fputs(count && size ? "### Other tests\n\n" : "", out);
-    escape_block(end, out);
+static void github_native(const struct catch *c, const struct catch_failure *f, FILE *out)
+{
+    char *text = failure_text(c, f);
+    fputs("::error title=", out);
+    escape_property(c->test[f->test].runner->name, out);
+    fputs("::", out);
+    escape_annotation(text, out);
     fputc('\n', out);
-    free(end);
+    free(text);
+}
+
+static void github_finding(const struct catch *c, const struct catch_failure *f, FILE *out)
+{
+    const struct catch_test *t = &c->test[f->test];
+    struct triage_run run = run_of(f);
+    struct triage_group group = {.least = &run, .runs = catch_runs(t) - t->simulated.passes - t->recorded.passes};
+    if (f->is_native)
+        github_native(c, f, out);
+    else
+        triage_github(&(struct triage){.runs = catch_runs(t), .group = &group, .groups = 1}, out);
 }
 
 void catch_github(const struct catch *c, FILE *out)
 {
+    const struct catch_failure **finding = catch_findings(c);
     size_t count = 0;
-    for (const struct catch_failure *f = c->failure; f < c->failure + c->failures; f++) {
-        if (f->stage != CATCH_DONE || f->is_known || f->is_warning || count++ >= TRIAGE_ANNOTATIONS)
-            continue;
-        const struct catch_test *t = &c->test[f->test];
-        struct triage_run run = run_of(f);
-        struct triage_group group = {.least = &run, .runs = catch_runs(t) - t->simulated.passes - t->recorded.passes};
-        triage_github(&(struct triage){.runs = catch_runs(t), .group = &group, .groups = 1}, out);
+    for (size_t i = 0; finding[i]; i++) {
+        if (catch_counts(c, finding[i]) && count++ < TRIAGE_ANNOTATIONS)
+            github_finding(c, finding[i], out);
     }
+    free(finding);
 }

@@ -4,21 +4,23 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "catch/repetition.h"
+#include "explain/diagnosis.h"
+#include "explore/search_plan.h"
 #include "runner/native.h"
 #include "runner/output.h"
 #include "runner/typed.h"
 #include "util/alloc.h"
+#include "util/secret.h"
 #include "util/text.h"
 
-#define HANG_MARGIN 20 /* seconds */
-#define NATIVE_RUNS 5
-#define NATIVE_QUICK_RUNS 10 /* if they fit into NATIVE_QUICK_SECONDS */
-#define NATIVE_QUICK_SECONDS 3
-#define TEST_SEEDS 1000 /* A seed chooses lines of the library, so tests with equal seeds would get like faults. */
+#define HANG_MARGIN 20   /* seconds */
+#define WEIGHINGS_MOST 3 /* of one fingerprint in one test */
+#define TEST_SEEDS 1000  /* A seed chooses lines of the library, so tests with equal seeds would get like faults. */
 
 static volatile int stop;
 
@@ -27,14 +29,21 @@ void job_path(const struct catch *c, size_t test, const char *name, char out[PAT
     snprintf(out, PATH_MAX, "%.3900s/%zu/%.100s", c->scratch, test, name);
 }
 
-const struct catch_failure *job_same_failure(const struct catch *c, size_t test, enum triage_kind kind,
-                                             const char *fingerprint)
+/* The failure or warning that has been found already; NULL: there is none. One message can have two causes. So if it
+ * needed a long pause so far, a mild run shows a new failure. */
+static const struct catch_failure *same_failure(const struct catch *c, size_t test, const struct triage_result *run,
+                                                bool is_mild)
 {
     /* Many tests show the same bug of the Raft. */
-    const bool is_shared = catch_has_faults(c) || kind == TRIAGE_VIOLATION || kind == TRIAGE_RULE;
+    const bool is_shared = catch_has_faults(c) || run->kind == TRIAGE_VIOLATION || run->kind == TRIAGE_RULE;
+    size_t notes = 0;
     for (const struct catch_failure *f = c->failure; f < c->failure + c->failures; f++) {
-        const bool counts = f->stage != CATCH_SUSPECT && (!f->is_warning || kind == TRIAGE_RULE);
-        if (counts && (f->test == test || is_shared) && !strcmp(f->result.fingerprint, fingerprint))
+        const bool counts = !f->is_suspect && (!f->is_warning || run->kind == TRIAGE_RULE);
+        if (!counts || (f->test != test && !is_shared) || !text_is(f->result.fingerprint, run->fingerprint))
+            continue;
+        const enum catch_reason reason = catch_reason(c, f);
+        const bool is_long = !f->is_known && (reason == REASON_LONG_PAUSE || reason == REASON_UNWEIGHED);
+        if (!is_mild || !is_long || ++notes == WEIGHINGS_MOST)
             return f;
     }
     return NULL;
@@ -42,12 +51,23 @@ const struct catch_failure *job_same_failure(const struct catch *c, size_t test,
 
 bool job_is_new_failure(const struct catch *c, size_t test, const struct triage_result *run, struct job_result *out)
 {
-    const struct catch_failure *same = job_same_failure(c, test, run->kind, run->fingerprint);
+    const struct catch_failure *same = same_failure(c, test, run, out->is_mild);
     if (same && same->test != test && run->kind == TRIAGE_VIOLATION && !catch_has_faults(c)) {
         out->repeats = 1 + (size_t)(same - c->failure);
         out->is_repeat_red |= run->red && !same->is_known;
     }
     return !same && (triage_kinds[run->kind].failure || run->kind == TRIAGE_RULE);
+}
+
+/* As job_is_new_failure. It reads the run's pauses only if they decide. */
+static bool shows_new_failure(const struct catch *c, size_t test, const char *path, const struct triage_result *run,
+                              struct job_result *out)
+{
+    struct pause pause = {.longest = UINT64_MAX};
+    if (same_failure(c, test, run, false) != same_failure(c, test, run, true))
+        pause_read(&pause, path);
+    out->is_mild = pause.longest <= PAUSE_SHORT_MOST;
+    return job_is_new_failure(c, test, run, out);
 }
 
 static void judge(const struct catch *c, const char *run, struct triage_result *out)
@@ -86,6 +106,7 @@ struct slice {
     const struct job *job;
     struct job_result *out;
     struct search search;
+    size_t passes; /* of the search, before the run in which the test was left out */
 };
 
 static size_t passes_of(const struct search *s)
@@ -95,8 +116,10 @@ static size_t passes_of(const struct search *s)
 
 static bool slice_note(void *context, const char *run, struct drd_error *e)
 {
-    const struct slice *s = context;
-    return s->search.done || has_run_tests(s->catch, run, e);
+    struct slice *s = context;
+    s->passes = passes_of(&s->search);
+    s->out->is_left_out = runner_test_was_left_out(s->catch->test[s->job->test].runner, run, &s->out->end);
+    return s->search.done || s->out->is_left_out || has_run_tests(s->catch, run, e);
 }
 
 static bool slice_keep(void *context, const char *run, struct search_case *found, struct drd_error *e)
@@ -104,7 +127,8 @@ static bool slice_keep(void *context, const char *run, struct search_case *found
     struct slice *s = context;
     struct triage_result result = {.kind = found->kind, .red = found->is_red};
     text_copy(found->fingerprint, result.fingerprint, sizeof result.fingerprint);
-    if (s->job->kind == JOB_CONTROL || !job_is_new_failure(s->catch, s->job->test, &result, s->out)) {
+    const bool is_wanted = s->job->kind != JOB_CONTROL && !s->out->is_left_out;
+    if (!is_wanted || !shows_new_failure(s->catch, s->job->test, run, &result, s->out)) {
         unlink(run);
         return true;
     }
@@ -117,7 +141,15 @@ static bool slice_keep(void *context, const char *run, struct search_case *found
 static bool slice_is_over(void *context)
 {
     const struct slice *s = context;
-    return s->out->has_failure || s->out->is_repeat_red || (s->job->kind == JOB_CONTROL && passes_of(&s->search));
+    const bool has_control_passed = s->job->kind == JOB_CONTROL && passes_of(&s->search);
+    return s->out->has_failure || s->out->is_repeat_red || s->out->is_left_out || has_control_passed;
+}
+
+/* Seconds after which the runner would stop the test, if that is before DRD does; otherwise 0. A Go test stops itself.
+ */
+static uint64_t own_limit(const struct runner_test *test)
+{
+    return !test->is_go && test->seconds > 0 && test->seconds < SEARCH_LIMIT ? (uint64_t)(test->seconds + 0.999) : 0;
 }
 
 /* Each slice resumes the search from its journal, and so goes on from the states that it has seen. */
@@ -136,6 +168,7 @@ static void simulate(const struct catch *c, const struct job *job, struct job_re
     o.first += o.setting.faults ? job->test * TEST_SEEDS : 0;
     o.runs = t->searched + job->runs;
     o.seconds = job->seconds;
+    o.limit = own_limit(t->runner);
     o.jobs = job->width;
     o.until = TRIAGE_HEALTHY;
     o.share = &share;
@@ -151,9 +184,10 @@ static void simulate(const struct catch *c, const struct job *job, struct job_re
     const uint64_t world_before = s.search.world;
     const size_t states_before = s.search.seen.count;
     const bool is_good = is_open && search_run(&s.search, &e);
-    out->unchecked = s.search.count[TRIAGE_BROKEN] - unchecked_before;
-    out->tally.runs = s.search.done - s.search.resumed - out->unchecked;
-    out->tally.passes = passes_of(&s.search) - passes_before;
+    const uint64_t done = s.search.done - s.search.resumed;
+    out->unchecked = MIN(done, s.search.count[TRIAGE_BROKEN] - unchecked_before + out->is_left_out);
+    out->tally.runs = done - out->unchecked;
+    out->tally.passes = (out->is_left_out ? s.passes : passes_of(&s.search)) - passes_before;
     out->world = s.search.world - world_before;
     out->new_states = s.search.seen.count - states_before;
     out->lacks_cluster = is_good && out->tally.runs && o.setting.faults && !inside_is_wanted(&s.search) &&
@@ -187,6 +221,8 @@ static bool recording_make(const struct catch *c, const struct catch_test *t, co
         o.holds = repetition_holds(seed);
     if (t->recorded.passes)
         o.timeout = repetition_timeout(t->slowest, HANG_MARGIN);
+    else
+        o.timeout = 1000 * own_limit(t->runner);
 
     struct recorder_result result;
     if (!native_enter(t->runner->directory, t->runner->environment.word))
@@ -202,7 +238,9 @@ static void record(const struct catch *c, const struct job *job, struct job_resu
     job_path(c, job->test, JOB_FOUND, path);
     job_path(c, job->test, JOB_PASSED, passed);
     unlink(path);
-    if (!recording_make(c, &c->test[job->test], path, &e) || !has_run_tests(c, path, &e)) {
+    const bool is_made = recording_make(c, &c->test[job->test], path, &e);
+    out->is_left_out = is_made && runner_test_was_left_out(c->test[job->test].runner, path, &out->end);
+    if (!is_made || out->is_left_out || !has_run_tests(c, path, &e)) {
         out->unchecked = 1;
         text_copy(e.message, out->note, sizeof out->note);
         return;
@@ -213,7 +251,7 @@ static void record(const struct catch *c, const struct job *job, struct job_resu
     out->unchecked = kind == TRIAGE_BROKEN;
     out->tally.runs = !out->unchecked;
     out->tally.passes = out->tally.runs && !triage_kinds[kind].failure;
-    out->has_failure = job_is_new_failure(c, job->test, &out->result, out);
+    out->has_failure = shows_new_failure(c, job->test, path, &out->result, out);
     out->raft_seen = out->result.raft_seen;
     if (out->unchecked)
         text_copy(out->result.note, out->note, sizeof out->note);
@@ -223,35 +261,31 @@ static void record(const struct catch *c, const struct job *job, struct job_resu
         unlink(path);
 }
 
-/* ---- native runs ---- */
-
-static bool wants_native_run(const struct catch_tally *so_far, double elapsed)
-{
-    const uint64_t wanted = elapsed < NATIVE_QUICK_SECONDS ? NATIVE_QUICK_RUNS : NATIVE_RUNS;
-    return !so_far->passes && so_far->runs < wanted;
-}
-
 static void run_natively(const struct catch *c, const struct job *job, struct job_result *out)
 {
-    const struct runner_test *t = c->test[job->test].runner;
-    struct native_command command = {
-        .word = t->command.word, .directory = t->directory, .environment = t->environment.word, .stop = &stop};
-    for (double elapsed = 0; elapsed < (double)job->seconds && wants_native_run(&out->tally, elapsed);) {
-        struct native_result r;
-        command.seconds = (double)job->seconds - elapsed;
-        if (!native_run(&command, &r, NULL))
-            return;
-        const bool is_stopped = r.is_stopped;
-        out->tally.runs += !is_stopped;
-        out->tally.passes += !is_stopped && !r.status;
-        elapsed += r.seconds;
-        native_result_fini(&r);
-        if (is_stopped)
-            return;
-    }
+    natives_run(c, job, &stop, out);
 }
 
 /* ---- failures ---- */
+
+static void weigh(const struct catch *c, const struct job *job, struct job_result *out)
+{
+    const struct catch_failure *f = &c->failure[job->failure];
+    const struct catch_test *t = &c->test[job->test];
+    char scratch[PATH_MAX];
+    job_path(c, job->test, "", scratch);
+    processors_take(c, job);
+    native_enter(NULL, t->runner->environment.word);
+    defect_read(&out->defect, f->run.path);
+
+    const bool needs_reruns = out->defect.kind == DEFECT_NONE && !catch_is_constant(c, f);
+    const struct pause_options o = {.scratch = scratch,
+                                    .jobs = job->width,
+                                    .seconds = job->seconds,
+                                    .may_simulate = needs_reruns && !t->skips_simulator,
+                                    .stop = &stop};
+    out->is_shrunk = pause_find(&out->pause, f->run.path, &o);
+}
 
 static bool drd_run(char **word, const volatile int *until, struct native_result *r)
 {
@@ -272,6 +306,7 @@ static void shrink_run(const struct catch *c, const struct job *job, struct job_
     text_number(job->width, jobs, sizeof jobs);
     processors_take(c, job);
     /* A run has only the names of secret variables, and takes their values from the environment. */
+    secrets_export();
     native_enter(NULL, c->test[job->test].runner->environment.word);
     char *word[] = {NULL, "shrink", "--for", seconds, "--jobs", jobs, "--output", shrunk, f.run.path, NULL};
     if (!drd_run(word, &stop, &r))
@@ -311,19 +346,41 @@ static void result_refresh(const char *path, struct triage_result *result)
     free(all);
 }
 
+/* Experiments tell the pause more exactly than the weighing did. */
+static void pause_refresh(const char *path, struct pause *pause)
+{
+    struct diagnosis *d = xcalloc(1, sizeof *d);
+    struct store *run = store_open(path, STORE_READ, NULL);
+    if (run && diagnosis_load(run, d) && d->delays == 1 && d->fails_ns) {
+        const bool is_short = d->fails_ns <= PAUSE_SHORT_MOST;
+        /* Their steps are too coarse to overrule a short pause that has failed. */
+        if (is_short || pause->kind == PAUSE_LONG || pause->kind == PAUSE_UNKNOWN) {
+            *pause = (struct pause){.kind = is_short ? PAUSE_SHORT : PAUSE_LONG, .count = 1, .ns = d->fails_ns};
+            text_copy(d->delay->place, pause->place, sizeof pause->place);
+        }
+    }
+    store_close(run);
+    free(d);
+}
+
 static void keep(const struct catch *c, const struct job *job, struct job_result *out)
 {
     struct catch_failure f = c->failure[job->failure];
     const struct runner_test *test = c->test[job->test].runner;
+    if (f.is_native)
+        return;
     if (c->runner && typed_write(f.run.path, c->options.command, test, NULL))
         typed_shorten(f.run.path, test->command.word, NULL);
     if (f.is_recorded && !f.has_passed)
         passing_keep(c, job->test);
     c->options.finish(f.run.path);
 
-    diagnostic_read(&out->diagnostic, f.run.path, f.run.id);
-
     out->result = f.result;
+    out->pause = f.pause;
+    pause_refresh(f.run.path, &out->pause);
+    if (!job->explains)
+        return;
+    diagnostic_read(&out->diagnostic, f.run.path, f.run.id);
     result_refresh(f.run.path, &out->result);
 }
 
@@ -338,8 +395,8 @@ static void stop_now(int signal)
 void job_run(const struct catch *c, const struct job *job, struct job_result *out)
 {
     static void (*const work[])(const struct catch *, const struct job *, struct job_result *) = {
-        [JOB_SIMULATE] = simulate, [JOB_RECORD] = record,     [JOB_NATIVE] = run_natively,
-        [JOB_CONTROL] = simulate,  [JOB_SHRINK] = shrink_run, [JOB_KEEP] = keep,
+        [JOB_SIMULATE] = simulate, [JOB_RECORD] = record,    [JOB_NATIVE] = run_natively, [JOB_CONFIRM] = run_natively,
+        [JOB_WEIGH] = weigh,       [JOB_CONTROL] = simulate, [JOB_SHRINK] = shrink_run,   [JOB_KEEP] = keep,
     };
     char directory[PATH_MAX];
     job_path(c, job->test, "", directory);

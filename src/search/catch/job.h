@@ -6,16 +6,18 @@
 
 #define CATCH_CONTROL_RUNS 8
 
-enum job_kind { JOB_SIMULATE, JOB_RECORD, JOB_NATIVE, JOB_CONTROL, JOB_SHRINK, JOB_KEEP };
+/* The kinds from JOB_CONFIRM on work on a failure. */
+enum job_kind { JOB_SIMULATE, JOB_RECORD, JOB_NATIVE, JOB_CONFIRM, JOB_CONTROL, JOB_WEIGH, JOB_SHRINK, JOB_KEEP };
 
 struct job {
     enum job_kind kind;
     size_t test;
-    size_t failure;   /* of the kinds from JOB_NATIVE on */
-    uint64_t runs;    /* to simulate */
+    size_t failure;
+    uint64_t runs;    /* to simulate, or to run natively */
     uint64_t seconds; /* time limit */
-    unsigned width;   /* runs at a time */
+    unsigned width;   /* runs at a time; 0: one that mostly waits, and so runs beside the --jobs */
     uint64_t slots;   /* a bit for each of the --jobs that it takes up */
+    bool explains;    /* JOB_KEEP */
 };
 
 /* Plain data in shared memory. */
@@ -31,7 +33,13 @@ struct job_result {
     size_t repeats;     /* as in a test */
     bool is_repeat_red; /* the test failed in such a run */
     bool has_failure;   /* a new one or a new warning, whose run is at job_path(..., JOB_FOUND) */
+    bool is_mild;       /* That run has no long pause. */
     bool is_shrunk;
+    bool is_left_out; /* The test skipped itself or was not found, as `end` says. */
+    struct test_end end;
+    struct catch_natives natives;
+    struct defect_found defect;
+    struct pause pause;
     struct triage_result result;
     char note[512]; /* why a run was not checked, or the job failed */
     struct diagnostic diagnostic;
@@ -42,13 +50,21 @@ struct job_result {
 #define JOB_PASSED "passed.run"
 void job_path(const struct catch *c, size_t test, const char *name, char out[PATH_MAX]);
 
-/* The failure or warning that has been found already; NULL: there is none. */
-const struct catch_failure *job_same_failure(const struct catch *c, size_t test, enum triage_kind kind,
-                                             const char *fingerprint);
 /* Notes in `out` that the run repeats another test's violation. True: it shows a new failure, or a new warning. */
 bool job_is_new_failure(const struct catch *c, size_t test, const struct triage_result *run, struct job_result *out);
 /* Runs in a worker. SIGTERM makes it end soon. */
 void job_run(const struct catch *c, const struct job *job, struct job_result *out);
+
+/* ---- natives.c ---- */
+
+void natives_run(const struct catch *c, const struct job *job, const volatile int *stop, struct job_result *out);
+void natives_add(struct catch_natives *to, const struct catch_natives *more);
+
+/* ---- results.c ---- */
+
+bool results_take(struct catch *c, const struct job *job, struct job_result *r, struct drd_error *e);
+/* Ends the search: adds the failures that only native runs showed, and drops the notes that add nothing. */
+void results_close(struct catch *c);
 
 /* ---- choice.c ---- */
 

@@ -9,6 +9,7 @@ const char *const catch_outcome_ids[CATCH_OUTCOMES] = {
     [CATCH_SIMULATOR_ONLY] = "simulator_only",
     [CATCH_NOT_CHECKED] = "not_checked",
     [CATCH_NOT_RUN] = "not_run",
+    [CATCH_SKIPPED] = "skipped",
     [CATCH_PASSED] = "passed",
 };
 
@@ -17,42 +18,50 @@ uint64_t catch_runs(const struct catch_test *t)
     return t->simulated.runs + t->recorded.runs;
 }
 
-static enum catch_outcome failure_outcome(const struct catch_failure *f)
+static enum catch_outcome failure_outcome(const struct catch *c, const struct catch_failure *f)
 {
-    if (f->stage == CATCH_SUSPECT)
-        return CATCH_SIMULATOR_ONLY;
     if (f->is_known)
         return CATCH_KNOWN;
-    return f->is_constant ? CATCH_ALWAYS_FAILS : CATCH_FAILED;
+    if (catch_reason(c, f) == REASON_ONLY_UNDER_DRD && !c->options.are_flaky)
+        return CATCH_SIMULATOR_ONLY;
+    return catch_is_constant(c, f) ? CATCH_ALWAYS_FAILS : CATCH_FAILED;
+}
+
+static enum catch_outcome outcome_without_failure(const struct catch_test *t)
+{
+    if (catch_runs(t))
+        return CATCH_PASSED;
+    if (t->is_skipped)
+        return CATCH_SKIPPED;
+    return t->note ? CATCH_NOT_CHECKED : CATCH_NOT_RUN;
 }
 
 enum catch_outcome catch_outcome(const struct catch *c, size_t test)
 {
     const struct catch_test *t = &c->test[test];
-    enum catch_outcome worst = CATCH_PASSED;
-    if (!catch_runs(t))
-        worst = t->note ? CATCH_NOT_CHECKED : CATCH_NOT_RUN;
+    enum catch_outcome worst = outcome_without_failure(t);
     if (t->repeats)
         worst = c->failure[t->repeats - 1].is_known ? CATCH_KNOWN : CATCH_FAILED;
-    for (const struct catch_failure *f = c->failure; f < c->failure + c->failures; f++)
-        if (f->test == test && !f->is_warning && failure_outcome(f) < worst)
-            worst = failure_outcome(f);
+    for (const struct catch_failure *f = c->failure; f < c->failure + c->failures; f++) {
+        if (f->test == test && !f->is_warning && f->stage != CATCH_DROPPED && failure_outcome(c, f) < worst)
+            worst = failure_outcome(c, f);
+    }
     return worst;
 }
 
 size_t catch_failed(const struct catch *c)
 {
     size_t count = 0;
-    for (size_t i = 0; i < c->failures; i++)
-        count += !c->failure[i].is_warning;
+    for (size_t i = 0; c->failures && i < c->tests; i++)
+        count += catch_outcome(c, i) <= CATCH_KNOWN;
     return count;
 }
 
 size_t catch_new(const struct catch *c)
 {
     size_t count = 0;
-    for (size_t i = 0; i < c->failures; i++)
-        count += c->failure[i].stage == CATCH_DONE && !c->failure[i].is_known && !c->failure[i].is_warning;
+    for (const struct catch_failure *f = c->failure; f < c->failure + c->failures; f++)
+        count += f->stage == CATCH_DONE && catch_counts(c, f);
     return count;
 }
 
@@ -62,8 +71,13 @@ int catch_exit(const struct catch *c)
         return 128 + SIGINT;
     if (catch_new(c))
         return DRD_EXIT_DIFFERS;
-    for (size_t i = 0; i < c->tests; i++)
+
+    /* The other shards may have all the tests that can run. */
+    size_t excused = 0;
+    for (size_t i = 0; i < c->tests; i++) {
         if (catch_runs(&c->test[i]))
             return DRD_EXIT_OK;
-    return c->tests ? DRD_EXIT_CANNOT : DRD_EXIT_OK;
+        excused += c->options.shards && c->test[i].is_skipped;
+    }
+    return excused < c->tests ? DRD_EXIT_CANNOT : DRD_EXIT_OK;
 }

@@ -1,4 +1,4 @@
-/* What drd catch prints for people. */
+/* What drd catch prints for people about its tests and failures. */
 #include "catch/job.h"
 
 #include <inttypes.h>
@@ -9,8 +9,6 @@
 #include "explain/fold.h"
 #include "util/alloc.h"
 #include "util/text.h"
-
-#define TESTS_SHOWN 10 /* of each outcome that is no failure */
 
 static const char *plural(uint64_t count)
 {
@@ -29,7 +27,7 @@ static void seconds_print(double seconds, FILE *out)
 }
 
 /* The suite is left out if all tests are in one. */
-static void name_print(const struct catch *c, size_t test, FILE *out)
+void catch_text_name(const struct catch *c, size_t test, FILE *out)
 {
     const struct runner_test *t = c->test[test].runner;
     bool has_other_suite = false;
@@ -62,86 +60,161 @@ void catch_text_start(const struct catch *c, FILE *out)
     fputc('\n', out);
 }
 
-char *catch_headline(const struct catch *c, const struct catch_failure *f)
+/* ---- a failure ---- */
+
+static void headline_print(const struct catch *c, const struct catch_failure *f, FILE *out)
 {
     const struct catch_test *t = &c->test[f->test];
-    char *text = NULL;
-    size_t size;
-    FILE *out = xopen_memstream(&text, &size);
-    name_print(c, f->test, out);
-    if (f->is_constant) {
+    catch_text_name(c, f->test, out);
+    if (f->is_native) {
+        fprintf(out, ", in %" PRIu64 " of %" PRIu64 " native runs, without DRD", t->native.runs - t->native.passes,
+                t->native.runs);
+    } else if (catch_is_constant(c, f)) {
         fprintf(out, ", every time: also in %" PRIu64 " of %" PRIu64 " native runs, without DRD", t->native.runs,
                 t->native.runs);
-    } else if (f->is_suspect) {
+    } else if (f->is_suspect && !catch_fails_natively(c, f)) {
         fprintf(out, ", in all %" PRIu64 " simulated runs and in no other: the simulator may be the cause",
                 t->simulated.runs);
-    } else if (f->result.kind != TRIAGE_VIOLATION && t->native.passes && !t->simulated.passes && !t->recorded.passes) {
+    } else if (catch_reason(c, f) == REASON_ONLY_UNDER_DRD) {
         fprintf(out, ", in every run under DRD (%" PRIu64 "), but not natively: DRD may be the cause", catch_runs(t));
     } else {
         fprintf(out, ", in run %" PRIu64 " (%s", f->number, f->is_recorded ? "recorded, " : "");
         seconds_print(f->seconds, out);
         fputs(f->has_passed ? "); the test's own checks passed" : ")", out);
     }
-    fclose(out);
-    return text;
 }
 
-void catch_text_failure(const struct catch *c, const struct catch_failure *f, const struct verdict_style *style,
-                        FILE *out)
+static void natives_print(const struct catch *c, const struct catch_failure *f, FILE *out)
 {
-    char size[TEXT_MAX];
-    char *headline = catch_headline(c, f);
-    const char *label = f->is_warning ? "WARNING" : f->is_known ? "KNOWN" : "FAILED";
-    const char *color = f->is_warning || f->is_known ? style->warn : style->bad;
-    char *first = xasprintf("%s%-10s%s %s\n", color, label, style->plain, headline);
-    char *last =
-        xasprintf("%s%-10s%s %s (%s), fingerprint %s; for more, run drd explain %s\n\n", style->strong, "KEPT",
-                  style->plain, f->run.id, text_size(f->bytes, size, sizeof size), f->result.fingerprint, f->run.id);
-    const size_t width = style->width ? style->width : SIZE_MAX;
-    verdict_fold(first, width, out);
-    if (!f->is_known && *f->diagnostic->title)
+    const struct catch_test *t = &c->test[f->test];
+    for (const struct test_end *end = t->natives.failure; end < t->natives.failure + t->natives.failures; end++) {
+        fprintf(out, "%-10s ", "");
+        text_plain(end->place, out);
+        fputs(*end->place ? ": " : "", out);
+        text_plain(*end->text ? end->text : "it printed no reason", out);
+        fputc('\n', out);
+    }
+    fprintf(out, "%-10s DRD did not get this failure in its %" PRIu64 " run%s.%s\n", "", catch_runs(t),
+            plural(catch_runs(t)),
+            catch_counts(c, f) ? "" : " So it cannot tell whether --known lists it, and does not count it.");
+}
+
+/* Prints text that was written to memory, in rows of `width`. */
+struct folded {
+    char *text;
+    size_t size;
+    FILE *out;
+};
+
+static void folded_begin(struct folded *f)
+{
+    f->out = xopen_memstream(&f->text, &f->size);
+}
+
+static void folded_end(struct folded *f, size_t width, FILE *out)
+{
+    fclose(f->out);
+    verdict_fold(f->text, width ? width : SIZE_MAX, out);
+    free(f->text);
+}
+
+bool catch_has_lines(const struct catch *c, const struct catch_failure *f)
+{
+    return f->is_known || f->is_warning || catch_counts(c, f) || catch_rank(c, f) < CATCH_RANK_NOTE;
+}
+
+void catch_text_failure(const struct catch *c, const struct catch_failure *f, bool has_screen,
+                        const struct verdict_style *style, FILE *out)
+{
+    const bool is_failure = catch_counts(c, f) || (catch_is_finding(c, f) && catch_rank(c, f) < CATCH_RANK_NOTE);
+    const char *label = f->is_warning ? "WARNING" : f->is_known ? "KNOWN" : is_failure ? "FAILED" : "NOTE";
+    struct folded first;
+    folded_begin(&first);
+    fprintf(first.out, "%s%-10s%s ", is_failure ? style->bad : style->warn, label, style->plain);
+    headline_print(c, f, first.out);
+    fputc('\n', first.out);
+    if (f->is_native)
+        natives_print(c, f, first.out);
+    folded_end(&first, style->width, out);
+    if (has_screen && *f->diagnostic->title)
         diagnostic_print(f->diagnostic, style, out);
-    verdict_fold(last, width, out);
-    free(last);
-    free(first);
-    free(headline);
+
+    char size[TEXT_MAX];
+    struct folded last;
+    folded_begin(&last);
+    if (!f->is_native)
+        fprintf(last.out, "%s%-10s%s %s (%s), fingerprint %s; for more, run drd explain %s\n", style->strong, "KEPT",
+                style->plain, f->run.id, text_size(f->bytes, size, sizeof size), f->result.fingerprint, f->run.id);
+    fputc('\n', last.out);
+    folded_end(&last, style->width, out);
+}
+
+/* ---- a row for each other test ---- */
+
+static void natives_passed_print(const struct catch_test *t, FILE *out)
+{
+    if (t->native.passes)
+        fprintf(out, "; %" PRIu64 " native run%s passed", t->native.passes, plural(t->native.passes));
 }
 
 static void suspect_print(const struct catch *c, size_t test, FILE *out)
 {
     const struct catch_test *t = &c->test[test];
-    const uint64_t others = t->recorded.runs + t->native.passes;
-    fprintf(out, " failed in all %" PRIu64 " simulated runs, but passed %" PRIu64 " run%s outside the simulator",
-            t->simulated.runs, others, plural(others));
-    for (const struct catch_failure *f = c->failure; f < c->failure + c->failures; f++) {
-        if (f->test == test && f->is_suspect) {
-            fprintf(out, "\n%-10s ", "");
-            text_plain(f->result.title, out);
-            return;
-        }
-    }
+    const struct catch_failure *f = c->failure;
+    while (f->test != test || f->stage == CATCH_DROPPED || catch_reason(c, f) != REASON_ONLY_UNDER_DRD)
+        f++;
+    if (f->is_recorded)
+        fprintf(out, " failed in all %" PRIu64 " runs under DRD", catch_runs(t));
+    else if (t->simulated.passes)
+        fputs(" failed in the simulator, where its work takes longer", out);
+    else
+        fprintf(out, " failed in all %" PRIu64 " simulated runs", t->simulated.runs);
+    fprintf(out, ", but passed %" PRIu64 " of %" PRIu64 " native runs", t->native.passes, t->native.runs);
+    if (t->recorded.passes)
+        fprintf(out, " and %" PRIu64 " recording%s", t->recorded.passes, plural(t->recorded.passes));
+    if (t->native.runs + t->recorded.passes < CATCH_NATIVE_RUNS)
+        fputs(". That is too few to blame DRD", out);
+    fprintf(out, "\n%-10s ", "");
+    text_plain(f->result.title, out);
+    if (f->stage == CATCH_DONE)
+        fprintf(out, "\n%-10s for more, run drd explain %s", "", f->run.id);
 }
 
-static size_t tests_print(const struct catch *c, enum catch_outcome outcome, const char *label, FILE *out)
+static void row_print(const struct catch *c, size_t test, enum catch_outcome outcome, FILE *out)
+{
+    const struct catch_test *t = &c->test[test];
+    char number[TEXT_MAX];
+    catch_text_name(c, test, out);
+    if (outcome == CATCH_SIMULATOR_ONLY) {
+        suspect_print(c, test, out);
+    } else if (outcome == CATCH_PASSED) {
+        fprintf(out, " in %s run%s", text_count(catch_runs(t), number, sizeof number), plural(catch_runs(t)));
+        if (t->native.passes)
+            fprintf(out, ", and %" PRIu64 " without DRD", t->native.passes);
+    } else if (outcome != CATCH_NOT_RUN) {
+        fputs(": ", out);
+        text_plain(t->note, out);
+        natives_passed_print(t, out);
+    }
+    fputc('\n', out);
+}
+
+/* Returns how many tests have the outcome. */
+static size_t rows_print(const struct catch *c, enum catch_outcome outcome, const char *label, size_t rows, FILE *out)
 {
     size_t count = 0;
     for (size_t i = 0; i < c->tests; i++) {
-        if (catch_outcome(c, i) != outcome || count++ >= TESTS_SHOWN)
+        if (catch_outcome(c, i) != outcome || count++ >= rows)
             continue;
         fprintf(out, "%-10s ", label);
-        name_print(c, i, out);
-        if (outcome == CATCH_SIMULATOR_ONLY) {
-            suspect_print(c, i, out);
-        } else {
-            fputs(": ", out);
-            text_plain(c->test[i].note, out);
-        }
-        fputc('\n', out);
+        row_print(c, i, outcome, out);
     }
-    if (count > TESTS_SHOWN)
-        fprintf(out, "%-10s and %zu more; --json lists all\n", "", count - TESTS_SHOWN);
+    if (count > rows)
+        fprintf(out, "%-10s and %zu more; --json lists all\n", "", count - rows);
     return count;
 }
+
+/* ---- the summary ---- */
 
 static void passed_print(const struct catch *c, bool has_others, FILE *out)
 {
@@ -201,9 +274,9 @@ static void repeats_print(const struct catch *c, FILE *out)
         if (!f)
             continue;
         fprintf(out, "%-10s ", f->is_known ? "KNOWN" : "FAILED");
-        name_print(c, i, out);
+        catch_text_name(c, i, out);
         fputs(", like ", out);
-        name_print(c, f->test, out);
+        catch_text_name(c, f->test, out);
         fprintf(out, " (%s)\n", f->result.fingerprint);
     }
 }
@@ -217,15 +290,12 @@ static void hidden_print(const struct catch *c, size_t width, FILE *out)
     for (size_t i = 0; i < c->tests; i++) {
         for (uint64_t rest = c->test[i].raft_seen.others & ~told; rest; rest &= rest - 1) {
             const struct raft_class_row *class = &raft_classes[__builtin_ctzll(rest)];
-            char *text = NULL;
-            size_t size;
-            FILE *line = xopen_memstream(&text, &size);
-            fprintf(line, "%-10s %s [%s] in ", "ALSO SEEN", class->title, class->id);
-            name_print(c, i, line);
-            fputs(". Each such run had another bug too; fix that one first.\n", line);
-            fclose(line);
-            verdict_fold(text, width ? width : SIZE_MAX, out);
-            free(text);
+            struct folded line;
+            folded_begin(&line);
+            fprintf(line.out, "%-10s %s [%s] in ", "ALSO SEEN", class->title, class->id);
+            catch_text_name(c, i, line.out);
+            fputs(". Each such run had another bug too; fix that one first.\n", line.out);
+            folded_end(&line, width, out);
         }
         told |= c->test[i].raft_seen.others;
     }
@@ -267,26 +337,35 @@ static void raft_print(const struct catch *c, size_t width, FILE *out)
     verdict_guess_print(&all, width, out);
 }
 
-void catch_text_end(const struct catch *c, size_t width, FILE *out)
+static void count_print(size_t count, const char *one, const char *several, FILE *out)
 {
+    char number[TEXT_MAX];
+    if (count)
+        fprintf(out, "%s test%s %s\n", text_count(count, number, sizeof number), plural(count),
+                count == 1 ? one : several);
+}
+
+void catch_text_tests(const struct catch *c, size_t width, size_t rows, FILE *out)
+{
+    const size_t passed = rows_print(c, CATCH_PASSED, "PASSED", rows, out);
+    const size_t skipped = rows_print(c, CATCH_SKIPPED, "SKIPPED", rows, out);
+    const size_t left = rows_print(c, CATCH_NOT_RUN, "NOT RUN", rows, out);
+    const size_t unchecked = rows_print(c, CATCH_NOT_CHECKED, "UNCHECKED", rows, out);
+    rows_print(c, CATCH_SIMULATOR_ONLY, "SIMULATOR", rows, out);
     repeats_print(c, out);
     if (!catch_has_faults(c))
         hidden_print(c, width, out);
-    tests_print(c, CATCH_SIMULATOR_ONLY, "SIMULATOR", out);
-    const size_t unchecked = tests_print(c, CATCH_NOT_CHECKED, "UNCHECKED", out);
-    passed_print(c, catch_failed(c) || unchecked, out);
+
+    const char *unreached =
+        c->stopped_by ? "did not run." : "did not run: the time was over. Raise --for, or select fewer tests.";
+    passed_print(c, passed < c->tests, out);
+    count_print(skipped, "was skipped.", "were skipped.", out);
+    count_print(unchecked, "could not be checked.", "could not be checked.", out);
+    count_print(left, unreached, unreached, out);
     raft_print(c, width, out);
     clusterless_print(c, out);
-
-    size_t left = 0;
-    char number[TEXT_MAX];
-    for (size_t i = 0; i < c->tests; i++)
-        left += catch_outcome(c, i) == CATCH_NOT_RUN;
-    if (left)
-        fprintf(out, "%s test%s did not run%s\n", text_count(left, number, sizeof number), plural(left),
-                c->stopped_by ? "." : ": the time was over. Raise --for, or select fewer tests.");
     if (c->stopped_by)
         fputs("The search was interrupted.\n", out);
-    else if (!left && !catch_failed(c) && c->tests && catch_exit(c) == DRD_EXIT_OK)
+    else if (!left && passed && catch_exit(c) == DRD_EXIT_OK && !catch_failed(c))
         fprintf(out, "To search further, raise %s.\n", catch_is_out_of_time(c) ? "--for" : "--runs");
 }

@@ -13,8 +13,6 @@
 #include "util/temporary.h"
 #include "util/text.h"
 
-#define GO_TIMEOUT "test timed out after"
-
 /* The process that reported the failure. If none did, the one that was delayed, or else the youngest that was still
  * there at the end. */
 static uint32_t test_process_choose(struct session *s, struct store *store)
@@ -25,8 +23,8 @@ static uint32_t test_process_choose(struct session *s, struct store *store)
     uint32_t chosen = 0;
     if (store_processes(store, &process, &count, NULL) && failure_read(&failure, store, process, count, NULL)) {
         chosen = failure.items ? failure.item->process : failure.crash.process;
-        s->has_hung =
-            failure.items ? strstr(failure.item->message, GO_TIMEOUT) != NULL : s->origin.result.kind == TRIAGE_HANG;
+        s->has_hung = failure.items ? strstr(failure.item->message, DIAGNOSE_GO_TIMEOUT) != NULL
+                                    : s->origin.result.kind == TRIAGE_HANG;
         if (!chosen && !s->has_hung)
             chosen = failure.command.process;
         failure_fini(&failure);

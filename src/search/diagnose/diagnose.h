@@ -6,6 +6,7 @@
 #include "explain/diagnosis.h"
 #include "explore/shrink.h"
 
+#define DIAGNOSE_GO_TIMEOUT "test timed out after"
 #define DIAGNOSE_RECORDING_FACT "repeats_recording" /* of a run that diagnose_reduce made from a recording */
 
 struct diagnose_options {

@@ -190,6 +190,10 @@ static bool is_flaky_test(const struct shrinker *s)
 
 static void stages_run(struct shrinker *s)
 {
+    if (s->o->only_delays) {
+        stage_run(s, &stages[0]);
+        return;
+    }
     tail_run(s);
     for (int round = 0; round < ROUNDS && !shrinker_over(s); round++) {
         uint64_t events = s->events;
@@ -226,7 +230,7 @@ static bool origin_try(struct shrinker *s, char *parting, size_t size)
     struct trial all = {.plan = plan_copy(&s->best)};
     s->goal = GOAL_SAME;
     bool again = !s->failed && trials_run(s, &all, 1) == 0 && !s->failed;
-    if (!s->failed && (again || !shrinker_over(s)))
+    if (!s->failed && !s->o->only_delays && (again || !shrinker_over(s)))
         if (parting_find(s->from->path, again ? s->path : s->last_path, parting, size, NULL) <= 0)
             *parting = 0;
     if (again)

@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "catch/catch.h"
@@ -18,12 +19,13 @@
 
 #define SECONDS_STANDARD 300
 #define RUNS_STANDARD 1000
+#define SCREEN_ROWS 10 /* of each outcome, so that they do not push the failures off a terminal */
 #define NO_NUMBER INT64_MIN
 
 static struct args_list reports;
 static const char *duration, *known, *shard, *junit, *markdown;
 static int64_t runs = NO_NUMBER, jobs = NO_NUMBER;
-static bool github, faults;
+static bool github, faults, strict;
 
 static const struct args_option options[] = {
     {ARGS_LIST, 0, "failed", "FILE", "take only the tests that failed in this report or directory (repeatable)",
@@ -34,6 +36,7 @@ static const struct args_option options[] = {
     {ARGS_INT, 'j', "jobs", "N", "run N at a time (default: one per processor)", &jobs},
     {ARGS_FLAG, 'f', "faults", NULL, "inject faults, and look for bugs of the Raft library instead of flaky tests",
      &faults},
+    {ARGS_FLAG, 0, "strict", NULL, "count notes too: missed deadlines, and Raft rules broken without harm", &strict},
     {ARGS_STRING, 0, "known", "FILE", "read known fingerprints from FILE, one per line", &known},
     {ARGS_STRING, 0, "shard", "I/N", "take share I of N of the tests", &shard},
     {ARGS_STRING, 0, "junit", "FILE", "write JUnit XML, for GitLab and Jenkins", &junit},
@@ -52,6 +55,8 @@ struct session {
     FILE *junit, *markdown;
     struct progress bar;
     char status[160];
+    bool is_examining;
+    double examined_from, examined_for; /* seconds */
 };
 
 /* ---- while it runs ---- */
@@ -60,6 +65,13 @@ static void progress_show(void *context)
 {
     struct session *s = context;
     const struct catch *c = &s->catch;
+    if (s->is_examining) {
+        s->bar.what = "looking for the cause";
+        progress_step(&s->bar, (uint64_t)(1000 * MIN(c->seconds - s->examined_from, s->examined_for)),
+                      (uint64_t)(1000 * s->examined_for));
+        return;
+    }
+
     uint64_t done = 0;
     size_t begun = 0;
     for (size_t i = 0; i < c->tests; i++) {
@@ -75,14 +87,28 @@ static void progress_show(void *context)
     progress_step(&s->bar, so_far < total ? so_far : total, total);
 }
 
+/* A log has no bar, so it needs a line that says what takes the time. */
+static void examination_print(void *context, const struct catch_failure *f, uint64_t seconds)
+{
+    struct session *s = context;
+    s->is_examining = true;
+    s->examined_from = s->catch.seconds;
+    s->examined_for = (double)seconds;
+    progress_finish(&s->bar);
+    fputs("drd: looking for the cause of a failure in ", stderr);
+    catch_text_name(&s->catch, f->test, stderr);
+    fprintf(stderr, ", for up to %" PRIu64 " s\n", seconds);
+}
+
 static void failure_print(void *context, const struct catch_failure *f)
 {
     struct session *s = context;
     struct verdict_style style = cmd_style(s->cmd);
     style.width = verdict_width();
     progress_finish(&s->bar);
-    if (!s->cmd->json)
-        catch_text_failure(&s->catch, f, &style, stdout);
+    s->is_examining = false;
+    if (!s->cmd->json && catch_has_lines(&s->catch, f))
+        catch_text_failure(&s->catch, f, f->has_screen, &style, stdout);
     fflush(stdout);
 }
 
@@ -111,7 +137,8 @@ static bool options_read(struct session *s, struct catch_options *o, struct drd_
         o->seconds = SECONDS_STANDARD;
     }
     const int64_t wanted = jobs == NO_NUMBER ? processors_usable() : jobs;
-    o->jobs = wanted < WORKERS_MOST ? (unsigned)wanted : WORKERS_MOST;
+    o->jobs = wanted < WORKERS_MOST ? (unsigned)wanted : WORKERS_MOST - 1;
+    o->is_strict = strict;
     o->search.setting.faults = faults;
     o->search.setting.strikes = faults ? model_default.until : 0;
     o->search.model = faults ? &model_default : NULL;
@@ -142,9 +169,9 @@ static bool tests_build(struct session *s, const volatile int *stop, struct drd_
         return true;
 
     /* The command may be a script that starts a runner, or a test program. */
-    runner_parallel_export(s->command.word);
-    runner_go_flag_add("-count=1");
-    runner_go_parallel(&s->tests.test[0].command);
+    const char *warning = runner_script_prepare(&s->tests);
+    if (warning)
+        cmd_warn("%s", warning);
     if (reports.count)
         cmd_warn("%s is no known test runner, so --failed cannot select its tests: it runs as a whole",
                  s->command.word[0]);
@@ -165,8 +192,9 @@ static bool search(struct session *s, struct drd_error *e)
     progress_finish(&s->bar);
     if (is_good && !c->failures)
         fruitless_note();
-    if (has_text)
-        catch_text_end(c, verdict_width(), stdout);
+    if (has_text) {
+        catch_text_end(c, verdict_width(), term_screen() ? SCREEN_ROWS : SIZE_MAX, stdout);
+    }
     if (has_text && github) {
         ci_commands_resume();
         catch_github(c, stdout);
@@ -187,6 +215,7 @@ static int run_catch(struct cmd_context *c)
                               .stop = cmd_catch_stop(),
                               .finish = run_finish,
                               .found = failure_print,
+                              .examine = examination_print,
                               .progress = progress_show,
                               .context = &s};
     struct drd_error *e = &c->error;
@@ -212,7 +241,7 @@ static int run_catch(struct cmd_context *c)
 
 const struct drd_command cmd_catch = {
     .name = "catch",
-    .summary = "search a project's tests for rare failures, and explain each",
+    .summary = "search a project's tests for rare failures, and rank them",
     .positional = "[CMD [ARGUMENT...]]",
     .min = 0,
     .max = -1,
@@ -220,7 +249,8 @@ const struct drd_command cmd_catch = {
     .options = options,
     .help = "Builds the tests of CMD once, and runs each test alone, many times, with delayed\n"
             "threads. Checks the rules of Raft in every run, also if the test passes. Keeps\n"
-            "one small, self-contained run for each failure, and explains it.\n"
+            "one small, self-contained run for each failure, and explains the top three.\n"
+            "Ends with a table that ranks all findings. Those of rank 4 are only notes.\n"
             "Ctrl-C stops the search and prints the results so far.\n"
             "\n"
             "CMD is go test, gotestsum, cargo test, cargo nextest run, ctest, pytest or mvn,\n"

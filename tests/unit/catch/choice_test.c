@@ -3,13 +3,22 @@
 #include <signal.h>
 
 #include "lib/check.h"
+#include "util/text.h"
 
 static const struct job_room all_free = {.slots = 4, .has_machine = true};
 static const struct job_room machine_taken = {.slots = 3};
 
 static struct catch_test searched(uint64_t runs, double seconds)
 {
-    return (struct catch_test){.simulated = {runs, runs, seconds}, .searched = runs};
+    return (struct catch_test){.simulated = {runs, runs, seconds}, .searched = runs, .natives.is_over = true};
+}
+
+static struct catch_failure ranked(size_t test, enum pause_kind pause, const char *fingerprint)
+{
+    struct catch_failure f = {.test = test, .stage = CATCH_RANKED, .pause.kind = pause, .number = 4, .seconds = 2};
+    f.result.kind = TRIAGE_CHECK;
+    text_copy(fingerprint, f.result.fingerprint, sizeof f.result.fingerprint);
+    return f;
 }
 
 static struct catch catch_of(struct catch_test *test, size_t tests)
@@ -58,34 +67,95 @@ static void a_test_that_waits_long_is_simulated_first(void **state)
     assert_true(job_choose(&c, &all_free, &job) && job.kind == JOB_SIMULATE);
 }
 
-static void a_late_failure_is_still_kept(void **state)
+static void every_test_gets_a_few_runs_before_one_gets_many(void **state)
 {
     (void)state;
-    struct catch_test test[] = {searched(3, 1), searched(0, 0)};
-    struct catch_failure failure = {.stage = CATCH_SHRINK, .result.kind = TRIAGE_CHECK};
-    struct catch c = catch_of(test, 2);
+    struct catch_test test[] = {searched(32, 1), searched(2, 20)};
+    const struct catch c = catch_of(test, 2);
     struct job job;
-    c.failure = &failure;
-    c.failures = 1;
+    assert_true(job_choose(&c, &machine_taken, &job) && job.test == 1);
+    test[1] = searched(3, 30);
+    assert_true(job_choose(&c, &machine_taken, &job) && job.test == 0);
+}
+
+static void a_first_run_gets_only_its_share(void **state)
+{
+    (void)state;
+    struct catch_test test[10] = {searched(0, 0)};
+    struct catch c = catch_of(test, 10);
+    struct job job;
+    c.options.jobs = 1;
+    assert_true(job_choose(&c, &machine_taken, &job) && job.seconds == 30);
+    test[0].overruns = 1;
+    assert_true(job_choose(&c, &machine_taken, &job) && job.test == 0 && job.seconds == 120);
+}
+
+static void only_a_native_run_that_waits_needs_no_slot(void **state)
+{
+    (void)state;
+    const struct job_room no_slot = {.has_machine = true};
+    struct catch_test test[] = {searched(4, 10)};
+    const struct catch c = catch_of(test, 1);
+    struct job job;
+    test[0].native = (struct catch_tally){2, 2, 4};
+    test[0].natives = (struct catch_natives){.processor = 0.1};
+    assert_true(job_choose(&c, &no_slot, &job) && job.kind == JOB_NATIVE && job.width == 0);
+
+    test[0].natives.processor = 4;
+    assert_false(job_choose(&c, &no_slot, &job));
+    assert_true(job_choose(&c, &all_free, &job) && job.kind == JOB_NATIVE && job.width == 1);
+    test[0].native.seconds = 6;
+    assert_true(job_choose(&c, &all_free, &job) && job.kind == JOB_SIMULATE);
+}
+
+static void experiments_wait_for_the_search_and_share_a_budget(void **state)
+{
+    (void)state;
+    struct catch_test test[] = {searched(4, 2), searched(4, 2), searched(4, 2)};
+    struct catch_failure failure[] = {ranked(0, PAUSE_SHORT, "a"), ranked(1, PAUSE_NONE, "b")};
+    struct catch c = catch_of(test, 3);
+    struct job job;
+    test[0].is_over = test[1].is_over = true;
+    c.failure = failure;
+    c.failures = 2;
     c.seconds = 20;
-    assert_true(job_choose(&c, &all_free, &job) && job.kind == JOB_SHRINK && job.seconds == 140);
-    c.seconds = 365;
+    assert_true(job_choose(&c, &all_free, &job) && job.kind == JOB_SIMULATE);
+    test[2] = searched(32, 16);
+    assert_true(job_choose(&c, &all_free, &job) && job.kind == JOB_SHRINK && job.failure == 1 && job.seconds == 75);
+    c.seconds = 353;
     assert_true(job_choose(&c, &all_free, &job) && job.kind == JOB_SHRINK && job.seconds == 10);
 
     c.seconds = 400;
-    assert_true(job_choose(&c, &all_free, &job) && job.kind == JOB_KEEP);
+    assert_true(job_choose(&c, &all_free, &job) && job.kind == JOB_KEEP && job.explains);
     c.seconds = 1;
     c.stopped_by = SIGINT;
     assert_true(job_choose(&c, &all_free, &job) && job.kind == JOB_KEEP);
 }
 
+static void a_note_gets_no_experiments(void **state)
+{
+    (void)state;
+    struct catch_test test[] = {searched(64, 2)};
+    struct catch_failure note = ranked(0, PAUSE_LONG, "a");
+    struct catch c = catch_of(test, 1);
+    struct job job;
+    c.failure = &note;
+    c.failures = 1;
+    assert_true(job_choose(&c, &machine_taken, &job) && job.kind == JOB_SIMULATE);
+    c.is_ending = true;
+    assert_true(job_choose(&c, &all_free, &job) && job.kind == JOB_KEEP);
+    c.options.are_flaky = true;
+    assert_true(job_choose(&c, &all_free, &job) && job.kind == JOB_SHRINK);
+}
+
 static void a_violation_is_shrunk_only_if_its_runs_are_short(void **state)
 {
     (void)state;
-    struct catch_test test[] = {searched(4, 2)};
-    struct catch_failure failure = {.stage = CATCH_SHRINK, .result.kind = TRIAGE_VIOLATION, .number = 4, .seconds = 2};
+    struct catch_test test[] = {searched(32, 2)};
+    struct catch_failure failure = ranked(0, PAUSE_UNKNOWN, "a");
     struct catch c = catch_of(test, 1);
     struct job job;
+    failure.result.kind = TRIAGE_VIOLATION;
     c.failure = &failure;
     c.failures = 1;
     assert_true(job_choose(&c, &all_free, &job) && job.kind == JOB_SHRINK && job.seconds == 25);
@@ -97,7 +167,7 @@ static void a_test_with_a_warning_gets_more_time(void **state)
 {
     (void)state;
     struct catch_test test[] = {searched(1, 2), searched(1, 5)};
-    struct catch_failure warning = {.test = 1, .stage = CATCH_WARNING, .is_warning = true};
+    struct catch_failure warning = {.test = 1, .stage = CATCH_RANKED, .is_warning = true};
     struct catch c = catch_of(test, 2);
     struct job job;
     c.failure = &warning;
@@ -113,7 +183,11 @@ int main(void)
         cmocka_unit_test(the_test_with_least_time_is_next),
         cmocka_unit_test(one_recording_runs_at_a_time),
         cmocka_unit_test(a_test_that_waits_long_is_simulated_first),
-        cmocka_unit_test(a_late_failure_is_still_kept),
+        cmocka_unit_test(every_test_gets_a_few_runs_before_one_gets_many),
+        cmocka_unit_test(a_first_run_gets_only_its_share),
+        cmocka_unit_test(only_a_native_run_that_waits_needs_no_slot),
+        cmocka_unit_test(experiments_wait_for_the_search_and_share_a_budget),
+        cmocka_unit_test(a_note_gets_no_experiments),
         cmocka_unit_test(a_violation_is_shrunk_only_if_its_runs_are_short),
         cmocka_unit_test(a_test_with_a_warning_gets_more_time),
     };

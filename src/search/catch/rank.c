@@ -1,0 +1,194 @@
+/* Why each finding matters, and in which order findings are shown. */
+#include "catch/catch.h"
+
+#include <stdlib.h>
+
+#include "util/alloc.h"
+#include "util/text.h"
+
+#define CONSTANT_LEAST 3 /* runs that must fail before "always" is said */
+
+const struct catch_reason_row catch_reasons[REASONS] = {
+    [REASON_VIOLATION] = {"violation", 1},
+    [REASON_CRASH] = {"crash", 1},
+    [REASON_DATA_RACE] = {"data_race", 1},
+    [REASON_HANG] = {"hang", 1},
+    [REASON_FAULTS] = {"faults", 1},
+    [REASON_NATIVE] = {"native", 2},
+    [REASON_TEST_DATA_RACE] = {"test_data_race", 3},
+    [REASON_NO_PAUSE] = {"no_pause", 3},
+    [REASON_SHORT_PAUSE] = {"short_pause", 3},
+    [REASON_RULE] = {"rule", CATCH_RANK_NOTE},
+    [REASON_UNWEIGHED] = {"unknown_pause", CATCH_RANK_NOTE},
+    [REASON_LONG_PAUSE] = {"long_pause", CATCH_RANK_NOTE},
+    [REASON_ONLY_UNDER_DRD] = {"only_under_drd", CATCH_RANK_NOTE},
+};
+
+bool catch_is_constant(const struct catch *c, const struct catch_failure *f)
+{
+    const struct catch_test *t = &c->test[f->test];
+    const bool has_passed = t->native.passes || t->recorded.passes || t->simulated.passes;
+    return (f->result.red || f->is_native) && !has_passed && t->native.runs >= CONSTANT_LEAST;
+}
+
+static bool is_data_race(const struct catch_failure *f)
+{
+    return f->defect.kind == DEFECT_DATA_RACE || f->defect.kind == DEFECT_TEST_DATA_RACE;
+}
+
+/* A test may fail in several ways. A missed deadline must not borrow the rank of another failure, so it needs the same
+ * line. For other failures it is enough that nothing speaks against it. */
+bool catch_is_like_native(const struct catch *c, const struct catch_failure *f, const struct test_end *native)
+{
+    const char *place = f->result.place;
+    if (f->is_warning || f->has_passed)
+        return false;
+    if (f->is_native || !c->test[f->test].native.passes)
+        return true;
+    if (native->is_data_race || is_data_race(f))
+        return native->is_data_race && (is_data_race(f) || f->is_known);
+    if (native->is_timeout && (f->result.kind == TRIAGE_HANG || f->defect.kind == DEFECT_HANG))
+        return true;
+    if (*place && *native->place)
+        return text_is(text_base_name(place), text_base_name(native->place));
+
+    const bool is_mild = f->pause.kind == PAUSE_NONE || f->pause.kind == PAUSE_SHORT;
+    return (!*place && !*native->place) || is_mild || f->defect.kind != DEFECT_NONE || f->is_known || f->is_suspect;
+}
+
+bool catch_fails_natively(const struct catch *c, const struct catch_failure *f)
+{
+    const struct catch_natives *natives = &c->test[f->test].natives;
+    for (size_t i = 0; i < natives->failures; i++) {
+        if (catch_is_like_native(c, f, &natives->failure[i]))
+            return true;
+    }
+    return false;
+}
+
+/* The race detector reports only what the program really did. And a wake-up can be lost in any order of threads that
+ * the simulator chooses, since no difference between its world and the real one takes part. */
+static bool is_only_under_drd(const struct catch *c, const struct catch_failure *f)
+{
+    const struct catch_test *t = &c->test[f->test];
+    const bool never_passes = t->native.passes && !t->simulated.passes && !t->recorded.passes;
+    const bool is_own_fault = is_data_race(f) || (f->defect.is_lost_wakeup && !f->result.is_overcharged);
+    return (f->is_suspect || never_passes) && !is_own_fault && !catch_fails_natively(c, f);
+}
+
+enum catch_reason catch_reason(const struct catch *c, const struct catch_failure *f)
+{
+    static const enum catch_reason of_defect[] = {[DEFECT_CRASH] = REASON_CRASH,
+                                                  [DEFECT_DATA_RACE] = REASON_DATA_RACE,
+                                                  [DEFECT_HANG] = REASON_HANG,
+                                                  [DEFECT_TEST_DATA_RACE] = REASON_TEST_DATA_RACE};
+    static const enum catch_reason of_pause[] = {[PAUSE_UNKNOWN] = REASON_UNWEIGHED,
+                                                 [PAUSE_NONE] = REASON_NO_PAUSE,
+                                                 [PAUSE_SHORT] = REASON_SHORT_PAUSE,
+                                                 [PAUSE_LONG] = REASON_LONG_PAUSE};
+    if (f->is_native)
+        return REASON_NATIVE;
+    if (f->is_warning)
+        return REASON_RULE;
+    if (f->result.kind == TRIAGE_VIOLATION)
+        return REASON_VIOLATION;
+    if (is_only_under_drd(c, f))
+        return REASON_ONLY_UNDER_DRD;
+
+    const enum catch_reason own = f->defect.kind == DEFECT_NONE ? of_pause[f->pause.kind] : of_defect[f->defect.kind];
+    if (own < REASON_FAULTS)
+        return own;
+    if (catch_fails_natively(c, f))
+        return REASON_NATIVE;
+    return catch_has_faults(c) ? REASON_FAULTS : own;
+}
+
+unsigned catch_rank(const struct catch *c, const struct catch_failure *f)
+{
+    return catch_reasons[catch_reason(c, f)].rank;
+}
+
+bool catch_is_finding(const struct catch *c, const struct catch_failure *f)
+{
+    if (f->is_known || f->stage == CATCH_DROPPED)
+        return false;
+    return c->options.are_flaky || catch_reason(c, f) != REASON_ONLY_UNDER_DRD;
+}
+
+/* A failure without a run has no fingerprint, so nobody could declare it known. */
+bool catch_counts(const struct catch *c, const struct catch_failure *f)
+{
+    if (!catch_is_finding(c, f))
+        return false;
+    if (c->options.is_strict || c->options.are_flaky)
+        return true;
+    return catch_rank(c, f) < CATCH_RANK_NOTE && !(f->is_native && c->options.search.known);
+}
+
+static double native_rate(const struct catch_test *t)
+{
+    return t->native.runs ? 1 - (double)t->native.passes / (double)t->native.runs : 0;
+}
+
+bool catch_is_before(const struct catch *c, const struct catch_failure *a, const struct catch_failure *b)
+{
+    const enum catch_reason reason = catch_reason(c, a);
+    const double rate = native_rate(&c->test[a->test]);
+    if (reason != catch_reason(c, b))
+        return reason < catch_reason(c, b);
+    if (reason == REASON_NATIVE && rate != native_rate(&c->test[b->test]))
+        return rate > native_rate(&c->test[b->test]);
+    if (reason > REASON_NATIVE && a->pause.ns != b->pause.ns)
+        return a->pause.ns < b->pause.ns;
+    return a < b;
+}
+
+static bool may_be_top(const struct catch *c, const struct catch_failure *f)
+{
+    const bool is_ranked = f->stage >= CATCH_RANKED && !f->is_native;
+    return is_ranked && catch_is_finding(c, f) && (f->is_warning || catch_counts(c, f));
+}
+
+/* One screen is enough for a fingerprint. */
+static bool is_repeat(const struct catch *c, const struct catch_failure *f)
+{
+    for (const struct catch_failure *other = c->failure; other < c->failure + c->failures; other++) {
+        const bool is_same = other != f && text_is(other->result.fingerprint, f->result.fingerprint);
+        if (is_same && may_be_top(c, other) && (other->has_screen || (!f->has_screen && catch_is_before(c, other, f))))
+            return true;
+    }
+    return false;
+}
+
+bool catch_is_top(const struct catch *c, const struct catch_failure *f)
+{
+    size_t better = 0;
+    if (!may_be_top(c, f) || is_repeat(c, f))
+        return false;
+    for (const struct catch_failure *other = c->failure; other < c->failure + c->failures; other++) {
+        better += other != f && may_be_top(c, other) && catch_is_before(c, other, f) && !is_repeat(c, other);
+        if (better == CATCH_SCREENS)
+            return false;
+    }
+    return true;
+}
+
+static int by_importance(const void *left, const void *right, void *catch)
+{
+    const struct catch_failure *const *a = left;
+    const struct catch_failure *const *b = right;
+    return catch_is_before(catch, *b, *a) - catch_is_before(catch, *a, *b);
+}
+
+const struct catch_failure **catch_findings(const struct catch *c)
+{
+    const size_t size = sizeof(const struct catch_failure *);
+    const struct catch_failure **all = xcalloc(c->failures + 1, size);
+    size_t count = 0;
+    for (const struct catch_failure *f = c->failure; f < c->failure + c->failures; f++) {
+        if (f->stage == CATCH_DONE && catch_is_finding(c, f))
+            all[count++] = f;
+    }
+    qsort_r(all, count, size, by_importance, (void *)c);
+    return all;
+}

@@ -1,0 +1,338 @@
+/* What the result of a job changes in its test, and which stage of a failure follows from it. */
+#include "catch/job.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "store/tags.h"
+#include "util/alloc.h"
+#include "util/text.h"
+
+#define SUSPECT_LEAST 3 /* simulated runs that must fail before the simulator is blamed */
+#define HOPELESS 3      /* recordings that cannot be checked */
+
+/* ---- runs of a test ---- */
+
+static void note_take(struct catch_test *t, char *note)
+{
+    free(t->note);
+    t->note = note;
+}
+
+static void note_set(struct catch_test *t, const char *note)
+{
+    note_take(t, xstrdup(note));
+}
+
+static void tally_add(struct catch_tally *to, const struct catch_tally *more)
+{
+    to->runs += more->runs;
+    to->passes += more->passes;
+    to->seconds += more->seconds;
+}
+
+/* A native run will tell whether DRD is the reason. */
+static void left_out_take(struct catch_test *t, const struct test_end *end)
+{
+    t->is_left_out = true;
+    t->skips_simulator |= !t->simulated.runs;
+    if (!t->is_skipped && !t->is_excluded)
+        note_take(t, xasprintf("it %s under DRD%s%s", end->ending == TEST_SKIPPED ? "skips itself" : "was not found",
+                               *end->text ? ": " : "", end->text));
+}
+
+static void simulations_take(struct catch_test *t, const struct job_result *r)
+{
+    tally_add(&t->simulated, &r->tally);
+    t->searched += r->tally.runs + r->unchecked;
+    t->world += r->world;
+    t->debt += inside_debt(r->tally.seconds, (double)r->new_states / (double)(r->tally.runs ? r->tally.runs : 1));
+    if (r->project_lines > t->project_lines)
+        t->project_lines = r->project_lines;
+    t->lacks_cluster = r->lacks_cluster;
+    if (r->lacks_cluster)
+        note_set(t, "it got no faults: DRD found no cluster that it can strike");
+    if (r->is_left_out) {
+        left_out_take(t, &r->end);
+    } else if (r->unchecked && t->searched > 2 * t->simulated.runs) {
+        t->skips_simulator = true;
+        note_set(t, r->note);
+    }
+}
+
+static void recording_take(struct catch_test *t, const struct job_result *r)
+{
+    tally_add(&t->recorded, &r->tally);
+    t->recordings += r->tally.runs + r->unchecked;
+    if (r->tally.passes && r->tally.seconds > t->slowest)
+        t->slowest = r->tally.seconds;
+    if (r->is_left_out)
+        left_out_take(t, &r->end);
+    else if (r->unchecked)
+        note_set(t, r->note);
+}
+
+static void natives_take(struct catch_test *t, const struct job_result *r)
+{
+    tally_add(&t->native, &r->tally);
+    natives_add(&t->natives, &r->natives);
+    t->natives.is_over |= r->unchecked > 0;
+    if (!r->is_left_out || catch_runs(t) || t->native.runs)
+        return;
+
+    t->is_skipped = r->end.ending == TEST_SKIPPED;
+    t->is_excluded = !t->is_skipped;
+    if (t->is_skipped)
+        note_set(t, *r->end.text ? r->end.text : "it gave no reason");
+    else
+        note_take(t, xasprintf("it was not found%s%s", *r->end.text ? ": " : "", r->end.text));
+}
+
+static bool has_had_enough(const struct catch *c, const struct catch_test *t)
+{
+    const uint64_t tried = t->recordings + (t->skips_simulator ? t->simulated.passes : t->searched);
+    const bool is_hopeless = t->skips_simulator && !t->recorded.runs && t->recordings >= HOPELESS;
+    const bool is_unfit = t->lacks_cluster || (t->skips_simulator && catch_has_faults(c));
+    const bool never_ends = !c->options.seconds && t->overruns > 1;
+    return (c->options.runs && tried >= c->options.runs) || is_hopeless || never_ends || is_unfit;
+}
+
+/* A known failure must not hide a new one. Nor must a note, or a bug that the test does not notice. */
+static bool ends_search(const struct catch *c, const struct catch_failure *f)
+{
+    if (f->stage < CATCH_RANKED || f->stage == CATCH_DROPPED)
+        return false;
+    const bool may_hide = f->is_known || f->has_passed || catch_has_faults(c) || catch_rank(c, f) == CATCH_RANK_NOTE;
+    return !may_hide || catch_is_constant(c, f);
+}
+
+static void test_settle(struct catch *c, size_t test)
+{
+    struct catch_test *t = &c->test[test];
+    t->is_over = t->is_skipped || t->is_excluded || t->is_repeat_red || has_had_enough(c, t);
+    for (const struct catch_failure *f = c->failure; f < c->failure + c->failures; f++)
+        t->is_over |= f->test == test && ends_search(c, f);
+}
+
+/* ---- the stages of a failure ---- */
+
+/* Moves the failure to the first stage from `from` on that can tell something. */
+static void failure_advance(struct catch *c, struct catch_failure *f, enum catch_stage from)
+{
+    struct catch_test *t = &c->test[f->test];
+    const bool passes_outside = t->native.passes || t->recorded.passes;
+    const bool fails_only_simulated = !f->is_recorded && f->result.red && passes_outside && !t->simulated.passes;
+    const bool is_violation = f->result.kind == TRIAGE_VIOLATION;
+    const bool blames_simulator = fails_only_simulated && !is_violation && !catch_fails_natively(c, f);
+    if (f->is_warning)
+        f->stage = f->is_known ? CATCH_DROPPED : CATCH_RANKED;
+    else if (from <= CATCH_CONFIRM && f->result.red && !passes_outside && !t->simulated.passes)
+        f->stage = CATCH_CONFIRM;
+    else if (from <= CATCH_CONTROL && blames_simulator)
+        f->stage = CATCH_CONTROL;
+    else if (f->is_known)
+        f->stage = CATCH_KEEP;
+    else
+        f->stage = from <= CATCH_WEIGH && !is_violation && !catch_has_faults(c) ? CATCH_WEIGH : CATCH_RANKED;
+
+    if (from == CATCH_WEIGH && blames_simulator && t->simulated.runs >= SUSPECT_LEAST)
+        f->is_suspect = t->skips_simulator = true;
+}
+
+/* The simulator charges a busy program more time than it needs, so that it may miss a deadline without any pause. */
+static void weight_take(struct catch *c, struct catch_failure *f, const struct job_result *r)
+{
+    f->defect = r->defect;
+    f->pause = r->pause;
+    f->is_shrunk = r->is_shrunk;
+    f->stage = CATCH_RANKED;
+    const bool is_too_slow = f->result.is_overcharged && !f->result.is_deadlock && f->defect.kind == DEFECT_NONE;
+    if (is_too_slow && f->pause.kind != PAUSE_LONG && !catch_fails_natively(c, f))
+        f->is_suspect = c->test[f->test].skips_simulator = true;
+    else if (f->defect.is_lost_wakeup)
+        f->is_suspect = false;
+}
+
+/* A recording shows that the simulator is not to blame. But a long pause can fail any check that has a deadline. */
+static void suspect_clear(struct catch *c, struct catch_failure *recorded)
+{
+    const bool is_hang = recorded->result.kind == TRIAGE_HANG || recorded->pause.has_hung;
+    if (!is_hang && catch_rank(c, recorded) == CATCH_RANK_NOTE)
+        return;
+    for (struct catch_failure *f = c->failure; f < c->failure + c->failures; f++) {
+        const bool is_same = f->test == recorded->test && text_is(f->result.fingerprint, recorded->result.fingerprint);
+        if (is_same && f->is_suspect && !f->result.is_overcharged && f->stage == CATCH_RANKED) {
+            f->is_suspect = false;
+            recorded->stage = CATCH_DROPPED;
+        }
+    }
+}
+
+static bool failure_add(struct catch *c, const struct job *job, const struct triage_result *result, struct drd_error *e)
+{
+    const struct known *known = c->options.search.known;
+    const struct catch_test *t = &c->test[job->test];
+    for (struct catch_failure *w = c->failure; w < c->failure + c->failures; w++) {
+        if (w->is_warning && w->stage == CATCH_RANKED && text_is(w->result.fingerprint, result->fingerprint))
+            w->stage = CATCH_DROPPED;
+    }
+
+    struct catch_failure *f = ARRAY_ADD(c->failure, c->failures);
+    *f = (struct catch_failure){
+        .test = job->test,
+        .result = *result,
+        .number = catch_runs(t),
+        .seconds = t->simulated.seconds + t->recorded.seconds,
+        .is_recorded = job->kind == JOB_RECORD,
+        .is_warning = result->kind == TRIAGE_RULE,
+        .has_passed =
+            result->kind == TRIAGE_RULE || (result->kind == TRIAGE_VIOLATION && !result->red && !catch_has_faults(c)),
+        .is_known = known && (known_has(known, result->fingerprint) || known_has_alias(known, result->aliases))};
+    failure_advance(c, f, CATCH_CONFIRM);
+
+    char found[PATH_MAX];
+    job_path(c, job->test, JOB_FOUND, found);
+    snprintf(f->run.path, sizeof f->run.path, "%.4000s/%zu.run", c->scratch, c->failures);
+    return !rename(found, f->run.path) || error_set_errno(e, DRD_EXIT_CANNOT, "cannot write %s", f->run.path);
+}
+
+static void failure_report(struct catch *c, struct catch_failure *f, const struct diagnostic *diagnostic)
+{
+    f->diagnostic = xmemdup(diagnostic, sizeof *diagnostic);
+    f->has_screen = *diagnostic->title && catch_is_top(c, f);
+    f->stage = CATCH_DONE;
+    if (c->options.found)
+        c->options.found(c->options.context, f);
+}
+
+static void kept_take(struct catch *c, struct catch_failure *f, const struct job_result *r)
+{
+    struct stat st;
+    if (r->is_done && (triage_kinds[r->result.kind].failure || f->is_warning))
+        f->result = r->result;
+    f->bytes = stat(f->run.path, &st) ? 0 : (uint64_t)st.st_size;
+
+    char tag[TAGS_NAME];
+    const char *value = strchr(f->result.fingerprint, ':');
+    snprintf(tag, sizeof tag, "catch-%s", value ? value + 1 : f->run.id);
+    if (!f->is_known)
+        tags_set(tag, f->run.path, true, NULL);
+    failure_report(c, f, &r->diagnostic);
+    if (r->is_done) /* The order must not change between the choice of a top finding and its screen. */
+        f->pause = r->pause;
+}
+
+static void failure_take(struct catch *c, const struct job *job, const struct job_result *r)
+{
+    struct catch_failure *f = &c->failure[job->failure];
+    struct catch_test *t = &c->test[job->test];
+    if (job->kind == JOB_CONFIRM) {
+        natives_take(t, r);
+        t->checking += r->tally.seconds;
+        failure_advance(c, f, CATCH_CONTROL);
+    } else if (job->kind == JOB_CONTROL) {
+        simulations_take(t, r);
+        failure_advance(c, f, CATCH_WEIGH);
+    } else if (job->kind == JOB_WEIGH) {
+        t->checking += r->tally.seconds;
+        weight_take(c, f, r);
+        if (f->is_recorded)
+            suspect_clear(c, f);
+    } else if (job->kind == JOB_SHRINK) {
+        f->is_shrunk |= r->is_shrunk;
+        f->stage = CATCH_KEEP;
+    } else if (f->is_native) {
+        failure_report(c, f, &r->diagnostic);
+    } else {
+        kept_take(c, f, r);
+    }
+}
+
+static bool runs_take(struct catch *c, const struct job *job, struct job_result *r, struct drd_error *e)
+{
+    struct catch_test *t = &c->test[job->test];
+    raft_seen_add(&t->raft_seen, &r->raft_seen);
+    if (job->kind == JOB_SIMULATE)
+        simulations_take(t, r);
+    else
+        recording_take(t, r);
+    if (!r->tally.runs && !r->unchecked) {
+        t->overruns++;
+        const double seconds = r->tally.seconds / (job->width ? job->width : 1);
+        /* A run that began shortly before the end of the search says nothing about its test. */
+        const bool had_its_time = seconds >= (double)job->seconds || 2 * seconds >= c->seconds;
+        if (had_its_time && !c->stopped_by && !catch_runs(t))
+            note_take(t, xasprintf("no run ended within %.0f s; raise --for, or select fewer tests", seconds));
+    }
+    /* Another test may have found the same bug of the library meanwhile. */
+    const bool is_new = r->has_failure && job_is_new_failure(c, job->test, &r->result, r);
+    t->repeats = t->repeats ? t->repeats : r->repeats;
+    t->is_repeat_red |= r->is_repeat_red;
+    return !is_new || failure_add(c, job, &r->result, e);
+}
+
+bool results_take(struct catch *c, const struct job *job, struct job_result *r, struct drd_error *e)
+{
+    bool is_taken = true;
+    if (job->kind == JOB_NATIVE)
+        natives_take(&c->test[job->test], r);
+    else if (job_is_search(job))
+        is_taken = runs_take(c, job, r, e);
+    else
+        failure_take(c, job, r);
+    test_settle(c, job->test);
+    return is_taken;
+}
+
+/* ---- the end of the search ---- */
+
+/* Whether a better finding of its test has the note's fingerprint. A long pause can fail most checks of a test, so
+ * `any_note` lets another note count too. */
+static bool adds_nothing(const struct catch *c, const struct catch_failure *f, bool any_note)
+{
+    if (f->stage != CATCH_RANKED || f->is_warning || catch_rank(c, f) < CATCH_RANK_NOTE)
+        return false;
+    for (const struct catch_failure *other = c->failure; other < c->failure + c->failures; other++) {
+        if (other == f || other->test != f->test || other->is_warning || other->stage == CATCH_DROPPED)
+            continue;
+        const bool is_same = text_is(other->result.fingerprint, f->result.fingerprint);
+        const bool is_alike = is_same || (any_note && !other->is_known && catch_rank(c, other) == CATCH_RANK_NOTE);
+        if (is_alike && catch_is_before(c, other, f))
+            return true;
+    }
+    return false;
+}
+
+/* A test that fails in several ways natively is named once. */
+static bool has_native_finding(const struct catch *c, size_t test)
+{
+    const struct catch_natives *natives = &c->test[test].natives;
+    for (const struct catch_failure *f = c->failure; f < c->failure + c->failures; f++) {
+        for (size_t i = 0; f->test == test && f->stage != CATCH_DROPPED && i < natives->failures; i++) {
+            if (catch_is_like_native(c, f, &natives->failure[i]))
+                return true;
+        }
+    }
+    return false;
+}
+
+void results_close(struct catch *c)
+{
+    c->is_ending = true;
+    /* Equal fingerprints come first, so that no note gives way to one that goes itself. */
+    for (struct catch_failure *f = c->failure; f < c->failure + c->failures; f++) {
+        if (adds_nothing(c, f, false))
+            f->stage = CATCH_DROPPED;
+    }
+    for (struct catch_failure *f = c->failure; f < c->failure + c->failures; f++) {
+        if (adds_nothing(c, f, true))
+            f->stage = CATCH_DROPPED;
+    }
+    for (size_t i = 0; i < c->tests; i++) {
+        if (!c->test[i].natives.failures || c->test[i].is_repeat_red || has_native_finding(c, i))
+            continue;
+        *ARRAY_ADD(c->failure, c->failures) =
+            (struct catch_failure){.test = i, .stage = CATCH_KEEP, .is_native = true, .result.kind = TRIAGE_CHECK};
+    }
+}

@@ -1,0 +1,158 @@
+/* The ranked table at the end of drd catch. */
+#include "catch/catch.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "util/alloc.h"
+#include "util/text.h"
+
+#define NAME_COLUMNS_MOST 40 /* A longer cell shifts only the rest of its own line. */
+#define FINDING_COLUMNS_MOST 60
+
+static void place_print(const char *before, const char *place, FILE *out)
+{
+    if (!*place)
+        return;
+    fputs(before, out);
+    text_plain(place, out);
+}
+
+static void pause_print(const struct pause *p, FILE *out)
+{
+    char length[TEXT_MAX];
+    text_short_duration(p->ns, length);
+    const char *kind = p->kind == PAUSE_LONG ? "long pause" : "pause";
+    if (p->count > 1) {
+        fprintf(out, "%zu %ss of %s in all", p->count, kind, length);
+        return;
+    }
+    fprintf(out, "a %s of %s", kind, length);
+    place_print(" at ", p->place, out);
+}
+
+static void unweighed_print(const struct catch_failure *f, FILE *out)
+{
+    if (!f->pause.count) {
+        fputs(f->is_recorded ? "timed out in a recording, which is slower than a native run" : "failed under DRD", out);
+        return;
+    }
+    fputs("failed after ", out);
+    pause_print(&f->pause, out);
+    fputs("; shorter ones were not tried", out);
+}
+
+static void reason_print(const struct catch *c, const struct catch_failure *f, FILE *out)
+{
+    static const char *const defect[REASONS] = {[REASON_CRASH] = "crash",
+                                                [REASON_DATA_RACE] = "data race",
+                                                [REASON_HANG] = "hang",
+                                                [REASON_TEST_DATA_RACE] = "data race in the test"};
+    const enum catch_reason reason = catch_reason(c, f);
+    const bool has_title = *f->diagnostic->title && f->diagnostic->class != RAFT_T00;
+    if (defect[reason]) {
+        fputs(defect[reason], out);
+        place_print(" at ", f->defect.place, out);
+    } else if (reason == REASON_VIOLATION || reason == REASON_RULE || reason == REASON_FAULTS) {
+        text_plain(has_title ? raft_classes[f->diagnostic->class].title : f->result.title, out);
+        fputs(reason == REASON_RULE ? ", without harm" : "", out);
+    } else if (reason == REASON_NO_PAUSE) {
+        fputs(c->test[f->test].simulated.passes || f->is_recorded ? "fails without any pause"
+                                                                  : "fails in every simulated run",
+              out);
+    } else if (reason == REASON_SHORT_PAUSE || reason == REASON_LONG_PAUSE) {
+        fputs("fails after ", out);
+        pause_print(&f->pause, out);
+    } else if (reason == REASON_UNWEIGHED) {
+        unweighed_print(f, out);
+    } else if (reason == REASON_ONLY_UNDER_DRD) {
+        fputs("failed only under DRD, which may be the cause", out);
+    }
+}
+
+char *catch_finding_words(const struct catch *c, const struct catch_failure *f)
+{
+    const struct catch_tally *native = &c->test[f->test].native;
+    char *text = NULL;
+    size_t size;
+    FILE *out = xopen_memstream(&text, &size);
+    reason_print(c, f, out);
+    if (catch_fails_natively(c, f)) {
+        fprintf(out, "%sfails in %" PRIu64 " of %" PRIu64 " native runs, without DRD",
+                catch_reason(c, f) == REASON_NATIVE ? "" : "; ", native->runs - native->passes, native->runs);
+    }
+    fclose(out);
+    return text;
+}
+
+struct row {
+    char *name, *finding;
+};
+
+static struct row row_of(const struct catch *c, const struct catch_failure *f)
+{
+    struct row row = {.finding = catch_finding_words(c, f)};
+    size_t size;
+    FILE *out = xopen_memstream(&row.name, &size);
+    catch_text_name(c, f->test, out);
+    fclose(out);
+    return row;
+}
+
+static void cell_print(const char *text, size_t columns, FILE *out)
+{
+    fprintf(out, "%s%*s  ", text, (int)(columns - MIN(columns, text_columns(text))), "");
+}
+
+void catch_text_table(const struct catch *c, FILE *out)
+{
+    const struct catch_failure **finding = catch_findings(c);
+    struct row *row = NULL;
+    size_t rows = 0;
+    size_t names = sizeof "test" - 1;
+    size_t findings = sizeof "finding" - 1;
+    bool has_note = false;
+    while (finding[rows]) {
+        const struct row next = row_of(c, finding[rows]);
+        names = MAX(names, MIN(text_columns(next.name), NAME_COLUMNS_MOST));
+        findings = MAX(findings, MIN(text_columns(next.finding), FINDING_COLUMNS_MOST));
+        has_note |= catch_rank(c, finding[rows]) == CATCH_RANK_NOTE && !catch_counts(c, finding[rows]);
+        *ARRAY_ADD(row, rows) = next;
+    }
+
+    if (has_note)
+        fputs("Rank 4 is a note. It sets the exit status only with --strict.\n\n", out);
+    if (rows)
+        fprintf(out, "rank  %-*s  %-*s  command\n", (int)names, "test", (int)findings, "finding");
+    for (size_t i = 0; i < rows; i++) {
+        fprintf(out, "%-4u  ", catch_rank(c, finding[i]));
+        cell_print(row[i].name, names, out);
+        cell_print(row[i].finding, findings, out);
+        if (finding[i]->is_native)
+            fputs("(DRD has no run of it)\n", out);
+        else
+            fprintf(out, "drd explain %s\n", finding[i]->run.id);
+        free(row[i].name);
+        free(row[i].finding);
+    }
+    free(row);
+    free(finding);
+}
+
+void catch_text_end(const struct catch *c, size_t width, size_t rows, FILE *out)
+{
+    char *tests = NULL;
+    size_t size;
+    FILE *memory = xopen_memstream(&tests, &size);
+    catch_text_tests(c, width, rows, memory);
+    fclose(memory);
+    fputs(tests, out);
+    free(tests);
+
+    const struct catch_failure **finding = catch_findings(c);
+    if (size && *finding)
+        fputc('\n', out);
+    free(finding);
+    catch_text_table(c, out);
+}

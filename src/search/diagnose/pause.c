@@ -1,0 +1,180 @@
+#include "diagnose/pause.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
+#include <unistd.h>
+
+#include "diagnose/diagnose.h"
+#include "explain/conclusion.h"
+#include "explain/holds.h"
+#include "explore/again.h"
+#include "failure/failure.h"
+#include "util/monotonic.h"
+#include "util/text.h"
+
+static void pause_add(struct pause *p, const char *place, uint64_t ns)
+{
+    p->count++;
+    p->ns += ns;
+    p->kind = p->ns <= PAUSE_SHORT_MOST ? PAUSE_SHORT : PAUSE_UNKNOWN;
+    if (ns <= p->longest)
+        return;
+    p->longest = ns;
+    text_copy(place, p->place, sizeof p->place);
+}
+
+void pause_read(struct pause *out, const char *path)
+{
+    struct store *run = store_open(path, STORE_READ, NULL);
+    size_t count = 0;
+    struct run_hold *hold = run ? holds_read(run, &count) : NULL;
+    *out = (struct pause){.kind = run ? PAUSE_NONE : PAUSE_UNKNOWN};
+    for (size_t i = 0; i < count; i++)
+        pause_add(out, hold[i].place, hold[i].ns);
+    free(hold);
+    store_close(run);
+}
+
+static struct pause pause_of_plan(const struct plan *plan)
+{
+    struct pause all = {.kind = PAUSE_NONE};
+    for (const struct plan_step *step = plan->step; step < plan->step + plan->count; step++) {
+        if (plan_is_delay(step))
+            pause_add(&all, step->words, plan_delay_ns(step));
+    }
+    return all;
+}
+
+/* ---- a recording that the simulator does not repeat ---- */
+
+/* Its holds cannot be reduced, so the longest stands for them. Recording takes time, which may cause a timeout. */
+static void recording_classify(struct pause *p, const char *path)
+{
+    struct store *run = store_open(path, STORE_READ, NULL);
+    struct store_process *process = NULL;
+    size_t count = 0;
+    struct failure failure;
+    bool is_timeout = true;
+    if (run && store_processes(run, &process, &count, NULL) && failure_read(&failure, run, process, count, NULL)) {
+        const char *message = failure.items ? failure.item->message : "";
+        p->has_hung = failure.command.end == FAILURE_END_TIMEOUT || strstr(message, DIAGNOSE_GO_TIMEOUT);
+        is_timeout = p->has_hung || holds_is_timeout(message);
+        failure_fini(&failure);
+    }
+    store_processes_free(process, count);
+    store_close(run);
+
+    if (is_timeout)
+        p->kind = PAUSE_UNKNOWN;
+    else if (p->count && p->longest <= PAUSE_SHORT_MOST)
+        p->kind = PAUSE_SHORT;
+}
+
+/* ---- the same places with short pauses ---- */
+
+struct trial {
+    const struct shrink_origin *from;
+    struct plan plan;
+    enum pause_kind kind;
+};
+
+static bool trial_make(void *context, size_t job, struct again_job *out)
+{
+    const struct trial *t = context;
+    (void)job;
+    *out = (struct again_job){.seed = t->from->seed, .plan = plan_copy(&t->plan)};
+    return true;
+}
+
+static enum again_next trial_ended(void *context, size_t job, const struct explore_outcome *outcome, const char *path,
+                                   struct drd_error *e)
+{
+    struct trial *t = context;
+    (void)job, (void)path, (void)e;
+    if (outcome->done && !outcome->stopped && outcome->result.kind != TRIAGE_BROKEN)
+        t->kind = shrink_is_same(t->from, &outcome->result) ? PAUSE_SHORT : PAUSE_LONG;
+    return AGAIN_ENOUGH;
+}
+
+static void shorter_try(struct pause *p, const char *path, const struct pause_options *o, double deadline)
+{
+    struct shrink_origin from = {0};
+    struct drd_error e = {0};
+    if (shrink_origin_read(&from, path, &e)) {
+        struct trial t = {.from = &from, .plan = plan_copy(&from.plan)};
+        struct again again = {.setting = again_setting_of(&from),
+                              .jobs = 1,
+                              .scratch = o->scratch,
+                              .stop = o->stop,
+                              .deadline = deadline,
+                              .make = trial_make,
+                              .ended = trial_ended,
+                              .context = &t};
+        again.setting.checks = from.result.needs_probes ? CONCLUSION_READS : 0;
+        plan_delays_scale(&t.plan, (uint64_t)((double)PAUSE_SHORT_MOST * (double)p->longest / (double)p->ns));
+        again_run(&again, 1, &e);
+        if (t.kind == PAUSE_SHORT)
+            *p = pause_of_plan(&t.plan);
+        p->kind = t.kind;
+        plan_fini(&t.plan);
+    }
+    shrink_origin_fini(&from);
+}
+
+/* ---- the reduction ---- */
+
+static void stage_ignore(void *context, const struct shrink_stage *stage)
+{
+    (void)context, (void)stage;
+}
+
+static bool has_seeded_delays(const struct plan *plan)
+{
+    const struct plan_step *holds = plan_find(plan, PLAN_HOLDS);
+    return plan_find(plan, PLAN_DELAYS) || (holds && holds->holds != SCHEDULE_ONLY_LISTED);
+}
+
+/* `is_whole`: the reduction had enough time, so each pause that is left is needed. */
+static bool reduce(const struct shrink_origin *from, const struct pause_options *o, struct pause *out, bool *is_whole)
+{
+    char reduced[PATH_MAX];
+    struct shrink_result r;
+    struct drd_error e = {0};
+    const struct shrink_options wanted = {.setting = again_setting_of(from),
+                                          .jobs = o->jobs,
+                                          .seconds = o->seconds,
+                                          .only_delays = true,
+                                          .scratch = o->scratch,
+                                          .stop = o->stop,
+                                          .stage = stage_ignore};
+    snprintf(reduced, sizeof reduced, "%.4000s/reduced.run", o->scratch);
+    const bool is_reduced =
+        diagnose_reduce(from, &wanted, reduced, &r, &e) && !has_seeded_delays(&r.plan) && !rename(reduced, from->path);
+    if (is_reduced)
+        *out = pause_of_plan(&r.plan);
+    *is_whole = !r.stopped;
+    unlink(reduced);
+    shrink_result_fini(&r);
+    return is_reduced;
+}
+
+bool pause_find(struct pause *out, const char *path, const struct pause_options *o)
+{
+    const double deadline = monotonic_seconds() + 1.5 * (double)o->seconds; /* The last rerun decides. */
+    struct shrink_origin from = {0};
+    struct drd_error e = {0};
+    bool is_whole = false;
+    pause_read(out, path);
+    const bool is_read = shrink_origin_read(&from, path, &e);
+    const bool is_open = out->kind == PAUSE_UNKNOWN || from.is_recorded;
+    const bool is_reduced = is_read && is_open && o->may_simulate && o->seconds && reduce(&from, o, out, &is_whole);
+
+    if (!is_reduced && from.is_recorded)
+        recording_classify(out, path);
+    if (is_reduced && out->kind == PAUSE_UNKNOWN)
+        shorter_try(out, path, o, deadline);
+    if (out->kind == PAUSE_LONG && !is_whole && out->count > 1)
+        out->kind = PAUSE_UNKNOWN;
+    shrink_origin_fini(&from);
+    return is_reduced;
+}

@@ -1,0 +1,50 @@
+#!/bin/sh
+# drd catch gives each test a row, ranks what it finds, and counts a missed deadline only on request.
+#   catch_ranks.sh BUILD SCRATCH
+here=$(cd "$(dirname "$0")" && pwd)
+command -v go >/dev/null || { echo "no go: see tests/lib/packages.sh"; exit 77; }
+GOCACHE=$(go env GOCACHE) # before lib.sh moves the caches
+. "$here/catch/lib.sh"
+export GOCACHE GOFLAGS='' GOTOOLCHAIN=local CGO_ENABLED=0
+project ranks
+
+# The crash needs as long a pause as the missed deadline, and still comes first.
+expect 1 "$drd" catch -j 1 --runs 40 --junit catch.xml -- go test -run 'Deadline|Nap|Crash|Broker|Steady'
+sed -n '/^rank  test/,$p' out >table
+[ "$(awk 'NR > 1 { printf "%s %s,", $1, $2 }' table)" = '1 TestCrash,3 TestNap,4 TestDeadline,' ] || wrong "the ranks"
+has "crash at queue.go:$(grep -n CRASH queue.go | cut -d: -f1) .* drd explain " table
+has 'TestNap  *fails after a pause of [0-9.]* ms at queue_test.go' table
+has 'TestDeadline  *fails after a long pause of' table
+[ "$(grep -c '^error' out)" = 2 ] || wrong "not two screens"
+! grep -q '^FAILED  *TestDeadline' out || wrong "a note is called a failure"
+has '^SKIPPED  *TestBroker: .*BROKER is not set'
+has '^PASSED  *TestSteady in 40 runs, and 10 without DRD$'
+has '^drd: looking for the cause of a failure in TestNap, for up to' err
+[ "$(xmllint --xpath 'concat(count(//failure), " ", //testcase[skipped]/@name, " ", //testcase[system-err]/@name)' catch.xml)" = \
+    '2 TestBroker TestDeadline' ] || wrong "catch.xml: $(cat catch.xml)"
+
+expect 0 "$drd" catch -j 1 --runs 20 --json -- go test -run Deadline
+holds '.new == 0 and ([.findings[] | [.rank, .reason, .counts]] == [[4, "long_pause", false]]) and .failures[0].rank == 4'
+expect 1 "$drd" catch -j 1 --runs 20 --strict -- go test -run Deadline
+has '^FAILED  *TestDeadline'
+
+# The simulator is not to blame for a lost wake-up, although no other run shows it.
+expect 1 "$drd" catch --runs 1 --json -- go test -run Lost -timeout 20s
+holds '.findings[0].rank == 3 and (.tests[0] | .simulated.passed == 0 and .native.passed > 0)'
+
+# A failure that only native runs show has a rate, but no run and no fingerprint.
+expect 1 "$drd" catch --runs 1 -- go test -run Outside
+has '^2  *TestOutside  *fails in [67] of 10 native runs, without DRD'
+has 'queue_test.go:[0-9]*: the broker is away'
+rm "$TMPDIR/outside.count"
+: >known.txt
+expect 0 "$drd" catch --runs 1 --known known.txt --json -- go test -run Outside
+holds '.findings[0] | .rank == 2 and .run == null and (.counts | not)'
+rm "$TMPDIR/outside.count"
+
+# A skipped test did not pass, and a failed test that the command does not select is named.
+printf -- '--- FAIL: %s (0.00s)\n' TestBroker TestGone >report.txt
+printf 'FAIL\nFAIL\texample.com/queue\t0.01s\n' >>report.txt
+expect 125 "$drd" catch --failed report.txt --json -- go test
+outcomes 'TestBroker=skipped TestGone=not_checked'
+leave

@@ -1,0 +1,118 @@
+#include "catch/job.h"
+
+#include <stdlib.h>
+
+#include "lib/check.h"
+#include "util/alloc.h"
+#include "util/text.h"
+
+static struct catch catch_of_one_test(void)
+{
+    struct catch c = {0};
+    *ARRAY_ADD(c.test, c.tests) = (struct catch_test){.simulated = {8, 7, 1}, .native = {10, 10, 1}};
+    return c;
+}
+
+static struct catch_failure *failure_add(struct catch *c, enum pause_kind pause, const char *place)
+{
+    struct catch_failure *f = ARRAY_ADD(c->failure, c->failures);
+    *f = (struct catch_failure){.stage = CATCH_RANKED, .pause.kind = pause, .result.kind = TRIAGE_CHECK};
+    f->result.red = true;
+    text_copy(place, f->result.place, sizeof f->result.place);
+    text_copy(place, f->result.fingerprint, sizeof f->result.fingerprint);
+    return f;
+}
+
+static void native_failure_add(struct catch *c, const char *place)
+{
+    struct catch_natives more = {.failures = 1};
+    text_copy(place, more.failure->place, sizeof more.failure->place);
+    natives_add(&c->test->natives, &more);
+    c->test->native.passes--;
+}
+
+static void a_missed_deadline_rises_only_by_its_own_line(void **state)
+{
+    (void)state;
+    struct catch c = catch_of_one_test();
+    const struct catch_failure *f = failure_add(&c, PAUSE_LONG, "a_test.go:7");
+    assert_false(catch_counts(&c, f));
+    native_failure_add(&c, "a_test.go:20");
+    native_failure_add(&c, "");
+    assert_int_equal(catch_rank(&c, f), CATCH_RANK_NOTE);
+    native_failure_add(&c, "store/a_test.go:7");
+    assert_int_equal(catch_rank(&c, f), 2);
+    assert_true(catch_counts(&c, f));
+    catch_fini(&c);
+}
+
+static void another_native_failure_is_a_finding_of_its_own(void **state)
+{
+    (void)state;
+    struct catch c = catch_of_one_test();
+    failure_add(&c, PAUSE_LONG, "a_test.go:7");
+    native_failure_add(&c, "a_test.go:20");
+    results_close(&c);
+    assert_int_equal(c.failures, 2);
+    assert_true(c.failure[1].is_native && catch_is_before(&c, &c.failure[1], &c.failure[0]));
+    catch_fini(&c);
+}
+
+static void a_crash_that_only_drd_shows_is_no_finding(void **state)
+{
+    (void)state;
+    struct catch c = catch_of_one_test();
+    struct catch_failure *f = failure_add(&c, PAUSE_NONE, "a.go:7");
+    f->defect.kind = DEFECT_CRASH;
+    assert_int_equal(catch_rank(&c, f), 1);
+    c.test->simulated.passes = 0;
+    assert_false(catch_is_finding(&c, f));
+    assert_int_equal(catch_outcome(&c, 0), CATCH_SIMULATOR_ONLY);
+
+    f->defect.kind = DEFECT_DATA_RACE;
+    assert_int_equal(catch_rank(&c, f), 1);
+    f->defect.kind = DEFECT_CRASH;
+    native_failure_add(&c, "a.go:7");
+    assert_int_equal(catch_rank(&c, f), 1);
+    catch_fini(&c);
+}
+
+static void a_test_keeps_one_note(void **state)
+{
+    (void)state;
+    struct catch c = catch_of_one_test();
+    failure_add(&c, PAUSE_LONG, "a_test.go:7")->pause.ns = 300;
+    failure_add(&c, PAUSE_LONG, "a_test.go:8")->pause.ns = 100;
+    failure_add(&c, PAUSE_LONG, "a_test.go:9")->pause.ns = 50;
+    failure_add(&c, PAUSE_SHORT, "a_test.go:9");
+    results_close(&c);
+    assert_true(c.failure[0].stage == CATCH_DROPPED && c.failure[2].stage == CATCH_DROPPED);
+    assert_true(c.failure[1].stage == CATCH_RANKED && c.failure[3].stage == CATCH_RANKED);
+    catch_fini(&c);
+}
+
+static void three_fingerprints_get_a_screen(void **state)
+{
+    (void)state;
+    static const char *const place[] = {"a.go:1", "a.go:1", "a.go:2", "a.go:3", "a.go:4"};
+    static const bool is_top[] = {true, false, true, false, true};
+    struct catch c = catch_of_one_test();
+    for (size_t i = 0; i < sizeof place / sizeof *place; i++)
+        failure_add(&c, PAUSE_SHORT, place[i]);
+    c.failure[4].defect.kind = DEFECT_HANG;
+    for (size_t i = 0; i < c.failures; i++)
+        assert_int_equal(catch_is_top(&c, &c.failure[i]), is_top[i]);
+    catch_fini(&c);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_missed_deadline_rises_only_by_its_own_line),
+        cmocka_unit_test(another_native_failure_is_a_finding_of_its_own),
+        cmocka_unit_test(a_crash_that_only_drd_shows_is_no_finding),
+        cmocka_unit_test(a_test_keeps_one_note),
+        cmocka_unit_test(three_fingerprints_get_a_screen),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
