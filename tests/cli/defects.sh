@@ -35,6 +35,8 @@ if command -v go >/dev/null; then
     CGO_ENABLED=0 go test -c -o queue.test
     go_tests queue.test crash TestClosed TestBackground
     go_tests queue.test hang TestBlocked TestRelock
+    "$drd" explain TestBlocked.drd >out 2>err || true
+    grep -m 1 '| ^' out | grep -q 'it runs the test' || wrong "the first screen does not begin at the test's wait"
     go_tests queue.test none TestNilReceiver TestBadIndex TestCallback TestHarness TestAfterCheck TestLateLog \
         TestOwnWait TestPolls TestKeepsLock TestBlockedInCleanup
     if go test -race -c -o race.test 2>/dev/null; then

@@ -136,8 +136,20 @@ static void progress_draw(struct progress *p, uint64_t done, uint64_t total)
     p->visible = true;
 }
 
+static void progress_log(struct progress *p, uint64_t done, uint64_t total)
+{
+    const uint64_t time = monotonic_ns();
+    if (time - p->drawn < 10 * SECOND)
+        return;
+    p->drawn = time;
+    fprintf(stderr, "%s: %llu of %llu, after %llu s\n", p->what, (unsigned long long)done, (unsigned long long)total,
+            (unsigned long long)((time - p->started) / SECOND));
+}
+
 void progress_step(struct progress *p, uint64_t done, uint64_t total)
 {
+    if (p->silent && p->has_lines)
+        progress_log(p, done, total);
     if (p->silent)
         return;
     uint64_t time = monotonic_ns();

@@ -36,6 +36,7 @@ struct progress {
     uint64_t started;   /* ns; 0 before the first step */
     uint64_t drawn;     /* ns of the last drawing */
     bool silent;        /* stderr is no terminal */
+    bool has_lines;     /* If it is silent, a log gets a line every ten seconds instead. */
     bool visible;
 };
 void progress_step(struct progress *p, uint64_t done, uint64_t total);

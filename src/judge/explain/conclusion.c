@@ -208,7 +208,7 @@ static bool read_probed(struct conclusion *c, const struct conclusion_run *run, 
 {
     struct guessing guessing = {0};
     while (read_held(c, run, wanted, e)) {
-        const bool has_facts = probing_extend(c, run, wanted, &guessing);
+        const bool has_facts = !(wanted & CONCLUSION_UNPROBED) && probing_extend(c, run, wanted, &guessing);
         c->is_familiar = shortcut && !has_facts && shortcut->is_familiar(shortcut->context, c);
         const bool may_replay = !shortcut || (!has_facts && !c->is_familiar);
         const bool has_moment = may_replay && moment_extend(c, run, wanted);

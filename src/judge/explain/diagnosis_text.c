@@ -225,7 +225,10 @@ static void passes_tell(struct account *a, const struct diagnosis *d)
             wording_duration(d->timer.longer_ns).text);
     if (has_wait || has_timer)
         say(a, SECTION_CONTINUED, "Such a change can also hide a bug in the code under test.");
-    if (has_no_wait(d))
+    if (has_no_wait(d) && d->wait.lines_tried == 1)
+        say(a, SECTION_NO_WAIT, "A wait of %s did not help before the last line of %s.",
+            wording_duration(d->wait.ns).text, wording_tester(a));
+    else if (has_no_wait(d))
         say(a, SECTION_NO_WAIT, "A wait of %s did not help before any of the last %u lines of %s.",
             wording_duration(d->wait.ns).text, d->wait.lines_tried, wording_tester(a));
 }

@@ -169,7 +169,11 @@ void diagnostic_add_waits(struct diagnostic *d, const struct verdict *v)
     const struct waiter *w = first_waiter(all, SECTION_WAITING, &h);
     if (!w)
         return;
+    char waited[TEXT_MAX];
     link_words(h, w->kind, w->links ? w->link : NULL, text, sizeof text);
+    const bool is_long = w->test == TEST_RUNS && waiter_has_waited_long(w, h->waits.time);
+    if (!*text && is_long && waiter_duration_text(w, h->waits.time, waited, sizeof waited))
+        snprintf(text, sizeof text, "; it runs the test, and has waited %s", waited);
     waiter_describe(d, all, h, w, text);
     if (w->links)
         diagnostic_place(d, &w->link->frame, excerpt_of(all, &w->link->frame), "%s %" PRIu64 " %s", noun_of(h, NULL),

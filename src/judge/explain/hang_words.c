@@ -306,7 +306,7 @@ static unsigned rank_of(const struct hangs *all, const struct hang *h, const str
     for (size_t i = 0; i < h->waits.waiters; i++)
         if (is_blocked_by(h, &h->waits.waiter[i], w))
             return WAIT_KINDS + 2;
-    if (h->is_awaited && w->unit == UNIT_BLOCK_ON)
+    if (h->is_awaited && (w->unit == UNIT_BLOCK_ON || w->test == TEST_RUNS))
         return WAIT_KINDS + 1;
     for (size_t i = 0; i < w->frames && h->is_awaited; i++)
         if (strstr(w->frame[i].function, ".Test") || java_is_test(&w->frame[i]))

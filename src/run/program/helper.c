@@ -119,6 +119,7 @@ static bool scope_has(const struct name *n, enum position where, const char *lis
 enum helper_kind helper_kind(const char *path, const char *function)
 {
     static const char fatal_words[] = "panic,panicf,panicln,panicw,fatal,fatalf,fatalln,fatalw,die,unreachable,";
+    static const char fatal_levels[] = "crit,critf,critical,criticalf,emerg,emergf,";
     const struct name n = name_read(path, function);
     const struct words *f = &n.function;
     if (words_have(f, FIRST, "test,"))
@@ -126,7 +127,7 @@ enum helper_kind helper_kind(const char *path, const char *function)
 
     const bool is_logger = scope_has(&n, ANYWHERE, "logger,loggers,logging,logutil,glog,klog,plog,spdlog,");
     const bool logs = is_logger || words_have(f, FIRST, "log,");
-    if (words_have(f, logs ? ANYWHERE : WHOLE, fatal_words))
+    if (words_have(f, logs ? ANYWHERE : WHOLE, fatal_words) || words_have(f, WHOLE, fatal_levels))
         return HELPER_FATAL;
     if (is_logger) /* Log and Logf take the level as an argument. */
         return words_have(f, WHOLE, "log,logf,") ? HELPER_FATAL : HELPER_LOGGER;

@@ -10,6 +10,20 @@
 
 #define STRETCH_MOST 6
 
+static double users_deadline;
+
+double allowance_deadline_set(double deadline)
+{
+    const double previous = users_deadline;
+    users_deadline = deadline;
+    return previous;
+}
+
+bool allowance_is_overdue(void)
+{
+    return users_deadline > 0 && monotonic_seconds() >= users_deadline;
+}
+
 uint64_t allowance_used_by(pid_t pid)
 {
     clockid_t clock;
@@ -40,6 +54,8 @@ bool allowance_is_spent(struct allowance *a, uint64_t now, uint64_t reading)
 {
     a->replayed += reading > a->latest ? reading - a->latest : 0;
     a->latest = reading;
+    if (allowance_is_overdue())
+        return true;
     if (!a->limit || now <= a->began + a->limit)
         return false;
 
@@ -52,5 +68,5 @@ unsigned allowance_left(const struct allowance *a, uint64_t now)
     const uint64_t used = allowance_used_by(getpid()) - a->processor + used_by_ended_children() - a->children;
     const uint64_t elapsed = now - a->began;
     const uint64_t spent = MAX(MIN(elapsed, 2 * used), elapsed / STRETCH_MOST);
-    return spent < a->limit ? (unsigned)((a->limit - spent + SECOND - 1) / SECOND) : 0;
+    return spent < a->limit && !allowance_is_overdue() ? (unsigned)((a->limit - spent + SECOND - 1) / SECOND) : 0;
 }

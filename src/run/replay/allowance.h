@@ -17,6 +17,11 @@ struct allowance {
 
 struct allowance allowance_begin(unsigned seconds);
 
+/* The user's time limit does not stretch. From this time on, in monotonic_seconds, every allowance is spent, also in
+ * the workers that are forked meanwhile. 0 removes the deadline. Returns the previous one. */
+double allowance_deadline_set(double deadline);
+bool allowance_is_overdue(void); /* The deadline has passed. */
+
 /* `reading`: the processor time of the replayed processes, in ns. It drops when one ends, or a checkpoint replaces it.
  */
 bool allowance_is_spent(struct allowance *a, uint64_t now, uint64_t reading);

@@ -442,7 +442,8 @@ uint64_t session_processor_time(const struct replay *r)
 
 static bool took_too_long(struct replay *r, struct allowance *allowance)
 {
-    if (!allowance->limit || !allowance_is_spent(allowance, monotonic_ns(), session_processor_time(r)))
+    const bool is_limited = allowance->limit || allowance_is_overdue();
+    if (!is_limited || !allowance_is_spent(allowance, monotonic_ns(), session_processor_time(r)))
         return false;
     for (size_t k = 0; k < r->slots; k++)
         r->slot[k].hung = true;

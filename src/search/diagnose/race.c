@@ -420,7 +420,7 @@ static bool order_find(struct session *s, bool outlived_delay)
     return s->result.race.kind || s->result.stale.kind;
 }
 
-void race_find(struct session *s)
+static void race_search(struct session *s)
 {
     /* If the result never comes or an update was lost, the line of the wait is an action, not a check. */
     const bool outlived_delay = s->delay_ends && s->test.time >= s->delay_ends && !s->has_hung;
@@ -430,4 +430,12 @@ void race_find(struct session *s)
         return;
     if (!outlived_delay)
         order_find(s, false);
+}
+
+/* A search that the time limit has cut short may have missed the access that matters, and found another. */
+void race_find(struct session *s)
+{
+    race_search(s);
+    if (session_is_over(s))
+        s->result.race = s->result.stale = (struct diagnosis_race){0};
 }

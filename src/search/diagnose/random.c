@@ -121,7 +121,7 @@ static void uses_find(struct session *s, struct review *review)
 
     for (enum diagnosis_input_kind kind = INPUT_SELECT; kind >= INPUT_MATH_RAND; kind--) {
         found[kind].kind = kind;
-        if (found[kind].sites)
+        if (found[kind].sites && !session_is_over(s)) /* Otherwise they are not the last uses. */
             s->result.input = found[kind];
     }
     free(found);

@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include <sys/param.h>
 
+#include "explore/recurrence.h"
+#include "replay/allowance.h"
 #include "util/monotonic.h"
 #include "util/text.h"
 
@@ -14,10 +16,15 @@ struct batch {
     struct rerun *rerun;
 };
 
+double session_deadline(const struct session *s)
+{
+    return s->options->seconds ? s->begun + (double)s->options->seconds : 0;
+}
+
 bool session_is_over(const struct session *s)
 {
     const struct diagnose_options *o = s->options;
-    const bool is_late = o->seconds && monotonic_seconds() - s->begun >= (double)o->seconds;
+    const bool is_late = (o->seconds && monotonic_seconds() >= session_deadline(s)) || allowance_is_overdue();
     return s->has_failed || is_late || (o->stop && *o->stop);
 }
 
@@ -39,7 +46,7 @@ static enum rerun_result result_of(const struct session *s, const struct explore
 {
     if (!outcome->done || outcome->stopped || outcome->result.kind == TRIAGE_BROKEN)
         return RERUN_UNKNOWN;
-    if (shrink_is_same(&s->origin, &outcome->result) || (s->has_hung && outcome->is_overdue))
+    if (recurrence_is(&s->origin, &outcome->result) || (s->has_hung && outcome->is_overdue))
         return RERUN_SAME_FAILURE;
     return triage_kinds[outcome->result.kind].failure ? RERUN_OTHER_FAILURE : RERUN_PASSED;
 }
@@ -57,6 +64,9 @@ static enum again_next rerun_ended(void *context, size_t job, const struct explo
     const struct batch *b = context;
     struct session *s = b->session;
     struct rerun *r = &b->rerun[job];
+    if (session_is_over(s)) /* The limit may have ended the replays of its check. */
+        return AGAIN_ENOUGH;
+
     r->result = result_of(s, outcome);
     r->length = outcome->world;
     r->has_missed = outcome->missed;
@@ -72,12 +82,14 @@ static enum again_next rerun_ended(void *context, size_t job, const struct explo
 static void batch_run(struct session *s, struct rerun *r, size_t count)
 {
     struct batch batch = {s, r};
-    const struct again again = {.setting = again_setting_of(&s->origin),
-                                .jobs = s->options->jobs,
-                                .stop = s->options->stop,
-                                .make = rerun_make,
-                                .ended = rerun_ended,
-                                .context = &batch};
+    struct again again = {.setting = again_setting_of(&s->origin),
+                          .jobs = s->options->jobs,
+                          .stop = s->options->stop,
+                          .deadline = session_deadline(s),
+                          .make = rerun_make,
+                          .ended = rerun_ended,
+                          .context = &batch};
+    recurrence_prepare(&again.setting, &s->origin);
     for (size_t i = 0; i < count; i++)
         r[i].result = RERUN_UNKNOWN;
     if (!session_is_over(s))

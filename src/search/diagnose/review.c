@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "program/helper.h"
+#include "replay/allowance.h"
 #include "simulate/plan.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -41,7 +42,7 @@ bool review_open(struct review *r, struct subject *subject, const char *path, ui
     const struct tracer_options options = {.process = process, .goes_back = true, .longest = REPLAY_SECONDS};
     struct drd_error ignored = {0};
     *r = (struct review){.subject = subject, .lines = &subject->lines, .store = store_open(path, STORE_READ, &ignored)};
-    if (r->store && store_processes(r->store, &r->process, &r->processes, &ignored))
+    if (r->store && !allowance_is_overdue() && store_processes(r->store, &r->process, &r->processes, &ignored))
         r->in = inspector_open(r->store, r->process, r->processes, &options, &ignored);
     if (r->in)
         inspector_read_times(r->in);

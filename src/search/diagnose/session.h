@@ -75,6 +75,7 @@ struct rerun {
     bool has_missed; /* a step of the plan did not happen */
 };
 
+double session_deadline(const struct session *s); /* in monotonic_seconds; 0: none */
 bool session_is_over(const struct session *s);
 /* A rerun with a copy of the base plan. */
 struct rerun rerun_of_base(const struct session *s);

@@ -249,6 +249,8 @@ void test_read(struct session *s, struct review *review)
         go_test_find(review, &t->moment, &failure);
     else if (review->lines->count)
         thread_find(review, &t->moment, s->has_hung, &failure);
+    if (session_is_over(s)) /* The replay may have stopped anywhere. */
+        return;
     t->event = failure.event < review->in->events ? failure.event : review->in->events - 1;
     t->time = review->in->time[t->event ? t->event - 1 : 0];
     t->failing_call = failure.call;
@@ -276,6 +278,8 @@ void test_read(struct session *s, struct review *review)
         if (is_failing_line(t, review->in, visit.line))
             failing_steps = t->steps;
     }
+    if (session_is_over(s)) /* The last of some steps is not where the test was later. */
+        t->steps = 0;
     t->steps = failing_steps ? MIN(failing_steps, t->steps) : t->steps;
     visits_fini(&visits);
     quick_helpers_drop(t);

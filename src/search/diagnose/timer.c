@@ -221,6 +221,11 @@ static void candidate_take(struct session *s, const struct candidate *c, uint64_
     memcpy(t->runs, c->timer.callback, sizeof t->runs);
 }
 
+static bool fails_with_new_seeds(struct session *s, uint64_t from)
+{
+    return rerun_confirm(s, NULL, from).passed < CONFIRMATIONS && !session_is_over(s);
+}
+
 static void candidate_try(struct session *s, const struct candidate *c, uint64_t extra)
 {
     const struct plan_step step = step_longer(c, extra);
@@ -232,7 +237,7 @@ static void candidate_try(struct session *s, const struct candidate *c, uint64_t
     if (rerun_confirm(s, &step, from).passed < CONFIRMATIONS)
         return;
     const bool confirms_wait = s->wait && !s->result.factor[FACTOR_SCHEDULE].passed; /* New seeds alone did not help. */
-    if (confirms_wait || sets_threshold(s, c) || rerun_confirm(s, NULL, from).passed < CONFIRMATIONS)
+    if (confirms_wait || sets_threshold(s, c) || fails_with_new_seeds(s, from))
         candidate_take(s, c, c->timer.ns + extra);
 }
 
@@ -321,6 +326,7 @@ void timer_find(struct session *s)
     }
 
     /* A longer timer may fail the test in another way, if the test waits for it later. */
-    if (!s->wait && !s->result.timer.stack.frames && x.count && sets_threshold(s, x.candidate))
+    const bool is_unexplained = !s->wait && !s->result.timer.stack.frames && !session_is_over(s);
+    if (is_unexplained && x.count && sets_threshold(s, x.candidate))
         candidate_take(s, x.candidate, 0);
 }

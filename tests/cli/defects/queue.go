@@ -46,7 +46,19 @@ func pick(items []int, index int) int { return items[index] }
 func (q *Queue) Each(visit func()) { visit() }
 
 func (q *Queue) Wait() {
-	<-q.done // TestBlocked
+	select { // TestBlocked
+	case <-q.done:
+	case <-q.items:
+	}
+}
+
+// Drain calls Wait from so deep that the test function is not among the innermost frames.
+func (q *Queue) Drain(depth int) {
+	if depth == 0 {
+		go func() { <-q.items }()
+		q.Wait()
+	}
+	q.Drain(depth - 1)
 }
 
 func (q *Queue) Poll() {

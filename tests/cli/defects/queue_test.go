@@ -18,7 +18,7 @@ func TestBackground(t *testing.T) {
 	pause()
 }
 
-func TestBlocked(t *testing.T) { New().Wait() }
+func TestBlocked(t *testing.T) { New().Drain(5) }
 
 func TestRelock(t *testing.T) { New().IsEmpty() }
 

@@ -22,6 +22,8 @@ static void each_language_spells_a_helper(void **state)
     (void)state;
     rows_check((const struct row[]){
         {"raft/logger.go", "example.org/raft.(*DefaultLogger).Panicf", HELPER_FATAL},
+        {"out/out.go", "example.org/out.(*Writer).Criticalf", HELPER_FATAL},
+        {"lock.cc", "enter_critical_section", HELPER_NONE},
         {"logging/sink.go", "example.org/kv/logging.(*sink).write", HELPER_LOGGER},
         {"util.go", "example.org/kv.must[...]", HELPER_ASSERTION},
         {"util_test.go", "example.org/kv.waitFor.func1", HELPER_RETRY},
