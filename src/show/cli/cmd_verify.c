@@ -50,6 +50,7 @@ static void progress_show(void *context, const char *stage, uint64_t done, uint6
 {
     struct session *s = context;
     s->bar.what = stage;
+    s->bar.has_lines = true;
     progress_step(&s->bar, done, total);
 }
 
