@@ -106,8 +106,11 @@ bool source_is_of_tests(struct store *s, uint32_t process, const struct replay_f
     if (name_is_of_tests(place->file, place->function) || folders_are_of_tests(path_below(place->file, path)))
         return true;
 
-    const bool is_go = text_ends(place->file, ".go");
-    if (!(is_go || text_ends(place->file, ".rs")) || !source_find(s, process, place, path))
+    if (!source_find(s, process, place, path))
         return false;
-    return is_go ? go_imports_testing(path) : rust_marks(path, place->line, NULL) || rust_module_is_marked(path);
+    if (text_ends(path, ".go"))
+        return go_imports_testing(path);
+    if (text_ends(path, ".rs"))
+        return rust_marks(path, place->line, NULL) || rust_module_is_marked(path);
+    return strstr(path, "/src/test/java/") != NULL; /* A Java frame has no folders. */
 }

@@ -1,12 +1,9 @@
 #include "explain/defect.h"
 
-#include <signal.h>
 #include <string.h>
 
 #include "explain/conclusion.h"
 #include "explain/helpers.h"
-#include "explain/panics.h"
-#include "program/helper.h"
 #include "source/test_code.h"
 #include "store/redact.h"
 #include "util/text.h"
@@ -119,13 +116,22 @@ static bool is_crash(const struct account *a, const struct crash *crash, bool is
     return may_be_assertion && text_starts(crash->item->message, "AssertionError");
 }
 
-/* Rust's threads and tasks unwrap such errors when the test drops or stops their peers. */
-static bool follows_end_of_peer(const struct failure_item *item)
+/* The product may give up on an error that the test's setup or a long pause has caused: a port is still in use, a
+ * folder is gone, a deadline has passed. Rust's threads and tasks also unwrap errors when the test stops their peers.
+ */
+static bool follows_outside_error(const struct failure_item *item)
 {
-    static const char *const errors[] = {"SendError",  "RecvError",    "Disconnected", "Closed",    "Cancel",
-                                         "Poison",     "JoinError",    "BrokenPipe",   "shut down", "shutting down",
-                                         "Any { .. }", "ConnectionRe", "AddrInUse",    NULL};
-    return item && item->panic && text_mentions_any(item->message, errors);
+    /* clang-format off */
+    static const char *const errors[] = {
+        "already in use", "connection refused", "no such file or directory", "too many open files", NULL};
+    static const char *const rust_errors[] = {
+        "SendError", "RecvError", "Disconnected", "Closed", "Cancel", "Poison", "JoinError", "BrokenPipe", "shut down",
+        "shutting down", "Any { .. }", "ConnectionReset", "Elapsed(", NULL};
+    /* clang-format on */
+    if (!item || item->kind == FAILURE_SANITIZER)
+        return false;
+    return text_mentions_any(item->message, errors) || phrase_is_timeout(item->message) ||
+           (item->panic && text_mentions_any(item->message, rust_errors));
 }
 
 static bool may_have_got_nil(const struct failure_item *item, const struct replay_frame *entry)
@@ -158,7 +164,7 @@ static void crash_classify(const struct inquiry *q)
     const struct failure_ending *killed = &q->c->failure.crash;
     struct crash crash = {.item = account_is_telling(a) ? a->item : NULL};
     crash.process = crash.item ? crash.item->process : killed->process;
-    if (!crash.process || !is_crash(a, &crash, killed->process == crash.process) || follows_end_of_peer(crash.item))
+    if (!crash.process || !is_crash(a, &crash, killed->process == crash.process) || follows_outside_error(crash.item))
         return;
     if (crash.item && crash.item->stack.is_raised_by_test_library)
         return;

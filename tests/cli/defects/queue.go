@@ -33,6 +33,8 @@ func (q *Queue) read() int {
 
 func (q *Queue) Start() { go q.Last() }
 
+func (q *Queue) Expire() { go func() { panic("context deadline exceeded") }() }
+
 func (q *Queue) Report() { go q.report() }
 
 func (q *Queue) report() { q.Logf("%d items", len(q.items)) }

@@ -63,6 +63,11 @@ func TestLateLog(t *testing.T) {
 	pause()
 }
 
+func TestDeadline(t *testing.T) {
+	New().Expire()
+	pause()
+}
+
 func TestOwnWait(t *testing.T) { <-make(chan bool) }
 
 func TestPolls(t *testing.T) { New().Poll() }
