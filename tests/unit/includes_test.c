@@ -64,7 +64,7 @@ static const struct arrow {
      "guess states source probe waits autopsy diff history raft protocol flow incident failure replay simulate "
      "program store trace"},
     {"diff", "raft protocol flow store trace"},
-    {"triage", "source guess autopsy explain incident failure diff history raft protocol flow store trace"},
+    {"triage", "simulate source guess autopsy explain incident failure diff history raft protocol flow store trace"},
     {"report", "source autopsy explain incident failure diff history raft protocol flow store trace"},
     {"explore",
      "guess probe diff triage simulate tracer replay program explain incident failure history raft protocol flow "

@@ -144,6 +144,8 @@ struct mailbox {
     uint32_t spin_is_overdue; /* it is to yield, whatever it does */
     struct lease_waits waits; /* of the thread that runs */
     uint64_t charged;         /* ns that the plan's `loops timed` has added for work, as opposed to sleeps */
+    uint32_t times_counter;   /* the plan's `counter timed` */
+    uint32_t polls_briefly;   /* the plan's `polls brief` */
 };
 
 /* `drd whatif` goes on from a recording with the loader that the run carries, which may be of an earlier DRD. So nothing here

@@ -104,6 +104,7 @@ bool point_is_passed(ucontext_t *frame); /* ends point_pass; false: none was und
 
 /* spin.c: in the simulator */
 void spin_clock_read(void);
+void spin_counter_read(void);
 bool spin_collects(struct hold *h);     /* Go begins to collect garbage. True: it was held, and comes back. */
 void spin_asked(void);                  /* the thread has made a system call */
 void spin_suspected(ucontext_t *frame); /* SPOOL_SPIN */

@@ -11,6 +11,9 @@
 #define READS_LATER 1000
 #define READS_POLLING 256          /* with the plan's `loops timed`, */
 #define POLLS_LEAST 16             /* after so many waits in a row */
+#define READS_BRIEF 8              /* in place of READS_POLLING, with `polls brief` */
+#define WAIT_BRIEF 2000000u        /* ns */
+#define COUNTER_WEIGHT 16          /* in clock reads, once a thread polls: each read of the counter is a fault */
 #define COLLECTIONS_APART 2000000u /* ns that it takes at least to fill Go's smallest heap */
 #define COLLECTION_MOST (8 * COLLECTIONS_APART)
 #define STEPS_MOST 4096
@@ -47,7 +50,8 @@ static uint64_t kept[STEPS_MOST] LARGE; /* the registers that a replay compares 
  * short. */
 static bool thread_wait(ucontext_t *frame, bool is_exact)
 {
-    const uint64_t longest = frame && waits > WAITS_SHORT ? 16 * WAIT_MOST : WAIT_MOST;
+    const uint64_t usual = !frame && simulated->polls_briefly ? WAIT_BRIEF : WAIT_MOST;
+    const uint64_t longest = frame && waits > WAITS_SHORT ? 16 * WAIT_MOST : usual;
     const uint64_t ns = waits < 8 ? (uint64_t)SCHEDULE_SHORTEST << waits : longest;
     struct hold h = {.kind = HOLD_SPIN, .ns = ns, .place = "", .frame = frame};
     h.arrivals = is_exact ? ARRIVALS_EXACT : ARRIVALS_LOOSE;
@@ -69,23 +73,38 @@ static uint32_t reads_until_wait(void)
 {
     if (!schedule || !schedule->has_timed_loops)
         return all_waits || holds_are_made() ? READS_LATER : READS_AT_FIRST;
-    if (simulated->now - polling.last > WAIT_MOST)
+    if (simulated->now - polling.last > (simulated->polls_briefly ? 2 * WAIT_BRIEF : WAIT_MOST))
         polling.waits = 0;
-    return polling.waits >= POLLS_LEAST ? READS_POLLING : READS_LATER;
+    if (polling.waits < POLLS_LEAST)
+        return READS_LATER;
+    return simulated->polls_briefly ? READS_BRIEF : READS_POLLING;
 }
 
-void spin_clock_read(void)
+static void read_count(uint32_t weight)
 {
     const uint32_t most = reads_until_wait();
-    if (++reads < most || process_vfork_child)
+    reads += most == READS_POLLING ? weight : 1;
+    if (reads < most || process_vfork_child)
         return;
 
     reads = 0;
-    if (most == READS_POLLING)
+    if (most <= READS_POLLING)
         waits = WAITS_SHORT;
     polling.waits++;
     thread_wait(NULL, false);
     polling.last = simulated->now;
+}
+
+void spin_clock_read(void)
+{
+    read_count(1);
+}
+
+/* Go's select reads the counter if the block profile is on. */
+void spin_counter_read(void)
+{
+    if (simulated->times_counter)
+        read_count(COUNTER_WEIGHT);
 }
 
 /* Computing takes no simulated time, so a loop that allocates would run for hundreds of collections before Go's monitor

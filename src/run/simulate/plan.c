@@ -332,6 +332,7 @@ static const struct setting {
     {"skews", PLAN_SKEWS, SETTING_SEED, NULL},       {"places", PLAN_PLACES, SETTING_WORD, "paths"},
     {"inside", PLAN_INSIDE, SETTING_SEED, NULL},     {"test", PLAN_TEST, SETTING_NAME, NULL},
     {"events", PLAN_EVENTS, SETTING_SEED, NULL},     {"interfaces", PLAN_INTERFACES, SETTING_WORD, "listed"},
+    {"counter", PLAN_COUNTER, SETTING_WORD, "timed"}, {"polls", PLAN_POLLS, SETTING_WORD, "brief"},
 };
 #define SETTINGS (sizeof settings / sizeof *settings)
 
@@ -351,12 +352,11 @@ static bool read_setting(const struct setting *setting, char *rest, struct plan_
         return wrong(e, word, s->kind == PLAN_EVENTS ? "a number of events" : "a seed");
     if (setting->value == SETTING_TIME && !(word && moment_read(word, (uint64_t *)&s->value)))
         return wrong(e, word, "a time in seconds");
-    if (s->kind == PLAN_INTERFACES && !(word && !strcmp(word, setting->choice)))
-        return wrong(e, word, "a choice of interfaces; expected listed");
-    if (s->kind == PLAN_PLACES && !(word && !strcmp(word, setting->choice)))
-        return wrong(e, word, "a way to name places; expected paths");
-    if (setting->value == SETTING_WORD && !(word && !strcmp(word, setting->choice)))
-        return wrong(e, word, s->kind == PLAN_LINES ? "a choice of lines; expected all" : "a kind of loops; expected timed");
+    if (setting->value == SETTING_WORD && !(word && !strcmp(word, setting->choice))) {
+        char expected[80];
+        snprintf(expected, sizeof expected, "a choice of %s; expected %s", setting->word, setting->choice);
+        return wrong(e, word, expected);
+    }
     if (setting->value == SETTING_NAME && !(word && strlen(word) < sizeof s->words))
         return wrong(e, word, "the name of a test");
     if (setting->value == SETTING_NAME)

@@ -39,6 +39,8 @@
  *   skews 7                         each named node's time of day is off by 1 s to 2 min, as this seed says
  *   files 7                         file calls take times that follow from this seed
  *   loops timed                     a loop that polls or allocates without ever waiting takes more and more time
+ *   counter timed                   ... also one that reads the processor's time stamp counter
+ *   polls brief                     ... and a loop that polls a clock runs only a few rounds in each millisecond
  *   interfaces listed               the machine also has eth0, and netlink lists the interfaces
  *   inside 7                        faults between the nodes inside a Go process, where this seed says (trace/inside.h)
  *   inside raft.go:36 3 0.25 stall  one such fault, which begins as a sleep does. Others: pause 1, and cut, hold, drop, mute or lose
@@ -68,7 +70,7 @@
 enum plan_kind { PLAN_FAULT, PLAN_TIMER, PLAN_DRAW, PLAN_DROP, PLAN_DELAY, PLAN_FAIL, PLAN_CRASH, PLAN_CLOCK, PLAN_READ, PLAN_AFTER, PLAN_FRESH,
                  PLAN_REST, PLAN_CALM, PLAN_STRIKE, PLAN_END, PLAN_HOLDS, PLAN_HOLD,
                  PLAN_SLEEP, PLAN_DELAYS, PLAN_LINES, PLAN_SCHEDULE, PLAN_RANDOM, PLAN_START, PLAN_FILES, PLAN_LOOPS,
-                 PLAN_PLACES, PLAN_INTERFACES, PLAN_INSIDE, PLAN_EVENTS, PLAN_SKEWS, PLAN_TEST, PLAN_LIMIT };
+                 PLAN_PLACES, PLAN_INTERFACES, PLAN_COUNTER, PLAN_POLLS, PLAN_INSIDE, PLAN_EVENTS, PLAN_SKEWS, PLAN_TEST, PLAN_LIMIT };
 
 struct plan_step {
     enum plan_kind kind;

@@ -22,6 +22,8 @@ void settings_begin(struct machine *m)
     m->has_inside = !m->options.follow && plan_has_inside(plan);
     m->inside_events = plan_find(plan, PLAN_EVENTS) ? (uint64_t)plan_find(plan, PLAN_EVENTS)->value : 0;
     m->has_timed_loops = plan_find(plan, PLAN_LOOPS) != NULL;
+    m->box->times_counter = plan_find(plan, PLAN_COUNTER) != NULL;
+    m->box->polls_briefly = plan_find(plan, PLAN_POLLS) != NULL;
     m->lists_interfaces = plan_find(plan, PLAN_INTERFACES) != NULL;
 
     m->schedule = plan_find(plan, PLAN_SCHEDULE);

@@ -84,6 +84,8 @@ struct explore_try {
     uint64_t census_until;   /* its calls from `aimed_at` to this time are listed; 0: none */
     unsigned checks;         /* CONCLUSION_READS and CONCLUSION_WAITS, in addition to those of the setting */
     bool may_ease_loops;     /* its plan may get sleeps for busy loops (busy_loop.h) */
+    bool may_shorten_polls;  /* its plan may get `polls brief` */
+    uint64_t longest;        /* ns; a run that fails or lasts longer is not judged. 0: any run is */
     unsigned patience;       /* seconds of this machine, if fewer than the setting allows; 0: no further limit */
 };
 
@@ -103,6 +105,7 @@ struct explore_outcome {
     bool missed;             /* a change of its plan came to nothing (docs/drd-whatif.md) */
     bool is_unplaced;        /* no program has the line of a hold or sleep; the run is not judged */
     bool has_crawled;        /* busy loops ended it; the run is not judged */
+    bool may_poll;           /* with `may_shorten_polls`: it passed, mostly in loops; the run is not judged */
     char added_steps[600];   /* that were put in front of its plan */
     bool is_overdue;         /* the command ran past the plan's limit */
     uint64_t sleeps, first_sleep; /* sleeps and long delays that happened; when the first began, ns since the run began */

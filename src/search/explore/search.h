@@ -108,6 +108,7 @@ struct search {
     uint64_t *finished;      /* with a range: the seeds of the journal, sorted. Parallel jobs leave gaps. */
     size_t finished_count;
     bool needs_holds;        /* Without faults, holds or delays, a continued run has repeated its parent. */
+    bool polls_briefly;      /* A run has shown that the command polls, so new seeds get SEARCH_BRIEF_POLLS. */
     struct aim aim;
     struct inside_search inside;
     uint64_t aimed;          /* of `started` */

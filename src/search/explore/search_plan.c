@@ -58,6 +58,8 @@ char *search_plan_text(const struct search_plan *o, uint64_t seed)
     FILE *out = xopen_memstream(&text, &size);
     if (o->inside)
         fputs(o->inside, out);
+    if (o->polls_briefly)
+        fputs(SEARCH_BRIEF_POLLS, out);
     if (o->has_paths)
         fputs("places paths\n", out);
     if (mix.holds)
@@ -66,7 +68,8 @@ char *search_plan_text(const struct search_plan *o, uint64_t seed)
         fprintf(out, "delays %" PRIu64 "\n", seed);
     if (states_option_is_set(NULL) && seed % 2 == 0)
         fprintf(out, "skews %" PRIu64 "\n", seed);
-    fprintf(out, "clock 0.%09" PRIu64 "\nfiles %" PRIu64 "\nloops timed\ninterfaces listed\n", clock_start(seed), seed);
+    fprintf(out, "clock 0.%09" PRIu64 "\nfiles %" PRIu64 "\nloops timed\ncounter timed\ninterfaces listed\n",
+            clock_start(seed), seed);
     fprintf(out, "limit %" PRIu64 "\n", o->limit ? o->limit : SEARCH_LIMIT);
     fclose(out);
     return text;

@@ -7,12 +7,14 @@
 #include <stdint.h>
 
 #define SEARCH_LIMIT 120 /* seconds of simulated time */
+#define SEARCH_BRIEF_POLLS "polls brief\n"
 
 struct search_plan {
     /* "mixed": holds and long delays; "delays": only the latter; "short" or "long": only such holds; "none" or NULL */
     const char *holds;
     bool has_faults;
-    bool has_paths;     /* `places paths` */
+    bool has_paths; /* `places paths` */
+    bool polls_briefly;
     uint64_t limit;     /* seconds; 0: SEARCH_LIMIT */
     const char *inside; /* steps of inside_steps, which take the place of mixed holds and delays; may be NULL */
 };

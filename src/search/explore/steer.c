@@ -48,14 +48,19 @@ static void moments_take(struct search_entry *n, const struct search_case *c, bo
     }
 }
 
-static bool has_holds(const char *text)
+static bool has_step(const char *text, enum plan_kind kind)
 {
     struct plan plan;
     if (!text || !plan_read(&plan, text, &(struct drd_error){0}))
         return false;
-    const bool has_step = plan_find(&plan, PLAN_HOLDS) || plan_find(&plan, PLAN_DELAYS);
+    const bool is_found = plan_find(&plan, kind);
     plan_fini(&plan);
-    return has_step;
+    return is_found;
+}
+
+static bool has_holds(const char *text)
+{
+    return has_step(text, PLAN_HOLDS) || has_step(text, PLAN_DELAYS);
 }
 
 /* New seeds change nothing in a program that has no choice left. Go draws its own random numbers from a seed that it
@@ -76,6 +81,7 @@ void search_learn(struct search *s, const struct search_case *c)
 {
     inside_learn(s, c);
     repeat_note(s, c);
+    s->polls_briefly |= has_step(c->plan, PLAN_POLLS);
     s->aim.has_transfers |= (c->reached & REACH_TRANSFER) != 0;
     aim_learn_timeout(&s->aim, c->election_timeout);
     aim_learn(&s->aim, s->options.model, c->tactic, c->seed, c->plan, c->opening, c->openings);
@@ -255,7 +261,7 @@ static bool try_choose(struct search *s, struct explore_try *t, char **plan)
     char *inside = inside_steps(s, t->seed);
     /* A search with faults names places by the base names in its census of calls. */
     const struct search_plan standard = {
-        .has_paths = !o->setting.faults && !inside, .holds = o->holds, .has_faults = o->setting.faults, .limit = limit_of(s), .inside = inside};
+        .has_paths = !o->setting.faults && !inside, .holds = o->holds, .has_faults = o->setting.faults, .limit = limit_of(s), .inside = inside, .polls_briefly = s->polls_briefly};
     t->plan = *plan = o->holds ? search_plan_text(&standard, t->seed) : NULL;
     free(inside);
     return true;
@@ -266,6 +272,7 @@ bool search_next(struct search *s, struct explore_try *t, char **plan)
     if (!try_choose(s, t, plan))
         return false;
 
+    t->may_shorten_polls = t->plan && !s->done && !s->options.has_range && !s->options.shards;
     const size_t failed = s->count[TRIAGE_CHECK];
     if ((s->options.has_range ? t->seed : s->started) % PROBED_EVERY == 1)
         t->checks |= CONCLUSION_READS;

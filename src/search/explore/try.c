@@ -20,6 +20,7 @@
 #include "explain/inside.h"
 #include "explore/busy_loop.h"
 #include "explore/reach.h"
+#include "explore/search_plan.h"
 #include "explore/simulator.h"
 #include "raft/properties.h"
 #include "replay/confine.h"
@@ -32,8 +33,10 @@
 #include "util/temporary.h"
 #include "util/text.h"
 #include "util/textfile.h"
+#include "util/units.h"
 
 #define WORDS_MOST 4096
+#define POLLING_EVENTS 100000 /* The check of a smaller run is cheap anyway. */
 
 /* Its own words, then the command's. False: too many. */
 static bool words_make(const struct explore_setting *s, const struct explore_try *t, const char *seed, const char *plan,
@@ -55,8 +58,8 @@ static bool words_make(const struct explore_setting *s, const struct explore_try
         word[n++] = "--model";
         word[n++] = s->model;
     }
-    if (s->limit) {
-        snprintf(limit, sizeof limit, "%" PRIu64, s->limit);
+    if (s->limit || t->longest) {
+        snprintf(limit, sizeof limit, "%" PRIu64, t->longest ? t->longest / SECOND + 1 : s->limit);
         word[n++] = "--limit";
         word[n++] = limit;
     }
@@ -354,9 +357,8 @@ static void look_sleeps(struct look *l, struct store *s)
 
 static void look_times(struct look *l, struct store *s)
 {
-    char text[24];
+    char text[16];
     const bool is_held = store_hold(s);
-    l->out->elapsed = store_fact(s, SIMULATE_ELAPSED_FACT, text, sizeof text) ? strtoull(text, NULL, 10) : 0;
     l->out->missed = store_fact(s, "plan_missed", text, sizeof text);
     if (store_fact(s, SCHEDULE_LINES_FACT, text, sizeof text))
         l->out->project_lines = strcmp(text, "none") ? PROJECT_LINES_SOME : PROJECT_LINES_NONE;
@@ -415,6 +417,25 @@ static int await(pid_t pid)
     return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
 }
 
+static uint64_t elapsed_read(struct store *run)
+{
+    char text[24];
+    return run && store_fact(run, SIMULATE_ELAPSED_FACT, text, sizeof text) ? strtoull(text, NULL, 10) : 0;
+}
+
+static bool is_mostly_loops(struct store *run)
+{
+    struct store_process *process = NULL;
+    size_t count = 0;
+    uint64_t events = 0;
+    if (!store_fact(run, SIMULATE_CHARGED_FACT, NULL, 0) || !store_processes(run, &process, &count, NULL))
+        return false;
+    for (size_t i = 0; i < count; i++)
+        events += process[i].events;
+    store_processes_free(process, count);
+    return events >= POLLING_EVENTS;
+}
+
 static void try_once(const struct explore_setting *s, const struct explore_try *t, const char *path, struct explore_outcome *out)
 {
     static const char *word[WORDS_MOST];
@@ -453,7 +474,11 @@ static void try_once(const struct explore_setting *s, const struct explore_try *
     if (is_foreign)
         origin_set(path, true);
     out->has_crawled = end == SIMULATE_CRAWLS;
-    const bool is_judged = has_run && end != SIMULATE_UNFIT && !out->has_crawled && !out->is_unplaced && !out->stopped;
+    out->elapsed = elapsed_read(run);
+    out->may_poll = t->may_shorten_polls && run && !out->status && is_mostly_loops(run);
+    const bool is_too_slow = t->longest && (out->status || out->elapsed > t->longest);
+    const bool is_repeated = out->has_crawled || out->may_poll || is_too_slow;
+    const bool is_judged = has_run && end != SIMULATE_UNFIT && !is_repeated && !out->is_unplaced && !out->stopped;
     out->is_simulated = is_judged;
     if (is_judged && run)
         judge(run, s, t, out);
@@ -478,6 +503,34 @@ static bool busy_loop_ease(const char *path, char *steps, size_t size)
     return fits;
 }
 
+static void try_with_steps(const struct explore_setting *s, struct explore_try t, const char *path, struct explore_outcome *out)
+{
+    char *plan = xasprintf("%s%s", out->added_steps, t.plan);
+    t.plan = plan;
+    *out->why = 0;
+    out->has_crawled = out->is_unplaced = false;
+    try_once(s, &t, path, out);
+    free(plan);
+}
+
+/* Probes stop at each round of a node's loop, so the check of a command that polls would take minutes. It only polls if
+ * fewer rounds leave its length about the same. A command that works would take many times as long. */
+static void polls_shorten(const struct explore_setting *s, struct explore_try t, const char *path, struct explore_outcome *out)
+{
+    const size_t length = strlen(out->added_steps);
+    t.may_ease_loops = t.may_shorten_polls = false;
+    if (length + sizeof SEARCH_BRIEF_POLLS <= sizeof out->added_steps) {
+        strcat(out->added_steps, SEARCH_BRIEF_POLLS);
+        t.longest = 2 * out->elapsed;
+        try_with_steps(s, t, path, out);
+    }
+    if (out->done || out->stopped)
+        return;
+    out->added_steps[length] = 0;
+    t.longest = 0;
+    try_with_steps(s, t, path, out);
+}
+
 /* A try that crawls starts again, with a sleep in its busiest loop. If that does not help, it runs as it is. */
 void explore_try(const struct explore_setting *s, const struct explore_try *t, const char *path, struct explore_outcome *out)
 {
@@ -487,11 +540,8 @@ void explore_try(const struct explore_setting *s, const struct explore_try *t, c
         if (out->is_unplaced)
             *out->added_steps = 0;
         again.may_ease_loops = out->has_crawled && busy_loop_ease(path, out->added_steps, sizeof out->added_steps);
-        char *plan = xasprintf("%s%s", out->added_steps, t->plan);
-        again.plan = plan;
-        *out->why = 0;
-        out->has_crawled = out->is_unplaced = false;
-        try_once(s, &again, path, out);
-        free(plan);
+        try_with_steps(s, again, path, out);
     }
+    if (out->may_poll && !out->stopped)
+        polls_shorten(s, *t, path, out);
 }

@@ -11,6 +11,7 @@
 
 #include "trace/instruction.h"
 #include "shim/door.h"
+#include "shim/holds.h"
 
 extern int dl_iterate_phdr(int (*)(struct dl_phdr_info *, size_t, void *), void *) __attribute__((weak));
 
@@ -279,6 +280,8 @@ bool tsc_handle(ucontext_t *frame)
         preempt_enter(true);
         if (baton_is_asked())
             baton_turn_point();
+        if (simulated && self.depth == 1)
+            spin_counter_read();
         value = tsc_read(&aux);
         stream_put(TRACE_TSC, 2, (int64_t)value, (int64_t)aux);
         interrupt_leave();
