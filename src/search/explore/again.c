@@ -5,6 +5,7 @@
 #include <sys/param.h>
 #include <unistd.h>
 
+#include "replay/allowance.h"
 #include "util/monotonic.h"
 #include "util/processors.h"
 #include "util/temporary.h"
@@ -20,9 +21,14 @@ struct work {
     bool is_running[EXPLORE_JOBS];
 };
 
+static bool is_late(const struct again *a)
+{
+    return a->deadline > 0 && monotonic_seconds() >= a->deadline;
+}
+
 static bool is_over(const struct again *a)
 {
-    return (a->stop && *a->stop) || (a->deadline > 0 && monotonic_seconds() >= a->deadline);
+    return (a->stop && *a->stop) || is_late(a);
 }
 
 static void jobs_cancel(struct work *w, size_t first)
@@ -49,7 +55,10 @@ static bool job_start(struct work *w, int place, struct drd_error *e)
                                   .from_process = job.process,
                                   .from_event = job.event,
                                   .patience = a->patience};
+    /* The worker inherits the deadline, so that the replays of its check end then too. */
+    const double outer = allowance_deadline_set(a->deadline);
     w->is_running[place] = explore_pool_start(w->pool, place, &t, e);
+    allowance_deadline_set(outer);
     free(plan);
     plan_fini(&job.plan);
     return w->is_running[place];
@@ -60,7 +69,7 @@ static bool job_end(struct work *w, int place, struct drd_error *e)
     const struct again *a = w->again;
     const size_t job = w->job[place];
     w->is_running[place] = false;
-    if (job >= w->wanted)
+    if (job >= w->wanted || is_late(a))
         return true;
 
     const enum again_next next =
