@@ -38,7 +38,7 @@ if command -v go >/dev/null; then
     "$drd" explain TestBlocked.drd >out 2>err || true
     grep -m 1 '| ^' out | grep -q 'it runs the test' || wrong "the first screen does not begin at the test's wait"
     go_tests queue.test none TestNilReceiver TestBadIndex TestCallback TestHarness TestAfterCheck TestLateLog \
-        TestDeadline TestOwnWait TestPolls TestKeepsLock TestBlockedInCleanup
+        TestDeadline TestOwnWait TestPolls TestKeepsLock TestBlockedInCleanup TestBlockedByMock
     if go test -race -c -o race.test 2>/dev/null; then
         go_tests race.test race TestRace
         go_tests race.test test-race TestOwnRace

@@ -199,6 +199,17 @@ static bool is_blocked_by_test(const struct inquiry *q, const struct hang *h, co
     return false;
 }
 
+/* A mock or a callback of the test may block where the real thing would not. */
+static bool waits_in_mock(const struct inquiry *q, const struct hang *h, const struct waiter *w)
+{
+    if (party_of(q, h->process->number, wait_place(w)) != PARTY_TEST)
+        return false;
+    for (const struct replay_frame *caller = wait_place(w) + 1; caller < w->frame + w->frames; caller++)
+        if (party_of(q, h->process->number, caller) == PARTY_PRODUCT)
+            return true;
+    return false;
+}
+
 /* Returns a member of the deadlock that waits in the product, or NULL. */
 static const struct waiter *deadlocked_find(const struct inquiry *q, const struct hangs *all)
 {
@@ -209,7 +220,7 @@ static const struct waiter *deadlocked_find(const struct inquiry *q, const struc
     const struct waiter *found = NULL;
     for (size_t i = h->deadlock.members; i-- > 0;) {
         const struct waiter *w = h->deadlock.member[i];
-        if (is_blocked_by_test(q, h, w))
+        if (is_blocked_by_test(q, h, w) || waits_in_mock(q, h, w))
             return NULL;
         if (party_of(q, h->process->number, wait_place(w)) == PARTY_PRODUCT)
             found = w;
@@ -269,6 +280,14 @@ static bool is_lost_wakeup(const struct inquiry *q)
     return test && (all->names_failure || waits_long(all->item, test));
 }
 
+static bool has_blocked_mock(const struct inquiry *q, const struct hang *h)
+{
+    for (const struct waiter *w = h->waits.waiter; w < h->waits.waiter + h->waits.waiters; w++)
+        if (is_blocked_for_good(h, w) && waits_in_mock(q, h, w))
+            return true;
+    return false;
+}
+
 static void hang_classify(const struct inquiry *q)
 {
     const struct hangs *all = q->c->verdict.hangs;
@@ -281,7 +300,7 @@ static void hang_classify(const struct inquiry *q)
     for (size_t i = 0; all && all->is_cut_off && i < all->count && !q->out->kind; i++) {
         const struct hang *h = &all->item[i];
         w = h->is_awaited ? test_waiter(h) : NULL;
-        if (!w || !is_blocked_for_good(h, w) || is_blocked_by_test(q, h, w))
+        if (!w || !is_blocked_for_good(h, w) || is_blocked_by_test(q, h, w) || has_blocked_mock(q, h))
             continue;
         const uint32_t process = h->process->number;
         if (party_of(q, process, wait_place(w)) == PARTY_PRODUCT && !test_was_over(q, process, h->waits.event))

@@ -70,6 +70,12 @@ func TestDeadline(t *testing.T) {
 
 func TestOwnWait(t *testing.T) { <-make(chan bool) }
 
+func TestBlockedByMock(t *testing.T) {
+	q := New()
+	go q.Each(func() { make(chan bool) <- true })
+	q.Wait()
+}
+
 func TestPolls(t *testing.T) { New().Poll() }
 
 func TestKeepsLock(t *testing.T) {
