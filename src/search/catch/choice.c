@@ -13,6 +13,7 @@
 #define LEAD_SHARES 3      /* of the time, for a test that is close to a finding */
 #define NATIVE_RUNS_MOST 40
 #define NATIVE_OVERRUNS 3
+#define NATIVE_PATIENCE 20     /* seconds */
 #define NATIVE_LATE_SECONDS 20 /* for a test whose search is over */
 #define CHECK_SECONDS 60
 #define CHECK_HANG_SECONDS 15
@@ -220,10 +221,19 @@ static double native_length(const struct catch_test *t)
     return t->searched && t->simulated.passes == t->searched ? (double)t->world / 1e9 / (double)t->searched : 0;
 }
 
+/* Until a native run has passed, nothing tells a slow one from one that hangs. It must not block the machine for long.
+ */
+static double native_patience(const struct catch *c, const struct catch_test *t)
+{
+    const double usual = most(NATIVE_PATIENCE, PATIENCE_RUNS * run_seconds(t)) * (1U << 2 * t->natives.overruns);
+    return most(least(usual, patience_of(c, t, t->natives.overruns)), 3 * native_length(t));
+}
+
 static bool is_native_due(const struct catch *c, const struct catch_test *t)
 {
     const bool has_begun = t->searched || t->recordings || t->overruns;
-    const bool is_hopeless = t->natives.is_over || t->natives.overruns >= (t->is_over ? 1 : NATIVE_OVERRUNS);
+    const bool deserves_retry = !t->is_over && !unranked_of(c, t) && t->natives.overruns < NATIVE_OVERRUNS;
+    const bool is_hopeless = t->natives.is_over || (t->natives.overruns && !t->native.runs && !deserves_retry);
     if (!has_begun || is_hopeless || t->native.runs >= natives_wanted(c, t))
         return false;
     if (c->options.seconds && 2 * native_length(t) > (double)c->options.seconds - c->seconds)
@@ -314,7 +324,7 @@ static bool search_choose(const struct catch *c, const struct job_room *room, st
     job->width = runs_beside ? 0 : width_of(c, room, job);
     if (job->kind == JOB_NATIVE) {
         job->runs = (uint64_t)least(most(1, (double)t->native.runs), (double)(natives_wanted(c, t) - t->native.runs));
-        job->seconds = (uint64_t)most(patience_of(c, t, t->natives.overruns), 3 * native_length(t));
+        job->seconds = (uint64_t)native_patience(c, t);
     } else if (job_is_search(job)) {
         job->runs = job->kind == JOB_SIMULATE ? slice_runs(c, t, job->width) : 1;
         job->seconds = (uint64_t)patience_of(c, t, t->overruns);
@@ -358,7 +368,8 @@ static double seconds_to_shrink(const struct catch *c, const struct catch_failur
     if (c->options.seconds && !has_each_test_had(c, UINT64_MAX))
         seconds = least(seconds, seconds_after_search(c));
     if (f->result.kind == TRIAGE_VIOLATION && !catch_has_faults(c))
-        seconds = least(seconds, c->options.seconds ? (double)c->options.seconds / VIOLATION_SHRINK_PART : EXAMINE_LEAST);
+        seconds =
+            least(seconds, c->options.seconds ? (double)c->options.seconds / VIOLATION_SHRINK_PART : EXAMINE_LEAST);
     return seconds >= most(SHRINK_LEAST, SHRINK_RUNS_LEAST * f->seconds / (double)f->number) ? seconds : 0;
 }
 

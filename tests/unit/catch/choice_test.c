@@ -108,6 +108,20 @@ static void only_a_native_run_that_waits_needs_no_slot(void **state)
     assert_true(job_choose(&c, &all_free, &job) && job.kind == JOB_SIMULATE);
 }
 
+static void a_native_run_that_may_hang_is_soon_stopped(void **state)
+{
+    (void)state;
+    struct catch_test test[] = {searched(4, 1)};
+    struct catch c = catch_of(test, 1);
+    struct job job;
+    c.options = (struct catch_options){.runs = 4, .jobs = 1};
+    test[0].natives.is_over = false;
+    test[0].is_over = true;
+    assert_true(job_choose(&c, &all_free, &job) && job.kind == JOB_NATIVE && job.seconds == 20);
+    test[0].natives.overruns = 1;
+    assert_false(job_choose(&c, &all_free, &job));
+}
+
 static void experiments_wait_for_the_search_and_share_a_budget(void **state)
 {
     (void)state;
@@ -186,6 +200,7 @@ int main(void)
         cmocka_unit_test(every_test_gets_a_few_runs_before_one_gets_many),
         cmocka_unit_test(a_first_run_gets_only_its_share),
         cmocka_unit_test(only_a_native_run_that_waits_needs_no_slot),
+        cmocka_unit_test(a_native_run_that_may_hang_is_soon_stopped),
         cmocka_unit_test(experiments_wait_for_the_search_and_share_a_budget),
         cmocka_unit_test(a_note_gets_no_experiments),
         cmocka_unit_test(a_violation_is_shrunk_only_if_its_runs_are_short),
