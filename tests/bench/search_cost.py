@@ -83,6 +83,23 @@ class Bench:
             lambda number: self.search([*words, "--first", str(1 + number * runs), "--", *command])[0] / runs,
         )
 
+    def seeds(self, command: list[str]) -> None:
+        """Every round has the same runs, so its failures count too. The second search knows those of the first."""
+        runs = self.options.runs
+        words = ["explore", "--jobs", "1", "--seeds", f"1..{runs}", "--holds", "mixed"]
+        known = self.scratch / "known.txt"
+        known.write_text("")
+
+        def measure(_: int) -> float:
+            return self.search([*words, "--known", str(known), "--", *command])[0] / runs
+
+        self.ratio(f"seeds 1 to {runs}: {shlex.join(command)}", self.native(command, 3), measure)
+        journal = next((self.scratch / "store").glob("explore/*/journal"))
+        failures = [run["fingerprint"] for run in map(json.loads, journal.read_text().splitlines()) if "fingerprint" in run]
+        if failures:
+            known.write_text("\n".join(set(failures)) + "\n")
+            self.ratio(f"the same, if its {len(failures)} failing runs are known", self.native(command, 3), measure)
+
     def chaos(self, command: list[str]) -> None:
         runs = self.options.runs
         words = ["record", "--chaos", "--jobs", "1", "--runs", str(runs)]
@@ -128,6 +145,7 @@ def main() -> None:
     parser.add_argument("build", help="the directory of drd")
     for name, text in (
         ("explore", "compare drd explore with native runs"),
+        ("seeds", "the same with fixed seeds, and again with their failures as known ones"),
         ("faults", "compare drd explore with faults with a native run without faults"),
         ("chaos", "compare drd record --chaos with native runs"),
         ("probe", "compare drd explain, which applies the shipped probes, with drd replay"),
@@ -146,6 +164,8 @@ def main() -> None:
         bench = Bench(options, Path(scratch))
         for command in options.explore:
             bench.explore(command, faults=False)
+        for command in options.seeds:
+            bench.seeds(command)
         for command in options.faults:
             bench.explore(command, faults=True)
         for command in options.chaos:
