@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "failure/failure.h"
+#include "replay/allowance.h"
 #include "simulate/simulate.h"
 #include "util/alloc.h"
 #include "util/monotonic.h"
@@ -167,7 +168,9 @@ bool diagnose(const char *path, const struct diagnose_options *o, struct drd_err
     s->e = e;
     bool is_done = session_begin(s, path);
     if (is_done && !plan_has_faults(&s->base)) { /* `drd explain --prove` tests the cause of such a failure. */
+        const double outer = allowance_deadline_set(session_deadline(s));
         experiments_run(s);
+        allowance_deadline_set(outer);
         is_done = !s->has_failed && result_store(s, path);
     }
     session_end(s);

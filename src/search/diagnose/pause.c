@@ -5,9 +5,9 @@
 #include <unistd.h>
 
 #include "diagnose/diagnose.h"
-#include "explain/conclusion.h"
 #include "explain/holds.h"
 #include "explore/again.h"
+#include "explore/recurrence.h"
 #include "failure/failure.h"
 #include "util/monotonic.h"
 #include "util/text.h"
@@ -92,7 +92,7 @@ static enum again_next trial_ended(void *context, size_t job, const struct explo
     struct trial *t = context;
     (void)job, (void)path, (void)e;
     if (outcome->done && !outcome->stopped && outcome->result.kind != TRIAGE_BROKEN)
-        t->kind = shrink_is_same(t->from, &outcome->result) ? PAUSE_SHORT : PAUSE_LONG;
+        t->kind = recurrence_is(t->from, &outcome->result) ? PAUSE_SHORT : PAUSE_LONG;
     return AGAIN_ENOUGH;
 }
 
@@ -110,7 +110,7 @@ static void shorter_try(struct pause *p, const char *path, const struct pause_op
                               .make = trial_make,
                               .ended = trial_ended,
                               .context = &t};
-        again.setting.checks = from.result.needs_probes ? CONCLUSION_READS : 0;
+        recurrence_prepare(&again.setting, &from);
         plan_delays_scale(&t.plan, (uint64_t)((double)PAUSE_SHORT_MOST * (double)p->longest / (double)p->ns));
         again_run(&again, 1, &e);
         if (t.kind == PAUSE_SHORT)

@@ -283,6 +283,15 @@ static bool holds_replace(const struct shrink_options *o, const char *path, stru
     return is_done;
 }
 
+/* The options for a later stage, which gets the time that is left. */
+static struct shrink_options options_after(const struct shrink_options *o, double seconds)
+{
+    struct shrink_options rest = *o;
+    if (o->seconds)
+        rest.seconds = (uint64_t)MAX(1, (double)o->seconds - seconds);
+    return rest;
+}
+
 static bool simulated_reduce(const struct shrink_origin *from, const struct shrink_options *o, const char *path,
                              struct shrink_result *r, struct drd_error *e)
 {
@@ -293,7 +302,8 @@ static bool simulated_reduce(const struct shrink_origin *from, const struct shri
 
     const struct delays delays = delays_count(&r->plan);
     const bool may_add_up = delays.holds > 1 || delays.count > DIAGNOSIS_DELAYS;
-    return !may_add_up || holds_replace(o, path, r, e);
+    const struct shrink_options rest = options_after(o, r->seconds);
+    return !may_add_up || holds_replace(&rest, path, r, e);
 }
 
 /* ---- recordings ---- */
@@ -354,7 +364,8 @@ static bool recording_reduce(const struct shrink_origin *from, const struct shri
     if (is_done) {
         const struct shrink_stage stage = {"simulate", " run", 1, 1, from->result.events, x.events, x.runs};
         o->stage(o->context, &stage);
-        is_done = simulated_reduce(&simulated, o, path, r, e) && fact_set(path, DIAGNOSE_RECORDING_FACT, e);
+        const struct shrink_options rest = options_after(o, monotonic_seconds() - begun);
+        is_done = simulated_reduce(&simulated, &rest, path, r, e) && fact_set(path, DIAGNOSE_RECORDING_FACT, e);
         r->tries += x.runs;
         r->seconds = monotonic_seconds() - begun;
     }

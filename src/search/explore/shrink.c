@@ -9,6 +9,7 @@
 
 #include "explain/conclusion.h"
 #include "explore/parting.h"
+#include "explore/recurrence.h"
 #include "util/alloc.h"
 #include "util/monotonic.h"
 
@@ -271,6 +272,8 @@ bool shrink(const struct shrink_origin *from, const struct shrink_options *o, co
                            .command = command_copy(from->command), .events = UINT64_MAX, .late = SHRINK_LATE};
     s->setting.is_confined = from->is_foreign;
     s->setting.checks = from->result.needs_probes ? CONCLUSION_READS : 0;
+    if (o->only_delays)
+        recurrence_prepare(&s->setting, from);
     s->setting.limit = 2 * (from->world / SECOND_NS + 1); /* a smaller run takes no longer: what goes on and on is none */
     *r = (struct shrink_result){.seed = from->seed, .steps_before = from->plan.count};
     bool wrong = !s->command || count_is_wrong(s, e);

@@ -7,6 +7,7 @@
 #include <xxhash.h>
 
 #include "explore/again.h"
+#include "explore/recurrence.h"
 #include "util/alloc.h"
 #include "util/monotonic.h"
 
@@ -78,7 +79,7 @@ bool shrink_is_same(const struct shrink_origin *from, const struct triage_result
 static bool succeeded(const struct shrinker *s, const struct explore_outcome *out)
 {
     uint64_t size = shrinker_size(s, out);
-    if (!out->done || out->stopped || !shrink_is_same(s->from, &out->result))
+    if (!out->done || out->stopped || !(s->o->only_delays ? recurrence_is : shrink_is_same)(s->from, &out->result))
         return false;
     if (s->from->result.kind == TRIAGE_VIOLATION && out->result.kind != TRIAGE_VIOLATION)
         return false; /* the rule is broken, and nothing came of it */
