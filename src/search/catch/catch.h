@@ -75,6 +75,7 @@ struct catch_failure {
     struct triage_result result;
     struct defect_found defect;
     struct pause pause;
+    unsigned weighings;
     uint64_t number; /* of the run, among those of its test */
     double seconds;  /* that its test had been searched */
     bool is_recorded, is_known, is_shrunk;

@@ -22,6 +22,7 @@
 #define EXAMINE_LEAST 30 /* seconds after the search */
 #define EXAMINE_UNLIMITED 300
 #define SHRINK_LEAST 3 /* seconds */
+#define KEEP_SECONDS 2 /* to pack and explain a run, about */
 #define SHRINK_RUNS_LEAST 10
 #define VIOLATION_SHRINK_PART 12 /* of the time limit */
 
@@ -192,21 +193,34 @@ static double patience_of(const struct catch *c, const struct catch_test *t, uns
 
 /* ---- native runs ---- */
 
+static bool has_failed(const struct catch *c, const struct catch_test *t)
+{
+    for (const struct catch_failure *f = c->failure; f < c->failure + c->failures; f++) {
+        if (&c->test[f->test] == t && !f->is_known && !f->has_passed)
+            return true;
+    }
+    return t->natives.failures > 0;
+}
+
 static uint64_t natives_wanted(const struct catch *c, const struct catch_test *t)
 {
     const uint64_t runs = c->options.runs;
-    bool has_failed = t->natives.failures > 0;
-    for (const struct catch_failure *f = c->failure; f < c->failure + c->failures; f++)
-        has_failed |= &c->test[f->test] == t && !f->is_warning && !f->is_known && !f->has_passed;
     if (t->is_skipped || t->is_excluded)
         return 0;
     if (catch_has_faults(c))
         return t->is_left_out;
-    if (has_failed && (t->is_over || t->natives.failures))
+    if (t->natives.failures || (t->is_over && has_failed(c, t)))
         return t->native.seconds < NATIVE_LATE_SECONDS || !t->is_over ? CATCH_NATIVE_RUNS : 0;
     if (!runs)
         return NATIVE_RUNS_MOST;
     return (uint64_t)most(least((double)runs, CATCH_NATIVE_RUNS), least((double)runs / 10, NATIVE_RUNS_MOST));
+}
+
+/* A test that has failed under DRD, if only after a long pause, is the most likely to fail natively. */
+static double machine_seconds_of(const struct catch *c, const struct catch_test *t)
+{
+    const double seconds = t->native.seconds + t->recorded.seconds;
+    return has_failed(c, t) ? seconds / LEAD_SHARES : seconds;
 }
 
 /* Such a test leaves the processors to the others. */
@@ -282,7 +296,7 @@ static void jobs_offer(const struct catch *c, const struct job_room *room, size_
     if (job_needs_machine(&job) && !room->has_machine)
         return;
     if (job_needs_machine(&job) && mostly_waits(t) && (job.kind != JOB_RECORD || t->native.runs))
-        turn_offer(beside, t, job.kind == JOB_CONFIRM ? 0 : t->native.seconds + t->recorded.seconds, job);
+        turn_offer(beside, t, job.kind == JOB_CONFIRM ? 0 : machine_seconds_of(c, t), job);
     else
         turn_offer(in_slot, t, seconds_of(c, t) + (job.kind == JOB_NATIVE ? t->native.seconds : 0), job);
 }
@@ -363,7 +377,7 @@ static double seconds_to_shrink(const struct catch *c, const struct catch_failur
         waiting++;
         rivals += !is_top || (is_worth_experiments(c, other) && catch_is_top(c, other));
     }
-    const double keeping = least((double)waiting, seconds_left(c) / 4);
+    const double keeping = least(KEEP_SECONDS * (double)waiting, seconds_left(c) / 3);
     double seconds = (seconds_left(c) - keeping) / (double)(c->options.seconds ? rivals : 1);
     if (c->options.seconds && !has_each_test_had(c, UINT64_MAX))
         seconds = least(seconds, seconds_after_search(c));

@@ -10,6 +10,7 @@
 #include "util/text.h"
 
 #define SUSPECT_LEAST 3 /* simulated runs that must fail before the simulator is blamed */
+#define WEIGH_TURNS 3
 #define HOPELESS 3      /* recordings that cannot be checked */
 
 /* ---- runs of a test ---- */
@@ -145,8 +146,10 @@ static void weight_take(struct catch *c, struct catch_failure *f, const struct j
 {
     f->defect = r->defect;
     f->pause = r->pause;
-    f->is_shrunk = r->is_shrunk;
-    f->stage = CATCH_RANKED;
+    f->is_shrunk |= r->is_shrunk;
+    /* A reduction that ran out of time goes on in the test's next turn. */
+    const bool goes_on = r->is_shrunk && f->pause.kind == PAUSE_UNKNOWN && !catch_fails_natively(c, f);
+    f->stage = goes_on && ++f->weighings < WEIGH_TURNS ? CATCH_WEIGH : CATCH_RANKED;
     const bool is_too_slow = f->result.is_overcharged && !f->result.is_deadlock && f->defect.kind == DEFECT_NONE;
     if (is_too_slow && f->pause.kind != PAUSE_LONG && !catch_fails_natively(c, f))
         f->is_suspect = c->test[f->test].skips_simulator = true;
@@ -237,7 +240,7 @@ static void failure_take(struct catch *c, const struct job *job, const struct jo
     } else if (job->kind == JOB_WEIGH) {
         t->checking += r->tally.seconds;
         weight_take(c, f, r);
-        if (f->is_recorded)
+        if (f->is_recorded && f->stage == CATCH_RANKED)
             suspect_clear(c, f);
     } else if (job->kind == JOB_SHRINK) {
         f->is_shrunk |= r->is_shrunk;

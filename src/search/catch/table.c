@@ -8,8 +8,8 @@
 #include "util/alloc.h"
 #include "util/text.h"
 
-#define NAME_COLUMNS_MOST 40 /* A longer cell shifts only the rest of its own line. */
-#define FINDING_COLUMNS_MOST 60
+#define NAME_COLUMNS_MOST 64 /* A longer cell shifts only the rest of its own line. */
+#define FINDING_COLUMNS_MOST 72
 
 static void place_print(const char *before, const char *place, FILE *out)
 {
@@ -38,9 +38,9 @@ static void unweighed_print(const struct catch_failure *f, FILE *out)
         fputs(f->is_recorded ? "timed out in a recording, which is slower than a native run" : "failed under DRD", out);
         return;
     }
-    fputs("failed after ", out);
+    fputs("fails after ", out);
     pause_print(&f->pause, out);
-    fputs("; shorter ones were not tried", out);
+    fputs(" (not reduced)", out);
 }
 
 static void reason_print(const struct catch *c, const struct catch_failure *f, FILE *out)
