@@ -187,7 +187,7 @@ static double patience_of(const struct catch *c, const struct catch_test *t, uns
     }
     const double limit = (double)c->options.seconds;
     const double share = most(limit * c->options.jobs / (double)c->tests, least(PATIENCE_LEAST, limit / 4));
-    const double patience = most(share, ended ? 3 * usual / (double)ended : share * (double)overrun);
+    const double patience = most(share, ended ? 2 * usual / (double)ended : share * (double)overrun);
     return most(1, most(patience, PATIENCE_RUNS * run_seconds(t)) * (double)(1U << (overruns < 8 ? 2 * overruns : 16)));
 }
 
@@ -226,7 +226,7 @@ static double machine_seconds_of(const struct catch *c, const struct catch_test 
 /* Such a test leaves the processors to the others. */
 static bool mostly_waits(const struct catch_test *t)
 {
-    return t->native.seconds > 0 ? 2 * t->natives.processor < t->native.seconds : t->searched > 0;
+    return t->native.seconds > 0 ? 2 * t->natives.processor < t->native.seconds : !t->skips_simulator || t->searched;
 }
 
 /* Seconds; 0 if the simulator cannot tell. */
@@ -245,7 +245,9 @@ static double native_patience(const struct catch *c, const struct catch_test *t)
 
 static bool is_native_due(const struct catch *c, const struct catch_test *t)
 {
-    const bool has_begun = t->searched || t->recordings || t->overruns;
+    /* The simulator goes first, and tells how long a run is. But it may not reach every test. */
+    const bool is_late = c->options.seconds && c->seconds > SLICE_SECONDS && !t->skips_simulator;
+    const bool has_begun = t->searched || t->recordings || t->overruns || is_late;
     const bool deserves_retry = !t->is_over && !unranked_of(c, t) && t->natives.overruns < NATIVE_OVERRUNS;
     const bool is_hopeless = t->natives.is_over || (t->natives.overruns && !t->native.runs && !deserves_retry);
     if (!has_begun || is_hopeless || t->native.runs >= natives_wanted(c, t))

@@ -29,10 +29,10 @@ static enum catch_outcome failure_outcome(const struct catch *c, const struct ca
 
 static enum catch_outcome outcome_without_failure(const struct catch_test *t)
 {
-    if (catch_runs(t))
-        return CATCH_PASSED;
     if (t->is_skipped)
         return CATCH_SKIPPED;
+    if (catch_runs(t))
+        return CATCH_PASSED;
     return t->note ? CATCH_NOT_CHECKED : CATCH_NOT_RUN;
 }
 
@@ -75,7 +75,7 @@ int catch_exit(const struct catch *c)
     /* The other shards may have all the tests that can run. */
     size_t excused = 0;
     for (size_t i = 0; i < c->tests; i++) {
-        if (catch_runs(&c->test[i]))
+        if (catch_runs(&c->test[i]) && !c->test[i].is_skipped)
             return DRD_EXIT_OK;
         excused += c->options.shards && c->test[i].is_skipped;
     }

@@ -11,12 +11,16 @@
 
 #define SUSPECT_LEAST 3 /* simulated runs that must fail before the simulator is blamed */
 #define WEIGH_TURNS 3
-#define HOPELESS 3      /* recordings that cannot be checked */
+#define HOPELESS 3 /* recordings that cannot be checked */
 
 /* ---- runs of a test ---- */
 
 static void note_take(struct catch_test *t, char *note)
 {
+    if (t->is_skipped) { /* A job that began earlier must not replace the reason. */
+        free(note);
+        return;
+    }
     free(t->note);
     t->note = note;
 }
@@ -38,7 +42,7 @@ static void left_out_take(struct catch_test *t, const struct test_end *end)
 {
     t->is_left_out = true;
     t->skips_simulator |= !t->simulated.runs;
-    if (!t->is_skipped && !t->is_excluded)
+    if (!t->is_excluded)
         note_take(t, xasprintf("it %s under DRD%s%s", end->ending == TEST_SKIPPED ? "skips itself" : "was not found",
                                *end->text ? ": " : "", end->text));
 }
@@ -79,15 +83,16 @@ static void natives_take(struct catch_test *t, const struct job_result *r)
     tally_add(&t->native, &r->tally);
     natives_add(&t->natives, &r->natives);
     t->natives.is_over |= r->unchecked > 0;
-    if (!r->is_left_out || catch_runs(t) || t->native.runs)
+    const bool has_run = t->native.runs || (catch_runs(t) && r->end.ending != TEST_SKIPPED);
+    if (!r->is_left_out || has_run)
         return;
 
-    t->is_skipped = r->end.ending == TEST_SKIPPED;
-    t->is_excluded = !t->is_skipped;
-    if (t->is_skipped)
+    if (r->end.ending == TEST_SKIPPED)
         note_set(t, *r->end.text ? r->end.text : "it gave no reason");
     else
         note_take(t, xasprintf("it was not found%s%s", *r->end.text ? ": " : "", r->end.text));
+    t->is_skipped = r->end.ending == TEST_SKIPPED;
+    t->is_excluded = !t->is_skipped;
 }
 
 static bool has_had_enough(const struct catch *c, const struct catch_test *t)

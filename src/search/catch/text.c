@@ -191,7 +191,10 @@ static void row_print(const struct catch *c, size_t test, enum catch_outcome out
         fprintf(out, " in %s run%s", text_count(catch_runs(t), number, sizeof number), plural(catch_runs(t)));
         if (t->native.passes)
             fprintf(out, ", and %" PRIu64 " without DRD", t->native.passes);
-    } else if (outcome != CATCH_NOT_RUN) {
+    } else if (outcome == CATCH_NOT_RUN) {
+        fputs(t->native.passes ? " under DRD" : "", out);
+        natives_passed_print(t, out);
+    } else {
         fputs(": ", out);
         text_plain(t->note, out);
         natives_passed_print(t, out);

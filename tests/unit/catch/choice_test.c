@@ -136,7 +136,7 @@ static void experiments_wait_for_the_search_and_share_a_budget(void **state)
     assert_true(job_choose(&c, &all_free, &job) && job.kind == JOB_SIMULATE);
     test[2] = searched(32, 16);
     assert_true(job_choose(&c, &all_free, &job) && job.kind == JOB_SHRINK && job.failure == 1 && job.seconds == 75);
-    c.seconds = 353;
+    c.seconds = 351;
     assert_true(job_choose(&c, &all_free, &job) && job.kind == JOB_SHRINK && job.seconds == 10);
 
     c.seconds = 400;
