@@ -9,7 +9,7 @@ export GOCACHE GOFLAGS='' GOTOOLCHAIN=local CGO_ENABLED=0
 project ranks
 
 # The crash needs as long a pause as the missed deadline, and still comes first.
-expect 1 "$drd" catch -j 1 --runs 40 --junit catch.xml -- go test -run 'Deadline|Nap|Crash|Broker|Steady'
+expect 1 "$drd" catch -j 1 --runs 60 --junit catch.xml -- go test -run 'Deadline|Nap|Crash|Broker|Steady'
 sed -n '/^rank  test/,$p' out >table
 [ "$(awk 'NR > 1 { printf "%s %s,", $1, $2 }' table)" = '1 TestCrash,3 TestNap,4 TestDeadline,' ] || wrong "the ranks"
 has "crash at queue.go:$(grep -n CRASH queue.go | cut -d: -f1) .* drd explain " table
@@ -18,15 +18,19 @@ has 'TestDeadline  *fails after a long pause of' table
 [ "$(grep -c '^error' out)" = 2 ] || wrong "not two screens"
 ! grep -q '^FAILED  *TestDeadline' out || wrong "a note is called a failure"
 has '^SKIPPED  *TestBroker: .*BROKER is not set'
-has '^PASSED  *TestSteady in 40 runs, and 10 without DRD$'
-has '^drd: looking for the cause of a failure in TestNap, for up to' err
+has '^PASSED  *TestSteady in 60 runs, and 10 without DRD$'
+has '^drd: looking for the cause in TestNap, for up to' err
 [ "$(xmllint --xpath 'concat(count(//failure), " ", //testcase[skipped]/@name, " ", //testcase[system-err]/@name)' catch.xml)" = \
     '2 TestBroker TestDeadline' ] || wrong "catch.xml: $(cat catch.xml)"
 
 expect 0 "$drd" catch -j 1 --runs 20 --json -- go test -run Deadline
 holds '.new == 0 and ([.findings[] | [.rank, .reason, .counts]] == [[4, "long_pause", false]]) and .failures[0].rank == 4'
-expect 1 "$drd" catch -j 1 --runs 20 --strict -- go test -run Deadline
-has '^FAILED  *TestDeadline'
+# On a narrow terminal, the table wraps its findings.
+expect 1 script -qec "stty cols 66; '$drd' catch -j 1 --runs 20 --strict -- go test -run Deadline 2>/dev/null" /dev/null
+has 'FAILED.* TestDeadline'
+tr -d '\r' <out | sed -n '/^rank  test/,$p' >table
+has '^4  *TestDeadline  fails after a long pause.* [0-9a-f]*$' table
+[ "$(wc -L <table)" -le 66 ] || wrong "the table is too wide"
 
 # The simulator is not to blame for a lost wake-up, although no other run shows it.
 expect 1 "$drd" catch --runs 1 --json -- go test -run Lost -timeout 20s

@@ -205,7 +205,7 @@ void catch_text_failure(const struct catch *c, const struct catch_failure *f, bo
                         const struct verdict_style *style, FILE *out);
 /* `width` 0: lines are not wrapped. `rows`: the most tests that are named for one outcome. */
 void catch_text_tests(const struct catch *c, size_t width, size_t rows, FILE *out);
-void catch_text_table(const struct catch *c, FILE *out);
+void catch_text_table(const struct catch *c, size_t width, FILE *out);
 void catch_text_end(const struct catch *c, size_t width, size_t rows, FILE *out); /* both */
 char *catch_finding_words(const struct catch *c, const struct catch_failure *f);  /* to be freed */
 

@@ -290,6 +290,11 @@ static void markdown_block(const struct catch *c, void (*print)(const struct cat
     free(text);
 }
 
+static void table_print(const struct catch *c, FILE *out)
+{
+    catch_text_table(c, 0, out);
+}
+
 static void tests_print(const struct catch *c, FILE *out)
 {
     catch_text_tests(c, 0, MARKDOWN_ROWS, out);
@@ -301,7 +306,7 @@ void catch_markdown(const struct catch *c, FILE *out)
     const size_t fresh = catch_new(c);
     fprintf(out, "## drd catch: %zu new failure%s in %zu test%s\n\n", fresh, fresh == 1 ? "" : "s", c->tests,
             c->tests == 1 ? "" : "s");
-    markdown_block(c, catch_text_table, "", out);
+    markdown_block(c, table_print, "", out);
 
     const struct catch_failure **finding = catch_findings(c);
     size_t count = 0;

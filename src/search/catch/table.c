@@ -5,11 +5,16 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "explain/fold.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
 #define NAME_COLUMNS_MOST 64 /* A longer cell shifts only the rest of its own line. */
 #define FINDING_COLUMNS_MOST 72
+#define FINDING_COLUMNS_LEAST 32
+#define RANK_COLUMNS 6
+#define GAP 2
+#define COMMAND "drd explain "
 
 static void place_print(const char *before, const char *place, FILE *out)
 {
@@ -100,39 +105,78 @@ static struct row row_of(const struct catch *c, const struct catch_failure *f)
     return row;
 }
 
-static void cell_print(const char *text, size_t columns, FILE *out)
+/* On a narrow screen, the last column has only the run's id, and a finding may take several lines. */
+struct layout {
+    size_t names, findings; /* columns */
+    bool is_narrow;
+};
+
+static void layout_fit(struct layout *l, size_t width)
 {
-    fprintf(out, "%s%*s  ", text, (int)(columns - MIN(columns, text_columns(text))), "");
+    const size_t fixed = RANK_COLUMNS + 2 * GAP + REFS_ID;
+    l->is_narrow = width && fixed + strlen(COMMAND) + l->names + l->findings > width;
+    if (!l->is_narrow) {
+        l->names = MIN(l->names, NAME_COLUMNS_MOST);
+        l->findings = MIN(l->findings, FINDING_COLUMNS_MOST);
+        return;
+    }
+    const size_t room = MAX(width, fixed + FINDING_COLUMNS_LEAST + sizeof "test") - fixed;
+    l->names = MIN(l->names, room - MIN(l->findings, FINDING_COLUMNS_LEAST));
+    l->findings = MIN(l->findings, room - l->names);
 }
 
-void catch_text_table(const struct catch *c, FILE *out)
+static void cell_print(const char *text, size_t length, size_t columns, FILE *out)
+{
+    char *cell = xstrndup(text, length);
+    fprintf(out, "%s%*s", cell, (int)(GAP + columns - MIN(columns, text_columns(cell))), "");
+    free(cell);
+}
+
+static void row_print(const struct layout *l, unsigned rank, const struct row *row, const char *run, FILE *out)
+{
+    const int indent = (int)(RANK_COLUMNS + l->names + GAP);
+    const char *rest = row->finding;
+    fprintf(out, "%-*u", RANK_COLUMNS, rank);
+    if (l->is_narrow && text_columns(row->name) > l->names)
+        fprintf(out, "%s\n%*s", row->name, indent, "");
+    else
+        cell_print(row->name, strlen(row->name), l->names, out);
+
+    size_t length = l->is_narrow ? fold_row(rest, l->findings) : strlen(rest);
+    cell_print(rest, length, l->findings, out);
+    fprintf(out, "%s%s\n", *run && !l->is_narrow ? COMMAND : "", *run ? run : "no run");
+    while (*(rest += length + strspn(rest + length, " "))) {
+        length = fold_row(rest, l->findings);
+        fprintf(out, "%*s%.*s\n", indent, "", (int)length, rest);
+    }
+}
+
+void catch_text_table(const struct catch *c, size_t width, FILE *out)
 {
     const struct catch_failure **finding = catch_findings(c);
+    struct layout l = {sizeof "test" - 1, sizeof "finding" - 1, false};
     struct row *row = NULL;
     size_t rows = 0;
-    size_t names = sizeof "test" - 1;
-    size_t findings = sizeof "finding" - 1;
     bool has_note = false;
     while (finding[rows]) {
         const struct row next = row_of(c, finding[rows]);
-        names = MAX(names, MIN(text_columns(next.name), NAME_COLUMNS_MOST));
-        findings = MAX(findings, MIN(text_columns(next.finding), FINDING_COLUMNS_MOST));
+        l.names = MAX(l.names, text_columns(next.name));
+        l.findings = MAX(l.findings, text_columns(next.finding));
         has_note |= catch_rank(c, finding[rows]) == CATCH_RANK_NOTE && !catch_counts(c, finding[rows]);
         *ARRAY_ADD(row, rows) = next;
     }
+    layout_fit(&l, width);
 
     if (has_note)
-        fputs("Rank 4 is a note. It sets the exit status only with --strict.\n\n", out);
-    if (rows)
-        fprintf(out, "rank  %-*s  %-*s  command\n", (int)names, "test", (int)findings, "finding");
+        fold_sentence("Rank 4 is a note. It sets the exit status only with --strict.", width, out);
+    if (rows && l.is_narrow)
+        fold_sentence("To see a finding, give its run to drd explain.", width, out);
+    if (rows) {
+        fprintf(out, "%srank  %-*s  %-*s  %s\n", has_note || l.is_narrow ? "\n" : "", (int)l.names, "test",
+                (int)l.findings, "finding", l.is_narrow ? "run" : "command");
+    }
     for (size_t i = 0; i < rows; i++) {
-        fprintf(out, "%-4u  ", catch_rank(c, finding[i]));
-        cell_print(row[i].name, names, out);
-        cell_print(row[i].finding, findings, out);
-        if (finding[i]->is_native)
-            fputs("(DRD has no run of it)\n", out);
-        else
-            fprintf(out, "drd explain %s\n", finding[i]->run.id);
+        row_print(&l, catch_rank(c, finding[i]), &row[i], finding[i]->run.id, out);
         free(row[i].name);
         free(row[i].finding);
     }
@@ -154,5 +198,5 @@ void catch_text_end(const struct catch *c, size_t width, size_t rows, FILE *out)
     if (size && *finding)
         fputc('\n', out);
     free(finding);
-    catch_text_table(c, out);
+    catch_text_table(c, width, out);
 }

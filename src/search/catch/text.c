@@ -285,7 +285,7 @@ static void repeats_print(const struct catch *c, FILE *out)
 }
 
 /* A run is reported for its first bug. If every run has that one, it would hide the others. */
-static void hidden_print(const struct catch *c, size_t width, FILE *out)
+static void hidden_print(const struct catch *c, FILE *out)
 {
     uint64_t told = 0;
     for (size_t i = 0; i < c->tests; i++)
@@ -293,19 +293,16 @@ static void hidden_print(const struct catch *c, size_t width, FILE *out)
     for (size_t i = 0; i < c->tests; i++) {
         for (uint64_t rest = c->test[i].raft_seen.others & ~told; rest; rest &= rest - 1) {
             const struct raft_class_row *class = &raft_classes[__builtin_ctzll(rest)];
-            struct folded line;
-            folded_begin(&line);
-            fprintf(line.out, "%-10s %s [%s] in ", "ALSO SEEN", class->title, class->id);
-            catch_text_name(c, i, line.out);
-            fputs(". Each such run had another bug too; fix that one first.\n", line.out);
-            folded_end(&line, width, out);
+            fprintf(out, "%-10s %s [%s] in ", "ALSO SEEN", class->title, class->id);
+            catch_text_name(c, i, out);
+            fputs(". Each such run had another bug too; fix that one first.\n", out);
         }
         told |= c->test[i].raft_seen.others;
     }
 }
 
 /* Says which parts of Raft were checked, so that "did not fail" promises no more than that. */
-static void raft_print(const struct catch *c, size_t width, FILE *out)
+static void raft_print(const struct catch *c, FILE *out)
 {
     struct raft_seen all = {0};
     size_t ran = 0;
@@ -323,7 +320,7 @@ static void raft_print(const struct catch *c, size_t width, FILE *out)
     if (!with_nodes) {
         char *text = xasprintf("DRD found no Raft node%s, so it checked no rule of Raft%s%s.",
                                ran < c->tests ? " in the runs that ended" : "", *all.problem ? ": " : "", all.problem);
-        fold_sentence(text, width, out);
+        fold_sentence(text, 0, out);
         free(text);
         return;
     }
@@ -337,7 +334,7 @@ static void raft_print(const struct catch *c, size_t width, FILE *out)
     if (all.parts != PARTS_ALL)
         fprintf(out, "It saw no %s, so it did not check those.\n",
                 raft_parts_words(PARTS_ALL & ~all.parts, "or", words, sizeof words));
-    verdict_guess_print(&all, width, out);
+    verdict_guess_print(&all, 0, out);
 }
 
 static void count_print(size_t count, const char *one, const char *several, FILE *out)
@@ -348,27 +345,47 @@ static void count_print(size_t count, const char *one, const char *several, FILE
                 count == 1 ? one : several);
 }
 
-void catch_text_tests(const struct catch *c, size_t width, size_t rows, FILE *out)
+static void summary_print(const struct catch *c, const size_t count[CATCH_OUTCOMES], FILE *out)
 {
-    const size_t passed = rows_print(c, CATCH_PASSED, "PASSED", rows, out);
-    const size_t skipped = rows_print(c, CATCH_SKIPPED, "SKIPPED", rows, out);
-    const size_t left = rows_print(c, CATCH_NOT_RUN, "NOT RUN", rows, out);
-    const size_t unchecked = rows_print(c, CATCH_NOT_CHECKED, "UNCHECKED", rows, out);
-    rows_print(c, CATCH_SIMULATOR_ONLY, "SIMULATOR", rows, out);
-    repeats_print(c, out);
-    if (!catch_has_faults(c))
-        hidden_print(c, width, out);
-
     const char *unreached =
         c->stopped_by ? "did not run." : "did not run: the time was over. Raise --for, or select fewer tests.";
-    passed_print(c, passed < c->tests, out);
-    count_print(skipped, "was skipped.", "were skipped.", out);
-    count_print(unchecked, "could not be checked.", "could not be checked.", out);
-    count_print(left, unreached, unreached, out);
-    raft_print(c, width, out);
+    passed_print(c, count[CATCH_PASSED] < c->tests, out);
+    count_print(count[CATCH_SKIPPED], "was skipped.", "were skipped.", out);
+    count_print(count[CATCH_NOT_CHECKED], "could not be checked.", "could not be checked.", out);
+    count_print(count[CATCH_NOT_RUN], unreached, unreached, out);
+    raft_print(c, out);
     clusterless_print(c, out);
     if (c->stopped_by)
         fputs("The search was interrupted.\n", out);
-    else if (!left && passed && catch_exit(c) == DRD_EXIT_OK && !catch_failed(c))
+    else if (!count[CATCH_NOT_RUN] && count[CATCH_PASSED] && catch_exit(c) == DRD_EXIT_OK && !catch_failed(c))
         fprintf(out, "To search further, raise %s.\n", catch_is_out_of_time(c) ? "--for" : "--runs");
+}
+
+void catch_text_tests(const struct catch *c, size_t width, size_t rows, FILE *out)
+{
+    static const struct {
+        enum catch_outcome outcome;
+        const char *label;
+    } kinds[] = {{CATCH_PASSED, "PASSED"},
+                 {CATCH_SKIPPED, "SKIPPED"},
+                 {CATCH_NOT_RUN, "NOT RUN"},
+                 {CATCH_NOT_CHECKED, "UNCHECKED"},
+                 {CATCH_SIMULATOR_ONLY, "SIMULATOR"}};
+    size_t count[CATCH_OUTCOMES] = {0};
+    struct folded labelled;
+    folded_begin(&labelled);
+    for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++)
+        count[kinds[i].outcome] = rows_print(c, kinds[i].outcome, kinds[i].label, rows, labelled.out);
+    repeats_print(c, labelled.out);
+    if (!catch_has_faults(c))
+        hidden_print(c, labelled.out);
+    folded_end(&labelled, width, out);
+
+    struct folded summary;
+    folded_begin(&summary);
+    summary_print(c, count, summary.out);
+    fclose(summary.out);
+    for (char *rest = summary.text, *line; (line = strsep(&rest, "\n")) && rest;)
+        fold_sentence(line, width, out);
+    free(summary.text);
 }

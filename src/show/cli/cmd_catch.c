@@ -95,7 +95,7 @@ static void examination_print(void *context, const struct catch_failure *f, uint
     s->examined_from = s->catch.seconds;
     s->examined_for = (double)seconds;
     progress_finish(&s->bar);
-    fputs("drd: looking for the cause of a failure in ", stderr);
+    fputs("drd: looking for the cause in ", stderr);
     catch_text_name(&s->catch, f->test, stderr);
     fprintf(stderr, ", for up to %" PRIu64 " s\n", seconds);
 }
