@@ -13,7 +13,7 @@ line() { grep -n "// $1" member.go | cut -d : -f 1; }
 
 # The correct Raft.
 expect 0 "$drd" catch -j 2 --runs 2 -- go test
-has "^DRD checked Raft's leaders, votes, logs and commits in 6 of 8 tests"
+has "^DRD checked Raft's leaders, votes, logs and commits in 6 of 9 tests"
 has '^DRD guessed the fields of ledger.member'
 ! grep -q '^WARNING' out || wrong "a warning for a correct Raft"
 expect 0 "$drd" catch --runs 1 -- go test -run TestWithoutMembers
@@ -68,6 +68,10 @@ has "^ *--> member.go:$(line CUT)"
 FAIL=yes simulate cut-off.drd 1 TestCutOff
 expect 0 "$drd" explain cut-off.drd
 ! grep -qi '^possible\|^STUCK' out || wrong "blames a partition that the test made"
+
+REPLACE=yes simulate replaced.drd 0 TestReplaced
+expect 0 "$drd" explain replaced.drd
+has 'replaces most nodes'
 
 BUG=vote simulate rivals.drd 0 TestRivals
 expect 1 "$drd" explain --json rivals.drd

@@ -6,6 +6,7 @@
 enum { FOLLOWER, CANDIDATE, LEADER };
 
 #define MADE_UP "the test makes up the state of a node, or its messages"
+#define REPLACED "the test replaces most nodes by new ones, which lack their state"
 #define LONG_TEST 2000   /* facts */
 #define BOOTSTRAP_TERM 1 /* Libraries make their first entries in it, without an election. */
 
@@ -106,12 +107,43 @@ static bool is_long_test(const struct action *a, size_t now)
     return false;
 }
 
+static uint64_t led_before(const struct action *a)
+{
+    uint64_t term = 0;
+    for (size_t i = 0; i < a->nodes->lives; i++) {
+        const struct life *other = a->nodes->life[i];
+        if (!is_peer(a->life, other))
+            continue;
+        if (text_is(other->id, a->life->id))
+            return 0;
+        term = other->led > term ? other->led : term;
+    }
+    return term;
+}
+
+/* Newcomers that start from nothing can elect one of themselves in a term that had a leader long ago. No Raft can
+ * prevent that. */
+static bool is_elected_by_newcomers(const struct action *a)
+{
+    const struct life *l = a->life;
+    for (size_t i = 0; l->term <= l->led_before && i < a->nodes->lives; i++) {
+        const struct life *other = a->nodes->life[i];
+        if (is_peer(l, other) && l->term <= other->led_before && other->vote_term == l->term)
+            return true;
+    }
+    return false;
+}
+
 void made_up_check(struct action *a, size_t first_fact, bool is_first, bool has_begun_to_lead)
 {
     struct life *l = a->life;
     const bool can_tell = a->file->is_guessed && l->test.run && block_find(&a->file->node, WORD_leader);
     if (can_tell && a->hit->reader->read && !l->is_gone && is_made_up(a, is_first, has_begun_to_lead))
         action_abandon(a, is_long_test(a, first_fact) ? first_fact : 0, MADE_UP);
+    if (can_tell && is_first)
+        l->led_before = led_before(a);
+    if (can_tell && has_begun_to_lead && is_elected_by_newcomers(a))
+        action_abandon(a, first_fact, REPLACED);
     l->has_started_bare |= is_first && a->file->is_guessed && l->term <= BOOTSTRAP_TERM && !l->entries && !l->commit;
     l->has_had_entries |= l->entries || l->commit;
     l->highest_term = l->term > l->highest_term ? l->term : l->highest_term;

@@ -35,7 +35,8 @@ struct life {
     /* What was reported last. */
     uint64_t term, commit, snapshot, applied, vote_term, stood, led;
     uint64_t highest_term;
-    uint64_t sent_term; /* the highest in a message */
+    uint64_t led_before; /* of a node with a new id: the highest term that had a leader before it came */
+    uint64_t sent_term;  /* the highest in a message */
     char vote[RAFT_NODE_NAME];
     char vote_field[RAFT_NODE_NAME]; /* at the last sample, even if that was not reported as a vote */
     int role;

@@ -83,6 +83,8 @@ char *catch_finding_words(const struct catch *c, const struct catch_failure *f)
     size_t size;
     FILE *out = xopen_memstream(&text, &size);
     reason_print(c, f, out);
+    if (f->is_native && c->test[f->test].natives.failure->is_data_race)
+        fputs("data race; ", out);
     if (catch_fails_natively(c, f)) {
         fprintf(out, "%sfails in %" PRIu64 " of %" PRIu64 " native runs, without DRD",
                 catch_reason(c, f) == REASON_NATIVE ? "" : "; ", native->runs - native->passes, native->runs);

@@ -112,4 +112,15 @@ func TestCutOff(t *testing.T) {
 	t.Fatal("the ledger does not balance")
 }
 
+// Two new members take the places of two old ones, and know nothing of term 1.
+func TestReplaced(t *testing.T) {
+	if os.Getenv("REPLACE") == "" {
+		return
+	}
+	a, b, c := cluster()
+	elect(a, 1, b)
+	write(a, "one", b, c)
+	elect(newMember(3), 1, newMember(4))
+}
+
 func TestWithoutMembers(t *testing.T) {}
