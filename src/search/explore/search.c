@@ -338,7 +338,7 @@ static void outcome_doubt(struct explore_outcome *o, uint64_t limit)
     o->features = 0;
     snprintf(o->why, sizeof o->why,
              "it was still running after %" PRIu64 " s of simulated time, and no run has passed: it may hang, or be long "
-             "by design; set --limit to count that as a hang",
+             "by design; drd explore --limit counts that as a hang",
              limit);
 }
 
