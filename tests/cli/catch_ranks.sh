@@ -36,6 +36,11 @@ has '^4  *TestDeadline  fails after a long pause.* [0-9a-f]*$' table
 expect 1 "$drd" catch --runs 1 --json -- go test -run Lost -timeout 20s
 holds '.findings[0].rank == 3 and (.tests[0] | .simulated.passed == 0 and .native.passed > 0)'
 
+# A hang keeps its limit when it is shrunk, however early it falls silent.
+expect 1 "$drd" catch -j 1 --runs 30 -- go test -run Silent
+has 'did not finish'
+has '^3  *TestSilent  *fails after a pause of'
+
 # A failure that only native runs show has a rate, but no run and no fingerprint.
 expect 1 "$drd" catch --runs 1 -- go test -run Outside
 has '^2  *TestOutside  *fails in [67] of 10 native runs, without DRD'
@@ -45,6 +50,12 @@ rm "$TMPDIR/outside.count"
 expect 0 "$drd" catch --runs 1 --known known.txt --json -- go test -run Outside
 holds '.findings[0] | .rank == 2 and .run == null and (.counts | not)'
 rm "$TMPDIR/outside.count"
+
+# Simulated runs do not see what the real ones write meanwhile.
+if [ "$(stat -c %W .)" != 0 ]; then
+    expect 0 "$drd" catch -j 1 --runs 40 --json -- go test -run Litter
+    holds '.tests[0] | .outcome == "passed" and .simulated.passed == 30 and .native.passed == 10'
+fi
 
 # A skipped test did not pass, and a failed test that the command does not select is named.
 printf -- '--- FAIL: %s (0.00s)\n' TestBroker TestGone >report.txt

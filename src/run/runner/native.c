@@ -123,7 +123,7 @@ static void child_await(struct child *child, const struct native_command *c, str
         if (is_over && !r->is_stopped) {
             r->is_stopped = true;
             stopped_at = now;
-            kill(-child->pid, SIGTERM);
+            kill(-child->pid, c->signal && !(c->stop && *c->stop) ? c->signal : SIGTERM);
         }
         if (r->is_stopped && now - stopped_at > (c->grace > 0 ? c->grace : GRACE_SECONDS))
             kill(-child->pid, SIGKILL);

@@ -12,6 +12,7 @@ struct native_command {
     char *const *environment; /* NAME=value, in addition to the caller's environment; may be NULL */
     double seconds;           /* time limit; 0: none */
     double grace;             /* seconds from SIGTERM to SIGKILL; 0: enough for a build to clean up */
+    int signal;               /* instead of SIGTERM, at the time limit; may be 0 */
     bool is_merged;           /* standard error goes to `output` too */
     const volatile int *stop; /* nonzero: stop the command; may be NULL */
 };

@@ -135,6 +135,7 @@ struct machine_options {
     struct follow *follow; /* a recording to go on from, NULL: the world begins anew */
     struct plan *plan;   /* NULL: none; its steps are marked as they come to pass */
     const char *overlay; /* as simulate_options.overlay */
+    uint64_t newest_file; /* likewise */
     const uint64_t *ignored; /* by restarted nodes, as in struct launch */
     void (*warn)(const char *text);
     /* a fault was asked for; `now`: of the world, ns */

@@ -178,7 +178,7 @@ bool simulate_run(struct recorder_options *options, const struct simulate_option
 {
     struct simulation s = {.command = options->command, .recovery = simulate->recovery,
                            .options = {.seed = simulate->seed, .plan = simulate->plan, .model = simulate->model, .overlay = simulate->overlay,
-                                       .time_limit = simulate->time_limit,
+                                       .time_limit = simulate->time_limit, .newest_file = simulate->newest_file,
                                        .patience = simulate->patience, .ends_if_crawling = simulate->ends_if_crawling, .follow = simulate->follow,
                                        .ignored = options->ignored, .warn = options->warn}};
     const struct recorder_world world = {.context = &s, .begin = begin, .start = start, .run = run, .stop = stop, .starts = simulate->follow != NULL, .status = status};

@@ -5,10 +5,14 @@
 #include "simulate/tree_internal.h"
 
 #include <dirent.h>
+#include <fcntl.h>
+#include <linux/magic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/stat.h>
+#include <sys/statfs.h>
 #include <unistd.h>
 
 #include "util/alloc.h"
@@ -120,6 +124,20 @@ static void own_name_add(struct inode *hosts)
     free(text);
 }
 
+/* overlayfs makes a new copy of a directory when something is written into it. Such a copy has one link. */
+static bool is_too_new(const struct machine *m, const char *path)
+{
+    struct statx st;
+    struct statfs system;
+    const uint64_t newest = m->options.newest_file;
+    if (!newest || statx(AT_FDCWD, path, AT_SYMLINK_NOFOLLOW, STATX_BASIC_STATS | STATX_BTIME, &st))
+        return false;
+    if (!(st.stx_mask & STATX_BTIME) || (uint64_t)st.stx_btime.tv_sec * SECOND + st.stx_btime.tv_nsec <= newest)
+        return false;
+    const bool may_be_copy = S_ISDIR(st.stx_mode) && st.stx_nlink == 1;
+    return !may_be_copy || statfs(path, &system) || system.f_type != OVERLAYFS_SUPER_MAGIC;
+}
+
 static struct inode *host_inode(struct machine *m, const char *path)
 {
     struct stat st;
@@ -128,7 +146,7 @@ static struct inode *host_inode(struct machine *m, const char *path)
     if (m->options.overlay && snprintf(replacement, PATH_MAX, "%s%s", m->options.overlay, path) < PATH_MAX &&
         !lstat(replacement, &st) && S_ISREG(st.st_mode))
         path = replacement;
-    if (lstat(path, &st) || !(S_ISREG(st.st_mode) || S_ISDIR(st.st_mode) || S_ISLNK(st.st_mode)))
+    if (lstat(path, &st) || !(S_ISREG(st.st_mode) || S_ISDIR(st.st_mode) || S_ISLNK(st.st_mode)) || is_too_new(m, path))
         return NULL;
     struct inode *i = inode_create(m, st.st_mode);
     i->host = xstrdup(path);

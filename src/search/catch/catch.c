@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "guess/series.h"
@@ -130,9 +131,8 @@ static bool jobs_start(struct pool *p, struct drd_error *e)
 
 static void jobs_stop_late(struct pool *p)
 {
-    for (int place = 0; place < WORKERS_MOST && catch_is_out_of_time(p->catch); place++) {
-        const struct job *job = &p->job[place];
-        if (p->started[place] && (job_is_search(job) || (p->catch->stopped_by && job->kind != JOB_KEEP)))
+    for (int place = 0; place < WORKERS_MOST; place++) {
+        if (p->started[place] && job_is_late(p->catch, &p->job[place]))
             workers_stop(p->workers, place);
     }
 }
@@ -195,6 +195,13 @@ bool catch_run(struct catch *c, struct drd_error *e)
 {
     if (!scratch_make(c, e))
         return false;
+
+    /* Tests often share a directory. A simulated run must not see what a native one is writing there, or has left. */
+    struct timespec now;
+    clock_gettime(CLOCK_REALTIME, &now);
+    c->began = (uint64_t)now.tv_sec * SECOND + (uint64_t)now.tv_nsec;
+    explore_newest_file_set(c->began);
+
     const unsigned workers = c->options.jobs + 1; /* for a job that takes no slot */
     struct pool p = {.catch = c, .workers = workers_create(workers, sizeof(struct job_result), e)};
     guess_series_begin(c->scratch);

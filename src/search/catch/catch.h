@@ -116,6 +116,7 @@ struct catch
     struct catch_failure *failure;
     size_t failures;
     char scratch[PATH_MAX];
+    uint64_t began; /* ns since 1970 */
     double seconds; /* since the search began */
     int stopped_by; /* the signal; 0: none */
     bool is_ending; /* No rank changes any more. */

@@ -57,6 +57,12 @@ static double run_seconds(const struct catch_test *t)
     return catch_runs(t) ? (t->simulated.seconds + t->recorded.seconds) / (double)catch_runs(t) : 0;
 }
 
+/* Seconds; 0 if the simulator cannot tell. */
+static double native_length(const struct catch_test *t)
+{
+    return t->searched && t->simulated.passes == t->searched ? (double)t->world / 1e9 / (double)t->searched : 0;
+}
+
 /* Failures may be examined for a quarter of the time limit after the search has ended. */
 static double seconds_after_search(const struct catch *c)
 {
@@ -70,6 +76,21 @@ static double seconds_left(const struct catch *c)
     if (!c->options.seconds)
         return EXAMINE_UNLIMITED;
     return most(0, (double)c->options.seconds - c->seconds + seconds_after_search(c));
+}
+
+/* A run that is killed cannot remove its files. So a real run may end by itself, if its test is known to be short. */
+bool job_is_late(const struct catch *c, const struct job *job)
+{
+    const struct catch_test *t = &c->test[job->test];
+    if (c->stopped_by)
+        return job->kind != JOB_KEEP;
+    if (!job_is_search(job) || !catch_is_out_of_time(c))
+        return false;
+
+    const double grace = seconds_after_search(c) / 2;
+    const double length = t->native.passes ? t->natives.slowest : native_length(t);
+    const bool may_end = job_needs_machine(job) && length > 0 && length < grace;
+    return !may_end || c->seconds >= (double)c->options.seconds + grace;
 }
 
 /* ---- the checks that give a failure its rank ---- */
@@ -149,7 +170,7 @@ static bool has_lead(const struct catch *c, const struct catch_test *t)
         if (f->is_warning && f->stage == CATCH_RANKED && &c->test[f->test] == t)
             return true;
     }
-    return t->natives.failures > 0;
+    return t->natives.failures && !t->overruns;
 }
 
 static double seconds_of(const struct catch *c, const struct catch_test *t)
@@ -188,7 +209,8 @@ static double patience_of(const struct catch *c, const struct catch_test *t, uns
     const double limit = (double)c->options.seconds;
     const double share = most(limit * c->options.jobs / (double)c->tests, least(PATIENCE_LEAST, limit / 4));
     const double patience = most(share, ended ? 2 * usual / (double)ended : share * (double)overrun);
-    return most(1, most(patience, PATIENCE_RUNS * run_seconds(t)) * (double)(1U << (overruns < 8 ? 2 * overruns : 16)));
+    const double first = most(patience, PATIENCE_RUNS * run_seconds(t));
+    return most(1, first * (double)(1U << (overruns < 8 ? overruns : 8)));
 }
 
 /* ---- native runs ---- */
@@ -227,12 +249,6 @@ static double machine_seconds_of(const struct catch *c, const struct catch_test 
 static bool mostly_waits(const struct catch_test *t)
 {
     return t->native.seconds > 0 ? 2 * t->natives.processor < t->native.seconds : !t->skips_simulator || t->searched;
-}
-
-/* Seconds; 0 if the simulator cannot tell. */
-static double native_length(const struct catch_test *t)
-{
-    return t->searched && t->simulated.passes == t->searched ? (double)t->world / 1e9 / (double)t->searched : 0;
 }
 
 /* Until a native run has passed, nothing tells a slow one from one that hangs. It must not block the machine for long.

@@ -300,15 +300,18 @@ static void shrink_run(const struct catch *c, const struct job *job, struct job_
     char shrunk[PATH_MAX];
     char seconds[TEXT_MAX];
     char jobs[TEXT_MAX];
+    char began[TEXT_MAX];
     struct native_result r;
     job_path(c, job->test, "shrunk.run", shrunk);
     text_number(job->seconds, seconds, sizeof seconds);
+    text_number(c->began, began, sizeof began);
     text_number(job->width, jobs, sizeof jobs);
     processors_take(c, job);
     /* A run has only the names of secret variables, and takes their values from the environment. */
     secrets_export();
     native_enter(NULL, c->test[job->test].runner->environment.word);
-    char *word[] = {NULL, "shrink", "--for", seconds, "--jobs", jobs, "--output", shrunk, f.run.path, NULL};
+    char *word[] = {NULL,  "shrink",   "--for", seconds,    "--jobs", jobs, "--newest-file",
+                    began, "--output", shrunk,  f.run.path, NULL};
     if (!drd_run(word, &stop, &r))
         return;
     native_result_fini(&r);

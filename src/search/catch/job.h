@@ -76,6 +76,7 @@ struct job_room {
 /* False: no job can start now. */
 bool job_choose(const struct catch *c, const struct job_room *room, struct job *job);
 bool job_is_search(const struct job *job);
+bool job_is_late(const struct catch *c, const struct job *job); /* It is to be stopped. */
 bool job_needs_machine(const struct job *job);
 bool catch_is_out_of_time(const struct catch *c); /* or stopped */
 

@@ -71,9 +71,9 @@ static bool one_run(const struct catch_test *t, double patience, const volatile 
         return true;
     }
     if (end.ending == TEST_STOPPED) {
-        end = (struct test_end){.ending = TEST_FAILED, .is_timeout = true};
-        snprintf(end.text, sizeof end.text, "it had not ended after %.0f s, although it passes within %.1f s", limit,
-                 MAX(slowest, 0.1));
+        end.is_timeout = true;
+        snprintf(end.text, sizeof end.text, "it %s after %.0f s, although it passes within %.1f s",
+                 *end.place ? "was still here" : "had not ended", limit, MAX(slowest, 0.1));
     }
     failure_add(&out->natives, &end);
     return true;

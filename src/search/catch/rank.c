@@ -149,9 +149,11 @@ static bool may_be_top(const struct catch *c, const struct catch_failure *f)
     return is_ranked && catch_is_finding(c, f) && (f->is_warning || catch_counts(c, f));
 }
 
-/* One screen is enough for a fingerprint. */
+/* One screen is enough for a fingerprint. But all tests that merely do not end have the same one. */
 static bool is_repeat(const struct catch *c, const struct catch_failure *f)
 {
+    if (f->result.kind == TRIAGE_HANG && !f->result.is_deadlock)
+        return false;
     for (const struct catch_failure *other = c->failure; other < c->failure + c->failures; other++) {
         const bool is_same = other != f && text_is(other->result.fingerprint, f->result.fingerprint);
         if (is_same && may_be_top(c, other) && (other->has_screen || (!f->has_screen && catch_is_before(c, other, f))))

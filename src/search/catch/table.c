@@ -28,12 +28,11 @@ static void pause_print(const struct pause *p, FILE *out)
 {
     char length[TEXT_MAX];
     text_short_duration(p->ns, length);
-    const char *kind = p->kind == PAUSE_LONG ? "long pause" : "pause";
     if (p->count > 1) {
-        fprintf(out, "%zu %ss of %s in all", p->count, kind, length);
+        fprintf(out, "%zu pauses of %s in all", p->count, length);
         return;
     }
-    fprintf(out, "a %s of %s", kind, length);
+    fprintf(out, "a %spause of %s", p->kind == PAUSE_LONG ? "long " : "", length);
     place_print(" at ", p->place, out);
 }
 
@@ -79,12 +78,15 @@ static void reason_print(const struct catch *c, const struct catch_failure *f, F
 char *catch_finding_words(const struct catch *c, const struct catch_failure *f)
 {
     const struct catch_tally *native = &c->test[f->test].native;
+    const struct test_end *native_end = c->test[f->test].natives.failure;
     char *text = NULL;
     size_t size;
     FILE *out = xopen_memstream(&text, &size);
     reason_print(c, f, out);
-    if (f->is_native && c->test[f->test].natives.failure->is_data_race)
+    if (f->is_native && native_end->is_data_race)
         fputs("data race; ", out);
+    else if (f->is_native && native_end->is_timeout)
+        fputs("timeout; ", out);
     if (catch_fails_natively(c, f)) {
         fprintf(out, "%sfails in %" PRIu64 " of %" PRIu64 " native runs, without DRD",
                 catch_reason(c, f) == REASON_NATIVE ? "" : "; ", native->runs - native->passes, native->runs);

@@ -8,7 +8,6 @@
 
 #include "failure/failure.h"
 #include "replay/allowance.h"
-#include "simulate/simulate.h"
 #include "util/alloc.h"
 #include "util/monotonic.h"
 #include "util/temporary.h"
@@ -53,14 +52,12 @@ static bool session_begin(struct session *s, const char *path)
     if (!store)
         return false;
 
-    char end[16] = "";
     s->base = plan_copy(&s->origin.plan);
     text_copy(s->origin.path, s->base_path, sizeof s->base_path);
     s->test.process = test_process_choose(s, store);
     s->result.is_from_recording = store_fact(store, DIAGNOSE_RECORDING_FACT, NULL, 0);
     store_fact(store, HOLDS_OTHER_FACT, s->other_place, sizeof s->other_place);
-    store_fact(store, "world_end", end, sizeof end);
-    s->has_hung |= !strcmp(end, simulate_end_names[SIMULATE_LIMIT]);
+    s->has_hung |= s->origin.is_overdue;
     store_close(store);
 
     snprintf(s->directory, sizeof s->directory, "%.4000s/drd-diagnose.XXXXXX", temporary_directory());

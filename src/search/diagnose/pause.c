@@ -47,7 +47,8 @@ static struct pause pause_of_plan(const struct plan *plan)
 
 /* ---- a recording that the simulator does not repeat ---- */
 
-/* Its holds cannot be reduced, so the longest stands for them. Recording takes time, which may cause a timeout. */
+/* Its holds cannot be reduced, so the longest stands for them. Recording takes time, which may cause a
+ * timeout of the test's own. DRD's limit for a recording is far above that. */
 static void recording_classify(struct pause *p, const char *path)
 {
     struct store *run = store_open(path, STORE_READ, NULL);
@@ -58,7 +59,7 @@ static void recording_classify(struct pause *p, const char *path)
     if (run && store_processes(run, &process, &count, NULL) && failure_read(&failure, run, process, count, NULL)) {
         const char *message = failure.items ? failure.item->message : "";
         p->has_hung = failure.command.end == FAILURE_END_TIMEOUT || strstr(message, DIAGNOSE_GO_TIMEOUT);
-        is_timeout = p->has_hung || holds_is_timeout(message);
+        is_timeout = failure.command.end != FAILURE_END_TIMEOUT && holds_is_timeout(message);
         failure_fini(&failure);
     }
     store_processes_free(process, count);

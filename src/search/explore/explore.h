@@ -134,6 +134,9 @@ uint64_t explore_break_id(const struct raft_model *m, const struct raft_break *b
 void explore_try(const struct explore_setting *s, const struct explore_try *t, const char *path,
                  struct explore_outcome *out);
 
+/* As simulate_options.newest_file, for all further tries of this process and its workers. */
+void explore_newest_file_set(uint64_t ns);
+
 bool explore_run_keep(const char *path, struct drd_error *e);
 
 /* ---- pool.c: several at a time, each on a core of its own ---- */

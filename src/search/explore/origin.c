@@ -44,6 +44,9 @@ static bool facts_read(struct shrink_origin *o, struct store *s, struct drd_erro
     o->seed = strtoull(seed, NULL, 10);
     store_fact(s, SIMULATE_RECOVERY_FACT, recovery, sizeof recovery);
     o->recovery = strtoull(recovery, NULL, 10);
+    char end[16] = "";
+    store_fact(s, "world_end", end, sizeof end);
+    o->is_overdue = !strcmp(end, simulate_end_names[SIMULATE_LIMIT]);
     store_fact(s, "directory", o->directory, sizeof o->directory);
     if (o->is_recorded)
         return (o->command = environment_command(s, e)) != NULL;

@@ -274,7 +274,9 @@ bool shrink(const struct shrink_origin *from, const struct shrink_options *o, co
     s->setting.checks = from->result.needs_probes ? CONCLUSION_READS : 0;
     if (o->only_delays)
         recurrence_prepare(&s->setting, from);
-    s->setting.limit = 2 * (from->world / SECOND_NS + 1); /* a smaller run takes no longer: what goes on and on is none */
+    /* A smaller run takes no longer. But a hang may fall silent long before its limit, and needs that to show its waits. */
+    if (!from->is_overdue || !plan_find(&from->plan, PLAN_LIMIT))
+        s->setting.limit = 2 * (from->world / SECOND_NS + 1);
     *r = (struct shrink_result){.seed = from->seed, .steps_before = from->plan.count};
     bool wrong = !s->command || count_is_wrong(s, e);
     s->pool = wrong ? NULL : explore_pool_create(&s->setting, o->jobs, o->scratch, e);

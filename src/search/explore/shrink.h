@@ -19,6 +19,7 @@ struct shrink_origin {
     struct triage_result result;
     uint64_t world;          /* ns that passed in it */
     bool is_recorded;        /* It has a command, but no seed and no plan: see diagnose_reduce. */
+    bool is_overdue;         /* A limit of simulated time ended it. */
     bool is_foreign;         /* the file is a copy or a download */
 };
 

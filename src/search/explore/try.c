@@ -38,12 +38,19 @@
 #define WORDS_MOST 4096
 #define POLLING_EVENTS 100000 /* The check of a smaller run is cheap anyway. */
 
+static uint64_t newest_file;
+
+void explore_newest_file_set(uint64_t ns)
+{
+    newest_file = ns;
+}
+
 /* Its own words, then the command's. False: too many. */
 static bool words_make(const struct explore_setting *s, const struct explore_try *t, const char *seed, const char *plan,
                        const char *path, const char *word[WORDS_MOST])
 {
     char *const *command = t->command ? t->command : s->command;
-    static char limit[24], recovery[24], from[48];
+    static char limit[24], recovery[24], from[48], newest[24];
     size_t n = 0;
     const char *const start[] = {"drd", "simulate", "--no-rows", "--seed", seed, "--output", path};
     for (; n < sizeof start / sizeof *start; n++)
@@ -81,6 +88,11 @@ static bool words_make(const struct explore_setting *s, const struct explore_try
     if (s->overlay) {
         word[n++] = "--overlay";
         word[n++] = s->overlay;
+    }
+    if (newest_file) {
+        snprintf(newest, sizeof newest, "%" PRIu64, newest_file);
+        word[n++] = "--newest-file";
+        word[n++] = newest;
     }
     if (plan) {
         word[n++] = "--plan";

@@ -22,7 +22,7 @@
 #include "util/textfile.h"
 
 static const char *output, *duration, *count;
-static int64_t jobs;
+static int64_t jobs, newest_file;
 
 static const struct args_option options[] = {
     {ARGS_STRING, 'o', "output", "FILE", "write the reduced run to FILE (default: into .drd/, as @)", &output},
@@ -30,6 +30,11 @@ static const struct args_option options[] = {
       "also reduce the number that follows WORD in the command or its environment, such as --commands", &count},
     {ARGS_STRING, 't', "for", "DURATION", "stop after this time, such as 90s or 10min", &duration},
     {ARGS_INT, 'j', "jobs", "N", "run N at a time (default: one per processor)", &jobs},
+    {0},
+};
+
+static const struct args_option hidden_options[] = {
+    {ARGS_INT, 0, "newest-file", "NS", "hide the files that were made after this time, in ns since 1970", &newest_file},
     {0},
 };
 
@@ -241,6 +246,7 @@ static int run_shrink(struct cmd_context *c)
     char path[PATH_MAX], scratch[PATH_MAX] = "";
     if (jobs < 0)
         return error_set(&c->error, DRD_EXIT_USAGE, "--jobs expects a number of at least 1"), cmd_failed(c);
+    explore_newest_file_set((uint64_t)newest_file);
     /* The scratch directory is beside the target, so that a run can be renamed to it. */
     bool good = refs_resolve(c->argc ? c->argv[0] : "@", path, &c->error) && shrink_origin_read(&from, path, &c->error) &&
                 target_choose(&target, &c->error) && temporary_tree_create(target.path, scratch, &c->error);
@@ -260,6 +266,7 @@ const struct drd_command cmd_shrink = {
     .max = 1,
     .flags = CMD_JSON | CMD_DRIVES | CMD_PROBES,
     .options = options,
+    .hidden = hidden_options,
     .help = "Ends the run soon after its failure. Then removes holds, faults, terms, idle\n"
             "time, client requests and overrides, as long as the run fails with the same\n"
             "fingerprint. A recorded failure is first repeated in the simulator.\n"

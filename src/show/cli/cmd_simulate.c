@@ -23,7 +23,7 @@ static const char *output, *keep = "always", *plan_file, *model_file, *like;
 static const char *follow_run, *follow_event, *overlay;
 static bool faults, no_rows, no_pack, no_mask, no_loader, ends_if_crawling;
 static struct args_list masked;
-static int64_t seed, limit, patience, recovery;
+static int64_t seed, limit, patience, recovery, newest_file;
 
 static const struct args_option options[] = {
     {ARGS_STRING, 'o', "output", "FILE", "write the run to FILE (default: into .drd/, as @)", &output},
@@ -46,6 +46,7 @@ static const struct args_option options[] = {
 static const struct args_option hidden_options[] = {
     {ARGS_STRING, 0, "environment", "RUN", "give CMD the environment that it had in RUN", &like},
     {ARGS_STRING, 0, "overlay", "DIR", "let CMD see each file DIR/PATH in place of /PATH", &overlay},
+    {ARGS_INT, 0, "newest-file", "NS", "hide the files that were made after this time, in ns since 1970", &newest_file},
     {ARGS_STRING, 0, "follow", "RUN", "resume from this recording instead of starting CMD", &follow_run},
     {ARGS_STRING, 0, "from", "EVENT", "with --follow, simulate from this event on", &follow_event},
     {ARGS_FLAG, 0, "no-rows", NULL, "build the tables for drd sql later, when needed", &no_rows},
@@ -154,6 +155,7 @@ static int run(struct cmd_context *c)
     ok = ok && (output || refs_new(&entry, &c->error));
     ok = ok && (!like || environment_load(&environment, like, &c->error));
     o.environment = environment;
+    s.newest_file = (uint64_t)newest_file;
     char parent[PATH_MAX], replacements[PATH_MAX];
     if (ok && overlay && !(s.overlay = realpath(overlay, replacements)))
         ok = error_set_errno(&c->error, DRD_EXIT_FATAL, "cannot open %s", overlay);

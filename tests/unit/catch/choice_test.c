@@ -87,7 +87,7 @@ static void a_first_run_gets_only_its_share(void **state)
     c.options.jobs = 1;
     assert_true(job_choose(&c, &machine_taken, &job) && job.seconds == 30);
     test[0].overruns = 1;
-    assert_true(job_choose(&c, &machine_taken, &job) && job.test == 0 && job.seconds == 120);
+    assert_true(job_choose(&c, &machine_taken, &job) && job.test == 0 && job.seconds == 60);
 }
 
 static void only_a_native_run_that_waits_needs_no_slot(void **state)

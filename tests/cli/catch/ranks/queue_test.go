@@ -83,6 +83,30 @@ func TestLost(t *testing.T) {
 	<-signal
 }
 
+// If the test is late, the signal is dropped, and nothing happens any more.
+func TestSilent(t *testing.T) {
+	signal := make(chan int)
+	go func() {
+		time.Sleep(margin(2 * time.Millisecond))
+		select {
+		case signal <- 1:
+		default:
+		}
+	}()
+	time.Sleep(time.Millisecond)
+	<-signal
+}
+
+// Real runs leave a file that no run may find at its start.
+func TestLitter(t *testing.T) {
+	if _, err := os.Stat("litter"); err == nil && isSimulated() {
+		t.Fatal("the queue exists already")
+	}
+	if err := os.MkdirAll("litter", 0o700); err != nil {
+		t.Fatal(err)
+	}
+}
+
 func TestBroker(t *testing.T) {
 	t.Skip("BROKER is not set")
 }
