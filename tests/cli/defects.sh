@@ -42,6 +42,8 @@ if command -v go >/dev/null; then
     if go test -race -c -o race.test 2>/dev/null; then
         go_tests race.test race TestRace
         go_tests race.test test-race TestOwnRace
+        go_tests race.test none TestRaceAfterCheck
+        grep -q 'DATA RACE' out err || wrong "TestRaceAfterCheck has no race"
     fi
 fi
 

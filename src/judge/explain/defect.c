@@ -62,11 +62,16 @@ static enum party access_party(const struct inquiry *q, uint32_t process, const 
     return function_is_of_test_library(place.function) ? PARTY_TEST : party_of(q, process, &started);
 }
 
-static void race_classify(const struct inquiry *q, uint32_t process, const struct failure_race *race)
+static void race_classify(const struct inquiry *q, const struct failure_item *item, const struct failure_race *race)
 {
+    const uint32_t process = item->process;
     const struct replay_frame place[2] = {frame_of(&race->access[0].place), frame_of(&race->access[1].place)};
     const enum party party[2] = {access_party(q, process, &race->access[0]),
                                  access_party(q, process, &race->access[1])};
+    /* A test that has given up waiting reads and cleans up what is still in use. */
+    if ((party[0] == PARTY_TEST || party[1] == PARTY_TEST) && test_was_over(q, process, item->event))
+        return;
+
     /* The product may log through the test's t.Logf, which races with the end of the test. */
     const bool is_with_runner =
         function_is_of_test_library(place[0].function) || function_is_of_test_library(place[1].function);
@@ -319,7 +324,7 @@ static void classify(const struct inquiry *q)
 
     const struct failure_race *race = failure_race(&c->failure, a->item);
     if (race)
-        race_classify(q, a->item->process, race);
+        race_classify(q, a->item, race);
     else if (!c->verdict.hangs || !c->verdict.hangs->is_cut_off)
         crash_classify(q);
     if (!q->out->kind && !race)

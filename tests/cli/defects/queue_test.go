@@ -29,6 +29,16 @@ func TestRace(t *testing.T) {
 	q.Length = 0
 }
 
+func TestRaceAfterCheck(t *testing.T) {
+	q := New()
+	go func() {
+		time.Sleep(time.Microsecond)
+		q.Grow()
+	}()
+	t.Error("the queue did not grow", q.Length)
+	pause()
+}
+
 func TestOwnRace(t *testing.T) {
 	count := 0
 	go func() { count++ }() // TestOwnRace
