@@ -105,6 +105,13 @@ triage 1 --json vendored
 jq -r '.groups[0].fingerprint.text' out | grep -q 'Store).Put' || wrong "a vendored frame names the panic"
 echo 4:db1989-CHECK >released
 triage 0 --known released vendored
+# A release took the callers in testify's trace for the message.
+printf -- '--- FAIL: TestLease (0.01s)\n    lease_test.go:53: \n        \tError Trace:\tlease_test.go:53\n' >testify
+printf '        \t            \tlease_test.go:28\n        \tError:      \tthe lease ended early\nFAIL\n' >>testify
+expect 1 "$drd" record -o testify.drd -- sh -c 'cat testify; exit 1'
+echo 4:24bd28-CHECK >released
+triage 0 --known released testify.drd
+grep -q 'the lease ended early' out || wrong "not testify's message"
 
 # One group.
 triage 1 --fingerprint "$(sed -n '/SIGABRT/s/ .*//p' known)" runs

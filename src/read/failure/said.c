@@ -141,6 +141,21 @@ static void quote_line_before(struct voice *v)
         found_message(v->open, text, strlen(text));
 }
 
+/* testify prints a line for each caller of a helper, before the message. Lists of known failures hold fingerprints
+ * from releases that took these lines for the message. */
+static bool skips_caller(struct voice *v, const struct grammar_row *g, const struct match *m)
+{
+    const char *end = m->message.at + m->message.length;
+    const char *digits = memmem(m->message.at, m->message.length, ".go:", strlen(".go:"));
+    if (g->next != IN_GO_LINES || !v->open || *v->open->item.message || !digits)
+        return false;
+    digits += strlen(".go:");
+    if (digits == end || digits + strspn(digits, "0123456789") < end || memchr(m->message.at, ' ', m->message.length))
+        return false;
+    v->owners->has_changed = true;
+    return !v->owners->is_old;
+}
+
 static void act(struct said *w, struct voice *v, const struct grammar_row *g, const struct match *m)
 {
     act_on_test(w, v, g->action, m);
@@ -165,7 +180,7 @@ static void act(struct said *w, struct voice *v, const struct grammar_row *g, co
         found_name(v);
     if (g->action & (DO_ADD | DO_REPLACE))
         found_add(v, m, (g->action & DO_REPLACE) != 0);
-    if ((g->action & DO_JOIN) && m->message.at)
+    if ((g->action & DO_JOIN) && m->message.at && !skips_caller(v, g, m))
         found_join(v, ", ", m->message.at, m->message.length);
     stack_see_row(v, g, m);
 }

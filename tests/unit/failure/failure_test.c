@@ -288,6 +288,18 @@ static void checks_of_a_project(void **state)
     assert_own_check("check_test.cc:7 node 2 failed\n", "check_test.cc:7 node 2 failed", 0);
 }
 
+static void callers_of_a_helper_are_no_message(void **state)
+{
+    (void)state;
+    struct failure f;
+    read_text("--- FAIL: TestLease (0.01s)\n    lease_test.go:53: \n        \tError Trace:\t/kv/lease_test.go:53\n"
+              "        \t            \t\t\t\t/kv/lease_test.go:40\n        \t            \t\t\t\t/kv/lease_test.go:28\n"
+              "        \tError:      \tthe lease ended early\n        \tTest:       \tTestLease\nFAIL\n",
+              1 << 8, &f);
+    assert_string_equal(f.item->message, "the lease ended early");
+    failure_fini(&f);
+}
+
 static void assert_only_failure(const char *output, const char *test, const char *message)
 {
     struct failure f;
@@ -410,6 +422,7 @@ int main(void)
         cmocka_unit_test(real_output),
         cmocka_unit_test(several_tests),
         cmocka_unit_test(checks_of_a_project),
+        cmocka_unit_test(callers_of_a_helper_are_no_message),
         cmocka_unit_test(others_between),
         cmocka_unit_test(killed),
         cmocka_unit_test(no_two_failures_are_each_before_the_other),
