@@ -8,7 +8,7 @@ command -v cargo >/dev/null || { echo "no cargo: see tests/lib/packages.sh"; exi
 project cargo
 
 expect 1 "$drd" catch --runs 2 --json -- cargo test --offline
-outcomes 'has_directory_and_environment=passed tests::slow=skipped tests::starts=passed tests::starts_at_one=always_fails'
+outcomes 'has_directory_and_environment=passed src/lib.rs - first (line 3)=not_checked tests::slow=skipped tests::starts=passed tests::starts_at_one=always_fails'
 holds '.failures[0].explanation | test("--> lib.rs:14")'
 expect 0 "$drd" catch --runs 1 --json -- cargo test starts -- --skip one --test-threads 2
 outcomes 'tests::starts=passed'

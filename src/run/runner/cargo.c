@@ -174,6 +174,39 @@ static size_t cargo_recognize(char *const *command)
     return cargo_subcommand(command, "test t");
 }
 
+/* A package without a library has none, and Cargo then fails. The wrapper would keep rustdoc from listing them. */
+static void doctests_add(struct build *b)
+{
+    struct words command = {0};
+    struct words environment = {0};
+    struct native_result r;
+    words_add_all(&command, b->launcher.word);
+    words_add(&command, "--doc");
+    words_add_except(&command, b->arguments, "-q --quiet", "--message-format --color --format");
+    if (!words_have(command.word, "--"))
+        words_add(&command, "--");
+    words_add(&command, "--list");
+    for (size_t i = 0; i < b->environment.count; i++) {
+        if (!text_starts(b->environment.word[i], "CARGO_TARGET_"))
+            words_add(&environment, b->environment.word[i]);
+    }
+
+    const struct native_command list = {
+        .word = command.word, .directory = b->directory, .environment = environment.word, .stop = b->request->stop};
+    native_run(&list, &r, NULL);
+    for (char *rest = r.output, *line; (line = strsep(&rest, "\n"));) {
+        if (!text_ends(line, ": test"))
+            continue;
+        line[strlen(line) - strlen(": test")] = '\0';
+        struct runner_test *t = build_add(b, "", line, b->directory);
+        t->skipped = xstrdup("DRD does not run doctests");
+        t->is_unsupported = true;
+    }
+    native_result_fini(&r);
+    words_fini(&environment);
+    words_fini(&command);
+}
+
 static bool cargo_list(struct build *b, struct drd_error *e)
 {
     bool has_targets = false;
@@ -201,6 +234,8 @@ static bool cargo_list(struct build *b, struct drd_error *e)
     for (size_t i = 0; is_good && i < all.count; i++)
         is_good = program_add(b, &all.item[i], e);
     captures_fini(&all);
+    if (is_good && !has_targets && !b->request->is_whole && !b->request->failed)
+        doctests_add(b);
     return is_good;
 }
 

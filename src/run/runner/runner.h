@@ -23,6 +23,7 @@ struct runner_test {
     struct words environment; /* NAME=value, in addition to the caller's environment */
     double seconds;           /* the runner's own time limit for the test; 0: none */
     char *skipped;            /* why the runner does not run the test, if the listing shows that; else NULL */
+    bool is_unsupported;      /* The runner would run it, and `skipped` says why DRD cannot. */
 
     /* For ending.h: */
     const struct runner *runner; /* NULL: the test is a command that DRD does not know */

@@ -28,7 +28,8 @@ static void test_add(struct catch *c, const struct runner_test *test, bool skips
 {
     *ARRAY_ADD(c->test, c->tests) = (struct catch_test){.runner = test,
                                                         .skips_simulator = skips_simulator,
-                                                        .is_skipped = test->skipped != NULL,
+                                                        .is_skipped = test->skipped && !test->is_unsupported,
+                                                        .is_excluded = test->is_unsupported,
                                                         .is_over = test->skipped != NULL,
                                                         .note = test->skipped ? xstrdup(test->skipped) : NULL};
 }

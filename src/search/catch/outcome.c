@@ -77,7 +77,7 @@ int catch_exit(const struct catch *c)
     for (size_t i = 0; i < c->tests; i++) {
         if (catch_runs(&c->test[i]) && !c->test[i].is_skipped)
             return DRD_EXIT_OK;
-        excused += c->options.shards && c->test[i].is_skipped;
+        excused += c->options.shards && (c->test[i].is_skipped || c->test[i].runner->is_unsupported);
     }
     return excused < c->tests ? DRD_EXIT_CANNOT : DRD_EXIT_OK;
 }
