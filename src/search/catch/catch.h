@@ -26,10 +26,11 @@ struct catch_tally {
 struct catch_natives {
     struct test_end failure[CATCH_NATIVE_ENDS]; /* one for each place */
     size_t failures;
-    double slowest;    /* seconds, of those that passed */
-    double processor;  /* seconds, of all */
-    unsigned overruns; /* runs that were stopped before any had passed */
-    bool is_over;      /* The test cannot be started, or skips itself. */
+    double slowest;          /* seconds, of those that passed */
+    double processor;        /* seconds, of all */
+    unsigned overruns;       /* runs that were stopped before any had passed */
+    struct test_end overrun; /* the shortest of them */
+    bool is_over;            /* The test cannot be started, or skips itself. */
 };
 
 struct catch_test {

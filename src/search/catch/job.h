@@ -58,7 +58,7 @@ void job_run(const struct catch *c, const struct job *job, struct job_result *ou
 /* ---- natives.c ---- */
 
 void natives_run(const struct catch *c, const struct job *job, const volatile int *stop, struct job_result *out);
-void natives_add(struct catch_natives *to, const struct catch_natives *more);
+void natives_add(struct catch_test *to, const struct catch_natives *more); /* after its tally */
 
 /* ---- results.c ---- */
 

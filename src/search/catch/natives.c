@@ -24,14 +24,33 @@ static void failure_add(struct catch_natives *to, const struct test_end *end)
         to->failure[to->failures++] = *end;
 }
 
-void natives_add(struct catch_natives *to, const struct catch_natives *more)
+static void hang_add(struct catch_natives *to, struct test_end end, double slowest)
 {
+    end.is_timeout = true;
+    snprintf(end.text, sizeof end.text, "it %s after %.0f s, although it passes within %.1f s",
+             *end.place ? "was still here" : "had not ended", end.seconds, MAX(slowest, 0.1));
+    failure_add(to, &end);
+}
+
+void natives_add(struct catch_test *t, const struct catch_natives *more)
+{
+    struct catch_natives *to = &t->natives;
     for (size_t i = 0; i < more->failures; i++)
         failure_add(to, &more->failure[i]);
+    if (more->overruns && (!to->overruns || more->overrun.seconds < to->overrun.seconds))
+        to->overrun = more->overrun;
     to->slowest = MAX(to->slowest, more->slowest);
     to->processor += more->processor;
     to->overruns += more->overruns;
     to->is_over |= more->is_over;
+
+    /* A quick pass shows that the runs which were stopped before it had hung. */
+    const double enough = (double)repetition_timeout(to->slowest, HANG_MARGIN / 2) / 1000;
+    if (to->overruns && t->native.passes && to->overrun.seconds >= enough) {
+        hang_add(to, to->overrun, to->slowest);
+        t->native.runs += to->overruns;
+        to->overruns = 0;
+    }
 }
 
 static bool wants_more(const struct catch_test *t, const struct job *job, const struct job_result *r, double elapsed)
@@ -61,6 +80,7 @@ static bool one_run(const struct catch_test *t, double patience, const volatile 
         return false;
     if (end.ending == TEST_STOPPED && !has_passed) {
         out->natives.overruns++;
+        out->natives.overrun = end;
         return false;
     }
 
@@ -70,12 +90,10 @@ static bool one_run(const struct catch_test *t, double patience, const volatile 
         out->natives.slowest = MAX(slowest, end.seconds);
         return true;
     }
-    if (end.ending == TEST_STOPPED) {
-        end.is_timeout = true;
-        snprintf(end.text, sizeof end.text, "it %s after %.0f s, although it passes within %.1f s",
-                 *end.place ? "was still here" : "had not ended", limit, MAX(slowest, 0.1));
-    }
-    failure_add(&out->natives, &end);
+    if (end.ending == TEST_STOPPED)
+        hang_add(&out->natives, end, slowest);
+    else
+        failure_add(&out->natives, &end);
     return true;
 }
 

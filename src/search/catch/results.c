@@ -81,7 +81,7 @@ static void recording_take(struct catch_test *t, const struct job_result *r)
 static void natives_take(struct catch_test *t, const struct job_result *r)
 {
     tally_add(&t->native, &r->tally);
-    natives_add(&t->natives, &r->natives);
+    natives_add(t, &r->natives);
     t->natives.is_over |= r->unchecked > 0;
     const bool has_run = t->native.runs || (catch_runs(t) && r->end.ending != TEST_SKIPPED);
     if (!r->is_left_out || has_run)

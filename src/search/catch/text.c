@@ -155,6 +155,8 @@ static void natives_passed_print(const struct catch_test *t, FILE *out)
 {
     if (t->native.passes)
         fprintf(out, "; %" PRIu64 " native run%s passed", t->native.passes, plural(t->native.passes));
+    else if (t->natives.overruns)
+        fprintf(out, "; a native run had not ended after %.0f s", t->natives.overrun.seconds);
 }
 
 static void suspect_print(const struct catch *c, size_t test, FILE *out)
@@ -192,7 +194,7 @@ static void row_print(const struct catch *c, size_t test, enum catch_outcome out
         if (t->native.passes)
             fprintf(out, ", and %" PRIu64 " without DRD", t->native.passes);
     } else if (outcome == CATCH_NOT_RUN) {
-        fputs(t->native.passes ? " under DRD" : "", out);
+        fputs(t->native.passes || t->natives.overruns ? " under DRD" : "", out);
         natives_passed_print(t, out);
     } else {
         fputs(": ", out);

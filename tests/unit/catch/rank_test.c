@@ -27,7 +27,7 @@ static void native_failure_add(struct catch *c, const char *place)
 {
     struct catch_natives more = {.failures = 1};
     text_copy(place, more.failure->place, sizeof more.failure->place);
-    natives_add(&c->test->natives, &more);
+    natives_add(c->test, &more);
     c->test->native.passes--;
 }
 
@@ -77,6 +77,39 @@ static void a_crash_that_only_drd_shows_is_no_finding(void **state)
     catch_fini(&c);
 }
 
+static void a_stopped_native_run_has_hung_if_a_later_one_is_quick(void **state)
+{
+    (void)state;
+    const struct catch_natives stopped = {.overruns = 1, .overrun = {.ending = TEST_STOPPED, .seconds = 20}};
+    struct catch_test quick = {0};
+    natives_add(&quick, &stopped);
+    assert_int_equal(quick.natives.failures, 0);
+    quick.native = (struct catch_tally){1, 1, 21};
+
+    struct catch_test slow = quick;
+    natives_add(&slow, &(struct catch_natives){.slowest = 15});
+    natives_add(&quick, &(struct catch_natives){.slowest = 0.2});
+    assert_int_equal(slow.natives.failures, 0);
+    assert_true(quick.natives.failures == 1 && quick.natives.failure->is_timeout && quick.native.runs == 2);
+}
+
+static void a_deadline_that_the_cost_of_work_outlasts_is_no_finding(void **state)
+{
+    (void)state;
+    for (int is_overcharged = 0; is_overcharged < 2; is_overcharged++) {
+        struct catch c = catch_of_one_test();
+        struct catch_failure *f = failure_add(&c, PAUSE_UNKNOWN, "a_test.go:7");
+        struct job_result *weighed = xcalloc(1, sizeof *weighed);
+        f->result.is_overcharged = is_overcharged;
+        weighed->pause.kind = PAUSE_NONE;
+        assert_true(results_take(&c, &(struct job){.kind = JOB_WEIGH}, weighed, NULL));
+        assert_int_equal(catch_is_finding(&c, f), !is_overcharged);
+        assert_int_equal(c.test->skips_simulator, is_overcharged);
+        free(weighed);
+        catch_fini(&c);
+    }
+}
+
 static void a_test_keeps_one_note(void **state)
 {
     (void)state;
@@ -111,6 +144,8 @@ int main(void)
         cmocka_unit_test(a_missed_deadline_rises_only_by_its_own_line),
         cmocka_unit_test(another_native_failure_is_a_finding_of_its_own),
         cmocka_unit_test(a_crash_that_only_drd_shows_is_no_finding),
+        cmocka_unit_test(a_stopped_native_run_has_hung_if_a_later_one_is_quick),
+        cmocka_unit_test(a_deadline_that_the_cost_of_work_outlasts_is_no_finding),
         cmocka_unit_test(a_test_keeps_one_note),
         cmocka_unit_test(three_fingerprints_get_a_screen),
     };
