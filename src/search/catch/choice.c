@@ -330,6 +330,17 @@ static unsigned width_of(const struct catch *c, const struct job_room *room, con
     return (unsigned)least(most(1, (double)c->options.jobs / (double)active), room->slots);
 }
 
+/* A test that was offered a run beside the slots may still deserve the slot more. */
+static bool has_least_time(const struct catch *c, const struct turn *turn)
+{
+    for (const struct catch_test *t = c->test; t < c->test + c->tests; t++) {
+        const bool may_simulate = !t->is_over && !t->is_busy && !has_simulated_all(c, t);
+        if (t != turn->test && may_simulate && seconds_of(c, t) < turn->seconds)
+            return false;
+    }
+    return true;
+}
+
 static bool search_choose(const struct catch *c, const struct job_room *room, struct job *job)
 {
     struct turn in_slot = {0};
@@ -346,7 +357,7 @@ static bool search_choose(const struct catch *c, const struct job_room *room, st
         in_slot = of_many;
 
     /* Tests that mostly wait would otherwise never leave the machine to one that computes. */
-    const bool is_machine_wanted = in_slot.test && job_needs_machine(&in_slot.job);
+    const bool is_machine_wanted = in_slot.test && job_needs_machine(&in_slot.job) && has_least_time(c, &in_slot);
     const bool runs_beside = beside.test && !is_machine_wanted;
     if (!runs_beside && (!in_slot.test || !room->slots))
         return false;

@@ -108,6 +108,20 @@ static void only_a_native_run_that_waits_needs_no_slot(void **state)
     assert_true(job_choose(&c, &all_free, &job) && job.kind == JOB_SIMULATE);
 }
 
+static void a_slow_test_waits_for_one_that_runs_natively(void **state)
+{
+    (void)state;
+    struct catch_test test[] = {searched(0, 30), searched(8, 2)};
+    const struct catch c = catch_of(test, 2);
+    struct job job;
+    test[0].overruns = 1;
+    test[0].native.seconds = test[0].natives.processor = 20;
+    test[1].natives.is_over = false;
+    assert_true(job_choose(&c, &all_free, &job) && job.test == 1 && job.kind == JOB_NATIVE);
+    test[1].simulated.seconds = 40;
+    assert_true(job_choose(&c, &all_free, &job) && job.test == 0 && job.kind == JOB_RECORD);
+}
+
 static void a_native_run_that_may_hang_is_soon_stopped(void **state)
 {
     (void)state;
@@ -200,6 +214,7 @@ int main(void)
         cmocka_unit_test(every_test_gets_a_few_runs_before_one_gets_many),
         cmocka_unit_test(a_first_run_gets_only_its_share),
         cmocka_unit_test(only_a_native_run_that_waits_needs_no_slot),
+        cmocka_unit_test(a_slow_test_waits_for_one_that_runs_natively),
         cmocka_unit_test(a_native_run_that_may_hang_is_soon_stopped),
         cmocka_unit_test(experiments_wait_for_the_search_and_share_a_budget),
         cmocka_unit_test(a_note_gets_no_experiments),
