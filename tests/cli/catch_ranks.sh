@@ -22,6 +22,10 @@ has '^PASSED  *TestSteady in 60 runs, and 10 without DRD$'
 has '^drd: looking for the cause in TestNap, for up to' err
 [ "$(xmllint --xpath 'concat(count(//failure), " ", //testcase[skipped]/@name, " ", //testcase[system-err]/@name)' catch.xml)" = \
     '2 TestBroker TestDeadline' ] || wrong "catch.xml: $(cat catch.xml)"
+for run in @ "$(awk 'NR == 2 { print $NF }' table)" "catch-$(sed -n '/^FAILED  *TestCrash/,/^KEPT/s/.*fingerprint 4:\([^;]*\);.*/\1/p' out)"; do
+    expect 1 "$drd" explain --exit-code "$run"
+    has 'index out of range'
+done
 
 expect 0 "$drd" catch -j 1 --runs 20 --json -- go test -run Deadline
 holds '.new == 0 and ([.findings[] | [.rank, .reason, .counts]] == [[4, "long_pause", false]]) and .failures[0].rank == 4'

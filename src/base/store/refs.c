@@ -184,6 +184,18 @@ bool refs_new(struct refs_entry *out, struct drd_error *e)
     return make_store(runs, e) && name_new_run(runs, out, e);
 }
 
+bool refs_renew(struct refs_entry *run, struct drd_error *e)
+{
+    struct refs_entry now;
+    if (!refs_new(&now, e))
+        return false;
+    memcpy(strrchr(now.path, '-') + 1, run->id, REFS_ID);
+    if (rename(run->path, now.path))
+        return error_set_errno(e, DRD_EXIT_CANNOT, "cannot keep a run as %s", now.path);
+    memcpy(run->path, now.path, sizeof run->path);
+    return true;
+}
+
 bool refs_new_in(const char *store, struct refs_entry *out, struct drd_error *e)
 {
     char runs[PATH_MAX + 8];

@@ -33,7 +33,10 @@ int refs_directory(char out[PATH_MAX], struct drd_error *e);
 /* Choose the file of a new run; makes .drd/ in the current directory if there is none. */
 bool refs_new(struct refs_entry *out, struct drd_error *e);
 
-/* The same in another store directory, which must exist. */
+/* Makes a run of the store the latest. It keeps its id, and gets another path. */
+bool refs_renew(struct refs_entry *run, struct drd_error *e);
+
+/* As refs_new, in another store directory, which must exist. */
 bool refs_new_in(const char *store, struct refs_entry *out, struct drd_error *e);
 
 /* Choose the file of a run that comes from elsewhere, where it had this file name: the same if it is a name of ours that is not

@@ -208,6 +208,7 @@ bool catch_run(struct catch *c, struct drd_error *e)
     guess_series_begin(c->scratch);
     const bool is_good = p.workers && jobs_run(&p, e);
     workers_destroy(p.workers);
+    results_put_top_last(c);
     guess_series_end();
     temporary_tree_remove(c->scratch);
     return is_good;

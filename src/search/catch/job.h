@@ -65,6 +65,7 @@ void natives_add(struct catch_test *to, const struct catch_natives *more); /* af
 bool results_take(struct catch *c, const struct job *job, struct job_result *r, struct drd_error *e);
 /* Ends the search: adds the failures that only native runs showed, and drops the notes that add nothing. */
 void results_close(struct catch *c);
+void results_put_top_last(struct catch *c); /* in the store, so that `@` names its run */
 
 /* ---- choice.c ---- */
 

@@ -214,18 +214,22 @@ static void failure_report(struct catch *c, struct catch_failure *f, const struc
         c->options.found(c->options.context, f);
 }
 
+static void tag_set(const struct catch_failure *f)
+{
+    char tag[TAGS_NAME];
+    const char *value = strchr(f->result.fingerprint, ':');
+    snprintf(tag, sizeof tag, "catch-%s", value ? value + 1 : f->run.id);
+    if (!f->is_known)
+        tags_set(tag, f->run.path, true, NULL);
+}
+
 static void kept_take(struct catch *c, struct catch_failure *f, const struct job_result *r)
 {
     struct stat st;
     if (r->is_done && (triage_kinds[r->result.kind].failure || f->is_warning))
         f->result = r->result;
     f->bytes = stat(f->run.path, &st) ? 0 : (uint64_t)st.st_size;
-
-    char tag[TAGS_NAME];
-    const char *value = strchr(f->result.fingerprint, ':');
-    snprintf(tag, sizeof tag, "catch-%s", value ? value + 1 : f->run.id);
-    if (!f->is_known)
-        tags_set(tag, f->run.path, true, NULL);
+    tag_set(f);
     failure_report(c, f, &r->diagnostic);
     if (r->is_done) /* The order must not change between the choice of a top finding and its screen. */
         f->pause = r->pause;
@@ -343,4 +347,16 @@ void results_close(struct catch *c)
         *ARRAY_ADD(c->failure, c->failures) =
             (struct catch_failure){.test = i, .stage = CATCH_KEEP, .is_native = true, .result.kind = TRIAGE_CHECK};
     }
+}
+
+void results_put_top_last(struct catch *c)
+{
+    const struct catch_failure **all = catch_findings(c);
+    size_t first = 0;
+    while (all[first] && all[first]->is_native)
+        first++;
+    struct catch_failure *top = all[first] ? &c->failure[all[first] - c->failure] : NULL;
+    if (top && c->failures > 1 && refs_renew(&top->run, NULL))
+        tag_set(top);
+    free(all);
 }
