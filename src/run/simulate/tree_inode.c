@@ -124,18 +124,28 @@ static void own_name_add(struct inode *hosts)
     free(text);
 }
 
-/* overlayfs makes a new copy of a directory when something is written into it. Such a copy has one link. */
+/* overlayfs copies an old file or directory when something is written there, and the copy looks new. A directory that
+ * has old parts has one link, and any file in it may be such a copy. */
+static bool may_be_copy(const char *path, bool is_directory)
+{
+    char directory[PATH_MAX];
+    struct stat st;
+    struct statfs system;
+    const int length = is_directory ? (int)strlen(path) : (int)(text_base_name(path) - path);
+    snprintf(directory, sizeof directory, "%.*s", length, path);
+    return !statfs(directory, &system) && system.f_type == OVERLAYFS_SUPER_MAGIC && !stat(directory, &st) &&
+           st.st_nlink == 1;
+}
+
 static bool is_too_new(const struct machine *m, const char *path)
 {
     struct statx st;
-    struct statfs system;
     const uint64_t newest = m->options.newest_file;
-    if (!newest || statx(AT_FDCWD, path, AT_SYMLINK_NOFOLLOW, STATX_BASIC_STATS | STATX_BTIME, &st))
+    if (!newest || statx(AT_FDCWD, path, AT_SYMLINK_NOFOLLOW, STATX_TYPE | STATX_BTIME, &st))
         return false;
     if (!(st.stx_mask & STATX_BTIME) || (uint64_t)st.stx_btime.tv_sec * SECOND + st.stx_btime.tv_nsec <= newest)
         return false;
-    const bool may_be_copy = S_ISDIR(st.stx_mode) && st.stx_nlink == 1;
-    return !may_be_copy || statfs(path, &system) || system.f_type != OVERLAYFS_SUPER_MAGIC;
+    return !may_be_copy(path, S_ISDIR(st.stx_mode));
 }
 
 static struct inode *host_inode(struct machine *m, const char *path)
