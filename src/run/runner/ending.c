@@ -7,6 +7,7 @@
 
 #include "runner/internal.h"
 #include "runner/output.h"
+#include "util/alloc.h"
 #include "util/temporary.h"
 #include "util/text.h"
 
@@ -33,7 +34,7 @@ static bool is_left_out(const struct test_end *end)
 /* ---- without DRD ---- */
 
 static bool native_once(const struct runner_test *t, bool is_verbose, double seconds, const volatile int *stop,
-                        struct test_end *out)
+                        struct test_end *out, char **output)
 {
     struct words command = {0};
     struct words environment = {0};
@@ -64,6 +65,10 @@ static bool native_once(const struct runner_test *t, bool is_verbose, double sec
     if (!is_started)
         return false;
 
+    if (output) {
+        free(*output);
+        *output = xstrdup(r.output);
+    }
     *out = (struct test_end){.ending = TEST_STOPPED};
     if (!r.is_stopped) {
         runner_ending_read(t, r.status, r.output, out);
@@ -76,11 +81,14 @@ static bool native_once(const struct runner_test *t, bool is_verbose, double sec
     if (!is_verbose && hides_skips(t) && out->ending == TEST_SKIPPED)
         *out = (struct test_end){.ending = TEST_PASSED}; /* A test that closes its output hides the final PASS. */
     out->seconds = r.seconds;
+    out->status = r.status;
+    out->is_killed = r.is_stopped;
     native_result_fini(&r);
     return true;
 }
 
-bool runner_test_run(const struct runner_test *t, double seconds, const volatile int *stop, struct test_end *out)
+bool runner_test_run(const struct runner_test *t, double seconds, const volatile int *stop, struct test_end *out,
+                     char **output)
 {
     if (t->skipped) {
         *out = (struct test_end){.ending = TEST_SKIPPED};
@@ -88,16 +96,16 @@ bool runner_test_run(const struct runner_test *t, double seconds, const volatile
         return true;
     }
     if (!hides_skips(t) || t->seen->runs_natively)
-        return native_once(t, false, seconds, stop, out);
+        return native_once(t, false, seconds, stop, out, output);
 
-    if (!native_once(t, true, seconds, stop, out))
+    if (!native_once(t, true, seconds, stop, out, output))
         return false;
     if (is_left_out(out) || out->ending == TEST_STOPPED)
         return true;
     t->seen->runs_natively = true;
     if (out->ending == TEST_PASSED && out->seconds > QUICK_SECONDS)
         return true;
-    return native_once(t, false, seconds, stop, out);
+    return native_once(t, false, seconds, stop, out, output);
 }
 
 /* ---- under DRD ---- */

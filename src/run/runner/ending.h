@@ -12,14 +12,19 @@ struct test_end {
     char text[300];  /* why the test was skipped or not found, or the first line of its failure; may be "" */
     char place[300]; /* "x_test.go:12", or ""; for TEST_STOPPED, where the test was */
     bool is_data_race, is_timeout;
+    bool is_killed; /* at the caller's time limit, or at the runner's */
+    int status;     /* as a shell reports it */
 };
 
 /* Runs the test as its runner would: with the user's flags and environment, and none of DRD's. TEST_STOPPED: `seconds`
  * (0: no limit) or `stop` ended it. Exceeding the runner's own limit is TEST_FAILED. False: it cannot be started.
  *
  * Go reports a skip only with -test.v, so the first call for a test starts with such a run. The run counts only if the
- * test is skipped, or passes and is too slow to repeat. */
-bool runner_test_run(const struct runner_test *t, double seconds, const volatile int *stop, struct test_end *out);
+ * test is skipped, or passes and is too slow to repeat.
+ *
+ * `*output` must be NULL, and receives what the test wrote, to be freed. `output` may be NULL. */
+bool runner_test_run(const struct runner_test *t, double seconds, const volatile int *stop, struct test_end *out,
+                     char **output);
 
 /* Whether the test was skipped or not found in this simulated or recorded run; `out` then says which, and why. The
  * first short passing run of a Go test is repeated once with -test.v. */

@@ -17,7 +17,7 @@
 
 void failed_add(struct failed_tests *f, const char *suite, const char *name)
 {
-    *ARRAY_ADD(f->test, f->count) = (struct failed_test){xstrdup(suite), xstrdup(name)};
+    *ARRAY_ADD(f->test, f->count) = (struct failed_test){.suite = xstrdup(suite), .name = xstrdup(name)};
 }
 
 void failed_fini(struct failed_tests *f)

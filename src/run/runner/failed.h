@@ -5,11 +5,17 @@
 
 #include <stddef.h>
 
+#include "runner/words.h"
 #include "util/error.h"
 
 struct failed_test {
     char *suite; /* Go's package, or JUnit's classname; may be "" */
     char *name;  /* "": the suite failed, and none of its tests did */
+
+    char *output;        /* what the report has of the failure; may be NULL */
+    struct words before; /* the top-level tests of its suite that ended before it began, in order */
+    struct words beside; /* those that ran at the same time */
+    char *shuffle;       /* the seed by which the runner ordered the tests; may be NULL */
 };
 
 struct failed_tests {

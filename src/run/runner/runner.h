@@ -25,6 +25,8 @@ struct runner_test {
     char *skipped;            /* why the runner does not run the test, if the listing shows that; else NULL */
     bool is_unsupported;      /* The runner would run it, and `skipped` says why DRD cannot. */
 
+    const struct failed_test *report; /* its entry in the request's failed tests; may be NULL */
+
     /* For ending.h: */
     const struct runner *runner; /* NULL: the test is a command that DRD does not know */
     bool is_go;                  /* the command starts a Go test program */
@@ -32,6 +34,11 @@ struct runner_test {
     struct words skip_patterns;  /* output that matches one of these regular expressions means a skip */
     struct runner_seen *seen;    /* may be NULL */
 };
+
+static inline const struct failed_test *runner_test_report(const struct runner_test *t)
+{
+    return t->report;
+}
 
 struct runner_tests {
     const char *runner;     /* "go test"; NULL for any other command, which is one test */

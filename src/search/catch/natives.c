@@ -69,7 +69,7 @@ static bool one_run(const struct catch_test *t, double patience, const volatile 
     const bool has_passed = t->native.passes || out->tally.passes;
     const double limit = has_passed ? (double)repetition_timeout(slowest, HANG_MARGIN) / 1000 : patience;
     struct test_end end = {0};
-    const bool has_started = runner_test_run(t->runner, limit, stop, &end);
+    const bool has_started = runner_test_run(t->runner, limit, stop, &end, NULL);
     out->is_left_out = has_started && (end.ending == TEST_SKIPPED || end.ending == TEST_NOT_FOUND);
     if (!has_started || out->is_left_out) {
         out->end = end;

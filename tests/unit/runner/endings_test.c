@@ -81,11 +81,11 @@ static void the_runner_has_its_own_limit(void **state)
     struct runner_test t = {.seconds = 0.1};
     struct test_end end;
     words_add_all(&t.command, (char *[]){"sleep", "60", NULL});
-    assert_true(runner_test_run(&t, 30, NULL, &end));
+    assert_true(runner_test_run(&t, 30, NULL, &end, NULL));
     assert_true(end.ending == TEST_FAILED && end.is_timeout);
 
     t.seconds = 30;
-    assert_true(runner_test_run(&t, 0.1, NULL, &end));
+    assert_true(runner_test_run(&t, 0.1, NULL, &end, NULL));
     assert_int_equal(end.ending, TEST_STOPPED);
     words_fini(&t.command);
 }
@@ -96,11 +96,11 @@ static void a_native_run_has_no_flag_of_drd(void **state)
     struct runner_test t = {.own_flag = "-ours"};
     struct test_end end;
     words_add_all(&t.command, (char *[]){"sh", "-c", "echo \"$@\"; exit 1", "sh", "-ours", "-yours", NULL});
-    assert_true(runner_test_run(&t, 0, NULL, &end));
+    assert_true(runner_test_run(&t, 0, NULL, &end, NULL));
     assert_string_equal(end.text, "-yours");
 
     words_add(&t.skip_patterns, "y.urs");
-    assert_true(runner_test_run(&t, 0, NULL, &end));
+    assert_true(runner_test_run(&t, 0, NULL, &end, NULL));
     assert_int_equal(end.ending, TEST_SKIPPED);
     words_fini(&t.command);
     words_fini(&t.skip_patterns);
