@@ -262,7 +262,7 @@ static bool ended(struct search *s, const char *path, const struct explore_outco
         snprintf(s->note, sizeof s->note, "%.399s", o->done ? o->result.note : o->why);
     if (c->kind == TRIAGE_BROKEN && s->done + 1 >= HOPELESS && s->count[TRIAGE_BROKEN] == s->done)
         return error_set(e, DRD_EXIT_CANNOT, "no run can be checked: %s", s->note);
-    if (!s->done && s->options.check && !s->options.check(s->options.context, path, e))
+    if (!s->done && s->options.accept && !s->options.accept(s->options.context, path, e))
         return false;
     if (s->options.share && !s->options.share->note(s->options.share->context, path, e))
         return false;

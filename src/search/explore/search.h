@@ -88,9 +88,12 @@ struct search_options {
     uint64_t limit;          /* seconds of simulated time after which a run has hung; 0: the default */
     bool is_go_test;         /* the command is a Go test program */
     char *const *tests;      /* of that program, which take turns under faults; NULL: it runs as a whole */
+    const char *check;       /* "x_test.go:26": the sweep aims at this check; NULL: at the end of the test */
+    uint64_t shorter_than;   /* ns; `check` has failed with pauses this long, so only much shorter ones are news */
+    bool sweeps_at_once;     /* only sweep runs until the sweep is exhausted, and no random runs before them */
     bool keep_all, resume;
     const volatile int *stop; /* becomes nonzero: come to an end */
-    bool (*check)(void *context, const char *run, struct drd_error *e); /* NULL, or may refuse the first run */
+    bool (*accept)(void *context, const char *run, struct drd_error *e); /* NULL, or may refuse the first run */
     void (*progress)(void *context);
     void *context;
 };
@@ -111,6 +114,7 @@ struct search {
     bool polls_briefly;      /* A run has shown that the command polls, so new seeds get SEARCH_BRIEF_POLLS. */
     struct aim aim;
     struct inside_search inside;
+    bool is_swept;           /* Every planned sleep of at least one passing run has been tried. */
     uint64_t aimed;          /* of `started` */
     unsigned reached;        /* by any run (enum reach_goal) */
     enum project_lines project_lines;

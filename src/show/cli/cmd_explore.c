@@ -447,7 +447,7 @@ static int run_search(struct cmd_context *c, const struct known *baseline)
         .known = baseline,
         .resume = resume,
         .stop = cmd_catch_stop(),
-        .check = check_first_run,
+        .accept = check_first_run,
         .progress = show_progress,
         .context = &w};
     struct test_command test = {0};
