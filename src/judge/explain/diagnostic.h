@@ -126,6 +126,8 @@ void diagnostic_note(struct diagnostic *d, enum diagnostic_note_kind kind, const
 /* diagnostic_flaky.c: the cause that reruns found, or the delays that may be one. The caller adds the failed check, its
  * message and the commands. True: it has set the title. */
 bool diagnostic_from_reruns(struct diagnostic *d, const struct verdict *v);
+/* The pause that exposes a cause which another source has named. */
+void diagnostic_add_pause(struct diagnostic *d, const struct verdict *v);
 /* diagnostic_raft.c: a violation, a broken rule, or different data. */
 bool diagnostic_from_raft(struct diagnostic *d, const struct verdict *v);
 /* diagnostic_waits.c: a deadlock or a leak. The second function adds the waits that may explain another failure. */

@@ -388,6 +388,16 @@ static bool is_on_screen(const struct screen *s, const struct diagnosis_stack *s
     return false;
 }
 
+static void other_pauses_note(const struct screen *s)
+{
+    const struct diagnosis *d = s->found;
+    const size_t others = other_pauses(d);
+    if (others == 1 && d->delays > 1 && diagnosis_delay_evidence(d, 1) == CLAIM_PROVED)
+        diagnostic_note(s->out, NOTE_DETAIL, "the failure also needs a pause %s", pause_place(s, &d->delay[1]).text);
+    else if (others)
+        diagnostic_note(s->out, NOTE_DETAIL, "the failing run has %zu pauses in all", others + 1);
+}
+
 static void pause_notes(const struct screen *s)
 {
     const struct diagnosis *d = s->found;
@@ -401,15 +411,11 @@ static void pause_notes(const struct screen *s)
     else
         diagnostic_note(s->out, NOTE_EVIDENCE, "it passes without %s", pause.text);
 
-    const size_t others = other_pauses(d);
-    if (others == 1 && d->delays > 1 && diagnosis_delay_evidence(d, 1) == CLAIM_PROVED)
-        diagnostic_note(s->out, NOTE_DETAIL, "the failure also needs a pause %s", pause_place(s, &d->delay[1]).text);
-    else if (others)
-        diagnostic_note(s->out, NOTE_DETAIL, "the failing run has %zu pauses in all", others + 1);
+    other_pauses_note(s);
     if (d->survives_ns >= DIAGNOSIS_BUSY_NS)
         diagnostic_note(s->out, NOTE_DETAIL, "it takes a pause of about %s, as on a slow or busy machine",
                         pause_length(d).text);
-    else if (!is_labelled && !others)
+    else if (!is_labelled && !other_pauses(d))
         diagnostic_note(s->out, NOTE_DETAIL, "a pause of %s is enough", pause_length(d).text);
 }
 
@@ -503,6 +509,31 @@ static void holds_note(struct diagnostic *d, const struct account_holds *h)
                         wording_duration(h->longest).text, place.text);
 }
 
+static struct screen screen_of(struct diagnostic *d, const struct account *a)
+{
+    return (struct screen){d, a, a->diagnosis, wording_tester(a), a->diagnosis->is_go ? "goroutine" : "thread"};
+}
+
+void diagnostic_add_pause(struct diagnostic *d, const struct verdict *v)
+{
+    const struct account *a = v->account;
+    if (!a || !a->failed)
+        return;
+    if (!a->diagnosis) {
+        holds_note(d, &a->holds);
+        return;
+    }
+
+    const struct screen s = screen_of(d, a);
+    if (!has_pause(s.found))
+        return;
+    diagnostic_note(d, NOTE_EVIDENCE, "it fails with a pause of %s %s, and passes without it",
+                    pause_length(s.found).text, pause_place(&s, &s.found->delay[0]).text);
+    other_pauses_note(&s);
+    if (has_wait(s.found))
+        wait_notes(&s, false);
+}
+
 /* ---- the choice ---- */
 
 enum screen_kind {
@@ -550,7 +581,7 @@ bool diagnostic_from_reruns(struct diagnostic *d, const struct verdict *v)
     }
 
     const struct diagnosis *found = a->diagnosis;
-    const struct screen s = {d, a, found, wording_tester(a), found->is_go ? "goroutine" : "thread"};
+    const struct screen s = screen_of(d, a);
     const enum screen_kind kind = kind_of(found);
     fill[kind](&s);
     if (kind == SCREEN_NONE)
@@ -558,7 +589,8 @@ bool diagnostic_from_reruns(struct diagnostic *d, const struct verdict *v)
 
     /* The timing only exposes a thread that waits for ever. The repair is probably at that wait. */
     const bool is_blocked = v->hangs && (v->hangs->deadlock || v->hangs->forsaken);
-    if (is_blocked)
+    const bool lacks_check = v->hangs && v->hangs->is_cut_off && !(a->item && a->item->line);
+    if (is_blocked || lacks_check)
         diagnostic_add_waits(d, v);
     never_note(&s);
     if (has_pause(found)) {

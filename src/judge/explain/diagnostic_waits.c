@@ -133,6 +133,7 @@ static bool leak_describe(struct diagnostic *d, const struct verdict *v)
                          "goroutine %" PRIu64 " could have woken it, but came here earlier", link->who);
     diagnostic_note(d, NOTE_EVIDENCE, "a replay shows it at the leak check%s",
                     w->has_no_waker ? "; no goroutine ever tried to wake it" : "");
+    diagnostic_add_pause(d, v);
     return true;
 }
 
@@ -144,6 +145,7 @@ bool diagnostic_from_waits(struct diagnostic *d, const struct verdict *v)
     if (!all->deadlock || !all->names_failure)
         return leak_describe(d, v);
     deadlock_describe(d, all);
+    diagnostic_add_pause(d, v);
     return true;
 }
 

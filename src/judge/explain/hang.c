@@ -430,6 +430,20 @@ bool hangs_conclude(struct conclusion *c, const struct conclusion_run *run, unsi
     return true;
 }
 
+const struct waiter *hangs_test(const struct hangs *all)
+{
+    const struct waiter *first = NULL;
+    for (const struct hang *h = all->item; h < all->item + all->count && !first; h++) {
+        for (const struct waiter *w = h->waits.waiter; h->is_awaited && w < h->waits.waiter + h->waits.waiters; w++) {
+            if (w->test == TEST_RUNS)
+                return w;
+            if (!first || w->id < first->id)
+                first = w;
+        }
+    }
+    return first;
+}
+
 void hangs_free(struct hangs *all)
 {
     for (size_t i = 0; all && i < all->count; i++)

@@ -70,6 +70,9 @@ struct hangs {
 bool hangs_conclude(struct conclusion *c, const struct conclusion_run *run, unsigned wanted, struct drd_error *e);
 /* Whether the error message reports a wait that ran out. */
 bool hangs_are_suspected(const struct conclusion *c);
+/* The goroutine that runs the test, or else the first thread of the process that the command waited for. May be NULL.
+ */
+const struct waiter *hangs_test(const struct hangs *all);
 void hangs_free(struct hangs *all); /* accepts NULL */
 
 /* deadlock.c. `time`: ns of the moment. `is_final`: no thread of the process can run again. */

@@ -243,6 +243,8 @@ static void tell_also(struct judged *j)
     struct triage_result *out = j->out;
     if (told && told->line)
         snprintf(out->place, sizeof out->place, "%.255s:%u", told->file, told->line);
+    text_copy(told ? told->message : "", out->message, sizeof out->message);
+    out->is_data_race = told && told->race;
     uint64_t more = c->failure.more;
     for (size_t i = 0; i < c->failure.items; i++) {
         const struct failure_item *item = &c->failure.item[i];
@@ -290,6 +292,21 @@ static void tell_deadlock(struct judged *j, const struct hangs *all)
     text_copy(all->line[0].text, out->story, sizeof out->story);
     text_copy(all->deadlock->process->node, out->node, sizeof out->node);
     text_copy(all->line[0].event, out->event, sizeof out->event);
+}
+
+static void tell_waiting_test(const struct hangs *all, struct triage_result *out)
+{
+    out->is_cut_off = all && all->is_cut_off;
+    const struct waiter *w = out->is_cut_off ? hangs_test(all) : NULL;
+    if (!w)
+        return;
+
+    const struct replay_frame *f = &w->frame[waiter_own_frame(w)];
+    const bool polls = w->is_timed || w->kind == WAIT_SLEEP || w->kind == WAIT_RUNS;
+    if (polls || !f->line)
+        text_copy(f->function, out->waits_at, sizeof out->waits_at);
+    else
+        snprintf(out->waits_at, sizeof out->waits_at, "%.255s:%u", text_base_name(f->file), f->line);
 }
 
 static void tell_hang(struct judged *j)
@@ -437,6 +454,7 @@ static void judge(struct judged *j, const struct conclusion_run *run, bool where
         tell_also(j);
     if (kinds[c->kind].tell)
         kinds[c->kind].tell(j);
+    tell_waiting_test(c->verdict.hangs, out);
     fingerprint_tell(j, run);
     if (*out->fingerprint && c->kind != CONCLUSION_CRASH)
         rule_tell(j);

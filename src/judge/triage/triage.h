@@ -59,6 +59,8 @@ struct triage_result {
     char started[40];                     /* RFC 3339 */
     char test[160];                       /* that failed, as its runner calls it; "" */
     char place[300];                      /* "cluster_test.go:722", as it was printed; "" */
+    char message[256];                    /* the error message; "" */
+    char waits_at[300];                   /* if `is_cut_off`: the line at which the test waits, or the function in which it polls; "" */
     char also[1200];                      /* other tests that failed in this run, a line each: "TestB: b_test.go:20: value lost" */
     char command[256], commit[96];        /* the recorded command; the commit that the CI system named, or "" */
     bool red;                             /* the recorded command failed */
@@ -68,6 +70,8 @@ struct triage_result {
     bool is_provisional;                  /* a replay was cut short, so the cache does not keep it */
     bool is_overcharged;                  /* most of its simulated time was charged for work: SIMULATE_CHARGED_FACT */
     bool is_deadlock;                     /* a deadlock names the failure */
+    bool is_data_race;                    /* the race detector reported the failure */
+    bool is_cut_off;                      /* the test did not end; not known if `is_familiar` */
     bool is_familiar;                     /* it was not replayed for its moment and waits, and may lack aliases */
     bool is_other;                        /* it is not the run's first result */
     bool needs_probes;                    /* without probed facts the run has no fingerprint */

@@ -81,20 +81,30 @@ static struct rerun rerun_with_length(const struct session *s, uint64_t ns)
     return r;
 }
 
-static enum delay_result length_try(void *session, uint64_t ns)
+struct lengths {
+    struct session *session;
+    uint64_t passed; /* the longest with which the test passed */
+};
+
+/* A shorter delay may fail another check. It is then too short for this failure, but the test has not survived it. */
+static enum delay_result length_try(void *context, uint64_t ns)
 {
-    struct rerun r = rerun_with_length(session, ns);
-    if (rerun_run(session, &r) == RERUN_UNKNOWN)
+    struct lengths *l = context;
+    struct rerun r = rerun_with_length(l->session, ns);
+    if (rerun_run(l->session, &r) == RERUN_UNKNOWN)
         return DELAY_UNKNOWN;
-    return r.result == RERUN_PASSED ? DELAY_SURVIVED : DELAY_FAILS;
+    if (r.result == RERUN_PASSED)
+        l->passed = MAX(l->passed, ns);
+    return r.result == RERUN_SAME_FAILURE ? DELAY_FAILS : DELAY_SURVIVED;
 }
 
 static void threshold_find(struct session *s)
 {
+    struct lengths lengths = {.session = s};
     struct threshold t = {.fails = plan_longest_ns(&s->base)};
-    if (!threshold_narrow(&t, THRESHOLD_FEW, length_try, s))
+    if (!threshold_narrow(&t, THRESHOLD_FEW, length_try, &lengths))
         return;
-    s->result.survives_ns = t.survives;
+    s->result.survives_ns = lengths.passed;
     s->result.fails_ns = t.fails;
 }
 

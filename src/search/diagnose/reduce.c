@@ -8,6 +8,7 @@
 
 #include "diagnose/visits.h"
 #include "explore/again.h"
+#include "explore/recurrence.h"
 #include "explore/search_plan.h"
 #include "failure/failure.h"
 #include "runner/runner.h"
@@ -58,13 +59,18 @@ static struct plan *plain_attempt_add(struct search *x)
     return &a->plan;
 }
 
+/* The latest holds and sleeps of a recording, all together. Its processes have other numbers in the simulator. */
 static void listed_holds_add(struct search *x, const struct run_hold *hold, size_t count)
 {
     struct plan *plan = plain_attempt_add(x);
+    size_t sleeps = 0;
     plan_append(plan, &(struct plan_step){.kind = PLAN_HOLDS, .holds = SCHEDULE_ONLY_LISTED, .value = 1});
-    for (size_t i = count - MIN(count, SCHEDULE_LISTED); i < count; i++) {
-        const struct plan_step step = plan_hold(hold[i].place, &hold[i].hold);
-        plan_append(plan, &step);
+    for (const struct run_hold *h = hold + count - MIN(count, SCHEDULE_LISTED); h < hold + count; h++) {
+        const bool is_sleep = h->kind == HOLD_SLEEP;
+        const struct plan_step step =
+            is_sleep ? plan_sleep(h->place, h->hold.visit, h->ns) : plan_hold(h->place, &h->hold);
+        if (!is_sleep || sleeps++ < SCHEDULE_SLEEPS)
+            plan_append(plan, &step);
     }
 }
 
@@ -84,6 +90,8 @@ static void sleeps_add(struct search *x, struct review *review, const struct run
     uint64_t last = 0;
     visits_init(&visits, review);
     for (size_t i = 0; i < count; i++) {
+        if (hold[i].kind == HOLD_SLEEP) /* It has its number, however often the line ran. */
+            continue;
         visits_add(&visits, hold[i].hold.key);
         last = MAX(last, hold[i].event);
     }
@@ -97,8 +105,10 @@ static void sleeps_add(struct search *x, struct review *review, const struct run
         const size_t i = k % count;
         const uint64_t ns = k < count ? 2 * hold[i].ns : x->sum + x->sum / 4;
         const uint32_t process = x->from->is_recorded ? 0 : review->in->number;
-        const struct plan_step step = plan_sleep_in(process, hold[i].place, number[i], MAX(ns, SLEEP_LEAST));
-        if (number[i] && visits_are_exact(&visits, hold[i].hold.key))
+        const uint32_t counted = visits_are_exact(&visits, hold[i].hold.key) ? number[i] : 0;
+        const uint32_t exact = hold[i].kind == HOLD_SLEEP ? hold[i].hold.visit : counted;
+        const struct plan_step step = plan_sleep_in(process, hold[i].place, exact, MAX(ns, SLEEP_LEAST));
+        if (exact)
             plan_append(plain_attempt_add(x), &step);
     }
     visits_fini(&visits);

@@ -6,7 +6,53 @@
 #include "triage/known.h"
 #include "util/text.h"
 
+static bool places_differ(const char *a, const char *b)
+{
+    return *a && *b && strcmp(text_base_name(a), text_base_name(b)) != 0;
+}
+
+bool recurrence_is_at_same_place(const struct triage_result *a, const struct triage_result *b)
+{
+    if (a->is_data_race) /* Either access may be the one that is reported. */
+        return true;
+    if (a->is_cut_off)
+        return !places_differ(a->waits_at, b->waits_at);
+    return !places_differ(a->place, b->place);
+}
+
 /* shrink_origin_read gives a failed test the name of a rule that a node broke meanwhile. */
+static bool is_named_by_rule(const struct triage_result *r)
+{
+    return strstr(r->fingerprint, "-T") && !strstr(r->fingerprint, "-T00");
+}
+
+/* Under faults, a bug of Raft is the same whichever check notices it. */
+static bool keeps_place(const struct shrink_origin *from, const struct triage_result *r)
+{
+    const bool is_of_raft = from->result.kind == TRIAGE_VIOLATION || is_named_by_rule(&from->result) ||
+                            (from->result.kind == TRIAGE_HANG && !from->result.is_cut_off);
+    const bool has_faults = plan_has_faults(&from->plan) || plan_has_inside(&from->plan);
+    return (is_of_raft && has_faults) || recurrence_is_at_same_place(&from->result, r);
+}
+
+/* The recorder, the simulator and the test's runner each end a hang in other words, and so with another fingerprint. */
+static bool is_same_hang(const struct triage_result *a, const struct triage_result *b)
+{
+    if (!a->is_cut_off || !b->is_cut_off || (a->is_deadlock && b->is_deadlock))
+        return false;
+    return *a->waits_at && !strcmp(a->waits_at, b->waits_at);
+}
+
+bool shrink_is_same(const struct shrink_origin *from, const struct triage_result *r)
+{
+    const char *wanted = from->result.fingerprint;
+    const char *rule = strchr(r->before, ':');
+    const bool has_rule = rule && is_named_by_rule(&from->result) && text_ends(wanted, rule);
+    if (from->is_recorded && is_same_hang(&from->result, r))
+        return true;
+    return (has_rule || !strcmp(r->fingerprint, wanted)) && keeps_place(from, r);
+}
+
 static bool is_of_test_alone(const struct shrink_origin *from)
 {
     const struct triage_result *r = &from->result;
@@ -45,5 +91,5 @@ void recurrence_prepare(struct explore_setting *setting, const struct shrink_ori
 bool recurrence_is(const struct shrink_origin *from, const struct triage_result *r)
 {
     const bool is_alike = r->is_deadlock == from->result.is_deadlock && has_name(from, r->fingerprint);
-    return shrink_is_same(from, r) || (is_of_test_alone(from) && is_alike);
+    return shrink_is_same(from, r) || (is_of_test_alone(from) && is_alike && keeps_place(from, r));
 }

@@ -1,4 +1,4 @@
-/* drd shrink: the smallest plan found that still makes a run end with the same fingerprint. */
+/* drd shrink: the smallest plan found that still makes a run end with the same failure (recurrence.h). */
 #ifndef DRD_EXPLORE_SHRINK_H
 #define DRD_EXPLORE_SHRINK_H
 
@@ -62,8 +62,6 @@ struct shrink_result {
 bool shrink_origin_read(struct shrink_origin *o, const char *path, struct drd_error *e);
 /* Does its environment have such a number? */
 bool shrink_origin_counts(const struct shrink_origin *o, const char *name);
-/* Whether a rerun has the origin's failure. */
-bool shrink_is_same(const struct shrink_origin *from, const struct triage_result *r);
 void shrink_origin_fini(struct shrink_origin *o);
 /* The run that is left goes to `path`, which does not exist. False: also where the run does not come out again (125). */
 bool shrink(const struct shrink_origin *from, const struct shrink_options *o, const char *path, struct shrink_result *r,

@@ -7,6 +7,7 @@
 
 #include "explain/holds.h"
 #include "explain/inside.h"
+#include "explore/recurrence.h"
 #include "util/alloc.h"
 
 #define FENCE_MOST 1024
@@ -258,7 +259,7 @@ static bool fails_with_fence(struct shrinker *s, struct plan_step *step, uint32_
     step->hold.fence = 0;
     if (!has_run)
         return false;
-    if (s->last->done && !strcmp(s->last->result.fingerprint, s->outcome.result.fingerprint))
+    if (s->last->done && shrink_is_same(s->from, &s->last->result))
         return true;
     size_t count;
     struct run_hold *hold = holds_of_run(s->last_path, &count);

@@ -67,15 +67,6 @@ uint64_t shrinker_size(const struct shrinker *s, const struct explore_outcome *o
     return s->cut ? out->events : out->result.events;
 }
 
-/* The same fingerprint; or that of the rule which was broken, of a test that failed in its own words. */
-bool shrink_is_same(const struct shrink_origin *from, const struct triage_result *r)
-{
-    const char *wanted = from->result.fingerprint;
-    const char *rule = strchr(r->before, ':'), *value = strchr(wanted, ':');
-    return !strcmp(r->fingerprint, wanted) ||
-           (rule && value && strstr(value, "-T") && !strstr(value, "-T00") && !strcmp(rule, value));
-}
-
 static bool succeeded(const struct shrinker *s, const struct explore_outcome *out)
 {
     uint64_t size = shrinker_size(s, out);
