@@ -19,7 +19,7 @@ static const struct area {
     {"read", "flow protocol checkout merge failure incident"},
     {"inspect", "tracer waits probe guess hook resident source states debugger"},
     {"judge", "raft history diff autopsy explain triage"},
-    {"search", "explore prove diagnose verify catch"},
+    {"search", "explore prove diagnose verify patch catch"},
     {"show", "cli report export packaging"},
 };
 
@@ -75,7 +75,8 @@ static const struct arrow {
     {"verify", "diagnose explore triage simulate replay program explain failure runner protocol store trace"},
     {"export", "explain incident failure history raft protocol flow store trace"},
     {"native", "runner failure program store trace"},
-    {"catch", "native guess diagnose explore triage explain runner record program store trace"},
+    {"patch", "native source explain runner store"},
+    {"catch", "patch native guess diagnose explore triage explain runner record program store trace"},
     {"jvm", ""},
     {"jvm/agent", "jvm"},
     {"cli", "*"},

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <time.h>
 
+#include "patch/shelf.h"
 #include "record/sweep.h"
 #include "store/built.h"
 #include "store/keep.h"
@@ -129,7 +130,7 @@ static int run_gc(struct cmd_context *c)
     if (good && !options.dry_run && pack_objects_sweep(&objects, NULL)) /* a run in use may need any of them: the next gc will do */
         t.deleted += objects;
     if (good && !options.dry_run)
-        t.deleted += built_sweep();
+        t.deleted += built_sweep() + shelf_sweep();
     if (c->json) {
         say_json(run, count, &t, &sweep);
     } else {

@@ -1,0 +1,328 @@
+/* The likeliest variant is built as it would be handed out, and mostly that is the only build. Otherwise one more build
+ * tries all variants, and the best of them is built and counted again. */
+#include "patch/patch.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "native/trial.h"
+#include "patch/delay.h"
+#include "patch/go_tree.h"
+#include "patch/shelf.h"
+#include "patch/unified.h"
+#include "util/alloc.h"
+#include "util/monotonic.h"
+#include "util/secret.h"
+#include "util/temporary.h"
+#include "util/text.h"
+
+#define RUNS_MOST 10
+#define RUNS_LEAST 3
+#define COUNT_SECONDS 1.0  /* After this time, RUNS_LEAST runs are enough. */
+#define SEARCH_SECONDS 2.0 /* After this time, no variant gets a second chance. */
+#define VARIANT_RUNS 4
+#define HANG_SECONDS 2 /* beyond several times what the unpatched test takes */
+#define HANG_FACTOR 4
+
+struct attempt {
+    const struct patch_options *options;
+    struct patch *out;
+    struct runner_test test; /* with its own command */
+    struct symptom symptom;  /* of the run */
+    struct go_recipe recipe;
+    struct go_tree tree;
+    struct go_sites sites;
+    struct variant variant[VARIANTS_MOST];
+    size_t variants;
+    char scratch[PATH_MAX];
+    char program[PATH_MAX];
+    double deadline;      /* 0: none */
+    double build_seconds; /* of the last build */
+    double run_seconds;   /* of the slowest unpatched run that ended by itself */
+    struct drd_error error;
+};
+
+static bool has_time(const struct attempt *a, double seconds)
+{
+    const volatile int *stop = a->options->stop;
+    return !(stop && *stop) && (!a->deadline || monotonic_seconds() + seconds < a->deadline);
+}
+
+/* ---- runs ---- */
+
+/* A hang is known by the line at which the test waits, since its message has the time limit. */
+static bool is_same_failure(const struct attempt *a, const struct trial *trial)
+{
+    const struct symptom *seen = &trial->symptom;
+    if (trial->end.ending != TEST_FAILED)
+        return false;
+    if (a->symptom.is_timeout && seen->is_timeout && *seen->place)
+        return text_is(text_base_name(a->symptom.place), text_base_name(seen->place));
+    return symptom_is_same(&a->symptom, seen);
+}
+
+/* `program` is NULL for the unpatched test. False: the time is over, and the run does not count. */
+static bool run_once(struct attempt *a, const char *program, const struct variant *setting, struct patch_tally *tally)
+{
+    struct runner_test t = a->test;
+    struct trial trial;
+    if (!has_time(a, 0))
+        return false;
+
+    t.command = t.environment = (struct words){0};
+    words_add(&t.command, program ? program : a->test.command.word[0]);
+    words_add_all(&t.command, a->test.command.word + 1);
+    words_add_all(&t.environment, a->test.environment.word);
+    if (setting)
+        words_take(&t.environment, go_edit_setting(setting));
+    const double left = a->deadline ? MAX(a->deadline - monotonic_seconds(), 0.001) : 0;
+    const bool has_ended = trial_run(&t, left, a->options->stop, &trial) && trial.end.ending != TEST_STOPPED;
+    words_fini(&t.command);
+    words_fini(&t.environment);
+    if (!has_ended)
+        return false;
+
+    tally->runs++;
+    tally->failed += is_same_failure(a, &trial);
+    if (!program && !trial.symptom.is_timeout)
+        a->run_seconds = MAX(a->run_seconds, trial.end.seconds);
+    return true;
+}
+
+/* It gives up after `misses` runs without the failure. */
+static struct patch_tally runs_count(struct attempt *a, unsigned misses)
+{
+    struct patch_tally tally = {0};
+    const double began = monotonic_seconds();
+    while (tally.runs < RUNS_MOST && tally.runs - tally.failed < misses && run_once(a, a->program, NULL, &tally)) {
+        const bool is_clear = tally.failed == tally.runs && tally.runs >= RUNS_LEAST;
+        if (is_clear && monotonic_seconds() - began > COUNT_SECONDS)
+            break;
+    }
+    return tally;
+}
+
+/* With Go's usual limit, each run of a hang would take ten minutes. The user's command gets the shorter limit too. */
+static void hang_limit_set(struct attempt *a)
+{
+    uint32_t ms = 0;
+    for (const struct variant *v = a->variant; v < a->variant + a->variants; v++)
+        ms = MAX(ms, v->ms * (v->last - v->first + 1));
+    const unsigned seconds = HANG_SECONDS + (unsigned)(HANG_FACTOR * a->run_seconds) + ms / 1000;
+    if (a->test.seconds > 0 && a->test.seconds <= seconds)
+        return;
+
+    struct words command = {0};
+    words_add_except(&command, a->test.command.word, "", "-test.timeout --test.timeout");
+    char *flag = xasprintf("-test.timeout=%us", seconds);
+    words_insert(&command, 1, flag);
+    free(flag);
+    words_fini(&a->test.command);
+    a->test.command = command;
+}
+
+/* ---- variants ---- */
+
+static bool build(struct attempt *a, char *text)
+{
+    const double began = monotonic_seconds();
+    a->error = (struct drd_error){0};
+    const bool is_built = go_tree_build(&a->tree, text, a->program, &a->error);
+    a->build_seconds = monotonic_seconds() - began;
+    free(text);
+    return is_built;
+}
+
+/* The operands of `go f(x)` do not always fit into variables: f may be generic, and x an untyped constant. */
+static bool open_build(struct attempt *a)
+{
+    const unsigned plain = a->sites.kinds & ~SITE_BIT(SITE_STARTED);
+    if (build(a, go_edit_open(&a->sites, a->sites.kinds)))
+        return true;
+    if (plain == a->sites.kinds || a->error.exit_code == DRD_EXIT_TIMEOUT)
+        return false;
+
+    size_t kept = 0;
+    for (size_t i = 0; i < a->variants; i++)
+        if (!(a->variant[i].kinds & ~plain))
+            a->variant[kept++] = a->variant[i];
+    a->variants = kept;
+    return build(a, go_edit_open(&a->sites, plain));
+}
+
+/* Returns the first variant that always fails, or else the one that failed most often; NULL if none did. */
+static const struct variant *best_find(struct attempt *a)
+{
+    const double began = monotonic_seconds();
+    const struct variant *best = NULL;
+    unsigned most = 0;
+    double run_seconds = a->run_seconds;
+    for (size_t i = 0; i < 2 * a->variants && most < VARIANT_RUNS; i++) {
+        const double now = monotonic_seconds();
+        const bool is_optional = i >= a->variants || most >= VARIANT_RUNS - 1;
+        if (is_optional && now - began > SEARCH_SECONDS)
+            break;
+        if (!has_time(a, a->build_seconds + (RUNS_LEAST + 1) * run_seconds)) {
+            a->error.exit_code = best || is_optional ? 0 : DRD_EXIT_TIMEOUT;
+            break;
+        }
+
+        const struct variant *v = &a->variant[i % a->variants];
+        struct patch_tally tally = {0};
+        while (run_once(a, a->program, v, &tally) && tally.failed && tally.runs < VARIANT_RUNS) {
+            run_seconds = (monotonic_seconds() - now) / tally.runs;
+            if (!has_time(a, a->build_seconds + (RUNS_LEAST + 1) * run_seconds))
+                break;
+        }
+        a->out->variants = (unsigned)MIN(i + 1, a->variants);
+        best = tally.failed > most ? v : best;
+        most = MAX(most, tally.failed);
+    }
+    return best;
+}
+
+/* Returns the variant of the last build, whose runs are in out->with. NULL: there is none, and `error` may say why. */
+static const struct variant *variant_choose(struct attempt *a)
+{
+    struct patch *out = a->out;
+    if (build(a, go_edit_exact(&a->sites, a->variant))) {
+        out->variants = 1;
+        out->with = runs_count(a, 2);
+        const bool is_reliable = out->with.runs - out->with.failed < 2;
+        if (is_reliable || !has_time(a, 2 * a->build_seconds))
+            return a->variant;
+    }
+    if (a->error.exit_code == DRD_EXIT_TIMEOUT || !open_build(a))
+        return NULL;
+
+    const struct variant *best = best_find(a);
+    if (!best || !build(a, go_edit_exact(&a->sites, best)))
+        return NULL;
+    out->with = runs_count(a, RUNS_MOST);
+    return best;
+}
+
+/* ---- the result ---- */
+
+static bool patch_write(struct attempt *a, const struct variant *v)
+{
+    struct patch *p = a->out;
+    if (!shelf_path(a->options->id, p->path, &a->error))
+        return false;
+    FILE *out = fopen(p->path, "we");
+    if (!out)
+        return error_set_errno(&a->error, DRD_EXIT_CANNOT, "cannot write %.200s", p->path);
+
+    char *command = go_tree_command(&a->tree, &a->test, p->path);
+    secret_hide(command, strlen(command));
+    text_copy(command, p->command, sizeof p->command);
+    free(command);
+    p->first_visit = v->first;
+    p->last_visit = v->last;
+    p->ms = v->ms;
+
+    char *text = go_edit_exact(&a->sites, v);
+    patch_print_effect(p, out);
+    fprintf(out, "\nThe patch keeps the numbers of all lines. To apply it and run the test:\n\n    %s\n\n", p->command);
+    unified_print(a->tree.name, a->tree.text, text, out);
+    free(text);
+    return !fclose(out) || error_set_errno(&a->error, DRD_EXIT_CANNOT, "cannot write %.200s", p->path);
+}
+
+static enum patch_outcome outcome_of_error(const struct attempt *a)
+{
+    if (a->error.exit_code == DRD_EXIT_TIMEOUT)
+        return PATCH_UNFINISHED;
+    text_copy(a->error.message, a->out->reason, sizeof a->out->reason);
+    return a->error.exit_code ? PATCH_IMPOSSIBLE : PATCH_INEFFECTIVE;
+}
+
+/* Runs the unpatched test until it has had so many runs, or has been slow in RUNS_LEAST of them. */
+static void control_run(struct attempt *a, unsigned runs)
+{
+    const double began = monotonic_seconds();
+    struct patch_tally *tally = &a->out->without;
+    while (tally->runs < runs && run_once(a, NULL, NULL, tally)) {
+        if (!tally->failed && tally->runs >= RUNS_LEAST && monotonic_seconds() - began > COUNT_SECONDS)
+            break;
+    }
+}
+
+static enum patch_outcome experiments_run(struct attempt *a)
+{
+    const struct patch_tally *with = &a->out->with;
+    const struct patch_tally *without = &a->out->without;
+    control_run(a, 1);
+    if (!without->runs)
+        return PATCH_UNFINISHED;
+    if (a->symptom.is_timeout)
+        hang_limit_set(a);
+
+    const struct variant *v = variant_choose(a);
+    if (!v)
+        return outcome_of_error(a);
+    if (with->failed < 2) /* One failure may be chance. */
+        return with->runs < RUNS_MOST ? PATCH_UNFINISHED : PATCH_INEFFECTIVE;
+
+    control_run(a, with->runs);
+    if (2 * without->failed * with->runs >= with->failed * without->runs)
+        return PATCH_NEEDLESS;
+    return patch_write(a, v) ? PATCH_MADE : outcome_of_error(a);
+}
+
+static bool prepare(struct attempt *a, struct lone_delay *delay)
+{
+    char base[PATH_MAX];
+    if (!*delay->file)
+        return error_set(&a->error, DRD_EXIT_CANNOT, "the file of %.200s is missing, or has changed", delay->place);
+    if (!symptom_of_run(&a->test, a->options->run, &a->symptom))
+        return error_set(&a->error, DRD_EXIT_CANNOT, "the test's own checks pass, so only DRD can see this failure");
+
+    const bool has_base = realpath(a->options->scratch, base) != NULL;
+    snprintf(a->scratch, sizeof a->scratch, "%.4000s/patch-XXXXXX", has_base ? base : "");
+    if (!has_base || !mkdtemp(a->scratch)) {
+        *a->scratch = '\0';
+        return error_set_errno(&a->error, DRD_EXIT_CANNOT, "cannot write to %.200s", a->options->scratch);
+    }
+    snprintf(a->program, sizeof a->program, "%.3800s/%.255s", a->scratch, text_base_name(a->test.command.word[0]));
+
+    a->recipe = (struct go_recipe){.deadline = a->deadline, .stop = a->options->stop};
+    if (!go_recipe_read(&a->recipe, &a->test, a->options->command, delay->test_file, &a->error) ||
+        !go_tree_open(&a->tree, &a->recipe, delay->file, a->scratch, &a->error))
+        return false;
+    if (!go_sites_find(&a->sites, a->tree.text, delay->line))
+        return error_set(&a->error, DRD_EXIT_CANNOT, "no statement can be added at %.200s", delay->place);
+
+    delay->origin.kinds = a->sites.kinds;
+    a->variants = variants_list(&delay->origin, a->variant);
+    return true;
+}
+
+bool patch_is_possible(const struct runner_test *t, const char *run)
+{
+    struct lone_delay delay;
+    return t->is_go && lone_delay_read(run, &delay);
+}
+
+void patch_make(const struct runner_test *t, const struct patch_options *o, struct patch *out)
+{
+    struct lone_delay delay;
+    *out = (struct patch){0};
+    if (!t->is_go || !lone_delay_read(o->run, &delay))
+        return;
+
+    struct attempt a = {.options = o, .out = out, .test = *t};
+    a.deadline = o->seconds ? monotonic_seconds() + (double)o->seconds : 0;
+    a.test.seen = NULL; /* The test is not skipped, so it needs no run with -test.v. */
+    a.test.command = (struct words){0};
+    words_add_all(&a.test.command, t->command.word);
+    text_copy(delay.place, out->place, sizeof out->place);
+    out->outcome = prepare(&a, &delay) ? experiments_run(&a) : outcome_of_error(&a);
+
+    go_sites_fini(&a.sites);
+    go_tree_fini(&a.tree);
+    go_recipe_fini(&a.recipe);
+    words_fini(&a.test.command);
+    if (*a.scratch)
+        temporary_tree_remove(a.scratch);
+}
