@@ -9,15 +9,62 @@
 #include "runner/words.h"
 #include "util/alloc.h"
 #include "util/buffer.h"
+#include "util/secret.h"
 #include "util/text.h"
 #include "util/utf16.h"
 
 #define REPORT_GIB 1
 #define HEAD_BYTES 8192
+#define OUTPUT_PART ((size_t)1 << 20) /* bytes that are kept of the beginning of a test's output, and of its end */
+#define OUTPUTS_MOST ((size_t)256 << 20)
+#define NAMES_MOST 1000000
 
-void failed_add(struct failed_tests *f, const char *suite, const char *name)
+struct failed_test *failed_add(struct failed_tests *f, const char *suite, const char *name)
 {
-    *ARRAY_ADD(f->test, f->count) = (struct failed_test){.suite = xstrdup(suite), .name = xstrdup(name)};
+    struct failed_test *t = ARRAY_ADD(f->test, f->count);
+    *t = (struct failed_test){.suite = xstrdup(suite), .name = xstrdup(name)};
+    return t;
+}
+
+void failed_output_add(struct buffer *output, const char *text, size_t length)
+{
+    buffer_add(output, text, length < OUTPUT_PART ? length : OUTPUT_PART);
+    if (output->length < 3 * OUTPUT_PART)
+        return;
+
+    char *all = (char *)output->data;
+    char *head_end = memrchr(all, '\n', OUTPUT_PART);
+    char *tail = all + output->length - OUTPUT_PART;
+    char *tail_start = memchr(tail, '\n', OUTPUT_PART);
+    head_end = head_end ? head_end : all;
+    tail = tail_start ? tail_start : tail;
+    const size_t kept = (size_t)(all + output->length - tail);
+    memmove(head_end, tail, kept);
+    output->length = (size_t)(head_end - all) + kept;
+}
+
+void failed_output_set(struct failed_tests *f, struct failed_test *t, const struct buffer *output,
+                       const struct buffer *more)
+{
+    const size_t length = output->length + (more ? more->length : 0);
+    if (!length || f->output_bytes + length > OUTPUTS_MOST)
+        return;
+
+    f->output_bytes += length;
+    t->output = xcalloc(length + 1, 1);
+    if (output->length)
+        memcpy(t->output, output->data, output->length);
+    if (length > output->length)
+        memcpy(t->output + output->length, more->data, more->length);
+    secret_hide(t->output, length);
+}
+
+bool failed_may_list(struct failed_tests *f, size_t names)
+{
+    if (f->names_listed + names > NAMES_MOST)
+        return false;
+    f->names_listed += names;
+    return true;
 }
 
 void failed_fini(struct failed_tests *f)
@@ -25,6 +72,10 @@ void failed_fini(struct failed_tests *f)
     for (size_t i = 0; i < f->count; i++) {
         free(f->test[i].suite);
         free(f->test[i].name);
+        free(f->test[i].output);
+        free(f->test[i].shuffle);
+        words_fini(&f->test[i].before);
+        words_fini(&f->test[i].beside);
     }
     free(f->test);
     *f = (struct failed_tests){0};

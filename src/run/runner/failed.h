@@ -6,6 +6,7 @@
 #include <stddef.h>
 
 #include "runner/words.h"
+#include "util/buffer.h"
 #include "util/error.h"
 
 struct failed_test {
@@ -14,20 +15,21 @@ struct failed_test {
 
     char *output;        /* what the report has of the failure; may be NULL */
     struct words before; /* the top-level tests of its suite that ended before it began, in order */
-    struct words beside; /* those that ran at the same time */
+    struct words beside; /* those that ran at the same time. Tests of pytest are named "CLASSNAME::NAME". */
     char *shuffle;       /* the seed by which the runner ordered the tests; may be NULL */
 };
 
 struct failed_tests {
     struct failed_test *test;
     size_t count;
+    size_t output_bytes, names_listed; /* of all tests; both have a limit */
 };
 
 /* Adds the failures of a file, of standard input ("-"), or of the reports in and below a directory. */
 bool failed_read(struct failed_tests *f, const char *path, struct drd_error *e);
 /* The same for the bytes of a report. The error does not name the file. */
 bool failed_parse(struct failed_tests *f, const char *data, size_t length, struct drd_error *e);
-void failed_add(struct failed_tests *f, const char *suite, const char *name);
+struct failed_test *failed_add(struct failed_tests *f, const char *suite, const char *name);
 void failed_fini(struct failed_tests *f);
 
 /* Reports abbreviate suites, so "raft" matches "github.com/hashicorp/raft", and "" matches all. A NULL name asks
@@ -36,6 +38,16 @@ bool failed_has(const struct failed_tests *f, const char *suite, const char *nam
 bool failed_has_suite(const struct failed_tests *f, const char *suite);
 bool failed_is_of_suite(const struct failed_test *t, const char *suite);
 bool failed_is(const struct failed_test *t, const char *suite, const char *name);
+
+/* ---- for the readers of reports ---- */
+
+/* Long output loses its middle. */
+void failed_output_add(struct buffer *output, const char *text, size_t length);
+/* `more` may be NULL. */
+void failed_output_set(struct failed_tests *f, struct failed_test *t, const struct buffer *output,
+                       const struct buffer *more);
+/* Whether one more test may list this many others. A report with thousands of failures lists them for the first. */
+bool failed_may_list(struct failed_tests *f, size_t names);
 
 /* failed_go.c, failed_junit.c: `text` is UTF-8 without a byte order mark. */
 bool failed_parse_go(struct failed_tests *f, const char *text, size_t length, struct drd_error *e);

@@ -14,65 +14,118 @@
 
 struct reader {
     struct failed_tests *failed;
-    json_t *packages; /* of each package that has not ended: {"failed": true, "running": {TEST: true}} */
+    json_t *packages; /* the index in `log` of each package that has not ended */
+    struct go_log *log;
+    size_t logs;
     bool has_events, has_package_result;
     size_t damaged;      /* the number of the first event that cannot be read; 0: none */
     struct go_text text; /* reads all other lines */
 };
 
-static json_t *member(json_t *object, const char *key)
+static struct go_log *log_of(struct reader *r, const char *package)
 {
-    if (!json_object_get(object, key))
-        json_object_set_new(object, key, json_object());
-    return json_object_get(object, key);
+    const json_t *index = json_object_get(r->packages, package);
+    if (index)
+        return &r->log[json_integer_value(index)];
+    json_object_set_new_nocheck(r->packages, package, json_integer((json_int_t)r->logs));
+    struct go_log *g = ARRAY_ADD(r->log, r->logs);
+    *g = (struct go_log){0};
+    return g;
 }
 
 /* A timeout, a panic or os.Exit ends the program, and the tests that were running get no event of their own. */
-static void package_failed(struct reader *r, const char *name, json_t *package)
+static void package_end(struct reader *r, const char *package, bool has_failed)
 {
-    const char *test;
-    json_t *value;
-    json_t *running = member(package, "running");
-    json_object_foreach(running, test, value) failed_add(r->failed, name, test);
-    if (!json_object_size(running) && !json_object_get(package, "failed"))
-        failed_add(r->failed, name, "");
+    struct go_log *g = log_of(r, package);
+    if (has_failed)
+        go_log_abort(g);
+    go_log_end(g, r->failed, package, has_failed);
+    json_object_del(r->packages, package);
+    r->has_package_result = true;
+}
+
+static void output_see(struct reader *r, const char *package, const char *test, const char *text)
+{
+    const json_t *index = json_object_get(r->packages, package);
+    if (index)
+        go_log_write(&r->log[json_integer_value(index)], test, text);
+    else if (text_starts(text, "-test.shuffle ")) /* Before Go 1.20, no event precedes it. */
+        go_log_write(log_of(r, package), test, text);
 }
 
 static void event_see(struct reader *r, const json_t *event)
 {
+    static const struct {
+        const char *action;
+        void (*see)(struct go_log *g, const char *test);
+    } rows[] = {{"run", go_log_begin}, {"pause", go_log_pause}, {"cont", go_log_resume},
+                {"pass", go_log_pass}, {"skip", go_log_pass},   {"fail", go_log_fail}};
     const char *action = jr_text(event, "Action");
-    const char *name = jr_text(event, "Package");
+    const char *package = jr_text(event, "Package");
     const char *test = jr_text(event, "Test");
-    const bool is_start = words_listed("start run cont", action, strlen(action));
-    const bool is_end = words_listed("pass fail skip pause", action, strlen(action));
-    if (!is_start && !is_end)
-        return;
+    if (text_is(action, "output"))
+        output_see(r, package, test, jr_text(event, "Output"));
+    else if (text_is(action, "start"))
+        log_of(r, package);
+    else if (!*test && words_listed("pass fail skip", action, strlen(action)))
+        package_end(r, package, text_is(action, "fail"));
 
-    json_t *package = member(r->packages, name);
-    const bool has_failed = !strcmp(action, "fail");
-    if (!*test && has_failed)
-        package_failed(r, name, package);
-    if (!*test && is_end) {
-        json_object_del(r->packages, name);
-        r->has_package_result = true;
-    }
-    if (!*test)
-        return;
+    for (size_t i = 0; *test && i < sizeof rows / sizeof *rows; i++)
+        if (text_is(action, rows[i].action))
+            rows[i].see(log_of(r, package), test);
+}
 
-    if (is_start)
-        member(member(package, "running"), test);
-    else
-        json_object_del(member(package, "running"), test);
-    if (has_failed) {
-        member(package, "failed");
-        failed_add(r->failed, name, test);
+/* `*at` follows a backslash. Go needs \u only for control characters and "<>&". */
+static char escape_read(char **at)
+{
+    static const char letters[] = "n\nt\tr\r";
+    const char letter = *(*at)++;
+    const char *known = strchr("ntr", letter) ? strchr(letters, letter) : NULL;
+    if (letter != 'u' || !text_starts(*at, "00") || strspn(*at, "0123456789abcdefABCDEF") < 4)
+        return known ? known[1] : letter;
+    const long code = strtol((char[]){(*at)[2], (*at)[3], '\0'}, NULL, 16);
+    *at += 4;
+    return code && code < 0x80 ? (char)code : '?';
+}
+
+/* Decodes the string after `key` in place, and moves `*at` past it. "": the text at `*at` starts differently. */
+static const char *string_take(char **at, const char *key)
+{
+    if (!text_starts(*at, key))
+        return "";
+    char *start = *at + strlen(key);
+    char *from = start;
+    char *to = start;
+    while (*from && *from != '"') {
+        const char c = *from++;
+        *to++ = c == '\\' && *from ? escape_read(&from) : c;
     }
+    *at = from + (*from != '\0');
+    *to = '\0';
+    return start;
+}
+
+/* Nearly all lines are output. A JSON parser would take most of the time, and refuse a line that the log has split. */
+static bool output_line_read(struct reader *r, char *start)
+{
+    static const char action[] = "\"Action\":\"output\"";
+    char *at = strstr(start, action);
+    if (!at || !text_starts(at + strlen(action), ",\"Package\":\""))
+        return false;
+
+    at += strlen(action);
+    const char *package = string_take(&at, ",\"Package\":\"");
+    const char *test = string_take(&at, ",\"Test\":\"");
+    at = strstr(at, ",\"Output\":\"");
+    if (at)
+        output_see(r, package, test, string_take(&at, ",\"Output\":\""));
+    return true;
 }
 
 /* The event of a line, after the time or the job's name that a log puts before it. NULL: the line has none. */
-static const char *event_find(const char *line)
+static char *event_find(char *line)
 {
-    const char *start = strchr(line, '{');
+    char *start = strchr(line, '{');
     const char *logged = start ? memmem(line, (size_t)(start - line), ".go:", 4) : NULL;
     return start && !logged && strstr(start, "\"Action\"") ? start : NULL;
 }
@@ -94,11 +147,10 @@ static bool begins_like_event(const char *line)
     return start && (text_starts(start, "{\"Time\":\"") || text_starts(start, "{\"Action\":\""));
 }
 
-static void line_read(struct reader *r, const char *line, size_t number)
+static void line_read(struct reader *r, char *line, size_t number)
 {
-    const char *start = event_find(line);
-    /* Nearly all lines are output, which need not be parsed, and may be split by the log. */
-    if (start && begins_like_event(start) && strstr(start, "\"Action\":\"output\",\"Package\":")) {
+    char *start = event_find(line);
+    if (start && begins_like_event(start) && output_line_read(r, start)) {
         r->has_events = true;
         return;
     }
@@ -163,13 +215,19 @@ bool failed_parse_go(struct failed_tests *f, const char *text, size_t length, st
     struct reader r = {.failed = f, .packages = json_object(), .text = {.failed = f}};
     char *copy = memcpy(xmalloc(length + 1), text, length);
     size_t number = 0;
+    go_text_begin(&r.text, text, length);
     for (char *at = copy, *line; (line = plain_lines_next(&at, copy + length, &number));) {
+        const bool is_cut = at == copy + length && begins_like_event(line) && !strchr(line, '}');
         if (!docker_line_read(&r, line, number))
             line_read(&r, line, number);
-        if (at == copy + length && !r.damaged && begins_like_event(line) && !strchr(line, '}'))
+        if (is_cut && !r.damaged)
             r.damaged = number;
     }
     free(copy);
+    const char *package;
+    json_t *index;
+    json_object_foreach(r.packages, package, index) go_log_end(&r.log[json_integer_value(index)], f, package, false);
+    free(r.log);
     go_text_fini(&r.text);
 
     const bool is_read = report_check(&r, f->count > failed_before, e);

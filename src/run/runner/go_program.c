@@ -246,6 +246,9 @@ bool runner_go_split(struct runner_tests *tests)
             .name = xstrdup(names.word[i]), .suite = xstrdup(""), .directory = xstrdup(whole->directory)};
         words_add_all(&t->command, whole->command.word);
         runner_go_select(&t->command, t->name, NULL);
+        for (size_t r = 0; r < whole->reports; r++)
+            if (words_listed(t->name, whole->report[r]->name, strcspn(whole->report[r]->name, "/")))
+                test_report_add(t, whole->report[r]);
         go_test_finish(t);
     }
     words_fini(&names);

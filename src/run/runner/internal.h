@@ -17,6 +17,7 @@ struct build {
     struct runner_tests *tests;
     struct failed_tests failed; /* those of the request; a runner may change their names into its own */
     bool *is_selected;          /* for each of them */
+    bool *is_wanted;            /* likewise: it is of the test that build_add adds next */
 };
 
 struct runner {
@@ -42,12 +43,15 @@ bool build_step(const struct build *b, char *const *command, struct native_resul
 bool build_failed(const struct build *b, const struct native_result *r, struct drd_error *e);
 /* Whether the request wants the test that a report would call so. A NULL name stands for the suite as a whole. */
 bool build_wants(const struct build *b, const char *suite, const char *name);
+/* Says whether this failed test of the request is the test that is added next. */
+void build_mark(const struct build *b, size_t failure, bool is_wanted);
 /* A test that runs the whole suite runs all its failed tests. */
 void build_selects_suite(const struct build *b, const char *suite);
 struct runner_test *build_add(struct build *b, const char *suite, const char *name, const char *directory);
 /* Adds those variables that the build did not inherit as they are. */
 void build_environment_add(const struct build *b, struct words *to, const char *variable);
 
+void test_report_add(struct runner_test *t, const struct failed_test *report);
 /* Completes the tests after they were listed. */
 void tests_finish(struct runner_tests *tests, const struct runner *runner);
 

@@ -217,8 +217,9 @@ static bool is_wanted(const struct build *b, const char *class, const char *meth
         const char *rest =
             display->count && text_starts(reported, *display->word) ? reported + strlen(*display->word) : NULL;
         const bool is_displayed = rest && (!*rest || *rest == '[' || text_starts(rest, " ["));
-        if ((!*t->name || !strcmp(t->name, method) || is_displayed) && names_class(t, class, display))
-            wanted = b->is_selected[i] = true;
+        const bool is_named = (!*t->name || !strcmp(t->name, method) || is_displayed) && names_class(t, class, display);
+        build_mark(b, i, is_named);
+        wanted = wanted || is_named;
     }
     return wanted;
 }

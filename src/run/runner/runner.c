@@ -126,11 +126,19 @@ bool build_step(const struct build *b, char *const *command, struct native_resul
 
 bool build_wants(const struct build *b, const char *suite, const char *name)
 {
-    bool is_wanted = !b->request->failed;
+    if (!b->request->failed)
+        return true;
+    if (!failed_has(&b->failed, suite, name))
+        return false;
     for (size_t i = 0; i < b->failed.count; i++)
-        if (failed_is(&b->failed.test[i], suite, name))
-            is_wanted = b->is_selected[i] = true;
-    return is_wanted;
+        build_mark(b, i, failed_is(&b->failed.test[i], suite, name));
+    return true;
+}
+
+void build_mark(const struct build *b, size_t failure, bool is_wanted)
+{
+    b->is_wanted[failure] = is_wanted;
+    b->is_selected[failure] = b->is_selected[failure] || is_wanted;
 }
 
 void build_selects_suite(const struct build *b, const char *suite)
@@ -139,11 +147,30 @@ void build_selects_suite(const struct build *b, const char *suite)
         b->is_selected[i] = b->is_selected[i] || failed_is_of_suite(&b->failed.test[i], suite);
 }
 
+void test_report_add(struct runner_test *t, const struct failed_test *report)
+{
+    t->report = array_add(t->report, t->reports, sizeof(const struct failed_test *));
+    t->report[t->reports++] = report;
+}
+
 struct runner_test *build_add(struct build *b, const char *suite, const char *name, const char *directory)
 {
     struct runner_test *t = ARRAY_ADD(b->tests->test, b->tests->count);
     *t = (struct runner_test){.name = xstrdup(name), .suite = xstrdup(suite), .directory = xstrdup(directory)};
+    for (size_t i = 0; i < b->failed.count; i++) {
+        if (b->is_wanted[i])
+            test_report_add(t, &b->request->failed->test[i]);
+        b->is_wanted[i] = false;
+    }
     return t;
+}
+
+const struct failed_test *runner_test_report(const struct runner_test *t)
+{
+    for (size_t i = 0; i < t->reports; i++)
+        if (t->report[i]->before.count || t->report[i]->beside.count)
+            return t->report[i];
+    return t->reports ? t->report[0] : NULL;
 }
 
 void build_environment_add(const struct build *b, struct words *to, const char *variable)
@@ -163,6 +190,7 @@ static void test_fini(struct runner_test *t)
     free(t->directory);
     free(t->skipped);
     free(t->own_flag);
+    free(t->report);
     words_fini(&t->skip_patterns);
     words_fini(&t->command);
     words_fini(&t->environment);
@@ -263,11 +291,13 @@ static bool runner_list(struct build *b, struct drd_error *e)
     for (size_t i = 0; failed && i < failed->count; i++)
         failed_add(&b->failed, failed->test[i].suite, failed->test[i].name);
     b->is_selected = xcalloc(b->failed.count + 1, sizeof *b->is_selected);
+    b->is_wanted = xcalloc(b->failed.count + 1, sizeof *b->is_wanted);
     const bool is_listed = b->runner->list(b, e);
     if (is_listed && b->runner)
         unselected_note(b);
     failed_fini(&b->failed);
     free(b->is_selected);
+    free(b->is_wanted);
     temporary_tree_remove(b->scratch);
     return is_listed;
 }
@@ -307,6 +337,8 @@ bool runner_build(const struct runner_request *request, struct runner_tests *out
     const bool is_listed = !b.runner || runner_list(&b, e);
     if (!b.runner)
         words_add_all(&build_add(&b, "", typed, b.directory)->command, request->command);
+    for (size_t i = 0; !b.runner && request->failed && i < request->failed->count; i++)
+        test_report_add(out->test, &request->failed->test[i]);
     out->runner = b.runner ? b.runner->name : NULL;
     out->prefers_recording = b.runner && b.runner->prefers_recording;
     const bool is_built = is_listed && (out->count || nothing_selected(request, typed, e));

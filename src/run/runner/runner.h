@@ -25,7 +25,9 @@ struct runner_test {
     char *skipped;            /* why the runner does not run the test, if the listing shows that; else NULL */
     bool is_unsupported;      /* The runner would run it, and `skipped` says why DRD cannot. */
 
-    const struct failed_test *report; /* its entry in the request's failed tests; may be NULL */
+    /* Its entries in the request's failed tests: one for each report, attempt and subtest that failed. */
+    const struct failed_test **report;
+    size_t reports;
 
     /* For ending.h: */
     const struct runner *runner; /* NULL: the test is a command that DRD does not know */
@@ -35,10 +37,8 @@ struct runner_test {
     struct runner_seen *seen;    /* may be NULL */
 };
 
-static inline const struct failed_test *runner_test_report(const struct runner_test *t)
-{
-    return t->report;
-}
+/* The first entry that tells which tests ran with it, or else the first entry. NULL: the test is from no report. */
+const struct failed_test *runner_test_report(const struct runner_test *t);
 
 struct runner_tests {
     const char *runner;     /* "go test"; NULL for any other command, which is one test */

@@ -31,7 +31,7 @@ bool symptom_of_run(const struct runner_test *t, const char *run, struct symptom
 
 bool symptom_of_report(const struct runner_test *t, struct symptom *out)
 {
-    const struct failed_test *report = runner_test_report(t);
+    const struct failed_test *report = t->reports ? t->report[0] : NULL;
     if (!report || !report->output)
         return false;
     symptom_read(t, 1, report->output, out);

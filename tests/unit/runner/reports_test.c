@@ -1,6 +1,7 @@
 #include "runner/failed.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "lib/check.h"
@@ -111,6 +112,98 @@ static void junit_shows_retries(void **state)
                         "c:a c:d");
 }
 
+/* What the report has of its failed test number `index`, as "output|before|beside|shuffle". */
+static const char *entry_in(const char *report, size_t index)
+{
+    static char text[1024];
+    struct failed_tests f = {0};
+    assert_true(failed_parse(&f, report, strlen(report), NULL));
+    assert_true(index < f.count);
+    const struct failed_test *t = &f.test[index];
+    FILE *out = fmemopen(text, sizeof text, "w");
+    fprintf(out, "%s|", t->output ? t->output : "");
+    for (size_t i = 0; i < t->before.count; i++)
+        fprintf(out, "%s%s", i ? " " : "", t->before.word[i]);
+    fputc('|', out);
+    for (size_t i = 0; i < t->beside.count; i++)
+        fprintf(out, "%s%s", i ? " " : "", t->beside.word[i]);
+    fprintf(out, "|%s", t->shuffle ? t->shuffle : "");
+    fclose(out);
+    failed_fini(&f);
+    return text;
+}
+
+#define OUTPUT(test, text) "{\"Action\":\"output\",\"Package\":\"p\",\"Test\":\"" test "\",\"Output\":\"" text "\"}\n"
+
+static void go_events_tell_output_and_order(void **state)
+{
+    (void)state;
+    /* clang-format off */
+    const char *report =
+        "{\"Action\":\"output\",\"Package\":\"p\",\"Output\":\"-test.shuffle 42\\n\"}\n"
+        TEST("run", "A") TEST("pause", "A") TEST("run", "B") TEST("run", "B/x") TEST("pass", "B/x") TEST("pass", "B")
+        TEST("run", "C") TEST("pause", "C") TEST("run", "D") TEST("pause", "D") TEST("cont", "A") TEST("cont", "C")
+        OUTPUT("A", "    a_test.go:3: \\u003cnil") OUTPUT("C", "other\\n") OUTPUT("A", "\\u003e\\t\\\"x\\\"\\n")
+        TEST("fail", "A") TEST("cont", "D") TEST("pass", "C") OUTPUT("C", "panic: test timed out\\n") PACKAGE("fail");
+    /* clang-format on */
+    assert_string_equal(entry_in(report, 0), "    a_test.go:3: <nil>\t\"x\"\n|B|C|42");
+    assert_string_equal(entry_in(report, 1), "panic: test timed out\n|B A|C|42");
+}
+
+static void go_text_tells_output_and_order(void **state)
+{
+    (void)state;
+    const char *quiet = "--- FAIL: A (0s)\n    a.go:1: one\n    --- FAIL: A/b (0s)\n        a.go:2: two\n"
+                        "            more\n    a.go:3: three\n";
+    assert_string_equal(entry_in(quiet, 0), "--- FAIL: A (0s)\n    a.go:1: one\n    a.go:3: three\n|||");
+    assert_string_equal(entry_in(quiet, 1), "--- FAIL: A/b (0s)\n        a.go:2: two\n            more\n|||");
+
+    const char *verbose = "job\t9:59Z === RUN   A\njob\t9:59Z --- PASS: A (0s)\njob\t9:59Z === RUN   B\n"
+                          "job\t10:00Z \033[31m    b.go:1: late\033[m\njob\t10:00Z --- FAIL: B (0s)\n";
+    assert_string_equal(entry_in(verbose, 0), "=== RUN   B\n    b.go:1: late\n--- FAIL: B (0s)\n|A||");
+    assert_string_equal(entry_in("1Z panic: nil map\n1Z \tx.go:3\n2Z FAIL\tp\t1s\n", 0),
+                        "panic: nil map\n\tx.go:3\n|||");
+    assert_string_equal(entry_in("=== FAIL: . A (0s)\n    a.go:1: one\nDONE 1 tests, 1 failure in 1s\n", 0),
+                        "    a.go:1: one\n|||");
+}
+
+static void a_recovered_panic_is_of_the_last_failed_test(void **state)
+{
+    (void)state;
+    const char *report = "--- FAIL: A (0s)\n--- FAIL: B (0s)\npanic: x [recovered]\nFAIL\tp\t1s\n";
+    assert_null(strstr(entry_in(report, 0), "panic"));
+    assert_non_null(strstr(entry_in(report, 1), "panic"));
+    assert_null(strstr(entry_in("=== RUN   A\npanic: of a child\n--- FAIL: A (0s)\n", 0), "panic"));
+}
+
+static void junit_tells_output_and_order(void **state)
+{
+    (void)state;
+    const char *pytest = "<testsuite name='pytest'><testcase classname='m' name='a'/><testcase classname='n' name='b'>"
+                         "<failure message='short'>E  1 &lt; 0</failure><system-out>log</system-out></testcase>"
+                         "</testsuite>";
+    assert_string_equal(entry_in(pytest, 0), "E  1 < 0\n|m::a||");
+    const char *retried = "<testsuite><testcase name='a'/><testcase name='b'><failure message='one'/>"
+                          "<rerunFailure><stackTrace>two</stackTrace></rerunFailure><system-err>log</system-err>"
+                          "</testcase></testsuite>";
+    assert_string_equal(entry_in(retried, 0), "one\nlog\n|||");
+    assert_string_equal(entry_in(retried, 1), "two\n|||");
+}
+
+static void long_output_loses_its_middle(void **state)
+{
+    (void)state;
+    struct buffer output = {0};
+    failed_output_add(&output, "first\n", 6);
+    for (int i = 0; i < 1000000; i++)
+        failed_output_add(&output, "a line of a log\n", 16);
+    failed_output_add(&output, "last\n", 5);
+    assert_true(output.length < 4 << 20);
+    assert_memory_equal(output.data, "first\na line", 12);
+    assert_memory_equal(output.data + output.length - 9, "log\nlast\n", 9);
+    free(output.data);
+}
+
 static void suites_may_be_abbreviated(void **state)
 {
     (void)state;
@@ -125,11 +218,21 @@ static void suites_may_be_abbreviated(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(go_failure_stands_after_a_retry), cmocka_unit_test(go_timeout_fails_the_running_tests),
-        cmocka_unit_test(a_cut_report_is_no_success),      cmocka_unit_test(junit_shows_retries),
-        cmocka_unit_test(logs_change_the_lines),           cmocka_unit_test(a_test_may_log_json),
-        cmocka_unit_test(gotestsum_has_a_summary),         cmocka_unit_test(an_unnamed_failure_is_no_success),
-        cmocka_unit_test(suites_may_be_abbreviated),       cmocka_unit_test(go_text_names_tests_and_packages),
+        cmocka_unit_test(go_failure_stands_after_a_retry),
+        cmocka_unit_test(go_timeout_fails_the_running_tests),
+        cmocka_unit_test(a_cut_report_is_no_success),
+        cmocka_unit_test(junit_shows_retries),
+        cmocka_unit_test(logs_change_the_lines),
+        cmocka_unit_test(a_test_may_log_json),
+        cmocka_unit_test(gotestsum_has_a_summary),
+        cmocka_unit_test(an_unnamed_failure_is_no_success),
+        cmocka_unit_test(suites_may_be_abbreviated),
+        cmocka_unit_test(go_text_names_tests_and_packages),
+        cmocka_unit_test(go_events_tell_output_and_order),
+        cmocka_unit_test(go_text_tells_output_and_order),
+        cmocka_unit_test(a_recovered_panic_is_of_the_last_failed_test),
+        cmocka_unit_test(junit_tells_output_and_order),
+        cmocka_unit_test(long_output_loses_its_middle),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
