@@ -24,6 +24,7 @@
 #define SCHEDULE_LISTED 4096
 #define SCHEDULE_SLEEPS 1024
 #define SCHEDULE_OBJECTS 256
+#define SCHEDULE_EFFECTS 16
 #define SCHEDULE_PLACE 96     /* bytes of a place's name */
 #define SCHEDULE_PROCESSORS 4 /* that Go sees in some runs */
 
@@ -97,6 +98,7 @@ struct schedule {
     uint8_t hold_state[SCHEDULE_LISTED], sleep_state[SCHEDULE_SLEEPS]; /* enum schedule_state */
     struct inside_shared inside;
     uint32_t has_project_lines; /* One of the objects has some. */
+    char visit_log[4096];       /* the path of a struct visit_log; "": none is written */
 };
 
 enum schedule_point_flag {
@@ -106,6 +108,7 @@ enum schedule_point_flag {
     POINT_SAFE = 8,       /* A goroutine may give up its processor here. */
     POINT_IN_TEST = 16,   /* It is in a Go test function or one of its function literals, */
     POINT_TEST_LINE = 32, /* and not in a call that is inlined there. */
+    POINT_RELEASES = 64,  /* Go: an atomic store or addition follows, as in Unlock. */
 };
 
 /* An instruction at which a stretch of a line's code begins. */
@@ -124,12 +127,20 @@ struct schedule_test {
     uint32_t first, end; /* its points */
 };
 
+/* A function of Go's library, and what a call of it means for the log of visits. */
+struct schedule_effect {
+    uint32_t address;
+    uint32_t flag; /* enum visit_flag */
+};
+
 /* Offsets in Go's structs, and addresses in its runtime. 0: not found. */
 struct schedule_go {
     uint32_t preempt, locks;                /* runtime.g.preempt, runtime.m.locks */
     uint32_t enter, exit, stop, frame_size; /* see shim/goroutine.h */
     uint32_t collector;                     /* in runtime.gcStart */
     uint32_t runner;                        /* in testing.tRunner, with its arguments in place */
+    uint32_t id;                            /* runtime.g.goid */
+    struct schedule_effect effect[SCHEDULE_EFFECTS];
 };
 
 /* The points are sorted by address. Their indexes follow, sorted by bucket, then the tests, and then the text. */

@@ -35,7 +35,7 @@ struct counter {
     uint32_t count;
     bool is_done;
 };
-static struct counter visits[COUNTERS] LARGE;
+static struct counter *visits; /* COUNTERS of them. The loader has no room for these. */
 static struct counter arrivals[COUNTERS] LARGE;
 
 static struct {
@@ -90,7 +90,9 @@ void holds_begin(void)
     const long at =
         RAW(SYS_mmap, SCHEDULE_BASE, sizeof *schedule, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_FIXED, fd, 0);
     RAW(SYS_close, fd);
-    if (at != (long)SCHEDULE_BASE)
+    visits =
+        at == (long)SCHEDULE_BASE ? hold_memory(SCHEDULE_BASE - SCHEDULE_STEP / 4, COUNTERS * sizeof *visits) : NULL;
+    if (!visits)
         return;
     schedule = (struct schedule *)SCHEDULE_BASE;
     long_way_set(LONG_WAY_HOLDS);
@@ -444,6 +446,8 @@ static bool point_meet(const struct point *p, ucontext_t *frame)
         return false;
     if (*p->users & POINT_FOR_INSIDE && inside_trapped(p, &h))
         return false;
+    if (*p->users & POINT_FOR_LOG)
+        visit_log_call(p, frame);
     const bool may_sleep = *p->users & POINT_FOR_SLEEPS && !(parked_count && parked_find(hold_goroutine(frame), p->at));
     if (may_sleep && sleeps_visit(p, &h))
         return false;

@@ -157,6 +157,8 @@ static void go_read(const struct schedule_go *go, uintptr_t base)
 {
     program.go_preempt = go->preempt;
     program.go_locks = go->locks;
+    program.go_id = go->id;
+    program.effect = go->effect;
     if (go->stop)
         program.leaving = (struct goroutine_move){GOROUTINE_LEAVES, base + go->enter, base + go->exit, base + go->stop,
                                                   go->frame_size};
@@ -423,16 +425,16 @@ static struct function_point *function_find(uintptr_t at)
     return at == collector.at ? &collector : NULL;
 }
 
-void points_watch_site(uintptr_t at)
+void points_watch_site(uintptr_t at, enum point_user user)
 {
     struct point p;
     struct function_point *f = function_find(at);
     if (f)
-        user_add(&f->users, POINT_FOR_INSIDE, at);
+        user_add(&f->users, user, at);
     else if (line_find(table, at, &p))
-        user_add(p.users, POINT_FOR_INSIDE, at);
+        user_add(p.users, user, at);
     else if (sites < INSIDE_SITES)
-        function_watch(&site[sites++], at, POINT_FOR_INSIDE);
+        function_watch(&site[sites++], at, user);
 }
 
 bool point_find(const ucontext_t *frame, uintptr_t at, struct point *p)

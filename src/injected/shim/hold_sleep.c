@@ -9,6 +9,7 @@
 
 #define LINES 16384
 #define PASSAGES 8192
+#define LOGGED_GROWTH 16 /* of both tables, when all lines are counted */
 #define SHORTEST_WAIT 50000 /* ns */
 #define PROBES 32
 #define TESTS 8
@@ -20,6 +21,7 @@ struct line {
     uint32_t key, visits;  /* no visits: free */
     uint32_t step, recent; /* the test's step at the last visit, and the visits since that step */
     uint32_t test, in_test;
+    uint32_t logged; /* for visit_log_add */
 };
 
 /* A line has several points. This is the last one that a thread or goroutine has passed. */
@@ -40,9 +42,9 @@ struct nap {
 
 /* The loader has no room for these. NULL: this process has no sleeps. */
 static struct tables {
-    struct line line[LINES];
-    struct passage passage[PASSAGES];
     struct nap nap[GOROUTINES_ASLEEP];
+    struct line line[LINES * LOGGED_GROWTH];
+    struct passage passage[PASSAGES * LOGGED_GROWTH];
 } *tables;
 
 static struct {
@@ -54,6 +56,7 @@ static struct {
     uint32_t focus;  /* the line of the test at which delays begin */
     bool is_open;    /* they have begun */
     bool has_inside; /* faults inside the process */
+    bool is_logged;
 } state;
 
 /* ---- the lines that are watched ---- */
@@ -85,6 +88,11 @@ static bool is_listed(const struct schedule_point *p)
     return p->flags & POINT_BEGINS && listed_until(p->key);
 }
 
+static bool is_counted(const struct schedule_point *p)
+{
+    return p->flags & POINT_BEGINS;
+}
+
 static bool is_watched(const struct schedule_point *p)
 {
     return p->flags & POINT_BEGINS && !(p->flags & POINT_IN_TEST);
@@ -110,7 +118,7 @@ static void delays_begin(void)
 
 void sleeps_begin(void)
 {
-    if (!schedule->sleeps && !schedule->has_delays && !schedule->inside.is_wanted)
+    if (!schedule->sleeps && !schedule->has_delays && !schedule->inside.is_wanted && !*schedule->visit_log)
         return;
     tables = hold_memory(SCHEDULE_BASE, sizeof *tables); /* A forked child counts afresh. */
     if (!tables)
@@ -127,6 +135,9 @@ void sleeps_begin(void)
     if (schedule->has_delays)
         delays_begin();
     state.has_inside = inside_begin(state.program);
+    state.is_logged = visit_log_begin(state.program);
+    for (uint32_t bucket = 0; state.is_logged && bucket < SCHEDULE_BUCKETS; bucket++)
+        points_watch(bucket, is_counted);
 }
 
 /* Half of the subtests get no delays, so that the allowance lasts for later ones. */
@@ -146,7 +157,8 @@ void sleeps_test_begins(const ucontext_t *frame, uintptr_t function)
 static struct line *line_find(uint32_t key)
 {
     for (unsigned i = 0; i < PROBES; i++) {
-        struct line *l = &tables->line[((key * 0x9e3779b1u >> 16) + i) % LINES];
+        const uint32_t index = state.is_logged ? (key + i) % (LINES * LOGGED_GROWTH) : ((key * 0x9e3779b1u >> 16) + i) % LINES;
+        struct line *l = &tables->line[index];
         if (!l->visits)
             l->key = key;
         if (l->key == key)
@@ -157,7 +169,8 @@ static struct line *line_find(uint32_t key)
 
 static struct passage *passage_of(uintptr_t thread, uint32_t key)
 {
-    return &tables->passage[((thread ^ key) * 0x9e3779b97f4a7c15u >> 40) % PASSAGES];
+    const uint64_t hash = (thread ^ key) * 0x9e3779b97f4a7c15u >> 40;
+    return &tables->passage[state.is_logged ? hash % (PASSAGES * LOGGED_GROWTH) : hash % PASSAGES];
 }
 
 /* A thread that moves forward within a line is still on the same visit. */
@@ -201,6 +214,8 @@ static bool is_needed(const struct line *l, const struct point *p)
 {
     const bool is_test_line = p->flags & POINT_TEST_LINE;
     const uint32_t most = is_test_line ? TEST_VISITS : state.policy.visits_most;
+    if (state.is_logged && visit_log_wants(l->visits))
+        return true;
     if (state.has_inside && l->visits < choice_last_visit(p->key))
         return true;
     return l->visits < listed_until(p->key) || (schedule->has_delays && l->visits < most);
@@ -355,14 +370,19 @@ bool sleeps_visit(const struct point *p, const struct hold *arrival)
         point_release(p, POINT_FOR_SLEEPS);
         return false;
     }
-    if (!is_new_visit(p, thread))
+    if (!is_new_visit(p, thread)) {
+        if (state.is_logged)
+            visit_log_pass(p, arrival->frame);
         return false;
+    }
     visit_count(l, p, thread);
 
     /* A goroutine that cannot leave its processor would stop the whole process. Only a plan may ask for that. */
     const bool can_leave = goroutine && p->flags & POINT_SAFE && can_leave_at(arrival->frame);
     struct hold h = *arrival;
     h.visit = l->visits;
+    if (state.is_logged)
+        visit_log_add(p, &h, can_leave, &l->logged);
     if (state.has_inside && goroutine && fault_begin(p, h, goroutine, can_leave))
         return true;
 

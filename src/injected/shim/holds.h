@@ -55,7 +55,8 @@ enum point_user {
     POINT_FOR_TESTS = 4,
     POINT_FOR_LOOPS = 8,
     POINT_FOR_INSIDE = 16,
-    POINT_FOR_ALL = 31
+    POINT_FOR_LOG = 32,
+    POINT_FOR_ALL = 63
 };
 struct point {
     uintptr_t at;
@@ -71,7 +72,8 @@ struct points_program {
     uint32_t object; /* in schedule.object */
     uintptr_t base;
     bool is_go, has_tests;
-    uint32_t go_preempt, go_locks;
+    uint32_t go_preempt, go_locks, go_id;
+    const struct schedule_effect *effect; /* SCHEDULE_EFFECTS of them; may be NULL */
     struct goroutine_move leaving; /* `stop` is 0 if goroutines cannot sleep */
 };
 struct points_test {
@@ -89,8 +91,8 @@ void points_set_locks(void);
 void points_clear(void);
 void points_watch(uint32_t bucket, point_filter *is_wanted); /* these two are for sleeps */
 struct points_test points_watch_test(uintptr_t function, point_filter *is_wanted, uint64_t luck);
-/* These two are for faults inside the process. The second returns the program's points from an address in its file. */
-void points_watch_site(uintptr_t at);
+void points_watch_site(uintptr_t at, enum point_user user); /* any instruction of the program */
+/* Returns the program's points from an address in its file. */
 const struct schedule_point *points_from(uint32_t address, const struct schedule_point **end);
 /* At POINT_FOR_TESTS. Returns the function of the test or subtest, or 0. `is_new`: a test runs for the first time. */
 uintptr_t points_test_begins(const ucontext_t *frame, bool *is_new);
@@ -101,6 +103,14 @@ void point_pass(const struct point *p, ucontext_t *frame); /* the instruction ru
 /* Emulates a few more instructions. True: the frame has come to another breakpoint, which is now `p`. */
 bool point_approach(ucontext_t *frame, struct point *p);
 bool point_is_passed(ucontext_t *frame); /* ends point_pass; false: none was under way */
+
+/* hold_log.c: the log of visits */
+bool visit_log_begin(const struct points_program *program); /* false: this run has none */
+bool visit_log_wants(uint32_t visits);                      /* whether a line with so many visits is still counted */
+/* `line` belongs to the point's line, and is 0 at first. */
+void visit_log_add(const struct point *p, const struct hold *h, bool can_leave, uint32_t *line);
+void visit_log_pass(const struct point *p, const ucontext_t *frame); /* a further point of the same visit */
+void visit_log_call(const struct point *p, const ucontext_t *frame); /* at POINT_FOR_LOG */
 
 /* spin.c: in the simulator */
 void spin_clock_read(void);

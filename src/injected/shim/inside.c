@@ -67,7 +67,7 @@ static void sites_watch(bool are_gates)
 {
     for (const struct inside_site *s = view.sites->site; s < view.sites->site + view.sites->sites; s++)
         if ((s->role == INSIDE_GATE) == are_gates && s->role != INSIDE_LINGERS)
-            points_watch_site(view.base + s->address);
+            points_watch_site(view.base + s->address, POINT_FOR_INSIDE);
 }
 
 /* A process with a name is a node itself, and the simulator's faults apply to it. */

@@ -7,6 +7,7 @@
 
 #include "program/go_types.h"
 #include "trace/instruction.h"
+#include "trace/visit_log.h"
 #include "util/alloc.h"
 
 #define REGISTERS_SAVED (16 * 8) /* bytes of a sleeping goroutine's frame */
@@ -87,6 +88,27 @@ static bool is_safe(const struct listing *l, const struct pclntab_function *f, i
     return safety == -1 || at == f->entry || asks_for_barrier;
 }
 
+/* Whether the code has `lock xadd`, or `xchg` with memory. Go inlines Unlock and atomic stores as these. */
+static bool releases(const struct listing *l, uint64_t at, uint64_t end)
+{
+    if (at >= end || !is_readable(l, at) || !is_readable(l, end))
+        return false;
+    const uint8_t *code = l->code + (at - l->low);
+    const uint8_t *stop = code + (end - at);
+    const uint8_t *hint = code; /* Decoding all of a program would take much longer than this search. */
+    while (hint < stop && *hint != 0xf0 && (*hint & 0xfe) != 0x86)
+        hint++;
+
+    for (size_t length = 1; hint < stop && code < stop && length; code += length) {
+        const bool is_locked = *code == 0xf0;
+        const uint8_t *opcode = code + is_locked + ((code[is_locked] & 0xf0) == 0x40);
+        if (is_locked ? opcode[0] == 0x0f && opcode[1] == 0xc1 : (opcode[0] & 0xfe) == 0x86 && opcode[1] < 0xc0)
+            return true;
+        length = instruction_read(code).length;
+    }
+    return false;
+}
+
 /* ---- functions ---- */
 
 static int by_line(const void *left, const void *right)
@@ -113,6 +135,14 @@ static void beginnings_mark(struct listing *l, struct function_listing *fl)
         else if (!s->is_shuffle)
             l->point[s->point].flags |= POINT_BEGINS;
     }
+}
+
+/* Visits are counted only at beginnings, so the nearest one before a release stands for it. */
+static void releases_move(struct listing *l, size_t first)
+{
+    for (size_t i = l->points; i-- > first + 1;)
+        if ((l->point[i].flags & (POINT_RELEASES | POINT_BEGINS)) == POINT_RELEASES)
+            l->point[i - 1].flags |= POINT_RELEASES;
 }
 
 /* Returns the key of the test that a function is, or is a function literal of; 0 for other functions. */
@@ -150,11 +180,13 @@ static void function_list(struct listing *l, const struct pclntab *t, const stru
     for (struct pclntab_lines row = pclntab_lines(t, f); pclntab_lines_next(t, &row);) {
         const uint64_t at = reloads_skip(l, row.start, row.end);
         struct schedule_point *p = listing_add(l, at, row.file, row.line);
+        if (l->points > test.first && releases(l, row.start, row.end))
+            l->point[l->points - 1].flags |= POINT_RELEASES;
         if (!p)
             continue;
 
         const int32_t call = pclntab_value(t, &calls, at);
-        p->flags = is_safe(l, f, pclntab_value(t, &safety, at), at) ? POINT_SAFE : 0;
+        p->flags |= is_safe(l, f, pclntab_value(t, &safety, at), at) ? POINT_SAFE : 0;
         if (test.key)
             p->flags |= POINT_IN_TEST | (call < 0 ? POINT_TEST_LINE : 0);
         ARRAY_GROW(fl->stretch, fl->stretches + 1, fl->capacity);
@@ -162,6 +194,7 @@ static void function_list(struct listing *l, const struct pclntab *t, const stru
             (struct stretch){(uint32_t)l->points - 1, row.line, call, is_shuffle(l, at, row.end)};
     }
     beginnings_mark(l, fl);
+    releases_move(l, test.first);
 
     test.end = (uint32_t)l->points;
     test.is_literal = is_literal;
@@ -203,6 +236,36 @@ static void sleep_find(struct schedule_go *go, const struct pclntab *t)
     go->frame_size = (uint32_t)frame;
 }
 
+static void effects_find(struct schedule_go *go, const struct pclntab *t)
+{
+    static const struct {
+        const char *function;
+        enum visit_flag flag;
+    } known[] = {
+        {"runtime.ready", VISIT_WAKES},
+        {"runtime.newproc", VISIT_WAKES},
+        {"internal/poll.(*FD).Write", VISIT_WAKES},
+        {"internal/poll.(*FD).Writev", VISIT_WAKES},
+        {"internal/poll.(*FD).Close", VISIT_WAKES},
+        {"runtime.gopark", VISIT_WAITS},
+        {"runtime.chansend", VISIT_RELEASES},
+        {"runtime.closechan", VISIT_RELEASES},
+        {"runtime.selectgo", VISIT_RELEASES},
+        {"sync.(*Mutex).Unlock", VISIT_RELEASES},
+        {"sync.(*RWMutex).Unlock", VISIT_RELEASES},
+        {"sync.(*RWMutex).RUnlock", VISIT_RELEASES},
+        {"sync.(*WaitGroup).Add", VISIT_RELEASES},
+        {"sync/atomic.(*Value).Store", VISIT_RELEASES},
+        {"sync/atomic.StorePointer", VISIT_RELEASES},
+        {"context.(*cancelCtx).cancel", VISIT_RELEASES},
+    };
+    _Static_assert(sizeof known / sizeof *known <= SCHEDULE_EFFECTS, "each function needs an entry");
+    struct pclntab_function f;
+    for (size_t i = 0; i < sizeof known / sizeof *known; i++)
+        if (pclntab_lookup(t, known[i].function, &f))
+            go->effect[i] = (struct schedule_effect){(uint32_t)pclntab_body(t, &f), known[i].flag};
+}
+
 static void runtime_read(struct listing *l, const struct go_program *g)
 {
     struct schedule_go *go = &l->head->go;
@@ -216,6 +279,8 @@ static void runtime_read(struct listing *l, const struct go_program *g)
 
     go->preempt = field_offset(&types, "runtime.g", "preempt");
     go->locks = field_offset(&types, "runtime.m", "locks");
+    go->id = field_offset(&types, "runtime.g", "goid");
+    effects_find(go, &g->table);
     if (go->locks)
         sleep_find(go, &g->table);
     if (pclntab_lookup(&g->table, "runtime.gcStart", &f))

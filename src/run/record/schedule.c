@@ -98,6 +98,8 @@ static void shared_fill(struct schedule *shared, const struct schedule_options *
     shared->has_delays = options->has_delays;
     shared->has_timed_loops = options->has_timed_loops;
     shared->delay_seed = options->delay_seed;
+    if (options->visit_log)
+        snprintf(shared->visit_log, sizeof shared->visit_log, "%s", options->visit_log);
     shared->inside = (struct inside_shared){
         .is_wanted = options->has_inside, .has_seed = options->has_inside_seed, .seed = options->inside_seed};
     for (; shared->listed < options->holds; shared->listed++)

@@ -192,6 +192,7 @@ bool simulate_run(struct recorder_options *options, const struct simulate_option
     options->world = &world;
     plan_holds_init(&options->holds, simulate->follow ? NULL : simulate->plan);
     options->holds.find_sites = simulate->find_sites;
+    options->holds.visit_log = simulate->visit_log;
     bool ok = recorder_run(options, result, e);
     plan_holds_fini(&options->holds);
     if (processor >= 0)

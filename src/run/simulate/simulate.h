@@ -39,6 +39,7 @@ struct simulate_options {
     uint64_t recovery;         /* seconds in which the cluster must commit again after its faults; 0: not checked */
     const char *overlay;       /* absolute; a regular file OVERLAY/PATH takes the place of PATH. NULL: none */
     uint64_t newest_file;      /* ns since 1970; real files that were made later do not exist. 0: all do */
+    const char *visit_log;     /* as in struct schedule_options. The plan must have a step such as `loops timed`. */
     bool (*find_sites)(const char *program, struct inside_sites *out); /* for faults inside a process; may be NULL */
 };
 

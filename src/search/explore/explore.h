@@ -85,6 +85,8 @@ struct explore_try {
     unsigned checks;         /* CONCLUSION_READS and CONCLUSION_WAITS, in addition to those of the setting */
     bool may_ease_loops;     /* its plan may get sleeps for busy loops (busy_loop.h) */
     bool may_shorten_polls;  /* its plan may get `polls brief` */
+    bool logs_visits;        /* It is not judged, and leaves a struct visit_log in place of its run. */
+    bool is_cursory;         /* A failure is not replayed, as if it were familiar. */
     uint64_t longest;        /* ns; a run that fails or lasts longer is not judged. 0: any run is */
     unsigned patience;       /* seconds of this machine, if fewer than the setting allows; 0: no further limit */
 };
@@ -104,6 +106,7 @@ struct explore_outcome {
     uint64_t elapsed;        /* the same up to the end of the simulation, and not up to its last event */
     bool missed;             /* a change of its plan came to nothing (docs/drd-whatif.md) */
     bool is_unplaced;        /* no program has the line of a hold or sleep; the run is not judged */
+    bool has_visits;         /* with `logs_visits`: it passed, and has left its log */
     bool has_crawled;        /* busy loops ended it; the run is not judged */
     bool may_poll;           /* with `may_shorten_polls`: it passed, mostly in loops; the run is not judged */
     char added_steps[600];   /* that were put in front of its plan */

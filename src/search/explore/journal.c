@@ -21,7 +21,7 @@ static uint64_t number_in(const json_t *value)
     return json_is_string(value) ? strtoull(json_string_value(value), NULL, 10) : (uint64_t)json_integer_value(value);
 }
 
-static uint64_t number_of(const json_t *line, const char *key)
+uint64_t journal_number(const struct json_t *line, const char *key)
 {
     return number_in(json_object_get(line, key));
 }
@@ -46,7 +46,7 @@ static void aim_read(struct search_case *c, const json_t *line)
 {
     const json_t *list = json_object_get(line, "openings");
     snprintf(c->tactic, sizeof c->tactic, "%s", jr_text(line, "tactic"));
-    c->election_timeout = number_of(line, "election_timeout");
+    c->election_timeout = journal_number(line, "election_timeout");
     for (size_t i = 0; i < json_array_size(list) && i < OPENINGS_MOST; i++) {
         const json_t *item = json_array_get(list, i);
         struct opening *o = ARRAY_ADD(c->opening, c->openings);
@@ -76,11 +76,11 @@ static bool case_read(struct search_case *c, const json_t *line)
     if (k == TRIAGE_KINDS || !is_plain_word(jr_text(line, "fingerprint")) || !is_plain_word(jr_text(line, "run")))
         return false;
     *c = (struct search_case){.kind = (enum triage_kind)k,
-                              .number = number_of(line, "case"),
-                              .seed = number_of(line, "seed"),
-                              .events = number_of(line, "events"),
-                              .world = number_of(line, "world"),
-                              .elapsed = number_of(line, "elapsed")};
+                              .number = journal_number(line, "case"),
+                              .seed = journal_number(line, "seed"),
+                              .events = journal_number(line, "events"),
+                              .world = journal_number(line, "world"),
+                              .elapsed = journal_number(line, "elapsed")};
     snprintf(c->fingerprint, sizeof c->fingerprint, "%s", jr_text(line, "fingerprint"));
     if (!strncmp(c->fingerprint, "3:", 2) && strstr(c->fingerprint, "-T") && !strstr(c->fingerprint, "-T00"))
         *c->fingerprint = '4'; /* of a cause both algorithms make one value: the search goes on with the same groups */
@@ -92,9 +92,10 @@ static bool case_read(struct search_case *c, const json_t *line)
     snprintf(c->reference, sizeof c->reference, "%s", jr_text(line, "reference"));
     snprintf(c->run, sizeof c->run, "%s", jr_text(line, "run"));
     c->plan = *plan ? xstrdup(plan) : NULL;
-    c->shape = number_of(line, "cluster") <= CLUSTER_STRUCK ? number_of(line, "cluster") : CLUSTER_NONE;
-    c->reached = json_object_get(line, "reached") ? (unsigned)number_of(line, "reached") : REACH_UNKNOWN;
-    c->project_lines = (enum project_lines)number_of(line, "project_lines");
+    c->shape = journal_number(line, "cluster") <= CLUSTER_STRUCK ? journal_number(line, "cluster") : CLUSTER_NONE;
+    c->reached = json_object_get(line, "reached") ? (unsigned)journal_number(line, "reached") : REACH_UNKNOWN;
+    c->project_lines = (enum project_lines)journal_number(line, "project_lines");
+    c->is_of_sweep = json_is_true(json_object_get(line, "sweep"));
     fresh_read(c, line);
     aim_read(c, line);
     return true;
@@ -116,7 +117,7 @@ static bool lines_read(const char *directory, off_t *offset, bool (*see)(void *c
             goes_on = see(context, &c);
             search_case_fini(&c);
         }
-        *raised_limit = MAX(*raised_limit, number_of(line, "raised_limit"));
+        *raised_limit = MAX(*raised_limit, journal_number(line, "raised_limit"));
         json_decref(line);
         if (text[length - 1] != '\n')
             break; /* Its writer is in the middle of this line, or was killed there. */
@@ -203,6 +204,8 @@ bool journal_write(struct search *s, const struct search_case *c)
     jw_put_uint(&j, "cluster", c->shape);
     jw_put_uint(&j, "reached", c->reached);
     jw_put_uint(&j, "project_lines", c->project_lines);
+    if (c->is_of_sweep)
+        jw_put_bool(&j, "sweep", true);
     aim_write(&j, c);
     jw_put_array(&j, "new");
     for (size_t i = 0; i < c->fresh_count; i++) {

@@ -34,6 +34,11 @@ static struct search_group *group_find(const struct search *s, const char *finge
     return NULL;
 }
 
+bool search_has_seen(const struct search *s, const char *fingerprint)
+{
+    return group_find(s, fingerprint);
+}
+
 /* "4:fe1902-T07" without its algorithm. */
 static const char *fingerprint_value(const struct search_case *c)
 {
@@ -151,10 +156,11 @@ void search_take_recorded(struct search *s, struct search_case *c)
         search_is_new(s, c->fresh[i].hash);
     s->started++;
     s->aimed += *c->tactic != 0;
+    s->swept += c->is_of_sweep;
     if (!strcmp(c->tactic, AIM_CALM))
         aim_note_calm(&s->aim, s->started);
     s->continued += search_plan_is_continued(c->plan);
-    if (!search_plan_is_continued(c->plan))
+    if (!search_plan_is_continued(c->plan) && !c->is_of_sweep)
         note_seed(s, c->seed);
     search_take(s, c);
 }
@@ -302,18 +308,19 @@ static bool over(const struct search *s, double begun)
 
 struct running {
     struct explore_try try;
+    struct sweep_try sweep;
     struct search_case result; /* owns the plan */
 };
 
 static bool start(struct search *s, struct explore_pool *pool, struct running *running, bool *more, struct drd_error *e)
 {
-    for (int place; *more && (place = explore_pool_free(pool)) >= 0;) {
+    for (int place; *more && !sweep_is_awaited(s) && (place = explore_pool_free(pool)) >= 0;) {
         struct explore_try *t = &running[place].try;
         struct search_case *c = &running[place].result;
         char *plan;
-        *more = search_next(s, t, &plan);
+        *more = search_next(s, t, &plan, &running[place].sweep);
         t->may_ease_loops = *more && t->plan;
-        *c = (struct search_case){.seed = t->seed, .plan = plan};
+        *c = (struct search_case){.seed = t->seed, .plan = plan, .is_of_sweep = running[place].sweep.kind};
         text_copy(t->tactic ? t->tactic : "", c->tactic, sizeof c->tactic);
         if (*more && !explore_pool_start(pool, place, t, e))
             return false;
@@ -342,6 +349,16 @@ static void outcome_doubt(struct explore_outcome *o, uint64_t limit)
              limit);
 }
 
+/* A try that only told the sweep what to do next is no run of the search. */
+static bool uncounted_ended(struct search *s, const char *path, struct running *r)
+{
+    s->started--;
+    s->swept--;
+    search_case_fini(&r->result);
+    unlink(path);
+    return true;
+}
+
 static bool finish(struct search *s, struct explore_pool *pool, int place, struct running *r, struct drd_error *e)
 {
     struct explore_outcome *o = explore_pool_outcome(pool, place);
@@ -350,7 +367,13 @@ static bool finish(struct search *s, struct explore_pool *pool, int place, struc
         return start_again(s, pool, place, r, e);
     if (verdict == LIMIT_IS_DOUBTFUL)
         outcome_doubt(o, limit_of(s));
-    return ended(s, explore_pool_path(pool, place), o, &r->result, e);
+
+    const char *path = explore_pool_path(pool, place);
+    if (!r->sweep.kind)
+        return ended(s, path, o, &r->result, e);
+    if (!sweep_counts(&r->sweep, o))
+        return sweep_learn(s, &r->sweep, o, path, e) && uncounted_ended(s, path, r);
+    return ended(s, path, o, &r->result, e) && sweep_learn(s, &r->sweep, o, path, e);
 }
 
 bool search_run(struct search *s, struct drd_error *e)
@@ -365,8 +388,10 @@ bool search_run(struct search *s, struct drd_error *e)
     while (good && !over(s, begun) && (more || explore_pool_running(pool))) {
         good = start(s, pool, running, &more, e);
         int place = good ? explore_pool_wait(pool, LOOK_MS) : -1;
-        if (place >= 0 && !*s->options.stop) /* The signal that stops the search may have ended the run too. */
+        if (place >= 0 && !*s->options.stop) { /* The signal that stops the search may have ended the run too. */
             good = finish(s, pool, place, &running[place], e);
+            more |= running[place].sweep.kind != SWEEP_NONE; /* It may not have counted. */
+        }
         s->real = monotonic_seconds() - begun;
         if (good && s->options.progress)
             s->options.progress(s->options.context);
@@ -417,6 +442,7 @@ bool search_open(struct search *s, const struct search_options *o, struct drd_er
         text_copy(o->share->directory, s->directory, sizeof s->directory);
     else if (!search_make_directory(s, e))
         return false;
+    sweep_open(s);
     return journal_open(s, e);
 }
 
@@ -431,6 +457,7 @@ void search_close(struct search *s)
     map_fini(&s->seen);
     free(s->finished);
     aim_fini(&s->aim);
+    sweep_fini(&s->sweep);
     inside_search_fini(s);
     if (s->journal)
         fclose(s->journal);

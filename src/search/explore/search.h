@@ -9,6 +9,7 @@
 
 #include "explore/aim.h"
 #include "explore/explore.h"
+#include "explore/sweep.h"
 #include "triage/known.h"
 #include "store/refs.h"
 #include "util/map.h"
@@ -36,6 +37,7 @@ struct search_case {
     uint64_t election_timeout; /* of an aimed run; 0: not seen */
     unsigned reached;          /* enum reach_goal */
     enum project_lines project_lines;
+    bool is_of_sweep;
 };
 
 /* Cases with one fingerprint. */
@@ -114,8 +116,9 @@ struct search {
     bool polls_briefly;      /* A run has shown that the command polls, so new seeds get SEARCH_BRIEF_POLLS. */
     struct aim aim;
     struct inside_search inside;
+    struct sweep sweep;
     bool is_swept;           /* Every planned sleep of at least one passing run has been tried. */
-    uint64_t aimed;          /* of `started` */
+    uint64_t aimed, swept;   /* of `started` */
     unsigned reached;        /* by any run (enum reach_goal) */
     enum project_lines project_lines;
     struct raft_seen raft_seen; /* in the runs of this start */
@@ -139,6 +142,7 @@ void search_reproduce(const struct search *s, const struct search_group *g, FILE
 /* The steps of the fold, for those who read cases from journals. A case is empty after it was taken. */
 bool search_make_directory(struct search *s, struct drd_error *e); /* .drd/explore/NAME */
 bool search_is_known(const struct search *s, const char *fingerprint, const char *aliases);
+bool search_has_seen(const struct search *s, const char *fingerprint);
 bool search_wants_run(const struct search *s, const struct search_case *c);
 /* These two do nothing unless the case is going to describe its group. */
 bool search_save_plan(const struct search *s, const struct search_case *c, struct drd_error *e);
@@ -154,10 +158,12 @@ uint64_t search_planned_runs(const struct search_options *o); /* of this shard; 
 bool search_is_new(struct search *s, uint64_t situation);  /* and from now on it is not */
 void search_learn(struct search *s, const struct search_case *c);
 void search_learn_foreign(struct search *s, struct search_case *c); /* a case of another shard */
-bool search_next(struct search *s, struct explore_try *t,
-                 char **plan); /* false: none is left; *plan is owned by the caller */
+/* False: none is left. *plan is owned by the caller. */
+bool search_next(struct search *s, struct explore_try *t, char **plan, struct sweep_try *sweep);
 
 /* ---- journal.c ---- */
+struct json_t;
+uint64_t journal_number(const struct json_t *line, const char *key); /* also one that was written as a string */
 bool journal_open(struct search *s, struct drd_error *e); /* reads it if it is to be resumed */
 bool journal_write(struct search *s, const struct search_case *c);
 bool journal_write_limit(struct search *s); /* s->raised_limit, in a line that is no case */

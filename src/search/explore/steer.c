@@ -67,7 +67,7 @@ static bool has_holds(const char *text)
  * takes at its start, so only holds and delays make another run of a cluster in one process. */
 static void repeat_note(struct search *s, const struct search_case *c)
 {
-    if (s->options.setting.faults || !c->events)
+    if (s->options.setting.faults || !c->events || c->is_of_sweep)
         return;
     for (struct search_entry *n = s->entry; n < s->entry + s->entries; n++) {
         if (n->seed != c->seed || n->events != c->events || n->world != c->world)
@@ -239,22 +239,27 @@ static bool aim_at(struct search *s, struct chance *c, struct explore_try *t, ch
     return true;
 }
 
-static bool try_choose(struct search *s, struct explore_try *t, char **plan)
+static bool try_choose(struct search *s, struct explore_try *t, char **plan, struct sweep_try *sweep)
 {
     const struct search_options *o = &s->options;
     struct chance c;
     *t = (struct explore_try){0};
     *plan = NULL;
+    *sweep = (struct sweep_try){0};
     while (s->finished && bsearch(&s->next_seed, s->finished, s->finished_count, sizeof *s->finished, number_order))
         s->next_seed += search_stride(o);
     if (o->has_range ? s->next_seed > o->to : s->started >= search_planned_runs(o))
         return false;
     chance_init(&c, s->started * search_stride(o) + o->shard_index + o->first, 0x65);
     s->started++;
+    if (sweep_next(s, t, plan, sweep)) {
+        s->swept++;
+        return true;
+    }
     const bool is_steered = !o->has_range && !inside_is_wanted(s);
     if (is_steered && aim_at(s, &c, t, plan))
         return true;
-    if (is_steered && s->entries && (s->started - s->aimed) % 2 == 0 && go_on_from(s, &c, t, plan))
+    if (is_steered && s->entries && (s->started - s->aimed - s->swept) % 2 == 0 && go_on_from(s, &c, t, plan))
         return true;
     t->seed = s->next_seed;
     s->next_seed += search_stride(o);
@@ -267,12 +272,14 @@ static bool try_choose(struct search *s, struct explore_try *t, char **plan)
     return true;
 }
 
-bool search_next(struct search *s, struct explore_try *t, char **plan)
+bool search_next(struct search *s, struct explore_try *t, char **plan, struct sweep_try *sweep)
 {
-    if (!try_choose(s, t, plan))
+    if (!try_choose(s, t, plan, sweep))
         return false;
+    if (t->logs_visits || t->is_cursory)
+        return true;
 
-    t->may_shorten_polls = t->plan && !s->done && !s->options.has_range && !s->options.shards;
+    t->may_shorten_polls = t->plan && !s->done && !sweep->kind && !s->options.has_range && !s->options.shards;
     const size_t failed = s->count[TRIAGE_CHECK];
     if ((s->options.has_range ? t->seed : s->started) % PROBED_EVERY == 1)
         t->checks |= CONCLUSION_READS;

@@ -28,6 +28,7 @@
 #include "store/carried.h"
 #include "store/origin.h"
 #include "trace/slow.h"
+#include "trace/visit_log.h"
 #include "util/alloc.h"
 #include "util/installed.h"
 #include "util/temporary.h"
@@ -47,7 +48,7 @@ void explore_newest_file_set(uint64_t ns)
 
 /* Its own words, then the command's. False: too many. */
 static bool words_make(const struct explore_setting *s, const struct explore_try *t, const char *seed, const char *plan,
-                       const char *path, const char *word[WORDS_MOST])
+                       const char *path, const char *log, const char *word[WORDS_MOST])
 {
     char *const *command = t->command ? t->command : s->command;
     static char limit[24], recovery[24], from[48], newest[24];
@@ -93,6 +94,10 @@ static bool words_make(const struct explore_setting *s, const struct explore_try
         snprintf(newest, sizeof newest, "%" PRIu64, newest_file);
         word[n++] = "--newest-file";
         word[n++] = newest;
+    }
+    if (t->logs_visits) {
+        word[n++] = "--visit-log";
+        word[n++] = log;
     }
     if (plan) {
         word[n++] = "--plan";
@@ -201,6 +206,7 @@ static void last_line(const char *path, char *out, size_t size)
 
 struct look {
     const struct explore_setting *setting;
+    bool is_cursory;
     struct coverage *coverage;
     struct opening_finder *finder;
     struct reach reach;
@@ -303,7 +309,7 @@ static void look_end(void *context, const struct raft_model *model, uint64_t end
 static bool look_is_familiar(void *context, const char *fingerprint)
 {
     const struct look *l = context;
-    return l->setting->is_familiar(l->setting->context, fingerprint, l->out->is_overdue);
+    return l->is_cursory || l->setting->is_familiar(l->setting->context, fingerprint, l->out->is_overdue);
 }
 
 static uint64_t time_of(struct store *s, const struct look *l, const struct raft_witness *w)
@@ -390,7 +396,7 @@ static void judge(struct store *run, const struct explore_setting *s, const stru
                   struct explore_outcome *out)
 {
     const char *path = store_path(run);
-    struct look l = {.setting = s, .coverage = coverage_create(out->feature, &out->features), .out = out};
+    struct look l = {.setting = s, .is_cursory = t->is_cursory, .coverage = coverage_create(out->feature, &out->features), .out = out};
     struct plan plan = {0};
     if (t->plan && plan_read(&plan, t->plan, &(struct drd_error){0}) && plan_has_inside(&plan))
         coverage_tell_apart(l.coverage);
@@ -448,18 +454,29 @@ static bool is_mostly_loops(struct store *run)
     return events >= POLLING_EVENTS;
 }
 
+static bool visit_log_create(const char *path)
+{
+    const int fd = open(path, O_CREAT | O_TRUNC | O_WRONLY | O_CLOEXEC, 0600);
+    if (fd < 0)
+        return false;
+    const bool is_sized = !ftruncate(fd, sizeof(struct visit_log));
+    return !close(fd) && is_sized;
+}
+
 static void try_once(const struct explore_setting *s, const struct explore_try *t, const char *path, struct explore_outcome *out)
 {
     static const char *word[WORDS_MOST];
-    char seed[32], plan[PATH_MAX], errors[PATH_MAX], spool[PATH_MAX];
+    char seed[32], plan[PATH_MAX], errors[PATH_MAX], spool[PATH_MAX], log[PATH_MAX];
     snprintf(seed, sizeof seed, "%" PRId64, (int64_t)t->seed);
     if (snprintf(plan, sizeof plan, "%s.plan", path) >= PATH_MAX ||
         snprintf(spool, sizeof spool, "%s.tmp", path) >= PATH_MAX ||
+        snprintf(log, sizeof log, "%s.visits", path) >= PATH_MAX ||
         snprintf(errors, sizeof errors, "%s.said", path) >= PATH_MAX)
         return;
     out->status = DRD_EXIT_CANNOT;
     unlink(path);
-    if ((t->plan && !textfile_write(plan, t->plan)) || !words_make(s, t, seed, t->plan ? plan : NULL, path, word)) {
+    const bool has_files = (!t->plan || textfile_write(plan, t->plan)) && (!t->logs_visits || visit_log_create(log));
+    if (!has_files || !words_make(s, t, seed, t->plan ? plan : NULL, path, log, word)) {
         snprintf(out->why, sizeof out->why, "cannot write %.300s", plan);
         return;
     }
@@ -489,7 +506,7 @@ static void try_once(const struct explore_setting *s, const struct explore_try *
     out->elapsed = elapsed_read(run);
     out->may_poll = t->may_shorten_polls && run && !out->status && is_mostly_loops(run);
     const bool is_too_slow = t->longest && (out->status || out->elapsed > t->longest);
-    const bool is_repeated = out->has_crawled || out->may_poll || is_too_slow;
+    const bool is_repeated = out->has_crawled || out->may_poll || is_too_slow || t->logs_visits;
     const bool is_judged = has_run && end != SIMULATE_UNFIT && !is_repeated && !out->is_unplaced && !out->stopped;
     out->is_simulated = is_judged;
     if (is_judged && run)
@@ -500,6 +517,9 @@ static void try_once(const struct explore_setting *s, const struct explore_try *
     store_close(run);
     if (is_foreign && !origin_set(path, false))
         unlink(path);
+    out->has_visits = t->logs_visits && !out->status && !rename(log, path);
+    if (t->logs_visits && !out->has_visits)
+        unlink(log);
 }
 
 static bool busy_loop_ease(const char *path, char *steps, size_t size)

@@ -20,7 +20,7 @@
 #include "util/text.h"
 
 static const char *output, *keep = "always", *plan_file, *model_file, *like;
-static const char *follow_run, *follow_event, *overlay;
+static const char *follow_run, *follow_event, *overlay, *visit_log;
 static bool faults, no_rows, no_pack, no_mask, no_loader, ends_if_crawling;
 static struct args_list masked;
 static int64_t seed, limit, patience, recovery, newest_file;
@@ -49,6 +49,7 @@ static const struct args_option hidden_options[] = {
     {ARGS_INT, 0, "newest-file", "NS", "hide the files that were made after this time, in ns since 1970", &newest_file},
     {ARGS_STRING, 0, "follow", "RUN", "resume from this recording instead of starting CMD", &follow_run},
     {ARGS_STRING, 0, "from", "EVENT", "with --follow, simulate from this event on", &follow_event},
+    {ARGS_STRING, 0, "visit-log", "FILE", "list the visits of lines in FILE, which a search has prepared", &visit_log},
     {ARGS_FLAG, 0, "no-rows", NULL, "build the tables for drd sql later, when needed", &no_rows},
     {ARGS_FLAG, 0, "no-loader", NULL, "do not store the loader, so that only this build of DRD replays the run", &no_loader},
     {ARGS_FLAG, 0, "end-if-crawling", NULL, "end the run if threads wait in loops all the time", &ends_if_crawling},
@@ -156,6 +157,7 @@ static int run(struct cmd_context *c)
     ok = ok && (!like || environment_load(&environment, like, &c->error));
     o.environment = environment;
     s.newest_file = (uint64_t)newest_file;
+    s.visit_log = visit_log;
     char parent[PATH_MAX], replacements[PATH_MAX];
     if (ok && overlay && !(s.overlay = realpath(overlay, replacements)))
         ok = error_set_errno(&c->error, DRD_EXIT_FATAL, "cannot open %s", overlay);
