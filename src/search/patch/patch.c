@@ -10,6 +10,7 @@
 #include "patch/go_tree.h"
 #include "patch/shelf.h"
 #include "patch/unified.h"
+#include "triage/triage.h"
 #include "util/alloc.h"
 #include "util/monotonic.h"
 #include "util/secret.h"
@@ -18,10 +19,11 @@
 
 #define RUNS_MOST 10
 #define RUNS_LEAST 3
-#define COUNT_SECONDS 1.0  /* After this time, RUNS_LEAST runs are enough. */
+#define FAILURES_LEAST 2   /* One failure may be chance. */
+#define MISSES_MOST 1      /* of a variant that needs no better one */
+#define COUNT_SECONDS 1.0  /* After this time, RUNS_LEAST runs with one result are enough. */
 #define SEARCH_SECONDS 2.0 /* After this time, no variant gets a second chance. */
-#define VARIANT_RUNS 4
-#define HANG_SECONDS 2 /* beyond several times what the unpatched test takes */
+#define HANG_SECONDS 2     /* beyond several times what the unpatched test takes */
 #define HANG_FACTOR 4
 
 struct attempt {
@@ -29,6 +31,7 @@ struct attempt {
     struct patch *out;
     struct runner_test test; /* with its own command */
     struct symptom symptom;  /* of the run */
+    char waits_at[300];      /* the line at which the test hangs; "" for another failure */
     struct go_recipe recipe;
     struct go_tree tree;
     struct go_sites sites;
@@ -36,9 +39,10 @@ struct attempt {
     size_t variants;
     char scratch[PATH_MAX];
     char program[PATH_MAX];
-    double deadline;      /* 0: none */
-    double build_seconds; /* of the last build */
-    double run_seconds;   /* of the slowest unpatched run that ended by itself */
+    double deadline;        /* 0: none */
+    double build_seconds;   /* of the last build */
+    double run_seconds;     /* of the slowest unpatched run that ended by itself */
+    double failure_seconds; /* of the last run that had the failure */
     struct drd_error error;
 };
 
@@ -56,8 +60,8 @@ static bool is_same_failure(const struct attempt *a, const struct trial *trial)
     const struct symptom *seen = &trial->symptom;
     if (trial->end.ending != TEST_FAILED)
         return false;
-    if (a->symptom.is_timeout && seen->is_timeout && *seen->place)
-        return text_is(text_base_name(a->symptom.place), text_base_name(seen->place));
+    if (*a->waits_at)
+        return seen->is_timeout && text_is(a->waits_at, text_base_name(seen->place));
     return symptom_is_same(&a->symptom, seen);
 }
 
@@ -83,7 +87,10 @@ static bool run_once(struct attempt *a, const char *program, const struct varian
         return false;
 
     tally->runs++;
-    tally->failed += is_same_failure(a, &trial);
+    if (is_same_failure(a, &trial)) {
+        tally->failed++;
+        a->failure_seconds = trial.end.seconds;
+    }
     if (!program && !trial.symptom.is_timeout)
         a->run_seconds = MAX(a->run_seconds, trial.end.seconds);
     return true;
@@ -95,8 +102,7 @@ static struct patch_tally runs_count(struct attempt *a, unsigned misses)
     struct patch_tally tally = {0};
     const double began = monotonic_seconds();
     while (tally.runs < RUNS_MOST && tally.runs - tally.failed < misses && run_once(a, a->program, NULL, &tally)) {
-        const bool is_clear = tally.failed == tally.runs && tally.runs >= RUNS_LEAST;
-        if (is_clear && monotonic_seconds() - began > COUNT_SECONDS)
+        if (tally.failed >= RUNS_LEAST && monotonic_seconds() - began > COUNT_SECONDS)
             break;
     }
     return tally;
@@ -150,56 +156,69 @@ static bool open_build(struct attempt *a)
     return build(a, go_edit_open(&a->sites, plain));
 }
 
-/* Returns the first variant that always fails, or else the one that failed most often; NULL if none did. */
+static bool has_time_to_finish(const struct attempt *a)
+{
+    return has_time(a, a->build_seconds + (RUNS_LEAST + 1) * MAX(a->run_seconds, a->failure_seconds));
+}
+
+/* Returns how many runs in a row had the failure. */
+static unsigned streak_count(struct attempt *a, const struct variant *v)
+{
+    struct patch_tally tally = {0};
+    while (tally.failed == tally.runs && tally.runs < RUNS_LEAST && has_time_to_finish(a))
+        if (!run_once(a, a->program, v, &tally))
+            break;
+    return tally.failed;
+}
+
+/* Returns the first variant that always fails, or else the one with the longest streak; NULL if none failed. */
 static const struct variant *best_find(struct attempt *a)
 {
     const double began = monotonic_seconds();
     const struct variant *best = NULL;
     unsigned most = 0;
-    double run_seconds = a->run_seconds;
-    for (size_t i = 0; i < 2 * a->variants && most < VARIANT_RUNS; i++) {
-        const double now = monotonic_seconds();
-        const bool is_optional = i >= a->variants || most >= VARIANT_RUNS - 1;
-        if (is_optional && now - began > SEARCH_SECONDS)
+    for (size_t i = 0; i < 2 * a->variants && most < RUNS_LEAST; i++) {
+        const bool is_optional = i >= a->variants || best;
+        if (is_optional && monotonic_seconds() - began > SEARCH_SECONDS + RUNS_LEAST * a->failure_seconds)
             break;
-        if (!has_time(a, a->build_seconds + (RUNS_LEAST + 1) * run_seconds)) {
-            a->error.exit_code = best || is_optional ? 0 : DRD_EXIT_TIMEOUT;
+        if (!has_time_to_finish(a)) {
+            a->error.exit_code = is_optional ? 0 : DRD_EXIT_TIMEOUT;
             break;
         }
 
         const struct variant *v = &a->variant[i % a->variants];
-        struct patch_tally tally = {0};
-        while (run_once(a, a->program, v, &tally) && tally.failed && tally.runs < VARIANT_RUNS) {
-            run_seconds = (monotonic_seconds() - now) / tally.runs;
-            if (!has_time(a, a->build_seconds + (RUNS_LEAST + 1) * run_seconds))
-                break;
-        }
+        const unsigned streak = streak_count(a, v);
         a->out->variants = (unsigned)MIN(i + 1, a->variants);
-        best = tally.failed > most ? v : best;
-        most = MAX(most, tally.failed);
+        best = streak > most ? v : best;
+        most = MAX(most, streak);
     }
     return best;
 }
 
-/* Returns the variant of the last build, whose runs are in out->with. NULL: there is none, and `error` may say why. */
+static bool is_better(struct patch_tally one, struct patch_tally other)
+{
+    return one.failed >= FAILURES_LEAST &&
+           (other.failed < FAILURES_LEAST || one.failed * other.runs > other.failed * one.runs);
+}
+
+/* Returns the variant whose exact patch had the runs of out->with. NULL: none failed, and `error` may say why. */
 static const struct variant *variant_choose(struct attempt *a)
 {
     struct patch *out = a->out;
     if (build(a, go_edit_exact(&a->sites, a->variant))) {
         out->variants = 1;
-        out->with = runs_count(a, 2);
-        const bool is_reliable = out->with.runs - out->with.failed < 2;
-        if (is_reliable || !has_time(a, 2 * a->build_seconds))
+        out->with = runs_count(a, MISSES_MOST + 1);
+        if (out->with.runs - out->with.failed <= MISSES_MOST || !has_time(a, 2 * a->build_seconds))
             return a->variant;
     }
-    if (a->error.exit_code == DRD_EXIT_TIMEOUT || !open_build(a))
-        return NULL;
 
-    const struct variant *best = best_find(a);
-    if (!best || !build(a, go_edit_exact(&a->sites, best)))
-        return NULL;
-    out->with = runs_count(a, RUNS_MOST);
-    return best;
+    const struct variant *best = a->error.exit_code != DRD_EXIT_TIMEOUT && open_build(a) ? best_find(a) : NULL;
+    const bool is_built = best && build(a, go_edit_exact(&a->sites, best));
+    const struct patch_tally tally = is_built ? runs_count(a, RUNS_MOST) : (struct patch_tally){0};
+    if (out->with.failed >= FAILURES_LEAST && !is_better(tally, out->with))
+        return a->variant;
+    out->with = tally;
+    return is_built ? best : NULL;
 }
 
 /* ---- the result ---- */
@@ -255,13 +274,13 @@ static enum patch_outcome experiments_run(struct attempt *a)
     control_run(a, 1);
     if (!without->runs)
         return PATCH_UNFINISHED;
-    if (a->symptom.is_timeout)
+    if (*a->waits_at)
         hang_limit_set(a);
 
     const struct variant *v = variant_choose(a);
     if (!v)
         return outcome_of_error(a);
-    if (with->failed < 2) /* One failure may be chance. */
+    if (with->failed < FAILURES_LEAST)
         return with->runs < RUNS_MOST ? PATCH_UNFINISHED : PATCH_INEFFECTIVE;
 
     control_run(a, with->runs);
@@ -270,13 +289,34 @@ static enum patch_outcome experiments_run(struct attempt *a)
     return patch_write(a, v) ? PATCH_MADE : outcome_of_error(a);
 }
 
+/* If DRD has ended a hang, the output does not show where the test waited. */
+static bool failure_learn(struct attempt *a)
+{
+    struct triage_result result;
+    const bool has_failed = symptom_of_run(&a->test, a->options->run, &a->symptom);
+    const bool has_dump = has_failed && a->symptom.is_timeout && *a->symptom.place;
+    if (has_dump) {
+        text_copy(text_base_name(a->symptom.place), a->waits_at, sizeof a->waits_at);
+        return true;
+    }
+
+    triage_judge_watch(a->options->run, &(struct triage_watch){0}, &result);
+    if (!result.is_cut_off)
+        return has_failed || error_set(&a->error, DRD_EXIT_CANNOT, "the test's own checks do not notice this failure");
+    if (!strstr(result.waits_at, ".go:"))
+        return error_set(&a->error, DRD_EXIT_CANNOT,
+                         "the test hangs at no fixed line, so DRD cannot compare native runs");
+    text_copy(text_base_name(result.waits_at), a->waits_at, sizeof a->waits_at);
+    return true;
+}
+
 static bool prepare(struct attempt *a, struct lone_delay *delay)
 {
     char base[PATH_MAX];
     if (!*delay->file)
         return error_set(&a->error, DRD_EXIT_CANNOT, "the file of %.200s is missing, or has changed", delay->place);
-    if (!symptom_of_run(&a->test, a->options->run, &a->symptom))
-        return error_set(&a->error, DRD_EXIT_CANNOT, "the test's own checks pass, so only DRD can see this failure");
+    if (!failure_learn(a))
+        return false;
 
     const bool has_base = realpath(a->options->scratch, base) != NULL;
     snprintf(a->scratch, sizeof a->scratch, "%.4000s/patch-XXXXXX", has_base ? base : "");
