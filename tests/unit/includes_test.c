@@ -19,7 +19,7 @@ static const struct area {
     {"read", "flow protocol checkout merge failure incident"},
     {"inspect", "tracer waits probe guess hook resident source states debugger"},
     {"judge", "raft history diff autopsy explain triage"},
-    {"search", "explore prove diagnose verify patch catch"},
+    {"search", "explore prove diagnose verify native order patch catch"},
     {"show", "cli report export packaging"},
 };
 
@@ -76,7 +76,8 @@ static const struct arrow {
     {"export", "explain incident failure history raft protocol flow store trace"},
     {"native", "runner failure program store trace"},
     {"patch", "native triage source explain runner store"},
-    {"catch", "patch native guess diagnose explore triage explain runner record program store trace"},
+    {"order", "native explore probe tracer runner program store trace"},
+    {"catch", "order patch native guess diagnose explore triage explain runner record program store trace"},
     {"jvm", ""},
     {"jvm/agent", "jvm"},
     {"cli", "*"},

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/utsname.h>
 
+#include "runner/group.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -100,11 +101,9 @@ static bool names_list(const struct build *b, const struct capture *c, const cha
     return is_good;
 }
 
-static void test_add(struct build *b, const struct capture *c, const char *suite, const char *name, bool is_ignored)
+/* The program with its options, and without filters. */
+static void program_words_add(struct words *command, const struct capture *c)
 {
-    struct runner_test *t = capture_add_test(b, c, suite, name);
-    struct words *command = &t->command;
-    t->skipped = is_ignored ? xstrdup(CARGO_IGNORED) : NULL;
     words_add(command, c->command.word[0]);
     for (char *const *word = c->command.word + 1; *word; word++) {
         const size_t dropped = words_option(word, "--exact --", "--skip --logfile");
@@ -115,8 +114,31 @@ static void test_add(struct build *b, const struct capture *c, const char *suite
             words_add(command, word[1]);
         word += has_value;
     }
-    words_add(command, "--exact");
-    words_add(command, name);
+}
+
+static void test_add(struct build *b, const struct capture *c, const char *suite, const char *name, bool is_ignored)
+{
+    struct runner_test *t = capture_add_test(b, c, suite, name);
+    t->skipped = is_ignored ? xstrdup(CARGO_IGNORED) : NULL;
+    program_words_add(&t->command, c);
+    words_add(&t->command, "--exact");
+    words_add(&t->command, name);
+}
+
+static struct group *group_of(struct build *b, const struct capture *c, const struct words *names)
+{
+    struct group *g = group_make(b->tests, &group_cargo);
+    program_words_add(&g->command, c);
+    for (size_t i = 0; i < names->count; i++)
+        group_add(g, names->word[i], "", NULL);
+
+    /* A filter before "--" is passed on to the program, where it would now have to match exactly, and adds nothing. */
+    words_add_all(&g->typed_head, b->launcher.word);
+    for (char *const *word = b->arguments; *word && strcmp(*word, "--") != 0; word++)
+        words_add(&g->typed_head, *word);
+    words_add(&g->typed_head, "--");
+    words_add_except(&g->typed_tail, g->command.word + 1, "", "--test-threads");
+    return g;
 }
 
 static void whole_add(struct build *b, const struct capture *c, const char *suite)
@@ -155,12 +177,17 @@ static bool program_add(struct build *b, const struct capture *c, struct drd_err
         is_good = names_list(b, c, "--ignored", &ignored, &unused, e);
 
     char *suite = suite_name(c);
+    const size_t first = b->tests->count;
     const bool is_whole = !is_standard || (b->request->is_whole && names.count > ignored.count);
     if (is_good && is_whole && build_wants(b, suite, NULL))
         whole_add(b, c, suite);
     for (size_t i = 0; is_good && !is_whole && !b->request->is_whole && i < names.count; i++)
         if (build_wants(b, suite, names.word[i]))
             test_add(b, c, suite, names.word[i], words_have(ignored.word, names.word[i]));
+    const bool needs_group = b->request->failed && !is_whole && first < b->tests->count;
+    const struct group *group = needs_group ? group_of(b, c, &names) : NULL;
+    for (size_t i = first; i < b->tests->count; i++)
+        b->tests->test[i].group = group;
     free(suite);
     words_fini(&names);
     words_fini(&ignored);

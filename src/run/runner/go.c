@@ -6,6 +6,7 @@
 
 #include "runner/ending.h"
 #include "runner/go_pattern.h"
+#include "runner/group.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -308,7 +309,49 @@ static char *main_skip_read(const struct build *b, const struct capture *c)
     return end.ending == TEST_SKIPPED ? xstrdup(end.text) : NULL;
 }
 
-static bool program_add(struct build *b, const char *package, struct capture *c, struct drd_error *e)
+/* Of "-test.run=^A$/x|^A$/y" this leaves "/x" and "/y", one per line. "": all subtests are wanted. */
+static char *subtests_of(const char *flag)
+{
+    struct go_pattern pattern;
+    go_pattern_split(&pattern, strchr(flag, '=') + 1);
+    char *lines = xstrdup("");
+    for (size_t i = 0; !words_have(pattern.subtests.word, "") && i < pattern.subtests.count; i++) {
+        char *longer = xasprintf("%s%s\n", lines, pattern.subtests.word[i]);
+        free(lines);
+        lines = longer;
+    }
+    go_pattern_fini(&pattern);
+    return lines;
+}
+
+/* `typed` is the user's `go test`, or NULL if a script ran it. */
+static struct group *group_of(struct build *b, const struct go_command *typed, const char *package,
+                              const struct capture *c, const struct selection *s)
+{
+    static const char replaced[] = "-count -failfast -run -shuffle";
+    struct group *g = group_make(b->tests, &group_go);
+    words_add_all(&g->command, c->command.word);
+    for (size_t i = 0; i < s->name.count; i++) {
+        char *subtests = subtests_of(s->pattern.word[i]);
+        group_add(g, s->name.word[i], subtests, NULL);
+        free(subtests);
+    }
+    if (!typed)
+        return g;
+
+    subcommand_add(&g->typed_head, typed, "test");
+    words_add_except(&g->typed_head, typed->before.word ?: (char *[]){NULL}, replaced, "");
+    const bool are_files = typed->packages.count && text_ends(typed->packages.word[0], ".go");
+    if (are_files)
+        words_add_all(&g->typed_tail, typed->packages.word);
+    else if (typed->packages.count)
+        words_add(&g->typed_tail, package);
+    words_add_except(&g->typed_tail, typed->after.word ?: (char *[]){NULL}, replaced, "");
+    return g;
+}
+
+static bool program_add(struct build *b, const struct go_command *typed, const char *package, struct capture *c,
+                        struct drd_error *e)
 {
     struct words clean = {0};
     go_command_clean(&clean, c->command.word);
@@ -332,8 +375,12 @@ static bool program_add(struct build *b, const char *package, struct capture *c,
     for (size_t i = 0; is_good && !is_whole && i < s.name.count; i++)
         if (build_wants(b, package, s.name.word[i]))
             command_with(&capture_add_test(b, c, package, s.name.word[i])->command, &c->command, s.pattern.word[i]);
-    for (size_t i = first; i < b->tests->count; i++)
+    const bool needs_group = b->request->failed && !is_whole && first < b->tests->count;
+    const struct group *group = needs_group ? group_of(b, typed, package, c, &s) : NULL;
+    for (size_t i = first; i < b->tests->count; i++) {
         go_test_finish(&b->tests->test[i]);
+        b->tests->test[i].group = group;
+    }
     words_fini(&s.name);
     words_fini(&s.pattern);
     return is_good;
@@ -360,7 +407,7 @@ static bool tests_list(struct build *b, struct go_command *g, char *const *argum
     if (is_good)
         captures_read(b, &all);
     for (size_t i = 0; is_good && i < all.count; i++)
-        is_good = program_add(b, package_of(g, &all.item[i]), &all.item[i], e);
+        is_good = program_add(b, g, package_of(g, &all.item[i]), &all.item[i], e);
     captures_fini(&all);
     return is_good;
 }
@@ -383,7 +430,7 @@ static bool captured_add(struct build *b, struct capture *c, struct drd_error *e
         return false;
     r.output[strcspn(r.output, "\n")] = '\0';
     const bool is_wanted = !b->request->failed || failed_has_suite(&b->failed, r.output);
-    const bool is_good = !is_wanted || program_add(b, r.output, c, e);
+    const bool is_good = !is_wanted || program_add(b, NULL, r.output, c, e);
     native_result_fini(&r);
     return is_good;
 }

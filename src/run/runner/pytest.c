@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "runner/group.h"
 #include "util/alloc.h"
 #include "util/json_read.h"
 #include "util/text.h"
@@ -77,7 +78,6 @@ static void options_collect(const struct build *b, const json_t *listing, struct
     words_add(&paths, "--");
     for (size_t i = 0; i < paths.count; i++)
         words_remove(options, path_find(options, paths.word[i]));
-    words_add_json(options, json_object_get(listing, "overrides"));
     words_fini(&paths);
 }
 
@@ -121,12 +121,40 @@ static bool is_wanted(const struct build *b, const json_t *test)
     return failed_has_suite(&b->failed, suite);
 }
 
+/* `options` are the user's, without paths. */
+static struct group *group_of(struct build *b, const json_t *listing, const struct words *options)
+{
+    static const char replaced[] = "-x --exitfirst --random-order";
+    static const char replaced_valued[] = "--maxfail -n --numprocesses --dist --junitxml --junit-xml --randomly-seed "
+                                          "--random-order-seed --random-order-bucket";
+    struct group *g = group_make(b->tests, &group_pytest);
+    const json_t *tests = json_object_get(listing, "tests");
+    for (size_t i = 0; i < json_array_size(tests); i++) {
+        const json_t *test = json_array_get(tests, i);
+        char *reported = xasprintf("%s::%s", jr_text(test, "classname"), jr_text(test, "name"));
+        if (!json_object_get(test, "skipped") && group_find(g, jr_text(test, "id")) == GROUP_NONE)
+            group_add(g, jr_text(test, "id"), jr_text(test, "argument"), reported);
+        free(reported);
+    }
+    g->has_seed_option = jr_bool(listing, "is_seeded");
+    words_add_all(&g->typed_head, b->launcher.word);
+    words_add_except(&g->typed_tail, options->word ?: (char *[]){NULL}, replaced, replaced_valued);
+    words_add_json(&g->command, json_object_get(listing, "command"));
+    words_add_all(&g->command, g->typed_tail.word);
+    words_add_json(&g->command, json_object_get(listing, "overrides"));
+    if (jr_bool(listing, "is_distributed"))
+        words_add(&g->typed_tail, "-n0");
+    return g;
+}
+
 static void tests_add(struct build *b, const json_t *listing)
 {
     struct words options = {0};
     struct words environment = {0};
     json_t *added = json_object();
     options_collect(b, listing, &options);
+    const struct group *group = b->request->failed ? group_of(b, listing, &options) : NULL;
+    words_add_json(&options, json_object_get(listing, "overrides"));
     words_add_json(&environment, json_object_get(listing, "environment"));
 
     const json_t *tests = json_object_get(listing, "tests");
@@ -136,6 +164,7 @@ static void tests_add(struct build *b, const json_t *listing)
             continue;
         json_object_set_new(added, jr_text(test, "id"), json_true());
         struct runner_test *t = build_add(b, "", jr_text(test, "id"), b->directory);
+        t->group = group;
         t->skipped = json_object_get(test, "skipped") ? xstrdup(jr_text(test, "skipped")) : NULL;
         words_add_json(&t->command, json_object_get(listing, "command"));
         words_add(&t->command, jr_text(test, "argument"));

@@ -52,6 +52,8 @@ def pytest_collection_finish(session: Any) -> None:
     result = {
         "command": [sys.executable, *(["-m", "pytest"] if is_module else sys.argv[:1])],
         "overrides": [flag for name, flag in overrides.items() if hasattr(option, name)],
+        "is_seeded": hasattr(option, "randomly_seed"),
+        "is_distributed": bool(getattr(option, "numprocesses", None)),
         "paths": option.file_or_dir,
         "environment": ENVIRONMENT,
         "tests": items + SKIPPED,

@@ -5,6 +5,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "runner/group.h"
 #include "util/alloc.h"
 #include "util/secret.h"
 #include "util/temporary.h"
@@ -201,6 +202,8 @@ void runner_tests_fini(struct runner_tests *tests)
     if (tests->count && tests->test->seen)
         munmap(tests->test->seen, tests->count * sizeof(struct runner_seen));
     failed_fini(&tests->unselected);
+    groups_free(tests->groups);
+    tests->groups = NULL;
     for (size_t i = 0; i < tests->count; i++)
         test_fini(&tests->test[i]);
     free(tests->test);

@@ -8,6 +8,7 @@
 #include "runner/words.h"
 #include "util/error.h"
 
+struct group;
 struct runner;
 
 /* What earlier runs of a Go test showed: it is not skipped. Forked processes share this. */
@@ -28,6 +29,7 @@ struct runner_test {
     /* Its entries in the request's failed tests: one for each report, attempt and subtest that failed. */
     const struct failed_test **report;
     size_t reports;
+    const struct group *group; /* the tests that share its process; NULL: it has its own, or is from no report */
 
     /* For ending.h: */
     const struct runner *runner; /* NULL: the test is a command that DRD does not know */
@@ -46,6 +48,7 @@ struct runner_tests {
     struct runner_test *test;
     size_t count;
     struct failed_tests unselected; /* the failed tests of the request that the command does not select */
+    struct group *groups;
 };
 
 struct runner_request {
