@@ -244,6 +244,23 @@ static void causes_put(struct json_writer *j, const struct diagnosis *d)
     }
 }
 
+static void second_put(struct json_writer *j, const struct diagnosis_second *second)
+{
+    if (!*second->place)
+        return;
+    jw_put_object(j, "second_check");
+    jw_put_string(j, "place", second->place);
+    jw_put_string(j, "message", second->message);
+    jw_put_uint(j, "pauses", second->pauses);
+    jw_put_text(j, "pause_place", second->pause_place);
+    jw_put_uint(j, "pause_ns", second->pause_ns);
+    frame_put(j, "read", &second->read);
+    if (second->read.line)
+        jw_put_string(j, "read_evidence", claim_evidence_id(second->read_evidence));
+    frame_put(j, "wait", &second->wait);
+    jw_end(j);
+}
+
 void diagnosis_json(const struct diagnosis *d, struct json_writer *j)
 {
     jw_object(j);
@@ -258,6 +275,7 @@ void diagnosis_json(const struct diagnosis *d, struct json_writer *j)
     delays_put(j, d);
     wait_put(j, d);
     causes_put(j, d);
+    second_put(j, &d->second);
     jw_end(j);
 }
 
@@ -356,11 +374,15 @@ static void wait_read(const json_t *root, struct diagnosis *d)
     d->never.ns = number_get(never, "ns");
 }
 
+static enum claim_evidence seen_get(const json_t *object, const char *key)
+{
+    return strcmp(jr_text(object, key), claim_evidence_id(CLAIM_SEEN)) ? CLAIM_POSSIBLE : CLAIM_SEEN;
+}
+
 static void race_read(const json_t *object, struct diagnosis_race *race)
 {
     race->kind = kind_get(object, race_name, RACE_KINDS);
-    const bool is_seen = !strcmp(jr_text(object, "evidence"), claim_evidence_id(CLAIM_SEEN));
-    race->evidence = is_seen ? CLAIM_SEEN : CLAIM_POSSIBLE;
+    race->evidence = seen_get(object, "evidence");
     text_copy(jr_text(object, "variable"), race->variable, sizeof race->variable);
     stack_read(json_object_get(object, "early"), &race->early);
     stack_read(json_object_get(object, "late"), &race->late);
@@ -389,6 +411,18 @@ static void causes_read(const json_t *root, struct diagnosis *d)
         stack_read(json_array_get(sites, d->input.sites), &d->input.site[d->input.sites]);
 }
 
+static void second_read(const json_t *object, struct diagnosis_second *second)
+{
+    text_copy(jr_text(object, "place"), second->place, sizeof second->place);
+    text_copy(jr_text(object, "message"), second->message, sizeof second->message);
+    second->pauses = (unsigned)number_get(object, "pauses");
+    text_copy(jr_text(object, "pause_place"), second->pause_place, sizeof second->pause_place);
+    second->pause_ns = number_get(object, "pause_ns");
+    frame_read(json_object_get(object, "read"), &second->read);
+    second->read_evidence = seen_get(object, "read_evidence");
+    frame_read(json_object_get(object, "wait"), &second->wait);
+}
+
 bool diagnosis_parse(const char *json, struct diagnosis *d)
 {
     json_t *root = json_loads(json, 0, NULL);
@@ -403,6 +437,7 @@ bool diagnosis_parse(const char *json, struct diagnosis *d)
     delays_read(root, d);
     wait_read(root, d);
     causes_read(root, d);
+    second_read(json_object_get(root, "second_check"), &d->second);
     json_decref(root);
     return is_object;
 }

@@ -114,6 +114,18 @@ struct diagnosis_input {
     size_t sites;
 };
 
+/* Another check of the same test, which failed in a rerun with short pauses or none. */
+struct diagnosis_second {
+    char place[SCHEDULE_PLACE]; /* "": none was found */
+    char message[256];
+    unsigned pauses;
+    char pause_place[SCHEDULE_PLACE]; /* of the longest */
+    uint64_t pause_ns;
+    struct diagnosis_frame read; /* where the test used a value that changed later */
+    enum claim_evidence read_evidence;
+    struct diagnosis_frame wait; /* The check passes with a wait before this line. */
+};
+
 struct diagnosis {
     bool is_complete;       /* false: shrink was stopped before all experiments had run */
     bool is_go;             /* its threads are goroutines */
@@ -131,6 +143,7 @@ struct diagnosis {
     struct diagnosis_race race, stale;
     struct diagnosis_timer timer;
     struct diagnosis_input input;
+    struct diagnosis_second second;
 };
 
 bool diagnosis_is_same_line(const struct diagnosis_frame *a, const struct diagnosis_frame *b);

@@ -357,6 +357,22 @@ static void attempts_tell(struct account *a, const struct diagnosis *d)
         say(a, reruns_section(a), "drd shrink was stopped before it had run all experiments.");
 }
 
+static void second_tell(struct account *a, const struct diagnosis_second *second)
+{
+    say(a, reruns_section(a), "A second check failed in a rerun: %s: %s", second->place, second->message);
+    if (second->pauses)
+        say(a, SECTION_CONTINUED, "That failure needs a pause of %s %s%s.", wording_duration(second->pause_ns).text,
+            wording_hold_place(second->pause_place).text, second->pauses > 1 ? ", among others" : "");
+    else
+        say(a, SECTION_CONTINUED, "That failure needs no pause.");
+    if (second->read.line)
+        say(a, SECTION_CONTINUED, "At %s, %s used a value that changed later. (%s)", wording_line(a, &second->read).text,
+            wording_tester(a), claim_evidence_id(second->read_evidence));
+    if (second->wait.line)
+        say(a, SECTION_CONTINUED, "That check passes if %s waits before %s. (%s)", wording_tester(a),
+            wording_line(a, &second->wait).text, claim_evidence_id(CLAIM_PROVED));
+}
+
 void diagnosis_tell_delays(struct account *a, const struct diagnosis *d)
 {
     for (size_t i = 0; i < d->delays; i++) {
@@ -370,6 +386,8 @@ void diagnosis_tell_delays(struct account *a, const struct diagnosis *d)
         threshold_tell(a, d);
     factors_tell(a, d);
     attempts_tell(a, d);
+    if (*d->second.place)
+        second_tell(a, &d->second);
 }
 
 void diagnosis_want_excerpts(const struct diagnosis *d, struct excerpts *all)

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "explain/conclusion.h"
+#include "explain/diagnosis.h"
 #include "explain/diagnostic.h"
 #include "explain/explain.h"
 #include "explain/inside.h"
@@ -110,6 +111,10 @@ bool diagnostic_make(struct diagnostic *d, const struct verdict *v, const char *
         return false;
 
     diagnostic_add_failure(d, v);
+    const struct diagnosis *found = v->account->diagnosis;
+    if (found && *found->second.place)
+        diagnostic_note(d, NOTE_HARM, "A second check is flaky too, at %s: %s", found->second.place,
+                        found->second.message);
     if (d->evidence == CLAIM_POSSIBLE && !v->finding && !states_are_verdict(v)) {
         diagnostic_note(d, NOTE_HARM, "DRD found no cause%s.",
                         d->places && diagnostic_is_crash(v) ? " beyond this line" : "");

@@ -12,6 +12,8 @@
 #include "util/monotonic.h"
 #include "util/text.h"
 
+#define ALONE_MOST 4 /* pauses of a reduced run that are also tried one by one */
+
 static void pause_add(struct pause *p, const char *place, uint64_t ns)
 {
     p->count++;
@@ -73,28 +75,62 @@ static void recording_classify(struct pause *p, const char *path)
 
 /* ---- the same places with short pauses ---- */
 
-struct trial {
+struct trials {
     const struct shrink_origin *from;
-    struct plan plan;
-    enum pause_kind kind;
+    struct plan plan[2 + ALONE_MOST];
+    size_t count;
+    size_t judged;
+    size_t found; /* the trial that has failed, or `count` */
 };
+
+/* A short pause that is scaled down with a long one may become too short. So a few pauses also get equal shares, and each
+ * is tried alone: a longer pause often makes the others unnecessary. */
+static void trials_list(struct trials *t, const struct pause *p)
+{
+    const struct plan *all = &t->from->plan;
+    struct plan *scaled = &t->plan[t->count++];
+    *scaled = plan_copy(all);
+    plan_delays_scale(scaled, (uint64_t)((double)PAUSE_SHORT_MOST * (double)p->longest / (double)p->ns));
+    if (p->count < 2 || p->count > ALONE_MOST)
+        return;
+
+    struct plan equal = plan_copy(all);
+    for (size_t i = all->count; i--;) {
+        if (!plan_is_delay(&all->step[i]))
+            continue;
+        struct plan_step step = all->step[i];
+        struct plan *alone = &t->plan[t->count++];
+        plan_delay_set(&step, PAUSE_SHORT_MOST);
+        *alone = plan_without(all, plan_is_delay);
+        plan_append(alone, &step);
+        plan_delay_set(&equal.step[i], PAUSE_SHORT_MOST / p->count);
+    }
+    t->plan[t->count++] = equal;
+}
 
 static bool trial_make(void *context, size_t job, struct again_job *out)
 {
-    const struct trial *t = context;
-    (void)job;
-    *out = (struct again_job){.seed = t->from->seed, .plan = plan_copy(&t->plan)};
+    const struct trials *t = context;
+    *out = (struct again_job){.seed = t->from->seed, .plan = plan_copy(&t->plan[job])};
     return true;
 }
 
 static enum again_next trial_ended(void *context, size_t job, const struct explore_outcome *outcome, const char *path,
                                    struct drd_error *e)
 {
-    struct trial *t = context;
-    (void)job, (void)path, (void)e;
-    if (outcome->done && !outcome->stopped && outcome->result.kind != TRIAGE_BROKEN)
-        t->kind = recurrence_is(t->from, &outcome->result) ? PAUSE_SHORT : PAUSE_LONG;
-    return AGAIN_ENOUGH;
+    struct trials *t = context;
+    if (!outcome->done || outcome->stopped || outcome->result.kind == TRIAGE_BROKEN)
+        return AGAIN_GO_ON;
+    t->judged++;
+    if (!recurrence_is(t->from, &outcome->result))
+        return AGAIN_GO_ON;
+
+    if (rename(path, t->from->path)) {
+        error_set_errno(e, DRD_EXIT_CANNOT, "cannot write %s", t->from->path);
+        return AGAIN_ERROR;
+    }
+    t->found = job;
+    return AGAIN_FOUND;
 }
 
 static void shorter_try(struct pause *p, const char *path, const struct pause_options *o, double deadline)
@@ -102,7 +138,7 @@ static void shorter_try(struct pause *p, const char *path, const struct pause_op
     struct shrink_origin from = {0};
     struct drd_error e = {0};
     if (shrink_origin_read(&from, path, &e)) {
-        struct trial t = {.from = &from, .plan = plan_copy(&from.plan)};
+        struct trials t = {.from = &from};
         struct again again = {.setting = again_setting_of(&from),
                               .jobs = 1,
                               .scratch = o->scratch,
@@ -112,12 +148,15 @@ static void shorter_try(struct pause *p, const char *path, const struct pause_op
                               .ended = trial_ended,
                               .context = &t};
         recurrence_prepare(&again.setting, &from);
-        plan_delays_scale(&t.plan, (uint64_t)((double)PAUSE_SHORT_MOST * (double)p->longest / (double)p->ns));
-        again_run(&again, 1, &e);
-        if (t.kind == PAUSE_SHORT)
-            *p = pause_of_plan(&t.plan);
-        p->kind = t.kind;
-        plan_fini(&t.plan);
+        trials_list(&t, p);
+        t.found = t.count;
+        again_run(&again, t.count, &e);
+        if (t.found < t.count)
+            *p = pause_of_plan(&t.plan[t.found]);
+        else if (t.judged == t.count)
+            p->kind = PAUSE_LONG;
+        for (size_t i = 0; i < t.count; i++)
+            plan_fini(&t.plan[i]);
     }
     shrink_origin_fini(&from);
 }
@@ -167,7 +206,7 @@ bool pause_find(struct pause *out, const char *path, const struct pause_options 
     bool is_whole = false;
     pause_read(out, path);
     const bool is_read = shrink_origin_read(&from, path, &e);
-    const bool is_open = out->kind == PAUSE_UNKNOWN || from.is_recorded;
+    const bool is_open = out->kind == PAUSE_UNKNOWN || from.is_recorded || o->reduces_short;
     const bool is_reduced = is_read && is_open && o->may_simulate && o->seconds && reduce(&from, o, out, &is_whole);
 
     if (!is_reduced && from.is_recorded)

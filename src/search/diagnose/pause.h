@@ -30,6 +30,7 @@ struct pause_options {
     unsigned jobs;
     uint64_t seconds;
     bool may_simulate;
+    bool reduces_short; /* also reduce a run whose pauses are short already, to learn which of them matter */
     const volatile int *stop;
 };
 

@@ -6,6 +6,7 @@
 #include <sys/param.h>
 #include <unistd.h>
 
+#include "diagnose/hunt.h"
 #include "diagnose/visits.h"
 #include "explore/again.h"
 #include "explore/recurrence.h"
@@ -20,7 +21,9 @@
 #define SLEEP_LEAST (SECOND / 50)
 #define LATEST_HOLDS 12
 #define LONGEST_HOLDS 4
+#define EARLY_SEEDS 24 /* that are tried before the sweep */
 #define NEW_SEEDS 100
+#define SWEEP_RUNS 100
 
 struct search {
     const struct shrink_origin *from;
@@ -28,7 +31,9 @@ struct search {
     char path[PATH_MAX]; /* of the run that repeats the failure */
     struct again_job *attempt;
     size_t attempts;
-    size_t found; /* the first attempt that succeeded, or `attempts` */
+    size_t found; /* the first attempt that succeeded, if `is_found` */
+    bool is_found;
+    double deadline; /* 0: none */
     uint64_t runs, events;
     uint64_t sum; /* of many delays, which one sleep is to replace; 0: they are few */
     bool is_timeout;
@@ -169,6 +174,12 @@ static void holds_add(struct search *x, struct store *s)
     free(hold);
 }
 
+static void seeds_add(struct search *x, uint64_t first, uint64_t last)
+{
+    for (uint64_t seed = first; seed <= last; seed++)
+        attempt_add(x, seed, "mixed");
+}
+
 static void attempts_list(struct search *x)
 {
     struct store *s = store_open(x->from->path, STORE_READ, NULL);
@@ -177,9 +188,8 @@ static void attempts_list(struct search *x)
     if (s)
         holds_add(x, s);
     store_close(s);
-    for (uint64_t seed = 2; x->from->is_recorded && seed <= NEW_SEEDS; seed++)
-        attempt_add(x, seed, "mixed");
-    x->found = x->attempts;
+    if (x->from->is_recorded)
+        seeds_add(x, 2, EARLY_SEEDS);
 }
 
 /* ---- trying ---- */
@@ -199,14 +209,17 @@ static enum again_next attempt_ended(void *context, size_t which, const struct e
     struct search *x = context;
     x->runs += !out->stopped;
     if (x->o->trial)
-        x->o->trial(x->o->context, x->runs, x->attempts - x->runs);
-    if (!out->done && !out->stopped && !which && x->from->is_recorded) {
+        x->o->trial(x->o->context, x->runs, x->attempts - which);
+    const bool is_plain = !which && x->from->is_recorded && x->attempt[0].seed == 1;
+    if (!out->done && !out->stopped && is_plain) {
         error_set(e, DRD_EXIT_CANNOT, "the simulator cannot run the recorded command: %s", out->why);
         return AGAIN_ERROR;
     }
-    if (!out->done || out->stopped || which > x->found || !shrink_is_same(x->from, &out->result))
+    const bool is_later = x->is_found && which > x->found;
+    if (!out->done || out->stopped || is_later || !shrink_is_same(x->from, &out->result))
         return AGAIN_GO_ON;
 
+    x->is_found = true;
     x->found = which;
     x->events = out->result.events;
     if (!rename(path, x->path))
@@ -215,16 +228,14 @@ static enum again_next attempt_ended(void *context, size_t which, const struct e
     return AGAIN_ERROR;
 }
 
-/* False on an error. x->found tells the result. */
-static bool search_run(struct search *x, struct drd_error *e)
+/* Runs the attempts, and empties their list. */
+static bool attempts_run(struct search *x, struct drd_error *e)
 {
-    snprintf(x->path, sizeof x->path, "%.4000s/repeated.drd", x->o->scratch);
-    attempts_list(x);
     struct again again = {.setting = x->o->setting,
                           .jobs = x->o->jobs,
                           .scratch = x->o->scratch,
                           .stop = x->o->stop,
-                          .deadline = x->o->seconds ? monotonic_seconds() + (double)x->o->seconds : 0,
+                          .deadline = x->deadline,
                           .make = attempt_make,
                           .ended = attempt_ended,
                           .context = x};
@@ -233,7 +244,18 @@ static bool search_run(struct search *x, struct drd_error *e)
     for (size_t i = 0; i < x->attempts; i++)
         plan_fini(&x->attempt[i].plan);
     free(x->attempt);
+    x->attempt = NULL;
+    x->attempts = 0;
     return has_run;
+}
+
+/* False on an error. x->is_found tells the result. */
+static bool search_run(struct search *x, struct drd_error *e)
+{
+    snprintf(x->path, sizeof x->path, "%.4000s/repeated.drd", x->o->scratch);
+    x->deadline = x->o->seconds ? monotonic_seconds() + (double)x->o->seconds : 0;
+    attempts_list(x);
+    return attempts_run(x, e);
 }
 
 /* ---- holds ---- */
@@ -276,7 +298,7 @@ static bool holds_replace(const struct shrink_options *o, const char *path, stru
     shrink_origin_fini(&reduced);
     r->tries += x.runs;
     r->seconds += monotonic_seconds() - begun;
-    if (!is_done || x.found == x.attempts)
+    if (!is_done || !x.is_found)
         return is_done;
 
     const struct shrink_stage stage = {"sleeps", "", delays.count, 1, r->after.events, x.events, x.runs};
@@ -318,11 +340,52 @@ static bool simulated_reduce(const struct shrink_origin *from, const struct shri
 
 /* ---- recordings ---- */
 
+static bool swept_see(void *context, const char *run, const struct triage_result *failure)
+{
+    struct search *x = context;
+    x->is_found = shrink_is_same(x->from, failure) && !rename(run, x->path);
+    x->events = failure->events;
+    return x->is_found;
+}
+
+static void swept_show(void *context, unsigned runs)
+{
+    const struct search *x = context;
+    if (x->o->trial)
+        x->o->trial(x->o->context, x->runs + runs, SWEEP_RUNS - MIN(runs, SWEEP_RUNS));
+}
+
+/* The machine may have made the delay, or the visit that matters may have another number in the simulator. */
+static bool check_sweep(struct search *x, struct drd_error *e)
+{
+    const struct triage_result *r = &x->from->result;
+    const char *check = text_base_name(r->is_cut_off ? r->waits_at : r->place);
+    struct hunt hunt = {.setting = x->o->setting,
+                        .jobs = x->o->jobs,
+                        .sweep_runs = SWEEP_RUNS,
+                        .check = strstr(check, ".go:") ? check : NULL,
+                        .scratch = x->o->scratch,
+                        .deadline = x->deadline,
+                        .stop = x->o->stop,
+                        .see = swept_see,
+                        .progress = swept_show,
+                        .context = x};
+    unsigned runs = 0;
+    hunt.setting.is_confined = x->from->is_foreign;
+    const bool is_good = hunt_run(&hunt, &runs, e);
+    x->runs += runs;
+    return is_good;
+}
+
 static bool failure_repeat(struct search *x, struct drd_error *e)
 {
-    if (!search_run(x, e))
+    if (!search_run(x, e) || (!x->is_found && !check_sweep(x, e)))
         return false;
-    if (x->found < x->attempts)
+    if (!x->is_found)
+        seeds_add(x, EARLY_SEEDS + 1, NEW_SEEDS);
+    if (!attempts_run(x, e))
+        return false;
+    if (x->is_found)
         return true;
     return error_set(e, DRD_EXIT_CANNOT, "the recorded failure did not recur in %llu simulated runs; %s",
                      (unsigned long long)x->runs,

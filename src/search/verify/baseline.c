@@ -399,6 +399,9 @@ bool verify_baseline(struct verify_result *r, const char *run, const struct veri
     if (!is_good && e->exit_code == DRD_EXIT_NOTHING && b->origin.result.kind == TRIAGE_HEALTHY)
         error_set(e, DRD_EXIT_NOTHING, "%.300s did not fail; give the run that failed before the change", r->name);
     r->is_foreign = b->origin.is_foreign;
+    r->is_from_run = true;
+    r->site = verify_site_of(&b->origin.result);
+    programs_anchor_line(&b->programs, r->site.place, &r->site_anchor);
 
     /* On another machine, nearly all variables are different. */
     char **environment = is_good && !r->is_foreign ? environment_of(run, &(struct drd_error){0}) : NULL;

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "diagnose/weak_check.h"
 #include "explore/search.h"
 #include "explore/shrink.h"
 #include "protocol/protocol.h"
@@ -14,12 +15,13 @@
 #include "verify/rerun.h"
 #include "verify/target.h"
 
-#define MILLISECOND INT64_C(1000000)
 #define SURVIVAL_MOST UINT64_C(5000000000) /* ns: the longest delay that is tried, unless the case's own is near it */
 #define SURVIVAL_VARIANTS_MOST 10
 #define VISITS_NEARBY 3  /* on each side */
 #define CLOCKS_NEARBY 10 /* on each side: 1 ms, 2 ms, and so on */
 #define SEARCH_FACTOR 4  /* a search has this many times the runs of a repetition */
+#define SWEEP_FACTOR 2   /* the same for the sweep that looks for another failure */
+#define WEIGHINGS 6
 
 struct check {
     struct verify_result *result;
@@ -30,6 +32,14 @@ struct check {
 };
 
 /* ---- the runs that are kept ---- */
+
+struct verify_site verify_site_of(const struct triage_result *failure)
+{
+    struct verify_site site;
+    text_copy(text_base_name(failure->place), site.place, sizeof site.place);
+    text_copy(failure->message, site.message, sizeof site.message);
+    return site;
+}
 
 /* A story begins with the command, which the user has just typed, and which is often long. */
 static void story_copy(struct verify_example *x, const char *story, const char *path)
@@ -55,6 +65,10 @@ static bool example_keep(struct verify_example *x, const struct case_failure *f,
         return true;
     x->failure = *f;
     story_copy(x, story, path);
+    struct triage_result result;
+    triage_judge_watch(path, &(struct triage_watch){0}, &result);
+    if (text_is(result.fingerprint, f->fingerprint))
+        x->site = verify_site_of(&result);
     if (!keeps_run)
         return true;
 
@@ -105,6 +119,9 @@ static bool build_see(void *context, const struct explore_outcome *o, const char
 
     programs_read(&programs, path);
     k->result->move = programs_relocate(&programs, &k->subject, &k->result->moves);
+    struct anchor site;
+    if (programs_find_anchor(&programs, &k->result->site_anchor, &site))
+        text_copy(site.place, k->result->site_now, sizeof k->result->site_now);
     programs_fini(&programs);
     return true;
 }
@@ -121,7 +138,8 @@ static bool has_gone_line(const struct verify_result *r)
 static bool lines_find(struct check *k, struct drd_error *e)
 {
     struct tally t = {0};
-    if (!plan_delays(&k->subject.plan) && k->subject.failure.kind != TRIAGE_HANG)
+    const bool has_lines = plan_delays(&k->subject.plan) || *k->result->site_anchor.place;
+    if (!has_lines && k->subject.failure.kind != TRIAGE_HANG)
         return true;
 
     k->reruns.stage = "finding the delayed lines";
@@ -214,8 +232,8 @@ static bool clocks_try(struct check *k, struct drd_error *e)
 {
     struct variant v[2 * CLOCKS_NEARBY];
     for (size_t i = 0; i < CLOCKS_NEARBY; i++) {
-        v[2 * i] = (struct variant){.clock = -(MILLISECOND << i)};
-        v[2 * i + 1] = (struct variant){.clock = MILLISECOND << i};
+        v[2 * i] = (struct variant){.clock = -(int64_t)(MILLISECOND << i)};
+        v[2 * i + 1] = (struct variant){.clock = (int64_t)(MILLISECOND << i)};
     }
     return !k->subject.needs_clock || nearby_run(k, STAGE_CLOCK, v, sizeof v / sizeof *v, e);
 }
@@ -235,6 +253,11 @@ static bool seeds_try(struct check *k, struct drd_error *e)
     c->variation = VARY_SCHEDULE;
     k->result->nearby += t.runs;
     return is_good;
+}
+
+static unsigned search_runs(const struct check *k)
+{
+    return k->options->runs ? k->options->runs : VERIFY_RUNS;
 }
 
 static bool search_note(void *context, const char *run, struct drd_error *e)
@@ -271,7 +294,7 @@ static bool search_afresh(struct check *k, struct drd_error *e)
     const struct search_share share = {k->options->scratch, k, search_note, search_keep, search_is_needless};
     struct search_options o = {.setting = k->reruns.setting,
                                .model = has_faults ? &model_default : NULL,
-                               .runs = (uint64_t)SEARCH_FACTOR * (k->options->runs ? k->options->runs : VERIFY_RUNS),
+                               .runs = (uint64_t)SEARCH_FACTOR * search_runs(k),
                                .until = TRIAGE_HEALTHY,
                                .share = &share,
                                .jobs = k->options->jobs,
@@ -297,6 +320,59 @@ static bool wants_search(const struct check *k)
 {
     const struct verify_case *c = &k->subject;
     return k->result->doubt || (c->variation == VARY_SCHEDULE && !plan_delays(&c->plan));
+}
+
+/* ---- another failure of the same test ---- */
+
+static void remains_progress(void *context, unsigned runs)
+{
+    const struct check *k = context;
+    k->options->progress(k->options->context, "looking for another failure", runs, (SWEEP_FACTOR + 1) * search_runs(k));
+}
+
+/* Two checks may share a fingerprint. A failure is another one only if the old check is known to be at another line. */
+static bool is_old_failure(const struct check *k, const struct case_failure *f, const struct verify_site *site)
+{
+    const char *now = k->result->site_now;
+    return case_is_same(&k->subject, f) && (!*now || !*site->place || text_ends_path(now, site->place));
+}
+
+/* A saved case gets no such search, so that its cost and its result in CI depend only on its own failure. */
+static bool remains_find(struct check *k, struct drd_error *e)
+{
+    struct verify_result *r = k->result;
+    const struct plan_step *limit = plan_find(&k->subject.plan, PLAN_LIMIT);
+    if (!r->is_from_run || plan_has_faults(&k->subject.plan) || plan_has_inside(&k->subject.plan))
+        return true;
+
+    struct weak_check found;
+    const struct weak_check_options o = {.hunt = {.setting = k->reruns.setting,
+                                                  .jobs = k->options->jobs,
+                                                  .sweep_runs = (uint64_t)SWEEP_FACTOR * search_runs(k),
+                                                  .random_runs = search_runs(k),
+                                                  .limit = limit ? (uint64_t)limit->value / SECOND : 0,
+                                                  .scratch = k->options->scratch,
+                                                  .stop = k->options->stop,
+                                                  .progress = remains_progress,
+                                                  .context = k},
+                                         .test = k->subject.test,
+                                         .weighings = WEIGHINGS};
+    if (!weak_check_find(&o, &found, e))
+        return false;
+    if (*k->options->stop)
+        return error_set(e, DRD_EXIT_CANNOT, "interrupted");
+    r->remains = (struct verify_remains){.runs = found.runs, .stalls = found.stalls, .unweighed = found.unweighed};
+    if (!found.is_found)
+        return true;
+
+    const struct case_failure f = rerun_failure(&k->subject, &found.failure);
+    const struct verify_site site = verify_site_of(&found.failure);
+    if (is_old_failure(k, &f, &site)) {
+        r->stage = STAGE_SEARCH;
+        return example_keep(&r->failure, &f, found.failure.story, found.run, true, e);
+    }
+    r->remains.pause = found.pause;
+    return example_keep(&r->remains.example, &f, found.failure.story, found.run, true, e);
 }
 
 /* ---- how long a delay the new build survives ---- */
@@ -359,6 +435,8 @@ static bool stages_run(struct check *k, struct drd_error *e)
     if (!has_failed(k) && !seeds_try(k, e))
         return false;
     if (!has_failed(k) && wants_search(k) && !search_afresh(k, e))
+        return false;
+    if (!has_failed(k) && !remains_find(k, e))
         return false;
 
     if (has_failed(k))

@@ -245,31 +245,50 @@ static void namesakes_drop(struct verify_case *c, size_t first, const struct dia
     c->anchors = kept;
 }
 
+static void line_anchors_add(const struct programs *p, const char *place, struct verify_case *c)
+{
+    char file[SCHEDULE_PLACE];
+    unsigned line;
+    if (!anchor_place_split(place, file, &line))
+        return;
+
+    for (size_t i = 0; i < p->count; i++) {
+        char path[FD_PATH];
+        struct outline o;
+        outline_read(&o, fd_path(&p->file[i], path), file);
+        for (size_t at = 0; at < o.count; at++) {
+            struct anchor a;
+            if (o.line[at].line != line)
+                continue;
+            anchor_make(&a, &o, file, at);
+            anchor_add(c, &a);
+        }
+        outline_fini(&o);
+    }
+}
+
 void programs_anchor(const struct programs *p, const struct diagnosis *d, struct verify_case *c)
 {
     for (size_t s = 0; s < c->plan.count; s++) {
         const struct plan_step *step = &c->plan.step[s];
-        char file[SCHEDULE_PLACE];
-        unsigned line;
-        if (!plan_is_delay(step) || !is_first_at_place(&c->plan, s) || !anchor_place_split(step->words, file, &line))
+        if (!plan_is_delay(step) || !is_first_at_place(&c->plan, s))
             continue;
 
         const size_t first = c->anchors;
-        for (size_t i = 0; i < p->count; i++) {
-            char path[FD_PATH];
-            struct outline o;
-            outline_read(&o, fd_path(&p->file[i], path), file);
-            for (size_t at = 0; at < o.count; at++) {
-                struct anchor a;
-                if (o.line[at].line != line)
-                    continue;
-                anchor_make(&a, &o, file, at);
-                anchor_add(c, &a);
-            }
-            outline_fini(&o);
-        }
+        line_anchors_add(p, step->words, c);
         namesakes_drop(c, first, d);
     }
+}
+
+bool programs_anchor_line(const struct programs *p, const char *place, struct anchor *out)
+{
+    struct verify_case all = {0};
+    line_anchors_add(p, place, &all);
+    const bool is_unique = all.anchors == 1;
+    if (is_unique)
+        *out = all.anchor[0];
+    case_fini(&all);
+    return is_unique;
 }
 
 static bool anchor_find_in(const struct anchor *old, const char *program, const char *file, struct anchor *found)
@@ -284,7 +303,7 @@ static bool anchor_find_in(const struct anchor *old, const char *program, const 
     return is_found;
 }
 
-static bool anchor_relocate(const struct programs *p, const struct anchor *old, struct anchor *found)
+bool programs_find_anchor(const struct programs *p, const struct anchor *old, struct anchor *found)
 {
     char file[SCHEDULE_PLACE];
     unsigned line;
@@ -343,7 +362,7 @@ struct place_move *programs_relocate(const struct programs *p, struct verify_cas
         *m = (struct place_move){0};
         memcpy(m->from, c->anchor[i].place, sizeof m->from);
         memcpy(m->function, c->anchor[i].function, sizeof m->function);
-        if (!anchor_relocate(p, &c->anchor[i], &found))
+        if (!programs_find_anchor(p, &c->anchor[i], &found))
             continue;
         memcpy(m->to, found.place, sizeof m->to);
         memcpy(m->function, found.function, sizeof m->function);

@@ -28,6 +28,11 @@ void programs_restore(const struct programs *p, char **command, const char *dire
 /* Adds an anchor for each line that the case's plan delays. */
 void programs_anchor(const struct programs *p, const struct diagnosis *d, struct verify_case *c);
 
+/* The anchor of any line. False if the programs do not have exactly one such line. */
+bool programs_anchor_line(const struct programs *p, const char *place, struct anchor *out);
+/* Finds an anchor's line in the programs of another build. */
+bool programs_find_anchor(const struct programs *p, const struct anchor *old, struct anchor *found);
+
 /* Where a delayed line is in another build. */
 struct place_move {
     char from[SCHEDULE_PLACE];

@@ -182,9 +182,67 @@ static void example_print(const struct verify_example *x, FILE *out)
         fprintf(out, "           next: drd shrink %s && drd explain\n", x->run);
 }
 
+/* "x_test.go:12: the message". `title` stands in for a missing message, and `now` is the place in the new build. */
+static void site_print(const struct verify_site *site, const char *now, const char *title, FILE *out)
+{
+    text_plain(site->place, out);
+    if (*now && !text_ends_path(now, site->place)) {
+        fputs(" (now ", out);
+        text_plain(now, out);
+        fputc(')', out);
+    }
+    fputs(*site->place ? ": " : "", out);
+    text_plain(*site->message ? site->message : title, out);
+    fputc('\n', out);
+}
+
+static void old_site_print(const struct verify_result *r, FILE *out)
+{
+    site_print(&r->site, r->site_now, r->subject.failure.title, out);
+}
+
+static void remaining_print(const struct verify_remains *remains, FILE *out)
+{
+    const struct verify_example *x = &remains->example;
+    const struct pause *pause = &remains->pause;
+    char text[TEXT_MAX];
+    fputs("ALSO       The test is still flaky. It has another failure:\n           ", out);
+    site_print(&x->site, "", x->failure.title, out);
+    if (pause->count) {
+        fprintf(out, "           It fails after a pause of %s at ", delay_text(pause->longest, text));
+        text_plain(pause->place, out);
+        fputs(pause->count > 1 ? ", among others.\n" : ".\n", out);
+    } else {
+        fputs("           It fails without any pause.\n", out);
+    }
+    fprintf(out, "           next: drd shrink %s && drd explain\n", x->run);
+}
+
+static void none_remaining_print(const struct verify_remains *remains, FILE *out)
+{
+    char text[TEXT_MAX];
+    if (!remains->runs) {
+        fputs("           DRD did not search for other failures of the test.\n", out);
+        return;
+    }
+
+    if (remains->unweighed)
+        fprintf(out, "           A search of %u runs found %u more failure%s, but not the pause needed.\n",
+                remains->runs, remains->unweighed, remains->unweighed == 1 ? "" : "s");
+    else
+        fprintf(out, "           A search of %u runs found no other %s.\n", remains->runs,
+                remains->stalls ? "flaky check" : "failure");
+    if (remains->stalls)
+        fprintf(out, "           It left out %u failure%s after a pause of more than %s.\n", remains->stalls,
+                remains->stalls == 1 ? "" : "s", delay_text(PAUSE_SHORT_MOST, text));
+}
+
 static void other_print(const struct verify_result *r, FILE *out)
 {
-    if (!*r->other.failure.fingerprint)
+    const struct verify_example *remaining = &r->remains.example;
+    const bool is_shown = text_is(r->other.failure.fingerprint, remaining->failure.fingerprint) &&
+                          text_is(r->other.site.place, remaining->site.place);
+    if (!*r->other.failure.fingerprint || is_shown)
         return;
     if (r->others)
         fprintf(out, "ALSO       %u run%s failed in another way, as with the old build:\n", r->others,
@@ -206,6 +264,10 @@ static void failure_print(const struct verify_result *r, FILE *out)
     const bool is_same = case_is_same(&r->subject, &r->failure.failure);
     fprintf(out, "The test still fails%s%s:\n", ways[r->stage], is_same ? "" : ", in another way");
     example_print(&r->failure, out);
+    if (is_same)
+        return;
+    fputs("           Before, it failed with ", out);
+    old_site_print(r, out);
 }
 
 static void verdict_print(const struct verify_result *r, bool color, FILE *out)
@@ -221,7 +283,8 @@ static void verdict_print(const struct verify_result *r, bool color, FILE *out)
             term_code(color, TERM_PLAIN));
     switch (r->verdict) {
     case VERIFY_CURED:
-        fprintf(out, "The failure did not recur in %u runs", r->runs + r->searched);
+        old_site_print(r, out);
+        fprintf(out, "           The failure did not recur in %u runs", r->runs + r->searched);
         if (r->runs && r->searched)
             fprintf(out, " (%u of them a fresh search)", r->searched);
         if (r->nearby)
@@ -257,6 +320,10 @@ void verify_print(const struct verify_result *r, bool color, FILE *out)
     if (r->verdict != VERIFY_FAILS && r->environment.count)
         environment_print(&r->environment, out);
     verdict_print(r, color, out);
+    if (*r->remains.example.failure.fingerprint)
+        remaining_print(&r->remains, out);
+    else if (r->verdict == VERIFY_CURED)
+        none_remaining_print(&r->remains, out);
     other_print(r, out);
 }
 

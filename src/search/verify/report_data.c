@@ -23,6 +23,12 @@ static void json_count(struct json_writer *j, const char *key, unsigned runs, un
     jw_end(j);
 }
 
+static void json_site(struct json_writer *j, const struct verify_site *site)
+{
+    jw_put_text(j, "place", site->place);
+    jw_put_text(j, "message", site->message);
+}
+
 static void json_example(struct json_writer *j, const char *key, const struct verify_result *r,
                          const struct verify_example *x)
 {
@@ -35,8 +41,22 @@ static void json_example(struct json_writer *j, const char *key, const struct ve
     jw_put_string(j, "fingerprint", x->failure.fingerprint);
     jw_put_string(j, "title", x->failure.title);
     jw_put_string(j, "text", x->story);
-    jw_put_bool(j, "same", case_is_same(&r->subject, &x->failure));
+    json_site(j, &x->site);
+    jw_put_bool(j, "same", x != &r->remains.example && case_is_same(&r->subject, &x->failure));
     jw_put_text(j, "run", x->run);
+    jw_end(j);
+}
+
+static void json_remains(struct json_writer *j, const struct verify_result *r)
+{
+    const struct verify_remains *remains = &r->remains;
+    jw_put_object(j, "remaining");
+    jw_put_uint(j, "runs", remains->runs);
+    json_example(j, "failure", r, &remains->example);
+    jw_put_uint(j, "pause_ns", remains->pause.longest);
+    jw_put_text(j, "pause_place", remains->pause.place);
+    jw_put_uint(j, "long_pauses", remains->stalls);
+    jw_put_uint(j, "unknown_pauses", remains->unweighed);
     jw_end(j);
 }
 
@@ -71,6 +91,8 @@ static void json_result(struct json_writer *j, const struct verify_result *r)
     jw_put_text(j, "test", c->test);
     jw_put_text(j, "fingerprint", c->failure.fingerprint);
     jw_put_text(j, "title", c->failure.title);
+    json_site(j, &r->site);
+    jw_put_text(j, "place_now", r->site_now);
     jw_put_known(j, "delay_ns", plan_longest_ns(&c->plan));
     json_places(j, r);
     jw_put_string(j, "varied", case_variation_names[c->variation]);
@@ -84,6 +106,7 @@ static void json_result(struct json_writer *j, const struct verify_result *r)
     jw_put_text(j, "found_by", r->verdict == VERIFY_FAILS ? stages[r->stage] : "");
     json_example(j, "failure", r, &r->failure);
     json_example(j, "other", r, &r->other);
+    json_remains(j, r);
     jw_put_uint(j, "real_ns", (uint64_t)(r->seconds * 1e9));
     jw_end(j);
 }

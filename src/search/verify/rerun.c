@@ -9,8 +9,8 @@
 #include "explore/search_plan.h"
 #include "util/alloc.h"
 #include "util/text.h"
+#include "util/units.h"
 
-#define SECOND INT64_C(1000000000)
 #define HOPELESS 3 /* runs that cannot be judged, before any that can */
 
 bool reruns_open(struct reruns *r, struct drd_error *e)
@@ -56,7 +56,7 @@ static void clock_shift(struct plan *p, int64_t ns)
 {
     const struct plan_step *start = plan_find(p, PLAN_START);
     const int64_t shifted = (start ? start->value : 0) + ns;
-    plan_set(p, &(struct plan_step){.kind = PLAN_START, .value = shifted < 0 ? shifted + SECOND : shifted});
+    plan_set(p, &(struct plan_step){.kind = PLAN_START, .value = shifted < 0 ? shifted + (int64_t)SECOND : shifted});
 }
 
 static void delay_set(struct plan *p, uint64_t ns)
@@ -82,8 +82,8 @@ static struct plan plan_make(const struct verify_case *c, const struct variant *
         p = plan_without(&delayed, plan_is_delay);
         plan_fini(&delayed);
         struct plan_step *limit = plan_find(&p, PLAN_LIMIT);
-        if (limit && limit->value < SEARCH_LIMIT * SECOND)
-            limit->value = SEARCH_LIMIT * SECOND;
+        if (limit && (uint64_t)limit->value < SEARCH_LIMIT * SECOND)
+            limit->value = (int64_t)(SEARCH_LIMIT * SECOND);
     }
     return p;
 }

@@ -5,6 +5,7 @@
 #ifndef DRD_VERIFY_VERIFY_H
 #define DRD_VERIFY_VERIFY_H
 
+#include "diagnose/pause.h"
 #include "store/refs.h"
 #include "verify/case.h"
 #include "verify/programs.h"
@@ -37,10 +38,25 @@ enum verify_doubt {
 /* Which runs showed that the test still fails. */
 enum verify_stage { STAGE_REPEAT, STAGE_VISIT, STAGE_CLOCK, STAGE_SEED, STAGE_SEARCH, STAGES };
 
+/* The check at which a run failed. */
+struct verify_site {
+    char place[SCHEDULE_PLACE]; /* FILE:LINE; "": not known */
+    char message[256];          /* likewise */
+};
+
 struct verify_example {
     struct case_failure failure; /* no fingerprint: there is none */
     char story[520];
+    struct verify_site site;
     char run[REFS_ID + 1]; /* in the store; "" if it was not kept */
+};
+
+/* The search for another failure of the test, after a cure. */
+struct verify_remains {
+    unsigned runs;              /* 0: there was no search */
+    unsigned stalls, unweighed; /* as in struct weak_check */
+    struct verify_example example;
+    struct pause pause;
 };
 
 struct verify_result {
@@ -48,6 +64,10 @@ struct verify_result {
     struct verify_case subject; /* its lines are those of the new build, unless one is gone */
     bool is_foreign;            /* a run from elsewhere chose the command */
     struct words environment;   /* NAME=value of the failed run; verify_check leaves the names that have changed */
+    bool is_from_run;           /* and not from a saved case, which has no site and no anchor for it */
+    struct verify_site site;    /* of the failure, in the old build */
+    struct anchor site_anchor;  /* no place: the line has none */
+    char site_now[SCHEDULE_PLACE]; /* the same line in the new build; "": not found */
     enum verify_verdict verdict;
     enum verify_doubt doubt;
     enum verify_stage stage;
@@ -60,6 +80,7 @@ struct verify_result {
     size_t moves;
     uint64_t survives; /* ns: the longest delay with which the new build passed; 0: not known */
     struct verify_example failure, other;
+    struct verify_remains remains;
     struct drd_error error; /* of VERIFY_ERROR */
     double seconds;
 };
@@ -68,6 +89,7 @@ struct verify_result {
 bool verify_baseline(struct verify_result *r, const char *run, const struct verify_options *o, struct drd_error *e);
 /* Builds and runs `r->subject`, and fills the rest of `r`. */
 bool verify_check(struct verify_result *r, const struct verify_options *o, struct drd_error *e);
+struct verify_site verify_site_of(const struct triage_result *failure);
 void verify_result_fini(struct verify_result *r);
 
 /* ---- report.c, report_data.c ---- */

@@ -23,6 +23,7 @@
 
 static const char *output, *duration, *count;
 static int64_t jobs, newest_file;
+static bool one_check;
 
 static const struct args_option options[] = {
     {ARGS_STRING, 'o', "output", "FILE", "write the reduced run to FILE (default: into .drd/, as @)", &output},
@@ -35,6 +36,7 @@ static const struct args_option options[] = {
 
 static const struct args_option hidden_options[] = {
     {ARGS_INT, 0, "newest-file", "NS", "hide the files that were made after this time, in ns since 1970", &newest_file},
+    {ARGS_FLAG, 0, "one-check", NULL, "do not search for a second weak check of the test", &one_check},
     {0},
 };
 
@@ -171,7 +173,7 @@ static bool cause_find(const struct shrink_options *o, const char *path, struct 
 {
     struct telling *t = o->context;
     const double begun = monotonic_seconds();
-    const struct diagnose_options wanted = {.jobs = o->jobs,
+    struct diagnose_options wanted = {.jobs = o->jobs,
                                              .seconds = o->seconds ? o->seconds - (uint64_t)r->seconds : 0,
                                              .stop = o->stop,
                                              .progress = tell_experiment,
@@ -179,6 +181,12 @@ static bool cause_find(const struct shrink_options *o, const char *path, struct 
     if (r->stopped || (o->seconds && r->seconds >= (double)o->seconds))
         return true;
     if (!diagnose(path, &wanted, e))
+        return false;
+
+    const double left = (double)wanted.seconds - (monotonic_seconds() - begun);
+    const bool has_time = !o->seconds || left >= 1;
+    wanted.seconds = o->seconds && has_time ? (uint64_t)left : 0;
+    if (!one_check && has_time && !diagnose_second_check(path, o->scratch, &wanted, e))
         return false;
 
     progress_finish(&t->bar);
@@ -272,7 +280,8 @@ const struct drd_command cmd_shrink = {
             "fingerprint. A recorded failure is first repeated in the simulator.\n"
             "\n"
             "If the failure needs no faults, further reruns look for its cause: a missing\n"
-            "wait, a timer, random bytes or the clock. drd explain prints the result.\n"
+            "wait, a timer, random bytes or the clock. A few more look for a second flaky\n"
+            "check of the test. drd explain prints the result.\n"
             "Ctrl-C stops and keeps what was found so far.\n"
             "\n"
             "Exit status: 0 done, 5 RUN did not fail, 125 RUN cannot be simulated again or\n"

@@ -325,6 +325,9 @@ const struct drd_command cmd_verify = {
             "as go test. Without CMD, runs the command of RUN. FILE is a case that --save\n"
             "wrote, and DIR stands for all *.verify files below it.\n"
             "\n"
+            "If the failure of RUN is cured, a short search looks for another failure of\n"
+            "the test. Such a failure is reported, and does not change the exit status.\n"
+            "\n"
             "Exit status: 0 cured, 1 the test still fails, 2 unknown, 5 RUN did not fail or\n"
             "DIR has no cases, 125 a case cannot be built or simulated.\n",
     .run = run_verify,
