@@ -11,6 +11,22 @@
 #define COPY "_drd" /* The pattern "./..." skips a name with this first character. */
 #define MODULE_FORMAT "{{with .Module}}{{.Main}}\t{{.Path}}\t{{.Version}}\t{{.Dir}}\t{{.GoMod}}{{end}}"
 
+/* Only the value of a flag is quoted: -run='^TestA$'. It empties the list. */
+static void words_print(struct words *w, const char *after, FILE *out)
+{
+    for (size_t i = 0; i < w->count; i++) {
+        const char *word = w->word[i];
+        const size_t name = *word == '-' ? strspn(word, "-=Cabcdefghijklmnopqrstuvwxyz") : 0;
+        const char *sign = memchr(word, '=', name);
+        const size_t plain = !word[name] ? name : sign ? (size_t)(sign + 1 - word) : 0;
+        fprintf(out, "%s%.*s", i ? " " : "", (int)plain, word);
+        if (!plain || word[plain])
+            text_shell(word + plain, out);
+    }
+    fputs(after, out);
+    words_fini(w);
+}
+
 static void scratch_path(const struct go_tree *t, const char *name, char out[PATH_MAX])
 {
     snprintf(out, PATH_MAX, "%.3800s/%.255s", t->scratch, name);
@@ -72,8 +88,13 @@ static void module_see(struct go_tree *t, const char *file, char *line)
     for (size_t i = 0; i < FIELDS; i++)
         if (!(field[i] = strsep(&line, "\t")))
             return;
-    if (text_is(field[MAIN], "true") && !realpath(field[GO_MOD], t->go_mod))
-        *t->go_mod = '\0';
+    if (text_is(field[MAIN], "true")) {
+        char *go_mod = xasprintf("%s/%s", *field[GO_MOD] == '/' ? "" : t->recipe->directory, field[GO_MOD]);
+        if (!realpath(go_mod, t->go_mod))
+            *t->go_mod = '\0';
+        free(go_mod);
+        return;
+    }
 
     char *prefix = *file == '/' ? xasprintf("%s/", field[DIRECTORY]) : xasprintf("%s@%s/", field[PATH], field[VERSION]);
     if (!t->module && *field[DIRECTORY] && text_starts(file, prefix) && go_tree_is_cached(prefix)) {
@@ -104,18 +125,19 @@ static bool module_find(struct go_tree *t, const char *file, struct drd_error *e
 static void copying_print(const struct go_tree *t, const char *source, const char *copy, const char *replacement,
                           const char *go_mod, FILE *out)
 {
-    char *go = words_shell(t->recipe->go.word);
     char *target = words_shell((char *[]){(char *)copy, NULL});
-    char *flag = xasprintf("-replace=%s=%s", t->module, replacement);
-    char *edit = words_shell((char *[]){flag, text_is(go_mod, "go.mod") ? NULL : (char *)go_mod, NULL});
     fprintf(out, "cp -R %s %s && chmod -R u+w %s && ", source, target, target);
     if (t->lacks_go_mod)
         fprintf(out, "echo module %s >%s/go.mod && ", t->module, target);
-    fprintf(out, "%s mod edit %s", go, edit);
-    free(go);
     free(target);
-    free(flag);
-    free(edit);
+
+    struct words edit = {0};
+    words_add_all(&edit, t->recipe->go.word);
+    words_add_all(&edit, (char *[]){"mod", "edit", NULL});
+    words_take(&edit, xasprintf("-replace=%s=%s", t->module, replacement));
+    if (!text_is(go_mod, "go.mod"))
+        words_add(&edit, go_mod);
+    words_print(&edit, "", out);
 }
 
 static bool module_copy(struct go_tree *t, struct drd_error *e)
@@ -220,12 +242,31 @@ bool go_tree_build(const struct go_tree *t, const char *text, const char *progra
 
 /* ---- the user's command ---- */
 
+/* Shell text for the module's directory, since another machine has its cache elsewhere. To be freed. */
+static char *original_word(const struct go_tree *t)
+{
+    struct words list = {0};
+    char *text = NULL;
+    size_t size;
+    const char *go_mod = t->recipe->flags.count ? words_value(t->recipe->flags.word, "-modfile") : NULL;
+    words_add_all(&list, t->recipe->go.word);
+    words_add(&list, "list");
+    if (go_mod)
+        words_take(&list, xasprintf("-modfile=%s", go_mod));
+    words_add_all(&list, (char *[]){"-m", "-f", "{{.Dir}}", t->module, NULL});
+
+    FILE *out = xopen_memstream(&text, &size);
+    fputs("\"$(", out);
+    words_print(&list, ")\"", out);
+    fclose(out);
+    return text;
+}
+
 static void user_copying_print(const struct go_tree *t, FILE *out)
 {
     char module_directory[PATH_MAX];
     ancestor_find(t->go_mod, ".", module_directory);
-    char *go = words_shell(t->recipe->go.word);
-    char *source = xasprintf("\"$(%s list -m -f '{{.Dir}}' %s)\"", go, t->module);
+    char *source = original_word(t);
     char *absolute = xasprintf("%s/" COPY, t->root);
     char *copy = path_from(t->recipe->directory, absolute);
     char *from_module = path_from(module_directory, absolute);
@@ -233,7 +274,7 @@ static void user_copying_print(const struct go_tree *t, FILE *out)
     char *go_mod = path_from(t->recipe->directory, t->go_mod);
     copying_print(t, source, copy, replacement, go_mod, out);
     fputs(" && ", out);
-    char *all[] = {go, source, absolute, copy, from_module, replacement, go_mod};
+    char *all[] = {source, absolute, copy, from_module, replacement, go_mod};
     for (size_t i = 0; i < sizeof all / sizeof(char *); i++)
         free(all[i]);
 }
@@ -252,20 +293,6 @@ static void applying_words(const struct go_tree *t, const char *patch, struct wo
     words_add(out, text_starts(relative, "../") ? patch : relative);
     free(root);
     free(relative);
-}
-
-/* Only the value of a flag is quoted: -run='^TestA$'. It empties the list. */
-static void words_print(struct words *w, const char *after, FILE *out)
-{
-    for (size_t i = 0; i < w->count; i++) {
-        const char *word = w->word[i];
-        const size_t name = *word == '-' ? strspn(word, "-abcdefghijklmnopqrstuvwxyz") : 0;
-        const size_t plain = name && word[name] == '=' ? name + 1 : 0;
-        fprintf(out, "%s%.*s", i ? " " : "", (int)plain, word);
-        text_shell(word + plain, out);
-    }
-    fputs(after, out);
-    words_fini(w);
 }
 
 char *go_tree_command(const struct go_tree *t, const struct runner_test *test, const char *patch)
