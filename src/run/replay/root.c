@@ -15,6 +15,7 @@
 
 #include "store/hosts.h"
 #include "store/pack.h"
+#include "util/namespaces.h"
 
 /* ---- laying it out ---- */
 
@@ -94,32 +95,6 @@ static bool places_make(const struct root *root, const struct stage *stage, stru
 
 /* ---- going there ---- */
 
-static bool write_text(const char *path, const char *text)
-{
-    int fd = open(path, O_WRONLY | O_CLOEXEC);
-    bool ok = fd >= 0 && write(fd, text, strlen(text)) == (ssize_t)strlen(text);
-    if (fd >= 0)
-        close(fd);
-    return ok;
-}
-
-/* Whoever may not mount may in a user namespace of his own, where he stays who he is. user_namespaces(7). */
-static bool namespace_make(void)
-{
-    char text[64];
-    unsigned uid = geteuid(), gid = getegid();
-    if (!unshare(CLONE_NEWNS))
-        return true;
-    if (unshare(CLONE_NEWUSER | CLONE_NEWNS))
-        return false;
-    write_text("/proc/self/setgroups", "deny");
-    snprintf(text, sizeof text, "%u %u 1", gid, gid);
-    if (!write_text("/proc/self/gid_map", text))
-        return false;
-    snprintf(text, sizeof text, "%u %u 1", uid, uid);
-    return write_text("/proc/self/uid_map", text);
-}
-
 /* What is mounted here must not show elsewhere. In a chroot "/" is no mount point, so the one that it is in is gone to first:
  * chroot(2) does not change the current directory. */
 static bool mounts_private(const char *root)
@@ -138,13 +113,13 @@ static bool mounts_private(const char *root)
 
 bool root_mounts_own(void)
 {
-    return namespace_make() && !mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL);
+    return namespaces_enter(CLONE_NEWNS) && !mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL);
 }
 
 bool root_enter(const char *root, const char *stage)
 {
     char path[2 * PATH_MAX];
-    if (!namespace_make() || !mounts_private(root))
+    if (!namespaces_enter(CLONE_NEWNS) || !mounts_private(root))
         return false;
     snprintf(path, sizeof path, "%s/proc", root);
     if (access("/proc/self/maps", R_OK) ? mount("proc", path, "proc", 0, NULL) : mount("/proc", path, NULL, MS_BIND | MS_REC, NULL))

@@ -7,6 +7,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "catch/target.h"
 #include "guess/series.h"
 #include "util/alloc.h"
 #include "util/monotonic.h"
@@ -32,6 +33,8 @@ static void test_add(struct catch *c, const struct runner_test *test, bool skips
                                                         .is_excluded = test->is_unsupported,
                                                         .is_over = test->skipped != NULL,
                                                         .note = test->skipped ? xstrdup(test->skipped) : NULL};
+    if (c->options.are_flaky && !catch_has_faults(c))
+        c->test[c->tests - 1].target = target_create(test);
 }
 
 static void unselected_add(struct catch *c, const struct failed_tests *failed)
@@ -64,8 +67,10 @@ void catch_init(struct catch *c, const struct catch_options *o, const struct run
 
 void catch_fini(struct catch *c)
 {
-    for (size_t i = 0; i < c->tests; i++)
+    for (size_t i = 0; i < c->tests; i++) {
         free(c->test[i].note);
+        free(c->test[i].target);
+    }
     for (size_t i = 0; i < c->failures; i++)
         free(c->failure[i].diagnostic);
     free(c->test);
@@ -103,7 +108,7 @@ static bool job_start(struct pool *p, struct job job, uint64_t taken, struct drd
     const uint64_t seconds = job.seconds + (job.kind == JOB_RECORD ? 0 : GRACE_SECONDS);
     p->job[place] = job;
     p->started[place] = monotonic_seconds();
-    c->test[job.test].is_busy |= job.kind != JOB_NATIVE;
+    c->test[job.test].is_busy |= !job_is_native_search(&job);
     if (job.kind == JOB_SHRINK && c->options.examine)
         c->options.examine(c->options.context, &c->failure[job.failure], job.seconds);
     return workers_start(p->workers, place, seconds < INT_MAX ? (unsigned)seconds : INT_MAX, work, p, e);
@@ -151,7 +156,7 @@ static bool job_end(struct pool *p, int place, const struct worker_end *end, str
     }
     r->tally.seconds = (monotonic_seconds() - p->started[place]) * (job.width ? job.width : 1);
     p->started[place] = 0;
-    if (job.kind != JOB_NATIVE)
+    if (!job_is_native_search(&job))
         p->catch->test[job.test].is_busy = false;
     return results_take(p->catch, &job, r, e);
 }

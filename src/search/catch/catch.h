@@ -9,12 +9,15 @@
 #include "explain/defect.h"
 #include "explain/diagnostic.h"
 #include "explore/search.h"
+#include "native/stress.h"
+#include "native/trial.h"
+#include "order/order.h"
+#include "patch/patch.h"
 #include "record/schedule.h"
 #include "runner/ending.h"
 #include "runner/runner.h"
 
 #define CATCH_NATIVE_RUNS 10 /* that give a rate */
-#define CATCH_NATIVE_ENDS 3
 #define CATCH_SCREENS 3
 
 struct catch_tally {
@@ -24,25 +27,26 @@ struct catch_tally {
 
 /* What runs without DRD have shown, besides their tally. */
 struct catch_natives {
-    struct test_end failure[CATCH_NATIVE_ENDS]; /* one for each place */
-    size_t failures;
-    double slowest;          /* seconds, of those that passed */
-    double processor;        /* seconds, of all */
-    unsigned overruns;       /* runs that were stopped before any had passed */
-    struct test_end overrun; /* the shortest of them */
-    bool is_over;            /* The test cannot be started, or skips itself. */
+    struct tally failed;
+    double slowest;       /* seconds, of those that passed */
+    double processor;     /* seconds, of all */
+    uint64_t memory;      /* bytes, of the largest process */
+    unsigned overruns;    /* runs that were stopped before any had passed */
+    struct trial overrun; /* the shortest of them */
+    bool is_over;         /* The test cannot be started, or skips itself. */
 };
 
 struct catch_test {
     const struct runner_test *runner;
     struct catch_tally simulated, recorded, native;
     struct catch_natives natives;
-    uint64_t searched;   /* simulated runs in its journal, including those that could not be checked */
-    uint64_t recordings; /* likewise */
-    uint64_t world;      /* ns of simulated time */
-    double slowest;      /* seconds, of the recordings that passed */
-    double debt;         /* with faults: its seconds, less a discount for new states */
-    bool lacks_cluster;  /* with faults: it has no nodes that faults could strike */
+    struct catch_target *target; /* NULL: the test is from no report */
+    uint64_t searched;           /* simulated runs in its journal, including those that could not be checked */
+    uint64_t recordings;         /* likewise */
+    uint64_t world;              /* ns of simulated time */
+    double slowest;              /* seconds, of the recordings that passed */
+    double debt;                 /* with faults: its seconds, less a discount for new states */
+    bool lacks_cluster;          /* with faults: it has no nodes that faults could strike */
     enum project_lines project_lines;
     unsigned overruns;    /* jobs that were stopped before their first run had ended */
     bool skips_simulator; /* it is only recorded */
@@ -50,6 +54,7 @@ struct catch_test {
     bool is_skipped;      /* without DRD too; `note` says why */
     bool is_excluded;     /* It cannot run; `note` says why. */
     bool is_repeat_red;   /* It failed in a run that `repeats` a violation. */
+    bool is_swept;        /* as in a search */
     bool is_busy;         /* A routine native run does not count. */
     bool is_over;
     double checking; /* seconds in which its failures were confirmed and weighed */
@@ -66,6 +71,7 @@ enum catch_stage {
     CATCH_RANKED,  /* It waits while the search goes on, and is then shrunk. */
     CATCH_DROPPED, /* Another finding says the same, or more. */
     CATCH_KEEP,
+    CATCH_PATCH, /* Does a sleep in the source fail it without DRD? */
     CATCH_DONE,
 };
 
@@ -74,6 +80,10 @@ struct catch_failure {
     size_t test;
     enum catch_stage stage;
     struct triage_result result;
+    char found_as[TRIAGE_FINGERPRINT]; /* Shrinking may change the fingerprint of a recording. */
+    struct symptom symptom;
+    enum symptom_match match; /* with the failure that the report shows */
+    struct patch patch;
     struct defect_found defect;
     struct pause pause;
     unsigned weighings;
@@ -82,12 +92,13 @@ struct catch_failure {
     bool is_recorded, is_known, is_shrunk;
     bool is_warning;
     bool is_native;        /* Only runs without DRD showed it, so it has no run and no result. */
+    bool needs_others;     /* It is native, and the order of its test's target names them. */
     bool has_passed;       /* the test itself noticed nothing */
     bool is_suspect;       /* the test failed in all simulated runs, and in no other */
-    bool has_screen;       /* from CATCH_DONE on */
-    struct refs_entry run; /* in the store from CATCH_DONE on */
+    bool has_screen;       /* from CATCH_PATCH on */
+    struct refs_entry run; /* in the store from CATCH_PATCH on */
     uint64_t bytes;
-    struct diagnostic *diagnostic; /* NULL before CATCH_DONE; its title is "" if the run was not explained */
+    struct diagnostic *diagnostic; /* NULL before CATCH_PATCH; its title is "" if the run was not explained */
 };
 
 struct catch_options {
@@ -142,6 +153,7 @@ enum catch_reason {
     REASON_DATA_RACE,
     REASON_HANG,
     REASON_FAULTS, /* Injected faults led to it. */
+    REASON_ORDER,
     REASON_NATIVE,
     REASON_TEST_DATA_RACE,
     REASON_NO_PAUSE,
@@ -165,7 +177,10 @@ enum catch_reason catch_reason(const struct catch *c, const struct catch_failure
 unsigned catch_rank(const struct catch *c, const struct catch_failure *f);
 bool catch_is_constant(const struct catch *c,
                        const struct catch_failure *f); /* The test never passed, even natively. */
-bool catch_is_like_native(const struct catch *c, const struct catch_failure *f, const struct test_end *native);
+bool catch_is_like_native(const struct catch *c, const struct catch_failure *f, const struct tally_kind *native);
+uint64_t catch_native_runs(const struct catch *c, const struct catch_failure *f); /* that failed like it */
+/* Whether a long pause, or DRD itself, may be its only cause. The same check may then also fail for a better reason. */
+bool catch_may_be_stall(const struct catch *c, const struct catch_failure *f);
 bool catch_fails_natively(const struct catch *c, const struct catch_failure *f);
 bool catch_is_finding(const struct catch *c, const struct catch_failure *f); /* It has a line in the table. */
 bool catch_counts(const struct catch *c, const struct catch_failure *f);     /* It sets the exit status. */
@@ -201,6 +216,7 @@ int catch_exit(const struct catch *c);
 struct verdict_style;
 void catch_text_start(const struct catch *c, FILE *out);
 void catch_text_name(const struct catch *c, size_t test, FILE *out);
+void catch_text_rate(const struct catch *c, const struct catch_failure *f, FILE *out); /* It failed without DRD. */
 /* Whether the failure is printed by itself. A note has only its line in the table. */
 bool catch_has_lines(const struct catch *c, const struct catch_failure *f);
 void catch_text_failure(const struct catch *c, const struct catch_failure *f, bool has_screen,

@@ -2,6 +2,8 @@
  * its runs. */
 #include "catch/job.h"
 
+#include "catch/target.h"
+
 #define SLICE_SECONDS 5
 #define FEW_RUNS 3 /* that each test gets before one gets MANY_RUNS */
 #define MANY_RUNS 32
@@ -23,6 +25,8 @@
 #define EXAMINE_UNLIMITED 300
 #define SHRINK_LEAST 3 /* seconds */
 #define KEEP_SECONDS 2 /* to pack and explain a run, about */
+#define PATCH_LEAST 15 /* seconds, for a build and some runs */
+#define PATCH_MOST 90
 #define SHRINK_RUNS_LEAST 10
 #define VIOLATION_SHRINK_PART 12 /* of the time limit */
 
@@ -38,13 +42,18 @@ static double most(double a, double b)
 
 bool job_is_search(const struct job *job)
 {
-    return job->kind <= JOB_NATIVE;
+    return job->kind < JOB_CONFIRM;
+}
+
+bool job_is_native_search(const struct job *job)
+{
+    return job->kind == JOB_NATIVE || job->kind == JOB_STRESS || job->kind == JOB_ORDER;
 }
 
 /* A runner starts the tests of a suite one after the other, so they may all use the same port. */
 bool job_needs_machine(const struct job *job)
 {
-    return job->kind == JOB_RECORD || job->kind == JOB_NATIVE || job->kind == JOB_CONFIRM;
+    return job->kind == JOB_RECORD || job_is_native_search(job) || job->kind == JOB_CONFIRM || job->kind == JOB_PATCH;
 }
 
 bool catch_is_out_of_time(const struct catch *c)
@@ -83,7 +92,7 @@ bool job_is_late(const struct catch *c, const struct job *job)
 {
     const struct catch_test *t = &c->test[job->test];
     if (c->stopped_by)
-        return job->kind != JOB_KEEP;
+        return job->kind != JOB_KEEP && job->seconds;
     if (!job_is_search(job) || !catch_is_out_of_time(c))
         return false;
 
@@ -95,10 +104,18 @@ bool job_is_late(const struct catch *c, const struct job *job)
 
 /* ---- the checks that give a failure its rank ---- */
 
+/* The time goes to the failure that CI saw, as long as there is hope for it. */
+static bool is_put_off(const struct catch *c, const struct catch_failure *f)
+{
+    if (!target_excludes(c, f) || f->stage < CATCH_WEIGH || c->is_ending)
+        return false;
+    return !c->test[f->test].is_over && !catch_is_out_of_time(c) && !target_is_settled(c, f->test);
+}
+
 static const struct catch_failure *unranked_of(const struct catch *c, const struct catch_test *t)
 {
     for (const struct catch_failure *f = c->failure; f < c->failure + c->failures; f++) {
-        if (f->stage < CATCH_RANKED && &c->test[f->test] == t)
+        if (f->stage < CATCH_RANKED && &c->test[f->test] == t && !is_put_off(c, f))
             return f;
     }
     return NULL;
@@ -110,7 +127,8 @@ static struct job check_job(const struct catch *c, const struct catch_failure *f
     size_t waiting = 0;
     for (size_t i = 0; i < c->failures; i++)
         waiting += c->failure[i].stage < CATCH_RANKED;
-    const double share = seconds_left(c) / (double)(waiting + 1);
+    const bool yields = target_excludes(c, f) && target_failure(c, f->test);
+    const double share = seconds_left(c) / (double)(waiting + 1) / (yields ? 3 : 1);
 
     struct job job = {.kind = JOB_WEIGH, .test = f->test, .failure = (size_t)(f - c->failure)};
     double seconds = least(most(WEIGH_LEAST, WEIGH_RUNS * run_seconds(t)), CHECK_SECONDS);
@@ -170,12 +188,13 @@ static bool has_lead(const struct catch *c, const struct catch_test *t)
         if (f->is_warning && f->stage == CATCH_RANKED && &c->test[f->test] == t)
             return true;
     }
-    return t->natives.failures && !t->overruns;
+    return t->natives.failed.kinds && !t->overruns;
 }
 
 static double seconds_of(const struct catch *c, const struct catch_test *t)
 {
-    const double seconds = catch_has_faults(c) ? t->debt : t->simulated.seconds + t->recorded.seconds + t->checking;
+    const double others = t->checking + (t->target ? t->target->stress.processor : 0);
+    const double seconds = catch_has_faults(c) ? t->debt : t->simulated.seconds + t->recorded.seconds + others;
     return has_lead(c, t) ? seconds / LEAD_SHARES : seconds;
 }
 
@@ -221,7 +240,7 @@ static bool has_failed(const struct catch *c, const struct catch_test *t)
         if (&c->test[f->test] == t && !f->is_known && !f->has_passed)
             return true;
     }
-    return t->natives.failures > 0;
+    return t->natives.failed.kinds > 0;
 }
 
 static uint64_t natives_wanted(const struct catch *c, const struct catch_test *t)
@@ -231,7 +250,7 @@ static uint64_t natives_wanted(const struct catch *c, const struct catch_test *t
         return 0;
     if (catch_has_faults(c))
         return t->is_left_out;
-    if (t->natives.failures || (t->is_over && has_failed(c, t)))
+    if (t->natives.failed.kinds || (t->is_over && has_failed(c, t)))
         return t->native.seconds < NATIVE_LATE_SECONDS || !t->is_over ? CATCH_NATIVE_RUNS : 0;
     if (!runs)
         return NATIVE_RUNS_MOST;
@@ -263,7 +282,7 @@ static bool is_native_due(const struct catch *c, const struct catch_test *t)
 {
     /* The simulator goes first, and tells how long a run is. But it may not reach every test. */
     const bool is_late = c->options.seconds && c->seconds > SLICE_SECONDS && !t->skips_simulator;
-    const bool has_begun = t->searched || t->recordings || t->overruns || is_late;
+    const bool has_begun = t->searched || t->recordings || t->overruns || is_late || t->target;
     const bool deserves_retry = !t->is_over && !unranked_of(c, t) && t->natives.overruns < NATIVE_OVERRUNS;
     const bool is_hopeless = t->natives.is_over || (t->natives.overruns && !t->native.runs && !deserves_retry);
     if (!has_begun || is_hopeless || t->native.runs >= natives_wanted(c, t))
@@ -301,10 +320,15 @@ static void jobs_offer(const struct catch *c, const struct job_room *room, size_
     const struct catch_test *t = &c->test[test];
     const struct catch_failure *f = unranked_of(c, t);
     const bool may_search = !catch_is_out_of_time(c) && !c->is_ending;
+    const bool may_use_machine = may_search && room->has_machine;
     struct job job = {.kind = JOB_SIMULATE, .test = test};
     if (f && !t->is_busy)
         job = check_job(c, f);
-    else if (may_search && room->has_machine && is_native_due(c, t))
+    else if (may_use_machine && order_is_due(c, test))
+        job.kind = JOB_ORDER;
+    else if (may_use_machine && t->target && stress_is_due(c, test, is_native_due(c, t) || is_recording_due(c, t)))
+        job.kind = JOB_STRESS;
+    else if (may_use_machine && is_native_due(c, t))
         job.kind = JOB_NATIVE;
     else if (!may_search || t->is_busy || t->is_over)
         return;
@@ -313,7 +337,8 @@ static void jobs_offer(const struct catch *c, const struct job_room *room, size_
 
     if (job_needs_machine(&job) && !room->has_machine)
         return;
-    if (job_needs_machine(&job) && mostly_waits(t) && (job.kind != JOB_RECORD || t->native.runs))
+    const bool waits = job.kind == JOB_STRESS ? stress_mostly_waits(t) : mostly_waits(t);
+    if (job_needs_machine(&job) && waits && (job.kind != JOB_RECORD || t->native.runs))
         turn_offer(beside, t, job.kind == JOB_CONFIRM ? 0 : machine_seconds_of(c, t), job);
     else
         turn_offer(in_slot, t, seconds_of(c, t) + (job.kind == JOB_NATIVE ? t->native.seconds : 0), job);
@@ -368,6 +393,10 @@ static bool search_choose(const struct catch *c, const struct job_room *room, st
     if (job->kind == JOB_NATIVE) {
         job->runs = (uint64_t)least(most(1, (double)t->native.runs), (double)(natives_wanted(c, t) - t->native.runs));
         job->seconds = (uint64_t)native_patience(c, t);
+    } else if (job->kind == JOB_STRESS) {
+        job->seconds = (uint64_t)(2 * stress_options_of(c, job->test).limit);
+    } else if (job->kind == JOB_ORDER) {
+        job->seconds = order_seconds(c, job->test);
     } else if (job_is_search(job)) {
         job->runs = job->kind == JOB_SIMULATE ? slice_runs(c, t, job->width) : 1;
         job->seconds = (uint64_t)patience_of(c, t, t->overruns);
@@ -390,7 +419,9 @@ static bool has_each_test_had(const struct catch *c, uint64_t runs)
 static bool is_worth_experiments(const struct catch *c, const struct catch_failure *f)
 {
     const bool lacks_simulator = f->is_recorded && !f->is_shrunk && c->test[f->test].skips_simulator;
-    return catch_counts(c, f) && !f->is_warning && !f->is_suspect && !lacks_simulator && !catch_is_constant(c, f);
+    const bool is_aside = target_excludes(c, f) && catch_rank(c, f) == CATCH_RANK_NOTE;
+    return catch_counts(c, f) && !is_aside && !f->is_warning && !f->is_suspect && !lacks_simulator &&
+           !catch_is_constant(c, f);
 }
 
 /* The top findings share the time that is left, and the others get what those do not use. The run of a violation shows
@@ -404,7 +435,8 @@ static double seconds_to_shrink(const struct catch *c, const struct catch_failur
         if (other->stage != CATCH_RANKED)
             continue;
         waiting++;
-        rivals += !is_top || (is_worth_experiments(c, other) && catch_is_top(c, other));
+        const bool yields = match_is_sure(f->match) && !match_is_sure(other->match);
+        rivals += !is_top || (!yields && is_worth_experiments(c, other) && catch_is_top(c, other));
     }
     const double keeping = least(KEEP_SECONDS * (double)waiting, seconds_left(c) / 3);
     double seconds = (seconds_left(c) - keeping) / (double)(c->options.seconds ? rivals : 1);
@@ -413,15 +445,24 @@ static double seconds_to_shrink(const struct catch *c, const struct catch_failur
     if (f->result.kind == TRIAGE_VIOLATION && !catch_has_faults(c))
         seconds =
             least(seconds, c->options.seconds ? (double)c->options.seconds / VIOLATION_SHRINK_PART : EXAMINE_LEAST);
-    return seconds >= most(SHRINK_LEAST, SHRINK_RUNS_LEAST * f->seconds / (double)f->number) ? seconds : 0;
+    const double runs = match_is_sure(f->match) ? 1 : SHRINK_RUNS_LEAST;
+    return seconds >= most(SHRINK_LEAST, runs * f->seconds / (double)f->number) ? seconds : 0;
 }
 
 /* A note waits until the end, since a native run or a shorter pause may still raise its rank. */
 static bool is_ready(const struct catch *c, const struct catch_failure *f, bool has_searched)
 {
     if (f->stage != CATCH_RANKED)
-        return f->stage == CATCH_KEEP;
-    return c->is_ending || (has_searched && catch_rank(c, f) < CATCH_RANK_NOTE && catch_is_top(c, f));
+        return f->stage == CATCH_KEEP || f->stage == CATCH_PATCH;
+    const bool is_final = catch_rank(c, f) < CATCH_RANK_NOTE && !catch_may_be_stall(c, f) && !target_excludes(c, f);
+    return c->is_ending || (has_searched && is_final && catch_is_top(c, f));
+}
+
+/* The failure that CI saw gets its patch even if the time is over. 0: there is no time for one. */
+static uint64_t seconds_to_patch(const struct catch *c, const struct catch_failure *f)
+{
+    const double seconds = least(most(seconds_left(c), match_is_sure(f->match) ? PATCH_LEAST : 0), PATCH_MOST);
+    return c->stopped_by || seconds < PATCH_LEAST ? 0 : (uint64_t)seconds;
 }
 
 static bool examination_choose(const struct catch *c, const struct job_room *room, struct job *job)
@@ -429,17 +470,25 @@ static bool examination_choose(const struct catch *c, const struct job_room *roo
     const struct catch_failure *best = NULL;
     const bool has_searched = c->failures && has_each_test_had(c, MANY_RUNS);
     for (const struct catch_failure *f = c->failure; f < c->failure + c->failures; f++) {
-        if (!c->test[f->test].is_busy && is_ready(c, f, has_searched) && (!best || catch_is_before(c, f, best)))
+        const bool can_start = !c->test[f->test].is_busy && (f->stage != CATCH_PATCH || room->has_machine);
+        if (can_start && is_ready(c, f, has_searched) && (!best || catch_is_before(c, f, best)))
             best = f;
     }
     if (!best)
         return false;
 
+    const size_t index = (size_t)(best - c->failure);
+    if (best->stage == CATCH_PATCH) {
+        *job = (struct job){
+            .kind = JOB_PATCH, .test = best->test, .failure = index, .seconds = seconds_to_patch(c, best), .width = 1};
+        return true;
+    }
+
     const bool may_shrink = best->stage == CATCH_RANKED && is_worth_experiments(c, best);
     const double seconds = may_shrink ? seconds_to_shrink(c, best) : 0;
     *job = (struct job){.kind = seconds > 0 ? JOB_SHRINK : JOB_KEEP,
                         .test = best->test,
-                        .failure = (size_t)(best - c->failure),
+                        .failure = index,
                         .seconds = seconds > 0 ? (uint64_t)seconds : PATIENCE_MOST,
                         .explains = seconds_left(c) > 0 || catch_is_top(c, best)};
     job->width = width_of(c, room, job);

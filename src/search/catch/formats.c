@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "catch/target.h"
 #include "explain/explain.h"
 #include "triage/junit.h"
 #include "util/alloc.h"
@@ -55,10 +56,10 @@ static void json_rank(struct json_writer *j, const struct catch *c, size_t test)
 static void json_native_failures(struct json_writer *j, const struct catch_natives *natives)
 {
     jw_put_array(j, "native_failures");
-    for (const struct test_end *end = natives->failure; end < natives->failure + natives->failures; end++) {
+    for (size_t i = 0; i < natives->failed.kinds; i++) {
         jw_object(j);
-        jw_put_text(j, "text", end->text);
-        jw_put_text(j, "place", end->place);
+        jw_put_text(j, "text", natives->failed.kind[i].symptom.text);
+        jw_put_text(j, "place", natives->failed.kind[i].symptom.place);
         jw_end(j);
     }
     jw_end(j);
@@ -76,6 +77,7 @@ static void json_test(struct json_writer *j, const struct catch *c, size_t index
     json_tally(j, "recorded", &t->recorded);
     json_tally(j, "native", &t->native);
     json_native_failures(j, &t->natives);
+    target_json(c, index, j);
     jw_put_string(j, "note", t->note);
     jw_put_bool(j, "no_project_lines", t->project_lines == PROJECT_LINES_NONE);
     jw_put_string(j, "repeats", t->repeats ? c->failure[t->repeats - 1].result.fingerprint : NULL);
@@ -89,6 +91,12 @@ static void json_test(struct json_writer *j, const struct catch *c, size_t index
     jw_put_text(j, "problem", t->raft_seen.problem);
     jw_end(j);
     jw_end(j);
+}
+
+static void json_match(struct json_writer *j, const struct catch *c, const struct catch_failure *f)
+{
+    if (target_match_id(c, f))
+        jw_put_string(j, "reported", target_match_id(c, f));
 }
 
 static void json_failure(struct json_writer *j, const struct catch *c, const struct catch_failure *f)
@@ -119,6 +127,8 @@ static void json_failure(struct json_writer *j, const struct catch *c, const str
     free(explanation);
     if (*f->diagnostic->title)
         diagnostic_json(f->diagnostic, j);
+    json_match(j, c, f);
+    patch_json(&f->patch, j);
     jw_put_string(j, "run", f->run.id);
     jw_put_string(j, "path", f->run.path);
     jw_put_uint(j, "bytes", f->bytes);
@@ -147,6 +157,7 @@ static void json_finding(struct json_writer *j, const struct catch *c, const str
     jw_put_string(j, "test", c->test[f->test].runner->name);
     jw_put_text(j, "suite", c->test[f->test].runner->suite);
     jw_put_string(j, "text", words);
+    json_match(j, c, f);
     if (f->pause.count)
         jw_put_uint(j, "pause_ns", f->pause.ns);
     jw_put_text(j, "fingerprint", f->result.fingerprint);

@@ -9,7 +9,9 @@
 #include <unistd.h>
 
 #include "catch/repetition.h"
+#include "catch/target.h"
 #include "explain/diagnosis.h"
+#include "explore/recurrence.h"
 #include "explore/search_plan.h"
 #include "runner/native.h"
 #include "runner/output.h"
@@ -18,56 +20,14 @@
 #include "util/secret.h"
 #include "util/text.h"
 
-#define HANG_MARGIN 20   /* seconds */
-#define WEIGHINGS_MOST 3 /* of one fingerprint in one test */
-#define TEST_SEEDS 1000  /* A seed chooses lines of the library, so tests with equal seeds would get like faults. */
+#define HANG_MARGIN 20  /* seconds */
+#define TEST_SEEDS 1000 /* A seed chooses lines of the library, so tests with equal seeds would get like faults. */
 
 static volatile int stop;
 
 void job_path(const struct catch *c, size_t test, const char *name, char out[PATH_MAX])
 {
     snprintf(out, PATH_MAX, "%.3900s/%zu/%.100s", c->scratch, test, name);
-}
-
-/* The failure or warning that has been found already; NULL: there is none. One message can have two causes. So if it
- * needed a long pause so far, a mild run shows a new failure. */
-static const struct catch_failure *same_failure(const struct catch *c, size_t test, const struct triage_result *run,
-                                                bool is_mild)
-{
-    /* Many tests show the same bug of the Raft. */
-    const bool is_shared = catch_has_faults(c) || run->kind == TRIAGE_VIOLATION || run->kind == TRIAGE_RULE;
-    size_t notes = 0;
-    for (const struct catch_failure *f = c->failure; f < c->failure + c->failures; f++) {
-        const bool counts = !f->is_suspect && (!f->is_warning || run->kind == TRIAGE_RULE);
-        if (!counts || (f->test != test && !is_shared) || !text_is(f->result.fingerprint, run->fingerprint))
-            continue;
-        const enum catch_reason reason = catch_reason(c, f);
-        const bool is_long = !f->is_known && (reason == REASON_LONG_PAUSE || reason == REASON_UNWEIGHED);
-        if (!is_mild || !is_long || ++notes == WEIGHINGS_MOST)
-            return f;
-    }
-    return NULL;
-}
-
-bool job_is_new_failure(const struct catch *c, size_t test, const struct triage_result *run, struct job_result *out)
-{
-    const struct catch_failure *same = same_failure(c, test, run, out->is_mild);
-    if (same && same->test != test && run->kind == TRIAGE_VIOLATION && !catch_has_faults(c)) {
-        out->repeats = 1 + (size_t)(same - c->failure);
-        out->is_repeat_red |= run->red && !same->is_known;
-    }
-    return !same && (triage_kinds[run->kind].failure || run->kind == TRIAGE_RULE);
-}
-
-/* As job_is_new_failure. It reads the run's pauses only if they decide. */
-static bool shows_new_failure(const struct catch *c, size_t test, const char *path, const struct triage_result *run,
-                              struct job_result *out)
-{
-    struct pause pause = {.longest = UINT64_MAX};
-    if (same_failure(c, test, run, false) != same_failure(c, test, run, true))
-        pause_read(&pause, path);
-    out->is_mild = pause.longest <= PAUSE_SHORT_MOST;
-    return job_is_new_failure(c, test, run, out);
 }
 
 static void judge(const struct catch *c, const char *run, struct triage_result *out)
@@ -86,7 +46,7 @@ static void processors_take(const struct catch *c, const struct job *job)
 {
     cpu_set_t all;
     cpu_set_t own;
-    if (c->options.jobs < 2 || sched_getaffinity(0, sizeof all, &all))
+    if (c->options.jobs < 2 || !job->slots || sched_getaffinity(0, sizeof all, &all))
         return;
     CPU_ZERO(&own);
     for (int cpu = 0, rank = 0; cpu < CPU_SETSIZE; cpu++) {
@@ -128,7 +88,7 @@ static bool slice_keep(void *context, const char *run, struct search_case *found
     struct triage_result result = {.kind = found->kind, .red = found->is_red};
     text_copy(found->fingerprint, result.fingerprint, sizeof result.fingerprint);
     const bool is_wanted = s->job->kind != JOB_CONTROL && !s->out->is_left_out;
-    if (!is_wanted || !shows_new_failure(s->catch, s->job->test, run, &result, s->out)) {
+    if (!is_wanted || !novelty_read(s->catch, s->job->test, run, &result, s->out)) {
         unlink(run);
         return true;
     }
@@ -150,6 +110,16 @@ static bool slice_is_over(void *context)
 static uint64_t own_limit(const struct runner_test *test)
 {
     return !test->is_go && test->seconds > 0 && test->seconds < SEARCH_LIMIT ? (uint64_t)(test->seconds + 0.999) : 0;
+}
+
+static void sweep_aim(const struct catch *c, size_t test, struct search_options *o)
+{
+    const struct symptom *reported = target_symptom(&c->test[test]);
+    const struct catch_failure *best = target_failure(c, test);
+    if (!reported || target_is_settled(c, test))
+        return;
+    o->check = symptom_check(reported);
+    o->shorter_than = best && best->pause.kind == PAUSE_LONG ? best->pause.ns : 0;
 }
 
 /* Each slice resumes the search from its journal, and so goes on from the states that it has seen. */
@@ -174,6 +144,7 @@ static void simulate(const struct catch *c, const struct job *job, struct job_re
     o.share = &share;
     o.resume = true;
     o.stop = &stop;
+    sweep_aim(c, job->test, &o);
 
     struct drd_error e = {0};
     processors_take(c, job);
@@ -194,6 +165,7 @@ static void simulate(const struct catch *c, const struct job *job, struct job_re
                          s.search.inside.test->shape != CLUSTER_SEPARATE;
     out->project_lines = s.search.project_lines;
     out->raft_seen = s.search.raft_seen;
+    out->is_swept = s.search.is_swept;
     out->unchecked += !is_good;
     text_copy(is_good ? s.search.note : e.message, out->note, sizeof out->note);
     search_close(&s.search);
@@ -202,7 +174,7 @@ static void simulate(const struct catch *c, const struct job *job, struct job_re
     if (!out->has_failure)
         return;
     judge(c, path, &out->result);
-    out->has_failure = job_is_new_failure(c, job->test, &out->result, out);
+    out->has_failure = novelty_check(c, job->test, &out->result, out);
 }
 
 /* ---- recordings ---- */
@@ -251,7 +223,7 @@ static void record(const struct catch *c, const struct job *job, struct job_resu
     out->unchecked = kind == TRIAGE_BROKEN;
     out->tally.runs = !out->unchecked;
     out->tally.passes = out->tally.runs && !triage_kinds[kind].failure;
-    out->has_failure = shows_new_failure(c, job->test, path, &out->result, out);
+    out->has_failure = novelty_read(c, job->test, path, &out->result, out);
     out->raft_seen = out->result.raft_seen;
     if (out->unchecked)
         text_copy(out->result.note, out->note, sizeof out->note);
@@ -266,7 +238,36 @@ static void run_natively(const struct catch *c, const struct job *job, struct jo
     natives_run(c, job, &stop, out);
 }
 
+static void stress(const struct catch *c, const struct job *job, struct job_result *out)
+{
+    struct stress_options o = stress_options_of(c, job->test);
+    o.stop = &stop;
+    processors_take(c, job);
+    stress_run(c->test[job->test].runner, &o, &out->stress);
+}
+
+static void run_with_others(const struct catch *c, const struct job *job, struct job_result *out)
+{
+    const struct catch_test *t = &c->test[job->test];
+    char scratch[PATH_MAX];
+    job_path(c, job->test, "", scratch);
+    const struct order_options o = {
+        .target = target_symptom(t), .seconds = job->seconds, .scratch = scratch, .stop = &stop};
+    order_find(t->runner, &o, &out->order);
+}
+
 /* ---- failures ---- */
+
+/* Reruns compare fingerprints and lines, which may be less strict than the comparison with the report. */
+static bool still_matches(const struct catch *c, const struct catch_failure *f, const char *path)
+{
+    const struct catch_test *t = &c->test[f->test];
+    struct symptom seen;
+    if (!target_symptom(t))
+        return true;
+    const bool has_failed = symptom_of_run(t->runner, path, &seen);
+    return match_is_sure(f->match) == (has_failed && match_is_sure(target_match(t, &seen)));
+}
 
 static void weigh(const struct catch *c, const struct job *job, struct job_result *out)
 {
@@ -284,7 +285,21 @@ static void weigh(const struct catch *c, const struct job *job, struct job_resul
                                     .seconds = job->seconds,
                                     .may_simulate = needs_reruns && !t->skips_simulator,
                                     .stop = &stop};
+    char whole[PATH_MAX];
+    job_path(c, job->test, "whole.run", whole);
+    const bool can_undo = !link(f->run.path, whole);
     out->is_shrunk = pause_find(&out->pause, f->run.path, &o);
+    if (out->is_shrunk && can_undo && !still_matches(c, f, f->run.path) && !rename(whole, f->run.path)) {
+        out->is_shrunk = false;
+        pause_read(&out->pause, f->run.path);
+    }
+    unlink(whole);
+}
+
+/* A recorded hang gets another fingerprint when the simulator repeats it. */
+static bool is_same_failure(const struct catch_failure *f, const struct triage_result *rerun)
+{
+    return shrink_is_same(&(struct shrink_origin){.result = f->result, .is_recorded = f->is_recorded}, rerun);
 }
 
 static bool drd_run(char **word, const volatile int *until, struct native_result *r)
@@ -320,8 +335,8 @@ static void shrink_run(const struct catch *c, const struct job *job, struct job_
     judge(c, shrunk, &out->result);
     const bool needs_no_fault = f.result.kind == TRIAGE_FAULT_RULE && out->result.kind == TRIAGE_RULE;
     const bool is_failure = triage_kinds[out->result.kind].failure || needs_no_fault;
-    const bool is_same = is_failure && !strcmp(out->result.fingerprint, f.result.fingerprint);
-    out->is_shrunk = is_same && !rename(shrunk, f.run.path);
+    const bool is_same = is_failure && is_same_failure(&f, &out->result);
+    out->is_shrunk = is_same && still_matches(c, &f, shrunk) && !rename(shrunk, f.run.path);
     unlink(shrunk);
 }
 
@@ -337,13 +352,14 @@ static void passing_keep(const struct catch *c, size_t test)
 }
 
 /* Events and source lines are now those of the kept run. Other tests may have failed in it too. */
-static void result_refresh(const char *path, struct triage_result *result)
+static void result_refresh(const struct catch_failure *f, struct triage_result *result)
 {
+    const char *path = f->run.path;
     struct triage_result *all = xcalloc(TRIAGE_FAILURES, sizeof *all);
     struct store *run = triage_open(path, all);
     const size_t count = run ? triage_judge_each(path, run, true, all) : 0;
     for (size_t i = 0; i < count; i++)
-        if (!strcmp(all[i].fingerprint, result->fingerprint))
+        if (text_is(all[i].fingerprint, f->result.fingerprint) || (count == 1 && is_same_failure(f, all)))
             *result = all[i];
     store_close(run);
     free(all);
@@ -381,10 +397,27 @@ static void keep(const struct catch *c, const struct job *job, struct job_result
     out->result = f.result;
     out->pause = f.pause;
     pause_refresh(f.run.path, &out->pause);
+    if (job->explains || (f.is_recorded && f.is_shrunk))
+        result_refresh(&f, &out->result);
     if (!job->explains)
         return;
     diagnostic_read(&out->diagnostic, f.run.path, f.run.id);
-    result_refresh(f.run.path, &out->result);
+    out->may_patch = !f.has_passed && patch_is_possible(test, f.run.path);
+}
+
+static void patch(const struct catch *c, const struct job *job, struct job_result *out)
+{
+    const struct catch_failure *f = &c->failure[job->failure];
+    char scratch[PATH_MAX];
+    job_path(c, job->test, "", scratch);
+    const struct patch_options o = {.command = c->options.command,
+                                    .run = f->run.path,
+                                    .id = f->run.id,
+                                    .seconds = job->seconds,
+                                    .scratch = scratch,
+                                    .stop = &stop};
+    if (job->seconds)
+        patch_make(c->test[job->test].runner, &o, &out->patch);
 }
 
 /* ---- all ---- */
@@ -398,8 +431,10 @@ static void stop_now(int signal)
 void job_run(const struct catch *c, const struct job *job, struct job_result *out)
 {
     static void (*const work[])(const struct catch *, const struct job *, struct job_result *) = {
-        [JOB_SIMULATE] = simulate, [JOB_RECORD] = record,    [JOB_NATIVE] = run_natively, [JOB_CONFIRM] = run_natively,
-        [JOB_WEIGH] = weigh,       [JOB_CONTROL] = simulate, [JOB_SHRINK] = shrink_run,   [JOB_KEEP] = keep,
+        [JOB_SIMULATE] = simulate,     [JOB_RECORD] = record, [JOB_NATIVE] = run_natively,
+        [JOB_CONFIRM] = run_natively,  [JOB_WEIGH] = weigh,   [JOB_CONTROL] = simulate,
+        [JOB_SHRINK] = shrink_run,     [JOB_KEEP] = keep,     [JOB_STRESS] = stress,
+        [JOB_ORDER] = run_with_others, [JOB_PATCH] = patch,
     };
     char directory[PATH_MAX];
     job_path(c, job->test, "", directory);

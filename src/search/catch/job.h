@@ -7,7 +7,19 @@
 #define CATCH_CONTROL_RUNS 8
 
 /* The kinds from JOB_CONFIRM on work on a failure. */
-enum job_kind { JOB_SIMULATE, JOB_RECORD, JOB_NATIVE, JOB_CONFIRM, JOB_CONTROL, JOB_WEIGH, JOB_SHRINK, JOB_KEEP };
+enum job_kind {
+    JOB_SIMULATE,
+    JOB_RECORD,
+    JOB_NATIVE,
+    JOB_STRESS,
+    JOB_ORDER,
+    JOB_CONFIRM,
+    JOB_CONTROL,
+    JOB_WEIGH,
+    JOB_SHRINK,
+    JOB_KEEP,
+    JOB_PATCH,
+};
 
 struct job {
     enum job_kind kind;
@@ -33,11 +45,18 @@ struct job_result {
     size_t repeats;     /* as in a test */
     bool is_repeat_red; /* the test failed in such a run */
     bool has_failure;   /* a new one or a new warning, whose run is at job_path(..., JOB_FOUND) */
-    bool is_mild;       /* That run has no long pause. */
+    uint64_t longest;   /* ns: the longest pause of that run; UINT64_MAX: not known */
+    struct symptom symptom;
+    enum symptom_match match;
+    bool is_swept;
+    bool may_patch;
     bool is_shrunk;
     bool is_left_out; /* The test skipped itself or was not found, as `end` says. */
     struct test_end end;
     struct catch_natives natives;
+    struct stress stress;
+    struct order order;
+    struct patch patch;
     struct defect_found defect;
     struct pause pause;
     struct triage_result result;
@@ -50,15 +69,31 @@ struct job_result {
 #define JOB_PASSED "passed.run"
 void job_path(const struct catch *c, size_t test, const char *name, char out[PATH_MAX]);
 
-/* Notes in `out` that the run repeats another test's violation. True: it shows a new failure, or a new warning. */
-bool job_is_new_failure(const struct catch *c, size_t test, const struct triage_result *run, struct job_result *out);
 /* Runs in a worker. SIGTERM makes it end soon. */
 void job_run(const struct catch *c, const struct job *job, struct job_result *out);
+
+/* ---- novelty.c ---- */
+
+/* Whether a run shows a new failure, or a new warning. The first function reads what tells that from the run into
+ * `out`, and the second takes it from there. Both note in `out` that the run repeats another test's violation. */
+bool novelty_read(const struct catch *c, size_t test, const char *path, const struct triage_result *run,
+                  struct job_result *out);
+bool novelty_check(const struct catch *c, size_t test, const struct triage_result *run, struct job_result *out);
 
 /* ---- natives.c ---- */
 
 void natives_run(const struct catch *c, const struct job *job, const volatile int *stop, struct job_result *out);
 void natives_add(struct catch_test *to, const struct catch_natives *more); /* after its tally */
+
+/* ---- stages.c ---- */
+
+/* `has_rival`: a recording or a native run of the test is due too. */
+bool stress_is_due(const struct catch *c, size_t test, bool has_rival);
+bool stress_mostly_waits(const struct catch_test *t);
+struct stress_options stress_options_of(const struct catch *c, size_t test);
+void stress_take(struct catch_target *target, const struct stress *round, double seconds);
+bool order_is_due(const struct catch *c, size_t test);
+uint64_t order_seconds(const struct catch *c, size_t test);
 
 /* ---- results.c ---- */
 
@@ -78,6 +113,7 @@ struct job_room {
 bool job_choose(const struct catch *c, const struct job_room *room, struct job *job);
 bool job_is_search(const struct job *job);
 bool job_is_late(const struct catch *c, const struct job *job); /* It is to be stopped. */
+bool job_is_native_search(const struct job *job);               /* Simulations of its test may go on meanwhile. */
 bool job_needs_machine(const struct job *job);
 bool catch_is_out_of_time(const struct catch *c); /* or stopped */
 

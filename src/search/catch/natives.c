@@ -3,53 +3,40 @@
 
 #include <stdio.h>
 #include <sys/param.h>
-#include <sys/resource.h>
 
 #include "catch/repetition.h"
+#include "catch/target.h"
 #include "util/monotonic.h"
-#include "util/text.h"
 
 #define HANG_MARGIN 20 /* seconds */
 #define SLICE_SECONDS 2
 #define CONFIRM_SLOW_RUNS 5 /* instead of all, once they have taken CONFIRM_QUICK_SECONDS */
 #define CONFIRM_QUICK_SECONDS 10
 
-static void failure_add(struct catch_natives *to, const struct test_end *end)
+static void hang_add(const struct catch_test *t, struct catch_natives *to, struct trial hung, double slowest)
 {
-    for (size_t i = 0; i < to->failures; i++) {
-        if (text_is(to->failure[i].place, end->place))
-            return;
-    }
-    if (to->failures < CATCH_NATIVE_ENDS)
-        to->failure[to->failures++] = *end;
-}
-
-static void hang_add(struct catch_natives *to, struct test_end end, double slowest)
-{
-    end.is_timeout = true;
-    snprintf(end.text, sizeof end.text, "it %s after %.0f s, although it passes within %.1f s",
-             *end.place ? "was still here" : "had not ended", end.seconds, MAX(slowest, 0.1));
-    failure_add(to, &end);
+    snprintf(hung.symptom.text, sizeof hung.symptom.text, "it %s after %.0f s, although it passes within %.1f s",
+             *hung.symptom.place ? "was still here" : "had not ended", hung.end.seconds, MAX(slowest, 0.1));
+    tally_count(&to->failed, &hung.symptom, target_symptom(t));
 }
 
 void natives_add(struct catch_test *t, const struct catch_natives *more)
 {
     struct catch_natives *to = &t->natives;
-    for (size_t i = 0; i < more->failures; i++)
-        failure_add(to, &more->failure[i]);
-    if (more->overruns && (!to->overruns || more->overrun.seconds < to->overrun.seconds))
+    tally_join(&to->failed, &more->failed);
+    if (more->overruns && (!to->overruns || more->overrun.end.seconds < to->overrun.end.seconds))
         to->overrun = more->overrun;
     to->slowest = MAX(to->slowest, more->slowest);
+    to->memory = MAX(to->memory, more->memory);
     to->processor += more->processor;
     to->overruns += more->overruns;
     to->is_over |= more->is_over;
 
     /* A quick pass shows that the runs which were stopped before it had hung. */
     const double enough = (double)repetition_timeout(to->slowest, HANG_MARGIN / 2) / 1000;
-    if (to->overruns && t->native.passes && to->overrun.seconds >= enough) {
-        hang_add(to, to->overrun, to->slowest);
-        t->native.runs += to->overruns;
-        to->overruns = 0;
+    if (to->overruns && t->native.passes && to->overrun.end.seconds >= enough) {
+        for (; to->overruns; to->overruns--, t->native.runs++)
+            hang_add(t, to, to->overrun, to->slowest);
     }
 }
 
@@ -68,8 +55,9 @@ static bool one_run(const struct catch_test *t, double patience, const volatile 
     const double slowest = MAX(t->natives.slowest, out->natives.slowest);
     const bool has_passed = t->native.passes || out->tally.passes;
     const double limit = has_passed ? (double)repetition_timeout(slowest, HANG_MARGIN) / 1000 : patience;
-    struct test_end end = {0};
-    const bool has_started = runner_test_run(t->runner, limit, stop, &end, NULL);
+    struct trial trial;
+    const bool has_started = trial_run(t->runner, limit, stop, &trial);
+    const struct test_end end = trial.end;
     out->is_left_out = has_started && (end.ending == TEST_SKIPPED || end.ending == TEST_NOT_FOUND);
     if (!has_started || out->is_left_out) {
         out->end = end;
@@ -80,7 +68,7 @@ static bool one_run(const struct catch_test *t, double patience, const volatile 
         return false;
     if (end.ending == TEST_STOPPED && !has_passed) {
         out->natives.overruns++;
-        out->natives.overrun = end;
+        out->natives.overrun = trial;
         return false;
     }
 
@@ -91,9 +79,9 @@ static bool one_run(const struct catch_test *t, double patience, const volatile 
         return true;
     }
     if (end.ending == TEST_STOPPED)
-        hang_add(&out->natives, end, slowest);
+        hang_add(t, &out->natives, trial, slowest);
     else
-        failure_add(&out->natives, &end);
+        tally_count(&out->natives.failed, &trial.symptom, target_symptom(t));
     return true;
 }
 
@@ -108,8 +96,7 @@ void natives_run(const struct catch *c, const struct job *job, const volatile in
             break;
     }
 
-    struct rusage used = {0};
-    getrusage(RUSAGE_CHILDREN, &used);
-    out->natives.processor = (double)(used.ru_utime.tv_sec + used.ru_stime.tv_sec) +
-                             (double)(used.ru_utime.tv_usec + used.ru_stime.tv_usec) / 1e6;
+    const struct trial_usage used = trial_usage();
+    out->natives.processor = used.seconds;
+    out->natives.memory = used.bytes;
 }

@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "catch/target.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -14,6 +15,7 @@ const struct catch_reason_row catch_reasons[REASONS] = {
     [REASON_DATA_RACE] = {"data_race", 1},
     [REASON_HANG] = {"hang", 1},
     [REASON_FAULTS] = {"faults", 1},
+    [REASON_ORDER] = {"order", 2},
     [REASON_NATIVE] = {"native", 2},
     [REASON_TEST_DATA_RACE] = {"test_data_race", 3},
     [REASON_NO_PAUSE] = {"no_pause", 3},
@@ -38,12 +40,13 @@ static bool is_data_race(const struct catch_failure *f)
 
 /* A test may fail in several ways. A missed deadline must not borrow the rank of another failure, so it needs the same
  * line. For other failures it is enough that nothing speaks against it. */
-bool catch_is_like_native(const struct catch *c, const struct catch_failure *f, const struct test_end *native)
+bool catch_is_like_native(const struct catch *c, const struct catch_failure *f, const struct tally_kind *kind)
 {
-    const char *place = f->result.place;
-    if (f->is_warning || f->has_passed)
+    const struct symptom *native = &kind->symptom;
+    const char *place = *f->symptom.place ? f->symptom.place : f->result.place;
+    if (f->is_warning || f->has_passed || f->needs_others || match_is_sure(f->match) != match_is_sure(kind->match))
         return false;
-    if (f->is_native || !c->test[f->test].native.passes)
+    if (match_is_sure(f->match) || f->is_native || !c->test[f->test].native.passes)
         return true;
     if (native->is_data_race || is_data_race(f))
         return native->is_data_race && (is_data_race(f) || f->is_known);
@@ -56,14 +59,18 @@ bool catch_is_like_native(const struct catch *c, const struct catch_failure *f, 
     return (!*place && !*native->place) || is_mild || f->defect.kind != DEFECT_NONE || f->is_known || f->is_suspect;
 }
 
+uint64_t catch_native_runs(const struct catch *c, const struct catch_failure *f)
+{
+    const struct tally *failed = &c->test[f->test].natives.failed;
+    uint64_t runs = 0;
+    for (const struct tally_kind *k = failed->kind; k < failed->kind + failed->kinds; k++)
+        runs += catch_is_like_native(c, f, k) ? k->runs : 0;
+    return runs;
+}
+
 bool catch_fails_natively(const struct catch *c, const struct catch_failure *f)
 {
-    const struct catch_natives *natives = &c->test[f->test].natives;
-    for (size_t i = 0; i < natives->failures; i++) {
-        if (catch_is_like_native(c, f, &natives->failure[i]))
-            return true;
-    }
-    return false;
+    return catch_native_runs(c, f) > 0;
 }
 
 /* The race detector reports only what the program really did. And a wake-up can be lost in any order of threads that
@@ -87,7 +94,7 @@ enum catch_reason catch_reason(const struct catch *c, const struct catch_failure
                                                  [PAUSE_SHORT] = REASON_SHORT_PAUSE,
                                                  [PAUSE_LONG] = REASON_LONG_PAUSE};
     if (f->is_native)
-        return REASON_NATIVE;
+        return f->needs_others ? REASON_ORDER : REASON_NATIVE;
     if (f->is_warning)
         return REASON_RULE;
     if (f->result.kind == TRIAGE_VIOLATION)
@@ -106,6 +113,16 @@ enum catch_reason catch_reason(const struct catch *c, const struct catch_failure
 unsigned catch_rank(const struct catch *c, const struct catch_failure *f)
 {
     return catch_reasons[catch_reason(c, f)].rank;
+}
+
+bool catch_may_be_stall(const struct catch *c, const struct catch_failure *f)
+{
+    const enum catch_reason reason = catch_reason(c, f);
+    const bool is_long = f->pause.kind == PAUSE_LONG || f->pause.kind == PAUSE_UNKNOWN;
+    /* Native runs show that the check is weak, but not that this pause is why. */
+    if (reason == REASON_NATIVE)
+        return is_long && match_is_sure(f->match) && !f->is_native && !catch_is_constant(c, f);
+    return reason >= REASON_UNWEIGHED;
 }
 
 bool catch_is_finding(const struct catch *c, const struct catch_failure *f)
@@ -134,11 +151,18 @@ bool catch_is_before(const struct catch *c, const struct catch_failure *a, const
 {
     const enum catch_reason reason = catch_reason(c, a);
     const double rate = native_rate(&c->test[a->test]);
+    if (match_is_sure(a->match) != match_is_sure(b->match))
+        return match_is_sure(a->match);
+    if (target_excludes(c, a) != target_excludes(c, b))
+        return target_excludes(c, b);
     if (reason != catch_reason(c, b))
         return reason < catch_reason(c, b);
     if (reason == REASON_NATIVE && rate != native_rate(&c->test[b->test]))
         return rate > native_rate(&c->test[b->test]);
-    if (reason > REASON_NATIVE && a->pause.ns != b->pause.ns)
+    const bool are_weighed = a->pause.kind != PAUSE_UNKNOWN && b->pause.kind != PAUSE_UNKNOWN;
+    if (reason == REASON_NATIVE && (a->pause.kind == PAUSE_UNKNOWN) != (b->pause.kind == PAUSE_UNKNOWN))
+        return b->pause.kind == PAUSE_UNKNOWN;
+    if ((reason > REASON_NATIVE || (reason == REASON_NATIVE && are_weighed)) && a->pause.ns != b->pause.ns)
         return a->pause.ns < b->pause.ns;
     return a < b;
 }
@@ -146,6 +170,8 @@ bool catch_is_before(const struct catch *c, const struct catch_failure *a, const
 static bool may_be_top(const struct catch *c, const struct catch_failure *f)
 {
     const bool is_ranked = f->stage >= CATCH_RANKED && !f->is_native;
+    if (target_excludes(c, f) && !f->is_warning && catch_rank(c, f) == CATCH_RANK_NOTE)
+        return false;
     return is_ranked && catch_is_finding(c, f) && (f->is_warning || catch_counts(c, f));
 }
 
@@ -155,7 +181,8 @@ static bool is_repeat(const struct catch *c, const struct catch_failure *f)
     if (f->result.kind == TRIAGE_HANG && !f->result.is_deadlock)
         return false;
     for (const struct catch_failure *other = c->failure; other < c->failure + c->failures; other++) {
-        const bool is_same = other != f && text_is(other->result.fingerprint, f->result.fingerprint);
+        const bool is_same = other != f && text_is(other->result.fingerprint, f->result.fingerprint) &&
+                             (other->test != f->test || text_is(other->symptom.place, f->symptom.place));
         if (is_same && may_be_top(c, other) && (other->has_screen || (!f->has_screen && catch_is_before(c, other, f))))
             return true;
     }
@@ -165,6 +192,8 @@ static bool is_repeat(const struct catch *c, const struct catch_failure *f)
 bool catch_is_top(const struct catch *c, const struct catch_failure *f)
 {
     size_t better = 0;
+    if (match_is_sure(f->match))
+        return may_be_top(c, f) && target_failure(c, f->test) == f;
     if (!may_be_top(c, f) || is_repeat(c, f))
         return false;
     for (const struct catch_failure *other = c->failure; other < c->failure + c->failures; other++) {

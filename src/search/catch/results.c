@@ -5,13 +5,18 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "catch/target.h"
 #include "store/tags.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
 #define SUSPECT_LEAST 3 /* simulated runs that must fail before the simulator is blamed */
 #define WEIGH_TURNS 3
-#define HOPELESS 3 /* recordings that cannot be checked */
+#define FURTHER_RUNS 96 /* after a failure */
+#define FURTHER_RUNS_SWEPT 32
+#define FURTHER_SECONDS 10
+#define STALL_TIMES 4 /* as many, after a match that needs a long pause */
+#define HOPELESS 3    /* recordings that cannot be checked */
 
 /* ---- runs of a test ---- */
 
@@ -52,6 +57,7 @@ static void simulations_take(struct catch_test *t, const struct job_result *r)
     tally_add(&t->simulated, &r->tally);
     t->searched += r->tally.runs + r->unchecked;
     t->world += r->world;
+    t->is_swept = r->is_swept;
     t->debt += inside_debt(r->tally.seconds, (double)r->new_states / (double)(r->tally.runs ? r->tally.runs : 1));
     if (r->project_lines > t->project_lines)
         t->project_lines = r->project_lines;
@@ -104,19 +110,37 @@ static bool has_had_enough(const struct catch *c, const struct catch_test *t)
     return (c->options.runs && tried >= c->options.runs) || is_hopeless || never_ends || is_unfit;
 }
 
-/* A known failure must not hide a new one. Nor must a note, or a bug that the test does not notice. */
+/* A test with one weak check often has two, and one message can have two causes. So the search goes on for a while. */
+static bool has_looked_past(const struct catch *c, const struct catch_failure *f)
+{
+    const struct catch_test *t = &c->test[f->test];
+    const unsigned times = catch_may_be_stall(c, f) ? STALL_TIMES : 1;
+    const uint64_t runs = catch_runs(t) - f->number;
+    const double seconds = t->simulated.seconds + t->recorded.seconds - f->seconds;
+    const uint64_t enough = t->is_swept ? FURTHER_RUNS_SWEPT : FURTHER_RUNS;
+    return runs >= times * enough || seconds >= times * (FURTHER_SECONDS + f->seconds);
+}
+
+/* A known failure must not hide a new one. Nor must a note, a bug that the test does not notice, or a failure that CI
+ * did not see. */
 static bool ends_search(const struct catch *c, const struct catch_failure *f)
 {
     if (f->stage < CATCH_RANKED || f->stage == CATCH_DROPPED)
         return false;
+    if (catch_is_constant(c, f))
+        return true;
+    if (target_symptom(&c->test[f->test]))
+        return f == target_failure(c, f->test) && has_looked_past(c, f);
     const bool may_hide = f->is_known || f->has_passed || catch_has_faults(c) || catch_rank(c, f) == CATCH_RANK_NOTE;
-    return !may_hide || catch_is_constant(c, f);
+    return !may_hide && has_looked_past(c, f);
 }
 
 static void test_settle(struct catch *c, size_t test)
 {
     struct catch_test *t = &c->test[test];
-    t->is_over = t->is_skipped || t->is_excluded || t->is_repeat_red || has_had_enough(c, t);
+    const bool is_explained =
+        (t->is_repeat_red && !target_symptom(t)) || (t->target && order_is_found(&t->target->order));
+    t->is_over = t->is_skipped || t->is_excluded || is_explained || has_had_enough(c, t);
     for (const struct catch_failure *f = c->failure; f < c->failure + c->failures; f++)
         t->is_over |= f->test == test && ends_search(c, f);
 }
@@ -177,9 +201,15 @@ static void suspect_clear(struct catch *c, struct catch_failure *recorded)
     }
 }
 
-static bool failure_add(struct catch *c, const struct job *job, const struct triage_result *result, struct drd_error *e)
+static bool is_known(const struct catch *c, const struct triage_result *result)
 {
     const struct known *known = c->options.search.known;
+    return known && (known_has(known, result->fingerprint) || known_has_alias(known, result->aliases));
+}
+
+static bool failure_add(struct catch *c, const struct job *job, const struct job_result *r, struct drd_error *e)
+{
+    const struct triage_result *result = &r->result;
     const struct catch_test *t = &c->test[job->test];
     for (struct catch_failure *w = c->failure; w < c->failure + c->failures; w++) {
         if (w->is_warning && w->stage == CATCH_RANKED && text_is(w->result.fingerprint, result->fingerprint))
@@ -187,16 +217,17 @@ static bool failure_add(struct catch *c, const struct job *job, const struct tri
     }
 
     struct catch_failure *f = ARRAY_ADD(c->failure, c->failures);
-    *f = (struct catch_failure){
-        .test = job->test,
-        .result = *result,
-        .number = catch_runs(t),
-        .seconds = t->simulated.seconds + t->recorded.seconds,
-        .is_recorded = job->kind == JOB_RECORD,
-        .is_warning = result->kind == TRIAGE_RULE,
-        .has_passed =
-            result->kind == TRIAGE_RULE || (result->kind == TRIAGE_VIOLATION && !result->red && !catch_has_faults(c)),
-        .is_known = known && (known_has(known, result->fingerprint) || known_has_alias(known, result->aliases))};
+    *f = (struct catch_failure){.test = job->test,
+                                .result = *result,
+                                .symptom = r->symptom,
+                                .match = r->match,
+                                .number = catch_runs(t),
+                                .seconds = t->simulated.seconds + t->recorded.seconds,
+                                .is_recorded = job->kind == JOB_RECORD,
+                                .is_warning = result->kind == TRIAGE_RULE,
+                                .has_passed = result->kind == TRIAGE_RULE || (result->kind == TRIAGE_VIOLATION &&
+                                                                              !result->red && !catch_has_faults(c)),
+                                .is_known = is_known(c, result)};
     failure_advance(c, f, CATCH_CONFIRM);
 
     char found[PATH_MAX];
@@ -205,10 +236,8 @@ static bool failure_add(struct catch *c, const struct job *job, const struct tri
     return !rename(found, f->run.path) || error_set_errno(e, DRD_EXIT_CANNOT, "cannot write %s", f->run.path);
 }
 
-static void failure_report(struct catch *c, struct catch_failure *f, const struct diagnostic *diagnostic)
+static void failure_report(struct catch *c, struct catch_failure *f)
 {
-    f->diagnostic = xmemdup(diagnostic, sizeof *diagnostic);
-    f->has_screen = *diagnostic->title && catch_is_top(c, f);
     f->stage = CATCH_DONE;
     if (c->options.found)
         c->options.found(c->options.context, f);
@@ -226,13 +255,20 @@ static void tag_set(const struct catch_failure *f)
 static void kept_take(struct catch *c, struct catch_failure *f, const struct job_result *r)
 {
     struct stat st;
+    text_copy(f->result.fingerprint, f->found_as, sizeof f->found_as);
     if (r->is_done && (triage_kinds[r->result.kind].failure || f->is_warning))
         f->result = r->result;
+    f->is_known |= is_known(c, &f->result);
     f->bytes = stat(f->run.path, &st) ? 0 : (uint64_t)st.st_size;
     tag_set(f);
-    failure_report(c, f, &r->diagnostic);
+    f->diagnostic = xmemdup(&r->diagnostic, sizeof r->diagnostic);
+    f->has_screen = *r->diagnostic.title && catch_is_top(c, f);
     if (r->is_done) /* The order must not change between the choice of a top finding and its screen. */
         f->pause = r->pause;
+    if (f->has_screen && r->may_patch && !target_excludes(c, f))
+        f->stage = CATCH_PATCH;
+    else
+        failure_report(c, f);
 }
 
 static void failure_take(struct catch *c, const struct job *job, const struct job_result *r)
@@ -254,8 +290,12 @@ static void failure_take(struct catch *c, const struct job *job, const struct jo
     } else if (job->kind == JOB_SHRINK) {
         f->is_shrunk |= r->is_shrunk;
         f->stage = CATCH_KEEP;
+    } else if (job->kind == JOB_PATCH) {
+        f->patch = r->patch;
+        failure_report(c, f);
     } else if (f->is_native) {
-        failure_report(c, f, &r->diagnostic);
+        f->diagnostic = xcalloc(1, sizeof *f->diagnostic);
+        failure_report(c, f);
     } else {
         kept_take(c, f, r);
     }
@@ -278,10 +318,32 @@ static bool runs_take(struct catch *c, const struct job *job, struct job_result 
             note_take(t, xasprintf("no run ended within %.0f s; raise --for, or select fewer tests", seconds));
     }
     /* Another test may have found the same bug of the library meanwhile. */
-    const bool is_new = r->has_failure && job_is_new_failure(c, job->test, &r->result, r);
+    const bool is_new = r->has_failure && novelty_check(c, job->test, &r->result, r);
     t->repeats = t->repeats ? t->repeats : r->repeats;
     t->is_repeat_red |= r->is_repeat_red;
-    return !is_new || failure_add(c, job, &r->result, e);
+    return !is_new || failure_add(c, job, r, e);
+}
+
+static struct catch_failure *native_add(struct catch *c, size_t test, const struct symptom *symptom,
+                                        enum symptom_match match)
+{
+    struct catch_failure *f = ARRAY_ADD(c->failure, c->failures);
+    *f = (struct catch_failure){.test = test,
+                                .stage = CATCH_KEEP,
+                                .is_native = true,
+                                .result.kind = TRIAGE_CHECK,
+                                .symptom = *symptom,
+                                .match = match};
+    return f;
+}
+
+static void order_take(struct catch *c, size_t test, const struct order *order)
+{
+    struct catch_test *t = &c->test[test];
+    t->target->order = *order;
+    t->target->has_tried_order = true;
+    if (order_is_found(order))
+        native_add(c, test, &order->symptom, target_match(t, &order->symptom))->needs_others = true;
 }
 
 bool results_take(struct catch *c, const struct job *job, struct job_result *r, struct drd_error *e)
@@ -289,6 +351,10 @@ bool results_take(struct catch *c, const struct job *job, struct job_result *r, 
     bool is_taken = true;
     if (job->kind == JOB_NATIVE)
         natives_take(&c->test[job->test], r);
+    else if (job->kind == JOB_STRESS)
+        stress_take(c->test[job->test].target, &r->stress, r->tally.seconds);
+    else if (job->kind == JOB_ORDER)
+        order_take(c, job->test, &r->order);
     else if (job_is_search(job))
         is_taken = runs_take(c, job, r, e);
     else
@@ -299,16 +365,20 @@ bool results_take(struct catch *c, const struct job *job, struct job_result *r, 
 
 /* ---- the end of the search ---- */
 
-/* Whether a better finding of its test has the note's fingerprint. A long pause can fail most checks of a test, so
+/* Whether a better finding of its test is of the note's check. A long pause can fail most checks of a test, so
  * `any_note` lets another note count too. */
 static bool adds_nothing(const struct catch *c, const struct catch_failure *f, bool any_note)
 {
+    if (f->stage == CATCH_RANKED && match_is_sure(f->match))
+        return f != target_failure(c, f->test) && catch_may_be_stall(c, f);
     if (f->stage != CATCH_RANKED || f->is_warning || catch_rank(c, f) < CATCH_RANK_NOTE)
         return false;
     for (const struct catch_failure *other = c->failure; other < c->failure + c->failures; other++) {
-        if (other == f || other->test != f->test || other->is_warning || other->stage == CATCH_DROPPED)
+        if (other == f || other->test != f->test || other->is_warning || other->stage == CATCH_DROPPED ||
+            other->match != f->match)
             continue;
-        const bool is_same = text_is(other->result.fingerprint, f->result.fingerprint);
+        const bool is_same = *f->symptom.place ? text_is(other->symptom.place, f->symptom.place)
+                                               : text_is(other->result.fingerprint, f->result.fingerprint);
         const bool is_alike = is_same || (any_note && !other->is_known && catch_rank(c, other) == CATCH_RANK_NOTE);
         if (is_alike && catch_is_before(c, other, f))
             return true;
@@ -316,23 +386,38 @@ static bool adds_nothing(const struct catch *c, const struct catch_failure *f, b
     return false;
 }
 
-/* A test that fails in several ways natively is named once. */
-static bool has_native_finding(const struct catch *c, size_t test)
+static bool has_finding_like(const struct catch *c, size_t test, const struct tally_kind *native)
 {
-    const struct catch_natives *natives = &c->test[test].natives;
     for (const struct catch_failure *f = c->failure; f < c->failure + c->failures; f++) {
-        for (size_t i = 0; f->test == test && f->stage != CATCH_DROPPED && i < natives->failures; i++) {
-            if (catch_is_like_native(c, f, &natives->failure[i]))
-                return true;
-        }
+        if (f->test == test && f->stage != CATCH_DROPPED && catch_is_like_native(c, f, native))
+            return true;
     }
     return false;
+}
+
+/* A test that fails in several ways natively is named once, apart from the failure that CI saw. */
+static void native_findings_add(struct catch *c, size_t test)
+{
+    const struct catch_test *t = &c->test[test];
+    const struct tally *failed = &t->natives.failed;
+    const struct tally_kind *reported = target_native(t);
+    const struct tally_kind *other = NULL;
+    if (reported && !target_failure(c, test))
+        native_add(c, test, &reported->symptom, reported->match);
+    for (const struct tally_kind *k = failed->kind; k < failed->kind + failed->kinds; k++) {
+        if (k != reported && has_finding_like(c, test, k))
+            return;
+        if (k != reported && (!other || k->match > other->match))
+            other = k;
+    }
+    if (other && !t->is_repeat_red)
+        native_add(c, test, &other->symptom, other->match);
 }
 
 void results_close(struct catch *c)
 {
     c->is_ending = true;
-    /* Equal fingerprints come first, so that no note gives way to one that goes itself. */
+    /* Notes of one check come first, so that no note gives way to one that goes itself. */
     for (struct catch_failure *f = c->failure; f < c->failure + c->failures; f++) {
         if (adds_nothing(c, f, false))
             f->stage = CATCH_DROPPED;
@@ -341,12 +426,8 @@ void results_close(struct catch *c)
         if (adds_nothing(c, f, true))
             f->stage = CATCH_DROPPED;
     }
-    for (size_t i = 0; i < c->tests; i++) {
-        if (!c->test[i].natives.failures || c->test[i].is_repeat_red || has_native_finding(c, i))
-            continue;
-        *ARRAY_ADD(c->failure, c->failures) =
-            (struct catch_failure){.test = i, .stage = CATCH_KEEP, .is_native = true, .result.kind = TRIAGE_CHECK};
-    }
+    for (size_t i = 0; i < c->tests; i++)
+        native_findings_add(c, i);
 }
 
 void results_put_top_last(struct catch *c)

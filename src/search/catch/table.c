@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "catch/target.h"
 #include "explain/fold.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -61,6 +62,8 @@ static void reason_print(const struct catch *c, const struct catch_failure *f, F
     } else if (reason == REASON_VIOLATION || reason == REASON_RULE || reason == REASON_FAULTS) {
         text_plain(has_title ? raft_classes[f->diagnostic->class].title : f->result.title, out);
         fputs(reason == REASON_RULE ? ", without harm" : "", out);
+    } else if (reason == REASON_ORDER) {
+        order_headline(&c->test[f->test].target->order, out);
     } else if (reason == REASON_NO_PAUSE) {
         fputs(c->test[f->test].simulated.passes || f->is_recorded ? "fails without any pause"
                                                                   : "fails in every simulated run",
@@ -75,21 +78,47 @@ static void reason_print(const struct catch *c, const struct catch_failure *f, F
     }
 }
 
+void catch_text_rate(const struct catch *c, const struct catch_failure *f, FILE *out)
+{
+    const struct catch_test *t = &c->test[f->test];
+    if (catch_fails_natively(c, f))
+        fprintf(out, "%" PRIu64 " of %" PRIu64 " native runs, without DRD", catch_native_runs(c, f), t->native.runs);
+    else
+        fprintf(out, "%" PRIu64 " of %" PRIu64 " runs under stress, without DRD", target_native(t)->runs,
+                t->target->stress.runs);
+}
+
+/* A test may have several findings, and the report may show one of them. */
+static void check_print(const struct catch *c, const struct catch_failure *f, FILE *out)
+{
+    size_t findings = 0;
+    for (const struct catch_failure *other = c->failure; other < c->failure + c->failures; other++)
+        findings += other->test == f->test && !other->has_passed && catch_is_finding(c, other);
+    if (match_is_sure(f->match))
+        fputs("as in CI: ", out);
+    else if (target_excludes(c, f) && !f->has_passed)
+        fputs("not as in CI: ", out);
+    if (findings > 1 && *f->symptom.place && !match_is_sure(f->match) && catch_reason(c, f) >= REASON_NATIVE) {
+        text_plain(text_base_name(f->symptom.place), out);
+        fputc(' ', out);
+    }
+}
+
 char *catch_finding_words(const struct catch *c, const struct catch_failure *f)
 {
-    const struct catch_tally *native = &c->test[f->test].native;
-    const struct test_end *native_end = c->test[f->test].natives.failure;
     char *text = NULL;
     size_t size;
     FILE *out = xopen_memstream(&text, &size);
+    check_print(c, f, out);
     reason_print(c, f, out);
-    if (f->is_native && native_end->is_data_race)
+    const bool is_alone = f->is_native && !f->needs_others;
+    if (is_alone && f->symptom.is_data_race)
         fputs("data race; ", out);
-    else if (f->is_native && native_end->is_timeout)
+    else if (is_alone && f->symptom.is_timeout)
         fputs("timeout; ", out);
-    if (catch_fails_natively(c, f)) {
-        fprintf(out, "%sfails in %" PRIu64 " of %" PRIu64 " native runs, without DRD",
-                catch_reason(c, f) == REASON_NATIVE ? "" : "; ", native->runs - native->passes, native->runs);
+    if (is_alone || catch_fails_natively(c, f)) {
+        fputs(catch_reason(c, f) == REASON_NATIVE ? "fails in " : "; fails in ", out);
+        catch_text_rate(c, f, out);
     }
     fclose(out);
     return text;

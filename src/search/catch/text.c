@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "catch/target.h"
 #include "explain/explain.h"
 #include "explain/fold.h"
 #include "util/alloc.h"
@@ -66,9 +67,17 @@ static void headline_print(const struct catch *c, const struct catch_failure *f,
 {
     const struct catch_test *t = &c->test[f->test];
     catch_text_name(c, f->test, out);
-    if (f->is_native) {
-        fprintf(out, ", in %" PRIu64 " of %" PRIu64 " native runs, without DRD", t->native.runs - t->native.passes,
-                t->native.runs);
+    if (match_is_sure(f->match))
+        fputs(", as in CI", out);
+    else if (target_excludes(c, f) && !f->has_passed)
+        fputs(", not as in CI", out);
+
+    if (f->needs_others) {
+        fputs(": it ", out);
+        order_headline(&t->target->order, out);
+    } else if (f->is_native) {
+        fputs(", in ", out);
+        catch_text_rate(c, f, out);
     } else if (catch_is_constant(c, f)) {
         fprintf(out, ", every time: also in %" PRIu64 " of %" PRIu64 " native runs, without DRD", t->native.runs,
                 t->native.runs);
@@ -87,11 +96,19 @@ static void headline_print(const struct catch *c, const struct catch_failure *f,
 static void natives_print(const struct catch *c, const struct catch_failure *f, FILE *out)
 {
     const struct catch_test *t = &c->test[f->test];
-    for (const struct test_end *end = t->natives.failure; end < t->natives.failure + t->natives.failures; end++) {
+    const struct tally *failed = &t->natives.failed;
+    fprintf(out, "%-10s ", "");
+    symptom_print(&f->symptom, out);
+    fputc('\n', out);
+    if (f->needs_others) {
+        order_print(&t->target->order, out);
+        return;
+    }
+    for (const struct tally_kind *k = failed->kind; k < failed->kind + failed->kinds; k++) {
+        if (match_is_sure(k->match) || !catch_is_like_native(c, f, k) || text_is(k->symptom.place, f->symptom.place))
+            continue;
         fprintf(out, "%-10s ", "");
-        text_plain(end->place, out);
-        fputs(*end->place ? ": " : "", out);
-        text_plain(*end->text ? end->text : "it printed no reason", out);
+        symptom_print(&k->symptom, out);
         fputc('\n', out);
     }
     fprintf(out, "%-10s DRD did not get this failure in its %" PRIu64 " run%s.%s\n", "", catch_runs(t),
@@ -120,14 +137,16 @@ static void folded_end(struct folded *f, size_t width, FILE *out)
 
 bool catch_has_lines(const struct catch *c, const struct catch_failure *f)
 {
-    return f->is_known || f->is_warning || catch_counts(c, f) || catch_rank(c, f) < CATCH_RANK_NOTE;
+    return f->is_known || f->is_warning || (catch_counts(c, f) && !target_excludes(c, f)) ||
+           catch_rank(c, f) < CATCH_RANK_NOTE;
 }
 
 void catch_text_failure(const struct catch *c, const struct catch_failure *f, bool has_screen,
                         const struct verdict_style *style, FILE *out)
 {
     const bool is_failure = catch_counts(c, f) || (catch_is_finding(c, f) && catch_rank(c, f) < CATCH_RANK_NOTE);
-    const char *label = f->is_warning ? "WARNING" : f->is_known ? "KNOWN" : is_failure ? "FAILED" : "NOTE";
+    const char *failed = target_excludes(c, f) && !f->has_passed ? "OTHER" : "FAILED";
+    const char *label = f->is_warning ? "WARNING" : f->is_known ? "KNOWN" : is_failure ? failed : "NOTE";
     struct folded first;
     folded_begin(&first);
     fprintf(first.out, "%s%-10s%s ", is_failure ? style->bad : style->warn, label, style->plain);
@@ -142,6 +161,7 @@ void catch_text_failure(const struct catch *c, const struct catch_failure *f, bo
     char size[TEXT_MAX];
     struct folded last;
     folded_begin(&last);
+    patch_print(&f->patch, last.out);
     if (!f->is_native)
         fprintf(last.out, "%s%-10s%s %s (%s), fingerprint %s; for more, run drd explain %s\n", style->strong, "KEPT",
                 style->plain, f->run.id, text_size(f->bytes, size, sizeof size), f->result.fingerprint, f->run.id);
@@ -156,7 +176,7 @@ static void natives_passed_print(const struct catch_test *t, FILE *out)
     if (t->native.passes)
         fprintf(out, "; %" PRIu64 " native run%s passed", t->native.passes, plural(t->native.passes));
     else if (t->natives.overruns)
-        fprintf(out, "; a native run had not ended after %.0f s", t->natives.overrun.seconds);
+        fprintf(out, "; a native run had not ended after %.0f s", t->natives.overrun.end.seconds);
 }
 
 static void suspect_print(const struct catch *c, size_t test, FILE *out)
@@ -390,4 +410,10 @@ void catch_text_tests(const struct catch *c, size_t width, size_t rows, FILE *ou
     for (char *rest = summary.text, *line; (line = strsep(&rest, "\n")) && rest;)
         fold_sentence(line, width, out);
     free(summary.text);
+
+    struct folded targets;
+    folded_begin(&targets);
+    for (size_t i = 0; i < c->tests; i++)
+        target_text(c, i, targets.out);
+    folded_end(&targets, width, out);
 }

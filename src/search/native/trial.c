@@ -1,6 +1,7 @@
 #include "native/trial.h"
 
 #include <stdlib.h>
+#include <sys/resource.h>
 
 #include "util/text.h"
 
@@ -20,4 +21,13 @@ bool trial_run(const struct runner_test *t, double seconds, const volatile int *
         text_copy(out->end.place, out->symptom.place, sizeof out->symptom.place);
     }
     return has_started;
+}
+
+struct trial_usage trial_usage(void)
+{
+    struct rusage used = {0};
+    getrusage(RUSAGE_CHILDREN, &used);
+    const double seconds = (double)(used.ru_utime.tv_sec + used.ru_stime.tv_sec) +
+                           (double)(used.ru_utime.tv_usec + used.ru_stime.tv_usec) / 1e6;
+    return (struct trial_usage){seconds, (uint64_t)used.ru_maxrss * 1024};
 }

@@ -19,14 +19,17 @@ static struct catch_failure *failure_add(struct catch *c, enum pause_kind pause,
     *f = (struct catch_failure){.stage = CATCH_RANKED, .pause.kind = pause, .result.kind = TRIAGE_CHECK};
     f->result.red = true;
     text_copy(place, f->result.place, sizeof f->result.place);
+    text_copy(place, f->symptom.place, sizeof f->symptom.place);
     text_copy(place, f->result.fingerprint, sizeof f->result.fingerprint);
     return f;
 }
 
 static void native_failure_add(struct catch *c, const char *place)
 {
-    struct catch_natives more = {.failures = 1};
-    text_copy(place, more.failure->place, sizeof more.failure->place);
+    struct catch_natives more = {0};
+    struct symptom seen = {0};
+    text_copy(place, seen.place, sizeof seen.place);
+    tally_count(&more.failed, &seen, NULL);
     natives_add(c->test, &more);
     c->test->native.passes--;
 }
@@ -80,17 +83,19 @@ static void a_crash_that_only_drd_shows_is_no_finding(void **state)
 static void a_stopped_native_run_has_hung_if_a_later_one_is_quick(void **state)
 {
     (void)state;
-    const struct catch_natives stopped = {.overruns = 1, .overrun = {.ending = TEST_STOPPED, .seconds = 20}};
+    const struct catch_natives stopped = {
+        .overruns = 1, .overrun = {.end = {.ending = TEST_STOPPED, .seconds = 20}, .symptom.is_timeout = true}};
     struct catch_test quick = {0};
     natives_add(&quick, &stopped);
-    assert_int_equal(quick.natives.failures, 0);
+    assert_int_equal(quick.natives.failed.kinds, 0);
     quick.native = (struct catch_tally){1, 1, 21};
 
     struct catch_test slow = quick;
     natives_add(&slow, &(struct catch_natives){.slowest = 15});
     natives_add(&quick, &(struct catch_natives){.slowest = 0.2});
-    assert_int_equal(slow.natives.failures, 0);
-    assert_true(quick.natives.failures == 1 && quick.natives.failure->is_timeout && quick.native.runs == 2);
+    assert_int_equal(slow.natives.failed.kinds, 0);
+    assert_true(quick.natives.failed.kinds == 1 && quick.natives.failed.kind->symptom.is_timeout &&
+                quick.native.runs == 2);
 }
 
 static void a_deadline_that_the_cost_of_work_outlasts_is_no_finding(void **state)

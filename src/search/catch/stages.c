@@ -1,0 +1,114 @@
+/* When a test of a report runs under stress, and when it runs with the other tests. */
+#include "catch/job.h"
+
+#include <sys/param.h>
+
+#include "catch/repetition.h"
+#include "catch/target.h"
+
+#define ROUND_SECONDS 3.0
+#define STRESS_PART 0.4 /* of the processor time, until the failure has shown */
+#define COPIES_STEP 8
+#define ROUND_PROCESSOR 8.0 /* seconds for one run of all copies, if a run is expensive */
+#define HANG_MARGIN 20      /* seconds */
+#define ORDER_AFTER_RUNS 30
+#define ORDER_PART 0.3      /* of the time */
+#define ORDER_UNLIMITED 300 /* seconds */
+
+static double seconds_of_test(const struct catch *c)
+{
+    const double seconds = (double)c->options.seconds;
+    return MIN(seconds, seconds * c->options.jobs / (double)c->tests);
+}
+
+static double run_processor(const struct catch_test *t)
+{
+    return MAX(t->natives.processor / (double)MAX(t->native.runs, 1), 1e-3);
+}
+
+/* No number of copies suits every failure, so the rounds take turns. */
+static unsigned copies_of(const struct catch_test *t)
+{
+    const unsigned usual = COPIES_STEP * (1 + (t->target->stress_rounds + 1) % (STRESS_COPIES_MOST / COPIES_STEP));
+    return (unsigned)MAX(2, MIN(usual, ROUND_PROCESSOR / run_processor(t)));
+}
+
+bool stress_mostly_waits(const struct catch_test *t)
+{
+    return !t->target->stress.is_shared && 2 * copies_of(t) * run_processor(t) < t->natives.slowest;
+}
+
+bool stress_is_due(const struct catch *c, size_t test, bool has_rival)
+{
+    const struct catch_test *t = &c->test[test];
+    const struct catch_target *target = t->target;
+    if (!target || target->is_stress_over || !t->native.passes || catch_has_faults(c))
+        return false;
+
+    const double round = MAX(t->natives.slowest, copies_of(t) * run_processor(t));
+    const bool has_room =
+        c->options.seconds ? round < (double)c->options.seconds - c->seconds : target->stress.runs < c->options.runs;
+    if (!has_room || !target->stress_rounds)
+        return has_room;
+    if (t->is_over || !target->has_symptom || target_native(t) || target_is_settled(c, test))
+        return false;
+
+    const double searched = t->simulated.seconds + t->recorded.seconds + t->checking;
+    const bool is_behind = target->stress.processor < STRESS_PART * (target->stress.processor + searched);
+    /* A round that mostly waits costs nothing, but it keeps recordings from the machine. */
+    const bool has_had_machine = target->stress_seconds > 3 * (t->native.seconds + t->recorded.seconds);
+    return is_behind && !(has_rival && has_had_machine && stress_mostly_waits(t));
+}
+
+struct stress_options stress_options_of(const struct catch *c, size_t test)
+{
+    const struct catch_test *t = &c->test[test];
+    const double round = t->natives.slowest + copies_of(t) * run_processor(t);
+    return (struct stress_options){.reported = target_symptom(t),
+                                   .copies = copies_of(t),
+                                   .is_shared = t->target->stress.is_shared,
+                                   .seconds =
+                                       c->options.seconds ? MIN(ROUND_SECONDS, seconds_of_test(c) / 4) : ROUND_SECONDS,
+                                   .limit = (double)repetition_timeout(round, HANG_MARGIN) / 1000,
+                                   .runs = c->options.seconds ? 0 : c->options.runs - t->target->stress.runs,
+                                   .memory = t->natives.memory};
+}
+
+void stress_take(struct catch_target *target, const struct stress *round, double seconds)
+{
+    target->stress_rounds++;
+    target->stress_seconds += seconds;
+    target->is_stress_over = round->is_shared && !round->runs;
+    /* The test may need a server outside its namespace. Its failures say nothing then, even if CI had the same. */
+    if (!round->is_shared && !round->passes && !target->stress.passes) {
+        target->stress = (struct stress){.is_shared = true, .processor = round->processor};
+        target->stress_rounds = 0;
+        return;
+    }
+    stress_join(&target->stress, round);
+}
+
+/* A match that needs a long pause may have another cause, but the search alone goes first then. */
+bool order_is_due(const struct catch *c, size_t test)
+{
+    const struct catch_test *t = &c->test[test];
+    if (!t->target || t->target->has_tried_order || t->is_skipped || t->is_excluded || catch_has_faults(c))
+        return false;
+    if (!t->native.passes || target_native(t) || target_is_settled(c, test))
+        return false;
+    if (!t->target->has_symptom && t->natives.failed.kinds)
+        return false;
+
+    const bool is_late = c->options.seconds && c->seconds > (1 - ORDER_PART) * (double)c->options.seconds;
+    const bool has_searched = catch_runs(t) >= ORDER_AFTER_RUNS && t->target->stress_rounds;
+    return t->is_over || is_late || (has_searched && !target_failure(c, test));
+}
+
+uint64_t order_seconds(const struct catch *c, size_t test)
+{
+    if (!c->options.seconds)
+        return ORDER_UNLIMITED;
+    const double left = (double)c->options.seconds - c->seconds;
+    return (uint64_t)MAX(1, c->test[test].is_over ? MIN(left, seconds_of_test(c))
+                                                  : MIN(left, ORDER_PART * seconds_of_test(c)));
+}

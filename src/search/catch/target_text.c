@@ -1,0 +1,132 @@
+/* Says for each test of a report whether it failed as it did in CI. */
+#include "catch/target.h"
+
+#include <inttypes.h>
+
+#include "util/json.h"
+#include "util/text.h"
+
+static const char *plural(uint64_t count)
+{
+    return count == 1 ? "" : "s";
+}
+
+void symptom_print(const struct symptom *s, FILE *out)
+{
+    text_plain(s->place, out);
+    fputs(*s->place ? ": " : "", out);
+    text_plain(*s->text ? s->text : "it printed no reason", out);
+}
+
+static void symptom_line(const char *before, const struct symptom *s, FILE *out)
+{
+    fprintf(out, "%-10s %s", "", before);
+    symptom_print(s, out);
+    fputc('\n', out);
+}
+
+static void matched_print(const struct catch *c, size_t test, FILE *out)
+{
+    const struct catch_failure *f = target_failure(c, test);
+    if (!f)
+        return;
+    if (f->match == MATCH_MOVED) {
+        fprintf(out, "%-10s The source has changed since, and that check is now at ", "");
+        text_plain(f->symptom.place, out);
+        fputs(".\n", out);
+    }
+    if (catch_reason(c, f) == REASON_ONLY_UNDER_DRD)
+        fprintf(out, "%-10s DRD itself may be the cause here, so CI may have had another.\n", "");
+    else if (f->pause.kind == PAUSE_LONG && catch_may_be_stall(c, f))
+        fprintf(out, "%-10s DRD found no shorter pause that fails it. CI may have had another cause.\n", "");
+}
+
+static void unmatched_print(const struct catch_test *t, FILE *out)
+{
+    fprintf(out, "%-10s DRD made %" PRIu64 " run%s, and %" PRIu64 " native run%s.\n", "", catch_runs(t),
+            plural(catch_runs(t)), t->native.runs, plural(t->native.runs));
+}
+
+static void stress_print(const struct catch_test *t, FILE *out)
+{
+    const struct stress *s = &t->target->stress;
+    const struct tally_kind *reported = tally_reported(&s->failed);
+    const uint64_t so = reported ? reported->runs : 0;
+    const uint64_t others = s->runs - s->passes - so;
+    if (!s->runs)
+        return;
+
+    fprintf(out, "%-10s Under stress without DRD%s, ", "", s->is_shared ? " (one copy beside a load)" : "");
+    if (target_symptom(t))
+        fprintf(out, "%" PRIu64 " of %" PRIu64 " run%s failed as in CI", so, s->runs, plural(s->runs));
+    else
+        fprintf(out, "%" PRIu64 " of %" PRIu64 " run%s failed", others, s->runs, plural(s->runs));
+    if (target_symptom(t) && others)
+        fprintf(out, ", and %" PRIu64 " differently", others);
+    fputs(others ? ". Overload may be the only cause of:\n" : ".\n", out);
+    for (const struct tally_kind *k = s->failed.kind; k < s->failed.kind + s->failed.kinds; k++) {
+        if (k != reported)
+            symptom_line("- ", &k->symptom, out);
+    }
+}
+
+void target_text(const struct catch *c, size_t test, FILE *out)
+{
+    static const struct {
+        const char *label, *words;
+    } says[] = {[TARGET_MATCHED] = {"MATCHED", "failed as it did in CI:"},
+                [TARGET_UNSURE] = {"UNSURE", "failed, but DRD cannot tell whether CI saw the same failure:"},
+                [TARGET_UNMATCHED] = {"UNMATCHED", "did not fail as it did in CI:"}};
+    const struct catch_test *t = &c->test[test];
+    if (!t->target || t->is_skipped || (!catch_runs(t) && !t->native.runs))
+        return;
+
+    const enum target_state state = target_state(c, test);
+    fprintf(out, "%-10s ", says[state].label);
+    catch_text_name(c, test, out);
+    fprintf(out, " %s\n", says[state].words);
+    if (target_symptom(t))
+        symptom_line(state == TARGET_UNSURE ? "CI had " : "", target_symptom(t), out);
+    else
+        fprintf(out, "%-10s The report has no error message for this test.\n", "");
+    if (state == TARGET_MATCHED)
+        matched_print(c, test, out);
+    else if (state == TARGET_UNMATCHED)
+        unmatched_print(t, out);
+    stress_print(t, out);
+    if (state != TARGET_MATCHED && !order_is_found(&t->target->order))
+        order_print(&t->target->order, out);
+}
+
+const char *target_match_id(const struct catch *c, const struct catch_failure *f)
+{
+    if (!c->test[f->test].target)
+        return NULL;
+    if (match_is_sure(f->match))
+        return "same";
+    return target_excludes(c, f) || f->has_passed ? "other" : "unsure";
+}
+
+void target_json(const struct catch *c, size_t test, struct json_writer *j)
+{
+    static const char *const state_ids[] = {
+        [TARGET_MATCHED] = "matched", [TARGET_UNSURE] = "unsure", [TARGET_UNMATCHED] = "unmatched"};
+    const struct catch_target *target = c->test[test].target;
+    if (!target)
+        return;
+
+    const struct tally_kind *reported = tally_reported(&target->stress.failed);
+    jw_put_object(j, "reported");
+    jw_put_string(j, "state", state_ids[target_state(c, test)]);
+    jw_put_text(j, "place", target->has_symptom ? target->symptom.place : "");
+    jw_put_text(j, "text", target->has_symptom ? target->symptom.text : "");
+    jw_put_object(j, "stress");
+    jw_put_uint(j, "runs", target->stress.runs);
+    jw_put_uint(j, "passed", target->stress.passes);
+    jw_put_uint(j, "matched", reported ? reported->runs : 0);
+    jw_put_bool(j, "isolated", target->stress.runs && !target->stress.is_shared);
+    jw_end(j);
+    if (target->has_tried_order)
+        order_json(&target->order, j);
+    jw_end(j);
+}
