@@ -325,8 +325,8 @@ static void shrink_run(const struct catch *c, const struct job *job, struct job_
     /* A run has only the names of secret variables, and takes their values from the environment. */
     secrets_export();
     native_enter(NULL, c->test[job->test].runner->environment.word);
-    char *word[] = {NULL,  "shrink",   "--for", seconds,    "--jobs", jobs, "--newest-file",
-                    began, "--output", shrunk,  f.run.path, NULL};
+    char *word[] = {NULL,  "shrink",   "--one-check", "--for",    seconds, "--jobs", jobs, "--newest-file",
+                    began, "--output", shrunk,        f.run.path, NULL};
     if (!drd_run(word, &stop, &r))
         return;
     native_result_fini(&r);
