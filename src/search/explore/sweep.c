@@ -71,7 +71,15 @@ static void pick_offer(struct pick *p, const struct sweep_try *t, uint64_t rank)
     }
 }
 
-/* Offers some places of a group, or their halves if they have failed together. Returns whether they have passed. */
+static uint64_t rank_of_halves(uint64_t rank, enum sweep_result result)
+{
+    if (result == SWEEP_PARTIAL)
+        return 3 * (rank + SPLIT_DELAY);
+    return result == SWEEP_FAILED ? rank + rank / 2 + SPLIT_DELAY : rank / 4;
+}
+
+/* Offers some places of a group, or their halves if together they have not settled it. Returns whether they have
+ * passed. */
 static bool part_offer(struct pick *p, uint32_t first, uint32_t count, uint64_t rank)
 {
     struct sweep_try t = {count == 1 ? SWEEP_FINAL : SWEEP_TRIAL, first, count, p->pass->ns};
@@ -79,17 +87,18 @@ static bool part_offer(struct pick *p, uint32_t first, uint32_t count, uint64_t 
     const enum sweep_result result = result_of(p->sweep, &t);
     if (!is_too_large)
         pick_offer(p, &t, rank);
+    const bool has_passed = result == SWEEP_PASSED || result == SWEEP_PARTIAL;
     if (!is_too_large && (count == 1 || result <= SWEEP_PASSED))
-        return result == SWEEP_PASSED;
+        return has_passed;
 
     if (!is_too_large)
-        rank = result == SWEEP_FAILED ? rank + rank / 2 + SPLIT_DELAY : rank / 4;
+        rank = rank_of_halves(rank, result);
     const bool first_passes = part_offer(p, first, count / 2, rank);
     const bool second_passes = part_offer(p, first + count / 2, count - count / 2, rank);
     t.kind = SWEEP_FINAL;
     if (result == SWEEP_WANTED && first_passes && second_passes)
         pick_offer(p, &t, 0);
-    return false;
+    return has_passed;
 }
 
 /* Each shard has its own seed, but much the same places. So each prefers other groups. */
@@ -234,12 +243,13 @@ bool sweep_counts(const struct sweep_try *t, const struct explore_outcome *o)
     return t->kind == SWEEP_FINAL || (t->kind == SWEEP_TRIAL && !has_failed(o));
 }
 
-static enum sweep_result outcome_classify(const struct search *s, const struct explore_outcome *o)
+static enum sweep_result outcome_classify(const struct search *s, const struct sweep_try *t,
+                                          const struct explore_outcome *o)
 {
     const struct triage_result *r = &o->result;
     const char *check = s->options.check;
     if (!has_failed(o))
-        return SWEEP_PASSED;
+        return o->done && o->sleeps < t->count ? SWEEP_PARTIAL : SWEEP_PASSED;
     if (check && !strcmp(text_base_name(r->place), text_base_name(check)))
         return SWEEP_WANTED;
     if (search_is_known(s, r->fingerprint, r->aliases) || search_has_seen(s, r->fingerprint))
@@ -282,7 +292,7 @@ static bool survey_learn(struct search *s, const struct explore_outcome *o, cons
 
 static bool sleeps_learn(struct search *s, const struct sweep_try *t, const struct explore_outcome *o)
 {
-    map_put(&s->sweep.result, sweep_try_key(t), (void *)(uintptr_t)outcome_classify(s, o));
+    map_put(&s->sweep.result, sweep_try_key(t), (void *)(uintptr_t)outcome_classify(s, t, o));
     s->is_swept |= !s->sweep.running && !try_pick(s).kind;
     return sweep_file_append(s, t);
 }

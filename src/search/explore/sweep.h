@@ -29,9 +29,10 @@ enum sweep_result {
     SWEEP_UNTRIED,
     SWEEP_RUNNING,
     SWEEP_PASSED,
-    SWEEP_FAILED, /* at another check than the wanted one, or with a familiar failure */
-    SWEEP_NEW,    /* with a new failure, which a stall may explain */
-    SWEEP_WANTED, /* at the wanted check, or with a crash, a deadlock or a violation */
+    SWEEP_PARTIAL, /* It passed, but after its first sleeps the visits of others never came. */
+    SWEEP_FAILED,  /* at another check than the wanted one, or with a familiar failure */
+    SWEEP_NEW,     /* with a new failure, which a stall may explain */
+    SWEEP_WANTED,  /* at the wanted check, or with a crash, a deadlock or a violation */
     SWEEP_RESULTS
 };
 

@@ -261,7 +261,8 @@ static int by_group(const void *left, const void *right)
     return a->group != b->group ? (a->group > b->group) - (a->group < b->group) : by_cost(left, right);
 }
 
-static void groups_make(struct choice *c)
+/* A sleep changes the run for the later ones of its group. So groups of another size try other things. */
+static void groups_make(struct choice *c, unsigned most)
 {
     struct map open = {0}; /* by task: the size of its latest group, in `size` */
     uint8_t size[SWEEP_PLACES_MOST] = {0};
@@ -271,7 +272,7 @@ static void groups_make(struct choice *c)
     for (uint32_t i = 0; i < c->candidates; i++) {
         const uint64_t task = task_of(c, c->candidate[i].visit);
         uint8_t *group = map_get(&open, task);
-        if (!group || *group == SWEEP_GROUP)
+        if (!group || *group == most)
             map_put(&open, task, group = &size[groups++]);
         ++*group;
         c->candidate[i].rank = i;
@@ -295,7 +296,7 @@ void sweep_places_choose(struct sweep_places *out, const struct visit_log *log, 
     for (uint32_t period = 0; period <= c.periods; period++)
         period_choose(&c, period);
     if (c.candidates)
-        groups_make(&c);
+        groups_make(&c, SWEEP_GROUP - (unsigned)(luck % (SWEEP_GROUP - 2)));
 
     *out = (struct sweep_places){0};
     for (const struct candidate *from = c.candidate; out->count < c.candidates; from++) {

@@ -61,7 +61,7 @@ static void what_is_near_comes_first(void **state)
     for (int i = 0; i < 60; i++) {
         struct explore_try t;
         char *plan;
-        assert_true(search_next(&s, &t, &plan));
+        assert_true(search_next(&s, &t, &plan, &(struct sweep_try){0}));
         continued += plan != NULL;
         deep += plan && t.seed == 42;
         struck += plan && strstr(plan, "strike ");
@@ -85,7 +85,7 @@ static void nobody_is_struck_late(void **state)
     for (int i = 0; i < 40; i++) {
         struct explore_try t;
         char *plan;
-        assert_true(search_next(&s, &t, &plan));
+        assert_true(search_next(&s, &t, &plan, &(struct sweep_try){0}));
         assert_true(!plan || (!strstr(plan, "strike") && !strncmp(plan, one.plan, strlen(one.plan)) && strstr(plan, "\nfresh 8.0")));
         free(plan);
     }
@@ -105,7 +105,7 @@ static void a_repeated_parent_is_left(void **state)
     for (int i = 0; i < 20; i++) {
         struct explore_try t;
         char *plan;
-        assert_true(search_next(&s, &t, &plan));
+        assert_true(search_next(&s, &t, &plan, &(struct sweep_try){0}));
         if (plan)
             search_learn(&s, &repeat);
         free(plan);
