@@ -337,9 +337,9 @@ static void factors_tell(struct account *a, const struct diagnosis *d)
     if (all.passed)
         say(a, reruns_section(a), "Passed%s: %s.", d->delays ? " despite the delay" : "", text);
     else if (all.runs)
-        say(a, reruns_section(a),
-            "%s %u reruns with another schedule, other random bytes or another time of day failed too.",
-            d->delays && diagnosis_delay_evidence(d, 0) == CLAIM_PROVED ? "The delay decides: all" : "All", all.runs);
+        say(a, reruns_section(a), "%s %u reruns with another schedule%s failed too.",
+            d->delays && diagnosis_delay_evidence(d, 0) == CLAIM_PROVED ? "The delay decides: all" : "All", all.runs,
+            d->factor[FACTOR_RANDOM].runs ? ", other random bytes or another time of day" : "");
 }
 
 /* Experiments that did not make the test pass, but that rule nothing out. */
@@ -366,8 +366,8 @@ static void second_tell(struct account *a, const struct diagnosis_second *second
     else
         say(a, SECTION_CONTINUED, "That failure needs no pause.");
     if (second->read.line)
-        say(a, SECTION_CONTINUED, "At %s, %s used a value that changed later. (%s)", wording_line(a, &second->read).text,
-            wording_tester(a), claim_evidence_id(second->read_evidence));
+        say(a, SECTION_CONTINUED, "At %s, %s used a value that changed later. (%s)",
+            wording_line(a, &second->read).text, wording_tester(a), claim_evidence_id(second->read_evidence));
     if (second->wait.line)
         say(a, SECTION_CONTINUED, "That check passes if %s waits before %s. (%s)", wording_tester(a),
             wording_line(a, &second->wait).text, claim_evidence_id(CLAIM_PROVED));

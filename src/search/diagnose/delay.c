@@ -98,7 +98,7 @@ static enum delay_result length_try(void *context, uint64_t ns)
     return r.result == RERUN_SAME_FAILURE ? DELAY_FAILS : DELAY_SURVIVED;
 }
 
-static void threshold_find(struct session *s)
+void delays_measure(struct session *s)
 {
     struct lengths lengths = {.session = s};
     struct threshold t = {.fails = plan_longest_ns(&s->base)};
@@ -124,9 +124,9 @@ void delays_find(struct session *s)
     if (delays_list(s) <= DIAGNOSIS_DELAYS)
         holds_convert(s);
     const size_t all = delays_list(s);
-    if (!all || all > DIAGNOSIS_DELAYS)
+    if (!all || all > DIAGNOSIS_DELAYS || s->origin.is_recorded) /* Recordings are slow, so they measure last. */
         return;
-    threshold_find(s);
+    delays_measure(s);
     length_settle(s);
 }
 

@@ -44,6 +44,19 @@ static uint32_t test_process_choose(struct session *s, struct store *store)
     return chosen;
 }
 
+/* A recording has no plan, but it shows its sleeps. */
+static void sleeps_read(struct store *store, struct plan *out)
+{
+    size_t count = 0;
+    struct run_hold *hold = holds_read(store, &count);
+    for (const struct run_hold *h = hold; h < hold + count; h++) {
+        const struct plan_step sleep = plan_sleep_in(h->hold.process, h->place, h->hold.visit, h->ns);
+        if (h->kind == HOLD_SLEEP)
+            plan_append(out, &sleep);
+    }
+    free(hold);
+}
+
 static bool session_begin(struct session *s, const char *path)
 {
     if (!shrink_origin_read(&s->origin, path, s->e))
@@ -53,11 +66,13 @@ static bool session_begin(struct session *s, const char *path)
         return false;
 
     s->base = plan_copy(&s->origin.plan);
+    if (s->origin.is_recorded)
+        sleeps_read(store, &s->base);
     text_copy(s->origin.path, s->base_path, sizeof s->base_path);
     s->test.process = test_process_choose(s, store);
     s->result.is_from_recording = store_fact(store, DIAGNOSE_RECORDING_FACT, NULL, 0);
     store_fact(store, HOLDS_OTHER_FACT, s->other_place, sizeof s->other_place);
-    s->has_hung |= s->origin.is_overdue;
+    s->has_hung |= s->origin.is_overdue || (s->origin.is_recorded && s->origin.result.is_cut_off);
     store_close(store);
 
     snprintf(s->directory, sizeof s->directory, "%.4000s/drd-diagnose.XXXXXX", temporary_directory());
@@ -105,6 +120,20 @@ static void random_race_find(struct session *s)
     s->result.wait = (struct diagnosis_wait){0};
 }
 
+/* Only the simulator can change random bytes, the clock and timers. And two recordings do not share their events, so
+ * the race is sought in the failing one alone. */
+static void recorded_experiments_run(struct session *s)
+{
+    if (begins(s, "shared memory"))
+        race_find(s);
+    if (begins(s, "other schedules"))
+        s->result.factor[FACTOR_SCHEDULE] = rerun_confirm(s, NULL, 0);
+    if (begins(s, "a missing wait"))
+        wait_find(s);
+    if (s->result.delays && begins(s, "the delay"))
+        delays_measure(s);
+}
+
 static void experiments_run(struct session *s)
 {
     const struct diagnosis *d = &s->result;
@@ -120,6 +149,10 @@ static void experiments_run(struct session *s)
     delays_prove(s);
     if (s->origin.result.kind == TRIAGE_VIOLATION || s->origin.result.kind == TRIAGE_RULE)
         return;
+    if (s->origin.is_recorded) {
+        recorded_experiments_run(s);
+        return;
+    }
 
     if (begins(s, "schedule, random bytes and clock"))
         factors_vary(s);

@@ -22,8 +22,12 @@ struct diagnose_options {
 bool diagnose_reduce(const struct shrink_origin *from, const struct shrink_options *o, const char *path,
                      struct shrink_result *r, struct drd_error *e);
 
-/* `path` is a reduced run. The result is stored in it: see diagnosis_load. A failure that needs
- * injected faults gets no diagnosis, and that is no error. */
+/* Reduces a recording to one sleep without the simulator (rerecord.h). The result has no command. */
+bool diagnose_rerecord(const struct shrink_origin *from, const struct shrink_options *o, const char *path,
+                       struct shrink_result *r, struct drd_error *e);
+
+/* `path` is a reduced run; a recording from diagnose_rerecord is recorded again. The result is stored in it: see
+ * diagnosis_load. A failure that needs injected faults gets no diagnosis, and that is no error. */
 bool diagnose(const char *path, const struct diagnose_options *o, struct drd_error *e);
 /* Searches briefly for another weak check of the test, and adds it to the diagnosis in `path`. It needs `stop`. */
 bool diagnose_second_check(const char *path, const char *scratch, const struct diagnose_options *o,

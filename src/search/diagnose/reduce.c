@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "diagnose/hunt.h"
+#include "diagnose/rerecord.h"
 #include "diagnose/visits.h"
 #include "explore/again.h"
 #include "explore/recurrence.h"
@@ -253,7 +254,9 @@ static bool attempts_run(struct search *x, struct drd_error *e)
 static bool search_run(struct search *x, struct drd_error *e)
 {
     snprintf(x->path, sizeof x->path, "%.4000s/repeated.drd", x->o->scratch);
-    x->deadline = x->o->seconds ? monotonic_seconds() + (double)x->o->seconds : 0;
+    const bool has_own_limit = x->from->is_recorded && x->o->repeat_seconds;
+    const uint64_t seconds = has_own_limit ? x->o->repeat_seconds : x->o->seconds;
+    x->deadline = seconds ? monotonic_seconds() + (double)seconds : 0;
     attempts_list(x);
     return attempts_run(x, e);
 }
@@ -466,5 +469,27 @@ bool diagnose_reduce(const struct shrink_origin *from, const struct shrink_optio
     options.setting.directory = test.directory;
     is_done = is_done && recording_reduce(&test, &options, path, r, e);
     words_fini(&command);
+    return is_done;
+}
+
+bool diagnose_rerecord(const struct shrink_origin *from, const struct shrink_options *o, const char *path,
+                       struct shrink_result *r, struct drd_error *e)
+{
+    struct search x = {.from = from, .o = o};
+    struct plan sleeps = {0};
+    *r = (struct shrink_result){0};
+    if (!from->is_recorded || from->is_foreign)
+        return error_set(e, DRD_EXIT_CANNOT, "only a run that was recorded on this machine can be recorded again");
+
+    attempts_list(&x);
+    for (struct again_job *a = x.attempt; a < x.attempt + x.attempts; a++) {
+        const struct plan_step *sleep = plan_find(&a->plan, PLAN_SLEEP);
+        if (sleep && plan_delays(&a->plan) == 1)
+            plan_append(&sleeps, sleep);
+        plan_fini(&a->plan);
+    }
+    free(x.attempt);
+    const bool is_done = rerecord_reduce(from, o, &sleeps, path, r, e) && fact_set(path, HOLDS_NEEDED_FACT, e);
+    plan_fini(&sleeps);
     return is_done;
 }

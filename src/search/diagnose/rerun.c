@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <sys/param.h>
 
+#include "diagnose/rerecord.h"
 #include "explore/recurrence.h"
 #include "replay/allowance.h"
 #include "util/monotonic.h"
@@ -84,6 +85,7 @@ static void batch_run(struct session *s, struct rerun *r, size_t count)
     struct batch batch = {s, r};
     struct again again = {.setting = again_setting_of(&s->origin),
                           .jobs = s->options->jobs,
+                          .scratch = s->origin.is_recorded ? s->directory : NULL,
                           .stop = s->options->stop,
                           .deadline = session_deadline(s),
                           .make = rerun_make,
@@ -93,7 +95,7 @@ static void batch_run(struct session *s, struct rerun *r, size_t count)
     for (size_t i = 0; i < count; i++)
         r[i].result = RERUN_UNKNOWN;
     if (!session_is_over(s))
-        s->has_failed = !again_run(&again, count, s->e);
+        s->has_failed = !(s->origin.is_recorded ? rerecord_run : again_run)(&again, count, s->e);
 }
 
 /* Each rerun that hangs runs up to the limit. One that passes shows how long is enough. */

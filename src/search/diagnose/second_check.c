@@ -104,17 +104,17 @@ static bool is_flaky_check(const struct second *s)
 {
     const struct triage_result *r = &s->origin.result;
     const bool has_flaky_cause = s->first.delays || s->first.input.kind || s->first.wait.stack.frames;
-    return r->kind == TRIAGE_CHECK && *r->place && s->first.is_complete && has_flaky_cause;
+    return r->kind == TRIAGE_CHECK && *r->place && s->first.is_complete && has_flaky_cause && !s->origin.is_recorded;
 }
 
-bool diagnose_second_check(const char *path, const char *scratch, const struct diagnose_options *o,
-                           struct drd_error *e)
+bool diagnose_second_check(const char *path, const char *scratch, const struct diagnose_options *o, struct drd_error *e)
 {
     struct second *s = xcalloc(1, sizeof *s);
     bool is_good = true;
     s->options = o;
     s->deadline = o->seconds ? monotonic_seconds() + (double)o->seconds : 0;
-    const bool is_read = diagnosis_read(path, &s->first) && shrink_origin_read(&s->origin, path, &(struct drd_error){0});
+    const bool is_read =
+        diagnosis_read(path, &s->first) && shrink_origin_read(&s->origin, path, &(struct drd_error){0});
     if (is_read && is_flaky_check(s) && search(s, scratch)) {
         experiments_run(s);
         summarize(&s->check, &s->own, &s->first.second);

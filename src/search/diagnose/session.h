@@ -107,6 +107,7 @@ struct plan_step test_step_sleep(const struct test *t, const struct test_step *s
 /* ---- the experiments, in their order ---- */
 
 void delays_find(struct session *s);     /* delay.c: turns holds into sleeps, and finds how long they must be */
+void delays_measure(struct session *s);  /* only the second part of that */
 void delays_describe(struct session *s); /* their stacks, and the test's lines meanwhile; calls test_read */
 void delays_prove(struct session *s);    /* reruns without each of them */
 void factors_vary(struct session *s);    /* factors.c */

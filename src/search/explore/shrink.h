@@ -38,6 +38,7 @@ struct shrink_options {
     struct explore_setting setting;
     unsigned jobs;
     uint64_t seconds;        /* 0: no limit */
+    uint64_t repeat_seconds; /* to repeat a recording in the simulator; at most `seconds`. 0: as that */
     bool only_delays;        /* Only the holds and sleeps are reduced, and nothing is found out about them. */
     const char *count;       /* the word of the command before the number of requests, NULL: none */
     const char *scratch;     /* directory for runs on trial */

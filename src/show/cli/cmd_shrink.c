@@ -22,7 +22,7 @@
 #include "util/textfile.h"
 
 static const char *output, *duration, *count;
-static int64_t jobs, newest_file;
+static int64_t jobs, newest_file, record_after = -1;
 static bool one_check;
 
 static const struct args_option options[] = {
@@ -37,6 +37,8 @@ static const struct args_option options[] = {
 static const struct args_option hidden_options[] = {
     {ARGS_INT, 0, "newest-file", "NS", "hide the files that were made after this time, in ns since 1970", &newest_file},
     {ARGS_FLAG, 0, "one-check", NULL, "do not search for a second weak check of the test", &one_check},
+    {ARGS_SECONDS, 0, "record-after", "SECONDS",
+     "if the simulator has not repeated a recorded failure in this time, really run the command again", &record_after},
     {0},
 };
 
@@ -133,7 +135,7 @@ static void print_json(const struct telling *t, const struct shrink_origin *from
     jw_put_uint(&j, "seed", r->seed);
     jw_put_string(&j, "plan", text);
     jw_put_array(&j, "command");
-    for (char **word = r->command; *word; word++)
+    for (char **word = r->command ? r->command : from->command; *word; word++)
         jw_string(&j, *word);
     jw_end(&j);
     jw_put_uint(&j, "events_before", r->before.events);
@@ -197,6 +199,28 @@ static bool cause_find(const struct shrink_options *o, const char *path, struct 
     return true;
 }
 
+static bool reduce(const struct shrink_origin *from, const struct shrink_options *o, const char *path,
+                   struct shrink_result *r, struct drd_error *e)
+{
+    if (record_after < 0 || !from->is_recorded)
+        return diagnose_reduce(from, o, path, r, e);
+
+    const double begun = monotonic_seconds();
+    struct shrink_options part = *o;
+    part.repeat_seconds = (uint64_t)record_after;
+    if (record_after && diagnose_reduce(from, &part, path, r, e))
+        return true;
+
+    const double spent = monotonic_seconds() - begun;
+    if (*o->stop || (o->seconds && spent + 1 > (double)o->seconds))
+        return error_set(e, DRD_EXIT_CANNOT, "stopped before the recorded failure had recurred");
+    shrink_result_fini(r);
+    part.seconds = o->seconds ? o->seconds - (uint64_t)spent : 0;
+    const bool is_reduced = diagnose_rerecord(from, &part, path, r, e);
+    r->seconds += spent;
+    return is_reduced;
+}
+
 static bool shrink_in(struct cmd_context *c, const struct shrink_origin *from, const char *path, const char *scratch)
 {
     static char model[PATH_MAX];
@@ -218,7 +242,7 @@ static bool shrink_in(struct cmd_context *c, const struct shrink_origin *from, c
     o.setting.model = *model ? model : NULL;
     o.jobs = jobs ? (unsigned)(jobs < EXPLORE_JOBS ? jobs : EXPLORE_JOBS) : processors_usable();
     bool good = (!duration || duration_read(duration, &o.seconds, &c->error)) &&
-                diagnose_reduce(from, &o, path, &r, &c->error) && typed_inherit(path, from->path, &c->error) &&
+                reduce(from, &o, path, &r, &c->error) && typed_inherit(path, from->path, &c->error) &&
                 cause_find(&o, path, &r, &c->error);
     progress_finish(&t.bar);
     if (good && c->json)

@@ -74,6 +74,17 @@ func nap() time.Duration {
 	return 0
 }
 
+// The margin is wide, so that a busy machine does not fail the test.
+func TestReturned(t *testing.T) {
+	p := &pool{returned: make(chan bool, 2)}
+	go p.collect()
+	p.returned <- true
+	time.Sleep(200 * time.Millisecond)
+	if p.idle.Load() != 1 {
+		t.Fatal("no connection is idle") // at: idle
+	}
+}
+
 func TestCycle(t *testing.T) {
 	var a, b sync.Mutex
 	go func() {
