@@ -27,7 +27,7 @@ static bool frame_find(const struct diagnosis_delay *d, struct diagnosis_frame *
 static void file_find(struct store *s, uint32_t process, const struct diagnosis_frame *frame, char out[PATH_MAX])
 {
     const struct replay_frame place = diagnosis_place(frame);
-    if (source_find(s, process, &place, out) != SOURCE_AS_RECORDED)
+    if (source_find(s, process, &place, out) == SOURCE_MISSING)
         text_copy(go_tree_is_cached(frame->path) ? frame->path : "", out, PATH_MAX);
 }
 
