@@ -2,11 +2,15 @@
 
 #include <stdlib.h>
 
-#include "explain/diagnosis.h"
+#include "diagnose/visits.h"
 #include "patch/go_tree.h"
+#include "replay/allowance.h"
 #include "source/files.h"
 #include "util/alloc.h"
+#include "util/monotonic.h"
 #include "util/text.h"
+
+#define REPLAY_SECONDS 5
 
 /* The wrapper of `go` or `defer` has no frame, but it is in the file of its caller. A hold in a system call has no line
  * of its own, and gets that of the nearest caller. */
@@ -24,41 +28,80 @@ static bool frame_find(const struct diagnosis_delay *d, struct diagnosis_frame *
     return text_ends_path(out->path, name);
 }
 
-static void file_find(struct store *s, uint32_t process, const struct diagnosis_frame *frame, char out[PATH_MAX])
+static struct delay_line *line_add(struct store *s, const struct diagnosis *d, const struct diagnosis_frame *frame,
+                                   struct lone_delay *out)
 {
     const struct replay_frame place = diagnosis_place(frame);
-    if (source_find(s, process, &place, out) == SOURCE_MISSING)
-        text_copy(go_tree_is_cached(frame->path) ? frame->path : "", out, PATH_MAX);
+    struct delay_line *line = &out->line[out->lines++];
+    *line = (struct delay_line){.number = frame->line, .origin = {.ns = d->delay->ns, .needed = d->fails_ns}};
+    snprintf(line->place, sizeof line->place, "%s:%u", diagnosis_file(frame), frame->line);
+    if (source_find(s, d->delay->process, &place, line->file) == SOURCE_MISSING)
+        text_copy(go_tree_is_cached(frame->path) ? frame->path : "", line->file, sizeof line->file);
+    return line;
 }
 
-static bool diagnosis_read(struct store *s, const struct diagnosis *d, struct lone_delay *out)
+/* The visit of a caller's line during which the delay began; 0 if it is not known. */
+static uint32_t visit_count(const char *run, const struct diagnosis_delay *d, const struct diagnosis_frame *caller)
+{
+    struct subject *subject = xcalloc(1, sizeof *subject);
+    struct review review;
+    uint32_t visit = 0;
+    const double outer = allowance_deadline_set(monotonic_seconds() + REPLAY_SECONDS);
+    if (review_open(&review, subject, run, d->process)) {
+        char place[SCHEDULE_PLACE];
+        const struct run_hold *hold = review.hold;
+        while (hold < review.hold + review.holds && !text_is(hold->place, d->place))
+            hold++;
+        lines_place(review.lines, caller->path, caller->line, place);
+        if (hold < review.hold + review.holds)
+            visit = visits_before(&review, schedule_key(place), hold->event);
+        review_close(&review);
+    }
+    allowance_deadline_set(outer);
+    lines_fini(&subject->lines);
+    free(subject);
+    return visit;
+}
+
+static bool is_lone(const struct diagnosis *d, struct diagnosis_frame *frame, bool *is_wrapper)
+{
+    const bool has_one = d->is_go && d->delays == 1 && !d->more_delays;
+    return has_one && frame_find(d->delay, frame, is_wrapper) && text_ends(frame->path, ".go");
+}
+
+static void lines_read(struct store *s, const char *run, const struct diagnosis *d, struct lone_delay *out)
 {
     static const char *const inner_names[] = {".func", ".gowrap", ".deferwrap", NULL};
     const struct diagnosis_delay *delay = d->delay;
+    const struct diagnosis_frame *caller = &delay->stack.frame[diagnosis_users_frame(&delay->stack)];
+    const bool has_own_line = strchr(delay->place, ':') != NULL;
     struct diagnosis_frame frame;
     bool is_wrapper = false;
-    if (!d->is_go || d->delays != 1 || d->more_delays || !frame_find(delay, &frame, &is_wrapper))
-        return false;
+    is_lone(d, &frame, &is_wrapper);
 
-    *out = (struct lone_delay){.line = frame.line};
-    out->origin = (struct variant_origin){.visit = delay->visit,
-                                          .is_inside = is_wrapper || text_mentions_any(frame.function, inner_names),
-                                          .ns = delay->ns,
-                                          .needed = d->fails_ns};
-    if (strchr(delay->place, ':'))
-        text_copy(delay->place, out->place, sizeof out->place);
-    else
-        snprintf(out->place, sizeof out->place, "%s:%u", diagnosis_file(&frame), frame.line);
-    file_find(s, delay->process, &frame, out->file);
+    *out = (struct lone_delay){0};
     text_copy(delay->test_to.line ? delay->test_to.path : frame.path, out->test_file, sizeof out->test_file);
-    return text_ends(frame.path, ".go");
+    if (!has_own_line || (frame.is_dependency && !caller->is_dependency)) {
+        struct variant_origin *origin = &line_add(s, d, caller, out)->origin;
+        origin->is_in_call = true;
+        origin->visit = visit_count(run, delay, caller);
+    }
+    if (has_own_line) {
+        struct variant_origin *origin = &line_add(s, d, &frame, out)->origin;
+        origin->is_inside = is_wrapper || text_mentions_any(frame.function, inner_names);
+        origin->visit = delay->visit;
+    }
 }
 
 bool lone_delay_read(const char *run, struct lone_delay *out)
 {
+    struct diagnosis_frame frame;
+    bool is_wrapper;
     struct diagnosis *d = xcalloc(1, sizeof *d);
     struct store *s = store_open(run, STORE_READ, NULL);
-    const bool is_read = s && diagnosis_load(s, d) && diagnosis_read(s, d, out);
+    const bool is_read = s && diagnosis_load(s, d) && is_lone(d, &frame, &is_wrapper);
+    if (is_read && out)
+        lines_read(s, run, d, out);
     store_close(s);
     free(d);
     return is_read;

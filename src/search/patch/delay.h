@@ -1,4 +1,4 @@
-/* The one delay of a shrunk run, as a line of a file on this machine. */
+/* The one delay of a shrunk run, as lines of files on this machine. */
 #ifndef DRD_PATCH_DELAY_H
 #define DRD_PATCH_DELAY_H
 
@@ -6,15 +6,25 @@
 
 #include "patch/variants.h"
 
-struct lone_delay {
+#define DELAY_LINES 2
+
+struct delay_line {
     char place[300];
     char file[PATH_MAX]; /* "": it is missing, or has changed since the run */
-    unsigned line;
-    char test_file[PATH_MAX];     /* that has the test function; may be "" */
+    unsigned number;
     struct variant_origin origin; /* without `kinds` */
 };
 
-/* False: the run has no diagnosis, or not exactly one delay, or that is not in a Go file. */
+struct lone_delay {
+    /* The best line for a patch comes first. For a delay in a dependency, that is the project's call of it: a patch
+     * there needs no copy of the module, and far less is compiled again. */
+    struct delay_line line[DELAY_LINES];
+    size_t lines;
+    char test_file[PATH_MAX]; /* that has the test function */
+};
+
+/* False: the run has no diagnosis with exactly one delay in a Go file. It may replay the run for a few seconds, unless
+ * `out` is NULL. */
 bool lone_delay_read(const char *run, struct lone_delay *out);
 
 #endif

@@ -116,6 +116,8 @@ static void prefix_print(const struct editor *e, size_t index)
     const char *separator = index && e->sites->tokens.token[index - 1].kind != GO_END ? "; " : "";
     if (begins(e, SITE_BEFORE, index))
         fprintf(e->out, "%s; ", call_of(e, SITE_BEFORE, call));
+    if (begins(e, SITE_RETURN, index))
+        fprintf(e->out, "defer %s; ", call_of(e, SITE_RETURN, call));
     if (begins(e, SITE_ELSE_IF, index))
         fprintf(e->out, "{ %s; ", call_of(e, SITE_ELSE_IF, call));
     for (enum go_site_kind kind = SITE_ROUND; kind <= SITE_EXIT; kind++)
@@ -134,6 +136,8 @@ static void suffix_print(const struct editor *e, size_t index)
         fprintf(e->out, " %s;", call_of(e, SITE_BODY, call));
     if (ends(e, SITE_DEFERRED, index))
         fprintf(e->out, "; defer %s", call_of(e, SITE_DEFERRED, call));
+    if (ends(e, SITE_AFTER, index))
+        fprintf(e->out, "; %s", call_of(e, SITE_AFTER, call));
     if (ends(e, SITE_ELSE_IF, index))
         fputs(" }", e->out);
 }

@@ -133,6 +133,8 @@ static size_t if_walk(struct go_sites *s, size_t keyword)
     } else if (is(s, end, "else")) {
         block_walk(s, end + 1, 0);
         end = next(s, end + 1);
+    } else if (is_on_line && !follows_else) {
+        site_add(s, SITE_AFTER, keyword, end - 1);
     }
     if (is_on_line && follows_else)
         site_add(s, SITE_ELSE_IF, keyword, end - 1);
@@ -184,6 +186,10 @@ static size_t simple_walk(struct go_sites *s, size_t first)
         site_add(s, SITE_STARTED, first, end - 1);
     if (calls_by_name && is(s, first, "defer"))
         site_add(s, SITE_DEFERRED, first, end - 1);
+    if (is(s, first, "return"))
+        site_add(s, SITE_RETURN, first, 0);
+    else if (!is(s, first, "go defer break continue goto fallthrough panic"))
+        site_add(s, SITE_AFTER, first, end - 1);
     return end;
 }
 

@@ -14,6 +14,8 @@ enum go_site_kind {
     SITE_BODY,     /* at the start of the body of a loop or a `case` */
     SITE_ROUND,    /* at the end of the body of a loop */
     SITE_EXIT,     /* at the closing brace of a function, before its deferred calls */
+    SITE_AFTER,    /* a simple statement, or an `if` without `else` */
+    SITE_RETURN,   /* after a `return` has computed its results */
     SITE_KINDS
 };
 
@@ -22,7 +24,7 @@ enum go_site_kind {
 /* Indices of tokens. The call goes before `first`, or after it if that opens a body. */
 struct go_site {
     size_t first;
-    size_t last; /* of the statement: for SITE_ELSE_IF, SITE_STARTED and SITE_DEFERRED */
+    size_t last; /* of the statement: for SITE_ELSE_IF, SITE_STARTED, SITE_DEFERRED and SITE_AFTER */
 };
 
 struct go_sites {

@@ -190,6 +190,7 @@ void go_tree_fini(struct go_tree *t)
     free(t->name);
     free(t->module);
     free(t->original);
+    *t = (struct go_tree){0};
 }
 
 /* Go compares paths as text, and takes that of its directory from $PWD, which may have a symbolic link. */

@@ -37,6 +37,7 @@ struct attempt {
     struct go_sites sites;
     struct variant variant[VARIANTS_MOST];
     size_t variants;
+    unsigned earlier_variants; /* that were run at another line */
     char scratch[PATH_MAX];
     char program[PATH_MAX];
     double deadline;        /* 0: none */
@@ -188,7 +189,7 @@ static const struct variant *best_find(struct attempt *a)
 
         const struct variant *v = &a->variant[i % a->variants];
         const unsigned streak = streak_count(a, v);
-        a->out->variants = (unsigned)MIN(i + 1, a->variants);
+        a->out->variants = a->earlier_variants + (unsigned)MIN(i + 1, a->variants);
         best = streak > most ? v : best;
         most = MAX(most, streak);
     }
@@ -206,7 +207,7 @@ static const struct variant *variant_choose(struct attempt *a)
 {
     struct patch *out = a->out;
     if (build(a, go_edit_exact(&a->sites, a->variant))) {
-        out->variants = 1;
+        out->variants = a->earlier_variants + 1;
         out->with = runs_count(a, MISSES_MOST + 1);
         if (out->with.runs - out->with.failed <= MISSES_MOST || !has_time(a, 2 * a->build_seconds))
             return a->variant;
@@ -310,11 +311,9 @@ static bool failure_learn(struct attempt *a)
     return true;
 }
 
-static bool prepare(struct attempt *a, struct lone_delay *delay)
+static bool prepare(struct attempt *a, const struct lone_delay *delay)
 {
     char base[PATH_MAX];
-    if (!*delay->file)
-        return error_set(&a->error, DRD_EXIT_CANNOT, "the file of %.200s is missing, or has changed", delay->place);
     if (!failure_learn(a))
         return false;
 
@@ -325,42 +324,59 @@ static bool prepare(struct attempt *a, struct lone_delay *delay)
         return error_set_errno(&a->error, DRD_EXIT_CANNOT, "cannot write to %.200s", a->options->scratch);
     }
     snprintf(a->program, sizeof a->program, "%.3800s/%.255s", a->scratch, text_base_name(a->test.command.word[0]));
-
     a->recipe = (struct go_recipe){.deadline = a->deadline, .stop = a->options->stop};
-    if (!go_recipe_read(&a->recipe, &a->test, a->options->command, delay->test_file, &a->error) ||
-        !go_tree_open(&a->tree, &a->recipe, delay->file, a->scratch, &a->error))
-        return false;
-    if (!go_sites_find(&a->sites, a->tree.text, delay->line))
-        return error_set(&a->error, DRD_EXIT_CANNOT, "no statement can be added at %.200s", delay->place);
+    return go_recipe_read(&a->recipe, &a->test, a->options->command, delay->test_file, &a->error);
+}
 
-    delay->origin.kinds = a->sites.kinds;
-    a->variants = variants_list(&delay->origin, a->variant);
-    return true;
+static bool line_open(struct attempt *a, const struct delay_line *line)
+{
+    if (!*line->file)
+        return error_set(&a->error, DRD_EXIT_CANNOT, "the file of %.200s is missing, or has changed", line->place);
+    if (!go_tree_open(&a->tree, &a->recipe, line->file, a->scratch, &a->error))
+        return false;
+
+    struct variant_origin origin = line->origin;
+    go_sites_find(&a->sites, a->tree.text, line->number);
+    origin.kinds = a->sites.kinds;
+    a->variants = variants_list(&origin, a->variant);
+    return a->variants || error_set(&a->error, DRD_EXIT_CANNOT, "no statement can be added at %.200s", line->place);
+}
+
+static void line_try(struct attempt *a, const struct delay_line *line)
+{
+    a->error = (struct drd_error){0};
+    a->earlier_variants = a->out->variants;
+    a->out->with = (struct patch_tally){0};
+    text_copy(line->place, a->out->place, sizeof a->out->place);
+    a->out->outcome = line_open(a, line) ? experiments_run(a) : outcome_of_error(a);
+    go_sites_fini(&a->sites);
+    go_tree_fini(&a->tree);
 }
 
 bool patch_is_possible(const struct runner_test *t, const char *run)
 {
-    struct lone_delay delay;
-    return t->is_go && lone_delay_read(run, &delay);
+    return t->is_go && lone_delay_read(run, NULL);
 }
 
 void patch_make(const struct runner_test *t, const struct patch_options *o, struct patch *out)
 {
     struct lone_delay delay;
+    struct attempt a = {.options = o, .out = out, .test = *t};
+    a.deadline = o->seconds ? monotonic_seconds() + (double)o->seconds : 0;
     *out = (struct patch){0};
     if (!t->is_go || !lone_delay_read(o->run, &delay))
         return;
 
-    struct attempt a = {.options = o, .out = out, .test = *t};
-    a.deadline = o->seconds ? monotonic_seconds() + (double)o->seconds : 0;
     a.test.seen = NULL; /* The test is not skipped, so it needs no run with -test.v. */
     a.test.command = (struct words){0};
     words_add_all(&a.test.command, t->command.word);
-    text_copy(delay.place, out->place, sizeof out->place);
-    out->outcome = prepare(&a, &delay) ? experiments_run(&a) : outcome_of_error(&a);
+    text_copy(delay.line->place, out->place, sizeof out->place);
+    const bool is_prepared = prepare(&a, &delay);
+    out->outcome = outcome_of_error(&a);
+    for (size_t i = 0; is_prepared && i < delay.lines; i++)
+        if (out->outcome == PATCH_INEFFECTIVE || out->outcome == PATCH_IMPOSSIBLE)
+            line_try(&a, &delay.line[i]);
 
-    go_sites_fini(&a.sites);
-    go_tree_fini(&a.tree);
     go_recipe_fini(&a.recipe);
     words_fini(&a.test.command);
     if (*a.scratch)

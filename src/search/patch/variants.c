@@ -42,7 +42,12 @@ static void anchors_list(const struct variant_origin *from, struct list *l)
     const unsigned round = from->kinds & SITE_BIT(SITE_ROUND);
     const unsigned exit = from->kinds & SITE_BIT(SITE_EXIT);
 
-    if (body) {
+    if (from->is_in_call) {
+        anchor_add(l, visit > 1 ? before | round : before, visit);
+        anchor_add(l, from->kinds & (SITE_BIT(SITE_AFTER) | SITE_BIT(SITE_RETURN)), visit);
+        anchor_add(l, body | exit, visit);
+        anchor_add(l, inner, half);
+    } else if (body) {
         /* The header of a loop runs before the loop, and after each round. */
         anchor_add(l, visit > 1 ? before | round : before, visit);
         anchor_add(l, body, visit);
@@ -56,9 +61,10 @@ static void anchors_list(const struct variant_origin *from, struct list *l)
         anchor_add(l, is_inside ? before : inner, half);
         anchor_add(l, inner, visit - 1);
     } else {
-        anchor_add(l, exit ? exit : from->kinds, visit);
+        const unsigned own = exit ? exit : before | inner | round;
+        anchor_add(l, own, visit);
         anchor_add(l, before, visit);
-        anchor_add(l, exit ? exit : from->kinds, half);
+        anchor_add(l, own, half);
     }
 }
 

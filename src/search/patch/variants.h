@@ -11,6 +11,7 @@ struct variant_origin {
     unsigned kinds;  /* of the line's sites */
     uint32_t visit;  /* 0: not known */
     bool is_inside;  /* The delay seems to be in a function literal, or in the wrapper of `go` or `defer`. */
+    bool is_in_call; /* The delay was in a function that the line calls. */
     uint64_t ns;     /* the delay of the run */
     uint64_t needed; /* ns: the shortest that failed; 0: not known */
 };

@@ -10,6 +10,10 @@
 #include "util/text.h"
 #include "util/units.h"
 
+#define LATE (SITE_BIT(SITE_AFTER) | SITE_BIT(SITE_RETURN))
+
+static unsigned kinds = ~LATE; /* of the sites that get a call */
+
 /* `wanted` is a body in which "@" stands for each call that is added for the line with "//!". NULL: there is no site.
  */
 static void edit_check(const char *body, const char *wanted)
@@ -21,7 +25,7 @@ static void edit_check(const char *body, const char *wanted)
     struct go_sites sites;
     assert_int_equal(go_sites_find(&sites, text, line), wanted != NULL);
 
-    char *edited = go_edit_exact(&sites, &(struct variant){sites.kinds, 1, 1, 20});
+    char *edited = go_edit_exact(&sites, &(struct variant){sites.kinds & kinds, 1, 1, 20});
     char *call = xasprintf("drdPause%u()", line);
     for (char *at; (at = strstr(edited, call));) {
         *at = '@';
@@ -107,6 +111,18 @@ static void a_go_statement_still_evaluates_its_operands_at_once(void **state)
                "func f() {\n\t@; { drd1 := c; go func() { @; close(drd1) }() } //!\n}");
 }
 
+static void the_end_of_a_call_has_a_site_if_the_function_stays_valid(void **state)
+{
+    (void)state;
+    kinds = LATE;
+    additions_check("func f() {\n\tx := g( //!\n\t\t1)$; @$\n}");
+    additions_check("func f() {\n\tif err := g(); err != nil { //!\n\t\treturn\n\t}$; @$\n}");
+    additions_check("func f() int {\n\t$defer @; $return g() //!\n}");
+    additions_check("func f() int {\n\tpanic(g()) //!\n}");
+    additions_check("func f() int {\n\tif g() { //!\n\t\treturn 1\n\t} else {\n\t\treturn 2\n\t}\n}");
+    kinds = ~LATE;
+}
+
 static void a_diff_keeps_line_ends(void **state)
 {
     (void)state;
@@ -115,7 +131,7 @@ static void a_diff_keeps_line_ends(void **state)
     char *diff = NULL;
     size_t size;
     assert_true(go_sites_find(&sites, before, 3));
-    char *after = go_edit_exact(&sites, &(struct variant){sites.kinds, 2, 4, 20});
+    char *after = go_edit_exact(&sites, &(struct variant){SITE_BIT(SITE_BEFORE), 2, 4, 20});
     FILE *out = xopen_memstream(&diff, &size);
     unified_print("a b/p.go", before, after, out);
     fclose(out);
@@ -131,13 +147,13 @@ static void variants_stay_near_the_visit(void **state)
 {
     (void)state;
     struct variant v[VARIANTS_MOST];
-    struct variant_origin from = {SITE_BIT(SITE_BEFORE), 3000, false, 400 * MILLISECOND, 30 * MILLISECOND};
+    struct variant_origin from = {SITE_BIT(SITE_BEFORE), 3000, false, false, 400 * MILLISECOND, 30 * MILLISECOND};
     const size_t count = variants_list(&from, v);
     assert_memory_equal(v, (&(struct variant){SITE_BIT(SITE_BEFORE), 3000, 3000, 60}), sizeof *v);
     for (size_t i = 0; i < count; i++)
         assert_in_range(v[i].last - v[i].first, 0, 6);
 
-    from = (struct variant_origin){SITE_BIT(SITE_BEFORE) | SITE_BIT(SITE_STARTED), 2, true, SECOND, 10000};
+    from = (struct variant_origin){SITE_BIT(SITE_BEFORE) | SITE_BIT(SITE_STARTED), 2, true, false, SECOND, 10000};
     variants_list(&from, v);
     assert_memory_equal(v, (&(struct variant){SITE_BIT(SITE_STARTED), 1, 1, 20}), sizeof *v);
 }
@@ -164,6 +180,7 @@ int main(void)
         cmocka_unit_test(a_header_has_its_own_sites),
         cmocka_unit_test(a_function_has_an_entry_and_an_exit),
         cmocka_unit_test(a_go_statement_still_evaluates_its_operands_at_once),
+        cmocka_unit_test(the_end_of_a_call_has_a_site_if_the_function_stays_valid),
         cmocka_unit_test(a_diff_keeps_line_ends),
         cmocka_unit_test(variants_stay_near_the_visit),
         cmocka_unit_test(paths_are_relative_by_whole_names),
