@@ -195,6 +195,18 @@ bool failure_read(struct failure *f, struct store *s, const struct store_process
     return failure_read_by(f, s, process, count, false, e);
 }
 
+void failure_read_text(struct failure *f, const char *text)
+{
+    struct said *w = said_create();
+    if (!w)
+        out_of_memory(sizeof *w);
+    *f = (struct failure){.failed = true, .command.process = 1, .item = xmalloc(FAILURE_ITEMS * sizeof *f->item)};
+    said_feed(w, &(struct said_source){.process = 1, .output = 1}, text, strlen(text));
+    said_end(w);
+    details_choose(f, w, &(struct endings){0});
+    said_destroy(w);
+}
+
 bool failure_pin(struct store *s, const struct store_process *process, size_t count, struct drd_error *e)
 {
     struct failure f;

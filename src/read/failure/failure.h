@@ -136,6 +136,8 @@ bool failure_read(struct failure *f, struct store *s, const struct store_process
                   struct drd_error *e);
 bool failure_read_by(struct failure *f, struct store *s, const struct store_process *process, size_t count,
                      bool has_old_owners, struct drd_error *e);
+/* The same for the output of one process that failed. */
+void failure_read_text(struct failure *f, const char *text);
 void failure_fini(struct failure *f);
 /* NULL unless the item is a data race, and both accesses are known. Accepts NULL. */
 const struct failure_race *failure_race(const struct failure *f, const struct failure_item *item);
@@ -144,6 +146,8 @@ const struct failure_panic *failure_next_panic(const struct failure *f, const st
                                                const struct failure_panic *after);
 /* Whether it can be the panic that a replay has found in this thread, at this line. */
 bool failure_panic_is(const struct failure_panic *panic, uint32_t tid, const char *file, unsigned line);
+/* Whether a message has words that people use when something is wrong. */
+bool failure_sounds_wrong(const char *text);
 /* Whether a message says that goroutines were leaked. */
 bool failure_names_leak(const char *text);
 /* Whether the program was built by `go test`. */

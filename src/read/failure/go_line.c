@@ -114,7 +114,7 @@ static int rate(const struct said_failure *before, const struct said_failure *f)
     const bool has_gone_back = before && item->line < before->item.line && !strcmp(item->file, before->item.file);
     const bool is_test_file = length > 8 && !strcmp(item->file + length - 8, "_test.go");
     int telling = 0;
-    if (found_sounds_wrong(item->message))
+    if (failure_sounds_wrong(item->message))
         telling += SOUNDS_WRONG;
     if (is_test_file)
         telling += IN_TEST_FILE;

@@ -11,7 +11,7 @@
 #define TALLY_WORD 16
 
 /* Words that people use when something is wrong. */
-bool found_sounds_wrong(const char *text)
+bool failure_sounds_wrong(const char *text)
 {
     static const char *const words[] = {
         "want",      "expect",     " got",   "fail",       "error",    " not ",     "n't ",     "timeout", "timed out",
@@ -132,7 +132,7 @@ void last_add(struct said *w, int output, bool is_log, const struct match *m)
     least->is_log = is_log;
     keep(w, least, m);
     least->shape = shape;
-    least->sounds_wrong = found_sounds_wrong(least->found.item.message);
+    least->sounds_wrong = failure_sounds_wrong(least->found.item.message);
 }
 
 /* Standard error says more than standard output, and text more than a log. Of a process what sounds wrong and was said
@@ -144,7 +144,7 @@ static int weigh(const struct said *w, int which, const struct last_line *l, boo
         return 1;
     bool is_recent = which == 1 || l->found.order + RECENT >= w->order;
     int weight = base[which] - (which == 2 && l->is_log ? 4 : 0);
-    return weight + (is_recent ? NEWS * !is_last + WRONG * found_sounds_wrong(l->found.item.message) : -!is_last);
+    return weight + (is_recent ? NEWS * !is_last + WRONG * failure_sounds_wrong(l->found.item.message) : -!is_last);
 }
 
 struct said_failure *last_choose(struct said *w)

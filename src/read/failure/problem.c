@@ -88,7 +88,7 @@ static enum problem_level level_of_plain(const char *text)
         return PROBLEM_WARNING;
 
     const bool is_sentence = strchr(text, ' ') && !strstr(text, "(0x") && !strstr(text, "({0x");
-    return is_sentence && found_sounds_wrong(text) && !found_is_tally(text) ? PROBLEM_SUSPECT : PROBLEM_NONE;
+    return is_sentence && failure_sounds_wrong(text) && !found_is_tally(text) ? PROBLEM_SUSPECT : PROBLEM_NONE;
 }
 
 /* An indented line belongs to a stack trace or a usage text, except for a line of a Go test. */

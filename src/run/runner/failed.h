@@ -1,5 +1,5 @@
-/* The tests that failed according to a report: the output of `go test`, with or without -json, or of gotestsum, or
- * JUnit XML. A test that passed on a retry has failed too. */
+/* The tests that failed according to a report: the output of `go test`, with or without -json, of gotestsum, pytest or
+ * cargo test, or JUnit XML. A test that passed on a retry has failed too. */
 #ifndef DRD_RUNNER_FAILED_H
 #define DRD_RUNNER_FAILED_H
 
@@ -52,5 +52,9 @@ bool failed_may_list(struct failed_tests *f, size_t names);
 /* failed_go.c, failed_junit.c: `text` is UTF-8 without a byte order mark. */
 bool failed_parse_go(struct failed_tests *f, const char *text, size_t length, struct drd_error *e);
 bool failed_parse_junit(struct failed_tests *f, const char *text, size_t length, struct drd_error *e);
+/* failed_pytest.c, failed_cargo.c: they return whether the lines end with their runner's summary of a success. */
+struct plain_lines;
+bool failed_parse_pytest(struct failed_tests *f, const struct plain_lines *l);
+bool failed_parse_cargo(struct failed_tests *f, const struct plain_lines *l);
 
 #endif

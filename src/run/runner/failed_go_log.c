@@ -139,7 +139,7 @@ static void neighbors_add(const struct go_log *g, const struct go_attempt *a, co
     for (size_t i = 0; i < tops; i++) {
         const struct go_attempt *other = &g->attempt[top[i]];
         const bool is_before = other->ended && other->ended < a->began;
-        if (other->began > a->ended || text_is(other->name, a->name) || json_object_get(listed[is_before], other->name))
+        if (other->began > a->ended || other == a || json_object_get(listed[is_before], other->name))
             continue;
         json_object_set_new_nocheck(listed[is_before], other->name, json_true());
         words_add(is_before ? &t->before : &t->beside, other->name);

@@ -1,58 +1,148 @@
-#include "native/symptom.h"
+/* Reports, native runs and DRD's runs are all read here, so that the same output gives the same signs. */
+#include "native/symptom_internal.h"
 
 #include <stdlib.h>
+#include <string.h>
 
-#include "failure/phrase.h"
-#include "runner/ending.h"
+#include "runner/failed_go_text.h"
 #include "runner/output.h"
 #include "util/alloc.h"
+#include "util/secret.h"
 #include "util/text.h"
+
+#define REPORTS_MOST 200
+
+void site_set(struct site *site, const char *path, unsigned line, const char *function)
+{
+    const char *name = text_base_name(path);
+    const char *backslash = strrchr(name, '\\');
+    *site = (struct site){.line = line};
+    text_copy(backslash ? backslash + 1 : name, site->file, sizeof site->file);
+    text_copy(function, site->function, sizeof site->function);
+}
+
+void reading_add(struct reading *r, const struct sign *sign)
+{
+    struct symptom *s = r->out;
+    for (size_t i = 0; i < s->signs; i++)
+        if (sign_is_same(&s->sign[i], sign) && text_is(s->sign[i].test, sign->test))
+            return;
+    if (s->signs < SYMPTOM_SIGNS)
+        s->sign[s->signs++] = *sign;
+}
+
+/* Sets the members that are for people. */
+static void summarize(struct symptom *s)
+{
+    const struct sign *first = s->sign;
+    if (first->at.line)
+        snprintf(s->place, sizeof s->place, "%s:%u", first->at.file, first->at.line);
+    text_copy(first->text, s->text, sizeof s->text);
+    s->is_data_race = first->kind == SIGN_DATA_RACE;
+    s->is_timeout = first->kind == SIGN_HANG;
+}
+
+static bool is_of_go(const struct runner_test *t, const char *output)
+{
+    static const char *const marks[] = {"--- FAIL: ", "\ngoroutine ", "panic: test timed out"};
+    for (size_t i = 0; output && i < sizeof marks / sizeof *marks; i++)
+        if (strstr(output, marks[i]))
+            return true;
+    return t->is_go;
+}
+
+/* ---- runs ---- */
+
+static void go_output_read(struct reading *r, const char *output)
+{
+    const struct failed_test *test[REPORTS_MOST];
+    struct failed_tests failed = {0};
+    go_text_read(&failed, output);
+    const size_t count = failed.count < REPORTS_MOST ? failed.count : REPORTS_MOST;
+    for (size_t i = 0; i < count; i++)
+        test[i] = &failed.test[i];
+    go_signs_read(r, test, count);
+    failed_fini(&failed);
+    if (!r->out->signs) /* The crash belongs to no test that is known to have failed. */
+        go_crash_read(r, "", output);
+}
+
+/* Subtests are independent, and so are a data race and a check. One of them may fail on this machine every time. */
+static void reported_sign_prefer(const struct runner_test *t, struct symptom *s)
+{
+    struct symptom reported;
+    enum symptom_match best = MATCH_NONE;
+    const bool has_choice = s->signs > 1 && symptom_of_report(t, &reported);
+    for (size_t i = 0; has_choice && i < s->signs; i++) {
+        const struct sign sign = s->sign[i];
+        for (size_t k = 0; k < reported.signs; k++) {
+            const enum symptom_match match = sign_match(&reported.sign[k], &sign);
+            if (match > best)
+                s->sign[0] = sign;
+            best = match > best ? match : best;
+        }
+    }
+    s->signs = 1;
+}
 
 void symptom_read(const struct runner_test *t, int status, const char *output, struct symptom *out)
 {
-    struct test_end end;
-    char *copy = xstrdup(output);
-    runner_ending_read(t, status, copy, &end);
-    free(copy);
-    *out = (struct symptom){.is_data_race = end.is_data_race, .is_timeout = end.is_timeout};
-    text_copy(end.place, out->place, sizeof out->place);
-    text_copy(end.text, out->text, sizeof out->text);
+    struct reading r = {.test = t, .sources.directory = t->directory, .out = out};
+    char *text = xstrdup(output);
+    secret_hide(text, strlen(text)); /* A secret that is cut would pass the filter of DRD's output. */
+    *out = (struct symptom){0};
+    if (is_of_go(t, text))
+        go_output_read(&r, text);
+    if (!out->signs)
+        other_signs_read(&r, text);
+    if (!*out->sign->text && !out->sign->at.line) {
+        snprintf(out->sign->text, sizeof out->sign->text, "exited with status %d", status);
+        wording_make(out->sign->text, NULL, &out->sign->wording);
+    }
+    free(text);
+    sources_fini(&r.sources);
+    reported_sign_prefer(t, out);
+    summarize(out);
 }
 
 bool symptom_of_run(const struct runner_test *t, const char *run, struct symptom *out)
 {
     struct run_output output;
+    *out = (struct symptom){0};
     if (!output_read(run, &output))
         return false;
-    symptom_read(t, output.status, output.text, out);
+    if (output.status)
+        symptom_read(t, output.status, output.text, out);
     free(output.text);
     return output.status != 0;
 }
 
+/* ---- reports ---- */
+
 bool symptom_of_report(const struct runner_test *t, struct symptom *out)
 {
-    const struct failed_test *report = t->reports ? t->report[0] : NULL;
-    if (!report || !report->output)
-        return false;
-    symptom_read(t, 1, report->output, out);
-    return true;
-}
+    struct reading r = {.test = t, .sources.directory = t->directory, .is_report = true, .out = out};
+    *out = (struct symptom){0};
+    bool is_go = false;
+    for (size_t i = 0; i < t->reports; i++)
+        is_go = is_go || is_of_go(t, t->report[i]->output);
+    if (is_go)
+        go_signs_read(&r, t->report, t->reports);
 
-bool symptom_is_same(const struct symptom *a, const struct symptom *b)
-{
-    char one[PHRASE_MAX];
-    char other[PHRASE_MAX];
-    phrase_make(NULL, 0, a->text, one, sizeof one);
-    phrase_make(NULL, 0, b->text, other, sizeof other);
-    return text_is(text_base_name(a->place), text_base_name(b->place)) && text_is(one, other);
-}
+    const bool needs_other_reader = !out->signs;
+    for (size_t i = 0; needs_other_reader && i < t->reports && i < REPORTS_MOST; i++)
+        if (t->report[i]->output)
+            other_signs_read(&r, t->report[i]->output);
+    sources_fini(&r.sources);
 
-enum symptom_match symptom_match(const struct symptom *reported, const struct symptom *seen)
-{
-    return symptom_is_same(reported, seen) ? MATCH_SAME : MATCH_NONE;
+    summarize(out);
+    const struct site *at = &out->sign->at;
+    if (at->line && at->standing != STANDING_GONE && out->sign->kind != SIGN_DATA_RACE)
+        snprintf(out->check, sizeof out->check, "%s:%u", at->file, at->now ? at->now : at->line);
+    return out->signs > 0;
 }
 
 const char *symptom_check(const struct symptom *reported)
 {
-    return *reported->place ? reported->place : NULL;
+    return *reported->check ? reported->check : NULL;
 }

@@ -2,13 +2,12 @@
 #ifndef DRD_NATIVE_SYMPTOM_H
 #define DRD_NATIVE_SYMPTOM_H
 
+#include <stdint.h>
+
 #include "runner/runner.h"
 
-struct symptom {
-    char place[300]; /* "x_test.go:12", or "" */
-    char text[512];  /* the error message; may be "" */
-    bool is_data_race, is_timeout;
-};
+#define SYMPTOM_SIGNS 6
+#define WORD_SET_MOST 48
 
 enum symptom_match {
     MATCH_NONE,
@@ -17,7 +16,66 @@ enum symptom_match {
     MATCH_SAME,
 };
 
-/* Reads the output of a native run that failed. */
+struct word_set {
+    uint32_t hash[WORD_SET_MOST];
+    unsigned count;
+};
+
+/* A message without its numbers, addresses, paths and ids. */
+struct wording {
+    struct word_set prose;
+    struct word_set data; /* words in values: in quotes, in brackets, and in the lines of a diff */
+};
+
+/* What this checkout has at a line that a report names. The report may be of another commit. */
+enum standing {
+    STANDING_UNKNOWN,
+    STANDING_CURRENT, /* The line can fail in the reported way. */
+    STANDING_MOVED,   /* It cannot, and one other line can. */
+    STANDING_GONE,    /* The test's file is missing. */
+};
+
+struct site {
+    char file[128]; /* without folders */
+    char function[128];
+    unsigned line; /* 0: not known */
+    enum standing standing;
+    unsigned now; /* the nearest line of this checkout that can fail in the reported way; 0: not known */
+};
+
+enum sign_kind { SIGN_CHECK, SIGN_CRASH, SIGN_DATA_RACE, SIGN_HANG, SIGN_LEAK };
+
+enum sign_trust {
+    TRUST_FULL,
+    TRUST_ONLY_LOG,    /* The output has nothing better than this line of a log. */
+    TRUST_ALTERNATIVE, /* Another line of the same test is more likely its failure. */
+};
+
+/* The first failure of one test or subtest. */
+struct sign {
+    enum sign_kind kind;
+    enum sign_trust trust;
+    char test[256];     /* of Go; may be "" */
+    struct site at;     /* of a data race: one access ... */
+    struct site caller; /* ... and the other. Otherwise the test's own line, if `at` is in a function that it calls. */
+    char text[512];
+    struct wording wording;
+    uint32_t rival; /* a hash of another message of the test that may be its failure instead; 0: there is none */
+};
+
+struct symptom {
+    char place[300]; /* of the first sign: "x_test.go:12", or "" */
+    char text[512];  /* its error message; may be "" */
+    bool is_data_race;
+    bool is_timeout; /* For a hang that the output does not show, the caller sets this and `place`. */
+    bool is_stopped; /* SIGQUIT ended the test, which may only have been slow. It then matches at most as UNSURE. */
+
+    struct sign sign[SYMPTOM_SIGNS]; /* A run has one. A report has one for each way in which the test failed. */
+    size_t signs;
+    char check[160]; /* see symptom_check */
+};
+
+/* Reads the output of a native run that failed. If subtests failed in several ways, the reported way is preferred. */
 void symptom_read(const struct runner_test *t, int status, const char *output, struct symptom *out);
 /* The same for a simulated or recorded run, without a replay. False: its command did not fail. */
 bool symptom_of_run(const struct runner_test *t, const char *run, struct symptom *out);

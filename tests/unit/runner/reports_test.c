@@ -190,6 +190,32 @@ static void junit_tells_output_and_order(void **state)
     assert_string_equal(entry_in(retried, 1), "two\n|||");
 }
 
+static void pytest_text_names_tests(void **state)
+{
+    (void)state;
+    const char *report = "1Z === test session starts ===\n1Z Using --randomly-seed=7\n1Z t/a.py::test_x PASSED [ 50%]\n"
+                         "1Z t/b.py::TestC::test_y[a b] FAILED [100%]\n2Z === FAILURES ===\n"
+                         "2Z ____ TestC.test_y[a b] ____\n2Z _ _ _ _\n2Z E   assert 0\n"
+                         "2Z === short test summary info ===\n2Z FAILED t/b.py::TestC::test_y[a b] - assert 0\n";
+    assert_string_equal(failed_in(report), "t.b.TestC:test_y[a b]");
+    assert_string_equal(entry_in(report, 0), "____ TestC.test_y[a b] ____\n_ _ _ _\nE   assert 0\n|t.a::test_x||7");
+    assert_string_equal(failed_in("____ test_y ____\nE   assert 0\n"), ":test_y");
+    assert_string_equal(failed_in("=== 3 passed in 0.1s ===\n"), "");
+    assert_non_null(strstr(failed_in("=== 3 passed, 1 error in 0.1s ===\n"), "not a test report"));
+}
+
+static void cargo_text_names_tests(void **state)
+{
+    (void)state;
+    const char *report = "  Running unittests src/lib.rs (target/debug/deps/kv-1a2b)\ntest a::b ... FAILED\n"
+                         "test c - should panic ... FAILED\nfailures:\n---- a::b stdout ----\nlost\nfailures:\n  a::b\n"
+                         "test result: FAILED. 0 passed; 2 failed\n";
+    assert_string_equal(failed_in(report), "kv:a::b kv:c");
+    assert_string_equal(entry_in(report, 0), "---- a::b stdout ----\nlost\n|||");
+    assert_string_equal(failed_in("test result: ok. 3 passed\n"), "");
+    assert_non_null(strstr(failed_in("test result: ok. 3 passed\n[  FAILED  ] A.b\n"), "line 2 shows a failure"));
+}
+
 static void long_output_loses_its_middle(void **state)
 {
     (void)state;
@@ -232,6 +258,8 @@ int main(void)
         cmocka_unit_test(go_text_tells_output_and_order),
         cmocka_unit_test(a_recovered_panic_is_of_the_last_failed_test),
         cmocka_unit_test(junit_tells_output_and_order),
+        cmocka_unit_test(pytest_text_names_tests),
+        cmocka_unit_test(cargo_text_names_tests),
         cmocka_unit_test(long_output_loses_its_middle),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,382 @@
+/* The first failure of each Go test, among the messages that it printed with t.Log and t.Error. */
+#include <ctype.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "failure/logs.h"
+#include "native/symptom_internal.h"
+#include "runner/plain_lines.h"
+#include "util/alloc.h"
+#include "util/text.h"
+
+#define BLANKS " \t"
+#define FLAT_MOST 2048
+#define QUERIES_MOST 300 /* Each one reads the test's source. */
+#define TESTS_MOST 200
+
+/* How likely a message is the failure of its test. */
+enum rank { RANK_NONE, RANK_LOG, RANK_ERROR_LOG, RANK_WRONG_LOG, RANK_UNKNOWN, RANK_WRONG, RANK_FAILURE };
+
+/* "FILE:LINE: TEXT" and the lines below it. */
+struct block {
+    struct site at;
+    const char *first; /* the text on its first line */
+    char *const *more;
+    size_t lines; /* of `more` */
+    enum rank rank;
+};
+
+struct message {
+    char *text; /* its lines, without indentation and testify's labels */
+    char flat[FLAT_MOST];
+    char error[128], remark[512];
+    bool is_testify;
+    struct site frame[2]; /* of testify's trace: the outermost in a test file, and the one that it calls */
+    struct site innermost;
+};
+
+/* ---- blocks ---- */
+
+static size_t indent_of(const char *line)
+{
+    size_t columns = 0;
+    for (; *line && strchr(BLANKS, *line); line++)
+        columns += *line == '\t' ? 8 : 1;
+    return columns;
+}
+
+/* Reads "FILE.go:LINE", and returns the rest. NULL: the text starts differently. */
+static const char *place_read(const char *text, struct site *site)
+{
+    const size_t word = strcspn(text, BLANKS);
+    const char *colon = memmem(text, word, ".go:", strlen(".go:"));
+    if (!colon || colon == text || !isdigit((unsigned char)colon[4]))
+        return NULL;
+
+    char *rest;
+    char *path = xstrndup(text, (size_t)(colon - text) + strlen(".go"));
+    site_set(site, path, (unsigned)strtoul(colon + 4, &rest, 10), "");
+    free(path);
+    return rest;
+}
+
+/* GitHub marks such a line as an error, and a pasted line may have lost its indentation. */
+static bool heading_read(const char *line, struct block *b)
+{
+    static const char *const marks[] = {"##[error]", "Error: "};
+    const char *text = line + strspn(line, BLANKS);
+    for (size_t i = 0; i < sizeof marks / sizeof *marks; i++)
+        text += text_starts(text, marks[i]) ? strlen(marks[i]) : 0;
+
+    *b = (struct block){0};
+    const char *rest = place_read(text + strspn(text, BLANKS), &b->at);
+    if (!rest || *rest != ':' || !strchr(BLANKS, rest[1]) || (text == line && !text_ends(b->at.file, "_test.go")))
+        return false;
+    b->first = rest + 1 + strspn(rest + 1, BLANKS);
+    return true;
+}
+
+static bool continues(const struct block *b, const char *heading, const char *line)
+{
+    struct block other;
+    const char *text = line + strspn(line, BLANKS);
+    const size_t indent = indent_of(heading + (text_starts(heading, "##[error]") ? strlen("##[error]") : 0));
+    if (text_starts(text, "--- FAIL") || text_starts(text, "=== ") || text_is(text, "FAIL"))
+        return false;
+    if (indent_of(line) > indent)
+        return true;
+    return !indent && !*b->first && !heading_read(line, &other);
+}
+
+static bool block_next(const struct plain_lines *l, size_t *at, struct block *b)
+{
+    while (*at < l->count && !heading_read(l->line[*at], b))
+        ++*at;
+    if (*at == l->count)
+        return false;
+
+    const char *heading = l->line[(*at)++];
+    b->more = l->line + *at;
+    for (; *at < l->count && continues(b, heading, l->line[*at]); ++*at)
+        b->lines++;
+    return true;
+}
+
+/* ---- messages ---- */
+
+static void flat_add(char *flat, size_t size, const char *text)
+{
+    size_t used = strlen(flat);
+    for (bool is_apart = true; *text && used + 2 < size; text++) {
+        const bool is_blank = isspace((unsigned char)*text);
+        if (!is_blank && is_apart && used)
+            flat[used++] = ' ';
+        if (!is_blank)
+            flat[used++] = *text;
+        is_apart = is_blank;
+    }
+    flat[used] = '\0';
+}
+
+enum field { FIELD_TEXT, FIELD_TRACE, FIELD_ERROR, FIELD_REMARK, FIELD_SKIPPED };
+
+/* Moves `*text` past a label of testify. The diff repeats the values that precede it. */
+static enum field field_of(const char **text, enum field field)
+{
+    static const struct {
+        const char *label;
+        enum field field;
+    } labels[] = {{"Error Trace:", FIELD_TRACE},
+                  {"Error:", FIELD_ERROR},
+                  {"Messages:", FIELD_REMARK},
+                  {"Test:", FIELD_SKIPPED},
+                  {"Diff:", FIELD_SKIPPED},
+                  {"listA:", FIELD_SKIPPED},
+                  {"extra elements in list", FIELD_SKIPPED}};
+    for (size_t i = 0; i < (field == FIELD_TEXT ? 1 : sizeof labels / sizeof *labels); i++) {
+        if (!text_starts(*text, labels[i].label))
+            continue;
+        *text += strlen(labels[i].label);
+        *text += strspn(*text, BLANKS);
+        return labels[i].field;
+    }
+    return field;
+}
+
+static void message_make(const struct block *b, struct message *m)
+{
+    size_t size;
+    struct site inner = {0};
+    enum field field = FIELD_TEXT;
+    *m = (struct message){0};
+    FILE *out = xopen_memstream(&m->text, &size);
+    for (size_t i = 0; i <= b->lines; i++) {
+        struct site frame;
+        const char *text = i ? b->more[i - 1] + strspn(b->more[i - 1], BLANKS) : b->first;
+        field = field_of(&text, field);
+        m->is_testify = field != FIELD_TEXT;
+        if (field == FIELD_TRACE && place_read(text, &frame)) {
+            if (text_ends(frame.file, "_test.go"))
+                memcpy(m->frame, (struct site[]){frame, inner}, sizeof m->frame);
+            m->innermost = inner.line ? m->innermost : frame;
+            inner = frame;
+        }
+        if (field == FIELD_TRACE || field == FIELD_SKIPPED || !*text)
+            continue;
+
+        fprintf(out, m->is_testify ? "%s " : "%s\n", text);
+        flat_add(m->flat, sizeof m->flat, text);
+        if (field == FIELD_ERROR)
+            flat_add(m->error, sizeof m->error, text);
+        if (field == FIELD_REMARK)
+            flat_add(m->remark, sizeof m->remark, text);
+    }
+    fclose(out);
+}
+
+/* ---- which message is the failure ---- */
+
+/* A logger that writes through t.Log may put its name or a time before the level. */
+static enum log_level level_of(const char *text)
+{
+    static const char *const harmless[] = {"INFO ", "WARNING ", "WARN ", "DEBUG ", NULL};
+    struct log_line log;
+    const char *rest = strstr(text, ": ");
+    const bool is_named = rest && !memchr(text, ' ', (size_t)(rest - text));
+    if (text_starts_any(text, harmless))
+        return LOG_HARMLESS;
+    if (text_starts(text, "ERROR "))
+        return LOG_ERROR;
+    const enum log_level level = log_read(text, &log);
+    return level == LOG_NONE && is_named ? log_read(rest + 2, &log) : level;
+}
+
+static enum go_role role_find(struct reading *r, const char *test, const struct message *m, struct site *at)
+{
+    struct source_file *f = sources_open(&r->sources, at->file);
+    const struct go_message asked = {test, m->flat, m->is_testify ? m->error : NULL, m->remark,
+                                     m->innermost.line == at->line && text_is(m->innermost.file, at->file)};
+    if (!f && text_ends(at->file, "_test.go"))
+        at->standing = STANDING_GONE;
+    return f ? go_message_find(&r->sources, f, &asked, at) : ROLE_UNKNOWN;
+}
+
+/* A line that logged once is a log each time. */
+struct known_logs {
+    struct site site[QUERIES_MOST];
+    size_t count;
+};
+
+static bool is_known_log(const struct known_logs *known, const struct site *at)
+{
+    for (size_t i = 0; i < known->count; i++)
+        if (known->site[i].line == at->line && text_is(known->site[i].file, at->file))
+            return true;
+    return false;
+}
+
+static enum rank rank_of(struct reading *r, const char *test, struct known_logs *known, struct block *b)
+{
+    if (text_starts(b->first, "race detected during execution") || text_is(b->at.file, "panic.go"))
+        return RANK_NONE;
+    const enum log_level level = level_of(b->first);
+    const bool is_in_test = text_ends(b->at.file, "_test.go");
+    if (level == LOG_HARMLESS && !is_in_test)
+        return RANK_NONE;
+
+    struct message m;
+    message_make(b, &m);
+    enum go_role role = m.is_testify ? ROLE_FAILURE : is_known_log(known, &b->at) ? ROLE_LOG : ROLE_UNKNOWN;
+    if (role == ROLE_UNKNOWN && r->sources.queries < QUERIES_MOST) {
+        role = role_find(r, test, &m, &b->at);
+        /* A helper may log and fail at the same line of its caller. */
+        const struct source_file *f = role == ROLE_LOG ? sources_open(&r->sources, b->at.file) : NULL;
+        const char *line = f ? source_line(f, b->at.line) : NULL;
+        if (line && memmem(line, strcspn(line, "\n"), ".Log", strlen(".Log")) && known->count < QUERIES_MOST)
+            known->site[known->count++] = b->at;
+    }
+    const bool is_wrong = failure_sounds_wrong(m.flat) || failure_names_leak(m.flat);
+    free(m.text);
+
+    if (role == ROLE_FAILURE)
+        return RANK_FAILURE;
+    if (level == LOG_HARMLESS || level == LOG_ERROR)
+        return level == LOG_ERROR ? RANK_ERROR_LOG : RANK_NONE;
+    if (role == ROLE_LOG)
+        return is_wrong ? RANK_WRONG_LOG : RANK_LOG;
+    return is_wrong ? RANK_WRONG : RANK_UNKNOWN;
+}
+
+struct choice {
+    struct block best;
+    struct block rival; /* It may be the failure instead. */
+};
+
+/* The first failure counts. If the source does not tell, it is the first message that sounds wrong, or else the last.
+ */
+static struct choice choose(struct reading *r, const char *test, const struct plain_lines *l)
+{
+    struct known_logs *known = xcalloc(1, sizeof *known);
+    struct choice c = {0};
+    struct block b;
+    for (size_t at = 0; c.best.rank != RANK_FAILURE && block_next(l, &at, &b);) {
+        b.rank = rank_of(r, test, known, &b);
+        const bool is_repeated = b.at.line == c.best.at.line && text_is(b.at.file, c.best.at.file);
+        if (b.rank == RANK_FAILURE)
+            c = (struct choice){.best = b,
+                                .rival = c.best.rank == RANK_WRONG ? c.best : (struct block){.rank = RANK_NONE}};
+        else if (c.best.rank == RANK_WRONG && b.rank >= RANK_UNKNOWN && b.rank >= c.rival.rank && !is_repeated)
+            c.rival = b;
+        else if (c.best.rank != RANK_WRONG && b.rank && b.rank >= c.best.rank)
+            c.best = b;
+    }
+    free(known);
+    return c;
+}
+
+/* ---- signs ---- */
+
+/* Two calls of a helper that lacks t.Helper() are two checks, and testify's trace tells them apart. */
+static void caller_set(struct reading *r, const char *test, struct message *m, struct sign *sign)
+{
+    const bool is_own_line = m->frame[0].line == sign->at.line && text_is(m->frame[0].file, sign->at.file);
+    if (is_own_line || !m->frame[0].line)
+        return;
+    sign->caller = m->frame[0];
+
+    const struct source_file *outer = r->is_report ? sources_open(&r->sources, sign->caller.file) : NULL;
+    const struct source_file *inner = outer ? sources_open(&r->sources, m->frame[1].file) : NULL;
+    const bool is_at_check = m->frame[1].line == sign->at.line && sign->at.now;
+    const char *line = inner ? source_line(inner, is_at_check ? sign->at.now : m->frame[1].line) : NULL;
+    const struct source_function *helper = line ? source_function_at(inner, (size_t)(line - inner->text)) : NULL;
+    if (!helper)
+        return;
+    char *call = xasprintf("%.*s(", (int)helper->length, helper->name);
+    snprintf(sign->caller.function, sizeof sign->caller.function, "%.*s", (int)strcspn(test, "/"), test);
+    source_site_find(outer, call, &sign->caller);
+    *sign->caller.function = '\0';
+    free(call);
+}
+
+static void sign_add(struct reading *r, const char *test, const struct block *b, enum sign_trust trust, uint32_t rival)
+{
+    struct message m;
+    struct sign sign = {.kind = SIGN_CHECK, .trust = trust, .at = b->at, .rival = rival};
+    message_make(b, &m);
+    char *heading = xstrndup(m.text, strcspn(m.text, "\n"));
+    if (failure_names_leak(heading) && strstr(m.text, "created by ")) {
+        go_leak_read(r, test, m.text);
+    } else {
+        const struct source_file *f = sources_open(&r->sources, b->at.file);
+        if (r->is_report)
+            role_find(r, test, &m, &sign.at);
+        caller_set(r, test, &m, &sign);
+        text_copy(test, sign.test, sizeof sign.test);
+        text_copy(*b->first && !text_ends(heading, ":") ? heading : m.flat, sign.text, sizeof sign.text);
+        wording_make(m.text, f ? f->text : NULL, &sign.wording);
+        reading_add(r, &sign);
+    }
+    free(heading);
+    free(m.text);
+}
+
+static uint32_t block_hash(const struct block *b)
+{
+    struct message m;
+    message_make(b, &m);
+    const uint32_t hash = wording_hash(m.text);
+    free(m.text);
+    return hash;
+}
+
+/* Returns whether the test shows a failure. Its messages below the rank `least` do not count. */
+static bool test_read(struct reading *r, const struct failed_test *t, enum rank least)
+{
+    struct plain_lines l;
+    char *copy = xstrdup(t->output);
+    plain_lines_split(&l, copy, strlen(copy));
+    const struct choice c = choose(r, t->name, &l);
+    const char *leak = strstr(t->output, "goleak: ");
+    const bool has_race = strstr(t->output, "WARNING: DATA RACE") || strstr(t->output, "race detected during exec");
+    if (has_race)
+        go_race_read(r, t->output);
+
+    const bool has_crashed = c.best.rank < RANK_FAILURE && go_crash_read(r, t->name, t->output);
+    const bool has_check = !has_crashed && c.best.rank >= (has_race || leak ? RANK_FAILURE : least);
+    if (has_check)
+        sign_add(r, t->name, &c.best, c.best.rank < RANK_UNKNOWN ? TRUST_ONLY_LOG : TRUST_FULL,
+                 c.rival.rank ? block_hash(&c.rival) : 0);
+    else if (leak && !has_crashed)
+        go_leak_read(r, t->name, leak);
+    if (has_check && c.rival.rank && r->is_report)
+        sign_add(r, t->name, &c.rival, TRUST_ALTERNATIVE, 0);
+    plain_lines_fini(&l);
+    free(copy);
+    return has_race || has_crashed || has_check || leak;
+}
+
+static bool is_parent(const struct failed_test *parent, const struct failed_test *t)
+{
+    return text_starts(t->name, parent->name) && t->name[strlen(parent->name)] == '/';
+}
+
+/* A test fails with its subtests, so its own messages then count only if they surely are failures. */
+void go_signs_read(struct reading *r, const struct failed_test *const *test, size_t count)
+{
+    bool is_outer[TESTS_MOST] = {0};
+    bool shows_failure[TESTS_MOST] = {0};
+    count = count < TESTS_MOST ? count : TESTS_MOST;
+    for (size_t i = 0; i < count; i++) {
+        for (size_t k = 0; k < count; k++)
+            is_outer[i] = is_outer[i] || is_parent(test[i], test[k]);
+        shows_failure[i] =
+            !is_outer[i] && test[i]->output && test_read(r, test[i], *test[i]->name ? RANK_LOG : RANK_WRONG);
+    }
+    for (size_t i = 0; i < count; i++) {
+        bool is_explained = false;
+        for (size_t k = 0; k < count; k++)
+            is_explained = is_explained || (shows_failure[k] && is_parent(test[i], test[k]));
+        if (is_outer[i] && test[i]->output)
+            test_read(r, test[i], is_explained ? RANK_FAILURE : RANK_LOG);
+    }
+}

@@ -1,0 +1,318 @@
+#include "native/symptom.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "lib/check.h"
+#include "util/alloc.h"
+#include "util/temporary.h"
+
+/* clang-format off */
+static const char go_source[] =
+    /*  1 */ "package kv\n"
+    /*  2 */ "func must(t *testing.T, err error) {\n"
+    /*  3 */ "\tt.Helper()\n"
+    /*  4 */ "\tif err != nil { t.Fatalf(\"unwanted error: %v\", err) }\n"
+    /*  5 */ "}\n"
+    /*  6 */ "func settled(t *testing.T, what string) {\n"
+    /*  7 */ "\trequire.True(t, ready(what))\n"
+    /*  8 */ "\tt.Errorf(\"%q is missing\", what)\n"
+    /*  9 */ "}\n"
+    /* 10 */ "func TestA(t *testing.T) {\n"
+    /* 11 */ "\tt.Logf(\"attempt %d failed, trying again\", i)\n"
+    /* 12 */ "\tt.Errorf(\"applied %d entries, want 40\", n) // t.Log(\n"
+    /* 13 */ "\tt.Fatal(err)\n"
+    /* 14 */ "\tt.Fatal(err)\n"
+    /* 15 */ "\tt.Fatal(\"no leader\")\n"
+    /* 16 */ "\tt.Fatal(\"no leader\")\n"
+    /* 17 */ "\tmust(t, open())\n"
+    /* 18 */ "\tsettled(t, \"alpha\")\n"
+    /* 19 */ "\tsettled(t, \"bravo\")\n"
+    /* 20 */ "\trequire.NoError(t, err)\n"
+    /* 21 */ "\trequire.Equal(t, 3, term, \"term after the restart\")\n"
+    /* 22 */ "\trequire.Equal(t, a, b)\n"
+    /* 23 */ "\tt.Fatalf(\"got %v, want %v\", got, want)\n"
+    /* 24 */ "\tt.Errorf(\"state differs (-want +got):\\n%s\", diff) // Term, Role\n"
+    /* 25 */ "\twait.Until(t, func() error {\n"
+    /* 26 */ "\t\treturn fmt.Errorf(\"only %d peers joined\", n)\n"
+    /* 27 */ "\t})\n"
+    /* 28 */ "\twg.Wait()\n"
+    /* 29 */ "\t<-done\n"
+    /* 30 */ "\tt.Log(\"cleanup failed\")\n"
+    /* 31 */ "\tExpect(n).To(Equal(4))\n"
+    /* 32 */ "}\n"
+    /* 33 */ "func TestB(t *testing.T) {\n"
+    /* 34 */ "\tt.Errorf(\"applied %d entries, want 40\", n)\n"
+    /* 35 */ "}\n";
+
+static const char python_source[] =
+    "def test_a():\n"
+    "    assert len(peers) == 3\n"
+    "    start()\n"
+    "    assert term == 3\n";
+
+static const char rust_source[] =
+    "fn a() {\n"
+    "    assert!(ok, \"lost {} writes in all\", n);\n"
+    "    start();\n"
+    "    x.unwrap();\n"
+    "    y.unwrap();\n"
+    "}\n";
+
+#define FAIL(lines) "--- FAIL: TestA (0.01s)\n" lines "FAIL\n"
+#define VERBOSE(lines) "=== RUN   TestA\n" lines "--- FAIL: TestA (0.01s)\nFAIL\n"
+#define AT(line, text) "    a_test.go:" #line ": " text "\n"
+#define MORE(text) "        " text "\n"
+#define SUBTEST(name, line, text) "    --- FAIL: TestA/" name " (0s)\n    " AT(line, text)
+#define TRACE(line) MORE("\tError Trace:\t/ci/kv/a_test.go:" #line)
+#define CALLER(line) MORE("\t            \t\t\t\t/ci/kv/a_test.go:" #line)
+#define TESTIFY(line, error) AT(line, "") TRACE(line) MORE("\tError:      \t" error)
+#define IN_HELPER(caller) AT(7, "") TRACE(7) CALLER(caller) MORE("\tError:      \tShould be true")
+#define FRAME(function, place) function "(0xc000012345)\n\t" place " +0x1d\n"
+#define RUNNER(root) FRAME("testing.tRunner", root "/src/testing/testing.go:1690")
+#define PANIC(root, text, line) "--- FAIL: TestA (0s)\npanic: " text " [recovered]\n\ngoroutine 7 [running]:\n" \
+    FRAME("testing.tRunner.func1", root "/src/testing/testing.go:1632") FRAME("panic", root "/src/runtime/panic.go:7") \
+    FRAME("kv.(*Log).At", "/ci/kv/log.go:" #line) FRAME("kv.TestA", "/ci/kv/a_test.go:13") RUNNER(root)
+#define WAITS(test, line) "\ngoroutine 7 [semacquire]:\n" FRAME("sync.(*WaitGroup).Wait", "/go/src/sync/waitgroup.go:1") \
+    FRAME("kv." test, "/ci/kv/a_test.go:" #line) RUNNER("/go")
+#define TIMEOUT "panic: test timed out after 10m0s\n\trunning tests:\n\t\tTestA (10m0s)\n"
+#define DEADLOCK "fatal error: all goroutines are asleep - deadlock!\n"
+#define ACCESS(what, function, line) what " at 0x00c0 by goroutine 8:\n  kv." function "()\n      /ci/kv/log.go:" #line " +0x1\n\n"
+#define RACE(one, other) "==================\nWARNING: DATA RACE\n" one other "==================\n" \
+    FAIL("    testing.go:1399: race detected during execution of test\n")
+#define LEAK(function) FAIL(AT(40, "found unexpected goroutines:") MORE("[Goroutine 9 in state select, with x on top:") \
+    MORE("created by kv." function " in goroutine 7"))
+#define PYTEST(code, error, line) "=== FAILURES ===\n____ test_a ____\n\n    def test_a():\n>       " code "\nE       " error \
+    "\n\ntest_a.py:" #line ": AssertionError\n=== short test summary info ===\nFAILED test_a.py::test_a - x\n"
+#define RUST(line, text) "test a ... FAILED\n\nfailures:\n\n---- a stdout ----\nthread 'a' panicked at src/../a.rs:" #line \
+    ":5:\n" text "\n\nfailures:\n    a\n"
+#define JUNIT(text) "<testsuite><testcase name='a'><failure message='Failed'>" text "</failure></testcase></testsuite>"
+#define JAVA(text, line) "java.lang.AssertionError: " text "\n\tat org.junit.Assert.fail(Assert.java:89)\n" \
+    "\tat kv.LogTest.a(LogTest.java:" #line ")\n"
+#define GTEST(line, value) "[ RUN      ] Log.A\n/b/log_test.cc:" #line ": Failure\nValue of: " value \
+    "\n  Actual: false\nExpected: true\n[  FAILED  ] Log.A (1 ms)\n"
+
+static const struct pair {
+    enum symptom_match match;
+    const char *report, *seen;
+} pairs[] = {
+    /* values */
+    {MATCH_SAME, FAIL(AT(12, "applied 39 entries, want 40")), FAIL(AT(12, "applied 7 entries, want 40"))},
+    {MATCH_SAME, FAIL(AT(13, "dial 127.0.0.1:4711: open /tmp/TestA12/wal: timeout after 1.5s (id 7f3a9c1e-88ab, 0xc0001)")),
+                 FAIL(AT(13, "dial 127.0.0.1:80: open /var/x/TestA9/wal: timeout after 20ms (id deadbeef-01cd, 0xc9)"))},
+    {MATCH_SAME, FAIL(AT(13, "stream _INBOX.aKxQzPwT of \"qoweiu\" is gone")), FAIL(AT(13, "stream _INBOX.Zk3mPa of \"enarut\" is gone"))},
+    {MATCH_SAME, FAIL(AT(23, "got [{Id:1 Name:abe} {Id:2 Name:ugo}], want map[a:1]")), FAIL(AT(23, "got [], want map[]"))},
+    {MATCH_NONE, FAIL(AT(13, "context deadline exceeded")), FAIL(AT(13, "connection refused"))},
+    {MATCH_NONE, FAIL(AT(13, "read: EOF")), FAIL(AT(13, "read: timeout"))},
+    {MATCH_NONE, FAIL(AT(13, "got \"leadership lost\"")), FAIL(AT(13, "got \"not the leader\""))},
+    {MATCH_UNSURE, FAIL(AT(13, "node is Follower")), FAIL(AT(13, "node is Candidate"))},
+    {MATCH_UNSURE, FAIL(AT(8, "\"alpha\" is missing")), FAIL(AT(8, "\"bravo\" is missing"))},
+    {MATCH_SAME, FAIL(AT(24, "state differs (-want +got):") MORE("  Role: 1") MORE("- Term: 3") MORE("+ Term: 4")),
+                 FAIL(AT(24, "state differs (-want +got):") MORE("- Term: 5") MORE("+ Term: 9") MORE("  Other: 2"))},
+    {MATCH_UNSURE, FAIL(AT(24, "state differs (-want +got):") MORE("- Term: 3")), FAIL(AT(24, "state differs (-want +got):") MORE("- Role: 3"))},
+    {MATCH_SAME, FAIL(AT(31, "") MORE("Expected") MORE("    <int>: 3") MORE("to equal")), FAIL(AT(31, "") MORE("Expected") MORE("    <int>: 1") MORE("to equal"))},
+
+    /* which line is the failure */
+    {MATCH_SAME, VERBOSE(AT(11, "attempt 1 failed, trying again") AT(13, "no space") AT(30, "cleanup failed")), FAIL(AT(13, "no space"))},
+    {MATCH_NONE, VERBOSE(AT(11, "attempt 1 failed, trying again") AT(13, "no space")), FAIL(AT(11, "attempt 1 failed, trying again") AT(15, "no leader"))},
+    {MATCH_SAME, FAIL("    tlogger.go:1: INFO a.go:1 failed to dial\n    logger.go:9: 2026-01-02T10:00:00.000Z\tERROR\tlost\n" AT(15, "no leader")),
+                 FAIL(AT(15, "no leader") "    logger.go:9: 2026-01-02T10:00:00.000Z\tWARN\tnot stopped\n")},
+    {MATCH_NONE, FAIL(AT(15, "no leader")), FAIL(AT(12, "applied 3 entries, want 40") AT(15, "no leader"))},
+    {MATCH_SAME, FAIL(AT(12, "applied 3 entries, want 40") AT(15, "no leader")), FAIL(AT(12, "applied 4 entries, want 40"))},
+    {MATCH_UNSURE, FAIL("    b.go:1: dial failed\n    b.go:2: want a leader\n"), FAIL("    b.go:1: dial failed\n    b.go:3: wrong term\n")},
+    {MATCH_UNSURE, FAIL("    tlogger.go:1: ERROR a.go:1 cannot dial\n"), FAIL(AT(15, "no leader"))},
+    {MATCH_SAME, "--- FAIL: TestA (1s)\na_test.go:15: no leader\n", FAIL(AT(15, "no leader"))},
+    {MATCH_SAME, "1Z --- FAIL: TestA (1s)\n2Z ##[error]    a_test.go:15: no leader\n", FAIL(AT(15, "no leader"))},
+
+    /* lines */
+    {MATCH_NONE, FAIL(AT(15, "no leader")), FAIL(AT(16, "no leader"))},
+    {MATCH_NONE, FAIL(AT(13, "no space")), FAIL(AT(14, "no space"))},
+    {MATCH_MOVED, FAIL(AT(14, "applied 39 entries, want 40")), FAIL(AT(12, "applied 38 entries, want 40"))},
+    {MATCH_MOVED, FAIL(AT(34, "applied 39 entries, want 40")), FAIL(AT(12, "applied 38 entries, want 40"))},
+    {MATCH_MOVED, FAIL(AT(12, "attempt 1 failed, trying again") AT(99, "unwanted error: EOF")), FAIL(AT(17, "unwanted error: EOF"))},
+    {MATCH_MOVED, FAIL(AT(13, "only 2 peers joined")), FAIL(AT(25, "only 1 peers joined"))},
+    {MATCH_UNSURE, FAIL(AT(29, "no leader")), FAIL(AT(15, "no leader"))},
+    {MATCH_UNSURE, FAIL(AT(29, "no space")), FAIL(AT(13, "no space"))},
+    {MATCH_UNSURE, FAIL("    old_test.go:15: no leader\n"), FAIL(AT(15, "no leader"))},
+
+    /* testify */
+    {MATCH_SAME, FAIL(TESTIFY(22, "Not equal: ") MORE("\t  \texpected: []int{1}") MORE("\t  \tDiff:") MORE("\t  \t-x")),
+                 FAIL(TESTIFY(22, "Not equal: ") MORE("\t  \texpected: []int{1, 2}") MORE("\tTest: \tTestA"))},
+    {MATCH_NONE, FAIL(TESTIFY(20, "Received unexpected error:") MORE("\t \tEOF")), FAIL(TESTIFY(20, "Received unexpected error:") MORE("\t \tno leader"))},
+    {MATCH_MOVED, FAIL(TESTIFY(22, "Received unexpected error:")), FAIL(TESTIFY(20, "Received unexpected error:"))},
+    {MATCH_MOVED, FAIL(TESTIFY(22, "Not equal:") MORE("\tMessages: \tterm after the restart")), FAIL(TESTIFY(21, "Not equal:") MORE("\tMessages: \tterm after the restart"))},
+    {MATCH_SAME, FAIL(IN_HELPER(18)), FAIL(IN_HELPER(18))},
+    {MATCH_NONE, FAIL(IN_HELPER(18)), FAIL(IN_HELPER(19))},
+    {MATCH_UNSURE, FAIL(IN_HELPER(29)), FAIL(IN_HELPER(19))},
+
+    /* subtests */
+    {MATCH_SAME, FAIL(SUBTEST("n=3", 15, "no leader")), FAIL(SUBTEST("n=5", 15, "no leader"))},
+    {MATCH_UNSURE, FAIL(SUBTEST("tcp", 15, "no leader")), FAIL(SUBTEST("udp", 15, "no leader"))},
+    {MATCH_SAME, FAIL(SUBTEST("tcp", 15, "no leader")), FAIL(SUBTEST("ipv", 13, "no route") SUBTEST("tcp", 15, "no leader"))},
+    {MATCH_SAME, FAIL(AT(13, "no space")) FAIL(AT(15, "no leader")), FAIL(AT(15, "no leader"))},
+
+    /* panics, hangs, races and leaks */
+    {MATCH_SAME, PANIC("/opt/go", "runtime error: index out of range [3]", 5), PANIC("/usr/local/go", "runtime error: index out of range [1]", 5)},
+    {MATCH_NONE, PANIC("/go", "runtime error: index out of range [3]", 5), PANIC("/go", "send on closed channel", 5)},
+    {MATCH_UNSURE, PANIC("/go", "runtime error: index out of range [3]", 5), PANIC("/go", "runtime error: index out of range [3]", 6)},
+    {MATCH_SAME, TIMEOUT WAITS("TestA", 28) WAITS("TestB", 34), DEADLOCK WAITS("TestA", 28)},
+    {MATCH_MOVED, TIMEOUT WAITS("TestA", 26), DEADLOCK WAITS("TestA", 28)},
+    {MATCH_NONE, TIMEOUT WAITS("TestA", 28), DEADLOCK WAITS("TestA", 29)},
+    {MATCH_UNSURE, TIMEOUT WAITS("TestA", 28), "SIGQUIT: quit\n" WAITS("TestA", 28)},
+    {MATCH_UNSURE, TIMEOUT, TIMEOUT},
+    {MATCH_NONE, TIMEOUT WAITS("TestA", 28), FAIL(AT(28, "timed out"))},
+    {MATCH_SAME, RACE(ACCESS("Write", "f", 1), ACCESS("Previous read", "g", 2)), RACE(ACCESS("Read", "g", 2), ACCESS("Previous write", "f", 1))},
+    {MATCH_UNSURE, RACE(ACCESS("Write", "f", 1), ACCESS("Previous read", "g", 2)), RACE(ACCESS("Write", "f", 1), ACCESS("Previous read", "h", 3))},
+    {MATCH_NONE, RACE(ACCESS("Write", "f", 1), ACCESS("Previous read", "g", 2)), RACE(ACCESS("Write", "e", 4), ACCESS("Previous read", "h", 3))},
+    {MATCH_SAME, LEAK("(*Node).Start"), LEAK("(*Node).Start")},
+    {MATCH_NONE, LEAK("(*Node).Start"), LEAK("Dial")},
+
+    /* other languages */
+    {MATCH_SAME, PYTEST("assert term == 3", "assert 2 == 3", 4), PYTEST("assert term == 3", "assert 1 == 3", 4)},
+    {MATCH_NONE, PYTEST("assert term == 3", "assert 2 == 3", 4), PYTEST("assert len(peers) == 3", "assert 2 == 3", 2)},
+    {MATCH_MOVED, PYTEST("assert term == 3", "assert 2 == 3", 2), PYTEST("assert term == 3", "assert 2 == 3", 4)},
+    {MATCH_SAME, JUNIT("def test_a():\n>       assert term == 3\nE       assert 2 == 3\n\ntest_a.py:4: AssertionError"), PYTEST("assert term == 3", "assert 1 == 3", 4)},
+    {MATCH_MOVED, RUST(4, "lost 2 writes in all"), RUST(2, "lost 1 writes in all")},
+    {MATCH_NONE, RUST(4, "called `Option::unwrap()` on a `None` value"), RUST(5, "called `Option::unwrap()` on a `None` value")},
+    {MATCH_SAME, JUNIT(JAVA("lost 3 writes", 9)), JAVA("lost 1 writes", 9)},
+    {MATCH_NONE, JUNIT(JAVA("lost 3 writes", 9)), JAVA("no leader", 9)},
+    {MATCH_SAME, JUNIT(GTEST(9, "ready()")), GTEST(9, "ready()")},
+    {MATCH_UNSURE, JUNIT(GTEST(9, "ready()")), GTEST(12, "ready()")},
+};
+/* clang-format on */
+
+static char directory[PATH_MAX];
+
+static void source_write(const char *name, const char *text)
+{
+    char *path = xasprintf("%s/%s", directory, name);
+    FILE *out = fopen(path, "w");
+    assert_non_null(out);
+    fputs(text, out);
+    fclose(out);
+    free(path);
+}
+
+static int sources_write(void **state)
+{
+    (void)state;
+    assert_true(temporary_tree_create("drd-symptom", directory, NULL));
+    source_write("a_test.go", go_source);
+    source_write("test_a.py", python_source);
+    source_write("a.rs", rust_source);
+    return 0;
+}
+
+static int sources_remove(void **state)
+{
+    (void)state;
+    temporary_tree_remove(directory);
+    return 0;
+}
+
+/* False: the report shows no failure. */
+static bool pair_read(const char *report, const char *output, struct symptom *reported, struct symptom *seen)
+{
+    const struct failed_test *entry[8];
+    struct failed_tests f = {0};
+    struct runner_test t = {.directory = directory, .report = entry, .is_go = strstr(output, ".go:") != NULL};
+    failed_parse(&f, report, strlen(report), NULL);
+    for (; t.reports < f.count && t.reports < 8; t.reports++)
+        entry[t.reports] = &f.test[t.reports];
+    const bool has_symptom = symptom_of_report(&t, reported);
+    symptom_read(&t, 1, output, seen);
+    failed_fini(&f);
+    return has_symptom;
+}
+
+static void pairs_match_as_listed(void **state)
+{
+    (void)state;
+    unsigned wrong = 0;
+    for (const struct pair *p = pairs; p < pairs + sizeof pairs / sizeof *pairs; p++) {
+        struct symptom reported, seen;
+        const bool has_symptom = pair_read(p->report, p->seen, &reported, &seen);
+        const enum symptom_match match = symptom_match(&reported, &seen);
+        if (has_symptom && match == p->match && symptom_is_same(&seen, &seen))
+            continue;
+        print_error("match %d, expected %d: %s: %s; %s: %s\n%s\n", match, p->match, reported.place, reported.text,
+                    seen.place, seen.text, p->report);
+        wrong++;
+    }
+    assert_int_equal(wrong, 0);
+}
+
+static void the_check_is_a_line_of_this_checkout(void **state)
+{
+    (void)state;
+    struct symptom reported, seen;
+    assert_true(pair_read(FAIL(AT(70, "applied 39 entries, want 40")), "", &reported, &seen));
+    assert_string_equal(reported.place, "a_test.go:70");
+    assert_string_equal(symptom_check(&reported), "a_test.go:12");
+    assert_string_equal(seen.text, "exited with status 1");
+}
+
+static void a_name_alone_is_no_symptom(void **state)
+{
+    (void)state;
+    struct symptom reported, seen;
+    assert_false(pair_read(FAIL(""), "", &reported, &seen));
+    assert_false(pair_read(FAIL("    tlogger.go:1: INFO a.go:1 failed to dial\n"), "", &reported, &seen));
+    assert_false(pair_read(JUNIT(""), "", &reported, &seen));
+    assert_null(symptom_check(&reported));
+}
+
+static void a_caller_may_declare_a_hang(void **state)
+{
+    (void)state;
+    struct symptom reported, seen;
+    assert_true(pair_read(TIMEOUT WAITS("TestA", 28), "", &reported, &seen));
+    assert_int_equal(symptom_match(&reported, &seen), MATCH_NONE);
+    seen.is_timeout = true;
+    assert_int_equal(symptom_match(&reported, &seen), MATCH_UNSURE);
+    strcpy(seen.place, "a_test.go:28");
+    assert_int_equal(symptom_match(&reported, &seen), MATCH_SAME);
+}
+
+static char *damaged(const char *text, uint64_t *seed)
+{
+    static const char bytes[] = "\n\t \"`'\\(){}[]:%./0_=-";
+    char *copy = xstrdup(text);
+    for (int i = 0; i < 4; i++) {
+        *seed = *seed * 6364136223846793005u + 1442695040888963407u;
+        copy[(*seed >> 33) % strlen(text)] = bytes[(*seed >> 20) % sizeof bytes];
+    }
+    return copy;
+}
+
+static void damaged_outputs_and_sources_are_read(void **state)
+{
+    (void)state;
+    uint64_t seed = 1;
+    const char *rounds = getenv("DRD_TEST_ROUNDS");
+    for (size_t i = 0; i < (rounds ? strtoul(rounds, NULL, 10) : 600); i++) {
+        struct symptom reported, seen;
+        const struct pair *p = &pairs[i % (sizeof pairs / sizeof *pairs)];
+        char *text[] = {damaged(p->report, &seed), damaged(p->seen, &seed), damaged(go_source, &seed)};
+        source_write("a_test.go", text[2]);
+        if (!pair_read(text[0], text[1], &reported, &seen))
+            assert_int_equal(symptom_match(&reported, &seen), MATCH_NONE);
+        assert_true(symptom_is_same(&seen, &seen));
+        for (size_t k = 0; k < 3; k++)
+            free(text[k]);
+    }
+    source_write("a_test.go", go_source);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(pairs_match_as_listed),
+        cmocka_unit_test(the_check_is_a_line_of_this_checkout),
+        cmocka_unit_test(a_name_alone_is_no_symptom),
+        cmocka_unit_test(a_caller_may_declare_a_hang),
+        cmocka_unit_test(damaged_outputs_and_sources_are_read),
+    };
+    return cmocka_run_group_tests(tests, sources_write, sources_remove);
+}
