@@ -119,6 +119,8 @@ bool catch_may_be_stall(const struct catch *c, const struct catch_failure *f)
 {
     const enum catch_reason reason = catch_reason(c, f);
     const bool is_long = f->pause.kind == PAUSE_LONG || f->pause.kind == PAUSE_UNKNOWN;
+    if (reason == REASON_ORDER)
+        return !order_is_found(&c->test[f->test].target->order);
     /* Native runs show that the check is weak, but not that this pause is why. */
     if (reason == REASON_NATIVE)
         return is_long && match_is_sure(f->match) && !f->is_native && !catch_is_constant(c, f);
@@ -155,6 +157,8 @@ bool catch_is_before(const struct catch *c, const struct catch_failure *a, const
         return match_is_sure(a->match);
     if (target_excludes(c, a) != target_excludes(c, b))
         return target_excludes(c, b);
+    if (a->needs_others != b->needs_others && catch_may_be_stall(c, a->needs_others ? a : b))
+        return b->needs_others;
     if (reason != catch_reason(c, b))
         return reason < catch_reason(c, b);
     if (reason == REASON_NATIVE && rate != native_rate(&c->test[b->test]))

@@ -342,8 +342,15 @@ static void order_take(struct catch *c, size_t test, const struct order *order)
     struct catch_test *t = &c->test[test];
     t->target->order = *order;
     t->target->has_tried_order = true;
-    if (order_is_found(order))
+    if (order_is_found(order) || order->kind == ORDER_UNCONFIRMED)
         native_add(c, test, &order->symptom, target_match(t, &order->symptom))->needs_others = true;
+    if (order->kind != ORDER_ALONE || !t->native.passes)
+        return;
+
+    t->native.runs += order->alone.runs;
+    t->native.passes += order->alone.runs - order->alone.failures;
+    for (unsigned i = 0; i < order->alone.failures; i++)
+        tally_count(&t->natives.failed, &order->symptom, target_symptom(t));
 }
 
 bool results_take(struct catch *c, const struct job *job, struct job_result *r, struct drd_error *e)

@@ -63,7 +63,7 @@ static void reason_print(const struct catch *c, const struct catch_failure *f, F
         text_plain(has_title ? raft_classes[f->diagnostic->class].title : f->result.title, out);
         fputs(reason == REASON_RULE ? ", without harm" : "", out);
     } else if (reason == REASON_ORDER) {
-        order_headline(&c->test[f->test].target->order, out);
+        target_order_print(&c->test[f->test], out);
     } else if (reason == REASON_NO_PAUSE) {
         fputs(c->test[f->test].simulated.passes || f->is_recorded ? "fails without any pause"
                                                                   : "fails in every simulated run",

@@ -25,6 +25,14 @@ static void symptom_line(const char *before, const struct symptom *s, FILE *out)
     fputc('\n', out);
 }
 
+void target_order_print(const struct catch_test *t, FILE *out)
+{
+    if (order_is_found(&t->target->order))
+        order_headline(&t->target->order, out);
+    else
+        fputs("fails rarely, with other tests in its process", out);
+}
+
 static void matched_print(const struct catch *c, size_t test, FILE *out)
 {
     const struct catch_failure *f = target_failure(c, test);
@@ -94,7 +102,7 @@ void target_text(const struct catch *c, size_t test, FILE *out)
     else if (state == TARGET_UNMATCHED)
         unmatched_print(t, out);
     stress_print(t, out);
-    if (state != TARGET_MATCHED && !order_is_found(&t->target->order))
+    if (state != TARGET_MATCHED && !order_is_found(&t->target->order) && t->target->order.kind != ORDER_UNCONFIRMED)
         order_print(&t->target->order, out);
 }
 

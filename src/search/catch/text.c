@@ -74,7 +74,7 @@ static void headline_print(const struct catch *c, const struct catch_failure *f,
 
     if (f->needs_others) {
         fputs(": it ", out);
-        order_headline(&t->target->order, out);
+        target_order_print(t, out);
     } else if (f->is_native) {
         fputs(", in ", out);
         catch_text_rate(c, f, out);

@@ -28,8 +28,7 @@ static int64_t runs = NO_NUMBER, jobs = NO_NUMBER;
 static bool github, faults, strict;
 
 static const struct args_option options[] = {
-    {ARGS_LIST, 0, "failed", "FILE", "take only the tests that failed in this report or directory (repeatable)",
-     &reports},
+    {ARGS_LIST, 0, "failed", "FILE", "search for the failures in this report or directory (repeatable)", &reports},
     {ARGS_STRING, 't', "for", "DURATION", "share this time among the tests (default: 5min, unless --runs is given)",
      &duration},
     {ARGS_INT, 'n', "runs", "N", "run each test at most N times (default: 1000, unless --for is given)", &runs},
@@ -251,6 +250,7 @@ const struct drd_command cmd_catch = {
             "threads. Checks the rules of Raft in every run, also if the test passes. Keeps\n"
             "one small, self-contained run for each failure, and explains the top three.\n"
             "Ends with a table that ranks all findings. Those of rank 4 are only notes.\n"
+            "With --failed, says for each test whether it failed as it did in CI.\n"
             "Ctrl-C stops the search and prints the results so far.\n"
             "\n"
             "CMD is go test, gotestsum, cargo test, cargo nextest run, ctest, pytest or mvn,\n"
