@@ -22,5 +22,5 @@ says "The reruns delayed a goroutine .*(proved)"
 
 # This test fails without any delay, so no delay may be blamed.
 expect 124 "$drd" record --chaos --seed 2 --timeout 1s -- ./t -test.run HandOver
-refuse 125 'drd: no single delay repeated the failure in * new recordings' "$drd" shrink --record-after 0 --for 3s
+refuse 125 'drd: no single delay repeated the failure in * new recordings' "$drd" shrink --record-after 0 --for 2s
 leave

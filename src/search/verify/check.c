@@ -41,6 +41,13 @@ struct verify_site verify_site_of(const struct triage_result *failure)
     return site;
 }
 
+/* Two checks may share a fingerprint. The failure is another one only if the old check is known to be at another line.
+ */
+bool verify_is_old_failure(const struct verify_result *r, const struct case_failure *f, const struct verify_site *site)
+{
+    return case_is_same(&r->subject, f) && (!*r->site_now || !*site->place || text_ends_path(r->site_now, site->place));
+}
+
 /* A story begins with the command, which the user has just typed, and which is often long. */
 static void story_copy(struct verify_example *x, const char *story, const char *path)
 {
@@ -330,13 +337,6 @@ static void remains_progress(void *context, unsigned runs)
     k->options->progress(k->options->context, "looking for another failure", runs, (SWEEP_FACTOR + 1) * search_runs(k));
 }
 
-/* Two checks may share a fingerprint. A failure is another one only if the old check is known to be at another line. */
-static bool is_old_failure(const struct check *k, const struct case_failure *f, const struct verify_site *site)
-{
-    const char *now = k->result->site_now;
-    return case_is_same(&k->subject, f) && (!*now || !*site->place || text_ends_path(now, site->place));
-}
-
 /* A saved case gets no such search, so that its cost and its result in CI depend only on its own failure. */
 static bool remains_find(struct check *k, struct drd_error *e)
 {
@@ -367,7 +367,7 @@ static bool remains_find(struct check *k, struct drd_error *e)
 
     const struct case_failure f = rerun_failure(&k->subject, &found.failure);
     const struct verify_site site = verify_site_of(&found.failure);
-    if (is_old_failure(k, &f, &site)) {
+    if (verify_is_old_failure(r, &f, &site)) {
         r->stage = STAGE_SEARCH;
         return example_keep(&r->failure, &f, found.failure.story, found.run, true, e);
     }

@@ -261,12 +261,12 @@ static void failure_print(const struct verify_result *r, FILE *out)
         [STAGE_SEED] = " with a new seed",
         [STAGE_SEARCH] = " in a fresh search",
     };
-    const bool is_same = case_is_same(&r->subject, &r->failure.failure);
+    const bool is_same = verify_is_old_failure(r, &r->failure.failure, &r->failure.site);
     fprintf(out, "The test still fails%s%s:\n", ways[r->stage], is_same ? "" : ", in another way");
     example_print(&r->failure, out);
     if (is_same)
         return;
-    fputs("           Before, it failed with ", out);
+    fputs("           The old failure was ", out);
     old_site_print(r, out);
 }
 

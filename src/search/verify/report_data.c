@@ -42,7 +42,7 @@ static void json_example(struct json_writer *j, const char *key, const struct ve
     jw_put_string(j, "title", x->failure.title);
     jw_put_string(j, "text", x->story);
     json_site(j, &x->site);
-    jw_put_bool(j, "same", x != &r->remains.example && case_is_same(&r->subject, &x->failure));
+    jw_put_bool(j, "same", verify_is_old_failure(r, &x->failure, &x->site));
     jw_put_text(j, "run", x->run);
     jw_end(j);
 }

@@ -60,13 +60,13 @@ struct verify_remains {
 };
 
 struct verify_result {
-    char *name;                 /* of the run or file, as it was given */
-    struct verify_case subject; /* its lines are those of the new build, unless one is gone */
-    bool is_foreign;            /* a run from elsewhere chose the command */
-    struct words environment;   /* NAME=value of the failed run; verify_check leaves the names that have changed */
-    bool is_from_run;           /* and not from a saved case, which has no site and no anchor for it */
-    struct verify_site site;    /* of the failure, in the old build */
-    struct anchor site_anchor;  /* no place: the line has none */
+    char *name;                    /* of the run or file, as it was given */
+    struct verify_case subject;    /* its lines are those of the new build, unless one is gone */
+    bool is_foreign;               /* a run from elsewhere chose the command */
+    struct words environment;      /* NAME=value of the failed run; verify_check leaves the names that have changed */
+    bool is_from_run;              /* and not from a saved case, which has no site and no anchor for it */
+    struct verify_site site;       /* of the failure, in the old build */
+    struct anchor site_anchor;     /* no place: the line has none */
     char site_now[SCHEDULE_PLACE]; /* the same line in the new build; "": not found */
     enum verify_verdict verdict;
     enum verify_doubt doubt;
@@ -90,6 +90,7 @@ bool verify_baseline(struct verify_result *r, const char *run, const struct veri
 /* Builds and runs `r->subject`, and fills the rest of `r`. */
 bool verify_check(struct verify_result *r, const struct verify_options *o, struct drd_error *e);
 struct verify_site verify_site_of(const struct triage_result *failure);
+bool verify_is_old_failure(const struct verify_result *r, const struct case_failure *f, const struct verify_site *site);
 void verify_result_fini(struct verify_result *r);
 
 /* ---- report.c, report_data.c ---- */

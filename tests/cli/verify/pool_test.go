@@ -79,7 +79,7 @@ func TestReturned(t *testing.T) {
 	p := &pool{returned: make(chan bool, 2)}
 	go p.collect()
 	p.returned <- true
-	time.Sleep(200 * time.Millisecond)
+	time.Sleep(100 * time.Millisecond)
 	if p.idle.Load() != 1 {
 		t.Fatal("no connection is idle") // at: idle
 	}
