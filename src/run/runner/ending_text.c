@@ -186,83 +186,6 @@ static void success_read(const struct runner_test *t, const struct plain_lines *
     }
 }
 
-/* ---- failures ---- */
-
-static size_t line_find(const struct plain_lines *l, size_t from, const char *pattern)
-{
-    while (from < l->count && fnmatch(pattern, l->line[from], 0))
-        from++;
-    return from;
-}
-
-/* A test logs before it fails, so its last message is the best guess. Testify continues on the following lines. */
-static bool go_failure_read(const struct plain_lines *l, struct test_end *out)
-{
-    const size_t first = line_find(l, 0, "*--- FAIL: *");
-    size_t chosen = l->count;
-    for (size_t i = 0; first < l->count && i < l->count; i++)
-        if (*l->line[i] == ' ' && place_read(l->line[i], NULL))
-            chosen = strstr(l->line[i], "_test.go:") || chosen == l->count ? i : chosen;
-    if (chosen == l->count)
-        return false;
-
-    text_set(out, place_read(l->line[chosen], out));
-    const size_t error = line_find(l, chosen, "*\tError: *");
-    if (!*out->text && error < l->count)
-        text_set(out, strstr(l->line[error], "Error: ") + strlen("Error: "));
-    return true;
-}
-
-/* The first row that matches some line counts. */
-static const struct {
-    const char *pattern;
-    const char *before; /* precedes the place or the text; NULL: the line has no place */
-    bool continues;     /* the text is on the next line */
-    bool is_data_race, is_timeout;
-} failures[] = {
-    {"WARNING: DATA RACE", .is_data_race = true},
-    {"WARNING: ThreadSanitizer: data race*", .is_data_race = true},
-    {"panic: test timed out after *", .is_timeout = true},
-    {"*Test *#[0-9]*\\*\\*\\*Timeout*", .is_timeout = true},
-    {"E *Failed: Timeout *", .is_timeout = true},
-    {"panic: *", .before = NULL},
-    {"fatal error: *", .before = NULL},
-    {"SUMMARY: *Sanitizer: *", .before = NULL},
-    {"thread '*panicked at *:", .before = "panicked at ", .continues = true},
-    {"*:[0-9]*: Failure", .before = "", .continues = true},
-    {"*<<< [FE]*!", .continues = true},
-    {"E   *", .before = "E "},
-    {"*Assertion *failed*", .before = NULL},
-};
-
-static void failure_read(const struct runner_test *t, const struct plain_lines *l, int status, struct test_end *out)
-{
-    out->ending = TEST_FAILED;
-    for (size_t f = 0; f < sizeof failures / sizeof *failures; f++) {
-        const size_t at = line_find(l, 0, failures[f].pattern);
-        if (at == l->count)
-            continue;
-        const char *before = failures[f].before;
-        const char *text = before ? strstr(l->line[at], before) + strlen(before) : l->line[at];
-        if (before)
-            place_read(text, out);
-        text_set(out, failures[f].continues && at + 1 < l->count ? l->line[at + 1] : text);
-        out->is_data_race = failures[f].is_data_race;
-        out->is_timeout = failures[f].is_timeout;
-        return;
-    }
-    if (go_failure_read(l, out))
-        return;
-
-    size_t last = l->count;
-    while (t->is_go && last && !strcmp(l->line[last - 1], "FAIL"))
-        last--;
-    if (last)
-        text_set(out, l->line[last - 1]);
-    else
-        snprintf(out->text, sizeof out->text, "exited with status %d", status);
-}
-
 /* ---- all ---- */
 
 /* ctest applies SKIP_REGULAR_EXPRESSION to the whole output, whatever the exit status. */
@@ -279,9 +202,17 @@ static bool skip_pattern_matches(const struct runner_test *t, const char *output
     return matches;
 }
 
+static bool has_line(const struct plain_lines *l, const char *pattern)
+{
+    for (size_t i = 0; i < l->count; i++)
+        if (!fnmatch(pattern, l->line[i], 0))
+            return true;
+    return false;
+}
+
 static bool pytest_found_nothing(const struct runner_test *t, const struct plain_lines *l, int status)
 {
-    const bool names_test = status == PYTEST_USAGE && line_find(l, 0, "ERROR: *not found: *") < l->count;
+    const bool names_test = status == PYTEST_USAGE && has_line(l, "ERROR: *not found: *");
     return t->runner == &runner_pytest && (names_test || status == PYTEST_NO_TESTS);
 }
 
@@ -301,7 +232,7 @@ void runner_ending_read(const struct runner_test *t, int status, char *output, s
         out->ending = TEST_NOT_FOUND;
         text_set(out, "pytest did not find the test again; its id may change between runs");
     } else if (status) {
-        failure_read(t, &l, status, out);
+        out->ending = TEST_FAILED;
     } else if (t->is_go) {
         go_success_read(&l, out);
     } else {

@@ -206,8 +206,9 @@ static bool report_check(const struct reader *r, bool has_failure, struct drd_er
         return true;
 
     if (!r->text.has_result && !r->has_package_result && !json_object_size(r->packages))
-        return error_set(e, DRD_EXIT_FATAL,
-                         "not a test report; expected the output of go test, gotestsum, pytest or cargo test, or JUnit XML");
+        return error_set(
+            e, DRD_EXIT_FATAL,
+            "not a test report; expected the output of go test, gotestsum, pytest or cargo test, or JUnit XML");
     if (r->text.sign)
         return error_set(e, DRD_EXIT_FATAL,
                          "line %zu shows a failure, but DRD cannot read which test failed; give the output of go test "
@@ -239,7 +240,13 @@ bool failed_parse_go(struct failed_tests *f, const char *text, size_t length, st
     free(copy);
     const char *package;
     json_t *index;
-    json_object_foreach(r.packages, package, index) go_log_end(&r.log[json_integer_value(index)], f, package, false);
+    json_object_foreach(r.packages, package, index)
+    {
+        struct go_log *g = &r.log[json_integer_value(index)];
+        if (g->crash.length) /* The report is cut off, or test2json did not see the exit status. */
+            go_log_abort(g);
+        go_log_end(g, f, package, false);
+    }
     free(r.log);
     go_text_fini(&r.text);
 

@@ -1,5 +1,6 @@
 #include "runner/failed_go_text.h"
 
+#include <ctype.h>
 #include <fnmatch.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,6 +11,7 @@
 
 #define BLANKS " \t"
 #define SUBTEST_INDENT 4
+#define LINKED_MOST 4096 /* bytes of a line */
 
 /* What other runners and formats print for a failure. `word` is quick to search for. */
 static const struct {
@@ -130,9 +132,27 @@ static size_t depth_of(const char *test)
     return depth;
 }
 
+/* Text that is copied from a CI's web page into a bug report has some of its numbers as links: "x.go:[12](URL)3". */
+static void links_remove(char *line)
+{
+    for (char *at = line, *end; (at = strstr(at, "](http")) && (end = strchr(at, ')'));) {
+        char *number = at;
+        while (number > line && isdigit((unsigned char)number[-1]))
+            number--;
+        if (number == at || number == line || number[-1] != '[') {
+            at = end;
+            continue;
+        }
+        memmove(number - 1, number, (size_t)(at - number));
+        memmove(--at, end + 1, strlen(end));
+    }
+}
+
 static void line_keep(struct go_text *r, const char *text)
 {
     char *line = xasprintf("%s\n", text);
+    if (strlen(line) < LINKED_MOST)
+        links_remove(line);
     if (r->is_in_summary)
         failed_output_add(&r->summary, line, strlen(line));
     else

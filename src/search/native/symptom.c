@@ -21,6 +21,11 @@ void site_set(struct site *site, const char *path, unsigned line, const char *fu
     text_copy(function, site->function, sizeof site->function);
 }
 
+bool site_is(const struct site *a, const struct site *b)
+{
+    return a->line == b->line && text_is(a->file, b->file);
+}
+
 void reading_add(struct reading *r, const struct sign *sign)
 {
     struct symptom *s = r->out;

@@ -12,6 +12,7 @@
 #define BLANKS " \t"
 #define FLAT_MOST 2048
 #define QUERIES_MOST 300 /* Each one reads the test's source. */
+#define SHOWN_LINES 3    /* More lines below a complete sentence are a dump. */
 #define TESTS_MOST 200
 
 /* How likely a message is the failure of its test. */
@@ -23,6 +24,7 @@ struct block {
     const char *first; /* the text on its first line */
     char *const *more;
     size_t lines; /* of `more` */
+    bool is_bare; /* It begins with testify's trace. Old versions erase the line above that, and excerpts omit it. */
     enum rank rank;
 };
 
@@ -64,11 +66,14 @@ static const char *place_read(const char *text, struct site *site)
 static bool heading_read(const char *line, struct block *b)
 {
     static const char *const marks[] = {"##[error]", "Error: "};
+    static const char trace[] = "Error Trace:";
     const char *text = line + strspn(line, BLANKS);
     for (size_t i = 0; i < sizeof marks / sizeof *marks; i++)
         text += text_starts(text, marks[i]) ? strlen(marks[i]) : 0;
 
-    *b = (struct block){0};
+    *b = (struct block){.first = text, .is_bare = text_starts(text, trace)};
+    if (b->is_bare)
+        return place_read(text + strlen(trace) + strspn(text + strlen(trace), BLANKS), &b->at) != NULL;
     const char *rest = place_read(text + strspn(text, BLANKS), &b->at);
     if (!rest || *rest != ':' || !strchr(BLANKS, rest[1]) || (text == line && !text_ends(b->at.file, "_test.go")))
         return false;
@@ -83,9 +88,12 @@ static bool continues(const struct block *b, const char *heading, const char *li
     const size_t indent = indent_of(heading + (text_starts(heading, "##[error]") ? strlen("##[error]") : 0));
     if (text_starts(text, "--- FAIL") || text_starts(text, "=== ") || text_is(text, "FAIL"))
         return false;
-    if (indent_of(line) > indent)
+    if (indent_of(line) > indent && !(b->is_bare && text_starts(text, "Error Trace:")))
         return true;
-    return !indent && !*b->first && !heading_read(line, &other);
+    const bool is_heading = heading_read(line, &other);
+    if (b->is_bare)
+        return !is_heading && (indent_of(line) || !indent);
+    return !*b->first && (is_heading ? other.is_bare : !indent);
 }
 
 static bool block_next(const struct plain_lines *l, size_t *at, struct block *b)
@@ -194,8 +202,12 @@ static enum log_level level_of(const char *text)
 static enum go_role role_find(struct reading *r, const char *test, const struct message *m, struct site *at)
 {
     struct source_file *f = sources_open(&r->sources, at->file);
-    const struct go_message asked = {test, m->flat, m->is_testify ? m->error : NULL, m->remark,
-                                     m->innermost.line == at->line && text_is(m->innermost.file, at->file)};
+    const struct go_message asked = {.test = test,
+                                     .text = m->flat,
+                                     .error = m->is_testify ? m->error : NULL,
+                                     .remark = m->remark,
+                                     .is_direct = site_is(&m->innermost, at),
+                                     .may_be_stale = r->is_report};
     if (!f && text_ends(at->file, "_test.go"))
         at->standing = STANDING_GONE;
     return f ? go_message_find(&r->sources, f, &asked, at) : ROLE_UNKNOWN;
@@ -210,7 +222,7 @@ struct known_logs {
 static bool is_known_log(const struct known_logs *known, const struct site *at)
 {
     for (size_t i = 0; i < known->count; i++)
-        if (known->site[i].line == at->line && text_is(known->site[i].file, at->file))
+        if (site_is(&known->site[i], at))
             return true;
     return false;
 }
@@ -261,7 +273,7 @@ static struct choice choose(struct reading *r, const char *test, const struct pl
     struct block b;
     for (size_t at = 0; c.best.rank != RANK_FAILURE && block_next(l, &at, &b);) {
         b.rank = rank_of(r, test, known, &b);
-        const bool is_repeated = b.at.line == c.best.at.line && text_is(b.at.file, c.best.at.file);
+        const bool is_repeated = site_is(&b.at, &c.best.at);
         if (b.rank == RANK_FAILURE)
             c = (struct choice){.best = b,
                                 .rival = c.best.rank == RANK_WRONG ? c.best : (struct block){.rank = RANK_NONE}};
@@ -279,8 +291,7 @@ static struct choice choose(struct reading *r, const char *test, const struct pl
 /* Two calls of a helper that lacks t.Helper() are two checks, and testify's trace tells them apart. */
 static void caller_set(struct reading *r, const char *test, struct message *m, struct sign *sign)
 {
-    const bool is_own_line = m->frame[0].line == sign->at.line && text_is(m->frame[0].file, sign->at.file);
-    if (is_own_line || !m->frame[0].line)
+    if (site_is(m->frame, &sign->at) || !m->frame[0].line)
         return;
     sign->caller = m->frame[0];
 
@@ -312,7 +323,8 @@ static void sign_add(struct reading *r, const char *test, const struct block *b,
             role_find(r, test, &m, &sign.at);
         caller_set(r, test, &m, &sign);
         text_copy(test, sign.test, sizeof sign.test);
-        text_copy(*b->first && !text_ends(heading, ":") ? heading : m.flat, sign.text, sizeof sign.text);
+        text_copy(b->lines > SHOWN_LINES && *b->first && !text_ends(heading, ":") ? heading : m.flat, sign.text,
+                  sizeof sign.text);
         wording_make(m.text, f ? f->text : NULL, &sign.wording);
         reading_add(r, &sign);
     }

@@ -116,15 +116,17 @@ static unsigned arguments_count(const struct call *c, bool *has_test)
     return count;
 }
 
-/* The best of the string literals in the arguments, also in their closures. */
+/* The best of the sentences among the string literals of the arguments, also in their closures. */
 static int literals_score(const struct call *c, const char *message)
 {
     int best = MAY;
     const char *code = c->file->code;
     for (size_t at = c->open; (at += strcspn(code + at, "\"`")) < c->close; at++) {
-        const int score = source_literal_score(c->file->text + at, message, false);
+        const char *literal = c->file->text + at;
+        const size_t length = 1 + strcspn(code + at + 1, "\"`");
+        const int score = memchr(literal, ' ', length) ? source_literal_score(literal, message, false) : CANNOT;
         best = score >= LETTERS_SURE ? higher(best, score) : best;
-        at += 1 + strcspn(code + at + 1, "\"`");
+        at += length;
         if (at >= c->close)
             break;
     }
@@ -288,6 +290,25 @@ static void reached_mark(struct source_file *f, const char *test)
     }
 }
 
+/* Whether the call is t.Run("name", ...), and the failed subtest has another name. */
+static bool runs_other_subtest(const struct call *c, const char *test)
+{
+    const char *first = first_argument(c);
+    const char *closing = *first == '"' ? strchr(first + 1, '"') : NULL;
+    if (!words_listed("Run", c->name, c->length) || !closing || closing[1] != ',' || !strchr(test, '/'))
+        return false;
+
+    char name[256];
+    size_t length = 0;
+    for (const char *at = c->file->text + (first + 1 - c->file->code); at < c->file->text + (closing - c->file->code);
+         at++) {
+        if (*at == '\\' || length + 1 == sizeof name)
+            return false;
+        name[length++] = *at == ' ' ? '_' : *at;
+    }
+    return length && !text_has_word(test, strlen(test), name, length);
+}
+
 /* ---- all ---- */
 
 static void function_search(const struct query *q, struct source_file *f, const struct source_function *g,
@@ -298,6 +319,8 @@ static void function_search(const struct query *q, struct source_file *f, const 
     for (size_t at = g->start; call_next(f, &at, g->end, &c);) {
         for (; counted < c.open; counted++)
             line += f->code[counted] == '\n';
+        if (q->message->may_be_stale && runs_other_subtest(&c, q->message->test))
+            at = c.close;
         const struct score score = call_score(q, &c);
         const bool can_print = score.fails >= MAY || score.logs >= MAY;
         /* A helper's own line appears if the test runs the helper directly, or in a goroutine. */
@@ -327,7 +350,7 @@ enum go_role go_message_find(struct sources *s, struct source_file *f, const str
     }
     candidates_end(&fails);
 
-    if (higher(fails.own, logs.own) > MAY && fails.own != logs.own)
+    if ((higher(fails.own, logs.own) > MAY || !m->may_be_stale) && fails.own != logs.own)
         return fails.own > logs.own ? ROLE_FAILURE : ROLE_LOG;
     if (higher(fails.best, logs.best) >= LETTERS_SURE && fails.best != logs.best)
         return fails.best > logs.best ? ROLE_FAILURE : ROLE_LOG;

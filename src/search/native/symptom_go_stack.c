@@ -37,7 +37,8 @@ static void function_shorten(const char *function, size_t length, char out[128])
         for (at++; at + name < end && (isalnum((unsigned char)at[name]) || at[name] == '_');)
             name++;
         const size_t letters = strspn(at, "abcdefghijklmnopqrstuvwxyz");
-        const bool is_closure = isdigit((unsigned char)at[letters]) && (!letters || words_listed("func gowrap deferwrap", at, letters));
+        const bool is_closure =
+            isdigit((unsigned char)at[letters]) && (!letters || words_listed("func gowrap deferwrap", at, letters));
         if (name && !is_closure)
             snprintf(out, 128, "%.*s", (int)name, at);
     }
@@ -51,15 +52,16 @@ static const char *needle_of_state(const char *heading)
 
 static bool is_heading(const char *line)
 {
-    return text_starts(line, "goroutine ") && isdigit((unsigned char)line[strlen("goroutine ")]) && text_ends(line, "]:");
+    return text_starts(line, "goroutine ") && isdigit((unsigned char)line[strlen("goroutine ")]) &&
+           text_ends(line, "]:");
 }
 
 static bool names_test(const char *function, const char *test)
 {
     const char *subtest = strchr(test, '/');
     const size_t length = subtest ? strcspn(subtest + 1, "/") : 0;
-    const bool is_method = subtest && strlen(function) >= length &&
-                           !strncmp(function + strlen(function) - length, subtest + 1, length);
+    const bool is_method =
+        subtest && strlen(function) >= length && !strncmp(function + strlen(function) - length, subtest + 1, length);
     return words_listed(function, test, strcspn(test, "/")) || (is_method && text_starts(function, "Test"));
 }
 
@@ -118,7 +120,7 @@ static struct site site_of(struct reading *r, const struct frame *frame)
 static void sites_set(struct reading *r, const struct goroutine *g, struct sign *sign)
 {
     sign->at = site_of(r, &g->inner);
-    if (g->outer.site.line != g->inner.site.line || !text_is(g->outer.site.file, g->inner.site.file))
+    if (!site_is(&g->outer.site, &g->inner.site))
         sign->caller = site_of(r, &g->outer);
 }
 
@@ -168,8 +170,8 @@ static void panic_read(struct reading *r, const struct plain_lines *l, size_t at
 
 bool go_crash_read(struct reading *r, const char *test, const char *output)
 {
-    static const char *const hangs[] = {"panic: test timed out", "fatal error: all goroutines are asleep", "SIGQUIT: ",
-                                        NULL};
+    static const char *const hangs[] = {"panic: test timed out", "fatal error: all goroutines are asleep",
+                                        "SIGQUIT: ", NULL};
     static const char *const crashes[] = {"panic: ", "fatal error: ", "SIGSEGV: ", "SIGABRT: ", NULL};
     struct plain_lines l;
     char *copy = xstrdup(output);

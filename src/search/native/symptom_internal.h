@@ -19,6 +19,7 @@ struct reading {
 /* Skips a sign that is known already. Signs for which there is no room are dropped. */
 void reading_add(struct reading *r, const struct sign *sign);
 void site_set(struct site *site, const char *path, unsigned line, const char *function);
+bool site_is(const struct site *a, const struct site *b);
 
 /* ---- symptom_go.c, symptom_go_stack.c, symptom_other.c: these add the signs of an output ---- */
 

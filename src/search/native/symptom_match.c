@@ -57,6 +57,15 @@ static enum symptom_match race_match(const struct sign *reported, const struct s
     return best;
 }
 
+/* A test that polls is at another line of its loop in each dump. */
+static enum symptom_match hang_match(const struct sign *reported, const struct sign *seen)
+{
+    const enum symptom_match match = sites_match(reported, seen);
+    const struct site *a = reported->caller.line ? &reported->caller : &reported->at;
+    const struct site *b = seen->caller.line ? &seen->caller : &seen->at;
+    return match == MATCH_NONE ? weaker(site_match(a, b), MATCH_UNSURE) : match;
+}
+
 /* A leak has the functions that started its goroutines as its data. */
 static enum symptom_match leak_match(const struct word_set *reported, const struct word_set *seen)
 {
@@ -74,7 +83,7 @@ static enum symptom_match content_match(const struct sign *reported, const struc
         return MATCH_NONE;
     switch (reported->kind) {
     case SIGN_DATA_RACE: return race_match(reported, seen);
-    case SIGN_HANG: return sites_match(reported, seen);
+    case SIGN_HANG: return hang_match(reported, seen);
     case SIGN_LEAK: return leak_match(&reported->wording.data, &seen->wording.data);
     default: return weaker(sites_match(reported, seen), wording_match(&reported->wording, &seen->wording));
     }

@@ -72,6 +72,7 @@ struct go_message {
     const char *error;  /* testify's "Error:"; NULL: the message is not testify's */
     const char *remark; /* its "Messages:"; may be "" */
     bool is_direct;     /* Its trace shows that the line calls testify itself. */
+    bool may_be_stale;
 };
 
 enum go_role { ROLE_UNKNOWN, ROLE_LOG, ROLE_FAILURE };

@@ -111,8 +111,8 @@ static void ids_replace(char *line)
     for (char *at = line; *at;) {
         size_t length = 0;
         bool is_id = false;
-        while (is_identifier(at[length]) || (length && strchr("-.+", at[length]) && at[length] && at[length + 1] &&
-                                             is_identifier(at[length + 1]))) {
+        while (is_identifier(at[length]) ||
+               (length && strchr("-.+", at[length]) && at[length] && at[length + 1] && is_identifier(at[length + 1]))) {
             const size_t letters = letters_length(at + length);
             is_id = is_id || isdigit((unsigned char)at[length]) || looks_random(at + length, letters);
             length += letters ? letters : 1;
@@ -120,6 +120,19 @@ static void ids_replace(char *line)
         if (is_id)
             memset(at, '0', length);
         at += length ? length : 1;
+    }
+}
+
+/* The letters among quoted binary data are no words. */
+static void bytes_replace(char *line)
+{
+    for (char *start = line; (start = strchr(start, '"'));) {
+        char *end = start + 1;
+        while (*end && *end != '"')
+            end += *end == '\\' && end[1] ? 2 : 1;
+        if (memmem(start, (size_t)(end - start), "\\x", 2))
+            memset(start + 1, '0', (size_t)(end - start - 1));
+        start = end + (*end != '\0');
     }
 }
 
@@ -137,7 +150,8 @@ static void word_take(struct scan *s, const char *word, size_t length, bool is_d
         return;
     if (!is_data)
         word_set_add(&s->out->prose, word, length);
-    else if (word_hash(word, length) & IS_VERDICT || (s->source && text_has_word(s->source, s->source_size, word, length)))
+    else if (word_hash(word, length) & IS_VERDICT ||
+             (s->source && text_has_word(s->source, s->source_size, word, length)))
         word_set_add(&s->out->data, word, length);
 }
 
@@ -155,6 +169,7 @@ static void line_take(struct scan *s, const char *text, size_t length, bool is_d
     char line[LINE_MOST];
     char phrase[LINE_MOST];
     snprintf(line, sizeof line, "%.*s", (int)(length < sizeof line ? length : sizeof line - 1), text);
+    bytes_replace(line);
     ids_replace(line);
     for (char *quote = line; (quote = strchr(quote, '"'));) /* phrase_make would drop a word in double quotes. */
         *quote = '\'';

@@ -44,7 +44,11 @@ static const char go_source[] =
     /* 32 */ "}\n"
     /* 33 */ "func TestB(t *testing.T) {\n"
     /* 34 */ "\tt.Errorf(\"applied %d entries, want 40\", n)\n"
-    /* 35 */ "}\n";
+    /* 35 */ "}\n"
+    /* 36 */ "func TestC(t *testing.T) {\n"
+    /* 37 */ "\tt.Run(\"one way\", func(t *testing.T) { t.Fatal(\"no leader\") })\n"
+    /* 38 */ "\tt.Run(\"other way\", func(t *testing.T) { t.Fatal(\"no leader\") })\n"
+    /* 39 */ "}\n";
 
 static const char python_source[] =
     "def test_a():\n"
@@ -124,6 +128,8 @@ static const struct pair {
     {MATCH_UNSURE, FAIL("    tlogger.go:1: ERROR a.go:1 cannot dial\n"), FAIL(AT(15, "no leader"))},
     {MATCH_SAME, "--- FAIL: TestA (1s)\na_test.go:15: no leader\n", FAIL(AT(15, "no leader"))},
     {MATCH_SAME, "1Z --- FAIL: TestA (1s)\n2Z ##[error]    a_test.go:15: no leader\n", FAIL(AT(15, "no leader"))},
+    {MATCH_SAME, FAIL("    a_test.go:[1](https://ci.example/7#step:4:1)5: no leader\n"), FAIL(AT(15, "no leader"))},
+    {MATCH_SAME, FAIL(AT(23, "got \"ab \\x01cd\", want \"\"")), FAIL(AT(23, "got \"\\xff ho\\\"he ha\", want \"\""))},
 
     /* lines */
     {MATCH_NONE, FAIL(AT(15, "no leader")), FAIL(AT(16, "no leader"))},
@@ -142,6 +148,7 @@ static const struct pair {
     {MATCH_NONE, FAIL(TESTIFY(20, "Received unexpected error:") MORE("\t \tEOF")), FAIL(TESTIFY(20, "Received unexpected error:") MORE("\t \tno leader"))},
     {MATCH_MOVED, FAIL(TESTIFY(22, "Received unexpected error:")), FAIL(TESTIFY(20, "Received unexpected error:"))},
     {MATCH_MOVED, FAIL(TESTIFY(22, "Not equal:") MORE("\tMessages: \tterm after the restart")), FAIL(TESTIFY(21, "Not equal:") MORE("\tMessages: \tterm after the restart"))},
+    {MATCH_SAME, FAIL(TRACE(20) "    Error: Received unexpected error: EOF\n"), FAIL(TESTIFY(20, "Received unexpected error: EOF"))},
     {MATCH_SAME, FAIL(IN_HELPER(18)), FAIL(IN_HELPER(18))},
     {MATCH_NONE, FAIL(IN_HELPER(18)), FAIL(IN_HELPER(19))},
     {MATCH_UNSURE, FAIL(IN_HELPER(29)), FAIL(IN_HELPER(19))},
@@ -151,6 +158,7 @@ static const struct pair {
     {MATCH_UNSURE, FAIL(SUBTEST("tcp", 15, "no leader")), FAIL(SUBTEST("udp", 15, "no leader"))},
     {MATCH_SAME, FAIL(SUBTEST("tcp", 15, "no leader")), FAIL(SUBTEST("ipv", 13, "no route") SUBTEST("tcp", 15, "no leader"))},
     {MATCH_SAME, FAIL(AT(13, "no space")) FAIL(AT(15, "no leader")), FAIL(AT(15, "no leader"))},
+    {MATCH_MOVED, "--- FAIL: TestC/other_way (0s)\n" AT(37, "no leader"), "--- FAIL: TestC/other_way (0s)\n" AT(38, "no leader")},
 
     /* panics, hangs, races and leaks */
     {MATCH_SAME, PANIC("/opt/go", "runtime error: index out of range [3]", 5), PANIC("/usr/local/go", "runtime error: index out of range [1]", 5)},

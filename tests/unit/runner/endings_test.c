@@ -1,6 +1,7 @@
 #include "runner/ending.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "lib/check.h"
@@ -64,17 +65,6 @@ static void a_script_may_check_more(void **state)
     assert_string_equal(ending_of(&script, 0, ""), "passed||");
 }
 
-static void failures_have_a_place(void **state)
-{
-    (void)state;
-    assert_string_equal(
-        ending_of(&go, 1, "--- FAIL: A (0s)\n    a_test.go:3: begins\n    a_test.go:9: 2 leaders\nFAIL\n"),
-        "failed|a_test.go:9|2 leaders");
-    assert_string_equal(ending_of(&cargo, 101, "thread 'a' (7) panicked at src/lib.rs:4:5:\nno quorum\n"),
-                        "failed|src/lib.rs:4|no quorum");
-    assert_string_equal(ending_of(&script, 3, ""), "failed||exited with status 3");
-}
-
 static void the_runner_has_its_own_limit(void **state)
 {
     (void)state;
@@ -96,8 +86,10 @@ static void a_native_run_has_no_flag_of_drd(void **state)
     struct runner_test t = {.own_flag = "-ours"};
     struct test_end end;
     words_add_all(&t.command, (char *[]){"sh", "-c", "echo \"$@\"; exit 1", "sh", "-ours", "-yours", NULL});
-    assert_true(runner_test_run(&t, 0, NULL, &end, NULL));
-    assert_string_equal(end.text, "-yours");
+    char *output = NULL;
+    assert_true(runner_test_run(&t, 0, NULL, &end, &output));
+    assert_string_equal(output, "-yours\n");
+    free(output);
 
     words_add(&t.skip_patterns, "y.urs");
     assert_true(runner_test_run(&t, 0, NULL, &end, NULL));
@@ -130,7 +122,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(go_skips_if_no_subtest_ran),        cmocka_unit_test(other_runners_skip),
-        cmocka_unit_test(a_script_may_check_more),           cmocka_unit_test(failures_have_a_place),
+        cmocka_unit_test(a_script_may_check_more),
         cmocka_unit_test(the_runner_has_its_own_limit),      cmocka_unit_test(a_native_run_has_no_flag_of_drd),
         cmocka_unit_test(a_dump_shows_where_the_test_waits),
     };

@@ -22,6 +22,7 @@ static const char *failed_in(const char *report)
 }
 
 #define TEST(action, test) "{\"Action\":\"" action "\",\"Package\":\"p\",\"Test\":\"" test "\"}\n"
+#define OUTPUT(test, text) "{\"Action\":\"output\",\"Package\":\"p\",\"Test\":\"" test "\",\"Output\":\"" text "\"}\n"
 #define PACKAGE(action) "{\"Action\":\"" action "\",\"Package\":\"p\"}\n"
 
 static void go_failure_stands_after_a_retry(void **state)
@@ -37,6 +38,7 @@ static void go_timeout_fails_the_running_tests(void **state)
     (void)state;
     assert_string_equal(failed_in(TEST("run", "A") TEST("pause", "A") TEST("run", "B") PACKAGE("fail")), "p:B");
     assert_string_equal(failed_in(TEST("run", "A") TEST("pass", "A") PACKAGE("fail")), "p:");
+    assert_string_equal(failed_in(TEST("run", "A") OUTPUT("A", "panic: test timed out\\n")), "p:A");
 }
 
 static void a_cut_report_is_no_success(void **state)
@@ -132,8 +134,6 @@ static const char *entry_in(const char *report, size_t index)
     failed_fini(&f);
     return text;
 }
-
-#define OUTPUT(test, text) "{\"Action\":\"output\",\"Package\":\"p\",\"Test\":\"" test "\",\"Output\":\"" text "\"}\n"
 
 static void go_events_tell_output_and_order(void **state)
 {
