@@ -376,10 +376,12 @@ static bool program_add(struct build *b, const struct go_command *typed, const c
         if (build_wants(b, package, s.name.word[i]))
             command_with(&capture_add_test(b, c, package, s.name.word[i])->command, &c->command, s.pattern.word[i]);
     const bool needs_group = b->request->failed && !is_whole && first < b->tests->count;
-    const struct group *group = needs_group ? group_of(b, typed, package, c, &s) : NULL;
+    struct group *group = needs_group ? group_of(b, typed, package, c, &s) : NULL;
     for (size_t i = first; i < b->tests->count; i++) {
         go_test_finish(&b->tests->test[i]);
         b->tests->test[i].group = group;
+        if (group)
+            go_test_narrow(b, &b->tests->test[i]);
     }
     words_fini(&s.name);
     words_fini(&s.pattern);

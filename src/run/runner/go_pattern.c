@@ -56,3 +56,44 @@ void go_pattern_fini(struct go_pattern *p)
     words_fini(&p->test);
     words_fini(&p->subtests);
 }
+
+static size_t parent_length(const char *name)
+{
+    const char *slash = strrchr(name, '/');
+    return slash ? (size_t)(slash + 1 - name) : 0;
+}
+
+/* Each slash ends the expression for one level, and begins the next. */
+static void levels_print(const char *name, size_t length, FILE *out)
+{
+    for (size_t i = 0; i < length; i++) {
+        if (name[i] == '/')
+            fputs("$/^", out);
+        else
+            fprintf(out, "%s%c", strchr("\\.+*?()|[]{}^$", name[i]) ? "\\" : "", name[i]);
+    }
+}
+
+char *go_pattern_of_names(const struct words *names)
+{
+    char *text;
+    size_t size;
+    FILE *out = xopen_memstream(&text, &size);
+    for (size_t first = 0, end; first < names->count; first = end) {
+        const char *name = names->word[first];
+        const size_t parent = parent_length(name);
+        for (end = first + 1; end < names->count; end++)
+            if (parent_length(names->word[end]) != parent || strncmp(names->word[end], name, parent) != 0)
+                break;
+
+        fputs(first ? "|^" : "^", out);
+        levels_print(name, parent, out);
+        for (size_t i = first; i < end; i++) {
+            fputs(i > first ? "|" : end > first + 1 ? "(" : "", out);
+            levels_print(names->word[i] + parent, strlen(names->word[i] + parent), out);
+        }
+        fputs(end > first + 1 ? ")$" : "$", out);
+    }
+    fclose(out);
+    return text;
+}

@@ -14,4 +14,8 @@ struct go_pattern {
 void go_pattern_split(struct go_pattern *p, const char *text);
 void go_pattern_fini(struct go_pattern *p);
 
+/* The pattern that selects these tests and subtests, to be freed. Go compiles each alternative again for each test, so
+ * neighbours with the same parent share one. */
+char *go_pattern_of_names(const struct words *names);
+
 #endif

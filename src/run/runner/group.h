@@ -32,6 +32,7 @@ struct group_plan {
     const size_t *other; /* indices into the group, in the wanted order. Go and Rust impose their own order. */
     size_t others;
     size_t subject;      /* runs last; GROUP_NONE: only the others run */
+    const struct words *subtests; /* of the subject; NULL or empty: all */
     unsigned rounds;     /* Go runs all tests so many times; 0: once */
     unsigned parallel;   /* so many tests may run at a time; 0: as the user's command has it */
     unsigned processors; /* GOMAXPROCS; 0: unchanged */
@@ -85,6 +86,9 @@ void group_result_fini(struct group_result *r);
 
 /* The same run as a shell command for people, to be freed. It starts where the user's command did. */
 char *group_shell(const struct runner_test *t, const struct group_plan *p);
+
+/* group_go.c: adds the subtests that the subject's output shows beside the wanted ones, as tests of their own. */
+void group_siblings_add(struct group *g, const struct words *subtests, const char *output);
 
 /* ---- for the runners ---- */
 

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "runner/go_pattern.h"
 #include "util/alloc.h"
 #include "util/buffer.h"
 #include "util/text.h"
@@ -23,37 +24,50 @@ static bool *chosen_make(const struct group *g, const struct group_plan *p)
     return is_chosen;
 }
 
-static void subtests_print(const struct group_test *t, const char **separator, FILE *out)
+static char *pattern_make(const struct group *g, const struct group_plan *p)
 {
-    for (const char *at = t->selector; *at; at += strcspn(at, "\n"), at += *at == '\n') {
-        fprintf(out, "%s^%s$%.*s", *separator, t->name, (int)strcspn(at, "\n"), at);
-        *separator = "|";
+    bool *is_chosen = chosen_make(g, p);
+    const bool is_narrowed = p->subject != GROUP_NONE && p->subtests && p->subtests->count;
+    struct words names = {0};
+    char *filtered;
+    size_t size;
+    FILE *out = xopen_memstream(&filtered, &size);
+    for (size_t i = 0; i < g->count; i++) {
+        const struct group_test *t = &g->test[i];
+        if (!is_chosen[i] || (i == p->subject && is_narrowed))
+            continue;
+        if (!*t->selector)
+            words_add(&names, t->name);
+        for (const char *at = t->selector; *at; at += strcspn(at, "\n") + 1)
+            fprintf(out, "|^%s$%.*s", t->name, (int)strcspn(at, "\n"), at);
     }
+    fclose(out);
+    words_add_all(&names, is_narrowed ? p->subtests->word : NULL);
+
+    char *whole = go_pattern_of_names(&names);
+    char *pattern = xasprintf("%s%s", whole, filtered + (*filtered && !*whole));
+    free(whole);
+    free(filtered);
+    free(is_chosen);
+    words_fini(&names);
+    return pattern;
 }
 
-/* The pattern for the chosen tests, or for the rest. Go compiles each alternative again for each test, so the names
- * share one pair of parentheses. */
-static char *pattern_make(const struct group *g, const bool *is_chosen, bool wanted)
+/* The flag that skips the tests that are not chosen, and those that the user skips. */
+static char *skip_flag_make(const struct group *g, const struct group_plan *p)
 {
-    char *text;
-    size_t size;
-    FILE *out = xopen_memstream(&text, &size);
-    const char *separator = "^(";
-    for (size_t i = 0; i < g->count; i++) {
-        if (is_chosen[i] != wanted || (wanted && *g->test[i].selector))
-            continue;
-        fprintf(out, "%s%s", separator, g->test[i].name);
-        separator = "|";
-    }
-    if (*separator == '|')
-        fputs(")$", out);
-    else
-        separator = "";
-    for (size_t i = 0; wanted && i < g->count; i++)
-        if (is_chosen[i])
-            subtests_print(&g->test[i], &separator, out);
-    fclose(out);
-    return text;
+    bool *is_chosen = chosen_make(g, p);
+    struct words names = {0};
+    for (size_t i = 0; i < g->count; i++)
+        if (!is_chosen[i])
+            words_add(&names, g->test[i].name);
+    const char *skipped = words_value(g->command.word, "-test.skip") ?: "";
+    char *pattern = go_pattern_of_names(&names);
+    char *flag = xasprintf("-test.skip=%s%s%s", pattern, *pattern && *skipped ? "|" : "", skipped);
+    free(pattern);
+    free(is_chosen);
+    words_fini(&names);
+    return flag;
 }
 
 /* `prefix` is "-test." for the program, and "-" for the go command. */
@@ -69,18 +83,9 @@ static void flags_add(const struct group_plan *p, const char *prefix, struct wor
 /* A list that is too long becomes the user's own pattern, without the tests that are not chosen. */
 static char *selection_make(const struct group *g, const struct group_plan *p)
 {
-    bool *is_chosen = chosen_make(g, p);
-    char *pattern = pattern_make(g, is_chosen, true);
-    char *flag = xasprintf("-test.run=%s", pattern);
-    if (strlen(flag) > ARGUMENT_MOST) {
-        const char *skipped = words_value(g->command.word, "-test.skip") ?: "";
-        free(pattern);
-        free(flag);
-        pattern = pattern_make(g, is_chosen, false);
-        flag = xasprintf("-test.skip=%s%s%s", pattern, *pattern && *skipped ? "|" : "", skipped);
-    }
+    char *pattern = pattern_make(g, p);
+    char *flag = strlen(pattern) < ARGUMENT_MOST ? xasprintf("-test.run=%s", pattern) : skip_flag_make(g, p);
     free(pattern);
-    free(is_chosen);
     return flag;
 }
 
@@ -102,11 +107,42 @@ static bool go_command(const struct group *g, const struct group_plan *p, const 
 
 static void go_typed(const struct group *g, const struct group_plan *p, struct words *selection)
 {
-    bool *is_chosen = chosen_make(g, p);
     words_add(selection, "-run");
-    words_take(selection, pattern_make(g, is_chosen, true));
+    words_take(selection, pattern_make(g, p));
     flags_add(p, "-", selection);
-    free(is_chosen);
+}
+
+/* ---- subtests ---- */
+
+static bool is_within(const char *name, const char *ancestor, size_t length)
+{
+    return !strncmp(name, ancestor, length) && (!name[length] || name[length] == '/');
+}
+
+/* A sibling's parent contains a wanted subtest, and the sibling contains none. */
+static bool is_sibling(const char *name, const struct words *subtests)
+{
+    const char *slash = strrchr(name, '/');
+    bool shares_parent = false;
+    for (size_t i = 0; slash && i < subtests->count; i++) {
+        const char *wanted = subtests->word[i];
+        if (is_within(wanted, name, strlen(name)) || is_within(name, wanted, strlen(wanted)))
+            return false;
+        shares_parent = shares_parent || is_within(wanted, name, (size_t)(slash - name));
+    }
+    return shares_parent;
+}
+
+void group_siblings_add(struct group *g, const struct words *subtests, const char *output)
+{
+    static const char marker[] = "=== RUN   ";
+    for (const char *at = output; (at = strstr(at, marker));) {
+        at += strlen(marker);
+        char *name = xstrndup(at, strcspn(at, " \r\n"));
+        if (is_sibling(name, subtests) && group_find(g, name) == GROUP_NONE)
+            group_add(g, name, "", NULL);
+        free(name);
+    }
 }
 
 /* ---- the output of -test.v ---- */
@@ -181,6 +217,9 @@ static void markers_read(struct reading *r, const char *line)
         if (test == GROUP_NONE)
             continue;
         r->speaker = test;
+        const size_t sibling = is_top || m > PAUSE ? GROUP_NONE : group_find(r->group, strrchr(line, ' ') + 1);
+        if (sibling != GROUP_NONE)
+            r->result->test[sibling].relation = m == PAUSE ? GROUP_BESIDE : GROUP_BEFORE;
         if (!is_top || m == NAME)
             return;
         if (m == RUN || m == CONT) {
@@ -277,7 +316,7 @@ static void go_read(const struct group *g, const struct group_plan *p, const cha
     /* Parallel tests run after all sequential tests, so they affect a sequential subject only in its next round. */
     out->is_parallel = p->subject != GROUP_NONE && out->test[p->subject].relation == GROUP_BESIDE;
     for (size_t i = 0; !out->is_parallel && i < g->count; i++)
-        if (out->test[i].relation == GROUP_BESIDE)
+        if (out->test[i].relation == GROUP_BESIDE && !strchr(g->test[i].name, '/'))
             out->test[i].relation = GROUP_BEFORE;
     free(r.state);
     free(text);

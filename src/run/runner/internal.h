@@ -17,6 +17,7 @@ struct build {
     struct runner_tests *tests;
     struct failed_tests failed; /* those of the request; a runner may change their names into its own */
     bool *is_selected;          /* for each of them */
+    double narrowing_seconds;   /* that go_test_narrow has taken */
     bool *is_wanted;            /* likewise: it is of the test that build_add adds next */
 };
 
@@ -119,5 +120,10 @@ void go_names_check(const char *program, struct words *names);
 void go_command_clean(struct words *to, char *const *command);
 /* Adds -test.parallel if the test needs it, and notes what the flags of its program say. */
 void go_test_finish(struct runner_test *t);
+/* go_narrow.c: makes the command run only the subtests that failed, if they pass alone and that saves much time. */
+void go_test_narrow(struct build *b, struct runner_test *t);
+/* The test's name, and after blanks those of its `subtests`; to be freed. As the name of a failed test in a request, it
+ * selects the same subtests again. */
+char *go_narrowed_name(const struct runner_test *t);
 
 #endif

@@ -193,6 +193,7 @@ static void test_fini(struct runner_test *t)
     free(t->own_flag);
     free(t->report);
     words_fini(&t->skip_patterns);
+    words_fini(&t->subtests);
     words_fini(&t->command);
     words_fini(&t->environment);
 }

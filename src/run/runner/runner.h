@@ -29,7 +29,8 @@ struct runner_test {
     /* Its entries in the request's failed tests: one for each report, attempt and subtest that failed. */
     const struct failed_test **report;
     size_t reports;
-    const struct group *group; /* the tests that share its process; NULL: it has its own, or is from no report */
+    struct words subtests; /* "TestSuite/Open": the command runs only these. Empty: it runs the whole test. */
+    struct group *group; /* the tests that share its process; NULL: it has its own, or is from no report */
 
     /* For ending.h: */
     const struct runner *runner; /* NULL: the test is a command that DRD does not know */

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "runner/internal.h"
 #include "store/mask.h"
 #include "util/alloc.h"
 #include "util/json.h"
@@ -21,12 +22,13 @@ bool typed_write(const char *run, char *const *command, const struct runner_test
         secrets_note(test->environment.word);
 
     char *argv = jw_words_text(command);
+    char *name = test ? go_narrowed_name(test) : xstrdup("");
     struct store *s = store_open(run, STORE_WRITE, e);
-    const bool is_written = s && store_fact_set(s, "runner_argv", argv, e) &&
-                            store_fact_set(s, "runner_directory", directory, e) &&
-                            store_fact_set(s, "runner_suite", test ? test->suite : "", e) &&
-                            store_fact_set(s, "runner_test", test ? test->name : "", e);
+    const bool is_written =
+        s && store_fact_set(s, "runner_argv", argv, e) && store_fact_set(s, "runner_directory", directory, e) &&
+        store_fact_set(s, "runner_suite", test ? test->suite : "", e) && store_fact_set(s, "runner_test", name, e);
     store_close(s);
+    free(name);
     free(argv);
     return is_written;
 }

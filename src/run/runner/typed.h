@@ -8,7 +8,7 @@
 struct typed_command {
     struct words command; /* "go", "test", "./..." */
     char *directory;      /* absolute */
-    char *suite, *test;   /* as in struct runner_test; both "" if the run has all tests of the command */
+    char *suite, *test;   /* as a report names them; both "" if the run has all tests of the command */
 };
 
 /* `test` may be NULL. The directory is the current one. */
