@@ -6,6 +6,7 @@
 
 #include "util/alloc.h"
 #include "util/monotonic.h"
+#include "util/text.h"
 
 #define GRACE_SECONDS 0.5
 
@@ -31,6 +32,11 @@ double inquiry_seconds_left(const struct inquiry *q)
 static double patience(const struct inquiry *q)
 {
     return larger(0.5, 3 * q->alone_seconds);
+}
+
+bool inquiry_has_cheap_runs(const struct inquiry *q)
+{
+    return 50 * (q->failing_seconds + q->alone_seconds + (q->is_hang ? patience(q) : 0)) < inquiry_seconds_left(q);
 }
 
 /* Each run that hangs takes all its time, so that limit is tight. */
@@ -132,6 +138,9 @@ enum answer inquiry_attempt(struct inquiry *q, const struct attempt *a)
     q->is_last_stopped = r.is_stopped;
     const enum answer answer = *q->options->stop ? ANSWER_BLOCKED : answer_read(q, r.status, &symptom);
     native_result_fini(&r);
+    const bool is_news = answer == ANSWER_OTHER && q->last.ending != TEST_SKIPPED && q->passes_alone;
+    if (is_news && !q->out->other_failures++)
+        text_copy(symptom.place, q->out->other_place, sizeof q->out->other_place);
     if (answer == ANSWER_FAILED && !a->is_experiment)
         failure_note(q, a->others, &symptom);
     return answer;

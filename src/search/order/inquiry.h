@@ -26,6 +26,7 @@ struct inquiry {
     double last_seconds;
     bool is_last_stopped; /* at its time limit */
     double alone_seconds;
+    bool passes_alone;
     bool is_parallel; /* as in struct group_result */
 
     /* The latest run that showed the failure: */
@@ -58,6 +59,7 @@ struct attempt {
 enum answer inquiry_attempt(struct inquiry *q, const struct attempt *a);
 enum answer inquiry_run(struct inquiry *q, struct set others);
 double inquiry_seconds_left(const struct inquiry *q); /* 0 after a stop */
+bool inquiry_has_cheap_runs(const struct inquiry *q);  /* The time left allows many runs of the failing set. */
 
 static inline double larger(double a, double b)
 {

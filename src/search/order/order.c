@@ -9,7 +9,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "order/inquiry.h"
+#include "order/state.h"
 #include "util/monotonic.h"
 #include "util/temporary.h"
 #include "util/text.h"
@@ -43,6 +43,7 @@ static bool alone_check(struct inquiry *q)
             q->sandbox.covered = covered;
     }
     q->alone_seconds = q->last_seconds;
+    q->passes_alone = answer == ANSWER_PASSED;
     q->is_parallel = q->last.is_parallel;
     q->out->alone = (struct order_count){answer != ANSWER_BLOCKED, answer == ANSWER_FAILED};
     if (answer == ANSWER_FAILED)
@@ -81,13 +82,14 @@ static void inquire(const struct runner_test *t, const struct order_options *o, 
                         .out = out,
                         .scratch = scratch,
                         .deadline = monotonic_seconds() + (double)o->seconds,
-                        .plan = {.subject = group_find(t->group, t->name)}};
+                        .plan = {.subject = group_find(t->group, t->name), .subtests = &t->subtests}};
     sandbox_init(&q.sandbox, scratch, t->directory);
     if (!alone_check(&q) || !reach_failure(&q))
         return;
     reduce_and_confirm(&q);
     out->shares_files = !q.sandbox.covered.count;
     tests_name(&q);
+    state_find(&q);
 }
 
 static bool scratch_create(const char *parent, char out[PATH_MAX])

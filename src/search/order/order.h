@@ -51,6 +51,9 @@ struct order {
     char reason[200];
     struct symptom symptom; /* if the test failed */
 
+    unsigned other_failures; /* runs with other tests in which it failed differently, though it passed alone */
+    char other_place[ORDER_NAME];
+
     size_t candidates, tried;
     size_t set_aside; /* candidates that crashed or took too long */
     char first_set_aside[ORDER_NAME];

@@ -249,6 +249,30 @@ static bool variations_run(struct reach *r)
     return false;
 }
 
+/* If the search is narrowed to some subtests, only a run of the whole test tells the names of the others. They become
+ * the nearest candidates. */
+static bool siblings_run(struct reach *r)
+{
+    struct inquiry *q = r->inquiry;
+    const size_t first = q->group->count;
+    q->plan.subtests = NULL;
+    const enum answer answer = counted_run(r, (struct set){0}, seconds_share(r, 0.4));
+    q->plan.subtests = &q->test->subtests;
+    if (q->is_last_stopped || answer == ANSWER_BLOCKED) {
+        snprintf(q->out->first_set_aside, sizeof q->out->first_set_aside, "The rest of %s", q->test->name);
+        q->out->set_aside = 1;
+        q->out->candidates++;
+        q->failures = 0; /* A slow test is no hang. */
+        return false;
+    }
+
+    group_siblings_add(q->test->group, &q->test->subtests, q->last.output);
+    for (size_t i = first; i < q->group->count; i++)
+        set_add(answer == ANSWER_FAILED ? &q->failing : &r->candidates, i);
+    q->out->candidates += q->group->count - first;
+    return answer == ANSWER_FAILED;
+}
+
 static bool stages_run(struct reach *r)
 {
     struct inquiry *q = r->inquiry;
@@ -257,6 +281,8 @@ static bool stages_run(struct reach *r)
         if (counted_run(r, (struct set){0}, seconds_share(r, 0.3)) == ANSWER_FAILED)
             return true;
     }
+    if (q->test->subtests.count && siblings_run(r))
+        return true;
     if (candidates_run(r) || (q->group->kind == &group_pytest && imports_run(r)))
         return true;
     return (r->has_run_all || r->beside.count) && variations_run(r);

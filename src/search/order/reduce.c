@@ -21,16 +21,6 @@ struct reduction {
     bool is_cut_off; /* by the time limit */
 };
 
-static double pair_seconds(const struct inquiry *q)
-{
-    return q->failing_seconds + q->alone_seconds + (q->is_hang ? 1 : 0);
-}
-
-static bool are_runs_cheap(const struct inquiry *q)
-{
-    return 50 * pair_seconds(q) < inquiry_seconds_left(q);
-}
-
 /* The rest of the time is for the confirmation. */
 static bool is_over(void *context)
 {
@@ -71,7 +61,7 @@ static void bisect_quickly(struct reduction *r)
 static bool tries_settle(struct reduction *r)
 {
     struct inquiry *q = r->inquiry;
-    const unsigned wanted = are_runs_cheap(q) ? 5 : 2;
+    const unsigned wanted = inquiry_has_cheap_runs(q) ? 5 : 2;
     const double end = inquiry_seconds_left(q) / 2;
     unsigned runs = 0;
     unsigned failures = 0;
@@ -80,7 +70,7 @@ static bool tries_settle(struct reduction *r)
     if (!failures)
         return false;
     /* A set that fails as often is then missed in 2% of the cases. */
-    r->tries = failures < runs ? (unsigned)smaller(4.0 * runs / failures, TRIES_MOST) : are_runs_cheap(q) ? 3 : 1;
+    r->tries = failures < runs ? (unsigned)smaller(4.0 * runs / failures, TRIES_MOST) : inquiry_has_cheap_runs(q) ? 3 : 1;
     return true;
 }
 
@@ -165,7 +155,7 @@ static void alone_run(struct inquiry *q)
 static void confirm(struct inquiry *q)
 {
     struct order *o = q->out;
-    const bool is_cheap = are_runs_cheap(q);
+    const bool is_cheap = inquiry_has_cheap_runs(q);
     const double enough = is_cheap ? SURE : LIKELY;
     o->with = is_cheap ? (struct order_count){0} : (struct order_count){1, 1};
     for (unsigned i = 0; i < CONFIRMING_RUNS && chance_of(o) > enough && !o->alone.failures; i++) {

@@ -11,9 +11,9 @@
 #include <unistd.h>
 
 #include "util/alloc.h"
+#include "util/namespaces.h"
 #include "util/temporary.h"
 #include "util/text.h"
-#include "util/textfile.h"
 
 #define CHANGES_MOST 4096
 
@@ -28,19 +28,6 @@ static void layer_path(const struct sandbox *s, const char *part, size_t layer, 
 }
 
 /* ---- overlays ---- */
-
-static bool namespaces_enter(void)
-{
-    char user[64];
-    char group[64];
-    snprintf(user, sizeof user, "%u %u 1", geteuid(), geteuid());
-    snprintf(group, sizeof group, "%u %u 1", getegid(), getegid());
-    const bool has_entered =
-        !unshare(CLONE_NEWNS) ||
-        (!unshare(CLONE_NEWUSER | CLONE_NEWNS) && textfile_write("/proc/self/setgroups", "deny") &&
-         textfile_write("/proc/self/uid_map", user) && textfile_write("/proc/self/gid_map", group));
-    return has_entered && !mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL);
-}
 
 /* An overlay would hide the file systems that are mounted inside its directory. */
 static bool has_inner_mount(const char *directory)
@@ -157,7 +144,8 @@ void sandbox_init(struct sandbox *s, const char *scratch, const char *test_direc
     cover_add(s, "/tmp");
     cover_add(s, getenv("HOME"));
     /* The scratch directory may be on an overlay itself, which cannot hold the layers of another. */
-    if (mkdir(layers, 0700) || !namespaces_enter() || mount("tmpfs", layers, "tmpfs", 0, NULL))
+    const bool is_private = namespaces_enter(CLONE_NEWNS) && !mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL);
+    if (!is_private || mkdir(layers, 0700) || mount("tmpfs", layers, "tmpfs", 0, NULL))
         sandbox_uncover(s);
 }
 

@@ -124,6 +124,12 @@ void order_print(const struct order *o, FILE *out)
         fprintf(out, "%s, but too rarely to blame the order: in %u of %u runs, and in 0 of %u alone.\n",
                 o->tests ? "" : "itself", o->with.failures, o->with.runs, o->alone.runs);
     }
+    if (o->other_failures && (o->kind == ORDER_NONE || o->kind == ORDER_UNFINISHED)) {
+        fprintf(out, HEADING "It failed in another way in %u of these runs%s", "", o->other_failures,
+                *o->other_place ? ", at " : "");
+        text_plain(o->other_place, out);
+        fputs(".\n", out);
+    }
     if (*o->command) {
         fprintf(out, HEADING, "REPRODUCE");
         text_plain(o->command, out);

@@ -1,0 +1,5 @@
+VISITS = 0
+
+
+class Till:
+    currency = "EUR"

@@ -1,0 +1,5 @@
+import shop
+
+
+def test_currency():
+    assert shop.Till.currency == "EUR"
