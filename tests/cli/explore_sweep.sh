@@ -184,6 +184,14 @@ DRD_STORE="$scratch/slices"
 for runs in 31 33 36 41 50; do search --resume --runs $runs; done
 sweeps | cmp -s - whole || wrong "the slices made other tries"
 
+# The places of a round may be gone when the search resumes.
+DRD_STORE="$scratch/rebuilt.store"
+search --runs 31
+mv queue_test.go moved_test.go
+go test -c -vet=off -o shapes.test
+search --resume --runs 36
+! grep -q 'Not judged' out || wrong "a place of the old build counted as a run"
+
 for option in '--seeds 1..33' '--runs 33 --chaos short'; do
     DRD_STORE="$scratch/store $option"
     search $option

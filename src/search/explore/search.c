@@ -156,7 +156,7 @@ void search_take_recorded(struct search *s, struct search_case *c)
         search_is_new(s, c->fresh[i].hash);
     s->started++;
     s->aimed += *c->tactic != 0;
-    s->swept += c->is_of_sweep;
+    s->sweep_runs += c->is_of_sweep;
     if (!strcmp(c->tactic, AIM_CALM))
         aim_note_calm(&s->aim, s->started);
     s->continued += search_plan_is_continued(c->plan);
@@ -349,14 +349,19 @@ static void outcome_doubt(struct explore_outcome *o, uint64_t limit)
              limit);
 }
 
-/* A try that only told the sweep what to do next is no run of the search. */
-static bool uncounted_ended(struct search *s, const char *path, struct running *r)
+/* A try that only tells the sweep what to do next is no run of the search. */
+static bool sweep_ended(struct search *s, const char *path, const struct explore_outcome *o, struct running *r,
+                        struct drd_error *e)
 {
+    if (sweep_counts(&r->sweep, o))
+        return ended(s, path, o, &r->result, e) && sweep_learn(s, &r->sweep, o, path, e);
+
+    const bool is_learned = sweep_learn(s, &r->sweep, o, path, e);
     s->started--;
-    s->swept--;
+    s->sweep_runs--;
     search_case_fini(&r->result);
     unlink(path);
-    return true;
+    return is_learned;
 }
 
 static bool finish(struct search *s, struct explore_pool *pool, int place, struct running *r, struct drd_error *e)
@@ -369,11 +374,7 @@ static bool finish(struct search *s, struct explore_pool *pool, int place, struc
         outcome_doubt(o, limit_of(s));
 
     const char *path = explore_pool_path(pool, place);
-    if (!r->sweep.kind)
-        return ended(s, path, o, &r->result, e);
-    if (!sweep_counts(&r->sweep, o))
-        return sweep_learn(s, &r->sweep, o, path, e) && uncounted_ended(s, path, r);
-    return ended(s, path, o, &r->result, e) && sweep_learn(s, &r->sweep, o, path, e);
+    return r->sweep.kind ? sweep_ended(s, path, o, r, e) : ended(s, path, o, &r->result, e);
 }
 
 bool search_run(struct search *s, struct drd_error *e)

@@ -118,7 +118,7 @@ struct search {
     struct inside_search inside;
     struct sweep sweep;
     bool is_swept;           /* Every planned sleep of at least one passing run has been tried. */
-    uint64_t aimed, swept;   /* of `started` */
+    uint64_t aimed, sweep_runs; /* of `started` */
     unsigned reached;        /* by any run (enum reach_goal) */
     enum project_lines project_lines;
     struct raft_seen raft_seen; /* in the runs of this start */

@@ -253,13 +253,13 @@ static bool try_choose(struct search *s, struct explore_try *t, char **plan, str
     chance_init(&c, s->started * search_stride(o) + o->shard_index + o->first, 0x65);
     s->started++;
     if (sweep_next(s, t, plan, sweep)) {
-        s->swept++;
+        s->sweep_runs++;
         return true;
     }
     const bool is_steered = !o->has_range && !inside_is_wanted(s);
     if (is_steered && aim_at(s, &c, t, plan))
         return true;
-    if (is_steered && s->entries && (s->started - s->aimed - s->swept) % 2 == 0 && go_on_from(s, &c, t, plan))
+    if (is_steered && s->entries && (s->started - s->aimed - s->sweep_runs) % 2 == 0 && go_on_from(s, &c, t, plan))
         return true;
     t->seed = s->next_seed;
     s->next_seed += search_stride(o);

@@ -240,6 +240,8 @@ static bool has_failed(const struct explore_outcome *o)
 
 bool sweep_counts(const struct sweep_try *t, const struct explore_outcome *o)
 {
+    if (o->is_unplaced) /* The program was built again before the search resumed. */
+        return false;
     return t->kind == SWEEP_FINAL || (t->kind == SWEEP_TRIAL && !has_failed(o));
 }
 

@@ -9,13 +9,14 @@
 #include "util/map.h"
 #include "util/text.h"
 
-#define CHECKS_MOST 4    /* executions of the check that are aimed at: the first, and the last ones */
-#define TASKS_MOST 3     /* of the threads that run one line */
-#define FEW_LINES 400    /* A run with no more lines is swept at all of them. */
-#define PROLOGUE_LINES 2 /* A function's first line runs before its frame exists. */
-#define NEAR 16          /* places before the check that count as about equally near */
-#define OTHER_WEIGHT 3   /* of a visit that is not the last */
-#define AFTER_WEIGHT 20  /* of a visit after the check */
+#define CHECKS_MOST 4      /* executions of the check that are aimed at: the first, and the last ones */
+#define TASKS_MOST 3       /* of the threads that run one line */
+#define FEW_LINES 400      /* A run with no more lines is swept at all of them. */
+#define PROLOGUE_LINES 2   /* A function's first line runs before its frame exists. */
+#define SILENCE_MOST 50000 /* visits of others, after which a thread that does not wait has ended */
+#define NEAR 16            /* places before the check that count as about equally near */
+#define OTHER_WEIGHT 3     /* of a visit that is not the last */
+#define AFTER_WEIGHT 20    /* of a visit after the check */
 
 /* Why a sleep at a visit may matter. Its value is the weight of the visit's distance from the check. */
 enum reason {
@@ -106,6 +107,8 @@ static size_t condition_end(const struct choice *c, size_t visit, unsigned check
     const uint32_t depth = c->log->visit[visit].depth;
     size_t last = visit;
     for (size_t i = visit + 1; i < c->end; i++) {
+        if (i - last > SILENCE_MOST && !(c->log->visit[last].flags & VISIT_WAITS))
+            break;
         if (task_of(c, i) != task_of(c, visit))
             continue;
         const struct line *l = line_of(c, i);
