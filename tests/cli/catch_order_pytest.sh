@@ -9,7 +9,7 @@ pytest='/usr/bin/python3 -m pytest'
 export PYTEST_DISABLE_PLUGIN_AUTOLOAD=1
 project order_pytest
 
-expect 1 $pytest --junitxml=ci.xml
+expect 1 env SHOP_CI=1 $pytest --junitxml=ci.xml
 expect 1 "$drd" catch --runs 1 --json --failed ci.xml -- $pytest -x
 order='.tests[] | select(.name == "test_till.py::test_currency") | .. | .order? // empty'
 holds "$order"' | .kind == "after" and .tests == ["test_many.py::TestVisits::test_visit[guest 150]"]'

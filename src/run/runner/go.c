@@ -340,13 +340,13 @@ static struct group *group_of(struct build *b, const struct go_command *typed, c
         return g;
 
     subcommand_add(&g->typed_head, typed, "test");
-    words_add_except(&g->typed_head, typed->before.word ?: (char *[]){NULL}, replaced, "");
+    words_add_except(&g->typed_head, typed->before.word, replaced, "");
     const bool are_files = typed->packages.count && text_ends(typed->packages.word[0], ".go");
     if (are_files)
         words_add_all(&g->typed_tail, typed->packages.word);
     else if (typed->packages.count)
         words_add(&g->typed_tail, package);
-    words_add_except(&g->typed_tail, typed->after.word ?: (char *[]){NULL}, replaced, "");
+    words_add_except(&g->typed_tail, typed->after.word, replaced, "");
     return g;
 }
 

@@ -138,7 +138,7 @@ static struct group *group_of(struct build *b, const json_t *listing, const stru
     }
     g->has_seed_option = jr_bool(listing, "is_seeded");
     words_add_all(&g->typed_head, b->launcher.word);
-    words_add_except(&g->typed_tail, options->word ?: (char *[]){NULL}, replaced, replaced_valued);
+    words_add_except(&g->typed_tail, options->word, replaced, replaced_valued);
     words_add_json(&g->command, json_object_get(listing, "command"));
     words_add_all(&g->command, g->typed_tail.word);
     words_add_json(&g->command, json_object_get(listing, "overrides"));

@@ -109,7 +109,7 @@ size_t words_option(char *const *word, const char *flags, const char *valued)
 
 void words_add_except(struct words *w, char *const *word, const char *flags, const char *valued)
 {
-    while (*word && strcmp(*word, "--") != 0) {
+    while (word && *word && strcmp(*word, "--") != 0) {
         const size_t skipped = words_option(word, flags, valued);
         if (!skipped)
             words_add(w, *word);
@@ -121,7 +121,7 @@ void words_add_except(struct words *w, char *const *word, const char *flags, con
 const char *words_value(char *const *word, const char *valued)
 {
     const char *value = NULL;
-    for (; *word && strcmp(*word, "--") != 0; word++) {
+    for (; word && *word && strcmp(*word, "--") != 0; word++) {
         const size_t length = words_option(word, "", valued);
         if (length)
             value = length == 2 ? *++word : attached_value(*word, valued);

@@ -29,7 +29,7 @@ char *words_shell(char *const *word);
 /* How many words the option at `word` takes up if it is in `flags` or `valued`; otherwise 0. Options of `valued` have
  * a value: "--jobs 4", "--jobs=4" or "-j4". */
 size_t words_option(char *const *word, const char *flags, const char *valued);
-/* Adds the words except those options. Words after "--" are all added. */
+/* Adds the words except those options. Words after "--" are all added. This function and the next accept NULL. */
 void words_add_except(struct words *w, char *const *word, const char *flags, const char *valued);
 /* The value of the last of these options before "--", or NULL. */
 const char *words_value(char *const *word, const char *valued);
