@@ -75,7 +75,7 @@ static const struct arrow {
     {"verify", "diagnose explore triage simulate replay program explain failure runner protocol store trace"},
     {"export", "explain incident failure history raft protocol flow store trace"},
     {"native", "runner failure program store trace"},
-    {"patch", "native diagnose triage source replay runner store"},
+    {"patch", "native diagnose triage source failure replay runner store"},
     {"order", "native explore probe tracer runner program store trace"},
     {"catch", "order patch native guess diagnose explore triage explain runner record program store trace"},
     {"jvm", ""},

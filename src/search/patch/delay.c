@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "diagnose/visits.h"
+#include "failure/failure.h"
 #include "patch/go_tree.h"
 #include "replay/allowance.h"
 #include "source/files.h"
@@ -63,6 +64,20 @@ static uint32_t visit_count(const char *run, const struct diagnosis_delay *d, co
     return visit;
 }
 
+static uint64_t duration_read(struct store *s)
+{
+    struct store_process *process = NULL;
+    size_t count = 0;
+    struct failure failure;
+    uint64_t ns = 0;
+    if (store_processes(s, &process, &count, NULL) && failure_read(&failure, s, process, count, NULL)) {
+        ns = failure.duration;
+        failure_fini(&failure);
+    }
+    store_processes_free(process, count);
+    return ns;
+}
+
 static bool is_lone(const struct diagnosis *d, struct diagnosis_frame *frame, bool *is_wrapper)
 {
     const bool has_one = d->is_go && d->delays == 1 && !d->more_delays;
@@ -79,7 +94,7 @@ static void lines_read(struct store *s, const char *run, const struct diagnosis 
     bool is_wrapper = false;
     is_lone(d, &frame, &is_wrapper);
 
-    *out = (struct lone_delay){0};
+    *out = (struct lone_delay){.duration = duration_read(s)};
     text_copy(delay->test_to.line ? delay->test_to.path : frame.path, out->test_file, sizeof out->test_file);
     if (!has_own_line || (frame.is_dependency && !caller->is_dependency)) {
         struct variant_origin *origin = &line_add(s, d, caller, out)->origin;

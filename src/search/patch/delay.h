@@ -21,6 +21,7 @@ struct lone_delay {
     struct delay_line line[DELAY_LINES];
     size_t lines;
     char test_file[PATH_MAX]; /* that has the test function */
+    uint64_t duration;        /* ns of the failing run; 0: not known */
 };
 
 /* False: the run has no diagnosis with exactly one delay in a Go file. It may replay the run for a few seconds, unless

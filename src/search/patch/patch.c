@@ -16,6 +16,7 @@
 #include "util/secret.h"
 #include "util/temporary.h"
 #include "util/text.h"
+#include "util/units.h"
 
 #define RUNS_MOST 10
 #define RUNS_LEAST 3
@@ -32,6 +33,7 @@ struct attempt {
     struct runner_test test; /* with its own command */
     struct symptom symptom;  /* of the run */
     char waits_at[300];      /* the line at which the test hangs; "" for another failure */
+    uint64_t duration;       /* of the run, in ns; 0: not known */
     struct go_recipe recipe;
     struct go_tree tree;
     struct go_sites sites;
@@ -66,6 +68,25 @@ static bool is_same_failure(const struct attempt *a, const struct trial *trial)
     return symptom_is_same(&a->symptom, seen);
 }
 
+/* The time that the test may take with any variant, unless it waits in vain. */
+static unsigned seconds_to_pass(const struct attempt *a)
+{
+    uint32_t ms = 0;
+    for (const struct variant *v = a->variant; v < a->variant + a->variants; v++)
+        ms = MAX(ms, v->ms * (v->last - v->first + 1));
+    return HANG_SECONDS + (unsigned)(HANG_FACTOR * a->run_seconds) + ms / 1000;
+}
+
+/* A variant that makes the test hang in another way must not use up the time. 0: no limit. */
+static double seconds_for_run(const struct attempt *a)
+{
+    const double left = a->deadline ? MAX(a->deadline - monotonic_seconds(), 0.001) : 0;
+    if (!a->run_seconds || !a->duration)
+        return left;
+    const double enough = seconds_to_pass(a) + 2 * (double)a->duration / SECOND + 1;
+    return left ? MIN(left, enough) : enough;
+}
+
 /* `program` is NULL for the unpatched test. False: the time is over, and the run does not count. */
 static bool run_once(struct attempt *a, const char *program, const struct variant *setting, struct patch_tally *tally)
 {
@@ -80,11 +101,10 @@ static bool run_once(struct attempt *a, const char *program, const struct varian
     words_add_all(&t.environment, a->test.environment.word);
     if (setting)
         words_take(&t.environment, go_edit_setting(setting));
-    const double left = a->deadline ? MAX(a->deadline - monotonic_seconds(), 0.001) : 0;
-    const bool has_ended = trial_run(&t, left, a->options->stop, &trial) && trial.end.ending != TEST_STOPPED;
+    const bool is_started = trial_run(&t, seconds_for_run(a), a->options->stop, &trial);
     words_fini(&t.command);
     words_fini(&t.environment);
-    if (!has_ended)
+    if (!is_started || (trial.end.ending == TEST_STOPPED && !has_time(a, 0)))
         return false;
 
     tally->runs++;
@@ -112,10 +132,7 @@ static struct patch_tally runs_count(struct attempt *a, unsigned misses)
 /* With Go's usual limit, each run of a hang would take ten minutes. The user's command gets the shorter limit too. */
 static void hang_limit_set(struct attempt *a)
 {
-    uint32_t ms = 0;
-    for (const struct variant *v = a->variant; v < a->variant + a->variants; v++)
-        ms = MAX(ms, v->ms * (v->last - v->first + 1));
-    const unsigned seconds = HANG_SECONDS + (unsigned)(HANG_FACTOR * a->run_seconds) + ms / 1000;
+    const unsigned seconds = seconds_to_pass(a);
     if (a->test.seconds > 0 && a->test.seconds <= seconds)
         return;
 
@@ -367,6 +384,7 @@ void patch_make(const struct runner_test *t, const struct patch_options *o, stru
     if (!t->is_go || !lone_delay_read(o->run, &delay))
         return;
 
+    a.duration = delay.duration;
     a.test.seen = NULL; /* The test is not skipped, so it needs no run with -test.v. */
     a.test.command = (struct words){0};
     words_add_all(&a.test.command, t->command.word);
