@@ -9,7 +9,7 @@
 
 #define LINES 16384
 #define PASSAGES 8192
-#define LOGGED_GROWTH 16 /* of both tables, when all lines are counted */
+#define LOGGED_GROWTH 16    /* of both tables, when all lines are counted */
 #define SHORTEST_WAIT 50000 /* ns */
 #define PROBES 32
 #define TESTS 8
@@ -157,7 +157,8 @@ void sleeps_test_begins(const ucontext_t *frame, uintptr_t function)
 static struct line *line_find(uint32_t key)
 {
     for (unsigned i = 0; i < PROBES; i++) {
-        const uint32_t index = state.is_logged ? (key + i) % (LINES * LOGGED_GROWTH) : ((key * 0x9e3779b1u >> 16) + i) % LINES;
+        const uint32_t index =
+            state.is_logged ? (key + i) % (LINES * LOGGED_GROWTH) : ((key * 0x9e3779b1u >> 16) + i) % LINES;
         struct line *l = &tables->line[index];
         if (!l->visits)
             l->key = key;

@@ -74,7 +74,7 @@ struct points_program {
     bool is_go, has_tests;
     uint32_t go_preempt, go_locks, go_id;
     const struct schedule_effect *effect; /* SCHEDULE_EFFECTS of them; may be NULL */
-    struct goroutine_move leaving; /* `stop` is 0 if goroutines cannot sleep */
+    struct goroutine_move leaving;        /* `stop` is 0 if goroutines cannot sleep */
 };
 struct points_test {
     uint32_t line; /* chosen at random */

@@ -16,6 +16,8 @@
 #include "util/text.h"
 #include "util/units.h"
 
+#define RANDOM_FIRST 30       /* runs */
+#define RANDOM_FIRST_AIMED 24 /* with a check. Random delays found real failures within so many runs, or never. */
 #define VAIN_MOST 4
 #define SWEEP_SHORT (19 * MILLISECOND) /* as PAUSE_SHORT_MOST in diagnose/pause.h */
 #define SHORTEST (MILLISECOND / 10)
@@ -142,7 +144,7 @@ static bool is_exclusive(const struct search *s)
 static unsigned share_of(const struct search *s)
 {
     if (s->options.check)
-        return s->is_swept ? 4 : 6;
+        return s->is_swept ? 4 : 7;
     if (s->sweep.has_raft || s->raft_seen.parts)
         return s->is_swept ? 1 : 2;
     return s->is_swept ? 2 : 6;
@@ -153,7 +155,8 @@ static bool has_turn(const struct search *s)
     if (is_exclusive(s))
         return true;
     const bool has_passed = s->count[TRIAGE_HEALTHY] || s->count[TRIAGE_RULE];
-    if (!has_passed || (s->started <= SWEEP_AFTER && !s->options.sweeps_at_once))
+    const uint64_t random_first = s->options.check ? RANDOM_FIRST_AIMED : RANDOM_FIRST;
+    if (!has_passed || (s->started <= random_first && !s->options.sweeps_at_once))
         return false;
     const uint64_t turn = s->started + s->sweep.uncounted;
     return turn * share_of(s) % TURNS < share_of(s);

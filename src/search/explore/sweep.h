@@ -10,8 +10,6 @@
 #include "explore/sweep_places.h"
 #include "util/map.h"
 
-#define SWEEP_AFTER 30 /* random runs */
-
 enum sweep_kind {
     SWEEP_NONE, /* The try is no part of the sweep. */
     SWEEP_SURVEY,

@@ -1,4 +1,5 @@
-/* The file has a line of JSON for the round, and then one for each try that has ended. Each line also has the counts. */
+/* The file has a line of JSON for the round, and then one for each try that has ended. Each line also has the counts.
+ */
 #include "explore/sweep.h"
 
 #include <jansson.h>

@@ -22,8 +22,8 @@ struct sweep_places {
     size_t count;
 };
 
-/* `check` is "FILE:LINE", or "" for the end of the test. A line's last visit is always chosen. The other one is its first
- * visit if `luck` is 0, and otherwise a random one. The caller frees out->place. */
+/* `check` is "FILE:LINE", or "" for the end of the test. A line's last visit is always chosen. The other one is its
+ * first visit if `luck` is 0, and otherwise a random one. The caller frees out->place. */
 void sweep_places_choose(struct sweep_places *out, const struct visit_log *log, const char *check, uint64_t luck);
 
 #endif
