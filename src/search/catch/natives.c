@@ -17,6 +17,7 @@ static void hang_add(const struct catch_test *t, struct catch_natives *to, struc
 {
     snprintf(hung.symptom.text, sizeof hung.symptom.text, "it %s after %.0f s, although it passes within %.1f s",
              *hung.symptom.place ? "was still here" : "had not ended", hung.end.seconds, MAX(slowest, 0.1));
+    hung.symptom.is_stopped = false; /* It was not merely slow. */
     tally_count(&to->failed, &hung.symptom, target_symptom(t));
 }
 
