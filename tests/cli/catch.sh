@@ -41,6 +41,7 @@ rm -r ../kept/runs ../kept/built ../kept/tags
 expect 1 "$drd" catch --failed report.json --runs 400 --json
 outcomes TestFlaky=failed
 holds '.failures[0].shrunk and (.failures[0].always | not)'
+holds '.tests[0].reported.state == "unsure" and .findings[0].reported == "unsure"' # The report has no message.
 [ "$(ls ../kept/runs | wc -l)" = 1 ] || wrong "not one run: $(ls ../kept/runs)"
 cp ../kept/runs/*.drd download.drd
 rm -r ../kept/runs ../kept/built ../kept/tags

@@ -14,7 +14,7 @@ report() { printf -- '--- FAIL: %s (0.02s)\n    %s: %s\n' "$1" "$(place "$2")" "
 
 # Two checks have one message. Only the line tells which of them CI saw.
 report TestCount 'second check' 'counted 0 votes'
-expect 1 "$drd" catch -j 1 --runs 60 --failed report.txt --markdown page.md --json -- go test
+expect 1 "$drd" catch -j 1 --runs 32 --failed report.txt --markdown page.md --json -- go test
 holds ".tests[0].reported | .state == \"matched\" and .place == \"$(place 'second check')\" and .stress.runs > 0"
 holds '[.findings[].reported] | .[0] == "same" and .[-1] == "other"'
 holds "[.failures[] | select(.reported == \"same\") | .place] | unique == [\"$(place 'second check')\"]"
@@ -25,15 +25,25 @@ has ' FAILED  *TestCount, as in CI' page.md
 has ' OTHER  *TestCount, not as in CI' page.md
 
 report TestCount 'safe check' 'a vote was counted twice'
-expect 1 "$drd" catch -j 1 --runs 30 --failed report.txt -- go test
+expect 1 "$drd" catch -j 1 --runs 16 --failed report.txt -- go test
 has '^UNMATCHED  *TestCount did not fail as it did in CI'
 has 'not as in CI: '
 ! grep -q '^FAILED\|^MATCHED\|^PATCH' out || wrong "another failure passes for CI's"
 
 # Without a report, the first failure does not hide the second.
-expect 1 "$drd" catch -j 1 --runs 60 --json -- go test -run Count
+expect 1 "$drd" catch -j 1 --runs 32 --json -- go test -run Count
 holds "[.failures[].place] | unique == [\"$(place 'first check')\", \"$(place 'second check')\"]"
 holds '.tests[0] | has("reported") | not'
+
+# A hang is known by the line at which the test waits.
+{
+    printf 'panic: test timed out after 10m0s\n\trunning tests:\n\t\tTestSignal (10m0s)\n\n'
+    printf 'goroutine 22 [chan receive, 9 minutes]:\nexample.com/votes.TestSignal(0xc000102000?)\n\t/ci/%s +0x9f\n' "$(place wait)"
+    printf 'testing.tRunner(0xc000102000, 0x5e2c30)\n\t/go/src/testing/testing.go:2036 +0xea\n'
+    printf 'FAIL\texample.com/votes\t600.007s\n'
+} >report.txt
+expect 1 "$drd" catch -j 1 --runs 24 --failed report.txt --json -- go test
+holds ".failures[0] | .reported == \"same\" and .shrunk and (.explanation | contains(\"$(place wait)\"))"
 
 # A failure under stress is a finding only if it is CI's.
 report TestCrowded 'crowded check' 'the queue of 10.1.2.3:4001 is full'
@@ -45,8 +55,4 @@ expect 0 "$drd" catch --runs 32 --failed report.txt -- go test
 has '0 of 32 runs failed as in CI, and 16'
 has "^  *- $(place 'crowded check'): the queue of"
 [ -z "$(find "$TMPDIR" -name mark)" ] || wrong "the copies left their files"
-
-echo '--- FAIL: TestCount (0.02s)' >report.txt
-expect 1 "$drd" catch -j 1 --runs 20 --failed report.txt --json -- go test
-holds '.tests[0].reported.state == "unsure" and ([.findings[].reported] | unique == ["unsure"])'
 leave

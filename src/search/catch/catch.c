@@ -122,7 +122,8 @@ static bool jobs_start(struct pool *p, struct drd_error *e)
         for (int place = 0; place < WORKERS_MOST; place++) {
             if (!p->started[place])
                 continue;
-            taken |= p->job[place].slots;
+            const struct job_result *so_far = workers_result(p->workers, place);
+            taken |= so_far->is_idle ? 0 : p->job[place].slots;
             room.has_machine = room.has_machine && !job_needs_machine(&p->job[place]);
         }
         room.slots -= (unsigned)__builtin_popcountll(taken);

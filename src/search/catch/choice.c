@@ -53,7 +53,8 @@ bool job_is_native_search(const struct job *job)
 /* A runner starts the tests of a suite one after the other, so they may all use the same port. */
 bool job_needs_machine(const struct job *job)
 {
-    return job->kind == JOB_RECORD || job_is_native_search(job) || job->kind == JOB_CONFIRM || job->kind == JOB_PATCH;
+    return job->records || job->kind == JOB_RECORD || job_is_native_search(job) || job->kind == JOB_CONFIRM ||
+           job->kind == JOB_PATCH;
 }
 
 bool catch_is_out_of_time(const struct catch *c)
@@ -418,10 +419,8 @@ static bool has_each_test_had(const struct catch *c, uint64_t runs)
 
 static bool is_worth_experiments(const struct catch *c, const struct catch_failure *f)
 {
-    const bool lacks_simulator = f->is_recorded && !f->is_shrunk && c->test[f->test].skips_simulator;
     const bool is_aside = target_excludes(c, f) && catch_rank(c, f) == CATCH_RANK_NOTE;
-    return catch_counts(c, f) && !is_aside && !f->is_warning && !f->is_suspect && !lacks_simulator &&
-           !catch_is_constant(c, f);
+    return catch_counts(c, f) && !is_aside && !f->is_warning && !f->is_suspect && !catch_is_constant(c, f);
 }
 
 /* The top findings share the time that is left, and the others get what those do not use. The run of a violation shows
@@ -465,12 +464,19 @@ static uint64_t seconds_to_patch(const struct catch *c, const struct catch_failu
     return c->stopped_by || seconds < PATCH_LEAST ? 0 : (uint64_t)seconds;
 }
 
+/* The simulator has not repeated it so far. */
+static bool is_recording(const struct catch_failure *f)
+{
+    return f->is_recorded && !f->is_shrunk;
+}
+
 static bool examination_choose(const struct catch *c, const struct job_room *room, struct job *job)
 {
     const struct catch_failure *best = NULL;
     const bool has_searched = c->failures && has_each_test_had(c, MANY_RUNS);
     for (const struct catch_failure *f = c->failure; f < c->failure + c->failures; f++) {
-        const bool can_start = !c->test[f->test].is_busy && (f->stage != CATCH_PATCH || room->has_machine);
+        const bool needs_machine = f->stage == CATCH_PATCH || (f->stage == CATCH_RANKED && is_recording(f));
+        const bool can_start = !c->test[f->test].is_busy && (!needs_machine || room->has_machine);
         if (can_start && is_ready(c, f, has_searched) && (!best || catch_is_before(c, f, best)))
             best = f;
     }
@@ -490,6 +496,7 @@ static bool examination_choose(const struct catch *c, const struct job_room *roo
                         .test = best->test,
                         .failure = index,
                         .seconds = seconds > 0 ? (uint64_t)seconds : PATIENCE_MOST,
+                        .records = seconds > 0 && is_recording(best),
                         .explains = seconds_left(c) > 0 || catch_is_top(c, best)};
     job->width = width_of(c, room, job);
     return true;

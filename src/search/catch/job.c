@@ -242,6 +242,7 @@ static void stress(const struct catch *c, const struct job *job, struct job_resu
 {
     struct stress_options o = stress_options_of(c, job->test);
     o.stop = &stop;
+    o.is_idle = &out->is_idle;
     processors_take(c, job);
     stress_run(c->test[job->test].runner, &o, &out->stress);
 }
@@ -265,7 +266,7 @@ static bool still_matches(const struct catch *c, const struct catch_failure *f, 
     struct symptom seen;
     if (!target_symptom(t))
         return true;
-    const bool has_failed = symptom_of_run(t->runner, path, &seen);
+    const bool has_failed = target_run_read(t, path, &seen);
     return match_is_sure(f->match) == (has_failed && match_is_sure(target_match(t, &seen)));
 }
 
@@ -302,11 +303,12 @@ static bool is_same_failure(const struct catch_failure *f, const struct triage_r
     return shrink_is_same(&(struct shrink_origin){.result = f->result, .is_recorded = f->is_recorded}, rerun);
 }
 
-static bool drd_run(char **word, const volatile int *until, struct native_result *r)
+static bool shrink_call(struct words *arguments, struct native_result *r)
 {
-    static char self[PATH_MAX];
-    word[0] = realpath("/proc/self/exe", self) ? self : "/proc/self/exe";
-    return native_run(&(struct native_command){.word = word, .stop = until}, r, NULL);
+    char self[PATH_MAX];
+    words_insert(arguments, 0, "shrink");
+    words_insert(arguments, 0, realpath("/proc/self/exe", self) ? self : "/proc/self/exe");
+    return native_run(&(struct native_command){.word = arguments->word, .stop = &stop}, r, NULL);
 }
 
 static void shrink_run(const struct catch *c, const struct job *job, struct job_result *out)
@@ -316,6 +318,7 @@ static void shrink_run(const struct catch *c, const struct job *job, struct job_
     char seconds[TEXT_MAX];
     char jobs[TEXT_MAX];
     char began[TEXT_MAX];
+    char simulated[TEXT_MAX];
     struct native_result r;
     job_path(c, job->test, "shrunk.run", shrunk);
     text_number(job->seconds, seconds, sizeof seconds);
@@ -325,9 +328,15 @@ static void shrink_run(const struct catch *c, const struct job *job, struct job_
     /* A run has only the names of secret variables, and takes their values from the environment. */
     secrets_export();
     native_enter(NULL, c->test[job->test].runner->environment.word);
-    char *word[] = {NULL,  "shrink",   "--one-check", "--for",    seconds, "--jobs", jobs, "--newest-file",
-                    began, "--output", shrunk,        f.run.path, NULL};
-    if (!drd_run(word, &stop, &r))
+    struct words command = {0};
+    words_add_all(&command, (char *[]){"--one-check", "--for", seconds, "--jobs", jobs, "--newest-file", began, NULL});
+    text_number(c->test[job->test].skips_simulator ? 0 : job->seconds / 2, simulated, sizeof simulated);
+    if (job->records)
+        words_add_all(&command, (char *[]){"--record-after", simulated, NULL});
+    words_add_all(&command, (char *[]){"--output", shrunk, f.run.path, NULL});
+    const bool has_run = shrink_call(&command, &r);
+    words_fini(&command);
+    if (!has_run)
         return;
     native_result_fini(&r);
 

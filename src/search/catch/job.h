@@ -29,12 +29,14 @@ struct job {
     uint64_t seconds; /* time limit */
     unsigned width;   /* runs at a time; 0: one that mostly waits, and so runs beside the --jobs */
     uint64_t slots;   /* a bit for each of the --jobs that it takes up */
+    bool records;     /* JOB_SHRINK: it may really run the test */
     bool explains;    /* JOB_KEEP */
 };
 
 /* Plain data in shared memory. */
 struct job_result {
     bool is_done;
+    volatile bool is_idle; /* The job only waits from now on, and needs no slot. */
     struct catch_tally tally;
     uint64_t unchecked; /* runs */
     uint64_t world;

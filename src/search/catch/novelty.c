@@ -66,7 +66,7 @@ bool novelty_read(const struct catch *c, size_t test, const char *path, const st
                   struct job_result *out)
 {
     const struct catch_test *t = &c->test[test];
-    const bool has_failed = triage_kinds[run->kind].failure && symptom_of_run(t->runner, path, &out->symptom);
+    const bool has_failed = triage_kinds[run->kind].failure && target_run_read(t, path, &out->symptom);
     if (!has_failed)
         out->symptom = (struct symptom){0};
     out->match = has_failed && !catch_has_faults(c) ? target_match(t, &out->symptom) : MATCH_NONE;

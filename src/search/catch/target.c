@@ -1,6 +1,7 @@
 #include "catch/target.h"
 
 #include "util/alloc.h"
+#include "util/text.h"
 
 struct catch_target *target_create(const struct runner_test *test)
 {
@@ -17,6 +18,23 @@ const struct symptom *target_symptom(const struct catch_test *t)
 enum symptom_match target_match(const struct catch_test *t, const struct symptom *seen)
 {
     return target_symptom(t) ? symptom_match(target_symptom(t), seen) : MATCH_NONE;
+}
+
+/* A test that DRD cuts off prints nothing. Only a replay tells where it waits, which matters only if CI saw a hang. */
+bool target_run_read(const struct catch_test *t, const char *run, struct symptom *out)
+{
+    const bool has_failed = symptom_of_run(t->runner, run, out);
+    const bool wants_hang = target_symptom(t) && target_symptom(t)->is_timeout;
+    if (!wants_hang || (has_failed && *out->place))
+        return has_failed;
+
+    struct triage_result result;
+    triage_judge_watch(run, &(struct triage_watch){0}, &result);
+    if (!result.is_cut_off)
+        return has_failed;
+    *out = (struct symptom){.text = "it did not end", .is_timeout = true};
+    text_copy(text_base_name(result.waits_at), out->place, sizeof out->place);
+    return true;
 }
 
 const struct catch_failure *target_failure(const struct catch *c, size_t test)

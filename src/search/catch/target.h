@@ -25,6 +25,8 @@ enum target_state {
 struct catch_target *target_create(const struct runner_test *test); /* to be freed */
 const struct symptom *target_symptom(const struct catch_test *t);   /* NULL: there is none */
 enum symptom_match target_match(const struct catch_test *t, const struct symptom *seen);
+/* False: the command of the run did not fail. */
+bool target_run_read(const struct catch_test *t, const char *run, struct symptom *out);
 
 /* The most important failure of the test that is the reported one; NULL: there is none. */
 const struct catch_failure *target_failure(const struct catch *c, size_t test);

@@ -18,9 +18,8 @@
 #include "util/text.h"
 #include "util/workers.h"
 
-#define LOADS 4          /* processes that only compute, beside a single copy */
-#define GO_THREADS "4"   /* On one processor Go would use one thread, which the kernel cannot overtake. */
-#define STRAGGLER_RUNS 3 /* A run is given up at the end if it takes this many times as long as any other. */
+#define LOADS 4        /* processes that only compute, beside a single copy */
+#define GO_THREADS "4" /* On one processor Go would use one thread, which the kernel cannot overtake. */
 #define WAIT_MS 20
 
 struct copy_result {
@@ -106,20 +105,19 @@ static void load_run(void *context, int place, void *result)
 
 /* ---- all copies ---- */
 
+/* A run that takes longer than all others probably waits for a deadline, and is the most likely to fail. */
 static bool has_only_stragglers(const struct crowd *c, struct workers *w)
 {
-    const struct symptom *reported = c->options->reported;
     double slowest = 0;
     for (unsigned i = 0; i < c->copies; i++)
         slowest = MAX(slowest, ((const struct copy_result *)workers_result(w, (int)i))->slowest);
-    const bool wants_hang = reported && reported->is_timeout;
-    return !wants_hang && slowest > 0 && monotonic_seconds() > c->until + 1 + STRAGGLER_RUNS * slowest;
+    return slowest > 0 && monotonic_seconds() > c->until + slowest;
 }
 
 /* False: no copy got a network of its own. */
 static bool crowd_run(const struct crowd *c, struct stress *out)
 {
-    const unsigned loads = c->is_shared ? LOADS : 0;
+    unsigned loads = c->is_shared ? LOADS : 0;
     const unsigned seconds = (unsigned)(c->options->seconds + 2 * c->options->limit) + 1;
     struct workers *w = workers_create(c->copies + loads, sizeof(struct copy_result), NULL);
     if (!w)
@@ -128,8 +126,15 @@ static bool crowd_run(const struct crowd *c, struct stress *out)
         workers_start(w, (int)i, seconds, i < c->copies ? copy_run : load_run, (void *)c, NULL);
 
     struct worker_end end;
-    while (workers_running(w) > loads && !*c->options->stop && !has_only_stragglers(c, w))
+    while (workers_running(w) > loads && !*c->options->stop) {
         workers_wait(w, WAIT_MS, &end);
+        if (!has_only_stragglers(c, w))
+            continue;
+        *c->options->is_idle = true;
+        for (unsigned i = c->copies; i < c->copies + loads; i++)
+            workers_stop(w, (int)i);
+        loads = 0;
+    }
     for (unsigned i = 0; i < c->copies + loads; i++)
         workers_stop(w, (int)i);
     while (workers_running(w))

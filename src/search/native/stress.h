@@ -15,6 +15,7 @@ struct stress_options {
     uint64_t runs;                  /* at most; 0: no limit */
     uint64_t memory;                /* bytes that a copy needs */
     const volatile int *stop;
+    volatile bool *is_idle; /* becomes true when the last runs only wait */
 };
 
 /* Plain data. */

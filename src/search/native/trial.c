@@ -17,7 +17,7 @@ bool trial_run(const struct runner_test *t, double seconds, const volatile int *
     /* The output of a test that was killed does not say why. */
     if (out->end.is_killed) {
         out->symptom.is_timeout = true;
-        text_copy(out->end.text, out->symptom.text, sizeof out->symptom.text);
+        text_copy(*out->end.text ? out->end.text : "it did not end", out->symptom.text, sizeof out->symptom.text);
         text_copy(out->end.place, out->symptom.place, sizeof out->symptom.place);
     }
     return has_started;

@@ -35,6 +35,22 @@ func TestCount(t *testing.T) {
 	}
 }
 
+// The test hangs if it is not yet waiting when the signal comes.
+func TestSignal(t *testing.T) {
+	if os.Getenv("GOMAXPROCS") != "" { // A hang under stress would take long.
+		return
+	}
+	signal := make(chan bool)
+	go func() {
+		time.Sleep(15 * time.Millisecond)
+		select {
+		case signal <- true:
+		default:
+		}
+	}()
+	<-signal // the wait
+}
+
 // The test fails in every second run under stress, and never otherwise. Its copies would share the port and the file.
 func TestCrowded(t *testing.T) {
 	if os.Getenv("GOMAXPROCS") == "" {
