@@ -42,7 +42,7 @@ holds '.tests[0] | has("reported") | not'
     printf 'testing.tRunner(0xc000102000, 0x5e2c30)\n\t/go/src/testing/testing.go:2036 +0xea\n'
     printf 'FAIL\texample.com/votes\t600.007s\n'
 } >report.txt
-expect 1 "$drd" catch -j 1 --runs 24 --failed report.txt --json -- go test
+expect 1 "$drd" catch -j 1 --runs 64 --failed report.txt --json -- go test
 holds ".failures[0] | .reported == \"same\" and .shrunk and (.explanation | contains(\"$(place wait)\"))"
 
 # A failure under stress is a finding only if it is CI's.
