@@ -14,7 +14,7 @@ cd mirror || exit 1
 # The file has the line ends of Windows, and none at its end.
 printf %s "$(sed '$!s/$/\r/' mirror.go)" >crlf && mv crlf mirror.go
 sums=$(cksum ./*.go)
-expect 1 "$drd" catch -j 1 --runs 40 --strict -- go test -tags slow -run Lag
+expect 1 "$drd" catch -j 1 --runs 24 --strict -- go test -tags slow -run Lag
 [ "$(cksum ./*.go)" = "$sums" ] || wrong "catch has changed the sources"
 has '^PATCH  *With a sleep of [0-9]* ms at mirror.go:[0-9]* .*failed this way in [0-9]* of [0-9]* runs without DRD'
 check=$(grep -n 'the mirror lags' mirror_test.go | cut -d: -f1)
@@ -26,7 +26,7 @@ has "mirror_test.go:$check: the mirror lags"
 expect 0 env FIXED=1 go test -count=1 -tags slow -run Lag
 mv original mirror.go
 
-expect 1 "$drd" catch -j 1 --runs 40 --strict --json -- go test -tags slow -run Elsewhere
+expect 1 "$drd" catch -j 1 --runs 24 --strict --json -- go test -tags slow -run Elsewhere
 holds '[.failures[].patch | select(.)] | length == 1 and .[0].outcome == "ineffective" and .[0].variants > 1'
 
 expect 0 "$drd" gc

@@ -1,15 +1,15 @@
-// Package mirror copies values in the background.
+// Package mirror copies a value in the background.
 package mirror
 
 import "sync/atomic"
 
 type Mirror struct {
-	latest atomic.Int32
-	in     chan int32
+	before, latest, copies atomic.Int32
 }
 
-func (m *Mirror) run() {
-	for time := range m.in {
-		m.latest.Store(time)
-	}
+func (m *Mirror) copy(time int32) {
+	before := m.latest.Load()
+	m.before.Store(before)
+	m.copies.Add(1)
+	m.latest.Store(time)
 }

@@ -9,14 +9,11 @@ import (
 	"time"
 )
 
-// lags reports whether the last of several values is missing after a fixed sleep. FIXED=1 waits for the value.
+// lags reports whether a value is missing after a fixed sleep. FIXED=1 waits for the value.
 func lags() bool {
-	m := &Mirror{in: make(chan int32)}
-	go m.run()
-	for value := int32(1); value <= 3; value++ {
-		m.in <- value
-	}
-	time.Sleep(60 * time.Millisecond)
+	m := &Mirror{}
+	go m.copy(3)
+	time.Sleep(40 * time.Millisecond)
 	for os.Getenv("FIXED") != "" && m.latest.Load() != 3 {
 		time.Sleep(time.Millisecond)
 	}
