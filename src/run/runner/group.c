@@ -87,10 +87,12 @@ static char *shell_text(const struct words *command)
     FILE *out = xopen_memstream(&text, &size);
     for (size_t i = 0; i < command->count; i++) {
         const char *word = command->word[i];
-        const size_t dashes = strspn(word, "-");
-        fprintf(out, "%s%.*s", i ? " " : "", (int)dashes, word);
-        if (word[dashes] || !dashes)
-            text_shell(word + dashes, out);
+        const size_t flag = *word == '-' ? strspn(word, "-.=abcdefghijklmnopqrstuvwxyz") : 0;
+        const char *equals = memchr(word, '=', flag);
+        const size_t plain = equals ? (size_t)(equals + 1 - word) : flag;
+        fprintf(out, "%s%.*s", i ? " " : "", (int)plain, word);
+        if (word[plain] || !plain)
+            text_shell(word + plain, out);
     }
     fclose(out);
     return text;

@@ -1,7 +1,7 @@
 """A plugin for pytest that compares the process before its first test and before the subject of undo.json.
 
 It writes the changes to changes.json, and undoes those that undo.json names. It looks at the environment, the working
-directory, and all that a few attributes or keys reach from the globals of a module.
+directory, the imported modules, and all that a few attributes or keys reach from their globals.
 """
 
 import json
@@ -181,6 +181,7 @@ class Watch:
         self.copies = copies_take(session)
         self.environment = dict(os.environ)
         self.directory = os.getcwd()
+        self.modules = dict(sys.modules)
 
     def changes(self) -> Iterator[Change]:
         for name in sorted({*self.environment, *os.environ}):
@@ -191,6 +192,10 @@ class Watch:
             yield Change("directory", "", self.directory, directory_now(), partial(os.chdir, self.directory))
         for copy in self.copies:
             yield from changes_of(copy)
+        for name in {**self.modules, **sys.modules}:
+            was, now = self.modules.get(name, MISSING), sys.modules.get(name, MISSING)
+            if was is not now:
+                yield Change("variable", f"sys.modules[{name!r}]", was, now, partial(key_set, sys.modules, name, was))
 
 
 WATCH: list[Watch] = []

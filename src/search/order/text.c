@@ -121,7 +121,7 @@ void order_print(const struct order *o, FILE *out)
     } else {
         fputs("It failed natively with ", out);
         names_print(o, 3, out);
-        fprintf(out, "%s, but too rarely to blame the order: in %u of %u runs, and in 0 of %u alone.\n",
+        fprintf(out, "%s, but DRD could not confirm that as the cause: %u of %u runs failed, and 0 of %u alone.\n",
                 o->tests ? "" : "itself", o->with.failures, o->with.runs, o->alone.runs);
     }
     if (o->other_failures && (o->kind == ORDER_NONE || o->kind == ORDER_UNFINISHED)) {
