@@ -57,7 +57,7 @@ struct sign {
     enum sign_trust trust;
     char test[256];     /* of Go; may be "" */
     struct site at;     /* of a data race: one access ... */
-    struct site caller; /* ... and the other. Otherwise the test's own line, if `at` is in a function that it calls. */
+    struct site caller; /* ... and the other. Otherwise the other end of the stack in the project, if it has two. */
     char text[512];
     struct wording wording;
     uint32_t rival; /* a hash of another message of the test that may be its failure instead; 0: there is none */

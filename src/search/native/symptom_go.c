@@ -10,6 +10,8 @@
 #include "util/text.h"
 
 #define BLANKS " \t"
+#define RECOVERED "test panicked: "           /* by a suite of testify */
+#define TEMPORARY "TempDir RemoveAll cleanup" /* by the package testing */
 #define FLAT_MOST 2048
 #define QUERIES_MOST 300 /* Each one reads the test's source. */
 #define SHOWN_LINES 3    /* More lines below a complete sentence are a dump. */
@@ -47,17 +49,19 @@ static size_t indent_of(const char *line)
     return columns;
 }
 
-/* Reads "FILE.go:LINE", and returns the rest. NULL: the text starts differently. */
+/* Reads "FILE.go:LINE", and returns the rest. NULL: the text starts differently. A helper that runs in a goroutine of
+ * its own has a line of the runtime's assembly as its caller. */
 static const char *place_read(const char *text, struct site *site)
 {
-    const size_t word = strcspn(text, BLANKS);
-    const char *colon = memmem(text, word, ".go:", strlen(".go:"));
-    if (!colon || colon == text || !isdigit((unsigned char)colon[4]))
+    const char *extension = text_starts(text, "asm_") ? ".s:" : ".go:";
+    const char *end = memmem(text, strcspn(text, BLANKS), extension, strlen(extension));
+    const char *number = end && end > text ? end + strlen(extension) : "";
+    if (!isdigit((unsigned char)*number))
         return NULL;
 
     char *rest;
-    char *path = xstrndup(text, (size_t)(colon - text) + strlen(".go"));
-    site_set(site, path, (unsigned)strtoul(colon + 4, &rest, 10), "");
+    char *path = xstrndup(text, (size_t)(number - 1 - text));
+    site_set(site, path, (unsigned)strtoul(number, &rest, 10), "");
     free(path);
     return rest;
 }
@@ -229,6 +233,8 @@ static bool is_known_log(const struct known_logs *known, const struct site *at)
 
 static enum rank rank_of(struct reading *r, const char *test, struct known_logs *known, struct block *b)
 {
+    if (text_starts(b->first, RECOVERED) || text_starts(b->first, TEMPORARY))
+        return RANK_FAILURE;
     if (text_starts(b->first, "race detected during execution") || text_is(b->at.file, "panic.go"))
         return RANK_NONE;
     const enum log_level level = level_of(b->first);
@@ -288,9 +294,21 @@ static struct choice choose(struct reading *r, const char *test, const struct pl
 
 /* ---- signs ---- */
 
+/* Two assertions in a helper that calls t.Helper() are two checks too. A stale line there tells nothing. */
+static void assertion_set(struct reading *r, const char *test, const struct message *m, struct sign *sign)
+{
+    struct site inner = m->innermost;
+    if (r->is_report)
+        role_find(r, test, m, &inner);
+    if (!r->is_report || inner.standing == STANDING_CURRENT)
+        sign->caller = inner;
+}
+
 /* Two calls of a helper that lacks t.Helper() are two checks, and testify's trace tells them apart. */
 static void caller_set(struct reading *r, const char *test, struct message *m, struct sign *sign)
 {
+    if (site_is(m->frame, &sign->at) && !site_is(&m->innermost, &sign->at))
+        assertion_set(r, test, m, sign);
     if (site_is(m->frame, &sign->at) || !m->frame[0].line)
         return;
     sign->caller = m->frame[0];
@@ -317,11 +335,17 @@ static void sign_add(struct reading *r, const char *test, const struct block *b,
     char *heading = xstrndup(m.text, strcspn(m.text, "\n"));
     if (failure_names_leak(heading) && strstr(m.text, "created by ")) {
         go_leak_read(r, test, m.text);
+    } else if (text_starts(heading, RECOVERED)) {
+        char *crash = xasprintf("panic: %s", m.text + strlen(RECOVERED));
+        go_crash_read(r, test, crash);
+        free(crash);
     } else {
         const struct source_file *f = sources_open(&r->sources, b->at.file);
         if (r->is_report)
             role_find(r, test, &m, &sign.at);
         caller_set(r, test, &m, &sign);
+        if (text_starts(heading, TEMPORARY) || text_ends(b->at.file, ".s")) /* The line depends on Go's version. */
+            sign.at = (struct site){0};
         text_copy(test, sign.test, sizeof sign.test);
         text_copy(b->lines > SHOWN_LINES && *b->first && !text_ends(heading, ":") ? heading : m.flat, sign.text,
                   sizeof sign.text);

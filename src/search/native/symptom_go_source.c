@@ -322,9 +322,12 @@ static void function_search(const struct query *q, struct source_file *f, const 
         if (q->message->may_be_stale && runs_other_subtest(&c, q->message->test))
             at = c.close;
         const struct score score = call_score(q, &c);
-        const bool can_print = score.fails >= MAY || score.logs >= MAY;
-        /* A helper's own line appears if the test runs the helper directly, or in a goroutine. */
-        if (!can_print || (line != fails->site->line && source_function_at(f, c.open)->is_helper))
+        if (score.fails == CANNOT && score.logs == CANNOT)
+            continue;
+
+        /* The line of a helper is printed only if no caller is left, as in a goroutine. */
+        const struct source_function *around = source_function_at(f, c.open);
+        if (line != fails->site->line && around && around->is_helper)
             continue;
         candidates_add(fails, line, score.fails);
         candidates_add(logs, line, score.logs);

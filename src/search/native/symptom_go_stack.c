@@ -99,8 +99,10 @@ static struct goroutine goroutine_read(const struct plain_lines *l, size_t *at, 
         }
         is_parked = is_parked || text_starts(call, "testing.(*T).Run(") || text_starts(call, "testing.(*T).Parallel(");
         g.is_test = text_starts(call, "testing.tRunner(") ? !is_parked && g.inner.site.line : g.is_test;
-        if (!text_starts(call, "runtime."))
-            snprintf(needle, sizeof needle, strstr(whole_name, ".func") || is_panic ? "" : "%s(", function);
+        if (is_panic || strstr(whole_name, ".func"))
+            *needle = '\0';
+        else if (!text_starts(call, "runtime."))
+            snprintf(needle, sizeof needle, "%s(", function);
         free(whole_name);
         free(path);
         free(line);

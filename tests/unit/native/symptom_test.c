@@ -48,7 +48,13 @@ static const char go_source[] =
     /* 36 */ "func TestC(t *testing.T) {\n"
     /* 37 */ "\tt.Run(\"one way\", func(t *testing.T) { t.Fatal(\"no leader\") })\n"
     /* 38 */ "\tt.Run(\"other way\", func(t *testing.T) { t.Fatal(\"no leader\") })\n"
-    /* 39 */ "}\n";
+    /* 39 */ "}\n"
+    /* 40 */ "func healthy(t *testing.T) {\n"
+    /* 41 */ "\tt.Helper()\n"
+    /* 42 */ "\trequire.True(t, up)\n"
+    /* 43 */ "\trequire.True(t, led)\n"
+    /* 44 */ "}\n"
+    /* 45 */ "func TestD(t *testing.T) { healthy(t) }\n";
 
 static const char python_source[] =
     "def test_a():\n"
@@ -73,6 +79,9 @@ static const char rust_source[] =
 #define CALLER(line) MORE("\t            \t\t\t\t/ci/kv/a_test.go:" #line)
 #define TESTIFY(line, error) AT(line, "") TRACE(line) MORE("\tError:      \t" error)
 #define IN_HELPER(caller) AT(7, "") TRACE(7) CALLER(caller) MORE("\tError:      \tShould be true")
+#define IN_MARKED_HELPER(line) "--- FAIL: TestD (0s)\n" AT(45, "") TRACE(line) CALLER(45) MORE("\tError: \tShould be true")
+#define RECOVERED(function) FAIL("    suite.go:87: test panicked: nil map\n" MORE("goroutine 7 [running]:") \
+    MORE("kv." function "()") MORE("\t/ci/kv/log.go:5 +0x1"))
 #define FRAME(function, place) function "(0xc000012345)\n\t" place " +0x1d\n"
 #define RUNNER(root) FRAME("testing.tRunner", root "/src/testing/testing.go:1690")
 #define PANIC(root, text, line) "--- FAIL: TestA (0s)\npanic: " text " [recovered]\n\ngoroutine 7 [running]:\n" \
@@ -141,6 +150,9 @@ static const struct pair {
     {MATCH_UNSURE, FAIL(AT(29, "no leader")), FAIL(AT(15, "no leader"))},
     {MATCH_UNSURE, FAIL(AT(29, "no space")), FAIL(AT(13, "no space"))},
     {MATCH_UNSURE, FAIL("    old_test.go:15: no leader\n"), FAIL(AT(15, "no leader"))},
+    {MATCH_SAME, FAIL("    testing.go:1232: TempDir RemoveAll cleanup: unlinkat /tmp/TestA1/001: directory not empty\n"),
+                 FAIL("    testing.go:1369: TempDir RemoveAll cleanup: unlinkat /tmp/x/TestA7/002: directory not empty\n")},
+    {MATCH_SAME, FAIL("    asm_arm64.s:1223: want a leader\n"), FAIL("    asm_amd64.s:1700: want a leader\n")},
 
     /* testify */
     {MATCH_SAME, FAIL(TESTIFY(22, "Not equal: ") MORE("\t  \texpected: []int{1}") MORE("\t  \tDiff:") MORE("\t  \t-x")),
@@ -152,6 +164,10 @@ static const struct pair {
     {MATCH_SAME, FAIL(IN_HELPER(18)), FAIL(IN_HELPER(18))},
     {MATCH_NONE, FAIL(IN_HELPER(18)), FAIL(IN_HELPER(19))},
     {MATCH_UNSURE, FAIL(IN_HELPER(29)), FAIL(IN_HELPER(19))},
+    {MATCH_NONE, IN_MARKED_HELPER(42), IN_MARKED_HELPER(43)},
+    {MATCH_SAME, IN_MARKED_HELPER(44), IN_MARKED_HELPER(43)},
+    {MATCH_SAME, RECOVERED("Put"), RECOVERED("Put")},
+    {MATCH_NONE, RECOVERED("Put"), RECOVERED("Get")},
 
     /* subtests */
     {MATCH_SAME, FAIL(SUBTEST("n=3", 15, "no leader")), FAIL(SUBTEST("n=5", 15, "no leader"))},

@@ -121,10 +121,9 @@ static void a_dump_shows_where_the_test_waits(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(go_skips_if_no_subtest_ran),        cmocka_unit_test(other_runners_skip),
-        cmocka_unit_test(a_script_may_check_more),
-        cmocka_unit_test(the_runner_has_its_own_limit),      cmocka_unit_test(a_native_run_has_no_flag_of_drd),
-        cmocka_unit_test(a_dump_shows_where_the_test_waits),
+        cmocka_unit_test(go_skips_if_no_subtest_ran),      cmocka_unit_test(other_runners_skip),
+        cmocka_unit_test(a_script_may_check_more),         cmocka_unit_test(the_runner_has_its_own_limit),
+        cmocka_unit_test(a_native_run_has_no_flag_of_drd), cmocka_unit_test(a_dump_shows_where_the_test_waits),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
