@@ -83,8 +83,8 @@ struct trials {
     size_t found; /* the trial that has failed, or `count` */
 };
 
-/* A short pause that is scaled down with a long one may become too short. So a few pauses also get equal shares, and each
- * is tried alone: a longer pause often makes the others unnecessary. */
+/* A short pause that is scaled down with a long one may become too short. So a few pauses also get equal shares, and
+ * each is tried alone: a longer pause often makes the others unnecessary. */
 static void trials_list(struct trials *t, const struct pause *p)
 {
     const struct plan *all = &t->from->plan;
