@@ -32,7 +32,7 @@ enum standing {
     STANDING_UNKNOWN,
     STANDING_CURRENT, /* The line can fail in the reported way. */
     STANDING_MOVED,   /* It cannot, and one other line can. */
-    STANDING_GONE,    /* The test's file is missing. */
+    STANDING_GONE,    /* The file is missing, or the test has moved out of it. */
 };
 
 struct site {

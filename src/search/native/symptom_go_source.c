@@ -271,8 +271,8 @@ static void reach(struct source_file *f, struct source_function *g)
 }
 
 /* Marks the test and the functions of the file that it names. Methods may be called through an interface. If the test
- * is in another file, all but tests count. */
-static void reached_mark(struct source_file *f, const char *test)
+ * is in another file, all but tests count, and the result is false. */
+static bool reached_mark(struct source_file *f, const char *test)
 {
     bool has_test = false;
     for (size_t i = 0; i < f->functions; i++)
@@ -288,6 +288,7 @@ static void reached_mark(struct source_file *f, const char *test)
         if (!g->is_closure && (!*test || ((!has_test || is_method) && !text_starts(g->name, "Test"))))
             g->is_reached = true;
     }
+    return has_test;
 }
 
 /* Whether the call is t.Run("name", ...), and the failed subtest has another name. */
@@ -341,7 +342,7 @@ enum go_role go_message_find(struct sources *s, struct source_file *f, const str
     struct candidates fails = candidates_begin(site);
     struct candidates logs = candidates_begin(&logged);
     s->queries++;
-    reached_mark(f, m->test);
+    const bool has_test = reached_mark(f, m->test);
 
     size_t counted = 0;
     unsigned line = 1;
@@ -352,6 +353,8 @@ enum go_role go_message_find(struct sources *s, struct source_file *f, const str
             function_search(&q, f, g, line, &fails, &logs);
     }
     candidates_end(&fails);
+    if (!has_test && fails.best == CANNOT && logs.best == CANNOT && text_ends(site->file, "_test.go"))
+        site->standing = STANDING_GONE;
 
     if ((higher(fails.own, logs.own) > MAY || !m->may_be_stale) && fails.own != logs.own)
         return fails.own > logs.own ? ROLE_FAILURE : ROLE_LOG;

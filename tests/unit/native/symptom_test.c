@@ -149,6 +149,7 @@ static const struct pair {
     {MATCH_MOVED, FAIL(AT(13, "only 2 peers joined")), FAIL(AT(25, "only 1 peers joined"))},
     {MATCH_UNSURE, FAIL(AT(29, "no leader")), FAIL(AT(15, "no leader"))},
     {MATCH_UNSURE, FAIL(AT(29, "no space")), FAIL(AT(13, "no space"))},
+    {MATCH_UNSURE, FAIL("    b_test.go:15: no leader\n"), FAIL(AT(15, "no leader"))},
     {MATCH_UNSURE, FAIL("    old_test.go:15: no leader\n"), FAIL(AT(15, "no leader"))},
     {MATCH_SAME, FAIL("    testing.go:1232: TempDir RemoveAll cleanup: unlinkat /tmp/TestA1/001: directory not empty\n"),
                  FAIL("    testing.go:1369: TempDir RemoveAll cleanup: unlinkat /tmp/x/TestA7/002: directory not empty\n")},
@@ -223,6 +224,7 @@ static int sources_write(void **state)
     (void)state;
     assert_true(temporary_tree_create("drd-symptom", directory, NULL));
     source_write("a_test.go", go_source);
+    source_write("b_test.go", "package kv\n");
     source_write("test_a.py", python_source);
     source_write("a.rs", rust_source);
     return 0;
