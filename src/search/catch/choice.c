@@ -23,9 +23,10 @@
 #define WEIGH_LEAST 10   /* seconds */
 #define EXAMINE_LEAST 30 /* seconds after the search */
 #define EXAMINE_UNLIMITED 300
-#define SHRINK_LEAST 3 /* seconds */
-#define KEEP_SECONDS 2 /* to pack and explain a run, about */
-#define PATCH_LEAST 15 /* seconds, for a build and some runs */
+#define SHRINK_LEAST 3    /* seconds */
+#define KEEP_SECONDS 2    /* to pack and explain a run, about */
+#define PATCH_LEAST 15    /* seconds, for a build and some runs */
+#define PATCH_REPORTED 60 /* seconds; a large project takes that long to build */
 #define PATCH_MOST 90
 #define SHRINK_RUNS_LEAST 10
 #define VIOLATION_SHRINK_PART 12 /* of the time limit */
@@ -460,7 +461,7 @@ static bool is_ready(const struct catch *c, const struct catch_failure *f, bool 
 /* The failure that CI saw gets its patch even if the time is over. 0: there is no time for one. */
 static uint64_t seconds_to_patch(const struct catch *c, const struct catch_failure *f)
 {
-    const double seconds = least(most(seconds_left(c), match_is_sure(f->match) ? PATCH_LEAST : 0), PATCH_MOST);
+    const double seconds = least(most(seconds_left(c), match_is_sure(f->match) ? PATCH_REPORTED : 0), PATCH_MOST);
     return c->stopped_by || seconds < PATCH_LEAST ? 0 : (uint64_t)seconds;
 }
 
