@@ -70,8 +70,9 @@ static const struct arrow {
      "guess probe diff triage simulate tracer replay program explain incident failure history raft protocol flow "
      "store trace"},
     {"prove", "explore triage simulate explain incident failure history raft protocol flow store trace"},
-    {"diagnose", "source runner explore triage simulate tracer replay program explain incident failure history raft "
-                 "protocol flow store trace"},
+    {"diagnose",
+     "source runner record explore triage simulate tracer replay program explain incident failure history raft "
+     "protocol flow store trace"},
     {"verify", "diagnose explore triage simulate replay program explain failure runner protocol store trace"},
     {"export", "explain incident failure history raft protocol flow store trace"},
     {"native", "runner failure program store trace"},
