@@ -25,8 +25,9 @@ struct block {
     struct site at;
     const char *first; /* the text on its first line */
     char *const *more;
-    size_t lines; /* of `more` */
-    bool is_bare; /* It begins with testify's trace. Old versions erase the line above that, and excerpts omit it. */
+    size_t lines;    /* of `more` */
+    bool is_bare;    /* It begins with testify's trace. Old versions erase the line above that, and excerpts omit it. */
+    bool may_be_log; /* although its rank is RANK_FAILURE */
     enum rank rank;
 };
 
@@ -256,7 +257,8 @@ static enum rank rank_of(struct reading *r, const char *test, struct known_logs 
     const bool is_wrong = failure_sounds_wrong(m.flat) || failure_names_leak(m.flat);
     free(m.text);
 
-    if (role == ROLE_FAILURE)
+    b->may_be_log = role == ROLE_FAILURE_OR_STALE && !is_wrong;
+    if (role >= ROLE_FAILURE_OR_STALE)
         return RANK_FAILURE;
     if (level == LOG_HARMLESS || level == LOG_ERROR)
         return level == LOG_ERROR ? RANK_ERROR_LOG : RANK_NONE;
@@ -277,8 +279,10 @@ static struct choice choose(struct reading *r, const char *test, const struct pl
     struct known_logs *known = xcalloc(1, sizeof *known);
     struct choice c = {0};
     struct block b;
-    for (size_t at = 0; c.best.rank != RANK_FAILURE && block_next(l, &at, &b);) {
+    for (size_t at = 0; (c.best.rank != RANK_FAILURE || c.best.may_be_log) && block_next(l, &at, &b);) {
         b.rank = rank_of(r, test, known, &b);
+        if (c.best.rank == RANK_FAILURE && (b.rank != RANK_FAILURE || b.may_be_log))
+            continue;
         const bool is_repeated = site_is(&b.at, &c.best.at);
         if (b.rank == RANK_FAILURE)
             c = (struct choice){.best = b,

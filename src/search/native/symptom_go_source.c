@@ -230,18 +230,23 @@ static struct score call_score(const struct query *q, const struct call *c)
     struct source_function *g = is_testify ? NULL : definition_find(q->sources, c, &file);
     if (g) {
         struct score score = helper_score(q, file, g);
-        score.fails += score.fails >= MAY ? literals_score(c, m->text) : 0;
+        const int passed = higher(score.fails, score.logs) >= MAY ? literals_score(c, m->text) : 0;
+        score.fails += score.fails >= MAY ? passed : 0;
+        score.logs += score.logs >= MAY ? passed : 0;
         return score;
     }
 
-    /* A function of another package may be a helper too. */
+    /* A function of another package may be a helper too, and may log unless it is an assertion. */
     bool has_test;
     arguments_count(c, &has_test);
     const int asserted = m->error ? testify_score(c, m) : CANNOT;
     if (asserted >= MAY || (m->error && is_testify))
         return (struct score){asserted, CANNOT};
     const bool is_matcher = words_listed("To ToNot NotTo Should ShouldNot Assert Check", c->name, c->length);
-    return has_test || is_matcher ? (struct score){literals_score(c, m->text), CANNOT} : nothing;
+    if (!has_test && !is_matcher)
+        return nothing;
+    const int score = literals_score(c, m->text);
+    return (struct score){score, is_matcher || is_testify || m->error ? CANNOT : score};
 }
 
 /* ---- the code that a test may run ---- */
@@ -360,5 +365,7 @@ enum go_role go_message_find(struct sources *s, struct source_file *f, const str
         return fails.own > logs.own ? ROLE_FAILURE : ROLE_LOG;
     if (higher(fails.best, logs.best) >= LETTERS_SURE && fails.best != logs.best)
         return fails.best > logs.best ? ROLE_FAILURE : ROLE_LOG;
-    return fails.own > logs.own ? ROLE_FAILURE : logs.own > fails.own ? ROLE_LOG : ROLE_UNKNOWN;
+    if (fails.own > logs.own)
+        return logs.best >= MAY ? ROLE_FAILURE_OR_STALE : ROLE_FAILURE;
+    return logs.own > fails.own ? ROLE_LOG : ROLE_UNKNOWN;
 }

@@ -75,7 +75,12 @@ struct go_message {
     bool may_be_stale;
 };
 
-enum go_role { ROLE_UNKNOWN, ROLE_LOG, ROLE_FAILURE };
+enum go_role {
+    ROLE_UNKNOWN,
+    ROLE_LOG,
+    ROLE_FAILURE_OR_STALE, /* The line can fail with any message, and another line can log any message. */
+    ROLE_FAILURE,
+};
 
 /* Whether the message is a failure. This sets the standing of its site too. */
 enum go_role go_message_find(struct sources *s, struct source_file *f, const struct go_message *m, struct site *site);

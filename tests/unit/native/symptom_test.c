@@ -139,6 +139,9 @@ static const struct pair {
     {MATCH_SAME, "1Z --- FAIL: TestA (1s)\n2Z ##[error]    a_test.go:15: no leader\n", FAIL(AT(15, "no leader"))},
     {MATCH_SAME, FAIL("    a_test.go:[1](https://ci.example/7#step:4:1)5: no leader\n"), FAIL(AT(15, "no leader"))},
     {MATCH_SAME, FAIL(AT(23, "got \"ab \\x01cd\", want \"\"")), FAIL(AT(23, "got \"\\xff ho\\\"he ha\", want \"\""))},
+    {MATCH_NONE, FAIL(AT(25, "made a cache") AT(13, "no space")), FAIL(AT(25, "made a cache") AT(15, "no leader"))},
+    {MATCH_SAME, FAIL(AT(13, "no space")), FAIL(AT(25, "made a cache") AT(13, "no space"))},
+    {MATCH_MOVED, FAIL(AT(14, "made a cache") AT(1, "applied 1 entries, want 40")), FAIL(AT(12, "applied 2 entries, want 40"))},
 
     /* lines */
     {MATCH_NONE, FAIL(AT(15, "no leader")), FAIL(AT(16, "no leader"))},
