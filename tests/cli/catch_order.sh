@@ -15,18 +15,15 @@ project order
 SHOP_CI=1 go test -json >all.json || true
 rm receipt till.lock
 
-# Without mount namespaces, the file of one run spoils the next.
-unshare -rm mount -t overlay -o "lowerdir=$here:$PWD" overlay "$PWD" 2>/dev/null && has_overlays=true || has_overlays=false
-
-# search TEST...: only these have failed.
-search() {
+# report TEST...: only these have failed.
+report() {
     jq -c --arg wanted " $* " '(.Test // "" | split("/")[0]) as $name
         | select(.Action != "fail" or ($wanted | contains(" \($name) ")))' all.json >ci.json
-    "$drd" catch --runs 1 --json --failed ci.json -- go test >out 2>err || true
 }
 order_holds() { holds ".tests[] | select(.name == \"$1\") | .. | .order? // empty | $2"; }
 
-search TestPrice TestOpen TestDelivery TestShelves
+report TestPrice TestOpen TestTill TestDelivery TestShelves
+expect 1 "$drd" catch --runs 1 --json --failed ci.json -- go test
 order_holds TestPrice '.kind == "after" and .tests == ["TestVisit23"] and .with.failures >= 3 and .alone.failures == 0'
 order_holds TestOpen '.tests == ["TestVisit120"]' # A later test repairs what TestVisit40 does.
 order_holds TestDelivery '.kind == "unfinished" and .set_aside == 1 and .tests == [] and .state == null'
@@ -36,13 +33,21 @@ if [ "$(uname -m)" = x86_64 ]; then
     order_holds TestOpen '.state == {kind: "variable", name: "shop.isClosed", before: "false", after: "true"}'
 fi
 
+# The file of one run must not fail the later runs, with overlays or in a copy of the directory.
+till_check() {
+    order_holds TestTill '.tests == ["TestVisit95"] and .state.kind == "file" and .state.name == "till.lock"'
+    [ ! -e receipt ] || wrong "a run left a file in the project"
+}
+till_check
+
 paste=$(jq -r '.tests[] | select(.name == "TestPrice") | .. | .order?.command // empty' out)
 expect 1 sh -c "$paste"
 has 'a pear costs too much'
 
-if $has_overlays; then
-    search TestTill
-    order_holds TestTill '.tests == ["TestVisit95"] and .state.kind == "file" and .state.name == "till.lock"'
-    [ ! -e receipt ] || wrong "a run left a file in the project"
+no_mounts='echo 0 >/proc/sys/user/max_mnt_namespaces'
+if unshare -r sh -c "$no_mounts" 2>/dev/null; then
+    report TestTill
+    expect 1 unshare -r sh -c "$no_mounts"' && exec "$@"' sh "$drd" catch --runs 1 --json --failed ci.json -- go test
+    till_check
 fi
 leave

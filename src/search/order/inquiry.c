@@ -102,7 +102,7 @@ static bool process_run(struct inquiry *q, const struct attempt *a, const struct
     words_take(&command.environment, xasprintf("TMPDIR=%s", q->sandbox.temporary));
     words_add_all(&command.environment, a->environment);
     const struct native_command native = {.word = command.word.word,
-                                          .directory = a->directory ? a->directory : q->test->directory,
+                                          .directory = a->directory ? a->directory : q->sandbox.directory,
                                           .environment = command.environment.word,
                                           .seconds = limit_of(q, a),
                                           .grace = GRACE_SECONDS,

@@ -33,14 +33,13 @@ static bool alone_check(struct inquiry *q)
     const struct attempt alone = {.seconds = inquiry_seconds_left(q) / 2};
     enum answer answer = inquiry_attempt(q, &alone);
     const bool is_quick = q->last_seconds < inquiry_seconds_left(q) / 4;
-    if (answer != ANSWER_PASSED && q->sandbox.covered.count && is_quick) {
-        /* The test may need what an overlay lacks, such as a socket of a server. */
-        const struct words covered = q->sandbox.covered;
-        q->sandbox.covered = (struct words){0};
-        if (answer != ANSWER_FAILED && inquiry_attempt(q, &alone) == ANSWER_PASSED)
-            answer = ANSWER_PASSED;
-        else
-            q->sandbox.covered = covered;
+    if (answer != ANSWER_PASSED && answer != ANSWER_FAILED && sandbox_is_closed(&q->sandbox) && is_quick) {
+        /* The test may need what an overlay or a copy lacks, such as the socket of a server. */
+        const struct sandbox closed = q->sandbox;
+        sandbox_open(&q->sandbox);
+        answer = inquiry_attempt(q, &alone);
+        if (answer != ANSWER_PASSED)
+            q->sandbox = closed;
     }
     q->alone_seconds = q->last_seconds;
     q->passes_alone = answer == ANSWER_PASSED;

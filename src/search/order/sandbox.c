@@ -129,15 +129,25 @@ void sandbox_leave(struct sandbox *s)
         umount2(s->covered.word[--s->mounted], MNT_DETACH);
 }
 
-void sandbox_uncover(struct sandbox *s)
+bool sandbox_is_closed(const struct sandbox *s)
 {
-    words_fini(&s->covered);
+    for (size_t i = 0; i < s->covered.count; i++)
+        if (is_below(s->directory, s->covered.word[i]))
+            return true;
+    return *s->mirror.copy;
+}
+
+void sandbox_open(struct sandbox *s)
+{
+    s->directory = *s->mirror.copy ? s->mirror.original : s->directory;
+    s->covered = (struct words){0};
+    s->mirror = (struct mirror){0};
 }
 
 void sandbox_init(struct sandbox *s, const char *scratch, const char *test_directory)
 {
     char layers[PATH_MAX];
-    *s = (struct sandbox){.scratch = scratch};
+    *s = (struct sandbox){.scratch = scratch, .directory = test_directory};
     snprintf(s->temporary, sizeof s->temporary, "%.4000s/t", scratch);
     snprintf(layers, sizeof layers, "%.4000s/layers", scratch);
     project_cover(s, test_directory);
@@ -146,7 +156,14 @@ void sandbox_init(struct sandbox *s, const char *scratch, const char *test_direc
     /* The scratch directory may be on an overlay itself, which cannot hold the layers of another. */
     const bool is_private = namespaces_enter(CLONE_NEWNS) && !mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL);
     if (!is_private || mkdir(layers, 0700) || mount("tmpfs", layers, "tmpfs", 0, NULL))
-        sandbox_uncover(s);
+        words_fini(&s->covered);
+    sandbox_enter(s); /* This drops the directories that refuse an overlay. */
+    sandbox_leave(s);
+
+    char *root = xasprintf("%s/copy", scratch);
+    if (!sandbox_is_closed(s) && mirror_make(&s->mirror, test_directory, root))
+        s->directory = s->mirror.copy;
+    free(root);
 }
 
 /* ---- changes ---- */
@@ -172,14 +189,19 @@ void sandbox_changes_list(const struct sandbox *s, struct words *paths)
         layer_path(s, "upper", i, root);
         tree_list(root, s->covered.word[i], paths);
     }
+    mirror_changes_list(&s->mirror, paths);
     text_copy(s->temporary, root, sizeof root);
     tree_list(root, root, paths);
 }
 
-void sandbox_undo(const struct sandbox *s, const char *path)
+void sandbox_undo(struct sandbox *s, const char *path)
 {
     if (is_below(path, s->temporary)) {
         remove(path);
+        return;
+    }
+    if (*s->mirror.copy && is_below(path, s->mirror.copy)) {
+        mirror_undo(&s->mirror, path);
         return;
     }
     for (size_t i = 0; i < s->covered.count; i++) {
@@ -193,13 +215,27 @@ void sandbox_undo(const struct sandbox *s, const char *path)
     }
 }
 
-void sandbox_undo_all(const struct sandbox *s)
+void sandbox_undo_all(struct sandbox *s)
 {
     char path[PATH_MAX];
     for (size_t i = 0; i < s->covered.count; i++) {
         layer_path(s, "upper", i, path);
         temporary_tree_remove(path);
     }
+    struct words changed = {0};
+    mirror_changes_list(&s->mirror, &changed);
+    for (size_t i = 0; i < changed.count; i++)
+        mirror_undo(&s->mirror, changed.word[i]);
+    words_fini(&changed);
     temporary_tree_remove(s->temporary);
     mkdir(s->temporary, 0700);
+}
+
+char *sandbox_path_shown(const struct sandbox *s, const char *path)
+{
+    if (is_below(path, s->temporary))
+        return xasprintf("$TMPDIR%s", path + strlen(s->temporary));
+    if (*s->mirror.copy && is_below(path, s->mirror.copy))
+        return xasprintf("%s%s", s->mirror.original, path + strlen(s->mirror.copy));
+    return xstrdup(path);
 }

@@ -38,14 +38,14 @@ static void secret_note(void *context, const struct secret *secret)
     secret_remember(secret);
 }
 
-static char *value_masked(const struct change *c, const char *value)
+static char *value_masked(const struct inquiry *q, const struct change *c, const char *value)
 {
     const char *dot = strrchr(c->name, '.');
     const size_t quote = value && (*value == '"' || *value == '\'') && strlen(value) > 1;
     char *variable = xasprintf("%s=%s", dot ? dot + 1 : c->name, value ? value + quote : "");
     secrets_find(variable, strlen(variable) - quote, false, secret_note, NULL);
     free(variable);
-    char *masked = xstrdup(value ? value : "(unset)");
+    char *masked = sandbox_path_shown(&q->sandbox, value ? value : "(unset)");
     secret_hide(masked, strlen(masked));
     return masked;
 }
@@ -58,10 +58,11 @@ static void value_set(const char *value, size_t skipped, char *out, size_t size)
 }
 
 /* Long values are shown from the word in which they begin to differ. */
-static void state_set(struct order_state *s, const struct change *c, bool is_undone)
+static void state_set(const struct inquiry *q, const struct change *c, bool is_undone)
 {
-    char *before = value_masked(c, c->before);
-    char *after = value_masked(c, c->after);
+    struct order_state *s = &q->out->state;
+    char *before = value_masked(q, c, c->before);
+    char *after = value_masked(q, c, c->after);
     size_t same = 0;
     while (before[same] && before[same] == after[same])
         same++;
@@ -92,7 +93,7 @@ static bool proves(struct inquiry *q, const struct change *c, undo_function *und
     for (unsigned i = repeats_wanted(q); i > 0; i--)
         if (undo(context, c, 1) != ANSWER_PASSED)
             return false;
-    state_set(&q->out->state, c, true);
+    state_set(q, c, true);
     return true;
 }
 
@@ -129,7 +130,7 @@ bool state_prove_by_making(struct inquiry *q, const struct change *c, const stru
     for (unsigned i = 0; i < 2; i++)
         if (inquiry_attempt(q, alone) != ANSWER_FAILED)
             return false;
-    state_set(&q->out->state, c, false);
+    state_set(q, c, false);
     return true;
 }
 

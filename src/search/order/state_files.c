@@ -1,6 +1,7 @@
 /* Files as the state that tests leave behind. The subject then also fails in a process of its own, after theirs. */
 #include "order/state.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "util/text.h"
@@ -12,8 +13,8 @@ static bool is_of_runner(const char *path)
 
 static void others_run(struct inquiry *q)
 {
-    inquiry_attempt(q, &(struct attempt){.others = q->failing, .lacks_subject = q->failing.count > 0,
-                                         .is_experiment = true});
+    inquiry_attempt(
+        q, &(struct attempt){.others = q->failing, .lacks_subject = q->failing.count > 0, .is_experiment = true});
 }
 
 static enum answer subject_run(struct inquiry *q)
@@ -35,15 +36,14 @@ static enum answer files_undo(void *context, const struct change *undone, size_t
     return subject_run(f->inquiry);
 }
 
-static void name_make(const struct inquiry *q, const char *path, char out[PATH_MAX])
+static void file_add(const struct files *f, size_t index, struct changes *all)
 {
-    const char *directory = q->test->directory;
-    if (text_starts(path, q->sandbox.temporary))
-        snprintf(out, PATH_MAX, "$TMPDIR%s", path + strlen(q->sandbox.temporary));
-    else if (text_starts(path, directory) && path[strlen(directory)] == '/')
-        text_copy(path + strlen(directory) + 1, out, PATH_MAX);
-    else
-        text_copy(path, out, PATH_MAX);
+    const char *directory = f->inquiry->test->directory;
+    char *path = sandbox_path_shown(&f->inquiry->sandbox, f->path.word[index]);
+    const bool is_inside = text_starts(path, directory) && path[strlen(directory)] == '/';
+    if (!is_of_runner(path))
+        changes_add(all, STATE_FILE, is_inside ? path + strlen(directory) + 1 : path, NULL, NULL)->id = index;
+    free(path);
 }
 
 bool state_find_in_files(struct inquiry *q)
@@ -54,12 +54,8 @@ bool state_find_in_files(struct inquiry *q)
     q->plan.rounds = 0;
     others_run(q);
     sandbox_changes_list(&q->sandbox, &f.path);
-    for (size_t i = 0; i < f.path.count; i++) {
-        char name[PATH_MAX];
-        name_make(q, f.path.word[i], name);
-        if (!is_of_runner(f.path.word[i]))
-            changes_add(&all, STATE_FILE, name, NULL, NULL)->id = i;
-    }
+    for (size_t i = 0; i < f.path.count; i++)
+        file_add(&f, i, &all);
     const bool is_proved =
         all.count && subject_run(q) == ANSWER_FAILED && state_prove_by_undoing(q, &all, files_undo, &f);
     q->plan.rounds = rounds;

@@ -115,7 +115,7 @@ void order_print(const struct order *o, FILE *out)
     } else if (o->kind == ORDER_ALONE) {
         fprintf(out, "It failed with other tests, but also in %u of %u native runs alone.%s\n", o->alone.failures,
                 o->alone.runs,
-                may_be_spoiled ? " A file that one of them left behind may be the cause: this machine does not let DRD "
+                may_be_spoiled ? " A file that one of them left behind may be the cause: DRD could not "
                                  "give each run its own files."
                                : "");
     } else {
