@@ -149,7 +149,8 @@ static const char *sweep_through(program *run, const char *check, uint64_t short
         struct explore_try t;
         struct sweep_try part;
         char *plan;
-        assert_true(search_open(&s, &options, NULL) && sweep_next(&s, &t, &plan, &part));
+        assert_true(search_open(&s, &options, NULL));
+        assert_true(sweep_next(&s, &t, &plan, &part));
         const char *place = run(plan);
         o = (struct explore_outcome){.done = !t.logs_visits, .has_visits = t.logs_visits, .sleeps = part.count};
         o.result.kind = place ? TRIAGE_CHECK : TRIAGE_HEALTHY;
