@@ -18,7 +18,17 @@
 #define TESTS_MOST 200
 
 /* How likely a message is the failure of its test. */
-enum rank { RANK_NONE, RANK_LOG, RANK_ERROR_LOG, RANK_WRONG_LOG, RANK_UNKNOWN, RANK_WRONG, RANK_FAILURE };
+enum rank {
+    RANK_NONE,
+    RANK_LOG,
+    RANK_ERROR_LOG,
+    RANK_WRONG_LOG, /* It sounds wrong. */
+    RANK_FOREIGN,   /* From here on the source does not say that it is a log. This one is in no test file. */
+    RANK_UNKNOWN,
+    RANK_WRONG_FOREIGN,
+    RANK_WRONG,
+    RANK_FAILURE,
+};
 
 /* "FILE:LINE: TEXT" and the lines below it. */
 struct block {
@@ -264,6 +274,8 @@ static enum rank rank_of(struct reading *r, const char *test, struct known_logs 
         return level == LOG_ERROR ? RANK_ERROR_LOG : RANK_NONE;
     if (role == ROLE_LOG)
         return is_wrong ? RANK_WRONG_LOG : RANK_LOG;
+    if (!is_in_test)
+        return is_wrong ? RANK_WRONG_FOREIGN : RANK_FOREIGN;
     return is_wrong ? RANK_WRONG : RANK_UNKNOWN;
 }
 
@@ -272,8 +284,24 @@ struct choice {
     struct block rival; /* It may be the failure instead. */
 };
 
-/* The first failure counts. If the source does not tell, it is the first message that sounds wrong, or else the last.
- */
+/* The first failure counts. If the source does not tell, it is the first message of a test file that sounds wrong, or
+ * else the last of the highest rank. */
+static void choice_update(struct choice *c, const struct block *b)
+{
+    const bool is_repeated = site_is(&b->at, &c->best.at);
+    if (c->best.rank == RANK_FAILURE) {
+        c->best = b->rank == RANK_FAILURE && !b->may_be_log ? *b : c->best;
+    } else if (c->best.rank == RANK_WRONG && b->rank < RANK_FAILURE) {
+        const bool is_in_test = b->rank == RANK_UNKNOWN || b->rank == RANK_WRONG;
+        c->rival = is_in_test && b->rank >= c->rival.rank && !is_repeated ? *b : c->rival;
+    } else if (b->rank && b->rank >= c->best.rank) {
+        const enum rank doubted = b->rank == RANK_WRONG_FOREIGN ? RANK_UNKNOWN : RANK_WRONG;
+        if (!is_repeated)
+            c->rival = c->best.rank >= doubted ? c->best : (struct block){.rank = RANK_NONE};
+        c->best = *b;
+    }
+}
+
 static struct choice choose(struct reading *r, const char *test, const struct plain_lines *l)
 {
     struct known_logs *known = xcalloc(1, sizeof *known);
@@ -281,16 +309,7 @@ static struct choice choose(struct reading *r, const char *test, const struct pl
     struct block b;
     for (size_t at = 0; (c.best.rank != RANK_FAILURE || c.best.may_be_log) && block_next(l, &at, &b);) {
         b.rank = rank_of(r, test, known, &b);
-        if (c.best.rank == RANK_FAILURE && (b.rank != RANK_FAILURE || b.may_be_log))
-            continue;
-        const bool is_repeated = site_is(&b.at, &c.best.at);
-        if (b.rank == RANK_FAILURE)
-            c = (struct choice){.best = b,
-                                .rival = c.best.rank == RANK_WRONG ? c.best : (struct block){.rank = RANK_NONE}};
-        else if (c.best.rank == RANK_WRONG && b.rank >= RANK_UNKNOWN && b.rank >= c.rival.rank && !is_repeated)
-            c.rival = b;
-        else if (c.best.rank != RANK_WRONG && b.rank && b.rank >= c.best.rank)
-            c.best = b;
+        choice_update(&c, &b);
     }
     free(known);
     return c;
@@ -384,7 +403,7 @@ static bool test_read(struct reading *r, const struct failed_test *t, enum rank 
     const bool has_crashed = c.best.rank < RANK_FAILURE && go_crash_read(r, t->name, t->output);
     const bool has_check = !has_crashed && c.best.rank >= (has_race || leak ? RANK_FAILURE : least);
     if (has_check)
-        sign_add(r, t->name, &c.best, c.best.rank < RANK_UNKNOWN ? TRUST_ONLY_LOG : TRUST_FULL,
+        sign_add(r, t->name, &c.best, c.best.rank <= RANK_FOREIGN ? TRUST_ONLY_LOG : TRUST_FULL,
                  c.rival.rank ? block_hash(&c.rival) : 0);
     else if (leak && !has_crashed)
         go_leak_read(r, t->name, leak);
@@ -410,7 +429,7 @@ void go_signs_read(struct reading *r, const struct failed_test *const *test, siz
         for (size_t k = 0; k < count; k++)
             is_outer[i] = is_outer[i] || is_parent(test[i], test[k]);
         shows_failure[i] =
-            !is_outer[i] && test[i]->output && test_read(r, test[i], *test[i]->name ? RANK_LOG : RANK_WRONG);
+            !is_outer[i] && test[i]->output && test_read(r, test[i], *test[i]->name ? RANK_LOG : RANK_WRONG_FOREIGN);
     }
     for (size_t i = 0; i < count; i++) {
         bool is_explained = false;

@@ -107,7 +107,7 @@ static unsigned arguments_count(const struct call *c, bool *has_test)
         at = at < c->close ? at : c->close;
         const size_t end = at - (at - start > 2 && !memcmp(code + at - 2, "()", 2) ? 2 : 0);
         const char *last = identifier_before(code, code + end);
-        const bool is_test = !count && is_test_value(last, (size_t)(code + end - last));
+        const bool is_test = count <= 1 && is_test_value(last, (size_t)(code + end - last));
         *has_test = *has_test || is_test;
         count += !is_test;
         if (at == c->close)
@@ -183,13 +183,18 @@ static struct source_function *definition_in(const struct source_file *f, const 
     return found;
 }
 
-static struct source_function *definition_find(struct sources *s, const struct call *c, struct source_file **file)
+/* Another package is read only for a function that gets the test. */
+static struct source_function *definition_find(struct sources *s, const struct call *c, bool has_test,
+                                               struct source_file **file)
 {
-    struct source_function *found = definition_in(*file = c->file, c);
-    if (!found)
+    const char *import = has_test ? sources_open_go_import(s, c->file, c->receiver, c->receiver_length) : NULL;
+    const char *package = import ? import : c->file->package;
+    struct source_function *found = import ? NULL : definition_in(*file = c->file, c);
+    if (!found && !*package)
         sources_open_go_tests(s);
     for (size_t i = 0; !found && i < s->files; i++)
-        found = definition_in(*file = s->file[i], c);
+        if (text_is(s->file[i]->package, package))
+            found = definition_in(*file = s->file[i], c);
     return found;
 }
 
@@ -225,9 +230,11 @@ static struct score call_score(const struct query *q, const struct call *c)
     if (m->is_direct)
         return (struct score){testify_score(c, m), CANNOT};
 
+    bool has_test;
     struct source_file *file;
+    arguments_count(c, &has_test);
     const bool is_testify = words_listed("require assert Require Assert", c->receiver, c->receiver_length);
-    struct source_function *g = is_testify ? NULL : definition_find(q->sources, c, &file);
+    struct source_function *g = is_testify ? NULL : definition_find(q->sources, c, has_test, &file);
     if (g) {
         struct score score = helper_score(q, file, g);
         const int passed = higher(score.fails, score.logs) >= MAY ? literals_score(c, m->text) : 0;
@@ -237,8 +244,6 @@ static struct score call_score(const struct query *q, const struct call *c)
     }
 
     /* A function of another package may be a helper too, and may log unless it is an assertion. */
-    bool has_test;
-    arguments_count(c, &has_test);
     const int asserted = m->error ? testify_score(c, m) : CANNOT;
     if (asserted >= MAY || (m->error && is_testify))
         return (struct score){asserted, CANNOT};

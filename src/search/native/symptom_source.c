@@ -143,40 +143,110 @@ static char *file_read(const char *directory, const char *name)
     return text;
 }
 
-struct source_file *sources_open(struct sources *s, const char *path)
+static struct source_file *file_add(struct sources *s, const char *name, const char *package, char *text)
 {
-    for (size_t i = 0; i < s->files; i++)
-        if (text_is(s->file[i]->name, path))
-            return s->file[i]->text ? s->file[i] : NULL;
-
     struct source_file *f = xcalloc(1, sizeof *f);
-    f->name = xstrdup(path);
+    *f = (struct source_file){.name = xstrdup(name), .package = package, .text = text, .size = text ? strlen(text) : 0};
     s->file = array_add(s->file, s->files, sizeof(struct source_file *));
     s->file[s->files++] = f;
-    for (const char *end = path; s->directory && *end && !f->text; end += strcspn(end, "/")) {
-        end += strspn(end, "/");
-        f->text = strstr(end, "../") ? NULL : file_read(s->directory, end);
-    }
-    if (!f->text)
-        return NULL;
-
-    f->size = strlen(f->text);
-    if (text_ends(path, ".go")) {
+    if (text && text_ends(name, ".go")) {
         code_make(f);
         functions_list(f);
     }
-    return f;
+    return text ? f : NULL;
+}
+
+struct source_file *sources_open(struct sources *s, const char *path)
+{
+    for (size_t i = 0; i < s->files; i++)
+        if (text_is(s->file[i]->name, path) && !*s->file[i]->package)
+            return s->file[i]->text ? s->file[i] : NULL;
+
+    char *text = NULL;
+    for (const char *end = path; s->directory && *end && !text; end += strcspn(end, "/")) {
+        end += strspn(end, "/");
+        text = strstr(end, "../") ? NULL : file_read(s->directory, end);
+    }
+    return file_add(s, path, "", text);
+}
+
+/* Of the test's own package, only files with "test" in their names have helpers. */
+static void folder_open(struct sources *s, const char *folder, const char *package)
+{
+    DIR *all = opendir(folder);
+    for (const struct dirent *entry; all && (entry = readdir(all));) {
+        const char *name = entry->d_name;
+        if (!text_ends(name, ".go"))
+            continue;
+        if (!*package && strstr(name, "test"))
+            sources_open(s, name);
+        char *text = *package && !text_ends(name, "_test.go") ? file_read(folder, name) : NULL;
+        if (text && strstr(text, "\"testing\""))
+            file_add(s, name, package, text);
+        else
+            free(text);
+    }
+    if (all)
+        closedir(all);
 }
 
 void sources_open_go_tests(struct sources *s)
 {
-    DIR *all = s->directory && !s->has_all_tests ? opendir(s->directory) : NULL;
+    if (s->directory && !s->has_all_tests)
+        folder_open(s, s->directory, "");
     s->has_all_tests = true;
-    for (const struct dirent *entry; all && (entry = readdir(all));)
-        if (text_ends(entry->d_name, ".go") && strstr(entry->d_name, "test"))
-            sources_open(s, entry->d_name);
-    if (all)
-        closedir(all);
+}
+
+/* The path in `name "path"` or in `"folder/name"`, before the first function. To be freed; NULL: there is none. */
+static char *import_find(const struct source_file *f, const char *name, size_t length)
+{
+    const size_t end = f->functions ? f->function->start : f->size;
+    for (size_t at = 0; (at += strcspn(f->code + at, "\"")) < end;) {
+        const size_t closing = string_end(f->text, at);
+        const bool is_alias = at > length + 1 && !memcmp(f->text + at - length - 1, name, length) &&
+                              isspace((unsigned char)f->text[at - length - 2]);
+        const bool is_last_part = closing > at + length + 1 && !memcmp(f->text + closing - length, name, length) &&
+                                  f->text[closing - length - 1] == '/';
+        if (is_alias || is_last_part)
+            return xstrndup(f->text + at + 1, closing - at - 1);
+        at = closing + (closing < f->size);
+    }
+    return NULL;
+}
+
+static void package_open(struct sources *s, const char *package)
+{
+    char *root = xstrdup(s->directory);
+    char *manifest = NULL;
+    for (char *slash; !(manifest = file_read(root, "go.mod")) && (slash = strrchr(root, '/'));)
+        *slash = '\0';
+
+    const char *line = !manifest || text_starts(manifest, "module ") ? manifest : strstr(manifest, "\nmodule ");
+    const char *module = line ? strchr(line, ' ') + 1 : "";
+    const size_t length = strcspn(module, " \r\n");
+    if (length && !strncmp(package, module, length) && strchr("/", package[length]) && !strstr(package, "..")) {
+        char *folder = xasprintf("%s%s", root, package + length);
+        folder_open(s, folder, package);
+        free(folder);
+    }
+    free(manifest);
+    free(root);
+}
+
+const char *sources_open_go_import(struct sources *s, const struct source_file *f, const char *name, size_t length)
+{
+    char *package = length ? import_find(f, name, length) : NULL;
+    for (size_t i = 0; package && i < s->packages.count; i++) {
+        if (text_is(s->packages.word[i], package)) {
+            free(package);
+            return s->packages.word[i];
+        }
+    }
+    if (package) {
+        words_take(&s->packages, package);
+        package_open(s, package);
+    }
+    return package;
 }
 
 void sources_fini(struct sources *s)
@@ -189,6 +259,7 @@ void sources_fini(struct sources *s)
         free(s->file[i]);
     }
     free(s->file);
+    words_fini(&s->packages);
     *s = (struct sources){0};
 }
 

@@ -17,9 +17,10 @@ struct source_function {
 };
 
 struct source_file {
-    char *name; /* as it was asked for */
-    char *text; /* NULL: there is no such file */
-    char *code; /* of Go: the text with blanks in place of comments and the contents of strings */
+    char *name;          /* as it was asked for */
+    const char *package; /* the import path, if it is of another package than the test; else "" */
+    char *text;          /* NULL: there is no such file */
+    char *code;          /* of Go: the text with blanks in place of comments and the contents of strings */
     size_t size;
     struct source_function *function; /* in the order in which they begin */
     size_t functions;
@@ -31,6 +32,7 @@ struct sources {
     struct source_file **file;
     size_t files;
     bool has_all_tests;
+    struct words packages; /* import paths that were asked for */
     unsigned queries;
 };
 
@@ -39,6 +41,9 @@ struct sources {
 /* `path` may be of another machine: its longest end that is a file in the directory counts. NULL: there is none. */
 struct source_file *sources_open(struct sources *s, const char *path);
 void sources_open_go_tests(struct sources *s);
+/* Opens the package that `f` imports by this name, if the test's module has it. Returns its import path, or NULL if
+ * `f` has no such import. */
+const char *sources_open_go_import(struct sources *s, const struct source_file *f, const char *name, size_t length);
 void sources_fini(struct sources *s);
 
 const char *source_line(const struct source_file *f, unsigned line); /* in its text; NULL: there is no such line */

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "lib/check.h"
 #include "util/alloc.h"
@@ -10,7 +11,7 @@
 
 /* clang-format off */
 static const char go_source[] =
-    /*  1 */ "package kv\n"
+    /*  1 */ "package kv; import (\"example.com/kv/aid\")\n"
     /*  2 */ "func must(t *testing.T, err error) {\n"
     /*  3 */ "\tt.Helper()\n"
     /*  4 */ "\tif err != nil { t.Fatalf(\"unwanted error: %v\", err) }\n"
@@ -54,7 +55,16 @@ static const char go_source[] =
     /* 42 */ "\trequire.True(t, up)\n"
     /* 43 */ "\trequire.True(t, led)\n"
     /* 44 */ "}\n"
-    /* 45 */ "func TestD(t *testing.T) { healthy(t) }\n";
+    /* 45 */ "func TestD(t *testing.T) { healthy(t) }\n"
+    /* 46 */ "func TestE(t *testing.T) {\n"
+    /* 47 */ "\taid.Start(ctx, t)\n"
+    /* 48 */ "\taid.Await(ctx, t)\n"
+    /* 49 */ "}\n";
+
+static const char helper_source[] =
+    "package aid; import \"testing\"\n"
+    "func Start(ctx C, t *testing.T) { t.Helper(); t.Log(\"cannot use the cache\") }\n"
+    "func Await(ctx C, t *testing.T) { t.Helper(); t.Fatalf(\"still in state %d\", s) }\n";
 
 static const char python_source[] =
     "def test_a():\n"
@@ -133,7 +143,8 @@ static const struct pair {
                  FAIL(AT(15, "no leader") "    logger.go:9: 2026-01-02T10:00:00.000Z\tWARN\tnot stopped\n")},
     {MATCH_NONE, FAIL(AT(15, "no leader")), FAIL(AT(12, "applied 3 entries, want 40") AT(15, "no leader"))},
     {MATCH_SAME, FAIL(AT(12, "applied 3 entries, want 40") AT(15, "no leader")), FAIL(AT(12, "applied 4 entries, want 40"))},
-    {MATCH_UNSURE, FAIL("    b.go:1: dial failed\n    b.go:2: want a leader\n"), FAIL("    b.go:1: dial failed\n    b.go:3: wrong term\n")},
+    {MATCH_UNSURE, FAIL("    c_test.go:1: dial failed\n    c_test.go:2: want a leader\n"), FAIL("    c_test.go:1: dial failed\n    c_test.go:3: wrong term\n")},
+    {MATCH_UNSURE, FAIL("    b.go:2: want a leader\n    b.go:1: stop failed\n"), FAIL("    b.go:3: wrong term\n    b.go:1: stop failed\n")},
     {MATCH_UNSURE, FAIL("    tlogger.go:1: ERROR a.go:1 cannot dial\n"), FAIL(AT(15, "no leader"))},
     {MATCH_SAME, "--- FAIL: TestA (1s)\na_test.go:15: no leader\n", FAIL(AT(15, "no leader"))},
     {MATCH_SAME, "1Z --- FAIL: TestA (1s)\n2Z ##[error]    a_test.go:15: no leader\n", FAIL(AT(15, "no leader"))},
@@ -157,6 +168,8 @@ static const struct pair {
     {MATCH_SAME, FAIL("    testing.go:1232: TempDir RemoveAll cleanup: unlinkat /tmp/TestA1/001: directory not empty\n"),
                  FAIL("    testing.go:1369: TempDir RemoveAll cleanup: unlinkat /tmp/x/TestA7/002: directory not empty\n")},
     {MATCH_SAME, FAIL("    asm_arm64.s:1223: want a leader\n"), FAIL("    asm_amd64.s:1700: want a leader\n")},
+    {MATCH_MOVED, "--- FAIL: TestE (0s)\n" AT(46, "cannot use the cache") AT(47, "still in state 2"),
+                  "--- FAIL: TestE (0s)\n" AT(48, "still in state 1")},
 
     /* testify */
     {MATCH_SAME, FAIL(TESTIFY(22, "Not equal: ") MORE("\t  \texpected: []int{1}") MORE("\t  \tDiff:") MORE("\t  \t-x")),
@@ -228,6 +241,11 @@ static int sources_write(void **state)
     assert_true(temporary_tree_create("drd-symptom", directory, NULL));
     source_write("a_test.go", go_source);
     source_write("b_test.go", "package kv\n");
+    source_write("go.mod", "module example.com/kv\n");
+    char *folder = xasprintf("%s/aid", directory);
+    assert_int_equal(mkdir(folder, 0700), 0);
+    free(folder);
+    source_write("aid/aid.go", helper_source);
     source_write("test_a.py", python_source);
     source_write("a.rs", rust_source);
     return 0;
