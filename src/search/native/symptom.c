@@ -72,7 +72,8 @@ static void go_output_read(struct reading *r, const char *output)
         go_crash_read(r, "", output);
 }
 
-/* Subtests are independent, and so are a data race and a check. One of them may fail on this machine every time. */
+/* Subtests are independent, and so are a data race and a check. One of them may fail on this machine every time. A
+ * message that may be a log does not hide the reported message either. */
 static void reported_sign_prefer(const struct runner_test *t, struct symptom *s)
 {
     struct symptom reported;

@@ -268,7 +268,7 @@ static enum rank rank_of(struct reading *r, const char *test, struct known_logs 
     free(m.text);
 
     b->may_be_log = role == ROLE_FAILURE_OR_STALE && !is_wrong;
-    if (role >= ROLE_FAILURE_OR_STALE)
+    if (role >= ROLE_FAILURE_OR_STALE || (role == ROLE_MAY_FAIL && is_wrong && level == LOG_NONE))
         return RANK_FAILURE;
     if (level == LOG_HARMLESS || level == LOG_ERROR)
         return level == LOG_ERROR ? RANK_ERROR_LOG : RANK_NONE;
@@ -407,7 +407,7 @@ static bool test_read(struct reading *r, const struct failed_test *t, enum rank 
                  c.rival.rank ? block_hash(&c.rival) : 0);
     else if (leak && !has_crashed)
         go_leak_read(r, t->name, leak);
-    if (has_check && c.rival.rank && r->is_report)
+    if (has_check && c.rival.rank)
         sign_add(r, t->name, &c.rival, TRUST_ALTERNATIVE, 0);
     plain_lines_fini(&l);
     free(copy);

@@ -16,6 +16,7 @@ struct score {
 struct query {
     struct sources *sources;
     const struct go_message *message;
+    bool is_own_call; /* The message's line calls a method of the test itself. */
 };
 
 struct call {
@@ -322,8 +323,8 @@ static bool runs_other_subtest(const struct call *c, const char *test)
 
 /* ---- all ---- */
 
-static void function_search(const struct query *q, struct source_file *f, const struct source_function *g,
-                            unsigned line, struct candidates *fails, struct candidates *logs)
+static void function_search(struct query *q, struct source_file *f, const struct source_function *g, unsigned line,
+                            struct candidates *fails, struct candidates *logs)
 {
     struct call c;
     size_t counted = g->start;
@@ -340,6 +341,7 @@ static void function_search(const struct query *q, struct source_file *f, const 
         const struct source_function *around = source_function_at(f, c.open);
         if (line != fails->site->line && around && around->is_helper)
             continue;
+        q->is_own_call |= line == fails->site->line && is_test_value(c.receiver, c.receiver_length);
         candidates_add(fails, line, score.fails);
         candidates_add(logs, line, score.logs);
     }
@@ -347,7 +349,7 @@ static void function_search(const struct query *q, struct source_file *f, const 
 
 enum go_role go_message_find(struct sources *s, struct source_file *f, const struct go_message *m, struct site *site)
 {
-    const struct query q = {s, m};
+    struct query q = {.sources = s, .message = m};
     struct site logged = *site;
     struct candidates fails = candidates_begin(site);
     struct candidates logs = candidates_begin(&logged);
@@ -366,11 +368,16 @@ enum go_role go_message_find(struct sources *s, struct source_file *f, const str
     if (!has_test && fails.best == CANNOT && logs.best == CANNOT && text_ends(site->file, "_test.go"))
         site->standing = STANDING_GONE;
 
-    if ((higher(fails.own, logs.own) > MAY || !m->may_be_stale) && fails.own != logs.own)
+    const bool has_own_words = higher(fails.own, logs.own) > MAY;
+    if (has_own_words && fails.own != logs.own)
         return fails.own > logs.own ? ROLE_FAILURE : ROLE_LOG;
-    if (higher(fails.best, logs.best) >= LETTERS_SURE && fails.best != logs.best)
+    const bool is_exact = !m->may_be_stale && fails.own != logs.own;
+    if (!is_exact && higher(fails.best, logs.best) >= LETTERS_SURE && fails.best != logs.best)
         return fails.best > logs.best ? ROLE_FAILURE : ROLE_LOG;
-    if (fails.own > logs.own)
-        return logs.best >= MAY ? ROLE_FAILURE_OR_STALE : ROLE_FAILURE;
-    return logs.own > fails.own ? ROLE_LOG : ROLE_UNKNOWN;
+
+    if (fails.own <= logs.own)
+        return fails.own < logs.own ? ROLE_LOG : ROLE_UNKNOWN;
+    if (!q.is_own_call)
+        return ROLE_MAY_FAIL;
+    return m->may_be_stale && logs.best >= MAY ? ROLE_FAILURE_OR_STALE : ROLE_FAILURE;
 }

@@ -119,7 +119,8 @@ enum symptom_match sign_match(const struct sign *reported, const struct sign *se
         return reported->trust == TRUST_ONLY_LOG && seen->trust != TRUST_ONLY_LOG ? MATCH_UNSURE : MATCH_NONE;
 
     const bool is_other_case = *reported->test && *seen->test && !are_same_subtest(reported->test, seen->test);
-    const bool is_doubtful = reported->trust == TRUST_ALTERNATIVE || reported->rival != seen->rival;
+    const bool is_doubtful =
+        reported->trust == TRUST_ALTERNATIVE || (reported->rival && reported->rival != seen->rival);
     return is_other_case || is_doubtful || is_vague(reported) ? MATCH_UNSURE : match;
 }
 

@@ -83,6 +83,7 @@ struct go_message {
 enum go_role {
     ROLE_UNKNOWN,
     ROLE_LOG,
+    ROLE_MAY_FAIL,         /* The line calls a function that can fail with any message, and might log too. */
     ROLE_FAILURE_OR_STALE, /* The line can fail with any message, and another line can log any message. */
     ROLE_FAILURE,
 };

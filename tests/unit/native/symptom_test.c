@@ -153,6 +153,8 @@ static const struct pair {
     {MATCH_NONE, FAIL(AT(25, "made a cache") AT(13, "no space")), FAIL(AT(25, "made a cache") AT(15, "no leader"))},
     {MATCH_SAME, FAIL(AT(13, "no space")), FAIL(AT(25, "made a cache") AT(13, "no space"))},
     {MATCH_MOVED, FAIL(AT(14, "made a cache") AT(1, "applied 1 entries, want 40")), FAIL(AT(12, "applied 2 entries, want 40"))},
+    {MATCH_SAME, FAIL(AT(15, "no leader")), FAIL(AT(31, "made a cache") AT(25, "dial failed") AT(15, "no leader"))},
+    {MATCH_SAME, FAIL("    c_test.go:2: want a leader\n"), FAIL("    c_test.go:1: dial failed\n    c_test.go:2: want a leader\n")},
 
     /* lines */
     {MATCH_NONE, FAIL(AT(15, "no leader")), FAIL(AT(16, "no leader"))},
