@@ -9,6 +9,7 @@
 #include "util/text.h"
 
 #define GRACE_SECONDS 0.5
+#define QUICK_SECONDS 0.1
 
 void set_add(struct set *s, size_t test)
 {
@@ -37,6 +38,11 @@ static double patience(const struct inquiry *q)
 bool inquiry_has_cheap_runs(const struct inquiry *q)
 {
     return 50 * (q->failing_seconds + q->alone_seconds + (q->is_hang ? patience(q) : 0)) < inquiry_seconds_left(q);
+}
+
+bool inquiry_has_quick_runs(const struct inquiry *q)
+{
+    return q->failing_seconds < QUICK_SECONDS && inquiry_has_cheap_runs(q);
 }
 
 /* Each run that hangs takes all its time, so that limit is tight. */

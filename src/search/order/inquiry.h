@@ -59,7 +59,8 @@ struct attempt {
 enum answer inquiry_attempt(struct inquiry *q, const struct attempt *a);
 enum answer inquiry_run(struct inquiry *q, struct set others);
 double inquiry_seconds_left(const struct inquiry *q); /* 0 after a stop */
-bool inquiry_has_cheap_runs(const struct inquiry *q);  /* The time left allows many runs of the failing set. */
+bool inquiry_has_cheap_runs(const struct inquiry *q); /* The time left allows many runs of the failing set. */
+bool inquiry_has_quick_runs(const struct inquiry *q); /* Also, nobody notices a few more of them. */
 
 static inline double larger(double a, double b)
 {

@@ -6,6 +6,7 @@ directory, the imported modules, and all that a few attributes or keys reach fro
 
 import json
 import os
+import re
 import reprlib
 import sys
 from collections import deque
@@ -144,11 +145,24 @@ def items_set(owner: Any, content: Any) -> None:
     (owner.update if isinstance(content, (dict, set)) else owner.extend)(content)
 
 
+def container_change(copy: Copy, now: Any) -> Change:
+    """If one entry of a dictionary has changed, it names the change. That name must be the same in each run."""
+    undo = partial(items_set, copy.owner, copy.content)
+    pairs = {}
+    if isinstance(now, dict):
+        pairs = {key: (copy.content.get(key, MISSING), now.get(key, MISSING)) for key in {**copy.content, **now}}
+    keys = [key for key, pair in pairs.items() if not is_same(*pair)]
+    if len(keys) != 1 or not (is_a(keys[0], type) or type(keys[0]) in PLAIN):
+        return Change("variable", copy.name, copy.content, now, undo)
+    key = keys[0].__name__ if is_a(keys[0], type) else repr(keys[0])
+    return Change("variable", f"{copy.name}[{key}]", *pairs[keys[0]], undo)
+
+
 def changes_of(copy: Copy) -> Iterator[Change]:
     if not copy.has_attributes:
         now = items_of(copy.owner)
         if not are_same(copy.content, now):
-            yield Change("variable", copy.name, copy.content, now, partial(items_set, copy.owner, copy.content))
+            yield container_change(copy, now)
         return
     now = dict(attributes_of(copy.owner))
     for key in {**copy.content, **now}:
@@ -173,7 +187,7 @@ def shown(change: Change, value: Any) -> Any:
     printer.maxstring = printer.maxother = 100_000  # A secret that is cut could not be masked.
     printer.maxdict = printer.maxlist = printer.maxset = printer.maxdeque = 100
     printer.maxlevel = 2
-    return printer.repr(value)
+    return re.sub(r" at 0x[0-9a-f]+", "", printer.repr(value))
 
 
 class Watch:

@@ -10,8 +10,9 @@
 
 #define TRIES_MOST 200
 #define CONFIRMING_RUNS 400
-#define SURE 0.001  /* The chance of such counts if the other tests make no difference. */
-#define LIKELY 0.05 /* That is 3 of 3 against 0 of 3. */
+#define SURE 0.001     /* The chance of such counts if the other tests make no difference. */
+#define PROBABLE 0.015 /* That is 4 of 4 against 0 of 4. */
+#define LIKELY 0.05    /* That is 3 of 3 against 0 of 3. */
 #define EPSILON 1e-9
 
 struct reduction {
@@ -70,7 +71,9 @@ static bool tries_settle(struct reduction *r)
     if (!failures)
         return false;
     /* A set that fails as often is then missed in 2% of the cases. */
-    r->tries = failures < runs ? (unsigned)smaller(4.0 * runs / failures, TRIES_MOST) : inquiry_has_cheap_runs(q) ? 3 : 1;
+    r->tries = failures < runs             ? (unsigned)smaller(4.0 * runs / failures, TRIES_MOST)
+               : inquiry_has_cheap_runs(q) ? 3
+                                           : 1;
     return true;
 }
 
@@ -156,9 +159,12 @@ static void confirm(struct inquiry *q)
 {
     struct order *o = q->out;
     const bool is_cheap = inquiry_has_cheap_runs(q);
-    const double enough = is_cheap ? SURE : LIKELY;
+    const bool is_quick = inquiry_has_quick_runs(q);
     o->with = is_cheap ? (struct order_count){0} : (struct order_count){1, 1};
-    for (unsigned i = 0; i < CONFIRMING_RUNS && chance_of(o) > enough && !o->alone.failures; i++) {
+    for (unsigned i = 0; i < CONFIRMING_RUNS && !o->alone.failures; i++) {
+        const bool is_constant = o->with.failures == o->with.runs;
+        if (chance_of(o) <= (!is_cheap ? LIKELY : is_constant && !is_quick ? PROBABLE : SURE))
+            break;
         const bool has_time = inquiry_seconds_left(q) > q->failing_seconds;
         if (o->alone.runs <= o->with.runs || (!has_time && inquiry_seconds_left(q) > 0))
             alone_run(q);

@@ -85,7 +85,7 @@ static void state_set(const struct inquiry *q, const struct change *c, bool is_u
 /* The failure came in every run so far, but that may have been luck. */
 static unsigned repeats_wanted(const struct inquiry *q)
 {
-    return inquiry_has_cheap_runs(q) ? 6 : 1;
+    return inquiry_has_quick_runs(q) ? 6 : inquiry_has_cheap_runs(q) ? 2 : 1;
 }
 
 static bool proves(struct inquiry *q, const struct change *c, undo_function *undo, void *context)
