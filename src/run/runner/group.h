@@ -31,13 +31,13 @@ struct group {
 struct group_plan {
     const size_t *other; /* indices into the group, in the wanted order. Go and Rust impose their own order. */
     size_t others;
-    size_t subject;      /* runs last; GROUP_NONE: only the others run */
+    size_t subject;               /* runs last; GROUP_NONE: only the others run */
     const struct words *subtests; /* of the subject; NULL or empty: all */
-    unsigned rounds;     /* Go runs all tests so many times; 0: once */
-    unsigned parallel;   /* so many tests may run at a time; 0: as the user's command has it */
-    unsigned processors; /* GOMAXPROCS; 0: unchanged */
-    char seed[24];       /* by which the runner shuffles; "": none */
-    bool only_imports;   /* pytest collects the files of the others, and does not run them. */
+    unsigned rounds;              /* Go runs all tests so many times; 0: once */
+    unsigned parallel;            /* so many tests may run at a time; 0: as the user's command has it */
+    unsigned processors;          /* GOMAXPROCS; 0: unchanged */
+    char seed[24];                /* by which the runner shuffles; "": none */
+    bool only_imports;            /* pytest collects the files of the others, and does not run them. */
 };
 
 enum group_relation { GROUP_UNRELATED, GROUP_BEFORE, GROUP_BESIDE };
