@@ -9,9 +9,9 @@ enum test_ending { TEST_PASSED, TEST_FAILED, TEST_SKIPPED, TEST_NOT_FOUND, TEST_
 struct test_end {
     enum test_ending ending;
     double seconds;
-    char text[300];  /* why the test was skipped or not found, or the first line of its failure; may be "" */
+    char text[300];  /* why the test was skipped or not found, or why its runner stopped it; may be "" */
     char place[300]; /* "x_test.go:12", or ""; for TEST_STOPPED, where the test was */
-    bool is_data_race, is_timeout;
+    bool is_timeout;
     bool is_killed; /* at the caller's time limit, or at the runner's */
     int status;     /* as a shell reports it */
 };

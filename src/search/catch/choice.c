@@ -175,7 +175,9 @@ static bool is_recording_due(const struct catch *c, const struct catch_test *t)
 
     const bool is_behind = t->recordings * (RECORDED_PART - 1) < t->searched &&
                            t->recorded.seconds * (RECORDED_PART - 1) < t->simulated.seconds;
-    if (t->searched < SIMULATED_FIRST || !is_behind)
+    const bool is_early = !c->options.seconds || c->seconds < (double)c->options.seconds / 2;
+    const uint64_t first = target_symptom(t) && is_early ? CATCH_SWEEP_RUNS : SIMULATED_FIRST;
+    if (t->searched < first || !is_behind)
         return false;
     /* A recording really waits where the simulator skips time, so it may cost more than all runs so far. */
     const double waits = (double)t->world / 1e9 / (double)t->searched;
@@ -254,6 +256,8 @@ static uint64_t natives_wanted(const struct catch *c, const struct catch_test *t
         return t->is_left_out;
     if (t->natives.failed.kinds || (t->is_over && has_failed(c, t)))
         return t->native.seconds < NATIVE_LATE_SECONDS || !t->is_over ? CATCH_NATIVE_RUNS : 0;
+    if (target_symptom(t) && t->native.passes) /* Stress finds more in the same time. */
+        return FEW_RUNS;
     if (!runs)
         return NATIVE_RUNS_MOST;
     return (uint64_t)most(least((double)runs, CATCH_NATIVE_RUNS), least((double)runs / 10, NATIVE_RUNS_MOST));

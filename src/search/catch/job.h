@@ -5,6 +5,7 @@
 #include "catch/catch.h"
 
 #define CATCH_CONTROL_RUNS 8
+#define CATCH_SWEEP_RUNS 96 /* simulated runs within which the random delays and the sweep make most of their finds */
 
 /* The kinds from JOB_CONFIRM on work on a failure. */
 enum job_kind {

@@ -34,7 +34,8 @@ static bool is_outdone(const struct catch *c, const struct catch_failure *f, uin
 {
     if (f->is_known || f->is_warning || catch_has_faults(c) || !catch_may_be_stall(c, f))
         return false;
-    if (catch_reason(c, f) == REASON_ONLY_UNDER_DRD)
+    const bool is_mild = f->stage < CATCH_RANKED && f->pause.longest <= PAUSE_SHORT_MOST;
+    if (is_mild || catch_reason(c, f) == REASON_ONLY_UNDER_DRD)
         return false;
     return longest <= PAUSE_SHORT_MOST || (match_is_sure(f->match) && longest <= f->pause.longest / 2);
 }
@@ -71,11 +72,11 @@ bool novelty_read(const struct catch *c, size_t test, const char *path, const st
         out->symptom = (struct symptom){0};
     out->match = has_failed && !catch_has_faults(c) ? target_match(t, &out->symptom) : MATCH_NONE;
 
-    /* The pauses are read only if they decide. */
+    /* The pauses are read only if they decide, or if the run is kept. */
     out->longest = 0;
     const struct catch_failure *without_pause = same_failure(c, test, run, out);
     out->longest = UINT64_MAX;
-    if (same_failure(c, test, run, out) != without_pause) {
+    if (!without_pause || same_failure(c, test, run, out) != without_pause) {
         struct pause pause;
         pause_read(&pause, path);
         out->longest = pause.longest;

@@ -221,6 +221,7 @@ static bool failure_add(struct catch *c, const struct job *job, const struct job
                                 .result = *result,
                                 .symptom = r->symptom,
                                 .match = r->match,
+                                .pause.longest = r->longest,
                                 .number = catch_runs(t),
                                 .seconds = t->simulated.seconds + t->recorded.seconds,
                                 .is_recorded = job->kind == JOB_RECORD,
@@ -372,22 +373,24 @@ bool results_take(struct catch *c, const struct job *job, struct job_result *r, 
 
 /* ---- the end of the search ---- */
 
-/* Whether a better finding of its test is of the note's check. A long pause can fail most checks of a test, so
- * `any_note` lets another note count too. */
+/* Whether a better finding of its test is of the same check. A long pause can fail most checks of a test, so `any_note`
+ * lets one note stand for another too. */
 static bool adds_nothing(const struct catch *c, const struct catch_failure *f, bool any_note)
 {
-    if (f->stage == CATCH_RANKED && match_is_sure(f->match))
-        return f != target_failure(c, f->test) && catch_may_be_stall(c, f);
-    if (f->stage != CATCH_RANKED || f->is_warning || catch_rank(c, f) < CATCH_RANK_NOTE)
+    if (f->stage != CATCH_RANKED || f->is_warning)
         return false;
+    if (match_is_sure(f->match))
+        return f != target_failure(c, f->test);
+
+    const bool is_note = catch_rank(c, f) == CATCH_RANK_NOTE;
     for (const struct catch_failure *other = c->failure; other < c->failure + c->failures; other++) {
-        if (other == f || other->test != f->test || other->is_warning || other->stage == CATCH_DROPPED ||
-            other->match != f->match)
+        const bool is_rival = other != f && other->test == f->test && other->match == f->match;
+        if (!is_rival || other->is_warning || other->stage == CATCH_DROPPED || !catch_is_before(c, other, f))
             continue;
-        const bool is_same = *f->symptom.place ? text_is(other->symptom.place, f->symptom.place)
-                                               : text_is(other->result.fingerprint, f->result.fingerprint);
-        const bool is_alike = is_same || (any_note && !other->is_known && catch_rank(c, other) == CATCH_RANK_NOTE);
-        if (is_alike && catch_is_before(c, other, f))
+        const bool has_place = text_is(other->symptom.place, f->symptom.place);
+        const bool has_fingerprint = text_is(other->result.fingerprint, f->result.fingerprint);
+        const bool is_alike = any_note && !other->is_known && catch_rank(c, other) == CATCH_RANK_NOTE;
+        if ((has_place && has_fingerprint) || (is_note && (is_alike || (has_place && *f->symptom.place))))
             return true;
     }
     return false;

@@ -7,7 +7,8 @@
 #include "catch/target.h"
 
 #define ROUND_SECONDS 3.0
-#define STRESS_PART 0.4 /* of the processor time, until the failure has shown */
+#define STRESS_PART 0.5        /* of the processor time, until the failure has shown */
+#define STRESS_PART_EARLY 0.25 /* before the sweep has had its runs */
 #define COPIES_STEP 8
 #define ROUND_PROCESSOR 8.0 /* seconds for one run of all copies, if a run is expensive */
 #define HANG_MARGIN 20      /* seconds */
@@ -54,7 +55,8 @@ bool stress_is_due(const struct catch *c, size_t test, bool has_rival)
         return false;
 
     const double searched = t->simulated.seconds + t->recorded.seconds + t->checking;
-    const bool is_behind = target->stress.processor < STRESS_PART * (target->stress.processor + searched);
+    const double part = t->searched < CATCH_SWEEP_RUNS && !t->skips_simulator ? STRESS_PART_EARLY : STRESS_PART;
+    const bool is_behind = target->stress.processor < part * (target->stress.processor + searched);
     /* A round that mostly waits costs nothing, but it keeps recordings from the machine. */
     const bool has_had_machine = target->stress_seconds > 3 * (t->native.seconds + t->recorded.seconds);
     return is_behind && !(has_rival && has_had_machine && stress_mostly_waits(t));

@@ -113,10 +113,13 @@ static void stress_comes_first_and_then_shares_the_time(void **state)
     stress_take(c.test->target, &(struct stress){.runs = 30, .passes = 30, .processor = 3}, 3);
     assert_true(job_choose(&c, &all_free, &job) && job.kind == JOB_SIMULATE);
     c.test->simulated.seconds = 5;
+    assert_true(job_choose(&c, &all_free, &job) && job.kind == JOB_SIMULATE);
+    c.test->searched = CATCH_SWEEP_RUNS;
     assert_true(job_choose(&c, &all_free, &job) && job.kind == JOB_STRESS);
 
     c.test->simulated.runs = 30;
     assert_true(job_choose(&c, &all_free, &job) && job.kind == JOB_ORDER && job.seconds == 18);
+    c.test->searched = 30;
     c.test->target->stress.failed = (struct tally){.kinds = 1, .kind = {{.match = MATCH_SAME, .runs = 2}}};
     assert_true(job_choose(&c, &all_free, &job) && job.kind == JOB_SIMULATE);
     catch_fini(&c);
@@ -155,6 +158,9 @@ static void another_failure_is_weighed_last(void **state)
     failure_add(&c, "a_test.go:7", MATCH_NONE, 100);
     c.failure->stage = CATCH_WEIGH;
     assert_true(job_choose(&c, &machine_taken, &job) && job.kind == JOB_SIMULATE);
+    assert_true(is_news(&c, "a_test.go:7", MATCH_NONE, 1));
+    c.failure->pause = (struct pause){.longest = MILLISECOND};
+    assert_false(is_news(&c, "a_test.go:7", MATCH_NONE, 1));
     c.seconds = 60;
     assert_true(job_choose(&c, &machine_taken, &job) && job.kind == JOB_WEIGH);
     catch_fini(&c);
