@@ -55,6 +55,17 @@ static void unmatched_print(const struct catch_test *t, FILE *out)
             plural(catch_runs(t)), t->native.runs, plural(t->native.runs));
 }
 
+static void subtests_print(const struct words *subtests, FILE *out)
+{
+    if (!subtests->count)
+        return;
+    fprintf(out, "%-10s The whole test is slow, so DRD searched only ", "");
+    text_plain(subtests->word[0], out);
+    if (subtests->count > 1)
+        fprintf(out, " and %zu more", subtests->count - 1);
+    fputs(".\n", out);
+}
+
 static void stress_print(const struct catch_test *t, FILE *out)
 {
     const struct stress *s = &t->target->stress;
@@ -101,6 +112,7 @@ void target_text(const struct catch *c, size_t test, FILE *out)
         matched_print(c, test, out);
     else if (state == TARGET_UNMATCHED)
         unmatched_print(t, out);
+    subtests_print(&t->runner->subtests, out);
     stress_print(t, out);
     if (state != TARGET_MATCHED && !order_is_found(&t->target->order) && t->target->order.kind != ORDER_UNCONFIRMED)
         order_print(&t->target->order, out);

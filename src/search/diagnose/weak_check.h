@@ -16,11 +16,11 @@ struct weak_check_options {
 struct weak_check {
     bool is_found;
     struct triage_result failure;
-    struct pause pause;  /* PAUSE_NONE or PAUSE_SHORT */
-    char run[PATH_MAX];  /* the reduced run, in the scratch directory; the caller moves or deletes it */
-    unsigned runs;       /* of the search, without the reductions */
-    unsigned stalls;     /* failures that needed a long pause */
-    unsigned unweighed;  /* failures whose pause is not known */
+    struct pause pause; /* PAUSE_NONE or PAUSE_SHORT */
+    char run[PATH_MAX]; /* the reduced run, in the scratch directory; the caller moves or deletes it */
+    unsigned runs;      /* of the search, without the reductions */
+    unsigned stalls;    /* failures that needed a long pause */
+    unsigned unweighed; /* failures whose pause is not known */
 };
 
 bool weak_check_find(const struct weak_check_options *o, struct weak_check *out, struct drd_error *e);
