@@ -378,6 +378,13 @@ static struct diagnosis_count reruns_count(const struct diagnosis *d)
     return all;
 }
 
+/* The pause may only have led to the one schedule that fails, so its line says nothing about the cause. */
+static bool is_fragile(const struct diagnosis *d)
+{
+    const struct diagnosis_count all = reruns_count(d);
+    return d->factor[FACTOR_SCHEDULE].runs > 1 && all.passed == all.runs;
+}
+
 static bool is_on_screen(const struct screen *s, const struct diagnosis_stack *stack)
 {
     for (size_t i = 0; stack->frames && i < s->out->places; i++) {
@@ -481,8 +488,9 @@ static void open_notes(const struct screen *s)
     const struct diagnosis *d = s->found;
     const struct diagnosis_count all = reruns_count(d);
     if (d->delays)
-        diagnostic_note(s->out, NOTE_POSSIBLE, "a pause of %s %s; no rerun without it passed",
-                        wording_duration(d->delay[0].ns).text, pause_place(s, &d->delay[0]).text);
+        diagnostic_note(s->out, NOTE_POSSIBLE, "a pause of %s %s; %s", wording_duration(d->delay[0].ns).text,
+                        pause_place(s, &d->delay[0]).text,
+                        has_pause(d) ? "but it may only have changed the schedule" : "no rerun without it passed");
     if (d->wait.stack.frames)
         diagnostic_note(s->out, NOTE_POSSIBLE, "a wait is missing before %s; but other seeds alone passed too",
                         line_of(s, &d->wait.stack.frame[0]).text);
@@ -563,7 +571,7 @@ static enum screen_kind kind_of(const struct diagnosis *d)
         return SCREEN_TIMER;
     if (has_order(d) && is_paused)
         return SCREEN_ORDER;
-    return has_pause(d) ? SCREEN_PAUSE : SCREEN_NONE;
+    return has_pause(d) && !is_fragile(d) ? SCREEN_PAUSE : SCREEN_NONE;
 }
 
 bool diagnostic_from_reruns(struct diagnostic *d, const struct verdict *v)

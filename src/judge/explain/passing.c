@@ -167,8 +167,9 @@ static void compare_all(const struct account *a, const struct conclusion *c, con
     if (!*d->text && p->diverges_at_first_election)
         text_copy("no input differed; the runs diverge randomly at the first election", d->text, sizeof d->text);
 
+    /* Holds are a difference too. */
     const struct inputs_difference *rest;
-    for (size_t i = 0; !*d->text && (rest = inputs_difference(p->inputs, i)); i++) {
+    for (size_t i = 0; !*d->text && !a->holds.count && (rest = inputs_difference(p->inputs, i)); i++) {
         if (rest->kind == INPUTS_DREW)
             text_copy("only random numbers differed from the passing run", d->text, sizeof d->text);
     }

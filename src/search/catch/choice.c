@@ -424,6 +424,8 @@ static bool has_each_test_had(const struct catch *c, uint64_t runs)
 
 static bool is_worth_experiments(const struct catch *c, const struct catch_failure *f)
 {
+    if (match_is_sure(f->match)) /* CI's failure may need no pause on one processor, and still lack a wait. */
+        return !f->is_known;
     const bool is_aside = target_excludes(c, f) && catch_rank(c, f) == CATCH_RANK_NOTE;
     return catch_counts(c, f) && !is_aside && !f->is_warning && !f->is_suspect && !catch_is_constant(c, f);
 }
@@ -465,7 +467,8 @@ static bool is_ready(const struct catch *c, const struct catch_failure *f, bool 
 /* The failure that CI saw gets its patch even if the time is over. 0: there is no time for one. */
 static uint64_t seconds_to_patch(const struct catch *c, const struct catch_failure *f)
 {
-    const double seconds = least(most(seconds_left(c), match_is_sure(f->match) ? PATCH_REPORTED : 0), PATCH_MOST);
+    const bool is_reported = c->test[f->test].target && (match_is_sure(f->match) || !target_failure(c, f->test));
+    const double seconds = least(most(seconds_left(c), is_reported ? PATCH_REPORTED : 0), PATCH_MOST);
     return c->stopped_by || seconds < PATCH_LEAST ? 0 : (uint64_t)seconds;
 }
 

@@ -23,6 +23,9 @@ static bool is_same_failure(const struct catch *c, const struct catch_failure *f
     if (f->test != test || f->match != seen->match)
         return false;
 
+    if (f->symptom.is_timeout && seen->symptom.is_timeout && *f->symptom.place && !f->is_known)
+        return text_is(f->symptom.place, seen->symptom.place); /* Go's limit or DRD's may end one hang. */
+
     const bool are_checks = run->kind == TRIAGE_CHECK && f->result.kind == TRIAGE_CHECK && !f->is_known;
     if (!are_checks || !*f->symptom.place || !*seen->symptom.place)
         return has_fingerprint;

@@ -73,6 +73,16 @@ bool catch_fails_natively(const struct catch *c, const struct catch_failure *f)
     return catch_native_runs(c, f) > 0;
 }
 
+static bool fails_under_stress(const struct catch_test *t, const struct catch_failure *f)
+{
+    const struct tally *failed = t->target ? &t->target->stress.failed : NULL;
+    for (size_t i = 0; failed && i < failed->kinds; i++) {
+        if (symptom_is_same(&failed->kind[i].symptom, &f->symptom))
+            return true;
+    }
+    return false;
+}
+
 /* The race detector reports only what the program really did. And a wake-up can be lost in any order of threads that
  * the simulator chooses, since no difference between its world and the real one takes part. */
 static bool is_only_under_drd(const struct catch *c, const struct catch_failure *f)
@@ -80,7 +90,7 @@ static bool is_only_under_drd(const struct catch *c, const struct catch_failure 
     const struct catch_test *t = &c->test[f->test];
     const bool never_passes = t->native.passes && !t->simulated.passes && !t->recorded.passes;
     const bool is_own_fault = is_data_race(f) || (f->defect.is_lost_wakeup && !f->result.is_overcharged);
-    return (f->is_suspect || never_passes) && !is_own_fault && !catch_fails_natively(c, f);
+    return (f->is_suspect || never_passes) && !is_own_fault && !catch_fails_natively(c, f) && !fails_under_stress(t, f);
 }
 
 enum catch_reason catch_reason(const struct catch *c, const struct catch_failure *f)
@@ -174,7 +184,7 @@ bool catch_is_before(const struct catch *c, const struct catch_failure *a, const
 static bool may_be_top(const struct catch *c, const struct catch_failure *f)
 {
     const bool is_ranked = f->stage >= CATCH_RANKED && !f->is_native;
-    if (target_excludes(c, f) && !f->is_warning && catch_rank(c, f) == CATCH_RANK_NOTE)
+    if ((target_excludes(c, f) || (f->is_warning && c->test[f->test].target)) && catch_rank(c, f) == CATCH_RANK_NOTE)
         return false;
     return is_ranked && catch_is_finding(c, f) && (f->is_warning || catch_counts(c, f));
 }

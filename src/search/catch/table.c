@@ -94,10 +94,8 @@ static void check_print(const struct catch *c, const struct catch_failure *f, FI
     size_t findings = 0;
     for (const struct catch_failure *other = c->failure; other < c->failure + c->failures; other++)
         findings += other->test == f->test && !other->has_passed && catch_is_finding(c, other);
-    if (match_is_sure(f->match))
-        fputs("as in CI: ", out);
-    else if (target_excludes(c, f) && !f->has_passed)
-        fputs("not as in CI: ", out);
+    if (target_words(c, f))
+        fprintf(out, "%s: ", target_words(c, f));
     if (findings > 1 && *f->symptom.place && !match_is_sure(f->match) && catch_reason(c, f) >= REASON_NATIVE) {
         text_plain(text_base_name(f->symptom.place), out);
         fputc(' ', out);

@@ -44,6 +44,7 @@ void target_text(const struct catch *c, size_t test, FILE *out); /* labelled lin
 void target_json(const struct catch *c, size_t test, struct json_writer *j);
 const char *target_match_id(const struct catch *c, const struct catch_failure *f); /* NULL: there is no report */
 void target_order_print(const struct catch_test *t, FILE *out);                    /* of a failure that needs others */
+const char *target_words(const struct catch *c, const struct catch_failure *f);    /* "as in CI"; may be NULL */
 void symptom_print(const struct symptom *s, FILE *out);
 
 #endif

@@ -66,25 +66,35 @@ static void subtests_print(const struct words *subtests, FILE *out)
     fputs(".\n", out);
 }
 
+static uint64_t runs_that_match(const struct tally *failed, enum symptom_match least)
+{
+    uint64_t runs = 0;
+    for (const struct tally_kind *k = failed->kind; k < failed->kind + failed->kinds; k++)
+        runs += k->match >= least ? k->runs : 0;
+    return runs;
+}
+
 static void stress_print(const struct catch_test *t, FILE *out)
 {
     const struct stress *s = &t->target->stress;
-    const struct tally_kind *reported = tally_reported(&s->failed);
-    const uint64_t so = reported ? reported->runs : 0;
-    const uint64_t others = s->runs - s->passes - so;
+    const uint64_t failed = s->runs - s->passes;
+    const uint64_t same = runs_that_match(&s->failed, MATCH_MOVED);
+    const uint64_t unsure = runs_that_match(&s->failed, MATCH_UNSURE) - same;
     if (!s->runs)
         return;
 
-    fprintf(out, "%-10s Under stress without DRD%s, ", "", s->is_shared ? " (one copy beside a load)" : "");
+    fprintf(out, "%-10s Under stress without DRD%s, %" PRIu64 " of %" PRIu64 " run%s failed", "",
+            s->is_shared ? " (one copy beside a load)" : "", target_symptom(t) ? same : failed, s->runs,
+            plural(s->runs));
     if (target_symptom(t))
-        fprintf(out, "%" PRIu64 " of %" PRIu64 " run%s failed as in CI", so, s->runs, plural(s->runs));
-    else
-        fprintf(out, "%" PRIu64 " of %" PRIu64 " run%s failed", others, s->runs, plural(s->runs));
-    if (target_symptom(t) && others)
-        fprintf(out, ", and %" PRIu64 " differently", others);
-    fputs(others ? ". Overload may be the only cause of:\n" : ".\n", out);
+        fputs(" as in CI", out);
+    if (unsure)
+        fprintf(out, ", %" PRIu64 " perhaps so", unsure);
+    if (target_symptom(t) && failed > same + unsure)
+        fprintf(out, ", and %" PRIu64 " differently", failed - same - unsure);
+    fputs(failed > same ? ". Overload may be the only cause of:\n" : ".\n", out);
     for (const struct tally_kind *k = s->failed.kind; k < s->failed.kind + s->failed.kinds; k++) {
-        if (k != reported)
+        if (!match_is_sure(k->match))
             symptom_line("- ", &k->symptom, out);
     }
 }
@@ -103,7 +113,7 @@ void target_text(const struct catch *c, size_t test, FILE *out)
     const enum target_state state = target_state(c, test);
     fprintf(out, "%-10s ", says[state].label);
     catch_text_name(c, test, out);
-    fprintf(out, " %s\n", says[state].words);
+    fprintf(out, " %s\n", state == TARGET_UNMATCHED && !target_symptom(t) ? "did not fail." : says[state].words);
     if (target_symptom(t))
         symptom_line(state == TARGET_UNSURE ? "CI had " : "", target_symptom(t), out);
     else
@@ -149,4 +159,11 @@ void target_json(const struct catch *c, size_t test, struct json_writer *j)
     if (target->has_tried_order)
         order_json(&target->order, j);
     jw_end(j);
+}
+
+const char *target_words(const struct catch *c, const struct catch_failure *f)
+{
+    if (!target_symptom(&c->test[f->test]) || (f->has_passed && f->match == MATCH_NONE))
+        return NULL;
+    return match_is_sure(f->match) ? "as in CI" : f->match == MATCH_UNSURE ? "perhaps as in CI" : "not as in CI";
 }

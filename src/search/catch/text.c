@@ -67,10 +67,8 @@ static void headline_print(const struct catch *c, const struct catch_failure *f,
 {
     const struct catch_test *t = &c->test[f->test];
     catch_text_name(c, f->test, out);
-    if (match_is_sure(f->match))
-        fputs(", as in CI", out);
-    else if (target_excludes(c, f) && !f->has_passed)
-        fputs(", not as in CI", out);
+    if (target_words(c, f))
+        fprintf(out, ", %s", target_words(c, f));
 
     if (f->needs_others) {
         fputs(": it ", out);

@@ -12,6 +12,7 @@
 #define BLANKS " \t"
 #define RECOVERED "test panicked: "           /* by a suite of testify */
 #define TEMPORARY "TempDir RemoveAll cleanup" /* by the package testing */
+#define UNEXPECTED "Unexpected call to "      /* by gomock, at the line of the product that called the mock */
 #define FLAT_MOST 2048
 #define QUERIES_MOST 300 /* Each one reads the test's source. */
 #define SHOWN_LINES 3    /* More lines below a complete sentence are a dump. */
@@ -244,7 +245,7 @@ static bool is_known_log(const struct known_logs *known, const struct site *at)
 
 static enum rank rank_of(struct reading *r, const char *test, struct known_logs *known, struct block *b)
 {
-    if (text_starts(b->first, RECOVERED) || text_starts(b->first, TEMPORARY))
+    if (text_starts_any(b->first, (const char *const[]){RECOVERED, TEMPORARY, UNEXPECTED, NULL}))
         return RANK_FAILURE;
     if (text_starts(b->first, "race detected during execution") || text_is(b->at.file, "panic.go"))
         return RANK_NONE;
@@ -363,7 +364,10 @@ static void sign_add(struct reading *r, const char *test, const struct block *b,
         go_crash_read(r, test, crash);
         free(crash);
     } else {
-        const struct source_file *f = sources_open(&r->sources, b->at.file);
+        /* Old versions of testify lack t.Helper() in some assertions, which then print a line of their own. */
+        if (m.innermost.line && text_starts(b->at.file, "assertion"))
+            sign.at = m.innermost;
+        const struct source_file *f = sources_open(&r->sources, sign.at.file);
         if (r->is_report)
             role_find(r, test, &m, &sign.at);
         caller_set(r, test, &m, &sign);

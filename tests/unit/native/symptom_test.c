@@ -120,6 +120,11 @@ static const struct pair {
     enum symptom_match match;
     const char *report, *seen;
 } pairs[] = {
+    /* lines of libraries */
+    {MATCH_SAME, FAIL("    assertion_compare.go:211: \n" TRACE(22) MORE("\tError:      \tNot equal")), FAIL(TESTIFY(22, "Not equal"))},
+    {MATCH_NONE, FAIL("    assertion_compare.go:211: \n" TRACE(22) MORE("\tError:      \tNot equal")),
+                 FAIL("    assertion_compare.go:211: \n" TRACE(21) MORE("\tError:      \tNot equal"))},
+    {MATCH_NONE, FAIL("    log.go:5: Unexpected call to *kv.MockDisk.Sync([])\n" AT(15, "no leader")), FAIL(AT(15, "no leader"))},
     /* values */
     {MATCH_SAME, FAIL(AT(12, "applied 39 entries, want 40")), FAIL(AT(12, "applied 7 entries, want 40"))},
     {MATCH_SAME, FAIL(AT(13, "dial 127.0.0.1:4711: open /tmp/TestA12/wal: timeout after 1.5s (id 7f3a9c1e-88ab, 0xc0001)")),
