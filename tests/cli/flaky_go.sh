@@ -73,6 +73,14 @@ says "^error: TestBatchIsWhole fails if a goroutine pauses before this send"
 says "^note: the paused function was called at line $(line second)"
 lacks "^STALE"
 
+case="the same pause, if no rerun with it had failed"
+fragile=$("$drd" explain --json | jq -c '[.. | objects | select(has("factors"))][0] | .factors[] |= (.passed = .runs)')
+"$1/tests/tools/set_fact" "$(ls "$DRD_STORE"/runs/*.drd | tail -n 1)" diagnosis "$fragile"
+expect 2 "$drd" explain
+says "^DRD found no cause"
+says "^possible: a pause of "
+lacks "fails if a goroutine pauses\|^proved:"
+
 with_plan "sleep $(at revoke) 1 0.1" ./t -test.run NobodyVotes
 says "It also failed when line [0-9]* lasted 5 s longer"
 lacks "^NEVER\|^Waiting"

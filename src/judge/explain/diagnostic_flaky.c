@@ -558,7 +558,7 @@ enum screen_kind {
 /* A race between other tasks comes before a wait, which would only hide it. */
 static enum screen_kind kind_of(const struct diagnosis *d)
 {
-    const bool is_paused = has_pause(d) && d->delay[0].stack.frames;
+    const bool is_paused = has_pause(d) && d->delay[0].stack.frames && !is_fragile(d);
     if (is_seen(&d->race) && d->race.kind == RACE_READ_TOO_EARLY && !is_seen(&d->stale))
         return SCREEN_EARLY;
     if (d->input.kind && !(has_wait(d) && diagnosis_input_evidence(&d->input) == CLAIM_POSSIBLE))
@@ -601,7 +601,7 @@ bool diagnostic_from_reruns(struct diagnostic *d, const struct verdict *v)
     if (is_blocked || lacks_check)
         diagnostic_add_waits(d, v);
     never_note(&s);
-    if (has_pause(found)) {
+    if (has_pause(found) && !is_fragile(found)) {
         pause_notes(&s);
         pause_stop(&s);
     }
