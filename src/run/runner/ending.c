@@ -75,8 +75,6 @@ static bool native_once(const struct runner_test *t, bool is_verbose, double sec
     } else if (has_own_limit && r.seconds >= t->seconds) {
         *out = (struct test_end){.ending = TEST_FAILED, .is_timeout = true};
         snprintf(out->text, sizeof out->text, "the test exceeded its time limit of %g s", t->seconds);
-    } else if (t->is_go) {
-        runner_go_wait_find(r.output, out->place, sizeof out->place);
     }
     if (!is_verbose && hides_skips(t) && out->ending == TEST_SKIPPED)
         *out = (struct test_end){.ending = TEST_PASSED}; /* A test that closes its output hides the final PASS. */

@@ -10,7 +10,7 @@ struct test_end {
     enum test_ending ending;
     double seconds;
     char text[300];  /* why the test was skipped or not found, or why its runner stopped it; may be "" */
-    char place[300]; /* "x_test.go:12", or ""; for TEST_STOPPED, where the test was */
+    char place[300]; /* "x_test.go:12", or "" */
     bool is_timeout;
     bool is_killed; /* at the caller's time limit, or at the runner's */
     int status;     /* as a shell reports it */
@@ -32,8 +32,5 @@ bool runner_test_was_left_out(const struct runner_test *t, const char *run, stru
 
 /* ending_text.c: the ending according to the exit status and the output. It changes `output`. */
 void runner_ending_read(const struct runner_test *t, int status, char *output, struct test_end *out);
-/* The innermost line outside Go's own packages of the newest test in a dump of goroutines; "" if there is none. It
- * changes `dump`. */
-void runner_go_wait_find(char *dump, char *place, size_t size);
 
 #endif

@@ -240,32 +240,3 @@ void runner_ending_read(const struct runner_test *t, int status, char *output, s
     }
     plain_lines_fini(&l);
 }
-
-/* The files of Go's own packages are below the root of testing.go. With -trimpath, their first folder has no dot. */
-static bool is_go_own_file(const char *path, const char *root, size_t length)
-{
-    return length ? !strncmp(path, root, length) : strcspn(path, "/") < strcspn(path, ".");
-}
-
-void runner_go_wait_find(char *dump, char *place, size_t size)
-{
-    static const char runner[] = "\ntesting.tRunner(";
-    *place = 0;
-    for (char *stack = dump, *end; (end = strstr(stack, "\n\n")); stack = end + 2) {
-        *end = 0;
-        const char *frame = strstr(stack, runner);
-        const char *root = frame ? strchr(frame, '\t') : NULL;
-        const char *file = root ? strstr(root, "testing/testing.go:") : NULL;
-        if (!file || strstr(stack, "\ntesting.(*T).Run("))
-            continue;
-        for (const char *line = strchr(stack, '\t'); line < root; line = strchr(line + 1, '\t')) {
-            char *path = xstrndup(line + 1, strcspn(line + 1, " \n"));
-            const bool is_wanted = !is_go_own_file(path, root + 1, (size_t)(file - root - 1));
-            if (is_wanted)
-                text_copy(text_base_name(path), place, size);
-            free(path);
-            if (is_wanted)
-                break;
-        }
-    }
-}

@@ -24,7 +24,7 @@ enum symptom_match target_match(const struct catch_test *t, const struct symptom
 bool target_run_read(const struct catch_test *t, const char *run, struct symptom *out)
 {
     const bool has_failed = symptom_of_run(t->runner, run, out);
-    const bool wants_hang = target_symptom(t) && target_symptom(t)->is_timeout;
+    const bool wants_hang = target_symptom(t) && symptom_has_hang(target_symptom(t));
     if (!wants_hang || (has_failed && *out->place))
         return has_failed;
 
@@ -32,7 +32,7 @@ bool target_run_read(const struct catch_test *t, const char *run, struct symptom
     triage_judge_watch(run, &(struct triage_watch){0}, &result);
     if (!result.is_cut_off)
         return has_failed;
-    *out = (struct symptom){.text = "it did not end", .is_timeout = true};
+    *out = (struct symptom){.text = SYMPTOM_HANG, .is_timeout = true};
     text_copy(text_base_name(result.waits_at), out->place, sizeof out->place);
     return true;
 }

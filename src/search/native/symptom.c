@@ -111,6 +111,20 @@ void symptom_read(const struct runner_test *t, int status, const char *output, s
     summarize(out);
 }
 
+void symptom_read_hang(const struct runner_test *t, const char *output, struct symptom *out)
+{
+    struct reading r = {.test = t, .sources.directory = t->directory, .out = out};
+    const char *dump = t->is_go ? strstr(output, "SIGQUIT: ") : NULL;
+    *out = (struct symptom){0};
+    if (dump)
+        go_crash_read(&r, t->name, dump);
+    sources_fini(&r.sources);
+    summarize(out);
+    text_copy(SYMPTOM_HANG, out->text, sizeof out->text);
+    out->is_timeout = true;
+    out->is_stopped = false;
+}
+
 bool symptom_of_run(const struct runner_test *t, const char *run, struct symptom *out)
 {
     struct run_output output;
@@ -146,6 +160,14 @@ bool symptom_of_report(const struct runner_test *t, struct symptom *out)
     if (at->line && at->standing != STANDING_GONE && out->sign->kind != SIGN_DATA_RACE)
         snprintf(out->check, sizeof out->check, "%s:%u", at->file, at->now ? at->now : at->line);
     return out->signs > 0;
+}
+
+bool symptom_has_hang(const struct symptom *reported)
+{
+    for (size_t i = 0; i < reported->signs; i++)
+        if (reported->sign[i].kind == SIGN_HANG)
+            return true;
+    return false;
 }
 
 const char *symptom_check(const struct symptom *reported)

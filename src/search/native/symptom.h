@@ -7,6 +7,7 @@
 #include "runner/runner.h"
 
 #define SYMPTOM_SIGNS 6
+#define SYMPTOM_HANG "it did not end"
 #define WORD_SET_MOST 48
 
 enum symptom_match {
@@ -79,11 +80,14 @@ struct symptom {
 void symptom_read(const struct runner_test *t, int status, const char *output, struct symptom *out);
 /* The same for a simulated or recorded run, without a replay. False: its command did not fail. */
 bool symptom_of_run(const struct runner_test *t, const char *run, struct symptom *out);
+/* For a native run that had to be killed, with SIGQUIT if it is a Go test. */
+void symptom_read_hang(const struct runner_test *t, const char *output, struct symptom *out);
 /* False: the test is from no report, or the report has only its name. */
 bool symptom_of_report(const struct runner_test *t, struct symptom *out);
 
 enum symptom_match symptom_match(const struct symptom *reported, const struct symptom *seen);
 bool symptom_is_same(const struct symptom *a, const struct symptom *b); /* Both are of this checkout. */
+bool symptom_has_hang(const struct symptom *reported);
 /* The line of this checkout at which the reported check is; NULL: it is not known. */
 const char *symptom_check(const struct symptom *reported);
 

@@ -392,6 +392,15 @@ static uint32_t block_hash(const struct block *b)
     return hash;
 }
 
+/* A test may hang after its check has failed. Without -v, Go then never prints the check's message. */
+static void later_hang_read(struct reading *r, const struct failed_test *t)
+{
+    const char *timeout = strstr(t->output, "panic: test timed out");
+    const size_t before = r->out->signs;
+    if (timeout && go_crash_read(r, t->name, timeout) && r->out->signs > before)
+        r->out->sign[before].trust = TRUST_ALTERNATIVE;
+}
+
 /* Returns whether the test shows a failure. Its messages below the rank `least` do not count. */
 static bool test_read(struct reading *r, const struct failed_test *t, enum rank least)
 {
@@ -413,6 +422,8 @@ static bool test_read(struct reading *r, const struct failed_test *t, enum rank 
         go_leak_read(r, t->name, leak);
     if (has_check && c.rival.rank)
         sign_add(r, t->name, &c.rival, TRUST_ALTERNATIVE, 0);
+    if (has_check && r->is_report)
+        later_hang_read(r, t);
     plain_lines_fini(&l);
     free(copy);
     return has_race || has_crashed || has_check || leak;

@@ -10,16 +10,15 @@ bool trial_run(const struct runner_test *t, double seconds, const volatile int *
     char *output = NULL;
     *out = (struct trial){0};
     const bool has_started = runner_test_run(t, seconds, stop, &out->end, &output);
-    if (output && (out->end.ending == TEST_FAILED || out->end.ending == TEST_STOPPED))
+    if (output && out->end.is_killed)
+        symptom_read_hang(t, output, &out->symptom);
+    else if (output && out->end.ending == TEST_FAILED)
         symptom_read(t, out->end.status, output, &out->symptom);
     free(output);
 
-    /* The output of a test that was killed does not say why. */
-    if (out->end.is_killed) {
-        out->symptom.is_timeout = true;
-        text_copy(*out->end.text ? out->end.text : "it did not end", out->symptom.text, sizeof out->symptom.text);
-        text_copy(out->end.place, out->symptom.place, sizeof out->symptom.place);
-    }
+    out->symptom.is_stopped = out->end.ending == TEST_STOPPED;
+    if (out->end.is_killed && *out->end.text)
+        text_copy(out->end.text, out->symptom.text, sizeof out->symptom.text);
     return has_started;
 }
 

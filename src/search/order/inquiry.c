@@ -59,7 +59,7 @@ static bool is_wanted(const struct inquiry *q, const struct symptom *seen)
     return !q->failures || symptom_is_same(&q->out->symptom, seen);
 }
 
-static enum answer answer_read(const struct inquiry *q, int status, struct symptom *symptom)
+static enum answer answer_read(const struct inquiry *q, struct symptom *symptom)
 {
     const struct group_result *r = &q->last;
     const bool is_hung = r->ending == TEST_STOPPED && q->alone_seconds > 0 && r->last_seconds >= patience(q);
@@ -70,14 +70,10 @@ static enum answer answer_read(const struct inquiry *q, int status, struct sympt
     if (r->ending != TEST_FAILED && !is_hung)
         return ANSWER_BLOCKED;
 
-    symptom_read(q->test, is_hung ? status : 1, r->output, symptom);
-    if (is_hung) {
-        char *dump = xstrdup(r->output);
-        symptom->is_timeout = true;
-        *symptom->text = '\0';
-        runner_go_wait_find(dump, symptom->place, sizeof symptom->place);
-        free(dump);
-    }
+    if (is_hung)
+        symptom_read_hang(q->test, r->output, symptom);
+    else
+        symptom_read(q->test, 1, r->output, symptom);
     return is_wanted(q, symptom) ? ANSWER_FAILED : ANSWER_OTHER;
 }
 
@@ -142,7 +138,7 @@ enum answer inquiry_attempt(struct inquiry *q, const struct attempt *a)
     group_result_read(q->test, &plan, q->scratch, &r, &q->last);
     q->last_seconds = r.seconds;
     q->is_last_stopped = r.is_stopped;
-    const enum answer answer = *q->options->stop ? ANSWER_BLOCKED : answer_read(q, r.status, &symptom);
+    const enum answer answer = *q->options->stop ? ANSWER_BLOCKED : answer_read(q, &symptom);
     native_result_fini(&r);
     const bool is_news = answer == ANSWER_OTHER && q->last.ending != TEST_SKIPPED && q->passes_alone;
     if (is_news && !q->out->other_failures++)

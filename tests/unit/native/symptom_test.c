@@ -205,6 +205,8 @@ static const struct pair {
     {MATCH_NONE, PANIC("/go", "runtime error: index out of range [3]", 5), PANIC("/go", "send on closed channel", 5)},
     {MATCH_UNSURE, PANIC("/go", "runtime error: index out of range [3]", 5), PANIC("/go", "runtime error: index out of range [3]", 6)},
     {MATCH_SAME, TIMEOUT WAITS("TestA", 28) WAITS("TestB", 34), DEADLOCK WAITS("TestA", 28)},
+    {MATCH_UNSURE, "=== RUN   TestA\n" AT(15, "no leader") TIMEOUT WAITS("TestA", 28), DEADLOCK WAITS("TestA", 28)},
+    {MATCH_NONE, VERBOSE(AT(15, "no leader")), DEADLOCK WAITS("TestA", 28)},
     {MATCH_MOVED, TIMEOUT WAITS("TestA", 26), DEADLOCK WAITS("TestA", 28)},
     {MATCH_NONE, TIMEOUT WAITS("TestA", 28), DEADLOCK WAITS("TestA", 29)},
     {MATCH_UNSURE, TIMEOUT WAITS("TestA", 28), "SIGQUIT: quit\n" WAITS("TestA", 28)},
@@ -359,9 +361,22 @@ static void damaged_outputs_and_sources_are_read(void **state)
     source_write("a_test.go", go_source);
 }
 
+static void a_killed_test_is_known_by_the_line_at_which_it_waits(void **state)
+{
+    (void)state;
+    const struct runner_test t = {.name = "TestA", .directory = "/", .is_go = true};
+    struct symptom *s = xmalloc(sizeof *s);
+    symptom_read_hang(&t, VERBOSE(AT(15, "no leader")) "SIGQUIT: quit\n" WAITS("TestA", 28), s);
+    assert_string_equal(s->place, "a_test.go:28");
+    symptom_read_hang(&t, AT(15, "no leader"), s);
+    assert_true(s->is_timeout && !*s->place);
+    free(s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_killed_test_is_known_by_the_line_at_which_it_waits),
         cmocka_unit_test(pairs_match_as_listed),
         cmocka_unit_test(the_check_is_a_line_of_this_checkout),
         cmocka_unit_test(a_name_alone_is_no_symptom),

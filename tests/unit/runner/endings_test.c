@@ -98,32 +98,12 @@ static void a_native_run_has_no_flag_of_drd(void **state)
     words_fini(&t.skip_patterns);
 }
 
-static void a_dump_shows_where_the_test_waits(void **state)
-{
-    (void)state;
-    char place[64];
-    char dump[] = "SIGQUIT: quit\n\n"
-                  "goroutine 6 [chan receive]:\ntesting.(*T).Run(0x1)\n\t/go/src/testing/testing.go:2005 +0x4\n"
-                  "shop.TestA(0x1)\n\t/shop/a_test.go:9 +0x4\n"
-                  "testing.tRunner(0x1)\n\t/go/src/testing/testing.go:1934 +0x4\n\n"
-                  "goroutine 7 [semacquire]:\nsync.(*WaitGroup).Wait(0x1)\n\t/go/src/sync/waitgroup.go:206 +0x4\n"
-                  "shop.(*Engine).Stop(0x1)\n\t/shop/engine.go:41 +0x4\n"
-                  "shop.TestA.func1(0x1)\n\t/shop/a_test.go:11 +0x4\n"
-                  "testing.tRunner(0x1)\n\t/go/src/testing/testing.go:1934 +0x4\n\n"
-                  "goroutine 8 [select]:\nshop.loop()\n\t/shop/engine.go:80 +0x4\n\nrax 0x0\n";
-    char other[] = "testing.tRunner(\n\n\ntesting.tRunner(\n\n";
-    runner_go_wait_find(dump, place, sizeof place);
-    assert_string_equal(place, "engine.go:41");
-    runner_go_wait_find(other, place, sizeof place);
-    assert_string_equal(place, "");
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(go_skips_if_no_subtest_ran),      cmocka_unit_test(other_runners_skip),
         cmocka_unit_test(a_script_may_check_more),         cmocka_unit_test(the_runner_has_its_own_limit),
-        cmocka_unit_test(a_native_run_has_no_flag_of_drd), cmocka_unit_test(a_dump_shows_where_the_test_waits),
+        cmocka_unit_test(a_native_run_has_no_flag_of_drd),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
