@@ -25,15 +25,11 @@ has ' FAILED  *TestCount, as in CI' page.md
 has ' OTHER  *TestCount, not as in CI' page.md
 
 report TestCount 'safe check' 'a vote was counted twice'
-expect 1 "$drd" catch -j 1 --runs 16 --failed report.txt -- go test
+expect 1 "$drd" catch -j 1 --runs 20 --failed report.txt -- go test
 has '^UNMATCHED  *TestCount did not fail as it did in CI'
-has 'not as in CI: '
+has "not as in CI: $(place 'first check') "
+has "not as in CI: $(place 'second check') "
 ! grep -q '^FAILED\|^MATCHED\|^PATCH' out || wrong "another failure passes for CI's"
-
-# Without a report, the first failure does not hide the second.
-expect 1 "$drd" catch -j 1 --runs 32 --json -- go test -run Count
-holds "[.failures[].place] | unique == [\"$(place 'first check')\", \"$(place 'second check')\"]"
-holds '.tests[0] | has("reported") | not'
 
 # A hang is known by the line at which the test waits.
 {

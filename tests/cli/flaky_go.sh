@@ -74,7 +74,7 @@ says "^note: the paused function was called at line $(line second)"
 lacks "^STALE"
 
 case="the same pause, if no rerun with it had failed"
-fragile=$("$drd" explain --json | jq -c '[.. | objects | select(has("factors"))][0] | .factors[] |= (.passed = .runs)')
+fragile=$("$drd" explain --json | jq -c '[.. | objects | select(has("factors"))][0] | del(.wait, .timer) | .factors[] |= (.passed = .runs)')
 "$1/tests/tools/set_fact" "$(ls "$DRD_STORE"/runs/*.drd | tail -n 1)" diagnosis "$fragile"
 expect 2 "$drd" explain
 says "^DRD found no cause"

@@ -425,7 +425,7 @@ static bool has_each_test_had(const struct catch *c, uint64_t runs)
 static bool is_worth_experiments(const struct catch *c, const struct catch_failure *f)
 {
     if (match_is_sure(f->match)) /* CI's failure may need no pause on one processor, and still lack a wait. */
-        return !f->is_known;
+        return !f->is_known && (c->test[f->test].runner->is_go || !catch_is_constant(c, f));
     const bool is_aside = target_excludes(c, f) && catch_rank(c, f) == CATCH_RANK_NOTE;
     return catch_counts(c, f) && !is_aside && !f->is_warning && !f->is_suspect && !catch_is_constant(c, f);
 }

@@ -254,7 +254,7 @@ static void run_with_others(const struct catch *c, const struct job *job, struct
     job_path(c, job->test, "", scratch);
     const struct order_options o = {
         .target = target_symptom(t), .seconds = job->seconds, .scratch = scratch, .stop = &stop};
-    order_find(t->runner, &o, &out->order);
+    order_search(t->runner, &o, &out->order);
 }
 
 /* ---- failures ---- */

@@ -97,7 +97,7 @@ bool order_is_due(const struct catch *c, size_t test)
     if (!t->target || t->target->has_tried_order || t->is_skipped || t->is_excluded || catch_has_faults(c))
         return false;
     if (!t->native.passes) /* With go test -count=2, a test may break itself. */
-        return t->is_over && t->native.runs;
+        return t->is_over && t->native.runs && t->runner->is_go;
     if (target_native(t) || target_is_settled(c, test))
         return false;
     if (!t->target->has_symptom && t->natives.failed.kinds)

@@ -1,4 +1,4 @@
-/* One call of order_find, and its runs. The test whose failure is wanted is the subject. */
+/* One call of order_search, and its runs. The test whose failure is wanted is the subject. */
 #ifndef DRD_ORDER_INQUIRY_H
 #define DRD_ORDER_INQUIRY_H
 

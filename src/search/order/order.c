@@ -109,7 +109,7 @@ static bool child_await(pid_t child, const volatile int *stop, struct shared *sh
     return !status;
 }
 
-void order_find(const struct runner_test *t, const struct order_options *o, struct order *out)
+void order_search(const struct runner_test *t, const struct order_options *o, struct order *out)
 {
     *out = (struct order){0};
     if (!t->group || group_find(t->group, t->name) == GROUP_NONE) {

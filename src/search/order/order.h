@@ -67,7 +67,7 @@ struct order {
     struct order_state state;
 };
 
-void order_find(const struct runner_test *t, const struct order_options *o, struct order *out);
+void order_search(const struct runner_test *t, const struct order_options *o, struct order *out);
 bool order_is_found(const struct order *o);
 
 /* ---- text.c ---- */

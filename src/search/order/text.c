@@ -1,4 +1,4 @@
-/* The result of order_find, for people and as JSON. */
+/* The result of order_search, for people and as JSON. */
 #include "order/order.h"
 
 #include "util/text.h"
