@@ -406,6 +406,9 @@ static bool search_choose(const struct catch *c, const struct job_room *room, st
     } else if (job_is_search(job)) {
         job->runs = job->kind == JOB_SIMULATE ? slice_runs(c, t, job->width) : 1;
         job->seconds = (uint64_t)patience_of(c, t, t->overruns);
+        /* Until a recording has passed, nothing stops one that hangs. That must not delay a failure that is known. */
+        if (job->kind == JOB_RECORD && has_failed(c, t))
+            job->seconds = (uint64_t)least((double)job->seconds, native_patience(c, t) * (t->overruns + 1));
     }
     return true;
 }

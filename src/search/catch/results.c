@@ -110,7 +110,8 @@ static bool has_had_enough(const struct catch *c, const struct catch_test *t)
     return (c->options.runs && tried >= c->options.runs) || is_hopeless || never_ends || is_unfit;
 }
 
-/* A test with one weak check often has two, and one message can have two causes. So the search goes on for a while. */
+/* A test with one weak check often has two, and one message can have two causes. So the search goes on for a while,
+ * unless no run has come past the failure. */
 static bool has_looked_past(const struct catch *c, const struct catch_failure *f)
 {
     const struct catch_test *t = &c->test[f->test];
@@ -118,7 +119,8 @@ static bool has_looked_past(const struct catch *c, const struct catch_failure *f
     const uint64_t runs = catch_runs(t) - f->number;
     const double seconds = t->simulated.seconds + t->recorded.seconds - f->seconds;
     const uint64_t enough = t->is_swept ? FURTHER_RUNS_SWEPT : FURTHER_RUNS;
-    return runs >= times * enough || seconds >= times * (FURTHER_SECONDS + f->seconds);
+    const bool hides_all = !t->simulated.passes && !t->recorded.passes && !t->skips_simulator && !t->target;
+    return hides_all || runs >= times * enough || seconds >= times * (FURTHER_SECONDS + f->seconds);
 }
 
 /* A known failure must not hide a new one. Nor must a note, a bug that the test does not notice, or a failure that CI

@@ -136,6 +136,20 @@ static void a_native_run_that_may_hang_is_soon_stopped(void **state)
     assert_false(job_choose(&c, &all_free, &job));
 }
 
+static void a_recording_that_may_hang_does_not_delay_a_failure(void **state)
+{
+    (void)state;
+    struct catch_test test[] = {searched(3, 1)};
+    struct catch_failure failure = ranked(0, PAUSE_SHORT, "a");
+    struct catch c = catch_of(test, 1);
+    struct job job;
+    c.options = (struct catch_options){.runs = 4, .jobs = 1};
+    c.failure = &failure;
+    assert_true(job_choose(&c, &all_free, &job) && job.kind == JOB_RECORD && job.seconds == 900);
+    c.failures = 1;
+    assert_true(job_choose(&c, &all_free, &job) && job.kind == JOB_RECORD && job.seconds == 20);
+}
+
 static void experiments_wait_for_the_search_and_share_a_budget(void **state)
 {
     (void)state;
@@ -216,6 +230,7 @@ int main(void)
         cmocka_unit_test(only_a_native_run_that_waits_needs_no_slot),
         cmocka_unit_test(a_slow_test_waits_for_one_that_runs_natively),
         cmocka_unit_test(a_native_run_that_may_hang_is_soon_stopped),
+        cmocka_unit_test(a_recording_that_may_hang_does_not_delay_a_failure),
         cmocka_unit_test(experiments_wait_for_the_search_and_share_a_budget),
         cmocka_unit_test(a_note_gets_no_experiments),
         cmocka_unit_test(a_violation_is_shrunk_only_if_its_runs_are_short),
