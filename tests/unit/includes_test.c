@@ -19,7 +19,7 @@ static const struct area {
     {"read", "flow protocol checkout merge failure incident"},
     {"inspect", "tracer waits probe guess hook resident source states debugger"},
     {"judge", "raft history diff autopsy explain triage"},
-    {"search", "explore prove diagnose verify native order patch catch"},
+    {"search", "explore prove diagnose verify native order patch catch workload"},
     {"show", "cli report export packaging"},
 };
 
@@ -79,6 +79,9 @@ static const struct arrow {
     {"patch", "native diagnose triage source failure replay runner store"},
     {"order", "native explore probe tracer runner program store trace"},
     {"catch", "order patch native guess diagnose explore triage explain runner record program store trace"},
+    {"workload", "simulate record"},
+    {"workload/etcd", "workload protocol"},
+    {"workload/nats", "workload"},
     {"jvm", ""},
     {"jvm/agent", "jvm"},
     {"cli", "*"},

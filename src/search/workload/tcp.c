@@ -1,0 +1,65 @@
+#include "workload/workload.h"
+
+#include <errno.h>
+#include <netinet/in.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+static bool await(int fd, short events, uint64_t deadline, struct drd_error *e)
+{
+    struct pollfd wanted = {.fd = fd, .events = events};
+    return workload_poll(&wanted, 1, deadline) || error_set(e, DRD_EXIT_TIMEOUT, "no answer in time");
+}
+
+static bool connect_finish(int fd, const struct sockaddr_in *address, uint64_t deadline, struct drd_error *e)
+{
+    int problem = connect(fd, (const struct sockaddr *)address, sizeof *address) ? errno : 0;
+    if (problem == EINPROGRESS) {
+        if (!await(fd, POLLOUT, deadline, e))
+            return false;
+        getsockopt(fd, SOL_SOCKET, SO_ERROR, &problem, &(socklen_t){sizeof problem});
+    }
+    errno = problem;
+    return !problem || error_set_errno(e, DRD_EXIT_CANNOT, "cannot connect");
+}
+
+int tcp_connect(uint16_t port, uint64_t deadline, struct drd_error *e)
+{
+    const struct sockaddr_in address = {
+        .sin_family = AF_INET, .sin_port = htons(port), .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    const int fd = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    if (fd < 0)
+        workload_unchecked("cannot create a socket");
+    if (connect_finish(fd, &address, deadline, e))
+        return fd;
+    close(fd);
+    return -1;
+}
+
+bool tcp_send(int fd, const void *data, size_t size, uint64_t deadline, struct drd_error *e)
+{
+    for (size_t done = 0; done < size;) {
+        const ssize_t sent = send(fd, (const char *)data + done, size - done, MSG_NOSIGNAL);
+        if (sent >= 0)
+            done += (size_t)sent;
+        else if (errno != EAGAIN)
+            return error_set_errno(e, DRD_EXIT_CANNOT, "the connection has ended");
+        else if (!await(fd, POLLOUT, deadline, e))
+            return false;
+    }
+    return true;
+}
+
+long tcp_receive(int fd, void *data, size_t size, uint64_t deadline, struct drd_error *e)
+{
+    while (await(fd, POLLIN, deadline, e)) {
+        const ssize_t received = recv(fd, data, size, 0);
+        if (received > 0)
+            return received;
+        if (!received || errno != EAGAIN) {
+            error_set(e, DRD_EXIT_CANNOT, "the connection has ended");
+            return -1;
+        }
+    }
+    return 0;
+}
