@@ -88,6 +88,7 @@ struct search_options {
     unsigned jobs;
     const char *holds;       /* for search_plan_text; NULL: a new seed gets no plan */
     uint64_t limit;          /* seconds of simulated time after which a run has hung; 0: the default */
+    bool has_workload;       /* The command is known to say "DRD ready" before any run has shown that. */
     bool is_go_test;         /* the command is a Go test program */
     char *const *tests;      /* of that program, which take turns under faults; NULL: it runs as a whole */
     const char *check;       /* "x_test.go:26": the sweep aims at this check; NULL: at the end of the test */

@@ -10,6 +10,7 @@
 #include "cli/duration.h"
 #include "cli/keep_failure.h"
 #include "cli/plan_file.h"
+#include "cli/server_command.h"
 #include "cli/test_command.h"
 #include "explain/explain.h"
 #include "explain/fold.h"
@@ -30,10 +31,14 @@
 
 static const char *known, *seeds, *duration, *keep, *model, *until, *shard, *output, *merge;
 static const char *holds;
+static struct server_request server;
 static bool faults, resume, until_failure;
 static int64_t jobs, runs, first, limit, recovery = RECOVERY_STANDARD;
 
 static const struct args_option options[] = {
+    {ARGS_STRING, 0, "server", "PROGRAM", "test the promises of this etcd or nats-server", &server.program},
+    {ARGS_CHOICE, 0, "profile", SERVER_PROFILES, "with --server, the kind of faults (default: process)", &server.profile},
+    {ARGS_INT, 0, "nodes", "N", "with --server, start N nodes (default: 1, 3 or 5)", &server.nodes},
     {ARGS_STRING, 's', "seeds", "FROM..TO", "run exactly these seeds, and continue none of them", &seeds},
     {ARGS_INT, 'n', "runs", "N", "stop after N runs (default: 1000, unless --seeds or --for is given)", &runs},
     {ARGS_STRING, 't', "for", "DURATION", "stop after this time, such as 90s, 10min or 2h", &duration},
@@ -121,7 +126,7 @@ static bool model_look(struct search_options *o, struct drd_error *e)
 static bool options_read(struct search_options *o, struct drd_error *e)
 {
     if (!*o->setting.command)
-        return error_set(e, DRD_EXIT_USAGE, "no command to run: give one after --, or use --merge DIR");
+        return error_set(e, DRD_EXIT_USAGE, "no command to run: give one after --, or use --server PROGRAM or --merge DIR");
     if (jobs < 0 || runs < 0 || first < 0)
         return error_set(e, DRD_EXIT_USAGE, "--%s expects a number of at least 1", jobs < 0 ? "jobs" : runs < 0 ? "runs" : "first");
     if (recovery < 0 || limit < 0)
@@ -377,7 +382,8 @@ static int run_merge(struct cmd_context *c, const struct known *baseline)
 {
     const bool has_limits = seeds || runs || duration || until || first || jobs || limit || recovery != RECOVERY_STANDARD;
     const bool has_settings = faults || model || holds || keep || resume || shard || output;
-    if (c->argc || has_limits || has_settings) {
+    const bool has_command = c->argc || server.program || server.profile || server.nodes;
+    if (has_command || has_limits || has_settings) {
         error_set(&c->error, DRD_EXIT_USAGE, "--merge takes no command, and no options except --known and --json");
         return cmd_failed(c);
     }
@@ -437,6 +443,24 @@ static bool command_prepare(struct test_command *test, struct words *tests, stru
     return true;
 }
 
+static bool server_prepare(struct server_command *command, struct search_options *o, struct drd_error *e)
+{
+    if (!server.program && (server.profile || server.nodes))
+        return error_set(e, DRD_EXIT_USAGE, "--%s needs --server PROGRAM", server.profile ? "profile" : "nodes");
+    if (!server.program)
+        return true;
+
+    server.flags = o->setting.command;
+    if (!server_command_make(command, &server, e))
+        return false;
+    if (!model)
+        model = command->model;
+    o->setting.command = command->words.word;
+    o->setting.model = model;
+    o->setting.faults = o->has_workload = true;
+    return true;
+}
+
 static int run_search(struct cmd_context *c, const struct known *baseline)
 {
     struct search s = {0};
@@ -452,11 +476,14 @@ static int run_search(struct cmd_context *c, const struct known *baseline)
         .context = &w};
     struct test_command test = {0};
     struct words tests = {0};
+    struct server_command workload = {0};
     int code;
-    if (!options_read(&o, &c->error) || !command_prepare(&test, &tests, &o, &c->error))
+    if (!server_prepare(&workload, &o, &c->error) || !options_read(&o, &c->error) ||
+        !command_prepare(&test, &tests, &o, &c->error))
         code = cmd_failed(c);
     else
         code = shard ? run_shard(c, &o, &w) : run_whole(c, &o, &w);
+    words_fini(&workload.words);
     words_fini(&tests);
     test_command_fini(&test);
     return code;
@@ -490,6 +517,9 @@ const struct drd_command cmd_explore = {
             "state are continued with new seeds. Most early runs with faults aim them by\n"
             "the nodes' roles and logs. Ctrl-C stops the search and prints the results so\n"
             "far; --resume continues it.\n"
+            "\n"
+            "With --server, DRD starts a cluster of that program, and runs clients and an\n"
+            "operator against it. The words after -- are flags for each server.\n"
             "\n"
             "With --faults, the tests of a Go test program take turns, and nodes that share\n"
             "its process get faults too. The tests' own checks then do not count.\n"
