@@ -28,6 +28,7 @@ enum conclusion_part {
     CONCLUSION_OLD_OWNERS = 1 << 8, /* frames are classified as in earlier releases: for aliases */
     CONCLUSION_OLD_MOMENT = 1 << 9, /* likewise, a test fails when it prints, and a stall needs no link to it */
     CONCLUSION_UNPROBED = 1 << 10,  /* no replay reads Raft from the nodes: only the test's own result is wanted */
+    CONCLUSION_PROBED_IF_FAILED = 1 << 11, /* the same for a run in which nothing failed; it counts as healthy */
 };
 
 /* What is judged. All of it stays the caller's, and has to outlive the conclusion. */

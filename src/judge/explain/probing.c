@@ -242,6 +242,8 @@ bool probing_extend(struct conclusion *c, const struct conclusion_run *run, unsi
         fingerprint_aliases_add(c, former);
     if (guessing_hide(c, run->store, guessing))
         return true;
+    if (wanted & CONCLUSION_PROBED_IF_FAILED && c->kind == CONCLUSION_HEALTHY)
+        return false;
     if (can_replay(run->store) &&
         (tls_extend(c, run, wanted) || files_extend(c, run, wanted) || guess_extend(c, run, wanted, guessing)))
         return true;
