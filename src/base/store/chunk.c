@@ -5,6 +5,7 @@
 
 #include "store/internal.h"
 #include "store/page.h"
+#include "store/workload_index.h"
 
 /* Measured on recordings of ovsdb-server and libraft, whose nodes need the processors meanwhile. With levels 6 and 3 files
  * get 1 to 2 % smaller, for three times the work: 13 us a command of libraft instead of 4. */
@@ -340,7 +341,7 @@ bool store_chunk_append(struct store *s, uint32_t process, const struct trace_st
         .process = process, .records = records, .raw = length, .length = s->plain.length, .state = *state,
         .data = s->packed.data, .size = s->packed.length,
     };
-    return chunk_insert(s, &row, e);
+    return chunk_insert(s, &row, e) && workload_index_add(s, process, bytes, length, e);
 }
 
 static void chunk_columns(sqlite3_stmt *st, struct chunk_row *row)

@@ -83,3 +83,26 @@ bool workload_line_read(struct workload_line *line, const char *text, size_t len
         text_copy("promise", line->name, sizeof line->name);
     return *line->name;
 }
+
+static bool begins_with_verb(const char *text, size_t length)
+{
+    for (int verb = 0; verb < WORKLOAD_VERBS; verb++) {
+        const size_t needed = strlen(verb_word[verb]);
+        if (needed <= length && !memcmp(text, verb_word[verb], needed))
+            return true;
+    }
+    return false;
+}
+
+bool workload_line_may_occur(const void *bytes, size_t length)
+{
+    const size_t prefix = strlen(WORKLOAD_PREFIX);
+    const char *const end = (const char *)bytes + length;
+    /* memchr is several times faster than memmem with so short a needle. */
+    for (const char *p = bytes; p < end && (p = memchr(p, WORKLOAD_PREFIX[0], (size_t)(end - p))); p++) {
+        const size_t left = (size_t)(end - p);
+        if (left > prefix && !memcmp(p, WORKLOAD_PREFIX, prefix) && begins_with_verb(p + prefix, left - prefix))
+            return true;
+    }
+    return false;
+}

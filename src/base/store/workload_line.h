@@ -35,5 +35,7 @@ struct workload_line {
 
 /* `text` is one line, with or without its end. False: it is ordinary output. Unknown keys are skipped. */
 bool workload_line_read(struct workload_line *line, const char *text, size_t length);
+/* Whether the bytes contain the prefix and a verb, anywhere. It is fast enough for whole streams. */
+bool workload_line_may_occur(const void *bytes, size_t length);
 
 #endif

@@ -2,13 +2,12 @@
 
 #include "failure/go_source.h"
 #include "failure/java_dumpers.h"
-#include "store/descriptors.h"
+#include "failure/printed.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
 
 #include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
 
 const char *const failure_kind_names[FAILURE_KINDS] = {
     [FAILURE_NONE] = "none",           [FAILURE_ASSERTION] = "assertion",
@@ -17,27 +16,6 @@ const char *const failure_kind_names[FAILURE_KINDS] = {
     [FAILURE_RUNNER] = "runner",       [FAILURE_LOG] = "log",
     [FAILURE_LAST_LINE] = "last line",
 };
-
-/* Nobody saw what went to /dev/null or into a network socket. A Unix socket may lead to a log daemon. */
-static bool is_hidden(const struct open_file *file)
-{
-    if (file && file->kind == OPEN_SOCKET)
-        return file->call >= 0 && file->family != AF_UNIX;
-    return file && !strcmp(file->path, "/dev/null");
-}
-
-/* The output that a write goes to: 1 or 2, or 0 for neither. */
-static int output_of(const struct descriptors *descriptors, const struct trace_event *event)
-{
-    const struct descriptors_user user = descriptors_user(event);
-    const int output = descriptors_output(descriptors, user, event->argument[0]);
-    return output && !is_hidden(descriptors_get(descriptors, user, event->argument[0])) ? output : 0;
-}
-
-static bool writes(const struct trace_event *event)
-{
-    return event->call == SYS_write || event->call == SYS_writev;
-}
 
 /* What endings_see looks at. */
 static bool is_of_endings(const void *context, int32_t call)
@@ -70,14 +48,13 @@ static bool read_process(struct store *s, struct endings *n, size_t which, struc
         endings_see(n, which, &event);
         descriptors_see(descriptors, &event);
         go_source_see(go, &event);
-        int output = writes(&event) ? output_of(descriptors, &event) : 0;
-        if (!output || !event.input[1].data || java_dump_has(&dumpers, &event))
+        struct trace_bytes text;
+        const int output = printed_text(descriptors, &event, &text);
+        if (!output || java_dump_has(&dumpers, &event))
             continue;
         const struct said_source from = {
             go, n->process[which].number, output, event.sequence, event.time, n->process, n->count};
-        bool is_part = event.complete && event.result >= 0 && (uint64_t)event.result < event.input[1].length;
-        if (!event.complete || event.result >= 0)
-            said_feed(w, &from, event.input[1].data, is_part ? (size_t)event.result : event.input[1].length);
+        said_feed(w, &from, text.data, text.length);
     }
     stream_close(st);
     go_source_end(go);

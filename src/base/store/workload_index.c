@@ -1,0 +1,33 @@
+#include "store/workload_index.h"
+
+#include <stdio.h>
+
+#include "store/workload_line.h"
+
+#define INDEX_FACT "workload_lines"
+#define KEY_SIZE 32
+
+static const char *process_key(uint32_t process, char key[KEY_SIZE])
+{
+    snprintf(key, KEY_SIZE, INDEX_FACT ".%u", process);
+    return key;
+}
+
+bool workload_index_add(struct store *s, uint32_t process, const uint8_t *bytes, size_t length, struct drd_error *e)
+{
+    char key[KEY_SIZE];
+    if (!workload_line_may_occur(bytes, length))
+        return true;
+    return store_fact_set(s, INDEX_FACT, "yes", e) && store_fact_set(s, process_key(process, key), "yes", e);
+}
+
+bool workload_index_is_empty(struct store *s)
+{
+    return !store_fact(s, INDEX_FACT, NULL, 0);
+}
+
+bool workload_index_has(struct store *s, uint32_t process)
+{
+    char key[KEY_SIZE];
+    return store_fact(s, process_key(process, key), NULL, 0);
+}
