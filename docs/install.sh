@@ -101,7 +101,7 @@ case $source in
 esac
 
 # Running programs keep their old files only if these are removed, and not overwritten.
-rm -rf "$prefix/bin/drd" "$prefix"/lib/*/drd/drd_loader "$prefix"/lib/*/drd/libdrd_*.so "$prefix/share/doc/drd"
+rm -rf "$prefix/bin/drd" "$prefix"/lib/*/drd/drd_* "$prefix"/lib/*/drd/libdrd_*.so "$prefix/share/doc/drd"
 cp -Rf "$files"/* "$prefix/" || fail "cannot copy DRD to $prefix; free some space, or use another --prefix"
 version=$("$prefix/bin/drd" --version) || fail "$prefix/bin/drd does not start; use a --prefix that is not mounted noexec"
 echo "Installed $version in $prefix"

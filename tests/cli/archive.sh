@@ -14,7 +14,9 @@ expect 0 sh "$root/docs/install.sh" --prefix first "$archive"
 mv first "moved here"
 static="$scratch/moved here/bin/drd"
 manual="$scratch/moved here/share/doc/drd"
-! readelf -ld "$static" | grep -q 'INTERP\|NEEDED' || wrong "drd needs a library"
+for program in "$static" "$scratch/moved here"/lib/*/drd/drd_workload; do
+    readelf -ld "$program" >headers && ! grep -q 'INTERP\|NEEDED' headers || wrong "$program needs a library"
+done
 for package in libc6-dev libsqlite3-dev libdw-dev; do
     [ -s "$manual/licences/$package" ] || wrong "no licence of $package"
 done
@@ -30,6 +32,9 @@ travels() {
 }
 travels "$static" "$drd"
 travels "$drd" "$static"
+
+# This run may find a bug of Debian's etcd, but it must be checked.
+"$static" explore --server etcd --nodes 1 --runs 1 --json >out 2>err || [ $? = 1 ] || wrong "the workload does not run"
 
 if [ "$(id -u)" != 0 ] || ! unshare -m true 2>/dev/null || [ ! -x /bin/busybox ]; then
     echo "the bare root is not tried: it needs root, mount namespaces and busybox-static"

@@ -1,5 +1,6 @@
 # What `cmake --install` and `cpack` put where.
 #   bin/drd, LIB/drd/{libdrd_*.so,drd_loader}   drd finds them from its own place, ../lib/drd or ../lib/*/drd
+#   LIB/drd/{drd_workload,*.model}              likewise
 #   include/drd/drd.h
 #   share/man, share/bash-completion, share/fish, share/zsh   made from the table of commands
 #   share/doc/drd                     README.md, docs/ and traces/, at the same paths as in the repository
@@ -14,6 +15,9 @@ if(TARGET drd_shim)
   endif()
   if(TARGET drd_jvm)
     list(APPEND IN_NODES drd_jvm)
+  endif()
+  if(TARGET drd_workload)
+    list(APPEND IN_NODES drd_workload)
   endif()
 endif()
 set(DRD_MAINTAINER "The DRD maintainers <maintainers@drd.example>" CACHE STRING "Maintainer of the Debian package")
@@ -40,6 +44,7 @@ if(CMAKE_LIBRARY_ARCHITECTURE)
 endif()
 if(IN_NODES)
   install(TARGETS ${IN_NODES} LIBRARY DESTINATION ${PRIVATE_LIBRARIES} RUNTIME DESTINATION ${PRIVATE_LIBRARIES})
+  install(FILES ${WORKLOAD_MODELS} DESTINATION ${PRIVATE_LIBRARIES})
 endif()
 install(FILES ${PROJECT_SOURCE_DIR}/include/drd/drd.h DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/drd)
 # The header for build systems: find_package(drd) and the target drd::marks; pkg-config drd.

@@ -1,5 +1,5 @@
-# The target `archive`: drd-VERSION-linux-ARCHITECTURE.tar.gz and its checksum. The drd in it is linked statically, so it
-# needs nothing from the machine but the kernel.
+# The target `archive`: drd-VERSION-linux-ARCHITECTURE.tar.gz and its checksum. The programs in it are linked statically, so
+# they need nothing from the machine but the kernel.
 
 # Each item lists the names that one library has in different releases.
 set(STATIC_NAMES sqlite3 uv_a,uv jansson expat dw elf nghttp2 nettle msgpack-c,msgpackc iberty xxhash zstd lzma bz2 z)
@@ -27,12 +27,20 @@ if(STATIC_MISSING OR DRD_ASAN)
   return()
 endif()
 
-add_executable(drd_static EXCLUDE_FROM_ALL ${PROJECT_SOURCE_DIR}/src/show/cli/main.c static_libc.c $<TARGET_OBJECTS:drd_cli>)
-target_include_directories(drd_static PRIVATE $<TARGET_PROPERTY:drd_core,INTERFACE_INCLUDE_DIRECTORIES>)
-target_link_libraries(drd_static PRIVATE $<TARGET_FILE:drd_core> ${STATIC_LIBRARIES} m pthread dl)
-target_link_options(drd_static PRIVATE -static-pie
-  LINKER:--gc-sections,--wrap=dlopen,--wrap=getpwuid_r,--wrap=getgrgid_r,--wrap=getaddrinfo)
-add_dependencies(drd_static drd_core drd_cli)
+function(add_static_program name objects)
+  add_executable(${name} EXCLUDE_FROM_ALL ${ARGN} static_libc.c $<TARGET_OBJECTS:${objects}>)
+  target_include_directories(${name} PRIVATE $<TARGET_PROPERTY:drd_core,INTERFACE_INCLUDE_DIRECTORIES>)
+  target_link_libraries(${name} PRIVATE $<TARGET_FILE:drd_core> ${STATIC_LIBRARIES} m pthread dl)
+  target_link_options(${name} PRIVATE -static-pie
+    LINKER:--gc-sections,--wrap=dlopen,--wrap=getpwuid_r,--wrap=getgrgid_r,--wrap=getaddrinfo)
+  add_dependencies(${name} drd_core ${objects})
+endfunction()
+
+add_static_program(drd_static drd_cli ${PROJECT_SOURCE_DIR}/src/show/cli/main.c)
+if(TARGET drd_workload)
+  add_static_program(drd_workload_static drd_workload_objects)
+  add_dependencies(drd_static drd_workload_static)
+endif()
 
 add_custom_target(archive
   COMMAND sh ${CMAKE_CURRENT_SOURCE_DIR}/archive.sh ${CMAKE_COMMAND} ${PROJECT_BINARY_DIR}

@@ -15,11 +15,13 @@ root=$work/$name
 unset DESTDIR
 "$cmake" -DCMAKE_INSTALL_PREFIX="$root" -DCMAKE_INSTALL_DO_STRIP=ON -DDRD_IS_BUILT=ON -P "$build/cmake_install.cmake" >/dev/null
 strip -o "$root/bin/drd" "$drd"
+find "$root" -name drd_workload -exec strip -o {} "$(dirname "$drd")/drd_workload_static" \;
 
 licences=$root/share/doc/drd/licences
 mkdir "$licences"
 cat >"$licences/README" <<'END'
-bin/drd contains these libraries, unchanged. Their licences are in this folder.
+bin/drd and drd_workload contain these libraries, unchanged. Their licences are
+in this folder.
 `apt-get source PACKAGE=VERSION` downloads a library's source. To link DRD with
 another version of a library, build the target `archive` from DRD's source.
 
