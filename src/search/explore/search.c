@@ -13,7 +13,6 @@
 #include "explore/limit.h"
 #include "explore/search_plan.h"
 #include "protocol/protocol.h"
-#include "store/states_option.h"
 #include "store/tags.h"
 #include "util/alloc.h"
 #include "util/monotonic.h"
@@ -478,34 +477,4 @@ int search_exit(const struct search *s)
     if (search_failures(s))
         return DRD_EXIT_DIFFERS;
     return s->count[TRIAGE_BROKEN] == s->done ? DRD_EXIT_CANNOT : DRD_EXIT_OK;
-}
-
-void search_reproduce(const struct search *s, const struct search_group *g, FILE *out)
-{
-    const struct explore_setting *set = &s->options.setting;
-    const char *value = strchr(g->first.fingerprint, ':');
-    fprintf(out, "drd simulate --seed %" PRIu64, g->first.seed);
-    if (states_option_is_set(NULL))
-        fputs(" --states", out);
-    if (set->faults && !*g->first.tactic)
-        fputs(" --faults", out);
-    if (set->model && !*g->first.tactic) {
-        fputs(" --model ", out);
-        text_shell(set->model, out);
-    }
-    if (set->recovery && value && strstr(value, "-L")) /* the stall may be all that is wrong with the run */
-        fprintf(out, " --recover-within %" PRIu64, set->recovery);
-    if (g->first.plan && value) {
-        char path[PATH_MAX], here[PATH_MAX];
-        snprintf(path, sizeof path, "%.4000s/%s.plan", s->directory, value + 1);
-        size_t length = getcwd(here, sizeof here) ? strlen(here) : 0;
-        bool below = length > 1 && !strncmp(path, here, length) && path[length] == '/';
-        fputs(" --plan ", out);
-        text_shell(below ? path + length + 1 : path, out);
-    }
-    fputs(" --", out);
-    for (char *const *word = s->options.typed ? s->options.typed : set->command; *word; word++) {
-        fputc(' ', out);
-        text_shell(*word, out);
-    }
 }

@@ -137,8 +137,11 @@ void search_close(struct search *s);
 size_t search_failures(const struct search *s); /* that are not known */
 int search_exit(const struct search *s);
 bool search_has_found(const struct search *s); /* what `until` asks for */
+
+/* ---- search_reproduce.c ---- */
 /* The line that does it again; the plan it needs lies beside the journal. */
 void search_reproduce(const struct search *s, const struct search_group *g, FILE *out);
+bool search_group_run(const struct search *s, const struct search_group *g, char path[PATH_MAX]); /* false: none is left */
 
 /* The steps of the fold, for those who read cases from journals. A case is empty after it was taken. */
 bool search_make_directory(struct search *s, struct drd_error *e); /* .drd/explore/NAME */

@@ -228,6 +228,8 @@ static void print_group(const struct cmd_context *c, const struct search *s, con
     }
     printf("   %-10s ", "REPRODUCE");
     search_reproduce(s, g, stdout);
+    if (!search_group_run(s, g, (char[PATH_MAX]){0}))
+        printf("\n   %-10s No run is left, so this needs the environment that the search had.", "");
     printf("\n\n");
 }
 

@@ -17,9 +17,10 @@
 #include "runner/typed.h"
 #include "simulate/environment.h"
 #include "simulate/simulate.h"
+#include "util/alloc.h"
 #include "util/text.h"
 
-static const char *output, *keep = "always", *plan_file, *model_file, *like;
+static const char *output, *keep = "always", *plan_file, *model_file, *like, *start_directory;
 static const char *follow_run, *follow_event, *overlay, *visit_log;
 static bool faults, no_rows, no_pack, no_mask, no_loader, ends_if_crawling;
 static struct args_list masked;
@@ -45,6 +46,7 @@ static const struct args_option options[] = {
 
 static const struct args_option hidden_options[] = {
     {ARGS_STRING, 0, "environment", "RUN", "give CMD the environment that it had in RUN", &like},
+    {ARGS_STRING, 0, "directory", "DIR", "act as if typed in DIR, and in the PATH of --environment", &start_directory},
     {ARGS_STRING, 0, "overlay", "DIR", "let CMD see each file DIR/PATH in place of /PATH", &overlay},
     {ARGS_INT, 0, "newest-file", "NS", "hide the files that were made after this time, in ns since 1970", &newest_file},
     {ARGS_STRING, 0, "follow", "RUN", "resume from this recording instead of starting CMD", &follow_run},
@@ -68,6 +70,25 @@ static bool environment_load(char ***environment, const char *name, struct drd_e
 {
     char path[PATH_MAX];
     return refs_resolve(name, path, e) && (*environment = environment_of(path, e));
+}
+
+/* The new run still belongs to the place where the user is, so that the next command finds it. */
+static bool directory_enter(char run[PATH_MAX], struct drd_error *e)
+{
+    char here[PATH_MAX];
+    if (*run != '/' && getcwd(here, sizeof here)) {
+        char *absolute = xasprintf("%s/%s", here, run);
+        text_copy(absolute, run, PATH_MAX);
+        free(absolute);
+    }
+    return !chdir(start_directory) || error_set_errno(e, DRD_EXIT_FATAL, "cannot enter %s", start_directory);
+}
+
+static void search_path_take(char *const *environment)
+{
+    for (; *environment; environment++)
+        if (text_starts(*environment, "PATH="))
+            setenv("PATH", *environment + strlen("PATH="), 1);
 }
 
 /* "n1@4711", or "12@4711" with the number of a process. */
@@ -151,10 +172,15 @@ static int run(struct cmd_context *c)
     const char *below = limit < 0 ? "--limit" : patience < 0 ? "--patience" : NULL;
     bool ok = arguments_fit(c) && (!below || error_set(&c->error, DRD_EXIT_USAGE, "%s: a time must not be negative", below));
     ok = ok && (recovery >= 0 || error_set(&c->error, DRD_EXIT_USAGE, "--recover-within must not be negative"));
+    if (output)
+        text_copy(output, entry.path, sizeof entry.path);
+    ok = ok && (output || refs_new(&entry, &c->error));
+    ok = ok && (!start_directory || directory_enter(entry.path, &c->error));
     ok = ok && (!plan_file || plan_load(&plan, plan_file, &c->error));
     ok = ok && (!model_file || model_file_read(&model, model_file, &c->error));
-    ok = ok && (output || refs_new(&entry, &c->error));
     ok = ok && (!like || environment_load(&environment, like, &c->error));
+    if (environment && start_directory)
+        search_path_take(environment);
     o.environment = environment;
     s.newest_file = (uint64_t)newest_file;
     s.visit_log = visit_log;
@@ -168,7 +194,7 @@ static int run(struct cmd_context *c)
     uint64_t ignored;
     if (ok && like && environment_ignored(parent, &ignored))
         o.ignored = &ignored;
-    o.output = output ? output : entry.path;
+    o.output = entry.path;
     o.finds_failed_test = o.keep_failures_only ? output_note_failed_test : NULL;
     struct test_command test = {0};
     ok = ok && test_command_prepare(&test, c->argv, NULL, &c->error);

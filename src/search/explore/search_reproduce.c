@@ -1,0 +1,81 @@
+/* The command that repeats a run of a search, in any shell. */
+#include "explore/search.h"
+
+#include <glob.h>
+#include <inttypes.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "store/states_option.h"
+#include "util/text.h"
+
+static void option_print(const char *option, const char *value, FILE *out)
+{
+    fprintf(out, " %s ", option);
+    text_shell(value, out);
+}
+
+static const char *path_below(const char *path, const char *directory)
+{
+    const size_t length = strlen(directory);
+    return length > 1 && !strncmp(path, directory, length) && path[length] == '/' ? path + length + 1 : path;
+}
+
+/* A shard keeps its runs beside its journal. */
+static bool run_find(const struct search *s, const char *id, char path[PATH_MAX])
+{
+    if (!*id)
+        return false;
+    if (refs_resolve(id, path, NULL))
+        return true;
+
+    glob_t found;
+    snprintf(path, PATH_MAX, "%.4000s/runs/*-%s.drd", s->directory, id);
+    if (glob(path, 0, NULL, &found))
+        return false;
+    text_copy(found.gl_pathv[0], path, PATH_MAX);
+    globfree(&found);
+    return true;
+}
+
+/* If the group's first run was deleted, its other runs most likely had the same environment. */
+bool search_group_run(const struct search *s, const struct search_group *g, char path[PATH_MAX])
+{
+    for (size_t i = 0; i < g->kept; i++)
+        if (run_find(s, g->run[i], path))
+            return true;
+    return false;
+}
+
+/* The line names the run by its file, since another shell may have another store. */
+void search_reproduce(const struct search *s, const struct search_group *g, FILE *out)
+{
+    const struct explore_setting *set = &s->options.setting;
+    const char *value = strchr(g->first.fingerprint, ':');
+    char path[PATH_MAX], here[PATH_MAX] = "";
+    const bool has_directory = getcwd(here, sizeof here);
+
+    fprintf(out, "drd simulate --seed %" PRIu64, g->first.seed);
+    if (states_option_is_set(NULL))
+        fputs(" --states", out);
+    if (set->faults && !*g->first.tactic)
+        fputs(" --faults", out);
+    if (set->model && !*g->first.tactic)
+        option_print("--model", set->model, out);
+    if (set->recovery && value && strstr(value, "-L")) /* the stall may be all that is wrong with the run */
+        fprintf(out, " --recover-within %" PRIu64, set->recovery);
+    if (g->first.plan && value) {
+        snprintf(path, sizeof path, "%.4000s/%s.plan", s->directory, value + 1);
+        option_print("--plan", path_below(path, here), out);
+    }
+    if (search_group_run(s, g, path))
+        option_print("--environment", path_below(path, here), out);
+    if (has_directory)
+        option_print("--directory", here, out);
+
+    fputs(" --", out);
+    for (char *const *word = s->options.typed ? s->options.typed : set->command; *word; word++) {
+        fputc(' ', out);
+        text_shell(*word, out);
+    }
+}
