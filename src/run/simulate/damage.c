@@ -52,6 +52,8 @@ static void file_damage(struct machine *m, struct inode *i, bool truncates, stru
 
     m->asking = NULL; /* No node makes this change, so no power failure undoes it. */
     durable_done(i);
+    durable_note(m, i->synced_by, i,
+                 (struct disk_effect){.kind = truncates ? DISK_TRUNCATED : DISK_FLIPPED, .from = at});
     if (truncates)
         content_cut(m, i, at);
     else

@@ -32,6 +32,52 @@ struct journal {
     size_t count, capacity;
 };
 
+/* ---- what the run stores ---- */
+
+static void effect_add(struct machine *m, uint32_t node, struct disk_effect effect)
+{
+    effect.time = machine_now(m);
+    effect.node = m->node[node].name;
+    disk_effects_add(&m->effects, effect);
+}
+
+void durable_note(struct machine *m, uint32_t node, struct inode *i, struct disk_effect effect)
+{
+    effect.path = (char *)tree_path(m, i);
+    effect_add(m, node, effect);
+}
+
+/* Notes the bytes that page_restore is about to change. */
+static void page_note(struct machine *m, struct inode *i, const struct page *page, size_t from, size_t end)
+{
+    const uint64_t base = page->number * PAGE;
+    struct disk_effect range = {.kind = DISK_REVERTED};
+    for (uint64_t at = base + from; at < base + end; at++) {
+        const uint8_t now = i->shared || at < i->written ? i->data[at] : 0;
+        if (now == (page->data ? page->data[at - base] : 0))
+            continue;
+        if (!range.path)
+            range.path = (char *)tree_path(m, i);
+        if (range.to && at - range.to >= DISK_EFFECTS_GAP) {
+            effect_add(m, i->node, range);
+            range.to = 0;
+        }
+        if (!range.to)
+            range.from = at;
+        range.to = at + 1;
+    }
+    if (range.to)
+        effect_add(m, i->node, range);
+}
+
+static void change_note(struct machine *m, uint32_t node, const struct change *c)
+{
+    const char *directory = tree_path(m, c->directory);
+    char *path = xasprintf("%s/%s", directory[1] ? directory : "", c->name);
+    effect_add(m, node, (struct disk_effect){.kind = DISK_NAME_UNDONE, .path = path});
+    free(path);
+}
+
 /* ---- content ---- */
 
 static size_t page_place(const struct inode *i, uint64_t number)
@@ -95,6 +141,7 @@ static void content_crash(struct machine *m, struct inode *i, struct chance *c)
     if (size < durable && !cut) {
         m->asking = NULL;
         content_cut(m, i, size = durable);
+        durable_note(m, i->node, i, (struct disk_effect){.kind = DISK_RESIZED, .from = size});
     }
     for (size_t k = 0; k < i->pages; k++) {
         uint64_t at = i->page[k].number * PAGE;
@@ -103,13 +150,18 @@ static void content_crash(struct machine *m, struct inode *i, struct chance *c)
             from = (size_t)(1 + chance_below(c, PAGE / SECTOR - 1)) * SECTOR;
         if (i->durable_size > size) /* the end was cut off and came back: as it was */
             from = 0;
-        if (at < size && from < PAGE && from < size - at)
-            page_restore(i, &i->page[k], from, (size_t)(size - at < PAGE ? size - at : PAGE));
+        if (at < size && from < PAGE && from < size - at) {
+            const size_t end = (size_t)(size - at < PAGE ? size - at : PAGE);
+            page_note(m, i, &i->page[k], from, end);
+            page_restore(i, &i->page[k], from, end);
+        }
     }
     if (size > durable) {
         uint64_t more = chance_below(c, (size - durable + PAGE - 1) / PAGE + 1) * PAGE;
-        if (durable + more < size)
+        if (durable + more < size) {
             content_cut(m, i, more ? (durable + more) / PAGE * PAGE : durable);
+            durable_note(m, i->node, i, (struct disk_effect){.kind = DISK_RESIZED, .from = i->size});
+        }
     }
     durable_done(i);
 }
@@ -180,16 +232,20 @@ static void change_undo(struct machine *m, struct change *c)
     entry_set(c->directory, c->name, c->before);
 }
 
-static void journal_crash(struct machine *m, struct journal *j, struct chance *c)
+static void journal_crash(struct machine *m, uint32_t node, struct chance *c)
 {
+    struct journal *j = m->node[node].journal;
     size_t first = 0;
     while (first < j->count && j->change[first].time + COMMIT_EVERY < machine_now(m))
         first++;
     size_t kept = first + (size_t)chance_below(c, j->count - first + 1);
     while (kept && kept < j->count && j->change[kept - 1].joined)
         kept++;
-    for (size_t i = j->count; i-- > kept;)
+    for (size_t i = j->count; i-- > kept;) {
+        if (!j->change[i].joined) /* A rename is noted once, by its new name. */
+            change_note(m, node, &j->change[i]);
         change_undo(m, &j->change[i]);
+    }
     journal_commit(m, j, j->count);
 }
 
@@ -201,8 +257,9 @@ void tree_crash(struct machine *m, uint32_t node)
     struct task *asking = m->asking;
     chance_named(m, &c, CHANCE_CRASH, m->node[node].name, "");
     m->asking = NULL;
+    effect_add(m, node, (struct disk_effect){.kind = DISK_POWER_FAILED});
     if (m->node[node].journal)
-        journal_crash(m, m->node[node].journal, &c);
+        journal_crash(m, node, &c);
     below_crash(m, m->tree, node, &c);
     m->asking = asking;
 }
@@ -237,6 +294,7 @@ void tree_sync_all(struct machine *m, uint32_t node)
 
 void durable_fini(struct machine *m)
 {
+    disk_effects_fini(&m->effects);
     for (uint32_t n = 0; n < MACHINE_NODES; n++) {
         struct journal *j = m->node[n].journal;
         if (!j)

@@ -16,6 +16,7 @@
 #include "simulate/chance.h"
 #include "simulate/model.h"
 #include "simulate/plan.h"
+#include "store/disk_effects.h"
 #include "trace/mailbox.h"
 #include "util/error.h"
 #include "util/units.h"
@@ -189,6 +190,7 @@ struct machine {
     uint64_t changes;     /* raised by whatever could let a waiting thread go on */
     /* files */
     struct inode *tree;
+    struct disk_effects effects; /* of power failures and damage */
     struct inode *removed;   /* directories that have no name any more */
     int directory;        /* of the spool, on the host */
     uint64_t next_inode;

@@ -146,6 +146,8 @@ static bool run(void *context, struct drd_error *e)
         fact_end(s, e->message);
     fact_missed(s);
     facts_of_time(s);
+    if (s->machine->effects.count)
+        fact(s, DISK_EFFECTS_FACT, disk_effects_text(&s->machine->effects), &more);
     if (s->machine->project_lines)
         fact(s, SCHEDULE_LINES_FACT, xstrdup(s->machine->project_lines), &more);
     if (inside_faults(s->machine))

@@ -101,6 +101,8 @@ void durable_write(struct machine *m, struct inode *i, uint64_t at, uint64_t siz
 void durable_done(struct inode *i);     /* its content is durable */
 /* The name is about to mean another inode. `joined`: it does so together with the next such change. */
 void durable_name(struct machine *m, const struct process *p, struct inode *d, const char *name, struct inode *now, bool joined);
+/* Notes for the run what a fault of the node did to the file. */
+void durable_note(struct machine *m, uint32_t node, struct inode *i, struct disk_effect effect);
 void durable_fini(struct machine *m);
 
 #endif
