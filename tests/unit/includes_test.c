@@ -16,7 +16,7 @@ static const struct area {
     {"base", "util trace store"},
     {"injected", "shim loader preload compat"},
     {"run", "program record replay simulate runner jvm"},
-    {"read", "flow protocol checkout merge failure incident"},
+    {"read", "flow protocol checkout merge failure incident copies"},
     {"inspect", "tracer waits probe guess hook resident source states debugger"},
     {"judge", "raft history diff autopsy explain triage"},
     {"search", "explore prove diagnose verify native order patch catch workload"},
@@ -45,6 +45,7 @@ static const struct arrow {
     {"simulate", "record replay program store trace"},
     {"flow", "store trace"},
     {"checkout", "flow store trace"},
+    {"copies", "checkout flow store trace"},
     {"protocol", "flow store trace"},
     {"protocol/adapters", "protocol flow store trace"},
     {"merge", "protocol flow store trace"},
@@ -61,7 +62,7 @@ static const struct arrow {
     {"incident", "failure flow store trace"},
     {"source", "probe tracer failure replay program store trace"},
     {"explain",
-     "guess states source probe waits autopsy diff history raft protocol flow incident failure replay simulate "
+     "guess states source probe waits autopsy diff history raft protocol flow incident copies failure replay simulate "
      "program store trace"},
     {"diff", "raft protocol flow store trace"},
     {"triage", "simulate source guess autopsy explain incident failure diff history raft protocol flow store trace"},

@@ -95,7 +95,8 @@ void filedata_write(struct filedata *c, struct filedata_spill *spill, struct fil
 {
     if (range.to <= range.from)
         return;
-    if (!spill->error && !write_all(spill->descriptor, data, range.to - range.from, spill->size))
+    if (spill->descriptor >= 0 && !spill->error &&
+        !write_all(spill->descriptor, data, range.to - range.from, spill->size))
         spill->error = errno;
     change_add(c, (struct filedata_change){FILEDATA_DATA, when, range, spill->size});
     spill->size += range.to - range.from;

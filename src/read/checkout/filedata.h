@@ -10,7 +10,7 @@
 #define FILEDATA_END ((uint64_t)INT64_MAX) /* the end of a range in a file of unknown size */
 
 struct filedata_spill {
-    int descriptor;
+    int descriptor; /* negative: the bytes are not kept */
     uint64_t size;
     int error; /* errno of the first failed write */
 };

@@ -55,9 +55,17 @@ struct disk_file *names_new_file(struct names *n, bool is_new)
     return file;
 }
 
+static void name_assign(struct names *n, struct disk_name *name, struct disk_file *file)
+{
+    struct disk_file *before = name->file;
+    name->file = file;
+    if (n->changed && before != file)
+        n->changed(n->context, name->path, before, file);
+}
+
 void names_observe(struct names *n, const char *path, struct disk_file *file)
 {
-    name_make(n, path)->file = file;
+    name_assign(n, name_make(n, path), file);
 }
 
 void names_set(struct names *n, const char *path, struct disk_file *file)
@@ -65,7 +73,7 @@ void names_set(struct names *n, const char *path, struct disk_file *file)
     struct disk_name *name = name_make(n, path);
     if (n->is_journaled)
         *ARRAY_ADD(n->journal, n->changes) = (struct name_change){name, name->file, n->now};
-    name->file = file;
+    name_assign(n, name, file);
 }
 
 static void children_move(struct names *n, const char *from, const char *to)

@@ -15,6 +15,7 @@ struct disk_file {
     bool is_mapped;    /* shared and writable: stores to it are not recorded */
     bool has_appends;  /* while its size was unknown, so their offsets are guesses */
     uint64_t unsynced; /* bytes, at the end of the reading */
+    void *user;        /* an observer's */
     struct disk_file *next;
 };
 
@@ -36,6 +37,9 @@ struct names {
     size_t changes;
     bool is_journaled; /* the changes that follow wait for a sync */
     uint64_t now;      /* ns */
+    /* Called after a path has got another file, or none. May be NULL. */
+    void (*changed)(void *context, const char *path, struct disk_file *before, struct disk_file *now);
+    void *context;
 };
 
 void names_fini(struct names *n);

@@ -23,7 +23,8 @@ struct reader {
     struct rebuild *disk;
     struct names *names;
     struct flow *flow;
-    const char *node;
+    const char *node;                        /* NULL: there is an observer */
+    const struct rebuild_observer *observer; /* or NULL */
     const struct trace_event *event;
     bool is_of_node; /* the event */
     bool sync_lies;  /* by a fault */
@@ -40,6 +41,27 @@ static struct filedata_when change_begin(struct reader *r, struct disk_file *fil
     return (struct filedata_when){!r->is_of_node || (is_synced && !r->sync_lies), r->writes};
 }
 
+static void tell_written(const struct reader *r, struct rebuild_change change)
+{
+    change.number = r->writes;
+    if (r->observer && change.file)
+        r->observer->written(r->observer->context, &change);
+}
+
+static void file_resize(struct reader *r, struct disk_file *file, uint64_t size)
+{
+    filedata_resize(&file->content, size, change_begin(r, file, false));
+    if (r->observer)
+        r->observer->resized(r->observer->context, file, size);
+}
+
+static void file_sync(const struct reader *r, struct disk_file *file, uint64_t number)
+{
+    filedata_sync(&file->content, number);
+    if (r->observer)
+        r->observer->synced(r->observer->context, file, number);
+}
+
 /* ---- what the flow reports ---- */
 
 static void on_written(void *context, const struct flow_write *w)
@@ -52,32 +74,40 @@ static void on_written(void *context, const struct flow_write *w)
         filedata_write(&file->content, &r->disk->spill, range, w->data, change_begin(r, file, w->durable));
     else if (file)
         filedata_forget(&file->content, range, change_begin(r, file, w->durable));
+    tell_written(r, (struct rebuild_change){file, range, w->data, .is_synced = w->durable});
 }
 
 static void on_copied(void *context, const struct flow_copy *copy)
 {
     struct reader *r = context;
     struct disk_file *file = copy->to->user;
-    const struct disk_file *source = copy->from ? copy->from->user : NULL;
+    struct disk_file *source = copy->from ? copy->from->user : NULL;
     if (!file)
         return;
 
     const struct filedata_when when = change_begin(r, file, false);
     const struct filedata_range range = {copy->from_offset, copy->from_offset + copy->length};
-    if (source && !source->is_mapped)
-        filedata_copy(&file->content, copy->to_offset, &source->content, range, when);
-    else
-        filedata_forget(&file->content, (struct filedata_range){copy->to_offset, copy->to_offset + copy->length}, when);
+    const struct rebuild_change change = {file, {copy->to_offset, copy->to_offset + copy->length}, .number = r->writes};
+    if (!source || source->is_mapped) {
+        filedata_forget(&file->content, change.range, when);
+        tell_written(r, change);
+        return;
+    }
+    filedata_copy(&file->content, copy->to_offset, &source->content, range, when);
+    if (r->observer)
+        r->observer->copied(r->observer->context, &change, source, range.from);
 }
 
 static void on_read(void *context, const struct flow_read *read)
 {
     struct reader *r = context;
     struct disk_file *file = read->file->user;
+    struct filedata_range range = {read->offset, read->offset + read->length};
+    if (file && r->observer)
+        r->observer->read(r->observer->context, &(struct rebuild_change){file, range, .data = read->data});
     if (!file || !r->is_of_node)
         return;
 
-    struct filedata_range range = {read->offset, read->offset + read->length};
     if (r->event->code == SYS_mmap && filedata_has_size(&file->content))
         range.to = MIN(range.to, file->content.shape.size);
     file->is_read = true;
@@ -92,7 +122,7 @@ static void on_synced(void *context, struct flow_file *synced, uint64_t number, 
     if (r->is_of_node && r->sync_lies)
         return;
     if (file)
-        filedata_sync(&file->content, number);
+        file_sync(r, file, number);
     if (r->is_of_node)
         names_commit(r->names);
 }
@@ -103,7 +133,7 @@ static void on_resized(void *context, struct flow_file *resized, uint64_t size, 
     struct disk_file *file = resized->user;
     (void)at;
     if (file && r->event->code == SYS_ftruncate) /* see_open has O_TRUNC */
-        filedata_resize(&file->content, size, change_begin(r, file, false));
+        file_resize(r, file, size);
 }
 
 static void on_renamed(void *context, const char *from, const char *to, const struct flow_at *at)
@@ -121,7 +151,7 @@ static void on_renamed(void *context, const char *from, const char *to, const st
     if (r->event->code == SYS_renameat2 && r->event->argument[4] & RENAME_EXCHANGE)
         names_set(r->names, from, replaced ? replaced : names_new_file(r->names, false));
     else if (file && replaced) /* ext4 writes the data of a file before the rename that replaces another. */
-        filedata_sync(&file->content, UINT64_MAX);
+        file_sync(r, file, UINT64_MAX);
 }
 
 static void on_removed(void *context, const char *path, const struct flow_at *at)
@@ -129,6 +159,15 @@ static void on_removed(void *context, const char *path, const struct flow_at *at
     struct reader *r = context;
     (void)at;
     names_set(r->names, path, NULL);
+}
+
+static void on_bytes(void *context, struct flow_end *end, enum flow_way way, const uint8_t *data, size_t length,
+                     const struct flow_at *at)
+{
+    const struct reader *r = context;
+    (void)at;
+    if (r->observer)
+        r->observer->passed(r->observer->context, end, way, data, length);
 }
 
 /* ---- calls with a descriptor ---- */
@@ -165,7 +204,7 @@ static void see_open(struct reader *r, int64_t flags)
     }
 
     if (flags & O_TRUNC && !is_new) {
-        filedata_resize(&file->content, 0, change_begin(r, file, false));
+        file_resize(r, file, 0);
         file->has_appends = false;
     }
     file->has_appends |= flags & O_APPEND && !filedata_has_size(&file->content);
@@ -220,6 +259,8 @@ static void see_fallocate(struct reader *r)
         filedata_forget(&file->content, (struct filedata_range){from, FILEDATA_END}, when);
     if (mode & (FALLOC_FL_PUNCH_HOLE | FALLOC_FL_ZERO_RANGE))
         filedata_zero(&file->content, (struct filedata_range){from, MIN(to, file->content.shape.size)}, when);
+    if (mode & (FALLOC_FL_PUNCH_HOLE | FALLOC_FL_ZERO_RANGE))
+        tell_written(r, (struct rebuild_change){file, .range = {from, to}});
 
     const bool grows = !(mode & ~FALLOC_FL_ZERO_RANGE) && to > file->content.shape.size;
     if (grows && filedata_has_size(&file->content)) {
@@ -264,7 +305,7 @@ static void see_path(struct reader *r, char *path, enum path_change change)
     } else if (change == PATH_TRUNCATED) {
         file = file ? file : names_new_file(r->names, false);
         names_observe(r->names, path, file);
-        filedata_resize(&file->content, (uint64_t)r->event->argument[1], change_begin(r, file, false));
+        file_resize(r, file, (uint64_t)r->event->argument[1]);
     } else {
         file = names_new_file(r->names, true);
         file->is_directory = change == PATH_DIRECTORY;
@@ -351,7 +392,7 @@ static void see_damage(struct reader *r, const char *base_name)
 static void see_fault(struct reader *r)
 {
     struct fault f;
-    if (!fault_of_event(&f, r->event, NULL) || !fault_has_name(f.names, r->node))
+    if (!r->node || !fault_of_event(&f, r->event, NULL) || !fault_has_name(f.names, r->node))
         return;
     if (f.kind == FAULT_CRASH)
         rebuild_lose_power(r->disk, true);
@@ -364,7 +405,7 @@ static void see_fault(struct reader *r)
 static void see_event(struct reader *r, const struct rebuild_moment *until)
 {
     const struct trace_event *event = r->event;
-    const struct store_process *p = store_process_find(until->process, until->processes, event->process);
+    const struct store_process *p = until ? store_process_find(until->process, until->processes, event->process) : NULL;
     r->is_of_node = p && !strcmp(p->node, r->node);
     r->names->is_journaled = r->is_of_node;
     r->names->now = event->time;
@@ -378,38 +419,56 @@ static void see_event(struct reader *r, const struct rebuild_moment *until)
         see_missing(r);
 }
 
-bool rebuild_read(struct rebuild *d, struct store *s, const struct rebuild_moment *until, struct drd_error *e)
+/* It has either `until` or an observer. */
+static bool events_read(struct rebuild *d, struct store *s, const struct rebuild_moment *until,
+                        const struct rebuild_observer *observer, struct drd_error *e)
 {
-    *d = (struct rebuild){.spill.descriptor = temporary_descriptor()};
-    if (d->spill.descriptor < 0)
-        d->spill.error = errno;
     struct timeline *timeline = timeline_open(s, e);
     if (!timeline)
         return false;
 
     struct trace_event event;
-    struct reader r = {.disk = d, .names = &d->names, .node = until->of->node, .event = &event};
-    r.flow = flow_create(&(struct flow_handler){.context = &r,
-                                                .written = on_written,
-                                                .copied = on_copied,
-                                                .read = on_read,
-                                                .synced = on_synced,
-                                                .resized = on_resized,
-                                                .renamed = on_renamed,
-                                                .removed = on_removed});
+    struct reader r = {
+        .disk = d, .names = &d->names, .node = until ? until->of->node : NULL, .observer = observer, .event = &event};
+    r.flow = d->flow = flow_create(&(struct flow_handler){.context = &r,
+                                                          .bytes = on_bytes,
+                                                          .written = on_written,
+                                                          .copied = on_copied,
+                                                          .read = on_read,
+                                                          .synced = on_synced,
+                                                          .resized = on_resized,
+                                                          .renamed = on_renamed,
+                                                          .removed = on_removed});
     int more = 0;
     while (!d->spill.error && (more = timeline_next(timeline, &event, e)) > 0) {
+        if (observer && !observer->event(observer->context, &event))
+            break;
         see_event(&r, until);
-        if (event.process == until->of->number && event.sequence >= until->sequence)
+        if (until && event.process == until->of->number && event.sequence >= until->sequence)
             break;
     }
     flow_destroy(r.flow);
+    d->flow = NULL;
     timeline_close(timeline);
-
-    if (d->spill.error)
-        return error_set(e, DRD_EXIT_FATAL, "cannot write a temporary file in %s: %s; set TMPDIR to another directory",
-                         temporary_directory(), strerror(d->spill.error));
     return more >= 0;
+}
+
+bool rebuild_read(struct rebuild *d, struct store *s, const struct rebuild_moment *until, struct drd_error *e)
+{
+    *d = (struct rebuild){.spill.descriptor = temporary_descriptor()};
+    if (d->spill.descriptor < 0)
+        d->spill.error = errno;
+    if (!events_read(d, s, until, NULL, e))
+        return false;
+    return !d->spill.error ||
+           error_set(e, DRD_EXIT_FATAL, "cannot write a temporary file in %s: %s; set TMPDIR to another directory",
+                     temporary_directory(), strerror(d->spill.error));
+}
+
+bool rebuild_observe(struct rebuild *d, struct store *s, const struct rebuild_observer *observer, struct drd_error *e)
+{
+    *d = (struct rebuild){.names = {.changed = observer->named, .context = observer->context}, .spill.descriptor = -1};
+    return events_read(d, s, NULL, observer, e);
 }
 
 void rebuild_lose_power(struct rebuild *d, bool may_survive)

@@ -1,0 +1,69 @@
+/* How an acknowledged value was lost: the conclusion from the history of its copies (copies/copies.h). */
+#ifndef DRD_EXPLAIN_LOSS_H
+#define DRD_EXPLAIN_LOSS_H
+
+#include "copies/copies.h"
+#include "explain/claim.h"
+#include "failure/workload.h"
+#include "util/json.h"
+#include "util/sentence.h"
+
+#define LOSS_SUMMARY 4
+
+struct account;
+
+enum loss_kind {
+    LOSS_UNKNOWN,       /* The run allows no claim. */
+    LOSS_NEVER_WRITTEN, /* to any file of the nodes in question */
+    LOSS_UNSYNCED,      /* A power failure discarded a copy, or tore its file. */
+    LOSS_DAMAGED,       /* Damage hit a copy or its file. */
+    LOSS_DELETED,       /* Processes removed, truncated or overwrote all copies, and no fault had touched one. */
+    LOSS_ON_DISK,       /* A copy is left, and no fault has touched one. */
+    LOSS_KINDS,
+};
+
+/* Its pointers point into `copies` and the list of processes. */
+struct loss {
+    enum loss_kind kind;
+    /* CLAIM_SEEN: the summary tells the whole way to the loss. Else its facts are seen, but they may not be the cause.
+     */
+    enum claim_evidence evidence;
+    const char *node;       /* that lost the last copy, never wrote one, or still has one; NULL: unknown */
+    char stop[96];          /* the event at which to stop a replay; may be "" */
+    bool has_power_failure; /* A power failure discarded a copy, or came before its write. */
+
+    struct copies copies;
+    char value[COPIES_VALUE_MOST];
+    uint64_t begin;          /* ns: the start of the run */
+    uint64_t acknowledged;   /* ns; 0: unknown */
+    char scope[64];          /* the node whose copies are in question; "": all nodes */
+    const struct copy *last; /* the last one that ended, if none is left in the scope; else NULL */
+    const struct copy *kept; /* one that is left in the scope; may be NULL */
+    /* The first copy that a fault ended or changed the file of, and that its node did not write again. May be NULL. */
+    const struct copy *harmed;
+    /* Without such a copy: a fault that came at the right time, with no known link to the loss. May be NULL. */
+    const struct copies_fault *suspect;
+    const struct copy *elsewhere; /* a peer's copy in a file that the scope's node never wrote the value to */
+    char action[64];              /* of the workload, during which `last` ended; may be "" */
+};
+
+/* Reads the run once, up to `log->broken`. NULL: no promise is broken, its line has no `data`, or the run is damaged.
+ * `process` must outlive the result. */
+struct loss *loss_read(struct store *s, const struct store_process *process, size_t processes,
+                       const struct workload_log *log);
+void loss_free(struct loss *l); /* accepts NULL */
+
+const char *loss_kind_id(enum loss_kind kind); /* "never-written"; it never changes, so a fingerprint may use it */
+
+/* loss_words.c. Sentences for the first screen, in order of time. Returns how many there are. */
+struct loss_note {
+    enum claim_evidence evidence;
+    struct sentence says;
+};
+size_t loss_summary(const struct loss *l, struct loss_note out[LOSS_SUMMARY]);
+void loss_add_section(const struct loss *l, struct account *a); /* COPIES */
+
+/* loss_json.c: the key "loss" of an open object. Accepts NULL. */
+void loss_json(const struct loss *l, struct json_writer *j);
+
+#endif

@@ -1,0 +1,299 @@
+/* Sentences about a lost value: a few for the first screen, and the section COPIES. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "explain/account.h"
+#include "explain/incident_words.h"
+#include "explain/loss.h"
+#include "util/text.h"
+
+#define COPIES_SHOWN 10
+#define NODES_SHOWN 9
+
+struct words {
+    char text[160];
+};
+
+/* Faults and their effects are often less than 10 ms apart, so times have three decimals. */
+static struct words time_words(const struct loss *l, uint64_t time)
+{
+    struct words w;
+    snprintf(w.text, sizeof w.text, "%.3f s", time > l->begin ? (double)(time - l->begin) / 1e9 : 0);
+    return w;
+}
+
+static struct words event_words(struct copies_event at)
+{
+    struct words w;
+    event_name(at.process, at.sequence, w.text, sizeof w.text);
+    return w;
+}
+
+static struct words path_words(const char *path)
+{
+    struct words w;
+    incident_path(path, w.text, sizeof w.text);
+    return w;
+}
+
+#define SAY_TIME(l, time) say_text(time_words(l, time).text)
+#define SAY_EVENT(at) say_event(event_words(at).text)
+#define SAY_PATH(path) say_text(path_words(path).text)
+
+/* "a fault flipped a bit in n2's msgs/1.blk" */
+static void fault_say(struct sentence *s, const struct copies_fault *f)
+{
+    if (f->kind == COPIES_KILL)
+        sentence_say(s, "{} was killed", say_node(f->node));
+    else if (f->kind == COPIES_POWER_FAILURE)
+        sentence_say(s, "{} had a power failure", say_node(f->node));
+    else if (f->kind == COPIES_FLIP)
+        sentence_say(s, "a fault flipped a bit in {}'s {}", say_node(f->node), SAY_PATH(f->path));
+    else
+        sentence_say(s, "a fault truncated {}'s {}", say_node(f->node), SAY_PATH(f->path));
+}
+
+static void unsynced_say(struct sentence *s, const struct copy *c)
+{
+    if (c->has_false_sync)
+        sentence_say(s, ", whose sync the disk had ignored");
+    else if (c->synced.process) /* It synced the value once, and later moved it within the file. */
+        sentence_say(s, ", where it had rewritten the value without a sync");
+    else
+        sentence_say(s, ", which was never synced");
+}
+
+/* What a process did to the copy: "n2 truncated msgs/1.blk (n2@4711)". */
+static void call_say(struct sentence *s, const struct copy *c)
+{
+    static const char *const verbs[COPY_ENDS] = {[COPY_TRUNCATED] = "truncated",
+                                                 [COPY_OVERWRITTEN] = "overwrote it in",
+                                                 [COPY_REMOVED] = "deleted",
+                                                 [COPY_REPLACED] = "renamed another file to"};
+    const struct store_process *by = c->ended.process;
+    sentence_say(s, "{} ", store_process_is_helper(by) ? say_text(incident_actor(by, false)) : say_node(by->node));
+    sentence_say(s, "{} ", say_text(verbs[c->end]));
+    if (strcmp(by->node, c->node) != 0)
+        sentence_say(s, "{}'s ", say_node(c->node));
+    else if (c->directory)
+        sentence_say(s, "the ");
+    if (c->directory)
+        sentence_say(s, "directory ");
+    sentence_say(s, "{} ({})", SAY_PATH(c->directory ? c->directory : c->path), SAY_EVENT(c->ended));
+}
+
+static void end_say(struct sentence *s, const struct copy *c)
+{
+    switch (c->end) {
+    case COPY_DISCARDED:
+        sentence_say(s, "a power failure discarded {}'s write to {} ({})", say_node(c->node), SAY_PATH(c->path),
+                     SAY_EVENT(c->latest.process ? c->latest : c->stored));
+        unsynced_say(s, c);
+        break;
+    case COPY_NAME_UNDONE:
+        sentence_say(s, "a power failure removed {}'s new file {}, whose directory entry was not synced",
+                     say_node(c->node), SAY_PATH(c->path));
+        break;
+    case COPY_DAMAGED:
+        fault_say(s, &c->fault);
+        sentence_say(s, c->fault.kind == COPIES_FLIP ? ", inside the value" : ", and cut the value off");
+        break;
+    case COPY_MISSING:
+        sentence_say(s, "{} no longer had it in {} ({}); the recording does not show why", say_node(c->node),
+                     SAY_PATH(c->path), SAY_EVENT(c->ended));
+        break;
+    default: call_say(s, c); break;
+    }
+}
+
+/* The nodes that had a copy at the acknowledgement, synced or not. */
+static size_t holders_list(const struct loss *l, bool is_synced, const char *node[NODES_SHOWN])
+{
+    size_t count = 0;
+    for (const struct copy *c = l->copies.copy; c < l->copies.copy + l->copies.count; c++) {
+        const struct copies_event at = is_synced ? c->synced : c->stored;
+        bool is_new = at.process && at.time <= l->acknowledged && count < NODES_SHOWN;
+        for (size_t i = 0; i < count; i++)
+            is_new = is_new && strcmp(node[i], c->node) != 0;
+        if (is_new)
+            node[count++] = c->node;
+    }
+    qsort((void *)node, count, sizeof *node, text_version_order);
+    return count;
+}
+
+static void acknowledgement_say(struct sentence *s, const struct loss *l)
+{
+    if (l->copies.acknowledger)
+        sentence_say(s, "{} acknowledged the value at {} ({})", say_node(l->copies.acknowledger),
+                     SAY_TIME(l, l->acknowledged), SAY_EVENT(l->copies.acknowledgement));
+    else
+        sentence_say(s, "the value was acknowledged at {}", SAY_TIME(l, l->acknowledged));
+    /* Without the receive, the time is too rough to be compared with those of syncs. */
+    if (!l->copies.acknowledger || l->copies.doubt || !l->copies.count)
+        return;
+
+    const char *node[NODES_SHOWN];
+    const size_t synced = holders_list(l, true, node);
+    if (synced) {
+        sentence_say(s, ", after ");
+        sentence_list(s, node, synced);
+        sentence_say(s, " had synced it");
+    } else {
+        sentence_say(s, holders_list(l, false, node) ? ", before any node had synced it"
+                                                     : ", before any node had written it");
+    }
+}
+
+static void doubt_say(struct sentence *s, const struct loss *l)
+{
+    static const char *const reasons[COPIES_DOUBTS] = {
+        [COPIES_NO_DOUBT] = "a file changed in a way that the recording does not show",
+        [COPIES_TOO_SHORT] = "data= needs at least 8 bytes",
+        [COPIES_NO_CONTENT] = "this run does not show what happened to its files",
+        [COPIES_MAPPED] = "a file was written through a shared mapping",
+        [COPIES_UNRECORDED] = "the recording lacks the bytes of some writes",
+        [COPIES_NOT_PLAIN] = "no file got it or a similar value; the data may be compressed or encrypted"};
+    sentence_say(s, "DRD cannot follow the value's copies: {}", say_text(reasons[l->copies.doubt]));
+}
+
+static void outcome_say(struct sentence *s, const struct loss *l)
+{
+    if (l->kind == LOSS_UNKNOWN) {
+        doubt_say(s, l);
+    } else if (l->kind == LOSS_NEVER_WRITTEN && l->copies.count) {
+        sentence_say(s, "{} never wrote the value to a file, though {} did", say_node(l->node),
+                     say_node(l->copies.copy->node));
+    } else if (l->kind == LOSS_NEVER_WRITTEN) {
+        sentence_say(s, "no node ever wrote the value to a file, though similar values were written");
+    } else if (l->kept) {
+        sentence_say(s, "the value is still in {}'s {}", say_node(l->kept->node), SAY_PATH(l->kept->path));
+        if (l->elsewhere)
+            sentence_say(s, "; unlike {}, {} never wrote it to {}", say_node(l->elsewhere->node), say_node(l->node),
+                         say_text(text_base_name(l->elsewhere->path)));
+    } else {
+        if (*l->scope)
+            sentence_say(s, "{} lost its last copy", say_node(l->node));
+        else
+            sentence_say(s, "the last copy was lost");
+        sentence_say(s, " at {}: ", SAY_TIME(l, l->last->ended.time));
+        end_say(s, l->last);
+        if (*l->action)
+            sentence_say(s, ", during the action {}", say_text(l->action));
+    }
+}
+
+/* Says nothing if the outcome has already named the fault. */
+static void harm_say(struct sentence *s, const struct loss *l)
+{
+    const struct copy *c = l->harmed;
+    const bool is_direct = c->end != COPY_KEPT && !c->ended.process;
+    if (is_direct && l->last && c->ended.time == l->last->ended.time && !strcmp(c->node, l->last->node))
+        return;
+
+    sentence_say(s, "the first harm was at {}: ", SAY_TIME(l, c->fault.time));
+    if (is_direct)
+        end_say(s, c);
+    else if (c->fault.path)
+        fault_say(s, &c->fault);
+    else
+        sentence_say(s, "a power failure tore {}'s {}", say_node(c->node), SAY_PATH(c->path));
+    if (c->follows_fault && c != l->last) {
+        sentence_say(s, "; then ");
+        end_say(s, c);
+    }
+}
+
+static struct sentence *note_begin(struct loss_note *note, enum claim_evidence evidence)
+{
+    note->evidence = evidence;
+    sentence_begin(&note->says);
+    return &note->says;
+}
+
+size_t loss_summary(const struct loss *l, struct loss_note out[LOSS_SUMMARY])
+{
+    size_t count = 0;
+    if (l->acknowledged)
+        acknowledgement_say(note_begin(&out[count++], CLAIM_SEEN), l);
+    if (l->harmed) {
+        harm_say(note_begin(&out[count], CLAIM_SEEN), l);
+        count += !sentence_is_empty(&out[count].says);
+    }
+    outcome_say(note_begin(&out[count++], l->kind == LOSS_UNKNOWN ? CLAIM_POSSIBLE : CLAIM_SEEN), l);
+    if (l->suspect) {
+        struct sentence *s = note_begin(&out[count++], CLAIM_POSSIBLE);
+        fault_say(s, l->suspect);
+        sentence_say(s, " at {}", SAY_TIME(l, l->suspect->time));
+    }
+    return count;
+}
+
+/* ---- the section ---- */
+
+static void storing_say(struct sentence *s, const struct loss *l, const struct copy *c)
+{
+    sentence_say(s, c->is_found ? "{} read it from {} at {} ({})" : "{} wrote it to {} at {} ({})", say_node(c->node),
+                 SAY_PATH(c->first_path), SAY_TIME(l, c->stored.time), SAY_EVENT(c->stored));
+    if (c->synced.process)
+        sentence_say(s, ", and synced it at {}", SAY_TIME(l, c->synced.time));
+    else if (c->has_false_sync)
+        sentence_say(s, ", and the disk ignored its sync");
+    else if (!c->is_found)
+        sentence_say(s, ", and never synced it");
+}
+
+static void fate_say(struct sentence *s, const struct loss *l, const struct copy *c)
+{
+    const bool is_fault_apart = c->fault.path ? c->end != COPY_DAMAGED : c->follows_fault;
+    if (is_fault_apart) {
+        sentence_say(s, "at {}, ", SAY_TIME(l, c->fault.time));
+        fault_say(s, &c->fault);
+        sentence_say(s, "; ");
+    }
+    if (c->end != COPY_KEPT) {
+        sentence_say(s, "at {}, ", SAY_TIME(l, c->ended.time));
+        end_say(s, c);
+    } else if (c->is_mapped) {
+        sentence_say(s, "the file has a shared mapping, so its later content is unknown");
+    } else if (strcmp(c->path, c->first_path) != 0) {
+        sentence_say(s, "it is still there, and the file is now {}", SAY_PATH(c->path));
+    } else {
+        sentence_say(s, "it is still there");
+    }
+}
+
+static void line_add(struct account *a, enum section section, const char *indent, const struct sentence *s)
+{
+    char text[sizeof a->line->text - 4];
+    struct account_line *line = account_add_line(a, section, "");
+    if (line)
+        snprintf(line->text, sizeof line->text, "%s%s", indent, sentence_text(s, text, sizeof text));
+}
+
+void loss_add_section(const struct loss *l, struct account *a)
+{
+    struct sentence s;
+    char value[4 * COPIES_VALUE_MOST];
+    if (!l || !l->copies.count)
+        return;
+
+    sentence_begin(&s);
+    sentence_say(&s, "{} was in {} {}", say_text(text_quote(l->value, strlen(l->value), value, sizeof value)),
+                 say_number(l->copies.count), say_text(l->copies.count == 1 ? "file" : "files"));
+    if (l->copies.count > COPIES_SHOWN)
+        sentence_say(&s, "; --json lists all of them");
+    line_add(a, SECTION_COPIES, "", &s);
+
+    for (size_t i = 0; i < l->copies.count; i++) {
+        const struct copy *c = &l->copies.copy[i];
+        if (i >= COPIES_SHOWN && c != l->last && c != l->kept && c != l->harmed)
+            continue;
+        sentence_begin(&s);
+        storing_say(&s, l, c);
+        line_add(a, SECTION_CONTINUED, "", &s);
+        sentence_begin(&s);
+        fate_say(&s, l, c);
+        line_add(a, SECTION_CONTINUED, "  ", &s);
+    }
+}

@@ -1,0 +1,55 @@
+/* Finds the acknowledgement: the client's last receive before the time that it has reported. */
+#include <string.h>
+
+#include "copies/tracker.h"
+
+#define LATEST_NOTICE UINT64_C(100000000) /* ns that a client may take from the receive to reading its clock */
+#define ROUNDING UINT64_C(1000)           /* ns: of an age with six decimals */
+#define TOO_CLOSE UINT64_C(50000)         /* ns between answers of two nodes, within which either may be meant */
+
+static void receipt_note(struct receipt *r, struct copies_event at, const char *node)
+{
+    if (r->node && strcmp(r->node, node) != 0)
+        r->rival = r->at.time;
+    r->at = at;
+    r->node = node;
+}
+
+void receipts_see(void *context, struct flow_end *end, enum flow_way way, const uint8_t *data, size_t length)
+{
+    struct tracker *t = context;
+    if (t->is_of_node || !t->now.process || t->now.time > t->query->acknowledged + ROUNDING)
+        return;
+
+    const struct flow_connection *c = end->connection;
+    if (way == FLOW_SENT) {
+        if (data && memmem(data, length, t->query->value, t->length))
+            map_put(&t->carriers, c->id, t);
+        return;
+    }
+
+    const struct flow_end *other = c->end[!end->side];
+    const struct store_process *peer =
+        other ? store_process_find(t->process, t->processes, other->opened.process) : NULL;
+    if (!peer || store_process_is_helper(peer))
+        return;
+    receipt_note(t->now.process->number == t->query->client ? &t->of_client : &t->of_helper, t->now, peer->node);
+    if (map_get(&t->carriers, c->id))
+        receipt_note(&t->on_connection, t->now, peer->node);
+}
+
+void receipts_finish(struct tracker *t)
+{
+    /* A script's requests are made by its child processes. */
+    const struct receipt *best_first[] = {&t->on_connection, &t->of_client, &t->of_helper};
+    for (size_t i = 0; i < sizeof best_first / sizeof *best_first; i++) {
+        const struct receipt *r = best_first[i];
+        if (!r->node || r->at.time + LATEST_NOTICE < t->query->acknowledged)
+            continue;
+        if (r->rival + TOO_CLOSE < r->at.time) {
+            t->all->acknowledgement = r->at;
+            t->all->acknowledger = r->node;
+        }
+        return;
+    }
+}

@@ -1,0 +1,58 @@
+#include "copies/similar.h"
+
+#include <ctype.h>
+#include <string.h>
+
+#include "copies/copies.h"
+
+#define FIXED_LEAST 3
+
+/* The length of the number at the start of `text`. Letters from a to f count only if a digit is among them. */
+static size_t number_length(const uint8_t *text, size_t length)
+{
+    size_t n = 0;
+    bool has_digit = false;
+    for (; n < length && n < COPIES_VALUE_MOST && isxdigit(text[n]); n++)
+        has_digit |= isdigit(text[n]) != 0;
+    return has_digit ? n : 0;
+}
+
+static bool starts_similar(const uint8_t *value, size_t value_length, const uint8_t *data, size_t length)
+{
+    size_t fixed = 0;
+    size_t at = 0;
+    for (size_t i = 0; i < value_length;) {
+        const size_t number = number_length(value + i, value_length - i);
+        const size_t other = number ? number_length(data + at, length - at) : at < length && data[at] == value[i];
+        if (!other)
+            return false;
+        fixed += !number;
+        i += number ? number : 1;
+        at += other;
+    }
+    return fixed >= FIXED_LEAST && at >= COPIES_VALUE_LEAST;
+}
+
+bool similar_is_in(const char *value, const uint8_t *data, size_t length)
+{
+    const uint8_t *text = (const uint8_t *)value;
+    const size_t text_length = strlen(value);
+    const size_t leading = number_length(text, text_length);
+    if (leading == text_length)
+        return false;
+
+    /* The search is for the first fixed byte. A number before it needs only its last digit. */
+    const size_t back = leading > 0;
+    for (size_t at = back; at < length; at++) {
+        const uint8_t *found = memchr(data + at, text[leading], length - at);
+        if (!found)
+            return false;
+        at = (size_t)(found - data);
+        size_t start = at;
+        while (leading && start && at - start < leading && isxdigit(data[start - 1]))
+            start--;
+        if (starts_similar(text, text_length, data + start, length - start))
+            return true;
+    }
+    return false;
+}
