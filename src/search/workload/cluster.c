@@ -88,7 +88,7 @@ void cluster_start(int node)
     is_started[node] = true;
 }
 
-bool cluster_stop(int node, struct drd_error *e)
+bool cluster_signal(int node, int number, struct drd_error *e)
 {
     char path[PATH_MAX];
     int pid = 0;
@@ -96,9 +96,14 @@ bool cluster_stop(int node, struct drd_error *e)
     const bool has_pid = in && fscanf(in, "%d", &pid) == 1 && pid > 1;
     if (in)
         fclose(in);
-    if (!has_pid || kill(pid, SIGTERM))
+    if (!has_pid || kill(pid, number))
         return error_set(e, DRD_EXIT_CANNOT, "n%d is not running", node);
     return true;
+}
+
+bool cluster_stop(int node, struct drd_error *e)
+{
+    return cluster_signal(node, SIGTERM, e);
 }
 
 bool cluster_fault(struct drd_error *e, const char *format, ...)
@@ -129,7 +134,7 @@ static bool restart_attempt(void *context, struct drd_error *e)
 bool cluster_restart(int node, struct drd_error *e)
 {
     return workload_within(STOP_PATIENCE, restart_attempt, &node, e) ||
-           error_set(e, DRD_EXIT_CANNOT, "n%d still runs after SIGTERM", node);
+           error_set(e, DRD_EXIT_CANNOT, "n%d does not exit", node);
 }
 
 void cluster_repair(void)

@@ -86,6 +86,7 @@ void cluster_start(int node);                        /* for the first time */
 bool cluster_stop(int node, struct drd_error *e);    /* sends SIGTERM */
 bool cluster_restart(int node, struct drd_error *e); /* waits until the node has ended, and starts it */
 void cluster_repair(void);                           /* undoes all faults, and starts the nodes that are down */
+bool cluster_signal(int node, int number, struct drd_error *e);
 bool cluster_fault(struct drd_error *e, const char *format, ...) __attribute__((format(printf, 2, 3))); /* drd fault */
 int cluster_node_main(const char *path); /* the first program of a node */
 

@@ -1,0 +1,240 @@
+/* The checks after the last fault: the cluster serves again, and every server has what was acknowledged. */
+#include "workload/nats/nats.h"
+
+#include <inttypes.h>
+
+/* A server deletes the streams and consumers that it takes for orphans 30 s after its start. */
+#define ORPHANS_DELETED 33
+
+struct check {
+    struct nats_client *client;
+    struct nats *nats;
+    struct nats_stream *stream;
+    json_t *view[WORKLOAD_NODES + 1]; /* NULL: the server is down */
+    unsigned caught_up;               /* the replicas of `stream` */
+    struct promise promise;           /* that the last attempt found broken */
+};
+
+/* Under damage, a minority of the servers may refuse to start, or to run a stream or a consumer. */
+static int refusals_allowed(const struct nats *n, int servers)
+{
+    return n->options->profile == PROFILE_DAMAGE ? (servers - 1) / 2 : 0;
+}
+
+static struct drd_error *blame(struct check *c, const char *name, int node, struct drd_error *e)
+{
+    c->promise = (struct promise){.name = name, .node = node, .setting = c->nats->setting};
+    return e;
+}
+
+#define BROKEN(c, name, node, e, ...) error_set(blame(c, name, node, e), DRD_EXIT_DIFFERS, __VA_ARGS__)
+
+static void require(struct check *c, bool (*attempt)(void *check, struct drd_error *e))
+{
+    struct drd_error e = {0};
+    if (!workload_within(NATS_RECOVERY, attempt, c, &e))
+        workload_broken(&c->promise, "%s", e.message);
+}
+
+/* It restarts a server that has exited, as a service manager would. */
+static bool views_read(void *check, struct drd_error *e)
+{
+    struct check *c = check;
+    int down = 0, last = 0;
+    for (int node = 1; node <= c->nats->options->nodes; node++) {
+        json_decref(c->view[node]);
+        c->view[node] = node == c->nats->retired ? NULL : nats_view(node, NULL);
+        if (!c->view[node] && node != c->nats->retired) {
+            down++;
+            last = node;
+        }
+    }
+    if (down <= refusals_allowed(c->nats, c->nats->options->nodes))
+        return true;
+    cluster_fault(NULL, "restart n%d", last);
+    BROKEN(c, "server-down", last, e, "n%d does not run again after the faults", last);
+    c->promise.setting = NULL;
+    return false;
+}
+
+static bool stream_fails(struct check *c, struct drd_error *e)
+{
+    const struct nats_ledger *l = &c->stream->ledger;
+    if (c->client->code != NATS_NO_STREAM)
+        return error_wrap(blame(c, "stream-unavailable", 0, e), "stream %s does not serve again after the faults",
+                          l->stream);
+    for (size_t i = l->count; i--;) {
+        if (!nats_ledger_must_keep(l, l->message[i]))
+            continue;
+        c->promise = nats_ledger_promise(l, "stream-lost", 0, l->message[i]);
+        return error_set(e, DRD_EXIT_DIFFERS, "stream %s is gone, with the acknowledged \"%s\"", l->stream,
+                         l->message[i]->id);
+    }
+    return BROKEN(c, "stream-lost", 0, e, "stream %s is gone, although its creation was acknowledged", l->stream);
+}
+
+static bool write_attempt(void *check, struct drd_error *e)
+{
+    struct check *c = check;
+    if (nats_stream_info(c->client, c->stream, e) && nats_publish(c->client, c->stream, e))
+        return true;
+    return c->client->code == NATS_STORE_FAILED && c->stream->has_small_blocks ? true : stream_fails(c, e);
+}
+
+static uint64_t state_of(const json_t *info, const char *key)
+{
+    return jr_uint(json_object_get(info, "state"), key);
+}
+
+static bool catch_up_attempt(void *check, struct drd_error *e)
+{
+    struct check *c = check;
+    const char *name = c->stream->asset.name;
+    c->caught_up = 0;
+    if (!views_read(c, e))
+        return false;
+    if (!nats_stream_info(c->client, c->stream, e))
+        return stream_fails(c, e);
+    const json_t *info = c->client->answer;
+    const struct nats_group g = nats_group_of(c->nats, info);
+    const int wanted = (int)jr_uint(json_object_get(info, "config"), "num_replicas");
+    int refusals = g.size - __builtin_popcount(g.members);
+    bool is_caught_up = true;
+    for (int node = 1; node <= c->nats->options->nodes; node++) {
+        if (!(g.members & 1u << node) || node == c->nats->retired)
+            continue;
+        const json_t *own = nats_view_stream(c->view[node], c->stream);
+        if (own && state_of(own, "last_seq") == state_of(info, "last_seq"))
+            c->caught_up |= 1u << node;
+        else if (++refusals <= refusals_allowed(c->nats, g.size))
+            continue;
+        else if (!own)
+            is_caught_up = BROKEN(c, "replica-missing", node, e, "n%d is a replica of stream %s, but does not have it",
+                                  node, name);
+        else
+            is_caught_up = BROKEN(c, "replica-stuck", node, e,
+                                  "n%d stays at sequence %" PRIu64 " of stream %s, while the leader n%d is at %" PRIu64,
+                                  node, state_of(own, "last_seq"), name, g.leader, state_of(info, "last_seq"));
+    }
+    if (is_caught_up && g.size != wanted && !c->stream->may_lack_peers)
+        return BROKEN(c, "replica-count", g.leader, e, "stream %s has %d replicas, but is configured to have %d", name,
+                      g.size, wanted);
+    return is_caught_up;
+}
+
+static bool consumer_agrees(struct check *c, const struct nats_consumer *consumer, struct drd_error *e)
+{
+    const struct nats_asset *a = &consumer->asset;
+    int refusals = 0, leader = 0;
+    for (int node = 1; node <= c->nats->options->nodes; node++) {
+        if (!(c->caught_up & 1u << node))
+            continue;
+        const json_t *own = nats_view_consumer(c->view[node], consumer);
+        const bool is_missing = !own && a->existence == NATS_EXISTS;
+        if (own && a->existence == NATS_ABSENT)
+            return BROKEN(c, "consumer-back", node, e, "n%d has consumer %s, whose deletion was acknowledged", node,
+                          a->name);
+        if (is_missing && ++refusals > refusals_allowed(c->nats, c->nats->replicas))
+            return BROKEN(c, "consumer-lost", node, e, "n%d lacks consumer %s, whose creation was acknowledged", node,
+                          a->name);
+        if (!own)
+            continue;
+        if (!nats_asset_may_have(a, own))
+            return BROKEN(c, "update-lost", node, e, "n%d lacks the acknowledged update %u of consumer %s", node,
+                          a->acknowledged_version, a->name);
+        if (nats_group_of(c->nats, own).leader != node)
+            continue;
+        int other;
+        if (leader && nats_consumer_has_two_leaders(c->nats, consumer, &leader, &other)) {
+            c->promise = (struct promise){.name = "two-leaders", .node = other};
+            return error_set(e, DRD_EXIT_DIFFERS, "consumer %s has two leaders, n%d and n%d", a->name, leader, other);
+        }
+        leader = node;
+    }
+    if (!leader && a->existence == NATS_EXISTS)
+        return BROKEN(c, "consumer-stuck", 0, e, "consumer %s has no leader after the faults", a->name);
+    return true;
+}
+
+static bool agreement_attempt(void *check, struct drd_error *e)
+{
+    struct check *c = check;
+    if (!catch_up_attempt(c, e))
+        return false;
+    const struct nats_asset *a = &c->stream->asset;
+    const json_t *info = c->client->answer;
+    const int leader = nats_group_of(c->nats, info).leader;
+    for (int node = 1; node <= c->nats->options->nodes; node++) {
+        if (!(c->caught_up & 1u << node))
+            continue;
+        const json_t *own = nats_view_stream(c->view[node], c->stream);
+        if (state_of(own, "messages") != state_of(info, "messages"))
+            return BROKEN(c, "replicas-differ", node, e,
+                          "n%d has %" PRIu64 " messages of stream %s, but the leader n%d has %" PRIu64, node,
+                          state_of(own, "messages"), a->name, leader, state_of(info, "messages"));
+        if (!nats_asset_may_have(a, own))
+            return BROKEN(c, "update-lost", node, e, "n%d lacks the acknowledged update %u of stream %s", node,
+                          a->acknowledged_version, a->name);
+    }
+    for (const struct nats_consumer *k = c->nats->consumer; k < c->nats->consumer + c->nats->consumers; k++)
+        if (k->stream == c->stream && k->asset.existence != NATS_IN_DOUBT && !consumer_agrees(c, k, e))
+            return false;
+    return true;
+}
+
+static bool absence_attempt(void *check, struct drd_error *e)
+{
+    struct check *c = check;
+    if (!views_read(c, e))
+        return false;
+    for (int node = 1; node <= c->nats->options->nodes; node++)
+        if (nats_view_stream(c->view[node], c->stream))
+            return BROKEN(c, "stream-back", node, e, "n%d has stream %s, whose deletion was acknowledged", node,
+                          c->stream->asset.name);
+    return true;
+}
+
+static void messages_check(struct check *c)
+{
+    struct drd_error e = {0};
+    require(c, write_attempt);
+    const bool is_caught_up = workload_within(NATS_RECOVERY, catch_up_attempt, c, &e);
+    /* A lost message says more than a replica that is stuck. A queue accepts no reader, but its consumer shows a loss.
+     */
+    if (c->stream->retention == NATS_LIMITS)
+        nats_replicas_read(c->client, c->stream, c->caught_up);
+    if (!is_caught_up)
+        workload_broken(&c->promise, "%s", e.message);
+}
+
+static void orphans_await(const struct nats *n)
+{
+    int least = ORPHANS_DELETED;
+    for (int node = 1; node <= n->options->nodes; node++) {
+        json_t *variables = nats_monitor(node, "/varz", NULL);
+        char *unit; /* The uptime is "12s", or begins with larger units: "1m2s". */
+        const long seconds = strtol(jr_text(variables, "uptime"), &unit, 10);
+        if (*unit == 's' && seconds < least)
+            least = (int)seconds;
+        json_decref(variables);
+    }
+    workload_sleep((uint64_t)(ORPHANS_DELETED - least) * SECOND);
+}
+
+void nats_recovery_check(struct nats_client *k)
+{
+    struct nats *n = k->nats;
+    struct check c = {.client = k, .nats = n};
+    require(&c, views_read);
+    for (c.stream = n->stream; c.stream < n->stream + n->streams; c.stream++)
+        if (c.stream->asset.existence == NATS_EXISTS)
+            messages_check(&c);
+    for (struct nats_consumer *consumer = n->consumer; consumer < n->consumer + n->consumers; consumer++)
+        if (consumer->asset.is_standing)
+            nats_consumer_drain(k, consumer);
+    if (n->options->nodes > 1)
+        orphans_await(n);
+    for (c.stream = n->stream; c.stream < n->stream + n->streams; c.stream++)
+        if (c.stream->asset.existence != NATS_IN_DOUBT)
+            require(&c, c.stream->asset.existence == NATS_EXISTS ? agreement_attempt : absence_attempt);
+}
