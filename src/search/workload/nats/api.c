@@ -5,12 +5,28 @@
 
 #include "util/alloc.h"
 
+#define DIGITS_MOST 18
+
 struct nats_client *nats_client_create(struct nats *n, struct chance *c)
 {
     struct nats_client *k = xcalloc(1, sizeof *k);
     k->nats = n;
     nats_link_init(&k->link, n->options->nodes, c);
     return k;
+}
+
+/* A server writes "unlimited" as 2^64 - 1, which jansson rejects. So long numbers are cut. */
+json_t *nats_json_load(const char *text, size_t size)
+{
+    char *copy = xmemdup(text, size);
+    for (size_t i = 0, digits = 0; i < size; i++) {
+        digits = copy[i] >= '0' && copy[i] <= '9' ? digits + 1 : 0;
+        if (digits > DIGITS_MOST)
+            copy[i] = ' ';
+    }
+    json_t *document = json_loadb(copy, size, 0, NULL);
+    free(copy);
+    return document;
 }
 
 bool nats_call(struct nats_client *k, const char *subject, const char *headers, const char *payload,
@@ -24,7 +40,7 @@ bool nats_call(struct nats_client *k, const char *subject, const char *headers, 
         nats_link_close(&k->link); /* This server may be the one that is partitioned. */
         return false;
     }
-    k->answer = json_loadb(f.payload, f.size, 0, NULL);
+    k->answer = nats_json_load(f.payload, f.size);
     if (!k->answer)
         return error_set(e, DRD_EXIT_CANNOT, "the answer is not JSON");
     const json_t *problem = json_object_get(k->answer, "error");

@@ -27,7 +27,7 @@ json_t *nats_monitor(int node, const char *path, struct drd_error *e)
     if (fetch(node, path, &answer, e)) {
         buffer_add(&answer, "", 1);
         const char *text = (const char *)answer.data, *body = memmem(text, answer.length, "\r\n\r\n", 4);
-        document = body ? json_loads(body, 0, NULL) : NULL;
+        document = body ? nats_json_load(body, strlen(body)) : NULL;
         if (!document || !text_starts(text + strcspn(text, " "), " 200")) {
             error_set(e, DRD_EXIT_CANNOT, "%s answers \"%.*s\" %s", path, (int)strcspn(text, "\r"), text,
                       jr_text(document, "error"));

@@ -84,6 +84,7 @@ struct nats_client {
 /* ---- api.c ---- */
 
 struct nats_client *nats_client_create(struct nats *n, struct chance *c);
+json_t *nats_json_load(const char *text, size_t size);
 /* Sends a request whose answer is JSON. An answer with an error is a failure. */
 bool nats_call(struct nats_client *k, const char *subject, const char *headers, const char *payload,
                struct drd_error *e);

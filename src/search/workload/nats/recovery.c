@@ -43,7 +43,7 @@ static bool views_read(void *check, struct drd_error *e)
     int down = 0, last = 0;
     for (int node = 1; node <= c->nats->options->nodes; node++) {
         json_decref(c->view[node]);
-        c->view[node] = node == c->nats->retired ? NULL : nats_view(node, NULL);
+        c->view[node] = node == c->nats->retired ? NULL : nats_view(node, e);
         if (!c->view[node] && node != c->nats->retired) {
             down++;
             last = node;
@@ -52,9 +52,8 @@ static bool views_read(void *check, struct drd_error *e)
     if (down <= refusals_allowed(c->nats, c->nats->options->nodes))
         return true;
     cluster_fault(NULL, "restart n%d", last);
-    BROKEN(c, "server-down", last, e, "n%d does not run again after the faults", last);
-    c->promise.setting = NULL;
-    return false;
+    c->promise = (struct promise){.name = "server-down", .node = last};
+    return error_wrap(e, "a server does not run again after the faults");
 }
 
 static bool stream_fails(struct check *c, struct drd_error *e)
