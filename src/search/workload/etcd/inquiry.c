@@ -1,31 +1,25 @@
-/* Reports a broken promise. A member that has lost a write numbers all later writes differently, so the first wrong
- * answer is usually about another write. The inquiry reads the members' histories to find the lost one. */
+/* Reports a broken promise. If the members' data may be wrong, it first asks them for their histories. */
 #include "workload/etcd/etcd.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 
 #include "util/alloc.h"
+#include "workload/etcd/account.h"
 
 #define FOREVER (3600 * SECOND)
 
-/* What a member has, from the first revision after its compaction. */
-struct account {
+struct finding {
+    enum { NO_ANSWER, NO_LOSS, LOWER_REVISION, LOSS } kind;
     int node;
-    int64_t first, current;
-    struct keys *change;
-    size_t changes;
+    int64_t current, expected;
+    struct lost_change lost;
 };
 
-static bool account_is_complete(const struct account *a)
-{
-    return a->first + (int64_t)a->changes > a->current;
-}
-
 /* Returns true if it has to be repeated, because the start is compacted. */
-static bool account_fetch(struct account *a)
+static bool account_fetch(struct account *a, int node)
 {
-    struct grpc *stream = etcd_watch_open(a->node, NULL);
+    struct grpc *stream = etcd_watch_open(node, NULL);
     if (!stream)
         return false;
     etcd_watch_create(stream, 1, &(struct watcher){.keys = ALL_KEYS, .start = a->first});
@@ -33,7 +27,7 @@ static bool account_fetch(struct account *a)
     struct buffer message = {0};
     struct watch_response r = {0};
     while (!r.is_canceled && !account_is_complete(a) && grpc_receive(stream, &message, deadline, NULL) > 0) {
-        r = etcd_watch_response(a->node, &message);
+        r = etcd_watch_response(node, &message);
         for (struct keys events, previous; etcd_watch_events(&r, &events, &previous);)
             if (events.revision == a->first + (int64_t)a->changes)
                 *ARRAY_ADD(a->change, a->changes) = events;
@@ -46,78 +40,55 @@ static bool account_fetch(struct account *a)
     return true;
 }
 
-/* Whether the member has this change at `revision` or later. Only a value identifies a change that has moved. */
-static bool account_has(const struct account *a, int64_t revision, int key, const struct item *item, bool may_move)
+static struct finding member_examine(const struct etcd *x, int node)
 {
-    for (size_t i = 0; i < a->changes; i++) {
-        const struct keys *change = &a->change[i];
-        const bool is_in_place = change->revision == revision || may_move;
-        if (is_in_place && (change->set >> key & 1) && change->item[key].value == item->value)
-            return true;
-    }
-    return false;
+    struct account a = {.first = FIRST_REVISION, .expected = x->store.newest};
+    if (!etcd_barrier(node, &a.current, NULL))
+        return (struct finding){.kind = NO_ANSWER};
+    while (account_fetch(&a, node))
+        continue;
+    struct finding f = {.kind = NO_LOSS, .node = node, .current = a.current, .expected = a.expected};
+    if (account_find_loss(&a, &x->store, x->options->nodes == 1, &f.lost))
+        f.kind = LOSS;
+    else if (a.current < a.expected)
+        f.kind = LOWER_REVISION;
+    free(a.change);
+    return f;
 }
 
-/* Finds the first known change that the member does not have in its place. Prefers a write to a delete. */
-static const struct cell *first_difference(const struct mvcc *m, const struct account *a, int64_t last,
-                                           int64_t *revision, int *key)
-{
-    for (*revision = a->first; *revision <= last; ++*revision) {
-        const struct cell *found = NULL;
-        for (int k = 0; k < KEYS; k++) {
-            const struct cell *c = mvcc_cell(m, *revision, k);
-            if (c->is_changed && !account_has(a, *revision, k, &c->item, false) && !(found && found->item.value)) {
-                found = c;
-                *key = k;
-            }
-        }
-        if (found)
-            return found;
-    }
-    return NULL;
-}
-
-static bool loss_find(const struct etcd *x, const struct account *a, int64_t last, struct breach *b)
+static void loss_describe(const struct finding *f, bool is_common, struct breach *b)
 {
     static char name[VALUE_NAME_SIZE];
-    int64_t revision;
-    int key = 0;
-    const struct cell *lost = first_difference(&x->store, a, last, &revision, &key);
-    if (!lost || (lost->item.value && account_has(a, revision, key, &lost->item, true)))
-        return false;
-    /* If the histories differ from the start, the change may have moved into the compacted part. */
-    if (revision == a->first && x->options->nodes > 1)
-        return false;
-    /* A delete has no value by which to find it elsewhere, so only its member's lower revision shows the loss. */
-    if (!lost->item.value && a->current >= last && x->options->nodes > 1)
-        return false;
-
-    char words[64];
-    breach_set(b, "lost_write", a->node, "n%d lost %s, which %s", a->node,
-               mvcc_change_words(revision, key, &lost->item, words),
-               lost->witness.by == BY_WRITE ? "was acknowledged" : "a client had seen");
-    b->promise.data = lost->item.value ? mvcc_value_name(lost->item.value, name) : NULL;
-    b->promise.acknowledged = lost->witness.time;
-    return true;
+    const struct cell *c = &f->lost.cell;
+    char who[16] = "the cluster", words[64];
+    if (!is_common)
+        snprintf(who, sizeof who, "n%d", f->node);
+    breach_set(b, "lost_write", is_common ? 0 : f->node, "%s lost %s, which %s", who,
+               mvcc_change_words(f->lost.revision, f->lost.key, &c->item, words),
+               c->witness.by == BY_WRITE ? "was acknowledged" : "a client had seen");
+    b->promise.data = c->item.value ? mvcc_value_name(c->item.value, name) : NULL;
+    b->promise.acknowledged = c->witness.time;
 }
 
-/* Replaces `b` if the member shows a loss. */
-static bool member_examine(const struct etcd *x, int node, struct breach *b)
+/* Replaces `b` if a member shows a loss. */
+static void members_examine(const struct etcd *x, struct breach *b)
 {
-    const int64_t last = x->store.newest;
-    struct account a = {.node = node, .first = FIRST_REVISION};
-    if (!etcd_barrier(node, &a.current, NULL))
-        return false;
-    while (account_fetch(&a))
-        continue;
-    bool is_found = account_is_complete(&a) && loss_find(x, &a, last, b);
-    if (!is_found && a.current < last) {
-        breach_set(b, "revision_decreased", node, "n%d is at revision %" PRId64 ", after a client had seen %" PRId64,
-                   node, a.current, last);
-        is_found = true;
+    const int nodes = x->options->nodes, suspect = b->promise.node ? b->promise.node : 1;
+    struct finding worst = {0};
+    int answered = 0, agreeing = 0;
+    for (int i = 0; i < nodes && !(worst.kind == LOSS && agreeing < answered); i++) {
+        const struct finding f = member_examine(x, 1 + (suspect - 1 + i) % nodes);
+        if (f.kind > worst.kind)
+            worst = f;
+        answered += f.kind != NO_ANSWER;
+        agreeing += f.kind == LOSS && f.lost.revision == worst.lost.revision;
     }
-    free(a.change);
-    return is_found;
+    if (worst.kind == LOSS)
+        loss_describe(&worst, answered > 1 && agreeing == answered, b);
+    else if (worst.kind == LOWER_REVISION)
+        breach_set(b, "revision_decreased", worst.node,
+                   "n%d is at revision %" PRId64 ", after a client had seen revision %" PRId64, worst.node,
+                   worst.current, worst.expected);
 }
 
 void etcd_report(struct etcd *x, struct breach *b)
@@ -130,9 +101,7 @@ void etcd_report(struct etcd *x, struct breach *b)
     if (b->is_about_store) {
         workload_log("Examining the members, because %s.", b->text);
         x->quiet_until = workload_now() + FOREVER;
-        const int nodes = x->options->nodes, suspect = b->promise.node ? b->promise.node : 1;
-        for (int i = 0; i < nodes && !member_examine(x, 1 + (suspect - 1 + i) % nodes, b); i++)
-            continue;
+        members_examine(x, b);
         if (x->options->profile == PROFILE_POWER)
             b->promise.setting = x->unsafe;
     }
