@@ -228,10 +228,11 @@ static void tell_failure(struct account *a, const struct conclusion *c, const st
     struct account_line *l = account_add_line(a, SECTION_FAILED, a->event);
     account_title(a, l->text, sizeof l->text);
     describe_end(&a->failure->command, a->failure->duration, end, sizeof end);
-    if (a->item && !a->is_stuck)
+    const bool ends_itself = !a->is_stuck && !c->verdict.promise;
+    if (a->item && ends_itself)
         tell_command(a, end);
     char why[400];
-    if (!a->is_stuck && store_fact(run->store, "world_end_text", why, sizeof why))
+    if (ends_itself && store_fact(run->store, "world_end_text", why, sizeof why))
         snprintf(account_add_line(a, SECTION_CONTINUED, "")->text, sizeof l->text, "The simulator ended it: %s", why);
     int status = 0;
     const struct store_process *node = find_failed_node(a, c, run, &status);
@@ -347,6 +348,12 @@ static void make_last_row(struct account *a, const struct conclusion *c, const s
         account_name_event(run, c->moment.at.process, c->moment.at.sequence, a->end.event, sizeof a->end.event);
         return;
     }
+    if (c->verdict.promise) {
+        a->end.time = c->moment.at.time;
+        snprintf(a->end.text, sizeof a->end.text, "the workload reports the broken promise");
+        text_copy(a->event, a->end.event, sizeof a->end.event);
+        return;
+    }
     if (p && store_process_is_helper(p) && account_is_telling(a) && end->end != FAILURE_END_TIMEOUT) {
         stream_time(run->store, a->item->process, a->item->event, &a->end.time, NULL);
         snprintf(a->end.text, sizeof a->end.text, "%s fails", a->item->test[0] ? a->item->test : "the check");
@@ -442,7 +449,8 @@ struct account *account_make(struct conclusion *c, const struct conclusion_run *
     choose_reason(a, run);
     a->is_by_shell = account_is_by_shell(run, a->item ? a->item->process : end->process);
     make_last_row(a, c, run);
-    account_find_source(a, c, run, wanted & CONCLUSION_SOURCE);
+    if (!c->verdict.promise) /* The workload's own stack says nothing about the server. */
+        account_find_source(a, c, run, wanted & CONCLUSION_SOURCE);
     compare(a, c, run, wanted);
     panics_tell(a, c, run, wanted & CONCLUSION_SOURCE);
     tell_experiments(a, c, run);

@@ -12,6 +12,7 @@
 #include "explain/observed.h"
 #include "explain/places.h"
 #include "explain/probing.h"
+#include "explain/promise.h"
 #include "explain/stale_lead.h"
 #include "explain/states.h"
 #include "incident/incident.h"
@@ -151,6 +152,8 @@ static bool read_all(struct conclusion *c, const struct conclusion_run *run, uns
         store_reads_again(run->store);
     if (!failure_read_by(&c->failure, run->store, run->process, run->processes, wanted & CONCLUSION_OLD_OWNERS, e))
         return false;
+    if (c->failure.workload.broken || workload_is_unchecked(&c->failure.workload))
+        *c->world_end = '\0'; /* The workload's word counts, and not how the simulation ended. */
     moment_read(c, run);
     if (!read_model(c, run, wanted, e) || !missing_read(run->store, &v->missing, e) || !verdict_order(v, run->store, e))
         return false;
@@ -159,7 +162,7 @@ static bool read_all(struct conclusion *c, const struct conclusion_run *run, uns
     if (!key_difference_find(&v->key_difference, run->store, c->model, e))
         return false;
     probing_note(c, run->store);
-    conclusion_judge(c, run);
+    conclusion_judge(c, run, wanted);
     return !(wanted & CONCLUSION_INPUTS) || inputs_add(&v->cause, run->store, run->process, run->processes, e);
 }
 
@@ -174,9 +177,11 @@ static void add_parts(struct conclusion *c, const struct conclusion_run *run, un
         holds_chain_extend(c, run);
     if (wanted & CONCLUSION_ACCOUNT) {
         v->account = account_make(c, run, wanted);
-        stalls_explain_end(c, run);
+        if (!v->unchecked)
+            stalls_explain_end(c, run);
         v->clues = clues_find(c, run);
         stale_lead_find(c, run);
+        promise_explain(c, run);
     }
     verdict_proof(v, proof_read(run->store, v)); /* what drd explain --prove has kept in the run */
 }
@@ -202,12 +207,20 @@ static bool moment_extend(const struct conclusion *c, const struct conclusion_ru
     return c->asks_for_wait && moment_seek_wait(&failed, &c->moment);
 }
 
+/* No replay can change the kind or the fingerprint of a broken promise, and a search asks for nothing else. */
+static bool is_settled(const struct conclusion *c, unsigned wanted)
+{
+    return c->verdict.promise && (wanted & CONCLUSION_QUIET) && !(wanted & CONCLUSION_ACCOUNT);
+}
+
 /* The file is not held during a replay, which stores its results in it. */
 static bool read_probed(struct conclusion *c, const struct conclusion_run *run, unsigned wanted,
                         const struct conclusion_shortcut *shortcut, struct drd_error *e)
 {
     struct guessing guessing = {0};
     while (read_held(c, run, wanted, e)) {
+        if (is_settled(c, wanted))
+            return true;
         const bool has_facts = !(wanted & CONCLUSION_UNPROBED) && probing_extend(c, run, wanted, &guessing);
         c->is_familiar = shortcut && !has_facts && shortcut->is_familiar(shortcut->context, c);
         const bool may_replay = !shortcut || (!has_facts && !c->is_familiar);
@@ -243,6 +256,8 @@ static void old_release_alias(struct conclusion *c, const struct conclusion_run 
  * named a failure after the test's cleanup, or after a stall that has no link to it. */
 static void old_releases_alias(struct conclusion *c, const struct conclusion_run *run)
 {
+    if (workload_is_present(&c->failure.workload))
+        return;
     const bool is_earlier = c->moment.source == MOMENT_CALL && c->progress.clusters;
     if (is_earlier || c->has_unlinked_stall || c->has_late_crash)
         old_release_alias(c, run, CONCLUSION_OLD_MOMENT);
@@ -253,7 +268,7 @@ static void old_releases_alias(struct conclusion *c, const struct conclusion_run
 bool conclusion_read_unprobed(struct conclusion *unprobed, struct conclusion *c, const struct conclusion_run *run)
 {
     const struct conclusion_run unobserved = {run->store, run->process, run->processes, NULL};
-    if (!derived_any(run->store))
+    if (!derived_any(run->store) || c->verdict.promise)
         return false;
 
     derived_hide(run->store, true);
@@ -279,7 +294,11 @@ bool conclusion_read_briefly(struct conclusion *c, const struct conclusion_run *
                              const struct conclusion_shortcut *shortcut, struct drd_error *e)
 {
     struct store *s = run->store;
-    bool good = read_probed(c, run, wanted, shortcut, e) && (c->is_familiar || hangs_conclude(c, run, wanted, e));
+    bool good = read_probed(c, run, wanted, shortcut, e);
+    if (good && is_settled(c, wanted))
+        return true;
+    if (good && !c->is_familiar && !c->verdict.unchecked)
+        good = hangs_conclude(c, run, wanted, e);
     if (good && (wanted & CONCLUSION_SOURCE))
         good = verdict_source(&c->verdict, s, e);
     if (good && (wanted & (CONCLUSION_SOURCE | CONCLUSION_ACCOUNT)))
@@ -336,6 +355,8 @@ const struct observed *conclusion_requests(struct conclusion *c, const struct co
 
 bool conclusion_is_red(const struct conclusion *c)
 {
+    if (workload_is_unchecked(&c->failure.workload))
+        return false;
     return c->exit_status > 0 || c->failure.failed; /* A test may have failed, and passed on a retry. */
 }
 

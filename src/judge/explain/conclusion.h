@@ -44,7 +44,7 @@ enum conclusion_kind {
     CONCLUSION_VIOLATION, /* a property of Raft broke */
     CONCLUSION_CRASH,     /* a node died, and nobody recorded killed it */
     CONCLUSION_HANG,      /* a stall or a deadlock explains the failure, or the simulation could not go on */
-    CONCLUSION_CHECK,     /* the command failed, and Raft looks well */
+    CONCLUSION_CHECK,     /* the command failed, and Raft looks well; or a promise is broken, whatever else was */
     CONCLUSION_RULE,      /* the command passed, and a node did for certain what Raft forbids */
     CONCLUSION_HEALTHY,
 };
@@ -110,6 +110,6 @@ bool conclusion_is_complete(const struct conclusion *c);
 bool *conclusion_members(const struct conclusion *c, const struct store_process *process, size_t processes);
 
 /* outcome.c, in parts: what kind of failure it is, and what it is called (verdict.fingerprint). */
-void conclusion_judge(struct conclusion *c, const struct conclusion_run *run);
+void conclusion_judge(struct conclusion *c, const struct conclusion_run *run, unsigned wanted);
 
 #endif

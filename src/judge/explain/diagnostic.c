@@ -123,7 +123,7 @@ static void place_json(const struct diagnostic_place *p, struct json_writer *j)
 
 void diagnostic_json(const struct diagnostic *d, struct json_writer *j)
 {
-    static const char *const kinds[NOTE_KINDS] = {"harm", "evidence", "rule", "possible", "help", "detail"};
+    static const char *const kinds[NOTE_KINDS] = {"harm", "evidence", "evidence", "rule", "possible", "help", "detail"};
     jw_put_object(j, "diagnostic");
     jw_put_string(j, "level", diagnostic_level(d));
     jw_put_string(j, "class", d->class ? raft_classes[d->class].id : NULL);

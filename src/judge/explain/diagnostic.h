@@ -48,6 +48,7 @@ struct diagnostic_place {
 /* Notes are drawn in this order. A screen that is too full loses notes of the later kinds first. */
 enum diagnostic_note_kind {
     NOTE_HARM,     /* what followed from the cause, and how the test failed; it has no prefix */
+    NOTE_PROOF,    /* "proved:" what reruns showed about a failure that is the title */
     NOTE_EVIDENCE, /* how DRD knows the cause; its prefix is "proved:" or "seen:" */
     NOTE_RULE,     /* "rule:" what Raft requires */
     NOTE_POSSIBLE, /* "possible:" a cause without evidence */
@@ -128,6 +129,10 @@ void diagnostic_note(struct diagnostic *d, enum diagnostic_note_kind kind, const
 bool diagnostic_from_reruns(struct diagnostic *d, const struct verdict *v);
 /* The pause that exposes a cause which another source has named. */
 void diagnostic_add_pause(struct diagnostic *d, const struct verdict *v);
+/* diagnostic_workload.c: a broken promise, or a workload that checked nothing. These fill all but the commands. */
+bool diagnostic_from_promise(struct diagnostic *d, const struct verdict *v);
+bool diagnostic_from_unchecked(struct diagnostic *d, const struct verdict *v);
+void diagnostic_add_refusals(struct diagnostic *d, const struct verdict *v);
 /* diagnostic_raft.c: a violation, a broken rule, or different data. */
 bool diagnostic_from_raft(struct diagnostic *d, const struct verdict *v);
 /* diagnostic_waits.c: a deadlock or a leak. The second function adds the waits that may explain another failure. */

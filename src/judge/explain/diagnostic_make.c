@@ -99,14 +99,11 @@ static void guess_describe(struct diagnostic *d, const struct verdict *v, const 
                     text_shell_word(name, run, sizeof run));
 }
 
-bool diagnostic_make(struct diagnostic *d, const struct verdict *v, const char *run, bool replays)
+/* False: there is no failure, and nothing to warn of. */
+static bool failure_describe(struct diagnostic *d, const struct verdict *v)
 {
-    memset(d, 0, sizeof *d);
-    if (v->autopsy)
-        return false;
-    if (*v->raft_seen.guessed && (v->finding || v->cause.rule_break))
-        guess_describe(d, v, run);
-    missing_describe(d, v);
+    if (diagnostic_from_promise(d, v) || diagnostic_from_unchecked(d, v))
+        return true;
     if (!cause_describe(d, v) && !v->account->failed)
         return false;
 
@@ -122,6 +119,21 @@ bool diagnostic_make(struct diagnostic *d, const struct verdict *v, const char *
     }
     if (d->evidence == CLAIM_POSSIBLE)
         diagnostic_add_leads(d, v);
+    return true;
+}
+
+bool diagnostic_make(struct diagnostic *d, const struct verdict *v, const char *run, bool replays)
+{
+    memset(d, 0, sizeof *d);
+    if (v->autopsy)
+        return false;
+    if (*v->raft_seen.guessed && (v->finding || v->cause.rule_break))
+        guess_describe(d, v, run);
+    missing_describe(d, v);
+    if (!failure_describe(d, v))
+        return false;
+
+    diagnostic_add_refusals(d, v);
     char legend[DIAGNOSTIC_COLUMNS - sizeof "note:"];
     if (d->names_nodes && verdict_names_legend(v, legend, sizeof legend))
         diagnostic_note(d, NOTE_DETAIL, "%s", legend);

@@ -29,11 +29,9 @@ const char *diagnostic_level(const struct diagnostic *d)
 
 const char *diagnostic_prefix(const struct diagnostic *d, enum diagnostic_note_kind kind)
 {
-    static const char *const prefixes[NOTE_KINDS] = {[NOTE_HARM] = "",
-                                                     [NOTE_RULE] = "rule",
-                                                     [NOTE_POSSIBLE] = "possible",
-                                                     [NOTE_HELP] = "help",
-                                                     [NOTE_DETAIL] = "note"};
+    static const char *const prefixes[NOTE_KINDS] = {
+        [NOTE_HARM] = "",     [NOTE_PROOF] = "proved", [NOTE_RULE] = "rule", [NOTE_POSSIBLE] = "possible",
+        [NOTE_HELP] = "help", [NOTE_DETAIL] = "note"};
     if (kind != NOTE_EVIDENCE)
         return prefixes[kind];
     return claim_evidence_id(d->evidence == CLAIM_PROVED ? CLAIM_PROVED : CLAIM_SEEN);

@@ -44,6 +44,29 @@ static bool asked(int status, uint64_t sent)
     return (sent & ~bit(SIGKILL)) || (sent && WEXITSTATUS(status) == 128 + SIGKILL);
 }
 
+/* A node that finds its files unusable may exit, panic or abort. Nothing excuses a fault such as SIGSEGV. */
+static bool is_excused(const struct failure_endings *n, size_t which)
+{
+    const int status = n->status[which];
+    if (!n->conduct || (WIFSIGNALED(status) && WTERMSIG(status) != SIGABRT))
+        return false;
+    if (n->conduct[which].excuse >= EXCUSE_DISK)
+        return true;
+    return n->conduct[which].excuse && WIFEXITED(status) && !n->conduct[which].has_panicked;
+}
+
+long ends_panic(const struct failure_endings *n, const struct store_process *process, size_t count, const bool *member)
+{
+    long first = ends_crash(n, process, count, member, false);
+    for (size_t i = 0; n->conduct && i < count; i++) {
+        if (!n->conduct[i].has_panicked || !counts(&process[i], member[i]) || is_excused(n, i))
+            continue;
+        if (first < 0 || process[i].end < process[first].end)
+            first = (long)i;
+    }
+    return first;
+}
+
 long ends_crash(const struct failure_endings *n, const struct store_process *process, size_t count, const bool *member,
                 bool red)
 {
@@ -51,6 +74,8 @@ long ends_crash(const struct failure_endings *n, const struct store_process *pro
     for (size_t i = 0; i < count; i++) {
         const int status = n->status[i];
         if (!counts(&process[i], member[i]) || !died(status, red && member[i]) || asked(status, n->sent[i]))
+            continue;
+        if (is_excused(n, i))
             continue;
         if (first < 0 || process[i].end < process[first].end)
             first = (long)i;

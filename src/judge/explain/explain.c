@@ -6,6 +6,7 @@
 
 #include "explain/clues.h"
 #include "explain/decision.h"
+#include "explain/promise.h"
 #include "explain/states.h"
 #include "autopsy/report.h"
 #include "explain/inside.h"
@@ -430,6 +431,14 @@ void verdict_fini(struct verdict *v)
     free(v->other);
     v->other = NULL;
     v->others = 0;
+    promise_free(v->promise);
+    v->promise = NULL;
+    free(v->unchecked);
+    v->unchecked = NULL;
+    free(v->refusals);
+    v->refusals = NULL;
+    free(v->exhaustion);
+    v->exhaustion = NULL;
     free(v->stale_read);
     v->stale_read = NULL;
     states_free(v->states);

@@ -86,6 +86,10 @@ struct verdict {
     struct compared_states *states; /* owned (conclusion_read); NULL: the nodes' data were not compared */
     struct stale_read *stale_read; /* owned (conclusion_read); NULL: there is no such lead */
     struct hangs *hangs; /* owned (conclusion_read); NULL: nothing hung */
+    struct promise *promise; /* owned (conclusion_read); NULL: no workload reported a broken promise */
+    char *unchecked; /* owned (conclusion_read): why the workload checked nothing; NULL: it did, or there is none */
+    struct refusals *refusals; /* owned (conclusion_read); NULL: no node stopped after damage to its files */
+    struct exhaustion *exhaustion; /* owned (conclusion_read); NULL: the memory limit was not reached */
     bool has_inside_faults; /* explain/inside.h */
     struct inside_run *inside; /* owned (conclusion_read); NULL: the run has none, or they were not read */
     struct autopsy_report *autopsy; /* owned; if the run was made from data directories, this is its verdict */

@@ -22,6 +22,7 @@
 
 #include "explain/conclusion.h"
 #include "explain/ends.h"
+#include "explain/promise.h"
 #include "explain/waited.h"
 #include "failure/node_list.h"
 #include "simulate/simulate.h"
@@ -465,6 +466,10 @@ static void name_violation(struct conclusion *c, const struct conclusion_run *ru
 
 void fingerprint_conclude(struct conclusion *c, const struct conclusion_run *run)
 {
+    if (c->verdict.promise) {
+        promise_fingerprint(c->verdict.promise, &c->verdict.fingerprint);
+        return;
+    }
     switch (c->kind) {
     case CONCLUSION_VIOLATION:
     case CONCLUSION_RULE:

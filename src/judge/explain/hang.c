@@ -386,6 +386,10 @@ bool hangs_conclude(struct conclusion *c, const struct conclusion_run *run, unsi
     bool is_failed_test = s.item && *s.item->test && c->kind == CONCLUSION_CHECK;
     s.wants_reporter = is_hang || (wanted & CONCLUSION_SOURCE && is_failed_test);
     s.wants_nodes = wanted & (CONCLUSION_SOURCE | CONCLUSION_WAITS) && is_unexplained(&s);
+    if (c->verdict.promise) { /* It keeps its name. Only a node that stopped working can have waits that matter. */
+        s.wants_nodes = s.wants_nodes && s.stall;
+        s.wants_reporter = is_hang = false;
+    }
     if (c->verdict.finding || !(s.wants_reporter || s.wants_nodes))
         return true;
 

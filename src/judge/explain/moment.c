@@ -55,7 +55,8 @@ static bool is_report(const struct failure_item *item)
 struct moment moment_of_message(const struct moment_run *run)
 {
     const struct failure_item *item = item_of(run);
-    if (!writer_of(run, item) || !is_report(item))
+    const bool is_promise = item && item->kind == FAILURE_PROMISE;
+    if (!is_promise && (!writer_of(run, item) || !is_report(item)))
         return (struct moment){.source = MOMENT_END};
 
     struct flow_at at = {.process = item->process, .sequence = item->event};
@@ -81,7 +82,8 @@ static bool is_printed_late(const struct failure_item *item)
 static bool has_call(const struct moment_run *run, const struct failure_item *item)
 {
     const struct store_process *p = writer_of(run, item);
-    if (!p || item->kind == FAILURE_SANITIZER || text_starts(item->message, "test timed out"))
+    if (!p || item->kind == FAILURE_PROMISE || item->kind == FAILURE_SANITIZER ||
+        text_starts(item->message, "test timed out"))
         return false;
 
     const struct failing_test test = test_of(run);

@@ -8,6 +8,9 @@
 #include "explain/ends.h"
 #include "explain/fingerprint.h"
 #include "explain/inside.h"
+#include "explain/promise.h"
+#include "explain/refusal.h"
+#include "explain/unchecked.h"
 #include "util/alloc.h"
 
 /* --- crash --- */
@@ -57,7 +60,11 @@ static bool is_after_moment(const struct conclusion *c, const struct conclusion_
 static bool is_crash(struct conclusion *c, const struct conclusion_run *run, const bool *member)
 {
     const struct failure_endings *endings = &c->failure.endings;
-    long which = ends_crash(endings, run->process, run->processes, member, conclusion_is_red(c));
+    long which = -1;
+    if (workload_is_present(&c->failure.workload))
+        which = ends_panic(endings, run->process, run->processes, member);
+    if (which < 0)
+        which = ends_crash(endings, run->process, run->processes, member, conclusion_is_red(c));
     if (which >= 0 && is_after_moment(c, run, &run->process[which])) {
         c->has_late_crash = true;
         return false;
@@ -125,6 +132,8 @@ static enum conclusion_kind inside_kind_of(struct conclusion *c, const struct co
 
 static enum conclusion_kind kind_of(struct conclusion *c, const struct conclusion_run *run)
 {
+    if (c->verdict.promise)
+        return CONCLUSION_CHECK;
     if (c->verdict.status == VERDICT_VIOLATED)
         return CONCLUSION_VIOLATION;
     const enum conclusion_kind kind = c->verdict.has_inside_faults ? inside_kind_of(c, run) : failure_kind_of(c, run);
@@ -138,9 +147,25 @@ static enum conclusion_kind kind_of(struct conclusion *c, const struct conclusio
 static void name_give(struct conclusion *c, const struct conclusion_run *run)
 {
     c->kind = kind_of(c, run);
-    if (!c->item && c->kind != CONCLUSION_CRASH && c->failure.items)
+    if (!c->item && c->kind != CONCLUSION_CRASH && c->failure.items && (c->failure.failed || c->failure.crash.process))
         c->item = &c->failure.item[0];
     fingerprint_conclude(c, run);
+}
+
+/* Adds the fingerprints that the run would have with these endings, if they show another crash. */
+static void former_name_keep(struct conclusion *c, const struct conclusion_run *run, struct failure_endings endings)
+{
+    bool *member = conclusion_members(c, run->process, run->processes);
+    const bool is_red = conclusion_is_red(c);
+    if (ends_crash(&endings, run->process, run->processes, member, is_red) !=
+        ends_crash(&c->failure.endings, run->process, run->processes, member, is_red)) {
+        struct conclusion former = *c;
+        former.failure.endings = endings;
+        name_give(&former, run);
+        fingerprint_alias_add(c, &former.verdict.fingerprint);
+        fingerprint_aliases_add(c, former.aliases);
+    }
+    free(member);
 }
 
 /* Earlier releases did not see the signals that simulated processes sent or died of. Lists of known failures may hold
@@ -148,25 +173,26 @@ static void name_give(struct conclusion *c, const struct conclusion_run *run)
 static void former_simulated_name_keep(struct conclusion *c, const struct conclusion_run *run)
 {
     struct failure_endings unseen = {xcalloc(run->processes + 1, sizeof *unseen.status),
-                                     xcalloc(run->processes + 1, sizeof *unseen.sent)};
+                                     xcalloc(run->processes + 1, sizeof *unseen.sent), NULL};
     for (size_t i = 0; i < run->processes; i++) {
         unseen.status[i] = run->process[i].status;
         unseen.sent[i] = c->failure.endings.sent[i] & (UINT64_C(1) << (SIGKILL - 1)); /* Faults were seen. */
     }
 
-    bool *member = conclusion_members(c, run->process, run->processes);
-    const bool is_red = conclusion_is_red(c);
-    if (ends_crash(&unseen, run->process, run->processes, member, is_red) !=
-        ends_crash(&c->failure.endings, run->process, run->processes, member, is_red)) {
-        struct conclusion former = *c;
-        former.failure.endings = unseen;
-        name_give(&former, run);
-        fingerprint_alias_add(c, &former.verdict.fingerprint);
-        fingerprint_aliases_add(c, former.aliases);
-    }
-    free(member);
+    former_name_keep(c, run, unseen);
     free(unseen.status);
     free(unseen.sent);
+}
+
+static void former_names_keep(struct conclusion *c, const struct conclusion_run *run)
+{
+    const struct failure_endings *endings = &c->failure.endings;
+    if (c->verdict.status == VERDICT_VIOLATED || workload_is_present(&c->failure.workload))
+        return;
+    if (store_fact(run->store, "seed", NULL, 0))
+        former_simulated_name_keep(c, run);
+    /* Earlier releases knew no excuses. */
+    former_name_keep(c, run, (struct failure_endings){endings->status, endings->sent, NULL});
 }
 
 static bool is_after_failure(const struct conclusion *c, const struct conclusion_run *run)
@@ -184,12 +210,21 @@ static bool is_after_failure(const struct conclusion *c, const struct conclusion
     return false;
 }
 
-void conclusion_judge(struct conclusion *c, const struct conclusion_run *run)
+/* A stall changes nothing for a broken promise, so only a reader needs it. A failed set-up is not judged. */
+static bool needs_stalls(const struct conclusion *c, unsigned wanted)
 {
+    const struct verdict *v = &c->verdict;
+    return !v->has_inside_faults && !v->unchecked && (!v->promise || (wanted & CONCLUSION_ACCOUNT));
+}
+
+void conclusion_judge(struct conclusion *c, const struct conclusion_run *run, unsigned wanted)
+{
+    c->verdict.promise = promise_read(c, run);
+    unchecked_conclude(c, run);
     c->verdict.is_after_failure = !c->is_of_old_release && is_after_failure(c, run);
-    c->verdict.stalls = c->verdict.has_inside_faults ? NULL : stalls_find(c, run);
-    if (c->verdict.status != VERDICT_VIOLATED && store_fact(run->store, "seed", NULL, 0))
-        former_simulated_name_keep(c, run);
+    c->verdict.stalls = needs_stalls(c, wanted) ? stalls_find(c, run) : NULL;
+    refusals_conclude(c, run);
+    former_names_keep(c, run);
     name_give(c, run);
     fingerprint_restore(c, run->store);
 }

@@ -159,7 +159,7 @@ void states_conclude(struct conclusion *c, const struct conclusion_run *run, uns
     states_gaps_add(v);
     if (v->states->count && (wanted & CONCLUSION_SOURCE))
         excerpt_want(v);
-    if (is_asked && v->states->count)
+    if (is_asked && v->states->count && !v->promise)
         verdict_take(c);
 }
 

@@ -8,6 +8,7 @@
 #include "explain/data_words.h"
 #include "explain/diagnostic.h"
 #include "explain/inside.h"
+#include "explain/promise.h"
 #include "explain/stale_lead.h"
 #include "explain/states.h"
 #include "util/alloc.h"
@@ -325,6 +326,9 @@ void verdict_json(const struct verdict *v, const struct diagnostic *d, const cha
     json_verdict(j, v);
     if (d)
         diagnostic_json(d, j);
+    promise_json(v->promise, j);
+    if (v->unchecked)
+        jw_put_string(j, "unchecked", v->unchecked);
     jw_key(j, "failure");
     account_json(v->account, j);
     if (v->is_after_failure)

@@ -321,6 +321,8 @@ const char *verdict_doubt(const struct verdict *v)
 
 const char *verdict_summary(const struct verdict *v)
 {
+    if (v->unchecked)
+        return "unknown: the workload checked nothing";
     if (states_are_verdict(v))
         return "the nodes hold different data, although their logs are equal";
     if (v->status == VERDICT_UNKNOWN && !v->model->nodes && v->states && v->states->report->indexes)
@@ -367,7 +369,7 @@ static void print_violation(const struct verdict *v, const char *run, const stru
 
     proof_print(v, run, style, out);
     verdict_chain_print(v, style, out);
-    if (v->account && v->account->failed && account_is_telling(v->account)) {
+    if (v->account && v->account->failed && account_is_telling(v->account) && !v->promise) {
         const size_t details = account_details(v->account);
         print_account(v->account, 0, details, style, out);
         if (!v->cause.rule_break) /* Without a cause, the faults and restarts are the best hint. */
@@ -443,6 +445,14 @@ static void print_failure(const struct verdict *v, const char *run, const struct
         print_verdict(v, "", style, out);
 }
 
+/* The promise is the failure, and the violation follows it. */
+static void print_promise_and_violation(const struct verdict *v, const char *run, const struct verdict_style *style, FILE *out)
+{
+    print_account(v->account, 0, account_details(v->account), style, out);
+    key_events_print(&v->account->timeline, style->strong, style->plain, out);
+    print_violation(v, run, style, out);
+}
+
 static void print_difference(const struct verdict *v, const char *run, const struct verdict_style *style, FILE *out)
 {
     states_print(v, run, style, out);
@@ -489,7 +499,9 @@ static void print_all(const struct verdict *v, const char *run, const struct ver
     }
 
     print_missing_nodes(v, style, out);
-    if (v->finding)
+    if (v->finding && v->promise && v->account)
+        print_promise_and_violation(v, run, style, out);
+    else if (v->finding)
         print_violation(v, run, style, out);
     else if (states_are_verdict(v))
         print_difference(v, run, style, out);
@@ -507,7 +519,7 @@ static void print_all(const struct verdict *v, const char *run, const struct ver
         print_gaps(v, style, out);
     }
     const bool has_violation = v->finding || states_are_verdict(v) || is_rule_under_faults(v);
-    if (has_violation || v->others || (v->hangs && v->hangs->names_failure))
+    if (has_violation || v->promise || v->others || (v->hangs && v->hangs->names_failure))
         print_fingerprint(v, style, out);
     print_other_tests(v, run, style, out);
     places_print_note(v, style, out);

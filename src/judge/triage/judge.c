@@ -10,6 +10,7 @@
 #include "autopsy/report.h"
 #include "explain/ends.h"
 #include "explain/failed_tests.h"
+#include "explain/promise.h"
 #include "explain/states.h"
 #include "failure/node_list.h"
 #include "simulate/simulate.h"
@@ -95,7 +96,7 @@ static void fingerprint_tell(struct judged *j, const struct conclusion_run *run)
     snprintf(out->fingerprint, sizeof out->fingerprint, "%d:%s", f->algorithm, f->value);
     snprintf(out->fingerprint_text, sizeof out->fingerprint_text, "%s", f->text);
     snprintf(out->aliases, sizeof out->aliases, "%s", j->conclusion->aliases);
-    if (!is_difference && triage_before(is_probed ? &unprobed : j->conclusion, run, &before))
+    if (!is_difference && !out->is_promise && triage_before(is_probed ? &unprobed : j->conclusion, run, &before))
         snprintf(out->before, sizeof out->before, "%d:%s", before.algorithm, before.value);
     if (is_probed)
         conclusion_fini(&unprobed);
@@ -235,6 +236,18 @@ static void tell_check(struct judged *j)
         snprintf(out->cause, sizeof out->cause, "possibly: %s", blocked);
 }
 
+static void tell_promise(struct judged *j)
+{
+    struct triage_result *out = j->out;
+    const struct promise *p = j->conclusion->verdict.promise;
+    out->is_promise = true;
+    out->is_documented = p->is_documented;
+    promise_title(p, out->title, sizeof out->title);
+    promise_cause(p, out->cause, sizeof out->cause);
+    text_copy(j->item->message, out->story, sizeof out->story);
+    stop_at_item(j, j->item);
+}
+
 /* The others that failed in this run: what they have in common, or not, is for people to see. */
 static void tell_also(struct judged *j)
 {
@@ -344,6 +357,11 @@ static bool is_cut_short(struct judged *j)
     bool says_nothing = j->conclusion->kind == CONCLUSION_RULE || j->conclusion->kind == CONCLUSION_HEALTHY;
     if (!says_nothing)
         return false;
+    if (j->conclusion->verdict.unchecked) {
+        j->out->is_unchecked = true;
+        broken(j->out, j->conclusion->verdict.unchecked);
+        return true;
+    }
     if (conclusion_is_complete(j->conclusion)) {
         /* Finished by the next recording, or by drd fsck: what the nodes did is there, but nobody saw how the test ended. */
         const bool is_open = j->conclusion->exit_status < 0 && store_fact(j->store, "repaired", NULL, 0);
@@ -437,7 +455,7 @@ static void judge(struct judged *j, const struct conclusion_run *run, bool where
     const struct conclusion *c = j->conclusion;
     j->item = c->item;
     out->exit_status = c->exit_status;
-    out->red = conclusion_is_red(c) && !c->verdict.has_inside_faults;
+    out->red = conclusion_is_red(c) && (!c->verdict.has_inside_faults || c->verdict.promise);
     out->is_provisional = c->verdict.hangs && c->verdict.hangs->is_incomplete;
     out->is_familiar = c->is_familiar;
     note_gap(j);
@@ -452,11 +470,13 @@ static void judge(struct judged *j, const struct conclusion_run *run, bool where
         snprintf(out->test, sizeof out->test, "%.159s", c->item->test);
     if (out->red)
         tell_also(j);
-    if (kinds[c->kind].tell)
+    if (c->verdict.promise)
+        tell_promise(j);
+    else if (kinds[c->kind].tell)
         kinds[c->kind].tell(j);
     tell_waiting_test(c->verdict.hangs, out);
     fingerprint_tell(j, run);
-    if (*out->fingerprint && c->kind != CONCLUSION_CRASH)
+    if (*out->fingerprint && c->kind != CONCLUSION_CRASH && !out->is_promise)
         rule_tell(j);
     classes_tell(j);
     tell_proof(j);

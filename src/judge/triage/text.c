@@ -87,7 +87,8 @@ static void print_what(const struct triage_group *g, FILE *out)
 {
     const struct triage_result *r = &g->least->result;
     print_label("WHAT", out);
-    fprintf(out, "%s: ", triage_kinds[r->kind].title);
+    if (!r->is_promise) /* Its title says what it is. */
+        fprintf(out, "%s: ", triage_kinds[r->kind].title);
     escape_terminal(r->title, out);
     fputc('\n', out);
     print_row("RUN", r->story, out);

@@ -70,6 +70,9 @@ struct triage_result {
     bool is_provisional;                  /* a replay was cut short, so the cache does not keep it */
     bool is_overcharged;                  /* most of its simulated time was charged for work: SIMULATE_CHARGED_FACT */
     bool is_deadlock;                     /* a deadlock names the failure */
+    bool is_promise;                      /* a workload reported a broken promise; the kind is TRIAGE_CHECK */
+    bool is_documented;                   /* a setting of the server documents that loss */
+    bool is_unchecked;                    /* its workload checked nothing; the kind is TRIAGE_BROKEN */
     bool is_data_race;                    /* the race detector reported the failure */
     bool is_cut_off;                      /* the test did not end; not known if `is_familiar` */
     bool is_familiar;                     /* it was not replayed for its moment and waits, and may lack aliases */

@@ -18,6 +18,8 @@ static const char *hang_word(const struct verdict *v)
 static const char *healthy_word(const struct conclusion *c)
 {
     const struct verdict *v = &c->verdict;
+    if (v->unchecked)
+        return "unknown";
     if (v->status == VERDICT_NONE)
         return "none found";
 
@@ -31,7 +33,7 @@ const char *triage_word(const struct conclusion *c)
     case CONCLUSION_VIOLATION: return c->verdict.autopsy ? "problems" : "violated";
     case CONCLUSION_CRASH: return "failed (crash)";
     case CONCLUSION_HANG: return hang_word(&c->verdict);
-    case CONCLUSION_CHECK: return "failed";
+    case CONCLUSION_CHECK: return c->verdict.promise ? "promise broken" : "failed";
     case CONCLUSION_RULE: return "rule";
     case CONCLUSION_HEALTHY: break;
     }

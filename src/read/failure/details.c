@@ -239,7 +239,8 @@ void details_choose(struct failure *f, struct said *w, const struct endings *n)
 {
     size_t count;
     struct said_failure *found = said_failures(w, &count, &f->more);
-    if (!f->failed && !f->crash.process)
+    conduct_see_failures(n, found, count);
+    if (!f->failed && !f->crash.process && !n->has_workload)
         return;
 
     panics_list(f, found, count);

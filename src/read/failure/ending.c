@@ -13,10 +13,15 @@
 
 bool endings_init(struct endings *n, const struct store_process *process, size_t count)
 {
-    *n = (struct endings){process, count, calloc(count + 1, sizeof *n->status), calloc(count + 1, sizeof *n->sent)};
+    *n = (struct endings){process,
+                          count,
+                          calloc(count + 1, sizeof *n->status),
+                          calloc(count + 1, sizeof *n->sent),
+                          calloc(count + 1, sizeof *n->conduct),
+                          false};
     for (size_t i = 0; n->status && i < count; i++)
         n->status[i] = process[i].status;
-    return n->status && n->sent;
+    return n->status && n->sent && n->conduct;
 }
 
 /* A parent may have been recorded before its child was known: then the child's status stands in the wait alone. */

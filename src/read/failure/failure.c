@@ -5,16 +5,18 @@
 #include "failure/printed.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
+#include "util/text.h"
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/wait.h>
 
 const char *const failure_kind_names[FAILURE_KINDS] = {
     [FAILURE_NONE] = "none",           [FAILURE_ASSERTION] = "assertion",
     [FAILURE_PANIC] = "panic",         [FAILURE_EXCEPTION] = "exception",
     [FAILURE_SANITIZER] = "sanitizer", [FAILURE_ABORT] = "abort",
     [FAILURE_RUNNER] = "runner",       [FAILURE_LOG] = "log",
-    [FAILURE_LAST_LINE] = "last line",
+    [FAILURE_LAST_LINE] = "last line", [FAILURE_PROMISE] = "promise",
 };
 
 /* What endings_see looks at. */
@@ -48,8 +50,9 @@ static bool read_process(struct store *s, struct endings *n, size_t which, struc
         endings_see(n, which, &event);
         descriptors_see(descriptors, &event);
         go_source_see(go, &event);
-        struct trace_bytes text;
+        struct trace_bytes text = {0};
         const int output = printed_text(descriptors, &event, &text);
+        conduct_see(n, which, &event, text);
         if (!output || java_dump_has(&dumpers, &event))
             continue;
         const struct said_source from = {
@@ -68,8 +71,10 @@ static bool read_endings(struct store *s, struct endings *n, size_t which, struc
     struct trace_event event;
     int more = 0;
     struct stream *st = stream_open(s, n->process[which].number, e);
-    while (st && (more = stream_next_wanted(st, &event, is_of_endings, NULL, e)) == 1)
+    while (st && (more = stream_next_wanted(st, &event, is_of_endings, NULL, e)) == 1) {
         endings_see(n, which, &event);
+        conduct_see(n, which, &event, (struct trace_bytes){0});
+    }
     stream_close(st);
     return st && more == 0;
 }
@@ -135,22 +140,56 @@ static bool read_said(struct failure *f, struct store *s, struct endings *n, str
     return read_items(f, s, n, signal, e);
 }
 
-/* Nobody asks for the words of a run that passed and where no process crashed. */
-static bool read_run(struct failure *f, struct store *s, struct endings *n, struct drd_error *e)
+/* Nobody may wait for a server, so a workload need not notice that one has panicked. */
+static bool has_node_error(const struct endings *n)
 {
+    for (size_t i = 0; i < n->count; i++) {
+        const bool is_error = n->status[i] != -1 && WIFEXITED(n->status[i]) && WEXITSTATUS(n->status[i]);
+        if (is_error && n->process[i].number && !store_process_is_helper(&n->process[i]))
+            return true;
+    }
+    return false;
+}
+
+/* Nobody asks for the words of a run that passed and where no process crashed. */
+static bool read_run(struct failure *f, struct store *s, struct endings *n, const struct workload_log *workload,
+                     struct drd_error *e)
+{
+    n->has_workload = workload_is_present(workload);
+    if (workload->broken || workload_is_unchecked(workload) || (n->has_workload && has_node_error(n)))
+        return read_said(f, s, n, e);
+
     const bool is_calm = endings_are_calm(n, s);
     endings_tell(n, s, f);
-    if (is_calm)
-        return true;
+    if (is_calm) /* Process 0 has the faults, which may excuse a node. */
+        return !n->count || n->process[0].number || !has_node_error(n) || read_endings(s, n, 0, e);
     if (!f->failed) {
         for (size_t i = 0; i < n->count; i++)
             if (!read_endings(s, n, i, e))
                 return false;
         endings_tell(n, s, f);
-        if (!f->crash.process)
+        if (!f->crash.process && !(n->has_workload && has_node_error(n)))
             return true;
     }
     return read_said(f, s, n, e);
+}
+
+/* The promise comes first. Other tests of the run may have failed too, but all other words are noise. */
+static void promise_put(struct failure *f, const struct workload_event *broken)
+{
+    size_t tests = 0;
+    for (size_t i = 0; i < f->items && tests + 1 < FAILURE_ITEMS; i++) {
+        if (*f->item[i].test && *f->item[i].message)
+            f->item[tests++] = f->item[i];
+    }
+    memmove(f->item + 1, f->item, tests * sizeof *f->item);
+    f->items = tests + 1;
+    f->item[0] = (struct failure_item){.kind = FAILURE_PROMISE, .process = broken->process, .event = broken->sequence};
+    if (*broken->line.text)
+        text_copy(broken->line.text, f->item[0].message, sizeof f->item[0].message);
+    else
+        snprintf(f->item[0].message, sizeof f->item[0].message, "the promise \"%s\" is broken", broken->line.name);
+    f->failed = true;
 }
 
 bool failure_read_by(struct failure *f, struct store *s, const struct store_process *process, size_t count,
@@ -159,11 +198,20 @@ bool failure_read_by(struct failure *f, struct store *s, const struct store_proc
     struct endings n;
     *f = (struct failure){.has_old_owners = has_old_owners};
     bool good = endings_init(&n, process, count) || error_set(e, DRD_EXIT_FATAL, "out of memory");
-    good = good && read_run(f, s, &n, e);
-    f->endings = (struct failure_endings){n.status, n.sent};
-    if (!good)
+    struct workload_log workload = {0};
+    good = good && workload_log_read(&workload, s, process, count, e) && read_run(f, s, &n, &workload, e);
+    f->endings = (struct failure_endings){n.status, n.sent, n.conduct};
+    f->workload = workload;
+    if (!good) {
         failure_fini(f);
-    return good;
+        return false;
+    }
+
+    if (workload.broken)
+        promise_put(f, workload.broken);
+    else if (workload_is_unchecked(&workload))
+        f->failed = false;
+    return true;
 }
 
 bool failure_read(struct failure *f, struct store *s, const struct store_process *process, size_t count,
@@ -210,5 +258,7 @@ void failure_fini(struct failure *f)
     free(f->panic);
     free(f->endings.status);
     free(f->endings.sent);
+    free(f->endings.conduct);
+    workload_log_fini(&f->workload);
     *f = (struct failure){0};
 }

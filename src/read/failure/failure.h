@@ -10,6 +10,7 @@
 #include <stdint.h>
 
 #include "failure/phrase.h"
+#include "failure/workload.h"
 #include "store/store.h"
 #include "util/error.h"
 
@@ -43,6 +44,7 @@ enum failure_kind {
     FAILURE_RUNNER,    /* a test runner or a compiler said so, and nothing says more */
     FAILURE_LOG,       /* the last fatal line of a log */
     FAILURE_LAST_LINE, /* only what stood last */
+    FAILURE_PROMISE,   /* a workload reported a broken promise */
     FAILURE_KINDS
 };
 extern const char *const failure_kind_names[FAILURE_KINDS]; /* "assertion": in JSON */
@@ -101,10 +103,25 @@ struct failure_panic {
     struct failure_place named;  /* in the fingerprint */
 };
 
+/* Why a process may exit with an error and still be right. A later one excuses more. */
+enum failure_excuse {
+    EXCUSE_NONE,
+    EXCUSE_STOPPED, /* It had got SIGTERM. */
+    EXCUSE_REMOVED, /* It had logged that it was removed from its cluster. */
+    EXCUSE_DISK,    /* A fault had made its node's disk fail, fill up or lie. Only in a run with a workload. */
+    EXCUSE_DAMAGE,  /* A fault had damaged a file of its node. */
+};
+
+struct failure_conduct {
+    enum failure_excuse excuse;
+    bool has_panicked; /* It printed a panic or an uncaught exception, and exited as its runtime then does. */
+};
+
 /* How the processes ended, each at its place in the list that was given. */
 struct failure_endings {
-    int *status;    /* as waitpid(2) gives it, also where only a wait shows it; -1: not known */
-    uint64_t *sent; /* signals that others sent to it, a bit each: 1 << (signal - 1) */
+    int *status;                     /* as waitpid(2) gives it, also where only a wait shows it; -1: not known */
+    uint64_t *sent;                  /* signals that others sent to it, a bit each: 1 << (signal - 1) */
+    struct failure_conduct *conduct; /* NULL: none is known, as in earlier releases */
 };
 
 struct failure {
@@ -125,9 +142,10 @@ struct failure {
     struct failure_panic *panic; /* in the order in which they were printed */
     size_t panics;
     struct failure_endings endings;
-    char *go_calls;          /* what Go source files said about the lines that printed; may be NULL */
-    bool has_old_owners;     /* Frames were classified as in earlier releases. */
-    bool has_changed_owners; /* Those releases classified some frame differently. */
+    struct workload_log workload; /* Its broken promise is item[0]. If it is unchecked, the command has not failed. */
+    char *go_calls;               /* what Go source files said about the lines that printed; may be NULL */
+    bool has_old_owners;          /* Frames were classified as in earlier releases. */
+    bool has_changed_owners;      /* Those releases classified some frame differently. */
 };
 
 /* Find it in what the processes of a run wrote. Reads all their output, in constant memory. `process` is the

@@ -19,6 +19,8 @@ struct endings {
     size_t count;
     int *status; /* as in struct failure_endings */
     uint64_t *sent;
+    struct failure_conduct *conduct;
+    bool has_workload;
 };
 bool endings_init(struct endings *n, const struct store_process *process, size_t count);
 void endings_see(struct endings *n, size_t which, const struct trace_event *event);
@@ -26,6 +28,10 @@ void endings_see(struct endings *n, size_t which, const struct trace_event *even
 bool endings_are_calm(const struct endings *n, struct store *s);
 /* Fills in f->failed, ->command, ->crash and ->duration. */
 void endings_tell(const struct endings *n, struct store *s, struct failure *f);
+
+/* conduct.c: fills n->conduct. `printed` is what the event printed, if anything. */
+void conduct_see(struct endings *n, size_t which, const struct trace_event *event, struct trace_bytes printed);
+void conduct_see_failures(const struct endings *n, const struct said_failure *found, size_t count);
 
 /* kill_notice.c */
 int kill_notice_signal(const char *line); /* 0: the line is not a shell's notice */

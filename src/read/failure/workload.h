@@ -27,6 +27,12 @@ bool workload_log_read(struct workload_log *log, struct store *s, const struct s
                        struct drd_error *e);
 void workload_log_fini(struct workload_log *log);
 
+/* The run has a workload, whether or not that got far. */
+static inline bool workload_is_present(const struct workload_log *log)
+{
+    return log->events || log->is_expected;
+}
+
 /* No promise is broken, and the workload has said `unchecked` or was expected to say `ready` and did not. */
 bool workload_is_unchecked(const struct workload_log *log);
 

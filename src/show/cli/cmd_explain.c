@@ -14,6 +14,7 @@
 #include "explain/conclusion.h"
 #include "explain/diagnostic.h"
 #include "explain/fold.h"
+#include "explain/promise.h"
 #include "explain/reproduce.h"
 #include "explain/states.h"
 #include "prove/prove.h"
@@ -27,6 +28,7 @@
 #include "util/alloc.h"
 #include "util/monotonic.h"
 #include "util/term.h"
+#include "util/text.h"
 
 #define FINGERPRINT_DIGITS 6
 #define FINGERPRINT_NAME 48
@@ -92,13 +94,15 @@ static int verdict_exit(const struct verdict *verdict)
     static const int codes[] = {
         [VERDICT_NONE] = DRD_EXIT_OK, [VERDICT_VIOLATED] = DRD_EXIT_DIFFERS, [VERDICT_UNKNOWN] = DRD_EXIT_UNKNOWN,
     };
-    return codes[verdict->status];
+    return verdict->promise ? DRD_EXIT_DIFFERS : codes[verdict->status];
 }
 
 /* --exit-code: whatever failed. */
 static int failure_exit(const struct conclusion *c)
 {
     bool failed = c->verdict.status == VERDICT_VIOLATED || c->failure.failed || c->crashed;
+    if (!failed && c->verdict.unchecked)
+        return DRD_EXIT_UNKNOWN;
     return failed ? DRD_EXIT_DIFFERS : DRD_EXIT_OK;
 }
 
@@ -220,6 +224,8 @@ static int bisect_exit(const struct verdict *v, const char *wanted, const char *
 {
     if (*wanted && *found && is_same(wanted, found))
         return DRD_EXIT_DIFFERS;
+    if (v->promise)
+        return *wanted ? DRD_EXIT_CANNOT : DRD_EXIT_DIFFERS;
     if (v->status == VERDICT_NONE)
         return DRD_EXIT_OK;
     return v->status == VERDICT_VIOLATED && !*wanted ? DRD_EXIT_DIFFERS : DRD_EXIT_CANNOT;
@@ -230,7 +236,10 @@ static void bisect_print(const struct verdict *v, int code, const char *found)
     fputs(code == DRD_EXIT_OK ? "good" : code == DRD_EXIT_DIFFERS ? "bad" : "cannot be checked", stdout);
     if (*found)
         printf("  fingerprint %s", found);
-    if (v->finding) {
+    if (v->promise) {
+        fputs("  ", stdout);
+        text_plain(v->promise->headline, stdout);
+    } else if (v->finding) {
         fputs("  ", stdout);
         verdict_headline(v, v->finding, stdout);
     } else if (v->status == VERDICT_UNKNOWN) {
@@ -331,7 +340,7 @@ const struct drd_command cmd_explain = {
             "RUN is a file, a run id or its prefix, a tag, @ (the latest run, and the\n"
             "default) or @~1 (the run before it).\n"
             "\n"
-            "Exit status: 0 no violation found, 1 violated, 2 unknown. See also --exit-code\n"
-            "and --bisect.\n",
+            "Exit status: 0 no violation found, 1 violated or a promise is broken, 2 unknown.\n"
+            "See also --exit-code and --bisect.\n",
     .run = run_with_baseline,
 };

@@ -13,7 +13,6 @@
 #include "cli/run_view.h"
 #include "record/plain.h"
 #include "record/recorder.h"
-#include "runner/output.h"
 #include "runner/runner.h"
 #include "store/cpu.h"
 #include "store/passed.h"
@@ -89,7 +88,7 @@ static bool read_options(struct cmd_context *c, struct recorder_options *o, stru
     if (timeout < 0 || timeout / 1000 > INT_MAX)
         return error_set(&c->error, DRD_EXIT_USAGE, "--timeout expects a number of seconds");
     o->timeout = (uint64_t)timeout;
-    o->finds_failed_test = o->keep_failures_only ? output_note_failed_test : NULL;
+    o->finds_failed_test = o->keep_failures_only ? keep_failure_note : NULL;
     for (size_t i = 0; i < nodes.count; i++)
         if (!node_list_add(&o->nodes, nodes.item[i], '=', &c->error))
             return false;

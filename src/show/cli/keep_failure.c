@@ -11,8 +11,23 @@
 #include "explain/conclusion.h"
 #include "explain/failed_tests.h"
 #include "replay/packing.h"
+#include "runner/output.h"
 #include "store/origin.h"
 #include "store/pack.h"
+#include "store/passed.h"
+
+bool keep_failure_note(struct store *run)
+{
+    struct store_process *process = NULL;
+    size_t count = 0;
+    struct workload_log log = {0};
+    if (store_processes(run, &process, &count, NULL))
+        workload_log_read(&log, run, process, count, NULL);
+    const bool is_broken = log.broken;
+    workload_log_fini(&log);
+    store_processes_free(process, count);
+    return is_broken ? store_fact_set(run, PASSED_WITH_FAILED_TEST, "1", NULL) : output_note_failed_test(run);
+}
 
 bool keep_stacks(struct store *run, char *names, struct drd_error *e)
 {

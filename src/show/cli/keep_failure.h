@@ -6,6 +6,10 @@
 
 #include "store/store.h"
 
+/* For a command that exited with 0: marks the run if a test failed or a promise is broken, and returns whether it did.
+ */
+bool keep_failure_note(struct store *run);
+
 /* Reads the stacks that `drd explain` shows, which stores them in the run. `names` may be NULL, or receives
  * failed_tests_names. */
 bool keep_stacks(struct store *run, char *names, struct drd_error *e);

@@ -44,10 +44,12 @@ static void put_event(FILE *out, const struct verdict *v, const struct raft_witn
 
 static void put_verdict(FILE *out, const struct verdict *v)
 {
-    char *headline = v->finding ? verdict_headline_text(v, v->finding) : NULL, title[1100] = "";
+    char *headline = v->finding && !v->promise ? verdict_headline_text(v, v->finding) : NULL, title[1100] = "";
     account_title(v->account, title, sizeof title);
+    if (v->unchecked && !*title)
+        snprintf(title, sizeof title, "Not judged: %s", v->unchecked);
     fputs("**", out);
-    if (verdict_doubt(v))
+    if (headline && verdict_doubt(v))
         fprintf(out, "Unknown; if %s: ", verdict_doubt(v));
     if (headline)
         put_text(out, headline);
@@ -56,7 +58,7 @@ static void put_verdict(FILE *out, const struct verdict *v)
     else
         put_text(out, v->status == VERDICT_NONE ? "No property of Raft was violated"
                                                 : "Unknown: no violation was found, but Raft was not fully checked");
-    fputs(v->finding && !v->finding->seen ? " \\(inferred\\)**\n" : "**\n", out);
+    fputs(headline && !v->finding->seen ? " \\(inferred\\)**\n" : "**\n", out);
     free(headline);
 }
 

@@ -6,6 +6,7 @@
 #include "autopsy/report.h"
 #include "explain/diagnostic.h"
 #include "explain/stall.h"
+#include "explain/promise.h"
 #include "explain/states.h"
 #include "raft/conflict.h"
 #include "report/html.h"
@@ -90,12 +91,12 @@ static bool has_failed(const struct verdict *v)
 
 static bool is_unchecked(const struct verdict *v)
 {
-    return account_has_passed(v->account) && !v->model->nodes && !v->is_unread;
+    return account_has_passed(v->account) && !v->unchecked && !v->model->nodes && !v->is_unread;
 }
 
 static const char *verdict_class(const struct verdict *v)
 {
-    if ((v->autopsy && v->autopsy->problems) || states_are_verdict(v))
+    if ((v->autopsy && v->autopsy->problems) || states_are_verdict(v) || v->promise)
         return "bad";
     if (!v->finding && (has_failed(v) || stalls_failure(v->stalls)))
         return "bad";
@@ -107,6 +108,14 @@ static void put_summary(const struct report_run *run, FILE *out)
     const struct verdict *v = run->verdict;
     if (v->autopsy) {
         html_put(out, v->autopsy->headline);
+        return;
+    }
+    if (v->promise) {
+        html_put(out, v->promise->headline);
+        return;
+    }
+    if (v->unchecked && !v->finding && !has_failed(v)) {
+        html_printf(out, "Not judged: %s", v->unchecked);
         return;
     }
     if (states_are_verdict(v)) {
@@ -185,6 +194,8 @@ static void put_badges(const struct report *r, size_t run, FILE *out)
     const char *word = v->finding ? status[v->status] : has_failed(v) || stalls_failure(v->stalls) ? "Failed" : is_unchecked(v) ? "Passed" : status[v->status];
     if (states_are_verdict(v))
         word = status[VERDICT_VIOLATED];
+    if (v->promise)
+        word = "Promise broken";
     if (v->autopsy)
         word = v->autopsy->problems ? "Problems" : "No problem";
     fprintf(out, "<p class=\"badges\"><span class=\"badge status\">%s</span>", word);

@@ -1,0 +1,55 @@
+/* The first screen for a broken promise, and for a workload that checked nothing. */
+#include "explain/diagnostic.h"
+#include "explain/explain.h"
+#include "explain/incident_words.h"
+#include "explain/promise.h"
+#include "explain/refusal.h"
+#include "util/text.h"
+
+static void lead_describe(struct diagnostic *d, const struct promise_lead *lead)
+{
+    static const enum diagnostic_note_kind kinds[] = {
+        [CLAIM_POSSIBLE] = NOTE_POSSIBLE, [CLAIM_SEEN] = NOTE_EVIDENCE, [CLAIM_PROVED] = NOTE_PROOF};
+    diagnostic_note(d, kinds[lead->evidence], "%s", lead->text);
+    if (*lead->event && !*d->stop_event) {
+        text_copy(lead->event, d->stop_event, sizeof d->stop_event);
+        d->stop_label = lead->evidence == CLAIM_POSSIBLE ? "stop in the node" : "stop at the harm";
+    }
+}
+
+bool diagnostic_from_promise(struct diagnostic *d, const struct verdict *v)
+{
+    const struct promise *p = v->promise;
+    if (!p)
+        return false;
+
+    char time[TEXT_MAX];
+    const char *node = p->line->node;
+    diagnostic_title(d, CLAIM_POSSIBLE, "%s", p->headline); /* It names the failure, and no cause. */
+    diagnostic_note(d, NOTE_HARM, "The workload found the promise \"%s\" broken%s%s at %s.", p->line->name,
+                    *node ? " on " : "", node, incident_seconds(p->time, time, sizeof time));
+    if (p->is_documented)
+        diagnostic_note(d, NOTE_HARM,
+                        "The server's setting %s documents this loss: a power failure discards what was not synced.",
+                        p->line->setting);
+    for (size_t i = 0; i < p->leads; i++)
+        lead_describe(d, &p->lead[i]);
+    return true;
+}
+
+bool diagnostic_from_unchecked(struct diagnostic *d, const struct verdict *v)
+{
+    if (!v->unchecked || v->account->failed || v->finding)
+        return false;
+    d->is_warning = true;
+    diagnostic_title(d, CLAIM_POSSIBLE, "not judged: %s", v->unchecked);
+    diagnostic_note(d, NOTE_HARM, "The run has neither passed nor failed.");
+    return true;
+}
+
+void diagnostic_add_refusals(struct diagnostic *d, const struct verdict *v)
+{
+    for (size_t i = 0; v->refusals && i < v->refusals->count; i++)
+        diagnostic_note(d, NOTE_DETAIL, "%s stopped after a fault had damaged its files, which is no crash",
+                        v->refusals->process[i]->node);
+}

@@ -1,0 +1,90 @@
+#include "explain/promise.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "explain/conclusion.h"
+#include "store/fault.h"
+#include "util/alloc.h"
+#include "util/text.h"
+
+/* Faults are in the stream of process 0. */
+static bool power_has_failed(const struct conclusion_run *run)
+{
+    struct stream *st = store_process_find(run->process, run->processes, 0) ? stream_open(run->store, 0, NULL) : NULL;
+    struct trace_event event;
+    bool has_failed = false;
+    while (st && !has_failed && stream_next(st, &event, NULL) == 1) {
+        struct fault f;
+        has_failed = event.code == TRACE_FAULT && fault_of_event(&f, &event, NULL) && f.kind == FAULT_CRASH;
+    }
+    stream_close(st);
+    return has_failed;
+}
+
+struct promise *promise_read(const struct conclusion *c, const struct conclusion_run *run)
+{
+    const struct workload_event *broken = c->failure.workload.broken;
+    if (!broken)
+        return NULL;
+
+    struct promise *p = xcalloc(1, sizeof *p);
+    const uint64_t begin = store_processes_begin(run->process, run->processes);
+    p->line = &broken->line;
+    p->headline = c->failure.item[0].message;
+    p->time = broken->time > begin ? broken->time - begin : 0;
+    account_name_event(run, broken->process, broken->sequence, p->event, sizeof p->event);
+    p->is_documented = *p->line->setting && power_has_failed(run);
+    return p;
+}
+
+void promise_free(struct promise *p)
+{
+    free(p);
+}
+
+/* The value of a setting may vary between runs, and so may the node and the text. */
+void promise_fingerprint(const struct promise *p, struct verdict_fingerprint *out)
+{
+    char text[sizeof out->text];
+    const int key = p->is_documented ? (int)strcspn(p->line->setting, "=") : 0;
+    snprintf(text, sizeof text, "promise; %s%s%.*s", p->line->name, key ? "; documented by " : "", key,
+             p->line->setting);
+    fingerprint_make(text, "PROMISE", out);
+}
+
+void promise_title(const struct promise *p, char *out, size_t size)
+{
+    snprintf(out, size, "broken promise: %s%s", p->line->name, p->is_documented ? " (a documented loss)" : "");
+}
+
+void promise_cause(const struct promise *p, char *out, size_t size)
+{
+    *out = '\0';
+    if (p->is_documented)
+        snprintf(out, size, "the server's setting %s documents this loss after a power failure", p->line->setting);
+}
+
+void promise_json(const struct promise *p, struct json_writer *j)
+{
+    if (!p)
+        return;
+    jw_put_object(j, "promise");
+    jw_put_string(j, "name", p->line->name);
+    jw_put_string(j, "text", p->headline);
+    jw_put_text(j, "node", p->line->node);
+    jw_put_text(j, "setting", p->line->setting);
+    jw_put_bool(j, "documented", p->is_documented);
+    jw_put_string(j, "event", p->event);
+    jw_put_uint(j, "time_ns", p->time);
+    jw_put_array(j, "leads");
+    for (const struct promise_lead *lead = p->lead; lead < p->lead + p->leads; lead++) {
+        jw_object(j);
+        jw_put_string(j, "evidence", claim_evidence_id(lead->evidence));
+        jw_put_string(j, "text", lead->text);
+        jw_put_text(j, "event", lead->event);
+        jw_end(j);
+    }
+    jw_end(j);
+    jw_end(j);
+}

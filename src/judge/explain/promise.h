@@ -1,0 +1,50 @@
+/* A promise that a workload reported as broken. It is the run's failure, whatever else went wrong. */
+#ifndef DRD_EXPLAIN_PROMISE_H
+#define DRD_EXPLAIN_PROMISE_H
+
+#include "explain/claim.h"
+#include "explain/fingerprint.h"
+#include "failure/workload.h"
+#include "util/json.h"
+
+/* drd shrink stores a line `NS RUNS FAULT` for each fault without which the promise was kept in RUNS reruns. */
+#define FAULTS_NEEDED_FACT "faults_needed"
+
+#define PROMISE_LEADS 12
+#define PROMISE_LEAD_TEXT 600
+
+struct loss;
+
+/* Something that led, or may have led, to the broken promise. */
+struct promise_lead {
+    enum claim_evidence evidence;
+    char text[PROMISE_LEAD_TEXT]; /* begins in lower case; holds text of the recorded programs */
+    char event[96];               /* of a node; "" if there is none */
+};
+
+struct promise {
+    const struct workload_line *line;        /* of the conclusion's failure */
+    const char *headline;                    /* likewise */
+    char event[96];                          /* that reported it */
+    uint64_t time;                           /* ns from the run's start to that event */
+    bool is_documented;                      /* The run fits the loss that line->setting documents. */
+    struct loss *loss;                       /* owned; NULL: the line names no data */
+    struct promise_lead lead[PROMISE_LEADS]; /* from promise_explain, the most telling first */
+    size_t leads;
+};
+
+/* NULL if no promise is broken. It replays nothing. */
+struct promise *promise_read(const struct conclusion *c, const struct conclusion_run *run);
+void promise_free(struct promise *p); /* accepts NULL */
+
+void promise_fingerprint(const struct promise *p, struct verdict_fingerprint *out);
+/* The same words for all runs with that fingerprint. */
+void promise_title(const struct promise *p, char *out, size_t size);
+/* What promise_read knows of the cause; may be "". */
+void promise_cause(const struct promise *p, char *out, size_t size);
+void promise_json(const struct promise *p, struct json_writer *j); /* the key "promise"; nothing for NULL */
+
+/* promise_leads.c: fills in the leads of c->verdict.promise, if there is one. The verdict must have its account. */
+void promise_explain(struct conclusion *c, const struct conclusion_run *run);
+
+#endif

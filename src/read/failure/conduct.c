@@ -1,0 +1,77 @@
+/* Whether a process that exited with an error had a good reason, and whether it panicked. */
+#include "failure/internal.h"
+
+#include <signal.h>
+#include <string.h>
+#include <sys/wait.h>
+
+#include "store/fault.h"
+#include "util/units.h"
+
+#define REMOVAL_TO_EXIT (10 * SECOND)
+#define GO_PANIC_STATUS 2
+#define RUST_PANIC_STATUS 101
+
+static void excuse_raise(const struct endings *n, size_t which, enum failure_excuse excuse)
+{
+    if (excuse > n->conduct[which].excuse)
+        n->conduct[which].excuse = excuse;
+}
+
+/* A restart does not repair the files, so the fault also excuses the node's later processes. */
+static void fault_see(const struct endings *n, const struct trace_event *event)
+{
+    struct fault f;
+    if (!fault_of_event(&f, event, NULL))
+        return;
+    const bool harms_disk = f.kind == FAULT_DISK && f.disk != FAULT_DISK_WELL && f.disk != FAULT_DISK_SLOW;
+    if (f.kind != FAULT_DAMAGE && !(harms_disk && n->has_workload))
+        return;
+
+    for (size_t i = 0; i < n->count; i++) {
+        if (n->process[i].end >= event->time && fault_has_name(f.names, n->process[i].node))
+            excuse_raise(n, i, f.kind == FAULT_DAMAGE ? EXCUSE_DAMAGE : EXCUSE_DISK);
+    }
+}
+
+/* DRD's model of Raft has no configurations, so only the member's own log shows its removal. */
+static bool reports_removal(struct trace_bytes printed)
+{
+    static const char *const phrases[] = {"removed from the cluster", "removed from cluster", "removed ourself"};
+    for (size_t i = 0; i < sizeof phrases / sizeof *phrases; i++) {
+        if (memmem(printed.data, printed.length, phrases[i], strlen(phrases[i])))
+            return true;
+    }
+    return false;
+}
+
+void conduct_see(struct endings *n, size_t which, const struct trace_event *event, struct trace_bytes printed)
+{
+    if (event->code == TRACE_FAULT)
+        fault_see(n, event);
+    else if (event->code == TRACE_SIGNAL && event->field[0] == SIGTERM)
+        excuse_raise(n, which, EXCUSE_STOPPED);
+    else if (printed.length && event->time + REMOVAL_TO_EXIT >= n->process[which].end && reports_removal(printed))
+        excuse_raise(n, which, EXCUSE_REMOVED);
+}
+
+/* A server may log a panic or an exception that it has caught. Its exit status tells the two apart. */
+static bool is_fatal(const struct failure_item *item, int status, enum failure_excuse excuse)
+{
+    if (status == -1 || !WIFEXITED(status))
+        return false;
+    if (item->kind == FAILURE_PANIC || item->kind == FAILURE_ABORT)
+        return WEXITSTATUS(status) == GO_PANIC_STATUS || WEXITSTATUS(status) == RUST_PANIC_STATUS;
+    return item->kind == FAILURE_EXCEPTION && WEXITSTATUS(status) == 1 && !excuse;
+}
+
+void conduct_see_failures(const struct endings *n, const struct said_failure *found, size_t count)
+{
+    for (const struct said_failure *f = found; f < found + count; f++) {
+        const struct store_process *p = f->weight ? store_process_find(n->process, n->count, f->item.process) : NULL;
+        if (!p)
+            continue;
+        struct failure_conduct *conduct = &n->conduct[p - n->process];
+        conduct->has_panicked |= is_fatal(&f->item, n->status[p - n->process], conduct->excuse);
+    }
+}

@@ -1,0 +1,106 @@
+#!/bin/sh
+# A broken promise is the failure, a failed set-up is not judged, and a node that stops for a good reason has not crashed.
+#   promise.sh BUILD SCRATCH
+here=$(cd "$(dirname "$0")" && pwd)
+. "$here/lib.sh"
+export DRD_STORE="$scratch/store" DRD_PAGER='' DEBUGINFOD_URLS='' PATH="$1:$PATH"
+
+# simulate NAME SCRIPT [PLAN]
+simulate() {
+    printf '%b' "${3-}" >plan
+    "$drd" simulate --seed 1 --plan plan -o "$1.drd" -- sh -c "$2" >out 2>err || true
+    [ -f "$1.drd" ] || wrong "$1: no run"
+}
+
+# explain STATUS NAME: leaves the first screen in `screen`, and its words on one line in `words`.
+explain() {
+    run=$2
+    expect "$1" "$drd" explain "$run.drd"
+    sed -E '/^[A-Z]{4,}( [A-Z]+)? /,$d' out | sed '$d' >screen
+    tr -s ' \n' '  ' <screen >words
+    [ "$(wc -l <screen)" -le 22 ] && [ "$(wc -L <screen)" -le 80 ] || wrong "$run: the first screen does not fit"
+}
+
+shows() {
+    for pattern; do
+        grep -q -e "$pattern" words || wrong "$run: the first screen lacks '$pattern'"
+    done
+}
+
+lacks() {
+    ! grep -q -e "$1" words || wrong "$run: the first screen has '$1'"
+}
+
+# member NAME KEY: of the run in the JSON of drd triage
+member() {
+    "$drd" triage --json "$1.drd" | python3 -c 'import json, sys; print(json.load(sys.stdin)["runs"][0][sys.argv[1]])' "$2"
+}
+
+is_kind() {
+    [ "$(member "$1" kind)" = "$2" ] || wrong "$1 is '$(member "$1" kind)', not '$2'"
+}
+
+# ---- the promise is the headline, although the command passed and printed more ----
+expect 0 "$drd" record --keep failure -o recorded.drd -- sh -c \
+    'echo DRD ready; echo "DRD broken watch node=n2: a watch missed the delete of k3"; echo "error: noise" >&2'
+explain 1 recorded
+shows '^error: a watch missed the delete of k3 ' '"watch" broken on n2'
+lacks noise
+is_kind recorded check
+expect 1 "$drd" explain --bisect recorded.drd
+expect 0 "$drd" report -o page.html recorded.drd
+grep -q '<title>.*a watch missed the delete' page.html || wrong "the report has another title"
+
+# ---- one promise has one fingerprint ----
+simulate same 'echo DRD ready; echo "DRD broken watch node=n1: a watch missed the put of k7"; exit 3'
+simulate other 'echo DRD ready; echo "DRD broken read node=n2: a watch missed the delete of k3"'
+[ "$(member same fingerprint)" = "$(member recorded fingerprint)" ] || wrong "one promise has two fingerprints"
+[ "$(member other fingerprint)" != "$(member recorded fingerprint)" ] || wrong "two promises have one fingerprint"
+
+# ---- a setting documents a loss only after a power failure ----
+lost='DRD_NODE=n1 sleep 9 & echo DRD ready; sleep 2; echo "DRD broken kept setting=sync=2m: a message is lost"'
+simulate power "$lost" 'at 1s crash n1\n'
+explain 1 power
+shows 'setting sync=2m documents this loss'
+simulate killed "$lost" 'at 1s kill n1\n'
+explain 1 killed
+lacks documents
+[ "$(member power fingerprint)" != "$(member killed fingerprint)" ] || wrong "a documented loss hides another loss"
+
+# ---- a failed set-up ----
+simulate unchecked 'DRD_NODE=n1 sh -c "echo error: unknown flag --fast >&2; exit 2"; echo "DRD unchecked: no cluster"; exit 1'
+explain 2 unchecked
+shows '^warning: not judged: n1 exits with status 2: .*unknown flag --fast' 'no cluster'
+is_kind unchecked broken
+expect 2 "$drd" explain --exit-code unchecked.drd
+expect 125 "$drd" triage unchecked.drd
+simulate crash 'DRD_NODE=n1 sh -c "kill -SEGV \$\$"; echo "DRD unchecked: no cluster"'
+is_kind crash crash
+
+# ---- a node's panic counts although the workload passed; an error at the final SIGTERM does not ----
+cat >panic.sh <<'END'
+printf 'panic: index 3 is out of range\n\ngoroutine 1 [running]:\nmain.apply()\n\t/src/kv/main.go:7 +0x1d\n' >&2
+exit 2
+END
+simulate panic 'DRD_NODE=n1 sh panic.sh & echo DRD ready; sleep 1'
+is_kind panic crash
+simulate stopped 'DRD_NODE=n1 sh -c "trap \"exit 1\" TERM; sleep 9 & wait" & echo DRD ready; sleep 1'
+is_kind stopped healthy
+simulate stopped_panic 'DRD_NODE=n1 sh -c "trap \". ./panic.sh\" TERM; sleep 9 & wait" & echo DRD ready; sleep 1'
+is_kind stopped_panic crash
+
+# ---- a node may refuse to start on a damaged file, but another node has no such excuse ----
+cat >node.sh <<'END'
+[ -f "$DRD_NODE.log" ] || { echo good >"$DRD_NODE.log"; sync "$DRD_NODE.log" .; }
+[ "$(cat "$DRD_NODE.log")" = good ] || . ./panic.sh
+sleep 9
+END
+damage='at 1s kill n1\nat 1100ms damage n1 flip\nat 1200ms restart n1\n'
+simulate refused 'DRD_NODE=n1 sh node.sh & echo DRD ready; sleep 3' "$damage"
+is_kind refused healthy
+simulate unharmed 'DRD_NODE=n1 sh node.sh & echo DRD ready; sleep 3; DRD_NODE=n2 sh panic.sh; true' "$damage"
+is_kind unharmed crash
+simulate damaged 'DRD_NODE=n1 sh node.sh & echo DRD ready; sleep 3; echo "DRD broken kept node=n1: a key is gone"' "$damage"
+explain 1 damaged
+shows 'n1 stopped after a fault had damaged its files, which is no crash'
+leave
