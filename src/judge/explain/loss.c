@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "copies/similar.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -43,18 +44,37 @@ static void ends_find(struct loss *l)
         l->last = NULL;
 }
 
-/* Whether the node wrote the value again after the fault, from its log or from a peer. */
+/* Whether the files have the same job, such as being the log. A file often gets its name after its content. */
+static bool is_same_kind(const struct copy *a, const struct copy *b)
+{
+    const uint64_t first = similar_path_key(a->first_path, a->node);
+    const uint64_t last = similar_path_key(a->path, a->node);
+    const uint64_t other_first = similar_path_key(b->first_path, b->node);
+    const uint64_t other_last = similar_path_key(b->path, b->node);
+    return first == other_first || first == other_last || last == other_first || last == other_last;
+}
+
+/* The first copy in that kind of file. The value reaches a log before it reaches a database. */
+static const struct copy *first_of_kind(const struct copies *all, const struct copy *c)
+{
+    const struct copy *first = all->copy;
+    while (!is_same_kind(first, c))
+        first++;
+    return first;
+}
+
+/* Whether the node wrote the value again after the fault: to that kind of file, or to one that comes after it. */
 static bool is_repaired(const struct copies *all, const struct copy *harmed)
 {
     for (const struct copy *c = all->copy; c < all->copy + all->count; c++) {
-        const bool is_later = !c->is_found && c->latest.time > harmed->fault.time;
-        if (c != harmed && is_later && !strcmp(c->node, harmed->node) && !c->fault.kind)
+        const bool is_later = c->latest.time > harmed->fault.time && !strcmp(c->node, harmed->node);
+        if (is_later && first_of_kind(all, c) >= first_of_kind(all, harmed))
             return true;
     }
     return false;
 }
 
-static bool is_ended_by_fault(const struct copy *c)
+bool loss_is_by_fault(const struct copy *c)
 {
     return c->end == COPY_DISCARDED || c->end == COPY_NAME_UNDONE || c->end == COPY_DAMAGED || c->follows_fault;
 }
@@ -63,13 +83,13 @@ static bool is_ended_by_fault(const struct copy *c)
 static bool is_harmed(const struct loss *l, const struct copy *c)
 {
     const bool is_damage = c->fault.kind == COPIES_FLIP || c->fault.kind == COPIES_TRUNCATION;
-    return (is_ended_by_fault(c) || is_damage) && !is_repaired(&l->copies, c);
+    return (loss_is_by_fault(c) || is_damage) && !is_repaired(&l->copies, c);
 }
 
 /* Of several harmed copies, those in the scope come first, and then those that their fault ended. */
 static int harm_rank(const struct loss *l, const struct copy *c)
 {
-    return 2 * is_in_scope(l, c->node) + is_ended_by_fault(c);
+    return 2 * is_in_scope(l, c->node) + loss_is_by_fault(c);
 }
 
 static void harmed_find(struct loss *l)
@@ -105,19 +125,34 @@ static const struct copies_fault *damage_before(const struct copies *all, const 
     return found;
 }
 
-/* Replicas give their files the same names, so a peer shows which file the node's value never reached. */
-static const struct copy *elsewhere_find(const struct loss *l)
+/* A copy in the same kind of file as `like`, on this node or on another one. */
+static const struct copy *like_find(const struct copies *all, const struct copy *like, const char *node, bool is_own,
+                                    bool is_kept)
 {
-    const struct copy *first = l->copies.copy;
-    const struct copy *end = first + l->copies.count;
-    for (const struct copy *peer = first; peer < end; peer++) {
-        bool has_like = is_in_scope(l, peer->node) || peer->end != COPY_KEPT;
-        for (const struct copy *c = first; c < end && !has_like; c++)
-            has_like = is_in_scope(l, c->node) && !strcmp(text_base_name(c->path), text_base_name(peer->path));
-        if (!has_like && !strpbrk(text_base_name(peer->path), "0123456789")) /* Numbered files differ anyway. */
-            return peer;
+    for (const struct copy *c = all->copy; c < all->copy + all->count; c++) {
+        if (!strcmp(c->node, node) == is_own && (!is_kept || c->end == COPY_KEPT) && is_same_kind(c, like))
+            return c;
     }
     return NULL;
+}
+
+/* A copy that is left may be in a log that the server no longer reads. So look for the copy that is lacking. */
+static void lack_find(struct loss *l)
+{
+    const struct copies *all = &l->copies;
+    for (const struct copy *c = all->copy; c < all->copy + all->count; c++) {
+        if (!is_in_scope(l, c->node)) {
+            if (!l->elsewhere && c->end == COPY_KEPT && !like_find(all, c, l->scope, true, false))
+                l->elsewhere = c;
+            continue;
+        }
+        if (!c->ended.process || c->end == COPY_MISSING || like_find(all, c, c->node, true, true))
+            continue;
+        const bool is_unusual = c->directory || (*l->scope && like_find(all, c, c->node, false, true));
+        /* Of the files of one removal, the last one written is the furthest from the log. */
+        if (is_unusual && (!l->dropped || c->directory || !l->dropped->directory))
+            l->dropped = c;
+    }
 }
 
 /* The latest action that had begun and not ended. An action without a result counts for a second. */
@@ -159,20 +194,22 @@ static void conclude_written(struct loss *l, const struct workload_log *log)
         return;
 
     harmed_find(l);
-    l->node = c->node;
-    if (l->last && l->last->ended.process)
-        action_find(l, log, c->ended.time);
+    if (l->kept && !(l->harmed && loss_is_by_fault(l->harmed)))
+        lack_find(l);
+    const struct copy *ended = l->last ? l->last : l->dropped;
+    if (ended && ended->ended.process)
+        action_find(l, log, ended->ended.time);
+    l->node = (ended ? ended : l->harmed ? l->harmed : c)->node;
     if (l->harmed) {
         l->has_power_failure = l->harmed->fault.kind == COPIES_POWER_FAILURE;
         l->kind = l->has_power_failure ? LOSS_UNSYNCED : LOSS_DAMAGED;
-        l->evidence = l->last && is_ended_by_fault(l->last) ? CLAIM_SEEN : CLAIM_POSSIBLE;
+        l->evidence = l->last && loss_is_by_fault(l->last) ? CLAIM_SEEN : CLAIM_POSSIBLE;
         return;
     }
 
     l->kind = l->last ? LOSS_DELETED : LOSS_ON_DISK;
     l->evidence = l->last ? CLAIM_SEEN : CLAIM_POSSIBLE;
-    l->suspect = damage_before(&l->copies, c->node, l->last ? c->ended.time : UINT64_MAX);
-    l->elsewhere = l->kept ? elsewhere_find(l) : NULL;
+    l->suspect = damage_before(&l->copies, l->node, ended ? ended->ended.time : UINT64_MAX);
     if (l->elsewhere && !l->suspect)
         l->suspect = stop_after(&l->copies, c->node, c->stored.time);
 }
@@ -180,7 +217,7 @@ static void conclude_written(struct loss *l, const struct workload_log *log)
 /* A fault has no event of its node, so the replay stops at the write that the fault undid. */
 static void stop_choose(struct loss *l)
 {
-    const struct copy *c = l->last ? l->last : l->harmed;
+    const struct copy *c = l->last ? l->last : l->dropped ? l->dropped : l->harmed;
     struct copies_event at = l->copies.acknowledgement;
     if (c)
         at = c->ended.process ? c->ended : c->stored;
@@ -197,6 +234,7 @@ struct loss *loss_read(struct store *s, const struct store_process *process, siz
 
     struct loss *l = xcalloc(1, sizeof *l);
     l->begin = store_processes_begin(process, processes);
+    l->directory = store_fact_text(s, "directory");
     text_copy(broken->line.data, l->value, sizeof l->value);
     if (is_node(broken->line.node, process, processes))
         text_copy(broken->line.node, l->scope, sizeof l->scope);
@@ -229,7 +267,9 @@ struct loss *loss_read(struct store *s, const struct store_process *process, siz
 
 void loss_free(struct loss *l)
 {
-    if (l)
-        copies_fini(&l->copies);
+    if (!l)
+        return;
+    copies_fini(&l->copies);
+    free(l->directory);
     free(l);
 }

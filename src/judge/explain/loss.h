@@ -8,7 +8,7 @@
 #include "util/json.h"
 #include "util/sentence.h"
 
-#define LOSS_SUMMARY 4
+#define LOSS_SUMMARY 5
 
 struct account;
 
@@ -43,8 +43,12 @@ struct loss {
     const struct copy *harmed;
     /* Without such a copy: a fault that came at the right time, with no known link to the loss. May be NULL. */
     const struct copies_fault *suspect;
-    const struct copy *elsewhere; /* a peer's copy in a file that the scope's node never wrote the value to */
-    char action[64];              /* of the workload, during which `last` ended; may be "" */
+    /* Beside `kept`, which may be in an old log: a copy that a process ended with its directory, or that a peer has
+     * kept. */
+    const struct copy *dropped;
+    const struct copy *elsewhere; /* beside `kept`: a peer's copy, in a kind of file that never got the value here */
+    char action[64];              /* of the workload, during which `last` or `dropped` ended; may be "" */
+    char *directory;              /* in which the run's command started */
 };
 
 /* Reads the run once, up to `log->broken`. NULL: no promise is broken, its line has no `data`, or the run is damaged.
@@ -54,6 +58,9 @@ struct loss *loss_read(struct store *s, const struct store_process *process, siz
 void loss_free(struct loss *l); /* accepts NULL */
 
 const char *loss_kind_id(enum loss_kind kind); /* "never-written"; it never changes, so a fingerprint may use it */
+
+/* Whether a fault ended the copy, or the node did as the first thing after a fault had changed the file. */
+bool loss_is_by_fault(const struct copy *c);
 
 /* loss_words.c. Sentences for the first screen, in order of time. Returns how many there are. */
 struct loss_note {

@@ -115,6 +115,7 @@ void loss_json(const struct loss *l, struct json_writer *j)
     }
     put_index(j, l, "last_copy", l->last);
     put_index(j, l, "harmed_copy", l->harmed);
+    put_index(j, l, "dropped_copy", l->dropped);
     put_fault(j, l, "suspect", l->suspect);
     jw_put_array(j, "copies");
     for (size_t i = 0; i < l->copies.count; i++)

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "copies/similar.h"
 #include "explain/account.h"
 #include "explain/incident_words.h"
 #include "explain/loss.h"
@@ -11,7 +12,7 @@
 #define NODES_SHOWN 9
 
 struct words {
-    char text[160];
+    char text[96];
 };
 
 /* Faults and their effects are often less than 10 ms apart, so times have three decimals. */
@@ -29,28 +30,27 @@ static struct words event_words(struct copies_event at)
     return w;
 }
 
-static struct words path_words(const char *path)
+static const char *path_relative(const struct loss *l, const char *path)
 {
-    struct words w;
-    incident_path(path, w.text, sizeof w.text);
-    return w;
+    const size_t length = strlen(l->directory);
+    return length && text_starts(path, l->directory) && path[length] == '/' ? path + length + 1 : path;
 }
 
 #define SAY_TIME(l, time) say_text(time_words(l, time).text)
 #define SAY_EVENT(at) say_event(event_words(at).text)
-#define SAY_PATH(path) say_text(path_words(path).text)
+#define SAY_PATH(l, path) say_text(similar_path_tail(path_relative(l, path)))
 
 /* "a fault flipped a bit in n2's msgs/1.blk" */
-static void fault_say(struct sentence *s, const struct copies_fault *f)
+static void fault_say(struct sentence *s, const struct loss *l, const struct copies_fault *f)
 {
     if (f->kind == COPIES_KILL)
         sentence_say(s, "{} was killed", say_node(f->node));
     else if (f->kind == COPIES_POWER_FAILURE)
         sentence_say(s, "{} had a power failure", say_node(f->node));
     else if (f->kind == COPIES_FLIP)
-        sentence_say(s, "a fault flipped a bit in {}'s {}", say_node(f->node), SAY_PATH(f->path));
+        sentence_say(s, "a fault flipped a bit in {}'s {}", say_node(f->node), SAY_PATH(l, f->path));
     else
-        sentence_say(s, "a fault truncated {}'s {}", say_node(f->node), SAY_PATH(f->path));
+        sentence_say(s, "a fault truncated {}'s {}", say_node(f->node), SAY_PATH(l, f->path));
 }
 
 static void unsynced_say(struct sentence *s, const struct copy *c)
@@ -64,7 +64,7 @@ static void unsynced_say(struct sentence *s, const struct copy *c)
 }
 
 /* What a process did to the copy: "n2 truncated msgs/1.blk (n2@4711)". */
-static void call_say(struct sentence *s, const struct copy *c)
+static void call_say(struct sentence *s, const struct loss *l, const struct copy *c)
 {
     static const char *const verbs[COPY_ENDS] = {[COPY_TRUNCATED] = "truncated",
                                                  [COPY_OVERWRITTEN] = "overwrote it in",
@@ -79,31 +79,44 @@ static void call_say(struct sentence *s, const struct copy *c)
         sentence_say(s, "the ");
     if (c->directory)
         sentence_say(s, "directory ");
-    sentence_say(s, "{} ({})", SAY_PATH(c->directory ? c->directory : c->path), SAY_EVENT(c->ended));
+    sentence_say(s, "{} ({})", SAY_PATH(l, c->directory ? c->directory : c->path), SAY_EVENT(c->ended));
 }
 
-static void end_say(struct sentence *s, const struct copy *c)
+static void end_say(struct sentence *s, const struct loss *l, const struct copy *c)
 {
     switch (c->end) {
     case COPY_DISCARDED:
-        sentence_say(s, "a power failure discarded {}'s write to {} ({})", say_node(c->node), SAY_PATH(c->path),
+        sentence_say(s, "a power failure discarded {}'s write to {} ({})", say_node(c->node), SAY_PATH(l, c->path),
                      SAY_EVENT(c->latest.process ? c->latest : c->stored));
         unsynced_say(s, c);
         break;
     case COPY_NAME_UNDONE:
         sentence_say(s, "a power failure removed {}'s new file {}, whose directory entry was not synced",
-                     say_node(c->node), SAY_PATH(c->path));
+                     say_node(c->node), SAY_PATH(l, c->path));
         break;
     case COPY_DAMAGED:
-        fault_say(s, &c->fault);
+        fault_say(s, l, &c->fault);
         sentence_say(s, c->fault.kind == COPIES_FLIP ? ", inside the value" : ", and cut the value off");
         break;
     case COPY_MISSING:
         sentence_say(s, "{} no longer had it in {} ({}); the recording does not show why", say_node(c->node),
-                     SAY_PATH(c->path), SAY_EVENT(c->ended));
+                     SAY_PATH(l, c->path), SAY_EVENT(c->ended));
         break;
-    default: call_say(s, c); break;
+    default: call_say(s, l, c); break;
     }
+}
+
+/* Adds to a sorted set, and returns its new size. */
+static size_t node_add(const char *node[NODES_SHOWN], size_t count, const char *name)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (!strcmp(node[i], name))
+            return count;
+    }
+    if (count < NODES_SHOWN)
+        node[count++] = name;
+    qsort((void *)node, count, sizeof *node, text_version_order);
+    return count;
 }
 
 /* The nodes that had a copy at the acknowledgement, synced or not. */
@@ -112,13 +125,9 @@ static size_t holders_list(const struct loss *l, bool is_synced, const char *nod
     size_t count = 0;
     for (const struct copy *c = l->copies.copy; c < l->copies.copy + l->copies.count; c++) {
         const struct copies_event at = is_synced ? c->synced : c->stored;
-        bool is_new = at.process && at.time <= l->acknowledged && count < NODES_SHOWN;
-        for (size_t i = 0; i < count; i++)
-            is_new = is_new && strcmp(node[i], c->node) != 0;
-        if (is_new)
-            node[count++] = c->node;
+        if (at.process && at.time <= l->acknowledged)
+            count = node_add(node, count, c->node);
     }
-    qsort((void *)node, count, sizeof *node, text_version_order);
     return count;
 }
 
@@ -157,6 +166,14 @@ static void doubt_say(struct sentence *s, const struct loss *l)
     sentence_say(s, "DRD cannot follow the value's copies: {}", say_text(reasons[l->copies.doubt]));
 }
 
+static void ending_say(struct sentence *s, const struct loss *l, const struct copy *c)
+{
+    sentence_say(s, " at {}: ", SAY_TIME(l, c->ended.time));
+    end_say(s, l, c);
+    if (*l->action)
+        sentence_say(s, ", during the action {}", say_text(l->action));
+}
+
 static void outcome_say(struct sentence *s, const struct loss *l)
 {
     if (l->kind == LOSS_UNKNOWN) {
@@ -167,19 +184,33 @@ static void outcome_say(struct sentence *s, const struct loss *l)
     } else if (l->kind == LOSS_NEVER_WRITTEN) {
         sentence_say(s, "no node ever wrote the value to a file, though similar values were written");
     } else if (l->kept) {
-        sentence_say(s, "the value is still in {}'s {}", say_node(l->kept->node), SAY_PATH(l->kept->path));
+        const bool is_other = l->dropped || (l->harmed && l->harmed->end != COPY_KEPT);
+        sentence_say(s, is_other ? "another copy is still in {}'s {}" : "the value is still in {}'s {}",
+                     say_node(l->kept->node), SAY_PATH(l, l->kept->path));
         if (l->elsewhere)
-            sentence_say(s, "; unlike {}, {} never wrote it to {}", say_node(l->elsewhere->node), say_node(l->node),
-                         say_text(text_base_name(l->elsewhere->path)));
+            sentence_say(s, "; {} also wrote it to {}, but {} never did", say_node(l->elsewhere->node),
+                         SAY_PATH(l, l->elsewhere->path), say_node(l->scope));
     } else {
         if (*l->scope)
             sentence_say(s, "{} lost its last copy", say_node(l->node));
         else
             sentence_say(s, "the last copy was lost");
-        sentence_say(s, " at {}: ", SAY_TIME(l, l->last->ended.time));
-        end_say(s, l->last);
-        if (*l->action)
-            sentence_say(s, ", during the action {}", say_text(l->action));
+        ending_say(s, l, l->last);
+    }
+}
+
+/* A replicated value is seldom lost by one fault. */
+static void others_say(struct sentence *s, const struct loss *l)
+{
+    const char *node[NODES_SHOWN];
+    size_t count = 0;
+    for (const struct copy *c = l->copies.copy; c < l->copies.copy + l->copies.count; c++) {
+        if (loss_is_by_fault(c) && c->fault.time >= l->harmed->fault.time && strcmp(c->node, l->harmed->node) != 0)
+            count = node_add(node, count, c->node);
+    }
+    if (count) {
+        sentence_say(s, "; faults also destroyed copies on ");
+        sentence_list(s, node, count);
     }
 }
 
@@ -191,17 +222,25 @@ static void harm_say(struct sentence *s, const struct loss *l)
     if (is_direct && l->last && c->ended.time == l->last->ended.time && !strcmp(c->node, l->last->node))
         return;
 
+    if (!loss_is_by_fault(c)) {
+        sentence_say(s, "at {}, ", SAY_TIME(l, c->fault.time));
+        fault_say(s, l, &c->fault);
+        sentence_say(s, ", which held the value; the value's own bytes stayed intact");
+        return;
+    }
+
     sentence_say(s, "the first harm was at {}: ", SAY_TIME(l, c->fault.time));
     if (is_direct)
-        end_say(s, c);
+        end_say(s, l, c);
     else if (c->fault.path)
-        fault_say(s, &c->fault);
+        fault_say(s, l, &c->fault);
     else
-        sentence_say(s, "a power failure tore {}'s {}", say_node(c->node), SAY_PATH(c->path));
+        sentence_say(s, "a power failure tore {}'s {}", say_node(c->node), SAY_PATH(l, c->path));
     if (c->follows_fault && c != l->last) {
         sentence_say(s, "; then ");
-        end_say(s, c);
+        end_say(s, l, c);
     }
+    others_say(s, l);
 }
 
 static struct sentence *note_begin(struct loss_note *note, enum claim_evidence evidence)
@@ -217,13 +256,18 @@ size_t loss_summary(const struct loss *l, struct loss_note out[LOSS_SUMMARY])
     if (l->acknowledged)
         acknowledgement_say(note_begin(&out[count++], CLAIM_SEEN), l);
     if (l->harmed) {
-        harm_say(note_begin(&out[count], CLAIM_SEEN), l);
+        harm_say(note_begin(&out[count], loss_is_by_fault(l->harmed) ? CLAIM_SEEN : CLAIM_POSSIBLE), l);
         count += !sentence_is_empty(&out[count].says);
+    }
+    if (l->dropped) {
+        struct sentence *s = note_begin(&out[count++], CLAIM_SEEN);
+        sentence_say(s, "{} lost a copy", say_node(l->dropped->node));
+        ending_say(s, l, l->dropped);
     }
     outcome_say(note_begin(&out[count++], l->kind == LOSS_UNKNOWN ? CLAIM_POSSIBLE : CLAIM_SEEN), l);
     if (l->suspect) {
         struct sentence *s = note_begin(&out[count++], CLAIM_POSSIBLE);
-        fault_say(s, l->suspect);
+        fault_say(s, l, l->suspect);
         sentence_say(s, " at {}", SAY_TIME(l, l->suspect->time));
     }
     return count;
@@ -234,7 +278,7 @@ size_t loss_summary(const struct loss *l, struct loss_note out[LOSS_SUMMARY])
 static void storing_say(struct sentence *s, const struct loss *l, const struct copy *c)
 {
     sentence_say(s, c->is_found ? "{} read it from {} at {} ({})" : "{} wrote it to {} at {} ({})", say_node(c->node),
-                 SAY_PATH(c->first_path), SAY_TIME(l, c->stored.time), SAY_EVENT(c->stored));
+                 say_text(path_relative(l, c->first_path)), SAY_TIME(l, c->stored.time), SAY_EVENT(c->stored));
     if (c->synced.process)
         sentence_say(s, ", and synced it at {}", SAY_TIME(l, c->synced.time));
     else if (c->has_false_sync)
@@ -248,16 +292,16 @@ static void fate_say(struct sentence *s, const struct loss *l, const struct copy
     const bool is_fault_apart = c->fault.path ? c->end != COPY_DAMAGED : c->follows_fault;
     if (is_fault_apart) {
         sentence_say(s, "at {}, ", SAY_TIME(l, c->fault.time));
-        fault_say(s, &c->fault);
+        fault_say(s, l, &c->fault);
         sentence_say(s, "; ");
     }
     if (c->end != COPY_KEPT) {
         sentence_say(s, "at {}, ", SAY_TIME(l, c->ended.time));
-        end_say(s, c);
+        end_say(s, l, c);
     } else if (c->is_mapped) {
         sentence_say(s, "the file has a shared mapping, so its later content is unknown");
     } else if (strcmp(c->path, c->first_path) != 0) {
-        sentence_say(s, "it is still there, and the file is now {}", SAY_PATH(c->path));
+        sentence_say(s, "it is still there, and the file is now {}", SAY_PATH(l, c->path));
     } else {
         sentence_say(s, "it is still there");
     }

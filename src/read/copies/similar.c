@@ -4,8 +4,11 @@
 #include <string.h>
 
 #include "copies/copies.h"
+#include "util/map.h"
+#include "util/text.h"
 
 #define FIXED_LEAST 3
+#define PATH_PARTS 3
 
 /* The length of the number at the start of `text`. Letters from a to f count only if a digit is among them. */
 static size_t number_length(const uint8_t *text, size_t length)
@@ -55,4 +58,28 @@ bool similar_is_in(const char *value, const uint8_t *data, size_t length)
             return true;
     }
     return false;
+}
+
+const char *similar_path_tail(const char *path)
+{
+    const char *tail = path + strlen(path);
+    for (int parts = 0; tail > path; tail--) {
+        if (tail[-1] == '/' && ++parts == PATH_PARTS)
+            break;
+    }
+    return tail;
+}
+
+uint64_t similar_path_key(const char *path, const char *node)
+{
+    const char *end = path + strlen(path);
+    uint64_t key = 0;
+    for (const char *at = similar_path_tail(path); at < end;) {
+        const size_t name = strlen(node);
+        const bool is_name = name && text_starts(at, node) && at[name] == '/' && (at == path || at[-1] == '/');
+        const size_t varying = is_name ? name : number_length((const uint8_t *)at, (size_t)(end - at));
+        key = map_pair_key(key, varying ? 0 : (uint8_t)*at);
+        at += varying ? varying : 1;
+    }
+    return key;
 }
