@@ -2,12 +2,15 @@
 
 #include <ctype.h>
 #include <errno.h>
+#include <fnmatch.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "trace/reader.h"
 #include "util/args.h"
+#include "util/text.h"
 
 #define NETWORK_MOST (3600 * 1000000000ll)
 
@@ -126,28 +129,43 @@ static bool disk_read(struct fault *f, const struct rest *r, struct drd_error *e
     return true;
 }
 
-/* flip|truncate [SEED [FILE]] */
+/* flip|truncate [SEED [FILE [OFFSET]]] */
 static bool damage_read(struct fault *f, const struct rest *r, struct drd_error *e)
 {
     char *end;
     f->truncates = !strcmp(r->word[0], "truncate");
     if (!f->truncates && strcmp(r->word[0], "flip") != 0)
         return wrong(e, r->word[0], "unknown damage; expected flip or truncate");
-    if (r->count > 3)
-        return wrong(e, r->word[3], "unexpected argument");
 
     const char *seed = r->count > 1 ? r->word[1] : "1";
     f->value = strtoll(seed, &end, 10);
     if (!isdigit((unsigned char)*seed) || *end || f->value > UINT32_MAX)
         return wrong(e, seed, "not a seed; expected a number, and then a file name");
-    return true;
+    if (r->count > 2 && strlen(r->word[2]) >= sizeof f->file)
+        return wrong(e, r->word[2], "file name too long; use a pattern with *");
+    if (r->count > 2)
+        text_copy(r->word[2], f->file, sizeof f->file);
+
+    f->has_offset = r->count > 3;
+    const char *offset = f->has_offset ? r->word[3] : "0";
+    f->offset = strtoull(offset, &end, 10);
+    return (isdigit((unsigned char)*offset) && !*end) || wrong(e, offset, "not an offset; expected a number of bytes");
 }
 
 const char *fault_damaged_file(const struct fault *f)
 {
-    const char *seed = strchr(f->how, ' ');
-    const char *file = seed ? strchr(seed + 1, ' ') : NULL;
-    return file ? file + 1 : "";
+    return f->file;
+}
+
+bool fault_damages_path(const struct fault *f, const char *path)
+{
+    const char *base_name = text_base_name(path);
+    if (!strchr(f->file, '/'))
+        return !*f->file || text_is(f->file, base_name) || !fnmatch(f->file, base_name, 0);
+
+    char pattern[FAULT_FILE + 2];
+    snprintf(pattern, sizeof pattern, "%s%s", strchr("/*", *f->file) ? "" : "*/", f->file);
+    return !fnmatch(pattern, path, 0);
 }
 
 /* DELAY LEAST MOST, LATE PERCENT MOST */
@@ -221,7 +239,8 @@ static bool words_take(struct fault *f, char *word, struct rest *r, struct drd_e
                 return false;
             continue;
         }
-        if (r->count == sizeof r->word / sizeof *r->word || !append(f->how, sizeof f->how, one))
+        const bool is_place = f->kind == FAULT_DAMAGE && r->count >= 2;
+        if (r->count == sizeof r->word / sizeof *r->word || (!is_place && !append(f->how, sizeof f->how, one)))
             return wrong(e, one, "unexpected argument");
         r->word[r->count++] = one;
     }
@@ -292,11 +311,16 @@ static void value_text(const struct fault *f, char *out, size_t size)
 
 char *fault_text(const struct fault *f, char *out, size_t size)
 {
-    char how[80];
+    char how[80 + FAULT_FILE], offset[24];
     if (f->how[0])
         snprintf(how, sizeof how, "%s", f->how);
     else
         value_text(f, how, sizeof how);
+    if (*f->file)
+        append(how, sizeof how, f->file);
+    snprintf(offset, sizeof offset, "%" PRIu64, f->offset);
+    if (f->has_offset)
+        append(how, sizeof how, offset);
     snprintf(out, size, "%s%s%s%s%s", f->kind < FAULT_KINDS ? kinds[f->kind].word : "", f->names[0] ? " " : "",
              f->names, how[0] ? " " : "", how);
     return out;

@@ -36,6 +36,7 @@ enum fault_disk { FAULT_DISK_WELL, FAULT_DISK_SLOW, FAULT_DISK_FAIL, FAULT_DISK_
 #define FAULT_NODES 64  /* that one names */
 #define FAULT_NAME 64   /* of a node, with its NUL */
 #define FAULT_NAMES 400 /* of all, with blanks between */
+#define FAULT_FILE 300  /* of a path or a pattern, with its NUL */
 #define FAULT_TEXT 500
 
 /* It can be copied as it is. */
@@ -48,6 +49,9 @@ struct fault {
                       LATE: of 10,000 */
     int64_t most;  /* DELAY, LATE: ns */
     char names[FAULT_NAMES];
+    char file[FAULT_FILE]; /* DAMAGE: fault_damages_path; "": the seed chooses among all files */
+    bool has_offset;       /* DAMAGE: else the seed chooses it */
+    uint64_t offset;
     char how[48]; /* what follows the names, as a file or somebody had it: "slow 50ms"; "": fault_text makes it of the
                      value */
 };
@@ -62,8 +66,12 @@ char *fault_text(const struct fault *f, char *out, size_t size);
 /* Of one or two nodes; NULL: none. */
 struct fault fault_of(enum fault_kind kind, const char *a, const char *b);
 
-/* DAMAGE: the base name of the file; "" if the seed chooses it. */
+/* DAMAGE: the file; "" if the seed chooses it. A recorded fault has the base name, or the full path with `has_offset`.
+ */
 const char *fault_damaged_file(const struct fault *f);
+/* Whether the fault's file fits this absolute path. It may have wildcards, and `*` also matches slashes. Without a
+ * slash it is compared with the base name, and a relative path is compared with the end. */
+bool fault_damages_path(const struct fault *f, const char *path);
 
 /* The fault that this word is. FAULT_KINDS: none. */
 enum fault_kind fault_kind_of(const char *word, size_t length);

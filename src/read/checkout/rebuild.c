@@ -378,13 +378,13 @@ static void see_success(struct reader *r)
 }
 
 /* The record names the file at most, so what the node reads afterwards has to show the damage. */
-static void see_damage(struct reader *r, const char *base_name)
+static void see_damage(struct reader *r, const struct fault *f)
 {
     const struct map *all = &r->names->by_path;
     for (size_t i = 0; i < all->capacity; i++) {
         const struct disk_name *name = all->slot[i].value;
         const bool is_own = name && name->file && name->file->is_changed && !name->file->is_directory;
-        if (is_own && (!*base_name || !strcmp(text_base_name(name->path), base_name)))
+        if (is_own && fault_damages_path(f, name->path))
             filedata_forget(&name->file->content, everything, at_once);
     }
 }
@@ -397,7 +397,7 @@ static void see_fault(struct reader *r)
     if (f.kind == FAULT_CRASH)
         rebuild_lose_power(r->disk, true);
     if (f.kind == FAULT_DAMAGE)
-        see_damage(r, fault_damaged_file(&f));
+        see_damage(r, &f);
     if (f.kind == FAULT_DISK && (f.disk == FAULT_DISK_LIE || f.disk == FAULT_DISK_WELL))
         r->sync_lies = f.disk == FAULT_DISK_LIE;
 }

@@ -86,7 +86,11 @@ static long read_otherwise(struct machine *m, struct task *t, struct plan_step *
 static long answered(struct machine *m, struct task *t)
 {
     struct plan_step *read = t->nr == SYS_read || t->nr == SYS_pread64 ? step_of(t, PLAN_READ) : NULL;
+    const enum file_step step = model_aim_step_of(m, t);
+    const bool begins_sync = step == FILE_STEP_SYNC && t->deadline == NEVER;
     long result = anybody(m, t);
+    if (step && (result >= 0 || begins_sync)) /* A sync counts twice, so that faults also come during it. */
+        model_aim_step(m);
     return read && result >= 0 ? read_otherwise(m, t, read, result) : result;
 }
 

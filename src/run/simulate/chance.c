@@ -22,6 +22,12 @@ static uint64_t text_hash(uint64_t hash, const char *text)
     return hash;
 }
 
+uint64_t chance_of_text(uint64_t seed, const char *text)
+{
+    struct chance c = {text_hash(seed, text)};
+    return chance_next(&c);
+}
+
 static struct ordinal *ordinal_place(struct ordinal *table, size_t capacity, uint64_t key)
 {
     size_t at = (size_t)key & (capacity - 1);

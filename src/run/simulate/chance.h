@@ -34,6 +34,7 @@ enum chance_kind { CHANCE_CONNECTION = 1, CHANCE_DATAGRAMS, CHANCE_NUMBERS, CHAN
 
 /* The next stream of chance of this kind between or of those named. */
 void chance_named(struct machine *m, struct chance *c, enum chance_kind kind, const char *a, const char *b);
+uint64_t chance_of_text(uint64_t seed, const char *text); /* a random number that only these two decide */
 void chance_fresh(struct machine *m, uint64_t seed); /* from now on all chance follows from this seed */
 const char *process_who(const struct machine *m, const struct process *p); /* its node's name, or its program's */
 

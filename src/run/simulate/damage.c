@@ -1,104 +1,207 @@
 #include "simulate/damage.h"
 
+#include <ctype.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "simulate/chance.h"
+#include "simulate/start.h"
 #include "simulate/tree_internal.h"
 #include "util/alloc.h"
+#include "util/text.h"
 
-struct synced_file {
-    const char *name;
+struct candidate {
+    char *path;
     struct inode *inode;
+    uint64_t size; /* Damage lies below this offset. */
 };
 
-struct synced_files {
-    struct synced_file *file;
+struct candidates {
+    const struct machine *machine;
+    uint32_t node;
+    const struct fault *fault;
+    /* The rules for workloads, paths and patterns: unsynced files count too, every family of files is equally likely,
+     * and the fault gets the path and the offset. Other plans keep the runs that they gave in earlier releases. */
+    bool is_thorough;
+    struct candidate *file;
     size_t count;
 };
 
-/* Of the synced part. Logs are often preallocated with zeros, where damage would mean nothing. */
-static uint64_t used_size(const struct inode *i)
+/* Logs are often preallocated with zeros, where damage would mean nothing. */
+static uint64_t used_size(const struct inode *i, bool counts_unsynced)
 {
     uint64_t size = i->shared || i->size < i->written ? i->size : i->written;
-    if (i->dirty && i->durable_size < size)
+    if (!counts_unsynced && i->dirty && i->durable_size < size)
         size = i->durable_size;
     while (size && !i->data[size - 1])
         size--;
     return size;
 }
 
-/* `name` is "" for any. Directories are visited in the order of their names, so a seed always means the same file. */
-static void files_collect(const struct inode *directory, uint32_t node, const char *name, struct synced_files *out)
+/* Damage to a pid file would make a script signal the wrong process. */
+static bool is_data_of_node(const struct candidates *all, const struct inode *i, const char *path)
+{
+    if (i->synced_by == all->node)
+        return true;
+    if (!all->is_thorough || i->node != all->node)
+        return false;
+    return !text_ends(path, ".pid") && !start_has_output(all->machine, all->node, i);
+}
+
+static void candidate_add(struct candidates *all, struct inode *i, const char *path)
+{
+    if (!i->loaded || !is_data_of_node(all, i, path) || !fault_damages_path(all->fault, path))
+        return;
+    const uint64_t size = used_size(i, all->is_thorough);
+    if (size)
+        *ARRAY_ADD(all->file, all->count) = (struct candidate){xstrdup(path), i, size};
+}
+
+/* Directories are visited in the order of their names, so a seed always means the same file. */
+static void directory_collect(struct candidates *all, const struct inode *directory, const char *path)
 {
     for (const struct entry *e = directory->entry; e < directory->entry + directory->entries; e++) {
-        struct inode *i = e->inode;
-        if (i && S_ISDIR(i->mode))
-            files_collect(i, node, name, out);
-        const bool is_synced = i && S_ISREG(i->mode) && i->loaded && i->synced_by == node;
-        if (is_synced && (!*name || !strcmp(name, e->name)) && used_size(i))
-            *ARRAY_ADD(out->file, out->count) = (struct synced_file){e->name, i};
+        if (!e->inode)
+            continue;
+        char *below = xasprintf("%s/%s", path, e->name);
+        if (S_ISDIR(e->inode->mode))
+            directory_collect(all, e->inode, below);
+        else if (S_ISREG(e->inode->mode))
+            candidate_add(all, e->inode, below);
+        free(below);
     }
 }
 
-static void file_damage(struct machine *m, struct inode *i, bool truncates, struct chance *c)
+static struct candidates candidates_collect(const struct machine *m, uint32_t node, const struct fault *f)
 {
-    struct task *asking = m->asking;
-    uint64_t at = chance_below(c, used_size(i));
-    while (!i->data[at])
-        at++;
-
-    m->asking = NULL; /* No node makes this change, so no power failure undoes it. */
-    durable_done(i);
-    durable_note(m, i->synced_by, i,
-                 (struct disk_effect){.kind = truncates ? DISK_TRUNCATED : DISK_FLIPPED, .from = at});
-    if (truncates)
-        content_cut(m, i, at);
-    else
-        i->data[at] ^= (uint8_t)(1u << chance_below(c, 8));
-    m->asking = asking;
+    const bool is_thorough = workload_output_applies(&m->workload) || f->has_offset || strpbrk(f->file, "/*?");
+    struct candidates all = {.machine = m, .node = node, .fault = f, .is_thorough = is_thorough};
+    directory_collect(&all, m->tree, "");
+    return all;
 }
 
-/* A name that does not fit the fault's text is left out. */
+static void candidates_fini(struct candidates *all)
+{
+    for (size_t i = 0; i < all->count; i++)
+        free(all->file[i].path);
+    free(all->file);
+}
+
+/* The path without the words that have a digit: msgs/1.blk and msgs/2.blk are one family. To be freed. */
+static char *family_of(const char *path)
+{
+    char *family = xstrdup(path);
+    char *to = family;
+    for (const char *at = path; *at;) {
+        size_t length = 1;
+        while (isalnum((unsigned char)*at) && isalnum((unsigned char)at[length]))
+            length++;
+        if (strcspn(at, "0123456789") >= length)
+            to = mempcpy(to, at, length);
+        at += length;
+    }
+    *to = '\0';
+    return family;
+}
+
+/* A log with many segments is hit as often as one small file of metadata. */
+static const struct candidate *candidate_by_family(const struct candidates *all, struct chance *c)
+{
+    const struct candidate *best = NULL;
+    uint64_t best_family = 0, best_file = 0;
+    const uint64_t salt = chance_next(c);
+    for (const struct candidate *file = all->file; file < all->file + all->count; file++) {
+        char *family = family_of(file->path);
+        const uint64_t family_rank = chance_of_text(salt, family), file_rank = chance_next(c);
+        free(family);
+        if (!best || family_rank > best_family || (family_rank == best_family && file_rank > best_file)) {
+            best = file;
+            best_family = family_rank;
+            best_file = file_rank;
+        }
+    }
+    return best;
+}
+
+/* Returns the offset. The seed chooses it unless the fault has one that lies in the file. */
+static uint64_t file_damage(struct machine *m, uint32_t node, const struct candidate *file, const struct fault *f)
+{
+    struct inode *i = file->inode;
+    struct chance c;
+    chance_init(&c, (uint64_t)f->value, 0x65); /* The place is the same with and without the file's name. */
+    uint64_t at = chance_below(&c, file->size);
+    while (!i->data[at])
+        at++;
+    if (f->has_offset && f->offset < file->size)
+        at = f->offset;
+
+    struct task *asking = m->asking;
+    m->asking = NULL; /* No node makes this change, so no power failure undoes it. */
+    durable_done(i);
+    durable_note(m, node, i, (struct disk_effect){.kind = f->truncates ? DISK_TRUNCATED : DISK_FLIPPED, .from = at});
+    if (f->truncates)
+        content_cut(m, i, at);
+    else
+        i->data[at] ^= (uint8_t)(1u << chance_below(&c, 8));
+    m->asking = asking;
+    return at;
+}
+
+/* Wildcards replace what a plan cannot hold: blanks, special characters, and the beginning of a very long path. */
+static void place_note(struct fault *f, const char *path, uint64_t offset)
+{
+    const size_t length = strlen(path);
+    const bool is_cut = length >= sizeof f->file;
+    snprintf(f->file, sizeof f->file, "%s%s", is_cut ? "*" : "", is_cut ? path + length + 2 - sizeof f->file : path);
+    for (char *at = f->file + is_cut; *at; at++) {
+        if ((unsigned char)*at <= ' ' || strchr("#*[\\", *at))
+            *at = '?';
+    }
+    f->has_offset = true;
+    f->offset = offset;
+}
+
+/* A name that did not fit the fault's text in earlier releases is left out. */
 static void name_note(struct fault *f, const char *name)
 {
-    const char *how = f->truncates ? "truncate" : "flip";
-    const size_t length = (size_t)snprintf(f->how, sizeof f->how, "%s %" PRId64 " %s", how, f->value, name);
-    if (length >= sizeof f->how || name[strcspn(name, " \t\r\n#")])
-        *f->how = '\0';
+    const int length = snprintf(NULL, 0, "%s %" PRId64 " %s", f->truncates ? "truncate" : "flip", f->value, name);
+    const bool fits = (size_t)length < sizeof f->how && !strpbrk(name, " \t\r\n#");
+    text_copy(fits ? name : "", f->file, sizeof f->file);
 }
 
 bool damage_do(struct machine *m, uint32_t node, struct fault *f, struct drd_error *e)
 {
-    const char *name = fault_damaged_file(f);
-    struct synced_files all = {0};
-    files_collect(m->tree, node, name, &all);
+    struct candidates all = candidates_collect(m, node, f);
     if (!all.count)
-        return error_set(e, DRD_EXIT_FATAL, "node %s has not synced %s%s", m->node[node].name,
-                         *name ? "a file named " : "any file", name);
+        return error_set(e, DRD_EXIT_FATAL, "node %s has not %s %s%s", m->node[node].name,
+                         all.is_thorough ? "written" : "synced", *f->file ? "a file named " : "any file", f->file);
 
     struct chance c;
     chance_init(&c, (uint64_t)f->value, 0x64);
-    const struct synced_file *file = &all.file[chance_below(&c, all.count)];
-    chance_init(&c, (uint64_t)f->value, 0x65); /* The place is the same with and without the file's name. */
-    file_damage(m, file->inode, f->truncates, &c);
-    name_note(f, file->name);
-    free(all.file);
+    const struct candidate *file =
+        all.is_thorough ? candidate_by_family(&all, &c) : &all.file[chance_below(&c, all.count)];
+    const uint64_t offset = file_damage(m, node, file, f);
+    *f->how = '\0';
+    if (all.is_thorough)
+        place_note(f, file->path, offset);
+    else
+        name_note(f, text_base_name(file->path));
+    candidates_fini(&all);
     return true;
 }
 
-bool damage_admits(struct machine *m, uint32_t node)
+bool damage_admits(struct machine *m, uint32_t node, bool has_pattern)
 {
+    const struct fault any = {.kind = FAULT_DAMAGE, .file = {has_pattern ? '*' : '\0'}};
     size_t stores = 0;
     size_t damaged = 0;
     for (uint32_t n = 1; n < m->nodes; n++) {
-        struct synced_files all = {0};
-        files_collect(m->tree, n, "", &all);
-        free(all.file);
+        struct candidates all = candidates_collect(m, n, &any);
         stores += all.count || m->node[n].disk.is_damaged;
         damaged += m->node[n].disk.is_damaged;
+        candidates_fini(&all);
     }
     m->node[node].disk.is_damaged |= 2 * (damaged + 1) < stores;
     return m->node[node].disk.is_damaged;

@@ -1,13 +1,13 @@
-/* Damage to files that a node has synced. Raft assumes that this never happens, but real disks do it. */
+/* Damage to files that a node has written. Raft assumes that this never happens, but real disks do it. */
 #ifndef DRD_SIMULATE_DAMAGE_H
 #define DRD_SIMULATE_DAMAGE_H
 
 #include "simulate/machine.h"
 #include "store/fault.h"
 
-/* Damages one file, and writes its name into the fault. False if the node has synced no such file. */
+/* Damages one file, and writes its name into the fault. False if the node has no such file. */
 bool damage_do(struct machine *m, uint32_t node, struct fault *f, struct drd_error *e);
-/* Whether a model may damage this node. It keeps to one minority of the nodes that have synced files. */
-bool damage_admits(struct machine *m, uint32_t node);
+/* Whether a model may damage this node. It keeps to one minority of the nodes that store files. */
+bool damage_admits(struct machine *m, uint32_t node, bool has_pattern);
 
 #endif

@@ -183,13 +183,14 @@ static long program_attach(struct machine *m, struct task *t)
     uint64_t random[2];
     signals_exec(m, p, t);
     process_threads_end(m, p, t);
+    const uint32_t node_before = p->node;
     p->node = fault_node(m, task_mail(m, t)->text);
     chance_named(m, &p->numbers, CHANCE_NUMBERS, process_who(m, p), p->name);
     chance_named(m, &p->disk, CHANCE_DISK, process_who(m, p), p->name);
     chance_named(m, &c, CHANCE_START, process_who(m, p), p->name);
     for (size_t i = 0; i < sizeof random / sizeof *random; i++)
         random[i] = chance_next(&c);
-    start_take(m, p);
+    start_take(m, p, p->node != node_before);
     memcpy(task_mail(m, t)->text, random, sizeof random);
     task_mail(m, t)->stream = t->executed_by;
     if (p->home != t->mail)

@@ -15,7 +15,7 @@
 #include "simulate/tree.h"
 #include "store/fault.h"
 
-static uint32_t node_find(const struct machine *m, const char *name)
+uint32_t fault_node_find(const struct machine *m, const char *name)
 {
     for (uint32_t i = 1; i < m->nodes; i++)
         if (!strcmp(m->node[i].name, name))
@@ -25,7 +25,7 @@ static uint32_t node_find(const struct machine *m, const char *name)
 
 uint32_t fault_node(struct machine *m, const char *name)
 {
-    uint32_t at = *name ? node_find(m, name) : 0;
+    uint32_t at = *name ? fault_node_find(m, name) : 0;
     if (at || !*name || m->nodes == MACHINE_NODES)
         return at;
     if (!m->nodes)
@@ -142,7 +142,7 @@ static bool nodes_find(const struct machine *m, const struct fault *f, uint32_t 
     const char *rest = f->names;
     char name[FAULT_NAME], names[600];
     for (int i = 0; i < f->nodes && fault_next_name(&rest, name, sizeof name); i++) {
-        node[i] = node_find(m, name);
+        node[i] = fault_node_find(m, name);
         known(m, names, sizeof names);
         if (!node[i])
             return error_set(e, DRD_EXIT_FATAL, "no node %s; the nodes are %s", name, names);
@@ -203,17 +203,22 @@ static void note(struct machine *m, const struct fault *f)
     m->options.note(m->options.note_context, word[1] ? 2 : 1, word, machine_now(m));
 }
 
-bool fault_execute(struct machine *m, const struct fault *f, struct drd_error *e)
+bool fault_execute_exactly(struct machine *m, struct fault *f, struct drd_error *e)
 {
     uint32_t node[FAULT_NODES];
     if (!nodes_find(m, f, node, e))
         return false;
-    struct fault done = *f;
-    if (f->kind == FAULT_DAMAGE && !damage_do(m, node[0], &done, e))
+    if (f->kind == FAULT_DAMAGE && !damage_do(m, node[0], f, e))
         return false;
-    note(m, &done);
+    note(m, f);
     fault_do(m, f, node);
     return true;
+}
+
+bool fault_execute(struct machine *m, const struct fault *f, struct drd_error *e)
+{
+    struct fault done = *f;
+    return fault_execute_exactly(m, &done, e);
 }
 
 bool fault_can(const struct machine *m, const struct fault *f)

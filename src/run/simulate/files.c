@@ -169,6 +169,8 @@ static long move_in(struct machine *m, struct task *t, const struct transfer *v,
     long n = f->kind->read(m, t, f, data, v->size, at);
     if (n > 0 && !scatter(m, t, v, data, (size_t)n))
         return -EFAULT;
+    if (n > 0)
+        workload_output_read(m, t, data, (size_t)n);
     return n == -EAGAIN && file_blocks(f) ? ANSWER_WAIT : n;
 }
 
@@ -184,6 +186,8 @@ static long move_out(struct machine *m, struct task *t, const struct transfer *v
         return -EFAULT;
     size_t done = at < 0 ? t->done : 0;
     long n = f->kind->write(m, t, f, data + done, v->size - done, at);
+    if (n > 0)
+        workload_output_written(m, t, data + done, (size_t)n);
     bool waits = file_blocks(f) && (n == -EAGAIN || (n >= 0 && done + (size_t)n < v->size && file_flows(f)));
     if (n < 0 && n != -EAGAIN)
         return done ? (long)done : n;

@@ -40,7 +40,10 @@ static void want_again(struct task *t)
     case SYS_recvfrom: want(t, a[0], -1, LEASE_READ); break;
     case SYS_write:
     case SYS_writev:
-    case SYS_sendto: want(t, a[0], -1, LEASE_WRITE); break;
+    case SYS_sendto:
+        if (!workload_output_is_watched(a[0])) /* A workload's line must be seen at once. */
+            want(t, a[0], -1, LEASE_WRITE);
+        break;
     case SYS_accept:
     case SYS_accept4: want(t, a[0], -1, LEASE_ACCEPT); break;
     case SYS_epoll_ctl:
@@ -74,7 +77,7 @@ static void file_lease(struct machine *m, const struct task *t, const struct lea
     else if (f->kind == &file_socket)
         socket_lease(m, f, use_left(t, l, f, w->use), to, l->text + l->filled, LEASE_TEXT / 2 - l->filled);
     else if (f->kind == &file_regular)
-        tree_lease(m, t, f, w->use, to);
+        tree_lease(m, t, f, model_aim_counts_steps(m, t) ? 0 : w->use, to);
     else
         pipe_lease(f, use_left(t, l, f, w->use), to, l->text + l->filled, LEASE_TEXT / 2 - l->filled);
     l->filled += to->size;
@@ -106,6 +109,8 @@ void lease_grant(struct machine *m, struct task *t)
     want_again(t);
     l->calls = l->files = l->filled = 0;
     l->left = has_lease(t, mail) && m->burst < BURST_MOST ? (uint32_t)(BURST_MOST - m->burst) : 0;
+    if (m->workload.is_broken) /* The run ends at its next call. */
+        l->left = 0;
     l->until = m->dues ? m->due[0].time : NEVER;
     l->event = plan_wants(m, mail);
     l->numbers = t->process->numbers.state;

@@ -31,6 +31,7 @@
 #include "trace/spool.h"
 #include "util/alloc.h"
 #include "util/heap.h"
+#include "util/text.h"
 #include "util/word.h"
 
 #define CLOCK_COST 100      /* ns that a look at the clock takes */
@@ -210,6 +211,8 @@ void task_destroy(struct machine *m, struct task *t)
         m->first = NULL;
     if (m->asking == t)
         m->asking = NULL;
+    if (m->workload.breaker == t)
+        m->workload.breaker = NULL;
     signals_thread_gone(t->process, t);
     if (t->was)
         t->was->becomes = NULL;
@@ -273,6 +276,8 @@ static void task_take(struct machine *m, struct task *t)
 {
     const struct mail *mail = task_mail(m, t);
     lease_settle(m, t);
+    if (m->workload.breaker == t)
+        m->workload.breaker = NULL;
     t->nr = mail->nr;
     memcpy(t->arg, mail->arg, sizeof t->arg);
     t->blocked = mail->blocked;
@@ -418,7 +423,7 @@ static bool turn_take(struct machine *m, struct task *t, struct drd_error *e)
             return true;
         }
         task_take(m, t);
-        if (m->running != t)
+        if (m->running != t || workload_output_ends_run(&m->workload))
             return true; /* a fault that was due ended it */
         long result = answer(m, t);
         if (m->running != t)
@@ -434,7 +439,7 @@ static bool turn_take(struct machine *m, struct task *t, struct drd_error *e)
         waits_note_answer(m, t, result);
         /* The next turn begins with a wait for the new thread, which its parent starts only after this answer. */
         const bool starts_thread = t->nr == MAIL_CLONE || t->nr == MAIL_FORK;
-        if (m->burst > BURST_MOST && !starts_thread) {
+        if (m->burst > BURST_MOST && !starts_thread && m->workload.breaker != t) {
             t->state = TASK_READY;
             waits_note_burst(m);
             return true;
@@ -506,9 +511,19 @@ static void processes_prune(struct machine *m)
     }
 }
 
+static void broken_report(const struct workload_line *line, struct drd_error *e)
+{
+    char *text = xasprintf("%s%s%s", line->name, *line->text ? ": " : "", line->text);
+    char *visible = text_visible(text, strlen(text), sizeof line->text);
+    *e = (struct drd_error){0};
+    error_set(e, DRD_EXIT_DIFFERS, "the workload reported a broken promise: %s", visible);
+    free(visible);
+    free(text);
+}
+
 bool machine_run(struct machine *m, struct drd_error *e)
 {
-    while (anybody_lives(m) && !m->cut_short && !stopped(m)) {
+    while (anybody_lives(m) && !m->cut_short && !stopped(m) && !workload_output_ends_run(&m->workload)) {
         if (!births_await(m, e) || stopped(m)) /* a stop leaves a new thread waiting, which is no deadlock */
             break;
         if (restart_next(m))
@@ -527,6 +542,8 @@ bool machine_run(struct machine *m, struct drd_error *e)
     steps_end(m);
     if (!e->exit_code)
         *e = m->failure;
+    if (m->workload.is_broken)
+        broken_report(&m->workload.broken, e);
     return !e->exit_code;
 }
 
@@ -601,6 +618,7 @@ static void processes_destroy(struct machine *m, struct process *first)
         signals_fini(p);
         free(p->program);
         free(p->timers);
+        workload_output_forget(p);
         free(p);
     }
 }
@@ -609,8 +627,10 @@ void machine_destroy(struct machine *m)
 {
     if (!m)
         return;
-    for (uint32_t i = 0; i < MACHINE_NODES; i++)
+    for (uint32_t i = 0; i < MACHINE_NODES; i++) {
         start_destroy(m, m->node[i].start);
+        start_destroy(m, m->node[i].first);
+    }
     while (m->tasks)
         task_destroy(m, m->tasks);
     processes_destroy(m, m->processes);

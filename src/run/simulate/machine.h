@@ -14,8 +14,9 @@
 #include <sys/types.h>
 
 #include "simulate/chance.h"
-#include "simulate/model.h"
+#include "simulate/model_draw.h"
 #include "simulate/plan.h"
+#include "simulate/workload_output.h"
 #include "store/disk_effects.h"
 #include "trace/mailbox.h"
 #include "util/error.h"
@@ -35,6 +36,7 @@ struct descriptors;
 struct inode;
 struct start;
 struct sent;
+struct process_lines;
 
 enum task_state {
     TASK_STARTING, /* its thread has not asked yet */
@@ -117,6 +119,7 @@ struct process {
     struct start *start; /* of the program that is about to begin, NULL none */
     int32_t polled;      /* 1 + the descriptor of its last epoll_pwait; 0: none */
     unsigned rests;      /* the plan has it do nothing: so many of its steps at this moment */
+    struct process_lines *lines; /* workload_output.c; NULL until it is needed */
     bool died;           /* the real one */
 };
 
@@ -167,6 +170,9 @@ struct machine {
     struct model model;       /* what of options.model holds in this run */
     uint64_t model_round;     /* faults drawn so far */
     uint64_t model_messages;  /* until the next one, 0: it comes by time */
+    uint64_t model_origin;    /* ns after the beginning from which the model's times count */
+    struct model_aim aim;
+    struct workload_output workload;
     struct plan_step **drawn; /* from the model so far */
     size_t drawns;
     struct task *tasks;
@@ -202,6 +208,8 @@ struct machine {
         bool paused;
         int64_t off;             /* its time of day from the world's, ns */
         struct start *start;     /* how its first program was started, NULL: not known */
+        struct start *first;     /* the same, but an exec inside the node does not replace it */
+        bool wants_restart;
         struct {
             uint64_t slow;       /* ns more for each sync */
             int error;           /* of each write and sync, 0 none */

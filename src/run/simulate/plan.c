@@ -9,9 +9,11 @@
 
 #include "store/fault.h"
 #include "util/alloc.h"
+#include "util/args.h"
 #include "util/units.h"
 
 #define STEPS_MOST 1000000u
+#define MEMORY_LEAST (16 << 20)
 
 static const char *const change_word[] = {
     [PLAN_TIMER] = "timer",
@@ -317,8 +319,8 @@ static bool read_sleep(const char *step, char *rest, struct plan_step *s, struct
     return !word || wrong(e, word, "expected here, after the end of the step");
 }
 
-/* The settings that have one value. */
-enum setting_value { SETTING_SEED, SETTING_TIME, SETTING_WORD, SETTING_NAME };
+/* The settings that have at most one value. */
+enum setting_value { SETTING_SEED, SETTING_TIME, SETTING_WORD, SETTING_NAME, SETTING_SIZE, SETTING_FLAG };
 static const struct setting {
     const char *word;
     enum plan_kind kind;
@@ -333,6 +335,8 @@ static const struct setting {
     {"inside", PLAN_INSIDE, SETTING_SEED, NULL},     {"test", PLAN_TEST, SETTING_NAME, NULL},
     {"events", PLAN_EVENTS, SETTING_SEED, NULL},     {"interfaces", PLAN_INTERFACES, SETTING_WORD, "listed"},
     {"counter", PLAN_COUNTER, SETTING_WORD, "timed"}, {"polls", PLAN_POLLS, SETTING_WORD, "brief"},
+    {"workload", PLAN_WORKLOAD, SETTING_FLAG, NULL}, {"permissions", PLAN_PERMISSIONS, SETTING_FLAG, NULL},
+    {"memory", PLAN_MEMORY, SETTING_SIZE, NULL},
 };
 #define SETTINGS (sizeof settings / sizeof *settings)
 
@@ -346,8 +350,10 @@ static const struct setting *setting_named(const char *word)
 
 static bool read_setting(const struct setting *setting, char *rest, struct plan_step *s, struct drd_error *e)
 {
-    const char *word = word_next(&rest);
+    const char *word = setting->value == SETTING_FLAG ? NULL : word_next(&rest);
     s->kind = setting->kind;
+    if (setting->value == SETTING_SIZE && !(word && args_size(word, (uint64_t *)&s->value) && s->value >= MEMORY_LEAST))
+        return wrong(e, word, "a size of at least 16M, such as 512M or 3G");
     if (setting->value == SETTING_SEED && !(word && number_read(word, &s->value)))
         return wrong(e, word, s->kind == PLAN_EVENTS ? "a number of events" : "a seed");
     if (setting->value == SETTING_TIME && !(word && moment_read(word, (uint64_t *)&s->value)))
@@ -399,7 +405,8 @@ static bool line_read(struct plan *p, char *line, struct drd_error *e)
         ok = read_timed(&timed[kind], line, &s, e);
     else
         ok = wrong(e, word, "a step of a plan; expected at, event, fresh, strike, rest, calm, holds, hold, sleep, longer, delays, "
-                            "lines, schedule, random, clock, skews, files, loops, inside, events, test, limit or end");
+                            "lines, schedule, random, clock, skews, files, loops, inside, events, test, workload, memory, "
+                            "permissions, limit or end");
     return ok && plan_add(p, &s, e);
 }
 
@@ -616,6 +623,15 @@ static void sleep_print(const struct plan_step *s, FILE *out)
     fputc('\n', out);
 }
 
+static void size_print(uint64_t bytes, FILE *out)
+{
+    static const char *const unit[] = {"", "K", "M", "G"};
+    size_t at = 0;
+    for (; at + 1 < sizeof unit / sizeof *unit && bytes % 1024 == 0; at++)
+        bytes /= 1024;
+    fprintf(out, " %" PRIu64 "%s", bytes, unit[at]);
+}
+
 static void setting_print(const struct plan_step *s, FILE *out)
 {
     const struct setting *setting = settings;
@@ -628,6 +644,8 @@ static void setting_print(const struct plan_step *s, FILE *out)
     case SETTING_TIME: moment_print((uint64_t)s->value, out); break;
     case SETTING_WORD: fprintf(out, " %s", setting->choice); break;
     case SETTING_NAME: fprintf(out, " %s", s->words); break;
+    case SETTING_SIZE: size_print((uint64_t)s->value, out); break;
+    case SETTING_FLAG: break;
     }
     if (s->kind == PLAN_RANDOM && s->at)
         moment_print(s->at, out);

@@ -175,6 +175,7 @@ void process_end(struct machine *m, struct process *p, int status)
     clock_alarms(m, p);
     descriptors_close(m, p);
     sysv_end(m, p);
+    workload_output_forget(p);
     process_threads_end(m, p, NULL);
     for (struct process *c = m->processes; c; c = c->next)
         if (c->parent == p->pid) {

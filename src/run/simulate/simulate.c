@@ -11,6 +11,7 @@
 #include "simulate/inside.h"
 #include "simulate/machine.h"
 #include "simulate/plan_holds.h"
+#include "store/workload_index.h"
 #include "util/alloc.h"
 #include "util/json.h"
 
@@ -50,6 +51,8 @@ static bool facts_followed(struct simulation *s, struct drd_error *e)
 static bool facts_begin(struct simulation *s, struct drd_error *e)
 {
     if (s->recovery && !fact(s, SIMULATE_RECOVERY_FACT, xasprintf("%" PRIu64, s->recovery), e))
+        return false;
+    if (plan_find(s->options.plan, PLAN_WORKLOAD) && !fact(s, WORKLOAD_EXPECTED_FACT, xstrdup("yes"), e))
         return false;
     if (s->options.follow)
         return facts_followed(s, e);
@@ -97,6 +100,7 @@ const char *const simulate_end_names[SIMULATE_ENDS] = {
     [SIMULATE_GOES_ON] = "",    [SIMULATE_WAITS] = "waits", [SIMULATE_SPINS] = "spins",
     [SIMULATE_UNFIT] = "unfit", [SIMULATE_FAILS] = "fails", [SIMULATE_LIMIT] = "limit",
     [SIMULATE_UNPLACED] = "unplaced", [SIMULATE_CRAWLS] = "crawls",
+    [SIMULATE_BROKEN] = "broken", [SIMULATE_MEMORY] = "memory",
 };
 
 static enum simulate_end end_of(const struct simulation *s)
@@ -104,6 +108,8 @@ static enum simulate_end end_of(const struct simulation *s)
     const struct machine *m = s->machine;
     if (s->is_unplaced)
         return SIMULATE_UNPLACED;
+    if (m->workload.is_broken)
+        return SIMULATE_BROKEN;
     if (m->is_overdue)
         return SIMULATE_LIMIT;
     if (m->failure.exit_code)
@@ -184,6 +190,8 @@ bool simulate_run(struct recorder_options *options, const struct simulate_option
                                        .patience = simulate->patience, .ends_if_crawling = simulate->ends_if_crawling, .follow = simulate->follow,
                                        .ignored = options->ignored, .warn = options->warn}};
     const struct recorder_world world = {.context = &s, .begin = begin, .start = start, .run = run, .stop = stop, .starts = simulate->follow != NULL, .status = status};
+    if (simulate->model && simulate->model->is_from_ready) /* The stored plan must repeat the run without the model. */
+        plan_set(simulate->plan, &(struct plan_step){.kind = PLAN_WORKLOAD});
     cpu_set_t before, one;
     int processor = sched_getaffinity(0, sizeof before, &before) ? -1 : sched_getcpu();
     if (processor >= 0) { /* one thread of all runs at a time: going on to another is far cheaper on the same processor */

@@ -18,6 +18,8 @@ enum simulate_end {
     SIMULATE_LIMIT, /* the command ran past the plan's limit: a hang */
     SIMULATE_UNPLACED, /* no program has the line of a hold or sleep: the run is not the one that the plan describes */
     SIMULATE_CRAWLS, /* with `ends_if_crawling`: threads wait in loops all the time */
+    SIMULATE_BROKEN, /* the workload printed `DRD broken` */
+    SIMULATE_MEMORY, /* the plan's memory limit was reached: SIMULATE_MEMORY_FACT */
     SIMULATE_ENDS
 };
 extern const char *const simulate_end_names[SIMULATE_ENDS];
@@ -27,6 +29,9 @@ extern const char *const simulate_end_names[SIMULATE_ENDS];
 #define SIMULATE_ELAPSED_FACT "world_ns"
 /* The run has this fact if most of its time was charged for work. A busy program may need much less natively. */
 #define SIMULATE_CHARGED_FACT "charged_ns"
+/* "PROCESS ALLOCATED LIMIT": the number of the process that reached the limit, and two sizes in bytes. The process is 0 if the
+ * simulated files reached it. */
+#define SIMULATE_MEMORY_FACT "memory_reached"
 
 struct simulate_options {
     uint64_t seed;

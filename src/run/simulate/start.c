@@ -26,7 +26,7 @@ struct start {
     struct inode *directory;
     struct file *file[3]; /* standard descriptors; NULL: closed, or nothing that can be had twice */
     uint32_t pid; /* had before: a script that keeps it finds the node there again */
-    bool wanted;
+    unsigned references;
 };
 
 static bool can_be_had_twice(const struct file *f)
@@ -57,6 +57,7 @@ void start_note(struct machine *m, const struct task *t, const char *program, co
 {
     struct process *p = t->process;
     struct start *s = xcalloc(1, sizeof *s);
+    s->references = 1;
     s->program = xstrdup(program);
     s->argv = user_words(m, t, t->arg[3], WORDS_MOST);
     if (*script->interpreter)
@@ -74,7 +75,7 @@ void start_note(struct machine *m, const struct task *t, const char *program, co
 
 void start_destroy(struct machine *m, struct start *s)
 {
-    if (!s)
+    if (!s || --s->references)
         return;
     for (int fd = 0; fd < 3; fd++)
         file_release(m, s->file[fd]);
@@ -93,7 +94,7 @@ static bool node_runs_another(const struct machine *m, const struct process *p)
 }
 
 /* The first program of a node is the one that a restart starts. */
-void start_take(struct machine *m, struct process *p)
+void start_take(struct machine *m, struct process *p, bool enters_node)
 {
     struct start *s = p->start;
     p->start = NULL;
@@ -106,11 +107,29 @@ void start_take(struct machine *m, struct process *p)
     start_destroy(m, m->node[p->node].start);
     s->pid = p->pid;
     m->node[p->node].start = s;
+    m->node[p->node].wants_restart = false;
+    if (enters_node || !m->node[p->node].first) {
+        start_destroy(m, m->node[p->node].first);
+        m->node[p->node].first = s;
+        s->references++;
+    }
+}
+
+bool start_has_output(const struct machine *m, uint32_t node, const struct inode *i)
+{
+    const struct start *both[] = {m->node[node].start, m->node[node].first};
+    for (size_t k = 0; k < 2; k++) {
+        for (int fd = 1; both[k] && fd < 3; fd++) {
+            if (both[k]->file[fd] && both[k]->file[fd]->inode == i)
+                return true;
+        }
+    }
+    return false;
 }
 
 void process_restart(struct machine *m, uint32_t node)
 {
-    m->node[node].start->wanted = true;
+    m->node[node].wants_restart = true;
 }
 
 static void standard_open(struct process *p, const struct start *s)
@@ -160,13 +179,12 @@ static void start_again(struct machine *m, uint32_t node, struct start *s)
 bool restart_next(struct machine *m)
 {
     for (uint32_t i = 1; i < m->nodes; i++) {
-        struct start *s = m->node[i].start;
-        if (!s || !s->wanted)
+        if (!m->node[i].wants_restart)
             continue;
-        s->wanted = false;
+        m->node[i].wants_restart = false;
         if (!machine_find_mail(m))
             return false;
-        start_again(m, i, s);
+        start_again(m, i, workload_output_applies(&m->workload) ? m->node[i].first : m->node[i].start);
         return true;
     }
     return false;

@@ -5,6 +5,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+struct inode;
 struct machine;
 struct process;
 struct start;
@@ -19,8 +20,11 @@ long exec_answer(struct machine *m, struct task *t);
 
 /* ---- start.c ---- */
 void start_note(struct machine *m, const struct task *t, const char *program,
-                const struct script *s);                /* the thread becomes this program */
-void start_take(struct machine *m, struct process *p);  /* it has begun, and its node is known */
+                const struct script *s); /* the thread becomes this program */
+/* It has begun, and its node is known. `enters_node`: the process was not a part of that node before. */
+void start_take(struct machine *m, struct process *p, bool enters_node);
+bool start_has_output(const struct machine *m, uint32_t node,
+                      const struct inode *i);           /* as its standard output or error */
 void process_restart(struct machine *m, uint32_t node); /* as soon as no program is on its way */
 bool restart_next(struct machine *m);                   /* start one that is to be, if there is one */
 void start_destroy(struct machine *m, struct start *s); /* accepts NULL */

@@ -32,7 +32,10 @@ static void fault_happens(struct machine *m, void *what)
     struct plan_step *s = what;
     struct drd_error e = {0};
     s->seen = true;
-    s->met = fault_execute(m, &s->fault, &e);
+    struct fault done = s->fault;
+    s->met = fault_execute_exactly(m, &done, &e);
+    if (s->met && s->drawn && done.has_offset && !strpbrk(done.file, "*?"))
+        s->fault = done; /* A shrunk plan then damages the same place, although the node has other files. */
     if (!s->met && !s->drawn)
         step_warn(m, s, e.message);
 }

@@ -1,4 +1,4 @@
-/* The plan as it comes to pass, and the faults that are drawn from a model (model.c). */
+/* The plan as it comes to pass. */
 #ifndef DRD_SIMULATE_STEPS_H
 #define DRD_SIMULATE_STEPS_H
 
@@ -26,10 +26,5 @@ struct plan_step *step_waits(struct machine *m,
 void step_answered(struct machine *m, const struct task *t);
 void steps_happened(struct machine *m, uint32_t process,
                     uint64_t events); /* so many, in a recording that is gone on from */
-
-/* ---- model.c ---- */
-void model_begin(struct machine *m);
-void model_strike(struct machine *m, uint64_t seed, const char *node); /* "": any */
-void model_sent(struct machine *m, uint32_t from, uint32_t to); /* a message from node to node, 0: none of them */
 
 #endif
