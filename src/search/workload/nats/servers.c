@@ -11,6 +11,8 @@
 #include "util/alloc.h"
 
 #define ROUTE_PORT 6220 /* plus the number of the node */
+/* The password "admin" in bcrypt. A plain password would put a warning into the log of each start. */
+#define ADMIN_HASH "$2a$04$drdworkloadadminsaltsewNUZdpBuKGUdqNClNTANVl7B2YiI8EW"
 
 struct words {
     const char **word;
@@ -72,7 +74,7 @@ static void file_write(const struct setup *s, bool syncs_always)
     FILE *out = fopen(s->file, "we");
     if (!out)
         workload_unchecked("cannot write %s: %s", s->file, strerror(errno));
-    fputs("accounts { $SYS { users: [{user: admin, password: admin}] } }\n"
+    fputs("accounts { $SYS { users: [{user: admin, password: \"" ADMIN_HASH "\"}] } }\n"
           "lame_duck_grace_period: \"1s\"\n",
           out);
     /* A later block replaces one with the same spelling, but the server reads blocks of all spellings. */
