@@ -68,15 +68,23 @@ static void was_read(const struct nats_message *m, uint64_t sequence)
     assert_ptr_equal(nats_ledger_read(&ledger, sequence, payload, (size_t)sprintf(payload, "%s...", m->id), 2), m);
 }
 
-/* n2 has the messages of the ledger whose positions are bits of `set`. */
+/* The replicas n2, n3... have the messages of the ledger whose positions are bits of their sets. */
+static void replicas_hold(const unsigned *set, size_t copies)
+{
+    struct nats_stored stored[2][8];
+    struct nats_copy copy[2];
+    for (size_t c = 0; c < copies; c++) {
+        copy[c] = (struct nats_copy){.node = 2 + (int)c, .stored = stored[c]};
+        for (size_t i = 0; i < ledger.count; i++)
+            if (set[c] >> i & 1)
+                stored[c][copy[c].count++] = (struct nats_stored){ledger.message[i]->sequence, ledger.message[i]};
+    }
+    nats_ledger_check_copies(&ledger, copy, copies);
+}
+
 static void holds(unsigned set)
 {
-    struct nats_stored copy[8];
-    size_t count = 0;
-    for (size_t i = 0; i < ledger.count; i++)
-        if (set >> i & 1)
-            copy[count++] = (struct nats_stored){ledger.message[i]->sequence, ledger.message[i]};
-    nats_ledger_check_copy(&ledger, copy, count, 2);
+    replicas_hold(&set, 1);
 }
 
 static void a_loss_names_the_message_and_the_setting(void **state)
@@ -99,6 +107,12 @@ static void a_loss_names_the_message_and_the_setting(void **state)
     assert_int_equal(broken.acknowledged, lost->acknowledged);
     assert_int_equal(broken.node, 2);
     BREAKS("message-lost", nats_ledger_check_gap(&ledger, 3, 3, 1));
+
+    BREAKS("message-lost", replicas_hold((const unsigned[]){0x7, 0x5}, 2));
+    assert_int_equal(broken.node, 3);
+    BREAKS("message-lost", replicas_hold((const unsigned[]){0x4, 0x5}, 2));
+    assert_int_equal(broken.node, 0);
+    assert_string_equal(broken.data, lost->id);
 }
 
 static void a_removal_excuses_only_its_messages(void **state)

@@ -13,6 +13,12 @@ struct console {
     uint64_t end;
 };
 
+static void begin(int node)
+{
+    nats_rendezvous();
+    action_begin(node);
+}
+
 static int node_draw(unsigned nodes, struct chance *c)
 {
     for (uint64_t skipped = chance_below(c, (uint64_t)__builtin_popcount(nodes)); skipped; skipped--)
@@ -72,7 +78,7 @@ static bool meta_step_down(void *context, struct chance *c, struct drd_error *e)
     if (!leader)
         return false;
     nats_link_close(&o->admin->link); /* Its server may have restarted since the last use. */
-    action_begin(leader);
+    begin(leader);
     return nats_api(o->admin, NULL, e, "META.LEADER.STEPDOWN");
 }
 
@@ -83,7 +89,7 @@ static bool stream_step_down(void *context, struct chance *c, struct drd_error *
     const struct nats_stream *s = stream_draw(o, c, &g);
     if (!s || g.size < 2)
         return false;
-    action_begin(g.leader);
+    begin(g.leader);
     return nats_api(o->user, NULL, e, "STREAM.LEADER.STEPDOWN.%s", s->asset.name);
 }
 
@@ -94,7 +100,7 @@ static bool consumer_step_down(void *context, struct chance *c, struct drd_error
     const struct nats_consumer *k = consumer_draw(o, c, &g);
     if (!k || g.size < 2)
         return false;
-    action_begin(g.leader);
+    begin(g.leader);
     return nats_api(o->user, NULL, e, "CONSUMER.LEADER.STEPDOWN.%s.%s", k->stream->asset.name, k->asset.name);
 }
 
@@ -107,7 +113,7 @@ static bool stream_update(void *context, struct chance *c, struct drd_error *e)
     struct nats_stream *s = stream_draw(o, c, &g);
     if (!s)
         return false;
-    action_begin(g.leader);
+    begin(g.leader);
     return nats_stream_update(o->user, s, replicas_in(o->user->answer), e);
 }
 
@@ -118,7 +124,7 @@ static bool consumer_update(void *context, struct chance *c, struct drd_error *e
     struct nats_consumer *k = consumer_draw(o, c, &g);
     if (!k)
         return false;
-    action_begin(g.leader);
+    begin(g.leader);
     return nats_consumer_put(o->user, k, e);
 }
 
@@ -152,7 +158,7 @@ static bool scale(void *context, struct chance *c, struct drd_error *e)
     while (replicas == old || replicas > servers)
         replicas = choice[chance_below(c, sizeof choice / sizeof *choice)];
     workload_log("Stream %s goes from %d to %d replicas.", s->asset.name, old, replicas);
-    action_begin(g.leader);
+    begin(g.leader);
     if (!nats_stream_update(o->user, s, replicas, e))
         return false;
     if (replicas > 1 && s->single_until == UINT64_MAX && !s->may_become_single)
@@ -175,7 +181,7 @@ static bool peer_remove(void *context, struct chance *c, struct drd_error *e)
     const int node = s ? node_draw(g.members & ~g.current ?: g.members, c) : 0;
     if (!s || !can_spare(o, &g, node))
         return false;
-    action_begin(node);
+    begin(node);
     const bool is_done = nats_api(o->user, json_pack("{so}", "peer", json_sprintf("n%d", node)), e,
                                   "STREAM.PEER.REMOVE.%s", s->asset.name);
     s->may_lack_peers |= !is_done; /* A server may remove the peer, and then report that it found no new one. */
@@ -191,7 +197,7 @@ static bool stream_move(void *context, struct chance *c, struct drd_error *e)
         return false;
     const int node = node_draw(g.members, c);
     nats_link_close(&o->admin->link);
-    action_begin(node);
+    begin(node);
     return nats_api(o->admin, json_pack("{so}", "server", json_sprintf("n%d", node)), e, "ACCOUNT.STREAM.MOVE.$G.%s",
                     s->asset.name);
 }
@@ -211,7 +217,7 @@ static bool server_remove(void *context, struct chance *c, struct drd_error *e)
         if (s->asset.doubtful_versions || !stream_inspect(o, s, &g) || !can_spare(o, &g, node))
             return false;
     }
-    action_begin(node);
+    begin(node);
     n->retired = node;
     for (struct nats_stream *s = n->stream; s < n->stream + n->streams; s++)
         s->may_lack_peers = true;
@@ -261,7 +267,7 @@ static bool purge(void *context, struct chance *c, struct drd_error *e)
     const struct nats_message *last = victim_draw(o, c, &g);
     if (!last)
         return false;
-    action_begin(g.leader);
+    begin(g.leader);
     if (!chance_below(c, 4))
         return purge_all(o, l, e);
     const uint64_t below = l->purged_below = last->sequence + 1;
@@ -280,7 +286,7 @@ static bool message_delete(void *context, struct chance *c, struct drd_error *e)
     struct nats_message *m = victim_draw(o, c, &g);
     if (!m)
         return false;
-    action_begin(g.leader);
+    begin(g.leader);
     m->removal = NATS_MAYBE_REMOVED;
     if (!nats_api(o->user, json_pack("{sI sb}", "seq", (json_int_t)m->sequence, "no_erase", (int)chance_below(c, 2)), e,
                   "STREAM.MSG.DELETE.%s", o->nats->stream->asset.name))
@@ -323,7 +329,7 @@ static bool consumer_create_or_delete(void *context, struct chance *c, struct dr
     }
     const bool exists = k->asset.existence == NATS_EXISTS;
     workload_log("Consumer %s is %s.", k->asset.name, exists ? "deleted" : "created");
-    action_begin(0);
+    begin(0);
     if (!exists)
         return nats_consumer_put(o->user, k, e);
     return deletion_note(&k->asset,
@@ -350,7 +356,7 @@ static bool stream_create_or_delete(void *context, struct chance *c, struct drd_
     }
     const bool exists = s->asset.existence == NATS_EXISTS;
     workload_log("Stream %s is %s.", s->asset.name, exists ? "deleted" : "created");
-    action_begin(0);
+    begin(0);
     if (exists)
         return deletion_note(&s->asset, nats_api(o->user, NULL, e, "STREAM.DELETE.%s", s->asset.name));
     s->ledger.count = 0;
@@ -372,7 +378,7 @@ static bool signal_and_restart(int node, int signal, struct drd_error *e)
 static bool restart(void *context, struct chance *c, struct drd_error *e)
 {
     const int node = node_draw(servers_of(((struct console *)context)->nats), c);
-    action_begin(node);
+    begin(node);
     return signal_and_restart(node, SIGTERM, e);
 }
 
@@ -380,7 +386,7 @@ static bool restart(void *context, struct chance *c, struct drd_error *e)
 static bool lame_duck(void *context, struct chance *c, struct drd_error *e)
 {
     const int node = node_draw(servers_of(((struct console *)context)->nats), c);
-    action_begin(node);
+    begin(node);
     return signal_and_restart(node, SIGUSR2, e);
 }
 
@@ -394,7 +400,7 @@ static bool health_attempt(void *node, struct drd_error *e)
 static bool rolling_restart(void *context, struct chance *c, struct drd_error *e)
 {
     const struct console *o = context;
-    action_begin(0);
+    begin(0);
     for (unsigned left = servers_of(o->nats); left && workload_now() < o->end;) {
         int node = node_draw(left, c);
         left &= ~(1u << node);
@@ -409,7 +415,7 @@ static bool reload(void *context, struct chance *c, struct drd_error *e)
     int node = node_draw(servers_of(((struct console *)context)->nats), c);
     if (!health_attempt(&node, NULL)) /* SIGHUP kills a server that is still starting. */
         return false;
-    action_begin(node);
+    begin(node);
     return cluster_signal(node, SIGHUP, e);
 }
 

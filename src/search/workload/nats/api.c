@@ -15,6 +15,11 @@ struct nats_client *nats_client_create(struct nats *n, struct chance *c)
     return k;
 }
 
+void nats_rendezvous(void)
+{
+    workload_sleep(SECOND / 2 - workload_now() % (SECOND / 2));
+}
+
 /* A server writes "unlimited" as 2^64 - 1, which jansson rejects. So long numbers are cut. */
 json_t *nats_json_load(const char *text, size_t size)
 {

@@ -142,6 +142,8 @@ static size_t consume(struct nats_client *k, struct nats_consumer *c, size_t wan
 {
     struct batch b;
     pull(k, c, wanted, &b);
+    if (b.count && careless && !chance_below(careless, 3))
+        nats_rendezvous();
     for (size_t i = 0; i < b.count; i++) {
         const uint64_t choice = careless ? chance_below(careless, 16) : 2;
         if (choice == 0)

@@ -139,7 +139,7 @@ struct nats_message *nats_ledger_read(struct nats_ledger *l, uint64_t sequence, 
 __attribute__((noreturn)) static void loss_report(const struct nats_ledger *l, const struct nats_message *m,
                                                   size_t losses, int node)
 {
-    char who[16] = "the leader", more[48] = "";
+    char who[16] = "every replica", more[48] = "";
     if (node)
         snprintf(who, sizeof who, "n%d", node);
     if (losses > 1)
@@ -167,11 +167,10 @@ void nats_ledger_check_gap(const struct nats_ledger *l, uint64_t first, uint64_t
 }
 
 /* Whether the copy has `m`, or the later values of its key that replace it */
-static bool is_accounted_for(const struct nats_ledger *l, const struct nats_message *m, const struct nats_stored *copy,
-                             size_t count)
+static bool is_accounted_for(const struct nats_ledger *l, const struct nats_message *m, const struct nats_copy *copy)
 {
     size_t later = 0;
-    for (const struct nats_stored *s = copy; s < copy + count; s++) {
+    for (const struct nats_stored *s = copy->stored; s < copy->stored + copy->count; s++) {
         if (s->message == m)
             return true;
         const bool is_later_value = l->history && s->sequence > m->sequence && text_is(s->message->subject, m->subject);
@@ -181,26 +180,41 @@ static bool is_accounted_for(const struct nats_ledger *l, const struct nats_mess
     return false;
 }
 
-void nats_ledger_check_copy(const struct nats_ledger *l, const struct nats_stored *copy, size_t count, int node)
+/* Reports the messages that all these copies lack. */
+static void losses_check(const struct nats_ledger *l, const struct nats_copy *copy, size_t copies)
 {
     const struct nats_message *lost = NULL;
     size_t losses = 0;
     for (size_t i = 0; i < l->count; i++) {
         const struct nats_message *m = l->message[i];
-        if (!nats_ledger_must_keep(l, m) || is_accounted_for(l, m, copy, count))
-            continue;
+        bool is_lost = nats_ledger_must_keep(l, m);
+        for (const struct nats_copy *c = copy; is_lost && c < copy + copies; c++)
+            is_lost = !is_accounted_for(l, m, c);
         /* A bucket has rightly dropped its older values, so only the newest is sure to have been there. */
-        if (!losses++ || l->history)
+        if (is_lost && (!losses++ || l->history))
             lost = m;
     }
     if (lost)
-        loss_report(l, lost, l->history ? 1 : losses, node);
+        loss_report(l, lost, l->history ? 1 : losses, copies == 1 ? copy->node : 0);
+}
 
-    for (const struct nats_stored *s = copy; s < copy + count; s++) {
+static void removals_check(const struct nats_ledger *l, const struct nats_copy *copy)
+{
+    for (const struct nats_stored *s = copy->stored; s < copy->stored + copy->count; s++) {
         if (s->message->removal != NATS_REMOVED || s->sequence != s->message->sequence)
             continue;
-        const struct promise p = nats_ledger_promise(l, "removal-undone", node, NULL);
-        workload_broken(&p, "n%d has \"%s\" (stream %s, sequence %" PRIu64 "), whose removal was acknowledged", node,
-                        s->message->id, l->stream, s->sequence);
+        const struct promise p = nats_ledger_promise(l, "removal-undone", copy->node, NULL);
+        workload_broken(&p, "n%d has \"%s\" (stream %s, sequence %" PRIu64 "), whose removal was acknowledged",
+                        copy->node, s->message->id, l->stream, s->sequence);
     }
+}
+
+void nats_ledger_check_copies(const struct nats_ledger *l, const struct nats_copy *copy, size_t copies)
+{
+    if (copies > 1)
+        losses_check(l, copy, copies);
+    for (size_t i = 0; i < copies; i++)
+        losses_check(l, &copy[i], 1);
+    for (size_t i = 0; i < copies; i++)
+        removals_check(l, &copy[i]);
 }

@@ -37,6 +37,13 @@ struct nats_stored {
     const struct nats_message *message;
 };
 
+/* All that a replica holds after it has caught up */
+struct nats_copy {
+    int node;
+    struct nats_stored *stored;
+    size_t count;
+};
+
 struct nats_message *nats_ledger_add(struct nats_ledger *l, const char *subject);
 bool nats_ledger_must_keep(const struct nats_ledger *l, const struct nats_message *m);
 struct promise nats_ledger_promise(const struct nats_ledger *l, const char *name, int node,
@@ -47,7 +54,6 @@ struct nats_message *nats_ledger_read(struct nats_ledger *l, uint64_t sequence, 
                                       int node);
 /* A replica, which may lag, has no message from `first` to `last`, but has gone past them. */
 void nats_ledger_check_gap(const struct nats_ledger *l, uint64_t first, uint64_t last, int node);
-/* `copy` is all that a replica holds after it has caught up. */
-void nats_ledger_check_copy(const struct nats_ledger *l, const struct nats_stored *copy, size_t count, int node);
+void nats_ledger_check_copies(const struct nats_ledger *l, const struct nats_copy *copy, size_t copies);
 
 #endif

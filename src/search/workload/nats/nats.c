@@ -13,6 +13,7 @@ static int replicas_draw(const struct workload_options *o, struct chance *c)
     return o->nodes < 3 ? o->nodes : 3;
 }
 
+/* The first broken promise ends a run. So each run omits some features, or one frequent bug would hide all others. */
 static void assets_draw(struct nats *n, struct chance *c)
 {
     struct nats_stream *log = nats_stream_add(n, "LOG", "log");
@@ -22,7 +23,9 @@ static void assets_draw(struct nats *n, struct chance *c)
         strcpy(nats_consumer_add(n, log, "filtered")->filter, "log.b");
 
     static const size_t history[] = {1, 3, 64};
-    nats_stream_add(n, "KV_b", "$KV.b")->ledger.history = history[chance_below(c, sizeof history / sizeof *history)];
+    const size_t kept = history[chance_below(c, sizeof history / sizeof *history)];
+    if (chance_below(c, 3))
+        nats_stream_add(n, "KV_b", "$KV.b")->ledger.history = kept;
 
     const enum nats_retention retention = chance_below(c, 2) ? NATS_INTEREST : NATS_WORK_QUEUE;
     if (!chance_below(c, 3)) {
@@ -65,15 +68,16 @@ static void clients_start(struct nats *n, struct chance *c, uint64_t end)
             struct nats_client *k = nats_client_create(n, c);
             k->stream = s;
             if (s->ledger.history)
-                workload_loop(c, end, 3 * SECOND / 2, nats_bucket_step, k);
+                workload_loop(c, end, SECOND, nats_bucket_step, k);
             else
-                workload_loop(c, end, 2 * SECOND / 3, nats_publisher_step, k);
+                workload_loop(c, end, 3 * SECOND / 4, nats_publisher_step, k);
         }
     }
     for (struct nats_consumer *consumer = n->consumer; consumer < n->consumer + n->consumers; consumer++) {
         struct nats_client *k = nats_client_create(n, c);
         k->consumer = consumer;
-        workload_loop(c, end, SECOND / 2, nats_consumer_step, k);
+        if (chance_below(c, 4)) /* Otherwise its messages wait for the final check. */
+            workload_loop(c, end, SECOND / 2, nats_consumer_step, k);
     }
     workload_loop(c, end, 3 * SECOND, nats_audit_step, nats_client_create(n, c));
 }

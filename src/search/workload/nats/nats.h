@@ -66,7 +66,7 @@ struct nats {
     int replicas;                            /* of a new stream */
     int retired;                             /* the node that the operator has shut down for good; 0: none */
     const char *setting;                     /* as in struct promise */
-    struct nats_stream stream[NATS_STREAMS]; /* The first has the subjects log.*, and the second is the bucket. */
+    struct nats_stream stream[NATS_STREAMS]; /* The first is LOG, which every run has. */
     struct nats_consumer consumer[NATS_CONSUMERS];
     size_t streams, consumers;
 };
@@ -84,6 +84,8 @@ struct nats_client {
 /* ---- api.c ---- */
 
 struct nats_client *nats_client_create(struct nats *n, struct chance *c);
+/* Sleeps until the next half second. A request takes a few milliseconds, so requests seldom overlap by chance. */
+void nats_rendezvous(void);
 json_t *nats_json_load(const char *text, size_t size);
 /* Sends a request whose answer is JSON. An answer with an error is a failure. */
 bool nats_call(struct nats_client *k, const char *subject, const char *headers, const char *payload,

@@ -5,7 +5,8 @@
 
 #define PADDING 900 /* Then 35 messages fill a small block. */
 #define ATTEMPTS 3
-#define KEYS 3
+#define BURST 3
+#define KEYS 2
 
 static bool store(struct nats_client *k, struct nats_stream *s, struct nats_message *m, struct drd_error *e)
 {
@@ -35,20 +36,30 @@ bool nats_publish(struct nats_client *k, struct nats_stream *s, struct drd_error
     return store(k, s, message_add(s, "a"), e);
 }
 
-/* A publisher repeats a message that got no acknowledgement, and sometimes an old one. */
+static void publish_new(struct nats_client *k, struct chance *c)
+{
+    struct nats_message *m = message_add(k->stream, chance_below(c, 3) ? "a" : "b");
+    for (int attempt = 0; attempt < ATTEMPTS && !store(k, k->stream, m, NULL); attempt++)
+        workload_sleep(SECOND / 2);
+}
+
+/* A publisher repeats a message that got no acknowledgement. Sometimes it repeats an old message, or the newest, which
+ * another publisher may just be sending. */
 void nats_publisher_step(void *client, struct chance *c)
 {
     struct nats_client *k = client;
-    struct nats_stream *s = k->stream;
-    if (!chance_below(c, 10) && s->ledger.count) {
-        struct nats_message *old = s->ledger.message[chance_below(c, s->ledger.count)];
-        if (nats_ledger_must_keep(&s->ledger, old))
-            store(k, s, old, NULL);
+    const struct nats_ledger *l = &k->stream->ledger;
+    const bool is_burst = chance_below(c, 2);
+    if (is_burst)
+        nats_rendezvous();
+    if (chance_below(c, 6) || !l->count) {
+        for (uint64_t left = is_burst ? 1 + chance_below(c, BURST) : 1; left; left--)
+            publish_new(k, c);
         return;
     }
-    struct nats_message *m = message_add(s, chance_below(c, 3) ? "a" : "b");
-    for (int attempt = 0; attempt < ATTEMPTS && !store(k, s, m, NULL); attempt++)
-        workload_sleep(SECOND / 2);
+    struct nats_message *old = l->message[is_burst ? l->count - 1 : chance_below(c, l->count)];
+    if (!old->acknowledged || nats_ledger_must_keep(l, old))
+        store(k, k->stream, old, NULL);
 }
 
 /* Any replica answers a direct get, so the value may be stale. The revision is 0 if the key has no value. */
@@ -78,8 +89,8 @@ void nats_bucket_step(void *client, struct chance *c)
     uint64_t revision = 0;
     if (is_conditional && !revision_read(k, key, &revision))
         return;
-    if (is_conditional && !chance_below(c, 3))
-        workload_sleep(chance_below(c, 2 * SECOND)); /* Another client may write the key meanwhile. */
+    if (chance_below(c, 4))
+        nats_rendezvous();
     struct nats_message *m = message_add(k->stream, key);
     m->is_conditional = is_conditional;
     m->is_rollup = is_rollup && !is_conditional;

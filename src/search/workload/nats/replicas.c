@@ -36,29 +36,22 @@ void nats_audit_step(void *client, struct chance *c)
 }
 
 /* Reads all messages from the reader that `k->answer` describes. */
-static bool copy_check(struct nats_client *k, struct nats_stream *s, int node, struct drd_error *e)
+static bool copy_read(struct nats_client *k, struct nats_stream *s, struct nats_copy *copy, struct drd_error *e)
 {
     char subject[200], request[64];
     snprintf(subject, sizeof subject, "$JS.API.CONSUMER.MSG.NEXT.%s.%s", s->asset.name, jr_text(k->answer, "name"));
     snprintf(request, sizeof request, "{\"batch\":%zu,\"expires\":%" PRIu64 "}", 4 * s->ledger.count + 1, SECOND / 2);
     if (!nats_request_many(&k->link, subject, request, e))
         return false;
-    struct nats_stored *copy = NULL;
-    size_t count = 0;
     struct nats_frame f;
-    struct nats_delivery d;
-    bool is_answered;
-    while ((is_answered = nats_next(&k->link, workload_now() + NATS_PATIENCE, &f, e)) &&
-           nats_delivery_read(&d, f.reply))
-        *ARRAY_ADD(copy, count) =
-            (struct nats_stored){d.sequence, nats_ledger_read(&s->ledger, d.sequence, f.payload, f.size, node)};
-    const bool is_complete = is_answered && f.status == 408;
-    if (is_complete)
-        nats_ledger_check_copy(&s->ledger, copy, count, node);
-    else if (is_answered)
-        error_set(e, DRD_EXIT_CANNOT, "a pull ended with status %d", f.status);
-    free(copy);
-    return is_complete;
+    for (copy->count = 0; nats_next(&k->link, workload_now() + NATS_PATIENCE, &f, e);) {
+        struct nats_delivery d;
+        if (!nats_delivery_read(&d, f.reply))
+            return f.status == 408 || error_set(e, DRD_EXIT_CANNOT, "a pull ended with status %d", f.status);
+        const struct nats_message *m = nats_ledger_read(&s->ledger, d.sequence, f.payload, f.size, copy->node);
+        *ARRAY_ADD(copy->stored, copy->count) = (struct nats_stored){d.sequence, m};
+    }
+    return false;
 }
 
 /* A consumer with one replica reads the copy on its own server, as the ordered consumers and watchers of client
@@ -66,6 +59,8 @@ static bool copy_check(struct nats_client *k, struct nats_stream *s, int node, s
 void nats_replicas_read(struct nats_client *k, struct nats_stream *s, unsigned nodes)
 {
     struct drd_error e = {0};
+    struct nats_copy copy[WORKLOAD_NODES] = {0};
+    size_t copies = 0;
     for (int reader = 0; nodes && reader < READERS_MOST; reader++) {
         json_t *body =
             json_pack("{ss s{ss si sb sI}}", "stream_name", s->asset.name, "config", "ack_policy", "none",
@@ -74,11 +69,16 @@ void nats_replicas_read(struct nats_client *k, struct nats_stream *s, unsigned n
             workload_sleep(SECOND / 2);
             continue;
         }
-        const int node = nats_group_of(k->nats, k->answer).leader;
+        const int node = copy[copies].node = nats_group_of(k->nats, k->answer).leader;
         error_set(&e, DRD_EXIT_CANNOT, "the cluster places no consumer there");
-        if (nodes & 1u << node && copy_check(k, s, node, &e))
+        if (nodes & 1u << node && copy_read(k, s, &copy[copies], &e)) {
             nodes &= ~(1u << node);
+            copies++;
+        }
     }
+    nats_ledger_check_copies(&s->ledger, copy, copies);
+    for (size_t i = 0; i < WORKLOAD_NODES; i++)
+        free(copy[i].stored);
     if (nodes)
         workload_unchecked("cannot read stream %s on n%d: %s", s->asset.name, __builtin_ctz(nodes), e.message);
 }

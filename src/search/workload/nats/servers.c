@@ -145,10 +145,8 @@ static bool is_accepted(const struct setup *s, struct drd_error *e)
 
 static void configure(struct setup *s, struct chance *c)
 {
-    /* Damage affects only synced files, and the default syncs few files in a short run. */
-    const bool is_drawn = chance_below(c, s->options->profile == PROFILE_DAMAGE ? 4 : 2);
     struct drd_error e = {0};
-    if (is_drawn && !(s->users_file && may_set_sync(s->users_file))) {
+    if (chance_below(c, 2) && !(s->users_file && may_set_sync(s->users_file))) {
         file_write(s, true);
         if (is_accepted(s, &e)) /* Releases before 2.10 lack the setting. */
             return;
