@@ -8,7 +8,7 @@ export DRD_STORE="$scratch/store" DRD_PAGER='' DEBUGINFOD_URLS='' PATH="$1:$PATH
 # simulate NAME SCRIPT [PLAN]
 simulate() {
     printf '%b' "${3-}" >plan
-    "$drd" simulate --seed 1 --plan plan -o "$1.drd" -- sh -c "$2" >out 2>err || true
+    "$drd" simulate --seed "${seed-1}" --plan plan -o "$1.drd" -- sh -c "$2" >out 2>err || true
     [ -f "$1.drd" ] || wrong "$1: no run"
 }
 
@@ -64,7 +64,8 @@ explain 1 power
 shows 'setting sync=2m documents this loss'
 simulate killed "$lost" 'at 1s kill n1\n'
 explain 1 killed
-lacks documents
+shows 'possible: n1 was killed'
+lacks 'documents this loss\|needs no'
 [ "$(member power fingerprint)" != "$(member killed fingerprint)" ] || wrong "a documented loss hides another loss"
 
 # ---- a failed set-up ----
@@ -102,5 +103,35 @@ simulate unharmed 'DRD_NODE=n1 sh node.sh & echo DRD ready; sleep 3; DRD_NODE=n2
 is_kind unharmed crash
 simulate damaged 'DRD_NODE=n1 sh node.sh & echo DRD ready; sleep 3; echo "DRD broken kept node=n1: a key is gone"' "$damage"
 explain 1 damaged
-shows 'n1 stopped after a fault had damaged its files, which is no crash'
+shows 'possible: a fault flipped a bit in n1.s [^ ]*n1.log at 1.1 s' \
+    'n1 stopped after a fault had damaged its files, which is no crash'
+lacks 'crashed\|killed'
+
+# ---- what came before the promise is only possible, until reruns prove it ----
+simulate acted 'echo DRD ready; echo DRD action compact node=n1; sleep 1; echo "DRD broken watch: an event is missing"'
+explain 1 acted
+shows 'seen: the failure needs no injected fault' 'possible: the last action: compact on n1 (1 s earlier)'
+two='DRD_NODE=n1 sleep 9 & DRD_NODE=n2 sleep 9 & echo DRD ready; sleep 3; echo "DRD broken read node=n1: a read is stale"'
+simulate faults "$two" 'at 1s kill n1\nat 2s crash n2\n'
+explain 1 faults
+shows 'possible: n1 was killed at 1.00* s' 'drd shrink faults.drd'
+lacks 'n2\|seen:\|proved:'
+simulate crashed 'DRD_NODE=n1 sh panic.sh; echo DRD ready; sleep 1; echo "DRD broken alive node=n1: n1 is down"'
+explain 1 crashed
+shows '^error: n1 is down' 'possible: n1 crashed (exit 2) .*index 3 is out of range'
+
+# ---- a lost value: a power failure is documented, a deletion is not ----
+writer='DRD_NODE=n1 sh -c "echo value-000001. >log; sleep 1; \$THEN; sleep 9" & echo DRD ready; sleep 3
+    echo "DRD broken kept data=value-000001. age=2.5 setting=sync=2m: a value is lost"'
+for seed in 2 3 4 5 6 7 8 9; do # A power failure may keep what was not synced.
+    rm -f unsynced.drd
+    simulate unsynced "export THEN=:; $writer" 'at 2s crash n1\n'
+    explain 1 unsynced
+    grep -q 'is still in' words || break
+done
+shows 'documents this loss' 'seen: .*a power failure .* n1.s .*log' 'stop at the loss'
+simulate deleted "export THEN='rm log'; DRD_NODE=n2 sleep 9 & $writer" 'at 2s crash n2\n'
+explain 1 deleted
+shows 'seen: .*deleted [^ ]*log'
+lacks 'documents this loss'
 leave

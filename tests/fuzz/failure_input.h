@@ -35,6 +35,7 @@ static inline void failure_input(const uint8_t *data, size_t size, int status, s
     choose_items(f, found, count, &n);
     free(n.status);
     free(n.sent);
+    free(n.conduct);
     said_destroy(said);
     go_source_destroy(from.go);
 }

@@ -127,12 +127,14 @@ static const struct store_process *find_failed_node(const struct account *a, con
     }
     const uint64_t command_end = command ? command->end : 0;
     const uint64_t until = c->moment.source == MOMENT_CALL ? c->moment.at.time : command_end;
-    const long which = until ? ends_left(endings, run->process, run->processes, until) : -1;
+    const long which = until && !c->verdict.promise ? ends_left(endings, run->process, run->processes, until) : -1;
     if (which >= 0) {
         *status = endings->status[which];
         return &run->process[which];
     }
     for (const struct incident *i = NULL; (i = incidents_next(a->incidents, i, INCIDENT_END, NULL));) {
+        if (c->verdict.promise && i->until != INCIDENT_NEVER) /* An operator's workload restarts nodes all the time. */
+            continue;
         if (!i->signal && i->status > 0 && i->process != command &&
             !is_failed_test(a, i->process)) { /* a server without a name */
             *status = i->status;

@@ -333,9 +333,10 @@ void conclusion_fini(struct conclusion *c)
 
 const struct incidents *conclusion_incidents(struct conclusion *c, const struct conclusion_run *run)
 {
+    /* A workload reports a broken promise at once, so all that came before may matter. */
     if (!c->incidents)
-        c->incidents =
-            incidents_read(run->store, run->process, run->processes, c->moment.at.process ? &c->moment.at : NULL, NULL);
+        c->incidents = incidents_read(run->store, run->process, run->processes,
+                                      c->moment.at.process ? &c->moment.at : NULL, !c->failure.workload.broken, NULL);
     if (!c->incidents) {
         c->incidents = xcalloc(1, sizeof *c->incidents);
         c->incidents->end = c->end;

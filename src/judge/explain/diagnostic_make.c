@@ -9,6 +9,7 @@
 #include "explain/explain.h"
 #include "explain/inside.h"
 #include "explain/names.h"
+#include "explain/promise.h"
 #include "explain/reproduce.h"
 #include "explain/states.h"
 #include "util/text.h"
@@ -53,7 +54,11 @@ static void search_add(struct diagnostic *d, const struct verdict *v, const char
     const struct account *a = v->account;
     char passing[PATH_MAX];
     const bool has_state_lead = v->states && v->states->count && !v->states->is_verdict;
-    if (v->finding && v->finding->index)
+    if (v->promise && replays && !v->promise->is_reduced)
+        command_add(d, "find the needed faults", "drd shrink %s", run);
+    else if (v->promise)
+        command_add(d, "see the whole run", "drd report %s", run);
+    else if (v->finding && v->finding->index)
         command_add(d, "follow the entry", "drd blame %s %" PRIu64, run, v->finding->index);
     else if (has_state_lead && replays)
         command_add(d, "compare the data", "drd explain --states %s", run);

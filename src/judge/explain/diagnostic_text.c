@@ -200,7 +200,7 @@ void diagnostic_print(const struct diagnostic *d, const struct verdict_style *st
     fputs(d->notes ? "\n" : "", out);
     for (size_t i = 0; i < d->notes; i++) {
         const enum diagnostic_note_kind kind = d->note[i].kind;
-        note_print(&c, &d->note[i], kind == NOTE_EVIDENCE && i && d->note[i - 1].kind == kind);
+        note_print(&c, &d->note[i], (kind == NOTE_EVIDENCE || kind == NOTE_PROOF) && i && d->note[i - 1].kind == kind);
         const bool is_last_harm = kind == NOTE_HARM && (i + 1 == d->notes || d->note[i + 1].kind != kind);
         if (is_last_harm && d->logs.nodes)
             logs_print(&c);
@@ -290,7 +290,7 @@ static bool least_drop(struct diagnostic *d)
            note_drop(d, NOTE_POSSIBLE, 1) || note_drop(d, NOTE_DETAIL, 0) || note_drop(d, NOTE_HARM, 2) ||
            note_drop(d, NOTE_EVIDENCE, 1) || last_place_drop(d, 3) || context_line_drop(d) ||
            note_drop(d, NOTE_RULE, 0) || note_drop(d, NOTE_POSSIBLE, 0) || last_place_drop(d, 1) ||
-           note_drop(d, NOTE_HELP, 0) || note_drop(d, NOTE_HARM, 1);
+           note_drop(d, NOTE_HELP, 0) || note_drop(d, NOTE_PROOF, 2) || note_drop(d, NOTE_HARM, 1);
 }
 
 static size_t rows_count(const struct diagnostic *d)

@@ -6,19 +6,10 @@
 #include "explain/refusal.h"
 #include "util/text.h"
 
-static void lead_describe(struct diagnostic *d, const struct promise_lead *lead)
+bool diagnostic_from_promise(struct diagnostic *d, const struct verdict *v)
 {
     static const enum diagnostic_note_kind kinds[] = {
         [CLAIM_POSSIBLE] = NOTE_POSSIBLE, [CLAIM_SEEN] = NOTE_EVIDENCE, [CLAIM_PROVED] = NOTE_PROOF};
-    diagnostic_note(d, kinds[lead->evidence], "%s", lead->text);
-    if (*lead->event && !*d->stop_event) {
-        text_copy(lead->event, d->stop_event, sizeof d->stop_event);
-        d->stop_label = lead->evidence == CLAIM_POSSIBLE ? "stop in the node" : "stop at the harm";
-    }
-}
-
-bool diagnostic_from_promise(struct diagnostic *d, const struct verdict *v)
-{
     const struct promise *p = v->promise;
     if (!p)
         return false;
@@ -33,7 +24,11 @@ bool diagnostic_from_promise(struct diagnostic *d, const struct verdict *v)
                         "The server's setting %s documents this loss: a power failure discards what was not synced.",
                         p->line->setting);
     for (size_t i = 0; i < p->leads; i++)
-        lead_describe(d, &p->lead[i]);
+        diagnostic_note(d, kinds[p->lead[i].evidence], "%s", p->lead[i].text);
+    if (*p->line->setting && !p->is_documented)
+        diagnostic_note(d, NOTE_DETAIL, "the setting %s documents only the loss of unsynced data in a power failure",
+                        p->line->setting);
+    d->stop_label = *p->stop ? p->stop_label : NULL;
     return true;
 }
 

@@ -71,7 +71,7 @@ static bool has_time_limit(const char *text)
     return false;
 }
 
-static bool reports_wait(const char *message)
+bool link_reports_wait(const char *message)
 {
     static const char *const words[] = {"within ",     "never ",      "waiting",   "waited",    "gave up",
                                         "stuck",       "unavailable", "no answer", "no respon", "not answer",
@@ -239,7 +239,7 @@ enum link_kind link_of_stall(struct conclusion *c, const struct conclusion_run *
         return LINK_TIMEOUT;
     if (p->kind != STALL_MEMBER && reports_no_leader(message))
         return LINK_MESSAGE;
-    if (reports_wait(message) || c->moment.wait == MOMENT_WAIT_YES)
+    if (link_reports_wait(message) || c->moment.wait == MOMENT_WAIT_YES)
         return LINK_WAIT;
 
     const enum link_kind link =

@@ -3,6 +3,7 @@
 #ifndef DRD_EXPLAIN_LINK_H
 #define DRD_EXPLAIN_LINK_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 struct conclusion;
@@ -25,6 +26,9 @@ enum link_kind {
 enum link_kind link_of_stall(struct conclusion *c, const struct conclusion_run *run, const struct stall *s);
 /* The same for a node that was held up from this time until the failure. */
 enum link_kind link_of_node(struct conclusion *c, const struct conclusion_run *run, const char *node, uint64_t from);
+
+/* Whether a message says that somebody waited in vain. */
+bool link_reports_wait(const char *message);
 
 /* Stores the links of the stalls in the run. A redacted copy lacks the messages and requests that show them. */
 void links_store(const struct conclusion *c, struct store *s);

@@ -44,7 +44,7 @@ static bool pair_open(struct pair *p, const char *path, const struct account *a,
     }
     p->inputs = inputs_are_few(both) ? inputs_create(both, NULL) : NULL;
     if (p->inputs)
-        p->incidents = incidents_read(p->store, p->process, p->count, NULL, NULL);
+        p->incidents = incidents_read(p->store, p->process, p->count, NULL, true, NULL);
     return p->inputs != NULL;
 }
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "explain/conclusion.h"
+#include "explain/loss.h"
 #include "store/fault.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -22,6 +23,23 @@ static bool power_has_failed(const struct conclusion_run *run)
     return has_failed;
 }
 
+/* The value was damaged, or it was removed although no power failure had touched it. */
+static bool shows_other_cause(const struct loss *l)
+{
+    return l && (l->kind == LOSS_DAMAGED || (l->evidence == CLAIM_SEEN && !l->has_power_failure));
+}
+
+/* One promise can be broken by a missing sync, by a bad recovery from damage, and by logic. These are different bugs.
+ * Whether a write was not synced or not even begun depends only on the moment of the power failure. */
+static const char *loss_origin(const struct promise *p)
+{
+    if (!p->loss || p->is_documented)
+        return NULL;
+    if (p->loss->has_power_failure)
+        return "a power failure";
+    return p->loss->kind == LOSS_DAMAGED ? "a damaged file" : NULL;
+}
+
 struct promise *promise_read(const struct conclusion *c, const struct conclusion_run *run)
 {
     const struct workload_event *broken = c->failure.workload.broken;
@@ -34,35 +52,52 @@ struct promise *promise_read(const struct conclusion *c, const struct conclusion
     p->headline = c->failure.item[0].message;
     p->time = broken->time > begin ? broken->time - begin : 0;
     account_name_event(run, broken->process, broken->sequence, p->event, sizeof p->event);
-    p->is_documented = *p->line->setting && power_has_failed(run);
+    p->loss = loss_read(run->store, run->process, run->processes, &c->failure.workload);
+    p->is_documented = *p->line->setting && !shows_other_cause(p->loss) && power_has_failed(run);
     return p;
 }
 
 void promise_free(struct promise *p)
 {
+    if (p)
+        loss_free(p->loss);
     free(p);
 }
 
-/* The value of a setting may vary between runs, and so may the node and the text. */
+/* The value of a setting may vary between runs, and so may the node and the text. These words never change. */
 void promise_fingerprint(const struct promise *p, struct verdict_fingerprint *out)
 {
     char text[sizeof out->text];
     const int key = p->is_documented ? (int)strcspn(p->line->setting, "=") : 0;
     snprintf(text, sizeof text, "promise; %s%s%.*s", p->line->name, key ? "; documented by " : "", key,
              p->line->setting);
+    if (loss_origin(p))
+        snprintf(text, sizeof text, "promise; %s; %s", p->line->name, p->loss->has_power_failure ? "power" : "damage");
     fingerprint_make(text, "PROMISE", out);
 }
 
 void promise_title(const struct promise *p, char *out, size_t size)
 {
-    snprintf(out, size, "broken promise: %s%s", p->line->name, p->is_documented ? " (a documented loss)" : "");
+    if (loss_origin(p))
+        snprintf(out, size, "broken promise: %s, after %s", p->line->name, loss_origin(p));
+    else
+        snprintf(out, size, "broken promise: %s%s", p->line->name, p->is_documented ? " (a documented loss)" : "");
 }
 
 void promise_cause(const struct promise *p, char *out, size_t size)
 {
     *out = '\0';
-    if (p->is_documented)
+    if (p->is_documented) {
         snprintf(out, size, "the server's setting %s documents this loss after a power failure", p->line->setting);
+        return;
+    }
+
+    struct loss_note note[LOSS_SUMMARY];
+    const size_t count = p->loss && p->loss->evidence == CLAIM_SEEN ? loss_summary(p->loss, note) : 0;
+    for (size_t i = 0; i < count; i++) {
+        if (note[i].evidence == CLAIM_SEEN)
+            sentence_text(&note[i].says, out, size); /* The last one has the loss itself. */
+    }
 }
 
 void promise_json(const struct promise *p, struct json_writer *j)

@@ -10,7 +10,7 @@
 /* drd shrink stores a line `NS RUNS FAULT` for each fault without which the promise was kept in RUNS reruns. */
 #define FAULTS_NEEDED_FACT "faults_needed"
 
-#define PROMISE_LEADS 12
+#define PROMISE_LEADS 16
 #define PROMISE_LEAD_TEXT 600
 
 struct loss;
@@ -18,7 +18,7 @@ struct loss;
 /* Something that led, or may have led, to the broken promise. */
 struct promise_lead {
     enum claim_evidence evidence;
-    char text[PROMISE_LEAD_TEXT]; /* begins in lower case; holds text of the recorded programs */
+    char text[PROMISE_LEAD_TEXT]; /* holds text of the recorded programs */
     char event[96];               /* of a node; "" if there is none */
 };
 
@@ -31,6 +31,9 @@ struct promise {
     struct loss *loss;                       /* owned; NULL: the line names no data */
     struct promise_lead lead[PROMISE_LEADS]; /* from promise_explain, the most telling first */
     size_t leads;
+    bool is_reduced;        /* likewise: drd shrink could remove no more faults */
+    char stop[96];          /* likewise: the event of a node at which a debugger should stop; may be "" */
+    const char *stop_label; /* a constant */
 };
 
 /* NULL if no promise is broken. It replays nothing. */

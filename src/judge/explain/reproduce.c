@@ -4,6 +4,7 @@
 
 #include "explain/clues.h"
 #include "explain/explain.h"
+#include "explain/promise.h"
 #include "explain/stall.h"
 #include "replay/recorded_by.h"
 #include "store/machine.h"
@@ -57,6 +58,8 @@ static const char *node_event(const struct verdict *v)
 const char *reproduce_event(const struct verdict *v)
 {
     const struct account *a = v->account;
+    if (v->promise && *v->promise->stop)
+        return v->promise->stop;
     if (hangs_event(v->hangs))
         return hangs_event(v->hangs);
     if (!a || !a->failed)

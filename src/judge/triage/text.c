@@ -97,7 +97,9 @@ static void print_what(const struct triage_group *g, FILE *out)
     if (*r->cause) {
         print_label("CAUSE", out);
         escape_terminal(r->cause, out);
-        fprintf(out, "  [%s]\n", r->reference);
+        if (*r->reference)
+            fprintf(out, "  [%s]", r->reference);
+        fputc('\n', out);
     }
     print_row("SOURCE", r->location, out);
     print_row("PROOF", triage_group_proof(g), out);

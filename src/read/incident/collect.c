@@ -46,14 +46,14 @@ static bool read_events(struct collector *c, struct store *s, const struct flow_
     return more >= 0;
 }
 
-static void finish(struct collector *c, struct store *s, struct incidents *all)
+static void finish(struct collector *c, struct store *s, bool may_have_teardown, struct incidents *all)
 {
     for (size_t i = 0; i < c->processes; i++)
         output_end(c, &c->process[i]);
     blocked_finish(c, s, all->end);
     flow_destroy(c->flow);
 
-    all->has_teardown = teardown_is_confirmed(c, all->end);
+    all->has_teardown = may_have_teardown && teardown_is_confirmed(c, all->end);
     if (all->has_teardown)
         all->end = c->teardown.begin;
     all->sync = c->longest_sync;
@@ -72,7 +72,7 @@ static void finish(struct collector *c, struct store *s, struct incidents *all)
 }
 
 struct incidents *incidents_read(struct store *s, const struct store_process *process, size_t processes,
-                                 const struct flow_at *until, struct drd_error *e)
+                                 const struct flow_at *until, bool may_have_teardown, struct drd_error *e)
 {
     struct incidents *all = xcalloc(1, sizeof *all);
     if (!store_has(s, STORE_STREAMS)) {
@@ -91,7 +91,7 @@ struct incidents *incidents_read(struct store *s, const struct store_process *pr
     lives_init(c);
 
     const bool good = read_events(c, s, until, &all->end, e);
-    finish(c, s, all);
+    finish(c, s, may_have_teardown, all);
     free(c);
     if (good)
         return all;

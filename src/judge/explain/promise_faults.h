@@ -1,0 +1,29 @@
+/* The faults before a broken promise, as its leads. Only promise_leads.c uses this. */
+#ifndef DRD_EXPLAIN_PROMISE_FAULTS_H
+#define DRD_EXPLAIN_PROMISE_FAULTS_H
+
+#include "explain/promise.h"
+#include "incident/incident.h"
+#include "store/disk_effects.h"
+
+struct promise_inquiry {
+    struct promise *promise;
+    struct conclusion *conclusion;
+    const struct conclusion_run *run;
+    const struct incidents *incidents;
+    struct disk_effects effects;
+    const char *node; /* that broke the promise; NULL: unknown */
+    uint64_t begin;   /* ns: the start of the run */
+};
+
+/* What does not fit is left out. `event` may be "". */
+void promise_lead_add(struct promise *p, enum claim_evidence evidence, const char *event, const char *format, ...)
+    __attribute__((format(printf, 4, 5)));
+
+/* Adds what reruns have proved, or that the run has no fault. True: nothing more is to be said about faults. */
+bool promise_add_needed_faults(const struct promise_inquiry *q);
+void promise_add_damage(const struct promise_inquiry *q);
+/* Adds a fault other than damage. A signal from the workload counts only if that names no actions. */
+void promise_add_last_fault(const struct promise_inquiry *q, bool has_actions);
+
+#endif
