@@ -16,7 +16,12 @@ sleep 8
 exec 3<>/dev/tcp/127.0.0.1/4221
 stream='{"name":"S","subjects":["s"],"num_replicas":3}'
 printf 'CONNECT {}\r\nSUB a 1\r\nPUB $JS.API.STREAM.CREATE.S a %d\r\n%s\r\n' ${#stream} "$stream" >&3
+stream='{"name":"T","subjects":["t"],"num_replicas":3}'
+printf 'PUB $JS.API.STREAM.CREATE.T a %d\r\n%s\r\n' ${#stream} "$stream" >&3
 sleep 2
+printf 'PUB $JS.API.STREAM.LEADER.STEPDOWN.T a 0\r\n\r\n' >&3
+sleep 2
+printf 'PUB $JS.API.STREAM.DELETE.T a 0\r\n\r\n' >&3
 printf 'PUB s a 1\r\nx\r\n' >&3
 sleep 1
 kill -9 "${server[1]}" "${server[2]}"
@@ -31,6 +36,9 @@ grep -q 'none  *3 nodes (n1, n2, n3).*group S-R3F' out || wrong "no verdict for 
 grep -q '\[L01\]' out || wrong "the stall is not explained"
 grep -q 'n1 was killed' out || wrong "the kill is not named"
 grep -q 'election.* failed.* The group is ' out || wrong "the stalled group or its elections are not named"
+! grep -q '^RULE' out || wrong "a step-down or the deletion of a stream is reported as a broken rule"
+expect 0 "$drd" log --all --grep 'deletes its Raft state' nats.drd
+[ "$(wc -l <out)" = 3 ] || wrong "the deletion of a stream is not seen on each server"
 expect 0 "$drd" report --no-source -o page.html nats.drd
 grep -q '(committed)</td>' page.html || wrong "the report lacks the logs of the group"
 leave

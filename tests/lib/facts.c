@@ -57,7 +57,7 @@ void facts_tell(struct facts *f, unsigned node, struct raft_fact *fact)
     fact->process = f->process[node];
     fact->sequence = ++f->sequence[node];
     fact->time = fact->time ? fact->time : f->model->facts;
-    fact->protocol = "test";
+    fact->protocol = fact->protocol ? fact->protocol : "test";
     if (f->tell)
         f->tell(f->context, fact);
     else

@@ -91,6 +91,7 @@ enum probe_check probe_word_check(enum probe_word word)
     case WORD_write:
     case WORD_done: return CHECK_CLIENTS;
     case WORD_stops:
+    case WORD_deleted:
     case WORD_gone: return CHECK_SHUTDOWNS;
     case WORD_decides:
     case WORD_watch: return CHECK_SOURCE;

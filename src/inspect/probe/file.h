@@ -30,6 +30,7 @@
     WORD(entry, 2, 4, true, false)                                                                                     \
     WORD(gone, 0, 0, true, true)                                                                                       \
     WORD(stops, 0, 0, true, true)                                                                                      \
+    WORD(deleted, 0, 0, false, true)                                                                                   \
     WORD(abandon, 1, 1, false, true)                                                                                   \
     WORD(born, 1, 1, false, true)                                                                                      \
     WORD(copy, 2, 2, false, true)                                                                                      \

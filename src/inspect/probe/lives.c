@@ -285,6 +285,8 @@ bool life_find(struct action *a, const struct bound_place *p)
     struct life *owner = map_get(&b->owners, address);
     a->replaced = owner && owner->replaced ? owner : NULL;
     a->life = request ? request->life : life_owning(b, address);
+    if (block_find(p->block, WORD_deleted)) /* A node may be shut down long before it is deleted. */
+        a->life = owner;
     if (p->kind == PLACE_CODE && b->node_type && !life_return(a, address))
         return false;
     if (a->life && p->kind == PLACE_UNLOCK && a->life->lock != address) /* the lock of something that it owns */

@@ -6,6 +6,7 @@
 
 #include "probe/borrows.h"
 #include "probe/resident.h"
+#include "probe/statements.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -187,6 +188,7 @@ static bool execute(struct action *a, const struct statement *s, void *context)
         action_stop(a);
         a->life->is_gone = s->word == WORD_gone;
         return true;
+    case WORD_deleted: action_delete(a); return true;
     case WORD_decides:
         return (!s->values || expr_number(s->value[0], r, &a->scope, &number)) &&
                decision_report(a, s->decision, number);
@@ -271,8 +273,8 @@ bool place_execute(struct action *a, const struct bound_place *p)
     for (size_t i = 0; i < p->block->statements; i++) {
         const struct statement *s = &p->block->statement[i];
         const bool is_helping = s->word == WORD_of || (s->word == WORD_sample && a->mode == PROBE_APPLIES);
-        const bool may_run =
-            (is_helping || is_active(a->nodes, a->mode, s)) && (!needs_node(s) || (a->life && !a->life->is_gone));
+        const bool has_node = a->life && (!a->life->is_gone || s->word == WORD_deleted);
+        const bool may_run = (is_helping || is_active(a->nodes, a->mode, s)) && (!needs_node(s) || has_node);
         if ((may_run || is_dry) && !statement_each(a, s, execute, NULL) && !is_dispensable(a, s))
             return false;
         a->failed = NULL;

@@ -29,6 +29,7 @@ struct life {
     bool is_announced, is_gone;
     bool may_return;  /* A guessed `gone if` has ended it. The program may start the same struct again. */
     bool is_stopped;  /* It has begun to shut down. */
+    bool is_deleted;  /* It has deleted its stored state. */
     size_t replaced;  /* 1 + the number of facts when a later life took its id, before it was seen to end; else 0 */
     size_t abandoned; /* 1 + the number of the first fact that is dropped; else 0 */
 

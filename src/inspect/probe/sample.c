@@ -140,6 +140,29 @@ static bool is_vote(const struct action *a, const struct sample *now)
     return !is_unchanged || (votes_again && now->role == FOLLOWER);
 }
 
+/* The condition of `vote` may be false although the field names a node, as when openraft has accepted a leader. */
+static bool field_names_nobody(struct action *a)
+{
+    const struct life *l = a->life;
+    struct reader *r = a->hit->reader;
+    const enum problem problem = r->problem;
+    char name[RAFT_NODE_NAME];
+    bool is_nobody = action_name(a, block_find(&a->file->node, WORD_vote)->value[0], name);
+    r->problem = problem;
+    for (size_t i = 0; is_nobody && i < l->peers; i++)
+        is_nobody = !text_is(name, l->peer[i]);
+    return is_nobody && !text_is(name, l->vote) && !neighbour(a, name);
+}
+
+/* A guess may have chosen a field that the program clears on purpose, such as that of the leader. */
+static void no_vote_report(struct action *a, const struct sample *now)
+{
+    struct life *l = a->life;
+    if (*l->vote && l->vote_term == now->term && !a->file->is_guessed && field_names_nobody(a))
+        action_vote_clear(a, now->term);
+    *l->vote = 0;
+}
+
 /* A leader may adopt a higher term a moment before it steps down. It does not lead that term. */
 static void role_report(struct action *a, const struct sample *now, bool has_new_term)
 {
@@ -403,7 +426,7 @@ static bool changes_report(struct action *a, struct sample *now)
     if (has_vote)
         action_vote(a, now->vote, now->vote_term ? now->vote_term : now->term);
     else if (!*now->vote && block_find(&a->file->node, WORD_vote))
-        *l->vote = 0;
+        no_vote_report(a, now);
     const bool is_elected = now->role == LEADER && !l->had_leader_value;
     if (is_elected && a->file->is_guessed && !a->is_aside && !followers_sample(a)) /* for their votes */
         return false;

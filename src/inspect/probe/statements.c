@@ -12,6 +12,7 @@
 #include "protocol/adapter.h"
 #include "protocol/client.h"
 #include "protocol/facts.h"
+#include "protocol/probed.h"
 #include "util/alloc.h"
 #include "util/search.h"
 #include "util/text.h"
@@ -216,6 +217,25 @@ void action_stop(struct action *a)
     l->is_stopped = true;
 }
 
+static bool has_later_life(const struct action *a)
+{
+    for (size_t i = a->nodes->lives; i-- > 0 && a->nodes->life[i] != a->life;) {
+        if (life_is_beside(a->life, a->nodes->life[i], a->life->id))
+            return true;
+    }
+    return false;
+}
+
+void action_delete(struct action *a)
+{
+    struct life *l = a->life;
+    if (!a->hit->reader->read || l->is_deleted)
+        return;
+    if (l->is_announced && a->mode == PROBE_ALL && !has_later_life(a))
+        encode(a, (struct raft_fact){.kind = RAFT_FACT_STOP, .index = PROBED_DELETED});
+    l->is_stopped = l->is_gone = l->is_deleted = true;
+}
+
 void life_peer_add(struct life *l, const char *id)
 {
     for (size_t i = 0; i < l->peers; i++) {
@@ -243,6 +263,15 @@ void action_vote(struct action *a, const char *candidate, uint64_t term)
     l->stood = text_is(candidate, l->id) ? term : l->stood;
     l->first_vote = l->first_vote ? l->first_vote : a->nodes->facts + 1;
     action_fact(a, vote_fact(candidate, term));
+}
+
+void action_vote_clear(struct action *a, uint64_t term)
+{
+    struct life *l = a->life;
+    if (!*l->vote || term != l->vote_term)
+        return;
+    *l->vote = 0;
+    action_fact(a, vote_fact("", term));
 }
 
 static bool grant_report(struct action *a, const struct statement *s)
@@ -559,8 +588,10 @@ bool action_report(struct action *a, const struct statement *s, void *context)
     if (s->value[1] && !action_index(a, s->value[1], &second))
         return false;
 
-    if (s->word == WORD_vote)
+    if (s->word == WORD_vote && *candidate)
         action_vote(a, candidate, second);
+    if (s->word == WORD_vote && !*candidate && !a->file->is_guessed)
+        action_vote_clear(a, second);
     if (s->word == WORD_truncate)
         action_truncate(a, first);
     if (s->word == WORD_snapshot && first > a->life->snapshot)

@@ -12,6 +12,9 @@ bool action_number(struct action *a, const struct expr *x, uint64_t *out);
 /* Implementations that count from 0 write -1 for "none". */
 bool action_index(struct action *a, const struct expr *x, uint64_t *out);
 void action_fact(struct action *a, struct raft_fact f);
+void action_delete(struct action *a);
+/* The node has no vote in this term. That is a fact only if it had one. */
+void action_vote_clear(struct action *a, uint64_t term);
 void life_peer_add(struct life *l, const char *id);
 void action_vote(struct action *a, const char *candidate, uint64_t term);
 size_t life_log_place(const struct life *l, uint64_t index);

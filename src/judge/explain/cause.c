@@ -196,12 +196,18 @@ const struct raft_break *cause_rule(const struct raft_model *m, bool harmful)
     return first;
 }
 
-/* Reads come last: they are many, and each is over once it is answered. */
+/* Reads come late: they are many, and each is over once it is answered. So are first steps that have affected nothing. */
+static int latent_rank(const struct raft_break *b)
+{
+    const bool is_first_step = b->spoils == RAFT_SPOILS_NOTHING || (b->class == RAFT_T23 && b->healed.how);
+    return is_first_step ? 2 : is_lucky_read(b);
+}
+
 static const struct raft_break *first_latent(const struct raft_model *m)
 {
     const struct raft_break *first = NULL;
     for (const struct raft_break *b = m->rule_break; b < m->rule_break + m->breaks; b++) {
-        if (b->is_latent && !b->likely && (!first || (is_lucky_read(first) && !is_lucky_read(b))))
+        if (b->is_latent && !b->likely && (!first || latent_rank(b) < latent_rank(first)))
             first = b;
     }
     return first;

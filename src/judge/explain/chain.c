@@ -231,7 +231,7 @@ static struct sentence say_incident(const struct raft_model *m, const struct raf
     if (i->kind == RAFT_FACT_START)
         say_start(m, i, &out);
     else if (i->kind == RAFT_FACT_STOP)
-        sentence_say(&out, "is shut down");
+        sentence_say(&out, i->is_deletion ? "deletes its Raft state" : "is shut down");
     else if (i->kind == RAFT_FACT_WRITE_FAILED)
         sentence_say(&out, "a file operation fails: {}", say_text(i->text));
     else if (fault_is(i, FAULT_CUT))

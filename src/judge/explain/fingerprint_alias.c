@@ -93,6 +93,10 @@ bool fingerprint_raft_alias(const struct verdict *v, struct verdict_fingerprint 
     if (!cause)
         return false;
 
+    if (cause->former_shape) {
+        struct raft_break former = {.class = cause->class, .shape = cause->former_shape, .at = cause->at};
+        return fingerprint_raft_by(v, &former, out);
+    }
     if (cause->class == RAFT_T12 && strcmp(cause->shape, "refused") == 0) {
         struct raft_break as_minority = {.class = RAFT_T09, .shape = "minority", .at = cause->at};
         return fingerprint_raft_by(v, &as_minority, out);

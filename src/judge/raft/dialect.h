@@ -33,6 +33,10 @@ struct raft_dialect {
     bool followers_pull;
     /* A read without a key is the library's own check of leadership, which asks a majority and uses no lease. */
     bool verifies_leader;
+    /* Term and vote are one record on disk, so a term that is written without a vote clears the vote. */
+    bool stores_vote_with_term;
+    /* A node that starts reports its snapshot and every entry that it loads, so it lacks the entries after those. */
+    bool reports_loaded_log;
 };
 
 /* Returns the dialect of a protocol. An unknown protocol, or NULL, has no flag set. */

@@ -574,6 +574,7 @@ static void incident_add(struct raft_model *m, const struct raft_fact *fact, con
     i->time = fact->time;
     i->kind = fact->kind;
     i->fault = fact->fault;
+    i->is_deletion = fact_is_deletion(fact);
     snprintf(i->text, sizeof i->text, "%s", fact->text ? fact->text : "");
     memcpy(i->peer, fact->peer, sizeof i->peer);
 }

@@ -170,6 +170,7 @@ struct raft_incident {
     uint64_t time;
     enum raft_fact_kind kind; /* RAFT_FACT_START, _FAULT, _WRITE_FAILED */
     enum fault_kind fault;    /* RAFT_FACT_FAULT */
+    bool is_deletion;         /* RAFT_FACT_STOP: the node deleted its state */
     char text[48];
     char peer[RAFT_NODE_NAME];
 };

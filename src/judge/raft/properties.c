@@ -420,6 +420,18 @@ void raft_databases_differ(struct raft_model *m, size_t cluster, const struct ra
     grid_take(m, f);
 }
 
+void raft_databases_agree(struct raft_model *m, size_t cluster)
+{
+    for (size_t i = m->findings; i-- > 0;) {
+        struct raft_finding *f = &m->finding[i];
+        if (!f->is_of_databases || f->cluster != cluster)
+            continue;
+        m->found[f->property]--;
+        free(f->grid);
+        memmove(f, f + 1, (--m->findings - i) * sizeof *f);
+    }
+}
+
 /* ---- The table ---- */
 
 static const struct {

@@ -100,6 +100,8 @@ struct raft_change {
 void raft_properties_check(struct raft_model *m, const struct raft_change *change);
 /* Two databases cannot both follow from one log. Each side has one witness, and its digest as `value`. */
 void raft_databases_differ(struct raft_model *m, size_t cluster, const struct raft_side side[2], bool is_from_start);
+/* Later facts have shown that the cluster's databases do not differ after all. */
+void raft_databases_agree(struct raft_model *m, size_t cluster);
 /* The finding to tell first, NULL if there is none. */
 const struct raft_finding *raft_finding_first(const struct raft_model *m);
 void raft_findings_fini(struct raft_model *m);

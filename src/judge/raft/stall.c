@@ -465,13 +465,36 @@ static bool has_copied_id(const struct raft_model *model, size_t cluster)
     return false;
 }
 
+static bool has_deleted_state(const struct raft_model *model, int node, uint64_t time)
+{
+    const struct raft_incident *stop = stall_node_stop(model, node, time);
+    return stop && stop->is_deletion;
+}
+
+/* An operator has deleted the group, so it owes no progress. A server that is down or lags deletes its part later. */
+static bool is_deleted(const struct search *s)
+{
+    const struct progress_cluster *c = s->progress;
+    size_t deleted = 0, running = 0;
+    for (size_t i = 0; i < c->members; i++) {
+        const int node = c->member[i].node;
+        const bool runs_to_end = stall_node_process(s->model, node, s->failure - MIN(s->failure, TEARDOWN_GAP));
+        if (has_deleted_state(s->model, node, s->failure))
+            deleted++;
+        else
+            running += runs_to_end || stall_node_process(s->model, node, s->failure);
+    }
+    const bool has_leader = c->reigns && !has_deleted_state(s->model, c->reign[c->reigns - 1].leader, s->failure);
+    return deleted && (!running || (2 * deleted > c->members && !has_leader));
+}
+
 void stall_periods_find(struct stall_periods *out, const struct raft_progress *progress, const struct raft_model *model,
                         uint64_t end)
 {
     *out = (struct stall_periods){0};
     for (size_t i = 0; i < progress->clusters; i++) {
         struct search s = {.model = model, .progress = &progress->cluster[i], .cluster = i, .failure = end, .out = out};
-        if (!s.progress->members || (*model->cluster[i].doubt && !has_copied_id(model, i)))
+        if (!s.progress->members || (*model->cluster[i].doubt && !has_copied_id(model, i)) || is_deleted(&s))
             continue;
         s.end = stall_cluster_end(progress, model, i, end);
         find_in_cluster(&s);

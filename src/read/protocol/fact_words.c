@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "protocol/probed.h"
 #include "util/text.h"
 
 static void say_quoted(const char *text, struct sentence *out)
@@ -301,7 +302,7 @@ static void say_incident(const struct raft_fact *f, const char *peer, enum fact_
     switch (f->kind) {
     case RAFT_FACT_NODE: sentence_say(out, "has the id {}", say_node(f->peer)); break;
     case RAFT_FACT_START: sentence_say(out, *text ? "starts: {}" : "starts", say_text(text)); break;
-    case RAFT_FACT_STOP: sentence_say(out, "is shut down"); break;
+    case RAFT_FACT_STOP: sentence_say(out, fact_is_deletion(f) ? "deletes its Raft state" : "is shut down"); break;
     case RAFT_FACT_FAULT: say_fault(f, peer, out); break;
     case RAFT_FACT_WRITE_FAILED: sentence_say(out, is_full ? "a write failed: {}" : "fails: {}", say_text(text)); break;
     case RAFT_FACT_TEXT:

@@ -25,7 +25,8 @@
     FLAG(commits_to_log_end)                                                                                           \
     FLAG(commits_configuration)                                                                                        \
     FLAG(custom_quorums)                                                                                               \
-    FLAG(unchecked_messages)
+    FLAG(unchecked_messages)                                                                                           \
+    FLAG(reports_loaded_log)
 #define PROBED_FLAG_NUMBER(name) PROBED_FLAG_##name,
 enum probed_flag { PROBED_DIALECT_FLAGS(PROBED_FLAG_NUMBER) };
 #define PROBED_DIALECT_STATED (1u << 31)
@@ -39,6 +40,13 @@ enum probed_channel {
 static inline bool fact_is_probed(const struct raft_fact *f)
 {
     return f->protocol && *f->protocol == *PROBED_PROTOCOL && !strcmp(f->protocol, PROBED_PROTOCOL);
+}
+
+#define PROBED_DELETED 1 /* `index` of a RAFT_FACT_STOP: the node also deletes its term, vote and log */
+
+static inline bool fact_is_deletion(const struct raft_fact *f)
+{
+    return f->kind == RAFT_FACT_STOP && f->index == PROBED_DELETED;
 }
 
 struct probed;

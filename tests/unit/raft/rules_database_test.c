@@ -184,6 +184,90 @@ static void logs_that_differ_explain_it(void **state)
     assert_null(break_find(f, RAFT_T24));
 }
 
+/* --- an index that is not written together with its changes --- */
+
+/* s1 stores index 5 with the revision of index 4. Returns that event. */
+static uint64_t index_stored_early(struct facts *f)
+{
+    log_grow(f, 5);
+    written(f, 0, 4, 2, 20);
+    const uint64_t at = written(f, 1, 5, 2, 20);
+    written(f, 0, 5, 3, 30);
+    assert_non_null(facts_finding(f, RAFT_STATE_DETERMINISM));
+    return at;
+}
+
+static void an_early_index_is_no_violation_if_the_node_runs_on(void **state)
+{
+    struct facts *f = *state;
+    const uint64_t at = index_stored_early(f);
+    log_grow(f, 7);
+    written(f, 1, 7, 4, 40);
+    written(f, 0, 7, 4, 40);
+    findings_none(f);
+    const struct raft_break *b = break_is_at(
+        f, RAFT_T23, 1, at, "s1 stored index 5 in its database before that entry's change; a restart would skip it");
+    assert_true(b->is_latent && !b->likely);
+    assert_string_equal(b->former_shape, "fewer");
+
+    written(f, 2, 7, 5, 50); /* The comparison goes on. */
+    assert_non_null(facts_finding(f, RAFT_STATE_DETERMINISM));
+}
+
+static void a_restart_at_an_early_index_skips_the_entry(void **state)
+{
+    struct facts *f = *state;
+    index_stored_early(f);
+    const uint64_t at = reopened(f, 1, 5, 2, 20);
+    assert_non_null(facts_finding(f, RAFT_STATE_DETERMINISM));
+    assert_false(break_is_at(f, RAFT_T23, 1, at,
+                             "s1 resumed after index 5, which its database claimed to hold but had not applied")
+                     ->likely);
+}
+
+static void a_snapshot_does_not_excuse_a_difference(void **state)
+{
+    struct facts *f = *state;
+    index_stored_early(f);
+    log_grow(f, 7);
+    written(f, 0, 7, 4, 40);
+    database(f, 1, true, 7, 4, 40);
+    assert_non_null(facts_finding(f, RAFT_STATE_DETERMINISM));
+}
+
+static void a_change_is_stored_without_its_index(void **state)
+{
+    struct facts *f = *state;
+    log_grow(f, 6);
+    written(f, 0, 5, 3, 30);
+    written(f, 1, 5, 3, 30);
+    const uint64_t at = written(f, 1, 5, 4, 40);
+    database(f, 1, true, 5, 4, 40); /* a defragmentation, which is no restart */
+    written(f, 0, 6, 4, 40);
+    findings_none(f);
+    break_is_at(f, RAFT_T23, 1, at,
+                "s1 stored the change of a later entry in its database with index 5; a restart would repeat it");
+
+    const uint64_t restart = reopened(f, 1, 5, 4, 40);
+    written(f, 1, 6, 5, 50);
+    assert_non_null(facts_finding(f, RAFT_STATE_DETERMINISM));
+    assert_int_equal(f->model->breaks, 2);
+    assert_int_equal(f->model->rule_break[1].at.sequence, restart);
+    assert_string_equal(f->model->rule_break[1].shape, "again");
+}
+
+static void either_write_may_have_the_wrong_index(void **state)
+{
+    struct facts *f = *state;
+    log_grow(f, 6);
+    const uint64_t first = written(f, 1, 5, 3, 30);
+    const uint64_t second = written(f, 1, 5, 4, 40);
+    assert_int_equal(f->model->breaks, 2);
+    assert_true(f->model->rule_break[0].at.sequence == first && f->model->rule_break[1].at.sequence == second);
+    reopened(f, 1, 5, 4, 40);
+    assert_true(f->model->rule_break[2].likely);
+}
+
 /* --- the first key that differs --- */
 
 /* `content` has a key and a value, one letter each, for each revision from 2 on. The value "-" deletes. */
@@ -242,6 +326,11 @@ int main(void)
         TEST(entries_are_applied_again),
         TEST(a_restart_is_suspected_until_the_nodes_agree),
         TEST(logs_that_differ_explain_it),
+        TEST(an_early_index_is_no_violation_if_the_node_runs_on),
+        TEST(a_restart_at_an_early_index_skips_the_entry),
+        TEST(a_snapshot_does_not_excuse_a_difference),
+        TEST(a_change_is_stored_without_its_index),
+        TEST(either_write_may_have_the_wrong_index),
         cmocka_unit_test(the_first_key_that_differs),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

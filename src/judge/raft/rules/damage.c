@@ -1,20 +1,40 @@
-/* What a node lost because the simulator damaged its files is T25, and not the node's own bug (T14, T15). The loss was
- * asked for, so it is reported only if a violation follows from it. */
+/* What a node lost because the simulator damaged its files or cut its power is T25, and not the node's own bug (T14,
+ * T15). The loss was asked for, so it is reported only if a violation follows from it. */
 #include <string.h>
 
 #include "raft/parts.h"
 #include "raft/rule.h"
 
-static bool was_damaged(const struct raft_model *m, const struct raft_break *b)
+/* A power failure names all of its nodes. The words after the node of a damage are no nodes. */
+static bool strikes(const struct raft_incident *i, const char *node)
 {
-    for (const struct raft_incident *i = m->incident; i < m->incident + m->incidents; i++) {
-        const bool is_damage = i->kind == RAFT_FACT_FAULT && i->fault == FAULT_DAMAGE && i->at.order <= b->at.order;
-        char name[FAULT_NAME];
-        const char *words = i->peer;
-        if (is_damage && fault_next_name(&words, name, sizeof name) && !strcmp(name, m->node[b->at.node].name))
-            return true;
+    char name[FAULT_NAME];
+    for (const char *words = i->peer; fault_next_name(&words, name, sizeof name);) {
+        if (!strcmp(name, node) || i->fault == FAULT_DAMAGE)
+            return !strcmp(name, node);
     }
     return false;
+}
+
+static const struct raft_incident *fault_before(const struct raft_model *m, const struct raft_witness *at,
+                                                enum fault_kind kind)
+{
+    for (size_t n = m->incidents; n-- > 0;) {
+        const struct raft_incident *i = &m->incident[n];
+        const bool is_earlier = i->kind == RAFT_FACT_FAULT && i->fault == kind && i->at.order <= at->order;
+        if (is_earlier && strikes(i, m->node[at->node].name))
+            return i;
+    }
+    return NULL;
+}
+
+static void environment_blame(struct raft_break *b, const char *shape)
+{
+    if (b->class != RAFT_T25)
+        b->shape = shape;
+    b->class = RAFT_T25;
+    b->harmless = true;
+    b->is_latent = false;
 }
 
 static void finish(struct raft_model *m, void *state)
@@ -22,14 +42,17 @@ static void finish(struct raft_model *m, void *state)
     (void)state;
     for (struct raft_break *b = m->rule_break; b < m->rule_break + m->breaks; b++) {
         const bool is_loss = b->class == RAFT_T14 || b->class == RAFT_T15 || b->class == RAFT_T25;
-        if (!is_loss || !was_damaged(m, b))
-            continue;
-        if (b->class != RAFT_T25)
-            b->shape = "damaged";
-        b->class = RAFT_T25;
-        b->harmless = true;
-        b->likely = false;
-        sentence_say(&b->says, " (one of its files had been damaged)");
+        /* If DRD reads the node's writes, it knows what was synced, and names that. */
+        const bool may_be_unsynced = b->class == RAFT_T14 && m->cluster[b->cluster].stated_dialect.reports_loaded_log;
+        if (is_loss && fault_before(m, &b->at, FAULT_DAMAGE)) {
+            environment_blame(b, "damaged");
+            b->likely = false;
+            sentence_say(&b->says, " (one of its files had been damaged)");
+        } else if (may_be_unsynced && fault_before(m, &b->at, FAULT_CRASH)) {
+            environment_blame(b, "power");
+            sentence_say(&b->says, " (it had had a power failure)");
+            break_likely(b, "its writes to the log were not read: it had probably not synced the entries");
+        }
     }
 }
 

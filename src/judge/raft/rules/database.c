@@ -5,46 +5,7 @@
  * content. The stored index is the state machine's own claim, and says nothing about what Raft has committed. */
 #include <string.h>
 
-#include "raft/rules/families.h"
-
-#define POINTS_KEPT 64 /* for each node */
-
-/* The state of a database after one transaction, or when it was opened. */
-struct point {
-    uint64_t index, revision, digest;
-    struct raft_witness at;
-    uint64_t log_end; /* if no log had `index` yet: where the longest ended. Otherwise 0 */
-    bool is_as_found; /* it has not changed since it was first opened in this run */
-};
-
-struct database {
-    struct point point[POINTS_KEPT]; /* a ring */
-    size_t points;
-    struct point ahead; /* the latest point whose index was in no log */
-
-    /* The point from which the node last resumed, until a later state agrees with that of another node. */
-    struct point resumed;
-    bool is_installed;                    /* it came from a snapshot, not from a restart */
-    struct point before_leap, after_leap; /* since then, it gained more revisions than entries between these two */
-
-    /* The latest snapshot that it received, until it opens a database. */
-    uint64_t snapshot;
-    struct raft_witness snapshot_at;
-};
-
-struct databases {
-    struct each node; /* struct database */
-};
-
-static const struct point *latest(const struct database *d)
-{
-    return d->points ? &d->point[(d->points - 1) % POINTS_KEPT] : NULL;
-}
-
-static bool is_set(const struct point *p)
-{
-    return p->at.how != RAFT_HOW_NONE;
-}
+#include "raft/rules/database.h"
 
 /* 0 unless the index is known to be in no log. A node that is alone may apply an entry before it writes it. */
 static uint64_t log_end_before(const struct step *s, uint64_t index)
@@ -69,6 +30,7 @@ static struct point point_make(const struct step *s, const struct point *previou
         p.at.how = RAFT_HOW_LOADED;
     else
         p.log_end = log_end_before(s, p.index);
+    p.is_last = s->node->last <= p.index && !s->node->pending_count && !node_is_alone(s->node);
     p.is_as_found = previous ? previous->is_as_found && previous->revision == p.revision : f->loaded;
     return p;
 }
@@ -88,13 +50,6 @@ static void resume_note(struct database *d, const struct point *p)
     }
 }
 
-/* An entry makes at most one revision. */
-static bool is_leap(const struct point *from, const struct point *to)
-{
-    uint64_t entries = to->index > from->index ? to->index - from->index : 0;
-    return to->revision > from->revision && to->revision - from->revision > entries;
-}
-
 static void change_note(struct database *d, const struct point *p)
 {
     const struct point *previous = latest(d);
@@ -107,22 +62,6 @@ static void change_note(struct database *d, const struct point *p)
 }
 
 /* --- comparing --- */
-
-/* Redacted runs of an older version have no revisions. */
-static bool contradict(const struct point *a, const struct point *b)
-{
-    bool digests_differ = a->digest && b->digest && a->digest != b->digest;
-    if (!a->revision || !b->revision)
-        return a->index == b->index && digests_differ;
-    if (a->revision == b->revision)
-        return digests_differ;
-    return a->revision < b->revision ? a->index >= b->index : b->index >= a->index;
-}
-
-static bool agree(const struct point *a, const struct point *b)
-{
-    return a->index == b->index && !contradict(a, b);
-}
 
 static void agreement_note(struct database *d, const struct point *p)
 {
@@ -145,6 +84,8 @@ static const struct point *compare(struct step *s, struct databases *all, struct
             continue;
         for (size_t i = 0; i < d->points && i < POINTS_KEPT; i++) {
             const struct point *other = &d->point[i];
+            if (other->tear)
+                continue;
             if (contradict(p, other) && (!found || distance(p, other) < distance(p, found)))
                 found = other;
             if (agree(p, other)) {
@@ -314,6 +255,9 @@ static void blame(struct step *s, struct databases *all, const struct point *p, 
 {
     const struct database *own = each_at(&all->node, p->at.node);
     const struct database *others = each_at(&all->node, other->at.node);
+    if (own->resumed.is_tear_certain || others->resumed.is_tear_certain)
+        return; /* That restart has its break already. */
+
     bool is_tied = suspicion(own) == suspicion(others);
     bool is_own = is_tied ? p->revision <= other->revision : suspicion(own) > suspicion(others);
     const struct database *d = is_own ? own : others;
@@ -354,8 +298,12 @@ static struct raft_side side_of(const struct point *p)
 static void report(struct step *s, struct databases *all, const struct point *p, const struct point *other)
 {
     bool is_from_start = p->is_as_found && other->is_as_found;
-    if (!is_from_start && !has_finding(s, RAFT_STATE_MACHINE_SAFETY))
+    const size_t first_break = s->model->breaks;
+    if (!is_from_start && !has_finding(s, RAFT_STATE_MACHINE_SAFETY)) {
         blame(s, all, p, other);
+        const bool has_break = s->model->breaks > first_break;
+        torn_index_suspect(s, all, p, other, has_break ? &s->model->rule_break[s->model->breaks - 1] : NULL);
+    }
     raft_databases_differ(s->model, s->node->cluster, (struct raft_side[]){side_of(other), side_of(p)}, is_from_start);
 }
 
@@ -377,15 +325,23 @@ static void before(struct step *s, void *state)
 
     struct database *d = each_of(s, &all->node, sizeof *d);
     struct point p = point_make(s, latest(d));
+    const struct point *previous = latest(d);
+    const bool is_unchanged = previous && is_same_state(previous, &p);
+    if (s->fact->loaded && is_unchanged && previous->at.process == p.at.process)
+        return; /* A defragmented copy is no new state, and the node has not resumed from it. */
     if (s->fact->loaded)
         resume_note(d, &p);
     else
         change_note(d, &p);
 
-    const struct point *other = has_finding(s, RAFT_STATE_DETERMINISM) ? NULL : compare(s, all, d, &p);
+    struct point *own = &d->point[d->points++ % POINTS_KEPT];
+    *own = p;
+    torn_index_before(s, all, previous, own);
+    const bool is_compared = !own->tear && !has_finding(s, RAFT_STATE_DETERMINISM);
+    const struct point *other = is_compared ? compare(s, all, d, own) : NULL;
     if (other)
-        report(s, all, &p, other);
-    d->point[d->points++ % POINTS_KEPT] = p;
+        report(s, all, own, other);
+    torn_index_after(s, all, previous, own);
 }
 
 const struct raft_rules rules_database = {

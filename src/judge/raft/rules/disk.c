@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "protocol/probed.h"
 #include "raft/rules/disk.h"
 
 /* Entries at the end of a log that are looked at each time: all of those that may be on their way to the disk. */
@@ -536,6 +537,7 @@ static void before(struct step *s, void *state)
         d->start = step_witness(s, RAFT_HOW_STATED, true);
     if (f->loaded)
         d->loaded_at = step_witness(s, RAFT_HOW_LOADED, true);
+    d->is_deleted |= fact_is_deletion(f);
     restart_forces(s, d);
     switch (f->kind) {
     case RAFT_FACT_SENT:
@@ -573,9 +575,17 @@ static void restart(struct step *s, void *state)
     struct disk *d = disk_of(s, state);
     if (!d)
         return;
+    if (d->is_deleted) {
+        *d = (struct disk){0};
+        log_restart(s->node, 0);
+        s->node->compacted = 0;
+        return;
+    }
     if (d->compacted.index)
         compacted_early(s, d, &d->compacted);
     restart_begins(s->node, d);
+    if (step_dialect(s)->reports_loaded_log)
+        d->cut.at = step_witness(s, RAFT_HOW_STATED, true);
 }
 
 const struct raft_rules rules_disk = {

@@ -58,6 +58,7 @@ struct disk {
     uint64_t relied_on;        /* the last of its entries that was known to be committed then */
     uint64_t committed;        /* what it had committed when it started, and the event that shows it */
     struct raft_witness committed_at;
+    bool is_deleted;           /* It has deleted its state, so its next life has nothing to remember (rules/deleted.c). */
     struct place cut;          /* by a mark it says that its log ends before that; at.how is RAFT_HOW_NONE: it does not */
 };
 

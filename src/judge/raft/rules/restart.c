@@ -277,6 +277,8 @@ void restart_states_log(struct step *s, struct disk *d)
     bool was_told = s->node->book.heard.at.how != RAFT_HOW_NONE || s->node->leading;
     if (f->kind == RAFT_FACT_APPEND && f->entry.index > d->ended)
         restart_recovers(s, d, f->entry.term, true); /* from a leader of that term */
+    if (step_dialect(s)->reports_loaded_log && s->node->book.trigger.at.how == RAFT_HOW_NONE && !was_told)
+        d->cut.index = f->kind == RAFT_FACT_APPEND ? f->entry.index : f->index;
     if (f->kind == RAFT_FACT_TRUNCATE && !was_told && !d->rewritten && f->index < stated_end(d))
         d->cut = (struct place){f->index, 0, step_witness(s, RAFT_HOW_STATED, true)};
 }
