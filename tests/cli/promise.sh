@@ -68,7 +68,14 @@ shows 'possible: n1 was killed'
 lacks 'documents this loss\|needs no'
 [ "$(member power fingerprint)" != "$(member killed fingerprint)" ] || wrong "a documented loss hides another loss"
 
+# ---- a checker that outlives the command sees DRD stop the servers ----
+simulate late '(trap "echo DRD broken alive: n1 is gone" TERM; sleep 9 & wait) & echo DRD ready; sleep 1'
+is_kind late healthy
+
 # ---- a failed set-up ----
+simulate silent 'sleep 1' 'workload\n'
+explain 2 silent
+shows 'not judged: the workload never printed "DRD ready"'
 simulate unchecked 'DRD_NODE=n1 sh -c "echo error: unknown flag --fast >&2; exit 2"; echo "DRD unchecked: no cluster"; exit 1'
 explain 2 unchecked
 shows '^warning: not judged: n1 exits with status 2: .*unknown flag --fast' 'no cluster'

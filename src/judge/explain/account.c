@@ -230,7 +230,7 @@ static void tell_failure(struct account *a, const struct conclusion *c, const st
     struct account_line *l = account_add_line(a, SECTION_FAILED, a->event);
     account_title(a, l->text, sizeof l->text);
     describe_end(&a->failure->command, a->failure->duration, end, sizeof end);
-    const bool ends_itself = !a->is_stuck && !c->verdict.promise;
+    const bool ends_itself = !a->is_stuck && !c->verdict.promise && !c->verdict.exhaustion;
     if (a->item && ends_itself)
         tell_command(a, end);
     char why[400];
@@ -238,7 +238,7 @@ static void tell_failure(struct account *a, const struct conclusion *c, const st
         snprintf(account_add_line(a, SECTION_CONTINUED, "")->text, sizeof l->text, "The simulator ended it: %s", why);
     int status = 0;
     const struct store_process *node = find_failed_node(a, c, run, &status);
-    if (node)
+    if (node && !c->verdict.exhaustion)
         tell_end(a, c, run, node, status);
     tell_others(a, run);
     tell_disk(a, run);

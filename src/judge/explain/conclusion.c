@@ -6,6 +6,7 @@
 #include "explain/clues.h"
 #include "autopsy/report.h"
 #include "explain/ends.h"
+#include "explain/exhaustion.h"
 #include "explain/failed_tests.h"
 #include "explain/holds.h"
 #include "explain/inside.h"
@@ -182,6 +183,7 @@ static void add_parts(struct conclusion *c, const struct conclusion_run *run, un
         v->clues = clues_find(c, run);
         stale_lead_find(c, run);
         promise_explain(c, run);
+        exhaustion_explain(c, run);
     }
     verdict_proof(v, proof_read(run->store, v)); /* what drd explain --prove has kept in the run */
 }
@@ -207,10 +209,12 @@ static bool moment_extend(const struct conclusion *c, const struct conclusion_ru
     return c->asks_for_wait && moment_seek_wait(&failed, &c->moment);
 }
 
-/* No replay can change the kind or the fingerprint of a broken promise, and a search asks for nothing else. */
+/* No replay can change the kind or the fingerprint of a broken promise or of the memory limit, and a search asks for
+ * nothing else. */
 static bool is_settled(const struct conclusion *c, unsigned wanted)
 {
-    return c->verdict.promise && (wanted & CONCLUSION_QUIET) && !(wanted & CONCLUSION_ACCOUNT);
+    return (c->verdict.promise || c->verdict.exhaustion) && (wanted & CONCLUSION_QUIET) &&
+           !(wanted & CONCLUSION_ACCOUNT);
 }
 
 /* The file is not held during a replay, which stores its results in it. */
@@ -219,7 +223,7 @@ static bool read_probed(struct conclusion *c, const struct conclusion_run *run, 
 {
     struct guessing guessing = {0};
     while (read_held(c, run, wanted, e)) {
-        if (is_settled(c, wanted))
+        if (is_settled(c, wanted) || c->verdict.exhaustion) /* A replay would need that memory again. */
             return true;
         const bool has_facts = !(wanted & CONCLUSION_UNPROBED) && probing_extend(c, run, wanted, &guessing);
         c->is_familiar = shortcut && !has_facts && shortcut->is_familiar(shortcut->context, c);
@@ -297,8 +301,10 @@ bool conclusion_read_briefly(struct conclusion *c, const struct conclusion_run *
     bool good = read_probed(c, run, wanted, shortcut, e);
     if (good && is_settled(c, wanted))
         return true;
-    if (good && !c->is_familiar && !c->verdict.unchecked)
+    if (good && !c->is_familiar && !c->verdict.unchecked && !c->verdict.exhaustion)
         good = hangs_conclude(c, run, wanted, e);
+    if (good && c->verdict.exhaustion)
+        wanted &= ~(unsigned)CONCLUSION_SOURCE;
     if (good && (wanted & CONCLUSION_SOURCE))
         good = verdict_source(&c->verdict, s, e);
     if (good && (wanted & (CONCLUSION_SOURCE | CONCLUSION_ACCOUNT)))

@@ -129,8 +129,10 @@ void diagnostic_note(struct diagnostic *d, enum diagnostic_note_kind kind, const
 bool diagnostic_from_reruns(struct diagnostic *d, const struct verdict *v);
 /* The pause that exposes a cause which another source has named. */
 void diagnostic_add_pause(struct diagnostic *d, const struct verdict *v);
-/* diagnostic_workload.c: a broken promise, or a workload that checked nothing. These fill all but the commands. */
+/* diagnostic_workload.c: a broken promise, the memory limit, or a workload that checked nothing. These fill all but the
+ * commands. */
 bool diagnostic_from_promise(struct diagnostic *d, const struct verdict *v);
+bool diagnostic_from_exhaustion(struct diagnostic *d, const struct verdict *v);
 bool diagnostic_from_unchecked(struct diagnostic *d, const struct verdict *v);
 void diagnostic_add_refusals(struct diagnostic *d, const struct verdict *v);
 /* diagnostic_raft.c: a violation, a broken rule, or different data. */

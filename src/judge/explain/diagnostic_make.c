@@ -107,7 +107,7 @@ static void guess_describe(struct diagnostic *d, const struct verdict *v, const 
 /* False: there is no failure, and nothing to warn of. */
 static bool failure_describe(struct diagnostic *d, const struct verdict *v)
 {
-    if (diagnostic_from_promise(d, v) || diagnostic_from_unchecked(d, v))
+    if (diagnostic_from_promise(d, v) || diagnostic_from_exhaustion(d, v) || diagnostic_from_unchecked(d, v))
         return true;
     if (!cause_describe(d, v) && !v->account->failed)
         return false;

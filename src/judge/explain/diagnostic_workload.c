@@ -1,5 +1,6 @@
-/* The first screen for a broken promise, and for a workload that checked nothing. */
+/* The first screen for a broken promise, for the memory limit, and for a workload that checked nothing. */
 #include "explain/diagnostic.h"
+#include "explain/exhaustion.h"
 #include "explain/explain.h"
 #include "explain/incident_words.h"
 #include "explain/promise.h"
@@ -29,6 +30,20 @@ bool diagnostic_from_promise(struct diagnostic *d, const struct verdict *v)
         diagnostic_note(d, NOTE_DETAIL, "the setting %s documents only the loss of unsynced data in a power failure",
                         p->line->setting);
     d->stop_label = *p->stop ? p->stop_label : NULL;
+    return true;
+}
+
+bool diagnostic_from_exhaustion(struct diagnostic *d, const struct verdict *v)
+{
+    const struct exhaustion *x = v->exhaustion;
+    if (!x || v->finding)
+        return false;
+    diagnostic_title(d, CLAIM_POSSIBLE, "%s", x->headline);
+    diagnostic_note(d, NOTE_HARM, "The simulator ended the run there.");
+    for (size_t i = 0; i < x->faults; i++)
+        diagnostic_note(d, NOTE_POSSIBLE, "%s", x->fault[i].text);
+    diagnostic_note(d, NOTE_HELP, "if that much memory is normal, raise the setting \"memory\" in the plan");
+    d->stop_label = x->process ? "stop at the allocation" : NULL;
     return true;
 }
 

@@ -22,6 +22,7 @@
 
 #include "explain/conclusion.h"
 #include "explain/ends.h"
+#include "explain/exhaustion.h"
 #include "explain/promise.h"
 #include "explain/waited.h"
 #include "failure/node_list.h"
@@ -468,6 +469,10 @@ void fingerprint_conclude(struct conclusion *c, const struct conclusion_run *run
 {
     if (c->verdict.promise) {
         promise_fingerprint(c->verdict.promise, &c->verdict.fingerprint);
+        return;
+    }
+    if (c->verdict.exhaustion && c->kind == CONCLUSION_CRASH) {
+        exhaustion_fingerprint(c->verdict.exhaustion, &c->verdict.fingerprint);
         return;
     }
     switch (c->kind) {

@@ -6,6 +6,7 @@
 
 #include "explain/conclusion.h"
 #include "explain/ends.h"
+#include "explain/exhaustion.h"
 #include "explain/fingerprint.h"
 #include "explain/inside.h"
 #include "explain/promise.h"
@@ -136,6 +137,12 @@ static enum conclusion_kind kind_of(struct conclusion *c, const struct conclusio
         return CONCLUSION_CHECK;
     if (c->verdict.status == VERDICT_VIOLATED)
         return CONCLUSION_VIOLATION;
+    if (c->verdict.exhaustion) {
+        c->item = &c->failure.item[0];
+        c->crashed = store_process_find(run->process, run->processes, c->item->process);
+        c->crash_status = SIGKILL;
+        return CONCLUSION_CRASH;
+    }
     const enum conclusion_kind kind = c->verdict.has_inside_faults ? inside_kind_of(c, run) : failure_kind_of(c, run);
     if (kind != CONCLUSION_HEALTHY)
         return kind;
@@ -187,7 +194,7 @@ static void former_simulated_name_keep(struct conclusion *c, const struct conclu
 static void former_names_keep(struct conclusion *c, const struct conclusion_run *run)
 {
     const struct failure_endings *endings = &c->failure.endings;
-    if (c->verdict.status == VERDICT_VIOLATED || workload_is_present(&c->failure.workload))
+    if (c->verdict.status == VERDICT_VIOLATED || c->verdict.exhaustion || workload_is_present(&c->failure.workload))
         return;
     if (store_fact(run->store, "seed", NULL, 0))
         former_simulated_name_keep(c, run);
@@ -210,16 +217,18 @@ static bool is_after_failure(const struct conclusion *c, const struct conclusion
     return false;
 }
 
-/* A stall changes nothing for a broken promise, so only a reader needs it. A failed set-up is not judged. */
+/* A stall changes nothing for a broken promise, so only a reader needs it. A failed set-up is not judged,
+ * and the memory limit ends a run at any moment. */
 static bool needs_stalls(const struct conclusion *c, unsigned wanted)
 {
     const struct verdict *v = &c->verdict;
-    return !v->has_inside_faults && !v->unchecked && (!v->promise || (wanted & CONCLUSION_ACCOUNT));
+    return !v->has_inside_faults && !v->unchecked && !v->exhaustion && (!v->promise || (wanted & CONCLUSION_ACCOUNT));
 }
 
 void conclusion_judge(struct conclusion *c, const struct conclusion_run *run, unsigned wanted)
 {
     c->verdict.promise = promise_read(c, run);
+    c->verdict.exhaustion = exhaustion_read(c, run);
     unchecked_conclude(c, run);
     c->verdict.is_after_failure = !c->is_of_old_release && is_after_failure(c, run);
     c->verdict.stalls = needs_stalls(c, wanted) ? stalls_find(c, run) : NULL;

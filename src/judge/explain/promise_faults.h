@@ -2,18 +2,15 @@
 #ifndef DRD_EXPLAIN_PROMISE_FAULTS_H
 #define DRD_EXPLAIN_PROMISE_FAULTS_H
 
+#include "explain/fault_story.h"
 #include "explain/promise.h"
-#include "incident/incident.h"
-#include "store/disk_effects.h"
 
 struct promise_inquiry {
     struct promise *promise;
     struct conclusion *conclusion;
     const struct conclusion_run *run;
-    const struct incidents *incidents;
-    struct disk_effects effects;
+    struct fault_story story;
     const char *node; /* that broke the promise; NULL: unknown */
-    uint64_t begin;   /* ns: the start of the run */
 };
 
 /* What does not fit is left out. `event` may be "". */

@@ -103,19 +103,20 @@ static void crash_add(const struct promise_inquiry *q)
     const long which = ends_panic(endings, run->process, run->processes, member);
     free(member);
     const struct store_process *p = which >= 0 ? &run->process[which] : NULL;
-    const struct incident *end = p ? incidents_end_of(q->incidents, p) : NULL; /* NULL: it came after the failure. */
+    const struct incident *end =
+        p ? incidents_end_of(q->story.incidents, p) : NULL; /* NULL: it came after the failure. */
     if (!end)
         return;
 
     char status[32];
     char time[TEXT_MAX];
     char event[96];
-    const struct incident *error = incidents_last_error(q->incidents, p);
+    const struct incident *error = incidents_last_error(q->story.incidents, p);
     const struct flow_at *at = error ? &error->last : &end->at;
     ends_status(endings->status[which], status, sizeof status);
     account_name_event(run, at->process, at->sequence, event, sizeof event);
     promise_lead_add(q->promise, CLAIM_POSSIBLE, event, "%s crashed (%s) at %s%s%s", p->node, status,
-                     incident_seconds(p->end - q->begin, time, sizeof time), error ? ": " : "",
+                     incident_seconds(p->end - q->story.begin, time, sizeof time), error ? ": " : "",
                      error ? error->text : "");
 }
 
@@ -223,12 +224,8 @@ void promise_explain(struct conclusion *c, const struct conclusion_run *run)
     if (!p)
         return;
 
-    struct promise_inquiry q = {p, c, run, conclusion_incidents(c, run),
-                                .begin = store_processes_begin(run->process, run->processes)};
-    q.node = *p->line->node ? p->line->node : p->loss ? p->loss->node : NULL;
-    char *effects = store_fact_text(run->store, DISK_EFFECTS_FACT);
-    disk_effects_parse(&q.effects, effects);
-    free(effects);
+    struct promise_inquiry q = {p, c, run, .node = *p->line->node ? p->line->node : p->loss ? p->loss->node : NULL};
+    fault_story_init(&q.story, c, run);
     stalls_weigh(&q);
 
     if (p->loss)
@@ -245,5 +242,5 @@ void promise_explain(struct conclusion *c, const struct conclusion_run *run)
     if (wants_faults)
         promise_add_last_fault(&q, has_actions);
     stop_choose(&q);
-    disk_effects_fini(&q.effects);
+    fault_story_fini(&q.story);
 }

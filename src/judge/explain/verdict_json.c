@@ -7,6 +7,7 @@
 #include "autopsy/report.h"
 #include "explain/data_words.h"
 #include "explain/diagnostic.h"
+#include "explain/exhaustion.h"
 #include "explain/inside.h"
 #include "explain/promise.h"
 #include "explain/stale_lead.h"
@@ -327,6 +328,7 @@ void verdict_json(const struct verdict *v, const struct diagnostic *d, const cha
     if (d)
         diagnostic_json(d, j);
     promise_json(v->promise, j);
+    exhaustion_json(v->exhaustion, j);
     if (v->unchecked)
         jw_put_string(j, "unchecked", v->unchecked);
     jw_key(j, "failure");

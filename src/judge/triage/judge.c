@@ -9,7 +9,9 @@
 
 #include "autopsy/report.h"
 #include "explain/ends.h"
+#include "explain/exhaustion.h"
 #include "explain/failed_tests.h"
+#include "explain/loss.h"
 #include "explain/promise.h"
 #include "explain/states.h"
 #include "failure/node_list.h"
@@ -96,7 +98,7 @@ static void fingerprint_tell(struct judged *j, const struct conclusion_run *run)
     snprintf(out->fingerprint, sizeof out->fingerprint, "%d:%s", f->algorithm, f->value);
     snprintf(out->fingerprint_text, sizeof out->fingerprint_text, "%s", f->text);
     snprintf(out->aliases, sizeof out->aliases, "%s", j->conclusion->aliases);
-    if (!is_difference && !out->is_promise && triage_before(is_probed ? &unprobed : j->conclusion, run, &before))
+    if (!is_difference && !out->is_promise && !j->conclusion->verdict.exhaustion && triage_before(is_probed ? &unprobed : j->conclusion, run, &before))
         snprintf(out->before, sizeof out->before, "%d:%s", before.algorithm, before.value);
     if (is_probed)
         conclusion_fini(&unprobed);
@@ -245,6 +247,17 @@ static void tell_promise(struct judged *j)
     promise_title(p, out->title, sizeof out->title);
     promise_cause(p, out->cause, sizeof out->cause);
     text_copy(j->item->message, out->story, sizeof out->story);
+    stop_at_item(j, j->item);
+    if (p->loss && *p->loss->stop) {
+        snprintf(out->node, sizeof out->node, "%.*s", (int)strcspn(p->loss->stop, "@"), p->loss->stop);
+        text_copy(p->loss->stop, out->event, sizeof out->event);
+    }
+}
+
+static void tell_exhaustion(struct judged *j)
+{
+    exhaustion_title(j->conclusion->verdict.exhaustion, j->out->title, sizeof j->out->title);
+    text_copy(j->item->message, j->out->story, sizeof j->out->story);
     stop_at_item(j, j->item);
 }
 
@@ -472,6 +485,8 @@ static void judge(struct judged *j, const struct conclusion_run *run, bool where
         tell_also(j);
     if (c->verdict.promise)
         tell_promise(j);
+    else if (c->verdict.exhaustion && c->kind == CONCLUSION_CRASH)
+        tell_exhaustion(j);
     else if (kinds[c->kind].tell)
         kinds[c->kind].tell(j);
     tell_waiting_test(c->verdict.hangs, out);

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <sys/wait.h>
 
-#include "store/hosts.h"
+#include "failure/command.h"
 #include "store/passed.h"
 
 #define TIMED_OUT 124 /* of drd record --timeout, and of timeout(1) */
@@ -109,26 +109,6 @@ static uint64_t last_event(const struct store_process *p)
     return p->events ? p->events - 1 : 0;
 }
 
-/* The process that the command became: each program that it executed is one of its own. */
-static const struct store_process *find_command(const struct endings *n, struct store *s,
-                                                const struct store_process **first)
-{
-    char text[16] = "1";
-    store_fact(s, HOST_COMMAND_FACT, text, sizeof text);
-    const unsigned long least = strtoul(text, NULL, 10);
-    const struct store_process *found = NULL;
-    for (size_t i = 0; i < n->count; i++) {
-        const struct store_process *p = &n->process[i];
-        bool goes_on = found && p->same_pid && p->parent == found->number;
-        if (!p->number || p->number < least || (found && !goes_on))
-            continue;
-        if (!found)
-            *first = p;
-        found = p;
-    }
-    return found;
-}
-
 /* ms on the wall from the recording's start to its end; 0: not known. */
 static uint64_t wall_time(struct store *s)
 {
@@ -158,7 +138,7 @@ static void tell_command(const struct endings *n, struct store *s, struct failur
 {
     char text[16] = "";
     struct failure_ending *c = &f->command;
-    const struct store_process *first = NULL, *p = find_command(n, s, &first);
+    const struct store_process *first = NULL, *p = failure_command(s, n->process, n->count, &first);
     if (p) {
         c->process = p->number;
         c->event = last_event(p);

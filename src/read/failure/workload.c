@@ -2,13 +2,18 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/wait.h>
 
+#include "failure/command.h"
 #include "failure/lines.h"
 #include "failure/printed.h"
 #include "store/redact.h"
 #include "store/workload_index.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
+#include "util/units.h"
+
+#define TIME_SLACK (20 * MILLISECOND) /* The time of an event may be this much too early. */
 
 /* The lines of one process. */
 struct reader {
@@ -136,6 +141,24 @@ static void relayed_drop(struct workload_log *log, uint32_t relay)
     log->events = kept;
 }
 
+/* After the command's exit, DRD stops the servers. A checker in the background may take that for a broken promise. The
+ * simulator knows exactly what came first: it would have ended the run at an earlier line. */
+static void late_promises_drop(struct workload_log *log, struct store *s, const struct store_process *command)
+{
+    const bool has_exited = command && command->end && command->status != -1 && WIFEXITED(command->status);
+    if (!has_exited || !store_process_is_helper(command) || command->host)
+        return;
+
+    const bool is_simulated = store_fact(s, "seed", NULL, 0);
+    size_t kept = 0;
+    for (const struct workload_event *e = log->event; e < log->event + log->events; e++) {
+        const bool is_late = is_simulated ? e->time + TIME_SLACK >= command->end : e->time > command->end + TIME_SLACK;
+        if (e->line.verb != WORKLOAD_BROKEN || e->process == command->number || !is_late)
+            log->event[kept++] = *e;
+    }
+    log->events = kept;
+}
+
 static const struct workload_event *first_of(const struct workload_log *log, enum workload_verb verb)
 {
     for (size_t i = 0; i < log->events; i++) {
@@ -168,6 +191,7 @@ bool workload_log_read(struct workload_log *log, struct store *s, const struct s
         return false;
     }
 
+    late_promises_drop(log, s, failure_command(s, process, count, NULL));
     log->ready = first_of(log, WORKLOAD_READY);
     log->broken = first_of(log, WORKLOAD_BROKEN);
     log->unchecked = first_of(log, WORKLOAD_UNCHECKED);
