@@ -16,6 +16,8 @@
 #define WHOLE_STALL_EVERY 4 /* The other stalls end early, so only DRD checks them. */
 #define SCHEDULES 6         /* per round, for a tactic that depends on the workload's schedule */
 
+enum { CALM_TURN = 4, FIRST_TACTIC_TURN = 7, SECOND_TACTIC_TURN = 10 }; /* in AIM_ROUND */
+
 /* What piles up during a long fault depends on when the workload transfers leadership. A program draws those times
  * from the random numbers that it got at its start, so only another seed changes them. */
 static bool needs_new_seed(const struct aim *a, const struct tactic *t)
@@ -29,7 +31,7 @@ static void seed_spend(struct aim *a, const struct tactic *t, uint64_t seed)
         a->target[i].is_spent |= a->target[i].seed == seed;
 }
 
-static void add_target(struct aim *a, const struct opening *opening, uint64_t seed, const char *plan)
+static void add_target(struct aim *a, const struct opening *opening, uint64_t seed, const char *plan, uint64_t ready)
 {
     size_t alike = 0, oldest = 0;
     for (size_t i = 0; i < a->targets; i++)
@@ -42,14 +44,28 @@ static void add_target(struct aim *a, const struct opening *opening, uint64_t se
         free(a->target[oldest].plan);
         memmove(&a->target[oldest], &a->target[oldest + 1], (a->targets - oldest - 1) * sizeof *a->target);
     }
-    a->target[a->targets - 1] = (struct aim_target){*opening, seed, xstrdup(plan), false};
+    a->target[a->targets - 1] = (struct aim_target){*opening, seed, xstrdup(plan), ready, false};
+}
+
+static void calm_targets_forget(struct aim *a)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < a->targets; i++) {
+        if (a->target[i].opening.traits & OPENING_CALM)
+            free(a->target[i].plan);
+        else
+            a->target[count++] = a->target[i];
+    }
+    a->targets = count;
 }
 
 void aim_learn(struct aim *a, const struct model *model, const char *tactic, uint64_t seed, const char *plan,
-               const struct opening *opening, size_t openings)
+               uint64_t ready, const struct opening *opening, size_t openings)
 {
-    if (!model || !*tactic || !plan)
+    if (!model || !plan)
         return;
+    if (ready && openings && !strcmp(tactic, AIM_CALM))
+        calm_targets_forget(a);
     for (size_t i = 0; i < TACTICS; i++) {
         if (strcmp(tactics[i].name, tactic) != 0 || ++a->ended[i] <= a->started[i])
             continue;
@@ -57,8 +73,8 @@ void aim_learn(struct aim *a, const struct model *model, const char *tactic, uin
         seed_spend(a, &tactics[i], seed);
     }
     for (size_t i = 0; i < openings; i++)
-        if (opening[i].time < model->until)
-            add_target(a, &opening[i], seed, plan);
+        if (opening[i].time < ready + model->until)
+            add_target(a, &opening[i], seed, plan, ready);
 }
 
 void aim_note_calm(struct aim *a, uint64_t number)
@@ -90,6 +106,14 @@ static uint64_t election_timeout(const struct aim *a, const struct model *model)
     return sorted[first + (count - first - 1) / 2];
 }
 
+static struct model model_at(const struct model *model, const struct aim_target *target)
+{
+    struct model shifted = *model;
+    shifted.from += target->ready;
+    shifted.until += target->ready;
+    return shifted;
+}
+
 /* A tactic's first target is the earliest, which leaves the most time for other tactics to follow. */
 static const struct aim_target *draw_target(const struct aim *a, const struct tactic *t, unsigned traits,
                                             const struct model *model, struct chance *chance)
@@ -101,7 +125,10 @@ static const struct aim_target *draw_target(const struct aim *a, const struct ta
     size_t count = 0;
     for (size_t i = 0; i < a->targets; i++) {
         const struct opening *o = &a->target[i].opening;
-        if ((o->traits & traits) != traits || !tactic_fits(t, o, model, timeout))
+        if ((o->traits & traits) != traits)
+            continue;
+        const struct model shifted = model_at(model, &a->target[i]);
+        if (!tactic_fits(t, o, &shifted, timeout))
             continue;
         if (wants_new_seed && (a->target[i].is_spent || !(o->traits & OPENING_CALM)))
             continue;
@@ -163,23 +190,20 @@ static bool stall_next(struct aim *a, const struct model *model, struct chance *
     return plan != NULL;
 }
 
-bool aim_next(struct aim *a, const struct model *model, uint64_t number, struct chance *chance, struct aim_run *run)
+static bool calm_next(struct aim *a, const struct model *model, uint64_t number, struct chance *chance,
+                      struct aim_run *run)
 {
-    if (number % 2 == 0 && number >= a->next_calm) {
-        aim_note_calm(a, number);
-        *run = (struct aim_run){AIM_CALM, chance_next(chance) >> 40, tactic_calm_plan(model), .after = model->from};
-        return true;
-    }
-    if (number % STALL_EVERY == 0 && stall_next(a, model, chance, run))
-        return true;
+    aim_note_calm(a, number);
+    *run = (struct aim_run){AIM_CALM, chance_next(chance) >> 40, tactic_calm_plan(model), .after = model->from};
+    return true;
+}
 
-    size_t tactic = 0;
-    const struct aim_target *target = choose(a, model, chance, &tactic);
-    if (!target || !is_aimed(number, rounds_played(a, tactic)))
-        return false;
-
+static bool tactic_next(struct aim *a, const struct model *model, uint64_t number, size_t tactic,
+                        const struct aim_target *target, struct chance *chance, struct aim_run *run)
+{
     const struct opening *o = &target->opening;
-    char *plan = tactic_plan(&tactics[tactic], o, target->plan, model, election_timeout(a, model), chance);
+    const struct model shifted = model_at(model, target);
+    char *plan = tactic_plan(&tactics[tactic], o, target->plan, &shifted, election_timeout(a, model), chance);
     *run = (struct aim_run){tactics[tactic].name, target->seed, plan, .after = o->time};
     if (a->may_stall && number >= a->next_census) {
         a->next_census = number + CENSUS_EVERY;
@@ -192,11 +216,50 @@ bool aim_next(struct aim *a, const struct model *model, uint64_t number, struct 
     return plan != NULL;
 }
 
-void aim_fini(struct aim *a)
+bool aim_next(struct aim *a, const struct model *model, uint64_t number, struct chance *chance, struct aim_run *run)
+{
+    if (number % 2 == 0 && number >= a->next_calm)
+        return calm_next(a, model, number, chance, run);
+    if (number % STALL_EVERY == 0 && stall_next(a, model, chance, run))
+        return true;
+
+    size_t tactic = 0;
+    const struct aim_target *target = choose(a, model, chance, &tactic);
+    return target && is_aimed(number, rounds_played(a, tactic)) &&
+           tactic_next(a, model, number, tactic, target, chance, run);
+}
+
+/* No tactic damages a file, so a search for the effects of damage has no use for them. */
+bool aim_next_of_workload(struct aim *a, const struct model *model, uint64_t number, struct chance *chance,
+                          struct aim_run *run)
+{
+    const uint64_t turn = number % AIM_ROUND;
+    if (model->kind[MODEL_FLIP].weight || model->kind[MODEL_TRUNCATE].weight)
+        return false;
+    if (turn == CALM_TURN)
+        return calm_next(a, model, number, chance, run);
+    if (turn != FIRST_TACTIC_TURN && turn != SECOND_TACTIC_TURN)
+        return false;
+    if (turn == SECOND_TACTIC_TURN && stall_next(a, model, chance, run))
+        return true;
+
+    size_t tactic = 0;
+    const struct aim_target *target = choose(a, model, chance, &tactic);
+    return target && tactic_next(a, model, number, tactic, target, chance, run);
+}
+
+void aim_forget_targets(struct aim *a)
 {
     for (size_t i = 0; i < a->targets; i++)
         free(a->target[i].plan);
-    free(a->target);
+    a->targets = 0;
     stall_targets_fini(&a->stalls);
+    a->stalls = (struct stall_targets){0};
+}
+
+void aim_fini(struct aim *a)
+{
+    aim_forget_targets(a);
+    free(a->target);
     *a = (struct aim){0};
 }

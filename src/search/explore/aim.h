@@ -12,13 +12,15 @@
 #define AIM_CALM "calm"   /* in place of a tactic's name: the run without faults */
 #define AIM_STALL "stall" /* the same: a goroutine sleeps across an election */
 #define AIM_TIMEOUTS 15
+#define AIM_ROUND 12 /* runs of a workload: one calm run, two tactics, one continued run, and new seeds */
 
 /* An opening, and the run that showed it. */
 struct aim_target {
     struct opening opening;
     uint64_t seed;
     char *plan;
-    bool is_spent; /* A tactic that depends on the workload's schedule was played with this seed. */
+    uint64_t ready; /* The model's period counts from this time. */
+    bool is_spent;  /* A tactic that depends on the workload's schedule was played with this seed. */
 };
 
 struct aim {
@@ -40,13 +42,19 @@ struct aim_run {
     char *plan;            /* the caller frees it */
     uint64_t after;        /* its own openings come after this time */
     uint64_t census_until; /* Its calls from `after` to this time are listed; 0: none. */
+    uint64_t harm_rule;    /* at which it is aimed (harm.h); 0: none */
 };
 
 /* Decides whether run `number` of the search, counted from 1, is an aimed run, and which. */
 bool aim_next(struct aim *a, const struct model *model, uint64_t number, struct chance *chance, struct aim_run *run);
-/* Takes in a run that has ended. `tactic` is "" if it was not aimed. */
+/* The same for a workload, which draws its actions from the seed: few runs are aimed, and each round has a new seed. */
+bool aim_next_of_workload(struct aim *a, const struct model *model, uint64_t number, struct chance *chance,
+                          struct aim_run *run);
+/* Takes in a run that has ended. `tactic` is "" if it was not aimed. `plan` repeats it without a model; NULL: none
+ * does. `ready` is when its workload said so, or 0. */
 void aim_learn(struct aim *a, const struct model *model, const char *tactic, uint64_t seed, const char *plan,
-               const struct opening *opening, size_t openings);
+               uint64_t ready, const struct opening *opening, size_t openings);
+void aim_forget_targets(struct aim *a);
 /* Notes that run `number` of this search was a calm run. */
 void aim_note_calm(struct aim *a, uint64_t number);
 void aim_learn_timeout(struct aim *a, uint64_t timeout);

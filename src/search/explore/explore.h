@@ -12,7 +12,9 @@
 #include <stdint.h>
 #include <stdio.h>
 
+#include "explore/actions.h"
 #include "explore/census.h"
+#include "explore/harm.h"
 #include "explore/inside.h"
 #include "explore/opening.h"
 #include "triage/triage.h"
@@ -55,7 +57,8 @@ struct explore_setting {
     char *const *command;
     const char *model;       /* file of the faults' model, NULL: the one built in */
     bool faults;             /* a model makes faults */
-    uint64_t strikes;        /* ... until so many ns after the beginning */
+    uint64_t strikes;        /* ... until so many ns after the beginning, or after a workload is ready */
+    uint64_t first_strike;   /* ... and from so many */
     uint64_t limit;          /* seconds of the world, 0: none */
     uint64_t recovery;       /* seconds in which the cluster must commit again after its faults; 0: not checked */
     unsigned patience;       /* seconds of this machine for a try, 0: many */
@@ -81,11 +84,16 @@ struct explore_try {
     uint64_t from_event;
     const char *tactic;      /* of an aimed run, which gets no faults from the model; NULL for other runs */
     uint64_t aimed_at;       /* its openings come after this time */
+    uint64_t harm_rule;      /* at which it is aimed (harm.h); 0: none */
     uint64_t census_until;   /* its calls from `aimed_at` to this time are listed; 0: none */
     unsigned checks;         /* CONCLUSION_READS and CONCLUSION_WAITS, in addition to those of the setting */
     bool may_ease_loops;     /* its plan may get sleeps for busy loops (busy_loop.h) */
     bool may_shorten_polls;  /* its plan may get `polls brief` */
+    bool seeks_workload;     /* Its plan lacks `workload`. If the command says ready, the run is not judged. */
+    bool doubts_failure;     /* With that: unless it passes, a run with `workload` shows whether faults kept it from ready. */
+    bool doubts_pass;        /* ... and also if it passes */
     bool logs_visits;        /* It is not judged, and leaves a struct visit_log in place of its run. */
+    bool is_trial;           /* It is such a run, and is judged only if its workload says `unchecked`. */
     bool is_cursory;         /* A failure is not replayed, as if it were familiar. */
     uint64_t longest;        /* ns; a run that fails or lasts longer is not judged. 0: any run is */
     unsigned patience;       /* seconds of this machine, if fewer than the setting allows; 0: no further limit */
@@ -109,6 +117,12 @@ struct explore_outcome {
     bool has_visits;         /* with `logs_visits`: it passed, and has left its log */
     bool has_crawled;        /* busy loops ended it; the run is not judged */
     bool may_poll;           /* with `may_shorten_polls`: it passed, mostly in loops; the run is not judged */
+    bool needs_workload;     /* with `seeks_workload`: the command says ready; the run is not judged */
+    bool lacks_workload;     /* with `doubts_failure`: the command does not say ready even without faults */
+    bool is_ready, is_unchecked; /* the workload has said so */
+    uint64_t ready;          /* when, ns since the run began */
+    struct actions actions;
+    struct exposures exposures;
     char added_steps[600];   /* that were put in front of its plan */
     bool is_overdue;         /* the command ran past the plan's limit */
     uint64_t sleeps, first_sleep; /* sleeps and long delays that happened; when the first began, ns since the run began */

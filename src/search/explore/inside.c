@@ -6,6 +6,7 @@
 
 #include "explain/inside.h"
 #include "explore/search.h"
+#include "explore/search_plan.h"
 #include "simulate/plan.h"
 #include "util/alloc.h"
 
@@ -57,6 +58,7 @@ void inside_learn(struct search *s, const struct search_case *c)
     struct inside_test *t = test_of(s, &plan);
     if (t) {
         t->runs++;
+        t->has_workload |= plan_find(&plan, PLAN_WORKLOAD) != NULL;
         t->started = t->started > t->runs ? t->started : t->runs;
         t->vain += plan_has_inside(&plan) && c->shape != CLUSTER_STRUCK;
         t->shape = c->shape > t->shape ? c->shape : t->shape;
@@ -116,7 +118,9 @@ char *inside_steps(struct search *s, uint64_t seed)
     if (!t)
         return NULL;
     t->started++;
-    char *test = o->tests ? xasprintf("test %s\n", o->tests[t - s->inside.test]) : xstrdup("");
+    char *test = o->tests
+                     ? xasprintf("test %s\n%s", o->tests[t - s->inside.test], t->has_workload ? SEARCH_WORKLOAD : "")
+                     : xstrdup("");
     char *steps = xasprintf("inside %" PRIu64 "\nevents %" PRIu64 "\n%s", seed, events_allowed(t), test);
     free(test);
     return steps;

@@ -19,6 +19,7 @@ enum cluster_shape {
 struct inside_test {
     uint64_t started, runs;
     uint64_t vain;            /* runs whose plan had such faults, and in which none happened */
+    bool has_workload;        /* it says ready */
     enum cluster_shape shape; /* the highest so far */
     double debt;              /* its cost so far, less a discount for new states */
 };

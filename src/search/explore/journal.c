@@ -14,6 +14,7 @@
 #include "util/alloc.h"
 #include "util/json.h"
 #include "util/json_read.h"
+#include "util/text.h"
 
 /* What the writer wrote as a string because JSON's numbers are too small. */
 static uint64_t number_in(const json_t *value)
@@ -24,6 +25,12 @@ static uint64_t number_in(const json_t *value)
 uint64_t journal_number(const struct json_t *line, const char *key)
 {
     return number_in(json_object_get(line, key));
+}
+
+static const char *text_at(const json_t *list, size_t index)
+{
+    const char *text = json_string_value(json_array_get(list, index));
+    return text ? text : "";
 }
 
 static void fresh_read(struct search_case *c, const json_t *line)
@@ -52,10 +59,37 @@ static void aim_read(struct search_case *c, const json_t *line)
         struct opening *o = ARRAY_ADD(c->opening, c->openings);
         o->time = number_in(json_array_get(item, 0));
         o->traits = (unsigned)number_in(json_array_get(item, 1));
-        for (size_t side = 0; side < SIDES; side++) {
-            const char *names = json_string_value(json_array_get(item, 2 + side));
-            snprintf(o->side[side], sizeof o->side[side], "%s", names ? names : "");
-        }
+        for (size_t side = 0; side < SIDES; side++)
+            text_copy(text_at(item, 2 + side), o->side[side], sizeof o->side[side]);
+    }
+}
+
+/* An action is a list: name, how often it began, succeeded and failed, and the reason. An exposure: rule, time, node. */
+static void workload_read(struct search_case *c, const json_t *line)
+{
+    const json_t *actions = json_object_get(line, "actions"), *exposures = json_object_get(line, "exposures");
+    text_copy(jr_text(line, "note"), c->note, sizeof c->note);
+    c->lacks_workload = json_is_true(json_object_get(line, "lacks_workload"));
+    c->is_promise = json_is_true(json_object_get(line, "promise"));
+    c->is_documented = json_is_true(json_object_get(line, "documented"));
+    c->ready = journal_number(line, "ready");
+    c->harm_rule = journal_number(line, "harm_rule");
+    c->played = *jr_text(line, "played") ? xstrdup(jr_text(line, "played")) : NULL;
+    for (size_t i = 0; i < json_array_size(actions) && i < ACTIONS_MOST; i++) {
+        const json_t *item = json_array_get(actions, i);
+        struct action_count *a = ARRAY_ADD(c->action, c->actions);
+        text_copy(text_at(item, 0), a->name, sizeof a->name);
+        a->begun = number_in(json_array_get(item, 1));
+        a->done = number_in(json_array_get(item, 2));
+        a->failed = number_in(json_array_get(item, 3));
+        text_copy(text_at(item, 4), a->reason, sizeof a->reason);
+    }
+    for (size_t i = 0; i < json_array_size(exposures) && i < EXPOSURES_MOST; i++) {
+        const json_t *item = json_array_get(exposures, i);
+        struct exposure *x = ARRAY_ADD(c->exposure, c->exposures);
+        x->rule = number_in(json_array_get(item, 0));
+        x->time = number_in(json_array_get(item, 1));
+        text_copy(text_at(item, 2), x->node, sizeof x->node);
     }
 }
 
@@ -98,6 +132,7 @@ static bool case_read(struct search_case *c, const json_t *line)
     c->is_of_sweep = json_is_true(json_object_get(line, "sweep"));
     fresh_read(c, line);
     aim_read(c, line);
+    workload_read(c, line);
     return true;
 }
 
@@ -180,6 +215,44 @@ static void aim_write(struct json_writer *j, const struct search_case *c)
     jw_end(j);
 }
 
+static void workload_write(struct json_writer *j, const struct search_case *c)
+{
+    put_known(j, "note", c->note);
+    put_known(j, "played", c->played);
+    if (c->lacks_workload)
+        jw_put_bool(j, "lacks_workload", true);
+    if (c->is_promise) {
+        jw_put_bool(j, "promise", true);
+        jw_put_bool(j, "documented", c->is_documented);
+    }
+    if (c->harm_rule)
+        jw_put_uint(j, "harm_rule", c->harm_rule);
+    if (!c->ready && !c->actions)
+        return;
+
+    jw_put_uint(j, "ready", c->ready);
+    jw_put_array(j, "actions");
+    for (size_t i = 0; i < c->actions; i++) {
+        jw_array(j);
+        jw_string(j, c->action[i].name);
+        jw_uint(j, c->action[i].begun);
+        jw_uint(j, c->action[i].done);
+        jw_uint(j, c->action[i].failed);
+        jw_string(j, c->action[i].reason);
+        jw_end(j);
+    }
+    jw_end(j);
+    jw_put_array(j, "exposures");
+    for (size_t i = 0; i < c->exposures; i++) {
+        jw_array(j);
+        jw_uint(j, c->exposure[i].rule);
+        jw_uint(j, c->exposure[i].time);
+        jw_string(j, c->exposure[i].node);
+        jw_end(j);
+    }
+    jw_end(j);
+}
+
 bool journal_write(struct search *s, const struct search_case *c)
 {
     struct json_writer j;
@@ -207,6 +280,7 @@ bool journal_write(struct search *s, const struct search_case *c)
     if (c->is_of_sweep)
         jw_put_bool(&j, "sweep", true);
     aim_write(&j, c);
+    workload_write(&j, c);
     jw_put_array(&j, "new");
     for (size_t i = 0; i < c->fresh_count; i++) {
         snprintf(hash, sizeof hash, "%016" PRIx64, c->fresh[i].hash);

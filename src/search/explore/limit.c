@@ -9,7 +9,8 @@
 
 #define LIMIT_LEAST 40 /* seconds; more than the 30 of many network timeouts */
 #define LIMIT_MOST (32 * SEARCH_LIMIT)
-#define PASSES_AHEAD 3             /* A hang lasts so many times as long as the longest passing run. */
+#define WORKLOAD_MARGIN 360 /* seconds for the set-up and the final checks, each of which may wait for timeouts */
+#define PASSES_AHEAD 3      /* A hang lasts so many times as long as the longest passing run. */
 #define AFFORDABLE_EVENTS 4000000u /* of one run: about 20 processor-seconds, with its check */
 
 static bool has_passed(const struct search *s)
@@ -29,8 +30,9 @@ uint64_t limit_of(const struct search *s)
     const struct search_options *o = &s->options;
     if (o->limit)
         return o->limit;
+    const uint64_t with_faults = 2 * (o->setting.strikes / SECOND + o->setting.recovery);
     if (o->setting.faults)
-        return MAX(SEARCH_LIMIT, 2 * (o->setting.strikes / SECOND + o->setting.recovery));
+        return s->has_workload ? WORKLOAD_MARGIN + with_faults : MAX(SEARCH_LIMIT, with_faults);
     if (!has_passed(s))
         return MAX(SEARCH_LIMIT, s->raised_limit);
 

@@ -129,6 +129,7 @@ json_t *part_head_create(const struct search_options *options)
     jw_document(&j, out, SCHEMA);
     jw_put_uint(&j, "shard", options->shard_index + 1);
     jw_put_string(&j, "model_file", options->setting.model);
+    jw_put_bool(&j, "shipped_workload", options->is_shipped);
     put_search(&j, options);
     jw_put_object(&j, "builds");
     jw_end(&j);

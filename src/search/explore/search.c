@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/param.h>
 #include <sys/stat.h>
+#include <sys/times.h>
 #include <time.h>
 #include <unistd.h>
 #include <xxhash.h>
@@ -61,6 +62,13 @@ void search_case_fini(struct search_case *c)
     free(c->plan);
     free(c->fresh);
     free(c->opening);
+    free(c->action);
+    free(c->exposure);
+    free(c->played);
+    c->action = NULL;
+    c->exposure = NULL;
+    c->played = NULL;
+    c->actions = c->exposures = 0;
     c->opening = NULL;
     c->openings = 0;
     c->plan = NULL;
@@ -112,6 +120,9 @@ static void group_take(struct search *s, struct search_case *c)
     }
     g->first.fresh = g->least.fresh = NULL;
     g->first.opening = g->least.opening = NULL;
+    g->first.action = g->least.action = NULL;
+    g->first.exposure = g->least.exposure = NULL;
+    g->first.played = g->least.played = NULL;
     if (*c->run && lead)
         memmove(g->run[1], g->run[0], (SEARCH_KEPT - 1) * sizeof g->run[0]);
     if (*c->run && (lead || g->kept < SEARCH_KEPT))
@@ -125,6 +136,10 @@ void search_take(struct search *s, struct search_case *c)
 {
     if (*c->fingerprint)
         group_take(s, c);
+    if (c->kind == TRIAGE_BROKEN && *c->note)
+        unjudged_add(&s->unjudged, c->note, c->run);
+    for (size_t i = 0; i < c->actions; i++)
+        actions_add(&s->actions, &c->action[i]);
     search_learn(s, c);
     s->reached |= c->reached;
     if (c->project_lines > s->project_lines)
@@ -159,7 +174,7 @@ void search_take_recorded(struct search *s, struct search_case *c)
     if (!strcmp(c->tactic, AIM_CALM))
         aim_note_calm(&s->aim, s->started);
     s->continued += search_plan_is_continued(c->plan);
-    if (!search_plan_is_continued(c->plan) && !c->is_of_sweep)
+    if (!search_plan_is_continued(c->plan) && !c->is_of_sweep && !*c->tactic)
         note_seed(s, c->seed);
     search_take(s, c);
 }
@@ -172,6 +187,8 @@ bool search_wants_run(const struct search *s, const struct search_case *c)
     const unsigned shards = s->options.shards ? s->options.shards : 1;
     const size_t most = (SEARCH_KEPT + shards - 1) / shards;
     const struct search_group *g = group_find(s, c->fingerprint);
+    if (c->kind == TRIAGE_BROKEN && s->has_workload && !s->options.share && unjudged_is_new(&s->unjudged, c->note))
+        return true;
     return s->options.keep_all || (*c->fingerprint && (leads(s, c) || g->kept < most));
 }
 
@@ -181,6 +198,7 @@ bool search_tag_run(const struct search *s, const struct search_case *c, const c
         return true;
     char tag[64];
     snprintf(tag, sizeof tag, "explore-%s", fingerprint_value(c));
+    search_link_run(s, c, run);
     return tags_set(tag, run, true, e);
 }
 
@@ -227,8 +245,24 @@ static void fresh_note(struct search *s, struct search_case *c, const struct exp
         if (search_is_new(s, o->feature[i].hash))
             c->fresh[c->fresh_count++] = o->feature[i];
     for (size_t i = 0; i < c->fresh_count; i++)
-        if (o->violated && c->fresh[i].time >= o->violated)
-            c->fresh[i].time = EXPLORE_LATE; /* what comes after the failure leads to no other one */
+        if ((o->violated && c->fresh[i].time >= o->violated) || c->fresh[i].time < c->ready)
+            c->fresh[i].time = EXPLORE_LATE; /* what comes after the failure leads to no other one, and no fault precedes ready */
+}
+
+/* A later run can repeat a workload's run up to a broken rule, since the run has stored the faults that its model drew. */
+static void breaks_note(struct search_case *c, const struct explore_outcome *o, const char *path)
+{
+    if (!o->done || c->harm_rule || !o->exposures.count)
+        return;
+    struct store *run = store_open(path, STORE_READ, NULL);
+    c->played = run ? store_fact_text(run, "plan") : NULL;
+    store_close(run);
+
+    c->exposures = o->exposures.count;
+    c->exposure = xmemdup(o->exposures.exposure, c->exposures * sizeof *c->exposure);
+    for (size_t i = 0; !*c->tactic && c->kind >= TRIAGE_RULE && i < o->openings.count; i++)
+        if (o->openings.opening[i].traits & (OPENING_LEAD_ERRS | OPENING_PIVOT_ERRS))
+            *ARRAY_ADD(c->opening, c->openings) = o->openings.opening[i];
 }
 
 static void case_make(struct search_case *c, const struct search *s, const struct explore_outcome *o)
@@ -256,6 +290,22 @@ static void case_make(struct search_case *c, const struct search *s, const struc
     c->shape = o->shape;
     c->reached = o->reached;
     c->project_lines = o->project_lines;
+    if (c->kind == TRIAGE_BROKEN)
+        text_copy(o->done ? r->note : o->why, c->note, sizeof c->note);
+    c->is_promise = r->is_promise;
+    c->is_documented = r->is_documented;
+    c->lacks_workload = o->lacks_workload;
+    c->ready = o->ready;
+    c->actions = o->actions.count;
+    c->action = c->actions ? xmemdup(o->actions.action, c->actions * sizeof *c->action) : NULL;
+}
+
+static bool give_up(const struct search *s, struct drd_error *e)
+{
+    const struct unjudged_reason *first = s->unjudged.reason;
+    if (*first->run)
+        return error_set(e, DRD_EXIT_CANNOT, "no run can be checked: %s; see drd explain %s", first->text, first->run);
+    return error_set(e, DRD_EXIT_CANNOT, "no run can be checked: %s", s->note);
 }
 
 static bool ended(struct search *s, const char *path, const struct explore_outcome *o, struct search_case *c,
@@ -264,13 +314,14 @@ static bool ended(struct search *s, const char *path, const struct explore_outco
     case_make(c, s, o);
     raft_seen_add(&s->raft_seen, &o->result.raft_seen);
     if (c->kind == TRIAGE_BROKEN)
-        snprintf(s->note, sizeof s->note, "%.399s", o->done ? o->result.note : o->why);
+        text_copy(c->note, s->note, sizeof s->note);
     if (c->kind == TRIAGE_BROKEN && s->done + 1 >= HOPELESS && s->count[TRIAGE_BROKEN] == s->done)
-        return error_set(e, DRD_EXIT_CANNOT, "no run can be checked: %s", s->note);
+        return give_up(s, e);
     if (!s->done && s->options.accept && !s->options.accept(s->options.context, path, e))
         return false;
     if (s->options.share && !s->options.share->note(s->options.share->context, path, e))
         return false;
+    breaks_note(c, o, path);
     if (!search_save_plan(s, c, e) || !keep(s, path, c, e))
         return false;
     fresh_note(s, c, o);
@@ -319,7 +370,7 @@ static bool start(struct search *s, struct explore_pool *pool, struct running *r
         char *plan;
         *more = search_next(s, t, &plan, &running[place].sweep);
         t->may_ease_loops = *more && t->plan;
-        *c = (struct search_case){.seed = t->seed, .plan = plan, .is_of_sweep = running[place].sweep.kind};
+        *c = (struct search_case){.seed = t->seed, .plan = plan, .is_of_sweep = running[place].sweep.kind, .harm_rule = t->harm_rule};
         text_copy(t->tactic ? t->tactic : "", c->tactic, sizeof c->tactic);
         if (*more && !explore_pool_start(pool, place, t, e))
             return false;
@@ -335,6 +386,27 @@ static bool start_again(struct search *s, struct explore_pool *pool, int place, 
     if (!journal_write_limit(s))
         return error_set_errno(e, DRD_EXIT_CANNOT, "cannot write %s", s->journal_path);
     return explore_pool_start(pool, place, &r->try, e);
+}
+
+/* The run's faults may have come before ready, so it does not count. A new seed is run again with the setting. */
+static bool start_with_workload(struct search *s, struct explore_pool *pool, int place, struct running *r, struct drd_error *e)
+{
+    search_learn_workload(s);
+    if (r->try.tactic || search_plan_is_continued(r->result.plan)) {
+        s->started--;
+        s->continued--;
+        s->aimed -= r->try.tactic != NULL;
+        search_case_fini(&r->result);
+        unlink(explore_pool_path(pool, place));
+        return true;
+    }
+
+    char *plan = xasprintf("%s%s", r->result.plan, SEARCH_WORKLOAD);
+    free(r->result.plan);
+    r->result.plan = plan;
+    r->try.seeks_workload = r->try.doubts_failure = r->try.doubts_pass = false;
+    search_checks_choose(s, &r->try);
+    return start_again(s, pool, place, r, e);
 }
 
 static void outcome_doubt(struct explore_outcome *o, uint64_t limit)
@@ -366,6 +438,9 @@ static bool sweep_ended(struct search *s, const char *path, const struct explore
 static bool finish(struct search *s, struct explore_pool *pool, int place, struct running *r, struct drd_error *e)
 {
     struct explore_outcome *o = explore_pool_outcome(pool, place);
+    if (r->try.seeks_workload && (o->needs_workload || s->has_workload))
+        return start_with_workload(s, pool, place, r, e);
+
     const enum limit_verdict verdict = limit_review(s, o, r->result.plan);
     if (verdict == LIMIT_IS_SHORT)
         return start_again(s, pool, place, r, e);
@@ -376,6 +451,13 @@ static bool finish(struct search *s, struct explore_pool *pool, int place, struc
     return r->sweep.kind ? sweep_ended(s, path, o, r, e) : ended(s, path, o, &r->result, e);
 }
 
+static double processor_seconds(void)
+{
+    struct tms used;
+    times(&used);
+    return (double)(used.tms_utime + used.tms_stime + used.tms_cutime + used.tms_cstime) / (double)sysconf(_SC_CLK_TCK);
+}
+
 bool search_run(struct search *s, struct drd_error *e)
 {
     struct running running[EXPLORE_JOBS] = {0};
@@ -383,14 +465,14 @@ bool search_run(struct search *s, struct drd_error *e)
     s->options.setting.is_familiar = is_familiar;
     s->options.setting.context = s;
     struct explore_pool *pool = explore_pool_create(&s->options.setting, s->options.jobs, s->directory, e);
-    double begun = monotonic_seconds();
+    const double begun = monotonic_seconds(), used = processor_seconds();
     bool good = pool != NULL, more = true;
     while (good && !over(s, begun) && (more || explore_pool_running(pool))) {
         good = start(s, pool, running, &more, e);
         int place = good ? explore_pool_wait(pool, LOOK_MS) : -1;
         if (place >= 0 && !*s->options.stop) { /* The signal that stops the search may have ended the run too. */
             good = finish(s, pool, place, &running[place], e);
-            more |= running[place].sweep.kind != SWEEP_NONE; /* It may not have counted. */
+            more |= running[place].sweep.kind != SWEEP_NONE || running[place].try.seeks_workload; /* It may not have counted. */
         }
         s->real = monotonic_seconds() - begun;
         if (good && s->options.progress)
@@ -400,6 +482,7 @@ bool search_run(struct search *s, struct drd_error *e)
     for (size_t i = 0; i < EXPLORE_JOBS; i++)
         search_case_fini(&running[i].result);
     s->real = monotonic_seconds() - begun;
+    s->processor = processor_seconds() - used;
     return good;
 }
 
@@ -436,6 +519,9 @@ bool search_open(struct search *s, const struct search_options *o, struct drd_er
 {
     *s = (struct search){.options = *o, .next_seed = search_first_seed(o) + o->shard_index};
     s->options.setting.omits_loader = true;
+    s->options.setting.first_strike = o->model ? o->model->from : 0;
+    if (o->has_workload || (o->model && o->model->is_from_ready))
+        search_learn_workload(s);
     inside_search_init(s);
     s->aim.may_stall = o->holds && strcmp(o->holds, "none") != 0;
     if (o->share)
@@ -457,6 +543,7 @@ void search_close(struct search *s)
     map_fini(&s->seen);
     free(s->finished);
     aim_fini(&s->aim);
+    harms_fini(&s->harms);
     sweep_fini(&s->sweep);
     inside_search_fini(s);
     if (s->journal)

@@ -10,6 +10,7 @@
 #include "explore/aim.h"
 #include "explore/explore.h"
 #include "explore/sweep.h"
+#include "explore/unjudged.h"
 #include "triage/known.h"
 #include "store/refs.h"
 #include "util/map.h"
@@ -38,6 +39,16 @@ struct search_case {
     unsigned reached;          /* enum reach_goal */
     enum project_lines project_lines;
     bool is_of_sweep;
+    char note[UNJUDGED_TEXT];  /* why it was not judged */
+    bool is_promise, is_documented; /* as in struct triage_result */
+    bool lacks_workload;       /* as in struct explore_outcome */
+    uint64_t ready;            /* when its workload said so, ns since the run began; 0: never */
+    struct action_count *action; /* owned */
+    size_t actions;
+    struct exposure *exposure; /* owned */
+    size_t exposures;
+    char *played;              /* owned; with exposures or openings: its plan with the faults that the model drew */
+    uint64_t harm_rule;        /* at which it was aimed (harm.h); 0: none */
 };
 
 /* Cases with one fingerprint. */
@@ -56,6 +67,7 @@ struct search_entry {
     struct explore_feature fresh[8]; /* what it showed, and when */
     size_t moments;
     uint64_t events, world;
+    uint64_t ready;          /* The model's period counts from this time. */
     bool is_settled;         /* A run that went on from it was the same run. */
     uint64_t tries;          /* runs that went on from it */
     size_t root;             /* the first entry with this seed; all that go on from it have the seed too */
@@ -89,6 +101,7 @@ struct search_options {
     const char *holds;       /* for search_plan_text; NULL: a new seed gets no plan */
     uint64_t limit;          /* seconds of simulated time after which a run has hung; 0: the default */
     bool has_workload;       /* The command is known to say "DRD ready" before any run has shown that. */
+    bool is_shipped;         /* The workload is DRD's own, so the user cannot change it. */
     bool is_go_test;         /* the command is a Go test program */
     char *const *tests;      /* of that program, which take turns under faults; NULL: it runs as a whole */
     const char *check;       /* "x_test.go:26": the sweep aims at this check; NULL: at the end of the test */
@@ -115,7 +128,12 @@ struct search {
     size_t finished_count;
     bool needs_holds;        /* Without faults, holds or delays, a continued run has repeated its parent. */
     bool polls_briefly;      /* A run has shown that the command polls, so new seeds get SEARCH_BRIEF_POLLS. */
+    bool has_workload;       /* The command says ready, so all plans get SEARCH_WORKLOAD. With `tests`, each has its own. */
+    bool lacks_workload;     /* It does not say so even without faults. */
     struct aim aim;
+    struct harms harms;
+    struct actions actions;
+    struct unjudged unjudged;
     struct inside_search inside;
     struct sweep sweep;
     bool is_swept;           /* Every planned sleep of at least one passing run has been tried. */
@@ -127,6 +145,7 @@ struct search {
     uint64_t world;          /* ns that passed in all worlds */
     uint64_t longest_pass;   /* ns of simulated time */
     uint64_t raised_limit;   /* seconds, for runs until one has passed (limit.h); 0: no run needed that */
+    double processor;        /* seconds, of this start */
     double real;             /* seconds, of this start */
     char note[400];          /* why the last one was not judged, "" */
 };
@@ -141,6 +160,7 @@ bool search_has_found(const struct search *s); /* what `until` asks for */
 /* ---- search_reproduce.c ---- */
 /* The line that does it again; the plan it needs lies beside the journal. */
 void search_reproduce(const struct search *s, const struct search_group *g, FILE *out);
+void search_link_run(const struct search *s, const struct search_case *c, const char *run); /* for that line */
 bool search_group_run(const struct search *s, const struct search_group *g, char path[PATH_MAX]); /* false: none is left */
 
 /* The steps of the fold, for those who read cases from journals. A case is empty after it was taken. */
@@ -161,9 +181,11 @@ uint64_t search_stride(const struct search_options *o);     /* between two seeds
 uint64_t search_planned_runs(const struct search_options *o); /* of this shard; UINT64_MAX: no limit */
 bool search_is_new(struct search *s, uint64_t situation);  /* and from now on it is not */
 void search_learn(struct search *s, const struct search_case *c);
+void search_learn_workload(struct search *s); /* The command says ready. */
 void search_learn_foreign(struct search *s, struct search_case *c); /* a case of another shard */
 /* False: none is left. *plan is owned by the caller. */
 bool search_next(struct search *s, struct explore_try *t, char **plan, struct sweep_try *sweep);
+void search_checks_choose(const struct search *s, struct explore_try *t); /* search_next has done that */
 
 /* ---- journal.c ---- */
 struct json_t;

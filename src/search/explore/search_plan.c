@@ -8,6 +8,8 @@
 #include "util/alloc.h"
 #include "util/units.h"
 
+_Static_assert(PLAN_MEMORY_USUAL == INT64_C(3) << 30, "SEARCH_GUARDS names this size");
+
 struct mix {
     enum schedule_kind holds;
     bool has_delays;
@@ -70,6 +72,7 @@ char *search_plan_text(const struct search_plan *o, uint64_t seed)
         fprintf(out, "skews %" PRIu64 "\n", seed);
     fprintf(out, "clock 0.%09" PRIu64 "\nfiles %" PRIu64 "\nloops timed\ncounter timed\ninterfaces listed\n",
             clock_start(seed), seed);
+    fputs(o->has_workload ? SEARCH_WORKLOAD SEARCH_GUARDS : SEARCH_GUARDS, out);
     fprintf(out, "limit %" PRIu64 "\n", o->limit ? o->limit : SEARCH_LIMIT);
     fclose(out);
     return text;
@@ -80,7 +83,7 @@ char *search_plan_limit(const char *plan, uint64_t seconds)
     char *text = NULL;
     size_t size;
     FILE *out = xopen_memstream(&text, &size);
-    fprintf(out, "limit %" PRIu64 "\n", seconds); /* First, since a tactic drops the last steps of a plan. */
+    fprintf(out, "limit %" PRIu64 "\n", seconds);
     for (const char *line = plan; line && *line;) {
         const size_t length = strcspn(line, "\n");
         if (strncmp(line, "limit ", strlen("limit ")) != 0)
@@ -89,6 +92,16 @@ char *search_plan_limit(const char *plan, uint64_t seconds)
     }
     fclose(out);
     return text;
+}
+
+bool search_plan_has(const char *text, enum plan_kind kind)
+{
+    struct plan plan;
+    if (!text || !plan_read(&plan, text, &(struct drd_error){0}))
+        return false;
+    const bool is_found = plan_find(&plan, kind);
+    plan_fini(&plan);
+    return is_found;
 }
 
 bool search_plan_is_continued(const char *plan)

@@ -6,8 +6,12 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "simulate/plan.h"
+
 #define SEARCH_LIMIT 120 /* seconds of simulated time */
 #define SEARCH_BRIEF_POLLS "polls brief\n"
+#define SEARCH_WORKLOAD "workload\n"
+#define SEARCH_GUARDS "memory 3G\npermissions\n" /* The size is the same on every machine, as the result must be. */
 
 struct search_plan {
     /* "mixed": holds and long delays; "delays": only the latter; "short" or "long": only such holds; "none" or NULL */
@@ -15,6 +19,7 @@ struct search_plan {
     bool has_faults;
     bool has_paths; /* `places paths` */
     bool polls_briefly;
+    bool has_workload;
     uint64_t limit;     /* seconds; 0: SEARCH_LIMIT */
     const char *inside; /* steps of inside_steps, which take the place of mixed holds and delays; may be NULL */
 };
@@ -23,6 +28,7 @@ struct search_plan {
 char *search_plan_text(const struct search_plan *o, uint64_t seed);
 /* Returns the plan with this limit in place of its own, to be freed. */
 char *search_plan_limit(const char *plan, uint64_t seconds);
+bool search_plan_has(const char *plan, enum plan_kind kind); /* accepts NULL */
 /* Whether a plan has more than the steps of search_plan_text. */
 bool search_plan_is_continued(const char *plan);
 

@@ -38,6 +38,23 @@ static bool run_find(const struct search *s, const char *id, char path[PATH_MAX]
     return true;
 }
 
+static void link_path(const struct search *s, const struct search_case *c, char path[PATH_MAX])
+{
+    const char *colon = strchr(c->fingerprint, ':');
+    snprintf(path, PATH_MAX, "%.4000s/%s.run", s->directory, colon ? colon + 1 : c->fingerprint);
+}
+
+/* Runs have random names, but the same search must print the same line. Without a link, the line names the run itself.
+ */
+void search_link_run(const struct search *s, const struct search_case *c, const char *run)
+{
+    char path[PATH_MAX], target[PATH_MAX];
+    link_path(s, c, path);
+    snprintf(target, sizeof target, "../../runs/%s", text_base_name(run));
+    unlink(path);
+    (void)!symlink(target, path);
+}
+
 /* If the group's first run was deleted, its other runs most likely had the same environment. */
 bool search_group_run(const struct search *s, const struct search_group *g, char path[PATH_MAX])
 {
@@ -68,7 +85,8 @@ void search_reproduce(const struct search *s, const struct search_group *g, FILE
         snprintf(path, sizeof path, "%.4000s/%s.plan", s->directory, value + 1);
         option_print("--plan", path_below(path, here), out);
     }
-    if (search_group_run(s, g, path))
+    link_path(s, &g->first, path);
+    if (!access(path, R_OK) || search_group_run(s, g, path))
         option_print("--environment", path_below(path, here), out);
     if (has_directory)
         option_print("--directory", here, out);

@@ -108,6 +108,7 @@ static void restore_options(struct merged *m, const struct known *known)
                     .model = json_string_value(json_object_get(head, "model_file")),
                     .faults = json_is_true(json_object_get(search, "faults")),
                     .recovery = (uint64_t)json_integer_value(json_object_get(search, "recover_within"))},
+        .is_shipped = json_is_true(json_object_get(head, "shipped_workload")),
         .keep_all = json_is_true(json_object_get(search, "keep_all")),
         .known = known,
     };

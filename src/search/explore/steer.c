@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "explain/conclusion.h"
 #include "explore/limit.h"
@@ -14,6 +15,7 @@
 #include "simulate/plan.h"
 #include "util/alloc.h"
 #include "util/search.h"
+#include "util/text.h"
 
 #define SPREAD_NS 20000000u /* how long after the new situation chance changes, at most */
 #define ENTRIES_MOST 4096
@@ -48,19 +50,9 @@ static void moments_take(struct search_entry *n, const struct search_case *c, bo
     }
 }
 
-static bool has_step(const char *text, enum plan_kind kind)
-{
-    struct plan plan;
-    if (!text || !plan_read(&plan, text, &(struct drd_error){0}))
-        return false;
-    const bool is_found = plan_find(&plan, kind);
-    plan_fini(&plan);
-    return is_found;
-}
-
 static bool has_holds(const char *text)
 {
-    return has_step(text, PLAN_HOLDS) || has_step(text, PLAN_DELAYS);
+    return search_plan_has(text, PLAN_HOLDS) || search_plan_has(text, PLAN_DELAYS);
 }
 
 /* New seeds change nothing in a program that has no choice left. Go draws its own random numbers from a seed that it
@@ -77,20 +69,40 @@ static void repeat_note(struct search *s, const struct search_case *c)
     }
 }
 
+/* Earlier runs had faults at other times, so nothing may be continued from them. */
+void search_learn_workload(struct search *s)
+{
+    if (s->has_workload || s->options.tests)
+        return;
+    s->has_workload = true;
+    while (s->entries)
+        free(s->entry[--s->entries].plan);
+    aim_forget_targets(&s->aim);
+}
+
 void search_learn(struct search *s, const struct search_case *c)
 {
+    if (search_plan_has(c->plan, PLAN_WORKLOAD))
+        search_learn_workload(s);
+    else if (s->has_workload)
+        return;
+
+    s->lacks_workload |= c->lacks_workload;
     inside_learn(s, c);
     repeat_note(s, c);
-    s->polls_briefly |= has_step(c->plan, PLAN_POLLS);
+    s->polls_briefly |= search_plan_has(c->plan, PLAN_POLLS);
     s->aim.has_transfers |= (c->reached & REACH_TRANSFER) != 0;
     aim_learn_timeout(&s->aim, c->election_timeout);
-    aim_learn(&s->aim, s->options.model, c->tactic, c->seed, c->plan, c->opening, c->openings);
+    aim_learn(&s->aim, s->options.model, c->tactic, c->seed, *c->tactic ? c->plan : c->played, c->ready, c->opening, c->openings);
+    harms_learn(&s->harms, c->seed, c->played, c->exposure, c->exposures);
+    if (c->harm_rule)
+        harms_note_ended(&s->harms, c->harm_rule);
     if (!c->fresh_count || s->entries == ENTRIES_MOST || c->shape == CLUSTER_STRUCK)
         return;
     struct search_entry *more = xrealloc(s->entry, (s->entries + 1) * sizeof *more);
     s->entry = more;
     struct search_entry *n = &more[s->entries];
-    *n = (struct search_entry){.seed = c->seed, .plan = c->plan ? xstrdup(c->plan) : NULL, .events = c->events, .world = c->world};
+    *n = (struct search_entry){.seed = c->seed, .plan = c->plan ? xstrdup(c->plan) : NULL, .events = c->events, .world = c->world, .ready = c->ready};
     moments_take(n, c, true);
     moments_take(n, c, false);
     if (!n->moments)
@@ -110,27 +122,28 @@ void search_learn_foreign(struct search *s, struct search_case *c)
     search_learn(s, c);
 }
 
-/* May a model strike somebody there? */
+/* May a model strike somebody there? The moment counts from a workload's ready. */
 static bool can_strike(const struct search *s, uint64_t moment)
 {
     return s->options.setting.faults && moment + SPREAD_NS < s->options.setting.strikes;
 }
 
 /* A power of two. What is near early has time for what is wanting; where there will be no more faults, it is near to nothing. */
-static unsigned often_at(const struct search *s, const struct explore_feature *f)
+static unsigned often_at(const struct search *s, const struct search_entry *n, const struct explore_feature *f)
 {
+    const uint64_t time = f->time - n->ready;
     unsigned most = often[f->hash & EXPLORE_DEEP];
-    uint64_t quarter = s->options.setting.strikes ? 4 * f->time / s->options.setting.strikes : 0;
+    uint64_t quarter = s->options.setting.strikes ? 4 * time / s->options.setting.strikes : 0;
     if (!s->options.setting.faults || !most)
         return most;
-    return !can_strike(s, f->time) ? 0 : quarter < 2 ? most : most - (unsigned)quarter + 1;
+    return !can_strike(s, time) ? 0 : quarter < 2 ? most : most - (unsigned)quarter + 1;
 }
 
 /* Less is better: in how few runs it was, those that went on from it included, and how near to a failure it is. All that goes on from one seed shares: some situations look near and are not, as a log that is
  * better but was not on the disk when the power went, and each run that goes on from them looks near again. */
 static uint64_t rank_of(const struct search *s, const struct search_entry *n, const struct explore_feature *f)
 {
-    return (runs_with(s, f->hash) + 2 * n->tries + s->entry[n->root].root_tries / 2) << (OFTEN_MOST - often_at(s, f));
+    return (runs_with(s, f->hash) + 2 * n->tries + s->entry[n->root].root_tries / 2) << (OFTEN_MOST - often_at(s, n, f));
 }
 
 struct choice {
@@ -186,11 +199,11 @@ static bool go_on_from(struct search *s, struct chance *c, struct explore_try *t
         return false;
     size_t size = 0;
     FILE *out = xopen_memstream(plan, &size);
-    uint64_t moment = from.at->time, way = can_strike(s, moment) ? chance_below(c, 4) : 0, at = moment + little(c, SPREAD_NS);
+    uint64_t moment = from.at->time, way = can_strike(s, moment - from.entry->ready) ? chance_below(c, 4) : 0, at = moment + little(c, SPREAD_NS);
     uint64_t before = little(c, SPREAD_NS);
     fputs(from.entry->plan ? from.entry->plan : "", out);
     if (way == 1)
-        at = chance_below(c, 2) ? moment - (before < moment ? before : moment) : at;
+        at = chance_below(c, 2) ? moment - MIN(before, moment - from.entry->ready) : at;
     else
         step_put(out, "fresh", at, chance_next(c) >> 40, "");
     if (way)
@@ -225,18 +238,47 @@ uint64_t search_planned_runs(const struct search_options *o)
     return all / search_stride(o) + (o->shard_index < all % search_stride(o));
 }
 
+static bool aim_choose(struct search *s, struct chance *c, struct aim_run *run)
+{
+    const struct model *model = s->options.model;
+    if (!model)
+        return false;
+    if (!s->has_workload)
+        return aim_next(&s->aim, model, s->started, c, run);
+    return harms_next(&s->harms, model, c, run) || aim_next_of_workload(&s->aim, model, s->started, c, run);
+}
+
+/* All other aimed runs take their settings from a calm run. That of a workload has those of any new seed. */
+static char *calm_settings_add(const struct search *s, const struct aim_run *run)
+{
+    const struct search_plan standard = {.has_workload = true, .polls_briefly = s->polls_briefly};
+    char *settings = s->has_workload ? search_plan_text(&standard, run->seed) : xstrdup(SEARCH_GUARDS);
+    char *plan = xasprintf("%s%s", settings, run->plan);
+    free(settings);
+    free(run->plan);
+    return plan;
+}
+
 static bool aim_at(struct search *s, struct chance *c, struct explore_try *t, char **plan)
 {
     struct aim_run run;
-    if (!s->options.model || !aim_next(&s->aim, s->options.model, s->started, c, &run))
+    if (!aim_choose(s, c, &run))
         return false;
+    if (text_is(run.tactic, AIM_CALM))
+        run.plan = calm_settings_add(s, &run);
     *plan = search_plan_limit(run.plan, limit_of(s));
     *t = (struct explore_try){.seed = run.seed, .plan = *plan, .tactic = run.tactic, .aimed_at = run.after,
-                              .census_until = run.census_until};
+                              .census_until = run.census_until, .harm_rule = run.harm_rule};
     free(run.plan);
     s->aimed++;
     s->continued++;
     return true;
+}
+
+/* A continued run keeps the random numbers that a workload drew at its start, and so its actions. */
+static bool is_turn_to_continue(const struct search *s)
+{
+    return s->has_workload ? s->started % AIM_ROUND == 0 : (s->started - s->aimed - s->sweep_runs) % 2 == 0;
 }
 
 static bool try_choose(struct search *s, struct explore_try *t, char **plan, struct sweep_try *sweep)
@@ -259,17 +301,48 @@ static bool try_choose(struct search *s, struct explore_try *t, char **plan, str
     const bool is_steered = !o->has_range && !inside_is_wanted(s);
     if (is_steered && aim_at(s, &c, t, plan))
         return true;
-    if (is_steered && s->entries && (s->started - s->aimed - s->sweep_runs) % 2 == 0 && go_on_from(s, &c, t, plan))
+    if (is_steered && s->entries && is_turn_to_continue(s) && go_on_from(s, &c, t, plan))
         return true;
     t->seed = s->next_seed;
     s->next_seed += search_stride(o);
     char *inside = inside_steps(s, t->seed);
     /* A search with faults names places by the base names in its census of calls. */
     const struct search_plan standard = {
-        .has_paths = !o->setting.faults && !inside, .holds = o->holds, .has_faults = o->setting.faults, .limit = limit_of(s), .inside = inside, .polls_briefly = s->polls_briefly};
+        .has_paths = !o->setting.faults && !inside, .holds = o->holds, .has_faults = o->setting.faults, .limit = limit_of(s), .inside = inside,
+        .polls_briefly = s->polls_briefly, .has_workload = s->has_workload};
     t->plan = *plan = o->holds ? search_plan_text(&standard, t->seed) : NULL;
     free(inside);
     return true;
+}
+
+/* Probes double the cost of a run of nats-server. Nodes that share a process show their Raft only to probes, and an
+ * aimed run needs its openings. */
+static bool may_skip_probes(const struct search *s, const struct explore_try *t, uint64_t turn)
+{
+    const bool is_sampled = turn == 1 || turn == 1 + PROBED_EVERY / 2;
+    const bool needs_facts = t->tactic && (text_is(t->tactic, AIM_CALM) || text_is(t->tactic, HARM_TACTIC));
+    return s->has_workload && !s->options.is_go_test && !is_sampled && !needs_facts;
+}
+
+void search_checks_choose(const struct search *s, struct explore_try *t)
+{
+    const size_t failed = s->count[TRIAGE_CHECK];
+    const uint64_t turn = (s->options.has_range ? t->seed : s->started) % PROBED_EVERY;
+    if (turn == 1)
+        t->checks |= CONCLUSION_READS;
+    if (may_skip_probes(s, t, turn))
+        t->checks |= CONCLUSION_PROBED_IF_FAILED;
+    if (failed < INSPECTED_FAILURES || failed < s->done / INSPECTED_FAILURES)
+        t->checks |= CONCLUSION_WAITS;
+}
+
+/* A search that must give the same result in any order of runs cannot wait for a run that happens to say ready. */
+static void workload_doubts_set(const struct search *s, struct explore_try *t)
+{
+    const struct search_options *o = &s->options;
+    t->seeks_workload = t->plan && !search_plan_has(t->plan, PLAN_WORKLOAD);
+    t->doubts_failure = t->seeks_workload && o->setting.faults && !t->tactic && !s->lacks_workload;
+    t->doubts_pass = t->doubts_failure && (o->has_range || o->shards);
 }
 
 bool search_next(struct search *s, struct explore_try *t, char **plan, struct sweep_try *sweep)
@@ -280,10 +353,8 @@ bool search_next(struct search *s, struct explore_try *t, char **plan, struct sw
         return true;
 
     t->may_shorten_polls = t->plan && !s->done && !sweep->kind && !s->options.has_range && !s->options.shards;
-    const size_t failed = s->count[TRIAGE_CHECK];
-    if ((s->options.has_range ? t->seed : s->started) % PROBED_EVERY == 1)
-        t->checks |= CONCLUSION_READS;
-    if (failed < INSPECTED_FAILURES || failed < s->done / INSPECTED_FAILURES)
-        t->checks |= CONCLUSION_WAITS;
+    search_checks_choose(s, t);
+    if (!sweep->kind)
+        workload_doubts_set(s, t);
     return true;
 }

@@ -181,7 +181,8 @@ static void round_end(struct sweep *w)
 
 static char *survey_plan(const struct search *s)
 {
-    const struct search_plan plain = {.has_paths = true, .polls_briefly = s->polls_briefly, .limit = limit_of(s)};
+    const struct search_plan plain = {
+        .has_paths = true, .polls_briefly = s->polls_briefly, .has_workload = s->has_workload, .limit = limit_of(s)};
     return search_plan_text(&plain, s->sweep.seed);
 }
 

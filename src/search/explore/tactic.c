@@ -11,12 +11,11 @@
 
 #define SIXTEENTHS 16
 #define RESETS 5
-#define LONG_LEAST 96    /* to which TACTIC_LONG may be shortened */
-#define EARLY_NS 2000000 /* An event has the time that its process last knew, which may be this much too early. */
-#define STEP_NS 1000     /* between two steps, so that their order is that of their times */
-#define STALL_CUT 48     /* sixteenths of the election timeout: the partition during a stall, */
-#define STALL_HEALED 16  /* the time from its end to the end of the stall, */
-#define STALL_AFTER 32   /* and from there to the end of a brief run */
+#define LONG_LEAST 96   /* to which TACTIC_LONG may be shortened */
+#define STEP_NS 1000    /* between two steps, so that their order is that of their times */
+#define STALL_CUT 48    /* sixteenths of the election timeout: the partition during a stall, */
+#define STALL_HEALED 16 /* the time from its end to the end of the stall, */
+#define STALL_AFTER 32  /* and from there to the end of a brief run */
 
 struct writer {
     struct plan plan;
@@ -30,17 +29,32 @@ static bool has(const struct model *model, enum model_kind kind)
     return model->kind[kind].weight > 0;
 }
 
-static bool is_allowed(enum move_kind kind, const struct model *model)
+static bool has_for(const struct model *model, enum model_kind kind, const char *nodes)
 {
-    switch (kind) {
-    case MOVE_LINK:
-    case MOVE_CUT: return has(model, MODEL_CUT);
-    case MOVE_HOLD: return has(model, MODEL_CUT_ONE_WAY);
-    case MOVE_RESET: return has(model, MODEL_RESET);
-    case MOVE_CRASH: return has(model, MODEL_CRASH) || has(model, MODEL_KILL);
-    case MOVE_PAUSE: return has(model, MODEL_PAUSE);
-    case MOVE_SLOW_DISK: return has(model, MODEL_SLOW);
-    case MOVE_FAIL_DISK: return has(model, MODEL_FAIL);
+    char name[FAULT_NAME];
+    bool allows = has(model, kind);
+    while (allows && fault_next_name(&nodes, name, sizeof name))
+        allows = model_allows(model, kind, name);
+    return allows;
+}
+
+static enum opening_side third_side(enum opening_side side, enum opening_side other)
+{
+    return SIDE_LEAD + SIDE_PIVOT + SIDE_REST - side - other;
+}
+
+static bool is_allowed(const struct move *m, const struct opening *o, const struct model *model)
+{
+    const char *nodes = o->side[m->side == SIDE_ALLIES ? SIDE_LEAD : m->side];
+    switch (m->kind) {
+    case MOVE_LINK: return has_for(model, MODEL_CUT, o->side[third_side(m->side, m->other)]);
+    case MOVE_CUT: return has_for(model, MODEL_CUT, nodes);
+    case MOVE_HOLD: return has_for(model, MODEL_CUT_ONE_WAY, nodes);
+    case MOVE_RESET: return has_for(model, MODEL_RESET, nodes);
+    case MOVE_CRASH: return has_for(model, has(model, MODEL_CRASH) ? MODEL_CRASH : MODEL_KILL, nodes);
+    case MOVE_PAUSE: return has_for(model, MODEL_PAUSE, nodes);
+    case MOVE_SLOW_DISK: return has_for(model, MODEL_SLOW, nodes);
+    case MOVE_FAIL_DISK: return has_for(model, MODEL_FAIL, nodes);
     default: return true;
     }
 }
@@ -58,7 +72,7 @@ static uint64_t time_needed(const struct move *first, uint64_t timeout)
     for (const struct move *m = first; m->kind != MOVE_REPAIR; m++) {
         needed += longest((m->wait == TACTIC_LONG ? LONG_LEAST : m->wait) * (timeout / SIXTEENTHS));
         if (m->kind == MOVE_DELIVER)
-            needed += EARLY_NS;
+            needed += TACTIC_EARLY_NS;
         if (m->kind == MOVE_RESET)
             needed += RESETS * timeout / 4;
     }
@@ -68,7 +82,7 @@ static uint64_t time_needed(const struct move *first, uint64_t timeout)
 bool tactic_fits(const struct tactic *t, const struct opening *o, const struct model *model, uint64_t timeout)
 {
     for (const struct move *m = t->move; m->kind != MOVE_REPAIR; m++)
-        if (!is_allowed(m->kind, model))
+        if (!is_allowed(m, o, model))
             return false;
     return o->time >= model->from && o->time + time_needed(t->move, timeout) < model->until;
 }
@@ -94,7 +108,7 @@ bool tactic_piles_up(const struct tactic *t)
 bool tactic_stall_fits(const struct census_call *call, const struct model *model, uint64_t timeout)
 {
     const uint64_t healed = call->time + STALL_CUT * (timeout / SIXTEENTHS);
-    return has(model, MODEL_CUT) && call->time >= model->from && healed < model->until;
+    return has_for(model, MODEL_CUT, call->leader) && call->time >= model->from && healed < model->until;
 }
 
 /* ---- steps ---- */
@@ -130,7 +144,7 @@ static void put_pairs(struct writer *w, enum fault_kind kind, enum opening_side 
 
 static void put_link(struct writer *w, enum opening_side side, enum opening_side other)
 {
-    const enum opening_side third = SIDE_LEAD + SIDE_PIVOT + SIDE_REST - side - other;
+    const enum opening_side third = third_side(side, other);
     put_pairs(w, FAULT_CUT, third, side);
     put_pairs(w, FAULT_CUT, third, other);
     put_pairs(w, FAULT_HEAL, side, other);
@@ -177,7 +191,7 @@ static void play(struct writer *w, const struct move *m)
     switch (m->kind) {
     case MOVE_LINK: put_link(w, m->side, m->other); break;
     case MOVE_LINK_ALL: put(w, fault_of(FAULT_HEAL, NULL, NULL)); break;
-    case MOVE_DELIVER: w->now += delivery < EARLY_NS ? delivery : EARLY_NS; break;
+    case MOVE_DELIVER: w->now += delivery < TACTIC_EARLY_NS ? delivery : TACTIC_EARLY_NS; break;
     case MOVE_CUT: put_pairs(w, FAULT_CUT, m->side, m->other); break;
     case MOVE_HOLD: put_pairs(w, FAULT_CUT_ONE_WAY, m->side, m->other); break;
     case MOVE_CRASH: put_each(w, crash, m->side, FAULT_DISK_WELL, 0); break;
@@ -222,14 +236,43 @@ static bool plan_read_until(struct plan *plan, const char *text, uint64_t time)
 {
     if (!plan_read(plan, text, NULL))
         return false;
-    while (plan->count && plan->step[plan->count - 1].at > time)
-        plan->count--;
+    size_t count = 0;
+    for (size_t i = 0; i < plan->count; i++)
+        if (plan->step[i].at <= time)
+            plan->step[count++] = plan->step[i];
+    plan->count = count;
     return true;
+}
+
+static void put_fresh(struct writer *w, uint64_t at, struct chance *chance)
+{
+    const struct plan_step fresh = {.kind = PLAN_FRESH, .at = at, .value = (int64_t)(chance_next(chance) >> 40)};
+    plan_add(&w->plan, &fresh, NULL);
+}
+
+char *tactic_strike_plan(const char *node, uint64_t time, bool prefers_kill, const char *before,
+                         const struct model *model, struct chance *chance)
+{
+    /* A power failure and damage to a file also kill the node. */
+    const bool may_crash = has_for(model, MODEL_CRASH, node) || has_for(model, MODEL_CRASH_ALL, node);
+    const bool may_damage = has_for(model, MODEL_FLIP, node) || has_for(model, MODEL_TRUNCATE, node);
+    const bool may_kill =
+        may_crash || may_damage || has_for(model, MODEL_KILL, node) || has_for(model, MODEL_KILL_ALL, node);
+    const bool crashes = may_crash && !prefers_kill;
+    struct writer w = {.model = model, .now = time};
+    if (!may_kill || !plan_read_until(&w.plan, before, time))
+        return NULL;
+
+    put_fresh(&w, time + 1, chance);
+    put(&w, fault_of(crashes ? FAULT_CRASH : FAULT_KILL, node, NULL));
+    w.now += 1 + chance_below(chance, model->kind[crashes ? MODEL_CRASH : MODEL_KILL].lasts + 1);
+    play(&w, &(struct move){.kind = MOVE_REPAIR});
+    return finish(&w.plan);
 }
 
 char *tactic_stall_plan(const struct census_call *call, const char *before, uint64_t timeout, bool is_brief)
 {
-    struct writer w = {.now = call->time + EARLY_NS, .unit = timeout / SIXTEENTHS};
+    struct writer w = {.now = call->time + TACTIC_EARLY_NS, .unit = timeout / SIXTEENTHS};
     if (!plan_read_until(&w.plan, before, w.now))
         return NULL;
 
@@ -255,9 +298,7 @@ char *tactic_plan(const struct tactic *t, const struct opening *o, const char *b
     if (!plan_read_until(&w.plan, before, o->time))
         return NULL;
 
-    const struct plan_step fresh = {
-        .kind = PLAN_FRESH, .at = o->time + 1, .value = (int64_t)(chance_next(chance) >> 40)};
-    plan_add(&w.plan, &fresh, NULL);
+    put_fresh(&w, o->time + 1, chance);
     repair_nodes(&w);
 
     /* A test waits for the model's last repair, and no longer. */
@@ -266,7 +307,7 @@ char *tactic_plan(const struct tactic *t, const struct opening *o, const char *b
         const uint64_t wait = m->wait * w.unit;
         uint64_t due = w.now + longest(wait) - chance_below(chance, wait / 2);
         if (m->wait == TACTIC_LONG)
-            due = MIN(due, model->until - time_needed(m + 1, timeout) - EARLY_NS);
+            due = MIN(due, model->until - time_needed(m + 1, timeout) - TACTIC_EARLY_NS);
         if (w.now < deadline)
             w.now = due < deadline ? due : deadline;
         play(&w, m);

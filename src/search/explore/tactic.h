@@ -10,7 +10,9 @@
 
 #define TACTICS 32
 #define TACTIC_MOVES 16
-#define TACTIC_LONG 400   /* a wait that is shortened if the model has no time for it */
+#define TACTIC_LONG 400 /* a wait that is shortened if the model has no time for it */
+#define TACTIC_EARLY_NS                                                                                                \
+    2000000               /* An event has the time that its process last knew, which may be this much too early. */
 #define SIDE_ALLIES SIDES /* in a move that strikes nodes: SIDE_LEAD without the leader */
 
 enum move_kind {
@@ -61,6 +63,11 @@ char *tactic_calm_plan(const struct model *model);
  * invalid. */
 char *tactic_plan(const struct tactic *t, const struct opening *o, const char *before, const struct model *model,
                   uint64_t timeout, struct chance *chance);
+
+/* Returns a plan that follows `before` up to the time, then kills the node or cuts its power, and repairs all faults.
+ * NULL if `before` is invalid, or if the model ends no node. */
+char *tactic_strike_plan(const char *node, uint64_t time, bool prefers_kill, const char *before,
+                         const struct model *model, struct chance *chance);
 
 /* Whether the model has partitions, and time for an election after the call. */
 bool tactic_stall_fits(const struct census_call *call, const struct model *model, uint64_t timeout);

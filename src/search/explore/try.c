@@ -8,6 +8,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -22,11 +23,13 @@
 #include "explore/reach.h"
 #include "explore/search_plan.h"
 #include "explore/simulator.h"
+#include "failure/workload.h"
 #include "raft/properties.h"
 #include "replay/confine.h"
 #include "simulate/simulate.h"
 #include "store/carried.h"
 #include "store/origin.h"
+#include "store/workload_index.h"
 #include "trace/slow.h"
 #include "trace/visit_log.h"
 #include "util/alloc.h"
@@ -209,6 +212,7 @@ struct look {
     bool is_cursory;
     struct coverage *coverage;
     struct opening_finder *finder;
+    struct exposure_finder exposures;
     struct reach reach;
     struct explore_outcome *out;
     uint64_t begin; /* ns: its first process started */
@@ -237,6 +241,8 @@ static void look_begin(void *context, const struct store_process *process, size_
     l->reach = (struct reach){0};
     coverage_begin(l->coverage, process, count);
     opening_finder_begin(l->finder, process, count);
+    const uint64_t ready = l->begin + l->out->ready;
+    exposure_finder_begin(&l->exposures, &l->out->exposures, ready + l->setting->first_strike, ready + l->setting->strikes);
 }
 
 static void look_sent(struct look *l, const struct raft_fact *fact)
@@ -259,6 +265,12 @@ static void look_fact(void *context, const struct raft_fact *fact)
     reach_see(&l->reach, fact);
     if (fact->kind == RAFT_FACT_SENT && fact->message)
         look_sent(l, fact);
+}
+
+static void look_rule_break(void *context, const struct raft_break *b, const struct raft_fact *fact)
+{
+    struct look *l = context;
+    exposure_finder_see(&l->exposures, b, fact->time);
 }
 
 /* The event at which the last of the sides that contradict each other was first seen. */
@@ -386,25 +398,57 @@ static void look_times(struct look *l, struct store *s)
     l->out->failed = failure_time(s, l);
     look_size(l, s);
     look_sleeps(l, s);
+    exposure_finder_end(&l->exposures, s);
     if (inside_has_faults(s))
         l->out->shape = CLUSTER_STRUCK;
     if (is_held)
         store_commit(s, NULL);
 }
 
+static void workload_look(struct store *run, struct explore_outcome *out)
+{
+    struct store_process *process = NULL;
+    struct workload_log log;
+    size_t count = 0;
+    out->is_ready = out->is_unchecked = false;
+    out->ready = out->actions.count = 0;
+    if (!run || workload_index_is_empty(run) || !store_processes(run, &process, &count, NULL))
+        return;
+
+    if (workload_log_read(&log, run, process, count, &(struct drd_error){0})) {
+        const uint64_t begin = store_processes_begin(process, count);
+        out->is_ready = log.ready;
+        out->is_unchecked = log.unchecked;
+        out->ready = log.ready && log.ready->time > begin ? log.ready->time - begin : 0;
+        actions_read(&out->actions, &log);
+        workload_log_fini(&log);
+    }
+    store_processes_free(process, count);
+}
+
+/* A workload's run with random faults has openings too, for the tactics that follow a broken rule. */
+static uint64_t openings_after(const struct explore_setting *s, const struct explore_try *t, const struct explore_outcome *out)
+{
+    if (out->is_ready && s->faults)
+        return MAX(t->aimed_at, out->ready + s->first_strike);
+    return t->tactic ? t->aimed_at : UINT64_MAX;
+}
+
 static void judge(struct store *run, const struct explore_setting *s, const struct explore_try *t,
                   struct explore_outcome *out)
 {
     const char *path = store_path(run);
-    struct look l = {.setting = s, .is_cursory = t->is_cursory, .coverage = coverage_create(out->feature, &out->features), .out = out};
+    struct look l = {.setting = s, .is_cursory = t->is_cursory, .coverage = coverage_create(out->feature, &out->features), .out = out,
+                     .exposures.out = &out->exposures};
     struct plan plan = {0};
     if (t->plan && plan_read(&plan, t->plan, &(struct drd_error){0}) && plan_has_inside(&plan))
         coverage_tell_apart(l.coverage);
     plan_fini(&plan);
-    l.finder = opening_finder_create(&out->openings, t->tactic ? t->aimed_at : UINT64_MAX);
+    l.finder = opening_finder_create(&out->openings, openings_after(s, t, out));
     const bool takes_shortcut = s->is_familiar && !slow_is_chosen(getenv(SLOW_VARIABLE), "familiar");
     const struct triage_watch watch = {&l, look_begin, look_fact, look_end, &out->world, s->known, s->checks | t->checks,
-                                       takes_shortcut ? look_is_familiar : NULL};
+                                       takes_shortcut ? look_is_familiar : NULL,
+                                       out->is_ready && s->faults ? look_rule_break : NULL};
     triage_judge_store(run, l.coverage ? &watch : NULL, &out->result);
     coverage_destroy(l.coverage);
     out->reached = l.reach.goals;
@@ -506,7 +550,10 @@ static void try_once(const struct explore_setting *s, const struct explore_try *
     out->elapsed = elapsed_read(run);
     out->may_poll = t->may_shorten_polls && run && !out->status && is_mostly_loops(run);
     const bool is_too_slow = t->longest && (out->status || out->elapsed > t->longest);
-    const bool is_repeated = out->has_crawled || out->may_poll || is_too_slow || t->logs_visits;
+    workload_look(run, out);
+    out->needs_workload = t->seeks_workload && out->is_ready;
+    const bool is_needless = out->needs_workload || (t->is_trial && !out->is_unchecked);
+    const bool is_repeated = out->has_crawled || out->may_poll || is_too_slow || t->logs_visits || is_needless;
     const bool is_judged = has_run && end != SIMULATE_UNFIT && !is_repeated && !out->is_unplaced && !out->stopped;
     out->is_simulated = is_judged;
     if (is_judged && run)
@@ -563,6 +610,27 @@ static void polls_shorten(const struct explore_setting *s, struct explore_try t,
     try_with_steps(s, t, path, out);
 }
 
+/* Faults during a workload's set-up may keep it from saying ready. With the setting `workload` they wait for that line. */
+static void workload_seek(const struct explore_setting *s, const struct explore_try *t, const char *path, struct explore_outcome *out)
+{
+    struct explore_outcome *calm = xcalloc(1, sizeof *calm);
+    char *calm_path = xasprintf("%s.calm", path), *plan = xasprintf("%s%s%s", out->added_steps, t->plan, SEARCH_WORKLOAD);
+    out->done = out->is_simulated = false; /* until it is known whether the verdict stands */
+    try_once(s, &(struct explore_try){.seed = t->seed, .plan = plan, .command = t->command, .seeks_workload = true, .is_trial = true}, calm_path, calm);
+    if (calm->is_ready || calm->is_unchecked) {
+        calm->stopped = out->stopped;
+        text_copy(out->added_steps, calm->added_steps, sizeof calm->added_steps);
+        *out = *calm;
+        rename(calm_path, path);
+    } else {
+        out->lacks_workload = out->done = true;
+    }
+    unlink(calm_path);
+    free(plan);
+    free(calm_path);
+    free(calm);
+}
+
 /* A try that crawls starts again, with a sleep in its busiest loop. If that does not help, it runs as it is. */
 void explore_try(const struct explore_setting *s, const struct explore_try *t, const char *path, struct explore_outcome *out)
 {
@@ -574,6 +642,10 @@ void explore_try(const struct explore_setting *s, const struct explore_try *t, c
         again.may_ease_loops = out->has_crawled && busy_loop_ease(path, out->added_steps, sizeof out->added_steps);
         try_with_steps(s, again, path, out);
     }
-    if (out->may_poll && !out->stopped)
+    if (out->may_poll && !out->stopped && !out->needs_workload)
         polls_shorten(s, *t, path, out);
+
+    const bool is_doubtful = out->result.kind == TRIAGE_HEALTHY ? t->doubts_pass : t->doubts_failure;
+    if (is_doubtful && out->done && out->shape == CLUSTER_SEPARATE && !out->stopped)
+        workload_seek(s, t, path, out);
 }

@@ -8,20 +8,17 @@
 
 #include "cli/ci_output.h"
 #include "cli/duration.h"
+#include "cli/explore_result.h"
 #include "cli/keep_failure.h"
 #include "cli/plan_file.h"
 #include "cli/server_command.h"
 #include "cli/test_command.h"
-#include "explain/explain.h"
-#include "explain/fold.h"
-#include "explore/reach.h"
 #include "explore/search_plan.h"
 #include "explore/shard.h"
 #include "runner/output.h"
 #include "runner/typed.h"
 #include "store/fruitless.h"
 #include "util/alloc.h"
-#include "util/json.h"
 #include "util/processors.h"
 #include "util/term.h"
 #include "util/text.h"
@@ -157,7 +154,25 @@ struct watch {
     char *const *typed;
     struct progress bar;
     char words[160];
+    uint64_t announced; /* runs whose new failures were printed */
 };
+
+/* A search of a workload may take an hour, and its user can stop it at the first find. */
+static void failures_announce(struct watch *w)
+{
+    const struct search *s = w->search;
+    for (size_t i = 0; i < s->groups; i++) {
+        const struct search_case *c = &s->group[i].first;
+        const bool is_new = c->number > w->announced && c->number > s->resumed;
+        if (!is_new || !triage_kinds[c->kind].failure || s->group[i].known)
+            continue;
+        progress_finish(&w->bar);
+        fprintf(stderr, "drd: run %" PRIu64 " failed: ", c->number);
+        escape_terminal(c->story, stderr);
+        fputc('\n', stderr);
+    }
+    w->announced = s->done;
+}
 
 static void show_progress(void *context)
 {
@@ -166,6 +181,8 @@ static void show_progress(void *context)
     const struct search_options *o = &s->options;
     uint64_t total = search_planned_runs(o);
     size_t found = search_failures(s);
+    if (s->has_workload)
+        failures_announce(w);
     snprintf(w->words, sizeof w->words, "%" PRIu64 " runs, %.2f simulated hours, %zu failure%s", s->done,
              (double)s->world / 3.6e12, found, found == 1 ? "" : "s");
     w->bar.what = w->words;
@@ -194,173 +211,6 @@ static void store_note(const struct search *s)
                 typed_write(path, s->options.typed, NULL, NULL);
 }
 
-static void print_row(const char *label, const char *value, const char *reference)
-{
-    if (!*value)
-        return;
-    printf("   %-10s ", label);
-    escape_terminal(value, stdout);
-    if (*reference) {
-        fputs("  [", stdout);
-        escape_terminal(reference, stdout);
-        putchar(']');
-    }
-    putchar('\n');
-}
-
-static void print_group(const struct cmd_context *c, const struct search *s, const struct search_group *g)
-{
-    bool failure = triage_kinds[g->least.kind].failure && !g->known;
-    printf("%s%s%s  %s%s%s  %zu of %" PRIu64 " runs, the first with seed %" PRIu64 "%s\n",
-           term_code(c->color, failure ? TERM_BAD : TERM_WARN), failure ? "FAILS" : g->known ? "KNOWN" : "RULE ", term_code(c->color, TERM_PLAIN),
-           term_code(c->color, TERM_STRONG), g->first.fingerprint, term_code(c->color, TERM_PLAIN), g->count, s->done,
-           g->first.seed, search_plan_is_continued(g->first.plan) ? " and a plan" : "");
-    printf("   %-10s %s: ", "WHAT", triage_kinds[g->least.kind].title);
-    escape_terminal(g->least.title, stdout);
-    putchar('\n');
-    print_row("RUN", g->first.story, "");
-    print_row("CAUSE", g->first.cause, g->first.reference);
-    if (g->kept) {
-        printf("   %-10s %s", "KEPT", *g->tag ? g->tag : g->run[0]);
-        for (size_t i = 1; i < g->kept; i++)
-            printf(", %s", g->run[i]);
-        putchar('\n');
-    }
-    printf("   %-10s ", "REPRODUCE");
-    search_reproduce(s, g, stdout);
-    if (!search_group_run(s, g, (char[PATH_MAX]){0}))
-        printf("\n   %-10s No run is left, so this needs the environment that the search had.", "");
-    printf("\n\n");
-}
-
-/* Failures first, then rules; each in the order they were found. */
-static void print_groups(const struct cmd_context *c, const struct search *s)
-{
-    for (int failure = 1; failure >= 0; failure--)
-        for (size_t i = 0; i < s->groups; i++)
-            if (triage_kinds[s->group[i].least.kind].failure == failure)
-                print_group(c, s, &s->group[i]);
-}
-
-static void print_unreached(const struct search *s)
-{
-    const struct reach_row *missing[REACH_ROWS];
-    const size_t count = reach_missing(s->reached, missing);
-    for (size_t i = 0; i < count; i++)
-        printf("%s%s%s", i ? ", " : "Never reached: ", missing[i]->words, i + 1 == count ? ".\n" : "");
-}
-
-static void print_sum(const struct cmd_context *c, const struct search *s)
-{
-    size_t found = search_failures(s);
-    char all[TEXT_MAX], world[TEXT_MAX], length[TEXT_MAX];
-    print_unreached(s);
-    printf("%s%s run%s, %zu failure%s%s", term_code(c->color, found ? TERM_BAD : TERM_GOOD),
-           text_count(s->done, all, sizeof all), s->done == 1 ? "" : "s", found, found == 1 ? "" : "s",
-           term_code(c->color, TERM_PLAIN));
-    for (size_t k = 0, shown = 0; k < TRIAGE_KINDS; k++)
-        if (s->count[k])
-            printf("%s%s %zu", shown++ ? ", " : "  (", triage_kinds[k].id, s->count[k]);
-    printf("%s; %s of simulated time in %s, %zu cluster states", s->done ? ")" : "",
-           text_duration(s->world, world, sizeof world), text_duration((uint64_t)(s->real * 1e9), length, sizeof length),
-           s->seen.count);
-    printf(s->resumed ? ", %" PRIu64 " runs from the earlier search\n" : "\n", s->resumed);
-    verdict_guess_print(&s->raft_seen, verdict_width(), stdout);
-    if (!found && s->project_lines == PROJECT_LINES_NONE)
-        puts("DRD could delay no line of the project, so it can miss races between threads.\n" PROJECT_LINES_ADVICE);
-    if (*s->note) {
-        printf("Not judged: ");
-        escape_terminal(s->note, stdout);
-        putchar('\n');
-    }
-}
-
-static void json_group(struct json_writer *j, const struct search *s, const struct search_group *g)
-{
-    char *line = NULL;
-    size_t size;
-    FILE *out = xopen_memstream(&line, &size);
-    search_reproduce(s, g, out);
-    fclose(out);
-    jw_object(j);
-    jw_put_string(j, "fingerprint", g->first.fingerprint);
-    jw_put_string(j, "kind", triage_kinds[g->least.kind].id);
-    jw_put_bool(j, "failure", triage_kinds[g->least.kind].failure);
-    jw_put_bool(j, "known", g->known);
-    jw_put_string(j, "title", g->least.title);
-    jw_put_string(j, "text", g->first.story);
-    jw_put_text(j, "cause", g->first.cause);
-    jw_put_text(j, "reference", g->first.reference);
-    jw_put_uint(j, "count", g->count);
-    jw_put_uint(j, "seed", g->first.seed);
-    jw_put_string(j, "plan", g->first.plan);
-    jw_put_text(j, "tag", g->tag);
-    jw_put_string(j, "reproduce", line);
-    jw_put_array(j, "runs");
-    for (size_t i = 0; i < g->kept; i++)
-        jw_string(j, g->run[i]);
-    jw_end(j);
-    jw_end(j);
-    free(line);
-}
-
-static void json_shards(struct json_writer *j, const struct merged *m)
-{
-    jw_put_object(j, "shards");
-    jw_put_uint(j, "count", m->shards);
-    jw_put_array(j, "missing");
-    for (size_t i = 0; i < m->missing_count; i++)
-        jw_uint(j, m->missing[i]);
-    jw_end(j);
-    jw_end(j);
-}
-
-/* `m` is NULL for a search without shards. */
-static void print_json(const struct search *s, const struct merged *m, int code)
-{
-    struct json_writer j;
-    jw_document(&j, stdout, "drd.explore/1");
-    jw_put_int(&j, "exit", code);
-    if (m)
-        json_shards(&j, m);
-    jw_put_uint(&j, "runs", s->done);
-    jw_put_uint(&j, "continued", s->continued);
-    jw_put_uint(&j, "resumed", s->resumed);
-    jw_put_uint(&j, "situations", s->seen.count);
-    jw_put_uint(&j, "world_ns", s->world);
-    jw_put_uint(&j, "real_ns", (uint64_t)(s->real * 1e9));
-    jw_put_object(&j, "counts");
-    for (size_t k = 0; k < TRIAGE_KINDS; k++)
-        jw_put_uint(&j, triage_kinds[k].id, s->count[k]);
-    jw_end(&j);
-    const struct reach_row *missing[REACH_ROWS];
-    jw_put_array(&j, "never_reached");
-    for (size_t i = 0, count = reach_missing(s->reached, missing); i < count; i++)
-        jw_string(&j, missing[i]->id);
-    jw_end(&j);
-    jw_put_bool(&j, "no_project_lines", s->project_lines == PROJECT_LINES_NONE);
-    jw_put_array(&j, "groups");
-    for (size_t i = 0; i < s->groups; i++)
-        json_group(&j, s, &s->group[i]);
-    jw_end(&j);
-    jw_end(&j);
-}
-
-/* Ranges are written as sbatch --array takes them. */
-static void print_missing(const struct merged *m)
-{
-    printf("Incomplete: %zu of %u shards %s missing: ", m->missing_count, m->shards, m->missing_count == 1 ? "is" : "are");
-    for (size_t start = 0, last; start < m->missing_count; start = last + 1) {
-        last = start;
-        while (last + 1 < m->missing_count && m->missing[last + 1] == m->missing[last] + 1)
-            last++;
-        printf("%s%u", start ? "," : "", m->missing[start]);
-        if (last > start)
-            printf("-%u", m->missing[last]);
-    }
-    putchar('\n');
-}
-
 static int print_merged(const struct cmd_context *c, const struct merged *m)
 {
     int code = search_exit(&m->search);
@@ -370,13 +220,10 @@ static int print_merged(const struct cmd_context *c, const struct merged *m)
         code = DRD_EXIT_CANNOT;
 
     if (c->json) {
-        print_json(&m->search, m, code);
+        explore_result_json(&m->search, m, code);
         return code;
     }
-    print_groups(c, &m->search);
-    print_sum(c, &m->search);
-    if (m->missing_count)
-        print_missing(m);
+    explore_result_print(c, &m->search, m);
     return code;
 }
 
@@ -415,10 +262,9 @@ static int run_whole(struct cmd_context *c, const struct search_options *o, stru
     if (good)
         store_note(s);
     if (c->json && good) {
-        print_json(s, NULL, search_exit(s));
+        explore_result_json(s, NULL, search_exit(s));
     } else if (good || s->groups) {
-        print_groups(c, s);
-        print_sum(c, s);
+        explore_result_print(c, s, NULL);
     }
     int code = good ? search_exit(s) : cmd_failed(c);
     search_close(s);
@@ -459,7 +305,7 @@ static bool server_prepare(struct server_command *command, struct search_options
         model = command->model;
     o->setting.command = command->words.word;
     o->setting.model = model;
-    o->setting.faults = o->has_workload = true;
+    o->setting.faults = o->has_workload = o->is_shipped = true;
     return true;
 }
 

@@ -262,7 +262,7 @@ static void search_with(const struct model *model, const char *forbidden, size_t
         assert_null(strstr(run.plan, forbidden));
         assert_repaired_in_time(run.plan, model);
         const struct opening o = {run.after + chance_below(&chance, 2 * TIMEOUT), ~0u, {"n1", "n2", "n3"}};
-        aim_learn(&aim, model, run.tactic, run.seed, run.plan, &o, 1);
+        aim_learn(&aim, model, run.tactic, run.seed, run.plan, 0, &o, 1);
         free(run.plan);
     }
 
@@ -324,7 +324,7 @@ static void work_piles_up_with_new_seeds(void **state)
             assert_null(strstr(run.plan, "disk n1 slow"));
         }
         const struct opening o = {model.from + TIMEOUT, OPENING_ENTRY | OPENING_CALM, {"n1 n4", "n2", "n3 n5"}};
-        aim_learn(&aim, &model, run.tactic, run.seed, run.plan, &o, !strcmp(run.tactic, AIM_CALM));
+        aim_learn(&aim, &model, run.tactic, run.seed, run.plan, 0, &o, !strcmp(run.tactic, AIM_CALM));
         free(run.plan);
     }
     assert_in_range(plays, 8, 40);

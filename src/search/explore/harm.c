@@ -1,0 +1,165 @@
+#include "explore/harm.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <xxhash.h>
+
+#include "raft/rule.h"
+#include "store/store.h"
+#include "util/alloc.h"
+#include "util/text.h"
+
+#define ALIKE_MOST 3   /* exposures of one rule in one run */
+#define FIRST_TRIES 3u /* A power failure loses an unsynced write one time in three. */
+
+/* ---- in one run ---- */
+
+void exposure_finder_begin(struct exposure_finder *f, struct exposures *out, uint64_t from, uint64_t until)
+{
+    *f = (struct exposure_finder){.out = out, .from = from, .until = until};
+    chance_init(&f->chance, from, 0);
+    out->count = 0;
+}
+
+void exposure_finder_see(struct exposure_finder *f, const struct raft_break *b, uint64_t time)
+{
+    if (time < f->from || time >= f->until || b->unrecorded)
+        return;
+
+    const uint64_t rule = XXH3_64bits_withSeed(b->shape, strlen(b->shape), (XXH64_hash_t)b->class) >> 16 | 1;
+    size_t same[ALIKE_MOST], alike = 0;
+    uint64_t seen = 1;
+    for (size_t i = 0; i < f->out->count; i++) {
+        if (f->out->exposure[i].rule != rule)
+            continue;
+        same[alike++] = i;
+        seen = ++f->source[i].seen;
+    }
+
+    size_t place = f->out->count;
+    if (alike < ALIKE_MOST && place < EXPOSURES_MOST) {
+        f->out->count++;
+    } else {
+        const uint64_t drawn = chance_below(&f->chance, seen);
+        if (drawn >= alike)
+            return;
+        place = same[drawn];
+    }
+    f->out->exposure[place] = (struct exposure){.rule = rule, .time = time};
+    f->source[place] = (struct exposure_source){.sequence = b->at.sequence, .seen = seen, .process = b->at.process};
+}
+
+/* An event has the time that its process last knew. It has surely happened when the process knows a later time. */
+static uint64_t time_after(struct store *s, const struct exposure_source *source, uint64_t time)
+{
+    struct trace_event event;
+    struct stream *st = stream_open(s, source->process, NULL);
+    uint64_t after = time + TACTIC_EARLY_NS;
+    bool has_more = st && stream_seek(st, source->sequence, NULL) > 0;
+    while (has_more && stream_next(st, &event, NULL) > 0) {
+        has_more = event.sequence <= source->sequence || event.time <= time;
+        if (!has_more && event.time < after)
+            after = event.time;
+    }
+    stream_close(st);
+    return after;
+}
+
+void exposure_finder_end(struct exposure_finder *f, struct store *s)
+{
+    struct store_process *process = NULL;
+    size_t processes = 0, count = 0;
+    if (!f->out->count || !store_processes(s, &process, &processes, NULL)) {
+        f->out->count = 0;
+        return;
+    }
+
+    for (size_t i = 0; i < f->out->count; i++) {
+        struct exposure x = f->out->exposure[i];
+        const struct store_process *p = store_process_find(process, processes, f->source[i].process);
+        if (!p || store_process_is_helper(p)) /* Faults can only name nodes that have a DRD_NODE. */
+            continue;
+        text_copy(p->node, x.node, sizeof x.node);
+        x.time = time_after(s, &f->source[i], x.time) - store_processes_begin(process, processes);
+        f->out->exposure[count++] = x;
+    }
+    f->out->count = count;
+    store_processes_free(process, processes);
+}
+
+/* ---- in a search ---- */
+
+static struct harm_rule *rule_of(struct harms *h, uint64_t rule)
+{
+    for (size_t i = 0; i < h->rules; i++)
+        if (h->rule[i].rule == rule)
+            return &h->rule[i];
+    struct harm_rule *r = ARRAY_ADD(h->rule, h->rules);
+    *r = (struct harm_rule){.rule = rule};
+    return r;
+}
+
+static bool is_first_of_rule(const struct exposure *exposure, size_t index)
+{
+    for (size_t i = 0; i < index; i++)
+        if (exposure[i].rule == exposure[index].rule)
+            return false;
+    return true;
+}
+
+void harms_learn(struct harms *h, uint64_t seed, const char *plan, const struct exposure *exposure, size_t count)
+{
+    for (size_t i = 0; plan && i < count && i < EXPOSURES_MOST; i++) {
+        struct harm_rule *r = rule_of(h, exposure[i].rule);
+        if (is_first_of_rule(exposure, i)) {
+            free(r->plan);
+            r->plan = xstrdup(plan);
+            r->seed = seed;
+            r->runs++;
+            r->left.count = 0;
+        }
+        r->left.exposure[r->left.count++] = exposure[i];
+    }
+}
+
+/* Another shard, or the search before --resume, may have started the run. */
+void harms_note_ended(struct harms *h, uint64_t rule)
+{
+    struct harm_rule *r = rule_of(h, rule);
+    if (++r->ended <= r->started)
+        return;
+    r->started = r->ended;
+    r->left.count -= r->left.count > 0;
+}
+
+/* Some servers break a rule in every run. The tries grow with the square root of those runs, so new seeds prevail. */
+static bool is_due(const struct harm_rule *r)
+{
+    const uint64_t later = r->started < FIRST_TRIES ? 0 : r->started - FIRST_TRIES + 1;
+    return r->left.count && later * later < 2 * r->runs - 1;
+}
+
+bool harms_next(struct harms *h, const struct model *model, struct chance *chance, struct aim_run *run)
+{
+    struct harm_rule *r = NULL;
+    for (size_t i = 0; i < h->rules; i++)
+        if (is_due(&h->rule[i]) && (!r || h->rule[i].started < r->started))
+            r = &h->rule[i];
+    if (!r)
+        return false;
+
+    /* A power failure also discards a wrong write that is not synced yet, so every third try only kills. */
+    const struct exposure *x = &r->left.exposure[--r->left.count];
+    const bool prefers_kill = r->started++ % 3 == 1;
+    char *plan = tactic_strike_plan(x->node, x->time, prefers_kill, r->plan, model, chance);
+    *run = (struct aim_run){HARM_TACTIC, r->seed, plan, .after = x->time, .harm_rule = r->rule};
+    return plan != NULL;
+}
+
+void harms_fini(struct harms *h)
+{
+    for (size_t i = 0; i < h->rules; i++)
+        free(h->rule[i].plan);
+    free(h->rule);
+    *h = (struct harms){0};
+}

@@ -1,0 +1,67 @@
+/* Runs that show the harm of a broken rule. A node often repairs its own damage a moment later: it syncs the write that
+ * it has answered, or its data catches up with its stored index. So a later run repeats the run of a workload up to
+ * that moment, and kills the node there or cuts its power. */
+#ifndef DRD_EXPLORE_HARM_H
+#define DRD_EXPLORE_HARM_H
+
+#include "explore/aim.h"
+
+#define HARM_TACTIC "harm" /* in place of a tactic's name */
+#define EXPOSURES_MOST 16  /* of one run */
+
+/* A moment at which a node has just broken a rule. */
+struct exposure {
+    uint64_t rule; /* the same in all runs and for all nodes; never 0 */
+    uint64_t time; /* ns since the run began */
+    char node[FAULT_NAME];
+};
+
+struct exposures {
+    struct exposure exposure[EXPOSURES_MOST];
+    size_t count;
+};
+
+/* ---- in one run ---- */
+
+struct raft_break;
+struct store;
+
+/* Keeps a few breaks of each rule, drawn evenly from a period. */
+struct exposure_finder {
+    struct exposures *out;
+    uint64_t from, until; /* on the clock of events */
+    struct chance chance;
+    struct exposure_source {
+        uint64_t sequence, seen; /* `seen` counts the breaks of its rule */
+        uint32_t process;
+    } source[EXPOSURES_MOST];
+};
+
+void exposure_finder_begin(struct exposure_finder *f, struct exposures *out, uint64_t from, uint64_t until);
+void exposure_finder_see(struct exposure_finder *f, const struct raft_break *b, uint64_t time);
+/* Fills in the nodes and the exact times. */
+void exposure_finder_end(struct exposure_finder *f, struct store *s);
+
+/* ---- in a search ---- */
+
+struct harm_rule {
+    uint64_t rule;
+    uint64_t runs;           /* that broke it */
+    uint64_t started, ended; /* runs that were aimed at it */
+    uint64_t seed;           /* of the latest run that broke it, */
+    char *plan;              /* the steps that repeat this run without a model, */
+    struct exposures left;   /* and its moments that were not tried yet */
+};
+
+struct harms {
+    struct harm_rule *rule;
+    size_t rules;
+};
+
+void harms_learn(struct harms *h, uint64_t seed, const char *plan, const struct exposure *exposure, size_t count);
+void harms_note_ended(struct harms *h, uint64_t rule);
+/* False: no such run is due. */
+bool harms_next(struct harms *h, const struct model *model, struct chance *chance, struct aim_run *run);
+void harms_fini(struct harms *h);
+
+#endif

@@ -1,0 +1,149 @@
+/* Which runs the search of a workload makes: mostly new seeds, and faults at the moments of broken rules. */
+#include "explore/search.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "explore/search_plan.h"
+#include "lib/check.h"
+#include "raft/rule.h"
+#include "util/units.h"
+
+#define RUNS 120
+#define READY (50 * SECOND) /* later than the model's period would end if it counted from the start */
+
+static struct search search_of(const struct model *model)
+{
+    struct search s = {
+        .next_seed = 1,
+        .options = {
+            .setting = {.faults = true, .strikes = model->until}, .model = model, .runs = RUNS, .holds = "none"}};
+    search_learn_workload(&s);
+    return s;
+}
+
+static void faults_check(const char *text, const struct model *model)
+{
+    struct plan plan;
+    assert_true(plan_read(&plan, text, NULL));
+    assert_non_null(plan_find(&plan, PLAN_WORKLOAD));
+    for (const struct plan_step *step = plan.step; step < plan.step + plan.count; step++)
+        if (step->kind == PLAN_FAULT || step->kind == PLAN_STRIKE)
+            assert_in_range(step->at, READY, READY + model->until + model->kind[MODEL_CUT].lasts + SECOND);
+    plan_fini(&plan);
+}
+
+static void most_runs_get_a_new_seed(void **state)
+{
+    struct search s = search_of(&model_default);
+    struct opening opening = {READY + 2 * SECOND, OPENING_ENTRY | OPENING_CALM, {"n1", "n2", "n3"}};
+    struct map uses = {0};
+    (void)state;
+    for (uint64_t i = 0; i < RUNS; i++) {
+        struct explore_try t;
+        struct explore_feature feature = {4 * (i + 1), READY + 1, "n1"};
+        struct search_case c = {.ready = READY, .fresh = &feature, .opening = &opening};
+        assert_true(search_next(&s, &t, &c.plan, &(struct sweep_try){0}));
+        faults_check(c.plan, &model_default);
+        c.seed = t.seed;
+        c.fresh_count = !t.tactic;
+        c.openings = t.tactic && !strcmp(t.tactic, AIM_CALM);
+        snprintf(c.tactic, sizeof c.tactic, "%s", t.tactic ? t.tactic : "");
+        search_learn(&s, &c);
+        free(c.plan);
+
+        const uintptr_t before = (uintptr_t)map_get(&uses, t.seed);
+        assert_true(before < 4);
+        map_put(&uses, t.seed, (void *)(before + 1));
+    }
+    assert_int_equal(uses.count, RUNS * 3 / 4);
+    assert_int_equal(s.aimed, RUNS / 4);
+    map_fini(&uses);
+    search_close(&s);
+}
+
+/* The model drew a pause that ends after the break, and a kill that comes after it. */
+static char *harm_plan_of(const struct model *model)
+{
+    struct search s = search_of(model);
+    struct exposure x = {.rule = 7, .time = READY + 2 * SECOND, .node = "n1"};
+    char played[] = "workload\nat 51 pause n2\nat 54 resume n2\nat 51.5 cut n3\nat 53 kill n3\n";
+    char *plan;
+    struct explore_try t;
+    search_learn(&s,
+                 &(struct search_case){.seed = 9, .plan = played, .played = played, .exposure = &x, .exposures = 1});
+    assert_true(search_next(&s, &t, &plan, &(struct sweep_try){0}));
+    assert_int_equal(t.seed, t.harm_rule ? 9 : 1);
+    search_close(&s);
+    return plan;
+}
+
+static void the_node_ends_at_its_break_as_the_model_allows(void **state)
+{
+    struct model model = model_default;
+    (void)state;
+    char *plan = harm_plan_of(&model);
+    assert_non_null(strstr(plan, "at 52.000001000 crash n1\n"));
+    assert_true(strstr(plan, "cut n3") && strstr(plan, "resume n2") && strstr(plan, "restart n1"));
+    assert_true(!strstr(plan, "kill") && !strstr(plan, "at 54"));
+    free(plan);
+
+    model.kind[MODEL_CRASH].weight = 0;
+    plan = harm_plan_of(&model);
+    assert_true(strstr(plan, "at 52.000001000 kill n1\n") && !strstr(plan, "crash"));
+    free(plan);
+
+    model.kind[MODEL_KILL].weight = 0;
+    plan = harm_plan_of(&model);
+    assert_null(strstr(plan, "n1"));
+    free(plan);
+}
+
+static void a_rule_that_every_run_breaks_leaves_most_runs_to_new_seeds(void **state)
+{
+    struct search s = search_of(&model_default);
+    struct exposure x[] = {{7, READY + 2 * SECOND, "n1"}, {7, READY + 3 * SECOND, "n1"}, {7, READY + 4 * SECOND, "n2"}};
+    unsigned tries = 0;
+    (void)state;
+    for (uint64_t i = 0; i < RUNS; i++) {
+        struct explore_try t;
+        struct search_case c = {.ready = READY, .exposure = x};
+        assert_true(search_next(&s, &t, &c.plan, &(struct sweep_try){0}));
+        c.harm_rule = t.harm_rule;
+        c.played = t.harm_rule ? NULL : c.plan;
+        c.exposures = t.harm_rule ? 0 : 3;
+        search_learn(&s, &c);
+        free(c.plan);
+        tries += t.harm_rule != 0;
+        assert_true(i > 3 || tries == i);
+    }
+    assert_in_range(tries, RUNS / 10, RUNS / 6);
+    search_close(&s);
+}
+
+static void breaks_are_drawn_from_the_whole_period(void **state)
+{
+    struct exposures found;
+    struct exposure_finder finder;
+    const struct raft_break often = {.class = RAFT_T05, .shape = "answered"}, once = {.class = RAFT_T15, .shape = ""};
+    (void)state;
+    exposure_finder_begin(&finder, &found, 1000, 2000);
+    for (uint64_t time = 0; time < 3000; time++)
+        exposure_finder_see(&finder, time == 1990 ? &once : &often, time);
+
+    assert_int_equal(found.count, 4);
+    assert_int_equal(found.exposure[3].time, 1990);
+    for (size_t i = 0; i < 3; i++)
+        assert_in_range(found.exposure[i].time, 1010, 1999);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(most_runs_get_a_new_seed),
+        cmocka_unit_test(the_node_ends_at_its_break_as_the_model_allows),
+        cmocka_unit_test(a_rule_that_every_run_breaks_leaves_most_runs_to_new_seeds),
+        cmocka_unit_test(breaks_are_drawn_from_the_whole_period),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
