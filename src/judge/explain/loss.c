@@ -125,34 +125,32 @@ static const struct copies_fault *damage_before(const struct copies *all, const 
     return found;
 }
 
-/* A copy in the same kind of file as `like`, on this node or on another one. */
-static const struct copy *like_find(const struct copies *all, const struct copy *like, const char *node, bool is_own,
-                                    bool is_kept)
-{
-    for (const struct copy *c = all->copy; c < all->copy + all->count; c++) {
-        if (!strcmp(c->node, node) == is_own && (!is_kept || c->end == COPY_KEPT) && is_same_kind(c, like))
-            return c;
-    }
-    return NULL;
-}
-
-/* A copy that is left may be in a log that the server no longer reads. So look for the copy that is lacking. */
-static void lack_find(struct loss *l)
+/* Whether the value reaches this kind of file only after all those that still have it in the scope. */
+static bool is_beyond_kept(const struct loss *l, const struct copy *lacking)
 {
     const struct copies *all = &l->copies;
     for (const struct copy *c = all->copy; c < all->copy + all->count; c++) {
-        if (!is_in_scope(l, c->node)) {
-            if (!l->elsewhere && c->end == COPY_KEPT && !like_find(all, c, l->scope, true, false))
-                l->elsewhere = c;
+        if (c->end == COPY_KEPT && is_in_scope(l, c->node) && first_of_kind(all, c) >= first_of_kind(all, lacking))
+            return false;
+    }
+    return true;
+}
+
+/* The copies that are left may be in a log that the server no longer reads. So look for the copy that is lacking. */
+static void lack_find(struct loss *l)
+{
+    for (const struct copy *c = l->copies.copy; c < l->copies.copy + l->copies.count; c++) {
+        const bool is_ended_by_call = c->ended.process && c->end != COPY_MISSING;
+        const bool is_candidate = is_in_scope(l, c->node) ? is_ended_by_call : c->end == COPY_KEPT;
+        if (!is_candidate || !is_beyond_kept(l, c))
             continue;
-        }
-        if (!c->ended.process || c->end == COPY_MISSING || like_find(all, c, c->node, true, true))
-            continue;
-        const bool is_unusual = c->directory || (*l->scope && like_find(all, c, c->node, false, true));
-        /* Of the files of one removal, the last one written is the furthest from the log. */
-        if (is_unusual && (!l->dropped || c->directory || !l->dropped->directory))
+        if (!is_in_scope(l, c->node))
+            l->elsewhere = l->elsewhere ? l->elsewhere : c;
+        else if (!l->dropped || c->ended.time >= l->dropped->ended.time)
             l->dropped = c;
     }
+    if (l->dropped)
+        l->elsewhere = NULL;
 }
 
 /* The latest action that had begun and not ended. An action without a result counts for a second. */
@@ -207,8 +205,9 @@ static void conclude_written(struct loss *l, const struct workload_log *log)
         return;
     }
 
-    l->kind = l->last ? LOSS_DELETED : LOSS_ON_DISK;
-    l->evidence = l->last ? CLAIM_SEEN : CLAIM_POSSIBLE;
+    const bool is_deleted = l->last || (l->dropped && l->dropped->directory);
+    l->kind = is_deleted ? LOSS_DELETED : LOSS_ON_DISK;
+    l->evidence = is_deleted ? CLAIM_SEEN : CLAIM_POSSIBLE;
     l->suspect = damage_before(&l->copies, l->node, ended ? ended->ended.time : UINT64_MAX);
     if (l->elsewhere && !l->suspect)
         l->suspect = stop_after(&l->copies, c->node, c->stored.time);

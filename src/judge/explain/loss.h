@@ -8,7 +8,7 @@
 #include "util/json.h"
 #include "util/sentence.h"
 
-#define LOSS_SUMMARY 5
+#define LOSS_SUMMARY 4
 
 struct account;
 
@@ -17,7 +17,7 @@ enum loss_kind {
     LOSS_NEVER_WRITTEN, /* to any file of the nodes in question */
     LOSS_UNSYNCED,      /* A power failure discarded a copy, or tore its file. */
     LOSS_DAMAGED,       /* Damage hit a copy or its file. */
-    LOSS_DELETED,       /* Processes removed, truncated or overwrote all copies, and no fault had touched one. */
+    LOSS_DELETED,       /* Processes ended all copies, or the directory of `dropped`. No fault had touched a copy. */
     LOSS_ON_DISK,       /* A copy is left, and no fault has touched one. */
     LOSS_KINDS,
 };
@@ -43,8 +43,7 @@ struct loss {
     const struct copy *harmed;
     /* Without such a copy: a fault that came at the right time, with no known link to the loss. May be NULL. */
     const struct copies_fault *suspect;
-    /* Beside `kept`, which may be in an old log: a copy that a process ended with its directory, or that a peer has
-     * kept. */
+    /* Beside `kept`, which may be in an old log: the last copy in a kind of file that gets the value later. */
     const struct copy *dropped;
     const struct copy *elsewhere; /* beside `kept`: a peer's copy, in a kind of file that never got the value here */
     char action[64];              /* of the workload, during which `last` or `dropped` ended; may be "" */
@@ -68,7 +67,7 @@ struct loss_note {
     struct sentence says;
 };
 size_t loss_summary(const struct loss *l, struct loss_note out[LOSS_SUMMARY]);
-void loss_add_section(const struct loss *l, struct account *a); /* COPIES */
+void loss_add_section(const struct loss *l, struct account *a); /* COPIES; accepts NULL for both */
 
 /* loss_json.c: the key "loss" of an open object. Accepts NULL. */
 void loss_json(const struct loss *l, struct json_writer *j);

@@ -148,7 +148,7 @@ static void acknowledgement_say(struct sentence *s, const struct loss *l)
         sentence_say(s, ", after ");
         sentence_list(s, node, synced);
         sentence_say(s, " had synced it");
-    } else {
+    } else if (l->has_power_failure) {
         sentence_say(s, holders_list(l, false, node) ? ", before any node had synced it"
                                                      : ", before any node had written it");
     }
@@ -183,8 +183,15 @@ static void outcome_say(struct sentence *s, const struct loss *l)
                      say_node(l->copies.copy->node));
     } else if (l->kind == LOSS_NEVER_WRITTEN) {
         sentence_say(s, "no node ever wrote the value to a file, though similar values were written");
+    } else if (l->dropped) {
+        if (*l->scope)
+            sentence_say(s, "{} lost its copy", say_node(l->dropped->node));
+        else
+            sentence_say(s, "the last copy in {} was lost", SAY_PATH(l, l->dropped->first_path));
+        ending_say(s, l, l->dropped);
+        sentence_say(s, "; an earlier copy is left in {}'s {}", say_node(l->kept->node), SAY_PATH(l, l->kept->path));
     } else if (l->kept) {
-        const bool is_other = l->dropped || (l->harmed && l->harmed->end != COPY_KEPT);
+        const bool is_other = l->harmed && l->harmed->end != COPY_KEPT;
         sentence_say(s, is_other ? "another copy is still in {}'s {}" : "the value is still in {}'s {}",
                      say_node(l->kept->node), SAY_PATH(l, l->kept->path));
         if (l->elsewhere)
@@ -229,7 +236,8 @@ static void harm_say(struct sentence *s, const struct loss *l)
         return;
     }
 
-    sentence_say(s, "the first harm was at {}: ", SAY_TIME(l, c->fault.time));
+    /* While a copy is left, the loss may have another cause. */
+    sentence_say(s, l->kept ? "at {}, " : "the first harm was at {}: ", SAY_TIME(l, c->fault.time));
     if (is_direct)
         end_say(s, l, c);
     else if (c->fault.path)
@@ -258,11 +266,6 @@ size_t loss_summary(const struct loss *l, struct loss_note out[LOSS_SUMMARY])
     if (l->harmed) {
         harm_say(note_begin(&out[count], loss_is_by_fault(l->harmed) ? CLAIM_SEEN : CLAIM_POSSIBLE), l);
         count += !sentence_is_empty(&out[count].says);
-    }
-    if (l->dropped) {
-        struct sentence *s = note_begin(&out[count++], CLAIM_SEEN);
-        sentence_say(s, "{} lost a copy", say_node(l->dropped->node));
-        ending_say(s, l, l->dropped);
     }
     outcome_say(note_begin(&out[count++], l->kind == LOSS_UNKNOWN ? CLAIM_POSSIBLE : CLAIM_SEEN), l);
     if (l->suspect) {
@@ -319,7 +322,7 @@ void loss_add_section(const struct loss *l, struct account *a)
 {
     struct sentence s;
     char value[4 * COPIES_VALUE_MOST];
-    if (!l || !l->copies.count)
+    if (!l || !a || !l->copies.count)
         return;
 
     sentence_begin(&s);

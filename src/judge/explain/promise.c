@@ -112,6 +112,7 @@ void promise_json(const struct promise *p, struct json_writer *j)
     jw_put_bool(j, "documented", p->is_documented);
     jw_put_string(j, "event", p->event);
     jw_put_uint(j, "time_ns", p->time);
+    loss_json(p->loss, j);
     jw_put_array(j, "leads");
     for (const struct promise_lead *lead = p->lead; lead < p->lead + p->leads; lead++) {
         jw_object(j);

@@ -243,4 +243,5 @@ void promise_explain(struct conclusion *c, const struct conclusion_run *run)
         promise_add_last_fault(&q, has_actions);
     stop_choose(&q);
     fault_story_fini(&q.story);
+    loss_add_section(p->loss, c->verdict.account);
 }

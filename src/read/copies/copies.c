@@ -8,13 +8,18 @@
 #include "store/redact.h"
 #include "util/alloc.h"
 
+/* An event has the time of its stream's latest time record. So an earlier event of another process can seem later. */
+#define TIME_LAG UINT64_C(1000000) /* ns */
+
 static bool on_event(void *context, const struct trace_event *event)
 {
     struct tracker *t = context;
-    if (event->time > t->query->reported)
+    if (event->time > t->query->reported + TIME_LAG)
         return false;
 
     tracker_apply_effects(t, event->time);
+    if (event->code == TRACE_FAULT && event->field[1] < 0)
+        tracker_see_fault(t, event);
     if (!t->now.process || t->now.process->number != event->process) {
         t->now.process = store_process_find(t->process, t->processes, event->process);
         t->is_of_node = t->now.process && !store_process_is_helper(t->now.process);
@@ -22,8 +27,6 @@ static bool on_event(void *context, const struct trace_event *event)
     t->now.sequence = event->sequence;
     t->now.time = event->time;
     t->event = event;
-    if (event->code == TRACE_FAULT && event->field[1] < 0)
-        tracker_see_fault(t, event);
     return true;
 }
 

@@ -58,7 +58,7 @@ struct copy {
 
     /* The fault that ended the copy. Else the latest one that had changed its file; COPIES_NO_FAULT: none had. */
     struct copies_fault fault;
-    /* The node read the file after that fault, and ended the copy before it wrote anything else to the file. */
+    /* The node ended the copy right after a read of the file, and had not written to the file since the fault. */
     bool follows_fault;
 };
 

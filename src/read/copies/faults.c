@@ -35,6 +35,8 @@ void tracker_see_fault(struct tracker *t, const struct trace_event *event)
     struct fault f;
     if (!fault_of_event(&f, event, NULL))
         return;
+    if (f.kind == FAULT_RESTART) /* It may have the same time as the fault before it. */
+        tracker_apply_effects(t, event->time + 1);
     t->has_unknown_fault |= (f.kind == FAULT_CRASH || f.kind == FAULT_DAMAGE) && !t->all->effects.count;
 
     const char *names = f.names;
@@ -51,14 +53,17 @@ void tracker_see_fault(struct tracker *t, const struct trace_event *event)
 static void fault_add(struct tracker *t, enum copies_fault_kind kind, const struct disk_effect *d)
 {
     *ARRAY_ADD(t->all->fault, t->all->faults) =
-        (struct copies_fault){kind, d->time, d->node, *d->path ? d->path : NULL, d->from};
+        (struct copies_fault){kind, d->time, d->node, kind == COPIES_POWER_FAILURE ? NULL : d->path, d->from};
 }
 
 static void file_change(struct tracker *t, struct disk_file *file, const struct disk_effect *d)
 {
     struct tracked_file *f = tracker_file(file);
+    if (!f->fault.kind || f->fault.time != d->time || d->from < f->changed_from)
+        f->changed_from = d->from;
     f->fault = t->all->fault[t->all->faults - 1];
-    f->is_read = f->is_written = false;
+    f->read = 0;
+    f->is_written = false;
 
     const bool is_damage = d->kind == DISK_FLIPPED || d->kind == DISK_TRUNCATED;
     if (is_damage)

@@ -9,6 +9,8 @@
 #include "trace/numbers.h"
 #include "util/alloc.h"
 
+#define REACTION UINT64_C(1000000000) /* ns from reading a bad file to dropping it */
+
 struct tracked_file *tracker_file(struct disk_file *disk)
 {
     if (!disk->user) {
@@ -33,6 +35,15 @@ static bool holds_value(const struct tracked_file *f)
     return false;
 }
 
+/* A node also drops files as a matter of routine. A power failure often cuts a file after the value, which is harmless.
+ */
+static bool follows_fault(const struct tracker *t, const struct tracked_file *f, const struct copy *c)
+{
+    const bool may_matter = f->fault.path || (f->fault.kind && f->changed_from < c->offset);
+    const bool has_just_read = t->is_of_node && f->read && f->read + REACTION >= t->now.time;
+    return may_matter && has_just_read && !f->is_written;
+}
+
 void tracker_settle(struct tracker *t, struct tracked_file *f, enum copy_end end)
 {
     struct copy *c = copy_of(t, f);
@@ -49,7 +60,7 @@ void tracker_settle(struct tracker *t, struct tracked_file *f, enum copy_end end
         c->end = f->names ? end : f->unnamed_by;
         c->ended = f->names ? t->now : f->unnamed;
         c->fault = f->fault;
-        c->follows_fault = f->fault.kind && t->is_of_node && f->is_read && !f->is_written;
+        c->follows_fault = follows_fault(t, f, c);
     }
 }
 
@@ -58,13 +69,12 @@ static bool overlaps(const struct tracker *t, const struct place *p, struct file
     return p->offset < range.to && range.from < p->offset + t->length;
 }
 
-/* Whether the bytes of the change are those of the value, wherever they overlap the place. */
-static bool agrees(const struct tracker *t, const struct place *p, const struct rebuild_change *change)
+/* `data` has the new bytes of the range; NULL: they are not those of the value. */
+static void place_change(const struct tracker *t, struct place *p, struct filedata_range range, const uint8_t *data)
 {
-    const uint64_t from = MAX(p->offset, change->range.from);
-    const uint64_t to = MIN(p->offset + t->length, change->range.to);
-    return change->data &&
-           !memcmp(change->data + (from - change->range.from), t->query->value + (from - p->offset), to - from);
+    for (uint64_t at = MAX(p->offset, range.from); at < MIN(p->offset + t->length, range.to); at++)
+        p->differs[at - p->offset] = !data || data[at - range.from] != (uint8_t)t->query->value[at - p->offset];
+    p->is_erased = memchr(p->differs, true, t->length) != NULL;
 }
 
 /* Erases the places that the change contradicts. */
@@ -72,11 +82,12 @@ static void erase_changed(struct tracker *t, struct tracked_file *f, const struc
 {
     for (size_t i = f->places; i-- > 0;) {
         struct place *p = &f->place[i];
-        if (p->is_erased || !overlaps(t, p, change->range) || agrees(t, p, change))
+        if (!overlaps(t, p, change->range))
             continue;
-        p->is_erased = true;
-        p->erased = change->number;
-        if (!p->is_synced || change->is_synced)
+        if (!p->is_erased)
+            p->erased = change->number;
+        place_change(t, p, change->range, change->data);
+        if (p->is_erased && (!p->is_synced || change->is_synced))
             *p = f->place[--f->places];
     }
 }
@@ -101,7 +112,8 @@ void places_revert(struct tracker *t, struct tracked_file *f, struct filedata_ra
         if (!overlaps(t, p, range))
             continue;
         if (p->is_synced) /* The synced content is what comes back. */
-            p->is_erased = false;
+            place_change(t, p, (struct filedata_range){MAX(range.from, p->offset), range.to},
+                         (const uint8_t *)t->query->value + (MAX(range.from, p->offset) - p->offset));
         else
             *p = f->place[--f->places];
     }
@@ -222,7 +234,7 @@ void places_read(void *context, const struct rebuild_change *read)
     if (!t->is_of_node)
         return;
 
-    f->is_read = true;
+    f->read = t->now.time;
     if (t->event->code != SYS_mmap)
         erase_changed(t, f, &(struct rebuild_change){.range = read->range, .data = read->data, .is_synced = true});
     /* The node's program and its configuration are not its data. */

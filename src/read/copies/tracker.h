@@ -10,7 +10,10 @@ struct place {
     uint64_t offset;
     uint64_t written, erased; /* numbers of writes, as a sync covers them */
     bool is_synced;
-    bool is_erased; /* It is kept until a sync, because a power failure can bring it back. */
+    /* An erased place is kept until a sync, because a power failure can bring its bytes back, also only some of them.
+     */
+    bool is_erased;
+    bool differs[COPIES_VALUE_MOST];
 };
 
 struct tracked_file {
@@ -29,7 +32,9 @@ struct tracked_file {
     uint64_t tail_end;
 
     struct copies_fault fault; /* the latest that changed it */
-    bool is_read, is_written;  /* since that fault */
+    uint64_t changed_from;     /* the first byte that it changed */
+    uint64_t read;             /* ns: the latest read since that fault; 0: none */
+    bool is_written;           /* since that fault */
 };
 
 /* A change of a name that a power failure can undo. */
