@@ -20,7 +20,7 @@ enum habit {
 struct subscriber {
     struct etcd *x;
     enum habit habit;
-    bool asks_progress, wants_progress, has_extras;
+    bool asks_progress, wants_progress, has_extras, uses_future;
 
     int node;
     struct grpc *stream;
@@ -100,10 +100,11 @@ static bool stream_receive(struct subscriber *s, uint64_t deadline)
 
 /* ---- Habits ---- */
 
-static int64_t start_draw(const struct etcd *x, struct chance *c)
+static int64_t start_draw(const struct subscriber *s, struct chance *c)
 {
+    const struct etcd *x = s->x;
     const int64_t distance = (int64_t)chance_below(c, DISTANCE), newest = x->store.newest;
-    const int64_t starts[] = {x->compacted, x->compacted, newest - distance, newest + distance};
+    const int64_t starts[] = {x->compacted, x->compacted, newest - distance, newest + (s->uses_future ? distance : 1)};
     const size_t choice = chance_below(c, sizeof starts / sizeof *starts + 1);
     if (choice == sizeof starts / sizeof *starts)
         return 0;
@@ -116,7 +117,7 @@ static void watchers_draw(struct subscriber *s, struct chance *c)
         s->node = etcd_any_node(s->x, c);
     int64_t start = s->habit == SLOW ? s->x->store.newest : s->resume;
     if (s->habit == BRIEF)
-        start = start_draw(s->x, c);
+        start = start_draw(s, c);
     s->watchers = s->habit == SLOW ? WATCHERS_MOST : 1 + s->has_extras * chance_below(c, 3);
 
     for (size_t i = 0; i < s->watchers; i++) {
@@ -125,7 +126,7 @@ static void watchers_draw(struct subscriber *s, struct chance *c)
         w->wants_previous = chance_below(c, 2);
         if (!i || s->habit == SLOW)
             continue;
-        w->start = start_draw(s->x, c);
+        w->start = start_draw(s, c);
         if (chance_below(c, 2))
             w->keys = 1u << chance_below(c, KEYS);
         else
@@ -172,6 +173,7 @@ void etcd_watches_start(struct etcd *x, struct chance *c)
     model.asks_progress = !chance_below(c, 4);
     model.wants_progress = !chance_below(c, 3);
     model.has_extras = !chance_below(c, 3);
+    model.uses_future = chance_below(c, 2);
     const int first = etcd_any_node(x, c), nodes = x->options->nodes;
     const int lasting = chance_below(c, 2) ? 1 : (int)earlier(LASTING_MOST, (uint64_t)nodes);
     for (int i = 0; i < lasting; i++) {
