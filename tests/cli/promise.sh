@@ -78,7 +78,7 @@ explain 2 silent
 shows 'not judged: the workload never printed "DRD ready"'
 simulate unchecked 'DRD_NODE=n1 sh -c "echo error: unknown flag --fast >&2; exit 2"; echo "DRD unchecked: no cluster"; exit 1'
 explain 2 unchecked
-shows '^warning: not judged: n1 exits with status 2: .*unknown flag --fast' 'no cluster'
+shows '^warning: not judged: n1 exited with status 2: .*unknown flag --fast' 'no cluster'
 is_kind unchecked broken
 expect 2 "$drd" explain --exit-code unchecked.drd
 expect 125 "$drd" triage unchecked.drd

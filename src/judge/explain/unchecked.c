@@ -40,7 +40,11 @@ static char *node_end_words(struct conclusion *c, const struct conclusion_run *r
     char how[64];
     char line[INCIDENT_TEXT];
     const struct incident *error = incidents_last_error(all, end->process);
-    text_end(end->status, how, sizeof how);
+    char signal[TEXT_MAX];
+    if (WIFSIGNALED(end->status))
+        snprintf(how, sizeof how, "died of %s", text_signal(WTERMSIG(end->status), signal, sizeof signal));
+    else
+        snprintf(how, sizeof how, "exited with status %d", WEXITSTATUS(end->status));
     if (error)
         text_copy(error->text, line, sizeof line);
     else
