@@ -123,6 +123,11 @@ simulate faults "$two" 'at 1s kill n1\nat 2s crash n2\n'
 explain 1 faults
 shows 'possible: n1 was killed at 1.00* s' 'drd shrink faults.drd'
 lacks 'n2\|seen:\|proved:'
+simulate during 'DRD_NODE=n1 sleep 9 & echo DRD ready; echo DRD action update; sleep 2; echo DRD done update; sleep 20
+    echo "DRD broken kept node=n1: a stream is gone"' 'at 1s kill n1\n'
+explain 1 during
+shows 'n1 was killed at [.0-9]* s, during the action update'
+lacks 'last action'
 simulate crashed 'DRD_NODE=n1 sh panic.sh; echo DRD ready; sleep 1; echo "DRD broken alive node=n1: n1 is down"'
 explain 1 crashed
 shows '^error: n1 is down' 'possible: n1 crashed (exit 2) .*index 3 is out of range'

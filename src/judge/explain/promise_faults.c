@@ -11,15 +11,33 @@
 #define DAMAGES_SHOWN 2
 #define NEEDED_SHOWN 5
 
+/* The action of the workload that had begun at that time, and whose end it reported later. NULL: there is none. */
+static const struct workload_line *action_during(const struct workload_log *log, uint64_t time)
+{
+    const struct workload_line *open = NULL;
+    for (const struct workload_event *e = log->event; e < log->event + log->events; e++) {
+        const bool is_result = e->line.verb == WORKLOAD_DONE || e->line.verb == WORKLOAD_FAILED;
+        const bool ends_it = open && is_result && text_is(e->line.name, open->name);
+        if (e->time > time && (ends_it || e->line.verb == WORKLOAD_ACTION))
+            return ends_it ? open : NULL;
+        if (ends_it || e->line.verb == WORKLOAD_ACTION)
+            open = ends_it ? NULL : &e->line;
+    }
+    return NULL;
+}
+
 static void fault_add(const struct promise_inquiry *q, enum claim_evidence evidence, const struct incident *fault)
 {
     const struct fault_sentence says = fault_story_say(&q->story, fault);
-    promise_lead_add(q->promise, evidence, says.event, "%s", says.text);
+    const struct workload_line *action =
+        incident_is_damage(fault) ? NULL : action_during(&q->conclusion->failure.workload, fault->at.time);
+    promise_lead_add(q->promise, evidence, says.event, "%s%s%s", says.text, action ? ", during the action " : "",
+                     action ? action->name : "");
 }
 
-void promise_add_last_fault(const struct promise_inquiry *q, bool has_actions)
+void promise_add_last_fault(const struct promise_inquiry *q, bool has_signals)
 {
-    const struct incident *last = fault_story_last(&q->story, q->node, !has_actions);
+    const struct incident *last = fault_story_last(&q->story, q->node, has_signals);
     if (last)
         fault_add(q, CLAIM_POSSIBLE, last);
 }
@@ -42,7 +60,7 @@ static int damage_rank(const struct promise_inquiry *q, const struct incident *i
     return 4 * is_of_node + 2 * is_of_group + (fault_story_complaint(&q->story, i) != NULL);
 }
 
-void promise_add_damage(const struct promise_inquiry *q)
+bool promise_add_damage(const struct promise_inquiry *q)
 {
     struct {
         const struct incident *damage;
@@ -65,6 +83,7 @@ void promise_add_damage(const struct promise_inquiry *q)
     if (count > DAMAGES_SHOWN)
         promise_lead_add(q->promise, CLAIM_POSSIBLE, "", "%zu more file%s damaged", count - DAMAGES_SHOWN,
                          count == DAMAGES_SHOWN + 1 ? " was" : "s were");
+    return count && q->node && incident_is_of(best[0].damage, q->node);
 }
 
 /* A line of FAULTS_NEEDED_FACT. */

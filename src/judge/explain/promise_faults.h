@@ -19,8 +19,8 @@ void promise_lead_add(struct promise *p, enum claim_evidence evidence, const cha
 
 /* Adds what reruns have proved, or that the run has no fault. True: nothing more is to be said about faults. */
 bool promise_add_needed_faults(const struct promise_inquiry *q);
-void promise_add_damage(const struct promise_inquiry *q);
-/* Adds a fault other than damage. A signal from the workload counts only if that names no actions. */
-void promise_add_last_fault(const struct promise_inquiry *q, bool has_actions);
+bool promise_add_damage(const struct promise_inquiry *q); /* True: a file of q->node was damaged. */
+/* Adds a fault other than damage. With `has_signals`, a signal from the workload counts as one. */
+void promise_add_last_fault(const struct promise_inquiry *q, bool has_signals);
 
 #endif

@@ -14,7 +14,8 @@
 #include "util/units.h"
 
 #define ACTIONS_SHOWN 3
-#define ACTIONS_WITHIN (5 * SECOND) /* of the last one */
+#define ACTIONS_WITHIN                                                                                                 \
+    (10 * SECOND) /* of the failure; a check at the end of a run says nothing about the last action */
 
 void promise_lead_add(struct promise *p, enum claim_evidence evidence, const char *event, const char *format, ...)
 {
@@ -170,7 +171,7 @@ static bool is_listed(const struct workload_event *const *list, size_t count, co
     return false;
 }
 
-/* False: the workload has named none. */
+/* False: there is none. */
 static bool actions_add(const struct promise_inquiry *q)
 {
     const struct workload_log *log = &q->conclusion->failure.workload;
@@ -178,7 +179,7 @@ static bool actions_add(const struct promise_inquiry *q)
     size_t count = 0;
     for (size_t i = (size_t)(log->broken - log->event); i-- > 0 && count < ACTIONS_SHOWN;) {
         const struct workload_event *e = &log->event[i];
-        if (count && e->time + ACTIONS_WITHIN < last[0]->time)
+        if (e->time + ACTIONS_WITHIN < log->broken->time && !q->promise->is_reduced)
             break;
         if (e->line.verb == WORKLOAD_ACTION && !is_listed(last, count, &e->line))
             last[count++] = e;
@@ -206,8 +207,12 @@ static void stop_choose(const struct promise_inquiry *q)
 {
     struct promise *p = q->promise;
     const struct account *a = q->conclusion->verdict.account;
-    for (size_t i = 0; i < p->leads && !*p->stop; i++)
-        text_copy(p->lead[i].event, p->stop, sizeof p->stop);
+    char workload[sizeof p->event];
+    snprintf(workload, sizeof workload, "%.*s@", (int)strcspn(p->event, "@"), p->event);
+    for (size_t i = 0; i < p->leads && !*p->stop; i++) {
+        if (!text_starts(p->lead[i].event, workload))
+            text_copy(p->lead[i].event, p->stop, sizeof p->stop);
+    }
     p->stop_label =
         p->loss && *p->loss->stop && text_is(p->stop, p->loss->stop) ? "stop at the loss" : "stop in the node";
     for (size_t i = 0; i < a->answers && !*p->stop; i++) {
@@ -234,13 +239,12 @@ void promise_explain(struct conclusion *c, const struct conclusion_run *run)
     const bool wants_faults = !promise_add_needed_faults(&q) && !has_named_fault;
     crash_add(&q);
     deadlock_add(&q);
-    if (wants_faults)
-        promise_add_damage(&q);
+    const bool has_damage = wants_faults && promise_add_damage(&q);
     raft_add(&q);
     stall_add(&q);
     const bool has_actions = !has_named_fault && actions_add(&q);
-    if (wants_faults)
-        promise_add_last_fault(&q, has_actions);
+    if (wants_faults && !has_damage)
+        promise_add_last_fault(&q, !has_actions);
     stop_choose(&q);
     fault_story_fini(&q.story);
     loss_add_section(p->loss, c->verdict.account);

@@ -13,6 +13,7 @@
 #include "explain/failed_tests.h"
 #include "explain/loss.h"
 #include "explain/promise.h"
+#include "explain/reproduce.h"
 #include "explain/states.h"
 #include "failure/node_list.h"
 #include "simulate/simulate.h"
@@ -248,7 +249,7 @@ static void tell_promise(struct judged *j)
     promise_cause(p, out->cause, sizeof out->cause);
     text_copy(j->item->message, out->story, sizeof out->story);
     stop_at_item(j, j->item);
-    if (p->loss && *p->loss->stop) {
+    if (p->loss && event_is_of_node(&j->conclusion->verdict, p->loss->stop)) {
         snprintf(out->node, sizeof out->node, "%.*s", (int)strcspn(p->loss->stop, "@"), p->loss->stop);
         text_copy(p->loss->stop, out->event, sizeof out->event);
     }
