@@ -93,6 +93,10 @@ is '.suspect.kind == "kill"'
 lose dropped "" "put:wal put:db other:new ack move:new:db" "put:wal put:db" node=n1
 says "n1 lost its copy .* renamed another file to n1/db"
 
+lose store "at 2s kill n1; at 2s damage n1 flip 1 db" "put:wal put:db sync:db ack" "put:wal put:db" node=n1
+is '.kind == "damaged" and .evidence == "seen"'
+says "n1 lost its copy at 2.000 s: a fault flipped .* an earlier copy is left in n1's n1/wal"
+
 # A node deletes its log as usual. That is not why the value is missing.
 lose compacted "" "mkdir:wal put:wal/1 put:db ack rmdir:wal" "mkdir:wal put:wal/1 put:db" node=n1
 is '.kind == "on-disk" and .dropped_copy == null'

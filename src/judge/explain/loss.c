@@ -140,8 +140,8 @@ static bool is_beyond_kept(const struct loss *l, const struct copy *lacking)
 static void lack_find(struct loss *l)
 {
     for (const struct copy *c = l->copies.copy; c < l->copies.copy + l->copies.count; c++) {
-        const bool is_ended_by_call = c->ended.process && c->end != COPY_MISSING;
-        const bool is_candidate = is_in_scope(l, c->node) ? is_ended_by_call : c->end == COPY_KEPT;
+        const bool is_ended = c->end != COPY_KEPT && c->end != COPY_MISSING;
+        const bool is_candidate = is_in_scope(l, c->node) ? is_ended : c->end == COPY_KEPT;
         if (!is_candidate || !is_beyond_kept(l, c))
             continue;
         if (!is_in_scope(l, c->node))
@@ -192,7 +192,7 @@ static void conclude_written(struct loss *l, const struct workload_log *log)
         return;
 
     harmed_find(l);
-    if (l->kept && !(l->harmed && loss_is_by_fault(l->harmed)))
+    if (l->kept)
         lack_find(l);
     const struct copy *ended = l->last ? l->last : l->dropped;
     if (ended && ended->ended.process)
@@ -201,7 +201,7 @@ static void conclude_written(struct loss *l, const struct workload_log *log)
     if (l->harmed) {
         l->has_power_failure = l->harmed->fault.kind == COPIES_POWER_FAILURE;
         l->kind = l->has_power_failure ? LOSS_UNSYNCED : LOSS_DAMAGED;
-        l->evidence = l->last && loss_is_by_fault(l->last) ? CLAIM_SEEN : CLAIM_POSSIBLE;
+        l->evidence = ended && loss_is_by_fault(ended) ? CLAIM_SEEN : CLAIM_POSSIBLE;
         return;
     }
 

@@ -226,7 +226,8 @@ static void harm_say(struct sentence *s, const struct loss *l)
 {
     const struct copy *c = l->harmed;
     const bool is_direct = c->end != COPY_KEPT && !c->ended.process;
-    if (is_direct && l->last && c->ended.time == l->last->ended.time && !strcmp(c->node, l->last->node))
+    const struct copy *ended = l->last ? l->last : l->dropped;
+    if (is_direct && ended && c->ended.time == ended->ended.time && !strcmp(c->node, ended->node))
         return;
 
     if (!loss_is_by_fault(c)) {
@@ -237,14 +238,14 @@ static void harm_say(struct sentence *s, const struct loss *l)
     }
 
     /* While a copy is left, the loss may have another cause. */
-    sentence_say(s, l->kept ? "at {}, " : "the first harm was at {}: ", SAY_TIME(l, c->fault.time));
+    sentence_say(s, ended ? "the first harm was at {}: " : "at {}, ", SAY_TIME(l, c->fault.time));
     if (is_direct)
         end_say(s, l, c);
     else if (c->fault.path)
         fault_say(s, l, &c->fault);
     else
         sentence_say(s, "a power failure tore {}'s {}", say_node(c->node), SAY_PATH(l, c->path));
-    if (c->follows_fault && c != l->last) {
+    if (c->follows_fault && c != ended) {
         sentence_say(s, "; then ");
         end_say(s, l, c);
     }
@@ -334,7 +335,7 @@ void loss_add_section(const struct loss *l, struct account *a)
 
     for (size_t i = 0; i < l->copies.count; i++) {
         const struct copy *c = &l->copies.copy[i];
-        if (i >= COPIES_SHOWN && c != l->last && c != l->kept && c != l->harmed)
+        if (i >= COPIES_SHOWN && c != l->last && c != l->dropped && c != l->kept && c != l->harmed)
             continue;
         sentence_begin(&s);
         storing_say(&s, l, c);
