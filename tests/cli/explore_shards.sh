@@ -43,7 +43,7 @@ has_no_worker() {
 
 # What must not depend on how the search was divided.
 result() {
-    jq -S 'del(.real_ns, .shards, .groups[].runs)' out | sed 's|--plan [a-z]*/|--plan STORE/|'
+    jq -S 'del(.real_ns, .shards, .groups[].runs)' out | sed 's| [a-z]*/explore/| STORE/explore/|g'
 }
 
 expect 1 env DRD_STORE="$scratch/single" "$drd" explore --seeds 1..11 --jobs 1 --json -- sh test.sh
