@@ -32,6 +32,8 @@ void exposure_finder_see(struct exposure_finder *f, const struct raft_break *b, 
     for (size_t i = 0; i < f->out->count; i++) {
         if (f->out->exposure[i].rule != rule)
             continue;
+        if (f->source[i].process == b->at.process && f->source[i].sequence == b->at.sequence)
+            return; /* An event may have several facts. */
         same[alike++] = i;
         seen = ++f->source[i].seen;
     }

@@ -44,7 +44,7 @@ static const struct args_option options[] = {
     {ARGS_INT, 0, "first", "SEED", "start with this seed (default: 1)", &first},
     {ARGS_INT, 'j', "jobs", "N", "run N at a time (default: one per processor)", &jobs},
     {ARGS_OPTIONAL_CHOICE, 0, "chaos", "mixed|none|short|long|delays",
-      "delay threads at random lines (default: mixed; delays with --seeds)", &holds},
+      "delay threads at random lines (default: mixed; delays with --seeds or --server)", &holds},
     {ARGS_FLAG, 'f', "faults", NULL, "inject random faults, using the built-in model", &faults},
     {ARGS_STRING, 'm', "model", "FILE", "inject random faults, using the model in FILE", &model},
     {ARGS_SECONDS, 0, "recover-within", "SECONDS", "fail if the cluster stalls this long after the last fault; 0: never (default: 30)", &recovery},
@@ -140,7 +140,8 @@ static bool options_read(struct search_options *o, struct drd_error *e)
         return false;
     o->runs = runs ? (uint64_t)runs : duration || seeds ? 0 : RUNS_STANDARD;
     o->first = (uint64_t)first;
-    o->holds = seeds ? "delays" : "mixed";
+    /* Holds make a run of etcd or nats-server cost two to four times as much. */
+    o->holds = seeds || server.program ? "delays" : "mixed";
     if (holds)
         o->holds = holds;
     o->jobs = jobs ? (unsigned)(jobs < EXPLORE_JOBS ? jobs : EXPLORE_JOBS) : processors_usable();

@@ -15,7 +15,7 @@
 #include "util/term.h"
 #include "util/text.h"
 
-#define SCREENS_MOST 3 /* Each needs replays. Further broken promises get only their headline. */
+#define SCREENS_MOST 8 /* Each needs replays. Further broken promises get only their headline. */
 
 static void print_row(const char *label, const char *value, const char *reference)
 {

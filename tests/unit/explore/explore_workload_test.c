@@ -125,11 +125,13 @@ static void breaks_are_drawn_from_the_whole_period(void **state)
 {
     struct exposures found;
     struct exposure_finder finder;
-    const struct raft_break often = {.class = RAFT_T05, .shape = "answered"}, once = {.class = RAFT_T15, .shape = ""};
+    struct raft_break often = {.class = RAFT_T05, .shape = "answered"}, once = {.class = RAFT_T15, .shape = ""};
     (void)state;
     exposure_finder_begin(&finder, &found, 1000, 2000);
-    for (uint64_t time = 0; time < 3000; time++)
+    for (uint64_t time = 0; time < 3000; time++) {
+        often.at.sequence = time;
         exposure_finder_see(&finder, time == 1990 ? &once : &often, time);
+    }
 
     assert_int_equal(found.count, 4);
     assert_int_equal(found.exposure[3].time, 1990);
