@@ -29,15 +29,23 @@ static bool shows_other_cause(const struct loss *l)
     return l && (l->kind == LOSS_DAMAGED || (l->evidence == CLAIM_SEEN && !l->has_power_failure));
 }
 
-/* One promise can be broken by a missing sync, by a bad recovery from damage, and by logic. These are different bugs.
- * Whether a write was not synced or not even begun depends only on the moment of the power failure. */
-static const char *loss_origin(const struct promise *p)
+/* A missing sync, a bad recovery from damage and an error of logic can break one promise, and are different bugs. */
+struct loss_origin {
+    const char *id; /* It is part of fingerprints, and never changes. */
+    const char *words;
+};
+
+/* Whether a write was not synced, or not even begun, depends only on the moment at which the node went down. */
+static struct loss_origin loss_origin(const struct promise *p)
 {
-    if (!p->loss || p->is_documented)
-        return NULL;
-    if (p->loss->has_power_failure)
-        return "a power failure";
-    return p->loss->kind == LOSS_DAMAGED ? "a damaged file" : NULL;
+    const struct loss *l = p->loss;
+    if (p->is_documented)
+        return (struct loss_origin){"; documented by ", " (a documented loss)"};
+    if (l && (l->has_power_failure || (l->kind == LOSS_NEVER_WRITTEN && !l->copies.count)))
+        return (struct loss_origin){"; not durable", " (the data was not durable)"};
+    if (l && l->kind == LOSS_DAMAGED)
+        return (struct loss_origin){"; damage", " (a file was damaged)"};
+    return (struct loss_origin){"", ""};
 }
 
 struct promise *promise_read(const struct conclusion *c, const struct conclusion_run *run)
@@ -64,24 +72,18 @@ void promise_free(struct promise *p)
     free(p);
 }
 
-/* The value of a setting may vary between runs, and so may the node and the text. These words never change. */
+/* The value of a setting may vary between runs, and so may the node and the text. */
 void promise_fingerprint(const struct promise *p, struct verdict_fingerprint *out)
 {
     char text[sizeof out->text];
     const int key = p->is_documented ? (int)strcspn(p->line->setting, "=") : 0;
-    snprintf(text, sizeof text, "promise; %s%s%.*s", p->line->name, key ? "; documented by " : "", key,
-             p->line->setting);
-    if (loss_origin(p))
-        snprintf(text, sizeof text, "promise; %s; %s", p->line->name, p->loss->has_power_failure ? "power" : "damage");
+    snprintf(text, sizeof text, "promise; %s%s%.*s", p->line->name, loss_origin(p).id, key, p->line->setting);
     fingerprint_make(text, "PROMISE", out);
 }
 
 void promise_title(const struct promise *p, char *out, size_t size)
 {
-    if (loss_origin(p))
-        snprintf(out, size, "broken promise: %s, after %s", p->line->name, loss_origin(p));
-    else
-        snprintf(out, size, "broken promise: %s%s", p->line->name, p->is_documented ? " (a documented loss)" : "");
+    snprintf(out, size, "broken promise: %s%s", p->line->name, loss_origin(p).words);
 }
 
 void promise_cause(const struct promise *p, char *out, size_t size)

@@ -58,14 +58,16 @@ static void break_add_lead(const struct promise_inquiry *q, const struct raft_br
                      raft_classes[b->class].id, *violated ? ", which violated " : "", violated);
 }
 
-/* A rule that was healed, such as by a late sync, has done no harm. */
+/* A rule that was healed, such as by a late sync, has done no harm. The harm of a latent one would show as a
+ * violation. */
 static const struct raft_break *open_break_find(const struct promise_inquiry *q)
 {
     const struct verdict *v = &q->conclusion->verdict;
     for (const struct raft_break *b = v->model->rule_break; b < v->model->rule_break + v->model->breaks; b++) {
         const char *node = v->model->node[b->at.node].name;
         const bool is_of_node = !q->node || text_is(node, q->node) || text_is(verdict_short_name(v, node), q->node);
-        if (is_of_node && !b->likely && !b->harmless && b->healed.how == RAFT_HOW_NONE && is_before(q, &b->at))
+        const bool may_harm = !b->likely && !b->harmless && !b->is_latent && b->healed.how == RAFT_HOW_NONE;
+        if (is_of_node && may_harm && is_before(q, &b->at))
             return b;
     }
     return NULL;
@@ -75,21 +77,16 @@ static const struct raft_break *open_break_find(const struct promise_inquiry *q)
 static void raft_add(const struct promise_inquiry *q)
 {
     const struct verdict *v = &q->conclusion->verdict;
-    if (!v->finding || v->is_after_failure) {
-        const struct raft_break *b = open_break_find(q);
-        if (b)
-            break_add_lead(q, b, "");
+    const struct raft_finding *f = v->is_after_failure ? NULL : v->finding;
+    const struct raft_break *cause = f && v->cause.evidence != CLAIM_POSSIBLE ? v->cause.rule_break : NULL;
+    const struct raft_break *b = cause ? cause : open_break_find(q);
+    const bool needs_headline = f && (!cause || f->is_of_databases); /* That of databases names the key. */
+    if (b)
+        break_add_lead(q, b, cause && !needs_headline ? raft_property_names[f->property].name : "");
+    if (!needs_headline)
         return;
-    }
 
-    const bool has_cause = v->cause.rule_break && v->cause.evidence != CLAIM_POSSIBLE;
-    if (has_cause && !v->finding->is_of_databases) {
-        break_add_lead(q, v->cause.rule_break, raft_property_names[v->finding->property].name);
-        return;
-    }
-    if (has_cause)
-        break_add_lead(q, v->cause.rule_break, "");
-    char *headline = verdict_short_headline(v, v->finding);
+    char *headline = verdict_short_headline(v, f);
     promise_lead_add(q->promise, CLAIM_POSSIBLE, "", "%s", headline);
     free(headline);
 }
@@ -171,8 +168,16 @@ static bool is_listed(const struct workload_event *const *list, size_t count, co
     return false;
 }
 
-/* False: there is none. */
-static bool actions_add(const struct promise_inquiry *q)
+static bool names_actions(const struct workload_log *log)
+{
+    for (size_t i = 0; i < log->events; i++) {
+        if (log->event[i].line.verb == WORKLOAD_ACTION)
+            return true;
+    }
+    return false;
+}
+
+static void actions_add(const struct promise_inquiry *q)
 {
     const struct workload_log *log = &q->conclusion->failure.workload;
     const struct workload_event *last[ACTIONS_SHOWN];
@@ -185,7 +190,7 @@ static bool actions_add(const struct promise_inquiry *q)
             last[count++] = e;
     }
     if (!count)
-        return false;
+        return;
 
     char list[PROMISE_LEAD_TEXT] = "";
     for (size_t i = 0; i < count; i++) {
@@ -197,7 +202,6 @@ static bool actions_add(const struct promise_inquiry *q)
                  i ? "" : " earlier");
     }
     promise_lead_add(q->promise, CLAIM_POSSIBLE, "", "the last action%s: %s", count == 1 ? "" : "s", list);
-    return true;
 }
 
 /* ---- all ---- */
@@ -242,9 +246,10 @@ void promise_explain(struct conclusion *c, const struct conclusion_run *run)
     const bool has_damage = wants_faults && promise_add_damage(&q);
     raft_add(&q);
     stall_add(&q);
-    const bool has_actions = !has_named_fault && actions_add(&q);
+    if (!has_named_fault)
+        actions_add(&q);
     if (wants_faults && !has_damage)
-        promise_add_last_fault(&q, !has_actions);
+        promise_add_last_fault(&q, !names_actions(&c->failure.workload));
     stop_choose(&q);
     fault_story_fini(&q.story);
     loss_add_section(p->loss, c->verdict.account);
