@@ -42,7 +42,7 @@ for options in "--runs 3 --jobs 2" "--seeds 2..4"; do
     # shellcheck disable=SC2086
     expect 0 explore $options -- sh workload.sh
     says '^3 runs, 0 failures  (healthy 3)'
-    journal 'length == 3 and all(.ready >= 3e9 and (.plan | test("workload") and test("memory") and test("permissions")))'
+    journal 'length == 3 and all(.ready >= 3e9 and (.plan | test("workload") and test("memory")))'
 done
 jq -c 'select(.seed == 4) | [.events, .world]' store/explore/*/journal >later
 SETUP=0

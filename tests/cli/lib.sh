@@ -78,6 +78,13 @@ stack_has() {
     grep -q "^#.*$3" out || wrong "$1@$2: gdb finds no frame $3"
 }
 
+# run_fact RUN KEY: prints a fact of the run, such as its plan.
+run_fact() {
+    python3 -c 'import sqlite3, sys
+for (text,) in sqlite3.connect(sys.argv[1]).execute("SELECT CAST(value AS TEXT) FROM fact WHERE key = ?", sys.argv[2:]):
+    print(text, end="")' "$1" "$2"
+}
+
 being_recorded() {
     "$drd" fsck "$1" 2>&1 | grep -q "being recorded"
 }

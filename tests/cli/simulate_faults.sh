@@ -122,11 +122,7 @@ expect 124 "$drd" simulate --seed 3 --model model --limit 2 -o new.drd -- sh -c 
 awk '{ $1 -= 1000; print }' out >said
 holds 'lost and twice by the model' '/took/ { n++; wrong += $4 < 5 || $4 > 7.1; again += /again/ } { ok = n > 600 && !wrong && (n < 1750 || again > 50) }'
 mv new.drd made.drd
-python3 - >plan <<'PY' || wrong "no plan is kept"
-import sqlite3
-for (text,) in sqlite3.connect("made.drd").execute("SELECT value FROM fact WHERE key = ?", ("plan",)):
-    print(text.decode() if isinstance(text, bytes) else text, end="")
-PY
+run_fact made.drd plan >plan || wrong "no plan is kept"
 grep -q '^at 0.000000000 delay 5000000ns 7000000ns$' plan && grep -q ' lose [1-9]' plan && grep -q ' duplicate [1-9]' plan ||
     { cp plan out; wrong "the plan does not say what was drawn"; }
 expect 124 "$drd" simulate --seed 3 --plan plan --limit 2 -o new.drd -- sh -c "{ $hear; } & sleep 9"

@@ -62,6 +62,7 @@ enum mail_ask {
     MAIL_HOLD = -17,       /* arg 0: ns to stand still; arg 1: it waits in a loop, and a signal ends the wait. Answer 1: nothing
                               can end that loop */
     MAIL_UNBORN = -18,     /* The kernel refused what MAIL_FORK or MAIL_CLONE announced. arg 0: their answer; 1: -errno */
+    MAIL_ALLOCATED = -19,  /* The process has allocated `report_every` more bytes. This takes no time and ends no turn. */
     MAIL_REFUSED = -13,    /* arg 0: system call that DRD does not let programs make, io_uring_setup(2) for one. No word about it */
 };
 
@@ -146,6 +147,7 @@ struct mailbox {
     uint64_t charged;         /* ns that the plan's `loops timed` has added for work, as opposed to sleeps */
     uint32_t times_counter;   /* the plan's `counter timed` */
     uint32_t polls_briefly;   /* the plan's `polls brief` */
+    uint64_t report_every;    /* bytes: MAIL_ALLOCATED; 0: never */
 };
 
 /* `drd whatif` goes on from a recording with the loader that the run carries, which may be of an earlier DRD. So nothing here

@@ -135,8 +135,12 @@ HOT long gate_call(struct call *call)
         self.robust = (struct robust_list_head *)call->arg[0];
     if (is_forbidden(call, &result) || emulated_call(call, &result))
         return result;
-    if (is_memory_call(call->nr))
-        return memory_call(call);
+    if (is_memory_call(call->nr)) {
+        result = memory_call(call);
+        if (simulated && shim_world == WORLD_LIVE)
+            simulated_allocation(call, result);
+        return result;
+    }
     if (shim_world == WORLD_TRACE) {
         result = trace_call(call);
         if (result == -EINTR)

@@ -799,6 +799,7 @@ const char *simulated_text(void);
 bool simulated_signals(ucontext_t *frame);
 void simulated_where(const ucontext_t *frame); /* does not return */
 void simulated_dispositions(void);
+void simulated_allocation(const struct call *call, long result); /* after a call that changes the address space */
 extern uint64_t simulated_clock_lead; /* ns that are added to the next monotonic reading: schedule_sleep.is_timer */
 int simulated_clock(int clock, struct timespec *ts);
 struct lease *simulated_lease(void);         /* NULL: this thread has none */

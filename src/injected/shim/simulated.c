@@ -223,6 +223,41 @@ long simulated_ask(int64_t nr, long a, long b, long c)
     return mail_ask_plain(nr, arg);
 }
 
+/* At most this many bytes have become writable. */
+static uint64_t allocation_size(const struct call *call, long result)
+{
+    static long heap_end;
+    const long *a = call->arg, heap_end_before = heap_end;
+    if (result < 0)
+        return 0;
+    switch (call->nr) {
+    case SYS_mmap: case SYS_mprotect: case SYS_pkey_mprotect: return a[2] & PROT_WRITE ? (uint64_t)a[1] : 0;
+    case SYS_mremap: return a[2] > a[1] ? (uint64_t)(a[2] - a[1]) : 0;
+    case SYS_brk:
+        heap_end = result;
+        return heap_end_before && result > heap_end_before ? (uint64_t)(result - heap_end_before) : 0;
+    default: return 0;
+    }
+}
+
+void simulated_allocation(const struct call *call, long result)
+{
+    static uint64_t unreported;
+    if (!simulated->report_every || stream.is_linking || process_vfork_child)
+        return;
+    unreported += allocation_size(call, result);
+    if (unreported < simulated->report_every)
+        return;
+
+    struct mail *m = mail_here();
+    unreported = 0;
+    m->nr = MAIL_ALLOCATED;
+    m->stream = stream.process;
+    __atomic_store_n(&m->state, MAIL_ASKS, __ATOMIC_RELEASE);
+    RAW(SYS_futex, &m->state, FUTEX_WAKE, 1, 0, 0, 0);
+    mail_wait(m);
+}
+
 long simulated_exec(long directory, const char *path, long flags, char *const *argv, char *const *env)
 {
     const long arg[6] = {directory, (long)path, flags, (long)argv, (long)env};

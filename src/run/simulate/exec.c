@@ -134,7 +134,7 @@ static long exec_begin(struct machine *m, struct task *t)
     if (error)
         return error;
     snprintf(s.path, sizeof s.path, "%s", *path == '/' || (int32_t)t->arg[0] == AT_FDCWD ? path : tree_path(m, file));
-    if (!tree_executable(file))
+    if (!tree_executable(m, file))
         return -EACCES;
     if (!(host = tree_host(file)) && (error = made_here(m, p, file, &s, &host)))
         return error;

@@ -109,7 +109,7 @@ void lease_grant(struct machine *m, struct task *t)
     want_again(t);
     l->calls = l->files = l->filled = 0;
     l->left = has_lease(t, mail) && m->burst < BURST_MOST ? (uint32_t)(BURST_MOST - m->burst) : 0;
-    if (m->workload.is_broken) /* The run ends at its next call. */
+    if (m->workload.is_broken || t->process->suspicion.is_close) /* The run may end at its next call. */
         l->left = 0;
     l->until = m->dues ? m->due[0].time : NEVER;
     l->event = plan_wants(m, mail);

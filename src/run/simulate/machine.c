@@ -25,6 +25,7 @@
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
+#include <uv.h>
 
 #include "trace/numbers.h"
 #include "trace/slow.h"
@@ -92,7 +93,41 @@ static bool real_alive(struct process *p)
 
 static bool mail_asks(struct machine *m, const struct task *t)
 {
-    return __atomic_load_n(&task_mail(m, t)->state, __ATOMIC_ACQUIRE) == MAIL_ASKS;
+    const struct mail *mail = task_mail(m, t);
+    return __atomic_load_n(&mail->state, __ATOMIC_ACQUIRE) == MAIL_ASKS && mail->nr != MAIL_ALLOCATED;
+}
+
+/* Lets a thread go on that has reported an allocation. False: the memory limit is reached. */
+static bool memory_admit(struct machine *m, const struct task *t, struct drd_error *e)
+{
+    struct mail *mail = task_mail(m, t);
+    const bool reports = __atomic_load_n(&mail->state, __ATOMIC_ACQUIRE) == MAIL_ASKS && mail->nr == MAIL_ALLOCATED;
+    if (!memory_limit_allows(m, t, reports)) {
+        *e = m->failure;
+        return false;
+    }
+    if (reports) {
+        __atomic_store_n(&mail->state, MAIL_RUNS, __ATOMIC_RELEASE);
+        word_wake(&mail->state);
+    }
+    return true;
+}
+
+/* Waits up to `pause` real ns for the thread's question, and watches its memory. False: the memory limit is reached. */
+static bool mail_wait(struct machine *m, const struct task *t, long pause, struct drd_error *e)
+{
+    struct mail *mail = task_mail(m, t);
+    const uint64_t end = uv_hrtime() + (uint64_t)pause;
+    for (long left = pause; left > 0; left = (long)(end - uv_hrtime())) {
+        const uint32_t state = __atomic_load_n(&mail->state, __ATOMIC_ACQUIRE);
+        if (state != MAIL_ASKS)
+            word_wait(&mail->state, state, &(struct timespec){0, memory_limit_pause(t->process, left)});
+        if (mail_asks(m, t))
+            break;
+        if (!memory_admit(m, t, e))
+            return false;
+    }
+    return true;
 }
 
 /* An execve that the kernel would not do: the thread that tried says so. */
@@ -115,14 +150,11 @@ static bool stopped(const struct machine *m)
 static bool mail_await(struct machine *m, struct task *t, struct drd_error *e)
 {
     struct process *p = t->process;
-    struct mail *mail = task_mail(m, t);
     struct spin spin = {0};
     uint32_t waits = 0;
     while (!mail_asks(m, t)) {
-        uint32_t state = __atomic_load_n(&mail->state, __ATOMIC_ACQUIRE);
-        const struct timespec look = {0, t->was ? 1000 * 1000 : spin_pause(m, &spin)};
-        if (state != MAIL_ASKS)
-            word_wait(&mail->state, state, &look);
+        if (!mail_wait(m, t, t->was ? 1000 * 1000 : spin_pause(m, &spin), e))
+            return false;
         if (mail_asks(m, t) || exec_is_refused(m, t))
             break;
         if (stopped(m) || (p->real && !real_alive(p) && !mail_asks(m, t)))
@@ -134,7 +166,7 @@ static bool mail_await(struct machine *m, struct task *t, struct drd_error *e)
         if (!spin_look(m, t, &spin, e))
             return false;
     }
-    return true;
+    return memory_admit(m, t, e);
 }
 
 static bool mail_is_used(const struct machine *m, uint32_t at)
@@ -426,7 +458,7 @@ static bool turn_take(struct machine *m, struct task *t, struct drd_error *e)
         if (m->running != t || workload_output_ends_run(&m->workload))
             return true; /* a fault that was due ended it */
         long result = answer(m, t);
-        if (m->running != t)
+        if (m->running != t || m->memory.is_reached)
             return true;
         t->begun = true;
         if (p->state != PROCESS_ALIVE || t->state != TASK_RUNNING)
@@ -581,8 +613,11 @@ struct machine *machine_create(const struct machine_options *options, int spool_
     m->network = model_default.network;
     chance_init(&m->turns, options->seed, 1);
     m->tree = tree_create(m);
-    if (m->tree && box_create(m, spool_directory, e) && socket_serve(m, SPOOL_WORLD SPOOL_CONTROL))
+    if (m->tree && box_create(m, spool_directory, e) && socket_serve(m, SPOOL_WORLD SPOOL_CONTROL)) {
+        permissions_begin(m);
+        memory_limit_begin(m);
         return m;
+    }
     machine_destroy(m);
     return NULL;
 }

@@ -14,6 +14,7 @@
 #include <sys/types.h>
 
 #include "simulate/chance.h"
+#include "simulate/memory_limit.h"
 #include "simulate/model_draw.h"
 #include "simulate/plan.h"
 #include "simulate/workload_output.h"
@@ -120,6 +121,7 @@ struct process {
     int32_t polled;      /* 1 + the descriptor of its last epoll_pwait; 0: none */
     unsigned rests;      /* the plan has it do nothing: so many of its steps at this moment */
     struct process_lines *lines; /* workload_output.c; NULL until it is needed */
+    struct memory_suspicion suspicion;
     bool died;           /* the real one */
 };
 
@@ -196,6 +198,9 @@ struct machine {
     uint64_t changes;     /* raised by whatever could let a waiting thread go on */
     /* files */
     struct inode *tree;
+    uint32_t user;           /* and group of all processes; 0 unless the plan has `permissions` */
+    bool has_warned_of_root;
+    struct memory_limit memory;
     struct disk_effects effects; /* of power failures and damage */
     struct inode *removed;   /* directories that have no name any more */
     int directory;        /* of the spool, on the host */

@@ -54,7 +54,6 @@ bool model_aim_takes(struct machine *m)
 void model_aim_cancel(struct machine *m)
 {
     m->aim.state = AIM_IS_IDLE;
-    machine_forget(m, &m->aim);
 }
 
 static void aim_fire(struct machine *m, uint64_t delay)
@@ -71,7 +70,8 @@ static void aim_fire_soon(struct machine *m)
 static void time_comes(struct machine *m, void *what)
 {
     (void)what;
-    aim_fire(m, 1);
+    if (m->aim.state == AIM_AWAITS_TIME && machine_now(m) >= m->aim.fires_at)
+        aim_fire(m, 1);
 }
 
 /* The named node may be down, if the action restarts it. */
@@ -117,7 +117,8 @@ static void aim_at(struct machine *m, const struct workload_line *line, uint64_t
         const bool is_anywhere = took && !chance_below(c, 3);
         const uint64_t delay = is_anywhere ? 1 + chance_below(c, took) : scale_draw(c, DELAY_LEAST, ACTION_DOUBLINGS);
         aim->state = AIM_AWAITS_TIME;
-        machine_due(m, aim->since + delay, time_comes, aim);
+        aim->fires_at = aim->since + delay;
+        machine_due(m, aim->fires_at, time_comes, aim);
     }
 }
 

@@ -286,6 +286,12 @@ static void model_happens(struct machine *m, void *what)
     model_next(m);
 }
 
+/* Without a workload these events have always shortened the time of busy loops, and old seeds must keep their runs. */
+bool model_hides(const struct machine *m, const struct due *due)
+{
+    return workload_output_applies(&m->workload) && (due->happen == model_happens || due->what == &m->aim);
+}
+
 /* Before the next call of who sent it, or about when it arrives. Mostly to the sender: a leader sends more than others,
  * and what it has told one of them only is what a cluster can lose. */
 void model_sent(struct machine *m, uint32_t from, uint32_t to)

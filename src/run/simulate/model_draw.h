@@ -8,6 +8,7 @@
 #include "simulate/model.h"
 #include "store/workload_line.h"
 
+struct due;
 struct machine;
 struct task;
 
@@ -21,6 +22,8 @@ void model_sent(struct machine *m, uint32_t from, uint32_t to);        /* a mess
 enum model_kind model_kind_draw(struct machine *m, const struct model *model);
 /* Schedules such a fault `delay` ns from now, on `target` if that node runs and the model allows it. */
 void model_inject(struct machine *m, enum model_kind kind, uint64_t delay, const char *target);
+/* True if only the drawing needs this event. The stored plan lacks it, so it must not affect the run. */
+bool model_hides(const struct machine *m, const struct due *due);
 
 /* ---- model_aim.c: faults that aim at a workload's actions ---- */
 
@@ -32,9 +35,10 @@ struct model_aim {
     enum { AIM_IS_IDLE, AIM_AWAITS_ACTION, AIM_AWAITS_TIME, AIM_AWAITS_END, AIM_AWAITS_FILES } state;
     enum model_kind kind;
     uint32_t node;
-    uint64_t since; /* machine_now at the action */
-    char name[64];  /* of the action */
-    unsigned steps; /* AIM_AWAITS_FILES: the kinds of file_step that count */
+    uint64_t since;    /* machine_now at the action */
+    char name[64];     /* of the action */
+    uint64_t fires_at; /* AIM_AWAITS_TIME */
+    unsigned steps;    /* AIM_AWAITS_FILES: the kinds of file_step that count */
     uint64_t steps_left;
     struct action_time {
         char name[64];

@@ -371,6 +371,11 @@ static bool read_setting(const struct setting *setting, char *rest, struct plan_
         return wrong(e, word, "a time in seconds above 0");
 
     word = word_next(&rest);
+    if (s->kind == PLAN_PERMISSIONS && word) {
+        if (!number_read(word, &s->value) || s->value < 1 || s->value >= UINT32_MAX)
+            return wrong(e, word, "the id of an ordinary user, such as 1000");
+        word = word_next(&rest);
+    }
     if (s->kind == PLAN_RANDOM && word) {
         if (!moment_read(word, &s->at))
             return wrong(e, word, "a time in seconds");
@@ -647,6 +652,8 @@ static void setting_print(const struct plan_step *s, FILE *out)
     case SETTING_SIZE: size_print((uint64_t)s->value, out); break;
     case SETTING_FLAG: break;
     }
+    if (s->kind == PLAN_PERMISSIONS && s->value)
+        fprintf(out, " %" PRId64, s->value);
     if (s->kind == PLAN_RANDOM && s->at)
         moment_print(s->at, out);
     fputc('\n', out);

@@ -48,8 +48,8 @@
  *   events 200000                   the run ends when a process has so many events, if such faults have had time to work
  *   test TestElection               a Go test program runs only this test
  *   workload                        drawn faults wait for `DRD ready`, and aim at actions (workload_output.h)
- *   memory 3G                       a process that allocates more ends the run (memory.h)
- *   permissions                     the permissions of files are enforced (tree_permissions.c)
+ *   memory 3G                       a process that allocates more ends the run (memory_limit.c)
+ *   permissions 1000                processes run as this ordinary user (default: 65534), and the permissions of files apply
  *   limit 120                       a command that still runs after this time has hung
  *
  * An event is named by the number of records that stand in the stream when the process asks: the number of the record of its call,
@@ -70,6 +70,7 @@
 
 #define PLAN_PATIENCE 10000000000u /* ns of the world that something waits for what may never come */
 #define PLAN_MEMORY_USUAL (INT64_C(3) << 30) /* for searches. A JVM with -Xmx2g stays below it. */
+#define PLAN_USER_USUAL 65534                /* nobody, whom every /etc/passwd knows */
 
 enum plan_kind { PLAN_FAULT, PLAN_TIMER, PLAN_DRAW, PLAN_DROP, PLAN_DELAY, PLAN_FAIL, PLAN_CRASH, PLAN_CLOCK, PLAN_READ, PLAN_AFTER, PLAN_FRESH,
                  PLAN_REST, PLAN_CALM, PLAN_STRIKE, PLAN_END, PLAN_HOLDS, PLAN_HOLD,
@@ -85,7 +86,7 @@ struct plan_step {
     uint32_t other;    /* AFTER: process number, and in `value` that of the record that it waits for */
     int64_t value;     /* TIMER, DELAY, CLOCK: ns; DRAW; FAIL: errno; FRESH, STRIKE: seed; REST, CALM: ns of the world at which it ends;
                           DELAYS, SCHEDULE, RANDOM, FILES, INSIDE, SKEWS: seed; EVENTS: their number; START, LIMIT: ns;
-                          MEMORY: bytes */
+                          MEMORY: bytes; PERMISSIONS: the user, or 0 */
     union {
         struct fault fault; /* FAULT */
         char words[200];    /* READ: digits; STRIKE: the node, "" any; TEST: its name */

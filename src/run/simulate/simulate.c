@@ -110,6 +110,8 @@ static enum simulate_end end_of(const struct simulation *s)
         return SIMULATE_UNPLACED;
     if (m->workload.is_broken)
         return SIMULATE_BROKEN;
+    if (m->memory.is_reached && m->memory.is_planned)
+        return SIMULATE_MEMORY;
     if (m->is_overdue)
         return SIMULATE_LIMIT;
     if (m->failure.exit_code)
@@ -125,8 +127,11 @@ static void fact_end(struct simulation *s, const char *text)
     fact(s, "world_end", strdup(simulate_end_names[end_of(s)]), &more);
     fact(s, "world_end_text", strdup(text), &more);
 
-    /* The clock advances to the next scheduled event, which may be beyond the limit. */
     const struct machine *m = s->machine;
+    if (end_of(s) == SIMULATE_MEMORY)
+        fact(s, SIMULATE_MEMORY_FACT, xasprintf("%u %" PRIu64 " %" PRIu64, m->memory.process, m->memory.allocated, m->memory.most), &more);
+
+    /* The clock advances to the next scheduled event, which may be beyond the limit. */
     const uint64_t elapsed = m->box->now - m->beginning;
     const uint64_t limit = m->is_overdue ? m->limit : m->options.time_limit;
     fact(s, "world_end_ns", xasprintf("%" PRIu64, limit && limit < elapsed ? limit : elapsed), &more);

@@ -37,7 +37,7 @@ long option_get(struct machine *m, struct task *t, struct socket *s)
 {
     int value = 0;
     uint32_t room;
-    uint32_t cred[3] = {0};
+    uint32_t cred[3] = {0, m->user, m->user};
     struct timeval longest;
     const void *from = &value;
     uint32_t size = sizeof value;

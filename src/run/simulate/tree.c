@@ -62,7 +62,7 @@ static long access_of(struct machine *m, struct task *t, int64_t at, int64_t pat
     long error = text ? tree_find(m, t->process, at, text, true, &i) : -EFAULT;
     if (error)
         return error;
-    return mode & X_OK && !S_ISDIR(i->mode) && !(i->mode & 0111) ? -EACCES : 0;
+    return mode & X_OK && !S_ISDIR(i->mode) && !(i->mode & 0111) ? -EACCES : m->user ? permissions_check(m, i, (int)mode & 7) : 0;
 }
 
 static long times_set(struct machine *m, struct task *t)
@@ -75,6 +75,8 @@ static long times_set(struct machine *m, struct task *t)
     struct timespec given[2];
     if (t->arg[2] && !user_get(m, t, given, t->arg[2], sizeof given))
         return -EFAULT;
+    if (permissions_check_owner(m, i) && (error = t->arg[2] ? -EPERM : permissions_check(m, i, W_OK)))
+        return error;
     for (int k = 0; k < 2 && t->arg[2]; k++)
         ts[k] = given[k].tv_nsec == UTIME_NOW ? ts[k] : given[k].tv_nsec == UTIME_OMIT ? (k ? i->modified : i->access) : given[k];
     i->access = ts[0];
@@ -83,12 +85,14 @@ static long times_set(struct machine *m, struct task *t)
     return 0;
 }
 
-static long directory_change(struct task *t, struct inode *i, long error)
+static long directory_change(struct machine *m, struct task *t, struct inode *i, long error)
 {
     if (!i)
         return error;
     if (!S_ISDIR(i->mode))
         return -ENOTDIR;
+    if (permissions_check(m, i, X_OK))
+        return -EACCES;
     t->process->directory = i;
     return 0;
 }
@@ -106,9 +110,26 @@ static long mode_set(struct machine *m, struct inode *i, int64_t mode, long erro
 {
     if (!i)
         return error;
+    if (permissions_check_owner(m, i))
+        return -EPERM;
     i->mode = (i->mode & S_IFMT) | ((uint32_t)mode & 07777);
     i->change = tree_time(m);
     return 0;
+}
+
+/* Owners never change. An ordinary user cannot give a file away. */
+static long owner_set(const struct machine *m, int64_t owner, int64_t group)
+{
+    const bool keeps_owner = (int32_t)owner == -1 || (uint32_t)owner == m->user;
+    const bool keeps_group = (int32_t)group == -1 || (uint32_t)group == m->user;
+    return !m->user || (keeps_owner && keeps_group) ? 0 : -EPERM;
+}
+
+static long truncate_path(struct machine *m, struct task *t)
+{
+    long error;
+    struct inode *i = inode_of(m, t, t->arg[0], &error);
+    return i && permissions_check(m, i, W_OK) ? -EACCES : size_set(m, i, t->arg[1], error);
 }
 
 long tree_answer(struct machine *m, struct task *t, bool *mine)
@@ -134,13 +155,14 @@ long tree_answer(struct machine *m, struct task *t, bool *mine)
     case SYS_chmod: i = inode_of(m, t, a[0], &error); return mode_set(m, i, a[1], error);
     case SYS_fchmod: i = inode_of_file(t, &error); return error == -EINVAL ? 0 : mode_set(m, i, a[1], error);
     case SYS_fchmodat: i = inode_at(m, t, a[0], a[1], 0, &error); return mode_set(m, i, a[2], error);
-    case SYS_chown: case SYS_lchown: case SYS_fchown: case SYS_fchownat: return 0;
-    case SYS_truncate: i = inode_of(m, t, a[0], &error); return size_set(m, i, a[1], error);
+    case SYS_chown: case SYS_lchown: case SYS_fchown: return owner_set(m, a[1], a[2]);
+    case SYS_fchownat: return owner_set(m, a[2], a[3]);
+    case SYS_truncate: return truncate_path(m, t);
     case SYS_ftruncate: i = inode_of_file(t, &error); return size_set(m, i, a[1], error);
     case SYS_fallocate: f = file_of(t, a[0]); return !f || !f->inode ? -EBADF : tree_fallocate(m, f, a[1], a[2], a[3]);
     case SYS_utimensat: return times_set(m, t);
-    case SYS_chdir: i = inode_of(m, t, a[0], &error); return directory_change(t, i, error);
-    case SYS_fchdir: i = inode_of_file(t, &error); return directory_change(t, i, error);
+    case SYS_chdir: i = inode_of(m, t, a[0], &error); return directory_change(m, t, i, error);
+    case SYS_fchdir: i = inode_of_file(t, &error); return directory_change(m, t, i, error);
     case SYS_getcwd: return directory_where(m, t);
     case SYS_statfs: case SYS_fstatfs: return file_system(m, t, a[1]);
     case SYS_memfd_create: return memory_file(m, t);

@@ -9,6 +9,7 @@
 #include "simulate/files.h"
 
 struct inode *tree_create(struct machine *m);
+void permissions_begin(struct machine *m);
 void tree_destroy(struct machine *m);
 /* Path to an inode; follows links unless told not to. Result 0 or -errno. */
 long tree_find(struct machine *m, const struct process *p, int64_t at, const char *path, bool follow,
@@ -19,7 +20,7 @@ void tree_socket_gone(struct machine *m, const void *socket);
 const char *tree_path(struct machine *m, struct inode *i); /* static storage */
 const char *tree_host(struct inode *i);                    /* the file of the host that it shows unchanged, NULL none */
 uint64_t tree_size(const struct inode *i);
-bool tree_executable(const struct inode *i);
+bool tree_executable(struct machine *m, const struct inode *i);
 size_t tree_peek(struct inode *i, char *to, size_t size); /* its first bytes */
 extern const struct file_kind file_regular, file_directory;
 /* May this thread write there without a question? trace/lease.h. */

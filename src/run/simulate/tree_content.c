@@ -102,6 +102,13 @@ size_t tree_peek(struct inode *i, char *to, size_t size)
     return n < 0 ? 0 : (size_t)n;
 }
 
+void content_hold(struct inode *i, uint64_t bytes)
+{
+    const uint64_t held = bytes < i->written ? bytes : i->written;
+    *i->held_by_all += held - i->held;
+    i->held = held;
+}
+
 long content_write(struct machine *m, struct inode *i, const uint8_t *from, size_t size, uint64_t at)
 {
     if (i->device)
@@ -118,6 +125,8 @@ long content_write(struct machine *m, struct inode *i, const uint8_t *from, size
         i->written = at + size;
     if (at + size > i->size)
         i->size = at + size;
+    content_hold(i, i->held + size);
+    memory_limit_check_files(m);
     i->modified = i->change = tree_time(m);
     return (long)size;
 }
@@ -132,6 +141,7 @@ void content_cut(struct machine *m, struct inode *i, uint64_t size)
         memset(i->data + size, 0, end - size);
     if (size < end || m->touches_pages)
         i->written = size;
+    content_hold(i, i->held);
     i->size = size;
     i->modified = i->change = tree_time(m);
 }

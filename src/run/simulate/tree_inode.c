@@ -29,6 +29,8 @@ struct inode *inode_create(struct machine *m, uint32_t mode)
     struct inode *i = xcalloc(1, sizeof *i);
     i->number = ++m->next_inode;
     i->mode = mode;
+    i->owner = i->group = m->user;
+    i->held_by_all = &m->memory.files;
     i->links = S_ISDIR(mode) ? 2 : 1;
     i->access = i->change = i->modified = tree_time(m);
     i->loaded = true;
@@ -38,6 +40,8 @@ struct inode *inode_create(struct machine *m, uint32_t mode)
 void inode_free(struct inode *i)
 {
     durable_done(i);
+    if (i->held)
+        content_hold(i, 0);
     for (size_t k = 0; k < i->entries; k++) {
         free(i->entry[k].name);
         if (i->entry[k].inode && (S_ISDIR(i->entry[k].inode->mode) || !--i->entry[k].inode->links))
@@ -163,9 +167,7 @@ static struct inode *host_inode(struct machine *m, const char *path)
     i->number = number;
     m->next_inode--;
     i->loaded = false;
-    /* Simulated processes run as user 0, so that user stands for the real one. */
-    i->owner = st.st_uid == geteuid() ? 0 : st.st_uid;
-    i->group = st.st_gid == getegid() ? 0 : st.st_gid;
+    permissions_own(m, i, &st);
     i->size = (uint64_t)st.st_size;
     i->modified = i->change = i->access = st.st_mtim;
     if (S_ISDIR(st.st_mode)) /* others make files there meanwhile */

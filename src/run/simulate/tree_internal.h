@@ -27,6 +27,8 @@ struct inode {
     uint8_t *data;
     size_t capacity;
     uint64_t written;       /* unless `shared`: `data` is zero from here on, and those pages are never touched */
+    uint64_t held;          /* bytes of `data` that take memory */
+    uint64_t *held_by_all;  /* memory_limit.files */
     int shared;             /* descriptor of the memory that it is kept in, as processes map it; 0: none does */
     char *target;           /* of a link */
     struct inode *parent;   /* of a directory */
@@ -77,6 +79,7 @@ const char *own_path(struct machine *m, const struct process *p, const char *pat
 
 /* ---- tree_content.c ---- */
 long content_write(struct machine *m, struct inode *i, const uint8_t *from, size_t size, uint64_t at);
+void content_hold(struct inode *i, uint64_t bytes); /* sets `held`, at most to `written` */
 void content_cut(struct machine *m, struct inode *i, uint64_t size);
 long content_share(struct machine *m, struct inode *i, char *path, size_t size); /* the memory it is kept in from now on */
 long tree_map(struct machine *m, struct task *t); /* MAIL_MAP */
@@ -95,6 +98,12 @@ long file_system(struct machine *m, struct task *t, int64_t to);
 /* ---- tree_names.c ---- */
 long inode_open(struct machine *m, struct task *t, struct inode *i, int64_t flags);
 long names_answer(struct machine *m, struct task *t, bool *mine);
+
+/* ---- tree_permissions.c: a check returns 0 or -errno ---- */
+void permissions_own(const struct machine *m, struct inode *i, const struct stat *real); /* sets the owner of a real file */
+long permissions_check(struct machine *m, const struct inode *i, int wanted); /* R_OK, W_OK and X_OK */
+long permissions_check_owner(const struct machine *m, const struct inode *i);
+long permissions_check_name(struct machine *m, const struct walk *w); /* for creating, removing or replacing it */
 
 /* ---- durable.c ---- */
 void durable_write(struct machine *m, struct inode *i, uint64_t at, uint64_t size); /* these bytes are about to change */

@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "trace/numbers.h"
 #include "util/alloc.h"
@@ -29,10 +30,17 @@ long inode_open(struct machine *m, struct task *t, struct inode *i, int64_t flag
 static struct inode *file_make(struct machine *m, const struct process *p, struct walk *w, uint32_t mode)
 {
     struct inode *i = inode_create(m, mode & ~(S_ISLNK(mode) ? 0 : p->umask));
-    i->owner = i->group = 0;
     durable_name(m, p, w->directory, w->name, i, false);
     w->directory->modified = w->directory->change = tree_time(m);
     return i;
+}
+
+/* inode_open has other errors for these flags, which come first. */
+static long open_check(struct machine *m, const struct inode *i, int64_t flags)
+{
+    const bool reads = (flags & O_ACCMODE) != O_WRONLY, writes = (flags & O_ACCMODE) != O_RDONLY || flags & O_TRUNC;
+    const bool is_wrong_kind = S_ISDIR(i->mode) ? writes : flags & O_DIRECTORY;
+    return flags & O_PATH || is_wrong_kind ? 0 : permissions_check(m, i, (reads ? R_OK : 0) | (writes ? W_OK : 0));
 }
 
 static long open_path(struct machine *m, struct task *t, int64_t at, const char *path, int64_t flags, int64_t mode)
@@ -58,6 +66,8 @@ static long open_path(struct machine *m, struct task *t, int64_t at, const char 
         return -ELOOP;
     if (!w.found && !(flags & O_CREAT))
         return -ENOENT;
+    if ((error = w.found ? open_check(m, w.found, flags) : permissions_check_name(m, &w)))
+        return error;
     if (!w.found)
         w.found = file_make(m, t->process, &w, S_IFREG | ((uint32_t)mode & 07777));
     return inode_open(m, t, w.found, flags);
@@ -75,6 +85,8 @@ static long name_remove(struct machine *m, struct task *t, int64_t at, const cha
         return directory ? -EBUSY : -EISDIR;
     if (directory && w.directory == m->tree) /* proc, dev: something is mounted there */
         return -EBUSY;
+    if ((error = permissions_check_name(m, &w)))
+        return error;
     if (directory != !!S_ISDIR(w.found->mode))
         return directory ? -ENOTDIR : -EISDIR;
     if (directory && !directory_empty(m, w.found))
@@ -111,6 +123,8 @@ static long name_make(struct machine *m, struct task *t, int64_t at, const char 
         return error;
     if (w.found || !w.name[0])
         return -EEXIST;
+    if ((error = permissions_check_name(m, &w)))
+        return error;
     struct inode *i = file_make(m, t->process, &w, mode);
     if (target)
         i->target = xstrdup(target);
@@ -138,6 +152,8 @@ static long name_move(struct machine *m, struct task *t, int64_t at, int64_t fro
         return -EEXIST;
     if (b.found == a.found)
         return 0;
+    if ((error = permissions_check_name(m, &a)) || (error = permissions_check_name(m, &b)))
+        return error;
     if (b.found && S_ISDIR(b.found->mode) && (!S_ISDIR(a.found->mode) || !directory_empty(m, b.found)))
         return S_ISDIR(a.found->mode) ? -ENOTEMPTY : -EISDIR;
     if (S_ISDIR(a.found->mode))
@@ -175,6 +191,8 @@ static long name_link(struct machine *m, struct task *t, int64_t at, int64_t fro
         return -EPERM;
     if (w.found || !w.name[0])
         return -EEXIST;
+    if ((error = permissions_check_name(m, &w)))
+        return error;
     i->links++;
     durable_name(m, t->process, w.directory, w.name, i, false);
     return 0;
@@ -210,6 +228,8 @@ long tree_bind(struct machine *m, const struct process *p, const char *path, voi
         return error;
     if (w.found || !w.name[0])
         return -EADDRINUSE;
+    if ((error = permissions_check_name(m, &w)))
+        return error;
     file_make(m, p, &w, S_IFSOCK | 0777)->socket = socket;
     return 0;
 }
@@ -218,6 +238,8 @@ void *tree_bound(struct machine *m, const struct process *p, const char *path, l
 {
     struct inode *i;
     *error = tree_find(m, p, AT_FDCWD, path, true, &i);
+    if (!*error && i->owner == m->user) /* The simulator's own socket is open to all. */
+        *error = permissions_check(m, i, W_OK);
     if (*error)
         return NULL;
     if (!i->socket)

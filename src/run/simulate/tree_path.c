@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #define LINKS_MOST 40
 
@@ -52,6 +53,8 @@ static long walk_step(struct machine *m, const struct process *p, struct walk *w
         return -ENOENT;
     if (!S_ISDIR(d->mode))
         return -ENOTDIR;
+    if (permissions_check(m, d, X_OK))
+        return -EACCES;
     w->directory = d;
     if (!strcmp(w->name, "."))
         return w->name[0] = 0, 0;
@@ -162,7 +165,7 @@ uint64_t tree_size(const struct inode *i)
     return i->size;
 }
 
-bool tree_executable(const struct inode *i)
+bool tree_executable(struct machine *m, const struct inode *i)
 {
-    return S_ISREG(i->mode) && i->mode & 0111;
+    return S_ISREG(i->mode) && i->mode & 0111 && !permissions_check(m, i, X_OK);
 }

@@ -15,13 +15,14 @@ static uint64_t earlier(uint64_t a, uint64_t b)
 
 /* The first time at which something is due, in the part of the heap below `at`. A wait that took no time leaves its
  * deadline in the heap, which does not count. */
-static uint64_t first_due(const struct machine *m, size_t at)
+static uint64_t first_due(const struct machine *m, size_t at, bool skips_hidden)
 {
     if (at >= m->dues)
         return NEVER;
-    if (m->due[at].happen || m->due[at].time > m->box->now)
+    const bool is_skipped = skips_hidden && model_hides(m, &m->due[at]);
+    if (!is_skipped && (m->due[at].happen || m->due[at].time > m->box->now))
         return m->due[at].time;
-    return earlier(first_due(m, 2 * at + 1), first_due(m, 2 * at + 2));
+    return earlier(first_due(m, 2 * at + 1, skips_hidden), first_due(m, 2 * at + 2, skips_hidden));
 }
 
 static uint64_t limit_time(const struct machine *m, uint64_t limit)
@@ -41,7 +42,7 @@ void waits_grant(struct machine *m, struct task *t)
     const bool is_quiet = p->polled && ready_is_quiet(m, file_of(t, p->polled - 1));
     m->granted_at = m->box->now;
     m->box->waits = (struct lease_waits){
-        .until = earlier(first_due(m, 0), limit),
+        .until = earlier(first_due(m, 0, false), limit),
         .left = t->spins_since || t->overdue ? 0 : m->box->lease[t->mail].left,
         .is_alone = m->is_alone,
         .quiet_set = is_quiet ? p->polled - 1 : -1,
@@ -73,7 +74,7 @@ void waits_note_burst(struct machine *m)
     if (!m->has_timed_loops)
         return;
     const uint64_t until =
-        earlier(m->box->now + earlier(m->busy_turns++ * POLLING_STEP, POLLING_MOST), first_due(m, 0));
+        earlier(m->box->now + earlier(m->busy_turns++ * POLLING_STEP, POLLING_MOST), first_due(m, 0, true));
     if (until > m->box->now) {
         m->box->charged += until - m->box->now;
         m->box->now = until;

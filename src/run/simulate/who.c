@@ -70,10 +70,18 @@ static long processors_get(struct machine *m, struct task *t)
 
 static long three(struct machine *m, struct task *t)
 {
-    uint32_t zero = 0;
     for (int i = 0; i < 3; i++)
-        if (!user_put(m, t, t->arg[i], &zero, 4))
+        if (!user_put(m, t, t->arg[i], &m->user, 4))
             return -EFAULT;
+    return 0;
+}
+
+/* Ids never change. An ordinary user cannot ask for others. */
+static long ids_set(const struct machine *m, const struct task *t, int count)
+{
+    for (int i = 0; m->user && i < count; i++)
+        if ((int32_t)t->arg[i] != -1 && (uint32_t)t->arg[i] != m->user)
+            return -EPERM;
     return 0;
 }
 
@@ -120,10 +128,13 @@ long who_answer(struct machine *m, struct task *t, bool *mine)
     const int64_t *a = t->arg;
     uint32_t zero = 0;
     switch (t->nr) {
-    case SYS_getuid: case SYS_geteuid: case SYS_getgid: case SYS_getegid: return 0;
+    case SYS_getuid: case SYS_geteuid: case SYS_getgid: case SYS_getegid: return m->user;
     case SYS_getresuid: case SYS_getresgid: return three(m, t);
-    case SYS_setuid: case SYS_setgid: case SYS_setreuid: case SYS_setregid: case SYS_setresuid: case SYS_setresgid: case SYS_setgroups:
-    case SYS_setfsuid: case SYS_setfsgid: return 0;
+    case SYS_setuid: case SYS_setgid: return ids_set(m, t, 1);
+    case SYS_setreuid: case SYS_setregid: return ids_set(m, t, 2);
+    case SYS_setresuid: case SYS_setresgid: return ids_set(m, t, 3);
+    case SYS_setgroups: return m->user ? -EPERM : 0;
+    case SYS_setfsuid: case SYS_setfsgid: return m->user;
     case SYS_getgroups: return 0;
     case SYS_capget: return capabilities(m, t);
     case SYS_capset: return 0;

@@ -2,13 +2,12 @@
 
 #include <inttypes.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "simulate/plan.h"
 #include "store/states_option.h"
 #include "util/alloc.h"
 #include "util/units.h"
-
-_Static_assert(PLAN_MEMORY_USUAL == INT64_C(3) << 30, "SEARCH_GUARDS names this size");
 
 struct mix {
     enum schedule_kind holds;
@@ -52,6 +51,17 @@ static uint64_t clock_start(uint64_t seed)
     return SECOND - 1 - (luck >> 20) % range;
 }
 
+/* The size is the same on every machine, as the result must be. Root ignores permissions natively, so its tests may
+ * rely on that. */
+const char *search_plan_guards(void)
+{
+    static char text[64];
+    const int length = snprintf(text, sizeof text, "memory %" PRId64 "G\n", PLAN_MEMORY_USUAL >> 30);
+    if (geteuid())
+        snprintf(text + length, sizeof text - (size_t)length, "permissions %u\n", geteuid());
+    return text;
+}
+
 char *search_plan_text(const struct search_plan *o, uint64_t seed)
 {
     const struct mix mix = mix_of(o, seed);
@@ -72,7 +82,7 @@ char *search_plan_text(const struct search_plan *o, uint64_t seed)
         fprintf(out, "skews %" PRIu64 "\n", seed);
     fprintf(out, "clock 0.%09" PRIu64 "\nfiles %" PRIu64 "\nloops timed\ncounter timed\ninterfaces listed\n",
             clock_start(seed), seed);
-    fputs(o->has_workload ? SEARCH_WORKLOAD SEARCH_GUARDS : SEARCH_GUARDS, out);
+    fprintf(out, "%s%s", o->has_workload ? SEARCH_WORKLOAD : "", search_plan_guards());
     fprintf(out, "limit %" PRIu64 "\n", o->limit ? o->limit : SEARCH_LIMIT);
     fclose(out);
     return text;

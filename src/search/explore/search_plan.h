@@ -11,7 +11,6 @@
 #define SEARCH_LIMIT 120 /* seconds of simulated time */
 #define SEARCH_BRIEF_POLLS "polls brief\n"
 #define SEARCH_WORKLOAD "workload\n"
-#define SEARCH_GUARDS "memory 3G\npermissions\n" /* The size is the same on every machine, as the result must be. */
 
 struct search_plan {
     /* "mixed": holds and long delays; "delays": only the latter; "short" or "long": only such holds; "none" or NULL */
@@ -31,5 +30,6 @@ char *search_plan_limit(const char *plan, uint64_t seconds);
 bool search_plan_has(const char *plan, enum plan_kind kind); /* accepts NULL */
 /* Whether a plan has more than the steps of search_plan_text. */
 bool search_plan_is_continued(const char *plan);
+const char *search_plan_guards(void); /* the settings `memory` and `permissions` for a new plan; static storage */
 
 #endif

@@ -252,7 +252,7 @@ static bool aim_choose(struct search *s, struct chance *c, struct aim_run *run)
 static char *calm_settings_add(const struct search *s, const struct aim_run *run)
 {
     const struct search_plan standard = {.has_workload = true, .polls_briefly = s->polls_briefly};
-    char *settings = s->has_workload ? search_plan_text(&standard, run->seed) : xstrdup(SEARCH_GUARDS);
+    char *settings = s->has_workload ? search_plan_text(&standard, run->seed) : xstrdup(search_plan_guards());
     char *plan = xasprintf("%s%s", settings, run->plan);
     free(settings);
     free(run->plan);

@@ -25,6 +25,18 @@ static void reads(void **state)
     assert_true(m.kind[MODEL_LOSE].weight == 3 && m.kind[MODEL_LOSE].lasts == 4000000000 && !m.kind[MODEL_DUPLICATE].weight);
 }
 
+static void reads_limits(void **state)
+{
+    struct model m;
+    (void)state;
+    assert_true(model_read(&m, "from ready 2 s\nkill 2 on n1 db*\ndamage-flip 1 3s files *.blk snap/* on n2", NULL));
+    assert_true(m.is_from_ready && m.from == 2000000000);
+    assert_true(model_allows(&m, MODEL_KILL, "n1") && model_allows(&m, MODEL_KILL, "db7"));
+    assert_false(model_allows(&m, MODEL_KILL, "n10") || model_allows(&m, MODEL_FLIP, "n1"));
+    assert_true(model_allows(&m, MODEL_CRASH, "n10"));
+    assert_string_equal(m.kind[MODEL_FLIP].files, "*.blk snap/*");
+}
+
 static void names_what_is_wrong(void **state)
 {
     static const char *const bad[][2] = {
@@ -39,6 +51,10 @@ static void names_what_is_wrong(void **state)
         {"cut -1", "line 1: -1: not a weight from 0 to 1000"},
         {"cut 3 long", "line 1: long: not a time such as 2s"},
         {"cut 3 1s more", "line 1: more: unexpected argument"},
+        {"from ready soon", "line 1: soon: not a time such as 2s"},
+        {"kill 1 on", "line 1: on takes one or more patterns"},
+        {"kill 1 1s files *.log", "line 1: files: only damage-flip and damage-truncate take files"},
+        {"lose 1 on n1", "line 1: on: lose applies to the whole network"},
         {"delay", "line 1: delay takes two times, the minimum and maximum delay of a message"},
         {"delay 2ms", "line 1: delay takes two times, the minimum and maximum delay of a message"},
         {"delay 2ms 1ms", "line 1: 2ms: not a time, or above the maximum"},
@@ -60,6 +76,6 @@ static void names_what_is_wrong(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(reads), cmocka_unit_test(names_what_is_wrong)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(reads), cmocka_unit_test(reads_limits)X_unit_test(names_what_is_wrong)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -73,7 +73,13 @@ static void names_what_is_wrong(void **state)
 {
     static const char *const bad[][2] = {
         {"at 1 cut n1\nwhen 2 heal", "line 2: when: not a step of a plan; expected at, event, fresh, strike, rest, calm, holds, hold, sleep, longer, "
-                                     "delays, lines, schedule, random, clock, skews, files, loops, inside, events, test, limit or end"},
+                                     "delays, lines, schedule, random, clock, skews, files, loops, inside, events, test, workload, memory, "
+                                     "permissions, limit or end"},
+        {"memory 512", "line 1: 512: not a size of at least 16M, such as 512M or 3G"},
+        {"memory 9999999T", "line 1: 9999999T: not a size of at least 16M, such as 512M or 3G"},
+        {"workload on", "line 1: on: not expected here, after the end of the step"},
+        {"permissions 0", "line 1: 0: not the id of an ordinary user, such as 1000"},
+        {"at 1 damage n1 flip 7 wal -1", "line 1: -1: not an offset; expected a number of bytes"},
         {"inside a.go:7 1 0.2 halt", "line 1: halt: not a fault inside a process; expected stall, pause, cut, hold, drop, mute or lose"},
         {"inside a.go:7 1 0.2 pause 1,32", "line 1: 1,32: not a set of nodes; expected numbers from 1 to 31, such as 2 or 1,3"},
         {"test", "line 1: (nothing): not the name of a test"},

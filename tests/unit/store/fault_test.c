@@ -55,17 +55,19 @@ static void a_disk_is_data(void **state)
 /* What a file or a user said stays as it was; of a fault that is drawn the words are made. */
 static void words_for_files(void **state)
 {
-    static const char *const kept[] = {"cut n1",
-                                       "cut-one-way n1 n2",
-                                       "heal",
-                                       "skew n1 +1.5s",
-                                       "disk n1 slow 50",
-                                       "disk n1 fail EIO",
-                                       "disk n1 well",
-                                       "lose 5%",
-                                       "delay 50us 3ms",
-                                       "kill n1 n2 n3",
-                                       "damage n1 flip 7 raft.db"};
+    static const char *const kept[] = {
+        "cut n1",
+        "cut-one-way n1 n2",
+        "heal",
+        "skew n1 +1.5s",
+        "disk n1 slow 50",
+        "disk n1 fail EIO",
+        "disk n1 well",
+        "lose 5%",
+        "delay 50us 3ms",
+        "kill n1 n2 n3",
+        "damage n1 flip 7 raft.db",
+        "damage n1 truncate 7 /var/lib/a-directory-with-a-long-name/member/snap/db 4096"};
     char text[FAULT_TEXT];
     struct fault f, again;
     (void)state;
