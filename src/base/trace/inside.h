@@ -91,6 +91,8 @@ struct inside_shared {
     uint32_t caller;             /* the node whose goroutine reached INSIDE_SOCKET last */
     uint64_t ends_at;            /* If the command still runs then, it hangs. 0: not known. */
     uint64_t lasts_until;        /* The step `events` does not end the run before this time. */
+    uint64_t ready_at;           /* A seed begins no fault before this time. The simulator sets it for a workload, */
+    uint64_t action_at;          /* and also the start of the workload's latest action. */
     uint16_t port[INSIDE_NODES]; /* at the end of each node's id; 0: none */
     struct inside_active {
         struct inside_fault fault;

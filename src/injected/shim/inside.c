@@ -373,6 +373,11 @@ uint64_t inside_choose(const struct point *p, uintptr_t goroutine, uint32_t visi
 {
     const uint8_t node = inside_node_of(goroutine);
     tables->node[node].seen_at = hold_now();
+    if (hold_now() < schedule->inside.ready_at)
+        return 0;
+    if (view.began_at < schedule->inside.ready_at)
+        clock_restart();
+
     view.recent = view.active = 0;
     for (uint8_t n = 1; n < INSIDE_NODES; n++)
         if (has(view.nodes, n) && tables->node[n].seen_at + RECENT_TIMEOUTS * view.timeout > hold_now())

@@ -15,7 +15,7 @@ struct inside_view {
     uint32_t recent;   /* those that were active lately */
     uint32_t active;   /* faults in force */
     uint64_t timeout;  /* ns: the election timeout; 0 before the first election */
-    uint64_t began_at; /* the first election, or the start of the latest new node if that was later */
+    uint64_t began_at; /* the latest of: the first election, the start of a new node, the workload's `ready` */
     uint8_t leader;    /* the latest; 0: not known */
     uint64_t leads_since;
     bool has_sends, has_sockets;

@@ -18,6 +18,8 @@
 #define LINE_FAULTS_MOST 4
 #define SERIES_TIMEOUTS 8 /* within which the next shutdown belongs to the same teardown */
 #define ONE_IN_COMMON 4   /* how much less often a fault begins at a line that also ran in the round before */
+#define ONE_IN_IDLE 4     /* the same between a workload's actions */
+#define ACTION_PARTS 4    /* An action counts as recent for this part of a timeout. */
 
 #define SLEEPS (1u << INSIDE_STALL | 1u << INSIDE_PAUSE)
 
@@ -260,6 +262,13 @@ static uint64_t node_odds(const struct inside_view *view, uint8_t node)
     return hold_now() < view->leads_since + view->timeout ? 1 : 2;
 }
 
+/* Lines that run right after the start of a workload's action are mostly those of the action. */
+static uint64_t action_odds(const struct inside_view *view)
+{
+    const uint64_t action_at = schedule->inside.action_at;
+    return action_at && hold_now() > action_at + view->timeout / ACTION_PARTS ? ONE_IN_IDLE : 1;
+}
+
 /* A node that comes back has an old log. Its leader would soon repair that, so a sequel takes the leader away first. */
 static void sequel_plan(const struct inside_view *view, uint64_t *luck, const struct inside_fault *fault, uint64_t ns)
 {
@@ -304,7 +313,8 @@ uint64_t choice_make(const struct inside_view *view, const struct point *p, uint
         return sequel_make(view, &luck, fault);
 
     const enum inside_kind kind = kind_draw(&luck, view);
-    const uint64_t odds = policy.one_in * line_odds(l, kind, visit) * node_odds(view, node) << 2 * l->faults;
+    const uint64_t moment_odds = node_odds(view, node) * action_odds(view);
+    const uint64_t odds = policy.one_in * line_odds(l, kind, visit) * moment_odds << 2 * l->faults;
     if (!has_room(view) || below(&luck, odds))
         return 0;
 

@@ -61,7 +61,10 @@ void inside_update(struct machine *m, uint64_t event)
     if (!m->inside && !(m->inside = plan_holds_map(m->directory)))
         return;
 
-    const struct inside_shared *shared = &m->inside->inside;
+    struct inside_shared *shared = &m->inside->inside;
+    shared->ready_at = m->workload.is_awaited && !m->workload.ready_at ? NEVER : m->workload.ready_at;
+    shared->action_at = m->workload.action_at;
+
     const bool has_had_time = shared->faults && machine_now(m) >= shared->lasts_until;
     if (has_had_time && m->inside_events && event > m->inside_events)
         m->cut_short = true;

@@ -58,10 +58,10 @@ void plan_holds_fini(struct schedule_options *options)
 
 struct schedule *plan_holds_map(int spool)
 {
-    const int fd = openat(spool, &SCHEDULE_FILE[1], O_RDONLY | O_CLOEXEC);
+    const int fd = openat(spool, &SCHEDULE_FILE[1], O_RDWR | O_CLOEXEC);
     if (fd < 0)
         return NULL;
-    void *shared = mmap(NULL, sizeof(struct schedule), PROT_READ, MAP_SHARED, fd, 0);
+    void *shared = mmap(NULL, sizeof(struct schedule), PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
     close(fd);
     return shared == MAP_FAILED ? NULL : shared;
 }

@@ -9,7 +9,7 @@ struct machine;
 
 void plan_holds_init(struct schedule_options *options, const struct plan *plan); /* `plan` may be NULL */
 void plan_holds_fini(struct schedule_options *options);
-struct schedule *plan_holds_map(int spool); /* read-only, to be unmapped; NULL: the run has none */
+struct schedule *plan_holds_map(int spool); /* to be unmapped; NULL: the run has none */
 /* Call after the run. Marks the sleeps that never happened as not met. False if no program had the line of a step. */
 bool plan_holds_check(struct machine *m, struct drd_error *e);
 
