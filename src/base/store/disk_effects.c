@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "store/store.h"
 #include "util/alloc.h"
 
 enum { FIELD_KIND, FIELD_TIME, FIELD_FROM, FIELD_TO, FIELD_NODE, FIELD_PATH, FIELDS };
@@ -70,4 +71,11 @@ void disk_effects_parse(struct disk_effects *all, const char *text)
     for (char *rest = copy; rest;)
         line_parse(all, strsep(&rest, "\n"));
     free(copy);
+}
+
+void disk_effects_load(struct disk_effects *all, struct store *s)
+{
+    char *text = store_fact_text(s, DISK_EFFECTS_FACT);
+    disk_effects_parse(all, text);
+    free(text);
 }

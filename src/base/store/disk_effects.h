@@ -39,5 +39,7 @@ void disk_effects_fini(struct disk_effects *all);
 char *disk_effects_text(const struct disk_effects *all); /* the fact's value, to be freed */
 /* Adds the effects of such a text. Skips lines that it does not understand. */
 void disk_effects_parse(struct disk_effects *all, const char *text);
+struct store;
+void disk_effects_load(struct disk_effects *all, struct store *s); /* the same for a run's fact */
 
 #endif

@@ -85,9 +85,7 @@ bool copies_read(struct copies *all, struct store *s, const struct store_process
     if (t.length < COPIES_VALUE_LEAST || redact_is(s))
         return true;
 
-    char *effects = store_fact_text(s, DISK_EFFECTS_FACT);
-    disk_effects_parse(&all->effects, effects);
-    free(effects);
+    disk_effects_load(&all->effects, s);
 
     const struct rebuild_observer observer = {.context = &t,
                                               .event = on_event,

@@ -129,7 +129,7 @@ static bool origin_read(struct shrink_origin *o, const char *path, bool recorded
 static void name_by_rule(struct triage_result *r)
 {
     const char *class = strrchr(r->before, '-');
-    if ((r->kind != TRIAGE_CHECK && r->kind != TRIAGE_HANG) || !class)
+    if ((r->kind != TRIAGE_CHECK && r->kind != TRIAGE_HANG) || r->is_promise || !class)
         return;
     for (size_t i = 0; i < RAFT_CLASS_COUNT; i++) {
         if (!raft_classes[i].id || strcmp(raft_classes[i].id, class + 1) != 0)

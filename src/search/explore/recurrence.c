@@ -64,7 +64,7 @@ static bool is_of_test_alone(const struct shrink_origin *from)
 }
 
 /* The fingerprint that the origin has without probed facts is one of its aliases. */
-static bool has_name(const struct shrink_origin *from, const char *fingerprint)
+bool recurrence_has_name(const struct shrink_origin *from, const char *fingerprint)
 {
     return *fingerprint &&
            (!strcmp(fingerprint, from->result.fingerprint) || known_is_alias(fingerprint, from->result.aliases));
@@ -75,7 +75,7 @@ static bool is_familiar(void *context, const char *fingerprint, bool is_overdue)
 {
     const struct shrink_origin *from = context;
     (void)is_overdue;
-    return !from->result.is_deadlock && has_name(from, fingerprint);
+    return !from->result.is_deadlock && recurrence_has_name(from, fingerprint);
 }
 
 void recurrence_prepare(struct explore_setting *setting, const struct shrink_origin *from)
@@ -90,6 +90,6 @@ void recurrence_prepare(struct explore_setting *setting, const struct shrink_ori
 
 bool recurrence_is(const struct shrink_origin *from, const struct triage_result *r)
 {
-    const bool is_alike = r->is_deadlock == from->result.is_deadlock && has_name(from, r->fingerprint);
+    const bool is_alike = r->is_deadlock == from->result.is_deadlock && recurrence_has_name(from, r->fingerprint);
     return shrink_is_same(from, r) || (is_of_test_alone(from) && is_alike && keeps_place(from, r));
 }

@@ -7,6 +7,8 @@
 
 /* False if the runs failed at different checks, or hung at different places. */
 bool recurrence_is_at_same_place(const struct triage_result *a, const struct triage_result *b);
+/* Whether the fingerprint is the origin's, or one of its aliases. */
+bool recurrence_has_name(const struct shrink_origin *from, const char *fingerprint);
 /* Whether a rerun has the origin's failure. */
 bool shrink_is_same(const struct shrink_origin *from, const struct triage_result *r);
 

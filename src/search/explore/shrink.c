@@ -17,11 +17,6 @@
 
 /* ---- stages ---- */
 
-static bool is_fault(const struct plan_step *step)
-{
-    return step->kind == PLAN_FAULT;
-}
-
 static bool is_timer(const struct plan_step *step)
 {
     return step->kind == PLAN_TIMER || step->kind == PLAN_DRAW;
@@ -30,7 +25,7 @@ static bool is_timer(const struct plan_step *step)
 static bool is_delivery(const struct plan_step *step)
 {
     bool other = step->kind == PLAN_REST || step->kind == PLAN_CALM || step->kind == PLAN_END || plan_is_hold(step) || plan_is_setting(step);
-    return !other && !is_fault(step) && !is_timer(step);
+    return !other && !step_is_fault(step) && !is_timer(step);
 }
 
 static bool is_rest(const struct plan_step *step)
@@ -58,7 +53,7 @@ static size_t time_now(struct shrinker *s)
 
 static size_t faults_now(struct shrinker *s)
 {
-    return plan_count(&s->best, is_fault);
+    return plan_count(&s->best, step_is_fault);
 }
 
 static size_t messages_now(struct shrinker *s)
@@ -129,19 +124,23 @@ static void tell(struct shrinker *s, const struct shrink_stage *told)
         s->o->stage(s->o->context, told);
 }
 
-static void stage_run(struct shrinker *s, const struct stage *stage)
+static void stage_force(struct shrinker *s, const struct stage *stage)
 {
     struct shrink_stage told = {
         .name = stage->name, .unit = stage->unit, .before = stage->size(s), .events_before = s->events};
     uint64_t tries = s->tries;
-    if (!told.before || shrinker_over(s))
-        return;
     stage->run(s);
     told.after = stage->size(s);
     told.events_after = s->events;
     told.tries = s->tries - tries;
     if (told.tries)
         tell(s, &told);
+}
+
+static void stage_run(struct shrinker *s, const struct stage *stage)
+{
+    if (!shrinker_over(s) && stage->size(s))
+        stage_force(s, stage);
 }
 
 /* What comes after the failure is of no interest: from now on runs end soon after it, and only what is before it counts. */
@@ -183,10 +182,24 @@ static void tail_close(struct shrinker *s)
  * or faults inside a process, which begin at lines as delays do. */
 static bool is_flaky_test(const struct shrinker *s)
 {
-    if (plan_has_inside(&s->best) && !plan_count(&s->best, is_fault))
+    if (plan_has_inside(&s->best) && !plan_count(&s->best, step_is_fault))
         return true;
     const bool has_delay = plan_delays(&s->best) > 0;
     return !plan_has_faults(&s->best) && !s->o->count && !s->outcome.failed && (has_delay || !s->outcome.messages);
+}
+
+/* The other stages would take too many runs, or could remove a repair and so break a promise trivially. */
+static void workload_run(struct shrinker *s)
+{
+    if (s->o->count)
+        stage_force(s, &(const struct stage){"requests", " messages", messages_now, shrink_count});
+    stage_force(s, &(const struct stage){"faults", "", faults_now, shrink_workload});
+    tail_close(s);
+    shrink_workload_conclude(s);
+    if (!plan_has_faults(&s->best) && !shrink_is_costly(s->from)) {
+        stage_run(s, &stages[0]);
+        shrink_holds_conclude(s);
+    }
 }
 
 static void stages_run(struct shrinker *s)
@@ -195,7 +208,12 @@ static void stages_run(struct shrinker *s)
         stage_run(s, &stages[0]);
         return;
     }
-    tail_run(s);
+    if (!s->from->result.is_promise) /* The run ends at a broken promise anyway. */
+        tail_run(s);
+    if (s->has_workload) {
+        workload_run(s);
+        return;
+    }
     for (int round = 0; round < ROUNDS && !shrinker_over(s); round++) {
         uint64_t events = s->events;
         size_t faults = faults_now(s);
@@ -257,10 +275,14 @@ static void result_fill(struct shrinker *s, struct shrink_result *r)
 {
     r->plan = s->best;
     r->command = s->command;
-    r->after = (struct shrink_size){s->outcome.result.events, s->outcome.messages, plan_count(&s->best, is_fault)};
+    r->after = (struct shrink_size){s->outcome.result.events, s->outcome.messages, plan_count(&s->best, step_is_fault)};
     r->tries = s->tries;
     r->known = s->known;
-    r->stopped = !s->failed && shrinker_over(s);
+    r->remaining = s->remaining;
+    r->remainings = s->remainings;
+    r->is_spent = s->is_spent && !shrinker_over(s);
+    r->is_costly = s->has_workload && shrink_is_costly(s->from);
+    r->stopped = !s->failed && (s->is_spent || shrinker_over(s));
     r->seconds = monotonic_seconds() - s->begun;
 }
 
@@ -274,6 +296,9 @@ bool shrink(const struct shrink_origin *from, const struct shrink_options *o, co
     s->setting.checks = from->result.needs_probes ? CONCLUSION_READS : 0;
     if (o->only_delays)
         recurrence_prepare(&s->setting, from);
+    s->has_workload = !o->only_delays && shrink_has_workload(from);
+    if (s->has_workload)
+        shrink_workload_prepare(s);
     /* A smaller run takes no longer. But a hang may fall silent long before its limit, and needs that to show its waits. */
     if (!from->is_overdue || !plan_find(&from->plan, PLAN_LIMIT))
         s->setting.limit = 2 * (from->world / SECOND_NS + 1);
@@ -283,7 +308,7 @@ bool shrink(const struct shrink_origin *from, const struct shrink_options *o, co
     s->failed = !s->pool;
     s->best = plan_copy(&from->plan);
     if (!s->failed && origin_try(s, r->parting, sizeof r->parting)) {
-        r->before = (struct shrink_size){s->outcome.result.events, s->outcome.messages, plan_count(&s->best, is_fault)};
+        r->before = (struct shrink_size){s->outcome.result.events, s->outcome.messages, plan_count(&s->best, step_is_fault)};
         if (*r->parting && o->parts)
             o->parts(o->context, r->parting);
         s->patience = 20 + (unsigned)(10 * (monotonic_seconds() - s->begun));
@@ -303,5 +328,6 @@ void shrink_result_fini(struct shrink_result *r)
 {
     plan_fini(&r->plan);
     command_free(r->command);
+    free(r->remaining);
     *r = (struct shrink_result){0};
 }

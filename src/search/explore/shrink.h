@@ -49,6 +49,13 @@ struct shrink_options {
     void *context;
 };
 
+/* A fault that is left of a workload's run. */
+struct shrink_fault {
+    uint64_t at; /* ns since the run began */
+    struct fault fault;
+    unsigned reruns; /* without it and its repair, in which the failure did not recur; 0: it was not tested */
+};
+
 struct shrink_result {
     uint64_t seed;
     struct plan plan;        /* owned */
@@ -57,6 +64,10 @@ struct shrink_result {
     uint64_t steps_before, tries, known; /* `known`: trials that needed no run, since they had been tried */
     char parting[400];       /* where the run, run again as it was, parts from the first; "": it does not */
     double seconds;
+    struct shrink_fault *remaining; /* owned; only for a workload */
+    size_t remainings;
+    bool is_spent;           /* It stopped at its budget of runs. */
+    bool is_costly;          /* Its runs take too long for experiments. */
     bool stopped;            /* it could have gone on */
 };
 

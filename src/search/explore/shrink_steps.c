@@ -7,7 +7,7 @@
 #include "store/fault.h"
 #include "util/alloc.h"
 
-static bool is_fault(const struct plan_step *step)
+bool step_is_fault(const struct plan_step *step)
 {
     return step->kind == PLAN_FAULT;
 }
@@ -54,7 +54,7 @@ static bool same_nodes(const struct fault *a, const struct fault *b)
 }
 
 /* Is `end` what undoes `begin`? */
-static bool undoes(const struct fault *end, const struct fault *begin)
+bool shrink_undoes(const struct fault *end, const struct fault *begin)
 {
     switch (end->kind) {
     case FAULT_HEAL:
@@ -73,10 +73,10 @@ static size_t pair(const struct plan *p, size_t *element)
     size_t count = 0;
     for (size_t i = 0; i < p->count; i++) {
         element[i] = NO_ELEMENT;
-        if (!is_fault(&p->step[i]))
+        if (!step_is_fault(&p->step[i]))
             continue;
         for (size_t j = i; j-- > 0 && element[i] == NO_ELEMENT;) {
-            if (element[j] == NO_ELEMENT || ended[j] || !undoes(&p->step[i].fault, &p->step[j].fault) ||
+            if (element[j] == NO_ELEMENT || ended[j] || !shrink_undoes(&p->step[i].fault, &p->step[j].fault) ||
                 p->step[j].at > p->step[i].at)
                 continue;
             element[i] = element[j];
@@ -97,7 +97,7 @@ static bool name_drop(struct plan_step *step, int nth)
     struct fault *f = &step->fault, shorter = *f;
     const char *rest = f->names;
     char name[FAULT_NAME];
-    if (!is_fault(step) || nth >= f->nodes)
+    if (!step_is_fault(step) || nth >= f->nodes)
         return false;
     const bool of_links =
         f->kind == FAULT_CUT || f->kind == FAULT_HEAL || f->kind == FAULT_CUT_ONE_WAY || f->kind == FAULT_RESET;
@@ -139,7 +139,7 @@ void shrink_faults(struct shrinker *s)
 
 void shrink_singly(struct shrinker *s)
 {
-    shrink_steps(s, is_fault);
+    shrink_steps(s, step_is_fault);
     while (!shrinker_over(s) && names_drop_one(s)) {
     }
 }

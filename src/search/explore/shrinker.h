@@ -44,6 +44,10 @@ struct shrinker {
     unsigned patience;              /* seconds for a trial: a simulation can be busy for ever at one moment of its time */
     const struct explore_outcome *last; /* of the run that ended last; valid until the next one starts */
     const char *last_path;
+    bool has_workload;              /* shrink_workload reduces its faults */
+    bool is_spent;                  /* ... and has run out of trials */
+    struct shrink_fault *remaining;
+    size_t remainings;
     struct drd_error *e;
     bool failed;
 };
@@ -71,6 +75,8 @@ size_t selection_run(struct selection *x); /* how many elements are left */
 
 /* ---- stages; each leaves the best as small as it can ---- */
 void shrink_faults(struct shrinker *s);     /* shrink_steps.c: each with what undoes it */
+bool step_is_fault(const struct plan_step *step);
+bool shrink_undoes(const struct fault *end, const struct fault *begin);
 void shrink_singly(struct shrinker *s);     /* each by itself, then the nodes it names */
 void shrink_steps(struct shrinker *s, bool (*of)(const struct plan_step *));
 void shrink_terms(struct shrinker *s);      /* shrink_time.c */
@@ -86,5 +92,12 @@ size_t shrink_holds_count(struct shrinker *s); /* shrink_holds.c */
 void shrink_holds(struct shrinker *s);
 void shrink_holds_conclude(struct shrinker *s); /* notes in the best run what its holds are needed for */
 void shrink_delays(struct shrinker *s, bool (*of)(const struct plan_step *));
+
+/* ---- shrink_workload.c: in place of those stages, for a run with the lines of docs/workloads.md ---- */
+bool shrink_has_workload(const struct shrink_origin *from);
+bool shrink_is_costly(const struct shrink_origin *from); /* too much so for further stages */
+void shrink_workload_prepare(struct shrinker *s);        /* switches off the checks that trials do not need */
+void shrink_workload(struct shrinker *s);
+void shrink_workload_conclude(struct shrinker *s); /* notes in the best run which faults it needs */
 
 #endif

@@ -91,6 +91,23 @@ static void tell_parting(void *context, const char *where)
     cmd_warn("the rerun fails in the same way, but a program or file may have changed; first difference %s", where);
 }
 
+static void print_remaining(const struct shrink_result *r)
+{
+    for (const struct shrink_fault *f = r->remaining; f < r->remaining + r->remainings; f++) {
+        char words[FAULT_TEXT];
+        printf("%-10s ", f->reruns ? "needed" : "untested");
+        escape_terminal(fault_text(&f->fault, words, sizeof words), stdout);
+        printf(" at %.3f s", (double)f->at / 1e9);
+        if (f->reruns)
+            printf(": %u rerun%s without it did not fail", f->reruns, f->reruns == 1 ? "" : "s");
+        putchar('\n');
+    }
+    if (r->is_spent)
+        puts("The budget of runs is spent. To try more, shrink the new run, or use --for 5min.");
+    if (r->remainings || r->is_spent)
+        putchar('\n');
+}
+
 static void print_end(const struct shrink_origin *from, const struct shrink_result *r, const char *path)
 {
     char before[TEXT_MAX], after[TEXT_MAX], id[REFS_ID + 1], *text = plan_text(&r->plan);
@@ -101,6 +118,7 @@ static void print_end(const struct shrink_origin *from, const struct shrink_resu
            text_count(b->events, before, sizeof before), text_count(a->events, after, sizeof after), b->faults,
            a->faults, b->messages, a->messages, r->tries, r->seconds,
            r->stopped ? "; stopped early, it may shrink further" : "");
+    print_remaining(r);
     if (r->plan.count)
         puts("The remaining plan (see drd help simulate):");
     for (char *rest = text, *line; rest && (line = strsep(&rest, "\n")) && *line;) {
@@ -121,6 +139,22 @@ static void json_stage(struct json_writer *j, const struct shrink_stage *s)
     jw_put_uint(j, "events_before", s->events_before);
     jw_put_uint(j, "events_after", s->events_after);
     jw_put_uint(j, "runs", s->tries);
+    jw_end(j);
+}
+
+static void json_remaining(struct json_writer *j, const struct shrink_result *r)
+{
+    if (!r->remainings)
+        return;
+    jw_put_array(j, "remaining");
+    for (const struct shrink_fault *f = r->remaining; f < r->remaining + r->remainings; f++) {
+        char words[FAULT_TEXT];
+        jw_object(j);
+        jw_put_uint(j, "at_ns", f->at);
+        jw_put_string(j, "fault", fault_text(&f->fault, words, sizeof words));
+        jw_put_uint(j, "reruns_without", f->reruns);
+        jw_end(j);
+    }
     jw_end(j);
 }
 
@@ -153,6 +187,7 @@ static void print_json(const struct telling *t, const struct shrink_origin *from
         jw_put_string(&j, "parts", r->parting);
     jw_put_uint(&j, "real_ns", (uint64_t)(r->seconds * 1e9));
     jw_put_bool(&j, "stopped", r->stopped);
+    json_remaining(&j, r);
     jw_put_array(&j, "stages");
     for (size_t i = 0; i < t->stages; i++)
         json_stage(&j, &t->stage[i]);
@@ -180,7 +215,7 @@ static bool cause_find(const struct shrink_options *o, const char *path, struct 
                                              .stop = o->stop,
                                              .progress = tell_experiment,
                                              .context = t};
-    if (r->stopped || (o->seconds && r->seconds >= (double)o->seconds))
+    if (r->stopped || r->is_costly || (o->seconds && r->seconds >= (double)o->seconds))
         return true;
     if (!diagnose(path, &wanted, e))
         return false;
@@ -302,6 +337,7 @@ const struct drd_command cmd_shrink = {
     .help = "Ends the run soon after its failure. Then removes holds, faults, terms, idle\n"
             "time, client requests and overrides, as long as the run fails with the same\n"
             "fingerprint. A recorded failure is first repeated in the simulator.\n"
+            "A workload's run only loses faults and delays, within about a minute.\n"
             "\n"
             "If the failure needs no faults, further reruns look for its cause: a missing\n"
             "wait, a timer, random bytes or the clock. A few more look for a second flaky\n"
