@@ -2,6 +2,7 @@
 package kv
 
 import (
+	"encoding/json"
 	"io"
 	"strings"
 	"sync"
@@ -25,33 +26,74 @@ func (s *store) Apply(entry *raft.Log) any {
 	return nil
 }
 
-func (s *store) Snapshot() (raft.FSMSnapshot, error) { return nil, io.EOF }
-func (s *store) Restore(io.ReadCloser) error         { return io.EOF }
+func (s *store) Snapshot() (raft.FSMSnapshot, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	data, err := json.Marshal(s.values)
+	return snapshot(data), err
+}
 
-func start(t *testing.T) map[*raft.Raft]*store {
-	var members raft.Configuration
-	var transports []*raft.InmemTransport
-	for _, name := range []string{"a", "b", "c"} {
-		address, transport := raft.NewInmemTransport(raft.ServerAddress(name))
-		members.Servers = append(members.Servers, raft.Server{ID: raft.ServerID(name), Address: address})
-		for _, other := range transports {
-			transport.Connect(other.LocalAddr(), other)
-			other.Connect(address, transport)
-		}
-		transports = append(transports, transport)
+func (s *store) Restore(in io.ReadCloser) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	clear(s.values)
+	return json.NewDecoder(in).Decode(&s.values)
+}
+
+type snapshot []byte
+
+func (s snapshot) Release() {}
+
+func (s snapshot) Persist(sink raft.SnapshotSink) error {
+	if _, err := sink.Write(s); err != nil {
+		return err
 	}
+	return sink.Close()
+}
 
-	nodes := map[*raft.Raft]*store{}
-	for i, transport := range transports {
-		config := raft.DefaultConfig()
-		config.LocalID, config.LogOutput = members.Servers[i].ID, io.Discard
-		log, state := raft.NewInmemStore(), &store{values: map[string]string{}}
-		node, err := raft.NewRaft(config, state, log, log, raft.NewInmemSnapshotStore(), transport)
+// A machine has what survives a restart.
+type machine struct {
+	transport *raft.InmemTransport
+	log       *raft.InmemStore
+	snapshots raft.SnapshotStore
+}
+
+func machines(t *testing.T) (all []machine) {
+	for _, name := range []raft.ServerAddress{"a", "b", "c"} {
+		_, transport := raft.NewInmemTransport(name)
+		snapshots, err := raft.NewFileSnapshotStore(t.TempDir(), 2, io.Discard)
 		if err != nil {
 			t.Fatal(err)
 		}
-		node.BootstrapCluster(members)
-		t.Cleanup(func() { node.Shutdown().Error() })
+		all = append(all, machine{transport, raft.NewInmemStore(), snapshots})
+	}
+	return all
+}
+
+func (m machine) boot(t *testing.T, all []machine) (*raft.Raft, *store) {
+	var members raft.Configuration
+	for _, other := range all {
+		address := other.transport.LocalAddr()
+		members.Servers = append(members.Servers, raft.Server{ID: raft.ServerID(address), Address: address})
+		m.transport.Connect(address, other.transport)
+	}
+
+	config := raft.DefaultConfig()
+	config.LocalID, config.LogOutput, config.TrailingLogs = raft.ServerID(m.transport.LocalAddr()), io.Discard, 10
+	state := &store{values: map[string]string{}}
+	node, err := raft.NewRaft(config, state, m.log, m.log, m.snapshots, m.transport)
+	if err != nil {
+		t.Fatal(err)
+	}
+	node.BootstrapCluster(members) // A restarted node declines.
+	t.Cleanup(func() { node.Shutdown().Error() })
+	return node, state
+}
+
+func start(t *testing.T) map[*raft.Raft]*store {
+	nodes, all := map[*raft.Raft]*store{}, machines(t)
+	for _, m := range all {
+		node, state := m.boot(t, all)
 		nodes[node] = state
 	}
 	return nodes
