@@ -44,13 +44,21 @@ static bool is_same_moment(uint64_t a, uint64_t b)
 
 /* ---- damage ---- */
 
-/* A fault's record has only the base name of its file. NULL: the run does not have the path. */
+/* A fault's record may have only the base name of its file. NULL: the run does not have the path. */
 static const struct disk_effect *effect_of(const struct fault_story *s, const struct incident *damage)
 {
+    size_t earlier = 0; /* A plan may damage several files of a node at once. */
+    for (const struct incident *i = s->incidents->item; i < damage; i++)
+        earlier +=
+            incident_is_damage(i) && text_is(i->text, damage->text) && is_same_moment(i->at.time, damage->at.time);
+
     for (const struct disk_effect *e = s->effects.item; e < s->effects.item + s->effects.count; e++) {
         const bool is_by_damage = e->kind == DISK_FLIPPED || e->kind == DISK_TRUNCATED;
-        if (is_by_damage && incident_is_of(damage, e->node) && is_same_moment(e->time, damage->at.time))
+        if (!is_by_damage || !incident_is_of(damage, e->node) || !is_same_moment(e->time, damage->at.time))
+            continue;
+        if (!earlier)
             return e;
+        earlier--;
     }
     return NULL;
 }
