@@ -114,6 +114,13 @@ shows 'possible: a fault flipped a bit in n1.s [^ ]*n1.log at 1.1 s' \
     'n1 stopped after a fault had damaged its files, which is no crash'
 lacks 'crashed\|killed'
 
+# ---- the memory limit is a crash of the node, also during the set-up ----
+grows='[ -f log ] || { echo good >log; sync log .; sleep 9; }; x=0123456789; while :; do x=$x$x; done'
+simulate memory "DRD_NODE=n1 sh -c '$grows' & sleep 5" "workload\nmemory 32M\n$damage"
+explain 2 memory
+shows '^error: n1 allocated [.0-9]* MiB, and reached the memory limit of 32.0 MiB' 'possible: a fault flipped a bit in n1'
+is_kind memory crash
+
 # ---- what came before the promise is only possible, until reruns prove it ----
 simulate acted 'echo DRD ready; echo DRD action compact node=n1; sleep 1; echo "DRD broken watch: an event is missing"'
 explain 1 acted

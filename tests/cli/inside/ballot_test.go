@@ -3,6 +3,7 @@ package ballot
 
 import (
 	"net"
+	"os"
 	"testing"
 	"time"
 )
@@ -24,6 +25,9 @@ func check(t *testing.T, hasSockets bool) {
 	time.Sleep(time.Second)
 	peers[1].mu.Lock()
 	defer peers[1].mu.Unlock()
+	if peers[1].role != leader && os.Getenv("BUG") == "promises" {
+		os.Stdout.WriteString("DRD broken office: node 1 does not lead\n")
+	}
 	if peers[1].role != leader {
 		t.Error("the first leader has lost its office")
 	}
