@@ -28,6 +28,14 @@ static void action_announce(struct etcd *x, int node, struct chance *c)
     action_begin(node);
 }
 
+/* The clients write all the time. As an action, a write also draws faults to the moments around its answer. */
+static bool put(void *context, struct chance *c, struct drd_error *e)
+{
+    const int node = etcd_any_node(context, c);
+    action_announce(context, node, c);
+    return etcd_checked_put(context, node, (int)chance_below(c, SHARED_KEYS), 0, e);
+}
+
 static bool compact(void *context, struct chance *c, struct drd_error *e)
 {
     struct etcd *x = context;
@@ -169,8 +177,13 @@ static bool replace(void *context, struct chance *c, struct drd_error *e)
 void etcd_operator_start(struct etcd *x, struct chance *c)
 {
     static const struct action actions[] = {
-        {"compact", 1, compact}, {"defragment", 1, defragment}, {"move-leader", 2, move_leader},
-        {"restart", 1, restart}, {"replace", 3, replace},       {0},
+        {"write", 1, put},
+        {"compact", 1, compact},
+        {"defragment", 1, defragment},
+        {"move-leader", 2, move_leader},
+        {"restart", 1, restart},
+        {"replace", 3, replace},
+        {0},
     };
     workload_operate(x->options, actions, c, x->end - 2 * SECOND, PAUSE, x);
 }

@@ -7,6 +7,7 @@
 
 #define CLIENTS 4
 #define PAUSE (130 * MILLISECOND)
+#define REDRAWS 2
 #define BURST 8 /* requests without a pause */
 #define PAST 30 /* revisions */
 
@@ -162,16 +163,30 @@ static void do_transaction(struct etcd *x, int node, struct chance *c, struct dr
     }
 }
 
+/* A client that waits for a partitioned member writes nothing, so it tries such a member less often. */
+static int node_draw(const struct etcd *x, const uint64_t *avoided_until, struct chance *c)
+{
+    int node = etcd_any_node(x, c);
+    for (int i = 0; i < REDRAWS; i++) {
+        const int other = etcd_any_node(x, c);
+        if (workload_now() < avoided_until[node])
+            node = other;
+    }
+    return node;
+}
+
 static void client_step(void *context, struct chance *c)
 {
     static void (*const kinds[])(struct etcd *, int, struct chance *, struct drd_error *) = {
         do_put, do_put, do_put, do_put, do_delete, do_delete, do_transaction, do_read, do_read, do_read_past,
     };
+    static uint64_t avoided_until[WORKLOAD_NODES + 1];
     struct etcd *x = context;
     struct drd_error e = {0};
     for (int left = chance_below(c, 16) ? 1 : BURST; left && !e.exit_code && etcd_await_turn(x); left--) {
-        const int node = etcd_any_node(x, c);
+        const int node = node_draw(x, avoided_until, c);
         kinds[chance_below(c, sizeof kinds / sizeof *kinds)](x, node, c, &e);
+        avoided_until[node] = e.exit_code == DRD_EXIT_TIMEOUT ? workload_now() + 2 * SECOND : 0;
     }
 }
 
