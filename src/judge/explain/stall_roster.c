@@ -110,6 +110,18 @@ static bool has_other_cluster_id(const struct stall_inquiry *q, int node)
     return *ours->id && *theirs->id && strcmp(ours->id, theirs->id) != 0;
 }
 
+/* A server has one id in all of its groups, and may have failed to start its node of this group. */
+static const char *server_in_other_group(const struct stall_inquiry *q, const char *id)
+{
+    const struct raft_model *m = q->model;
+    for (size_t i = 0; m->cluster[q->evidence->cluster].named_group && i < m->processes; i++) {
+        const struct raft_process *p = &m->process[i];
+        if (p->named_group && !*p->self && p->node >= 0 && !strcmp(m->node[p->node].id, id))
+            return p->name;
+    }
+    return NULL;
+}
+
 static bool has_node_without_id(const struct stall_inquiry *q)
 {
     for (size_t i = 0; i < q->model->nodes; i++) {
@@ -162,7 +174,10 @@ struct stall_member stall_member_of_id(const struct stall_inquiry *q, const char
                            has_new_id ? IDENTITY_FORMER : IDENTITY_NODE);
     }
 
-    const char *server = server_at(q, id);
+    const char *server = server_in_other_group(q, id);
+    if (server)
+        return member_make(id, server, -1, IDENTITY_NODE);
+    server = server_at(q, id);
     if (server)
         return member_make(id, server, node_named(q, server), IDENTITY_NODE);
     const bool may_exist = (peer && peer->heard) || (!incident_port(id) && has_node_without_id(q));

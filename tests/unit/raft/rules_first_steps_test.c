@@ -239,30 +239,51 @@ static void a_node_loads_its_whole_log(void **state)
     breaks_none(*state);
 }
 
-static void power_fails(struct facts *f, const char *nodes)
+static void fault(struct facts *f, enum fault_kind kind, const char *words)
 {
-    struct raft_fact fact = {.kind = RAFT_FACT_FAULT, .fault = FAULT_CRASH, .text = "crash"};
-    text_copy(nodes, fact.peer, sizeof fact.peer);
+    struct raft_fact fact = {.kind = RAFT_FACT_FAULT, .fault = kind};
+    text_copy(words, fact.peer, sizeof fact.peer);
     raft_model_step(f->model, &fact);
 }
 
 static void a_node_loads_less_than_it_had_committed(void **state)
 {
     struct facts *f = *state;
-    power_fails(f, "s0 s2");
+    fault(f, FAULT_CRASH, "s0 s2");
     returns(f, 3, 2);
     assert_string_equal(said(&break_find(f, RAFT_T14)->says),
-                        "s1, after a restart, has a log that ends at index 2; it had committed index 3 before");
+                        "s1 restarted with a log that ends at index 2; it had held index 3");
+}
+
+static void a_loss_is_remembered_over_restarts(void **state)
+{
+    struct facts *f = *state;
+    facts_restart(f, 1);
+    born(f, 1);
+    const uint32_t process = f->process[1];
+    append(f, 1, 1);
+    returns(f, 3, 1);
+    assert_int_equal(break_find(f, RAFT_T14)->at.process, process);
 }
 
 static void a_power_failure_is_blamed_for_that(void **state)
 {
     struct facts *f = *state;
-    power_fails(f, "s0 s1");
+    fault(f, FAULT_CRASH, "s0 s1");
     returns(f, 3, 2);
     assert_null(break_find(f, RAFT_T14));
     assert_true(break_find(f, RAFT_T25)->harmless);
     assert_string_equal(break_find(f, RAFT_T25)->shape, "power");
+}
+
+static void damage_is_blamed_if_a_leader_resets_its_log(void **state)
+{
+    struct facts *f = *state;
+    fault(f, FAULT_DAMAGE, "s0 flip 1");
+    probed(f, 0, (struct raft_fact){.kind = RAFT_FACT_TRUNCATE, .index = 0});
+    raft_model_finish(f->model);
+    assert_null(break_find(f, RAFT_T20));
+    assert_int_equal(break_find(f, RAFT_T25)->other, RAFT_T20);
 }
 
 #define TEST(function) cmocka_unit_test_setup_teardown(function, setup, facts_teardown)
@@ -283,6 +304,8 @@ int main(void)
         GROUP_TEST(a_run_may_end_before_the_removal),
         GROUP_TEST(a_node_loads_its_whole_log),
         GROUP_TEST(a_node_loads_less_than_it_had_committed),
+        GROUP_TEST(damage_is_blamed_if_a_leader_resets_its_log),
+        GROUP_TEST(a_loss_is_remembered_over_restarts),
         GROUP_TEST(a_power_failure_is_blamed_for_that),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

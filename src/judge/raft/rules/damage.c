@@ -37,20 +37,46 @@ static void environment_blame(struct raft_break *b, const char *shape)
     b->is_latent = false;
 }
 
+/* A node that trusts a damaged list of members counts wrong majorities, and one that cannot read an entry resets its
+ * log. */
+static bool may_follow_from_damage(const struct raft_break *b)
+{
+    switch (b->class) {
+    case RAFT_T02:
+    case RAFT_T09:
+    case RAFT_T10:
+    case RAFT_T19:
+    case RAFT_T20: return true;
+    default: return b->class == RAFT_T08 && !strcmp(b->shape, "lowered");
+    }
+}
+
+/* Entries are lost only by a power failure after their append. A node may delete its state for what it lost earlier. */
+static bool follows_power_failure(const struct raft_model *m, const struct raft_break *b)
+{
+    const struct raft_incident *i = b->class == RAFT_T14 ? fault_before(m, &b->at, FAULT_CRASH) : NULL;
+    const bool has_append = !strcmp(b->shape, "stated") && b->reasons && b->reason[0].at.order < b->at.order;
+    return i && (!has_append || b->reason[0].at.order < i->at.order);
+}
+
 static void finish(struct raft_model *m, void *state)
 {
     (void)state;
     for (struct raft_break *b = m->rule_break; b < m->rule_break + m->breaks; b++) {
         const bool is_loss = b->class == RAFT_T14 || b->class == RAFT_T15 || b->class == RAFT_T25;
-        /* If DRD reads the node's writes, it knows what was synced, and names that. */
-        const bool may_be_unsynced = b->class == RAFT_T14 && m->cluster[b->cluster].stated_dialect.reports_loaded_log;
+        /* If DRD reads the node's files, it knows what was synced and what was read back, and names that. */
+        const bool has_unread_files = m->cluster[b->cluster].stated_dialect.reports_loaded_log;
         if (is_loss && fault_before(m, &b->at, FAULT_DAMAGE)) {
             environment_blame(b, "damaged");
             b->likely = false;
             sentence_say(&b->says, " (one of its files had been damaged)");
-        } else if (may_be_unsynced && fault_before(m, &b->at, FAULT_CRASH)) {
+        } else if (has_unread_files && may_follow_from_damage(b) && fault_before(m, &b->at, FAULT_DAMAGE)) {
+            break_or(b, b->class, "DRD did not see whether the node had read the damaged bytes");
+            environment_blame(b, "damaged");
+            sentence_say(&b->says, " (one of its files had been damaged)");
+        } else if (has_unread_files && follows_power_failure(m, b)) {
             environment_blame(b, "power");
-            sentence_say(&b->says, " (it had had a power failure)");
+            sentence_say(&b->says, " (it had a power failure)");
             break_likely(b, "its writes to the log were not read: it had probably not synced the entries");
         }
     }

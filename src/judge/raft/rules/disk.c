@@ -583,9 +583,7 @@ static void restart(struct step *s, void *state)
     }
     if (d->compacted.index)
         compacted_early(s, d, &d->compacted);
-    restart_begins(s->node, d);
-    if (step_dialect(s)->reports_loaded_log)
-        d->cut.at = step_witness(s, RAFT_HOW_STATED, true);
+    restart_begins(s, d);
 }
 
 const struct raft_rules rules_disk = {

@@ -58,6 +58,7 @@ struct disk {
     uint64_t relied_on;        /* the last of its entries that was known to be committed then */
     uint64_t committed;        /* what it had committed when it started, and the event that shows it */
     struct raft_witness committed_at;
+    struct place held;         /* with reports_loaded_log: the most up-to-date end that its log had in an earlier life */
     bool is_deleted;           /* It has deleted its state, so its next life has nothing to remember (rules/deleted.c). */
     struct place cut;          /* by a mark it says that its log ends before that; at.how is RAFT_HOW_NONE: it does not */
 };
@@ -69,7 +70,7 @@ static inline bool on_file(const struct raft_fact *f)
 
 /* rules/restart.c */
 
-void restart_begins(struct raft_node *n, struct disk *d);      /* keep what is kept; before the model forgets its own */
+void restart_begins(struct step *s, struct disk *d);           /* keep what is kept; before the model forgets its own */
 void restart_loads(struct step *s, struct disk *d);            /* the fact was read back from the log's files */
 void restart_loaded(struct step *s, struct disk *d);           /* all was, if that is not known already */
 void restart_forgets(struct step *s, const struct disk *d);    /* it deletes what it read back? */

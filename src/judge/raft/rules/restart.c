@@ -277,15 +277,56 @@ void restart_states_log(struct step *s, struct disk *d)
     bool was_told = s->node->book.heard.at.how != RAFT_HOW_NONE || s->node->leading;
     if (f->kind == RAFT_FACT_APPEND && f->entry.index > d->ended)
         restart_recovers(s, d, f->entry.term, true); /* from a leader of that term */
-    if (step_dialect(s)->reports_loaded_log && s->node->book.trigger.at.how == RAFT_HOW_NONE && !was_told)
-        d->cut.index = f->kind == RAFT_FACT_APPEND ? f->entry.index : f->index;
+    if (step_dialect(s)->reports_loaded_log) {
+        if (!was_told && d->cut.at.order == d->start.order)
+            d->cut.index = f->kind == RAFT_FACT_APPEND ? f->entry.index : f->index;
+        return;
+    }
     if (f->kind == RAFT_FACT_TRUNCATE && !was_told && !d->rewritten && f->index < stated_end(d))
         d->cut = (struct place){f->index, 0, step_witness(s, RAFT_HOW_STATED, true)};
+}
+
+static struct place log_end_of(struct raft_node *n)
+{
+    const struct raft_slot *slot = raft_node_slot(n, n->last);
+    return slot ? (struct place){n->last, slot->variant->term, slot->witness} : (struct place){.index = n->last};
+}
+
+static bool is_behind(const struct place *end, const struct place *other)
+{
+    const bool has_terms = end->term && other->term && end->term != other->term;
+    return has_terms ? end->term < other->term : end->index < other->index;
+}
+
+/* The node has loaded less than it had, perhaps several restarts ago, and votes before a leader has repaired its log. A
+ * leader may have counted any of those entries. Without a violation, they may as well have been unacknowledged. */
+static void check_loaded_less(struct step *s, struct disk *d)
+{
+    const struct place end = log_end_of(s->node);
+    if (d->cut.at.how == RAFT_HOW_NONE || d->cut.index >= d->held.index || !is_behind(&end, &d->held))
+        return;
+    struct raft_break *b = break_add(s, RAFT_T14, RAFT_SPOILS_LOG, 0, d->cut.index + 1, "");
+    if (!b) {
+        break_lower(s, RAFT_T14, RAFT_SPOILS_LOG, d->cut.index + 1);
+        return;
+    }
+    const struct raft_witness votes = b->at;
+    break_text(b, "stated", "{} restarted with a log that ends at index {}; it had held index {}",
+               say_subject(s->node->name), say_index(d->cut.index), say_index(d->held.index));
+    break_reason(b, &d->held.at, "has index {} in its log", say_index(d->held.index));
+    break_reason(b, &votes, "votes in term {} without that entry", say_term(s->fact->term));
+    break_likely(b, "the entries may never have been on stable storage; files in a supported format would show it");
+    b->at = d->cut.at;
+    b->harmless = true;
 }
 
 /* A node may say that its log is empty and then what it reads back: it is lost if it votes without it. */
 void restart_votes(struct step *s, struct disk *d)
 {
+    if (step_dialect(s)->reports_loaded_log) {
+        check_loaded_less(s, d);
+        return;
+    }
     if (d->cut.at.how == RAFT_HOW_NONE || s->node->last >= stated_end(d))
         return;
     if (fact_is_probed(s->fact) && s->node->last >= d->relied_on)
@@ -397,8 +438,18 @@ static uint64_t last_relied_on(struct raft_node *n, const struct disk *old)
     return committed > old->relied_on ? committed : old->relied_on;
 }
 
-void restart_begins(struct raft_node *n, struct disk *d)
+/* A node that has not regained what it lost keeps the restart at which it lost it. */
+static void held_carry(struct step *s, struct disk *d, const struct disk *old)
 {
+    const struct place end = log_end_of(s->node);
+    const bool is_still_short = old->cut.index < old->held.index && is_behind(&end, &old->held);
+    d->held = is_still_short ? old->held : end;
+    d->cut = is_still_short ? old->cut : (struct place){.at = step_witness(s, RAFT_HOW_STATED, true)};
+}
+
+void restart_begins(struct step *s, struct disk *d)
+{
+    struct raft_node *n = s->node;
     struct disk old = *d;
     if (!old.restarted || old.read_log || old.rewritten) /* else it died before it had looked: they are what they were */
         ends_of_log(n, &old);
@@ -429,4 +480,6 @@ void restart_begins(struct raft_node *n, struct disk *d)
         d->committed_at = old.committed_at;
     }
     memcpy(d->history, old.history, sizeof d->history);
+    if (step_dialect(s)->reports_loaded_log)
+        held_carry(s, d, &old);
 }

@@ -74,10 +74,11 @@ static void torn_report(struct step *s, struct databases *all, const struct mism
         return;
     if (!is_decided)
         break_text(b, "torn",
-                   "{} stored index {} with revision {}, and {} stored index {} with revision {}: an index and its "
-                   "changes were not written together, so a restart could skip or repeat an entry",
+                   "{} stored index {} with revision {}, which contradicts {} index {} with revision {}: a restart at "
+                   "one of these writes would skip or repeat an entry",
                    say_subject(of.node->name), say_index(p->index), say_number(p->revision),
-                   say_node(s->model->node[other->at.node].name), say_index(other->index), say_number(other->revision));
+                   say_text(other->at.node == p->at.node ? "its own" : "another node's"), say_index(other->index),
+                   say_number(other->revision));
     else if (p == &f->low)
         break_text(b, "torn", "{} stored index {} in its database before that entry's change; a restart would skip it",
                    say_subject(of.node->name), say_index(p->index));
