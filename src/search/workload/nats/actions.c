@@ -390,21 +390,14 @@ static bool lame_duck(void *context, struct chance *c, struct drd_error *e)
     return signal_and_restart(node, SIGUSR2, e);
 }
 
-static bool health_attempt(void *node, struct drd_error *e)
-{
-    json_t *health = nats_monitor(*(int *)node, "/healthz", e);
-    json_decref(health);
-    return health;
-}
-
 static bool rolling_restart(void *context, struct chance *c, struct drd_error *e)
 {
     const struct console *o = context;
     begin(0);
     for (unsigned left = servers_of(o->nats); left && workload_now() < o->end;) {
-        int node = node_draw(left, c);
+        const int node = node_draw(left, c);
         left &= ~(1u << node);
-        if (!signal_and_restart(node, SIGTERM, e) || !workload_within(15 * SECOND, health_attempt, &node, e))
+        if (!nats_server_restart(node, e))
             return false;
     }
     return true;
@@ -412,8 +405,8 @@ static bool rolling_restart(void *context, struct chance *c, struct drd_error *e
 
 static bool reload(void *context, struct chance *c, struct drd_error *e)
 {
-    int node = node_draw(servers_of(((struct console *)context)->nats), c);
-    if (!health_attempt(&node, NULL)) /* SIGHUP kills a server that is still starting. */
+    const int node = node_draw(servers_of(((struct console *)context)->nats), c);
+    if (!nats_server_is_healthy(node, NULL)) /* SIGHUP kills a server that is still starting. */
         return false;
     begin(node);
     return cluster_signal(node, SIGHUP, e);

@@ -3,6 +3,7 @@
 
 #define FAULTS_END (20 * SECOND) /* `until` in the models */
 #define CLIENTS_END (24 * SECOND)
+#define OLD_MESSAGES 16
 
 /* A minority of all servers may be damaged, which must also be a minority of each stream. */
 static int replicas_draw(const struct workload_options *o, struct chance *c)
@@ -55,10 +56,37 @@ static bool setup_attempt(void *client, struct drd_error *e)
             return error_wrap(e, "cannot create consumer %s", c->asset.name);
         c->asset.is_standing = true;
     }
+    for (const struct nats_stream *s = n->stream; s < n->stream + n->streams; s++)
+        if (!nats_stream_info(k, s, e) || !is_replicated(k, s->asset.name, e))
+            return false;
     for (const struct nats_consumer *c = n->consumer; c < n->consumer + n->consumers; c++)
         if (!nats_consumer_info(k, c, e) || !is_replicated(k, c->asset.name, e))
             return false;
     return true;
+}
+
+static void setup_await(struct nats_client *k)
+{
+    struct drd_error e = {0};
+    if (!workload_within(30 * SECOND, setup_attempt, k, &e))
+        workload_unchecked("the set-up failed: %s", e.message);
+}
+
+/* A young server can rebuild everything from its Raft logs, unlike one that has run for some minutes. A server that
+ * shuts down writes snapshots and compacts those logs. */
+static void cluster_age(struct nats_client *k)
+{
+    struct nats *n = k->nats;
+    struct drd_error e = {0};
+    for (struct nats_stream *s = n->stream; s < n->stream + n->streams; s++)
+        for (int i = 0; i < (s->ledger.history ? 2 : OLD_MESSAGES); i++)
+            nats_publish(k, s, NULL);
+    workload_sleep(SECOND); /* Followers learn of the last commit with the next heartbeat. */
+    for (int node = 1; node <= n->options->nodes; node++)
+        if (!nats_server_restart(node, &e))
+            workload_unchecked("the set-up failed: %s", e.message);
+    nats_link_close(&k->link);
+    setup_await(k);
 }
 
 static void clients_start(struct nats *n, struct chance *c, uint64_t end)
@@ -91,9 +119,9 @@ void nats_workload(const struct workload_options *o, struct chance *c)
     nats_servers_start(&n, c);
     assets_draw(&n, c);
     struct nats_client *k = nats_client_create(&n, c);
-    struct drd_error e = {0};
-    if (!workload_within(30 * SECOND, setup_attempt, k, &e))
-        workload_unchecked("the set-up failed: %s", e.message);
+    setup_await(k);
+    if (chance_below(c, 2))
+        cluster_age(k);
     nats_link_close(&k->link);
 
     workload_ready();

@@ -114,6 +114,8 @@ const json_t *nats_view_consumer(const json_t *view, const struct nats_consumer 
 /* ---- servers.c ---- */
 
 void nats_servers_start(struct nats *n, struct chance *c); /* waits until all answer, and sets n->setting */
+bool nats_server_is_healthy(int node, struct drd_error *e);
+bool nats_server_restart(int node, struct drd_error *e); /* gracefully; waits until it is healthy */
 
 /* ---- assets.c ---- */
 
@@ -142,7 +144,8 @@ bool nats_consumer_has_two_leaders(const struct nats *n, const struct nats_consu
 /* ---- replicas.c ---- */
 
 void nats_audit_step(void *client, struct chance *c); /* checks what holds even during faults */
-void nats_replicas_read(struct nats_client *k, struct nats_stream *s, unsigned nodes);
+/* Checks the copies on these nodes. Returns the nodes that it could not read, and then fills `e`. */
+unsigned nats_replicas_read(struct nats_client *k, struct nats_stream *s, unsigned nodes, struct drd_error *e);
 
 /* ---- actions.c ---- */
 

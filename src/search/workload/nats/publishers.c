@@ -33,7 +33,7 @@ static struct nats_message *message_add(struct nats_stream *s, const char *token
 
 bool nats_publish(struct nats_client *k, struct nats_stream *s, struct drd_error *e)
 {
-    return store(k, s, message_add(s, "a"), e);
+    return store(k, s, message_add(s, s->ledger.history ? "k2" : "a"), e);
 }
 
 static void publish_new(struct nats_client *k, struct chance *c)

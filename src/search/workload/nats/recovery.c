@@ -12,6 +12,7 @@ struct check {
     struct nats_stream *stream;
     json_t *view[WORKLOAD_NODES + 1]; /* NULL: the server is down */
     unsigned caught_up;               /* the replicas of `stream` */
+    unsigned read[NATS_STREAMS];      /* the replicas whose messages are checked */
     struct promise promise;           /* that the last attempt found broken */
 };
 
@@ -56,20 +57,35 @@ static bool views_read(void *check, struct drd_error *e)
     return error_wrap(e, "a server does not run again after the faults");
 }
 
+/* The stream does not answer. That is a loss if the cluster does not know it, or most of its servers have deleted it.
+ */
 static bool stream_fails(struct check *c, struct drd_error *e)
 {
     const struct nats_ledger *l = &c->stream->ledger;
-    if (c->client->code != NATS_NO_STREAM)
+    int running = 0, holders = 0, replicas = c->nats->replicas;
+    for (int node = 1; node <= c->nats->options->nodes; node++) {
+        const json_t *own = nats_view_stream(c->view[node], c->stream);
+        running += c->view[node] != NULL;
+        holders += own != NULL;
+        if (own)
+            replicas = (int)jr_uint(json_object_get(own, "config"), "num_replicas");
+    }
+    const int most_holders = holders + c->nats->options->nodes - running;
+    if (c->client->code != NATS_NO_STREAM && 2 * most_holders > replicas)
         return error_wrap(blame(c, "stream-unavailable", 0, e), "stream %s does not serve again after the faults",
                           l->stream);
-    for (size_t i = l->count; i--;) {
-        if (!nats_ledger_must_keep(l, l->message[i]))
-            continue;
-        c->promise = nats_ledger_promise(l, "stream-lost", 0, l->message[i]);
-        return error_set(e, DRD_EXIT_DIFFERS, "stream %s is gone, with the acknowledged \"%s\"", l->stream,
-                         l->message[i]->id);
-    }
-    return BROKEN(c, "stream-lost", 0, e, "stream %s is gone, although its creation was acknowledged", l->stream);
+
+    const struct nats_message *lost = NULL;
+    for (size_t i = 0; i < l->count; i++)
+        if (nats_ledger_must_keep(l, l->message[i]))
+            lost = l->message[i];
+    c->promise = nats_ledger_promise(l, "stream-lost", 0, holders ? NULL : lost);
+    if (holders)
+        return error_set(e, DRD_EXIT_DIFFERS, "stream %s does not answer, and is left on only %d of its %d servers",
+                         l->stream, holders, replicas);
+    if (lost)
+        return error_set(e, DRD_EXIT_DIFFERS, "stream %s is gone, with the acknowledged \"%s\"", l->stream, lost->id);
+    return error_set(e, DRD_EXIT_DIFFERS, "stream %s is gone, although its creation was acknowledged", l->stream);
 }
 
 static bool write_attempt(void *check, struct drd_error *e)
@@ -77,7 +93,7 @@ static bool write_attempt(void *check, struct drd_error *e)
     struct check *c = check;
     if (nats_stream_info(c->client, c->stream, e) && nats_publish(c->client, c->stream, e))
         return true;
-    return c->client->code == NATS_STORE_FAILED && c->stream->has_small_blocks ? true : stream_fails(c, e);
+    return c->client->code == NATS_STORE_FAILED && c->stream->has_small_blocks; /* It may be full. */
 }
 
 static uint64_t state_of(const json_t *info, const char *key)
@@ -193,17 +209,44 @@ static bool absence_attempt(void *check, struct drd_error *e)
     return true;
 }
 
+/* A queue accepts no reader, but its consumer shows a loss. Returns the replicas that could not be read. */
+static unsigned copies_check(struct check *c, unsigned nodes, struct drd_error *e)
+{
+    const unsigned unread =
+        c->stream->retention == NATS_LIMITS ? nats_replicas_read(c->client, c->stream, nodes, e) : 0;
+    c->read[c->stream - c->nats->stream] |= nodes & ~unread;
+    return unread;
+}
+
+/* A lost message says more than replicas that are stuck or differ. */
+static void replicas_require(struct check *c, bool (*attempt)(void *check, struct drd_error *e))
+{
+    struct drd_error e = {0};
+    if (workload_within(NATS_RECOVERY, attempt, c, &e))
+        return;
+    copies_check(c, c->caught_up, NULL);
+    workload_broken(&c->promise, "%s", e.message);
+}
+
+static void agreement_check(struct check *c)
+{
+    struct drd_error e = {0};
+    replicas_require(c, agreement_attempt);
+    const unsigned unread = copies_check(c, c->caught_up & ~c->read[c->stream - c->nats->stream], &e);
+    if (__builtin_popcount(unread) > refusals_allowed(c->nats, __builtin_popcount(c->caught_up)))
+        workload_unchecked("%s", e.message);
+}
+
 static void messages_check(struct check *c)
 {
     struct drd_error e = {0};
-    require(c, write_attempt);
-    const bool is_caught_up = workload_within(NATS_RECOVERY, catch_up_attempt, c, &e);
-    /* A lost message says more than a replica that is stuck. A queue accepts no reader, but its consumer shows a loss.
-     */
-    if (c->stream->retention == NATS_LIMITS)
-        nats_replicas_read(c->client, c->stream, c->caught_up);
-    if (!is_caught_up)
+    if (!workload_within(NATS_RECOVERY, write_attempt, c, &e)) {
+        views_read(c, NULL);
+        stream_fails(c, &e);
         workload_broken(&c->promise, "%s", e.message);
+    }
+    replicas_require(c, catch_up_attempt);
+    copies_check(c, c->caught_up, NULL); /* agreement_check tries again if this fails. */
 }
 
 static void orphans_await(const struct nats *n)
@@ -233,7 +276,10 @@ void nats_recovery_check(struct nats_client *k)
             nats_consumer_drain(k, consumer);
     if (n->options->nodes > 1)
         orphans_await(n);
-    for (c.stream = n->stream; c.stream < n->stream + n->streams; c.stream++)
-        if (c.stream->asset.existence != NATS_IN_DOUBT)
-            require(&c, c.stream->asset.existence == NATS_EXISTS ? agreement_attempt : absence_attempt);
+    for (c.stream = n->stream; c.stream < n->stream + n->streams; c.stream++) {
+        if (c.stream->asset.existence == NATS_EXISTS)
+            agreement_check(&c);
+        else if (c.stream->asset.existence == NATS_ABSENT)
+            require(&c, absence_attempt);
+    }
 }

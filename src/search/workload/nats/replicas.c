@@ -6,6 +6,7 @@
 #include "util/alloc.h"
 
 #define READERS_MOST 80 /* Five replicas are all chosen by then, except once in ten million checks. */
+#define FAILURES_MOST 20
 
 /* A former leader may still answer, so only the gaps below its last sequence count. */
 static void stream_audit(struct nats_client *k, struct nats_stream *s)
@@ -56,22 +57,22 @@ static bool copy_read(struct nats_client *k, struct nats_stream *s, struct nats_
 
 /* A consumer with one replica reads the copy on its own server, as the ordered consumers and watchers of client
  * libraries do. The cluster chooses that server at random. */
-void nats_replicas_read(struct nats_client *k, struct nats_stream *s, unsigned nodes)
+unsigned nats_replicas_read(struct nats_client *k, struct nats_stream *s, unsigned nodes, struct drd_error *e)
 {
-    struct drd_error e = {0};
     struct nats_copy copy[WORKLOAD_NODES] = {0};
     size_t copies = 0;
-    for (int reader = 0; nodes && reader < READERS_MOST; reader++) {
+    for (int reader = 0, failures = 0; nodes && reader < READERS_MOST && failures < FAILURES_MOST; reader++) {
         json_t *body =
             json_pack("{ss s{ss si sb sI}}", "stream_name", s->asset.name, "config", "ack_policy", "none",
                       "num_replicas", 1, "mem_storage", true, "inactive_threshold", (json_int_t)(600 * SECOND));
-        if (!nats_api(k, body, &e, "CONSUMER.CREATE.%s", s->asset.name)) {
+        if (!nats_api(k, body, e, "CONSUMER.CREATE.%s", s->asset.name)) {
+            failures++;
             workload_sleep(SECOND / 2);
             continue;
         }
         const int node = copy[copies].node = nats_group_of(k->nats, k->answer).leader;
-        error_set(&e, DRD_EXIT_CANNOT, "the cluster places no consumer there");
-        if (nodes & 1u << node && copy_read(k, s, &copy[copies], &e)) {
+        error_set(e, DRD_EXIT_CANNOT, "the cluster places no consumer there");
+        if (nodes & 1u << node && copy_read(k, s, &copy[copies], e)) {
             nodes &= ~(1u << node);
             copies++;
         }
@@ -80,5 +81,6 @@ void nats_replicas_read(struct nats_client *k, struct nats_stream *s, unsigned n
     for (size_t i = 0; i < WORKLOAD_NODES; i++)
         free(copy[i].stored);
     if (nodes)
-        workload_unchecked("cannot read stream %s on n%d: %s", s->asset.name, __builtin_ctz(nodes), e.message);
+        error_wrap(e, "cannot read stream %s on n%d", s->asset.name, __builtin_ctz(nodes));
+    return nodes;
 }

@@ -197,3 +197,20 @@ void nats_servers_start(struct nats *n, struct chance *c)
     if (!workload_within(20 * SECOND, setting_attempt, n, &e))
         workload_unchecked("a server did not start: %s", e.message);
 }
+
+bool nats_server_is_healthy(int node, struct drd_error *e)
+{
+    json_t *health = nats_monitor(node, "/healthz", e);
+    json_decref(health);
+    return health;
+}
+
+static bool health_attempt(void *node, struct drd_error *e)
+{
+    return nats_server_is_healthy(*(const int *)node, e);
+}
+
+bool nats_server_restart(int node, struct drd_error *e)
+{
+    return cluster_stop(node, e) && cluster_restart(node, e) && workload_within(20 * SECOND, health_attempt, &node, e);
+}
