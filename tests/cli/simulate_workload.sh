@@ -27,7 +27,7 @@ repeats() {
 
 # A broken promise ends the run at once, wherever the line goes and however it is written.
 for command in 'printf "DRD bro"; printf "ken lost: k3\nmore\n"' 'echo "DRD broken lost: k3" >&2' \
-    'echo "DRD broken lost: k3" >log' '(echo "DRD broken lost: k3"; sleep 5) | cat'; do
+    '(echo a; echo b; echo "DRD broken lost: k3") >log' '(echo "DRD broken lost: k3"; sleep 5) | cat'; do
     simulate 1 new.drd -- sh -c "(trap 'echo went on' TERM; sleep 9) & $command; echo went on"
     grep -q '^drd: the workload reported a broken promise: lost: k3$' err || wrong "$command: not reported"
     ! grep -q 'went on' out || wrong "$command: the run went on"
@@ -54,7 +54,7 @@ END
 
 # One node gets faults between "ready" and `until`, although the default model has mostly partitions.
 printf 'from ready\nuntil 3s\nevery 500ms\nkill 9 10ms\n' >model
-echo 'loops timed' >plan
+printf 'loops timed\nfiles 1\n' >plan
 simulate 0 one.drd --model model --plan plan -- sh cluster.sh 1
 [ "$(grep -c 'n1 starts' out)" -gt 1 ] || wrong "no restart of the first program"
 repeats one.drd sh cluster.sh 1

@@ -40,10 +40,7 @@ static void want_again(struct task *t)
     case SYS_recvfrom: want(t, a[0], -1, LEASE_READ); break;
     case SYS_write:
     case SYS_writev:
-    case SYS_sendto:
-        if (!workload_output_is_watched(a[0])) /* A workload's line must be seen at once. */
-            want(t, a[0], -1, LEASE_WRITE);
-        break;
+    case SYS_sendto: want(t, a[0], -1, LEASE_WRITE); break;
     case SYS_accept:
     case SYS_accept4: want(t, a[0], -1, LEASE_ACCEPT); break;
     case SYS_epoll_ctl:
@@ -65,6 +62,13 @@ static uint32_t use_left(const struct task *t, const struct lease *l, const stru
     return wanted;
 }
 
+/* Faults aim at a workload's lines and at writes to files. A leased write takes no time under the setting `files`, so
+ * this must not depend on the model, which a stored plan lacks, and must not apply to runs without a workload. */
+static bool must_see_writes(const struct machine *m, const struct file *f, int32_t fd)
+{
+    return workload_output_applies(&m->workload) && (f->kind == &file_regular || workload_output_is_watched(fd));
+}
+
 static void file_lease(struct machine *m, const struct task *t, const struct lease_want *w, struct lease *l)
 {
     struct file *f = file_of(t, w->fd);
@@ -72,12 +76,13 @@ static void file_lease(struct machine *m, const struct task *t, const struct lea
     *to = (struct lease_file){.fd = w->fd, .set = w->set, .where = l->filled};
     if (!f)
         return;
+    const uint32_t use = must_see_writes(m, f, w->fd) ? w->use & ~(uint32_t)LEASE_WRITE : w->use;
     if (w->use & LEASE_WATCH)
         to->use = set_has(file_of(t, w->set), f, w->fd) ? LEASE_WATCH : 0;
     else if (f->kind == &file_socket)
-        socket_lease(m, f, use_left(t, l, f, w->use), to, l->text + l->filled, LEASE_TEXT / 2 - l->filled);
+        socket_lease(m, f, use_left(t, l, f, use), to, l->text + l->filled, LEASE_TEXT / 2 - l->filled);
     else if (f->kind == &file_regular)
-        tree_lease(m, t, f, model_aim_counts_steps(m, t) ? 0 : w->use, to);
+        tree_lease(m, t, f, use, to);
     else
         pipe_lease(f, use_left(t, l, f, w->use), to, l->text + l->filled, LEASE_TEXT / 2 - l->filled);
     l->filled += to->size;

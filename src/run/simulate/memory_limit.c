@@ -84,15 +84,16 @@ bool memory_limit_allows(struct machine *m, const struct task *t, bool has_alloc
 
     const uint64_t most = m->memory.most, now = uv_hrtime();
     const struct memory_use use = use_read(p->real);
-    p->suspicion = (struct memory_suspicion){0};
+    const bool needs_all = !m->memory.is_planned || use.allocated / SPARSE_FACTOR > most;
+    if (has_allocated) /* Leases affect the run, so only a check at a fixed event may decide this. */
+        p->suspicion.is_close = use.allocated > most && !needs_all;
+    p->suspicion.look_at = 0;
     if (use.allocated <= most)
         return true;
 
-    const bool needs_all = !m->memory.is_planned || use.allocated / SPARSE_FACTOR > most;
     const uint64_t needed = needs_all ? most : most / 2;
     if (use.touched < needed) {
         p->suspicion.look_at = now + (needed - use.touched) / TOUCHED_PER_NS;
-        p->suspicion.is_close = use.touched > needed / 2;
         return true;
     }
 

@@ -154,11 +154,6 @@ void model_aim_line(struct machine *m, const struct workload_line *line)
         aim_at(m, line, time->took);
 }
 
-bool model_aim_counts_steps(const struct machine *m, const struct task *t)
-{
-    return m->aim.state == AIM_AWAITS_FILES && t->process->node == m->aim.node;
-}
-
 static enum file_step open_step(int64_t flags)
 {
     return flags & (O_CREAT | O_TRUNC) ? FILE_STEP_NAME : FILE_STEP_NONE;
@@ -206,7 +201,8 @@ static enum file_step file_step_of(const struct task *t)
 
 enum file_step model_aim_step_of(const struct machine *m, const struct task *t)
 {
-    return model_aim_counts_steps(m, t) ? file_step_of(t) & m->aim.steps : FILE_STEP_NONE;
+    const bool counts = m->aim.state == AIM_AWAITS_FILES && t->process->node == m->aim.node;
+    return counts ? file_step_of(t) & m->aim.steps : FILE_STEP_NONE;
 }
 
 void model_aim_step(struct machine *m)

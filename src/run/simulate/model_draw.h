@@ -49,7 +49,6 @@ struct model_aim {
 bool model_aim_takes(struct machine *m); /* True if the fault that is due waits for the next action instead. */
 void model_aim_cancel(struct machine *m);
 void model_aim_line(struct machine *m, const struct workload_line *line);
-bool model_aim_counts_steps(const struct machine *m, const struct task *t);      /* of this thread's node */
 enum file_step model_aim_step_of(const struct machine *m, const struct task *t); /* NONE if the call does not count */
 void model_aim_step(struct machine *m);
 
