@@ -574,12 +574,8 @@ static void watcher_see(void *context, const struct raft_observation *seen)
     struct judged *j = context;
     if (j->watcher->fact)
         j->watcher->fact(j->watcher->context, seen->fact);
-    for (size_t i = seen->model->breaks; j->watcher->rule_break && i-- > 0;) {
-        const struct raft_break *b = &seen->model->rule_break[i];
-        if (b->at.process != seen->fact->process || b->at.sequence != seen->fact->sequence)
-            break;
-        j->watcher->rule_break(j->watcher->context, b, seen->fact);
-    }
+    if (j->watcher->step)
+        j->watcher->step(j->watcher->context, seen->model);
 }
 
 static bool watcher_is_familiar(void *context, const struct conclusion *c)

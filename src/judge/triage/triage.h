@@ -137,7 +137,6 @@ struct store *triage_open(const char *path, struct triage_result *out);
 /* The same, for one who wants to see what the verdict is made from. */
 struct store_process;
 struct known;
-struct raft_break;
 struct raft_fact;
 struct raft_model;
 struct triage_watch { /* functions that are NULL are not called */
@@ -149,8 +148,7 @@ struct triage_watch { /* functions that are NULL are not called */
     const struct known *known; /* The result is the run's first failure that is not known. May be NULL. */
     unsigned checks;           /* further parts of the conclusion (enum conclusion_part) */
     bool (*is_familiar)(void *context, const char *fingerprint); /* as in struct conclusion_shortcut */
-    /* Called with the fact that breaks a rule. At its end, the model has only a few of the breaks that repeat. */
-    void (*rule_break)(void *context, const struct raft_break *b, const struct raft_fact *fact);
+    void (*step)(void *context, const struct raft_model *model); /* after `fact`, with the model that has taken it in */
 };
 void triage_judge_watch(const char *path, const struct triage_watch *watch, struct triage_result *out);
 void triage_judge_store(struct store *store, const struct triage_watch *watch, struct triage_result *out); /* of an open run */

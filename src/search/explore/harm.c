@@ -16,24 +16,25 @@
 
 void exposure_finder_begin(struct exposure_finder *f, struct exposures *out, uint64_t from, uint64_t until)
 {
+    exposure_finder_fini(f);
     *f = (struct exposure_finder){.out = out, .from = from, .until = until};
     chance_init(&f->chance, from, 0);
     out->count = 0;
 }
 
-void exposure_finder_see(struct exposure_finder *f, const struct raft_break *b, uint64_t time)
+void exposure_finder_fini(struct exposure_finder *f)
 {
-    if (time < f->from || time >= f->until || b->unrecorded)
-        return;
+    free(f->time);
+    map_fini(&f->known);
+}
 
-    const uint64_t rule = XXH3_64bits_withSeed(b->shape, strlen(b->shape), (XXH64_hash_t)b->class) >> 16 | 1;
+static void break_draw(struct exposure_finder *f, const struct raft_break *b, uint64_t rule, uint64_t time)
+{
     size_t same[ALIKE_MOST], alike = 0;
     uint64_t seen = 1;
     for (size_t i = 0; i < f->out->count; i++) {
         if (f->out->exposure[i].rule != rule)
             continue;
-        if (f->source[i].process == b->at.process && f->source[i].sequence == b->at.sequence)
-            return; /* An event may have several facts. */
         same[alike++] = i;
         seen = ++f->source[i].seen;
     }
@@ -47,8 +48,28 @@ void exposure_finder_see(struct exposure_finder *f, const struct raft_break *b, 
             return;
         place = same[drawn];
     }
-    f->out->exposure[place] = (struct exposure){.rule = rule, .time = time};
+    f->out->exposure[place] =
+        (struct exposure){.rule = rule, .time = time, .needs_power = b->class == RAFT_T05 || b->class == RAFT_T03};
     f->source[place] = (struct exposure_source){.sequence = b->at.sequence, .seen = seen, .process = b->at.process};
+}
+
+/* New breaks are the last ones. Their events may be earlier than the fact that shows them. */
+void exposure_finder_see(struct exposure_finder *f, uint64_t time, const struct raft_break *all, size_t count)
+{
+    *ARRAY_ADD(f->time, f->facts) = time;
+    while (count--) {
+        const struct raft_break *b = &all[count];
+        const uint64_t rule = XXH3_64bits_withSeed(b->shape, strlen(b->shape), (XXH64_hash_t)b->class) >> 16 | 1;
+        const uint64_t words[] = {rule, b->at.process, b->at.sequence};
+        const uint64_t key = XXH3_64bits(words, sizeof words);
+        if (map_get(&f->known, key))
+            return;
+        map_put(&f->known, key, f);
+
+        const uint64_t at = b->at.order < f->facts ? f->time[b->at.order] : time;
+        if (at >= f->from && at < f->until && !b->unrecorded)
+            break_draw(f, b, rule, at);
+    }
 }
 
 /* An event has the time that its process last knew. It has surely happened when the process knows a later time. */
@@ -150,9 +171,10 @@ bool harms_next(struct harms *h, const struct model *model, struct chance *chanc
     if (!r)
         return false;
 
-    /* A power failure also discards a wrong write that is not synced yet, so every third try only kills. */
+    /* A power failure may discard the wrong write itself, so most tries only kill. */
     const struct exposure *x = &r->left.exposure[--r->left.count];
-    const bool prefers_kill = r->started++ % 3 == 1;
+    const bool prefers_kill = !x->needs_power && r->started % 3 != 2;
+    r->started++;
     char *plan = tactic_strike_plan(x->node, x->time, prefers_kill, r->plan, model, chance);
     *run = (struct aim_run){HARM_TACTIC, r->seed, plan, .after = x->time, .harm_rule = r->rule};
     return plan != NULL;

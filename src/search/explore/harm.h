@@ -5,6 +5,7 @@
 #define DRD_EXPLORE_HARM_H
 
 #include "explore/aim.h"
+#include "util/map.h"
 
 #define HARM_TACTIC "harm" /* in place of a tactic's name */
 #define EXPOSURES_MOST 16  /* of one run */
@@ -14,6 +15,7 @@ struct exposure {
     uint64_t rule; /* the same in all runs and for all nodes; never 0 */
     uint64_t time; /* ns since the run began */
     char node[FAULT_NAME];
+    bool needs_power; /* The node relies on a write that is not synced, so only a power failure can do harm. */
 };
 
 struct exposures {
@@ -31,16 +33,23 @@ struct exposure_finder {
     struct exposures *out;
     uint64_t from, until; /* on the clock of events */
     struct chance chance;
+    uint64_t *time; /* of each fact */
+    size_t facts;
+    struct map known; /* the breaks that were seen */
     struct exposure_source {
         uint64_t sequence, seen; /* `seen` counts the breaks of its rule */
         uint32_t process;
     } source[EXPOSURES_MOST];
 };
 
+/* `f` is all zeros, or has been used before. */
 void exposure_finder_begin(struct exposure_finder *f, struct exposures *out, uint64_t from, uint64_t until);
-void exposure_finder_see(struct exposure_finder *f, const struct raft_break *b, uint64_t time);
+/* Takes the time of each fact, and the model's breaks after it. Its final breaks are only a few of those that repeat.
+ */
+void exposure_finder_see(struct exposure_finder *f, uint64_t time, const struct raft_break *all, size_t count);
 /* Fills in the nodes and the exact times. */
 void exposure_finder_end(struct exposure_finder *f, struct store *s);
+void exposure_finder_fini(struct exposure_finder *f);
 
 /* ---- in a search ---- */
 

@@ -64,7 +64,7 @@ static void aim_read(struct search_case *c, const json_t *line)
     }
 }
 
-/* An action is a list: name, how often it began, succeeded and failed, and the reason. An exposure: rule, time, node. */
+/* An action is a list: name, how often it began, succeeded and failed, and the reason. An exposure has the members of its struct. */
 static void workload_read(struct search_case *c, const json_t *line)
 {
     const json_t *actions = json_object_get(line, "actions"), *exposures = json_object_get(line, "exposures");
@@ -90,6 +90,7 @@ static void workload_read(struct search_case *c, const json_t *line)
         x->rule = number_in(json_array_get(item, 0));
         x->time = number_in(json_array_get(item, 1));
         text_copy(text_at(item, 2), x->node, sizeof x->node);
+        x->needs_power = number_in(json_array_get(item, 3));
     }
 }
 
@@ -248,6 +249,7 @@ static void workload_write(struct json_writer *j, const struct search_case *c)
         jw_uint(j, c->exposure[i].rule);
         jw_uint(j, c->exposure[i].time);
         jw_string(j, c->exposure[i].node);
+        jw_uint(j, c->exposure[i].needs_power);
         jw_end(j);
     }
     jw_end(j);

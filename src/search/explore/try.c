@@ -217,6 +217,7 @@ struct look {
     struct explore_outcome *out;
     uint64_t begin; /* ns: its first process started */
     struct raft_witness violation, broken[EXPLORE_BREAKS];
+    uint64_t now;             /* of the latest fact */
     uint64_t term;            /* the highest so far */
     uint64_t *sent;           /* when each message of Raft was */
     size_t messages;
@@ -260,6 +261,7 @@ static void look_sent(struct look *l, const struct raft_fact *fact)
 static void look_fact(void *context, const struct raft_fact *fact)
 {
     struct look *l = context;
+    l->now = fact->time;
     coverage_fact(l->coverage, fact);
     opening_finder_see(l->finder, fact);
     reach_see(&l->reach, fact);
@@ -267,10 +269,10 @@ static void look_fact(void *context, const struct raft_fact *fact)
         look_sent(l, fact);
 }
 
-static void look_rule_break(void *context, const struct raft_break *b, const struct raft_fact *fact)
+static void look_step(void *context, const struct raft_model *model)
 {
     struct look *l = context;
-    exposure_finder_see(&l->exposures, b, fact->time);
+    exposure_finder_see(&l->exposures, l->now, model->rule_break, model->breaks);
 }
 
 /* The event at which the last of the sides that contradict each other was first seen. */
@@ -448,7 +450,7 @@ static void judge(struct store *run, const struct explore_setting *s, const stru
     const bool takes_shortcut = s->is_familiar && !slow_is_chosen(getenv(SLOW_VARIABLE), "familiar");
     const struct triage_watch watch = {&l, look_begin, look_fact, look_end, &out->world, s->known, s->checks | t->checks,
                                        takes_shortcut ? look_is_familiar : NULL,
-                                       out->is_ready && s->faults ? look_rule_break : NULL};
+                                       out->is_ready && s->faults ? look_step : NULL};
     triage_judge_store(run, l.coverage ? &watch : NULL, &out->result);
     coverage_destroy(l.coverage);
     out->reached = l.reach.goals;
@@ -456,6 +458,7 @@ static void judge(struct store *run, const struct explore_setting *s, const stru
         call_census_take(&out->census, path, l.finder, t->aimed_at, t->census_until);
     opening_finder_destroy(l.finder);
     look_times(&l, run);
+    exposure_finder_fini(&l.exposures);
     free(l.sent);
 }
 

@@ -66,7 +66,7 @@ static void most_runs_get_a_new_seed(void **state)
 static char *harm_plan_of(const struct model *model)
 {
     struct search s = search_of(model);
-    struct exposure x = {.rule = 7, .time = READY + 2 * SECOND, .node = "n1"};
+    struct exposure x = {.rule = 7, .time = READY + 2 * SECOND, .node = "n1", .needs_power = true};
     char played[] = "workload\nat 51 pause n2\nat 54 resume n2\nat 51.5 cut n3\nat 53 kill n3\n";
     char *plan;
     struct explore_try t;
@@ -102,7 +102,8 @@ static void the_node_ends_at_its_break_as_the_model_allows(void **state)
 static void a_rule_that_every_run_breaks_leaves_most_runs_to_new_seeds(void **state)
 {
     struct search s = search_of(&model_default);
-    struct exposure x[] = {{7, READY + 2 * SECOND, "n1"}, {7, READY + 3 * SECOND, "n1"}, {7, READY + 4 * SECOND, "n2"}};
+    struct exposure x[] = {
+        {7, READY + 2 * SECOND, "n1", true}, {7, READY + 3 * SECOND, "n1", true}, {7, READY + 4 * SECOND, "n2", true}};
     unsigned tries = 0;
     (void)state;
     for (uint64_t i = 0; i < RUNS; i++) {
@@ -124,14 +125,16 @@ static void a_rule_that_every_run_breaks_leaves_most_runs_to_new_seeds(void **st
 static void breaks_are_drawn_from_the_whole_period(void **state)
 {
     struct exposures found;
-    struct exposure_finder finder;
-    struct raft_break often = {.class = RAFT_T05, .shape = "answered"}, once = {.class = RAFT_T15, .shape = ""};
+    struct exposure_finder finder = {0};
+    struct raft_break often = {.class = RAFT_T05, .shape = "answered"},
+                      once = {.class = RAFT_T15, .shape = "", .at.order = 1990};
     (void)state;
     exposure_finder_begin(&finder, &found, 1000, 2000);
     for (uint64_t time = 0; time < 3000; time++) {
-        often.at.sequence = time;
-        exposure_finder_see(&finder, time == 1990 ? &once : &often, time);
+        often.at.sequence = often.at.order = time;
+        exposure_finder_see(&finder, time, time >= 2500 ? &once : &often, 1);
     }
+    exposure_finder_fini(&finder);
 
     assert_int_equal(found.count, 4);
     assert_int_equal(found.exposure[3].time, 1990);
