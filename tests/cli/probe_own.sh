@@ -32,6 +32,9 @@ sed 's/  if !n.replays//' own.probes >always.probes
 expect 0 "$drd" probe --file always.probes replays.drd
 says 1 replays.drd .cause.class T08
 
+expect 0 "$drd" record --probes own.probes -o clears.drd -- ./own.test -test.run ClearsVote
+says 0 clears.drd '.verdict.status, .fingerprint.text' 'none T01; cleared; own.test'
+
 # The test passes, so only the file shows the bug.
 set -- ./own.test -test.run TwoLeaders
 expect 0 "$drd" simulate -o plain.drd -- "$@"

@@ -119,6 +119,18 @@ func TestReplays(t *testing.T) {
 	n[1].save()
 }
 
+// The bug: node 2 clears its vote, and goes on in the term.
+func TestClearsVote(t *testing.T) {
+	n := cluster(3)
+	lead(1, "x", n...)
+	n[1].vote = 0
+	n[1].save()
+	index, term := uint64(2), uint64(1)
+	for _, each := range n {
+		each.receive(&entry{&index, &term, ""})
+	}
+}
+
 // The bug: node 2 votes twice in term 1.
 func TestTwoLeaders(t *testing.T) {
 	n := cluster(3)

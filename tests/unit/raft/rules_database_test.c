@@ -1,6 +1,7 @@
 /* Databases of state machines, compared by index, revision and content. */
 #include <string.h>
 
+#include "explain/cause.h"
 #include "history/key_difference.h"
 #include "lib/breaks.h"
 #include "protocol/database.h"
@@ -217,12 +218,13 @@ static void an_early_index_is_no_violation_if_the_node_runs_on(void **state)
 static void a_restart_at_an_early_index_skips_the_entry(void **state)
 {
     struct facts *f = *state;
-    index_stored_early(f);
-    const uint64_t at = reopened(f, 1, 5, 2, 20);
-    assert_non_null(facts_finding(f, RAFT_STATE_DETERMINISM));
-    assert_false(break_is_at(f, RAFT_T23, 1, at,
-                             "s1 resumed after index 5, which its database claimed to hold but had not applied")
-                     ->likely);
+    const uint64_t at = index_stored_early(f);
+    reopened(f, 1, 5, 2, 20);
+    const struct raft_break *b = break_find(f, RAFT_T23);
+    assert_true(f->model->breaks == 1 && b->at.sequence == at && !b->likely);
+    assert_string_equal(said(&b->says),
+                        "s1 stored index 5 before that entry's change, restarted there, and skipped the entry");
+    assert_true(cause_depends(f->model, facts_finding(f, RAFT_STATE_DETERMINISM), b));
 }
 
 static void a_snapshot_does_not_excuse_a_difference(void **state)
@@ -248,11 +250,11 @@ static void a_change_is_stored_without_its_index(void **state)
     break_is_at(f, RAFT_T23, 1, at,
                 "s1 stored the change of a later entry in its database with index 5; a restart would repeat it");
 
-    const uint64_t restart = reopened(f, 1, 5, 4, 40);
+    reopened(f, 1, 5, 4, 40);
     written(f, 1, 6, 5, 50);
     assert_non_null(facts_finding(f, RAFT_STATE_DETERMINISM));
     assert_int_equal(f->model->breaks, 2);
-    assert_int_equal(f->model->rule_break[1].at.sequence, restart);
+    assert_int_equal(f->model->rule_break[1].at.sequence, at);
     assert_string_equal(f->model->rule_break[1].shape, "again");
 }
 

@@ -39,8 +39,13 @@ static void environment_blame(struct raft_break *b, const char *shape)
 
 /* A node that trusts a damaged list of members counts wrong majorities, and one that cannot read an entry resets its
  * log. */
-static bool may_follow_from_damage(const struct raft_break *b)
+static bool may_follow_from_damage(const struct raft_break *b, bool has_unread_files)
 {
+    if (b->class == RAFT_T11 && !strcmp(b->shape, "gap")) /* The node may accept a record that its adapter rejects. */
+        return true;
+    if (!has_unread_files)
+        return false;
+
     switch (b->class) {
     case RAFT_T02:
     case RAFT_T09:
@@ -70,8 +75,8 @@ static void finish(struct raft_model *m, void *state)
             environment_blame(b, "damaged");
             b->likely = false;
             sentence_say(&b->says, " (one of its files had been damaged)");
-        } else if (has_unread_files && may_follow_from_damage(b) && fault_before(m, &b->at, FAULT_DAMAGE)) {
-            break_or(b, b->class, "DRD did not see whether the node had read the damaged bytes");
+        } else if (may_follow_from_damage(b, has_unread_files) && fault_before(m, &b->at, FAULT_DAMAGE)) {
+            break_or(b, b->class, "DRD does not know what the node made of the damaged bytes");
             environment_blame(b, "damaged");
             sentence_say(&b->says, " (one of its files had been damaged)");
         } else if (has_unread_files && follows_power_failure(m, b)) {

@@ -138,6 +138,7 @@ static bool has_caught_up(const struct step *s, const struct databases *all, con
 
 /* ---- the node has restarted there ---- */
 
+/* The break is at the write, since the databases may be seen to differ before the restart. */
 static struct raft_break *restart_report(struct step *of, const struct database *d, enum tear tear, bool is_certain)
 {
     const struct point *p = &d->resumed;
@@ -145,18 +146,20 @@ static struct raft_break *restart_report(struct step *of, const struct database 
     if (!b)
         return NULL;
     if (tear == TEAR_EARLY_INDEX)
-        break_text(b, "ahead", "{} resumed after index {}, which its database claimed to hold but had not applied",
+        break_text(b, "ahead", "{} stored index {} before that entry's change, restarted there, and skipped the entry",
                    say_subject(of->node->name), say_index(p->index));
     else
-        break_text(b, "again", "{} resumed after index {}, although its database already held a later entry's change",
+        break_text(b, "again",
+                   "{} stored a later entry's change with index {}, restarted there, and repeated the entry",
                    say_subject(of->node->name), say_index(p->index));
+    break_reason(b, &p->at, "opens its database at index {}", say_index(p->index));
+    b->at = p->at;
     for (size_t i = 0; i < d->points && i < POINTS_KEPT; i++) {
         if (is_written(&d->point[i]) && is_same_state(&d->point[i], p))
-            reason_point(b, &d->point[i]);
+            b->at = d->point[i].at;
     }
     if (!is_certain)
         break_likely(b, "individual applies were not seen; another write may be the one with the wrong index");
-    b->at = p->at;
     b->former_shape = former_shape_of(tear);
     return b;
 }
@@ -173,12 +176,13 @@ static void restart_check(struct step *s, struct databases *all, struct mismatch
     break_retract(s, f->blamed_class, &f->blamed_at);
     f->is_blame_open = false;
     f->blamed_class = RAFT_T23;
-    f->blamed_at = d->resumed.at;
     struct step of = step_of(s, p);
     struct raft_break *b = restart_report(&of, d, p == &f->low ? TEAR_EARLY_INDEX : TEAR_LATE_INDEX, torn != NULL);
     reason_point(b, other);
-    if (b)
-        b->former_shape = f->former_shape;
+    if (!b)
+        return;
+    b->former_shape = f->former_shape;
+    f->blamed_at = b->at;
 }
 
 /* ---- all ---- */
