@@ -36,6 +36,7 @@ grep -q 'none  *3 nodes (n1, n2, n3).*group S-R3F' out || wrong "no verdict for 
 grep -q '\[L01\]' out || wrong "the stall is not explained"
 grep -q 'n1 was killed' out || wrong "the kill is not named"
 grep -q 'election.* failed.* The group is ' out || wrong "the stalled group or its elections are not named"
+! grep -q 'does not fit' out || wrong "a line of the probe file does not fit"
 ! grep -q '^RULE' out || wrong "a step-down or the deletion of a stream is reported as a broken rule"
 expect 0 "$drd" log --all --grep 'deletes its Raft state' nats.drd
 [ "$(wc -l <out)" = 3 ] || wrong "the deletion of a stream is not seen on each server"
