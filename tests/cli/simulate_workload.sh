@@ -73,6 +73,17 @@ simulate 0 aimed.drd --model model -- sh cluster.sh 3
 run_fact aimed.drd plan | awk '$3 == "skew" && $2 > 6 && $2 - int($2) < 0.08 { near++; own += $4 == "n1" }
     END { exit !(near >= 6 && own >= 5) }' || wrong "faults do not aim at actions: $(run_fact aimed.drd plan)"
 
+# A line that another process only repeats does not count again. So the faults are the same as if it printed other text.
+relayed() {
+    simulate 0 relay.drd --model model -- sh -c "DRD_NODE=n1 sleep 9 & echo DRD ready
+        for i in 1 2 3; do echo DRD action a | (sleep 1; sed $1); done"
+    run_fact relay.drd plan
+}
+relayed s/x/x/ >same
+relayed s/D/X/ >none
+relayed s/a$/b/ >other
+cmp -s same none && ! cmp -s same other || wrong "a relayed line counts, or a new one does not"
+
 # Some faults come between two file operations, long after the action began.
 cat >window.sh <<'END'
 [ $# = 0 ] || { echo DRD action save node=n1; sleep 0.3; : >half; exec mv half whole; }
@@ -100,7 +111,7 @@ repeats damage.drd sh cluster.sh 3
 "$drd" log --kind fault damage.drd | grep -q " $PWD/n3/a-directory-with-a-long-name/meta [0-9]" || wrong "no path and offset"
 awk '$3 == "damage" { all++; meta += $7 ~ /meta$/; pid += $7 ~ /pid$/ } END { exit pid || meta < all / 4 }' stored ||
     wrong "$(grep damage stored)"
-only 'from ready' 'until 3s' 'every 300ms' 'damage-truncate 1 10ms on n3 files *-name/4.*'
+only 'from ready' 'until 3s' 'every 300ms' 'damage-truncate 1 10ms on n3 files *-name/4.* *.none'
 simulate 0 pattern.drd --model model -- sh cluster.sh 3
 [ "$(run_fact pattern.drd plan | awk '$3 == "damage" { print $7 }' | sort -u)" = "$PWD/n3/a-directory-with-a-long-name/4.log" ] ||
     wrong "damage does not keep to its pattern"

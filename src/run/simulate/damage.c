@@ -192,16 +192,21 @@ bool damage_do(struct machine *m, uint32_t node, struct fault *f, struct drd_err
     return true;
 }
 
+bool damage_has_file(const struct machine *m, uint32_t node, const struct fault *f)
+{
+    struct candidates all = candidates_collect(m, node, f);
+    candidates_fini(&all);
+    return all.count;
+}
+
 bool damage_admits(struct machine *m, uint32_t node, bool has_pattern)
 {
     const struct fault any = {.kind = FAULT_DAMAGE, .file = {has_pattern ? '*' : '\0'}};
     size_t stores = 0;
     size_t damaged = 0;
     for (uint32_t n = 1; n < m->nodes; n++) {
-        struct candidates all = candidates_collect(m, n, &any);
-        stores += all.count || m->node[n].disk.is_damaged;
+        stores += damage_has_file(m, n, &any) || m->node[n].disk.is_damaged;
         damaged += m->node[n].disk.is_damaged;
-        candidates_fini(&all);
     }
     m->node[node].disk.is_damaged |= 2 * (damaged + 1) < stores;
     return m->node[node].disk.is_damaged;

@@ -79,13 +79,16 @@ static struct stroke of_value(enum fault_kind kind, const char *a, int64_t value
     return s;
 }
 
-/* `patterns` has blanks between them. */
-static void pattern_draw(struct machine *m, const char *patterns, char *out, size_t size)
+/* `patterns` has blanks between them. One that fits no file now is chosen only if all are such. */
+static void pattern_draw(struct machine *m, uint32_t node, const char *patterns, struct fault *damage)
 {
-    char pattern[FAULT_FILE];
-    for (uint64_t seen = 1; fault_next_name(&patterns, pattern, sizeof pattern); seen++) {
-        if (!chance_below(&m->faults, seen))
-            snprintf(out, size, "%s", pattern);
+    struct fault tried = *damage;
+    uint64_t fitting = 0;
+    while (fault_next_name(&patterns, tried.file, sizeof tried.file)) {
+        const bool fits = damage_has_file(m, node, &tried);
+        fitting += fits;
+        if (fits ? !chance_below(&m->faults, fitting) : !fitting)
+            *damage = tried;
     }
 }
 
@@ -98,7 +101,7 @@ static struct stroke damage_stroke(struct machine *m, const char *a, enum model_
     s.damage = fault_of(FAULT_DAMAGE, a, NULL);
     s.damage.truncates = kind == MODEL_TRUNCATE;
     s.damage.value = (int64_t)chance_below(&m->faults, 1000000);
-    pattern_draw(m, m->model.kind[kind].files, s.damage.file, sizeof s.damage.file);
+    pattern_draw(m, fault_node(m, a), m->model.kind[kind].files, &s.damage);
     return s;
 }
 
