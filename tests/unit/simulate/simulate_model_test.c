@@ -76,6 +76,7 @@ static void names_what_is_wrong(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(reads), cmocka_unit_test(reads_limits)X_unit_test(names_what_is_wrong)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(reads), cmocka_unit_test(reads_limits),
+                                       cmocka_unit_test(names_what_is_wrong)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
