@@ -57,6 +57,13 @@ simulate other 'echo DRD ready; echo "DRD broken read node=n2: a watch missed th
 [ "$(member same fingerprint)" = "$(member recorded fingerprint)" ] || wrong "one promise has two fingerprints"
 [ "$(member other fingerprint)" != "$(member recorded fingerprint)" ] || wrong "two promises have one fingerprint"
 
+# ---- drd verify tells a promise from another one ----
+echo 'echo DRD ready; echo "DRD broken watch: an event is missing"' >checker.sh
+simulate before 'sh checker.sh'
+echo 'echo DRD ready; echo "DRD broken read: a read is stale"' >checker.sh
+"$drd" verify --jobs 1 before.drd >out 2>err || true
+grep -q 'in another way' out || wrong "drd verify takes two promises for one"
+
 # ---- a setting documents a loss only after a power failure ----
 lost='DRD_NODE=n1 sleep 9 & echo DRD ready; sleep 2; echo "DRD broken kept setting=sync=2m: a message is lost"'
 simulate power "$lost" 'at 1s crash n1\n'
@@ -130,6 +137,12 @@ simulate faults "$two" 'at 1s kill n1\nat 2s crash n2\n'
 explain 1 faults
 shows 'possible: n1 was killed at 1.00* s' 'drd shrink faults.drd'
 lacks 'n2\|seen:\|proved:'
+simulate many 'DRD_NODE=n2 sleep 9 & DRD_NODE=n1 sleep 2 & echo DRD ready; wait $! || echo "DRD broken alive: a node died"' \
+    'at 500ms kill n2\nat 1s kill n1\n'
+expect 0 "$drd" shrink --jobs 1 -o reduced.drd many.drd
+explain 1 reduced
+shows 'proved: reruns show that the failure needs this fault: n1 was killed'
+lacks 'n2 was\|drd shrink'
 simulate during 'DRD_NODE=n1 sleep 9 & echo DRD ready; echo DRD action update; sleep 2; echo DRD done update; sleep 20
     echo "DRD broken kept node=n1: a stream is gone"' 'at 1s kill n1\n'
 explain 1 during

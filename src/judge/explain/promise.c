@@ -78,7 +78,7 @@ void promise_fingerprint(const struct promise *p, struct verdict_fingerprint *ou
     char text[sizeof out->text];
     const int key = p->is_documented ? (int)strcspn(p->line->setting, "=") : 0;
     snprintf(text, sizeof text, "promise; %s%s%.*s", p->line->name, loss_origin(p).id, key, p->line->setting);
-    fingerprint_make(text, "PROMISE", out);
+    fingerprint_make(text, PROMISE_CLASS, out);
 }
 
 void promise_title(const struct promise *p, char *out, size_t size)

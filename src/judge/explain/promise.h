@@ -10,6 +10,7 @@
 /* drd shrink stores a line `NS RUNS FAULT` for each fault without which the promise was kept in RUNS reruns. */
 #define FAULTS_NEEDED_FACT "faults_needed"
 
+#define PROMISE_CLASS "PROMISE" /* the last part of its fingerprints */
 #define PROMISE_LEADS 16
 #define PROMISE_LEAD_TEXT 600
 

@@ -114,10 +114,10 @@ static bool needed_add(const struct promise_inquiry *q)
     }
 
     if (count == 1)
-        promise_lead_add(q->promise, CLAIM_PROVED, "", "reruns kept the promise without this fault:");
+        promise_lead_add(q->promise, CLAIM_PROVED, "", "reruns show that the failure needs this fault:");
     else if (count)
         promise_lead_add(q->promise, CLAIM_PROVED, "",
-                         "reruns kept the promise without any one of these %zu faults:", count);
+                         "reruns show that the failure needs each of these %zu faults:", count);
     for (size_t i = 0; i < count && i < NEEDED_SHOWN; i++) {
         char time[TEXT_MAX];
         const struct incident *fault = fault_story_find(&q->story, needed[i].time, needed[i].words);

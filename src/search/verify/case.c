@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "explain/promise.h"
 #include "util/text.h"
 
 /* If a change has no effect, the chance that all of N failures fall on the old build is about 2^-N. */
@@ -33,10 +34,16 @@ static bool failures_match(const struct case_failure *a, const struct case_failu
     return *a->fingerprint && (!strcmp(a->fingerprint, b->fingerprint) || !strcmp(a->title, b->title));
 }
 
+/* A saved case has only the fingerprint to tell a broken promise, which has a name, from another check. */
+static bool is_unnamed_check(const struct case_failure *f)
+{
+    return f->kind == TRIAGE_CHECK && !text_ends(f->fingerprint, "-" PROMISE_CLASS);
+}
+
 /* Without a test's name, fingerprint and title contain the program's name, which the new build may not have. */
 bool case_is_same(const struct verify_case *c, const struct case_failure *f)
 {
-    const bool are_unnamed_checks = !*c->test && c->failure.kind == TRIAGE_CHECK && f->kind == TRIAGE_CHECK;
+    const bool are_unnamed_checks = !*c->test && is_unnamed_check(&c->failure) && is_unnamed_check(f);
     return are_unnamed_checks || failures_match(f, &c->failure);
 }
 
