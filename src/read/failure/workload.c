@@ -159,6 +159,18 @@ static void late_promises_drop(struct workload_log *log, struct store *s, const 
     log->events = kept;
 }
 
+/* An event has the last time that its process knew, so a promise may seem to precede the fault that broke it. The
+ * simulator has ended the run at that line, and knows when. */
+static void broken_time_correct(struct workload_log *log, struct store *s, uint64_t begin)
+{
+    char ns[24];
+    if (!log->broken || !store_fact(s, "world_end_ns", ns, sizeof ns))
+        return;
+    const uint64_t end = begin + strtoull(ns, NULL, 10);
+    if (end > log->broken->time && end < log->broken->time + TIME_SLACK)
+        log->event[log->broken - log->event].time = end;
+}
+
 static const struct workload_event *first_of(const struct workload_log *log, enum workload_verb verb)
 {
     for (size_t i = 0; i < log->events; i++) {
@@ -195,6 +207,7 @@ bool workload_log_read(struct workload_log *log, struct store *s, const struct s
     log->ready = first_of(log, WORKLOAD_READY);
     log->broken = first_of(log, WORKLOAD_BROKEN);
     log->unchecked = first_of(log, WORKLOAD_UNCHECKED);
+    broken_time_correct(log, s, store_processes_begin(process, count));
     return true;
 }
 
