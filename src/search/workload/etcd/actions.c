@@ -17,13 +17,18 @@ static struct replacement {
     int generation, attempts;
 } replacement;
 
-/* The next write can repair what an action has left in memory or on disk, so some actions meet an idle cluster. */
+/* Some actions meet an idle cluster, since the next write can repair what they have left in memory or on disk. Others
+ * race with the clients, which all send their next request when the lull ends. */
 static void action_announce(struct etcd *x, int node, struct chance *c)
 {
     etcd_await_turn(x);
-    if (!chance_below(c, 4)) {
+    const uint64_t choice = chance_below(c, 4), jitter = chance_below(c, 4 * MILLISECOND);
+    if (choice == 0) {
         x->quiet_until = workload_now() + LULL;
         workload_sleep(LULL / 10);
+    } else if (choice < 3) {
+        x->quiet_until = workload_now() + LULL / 2;
+        workload_sleep(LULL / 2 - 2 * MILLISECOND + jitter);
     }
     action_begin(node);
 }

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "util/alloc.h"
+#include "util/text.h"
 #include "workload/etcd/account.h"
 
 #define FOREVER (3600 * SECOND)
@@ -70,8 +71,8 @@ static void loss_describe(const struct finding *f, bool is_common, struct breach
     b->promise.acknowledged = c->witness.time;
 }
 
-/* Replaces `b` if a member shows a loss. */
-static void members_examine(const struct etcd *x, struct breach *b)
+/* If a member shows a loss, it replaces `b` and returns true. */
+static bool members_examine(const struct etcd *x, struct breach *b)
 {
     const int nodes = x->options->nodes, suspect = b->promise.node ? b->promise.node : 1;
     struct finding worst = {0};
@@ -89,6 +90,7 @@ static void members_examine(const struct etcd *x, struct breach *b)
         breach_set(b, "revision_decreased", worst.node,
                    "n%d is at revision %" PRId64 ", after a client had seen revision %" PRId64, worst.node,
                    worst.current, worst.expected);
+    return worst.kind >= LOWER_REVISION;
 }
 
 void etcd_report(struct etcd *x, struct breach *b)
@@ -98,11 +100,14 @@ void etcd_report(struct etcd *x, struct breach *b)
         workload_sleep(FOREVER);
     is_reporting = true;
 
-    if (b->is_about_store) {
+    /* If disks can lose data, a lost write may first show as an event that a watch misses. */
+    const enum workload_profile profile = x->options->profile;
+    if (b->is_about_store || profile != PROFILE_PROCESS) {
         workload_log("Examining the members, because %s.", b->text);
         x->quiet_until = workload_now() + FOREVER;
-        members_examine(x, b);
-        if (x->options->profile == PROFILE_POWER)
+        const bool is_lasting = b->is_about_store && !text_is(b->promise.name, "stale_read");
+        const bool is_lost = members_examine(x, b);
+        if (profile == PROFILE_POWER && (is_lost || is_lasting))
             b->promise.setting = x->unsafe;
     }
     workload_broken(&b->promise, "%s", b->text);
