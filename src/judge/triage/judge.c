@@ -575,7 +575,7 @@ static void watcher_see(void *context, const struct raft_observation *seen)
     if (j->watcher->fact)
         j->watcher->fact(j->watcher->context, seen->fact);
     if (j->watcher->step)
-        j->watcher->step(j->watcher->context, seen->model);
+        j->watcher->step(j->watcher->context, seen->fact, seen->model);
 }
 
 static bool watcher_is_familiar(void *context, const struct conclusion *c)

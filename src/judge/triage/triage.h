@@ -148,7 +148,7 @@ struct triage_watch { /* functions that are NULL are not called */
     const struct known *known; /* The result is the run's first failure that is not known. May be NULL. */
     unsigned checks;           /* further parts of the conclusion (enum conclusion_part) */
     bool (*is_familiar)(void *context, const char *fingerprint); /* as in struct conclusion_shortcut */
-    void (*step)(void *context, const struct raft_model *model); /* after `fact`, with the model that has taken it in */
+    void (*step)(void *context, const struct raft_fact *fact, const struct raft_model *model); /* the model has taken it in */
 };
 void triage_judge_watch(const char *path, const struct triage_watch *watch, struct triage_result *out);
 void triage_judge_store(struct store *store, const struct triage_watch *watch, struct triage_result *out); /* of an open run */

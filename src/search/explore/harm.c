@@ -4,11 +4,13 @@
 #include <string.h>
 #include <xxhash.h>
 
+#include "protocol/protocol.h"
 #include "raft/rule.h"
 #include "store/store.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
+#define RUNS_PER_TRY 6 /* at least, for all rules together */
 #define ALIKE_MOST 3   /* exposures of one rule in one run */
 #define FIRST_TRIES 3u /* A power failure loses an unsynced write one time in three. */
 
@@ -28,12 +30,12 @@ void exposure_finder_fini(struct exposure_finder *f)
     map_fini(&f->known);
 }
 
-static void break_draw(struct exposure_finder *f, const struct raft_break *b, uint64_t rule, uint64_t time)
+static void exposure_draw(struct exposure_finder *f, const struct exposure *x, struct exposure_source source)
 {
     size_t same[ALIKE_MOST], alike = 0;
     uint64_t seen = 1;
     for (size_t i = 0; i < f->out->count; i++) {
-        if (f->out->exposure[i].rule != rule)
+        if (f->out->exposure[i].rule != x->rule)
             continue;
         same[alike++] = i;
         seen = ++f->source[i].seen;
@@ -48,28 +50,42 @@ static void break_draw(struct exposure_finder *f, const struct raft_break *b, ui
             return;
         place = same[drawn];
     }
-    f->out->exposure[place] =
-        (struct exposure){.rule = rule, .time = time, .needs_power = b->class == RAFT_T05 || b->class == RAFT_T03};
-    f->source[place] = (struct exposure_source){.sequence = b->at.sequence, .seen = seen, .process = b->at.process};
+    source.seen = seen;
+    f->out->exposure[place] = *x;
+    f->source[place] = source;
 }
 
-/* New breaks are the last ones. Their events may be earlier than the fact that shows them. */
-void exposure_finder_see(struct exposure_finder *f, uint64_t time, const struct raft_break *all, size_t count)
+/* A new break may name an earlier event than the fact that shows it. A repeated one only counts that fact. */
+static void break_see(struct exposure_finder *f, const struct raft_fact *fact, const struct raft_break *b)
 {
-    *ARRAY_ADD(f->time, f->facts) = time;
-    while (count--) {
-        const struct raft_break *b = &all[count];
-        const uint64_t rule = XXH3_64bits_withSeed(b->shape, strlen(b->shape), (XXH64_hash_t)b->class) >> 16 | 1;
-        const uint64_t words[] = {rule, b->at.process, b->at.sequence};
-        const uint64_t key = XXH3_64bits(words, sizeof words);
-        if (map_get(&f->known, key))
-            return;
-        map_put(&f->known, key, f);
+    const uint64_t rule = XXH3_64bits_withSeed(b->shape, strlen(b->shape), (XXH64_hash_t)b->class) >> 16 | 1;
+    const uint64_t words[] = {rule, b->at.process, b->at.sequence};
+    const uint64_t key = XXH3_64bits(words, sizeof words);
+    const uintptr_t known = (uintptr_t)map_get(&f->known, key);
+    if (known > b->count || b->unrecorded)
+        return;
+    map_put(&f->known, key, (void *)(uintptr_t)(b->count + 1));
 
-        const uint64_t at = b->at.order < f->facts ? f->time[b->at.order] : time;
-        if (at >= f->from && at < f->until && !b->unrecorded)
-            break_draw(f, b, rule, at);
+    struct exposure x = {.rule = rule, .time = fact->time, .needs_power = b->class == RAFT_T05 || b->class == RAFT_T03};
+    struct exposure_source source = {.sequence = fact->sequence, .process = fact->process};
+    if (!known && b->at.order < f->facts) {
+        x.time = f->time[b->at.order];
+        source = (struct exposure_source){.sequence = b->at.sequence, .process = b->at.process};
     }
+    if (x.time >= f->from && x.time < f->until)
+        exposure_draw(f, &x, source);
+}
+
+void exposure_finder_see(struct exposure_finder *f, const struct raft_fact *fact, const struct raft_break *all,
+                         size_t count)
+{
+    uint64_t digest = 0;
+    *ARRAY_ADD(f->time, f->facts) = fact->time;
+    for (size_t i = 0; i < count; i++)
+        digest += all[i].count + all[i].at.order;
+    for (size_t i = 0; i < count && digest != f->digest; i++)
+        break_see(f, fact, &all[i]);
+    f->digest = digest;
 }
 
 /* An event has the time that its process last knew. It has surely happened when the process knows a later time. */
@@ -162,13 +178,16 @@ static bool is_due(const struct harm_rule *r)
     return r->left.count && later * later < 2 * r->runs - 1;
 }
 
-bool harms_next(struct harms *h, const struct model *model, struct chance *chance, struct aim_run *run)
+bool harms_next(struct harms *h, const struct model *model, uint64_t number, struct chance *chance, struct aim_run *run)
 {
     struct harm_rule *r = NULL;
-    for (size_t i = 0; i < h->rules; i++)
+    uint64_t started = 0;
+    for (size_t i = 0; i < h->rules; i++) {
+        started += h->rule[i].started;
         if (is_due(&h->rule[i]) && (!r || h->rule[i].started < r->started))
             r = &h->rule[i];
-    if (!r)
+    }
+    if (!r || started >= FIRST_TRIES + number / RUNS_PER_TRY)
         return false;
 
     /* A power failure may discard the wrong write itself, so most tries only kill. */

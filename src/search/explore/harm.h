@@ -26,6 +26,7 @@ struct exposures {
 /* ---- in one run ---- */
 
 struct raft_break;
+struct raft_fact;
 struct store;
 
 /* Keeps a few breaks of each rule, drawn evenly from a period. */
@@ -35,7 +36,8 @@ struct exposure_finder {
     struct chance chance;
     uint64_t *time; /* of each fact */
     size_t facts;
-    struct map known; /* the breaks that were seen */
+    struct map known; /* by break: 1 + its count */
+    uint64_t digest;  /* of the breaks after the latest fact; most facts change none */
     struct exposure_source {
         uint64_t sequence, seen; /* `seen` counts the breaks of its rule */
         uint32_t process;
@@ -44,9 +46,10 @@ struct exposure_finder {
 
 /* `f` is all zeros, or has been used before. */
 void exposure_finder_begin(struct exposure_finder *f, struct exposures *out, uint64_t from, uint64_t until);
-/* Takes the time of each fact, and the model's breaks after it. Its final breaks are only a few of those that repeat.
+/* Takes each fact, and the model's breaks after it. Its final breaks are only a few of those that repeat.
  */
-void exposure_finder_see(struct exposure_finder *f, uint64_t time, const struct raft_break *all, size_t count);
+void exposure_finder_see(struct exposure_finder *f, const struct raft_fact *fact, const struct raft_break *all,
+                         size_t count);
 /* Fills in the nodes and the exact times. */
 void exposure_finder_end(struct exposure_finder *f, struct store *s);
 void exposure_finder_fini(struct exposure_finder *f);
@@ -69,8 +72,9 @@ struct harms {
 
 void harms_learn(struct harms *h, uint64_t seed, const char *plan, const struct exposure *exposure, size_t count);
 void harms_note_ended(struct harms *h, uint64_t rule);
-/* False: no such run is due. */
-bool harms_next(struct harms *h, const struct model *model, struct chance *chance, struct aim_run *run);
+/* Decides whether run `number` of the search, counted from 1, is such a run. */
+bool harms_next(struct harms *h, const struct model *model, uint64_t number, struct chance *chance,
+                struct aim_run *run);
 void harms_fini(struct harms *h);
 
 #endif

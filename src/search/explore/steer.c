@@ -245,7 +245,7 @@ static bool aim_choose(struct search *s, struct chance *c, struct aim_run *run)
         return false;
     if (!s->has_workload)
         return aim_next(&s->aim, model, s->started, c, run);
-    return harms_next(&s->harms, model, c, run) || aim_next_of_workload(&s->aim, model, s->started, c, run);
+    return harms_next(&s->harms, model, s->started, c, run) || aim_next_of_workload(&s->aim, model, s->started, c, run);
 }
 
 /* All other aimed runs take their settings from a calm run. That of a workload has those of any new seed. */

@@ -217,7 +217,6 @@ struct look {
     struct explore_outcome *out;
     uint64_t begin; /* ns: its first process started */
     struct raft_witness violation, broken[EXPLORE_BREAKS];
-    uint64_t now;             /* of the latest fact */
     uint64_t term;            /* the highest so far */
     uint64_t *sent;           /* when each message of Raft was */
     size_t messages;
@@ -261,7 +260,6 @@ static void look_sent(struct look *l, const struct raft_fact *fact)
 static void look_fact(void *context, const struct raft_fact *fact)
 {
     struct look *l = context;
-    l->now = fact->time;
     coverage_fact(l->coverage, fact);
     opening_finder_see(l->finder, fact);
     reach_see(&l->reach, fact);
@@ -269,10 +267,10 @@ static void look_fact(void *context, const struct raft_fact *fact)
         look_sent(l, fact);
 }
 
-static void look_step(void *context, const struct raft_model *model)
+static void look_step(void *context, const struct raft_fact *fact, const struct raft_model *model)
 {
     struct look *l = context;
-    exposure_finder_see(&l->exposures, l->now, model->rule_break, model->breaks);
+    exposure_finder_see(&l->exposures, fact, model->rule_break, model->breaks);
 }
 
 /* The event at which the last of the sides that contradict each other was first seen. */

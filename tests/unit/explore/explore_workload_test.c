@@ -6,6 +6,7 @@
 
 #include "explore/search_plan.h"
 #include "lib/check.h"
+#include "protocol/protocol.h"
 #include "raft/rule.h"
 #include "util/units.h"
 
@@ -132,7 +133,7 @@ static void breaks_are_drawn_from_the_whole_period(void **state)
     exposure_finder_begin(&finder, &found, 1000, 2000);
     for (uint64_t time = 0; time < 3000; time++) {
         often.at.sequence = often.at.order = time;
-        exposure_finder_see(&finder, time, time >= 2500 ? &once : &often, 1);
+        exposure_finder_see(&finder, &(struct raft_fact){.time = time}, time >= 2500 ? &once : &often, 1);
     }
     exposure_finder_fini(&finder);
 
