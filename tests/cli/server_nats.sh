@@ -32,13 +32,17 @@ prints '^DRD unchecked: the set-up failed: .*Maximum Payload'
 simulate 'workload\n' "$server" --nodes 1 -- --no-such-flag
 prints '^DRD unchecked: .*no-such-flag'
 
+# The set-up may restart the server too, so only a later start loses the data.
 cat >forgetful <<END
 #!/bin/sh
-for word; do [ "\$previous" != -sd ] || rm -rf "\$word"; previous=\$word; done
+for word; do
+    [ "\$previous" != -sd ] || [ "\$(date +%s)" -lt 1700000012 ] || rm -rf "\$word"
+    previous=\$word
+done
 exec "$server" "\$@"
 END
 chmod +x forgetful
-simulate 'workload\nat 10s kill n1\nat 11s restart n1\n' "$PWD/forgetful" --nodes 1 --actions none
+simulate 'workload\nat 15s kill n1\nat 16s restart n1\n' "$PWD/forgetful" --nodes 1 --actions none
 prints '^DRD broken stream-lost data=message-[0-9]* age=[0-9.]*: stream LOG is gone'
 
 status=0
