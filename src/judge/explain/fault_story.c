@@ -17,9 +17,7 @@ void fault_story_init(struct fault_story *s, struct conclusion *c, const struct 
 {
     *s = (struct fault_story){run, conclusion_incidents(c, run),
                               .begin = store_processes_begin(run->process, run->processes)};
-    char *effects = store_fact_text(run->store, DISK_EFFECTS_FACT);
-    disk_effects_parse(&s->effects, effects);
-    free(effects);
+    disk_effects_load(&s->effects, run->store);
 }
 
 void fault_story_fini(struct fault_story *s)
