@@ -613,6 +613,19 @@ static void committed_behind_the_times(void **state)
 #define TEST(function) cmocka_unit_test_setup_teardown(function, setup, facts_teardown)
 #define TEST_FOUR(function) cmocka_unit_test_setup_teardown(function, setup_four, facts_teardown)
 
+/* Its file was cut off, so no commit index was seen to be read back. */
+static void a_stored_commit_index_is_written_again(void **state)
+{
+    struct facts *f = *state;
+    moves_lead(f);
+    moves_heartbeat(f, 0, 1, 2, 3, 2, 3);
+    moves_state(f, 1, RAFT_FACT_COMMIT, true, 3, 0);
+    facts_restart(f, 1);
+    moves_heartbeat(f, 0, 1, 2, 3, 2, 0);
+    moves_state(f, 1, RAFT_FACT_COMMIT, true, 3, 0);
+    breaks_none(f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -626,7 +639,7 @@ int main(void)
         TEST(beyond_what_was_verified), TEST(beyond_by_a_part_of_a_snapshot), TEST(by_what_another_message_says), TEST(beyond_what_was_verified_by_who_led), TEST(as_far_as_it_was_verified), TEST(as_far_as_one_before_it_brings),
         TEST(by_a_leader_that_has_read_more), TEST(a_commit_index_lowered), TEST(a_commit_index_lowered_in_a_file),
         TEST(a_commit_index_lowered_to_what_the_leader_has),
-        TEST(a_commit_index_that_may_be_lower),
+        TEST(a_commit_index_that_may_be_lower), TEST(a_stored_commit_index_is_written_again),
         TEST(entries_sent_again), TEST(answers_that_wait_for_their_turn), TEST(an_answer_beyond_the_log), TEST(entries_that_waited_until_the_next_term),
         TEST(entries_behind_one_that_waited), TEST(entries_that_may_be_sent_again), TEST(committed_behind_the_times),
     };

@@ -461,6 +461,17 @@ static void check_next(struct step *s)
                  say_index(x->acknowledged.index), say_node(step_peer(s, m->to)));
 }
 
+/* A node may write again what it has read back, even if its file was cut off and DRD found no last state in it. */
+static void stored_follow(struct step *s, struct commits *c)
+{
+    uint64_t *stored = each_of(s, &c->stored, sizeof *stored);
+    const bool is_restarted = s->node->incarnation > 1 && !s->node->stated_commit[true];
+    if (is_restarted && *stored > c->known)
+        c->known = *stored;
+    if (s->fact->index > *stored)
+        *stored = s->fact->index;
+}
+
 static void before(struct step *s, void *state)
 {
     struct commits *c = state;
@@ -472,6 +483,8 @@ static void before(struct step *s, void *state)
         c->known = own->could;
     if (s->fact->again || s->fact->loaded)
         return;
+    if (s->fact->kind == RAFT_FACT_COMMIT && s->fact->written)
+        stored_follow(s, c);
     check_lowered(s, c);
     lower_heard(s, c);
     check_next(s);
@@ -494,6 +507,7 @@ static void fini(void *state)
 {
     struct commits *c = state;
     each_fini(&c->doubts);
+    each_fini(&c->stored);
 }
 
 const struct raft_rules rules_commit = {

@@ -262,6 +262,12 @@ static size_t frame(struct way *way, const uint8_t *bytes, size_t length)
 
 /* --- what they say --- */
 
+/* A follower passes these on to its leader, so their From may name another node than the sender. */
+static bool is_forwardable(const struct raft_message *m)
+{
+    return !strcmp(m->name, "MsgProp") || !strcmp(m->name, "MsgReadIndex") || !strcmp(m->name, "MsgTransferLeader");
+}
+
 static void tell(struct walk *w, struct way *way, const struct flow_at *at, struct raft_message *m, size_t whole, char name[32])
 {
     snprintf(name, 32, "%s", m->name);
@@ -270,7 +276,9 @@ static void tell(struct walk *w, struct way *way, const struct flow_at *at, stru
         return;
     }
     bool shows_commit = way->direction == FLOW_SENT && m->type == RAFT_APPEND_ENTRIES && m->commit;
-    if (way->direction == FLOW_SENT)
+    if (way->direction == FLOW_SENT && is_forwardable(m))
+        *m->from = 0;
+    else if (way->direction == FLOW_SENT)
         walk_node(w, &adapter_etcd, at, m->from);
     if (shows_commit) /* A change counts for the entries after it, not for its own entry. */
         etcd_commit_sent(walk_state(w, &adapter_etcd), w, at, m->commit - 1);

@@ -422,13 +422,15 @@ static void file_bytes(struct file *f, const struct found *in, const uint8_t *p,
             return;
         if (f->held.length == 8) {
             f->ended = !etcd_record_length(f->held.data);
-            if (f->ended && !le64(f->held.data))
+            if (f->ended)
                 end_found(in);
             continue;
         }
         f->held.length = 0;
         f->ended = !etcd_record_read(f->held.data, whole, &r) || (in->read && !chain_continues(&f->chain, &r));
-        if (!f->ended)
+        if (f->ended)
+            end_found(in);
+        else
             record_told(in, &r);
     }
 }
