@@ -29,5 +29,19 @@ says "^#0 .* kv.TestDelete (.*kv_test.go:$fails\$" '"TestDelete"' '= 2$' '= 1$'
 
 . "$here/guide.inc"
 examples
-follow docs/hashicorp.md
+follow docs/hashicorp.md '--until failure=>--until failure --jobs 1'
+
+# The guide has removed the barrier. With it, the same faults break no promise, and none comes before `ready`.
+cd docs/examples/hashicorp
+cp "$root/docs/examples/hashicorp/workload_test.go" .
+go test -vet=off -c -o kv.test .
+for seed in 1 2 3; do
+    printf 'workload\ninside %s\ntest TestPromises\n' $seed >plan
+    expect 0 "$drd" simulate --seed $seed --plan plan -o $seed.drd -- ./kv.test
+    grep -q '^DRD done restart' out || wrong "seed $seed: the operator restarted no node"
+    ready=$("$drd" log --grep 'DRD ready' $seed.drd | sed -n '1s/^[^@]*@\([0-9]*\).*/\1/p')
+    "$drd" explain --json --no-source $seed.drd >out || true
+    jq -e --argjson ready "$ready" '.promise == null and (.inside_faults[0].event | sub(".*@"; "") | tonumber) > $ready' out \
+        >/dev/null || wrong "seed $seed: a false alarm, or a fault before event $ready"
+done
 leave

@@ -332,7 +332,7 @@ static bool simulated_reduce(const struct shrink_origin *from, const struct shri
 {
     if (!shrink(from, o, path, r, e))
         return false;
-    if (r->stopped || r->is_costly || plan_has_faults(&r->plan) || o->only_delays)
+    if (r->stopped || r->is_final || plan_has_faults(&r->plan) || o->only_delays)
         return true;
 
     const struct delays delays = delays_count(&r->plan);

@@ -281,7 +281,7 @@ static void result_fill(struct shrinker *s, struct shrink_result *r)
     r->remaining = s->remaining;
     r->remainings = s->remainings;
     r->is_spent = s->is_spent && !shrinker_over(s);
-    r->is_costly = s->has_workload && shrink_is_costly(s->from);
+    r->is_final = s->has_workload && (shrink_is_costly(s->from) || s->outcome.shape == CLUSTER_SEPARATE);
     r->stopped = !s->failed && (s->is_spent || shrinker_over(s));
     r->seconds = monotonic_seconds() - s->begun;
 }

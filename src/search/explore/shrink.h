@@ -54,6 +54,7 @@ struct shrink_fault {
     uint64_t at; /* ns since the run began */
     struct fault fault;
     unsigned reruns; /* without it and its repair, in which the failure did not recur; 0: it was not tested */
+    bool is_needed;  /* These reruns are enough to say so. */
 };
 
 struct shrink_result {
@@ -67,7 +68,7 @@ struct shrink_result {
     struct shrink_fault *remaining; /* owned; only for a workload */
     size_t remainings;
     bool is_spent;           /* It stopped at its budget of runs. */
-    bool is_costly;          /* Its runs take too long for experiments. */
+    bool is_final;           /* Experiments for a flaky test would take too long, or do not apply to servers. */
     bool stopped;            /* it could have gone on */
 };
 

@@ -28,11 +28,12 @@ static void nodes_read(struct suspects *x, const struct store_process *process, 
 
 static void loss_see(struct suspects *x, const struct loss *l, uint64_t begin)
 {
-    const struct copies_fault *fault = l->harmed ? &l->harmed->fault : l->suspect;
     if (l->last && l->last->fault.kind)
         x->linked[x->links++] = l->last->fault.time - begin;
-    if (fault)
-        x->linked[x->links++] = fault->time - begin;
+    if (l->harmed)
+        x->linked[x->links++] = l->harmed->fault.time - begin;
+    if (l->suspect)
+        x->suspected = l->suspect->time - begin;
     if (l->last)
         x->harmed = l->last->ended.time - begin;
     if (l->node)
@@ -114,8 +115,10 @@ void suspects_fini(struct suspects *x)
     free(x->node);
 }
 
-static bool is_linked(const struct suspects *x, const struct units *u, size_t unit)
+bool suspects_link(const struct suspects *x, const struct units *u, size_t unit)
 {
+    if (u->has_delays && !unit)
+        return false;
     const struct plan_step *harm = &u->plan.step[u->unit[unit].fault];
     for (size_t i = 0; i < x->links; i++)
         if (is_near(x->linked[i], harm->at))
@@ -150,7 +153,8 @@ double suspects_weigh(const struct suspects *x, const struct units *u, size_t un
     for (size_t i = 0; i < x->links; i++)
         is_recent |= lasts_until(u, unit, x->linked[i]);
     double weight = kind_weight(f.kind);
-    weight *= is_linked(x, u, unit) ? 20 : 1;
+    weight *= suspects_link(x, u, unit) ? 20 : 1;
+    weight *= x->suspected && is_near(x->suspected, u->plan.step[u->unit[unit].fault].at) ? 5 : 1;
     weight *= is_recent ? 3 : 1;
     weight *= fault_has_name(f.names, x->harmed_node) ? 2 : 1;
     weight *= unit_from(u, unit) > x->harmed ? 0.3 : 1;

@@ -17,13 +17,13 @@
 #include "util/alloc.h"
 
 /* Costs are counted in events, so that the result does not depend on the machine. The budget is about 45 s. */
-#define BUDGET 9000000
+#define BUDGET 5000000
 #define START_EVENTS 40000 /* cost as much as starting and checking a run */
 #define TRIALS_LEAST 8
-#define COSTLY_TRIALS 100 /* If the budget pays for fewer, other stages and experiments are skipped. */
-#define GAIN_LEAST 0.2    /* units that a trial must be expected to remove */
-#define RERUNS 3          /* without each remaining fault */
-#define MARGIN 3          /* s by which a trial may fail later, besides a quarter of the time */
+#define COSTLY_TRIALS 50 /* If the budget pays for fewer, other stages and experiments are skipped. */
+#define GAIN_LEAST 0.2   /* units that a trial must be expected to remove */
+#define RERUNS 3         /* without each remaining fault */
+#define MARGIN 3         /* s by which a trial may fail later, besides a quarter of the time */
 
 struct attempt {
     uint64_t kept;
@@ -39,6 +39,7 @@ struct reduction {
     struct plan seeds;          /* `fresh` steps that the best run has gained */
     struct landmarks landmarks; /* of the best run */
     uint64_t failed;            /* when it did */
+    uint64_t linked;            /* the units that hit copies of the lost value */
     uint64_t last_fault, last_repair;
     struct attempt *attempt;
     size_t attempts;
@@ -347,6 +348,7 @@ static void reduction_init(struct reduction *r, struct shrinker *s, uint64_t spe
     r->odds.kept = units_before(r->units.count);
     for (size_t i = 0; i < r->units.count; i++) {
         r->odds.suspicion[i] = suspects_weigh(&r->suspects, &r->units, i);
+        r->linked |= suspects_link(&r->suspects, &r->units, i) ? unit_bit(i) : 0;
         r->last_fault = MAX(r->last_fault, unit_from(&r->units, i));
         r->last_repair = MAX(r->last_repair, unit_until(&r->units, i));
     }
@@ -364,6 +366,14 @@ static void reduction_fini(struct reduction *r)
     suspects_fini(&r->suspects);
 }
 
+/* A rare failure passes most reruns, with or without the fault. So a fault also needs a link to the lost value, or the
+ * failure must have recurred in another run with that fault. */
+static bool is_needed(const struct reduction *r, size_t unit, unsigned reruns)
+{
+    const bool has_recurred = r->odds.kept != units_before(r->units.count);
+    return r->linked & unit_bit(unit) ? reruns > 0 : has_recurred && reruns >= RERUNS;
+}
+
 static void remaining_list(const struct reduction *r)
 {
     struct shrinker *s = r->s;
@@ -372,8 +382,9 @@ static void remaining_list(const struct reduction *r)
         if (!(r->odds.kept & unit_bit(i)))
             continue;
         const bool is_shared = u->is_merged && i == u->has_delays;
+        const unsigned reruns = is_shared ? 0 : reruns_without(r, i);
         *ARRAY_ADD(s->remaining, s->remainings) = (struct shrink_fault){
-            u->plan.step[u->unit[i].fault].at, units_describe(u, i), is_shared ? 0 : reruns_without(r, i)};
+            u->plan.step[u->unit[i].fault].at, units_describe(u, i), reruns, is_needed(r, i, reruns)};
     }
 }
 
@@ -408,7 +419,7 @@ void shrink_workload_conclude(struct shrinker *s)
     FILE *out = xopen_memstream(&text, &size);
     for (const struct shrink_fault *f = s->remaining; f < s->remaining + s->remainings; f++) {
         char words[FAULT_TEXT];
-        if (f->reruns)
+        if (f->is_needed)
             fprintf(out, "%" PRIu64 " %u %s\n", f->at, f->reruns, fault_text(&f->fault, words, sizeof words));
     }
     fclose(out);

@@ -95,7 +95,7 @@ static void print_remaining(const struct shrink_result *r)
 {
     for (const struct shrink_fault *f = r->remaining; f < r->remaining + r->remainings; f++) {
         char words[FAULT_TEXT];
-        printf("%-10s ", f->reruns ? "needed" : "untested");
+        printf("%-10s ", f->is_needed ? "needed" : f->reruns ? "undecided" : "untested");
         escape_terminal(fault_text(&f->fault, words, sizeof words), stdout);
         printf(" at %.3f s", (double)f->at / 1e9);
         if (f->reruns)
@@ -153,6 +153,7 @@ static void json_remaining(struct json_writer *j, const struct shrink_result *r)
         jw_put_uint(j, "at_ns", f->at);
         jw_put_string(j, "fault", fault_text(&f->fault, words, sizeof words));
         jw_put_uint(j, "reruns_without", f->reruns);
+        jw_put_bool(j, "needed", f->is_needed);
         jw_end(j);
     }
     jw_end(j);
@@ -215,7 +216,7 @@ static bool cause_find(const struct shrink_options *o, const char *path, struct 
                                              .stop = o->stop,
                                              .progress = tell_experiment,
                                              .context = t};
-    if (r->stopped || r->is_costly || (o->seconds && r->seconds >= (double)o->seconds))
+    if (r->stopped || r->is_final || (o->seconds && r->seconds >= (double)o->seconds))
         return true;
     if (!diagnose(path, &wanted, e))
         return false;

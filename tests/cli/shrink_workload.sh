@@ -1,0 +1,53 @@
+#!/bin/sh
+# The guide to workloads, and drd shrink on a workload's run: repairs stay with their faults, and claims need reruns.
+#   shrink_workload.sh BUILD SCRATCH
+here=$(cd "$(dirname "$0")" && pwd)
+. "$here/lib.sh"
+. "$here/guide.inc"
+export DRD_STORE="$scratch/store"
+
+examples
+follow 'docs/workloads.md#Search and shrink' '--until failure=>--until failure --jobs 1'
+[ "$(sed -n '/^```sh$/,/^```$/p' "$root/docs/workloads.md" | sed '1d; $d')" = "$(cat docs/examples/workload.sh)" ] ||
+    wrong "the guide shows another workload"
+
+# shrinks NAME: simulates NAME.sh with NAME.plan, and reduces the run to NAME-small.drd.
+shrinks() {
+    expect 1 "$drd" simulate --plan "$1.plan" -o "$1.drd" -- sh "$1.sh"
+    expect 0 "$drd" shrink --json -o "$1-small.drd" "$1.drd"
+    [ "$(jq .stopped out)" = false ] || wrong "$1: the budget was too small"
+}
+
+# The server syncs, so only the damage loses a value. The kill and the restart around it must stay.
+sed 's/>>log &&/& sync \&\&/' docs/examples/workload.sh >damage.sh
+cat >damage.plan <<'END'
+at 0.2 pause n1
+at 0.3 resume n1
+at 1.3 crash n1
+at 1.4 restart n1
+at 2.7 kill n1
+at 2.71 damage n1 truncate 1 log 3
+at 2.8 restart n1
+at 3.0 disk n1 slow 20ms
+at 3.5 disk n1 well
+at 60 kill n1
+END
+shrinks damage
+[ "$(jq -r .plan out | awk '$1 == "at" { printf "%s ", $3 }')" = 'kill damage restart ' ] || wrong "other faults are left"
+jq -e '.remaining | length == 1 and (.[0] | (.fault | startswith("damage n1")) and .needed)' out >/dev/null ||
+    wrong "the damage was not shown to be needed"
+fingerprint=$(jq -r .fingerprint out)
+expect 1 "$drd" triage --no-cache damage-small.drd
+grep -q "$fingerprint" out || wrong "the failure has changed"
+
+# This promise breaks without any fault, so none may be called needed.
+cat >always.sh <<'END'
+DRD_NODE=n1 sleep 9 &
+echo DRD ready
+sleep 2
+echo 'DRD broken always: it is broken'
+END
+printf 'at 1 kill n1\nat 1.5 restart n1\n' >always.plan
+shrinks always
+jq -e '.faults_after == 0 and .runs <= 3 and .remaining == null' out >/dev/null || wrong "the first trial had faults"
+leave
