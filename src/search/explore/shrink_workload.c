@@ -290,12 +290,24 @@ static unsigned tries_without(const struct reduction *r, size_t unit)
                                        : odds_attempts(&r->odds, r->odds.kept & ~unit_bit(unit));
 }
 
+/* A rare failure passes most reruns, with or without the fault. So a fault also needs a link to the lost value, or the
+ * failure must have recurred with that fault in a run that did not begin like the first. */
+static bool is_needed(const struct reduction *r, size_t unit, unsigned reruns)
+{
+    bool has_recurred = false;
+    for (const struct odds_trial *t = r->odds.trial; t < r->odds.trial + r->odds.trials; t++)
+        has_recurred |= t->has_failed && !t->is_prefix;
+    return r->linked & unit_bit(unit) ? reruns > 0 : has_recurred && reruns >= RERUNS;
+}
+
 /* The remaining unit that was left out least often. UNITS_MOST: each was left out often enough. */
 static size_t least_tested(const struct reduction *r)
 {
     size_t least = UNITS_MOST;
     for (size_t i = r->units.count; i--;) {
-        const bool is_open = reruns_without(r, i) < RERUNS && tries_without(r, i) < 2 * RERUNS;
+        const unsigned reruns = reruns_without(r, i);
+        const bool is_decided = reruns >= RERUNS && is_needed(r, i, reruns);
+        const bool is_open = !is_decided && tries_without(r, i) < 2 * RERUNS;
         const bool is_less = least == UNITS_MOST || tries_without(r, i) < tries_without(r, least);
         if (r->odds.kept & unit_bit(i) && is_open && is_less)
             least = i;
@@ -364,14 +376,6 @@ static void reduction_fini(struct reduction *r)
     odds_fini(&r->odds);
     units_fini(&r->units);
     suspects_fini(&r->suspects);
-}
-
-/* A rare failure passes most reruns, with or without the fault. So a fault also needs a link to the lost value, or the
- * failure must have recurred in another run with that fault. */
-static bool is_needed(const struct reduction *r, size_t unit, unsigned reruns)
-{
-    const bool has_recurred = r->odds.kept != units_before(r->units.count);
-    return r->linked & unit_bit(unit) ? reruns > 0 : has_recurred && reruns >= RERUNS;
 }
 
 static void remaining_list(const struct reduction *r)
