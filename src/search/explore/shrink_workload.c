@@ -16,8 +16,8 @@
 #include "store/disk_effects.h"
 #include "util/alloc.h"
 
-/* Costs are counted in events, so that the result does not depend on the machine. The budget is about 45 s. */
-#define BUDGET 5000000
+/* Costs are counted in events, so that the result does not depend on the machine. The budget is 40 to 52 s. */
+#define BUDGET 6000000
 #define START_EVENTS 40000 /* cost as much as starting and checking a run */
 #define TRIALS_LEAST 8
 #define COSTLY_TRIALS 50 /* If the budget pays for fewer, other stages and experiments are skipped. */
