@@ -30,6 +30,8 @@ static const struct variation {
     {"watch-progress-notify-interval", {"100ms", "200ms", "500ms", "500ms"}, NULL},
     /* The check declines to change members until all have been connected for 5 s, which is rare under faults. */
     {"strict-reconfig-check", {"false", "false", "false", NULL}, NULL},
+    /* etcd sizes its mapping of the database by the quota, and DRD records the file whenever it is mapped. */
+    {"quota-backend-bytes", {"3600000", "3600000", "3600000", "3600000"}, NULL},
     {"log-level", {"warn", "warn", "warn", "warn"}, NULL},
     {"logger", {"zap", "zap", "zap", "zap"}, NULL},
 };
