@@ -126,6 +126,20 @@ static int by_birth(const void *left, const void *right)
     return (a->born > b->born) - (a->born < b->born);
 }
 
+/* A server was removed from a group of several processes, and is added again. Lives are sorted by their processes, so
+ * their order does not show that the other servers went on meanwhile. A new group would count its terms from 1. */
+static bool rejoins(const struct lives *all, const struct life *l, const struct life *previous)
+{
+    if (!previous->is_deleted || (l->term && l->term < previous->term))
+        return false;
+    for (size_t k = 0; k < all->count; k++) {
+        const struct life *other = all->life[k];
+        if (other->process != l->process && !text_is(other->id, l->id) && lives_are_related(other, l))
+            return true;
+    }
+    return false;
+}
+
 /* A new generation gets the index of its first life. */
 static size_t generation_find(const struct lives *all, size_t i)
 {
@@ -138,7 +152,7 @@ static size_t generation_find(const struct lives *all, size_t i)
             generation = all->generation[k];
     }
     const size_t previous = latest_life(all, generation, l->id, i);
-    if (previous == all->count || !is_empty_after(l, all->life[previous]))
+    if (previous == all->count || !is_empty_after(l, all->life[previous]) || rejoins(all, l, all->life[previous]))
         return generation;
     return life_is_elsewhere(l, all->life[previous]) || begins_generation(all, i, generation) ? i : generation;
 }
