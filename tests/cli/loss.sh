@@ -97,6 +97,11 @@ lose store "at 2s kill n1; at 2s damage n1 flip 1 db" "put:wal put:db sync:db ac
 is '.kind == "damaged" and .evidence == "seen"'
 says "n1 lost its copy at 2.000 s: a fault flipped .* an earlier copy is left in n1's n1/wal"
 
+# The node no longer needed the entry in its log, so the damage to its store matters more.
+lose applied "at 2s kill n1; at 2s damage n1 flip 1 wal; at 2.5s damage n1 flip 1 db" "put:wal sync:wal pad:db:9000 put:db sync:db ack"
+says "flipped a bit in n1's n1/db"
+says_not "flipped a bit in n1's n1/wal"
+
 # A node deletes its log as usual. That is not why the value is missing.
 lose compacted "" "mkdir:wal put:wal/1 put:db ack rmdir:wal" "mkdir:wal put:wal/1 put:db" node=n1
 is '.kind == "on-disk" and .dropped_copy == null'

@@ -86,10 +86,22 @@ static bool is_harmed(const struct loss *l, const struct copy *c)
     return (loss_is_by_fault(c) || is_damage) && !is_repaired(&l->copies, c);
 }
 
-/* Of several harmed copies, those in the scope come first, and then those that their fault ended. */
+/* Whether its node still has the value in a later kind of file, as when a log's entry has been applied. */
+static bool is_superseded(const struct copies *all, const struct copy *harmed)
+{
+    for (const struct copy *c = all->copy; c < all->copy + all->count; c++) {
+        const bool is_kept_there = c->end == COPY_KEPT && !strcmp(c->node, harmed->node);
+        if (is_kept_there && first_of_kind(all, c) > first_of_kind(all, harmed))
+            return true;
+    }
+    return false;
+}
+
+/* Of several harmed copies, those in the scope come first, then those that their node still needed, and then those
+ * that their fault ended. */
 static int harm_rank(const struct loss *l, const struct copy *c)
 {
-    return 2 * is_in_scope(l, c->node) + loss_is_by_fault(c);
+    return 4 * is_in_scope(l, c->node) + 2 * !is_superseded(&l->copies, c) + loss_is_by_fault(c);
 }
 
 static void harmed_find(struct loss *l)

@@ -165,9 +165,9 @@ static void watches_are_complete_and_atomic(void **state)
     broken(saw(&w, &truth[6]), "watch_missed_event", 3, "a watch missed the events of revision 5");
     acknowledge_all();
     w = watch_from(0);
-    broken(saw(&w, &truth[6]), "watch_missed_event", 3, "a watch missed the delete of \"k1\" at revision 5");
+    broken(saw(&w, &truth[6]), "watch_missed_delete", 3, "a watch missed the delete of \"k1\" at revision 5");
     w = watch_from(7);
-    broken(saw(&w, &(struct keys){.revision = 7, .set = 1u << 2}), "watch_missed_event", 3,
+    broken(saw(&w, &(struct keys){.revision = 7, .set = 1u << 2}), "watch_missed_delete", 3,
            "a watch missed the delete of \"k3\" at revision 7");
 }
 

@@ -99,17 +99,18 @@ static const char *cell_words(const struct cell *c, bool has_details, char out[W
     return out;
 }
 
-static bool missed(const char *what, struct witness w, struct breach *b)
+/* Compaction treats a delete differently from a write, so a missed delete is likely to be another bug. */
+static bool missed(const char *what, bool is_delete, struct witness w, struct breach *b)
 {
     if (w.by == BY_PROGRESS)
         return breach_set(b, "watch_progress_early", w.node, "a progress notification overtook %s", what);
-    return breach_set(b, "watch_missed_event", w.node, "a watch missed %s", what);
+    return breach_set(b, is_delete ? "watch_missed_delete" : "watch_missed_event", w.node, "a watch missed %s", what);
 }
 
 bool mvcc_missed(int64_t revision, int key, const struct item *item, struct witness w, struct breach *b)
 {
     char words[64];
-    return missed(mvcc_change_words(revision, key, item, words), w, b);
+    return missed(mvcc_change_words(revision, key, item, words), !item->value, w, b);
 }
 
 static bool read_missed(int64_t revision, int key, const struct item *item, struct witness w, struct breach *b)
@@ -203,7 +204,7 @@ bool mvcc_change(struct mvcc *m, const struct keys *change, unsigned covered, st
     if (!change->set && covered == ALL_KEYS && revision >= FIRST_REVISION) { /* Each revision changes a key. */
         char words[64];
         snprintf(words, sizeof words, "the events of revision %" PRId64, revision);
-        return missed(words, w, b);
+        return missed(words, false, w, b);
     }
 
     for (int key = 0; key < KEYS; key++) {
