@@ -1,7 +1,10 @@
 #!/bin/sh
-# drd explore --server refuses what it cannot test, with one line.
+# drd explore --server refuses what it cannot test, with one line, and passes a configuration to the servers.
 #   server_options.sh BUILD SCRATCH
-. "$(dirname "$0")/lib.sh"
+here=$(cd "$(dirname "$0")" && pwd)
+. "$here/lib.sh"
+. "$here/guide.inc"
+PATH=$PATH:/usr/sbin
 
 refuse 127 '*./missing*' "$drd" explore --server ./missing
 refuse 129 '*not the program of etcd or nats-server*' "$drd" explore --server /bin/sh
@@ -12,10 +15,16 @@ refuse 129 '*--profile needs --server*' "$drd" explore --profile power -- true
 refuse 129 '*--merge takes no command*' "$drd" explore --server etcd --merge .
 
 # The program counts, and not its name.
-command -v etcdctl >/dev/null || { echo "etcdctl is missing"; exit 77; }
+for program in etcd etcdctl nats-server; do
+    command -v $program >/dev/null || { echo "$program is missing"; exit 77; }
+done
 ln -s "$(command -v etcdctl)" etcd
 refuse 129 '*not the program of etcd or nats-server*' "$drd" explore --server ./etcd
 
 expect 129 "$1/drd_workload" etcd --server etcd
 grep -q 'only in the simulator' err || wrong "the workload starts servers outside the simulator"
+ln -sf "$(command -v etcd)" "$(command -v nats-server)" .
+echo 'snapshot-count: 50' >etcd.yaml
+echo 'max_payload: 65536' >server.conf
+follow 'docs/servers.md#Nodes and settings' '--nodes 1=>--nodes 1 --runs 1'
 leave

@@ -244,7 +244,9 @@ void promise_explain(struct conclusion *c, const struct conclusion_run *run)
     crash_add(&q);
     deadlock_add(&q);
     const bool has_damage = wants_faults && promise_add_damage(&q);
-    raft_add(&q);
+    const bool is_lost_by_damage = p->loss && p->loss->kind == LOSS_DAMAGED && p->loss->evidence == CLAIM_SEEN;
+    if (!is_lost_by_damage)
+        raft_add(&q);
     stall_add(&q);
     if (!has_named_fault)
         actions_add(&q);
