@@ -52,6 +52,19 @@ says "whose sync the disk had ignored"
 lose routine "at 2s crash n1; at 3s restart n1" "put:log sync:log other:log ack then read:log remove:log"
 is '.kind == "deleted" and .copies[0].fault.kind == "crash"'
 says_not "harm"
+
+# It tears the rest of the value's record, which the node then truncates. That is no excuse for a synced record.
+restart="at 2s crash n1; at 3s restart n1"
+for seed in 1 2 3 4 5 6 7 8 9; do
+    rm -f torn.drd
+    lose torn "$restart" "other:log sync:log put:log pad:log:90000 ack then check:log cut:log:13"
+    grep -q "^holds" torn.log && jq -e '.promise.loss.copies[0].fault' json >/dev/null && break
+done
+is '.kind == "unsynced" and .evidence == "seen" and .copies[0].end == "truncated"'
+says "a power failure tore n1's n1/log"
+seed=$discarding
+lose overcut "$restart" "put:log sync:log other:log ack then read:log cut:log:0"
+is '.kind == "deleted" and .copies[0].fault.kind == "crash"'
 seed=1
 
 lose unwritten "at 2s crash n1" "other:log ack"

@@ -35,11 +35,13 @@ static bool holds_value(const struct tracked_file *f)
     return false;
 }
 
-/* A node also drops files as a matter of routine. A power failure often cuts a file after the value, which is harmless.
+/* A node also drops files as a matter of routine. A power failure often cuts a file after the value, which is harmless
+ * unless it tears the record that holds the value. Recovery then truncates that record, which cannot have been synced.
  */
 static bool follows_fault(const struct tracker *t, const struct tracked_file *f, const struct copy *c)
 {
-    const bool may_matter = f->fault.path || (f->fault.kind && f->changed_from < c->offset);
+    const bool may_be_torn = f->changed_from < c->offset || (c->end == COPY_TRUNCATED && !c->synced.process);
+    const bool may_matter = f->fault.path || (f->fault.kind && may_be_torn);
     const bool has_just_read = t->is_of_node && f->read && f->read + REACTION >= t->now.time;
     return may_matter && has_just_read && !f->is_written;
 }
