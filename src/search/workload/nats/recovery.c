@@ -5,6 +5,8 @@
 
 /* A server deletes the streams and consumers that it takes for orphans 30 s after its start. */
 #define ORPHANS_DELETED 33
+/* A replica of a queue may keep an acknowledged message until its next sweep, which comes every 120 to 150 s. */
+#define QUEUES_SWEPT (150 * SECOND)
 
 struct check {
     struct nats_client *client;
@@ -14,6 +16,7 @@ struct check {
     unsigned caught_up;               /* the replicas of `stream` */
     unsigned read[NATS_STREAMS];      /* the replicas whose messages are checked */
     struct promise promise;           /* that the last attempt found broken */
+    bool awaits_sweep;                /* A sweep of the queue may still keep that promise. */
 };
 
 /* Under damage, a minority of the servers may refuse to start, or to run a stream or a consumer. */
@@ -106,6 +109,7 @@ static bool catch_up_attempt(void *check, struct drd_error *e)
     struct check *c = check;
     const char *name = c->stream->asset.name;
     c->caught_up = 0;
+    c->awaits_sweep = false;
     if (!views_read(c, e))
         return false;
     if (!nats_stream_info(c->client, c->stream, e))
@@ -183,10 +187,12 @@ static bool agreement_attempt(void *check, struct drd_error *e)
         if (!(c->caught_up & 1u << node))
             continue;
         const json_t *own = nats_view_stream(c->view[node], c->stream);
-        if (state_of(own, "messages") != state_of(info, "messages"))
+        if (state_of(own, "messages") != state_of(info, "messages")) {
+            c->awaits_sweep = c->stream->retention != NATS_LIMITS;
             return BROKEN(c, "replicas-differ", node, e,
                           "n%d has %" PRIu64 " messages of stream %s, but the leader n%d has %" PRIu64, node,
                           state_of(own, "messages"), a->name, leader, state_of(info, "messages"));
+        }
         if (!nats_asset_may_have(a, own))
             return BROKEN(c, "update-lost", node, e, "n%d lacks the acknowledged update %u of stream %s", node,
                           a->acknowledged_version, a->name);
@@ -223,6 +229,8 @@ static void replicas_require(struct check *c, bool (*attempt)(void *check, struc
 {
     struct drd_error e = {0};
     if (workload_within(NATS_RECOVERY, attempt, c, &e))
+        return;
+    if (c->awaits_sweep && workload_within(QUEUES_SWEPT, attempt, c, &e))
         return;
     copies_check(c, c->caught_up, NULL);
     workload_broken(&c->promise, "%s", e.message);
