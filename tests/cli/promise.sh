@@ -121,6 +121,15 @@ shows 'possible: a fault flipped a bit in n1.s [^ ]*n1.log at 1.1 s' \
     'n1 stopped after a fault had damaged its files, which is no crash'
 lacks 'crashed\|killed'
 
+# ---- of several damaged files, the one that the promise names comes first ----
+groups='mkdir -p group-a group-b; for f in group-a/log group-b/log; do echo good >$f; sync $f; done; sync group-? .; sleep 9'
+both="at 1s kill n1\nat 1100ms damage n1 flip 1 $PWD/group-a/log 0\nat 1300ms damage n1 flip 1 $PWD/group-b/log 0\n"
+for group in group-a group-b; do
+    simulate "$group" "DRD_NODE=n1 sh -c '$groups' & echo DRD ready; sleep 3; echo 'DRD broken kept node=n1: $group is behind'" "$both"
+    explain 1 "$group"
+    shows "broken on n1 at [.0-9]* s. possible: a fault flipped a bit in n1.s [^ ]*$group/log"
+done
+
 # ---- the memory limit is a crash of the node, also during the set-up ----
 grows='[ -f log ] || { echo good >log; sync log .; sleep 9; }; x=0123456789; while :; do x=$x$x; done'
 simulate memory "DRD_NODE=n1 sh -c '$grows' & sleep 5" "workload\nmemory 32M\n$damage"

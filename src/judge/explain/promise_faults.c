@@ -52,12 +52,14 @@ static const char *troubled_group(const struct verdict *v)
     return cluster->named_group ? cluster->id : "";
 }
 
-/* Higher is nearer to the harm: on the node in question, in the files of a group in trouble, noticed by the node. */
+/* Higher is nearer to the harm: on the node in question, in a file or directory that the promise's text names, in the
+ * files of a group in trouble, noticed by the node. */
 static int damage_rank(const struct promise_inquiry *q, const struct incident *i)
 {
     const bool is_of_node = q->node && incident_is_of(i, q->node);
+    const bool is_named = fault_story_overlap(&q->story, i, q->promise->headline) > 0;
     const bool is_of_group = fault_story_overlap(&q->story, i, troubled_group(&q->conclusion->verdict)) > 0;
-    return 4 * is_of_node + 2 * is_of_group + (fault_story_complaint(&q->story, i) != NULL);
+    return 8 * is_of_node + 4 * is_named + 2 * is_of_group + (fault_story_complaint(&q->story, i) != NULL);
 }
 
 bool promise_add_damage(const struct promise_inquiry *q)

@@ -27,24 +27,29 @@ static struct nats_receipt *receipt_find(const struct nats_consumer *c, uint64_t
     return NULL;
 }
 
-bool nats_consumer_has_two_leaders(const struct nats *n, const struct nats_consumer *c, int *leader, int *other)
+struct nats_leaders nats_consumer_leaders(const struct nats *n, const struct nats_consumer *c)
 {
+    struct nats_leaders l = {0};
     int followers[WORKLOAD_NODES + 1] = {0}, claimant[WORKLOAD_NODES], claimants = 0;
     for (int node = 1; node <= n->options->nodes; node++) {
         json_t *view = nats_view(node, NULL);
-        const int followed = nats_group_of(n, nats_view_consumer(view, c)).leader;
+        const json_t *own = nats_view_consumer(view, c);
+        const int followed = nats_group_of(n, own).leader;
+        const char *id = jr_text(json_object_get(own, "cluster"), "raft_group");
+        if (*id)
+            snprintf(l.group, sizeof l.group, " (Raft group %.40s)", id);
         json_decref(view);
         followers[followed]++;
         if (followed == node)
             claimant[claimants++] = node;
     }
-    *leader = claimants ? claimant[0] : 0;
+    l.leader = claimants ? claimant[0] : 0;
     if (claimants < 2)
-        return false;
+        return l;
     const bool is_first_followed = followers[claimant[0]] >= followers[claimant[1]];
-    *leader = claimant[!is_first_followed];
-    *other = claimant[is_first_followed];
-    return true;
+    l.leader = claimant[!is_first_followed];
+    l.other = claimant[is_first_followed];
+    return l;
 }
 
 /* A consumer with one replica confirms an ack first, and writes its state about 100 ms later. So it promises only the
@@ -61,16 +66,17 @@ static void repetition_check(const struct nats *n, const struct nats_consumer *c
     const bool is_after_ack = is_ack_durable(c, r) && r->confirmed < began;
     if (!is_twin && !is_after_ack)
         return;
-    int leader, other;
-    if (nats_consumer_has_two_leaders(n, c, &leader, &other))
-        workload_broken(&(struct promise){.name = "two-leaders", .node = other},
-                        "consumer %s has two leaders, n%d and n%d, and delivered \"%s\" twice", c->asset.name, leader,
-                        other, m->id);
+    const struct nats_leaders l = nats_consumer_leaders(n, c);
+    if (l.other)
+        workload_broken(&(struct promise){.name = "two-leaders", .node = l.other},
+                        "consumer %s%s has two leaders, n%d and n%d, and delivered \"%s\" twice", c->asset.name,
+                        l.group, l.leader, l.other, m->id);
     if (is_after_ack)
         workload_broken(
-            &(struct promise){.name = "ack-lost", .node = leader, .acknowledged = r->confirmed, .setting = n->setting},
-            "consumer %s delivered \"%s\" (sequence %" PRIu64 ") again after it had confirmed the ack", c->asset.name,
-            m->id, d->sequence);
+            &(struct promise){
+                .name = "ack-lost", .node = l.leader, .acknowledged = r->confirmed, .setting = n->setting},
+            "consumer %s%s delivered \"%s\" (sequence %" PRIu64 ") again after it had confirmed the ack", c->asset.name,
+            l.group, m->id, d->sequence);
 }
 
 static void delivery_note(const struct nats *n, struct nats_consumer *c, const struct nats_frame *f, struct batch *b)

@@ -138,8 +138,15 @@ void nats_consumer_step(void *client, struct chance *c);
 /* The consumer claims that the messages up to `sequence` are acknowledged. */
 void nats_consumer_check_floor(const struct nats_consumer *c, uint64_t sequence, int node);
 void nats_consumer_drain(struct nats_client *k, struct nats_consumer *c);
-/* Asks all servers. If two claim to lead, `other` is the one that fewer servers follow. */
-bool nats_consumer_has_two_leaders(const struct nats *n, const struct nats_consumer *c, int *leader, int *other);
+
+/* The servers that claim to lead a consumer */
+struct nats_leaders {
+    int leader; /* 0: none */
+    int other;  /* of two, the one that fewer servers follow; otherwise 0 */
+    /* " (Raft group ID)" or "". The servers' logs and directories use this id instead of the consumer's name. */
+    char group[64];
+};
+struct nats_leaders nats_consumer_leaders(const struct nats *n, const struct nats_consumer *c); /* asks all servers */
 
 /* ---- replicas.c ---- */
 

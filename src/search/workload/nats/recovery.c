@@ -163,11 +163,10 @@ static bool consumer_agrees(struct check *c, const struct nats_consumer *consume
                           a->acknowledged_version, a->name);
         if (nats_group_of(c->nats, own).leader != node)
             continue;
-        int other;
-        if (leader && nats_consumer_has_two_leaders(c->nats, consumer, &leader, &other)) {
-            c->promise = (struct promise){.name = "two-leaders", .node = other};
-            return error_set(e, DRD_EXIT_DIFFERS, "consumer %s has two leaders, n%d and n%d", a->name, leader, other);
-        }
+        const struct nats_leaders l = leader ? nats_consumer_leaders(c->nats, consumer) : (struct nats_leaders){0};
+        if (l.other)
+            return BROKEN(c, "two-leaders", l.other, e, "consumer %s%s has two leaders, n%d and n%d", a->name, l.group,
+                          l.leader, l.other);
         leader = node;
     }
     if (!leader && a->existence == NATS_EXISTS)
