@@ -130,6 +130,19 @@ for group in group-a group-b; do
     shows "broken on n1 at [.0-9]* s. possible: a fault flipped a bit in n1.s [^ ]*$group/log"
 done
 
+# ---- a complaint that a node repeats at each start is not about a later damage ----
+cat >repeats.sh <<'END'
+[ -d group-c ] || { mkdir group-c; echo good | tee group-c/old >group-c/new; sync group-c/* group-c .; }
+[ "$(cat group-c/old)" = good ] || echo "ERROR: group-c is corrupt" >&2
+sleep 9
+END
+simulate repeats 'DRD_NODE=n1 sh repeats.sh & echo DRD ready; sleep 3; echo "DRD broken kept node=n1: a key is gone"' \
+    "at 1s kill n1\nat 1100ms damage n1 flip 1 $PWD/group-c/old 0\nat 1200ms restart n1
+at 2s kill n1\nat 2100ms damage n1 flip 1 $PWD/group-c/new 0\nat 2200ms restart n1\n"
+explain 1 repeats
+shows 'group-c/old at 1.1 s; n1 then logged' 'group-c/new at 2.1 s'
+lacks 'group-c/new at 2.1 s; n1 then logged'
+
 # ---- the memory limit is a crash of the node, also during the set-up ----
 grows='[ -f log ] || { echo good >log; sync log .; sleep 9; }; x=0123456789; while :; do x=$x$x; done'
 simulate memory "DRD_NODE=n1 sh -c '$grows' & sleep 5" "workload\nmemory 32M\n$damage"

@@ -109,10 +109,21 @@ static const struct incident *damage_of_line(const struct fault_story *s, const 
     return text_mentions_any(line->text, words) && (most || is_fresh) ? best : NULL;
 }
 
+/* The node had logged the same words before this damage, so they are about something else. */
+static bool is_old_complaint(const struct fault_story *s, const struct incident *line, const struct incident *damage)
+{
+    for (const struct incident *i = s->incidents->item; i < damage; i++) {
+        if (i->kind == INCIDENT_LOG_LINE && incident_is_of(damage, i->process->node) && text_is(i->text, line->text))
+            return true;
+    }
+    return false;
+}
+
 const struct incident *fault_story_complaint(const struct fault_story *s, const struct incident *damage)
 {
     for (const struct incident *i = damage + 1; i < s->incidents->item + s->incidents->count; i++) {
-        if (i->kind == INCIDENT_LOG_LINE && incident_is_of(damage, i->process->node) && damage_of_line(s, i) == damage)
+        if (i->kind == INCIDENT_LOG_LINE && incident_is_of(damage, i->process->node) &&
+            damage_of_line(s, i) == damage && !is_old_complaint(s, i, damage))
             return i;
     }
     return NULL;
