@@ -330,6 +330,46 @@ static void etcd_database_replaced(void **state)
     free(data);
 }
 
+/* A power failure has discarded all that was written since the database was new. */
+static void etcd_database_after_power_failure(void **state)
+{
+    (void)state;
+    struct told t = {.term = 0};
+    struct walk *w = walk_create(&(struct walk_listener){.context = &t, .fact = told_fact});
+    size_t size;
+    uint8_t *data = corpus("etcd/db", &size);
+    struct flow_file file = {.path = (char *)protocol_input_path(data[0]), .references = 1, .named = true};
+    protocol_input_writes(w, &file, false, data + 2, size - 2);
+    assert_true(t.applied.index >= 10);
+
+    const uint8_t *first_page = data + 2 + 12;
+    walk_file_read(w, &(struct flow_read){&file, 0, first_page, 4096, .opened = 2, .at = {.process = 2}});
+    assert_int_equal(t.loaded, 0);
+
+    walk_test_file_free(w, &file);
+    walk_destroy(w);
+    free(data);
+}
+
+/* etcd ignores some bits of a record's length field, and reads on if one of them is flipped. */
+static void etcd_log_with_harmless_damage(void **state)
+{
+    (void)state;
+    const struct told sound = run("etcd/wal_read", 0);
+    enum { SECOND_RECORD = 2 + 16, FOURTH_RECORD = 2 + 80 };
+    for (unsigned bit = 3; bit < 7; bit++) {
+        struct told t = {.term = 0};
+        struct walk *w = walk_create(&(struct walk_listener){.context = &t, .fact = told_fact});
+        size_t size;
+        uint8_t *data = corpus("etcd/wal_read", &size);
+        data[(bit % 2 ? SECOND_RECORD : FOURTH_RECORD) + 7] ^= (uint8_t)(1 << bit);
+        protocol_input_feed(w, data, size);
+        walk_destroy(w);
+        free(data);
+        assert_true(t.fingerprint == sound.fingerprint);
+    }
+}
+
 /* A node reports its own cluster id from its log and from what it sends, never from what it receives. */
 static void cluster_ids(void **state)
 {
@@ -394,7 +434,9 @@ int main(void)
         cmocka_unit_test(libraft_segment), cmocka_unit_test(libraft_metadata),
         cmocka_unit_test(libraft_loaded), cmocka_unit_test(libraft_truncated_at_once), cmocka_unit_test(libraft_loaded_in_part), cmocka_unit_test(ovsdb_loaded), cmocka_unit_test(libraft_pieces),
         cmocka_unit_test(cluster_ids),
-        cmocka_unit_test(etcd_wire), cmocka_unit_test(etcd_snapshot), cmocka_unit_test(etcd_installed), cmocka_unit_test(etcd_log), cmocka_unit_test(etcd_database), cmocka_unit_test(etcd_database_replaced), cmocka_unit_test(etcd_pieces),
+        cmocka_unit_test(etcd_wire), cmocka_unit_test(etcd_snapshot), cmocka_unit_test(etcd_installed), cmocka_unit_test(etcd_log), cmocka_unit_test(etcd_database), cmocka_unit_test(etcd_database_replaced),
+        cmocka_unit_test(etcd_database_after_power_failure),
+        cmocka_unit_test(etcd_log_with_harmless_damage), cmocka_unit_test(etcd_pieces),
         cmocka_unit_test(foreign), cmocka_unit_test(entry_texts),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

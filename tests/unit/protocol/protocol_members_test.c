@@ -97,6 +97,23 @@ static void refused_by_the_server(void **state)
     members_are(&m, "1 2* 3 4");
 }
 
+static void removed_id_is_refused(void **state)
+{
+    static const char member[] = "{\"id\":4,\"peerURLs\":[\"http://d\"]}";
+    struct etcd_members m = three();
+    (void)state;
+    assert_true(change(&m, REMOVE, 4, "")); /* It is no member, so its id stays free. */
+    assert_true(change(&m, ADD, 4, member));
+    m.index = 9;
+    assert_true(change(&m, REMOVE, 4, ""));
+    m.index = 10;
+    assert_false(change(&m, ADD, 4, member));
+    assert_false(change(&m, LEARNER, 4, member));
+    assert_true(change(&m, ADD, 5, "{\"id\":5,\"peerURLs\":[\"http://d\"]}"));
+    assert_true(change(&m, ADD, 4, "http://e")); /* Other programs may use an id again. */
+    members_are(&m, "1 2 3 5 4");
+}
+
 /* --- hashicorp/raft --- */
 
 static int walk_setup(void **state)
@@ -171,9 +188,13 @@ static void same_directory(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(joint_change), cmocka_unit_test(single_change),
-        cmocka_unit_test(joint_state),  cmocka_unit_test(refused_by_the_server),
-        WITH_WALK(new_address),         WITH_WALK(other_servers),
+        cmocka_unit_test(joint_change),
+        cmocka_unit_test(single_change),
+        cmocka_unit_test(joint_state),
+        cmocka_unit_test(refused_by_the_server),
+        cmocka_unit_test(removed_id_is_refused),
+        WITH_WALK(new_address),
+        WITH_WALK(other_servers),
         WITH_WALK(same_directory),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

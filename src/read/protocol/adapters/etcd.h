@@ -31,10 +31,17 @@ struct etcd_member {
     uint64_t url;  /* digest of its peer URL; 0: unknown */
     uint8_t roles; /* enum etcd_role, as bits */
 };
+/* The latest members that were removed, each with the index of its removal. */
+#define ETCD_REMOVALS 16
+struct etcd_removals {
+    uint64_t id[ETCD_REMOVALS], index[ETCD_REMOVALS];
+    size_t count;
+};
 struct etcd_members {
     uint64_t index, term; /* of the entry that made it so */
     struct etcd_member member[ETCD_MEMBERS];
     size_t count;
+    struct etcd_removals removed;
 };
 /* Applies the content of a membership entry. False: it is malformed, or the etcd server refuses it. */
 bool etcd_members_change(struct etcd_members *m, enum etcd_entry_type type, const uint8_t *data, size_t length);

@@ -37,6 +37,7 @@ struct etcd {
     struct map directories; /* by path */
     struct map processes;   /* process to the directory that it opened last */
     struct map urls;        /* member id to the digest of its peer URL, as a pointer: snapshots do not have them */
+    struct etcd_removals removed; /* of the log that has the most: snapshots do not have them either */
     struct etcd_members sent[SNAPSHOTS]; /* those of the latest snapshots that members sent to each other */
     size_t snapshots;
     struct etcd_ranges deleted;
@@ -101,16 +102,28 @@ void etcd_file_destroy(void *file)
     free(f);
 }
 
+static size_t record_padding(const uint8_t *p)
+{
+    return p[7] & 0x80 ? p[7] & 7 : 0;
+}
+
+/* The length as etcd reads it. No checksum covers the top byte of the field, and etcd accepts any value there. */
+static size_t record_extent(const uint8_t *p)
+{
+    const uint64_t size = le64(p) & 0xffffffffffffff;
+    return size && size <= RECORD_MAX ? 8 + (size_t)size + record_padding(p) : 0;
+}
+
 size_t etcd_record_length(const uint8_t *p)
 {
-    uint64_t field = le64(p), size = field & 0xffffffffffffff, padding = field >> 56;
-    bool good = size && size <= RECORD_MAX && (!padding || (padding > 0x80 && padding < 0x88)) && (size + (padding & 7)) % 8 == 0;
-    return good ? 8 + (size_t)size + (padding & 7) : 0;
+    const size_t whole = record_extent(p);
+    const bool is_as_written = (!p[7] || (p[7] > 0x80 && p[7] < 0x88)) && whole % 8 == 0;
+    return is_as_written ? whole : 0;
 }
 
 bool etcd_record_read(const uint8_t *p, size_t whole, struct etcd_record *r)
 {
-    struct pb b = pb_of(p + 8, whole - 8 - (p[7] & 7));
+    struct pb b = pb_of(p + 8, whole - 8 - record_padding(p));
     *r = (struct etcd_record){0};
     while (pb_next(&b)) {
         if (b.field == 1)
@@ -192,6 +205,8 @@ static void members_changed(struct etcd *s, struct directory *d, const struct ra
     size_t size = 0;
     const uint8_t *content = pb_find(entry, length, 4, &size);
     d->count += etcd_members_change(m, entry_type(entry, length), content, size);
+    if (m->removed.count >= s->removed.count)
+        s->removed = m->removed;
     for (size_t i = 0; i < m->count && s->urls.count < DIRECTORIES_MAX; i++)
         if (m->member[i].url)
             map_put(&s->urls, m->member[i].id, (void *)(uintptr_t)m->member[i].url);
@@ -235,6 +250,7 @@ static void members_installed(const struct found *in, uint64_t index, const uint
         d->installed = *sent;
     for (size_t i = 0; i < d->installed.count; i++)
         d->installed.member[i].url = (uintptr_t)map_get(&in->state->urls, d->installed.member[i].id);
+    d->installed.removed = in->state->removed;
     d->last = index;
     d->members[0] = d->installed;
     d->count = d->installed.index == index && d->installed.count;
@@ -411,9 +427,10 @@ static bool chain_continues(struct etcd_chain *chain, const struct etcd_record *
 /* More bytes of the log. A record is looked at when all of it is there; the first that is none ends it. */
 static void file_bytes(struct file *f, const struct found *in, const uint8_t *p, size_t left)
 {
+    size_t (*const length_of)(const uint8_t *) = in->read ? record_extent : etcd_record_length;
     struct etcd_record r;
     while (left && !f->ended) {
-        size_t whole = f->held.length < 8 ? 8 : etcd_record_length(f->held.data);
+        size_t whole = f->held.length < 8 ? 8 : length_of(f->held.data);
         size_t take = whole - f->held.length < left ? whole - f->held.length : left;
         buffer_add(&f->held, p, take);
         p += take;
@@ -421,7 +438,7 @@ static void file_bytes(struct file *f, const struct found *in, const uint8_t *p,
         if (f->held.length < whole)
             return;
         if (f->held.length == 8) {
-            f->ended = !etcd_record_length(f->held.data);
+            f->ended = !length_of(f->held.data);
             if (f->ended)
                 end_found(in);
             continue;

@@ -126,6 +126,17 @@ static struct request request_read(const uint8_t *change, size_t length)
     return r;
 }
 
+/* The server never admits an id twice. It derives an id from the URL and the time in seconds, so a member that is
+ * replaced within a second gets a removed id. */
+static bool was_removed(const struct etcd_members *m, uint64_t id)
+{
+    for (size_t i = 0; i < m->removed.count && i < ETCD_REMOVALS; i++) {
+        if (m->removed.id[i] == id && m->removed.index[i] <= m->index)
+            return true;
+    }
+    return false;
+}
+
 /* The server validates a change only when it applies it, and skips an invalid one. A client that repeats "member add"
  * after a timeout commits such a change. */
 static bool is_refused(struct etcd_members *m, const struct change *change, const struct request *r)
@@ -137,7 +148,7 @@ static bool is_refused(struct etcd_members *m, const struct change *change, cons
         return !member || !(member->roles & ETCD_LEARNER);
 
     bool must_exist = change->type == UPDATE;
-    if (must_exist != (member != NULL))
+    if (must_exist != (member != NULL) || (!member && was_removed(m, change->node)))
         return true;
 
     for (size_t i = 0; r->url && i < m->count; i++) {
@@ -165,6 +176,11 @@ static void change_apply(struct etcd_members *m, const struct change *change, ui
     if (!member)
         return;
 
+    if (change->type == REMOVE && member->roles) {
+        const size_t slot = m->removed.count++ % ETCD_REMOVALS;
+        m->removed.id[slot] = member->id;
+        m->removed.index[slot] = m->index;
+    }
     if (change->type != UPDATE)
         member->roles = (member->roles & ETCD_LEAVING) | roles[change->type];
     if (url)
