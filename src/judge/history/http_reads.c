@@ -82,13 +82,23 @@ static void decoded_add(struct words *w, const char *text, size_t length)
     word_add(w, decoded, size);
 }
 
-/* The name of a JSON member or of a parameter is no value. */
+static bool is_binary(const char *text)
+{
+    while (*text && (!iscntrl((unsigned char)*text) || isspace((unsigned char)*text)))
+        text++;
+    return *text != 0;
+}
+
+/* The name of a JSON member or of a parameter is no value. A binary body, such as a message between nodes, names no
+ * key. */
 static void words_add(struct call *c, const char *text, const char *separators)
 {
+    const bool may_name_keys = !is_binary(text);
     for (size_t length; *(text += strspn(text, separators)); text += length) {
         length = strcspn(text, separators);
         const bool is_name = text[length] == '=' || (text[length] == '"' && text[length + 1] == ':');
-        word_add(&c->names, text, length);
+        if (may_name_keys)
+            word_add(&c->names, text, length);
         if (!is_name) {
             word_add(&c->values, text, length);
             decoded_add(&c->values, text, length);

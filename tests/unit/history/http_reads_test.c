@@ -64,6 +64,8 @@ static void legal_answers_are_not(void **state)
     assert_false(STALE(PUT("red"), PUT("blue"), {"GET /kv/color?stale", "", 200, "red", 1}));
     assert_false(STALE(PUT("red"), PUT("blue"), GET("red"), GET("blue")));
     assert_false(STALE(PUT("red"), {"DELETE /kv/color", "", 204, "", 1}, {"GET /kv/color", "", 404, "", 1}));
+    assert_true(STALE({"POST /raft", "n2 n3", 204, "", 1}, {"GET /raft/stream/n2", "", 200, "", 1}));
+    assert_false(STALE({"POST /raft", "\b\2 n2 n3", 204, "", 1}, {"GET /raft/stream/n2", "", 200, "", 1}));
     assert_false(
         STALE({"PUT /kv/color", "red", 200, "true", 1}, {"PUT /kv/color", "blue", 200, "false", 1}, GET("red")));
 }
