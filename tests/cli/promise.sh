@@ -173,6 +173,14 @@ lacks 'last action'
 simulate crashed 'DRD_NODE=n1 sh panic.sh; echo DRD ready; sleep 1; echo "DRD broken alive node=n1: n1 is down"'
 explain 1 crashed
 shows '^error: n1 is down' 'possible: n1 crashed (exit 2) .*index 3 is out of range'
+refuse='DRD_NODE=n1 sh -c "echo error: cannot read the log >&2; exit 1"; echo DRD ready'
+down='sleep 1; echo "DRD broken alive node=n1: n1 is down"'
+simulate exited "$refuse; $down"
+explain 1 exited
+shows 'possible: n1 stopped with an error (exit 1) .*cannot read the log'
+simulate returned "$refuse; DRD_NODE=n1 sleep 9 & $down"
+explain 1 returned
+lacks 'stopped with an error'
 
 # ---- a lost value: a power failure is documented, a deletion is not ----
 writer='DRD_NODE=n1 sh -c "echo value-000001. >log; sleep 1; \$THEN; sleep 9" & echo DRD ready; sleep 3

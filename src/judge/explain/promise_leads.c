@@ -93,6 +93,33 @@ static void raft_add(const struct promise_inquiry *q)
 
 /* ---- nodes that did not work ---- */
 
+static void end_add(const struct promise_inquiry *q, const struct incident *end, int wait_status, const char *verb)
+{
+    const struct store_process *p = end->process;
+    char status[32];
+    char time[TEXT_MAX];
+    char event[96];
+    const struct incident *error = incidents_last_error(q->story.incidents, p);
+    const struct flow_at *at = error ? &error->last : &end->at;
+    ends_status(wait_status, status, sizeof status);
+    account_name_event(q->run, at->process, at->sequence, event, sizeof event);
+    promise_lead_add(q->promise, CLAIM_POSSIBLE, event, "%s %s (%s) at %s%s%s", p->node, verb, status,
+                     incident_seconds(p->end - q->story.begin, time, sizeof time), error ? ": " : "",
+                     error ? error->text : "");
+}
+
+/* The promise's node has exited with an error, and has not come back. */
+static void exit_add(const struct promise_inquiry *q)
+{
+    const struct incident *last = NULL;
+    for (const struct incident *i = NULL; q->node && (i = incidents_next(q->story.incidents, i, INCIDENT_END, NULL));) {
+        if (text_is(i->process->node, q->node))
+            last = i;
+    }
+    if (last && last->until == INCIDENT_NEVER && !last->signal && last->status > 0)
+        end_add(q, last, last->status, "stopped with an error");
+}
+
 static void crash_add(const struct promise_inquiry *q)
 {
     const struct conclusion_run *run = q->run;
@@ -103,19 +130,10 @@ static void crash_add(const struct promise_inquiry *q)
     const struct store_process *p = which >= 0 ? &run->process[which] : NULL;
     const struct incident *end =
         p ? incidents_end_of(q->story.incidents, p) : NULL; /* NULL: it came after the failure. */
-    if (!end)
-        return;
-
-    char status[32];
-    char time[TEXT_MAX];
-    char event[96];
-    const struct incident *error = incidents_last_error(q->story.incidents, p);
-    const struct flow_at *at = error ? &error->last : &end->at;
-    ends_status(endings->status[which], status, sizeof status);
-    account_name_event(run, at->process, at->sequence, event, sizeof event);
-    promise_lead_add(q->promise, CLAIM_POSSIBLE, event, "%s crashed (%s) at %s%s%s", p->node, status,
-                     incident_seconds(p->end - q->story.begin, time, sizeof time), error ? ": " : "",
-                     error ? error->text : "");
+    if (end)
+        end_add(q, end, endings->status[which], "crashed");
+    if (!end || !q->node || !text_is(p->node, q->node))
+        exit_add(q);
 }
 
 /* A workload has clients that wait at any time, and a promise such as "one leader" shares words with a stall. So a
