@@ -214,14 +214,16 @@ static void catch_up(struct subscriber *s)
     free(s->message.data);
 }
 
-/* Each member also repeats all the history that it must still have. */
+/* Each member also repeats all the history that it must still have. That includes the compacted revision. */
 void etcd_watches_finish(struct etcd *x, unsigned nodes)
 {
     for (size_t i = 0; i < subscribers; i++)
         if (nodes >> subscriber[i].node & 1)
             catch_up(&subscriber[i]);
 
-    const int64_t start = x->compactable < x->store.newest ? x->compactable + 1 : x->store.newest;
+    int64_t start = x->compactable < x->store.newest ? x->compactable : x->store.newest;
+    if (start < FIRST_REVISION)
+        start = FIRST_REVISION;
     for (int node = 1; node <= x->options->nodes; node++) {
         struct subscriber s = {.x = x, .node = node, .watchers = 1};
         s.watcher[0] = (struct watcher){.node = node, .keys = ALL_KEYS, .start = start};
