@@ -40,6 +40,17 @@ fingerprint=$(jq -r .fingerprint out)
 expect 1 "$drd" triage --no-cache damage-small.drd
 grep -q "$fingerprint" out || wrong "the failure has changed"
 
+# No lost value points to this kill, so three reruns without it could be a coincidence.
+cat >twice.sh <<'END'
+DRD_NODE=n1 sh -c 'echo started >>starts; sleep 9' &
+echo DRD ready
+sleep 3
+[ "$(wc -l <starts)" = 1 ] || echo 'DRD broken once: n1 started twice'
+END
+printf 'at 0.5 pause n1\nat 0.6 resume n1\nat 1 kill n1\nat 1.5 restart n1\n' >twice.plan
+shrinks twice
+jq -e '.remaining | length == 1 and .[0].needed and .[0].reruns_without > 3' out >/dev/null || wrong "the kill was not shown to be needed"
+
 # This promise breaks without any fault, so none may be called needed.
 cat >always.sh <<'END'
 DRD_NODE=n1 sleep 9 &

@@ -23,7 +23,9 @@
 #define COSTLY_TRIALS 50 /* If the budget pays for fewer, other stages and experiments are skipped. */
 #define GAIN_LEAST 0.2   /* units that a trial must be expected to remove */
 #define RERUNS 3         /* without each remaining fault */
-#define MARGIN 3         /* s by which a trial may fail later, besides a quarter of the time */
+#define RERUNS_MOST 20
+#define COINCIDENCE_MOST 0.1
+#define MARGIN 3 /* s by which a trial may fail later, besides a quarter of the time */
 
 struct attempt {
     uint64_t kept;
@@ -290,14 +292,30 @@ static unsigned tries_without(const struct reduction *r, size_t unit)
                                        : odds_attempts(&r->odds, r->odds.kept & ~unit_bit(unit));
 }
 
-/* A rare failure passes most reruns, with or without the fault. So a fault also needs a link to the lost value, or the
- * failure must have recurred with that fault in a run that did not begin like the first. */
+/* Fisher's exact test: how likely it is that all failures fell on trials with the remaining faults, and none on so many
+ * reruns without one of them, if that fault made no difference. A trial that began like the first run does not count.
+ */
+static double coincidence(const struct odds *o, unsigned reruns)
+{
+    unsigned trials = 0, failures = 0;
+    for (const struct odds_trial *t = o->trial; t < o->trial + o->trials; t++) {
+        if (t->is_prefix || (t->kept & o->kept) != o->kept)
+            continue;
+        trials++;
+        failures += t->has_failed;
+    }
+    double probability = 1;
+    for (unsigned i = 0; i < failures; i++)
+        probability *= (double)(trials - i) / (trials + reruns - i);
+    return probability;
+}
+
+/* A rare failure passes most reruns, with or without the fault. So a fault without a link to the lost value needs many.
+ */
 static bool is_needed(const struct reduction *r, size_t unit, unsigned reruns)
 {
-    bool has_recurred = false;
-    for (const struct odds_trial *t = r->odds.trial; t < r->odds.trial + r->odds.trials; t++)
-        has_recurred |= t->has_failed && !t->is_prefix;
-    return r->linked & unit_bit(unit) ? reruns > 0 : has_recurred && reruns >= RERUNS;
+    return r->linked & unit_bit(unit) ? reruns > 0
+                                      : reruns >= RERUNS && coincidence(&r->odds, reruns) <= COINCIDENCE_MOST;
 }
 
 /* The remaining unit that was left out least often. UNITS_MOST: each was left out often enough. */
@@ -307,7 +325,8 @@ static size_t least_tested(const struct reduction *r)
     for (size_t i = r->units.count; i--;) {
         const unsigned reruns = reruns_without(r, i);
         const bool is_decided = reruns >= RERUNS && is_needed(r, i, reruns);
-        const bool is_open = !is_decided && tries_without(r, i) < 2 * RERUNS;
+        const bool is_open =
+            !is_decided && tries_without(r, i) < (is_needed(r, i, RERUNS_MOST) ? RERUNS_MOST : 2 * RERUNS);
         const bool is_less = least == UNITS_MOST || tries_without(r, i) < tries_without(r, least);
         if (r->odds.kept & unit_bit(i) && is_open && is_less)
             least = i;
