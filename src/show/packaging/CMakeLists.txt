@@ -86,7 +86,7 @@ install(CODE "
 # Pages that are about the source tree stay there: docs/dev, and the benchmarks, whose scripts are in tests/.
 install(FILES ${PROJECT_SOURCE_DIR}/README.md copyright ${CMAKE_CURRENT_BINARY_DIR}/changelog.gz DESTINATION ${DOC})
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/docs DESTINATION ${DOC} FILES_MATCHING
-  PATTERN *.md PATTERN *.json PATTERN *.png PATTERN *.go PATTERN go.mod PATTERN explore-slurm.sh PATTERN install.sh
+  PATTERN *.md PATTERN *.json PATTERN *.png PATTERN *.go PATTERN go.mod PATTERN explore-slurm.sh PATTERN install.sh PATTERN workload.sh
   PATTERN Cargo.toml PATTERN *.yml PATTERN entrypoint.sh PATTERN Dockerfile
   PATTERN *.c PATTERN *.py PATTERN *.rs PATTERN *.java PATTERN dev EXCLUDE PATTERN .drd EXCLUDE PATTERN benchmarks.md EXCLUDE)
 # Users' scripts also read the schemas from docs/ itself.
