@@ -13,47 +13,62 @@ import org.junit.runner.Description;
 import org.junit.runner.JUnitCore;
 import org.junit.runner.Request;
 import org.junit.runner.Result;
+import org.junit.runner.Runner;
 import org.junit.runner.manipulation.Filter;
+import org.junit.runner.manipulation.NoTestsRemainException;
 import org.junit.runner.notification.Failure;
 import org.junit.runner.notification.RunListener;
 
-public final class DrdJUnit4 extends Filter {
-    private static final class Skips extends RunListener {
-        private String reason;
+public final class DrdJUnit4 extends DrdMain {
+    private static final DrdJUnit4 INSTANCE = new DrdJUnit4();
+
+    private final class Listener extends RunListener {
         private int assumptions; // JUnit counts a test whose assumption failed as run.
 
         @Override
         public void testIgnored(Description test) {
             Ignore ignore = test.getAnnotation(Ignore.class);
-            reason = ignore == null || ignore.value().isEmpty() ? "it is marked @Ignore" : ignore.value();
+            skipped(ignore == null || ignore.value().isEmpty() ? "it is marked @Ignore" : ignore.value());
         }
 
         @Override
         public void testAssumptionFailure(Failure failure) {
-            reason = String.valueOf(failure.getMessage());
+            skipped(failure.getMessage());
             assumptions += failure.getDescription().isTest() ? 1 : 0;
         }
     }
 
-    private final String method;
+    private static final class Only extends Filter {
+        private final String method;
 
-    private DrdJUnit4(String method) {
-        this.method = method;
+        Only(String method) {
+            this.method = method;
+        }
+
+        @Override
+        public boolean shouldRun(Description test) {
+            return test.isTest()
+                    ? methodOf(test).equals(method)
+                    : test.getChildren().stream().anyMatch(this::shouldRun);
+        }
+
+        @Override
+        public String describe() {
+            return method;
+        }
+    }
+
+    public static List<Throwable> trial(String className, String method) throws Exception {
+        return INSTANCE.runOnce(className, method);
+    }
+
+    public static void main(String[] args) throws Exception {
+        INSTANCE.start(args);
     }
 
     // A parameterized test is called "name[0]".
     private static String methodOf(Description test) {
         return String.valueOf(test.getMethodName()).replaceFirst("(?s)[\\[(].*", "");
-    }
-
-    @Override
-    public boolean shouldRun(Description test) {
-        return test.isTest() ? methodOf(test).equals(method) : test.getChildren().stream().anyMatch(this::shouldRun);
-    }
-
-    @Override
-    public String describe() {
-        return method;
     }
 
     private static boolean isInGroups(Description test, Class<?> owner, String groups) throws Exception {
@@ -74,15 +89,16 @@ public final class DrdJUnit4 extends Filter {
         return false;
     }
 
-    private static void list(Description test, Class<?> owner, String[] args, PrintWriter out) throws Exception {
+    private static void list(Description test, Class<?> owner, String groups, String excluded, PrintWriter out)
+            throws Exception {
         for (Description child : test.getChildren()) {
-            list(child, owner, args, out);
+            list(child, owner, groups, excluded, out);
         }
         // JUnit reports a class without tests as a test called initializationError.
         if (!test.isTest() || test.getMethodName() == null || methodOf(test).equals("initializationError")) {
             return;
         }
-        boolean isWanted = (args[2].isEmpty() || isInGroups(test, owner, args[2])) && !isInGroups(test, owner, args[3]);
+        boolean isWanted = (groups.isEmpty() || isInGroups(test, owner, groups)) && !isInGroups(test, owner, excluded);
         if (isWanted) {
             out.println(owner.getName() + "#" + methodOf(test));
         }
@@ -102,36 +118,32 @@ public final class DrdJUnit4 extends Filter {
         return all;
     }
 
-    private static int run(String className, String method) throws Exception {
-        Request request = Request.aClass(Class.forName(className, false, DrdJUnit4.class.getClassLoader()));
-        JUnitCore core = new JUnitCore();
-        Skips skips = new Skips();
-        core.addListener(skips);
-        Result result = core.run(request.filterWith(new DrdJUnit4(method)));
-        for (Failure failure : result.getFailures()) {
-            System.out.printf("%s.%s -- Time elapsed: %d ms <<< FAILURE!%n", className, method, result.getRunTime());
-            failure.getException().printStackTrace(System.out);
-            System.out.println();
-        }
-        if (result.wasSuccessful() && result.getRunCount() <= skips.assumptions) {
-            String ending = skips.reason == null ? "NOT FOUND" : "SKIPPED: " + skips.reason;
-            System.out.printf("%n%s.%s <<< %s%n", className, method, ending);
-        }
-        return result.wasSuccessful() ? 0 : 1;
-    }
-
-    public static void main(String[] args) throws Exception {
-        if (!args[0].equals("--list")) {
-            System.exit(run(args[0], args[1]));
-        }
-        try (PrintWriter out = new PrintWriter(args[1], "UTF-8")) {
-            for (String name : Arrays.copyOfRange(args, 4, args.length)) {
-                Class<?> owner = Class.forName(name, false, DrdJUnit4.class.getClassLoader());
-                if (!Modifier.isAbstract(owner.getModifiers())) {
-                    list(descriptionOf(owner), owner, args, out);
-                }
+    @Override
+    void list(String groups, String excludedGroups, List<String> classes, PrintWriter out) throws Exception {
+        for (String name : classes) {
+            Class<?> owner = load(name);
+            if (!Modifier.isAbstract(owner.getModifiers())) {
+                list(descriptionOf(owner), owner, groups, excludedGroups, out);
             }
         }
-        System.exit(0);
+    }
+
+    @Override
+    void run(Class<?> owner, String method) {
+        Runner runner = Request.aClass(owner).getRunner();
+        try {
+            // A class that JUnit rejects has a runner that reports why, and takes no filter.
+            new Only(method).apply(runner);
+        } catch (NoTestsRemainException notFound) {
+            return;
+        }
+        JUnitCore core = new JUnitCore();
+        Listener listener = new Listener();
+        core.addListener(listener);
+        Result result = core.run(runner);
+        result.getFailures().forEach(failure -> failed(failure.getException()));
+        if (result.getRunCount() > listener.assumptions) {
+            passed();
+        }
     }
 }

@@ -3,38 +3,93 @@
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringReader;
-import java.util.Arrays;
+import java.lang.reflect.Method;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.Properties;
+import org.junit.platform.engine.DiscoverySelector;
 import org.junit.platform.engine.FilterResult;
 import org.junit.platform.engine.TestExecutionResult;
 import org.junit.platform.engine.TestSource;
 import org.junit.platform.engine.discovery.DiscoverySelectors;
 import org.junit.platform.engine.support.descriptor.ClassSource;
 import org.junit.platform.engine.support.descriptor.MethodSource;
+import org.junit.platform.launcher.Launcher;
+import org.junit.platform.launcher.LauncherDiscoveryRequest;
 import org.junit.platform.launcher.PostDiscoveryFilter;
 import org.junit.platform.launcher.TagFilter;
+import org.junit.platform.launcher.TestExecutionListener;
 import org.junit.platform.launcher.TestIdentifier;
 import org.junit.platform.launcher.TestPlan;
 import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
-import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
-import org.junit.platform.launcher.listeners.TestExecutionSummary;
 
-public final class DrdJUnit5 extends SummaryGeneratingListener {
-    private String skipReason;
+public final class DrdJUnit5 extends DrdMain implements TestExecutionListener {
+    private static final DrdJUnit5 INSTANCE = new DrdJUnit5();
+
+    private AutoCloseable session;
+    private Launcher launcher;
+
+    // The test that ran last, and the ids that Jupiter gave it. With them, Jupiter skips the rest of the class.
+    private String name = "";
+    private final List<DiscoverySelector> ids = new ArrayList<>();
+    private LauncherDiscoveryRequest repetition;
+
+    public static List<Throwable> trial(String className, String method) throws Exception {
+        return INSTANCE.runOnce(className, method);
+    }
+
+    public static void main(String[] args) throws Exception {
+        INSTANCE.start(args);
+    }
+
+    // Without a session, newer versions of JUnit look for their engines again in each run.
+    private Launcher launcher() throws ReflectiveOperationException {
+        if (launcher == null) {
+            try {
+                Method open = LauncherFactory.class.getMethod("openSession");
+                session = (AutoCloseable) open.invoke(null);
+                launcher = (Launcher) open.getReturnType().getMethod("getLauncher").invoke(session);
+            } catch (NoSuchMethodException beforeVersion18) {
+                launcher = LauncherFactory.create();
+            }
+        }
+        return launcher;
+    }
+
+    @Override
+    void finish() throws Exception {
+        if (session != null) {
+            session.close();
+        }
+    }
+
+    @Override
+    public void testPlanExecutionStarted(TestPlan plan) {
+        ids.clear();
+        for (TestIdentifier engine : plan.getRoots()) {
+            for (TestIdentifier test : plan.getDescendants(engine)) {
+                if (engine.getUniqueId().equals("[engine:junit-jupiter]") && nameOf(test.getSource()).equals(name)) {
+                    ids.add(DiscoverySelectors.selectUniqueId(test.getUniqueId()));
+                }
+            }
+        }
+    }
 
     @Override
     public void executionSkipped(TestIdentifier test, String reason) {
-        super.executionSkipped(test, reason);
-        skipReason = String.valueOf(reason);
+        skipped(reason);
     }
 
     @Override
     public void executionFinished(TestIdentifier test, TestExecutionResult result) {
-        super.executionFinished(test, result);
         if (result.getStatus() == TestExecutionResult.Status.ABORTED) {
-            skipReason = result.getThrowable().map(Throwable::getMessage).orElse("");
+            skipped(result.getThrowable().map(Throwable::getMessage).orElse(""));
+        } else if (result.getStatus() == TestExecutionResult.Status.FAILED) {
+            failed(result.getThrowable().orElseGet(() -> new AssertionError(test.getDisplayName() + " failed")));
+        } else if (test.isTest()) {
+            passed();
         }
     }
 
@@ -66,18 +121,19 @@ public final class DrdJUnit5 extends SummaryGeneratingListener {
                 .orElse("");
     }
 
-    private static void list(String[] args, PrintWriter out) throws IOException {
+    @Override
+    void list(String groups, String excludedGroups, List<String> classes, PrintWriter out) throws Exception {
         LauncherDiscoveryRequestBuilder request = request();
-        if (!args[2].isEmpty()) {
-            request.filters(TagFilter.includeTags(args[2].split(",")));
+        if (!groups.isEmpty()) {
+            request.filters(TagFilter.includeTags(groups.split(",")));
         }
-        if (!args[3].isEmpty()) {
-            request.filters(TagFilter.excludeTags(args[3].split(",")));
+        if (!excludedGroups.isEmpty()) {
+            request.filters(TagFilter.excludeTags(excludedGroups.split(",")));
         }
-        for (String name : Arrays.copyOfRange(args, 4, args.length)) {
-            request.selectors(DiscoverySelectors.selectClass(name));
+        for (String className : classes) {
+            request.selectors(DiscoverySelectors.selectClass(className));
         }
-        TestPlan plan = LauncherFactory.create().discover(request.build());
+        TestPlan plan = launcher().discover(request.build());
         for (TestIdentifier engine : plan.getRoots()) {
             for (TestIdentifier test : plan.getDescendants(engine)) {
                 out.println(nameOf(test.getSource()) + displayNames(plan, test));
@@ -85,35 +141,16 @@ public final class DrdJUnit5 extends SummaryGeneratingListener {
         }
     }
 
-    private static int run(String className, String method) throws IOException {
-        PostDiscoveryFilter only =
-                test -> FilterResult.includedIf(nameOf(test.getSource()).equals(className + "#" + method));
-        LauncherDiscoveryRequestBuilder request = request();
-        request.selectors(DiscoverySelectors.selectClass(className)).filters(only);
-        DrdJUnit5 listener = new DrdJUnit5();
-        LauncherFactory.create().execute(request.build(), listener);
-
-        TestExecutionSummary summary = listener.getSummary();
-        long elapsed = summary.getTimeFinished() - summary.getTimeStarted();
-        for (TestExecutionSummary.Failure failure : summary.getFailures()) {
-            System.out.printf("%s.%s -- Time elapsed: %d ms <<< FAILURE!%n", className, method, elapsed);
-            failure.getException().printStackTrace(System.out);
-            System.out.println();
+    @Override
+    void run(Class<?> owner, String method) throws Exception {
+        String wanted = owner.getName() + "#" + method;
+        if (wanted.equals(name) && repetition != null) {
+            launcher().execute(repetition, this);
+            return;
         }
-        if (summary.getFailures().isEmpty() && summary.getTestsSucceededCount() == 0) {
-            String ending = listener.skipReason == null ? "NOT FOUND" : "SKIPPED: " + listener.skipReason;
-            System.out.printf("%n%s.%s <<< %s%n", className, method, ending);
-        }
-        return summary.getFailures().isEmpty() ? 0 : 1;
-    }
-
-    public static void main(String[] args) throws Exception {
-        if (!args[0].equals("--list")) {
-            System.exit(run(args[0], args[1]));
-        }
-        try (PrintWriter out = new PrintWriter(args[1], "UTF-8")) {
-            list(args, out);
-        }
-        System.exit(0);
+        name = wanted;
+        PostDiscoveryFilter only = test -> FilterResult.includedIf(nameOf(test.getSource()).equals(wanted));
+        launcher().execute(request().selectors(DiscoverySelectors.selectClass(owner)).filters(only).build(), this);
+        repetition = ids.isEmpty() ? null : request().selectors(new ArrayList<>(ids)).build();
     }
 }

@@ -147,8 +147,8 @@ static void whole_add(struct build *b, const struct capture *c, const char *suit
     words_add_all(&t->command, c->command.word);
     if (getenv("RUST_TEST_THREADS") || (t->environment.count && words_value(t->environment.word, "RUST_TEST_THREADS")))
         return;
-    t->own_flag = xasprintf("RUST_TEST_THREADS=%u", runner_parallel());
-    words_add(&t->environment, t->own_flag);
+    words_take(&t->own_flags, xasprintf("RUST_TEST_THREADS=%u", runner_parallel()));
+    words_add_all(&t->environment, t->own_flags.word);
 }
 
 /* Converters of Cargo's output disagree on the names of suites. A suite of the report counts only if it is the name of

@@ -39,13 +39,13 @@ static bool native_once(const struct runner_test *t, bool is_verbose, double sec
     struct words command = {0};
     struct words environment = {0};
     for (size_t i = 0; i < t->command.count; i++)
-        if (!t->own_flag || strcmp(t->command.word[i], t->own_flag) != 0)
+        if (!words_have(t->own_flags.word, t->command.word[i]))
             words_add(&command, t->command.word[i]);
     if (is_verbose)
         words_insert(&command, 1, "-test.v=true");
     variables_of_user(&environment);
     for (size_t i = 0; i < t->environment.count; i++)
-        if (!t->own_flag || strcmp(t->environment.word[i], t->own_flag) != 0)
+        if (!words_have(t->own_flags.word, t->environment.word[i]))
             words_add(&environment, t->environment.word[i]);
 
     /* A Go test enforces its limit by itself, and prints its goroutines. */

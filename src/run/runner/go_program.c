@@ -187,7 +187,7 @@ void go_test_finish(struct runner_test *t)
     t->is_go = true;
     t->seconds = seconds_of(words_value(t->command.word, "-test.timeout --test.timeout"));
     if (runner_go_parallel(&t->command))
-        t->own_flag = xstrdup(t->command.word[1]);
+        words_add(&t->own_flags, t->command.word[1]);
 }
 
 bool runner_is_go_test(char *const *command)

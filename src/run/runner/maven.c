@@ -14,15 +14,18 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "runner/jvm_flags.h"
 #include "runner/surefire.h"
 #include "store/built.h"
 #include "util/alloc.h"
 #include "util/text.h"
 #include "util/textfile.h"
 
-extern const char maven_junit4[], maven_junit5[];
+extern const char maven_main[], maven_junit4[], maven_junit5[];
 __asm__(".pushsection .rodata\n"
-        ".globl maven_junit4, maven_junit5\n"
+        ".globl maven_main, maven_junit4, maven_junit5\n"
+        "maven_main: .incbin \"runner/DrdMain.java\"\n"
+        ".byte 0\n"
         "maven_junit4: .incbin \"runner/DrdJUnit4.java\"\n"
         ".byte 0\n"
         "maven_junit5: .incbin \"runner/DrdJUnit5.java\"\n"
@@ -168,19 +171,22 @@ static bool framework_compile(const struct build *b, const struct fork *f, char 
     struct framework *framework = f->framework;
     char name[64];
     char path[PATH_MAX];
+    char shared[PATH_MAX];
     char built[PATH_MAX];
     char javac[PATH_MAX];
     struct native_result r;
     snprintf(name, sizeof name, "%s.java", framework->main_class);
     snprintf(javac, sizeof javac, "%sc", f->capture.command.word[0]);
-    if (!file_write(b, name, framework->source, path, e) ||
-        !build_step(b, (char *[]){javac, "-proc:none", "-nowarn", "-cp", class_path, path, NULL}, &r, e))
+    if (!file_write(b, name, framework->source, path, e) || !file_write(b, "DrdMain.java", maven_main, shared, e) ||
+        !build_step(b, (char *[]){javac, "-proc:none", "-nowarn", "-cp", class_path, path, shared, NULL}, &r, e))
         return false;
     native_result_fini(&r);
 
     glob_t classes = {0};
     snprintf(path, sizeof path, "%.3900s/%s*.class", b->scratch, framework->main_class);
     glob(path, 0, NULL, &classes);
+    snprintf(path, sizeof path, "%.3900s/DrdMain*.class", b->scratch);
+    glob(path, GLOB_APPEND, NULL, &classes);
     bool is_kept = built_directory(built, e);
     for (size_t i = 0; is_kept && i < classes.gl_pathc; i++) {
         const size_t used = strlen(framework->class_path);
@@ -234,6 +240,24 @@ static bool is_requested(const struct fork *f, const char *class, const char *me
     return is_selected;
 }
 
+static void command_make(struct runner_test *t, const struct fork *f, const char *class, const char *method)
+{
+    struct words flags = {0};
+    jvm_own_flags(&flags);
+    words_take(&flags, xasprintf("-Ddrd.test=%s#%s", class, method));
+    for (size_t i = 0; i < flags.count; i++)
+        if (!jvm_flag_is_overruled(flags.word[i], f->capture.command.word))
+            words_add(&t->own_flags, flags.word[i]);
+    words_fini(&flags);
+
+    t->is_jvm = true;
+    words_add_all(&t->command, f->capture.command.word);
+    words_add_all(&t->command, t->own_flags.word);
+    words_add(&t->command, f->framework->main_class);
+    words_add(&t->command, class);
+    words_add(&t->command, method);
+}
+
 static void test_add(struct maven *m, const struct fork *f, char *line)
 {
     struct words display = {0};
@@ -247,10 +271,7 @@ static void test_add(struct maven *m, const struct fork *f, char *line)
     if (is_selected && !words_have(m->seen.word, key)) {
         const char *dot = strrchr(class, '.');
         char *name = xasprintf("%s.%s", dot ? dot + 1 : class, method);
-        struct words *command = &capture_add_test(m->build, &f->capture, class, name)->command;
-        words_add_all(command, f->capture.command.word);
-        words_add(command, class);
-        words_add(command, method);
+        command_make(capture_add_test(m->build, &f->capture, class, name), f, class, method);
         words_add(&m->seen, key);
         free(name);
     }
@@ -264,7 +285,8 @@ static bool tests_add(struct maven *m, const struct fork *f, struct drd_error *e
     char path[PATH_MAX];
     snprintf(path, sizeof path, "%.4000s/tests", m->build->scratch);
     words_add_all(&command, f->capture.command.word);
-    words_add_all(&command, (char *[]){"--list", path, NULL});
+    words_add_all(&command,
+                  (char *[]){"-XX:TieredStopAtLevel=1", (char *)f->framework->main_class, "--list", path, NULL});
     words_add(&command, surefire_property(&f->settings, "groups"));
     words_add(&command, surefire_property(&f->settings, "excludegroups"));
     surefire_property_list(&command, &f->settings, "tc");
@@ -298,7 +320,6 @@ static bool fork_add(struct maven *m, const struct capture *c, struct drd_error 
         is_good = framework_compile(m->build, &f, class_path, e);
     if (is_good && is_new) {
         words_take(&f.capture.environment, xasprintf("CLASSPATH=%s%s", class_path, f.framework->class_path));
-        words_add(&f.capture.command, f.framework->main_class);
         words_add(&m->seen, key);
         is_good = tests_add(m, &f, e);
     }

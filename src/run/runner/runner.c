@@ -190,7 +190,7 @@ static void test_fini(struct runner_test *t)
     free(t->suite);
     free(t->directory);
     free(t->skipped);
-    free(t->own_flag);
+    words_fini(&t->own_flags);
     free(t->report);
     words_fini(&t->skip_patterns);
     words_fini(&t->subtests);

@@ -35,7 +35,8 @@ struct runner_test {
     /* For ending.h: */
     const struct runner *runner; /* NULL: the test is a command that DRD does not know */
     bool is_go;                  /* the command starts a Go test program */
-    char *own_flag;              /* the word of the command or the environment that DRD added; may be NULL */
+    bool is_jvm;                 /* the command is: java OPTION... MAIN CLASS METHOD */
+    struct words own_flags;      /* the words of the command or the environment that DRD added */
     struct words skip_patterns;  /* output that matches one of these regular expressions means a skip */
     struct runner_seen *seen;    /* may be NULL */
 };

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "runner/internal.h"
+#include "runner/jvm_flags.h"
 #include "store/mask.h"
 #include "util/alloc.h"
 #include "util/json.h"
@@ -43,9 +44,11 @@ static bool is_default(const char *word)
 bool typed_shorten(const char *run, char *const *program, struct drd_error *e)
 {
     struct words shown = {0};
+    struct words own = {0};
+    jvm_own_flags(&own);
     words_add(&shown, text_base_name(*program));
     for (char *const *word = program + 1; *word; word++)
-        if (!is_default(*word))
+        if (!is_default(*word) && !words_have(own.word, *word))
             words_add(&shown, *word);
 
     char *text = words_shell(shown.word);
@@ -54,6 +57,7 @@ bool typed_shorten(const char *run, char *const *program, struct drd_error *e)
     store_close(s);
     free(text);
     words_fini(&shown);
+    words_fini(&own);
     return is_written;
 }
 

@@ -85,7 +85,7 @@ void go_recipe_test_words(const struct go_recipe *r, const struct runner_test *t
     struct words others = {0};
     go_recipe_words(r, (char *[]){"test", "-count=1", NULL}, out);
     for (char **word = t->command.word + 1; *word; word++) {
-        if (words_have(defaults, *word) || (t->own_flag && text_is(*word, t->own_flag)))
+        if (words_have(defaults, *word) || words_have(t->own_flags.word, *word))
             continue;
         if (text_starts(*word, "-test.") && strchr(*word, '=') && !others.count)
             words_take(out, xasprintf("-%s", *word + strlen("-test.")));

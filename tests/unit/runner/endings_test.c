@@ -83,9 +83,10 @@ static void the_runner_has_its_own_limit(void **state)
 static void a_native_run_has_no_flag_of_drd(void **state)
 {
     (void)state;
-    struct runner_test t = {.own_flag = "-ours"};
+    struct runner_test t = {0};
     struct test_end end;
-    words_add_all(&t.command, (char *[]){"sh", "-c", "echo \"$@\"; exit 1", "sh", "-ours", "-yours", NULL});
+    words_add_all(&t.own_flags, (char *[]){"-ours", "-too", NULL});
+    words_add_all(&t.command, (char *[]){"sh", "-c", "echo \"$@\"; exit 1", "sh", "-ours", "-yours", "-too", NULL});
     char *output = NULL;
     assert_true(runner_test_run(&t, 0, NULL, &end, &output));
     assert_string_equal(output, "-yours\n");
@@ -95,6 +96,7 @@ static void a_native_run_has_no_flag_of_drd(void **state)
     assert_true(runner_test_run(&t, 0, NULL, &end, NULL));
     assert_int_equal(end.ending, TEST_SKIPPED);
     words_fini(&t.command);
+    words_fini(&t.own_flags);
     words_fini(&t.skip_patterns);
 }
 

@@ -1,0 +1,81 @@
+// What the main classes of the test frameworks share. maven.c describes the arguments and the output.
+
+import java.io.PrintWriter;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+
+abstract class DrdMain {
+    // The result of the latest run. A framework may report from several threads.
+    private final List<Throwable> failures = new ArrayList<>();
+    private boolean hasPassed;
+    private String skipReason;
+
+    // Writes a line CLASS#METHOD for each test.
+    abstract void list(String groups, String excludedGroups, List<String> classes, PrintWriter out) throws Exception;
+
+    // Runs the test, and calls passed, failed or skipped for each of its results.
+    abstract void run(Class<?> owner, String method) throws Exception;
+
+    // The JVM is about to exit.
+    void finish() throws Exception {}
+
+    static Class<?> load(String name) throws ClassNotFoundException {
+        return Class.forName(name, false, Thread.currentThread().getContextClassLoader());
+    }
+
+    final synchronized void passed() {
+        hasPassed = true;
+    }
+
+    final synchronized void failed(Throwable failure) {
+        failures.add(failure);
+    }
+
+    final synchronized void skipped(String reason) {
+        skipReason = String.valueOf(reason);
+    }
+
+    // Returns the failures, or null if the test was skipped or not found.
+    final List<Throwable> runOnce(String className, String method) throws Exception {
+        synchronized (this) {
+            failures.clear();
+            hasPassed = false;
+            skipReason = null;
+        }
+        run(load(className), method);
+        synchronized (this) {
+            return hasPassed || !failures.isEmpty() ? new ArrayList<>(failures) : null;
+        }
+    }
+
+    private int report(String className, String method) throws Exception {
+        long start = System.currentTimeMillis();
+        List<Throwable> found = runOnce(className, method);
+        long elapsed = System.currentTimeMillis() - start;
+        if (found == null) {
+            String ending = skipReason == null ? "NOT FOUND" : "SKIPPED: " + skipReason;
+            System.out.printf("%n%s.%s <<< %s%n", className, method, ending);
+            return 0;
+        }
+        for (Throwable failure : found) {
+            System.out.printf("%s.%s -- Time elapsed: %d ms <<< FAILURE!%n", className, method, elapsed);
+            failure.printStackTrace(System.out);
+            System.out.println();
+        }
+        return found.isEmpty() ? 0 : 1;
+    }
+
+    final void start(String[] args) throws Exception {
+        int status = 0;
+        if (args[0].equals("--list")) {
+            try (PrintWriter out = new PrintWriter(args[1], "UTF-8")) {
+                list(args[2], args[3], Arrays.asList(args).subList(4, args.length), out);
+            }
+        } else {
+            status = report(args[0], args[1]);
+        }
+        finish();
+        System.exit(status);
+    }
+}

@@ -1,0 +1,60 @@
+#include "runner/jvm_flags.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "util/alloc.h"
+#include "util/installed.h"
+#include "util/text.h"
+
+#define AGENT "libdrd_jvm.so"
+#define LINES_AGENT "drd_lines.jar"
+
+/* A JVM ends the path of an agent at the first "=". */
+static bool agent_find(const char *name, char path[PATH_MAX])
+{
+    return installed_find(name, path) && !strchr(path, '=');
+}
+
+static void agents_add(struct words *flags)
+{
+    char path[PATH_MAX];
+    const char *inherited = getenv("JAVA_TOOL_OPTIONS");
+    if (!agent_find(AGENT, path))
+        return;
+    if (!inherited || !strstr(inherited, AGENT)) /* --jvm puts it there. A second agent would repeat every mark. */
+        words_take(flags, xasprintf("-agentpath:%s=", path));
+    if (agent_find(LINES_AGENT, path))
+        words_take(flags, xasprintf("-javaagent:%s", path));
+}
+
+void jvm_own_flags(struct words *flags)
+{
+    agents_add(flags);
+    words_add(flags, "-XX:TieredStopAtLevel=1");
+}
+
+/* "-XX:+Name", "-XX:Name=1" and "-Dname=1" give the name. A JVM accepts only one collector, so they share a name. */
+static char *setting_of(const char *option)
+{
+    if (text_starts(option, "-XX:+Use") && text_ends(option, "GC"))
+        return xstrdup("GC");
+    if (text_starts(option, "-XX:"))
+        option += strlen("-XX:") + strspn(option + strlen("-XX:"), "+-");
+    else if (text_starts(option, "-Xshare:"))
+        return xstrdup("-Xshare");
+    return xstrndup(option, strcspn(option, "="));
+}
+
+bool jvm_flag_is_overruled(const char *flag, char *const *options)
+{
+    bool is_overruled = false;
+    char *own = setting_of(flag);
+    for (; options && *options && !is_overruled; options++) {
+        char *theirs = setting_of(*options);
+        is_overruled = !strcmp(own, theirs);
+        free(theirs);
+    }
+    free(own);
+    return is_overruled;
+}
