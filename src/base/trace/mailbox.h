@@ -63,7 +63,7 @@ enum mail_ask {
     MAIL_LINK = -16,       /* the arguments of an openat by ld.so. Answer: as that call's. `number` 1: it is a file of the host that nobody
                               changed, struct mail_link stands in `text`, and the descriptor was not opened */
     MAIL_HOLD = -17,       /* arg 0: ns to stand still; arg 1: it waits in a loop, and a signal ends the wait. Answer 1: nothing
-                              can end that loop */
+                              can end that loop. arg 2: a probe has found the loop */
     MAIL_UNBORN = -18,     /* The kernel refused what MAIL_FORK or MAIL_CLONE announced. arg 0: their answer; 1: -errno */
     MAIL_ALLOCATED = -19,  /* The process has allocated `report_every` more bytes. This takes no time and ends no turn. */
     MAIL_REFUSED = -13,    /* arg 0: system call that DRD does not let programs make, io_uring_setup(2) for one. No word about it */

@@ -210,7 +210,7 @@ HOT long simulated_call(const struct call *call)
 
 long simulated_hold(uint64_t ns, bool is_spin, ucontext_t *frame)
 {
-    const long arg[6] = {(long)ns, is_spin};
+    const long arg[6] = {(long)ns, is_spin, is_spin && frame};
     if (!is_spin && lease_waits(ns))
         return 0;
     mail_empty(mail_here());

@@ -198,6 +198,7 @@ static long program_attach(struct machine *m, struct task *t)
     sysv_exec(m, p);
     task_mail(m, t)->number = outputs_of(p);
     p->home = t->mail;
+    p->jvm_probe = 0;
     signals_exec(m, p, t);
     settings_skew(m, p->node);
     m->box->process[p->home].realtime = m->node[p->node].off;

@@ -153,7 +153,7 @@ static bool mail_await(struct machine *m, struct task *t, struct drd_error *e)
     struct spin spin = {0};
     uint32_t waits = 0;
     while (!mail_asks(m, t)) {
-        if (!mail_wait(m, t, t->was ? 1000 * 1000 : spin_pause(m, &spin), e))
+        if (!mail_wait(m, t, t->was ? 1000 * 1000 : spin_pause(m, p, &spin), e))
             return false;
         if (mail_asks(m, t) || exec_is_refused(m, t))
             break;

@@ -124,6 +124,7 @@ struct process {
     unsigned rests;      /* the plan has it do nothing: so many of its steps at this moment */
     struct process_lines *lines; /* workload_output.c; NULL until it is needed */
     struct memory_suspicion suspicion;
+    uint64_t jvm_probe;  /* real ns that a thread of a JVM computes before spin.c probes it; 0: it is no JVM */
     bool died;           /* the real one */
 };
 
