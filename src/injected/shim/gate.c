@@ -5,6 +5,7 @@
 #include <sys/prctl.h>
 
 #include "shim/door.h"
+#include "shim/java.h"
 
 enum world shim_world OFTEN;
 
@@ -99,6 +100,8 @@ static void gate_before(struct call *call)
     self.looks = 0;
     if (schedule)
         holds_before_call(call);
+    if (java_is_call(call))
+        java_before_call(call);
     if (self.step_calls)
         self.step_calls--;
     if (baton_threads > 1 && !simulated && (baton_is_asked() || is_look(call)))

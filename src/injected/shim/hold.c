@@ -71,13 +71,16 @@ static bool stand_still(const struct hold *h)
 
 static void hold_put(const struct hold *h)
 {
-    uint8_t *p = stream_event(TRACE_HOLD, h->kind == HOLD_FAULT ? 8 : 5, SCHEDULE_PLACE);
+    const unsigned fields = h->kind == HOLD_FAULT ? 8 : 5 + (h->stack_length > 0);
+    uint8_t *p = stream_event(TRACE_HOLD, fields, SCHEDULE_PLACE + h->stack_length);
     if (!p)
         return;
     p = put_text(pack_int(pack_int(p, h->kind), (int64_t)h->ns), h->place);
     p = pack_int(pack_int(p, h->round), h->visit);
     if (h->kind == HOLD_FAULT)
         p = pack_int(pack_int(pack_int(p, h->fault.kind), h->fault.from), h->fault.to);
+    if (h->stack_length)
+        p = put_bytes(p, h->stack, h->stack_length);
     stream_publish(p);
 }
 

@@ -23,6 +23,8 @@ struct hold {
     uint32_t go_preempt;        /* not 0: the goroutine is preempted afterwards */
     struct goroutine_move move; /* instead of a wait */
     struct inside_fault fault;  /* HOLD_FAULT */
+    const char *stack;          /* of a Java thread, in the program's memory */
+    size_t stack_length;
 };
 bool hold_make(const struct hold *h); /* true: the frame now enters a signal handler, or a loop waits in vain */
 void hold_replay(ucontext_t *frame);  /* the next record is a TRACE_HOLD */
@@ -42,6 +44,8 @@ bool holds_trapped(ucontext_t *frame); /* false: the breakpoint is not ours */
 struct point;
 extern uint64_t stream_stamp_most; /* stream.c: a wait of more ns always gets a TRACE_TIME */
 void sleeps_begin(void);           /* at the first call of a process */
+bool sleep_is_mine(const struct schedule_sleep *s);
+uint32_t sleep_last_visit(const struct schedule_sleep *s);
 void sleeps_test_begins(const ucontext_t *frame, uintptr_t function);
 bool sleeps_visit(const struct point *p, const struct hold *arrival); /* true: it sleeps, and then comes back */
 bool sleeps_now(const struct point *p, struct hold *h);               /* false: the goroutine cannot sleep here */

@@ -5,6 +5,7 @@
 #include <sys/socket.h>
 
 #include "shim/door.h"
+#include "shim/java.h"
 
 static bool is_open(const struct call *call)
 {
@@ -363,6 +364,8 @@ HOT long live_raw(struct call *call)
         return tsc_set((int)a[1]);
     if (call->nr == SYS_prctl && (int)a[0] == PR_GET_TSC)
         return tsc_get((int *)a[1]);
+    if (java_is_call(call) && java_answer(call, &answer))
+        return answer;
     if (schedule && holds_answer(call, &answer))
         return answer;
     if (simulated)

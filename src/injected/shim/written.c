@@ -1,6 +1,7 @@
 /* How much a call writes into the program's memory where its request decides that, and not its row in calls.def.
  * Sources: the manual pages of each call, and the kernel's uapi headers. */
 #include "shim/shim.h"
+#include "trace/java.h"
 
 #include <fcntl.h>
 #include <linux/ethtool.h>
@@ -127,6 +128,7 @@ static size_t prctl_size(const long a[6], int index)
     case PR_GET_CHILD_SUBREAPER:
     case PR_GET_TSC: return 4;
     case PR_GET_TID_ADDRESS: return 8;
+    case JAVA_CALL:
     case 0x41555856 /* PR_GET_AUXV */: return (size_t)a[2];
     default: return 0;
     }

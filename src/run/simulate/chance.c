@@ -101,3 +101,16 @@ void chance_fresh(struct machine *m, uint64_t seed)
     }
     sockets_fresh(m, reseed);
 }
+
+void chance_restart(struct machine *m, uint64_t seed)
+{
+    m->seed = seed;
+    m->schedule = NULL;
+    chance_init(&m->turns, seed, 1);
+    if (m->ordinals)
+        memset(m->ordinal, 0, m->ordinal_capacity * sizeof *m->ordinal);
+    m->ordinals = 0;
+    for (struct process *p = m->processes; p; p = p->next)
+        chance_named(m, &p->disk, CHANCE_DISK, process_who(m, p), p->name);
+    sockets_fresh(m, reseed);
+}

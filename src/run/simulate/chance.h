@@ -36,6 +36,8 @@ enum chance_kind { CHANCE_CONNECTION = 1, CHANCE_DATAGRAMS, CHANCE_NUMBERS, CHAN
 void chance_named(struct machine *m, struct chance *c, enum chance_kind kind, const char *a, const char *b);
 uint64_t chance_of_text(uint64_t seed, const char *text); /* a random number that only these two decide */
 void chance_fresh(struct machine *m, uint64_t seed); /* from now on all chance follows from this seed */
+/* From now on the order of threads and the times of network and disks follow from this seed, as in a new run. */
+void chance_restart(struct machine *m, uint64_t seed);
 const char *process_who(const struct machine *m, const struct process *p); /* its node's name, or its program's */
 
 #endif

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "store/fault.h"
+#include "trace/java.h"
 #include "util/alloc.h"
 #include "util/args.h"
 #include "util/units.h"
@@ -261,11 +262,20 @@ static bool visits_read(const char *word, struct schedule_sleep *sleep)
     return !*end && first && first <= last && last <= UINT32_MAX;
 }
 
+/* NULL: there are none. */
+static const char *digits_end(const char *text)
+{
+    const size_t count = strspn(text, "0123456789");
+    return count ? text + count : NULL;
+}
+
 static bool is_line(const char *place)
 {
     const char *colon = strrchr(place, ':');
-    const bool has_number = colon && colon[1] && !colon[1 + strspn(colon + 1, "0123456789")];
-    return has_number && colon > place && *place != '/' && strlen(place) < SCHEDULE_PLACE;
+    const char *end = colon ? digits_end(colon + 1) : NULL;
+    if (end && *end == '+' && java_is_place(place)) /* after a call of the line */
+        end = digits_end(end + 1);
+    return end && !*end && colon > place && *place != '/' && strlen(place) < SCHEDULE_PLACE;
 }
 
 /* "2" or "1,3". */

@@ -1,5 +1,6 @@
 #include "simulate/plan_holds.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,6 +10,8 @@
 #include "program/hold_lines.h"
 #include "simulate/machine.h"
 #include "simulate/steps.h"
+#include "simulate/user.h"
+#include "trace/java.h"
 #include "util/alloc.h"
 
 void plan_holds_init(struct schedule_options *options, const struct plan *plan)
@@ -80,7 +83,9 @@ static const struct plan_step *states_apply(struct machine *m, const struct sche
         const uint8_t state = s->kind == PLAN_HOLD ? shared->hold_state[holds++] : shared->sleep_state[sleeps++];
         if (s->kind == PLAN_SLEEP)
             s->met = state == SCHEDULE_HAPPENED;
-        if (state == SCHEDULE_UNPLACED && strchr(s->words, ':'))
+        if (state == SCHEDULE_UNPLACED && java_is_place(s->words)) /* Classes are loaded on demand. */
+            step_warn(m, s, "no loaded class has that line");
+        else if (state == SCHEDULE_UNPLACED && strchr(s->words, ':'))
             unplaced = unplaced ? unplaced : s;
         else if (!s->met)
             step_warn(m, s, state == SCHEDULE_UNSEEN ? "there was no such process" : "that visit never came");
@@ -107,4 +112,20 @@ bool plan_holds_check(struct machine *m, struct drd_error *e)
                      "%scheck the line, and build C, C++ and Rust with -g",
                      unplaced->words,
                      strchr(unplaced->words, '/') ? "give a folder only if two files share the name, " : "");
+}
+
+long plan_holds_answer_java(struct machine *m, struct task *t)
+{
+    struct java_request request;
+    if (!user_get(m, t, &request, t->arg[3], sizeof request))
+        return -EFAULT;
+    if (request.operation == JAVA_TRIAL) {
+        chance_restart(m, (uint64_t)request.value);
+        return 0;
+    }
+
+    const uint64_t seed = m->random ? (uint64_t)m->random->value : m->seed;
+    if (request.operation != JAVA_SEED || t->arg[2] != sizeof seed)
+        return -EINVAL;
+    return user_put(m, t, t->arg[1], &seed, sizeof seed) ? 0 : -EFAULT;
 }

@@ -13,4 +13,8 @@ struct schedule *plan_holds_map(int spool); /* to be unmapped; NULL: the run has
 /* Call after the run. Marks the sleeps that never happened as not met. False if no program had the line of a step. */
 bool plan_holds_check(struct machine *m, struct drd_error *e);
 
+struct task;
+/* Answers the requests of the Java agent that the shim passes on (trace/java.h). */
+long plan_holds_answer_java(struct machine *m, struct task *t);
+
 #endif

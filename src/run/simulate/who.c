@@ -2,6 +2,7 @@
 #include "simulate/answer.h"
 #include "simulate/interfaces.h"
 #include "simulate/machine.h"
+#include "simulate/plan_holds.h"
 #include "simulate/steps.h"
 #include "simulate/user.h"
 
@@ -12,6 +13,7 @@
 #include <sys/sysinfo.h>
 #include <sys/utsname.h>
 
+#include "trace/java.h"
 #include "trace/numbers.h"
 
 #ifdef __aarch64__
@@ -150,7 +152,7 @@ long who_answer(struct machine *m, struct task *t, bool *mine)
     case SYS_sched_getparam: return user_put(m, t, a[1], &zero, 4) ? 0 : -EFAULT;
     case SYS_sched_getaffinity: return processors_get(m, t);
     case SYS_getcpu: return processor_get(m, t);
-    case SYS_prctl: return program_set(m, t);
+    case SYS_prctl: return (int)t->arg[0] == JAVA_CALL ? plan_holds_answer_java(m, t) : program_set(m, t);
     case SYS_set_robust_list: case SYS_mlock: case SYS_mlock2: case SYS_munlock: case SYS_mlockall: case SYS_munlockall: case SYS_msync:
     case SYS_membarrier: case SYS_set_mempolicy: case SYS_mbind: case SYS_personality: return 0;
     case SYS_get_mempolicy: return !a[0] || user_put(m, t, a[0], &zero, 4) ? 0 : -EFAULT;
