@@ -63,7 +63,7 @@ PACKAGES_TESTS="$PACKAGES_TESTS tshark graphviz cmark xxd"
 # What looks at the reports of drd report.
 PACKAGES_TESTS="$PACKAGES_TESTS python3 chromium chromium-driver fonts-dejavu-core"
 # Only the long tests need these: a root without libraries, for the archive; Kafka.
-PACKAGES_LONG="busybox-static default-jdk-headless maven"
+PACKAGES_LONG="busybox-static default-jdk-headless libasm-java maven"
 # What raft-rs generates its messages with.
 PACKAGES_LONG="$PACKAGES_LONG protobuf-compiler"
 # The test runners of drd catch.

@@ -1,0 +1,77 @@
+package drd;
+
+/**
+ * Simulated time stands still while a thread computes. So this class lets a little time pass after each stretch of
+ * work, and more and more time if the thread seems to wait in a loop.
+ */
+final class Computing {
+    private static final int STRETCH = 32_768;  // visits
+    private static final int POLL_WEIGHT = 256; // Such a visit counts this many times.
+    private static final long VISIT_NS = 10;
+    private static final int FRESH_VISITS = 20; // A thread that reaches such a place does not only wait.
+    private static final int SWITCHES_MOST = 4; // Threads that take turns are working together.
+    private static final long NAP_LEAST = Sleep.MS / 2;
+    private static final long NAP_MOST = 200 * Sleep.MS;
+    private static final ThreadLocal<Loop> LOOPS = new ThreadLocal<>();
+
+    static boolean isTimed;
+
+    private static int weight;
+    private static int visits;
+    private static int switches;
+    private static int flags;
+    private static boolean hasFreshPlace;
+
+    private static final class Loop {
+        long nap;
+        long wokeAt;
+    }
+
+    private Computing() {}
+
+    static void count(Place place, Thread thread, boolean isSwitch) {
+        visits++;
+        switches += isSwitch ? 1 : 0;
+        flags |= place.flags;
+        hasFreshPlace |= place.visits < FRESH_VISITS;
+        weight += place.has(Place.SYNCHRONIZES | Place.POLLS) ? POLL_WEIGHT : 1;
+        if (weight >= STRETCH && isTimed) {
+            stretchEnds(thread);
+        }
+    }
+
+    static void reset() {
+        weight = 0;
+        visits = 0;
+        switches = 0;
+        flags = 0;
+        hasFreshPlace = false;
+    }
+
+    /** A test that fills a log must not run into its time limit. Other threads also count and log while they poll. */
+    private static boolean seemsToWait(Thread thread) {
+        boolean polls = (flags & (Place.SYNCHRONIZES | Place.POLLS)) != 0;
+        boolean isWorkingTest = thread == Hook.test && (flags & Place.WRITES) != 0;
+        return polls && !isWorkingTest && !hasFreshPlace && switches <= SWITCHES_MOST;
+    }
+
+    private static void stretchEnds(Thread thread) {
+        long work = visits * VISIT_NS;
+        boolean waits = seemsToWait(thread);
+        reset();
+        if (!waits) {
+            Shim.pass(work);
+            return;
+        }
+
+        Loop loop = LOOPS.get();
+        if (loop == null) {
+            loop = new Loop();
+            LOOPS.set(loop);
+        }
+        boolean goesOn = System.nanoTime() - loop.wokeAt < Sleep.MS;
+        loop.nap = goesOn ? Math.min(NAP_MOST, Math.max(NAP_LEAST, loop.nap + loop.nap / 3)) : work;
+        Shim.pass(loop.nap);
+        loop.wokeAt = System.nanoTime();
+    }
+}

@@ -1,0 +1,145 @@
+package drd.rewrite;
+
+import drd.Hook;
+import drd.Place;
+import java.util.HashSet;
+import java.util.Set;
+import org.objectweb.asm.Opcodes;
+import org.objectweb.asm.tree.AbstractInsnNode;
+import org.objectweb.asm.tree.ClassNode;
+import org.objectweb.asm.tree.FrameNode;
+import org.objectweb.asm.tree.InsnList;
+import org.objectweb.asm.tree.InsnNode;
+import org.objectweb.asm.tree.LabelNode;
+import org.objectweb.asm.tree.LdcInsnNode;
+import org.objectweb.asm.tree.LineNumberNode;
+import org.objectweb.asm.tree.MethodInsnNode;
+import org.objectweb.asm.tree.MethodNode;
+import org.objectweb.asm.tree.TryCatchBlockNode;
+
+/** Puts the calls of Hook into one method. */
+final class MethodRewriter {
+    private static final String HOOK = "drd/Hook";
+
+    private final ClassNode owner;
+    private final MethodNode method;
+    private final String name;
+    private final int generation;
+
+    MethodRewriter(ClassNode owner, MethodNode method, int generation) {
+        this.owner = owner;
+        this.method = method;
+        this.generation = generation;
+        name = owner.name.replace('/', '.') + "." + method.name;
+        method.maxStack += 2;
+    }
+
+    private static MethodInsnNode hookCall(String hook, String descriptor) {
+        return new MethodInsnNode(Opcodes.INVOKESTATIC, HOOK, hook, descriptor);
+    }
+
+    private Place placeOf(int line, int calls) {
+        return Place.of(owner.sourceFile + ":" + line + (calls > 0 ? "+" + calls : ""), name);
+    }
+
+    private InsnList visitOf(Place place) {
+        InsnList code = new InsnList();
+        code.add(new LdcInsnNode(Hook.idOf(place, generation)));
+        code.add(hookCall("at", "(I)V"));
+        return code;
+    }
+
+    /** A pause after a call differs from one before the next line only if this line has more to do. */
+    private static boolean lineGoesOn(AbstractInsnNode call) {
+        for (AbstractInsnNode i = call.getNext(); i != null && !(i instanceof LineNumberNode); i = i.getNext()) {
+            if (Effects.isCallThatMatters(i) || Effects.isStore(i)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Stack maps name a new object by the address of its NEW, so no code may come before that instruction. */
+    private void beginLine(AbstractInsnNode first, Place place) {
+        if (first.getOpcode() == Opcodes.NEW) {
+            method.instructions.insert(first, visitOf(place));
+        } else {
+            method.instructions.insertBefore(first, visitOf(place));
+        }
+    }
+
+    /** The first instructions of a handler may be in its own range. A call there would keep the JIT from compiling. */
+    private Set<AbstractInsnNode> handledByThemselves() {
+        Set<AbstractInsnNode> all = new HashSet<>();
+        InsnList code = method.instructions;
+        for (TryCatchBlockNode block : method.tryCatchBlocks) {
+            int handler = code.indexOf(block.handler);
+            for (int i = handler; handler >= code.indexOf(block.start) && i < code.indexOf(block.end); i++) {
+                all.add(code.get(i));
+            }
+        }
+        return all;
+    }
+
+    void addPlaces(Effects effects, int classFlags, boolean isTestMethod) {
+        Set<AbstractInsnNode> avoided = handledByThemselves();
+        Place place = null;
+        int line = 0;
+        int calls = 0;
+        boolean beginsLine = false;
+        for (AbstractInsnNode instruction : method.instructions.toArray()) {
+            if (instruction instanceof LineNumberNode) {
+                line = ((LineNumberNode)instruction).line;
+                calls = 0;
+                beginsLine = true;
+            }
+            if (instruction.getOpcode() < 0 || line == 0 || avoided.contains(instruction)) {
+                continue;
+            }
+            if (beginsLine) {
+                boolean beginsTest = isTestMethod && place == null;
+                place = placeOf(line, 0);
+                place.mark(classFlags | (beginsTest ? Place.BEGINS_TEST : 0));
+                beginLine(instruction, place);
+                beginsLine = false;
+            }
+            place.mark(effects.of(instruction, method));
+            if (Effects.isCallThatMatters(instruction) && lineGoesOn(instruction)) {
+                place = placeOf(line, ++calls);
+                place.mark(classFlags);
+                method.instructions.insert(instruction, visitOf(place));
+            }
+        }
+    }
+
+    void seedRandom() {
+        int line = 0;
+        for (AbstractInsnNode instruction : method.instructions.toArray()) {
+            if (instruction instanceof LineNumberNode) {
+                line = ((LineNumberNode)instruction).line;
+            } else if (RandomCalls.draws(instruction)) {
+                RandomCalls.replace(method.instructions, (MethodInsnNode)instruction, placeOf(line, 0).id);
+            }
+        }
+    }
+
+    void markInitializer() {
+        InsnList code = method.instructions;
+        for (AbstractInsnNode instruction : code.toArray()) {
+            if (instruction.getOpcode() == Opcodes.RETURN) {
+                code.insertBefore(instruction, hookCall("initializerEnds", "()V"));
+            }
+        }
+        LabelNode start = new LabelNode();
+        LabelNode handler = new LabelNode();
+        code.insert(start);
+        code.insert(hookCall("initializerBegins", "()V"));
+        code.add(handler);
+        if ((owner.version & 0xffff) >= Opcodes.V1_6) {
+            code.add(new FrameNode(Opcodes.F_FULL, 0, new Object[0], 1, new Object[] {"java/lang/Throwable"}));
+        }
+        code.add(hookCall("initializerEnds", "()V"));
+        code.add(new InsnNode(Opcodes.ATHROW));
+        method.tryCatchBlocks.add(new TryCatchBlockNode(start, handler, handler, null));
+    }
+}
