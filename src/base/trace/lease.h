@@ -13,6 +13,7 @@
 #define LEASE_FILES 16
 #define LEASE_CALLS 32
 #define LEASE_TEXT 8192
+#define LEASE_WORDS 4096
 #define LEASE_BURST 400 /* questions after which another thread may have its turn */
 
 enum lease_use {
@@ -64,6 +65,13 @@ struct lease_waits {
     int32_t quiet_set; /* an epoll descriptor without events; -1: none is known */
     uint32_t sleeps;   /* The thread counts the waits that took time, */
     uint32_t instants; /* and those after the last of them, which took none. */
+};
+
+/* Most calls of a JVM are gettid and FUTEX_WAKE. No thread begins or ends a wait while another one runs. */
+struct lease_threads {
+    uint32_t tid; /* 0: the thread must ask */
+    uint32_t waiters;
+    uint64_t word[LEASE_WORDS]; /* the futex of each waiter; 0: it was woken */
 };
 
 #endif

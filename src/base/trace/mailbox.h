@@ -151,7 +151,9 @@ struct mailbox {
     uint32_t times_counter;   /* the plan's `counter timed` */
     uint32_t polls_briefly;   /* the plan's `polls brief` */
     uint64_t report_every;    /* bytes: MAIL_ALLOCATED; 0: never */
+    struct lease_threads threads; /* of the thread that runs */
 };
+_Static_assert(LEASE_WORDS >= MAILBOX_THREADS, "every thread may wait");
 
 /* `drd whatif` goes on from a recording with the loader that the run carries, which may be of an earlier DRD. So nothing here
  * moves or grows: what is new goes to the end of struct mailbox, and the simulator does without it. */

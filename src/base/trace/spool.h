@@ -43,6 +43,9 @@
 #define SPOOL_REPEATED_ELEMENTS 7
 #define SPOOL_REPEATED_MOST 16384u /* bytes of such a record, before its result */
 
+/* [SPOOL_ZEROS, count, record]: the record's first bin is empty, and stands for so many zeros. In the spool alone. */
+#define SPOOL_ZEROS (-31)
+
 #define SPOOL_PROGRAMS "/programs"
 #define SPOOL_CONTROL "/control" /* the recorder's unix socket, for drd fault */
 #define SPOOL_WORLD "/run/drd"   /* where a program of a simulated world finds it */

@@ -2,6 +2,7 @@
 #include "shim/holds.h"
 
 #include <errno.h>
+#include <linux/futex.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
 #include <sys/uio.h>
@@ -127,6 +128,28 @@ static bool watches(struct lease *l, const struct call *call, long *result)
            note(l, call, 0, (void *)call->arg[3], sizeof(struct epoll_event));
 }
 
+static HOT long waiters_wake(struct lease_threads *threads, uint64_t word, long most)
+{
+    long woken = 0;
+    for (uint32_t i = 0; i < threads->waiters && woken < most; i++)
+        if (threads->word[i] == word) {
+            threads->word[i] = 0;
+            woken++;
+        }
+    return woken;
+}
+
+static HOT bool threads_answer(struct lease *l, const struct call *call, long *result)
+{
+    struct lease_threads *threads = &simulated->threads;
+    const long *a = call->arg;
+    if (!threads->tid || (call->nr == SYS_futex && ((int)a[1] != FUTEX_WAKE_PRIVATE || !a[0])))
+        return false;
+    *result = call->nr == SYS_futex ? waiters_wake(threads, (uint64_t)a[0], a[2]) : (long)threads->tid;
+    spin_asked();
+    return note(l, call, *result, NULL, 0);
+}
+
 /* A recvfrom(2) or sendto(2) without an address, and without a flag that changes which bytes it moves. */
 static bool is_plain(const struct call *call)
 {
@@ -199,6 +222,8 @@ HOT bool lease_answers(const struct call *call, long *result)
     case SYS_writev: return writes_parts(l, call, result);
     case SYS_getrandom: return draws(l, call, result);
     case SYS_epoll_ctl: return watches(l, call, result);
+    case SYS_gettid:
+    case SYS_futex: return threads_answer(l, call, result);
     default: return false;
     }
 }

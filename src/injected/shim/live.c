@@ -458,7 +458,7 @@ static long live_output(struct call *call, bool waits, long refused)
         stamp();
     if (p && stream.at != start) /* the time or other threads were recorded over the draft */
         p = is_saved && !call->entered && stream_reserve(size) ? (uint8_t *)memcpy(stream.at, saved, size) + size : NULL;
-    if (!p)
+    if (!p && !(large && simulated && !call->is_file_call && zeros_record(call, result)))
         p = record_inputs(call, (int)call->nr, large ? inputs_taken(call, result) : SIZE_MAX);
     if (p)
         record_result(call, p, result, NULL);

@@ -329,6 +329,7 @@ void live_note(const struct call *call, long result); /* the record of a call ma
 void live_enter(struct call *call);                   /* its TRACE_ENTER */
 void wait_ended(const struct call *call);             /* by a signal, whose handler has the mask of that wait */
 void live_note_mapping(const struct call *call, long result, const struct mapped_object *object);
+bool zeros_record(const struct call *call, long result); /* False: it is no long write of zeros, and has no record yet. */
 
 /* quick.c: the short way, for frequent calls that need nothing but their record. A feature that must see every call sets
  * its bit, in `long_way` or in `self.long_way`. */

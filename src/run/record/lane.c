@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "record/containers.h"
+#include "record/zeros.h"
 #include "trace/numbers.h"
 
 bool lanes_init(struct lanes *l, struct store *store, struct spool *spool, struct drd_error *e)
@@ -204,8 +205,8 @@ static bool reserve(struct lanes *l, size_t size, struct drd_error *e)
     return true;
 }
 
-/* A record that is told by what differs goes to l->whole as it was, behind what stands before it, from *from on. */
-static const uint8_t *take_repeated(struct lanes *l, struct lane *lane, const uint8_t *p, const uint8_t *end, struct trace_state *state,
+/* A record that the shim has shortened goes to l->whole in full, behind what stands before it, from *from on. */
+static const uint8_t *take_shortened(struct lanes *l, struct lane *lane, const uint8_t *p, const uint8_t *end, struct trace_state *state,
                                     struct trace_event *event, const uint8_t **from)
 {
     if (!buffer_append(&l->whole, *from, (size_t)(p - *from), NULL))
@@ -213,7 +214,8 @@ static const uint8_t *take_repeated(struct lanes *l, struct lane *lane, const ui
     *from = p;
     const uint64_t at = lane->offset + (uint64_t)(p - l->buffer);
     const size_t before = l->whole.length;
-    const uint8_t *next = repeated_whole(&lane->repeated, l->spool, lane->row.number, at, p, end, &l->whole);
+    const uint8_t *next = zeros_is(p, end) ? zeros_whole(p, end, &l->whole)
+                                           : repeated_whole(&lane->repeated, l->spool, lane->row.number, at, p, end, &l->whole);
     if (!next || !trace_decode(l->whole.data + before, l->whole.data + l->whole.length, state, event)) {
         l->whole.length = before;
         return NULL;
@@ -225,8 +227,8 @@ static const uint8_t *take_record(struct lanes *l, struct lane *lane, const uint
                                   const uint8_t **from)
 {
     struct trace_event event;
-    const uint8_t *next = repeated_is(p, end) ? take_repeated(l, lane, p, end, state, &event, from)
-                                              : trace_decode(p, end, state, &event);
+    const uint8_t *next = repeated_is(p, end) || zeros_is(p, end) ? take_shortened(l, lane, p, end, state, &event, from)
+                                                                  : trace_decode(p, end, state, &event);
     if (next)
         note_event(l, lane, &event);
     return next;

@@ -22,6 +22,7 @@
 #include "record/launch.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
+#include "util/text.h"
 #include "util/word.h"
 
 #define NESTED_MOST 4 /* interpreters of interpreters: execve(2) */
@@ -80,6 +81,18 @@ static long exec_impossible(struct machine *m, const char *host, const char *why
     if (!m->failure.exit_code)
         error_set(&m->failure, DRD_EXIT_CANNOT, "%.80s cannot be simulated: %s", slash ? slash + 1 : host, why);
     return -ENOEXEC;
+}
+
+/* ldd tries each installed dynamic loader, also the 32-bit one, and goes on if that does not start. RocksDB runs ldd. */
+static bool is_loader_query(struct machine *m, struct task *t, const char *host, const char *path)
+{
+    const char *slash = strrchr(path, '/');
+    int64_t argv[2];
+    if (!slash || !text_starts(slash, "/ld-linux") || launch_refuses(host) != SPOOL_REASON_FORMAT ||
+        !user_get(m, t, argv, t->arg[3], sizeof argv) || !argv[0] || !argv[1])
+        return false;
+    const char *option = user_text(m, t, argv[1], 1);
+    return option && (text_is(option, "--version") || text_is(option, "--verify"));
 }
 
 /* A file that was made in this world: a script's interpreter can be started, a program has no file for the kernel to start. */
@@ -141,7 +154,7 @@ static long exec_begin(struct machine *m, struct task *t)
     if (access(host, X_OK))
         return -EACCES;
     if ((why = cannot_run(host)))
-        return exec_impossible(m, host, why);
+        return is_loader_query(m, t, host, s.path) ? -ENOEXEC : exec_impossible(m, host, why);
     if (!machine_find_mail(m))
         return -EAGAIN;
     struct task *next = machine_task(m, p, TASK_STARTING);
@@ -198,7 +211,7 @@ static long program_attach(struct machine *m, struct task *t)
     sysv_exec(m, p);
     task_mail(m, t)->number = outputs_of(p);
     p->home = t->mail;
-    p->jvm_probe = 0;
+    p->is_jvm = false;
     signals_exec(m, p, t);
     settings_skew(m, p->node);
     m->box->process[p->home].realtime = m->node[p->node].off;

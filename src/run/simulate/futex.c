@@ -59,6 +59,15 @@ static long wake(struct machine *m, const struct process *p, uint64_t word, uint
     return woken;
 }
 
+uint32_t futex_words(const struct machine *m, const struct process *p, uint64_t *word)
+{
+    uint32_t count = 0;
+    for (const struct task *t = m->tasks; t; t = t->next)
+        if (t->word && t->word_bits && waits_for(t, p, t->word, 0))
+            word[count++] = t->word;
+    return count;
+}
+
 void futex_wake_word(struct machine *m, struct process *p, uint64_t word)
 {
     wake(m, p, word, 0, INT32_MAX, ~0u);

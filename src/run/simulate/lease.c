@@ -1,6 +1,7 @@
 /* Leases: what comes with an answer, and what became of it. */
 #include "simulate/answer.h"
 #include "simulate/files.h"
+#include "simulate/jvm.h"
 #include "simulate/lease.h"
 #include "simulate/machine.h"
 #include "simulate/pipe.h"
@@ -124,6 +125,7 @@ void lease_grant(struct machine *m, struct task *t)
         if (t->want[i].use)
             file_lease(m, t, &t->want[i], l);
     waits_grant(m, t);
+    jvm_lease(m, t);
 }
 
 /* ---- what it did with that ---- */

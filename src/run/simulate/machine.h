@@ -124,7 +124,8 @@ struct process {
     unsigned rests;      /* the plan has it do nothing: so many of its steps at this moment */
     struct process_lines *lines; /* workload_output.c; NULL until it is needed */
     struct memory_suspicion suspicion;
-    uint64_t jvm_probe;  /* real ns that a thread of a JVM computes before spin.c probes it; 0: it is no JVM */
+    bool is_jvm;
+    uint64_t early_probe; /* of a JVM: real ns that a thread computes before spin.c probes it; 0: the usual time */
     bool died;           /* the real one */
 };
 
@@ -193,6 +194,7 @@ struct machine {
     bool has_timed_loops; /* by the plan: such turns take extra time */
     bool delays_all_syncs; /* by the plan: disk_wait.c */
     bool lists_interfaces; /* by the plan: interfaces.h */
+    bool times_jvm;        /* by the plan: jvm.h */
     bool is_alone;        /* no thread but the running one can go on */
     bool asks_for_waits, touches_pages; /* trace/slow.h */
     uint64_t granted_at;  /* time of the last lease */

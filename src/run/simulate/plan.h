@@ -42,6 +42,7 @@
  *   loops timed                     a loop that polls or allocates without ever waiting takes more and more time
  *   counter timed                   ... also one that reads the processor's time stamp counter
  *   polls brief                     ... and a loop that polls a clock runs only a few rounds in each millisecond
+ *   jvm timed                       a JVM takes time to send large messages, and gets more leases (jvm.h)
  *   interfaces listed               the machine also has eth0, and netlink lists the interfaces
  *   inside 7                        faults between the nodes inside a Go process, where this seed says (trace/inside.h)
  *   inside raft.go:36 3 0.25 stall  one such fault, which begins as a sleep does. Others: pause 1, and cut, hold, drop, mute or lose
@@ -77,7 +78,7 @@ enum plan_kind { PLAN_FAULT, PLAN_TIMER, PLAN_DRAW, PLAN_DROP, PLAN_DELAY, PLAN_
                  PLAN_REST, PLAN_CALM, PLAN_STRIKE, PLAN_END, PLAN_HOLDS, PLAN_HOLD,
                  PLAN_SLEEP, PLAN_DELAYS, PLAN_LINES, PLAN_SCHEDULE, PLAN_RANDOM, PLAN_START, PLAN_FILES, PLAN_LOOPS,
                  PLAN_PLACES, PLAN_INTERFACES, PLAN_COUNTER, PLAN_POLLS, PLAN_INSIDE, PLAN_EVENTS, PLAN_SKEWS, PLAN_TEST,
-                 PLAN_WORKLOAD, PLAN_MEMORY, PLAN_PERMISSIONS, PLAN_SYNCS, PLAN_LIMIT };
+                 PLAN_WORKLOAD, PLAN_MEMORY, PLAN_PERMISSIONS, PLAN_SYNCS, PLAN_JVM, PLAN_LIMIT };
 
 struct plan_step {
     enum plan_kind kind;

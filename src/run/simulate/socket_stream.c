@@ -1,6 +1,7 @@
 /* Streams: bytes in order, a window, an end of each direction. What is sent arrives later: after a delay that the seed decides where the
  * two ends are of different processes. Sources: tcp(7), shutdown(2). */
 #include "simulate/fault.h"
+#include "simulate/jvm.h"
 #include "simulate/signals.h"
 #include "simulate/socket_internal.h"
 #include "simulate/steps.h"
@@ -48,6 +49,9 @@ void send_chunk(struct machine *m, struct socket *from, struct socket *to, struc
     struct plan_step *waits = from->service ? NULL : step_waits(m, m->asking);
     bool held = waits || (ordered && from->family != AF_UNIX && fault_is_held(m, from->node, to->node));
     uint64_t when = held ? NEVER : machine_now(m) + delay_between(m, from, to) + step_delay(m->asking);
+    const uint64_t work = ordered ? jvm_send_time(m, size) : 0, begins = when < to->latest ? to->latest : when;
+    if (work && begins != NEVER)
+        when = begins + work;
     *c = (struct chunk){.arrives = ordered && when < to->latest ? to->latest : when, .from = from->local, .size = size,
                         .from_size = from->family == AF_UNIX && !from->bound ? 0 : from->local_size, .rights = g->rights};
     g->rights_taken = true;

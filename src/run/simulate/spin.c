@@ -128,18 +128,16 @@ void process_called(const struct machine *m, const struct process *p, char *text
 #define JVM_PROBE_LATE (128 * MILLISECOND)
 #define JVM_STEP_COST (8 * STEP_COST)
 
-void spin_note_open(struct process *p, const char *host)
+static uint64_t jvm_first_probe(const struct process *p)
 {
-    const char *slash = host ? strrchr(host, '/') : NULL;
-    if (slash && !strcmp(slash, "/libjvm.so"))
-        p->jvm_probe = JVM_PROBE_LATE;
+    return p->early_probe ? p->early_probe : JVM_PROBE_LATE;
 }
 
 long spin_pause(const struct machine *m, const struct process *p, const struct spin *s)
 {
     const bool has_computed_long = s->next_probe > LOOK_FIRST;
-    if (p->jvm_probe)
-        return (long)(p->jvm_probe < LOOK_FIRST ? p->jvm_probe : LOOK_FIRST);
+    if (p->is_jvm)
+        return (long)(jvm_first_probe(p) < LOOK_FIRST ? jvm_first_probe(p) : LOOK_FIRST);
     return (long)(m->has_spun && !has_computed_long ? LOOK_AGAIN : LOOK_FIRST);
 }
 
@@ -158,7 +156,7 @@ static void probe_send(struct machine *m, const struct task *t, uint64_t compute
 {
     siginfo_t info = {.si_signo = SIGURG, .si_code = SI_QUEUE};
     info.si_value.sival_int = SPOOL_SPIN;
-    m->box->spin_steps = (uint32_t)(256 + computes / (t->process->jvm_probe ? JVM_STEP_COST : STEP_COST));
+    m->box->spin_steps = (uint32_t)(256 + computes / (t->process->is_jvm ? JVM_STEP_COST : STEP_COST));
     m->box->spin_is_long = computes >= COMPUTES_LONG;
     m->box->spin_is_overdue = is_overdue;
     syscall(SYS_rt_tgsigqueueinfo, t->process->real, m->box->running_tid, SIGURG, &info);
@@ -180,10 +178,10 @@ static bool probe(struct machine *m, struct task *t, struct spin *s, uint64_t co
     const bool reads_clock = clock != s->clock && computes < LOOK_FIRST && !m->asks_for_waits;
     s->clock = clock;
     if (computes >= s->next_probe && !reads_clock) {
-        uint64_t *jvm = &t->process->jvm_probe;
-        const uint64_t gap_most = *jvm ? 2 * JVM_PROBE_LATE : 4 * LOOK_FIRST;
+        struct process *p = t->process;
+        const uint64_t gap_most = p->is_jvm ? 2 * JVM_PROBE_LATE : 4 * LOOK_FIRST;
         s->next_probe = computes + (computes < gap_most ? computes : gap_most);
-        *jvm = 4 * *jvm < JVM_PROBE_LATE ? 4 * *jvm : JVM_PROBE_LATE;
+        p->early_probe = 4 * p->early_probe < JVM_PROBE_LATE ? 4 * p->early_probe : 0;
         probe_send(m, t, computes, false);
     }
     return false;
@@ -213,8 +211,8 @@ long spin_hold_answer(struct machine *m, struct task *t)
     if (is_spin && !t->spins_since)
         t->spins_since = machine_now(m);
     m->has_spun |= is_spin;
-    if (t->arg[2] && t->process->jvm_probe)
-        t->process->jvm_probe = JVM_PROBE_SOON;
+    if (t->arg[2])
+        t->process->early_probe = JVM_PROBE_SOON;
     if (is_spin && m->options.ends_if_crawling)
         crawl_count(m);
     if (task_times_out(m, t, (uint64_t)t->arg[0])) {
@@ -233,7 +231,7 @@ bool spin_look(struct machine *m, struct task *t, struct spin *s, struct drd_err
     char place[320], who[96];
     uint64_t patience = m->options.patience ? m->options.patience : SPIN_PATIENCE, now = computed(p->real);
     if (!s->began || s->pid != p->real || now < s->computed) {
-        const uint64_t first_probe = p->jvm_probe ? p->jvm_probe : (uint64_t)spin_pause(m, p, s) / 2;
+        const uint64_t first_probe = p->is_jvm ? jvm_first_probe(p) : (uint64_t)spin_pause(m, p, s) / 2;
         *s = (struct spin){clock_ns(CLOCK_MONOTONIC), now, p->real, first_probe, now, 0};
     }
     if (now >= s->moved + MOVES_LEAST) { /* On a busy machine it is slow, but it does not stand still. */

@@ -20,7 +20,6 @@ struct spin {
 bool spin_look(struct machine *m, struct task *t, struct spin *s, struct drd_error *e);
 /* Real ns until the next spin_look. */
 long spin_pause(const struct machine *m, const struct process *p, const struct spin *s);
-void spin_note_open(struct process *p, const char *host); /* `host` may be NULL */
 long spin_hold_answer(struct machine *m, struct task *t); /* to MAIL_HOLD */
 
 #endif

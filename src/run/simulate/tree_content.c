@@ -2,6 +2,7 @@
  * which processes and the machine both map. */
 #include "simulate/disk.h"
 #include "simulate/disk_wait.h"
+#include "simulate/jvm.h"
 #include "simulate/shared_file.h"
 #include "simulate/steps.h"
 #include "simulate/tree_internal.h"
@@ -110,6 +111,12 @@ void content_hold(struct inode *i, uint64_t bytes)
     i->held = held;
 }
 
+/* Zeros behind all data need no memory. Else the logs that many trials leave behind would reach the plan's limit. */
+static bool is_preallocation(const struct machine *m, const struct inode *i, const uint8_t *from, size_t size, uint64_t at)
+{
+    return jvm_asks(m) && !i->shared && at >= i->written && !from[0] && !memcmp(from, from + 1, size - 1);
+}
+
 long content_write(struct machine *m, struct inode *i, const uint8_t *from, size_t size, uint64_t at)
 {
     if (i->device)
@@ -121,12 +128,14 @@ long content_write(struct machine *m, struct inode *i, const uint8_t *from, size
     content_load(i);
     durable_write(m, i, at, size);
     content_reserve(i, at + size);
-    memcpy(i->data + at, from, size);
-    if (at + size > i->written)
-        i->written = at + size;
+    if (!is_preallocation(m, i, from, size, at)) {
+        memcpy(i->data + at, from, size);
+        if (at + size > i->written)
+            i->written = at + size;
+        content_hold(i, i->held + size);
+    }
     if (at + size > i->size)
         i->size = at + size;
-    content_hold(i, i->held + size);
     memory_limit_check_files(m);
     i->modified = i->change = tree_time(m);
     return (long)size;

@@ -1,5 +1,5 @@
 /* Calls that make, change and remove names: open(2), mkdir(2), unlink(2), rename(2), link(2), symlink(2). */
-#include "simulate/spin.h"
+#include "simulate/jvm.h"
 #include "simulate/tree_internal.h"
 #include "simulate/user.h"
 
@@ -25,7 +25,7 @@ long inode_open(struct machine *m, struct task *t, struct inode *i, int64_t flag
     struct file *f = file_create(directory ? &file_directory : &file_regular, (uint32_t)flags, NULL);
     f->inode = i;
     i->opened++;
-    spin_note_open(t->process, tree_host(i));
+    jvm_note_open(t->process, tree_host(i));
     return file_install(m, t->process, f, flags & O_CLOEXEC, 0);
 }
 

@@ -1,0 +1,39 @@
+#include "simulate/jvm.h"
+
+#include <string.h>
+
+#include "simulate/futex.h"
+
+/* Encoding, copying and decoding a large message takes longer than a few syncs, and tests rely on that. */
+#define SEND_NS_PER_BYTE 16
+
+void jvm_note_open(struct process *p, const char *host)
+{
+    const char *slash = host ? strrchr(host, '/') : NULL;
+    p->is_jvm |= slash && !strcmp(slash, "/libjvm.so");
+}
+
+static bool is_timed(const struct machine *m, const struct task *t)
+{
+    return m->times_jvm && t && t->process->is_jvm;
+}
+
+bool jvm_asks(const struct machine *m)
+{
+    return is_timed(m, m->asking);
+}
+
+/* A write that a lease could answer must not make anything due. */
+uint64_t jvm_send_time(const struct machine *m, size_t size)
+{
+    return size > LEASE_TEXT && jvm_asks(m) ? size * SEND_NS_PER_BYTE : 0;
+}
+
+void jvm_lease(struct machine *m, const struct task *t)
+{
+    struct lease_threads *threads = &m->box->threads;
+    const bool has_waited_in_loop = t->spins_since || t->overdue; /* Only a question ends that state. */
+    threads->tid = is_timed(m, t) && !has_waited_in_loop ? t->tid : 0;
+    if (threads->tid)
+        threads->waiters = futex_words(m, t->process, threads->word);
+}

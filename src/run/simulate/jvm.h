@@ -1,0 +1,15 @@
+/* What the simulator does differently for a JVM. Everything that changes a run needs the plan's `jvm timed`. */
+#ifndef DRD_SIMULATE_JVM_H
+#define DRD_SIMULATE_JVM_H
+
+#include "simulate/machine.h"
+
+/* The thread has opened this file of the host, which may be NULL. A process that opens libjvm.so is a JVM. */
+void jvm_note_open(struct process *p, const char *host);
+/* Does the question under way come from a JVM, and has the plan `jvm timed`? */
+bool jvm_asks(const struct machine *m);
+/* How much later these bytes arrive, in ns, if the question under way sends them over a stream. */
+uint64_t jvm_send_time(const struct machine *m, size_t size);
+void jvm_lease(struct machine *m, const struct task *t);
+
+#endif

@@ -1,0 +1,35 @@
+#!/bin/sh
+# `jvm timed` changes the runs of a JVM, and no others. A JVM's test may run ldd, which tries a 32-bit loader.
+#   simulate_jvm.sh BUILD SCRATCH
+node=$(cd "$1" && pwd)/tests/nodes/like_jvm
+. "$(dirname "$0")/lib.sh"
+
+touch libjvm.so libother.so
+printf 'jvm timed\nmemory 16M\n' >timed
+printf 'memory 16M\n' >untimed
+
+send_takes() { # PLAN LIBRARY LEAST MOST, in ms
+    expect 0 "$drd" simulate --plan "$1" -o "send-$1-$2.drd" -- "$node" "$2" send
+    [ "$(cat out)" -ge "$3" ] && [ "$(cat out)" -le "$4" ] || wrong "$1, $2: a megabyte took $(cat out) ms"
+}
+send_takes timed libjvm.so 15 20
+send_takes timed libother.so 0 2
+send_takes untimed libjvm.so 0 2
+
+# Preallocated files need no memory. A replay compares each byte that the program writes.
+expect 0 "$drd" simulate --plan timed -o zeros.drd -- "$node" libjvm.so zeros
+expect 0 "$drd" replay zeros.drd
+expect 1 "$drd" simulate --plan untimed -o full.drd -- "$node" libjvm.so zeros
+
+for plan in timed untimed; do
+    expect 0 "$drd" simulate --plan $plan -o wake-$plan.drd -- "$node" libjvm.so wake
+    expect 0 "$drd" replay wake-$plan.drd
+done
+
+# A question to a 32-bit loader fails as on a machine without one. Any other use ends the simulation.
+{ printf '\177ELF\1\1\1'; head -c 100 /dev/zero; } >ld-linux.so.2
+chmod +x ld-linux.so.2
+expect 0 "$drd" simulate -o query.drd -- sh -c '! ./ld-linux.so.2 --version && ! ./ld-linux.so.2 --verify /bin/sh'
+expect 125 "$drd" simulate -o use.drd -- sh -c './ld-linux.so.2 ./program; true'
+grep -q 'ld-linux.so.2 cannot be simulated' err || wrong "the reason is missing"
+leave
