@@ -30,8 +30,17 @@ static void agents_add(struct words *flags)
 
 void jvm_own_flags(struct words *flags)
 {
+    static const char *const cheap[] = {
+        "-XX:+IgnoreUnrecognizedVMOptions", /* Not every JDK has all of these. */
+        "-XX:TieredStopAtLevel=1",
+        "-XX:-BackgroundCompilation", /* In the simulator, the compiler would run only when a thread waits. */
+        "-XX:-UseDynamicNumberOfCompilerThreads", /* It asks for the free memory after each method. */
+        "-XX:-UsePerfData",                  /* Its counters read the clock, and a thread samples them every 50 ms. */
+        "-Djdk.attach.allowAttachSelf=true", /* Else Mockito starts a second JVM. */
+    };
     agents_add(flags);
-    words_add(flags, "-XX:TieredStopAtLevel=1");
+    for (size_t i = 0; i < sizeof cheap / sizeof *cheap; i++)
+        words_add(flags, cheap[i]);
 }
 
 /* "-XX:+Name", "-XX:Name=1" and "-Dname=1" give the name. A JVM accepts only one collector, so they share a name. */
