@@ -26,6 +26,9 @@ for plan in timed untimed; do
     expect 0 "$drd" replay wake-$plan.drd
 done
 
+expect 0 "$drd" simulate --plan timed -o status.drd -- "$node" libjvm.so status
+grep -q '^SigCgt:.0000000000000004$' out || wrong "the status does not say that SIGQUIT is caught"
+
 # A question to a 32-bit loader fails as on a machine without one. Any other use ends the simulation.
 { printf '\177ELF\1\1\1'; head -c 100 /dev/zero; } >ld-linux.so.2
 chmod +x ld-linux.so.2

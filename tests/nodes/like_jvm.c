@@ -1,9 +1,10 @@
 /* Does what the simulator treats differently in a JVM.
- *   like_jvm LIBRARY send|zeros|wake
+ *   like_jvm LIBRARY send|zeros|wake|status
  * It first opens LIBRARY, so it counts as a JVM if that is named libjvm.so. */
 #include <fcntl.h>
 #include <linux/futex.h>
 #include <pthread.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -85,6 +86,17 @@ static void waiters_wake(void)
         CHECK(!pthread_join(thread[i], NULL));
 }
 
+/* As a JDK does before it attaches to a JVM. */
+static void status_print(void)
+{
+    char path[40];
+    signal(SIGQUIT, _exit);
+    snprintf(path, sizeof path, "/proc/%d", getpid());
+    CHECK(!access(path, F_OK) && access("/proc/99999", F_OK));
+    CHECK(read(open(strcat(path, "/status"), O_RDONLY), block, sizeof block) > 0);
+    fputs(block, stdout);
+}
+
 int main(int argc, char **argv)
 {
     CHECK(argc == 3 && open(argv[1], O_RDONLY) >= 0);
@@ -92,6 +104,8 @@ int main(int argc, char **argv)
         send_time_print();
     else if (!strcmp(argv[2], "zeros"))
         zeros_write();
+    else if (!strcmp(argv[2], "status"))
+        status_print();
     else
         waiters_wake();
     return 0;

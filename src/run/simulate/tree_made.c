@@ -2,10 +2,12 @@
 #include "simulate/tree_internal.h"
 
 #include <fcntl.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "simulate/jvm.h"
 #include "util/alloc.h"
 
 static struct inode *made_file(struct machine *m, struct inode *d, const char *name, const char *text, uint32_t device)
@@ -105,12 +107,20 @@ static struct inode *environment_file(struct machine *m, const struct process *p
     return i;
 }
 
+/* A current JDK attaches to a JVM only if its status says that it catches SIGQUIT. Mockito attaches to its own. */
+static void status_write(const struct machine *m, const struct process *p, char *text, size_t size)
+{
+    const struct mail_process *signals = &m->box->process[p->home];
+    snprintf(text, size, "%sSigBlk:\t%016d\nSigIgn:\t%016" PRIx64 "\nSigCgt:\t%016" PRIx64 "\n", status_text, 0, signals->ignored,
+             signals->caught);
+}
+
 /* /proc/PID/stat, /proc/PID/task/TID/stat, /proc/PID/comm: how a process is, in proc(5)'s words. NULL: no such process or file. */
 struct inode *process_file(struct machine *m, const struct process *asks, const char *path)
 {
     unsigned pid = asks->pid, tid = 0;
     int n = 0;
-    char what[16] = "", text[200];
+    char what[16] = "", text[300];
     if (sscanf(path, "/proc/%u/%n", &pid, &n) != 1 && strncmp(path, "/proc/self/", n = 11))
         return NULL;
     const struct process *p = machine_process(m, pid);
@@ -122,6 +132,8 @@ struct inode *process_file(struct machine *m, const struct process *asks, const 
         return environment_file(m, p);
     if (!strcmp(what, "comm"))
         snprintf(text, sizeof text, "%s\n", p->name);
+    else if (!strcmp(what, "status") && jvm_asks(m))
+        status_write(m, p, text, sizeof text);
     else if (!strcmp(what, "stat"))
         snprintf(text, sizeof text, "%u (%s) %c %u %u %u 0 -1 0 0 0 0 0 0 0 0 0 20 0 1 0 100 10485760 2560\n", tid ? tid : pid, p->name,
                  state_letter(m, p, tid ? tid : pid), p->parent, p->group, p->session);

@@ -7,6 +7,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "simulate/jvm.h"
+
 #define LINKS_MOST 40
 
 static long walk_step(struct machine *m, const struct process *p, struct walk *w, bool last, bool follow);
@@ -72,12 +74,22 @@ static long walk_step(struct machine *m, const struct process *p, struct walk *w
     return 0;
 }
 
+/* Is it /proc/PID? A JDK looks for that directory before it attaches to a JVM. */
+static bool names_process(struct machine *m, const char *path)
+{
+    unsigned pid;
+    int length = 0;
+    return sscanf(path, "/proc/%u%n", &pid, &length) == 1 && !path[length] && machine_process(m, pid);
+}
+
 /* /proc/self/exe, /proc/self/fd/N and the like: of the process that asks. */
 const char *own_path(struct machine *m, const struct process *p, const char *path)
 {
     static char text[PATH_MAX];
     int fd, n = 0;
     unsigned pid = p->pid;
+    if (jvm_asks(m) && names_process(m, path))
+        return "/proc/self";
     if (!strncmp(path, "/proc/", 6) && sscanf(path, "/proc/%u/%n", &pid, &n) == 1 && n && pid == p->pid)
         snprintf(text, sizeof text, "/proc/self/%s", path + n);
     else
