@@ -27,7 +27,7 @@ struct runner {
     size_t (*recognize)(char *const *command);
     /* Adds the wanted tests. With request->is_whole it may add one entry for each test program instead. */
     bool (*list)(struct build *b, struct drd_error *e);
-    bool compiles, prefers_recording;
+    bool compiles;
     const char *project_files; /* one of these files shows a project of this runner; blanks are between them */
     char *const *usual_command;
     const char *error_marks[6]; /* the line of a failed build's output that says why has one of these, the best first */

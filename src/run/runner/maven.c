@@ -419,7 +419,6 @@ const struct runner runner_maven = {
     .name = "mvn",
     .recognize = maven_recognize,
     .list = maven_list,
-    .prefers_recording = true,
     .project_files = "pom.xml",
     .usual_command = (char *const[]){"mvn", "test", NULL},
     .error_marks = {"drd: ", ".java:[", "[ERROR] ", "error: ", "Exception"},

@@ -344,7 +344,6 @@ bool runner_build(const struct runner_request *request, struct runner_tests *out
     for (size_t i = 0; !b.runner && request->failed && i < request->failed->count; i++)
         test_report_add(out->test, &request->failed->test[i]);
     out->runner = b.runner ? b.runner->name : NULL;
-    out->prefers_recording = b.runner && b.runner->prefers_recording;
     const bool is_built = is_listed && (out->count || nothing_selected(request, typed, e));
     if (is_built && request->is_whole && out->count > 1)
         tests_join(&b, typed);

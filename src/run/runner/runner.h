@@ -45,8 +45,7 @@ struct runner_test {
 const struct failed_test *runner_test_report(const struct runner_test *t);
 
 struct runner_tests {
-    const char *runner;     /* "go test"; NULL for any other command, which is one test */
-    bool prefers_recording; /* its tests are too slow to start in the simulator */
+    const char *runner; /* "go test"; NULL for any other command, which is one test */
     struct runner_test *test;
     size_t count;
     struct failed_tests unselected; /* the failed tests of the request that the command does not select */

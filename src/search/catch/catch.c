@@ -25,10 +25,11 @@ struct pool {
     double started[WORKERS_MOST]; /* 0: no job runs there */
 };
 
-static void test_add(struct catch *c, const struct runner_test *test, bool skips_simulator)
+static void test_add(struct catch *c, const struct runner_test *test)
 {
+    const bool has_trials = batch_is_possible(test) && !catch_has_faults(c);
     *ARRAY_ADD(c->test, c->tests) = (struct catch_test){.runner = test,
-                                                        .skips_simulator = skips_simulator,
+                                                        .trials.are_possible = has_trials,
                                                         .is_skipped = test->skipped && !test->is_unsupported,
                                                         .is_excluded = test->is_unsupported,
                                                         .is_over = test->skipped != NULL,
@@ -60,7 +61,7 @@ void catch_init(struct catch *c, const struct catch_options *o, const struct run
     const size_t stride = o->shards ? o->shards : 1;
     c->options.search.first = 1 + o->shard_index / tests->count * SHARD_SEEDS;
     for (size_t i = o->shard_index % tests->count; i < tests->count; i += stride)
-        test_add(c, &tests->test[i], tests->prefers_recording && !catch_has_faults(c));
+        test_add(c, &tests->test[i]);
     if (!o->shard_index)
         unselected_add(c, &tests->unselected);
 }

@@ -16,6 +16,7 @@
 #include "record/schedule.h"
 #include "runner/ending.h"
 #include "runner/runner.h"
+#include "trials/batch.h"
 
 #define CATCH_NATIVE_RUNS 10 /* that give a rate */
 #define CATCH_SCREENS 3
@@ -36,10 +37,22 @@ struct catch_natives {
     bool is_over;         /* The test cannot be started, or skips itself. */
 };
 
+/* What the batches of a JVM test have shown. Their trials count as simulated runs. */
+struct catch_trials {
+    bool are_possible;
+    unsigned batches;
+    unsigned lost; /* batches that ended without a trial */
+    uint64_t note_ns;
+    struct batch_known known[BATCH_KNOWN];
+    unsigned refutals[BATCH_KNOWN]; /* batches whose proposals for that failure did not fail alone */
+    size_t knowns;
+};
+
 struct catch_test {
     const struct runner_test *runner;
     struct catch_tally simulated, recorded, native;
     struct catch_natives natives;
+    struct catch_trials trials;
     struct catch_target *target; /* NULL: the test is from no report */
     uint64_t searched;           /* simulated runs in its journal, including those that could not be checked */
     uint64_t recordings;         /* likewise */
@@ -90,6 +103,7 @@ struct catch_failure {
     uint64_t number; /* of the run, among those of its test */
     double seconds;  /* that its test had been searched */
     bool is_recorded, is_known, is_shrunk;
+    bool is_reduced; /* A batch has found that it needs each of its sleeps. */
     bool is_warning;
     bool is_native;        /* Only runs without DRD showed it, so it has no run and no result. */
     bool needs_others;     /* It is native, and the order of its test's target names them. */

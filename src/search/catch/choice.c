@@ -12,6 +12,7 @@
 #define PATIENCE_MOST 900  /* without a time limit */
 #define SIMULATED_FIRST 24 /* runs before the first recording */
 #define RECORDED_PART 4    /* recordings get a quarter of the runs and of the time */
+#define BESIDE_TRIALS 10   /* A JVM for one run costs as much as many trials, so such runs get a tenth of the time. */
 #define LEAD_SHARES 3      /* of the time, for a test that is close to a finding */
 #define NATIVE_RUNS_MOST 40
 #define NATIVE_OVERRUNS 3
@@ -99,6 +100,8 @@ bool job_is_late(const struct catch *c, const struct job *job)
         return false;
 
     const double grace = seconds_after_search(c) / 2;
+    if (job->kind == JOB_BATCH) /* A batch that is stopped reports nothing. */
+        return c->seconds >= (double)c->options.seconds + 2 * grace;
     const double length = t->native.passes ? t->natives.slowest : native_length(t);
     const bool may_end = job_needs_machine(job) && length > 0 && length < grace;
     return !may_end || c->seconds >= (double)c->options.seconds + grace;
@@ -172,6 +175,9 @@ static bool is_recording_due(const struct catch *c, const struct catch_test *t)
         return true;
     if (t->overruns && !t->simulated.runs) /* The test may be too slow in the simulator. */
         return t->recorded.seconds < t->simulated.seconds;
+
+    if (t->trials.are_possible)
+        return (t->recorded.seconds + t->natives.slowest) * BESIDE_TRIALS < t->simulated.seconds && t->native.passes;
 
     const bool is_behind = t->recordings * (RECORDED_PART - 1) < t->searched &&
                            t->recorded.seconds * (RECORDED_PART - 1) < t->simulated.seconds;
@@ -288,13 +294,16 @@ static bool is_native_due(const struct catch *c, const struct catch_test *t)
 {
     /* The simulator goes first, and tells how long a run is. But it may not reach every test. */
     const bool is_late = c->options.seconds && c->seconds > SLICE_SECONDS && !t->skips_simulator;
-    const bool has_begun = t->searched || t->recordings || t->overruns || is_late || t->target;
+    const bool goes_first = (is_late || t->target) && !t->trials.are_possible;
+    const bool has_begun = t->searched || t->recordings || t->overruns || goes_first;
     const bool deserves_retry = !t->is_over && !unranked_of(c, t) && t->natives.overruns < NATIVE_OVERRUNS;
     const bool is_hopeless = t->natives.is_over || (t->natives.overruns && !t->native.runs && !deserves_retry);
     if (!has_begun || is_hopeless || t->native.runs >= natives_wanted(c, t))
         return false;
     if (c->options.seconds && 2 * native_length(t) > (double)c->options.seconds - c->seconds)
         return false;
+    if (t->trials.are_possible && t->native.runs)
+        return t->natives.processor * BESIDE_TRIALS < t->simulated.seconds;
     if (t->is_over || !t->native.seconds || (mostly_waits(t) && !has_simulated_all(c, t)))
         return true;
     return 2 * t->native.seconds < t->simulated.seconds + t->recorded.seconds;
@@ -340,6 +349,8 @@ static void jobs_offer(const struct catch *c, const struct job_room *room, size_
         return;
     else if ((room->has_machine && is_recording_due(c, t)) || has_simulated_all(c, t))
         job.kind = JOB_RECORD;
+    else if (t->trials.are_possible)
+        job.kind = JOB_BATCH;
 
     if (job_needs_machine(&job) && !room->has_machine)
         return;
@@ -403,6 +414,9 @@ static bool search_choose(const struct catch *c, const struct job_room *room, st
         job->seconds = (uint64_t)(2 * stress_options_of(c, job->test).limit);
     } else if (job->kind == JOB_ORDER) {
         job->seconds = order_seconds(c, job->test);
+    } else if (job->kind == JOB_BATCH) {
+        job->runs = c->options.runs ? simulated_most(c) - t->searched : INT_MAX;
+        job->seconds = (uint64_t)patience_of(c, t, t->overruns);
     } else if (job_is_search(job)) {
         job->runs = job->kind == JOB_SIMULATE ? slice_runs(c, t, job->width) : 1;
         job->seconds = (uint64_t)patience_of(c, t, t->overruns);

@@ -105,9 +105,8 @@ static bool slice_is_over(void *context)
     return s->out->has_failure || s->out->is_repeat_red || s->out->is_left_out || has_control_passed;
 }
 
-/* Seconds after which the runner would stop the test, if that is before DRD does; otherwise 0. A Go test stops itself.
- */
-static uint64_t own_limit(const struct runner_test *test)
+/* A Go test stops itself. */
+uint64_t job_own_limit(const struct runner_test *test)
 {
     return !test->is_go && test->seconds > 0 && test->seconds < SEARCH_LIMIT ? (uint64_t)(test->seconds + 0.999) : 0;
 }
@@ -138,7 +137,7 @@ static void simulate(const struct catch *c, const struct job *job, struct job_re
     o.first += o.setting.faults ? job->test * TEST_SEEDS : 0;
     o.runs = t->searched + job->runs;
     o.seconds = job->seconds;
-    o.limit = own_limit(t->runner);
+    o.limit = job_own_limit(t->runner);
     o.jobs = job->width;
     o.until = TRIAGE_HEALTHY;
     o.share = &share;
@@ -177,6 +176,19 @@ static void simulate(const struct catch *c, const struct job *job, struct job_re
     out->has_failure = novelty_check(c, job->test, &out->result, out);
 }
 
+static void search_in_batch(const struct catch *c, const struct job *job, struct job_result *out)
+{
+    char path[PATH_MAX];
+    processors_take(c, job);
+    native_enter(NULL, c->test[job->test].runner->environment.word);
+    batch_job_run(c, job, &stop, out);
+    if (!out->has_failure)
+        return;
+    job_path(c, job->test, JOB_FOUND, path);
+    judge(c, path, &out->result);
+    out->has_failure = novelty_check(c, job->test, &out->result, out);
+}
+
 /* ---- recordings ---- */
 
 static void warning_ignore(const char *text)
@@ -194,7 +206,7 @@ static bool recording_make(const struct catch *c, const struct catch_test *t, co
     if (t->recorded.passes)
         o.timeout = repetition_timeout(t->slowest, HANG_MARGIN);
     else
-        o.timeout = 1000 * own_limit(t->runner);
+        o.timeout = 1000 * job_own_limit(t->runner);
 
     struct recorder_result result;
     if (!native_enter(t->runner->directory, t->runner->environment.word))
@@ -280,7 +292,7 @@ static void weigh(const struct catch *c, const struct job *job, struct job_resul
     native_enter(NULL, t->runner->environment.word);
     defect_read(&out->defect, f->run.path);
 
-    const bool needs_reruns = out->defect.kind == DEFECT_NONE && !catch_is_constant(c, f);
+    const bool needs_reruns = out->defect.kind == DEFECT_NONE && !catch_is_constant(c, f) && !f->is_reduced;
     const struct pause_options o = {.scratch = scratch,
                                     .jobs = job->width,
                                     .seconds = job->seconds,
@@ -294,6 +306,8 @@ static void weigh(const struct catch *c, const struct job *job, struct job_resul
         out->is_shrunk = false;
         pause_read(&out->pause, f->run.path);
     }
+    if (f->is_reduced && out->pause.kind == PAUSE_UNKNOWN)
+        out->pause.kind = PAUSE_LONG;
     unlink(whole);
 }
 
@@ -443,7 +457,7 @@ void job_run(const struct catch *c, const struct job *job, struct job_result *ou
         [JOB_SIMULATE] = simulate,     [JOB_RECORD] = record, [JOB_NATIVE] = run_natively,
         [JOB_CONFIRM] = run_natively,  [JOB_WEIGH] = weigh,   [JOB_CONTROL] = simulate,
         [JOB_SHRINK] = shrink_run,     [JOB_KEEP] = keep,     [JOB_STRESS] = stress,
-        [JOB_ORDER] = run_with_others, [JOB_PATCH] = patch,
+        [JOB_ORDER] = run_with_others, [JOB_PATCH] = patch,   [JOB_BATCH] = search_in_batch,
     };
     char directory[PATH_MAX];
     job_path(c, job->test, "", directory);

@@ -10,6 +10,7 @@
 /* The kinds from JOB_CONFIRM on work on a failure. */
 enum job_kind {
     JOB_SIMULATE,
+    JOB_BATCH,
     JOB_RECORD,
     JOB_NATIVE,
     JOB_STRESS,
@@ -32,6 +33,13 @@ struct job {
     uint64_t slots;   /* a bit for each of the --jobs that it takes up */
     bool records;     /* JOB_SHRINK: it may really run the test */
     bool explains;    /* JOB_KEEP */
+};
+
+/* What came of the failure that a batch proposed. */
+struct batch_result {
+    bool is_unsuited;
+    struct batch_known proposed;
+    bool was_tried, is_repeated, is_reduced;
 };
 
 /* Plain data in shared memory. */
@@ -57,6 +65,7 @@ struct job_result {
     bool is_left_out; /* The test skipped itself or was not found, as `end` says. */
     struct test_end end;
     struct catch_natives natives;
+    struct batch_result trials;
     struct stress stress;
     struct order order;
     struct patch patch;
@@ -74,6 +83,15 @@ void job_path(const struct catch *c, size_t test, const char *name, char out[PAT
 
 /* Runs in a worker. SIGTERM makes it end soon. */
 void job_run(const struct catch *c, const struct job *job, struct job_result *out);
+
+/* Seconds after which the runner would stop the test, if that is before DRD does; otherwise 0. */
+uint64_t job_own_limit(const struct runner_test *test);
+
+/* ---- batches.c ---- */
+
+void batch_job_run(const struct catch *c, const struct job *job, const volatile int *stop, struct job_result *out);
+void batch_job_take(struct catch_test *t, const struct job_result *r);
+const char *batch_unrepeated(const struct catch_test *t); /* a failure that only batches showed; NULL: there is none */
 
 /* ---- novelty.c ---- */
 

@@ -227,6 +227,7 @@ static bool failure_add(struct catch *c, const struct job *job, const struct job
                                 .number = catch_runs(t),
                                 .seconds = t->simulated.seconds + t->recorded.seconds,
                                 .is_recorded = job->kind == JOB_RECORD,
+                                .is_reduced = r->trials.is_reduced,
                                 .is_warning = result->kind == TRIAGE_RULE,
                                 .has_passed = result->kind == TRIAGE_RULE || (result->kind == TRIAGE_VIOLATION &&
                                                                               !result->red && !catch_has_faults(c)),
@@ -308,11 +309,13 @@ static bool runs_take(struct catch *c, const struct job *job, struct job_result 
 {
     struct catch_test *t = &c->test[job->test];
     raft_seen_add(&t->raft_seen, &r->raft_seen);
-    if (job->kind == JOB_SIMULATE)
-        simulations_take(t, r);
-    else
+    if (job->kind == JOB_RECORD)
         recording_take(t, r);
-    if (!r->tally.runs && !r->unchecked) {
+    else
+        simulations_take(t, r);
+    if (job->kind == JOB_BATCH)
+        batch_job_take(t, r);
+    if (!r->tally.runs && !r->unchecked && !r->trials.is_unsuited) {
         t->overruns++;
         const double seconds = r->tally.seconds / (job->width ? job->width : 1);
         /* A run that began shortly before the end of the search says nothing about its test. */

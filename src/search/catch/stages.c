@@ -9,6 +9,7 @@
 #define ROUND_SECONDS 3.0
 #define STRESS_PART 0.5        /* of the processor time, until the failure has shown */
 #define STRESS_PART_EARLY 0.25 /* before the sweep has had its runs */
+#define STRESS_BESIDE_TRIALS 5
 #define COPIES_STEP 8
 #define ROUND_PROCESSOR 8.0 /* seconds for one run of all copies, if a run is expensive */
 #define HANG_MARGIN 20      /* seconds */
@@ -49,6 +50,9 @@ bool stress_is_due(const struct catch *c, size_t test, bool has_rival)
     const double round = MAX(t->natives.slowest, copies_of(t) * run_processor(t));
     const bool has_room =
         c->options.seconds ? round < (double)c->options.seconds - c->seconds : target->stress.runs < c->options.runs;
+    if (t->trials.are_possible) /* A round of JVMs costs as much as hundreds of trials. */
+        return has_room && !target_failure(c, test) && !target_native(t) && !t->is_over &&
+               (target->stress.processor + round) * STRESS_BESIDE_TRIALS < t->simulated.seconds;
     if (!has_room || !target->stress_rounds)
         return has_room;
     if (t->is_over || !target->has_symptom || target_native(t) || target_is_settled(c, test))

@@ -200,6 +200,26 @@ static void suspect_print(const struct catch *c, size_t test, FILE *out)
         fprintf(out, "\n%-10s for more, run drd explain %s", "", f->run.id);
 }
 
+/* A failed trial is no finding by itself, because earlier trials in its JVM may be to blame. */
+static uint64_t unrepeated_trials(const struct catch_test *t)
+{
+    return t->trials.batches ? t->simulated.runs - t->simulated.passes : 0;
+}
+
+static void unrepeated_print(const struct catch_test *t, FILE *out)
+{
+    char words[BATCH_FAILURE];
+    const uint64_t count = unrepeated_trials(t);
+    if (!count)
+        return;
+    fprintf(out, "; %" PRIu64 " trial%s failed, but DRD could not repeat that", count, plural(count));
+    if (!batch_unrepeated(t))
+        return;
+    batch_failure_words(batch_unrepeated(t), words, sizeof words);
+    fputs(": ", out);
+    text_plain(words, out);
+}
+
 static void row_print(const struct catch *c, size_t test, enum catch_outcome outcome, FILE *out)
 {
     const struct catch_test *t = &c->test[test];
@@ -208,9 +228,11 @@ static void row_print(const struct catch *c, size_t test, enum catch_outcome out
     if (outcome == CATCH_SIMULATOR_ONLY) {
         suspect_print(c, test, out);
     } else if (outcome == CATCH_PASSED) {
-        fprintf(out, " in %s run%s", text_count(catch_runs(t), number, sizeof number), plural(catch_runs(t)));
+        const uint64_t runs = catch_runs(t) - unrepeated_trials(t);
+        fprintf(out, " in %s run%s", text_count(runs, number, sizeof number), plural(runs));
         if (t->native.passes)
             fprintf(out, ", and %" PRIu64 " without DRD", t->native.passes);
+        unrepeated_print(t, out);
     } else if (outcome == CATCH_NOT_RUN) {
         fputs(t->native.passes || t->natives.overruns ? " under DRD" : "", out);
         natives_passed_print(t, out);
@@ -244,13 +266,15 @@ static void passed_print(const struct catch *c, bool has_others, FILE *out)
     size_t count = 0;
     size_t only_recorded = 0;
     size_t undelayed = 0;
+    size_t doubtful = 0;
     uint64_t fewest = UINT64_MAX;
     uint64_t most = 0;
     for (size_t i = 0; i < c->tests; i++) {
-        const uint64_t runs = catch_runs(&c->test[i]);
+        const uint64_t runs = catch_runs(&c->test[i]) - unrepeated_trials(&c->test[i]);
         if (catch_outcome(c, i) != CATCH_PASSED || c->test[i].lacks_cluster)
             continue;
         count++;
+        doubtful += unrepeated_trials(&c->test[i]) > 0;
         only_recorded += !c->test[i].simulated.runs;
         undelayed += c->test[i].project_lines == PROJECT_LINES_NONE;
         fewest = runs < fewest ? runs : fewest;
@@ -269,6 +293,8 @@ static void passed_print(const struct catch *c, bool has_others, FILE *out)
         fputs(" All runs were recorded, not simulated.", out);
     else if (only_recorded)
         fprintf(out, " %zu of them %s recorded, not simulated.", only_recorded, only_recorded == 1 ? "was" : "were");
+    if (doubtful)
+        fprintf(out, " Other trials of %zu test%s failed, but DRD could not repeat that.", doubtful, plural(doubtful));
     fputc('\n', out);
     if (!undelayed)
         return;
